@@ -21,6 +21,8 @@ type Written struct {
 	// EventTimes has an entry for each source with event time.
 	EventTimes map[string]EventTime `json:"event_times,omitempty"`
 	Topics     []WrittenTopic       `json:"topics,omitempty"`
+	// Former are the topics that belong to the transaction although the pipeline no longer writes them.
+	Former []Topic `json:"former,omitempty"`
 }
 
 // EventTime tells how a source computes its watermark.

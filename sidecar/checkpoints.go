@@ -93,6 +93,11 @@ func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (m
 			return record.Blob{}, err
 		}
 	}
+	if done.Checkpoint == a.Base.Checkpoint+1 && a.settings.ExactlyOnce() {
+		if err := a.FormerOutputs.CheckOrder(ctx, a.settings, done.Identity); err != nil {
+			return record.Blob{}, err
+		}
+	}
 	a.status.NoteInFlight(done.InFlightBytes(), done.Unaligned)
 	plan, states := c.plans.Next(a.Plan, a.Cutoffs, done.States)
 	if states, err = c.journal.Append(ctx, done.Checkpoint, states); err != nil {
@@ -123,6 +128,10 @@ func (c *checkpoints) Committed(n record.CheckpointID, manifest record.Blob) {
 	c.attempt.membership.SetCheckpoint(manifest.Name, c.size.Load())
 	c.attempt.bound.Committed(n)
 	c.attempt.tracker.Committed(n)
+	if a := c.attempt; len(a.FormerOutputs) > 0 && !a.draining.Load() { // each transaction would need those topics
+		a.status.NoteDrain(a.Number, "the former outputs have their last records")
+		a.drain()
+	}
 	select {
 	case <-c.latest: // superseded
 	default:

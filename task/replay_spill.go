@@ -10,7 +10,8 @@ import (
 
 // The channels limit the in-flight records of a checkpoint, but nothing limits those that an edit has
 // forwarded. Beyond maxForwardedInMemory, they wait on disk for their turn in the replay queue. A barrier
-// does not overtake such records, so no checkpoint has to store them.
+// does not overtake such records, so no checkpoint has to store them. That is why all records of a former
+// output wait on disk: the next attempt lacks that output.
 const maxForwardedInMemory = 4 << 20
 
 // AddOrSpill is Add, but may keep the records of a topology.Plan.ForwardedChannel in a temporary file in dir.
@@ -34,11 +35,12 @@ func (r *Replay) AddOrSpill(h *record.InFlight, c record.Channel, records []reco
 	return nil
 }
 
-// spill moves the records of an entry to disk, if the memory is used up.
+// spill moves the records of an entry to disk, unless they may stay in memory.
 func (r *Replay) spill(entry *Restored) error {
 	content, err := exchange.AppendRecords(nil, 0, entry.Records)
 	r.forwardedBytes += len(content)
-	if err != nil || r.forwardedBytes <= maxForwardedInMemory {
+	former := entry.Target.Kind == topology.ToOutput && r.plan.Outputs[entry.Target.Index].Former
+	if err != nil || r.forwardedBytes <= maxForwardedInMemory && !former {
 		return err
 	}
 

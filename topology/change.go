@@ -130,6 +130,18 @@ func (p *Plan) Forward(
 	return migrate.Forward(p.inner(), t, now, dir, walk, inFlight, emit)
 }
 
+// FormerRows are the records that wait in one step for a topic which the pipeline no longer writes. The type
+// is for Weir's own packages.
+type FormerRows = migrate.FormerRows
+
+// FormerRows returns all such steps in list. Before Forward, discard each or pass its topic to SetFormerOutputs.
+func (p *Plan) FormerRows(list []Transition) []*FormerRows {
+	return migrate.FormerRowsIn(p.inner(), list)
+}
+
+// SetFormerOutputs gives p an output for each such topic. The first checkpoint includes all their records.
+func (p *Plan) SetFormerOutputs(written Partitions) { p.inner().SetFormerOutputs(written) }
+
 // ForwardedChannel returns the channel for the records that Forward gives to a target. No subtask has
 // received them, so they follow the stored in-flight records, which are older. Their files must come last.
 func (p *Plan) ForwardedChannel(to Target) record.Channel {

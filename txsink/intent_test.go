@@ -52,6 +52,20 @@ func TestRule23AnAbortedRepairOfAnOutputStopsEveryStart(t *testing.T) {
 	s.attempt()
 }
 
+func TestARecoveryCoversFurtherOutputs(t *testing.T) {
+	s, id := beforeRepair(t)
+	former := s.outputs[:1]
+	s.txns.InterruptRepair(t, id, former[0].Topic)
+	if _, err := s.successor().AbortAll(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+
+	s.outputs = s.outputs[1:]
+	if _, err := s.successor().RecoverWith(t.Context(), nil, former); !errors.As(err, new(*txsink.LostResultsError)) {
+		t.Errorf("recovery ended with %v", err)
+	}
+}
+
 func TestRule23AnIntentWhoseMarkerArrivedIsNoLoss(t *testing.T) {
 	s, id := beforeRepair(t)
 	s.txns.InterruptRepair(t, id, s.outputs[0].Topic)

@@ -85,7 +85,11 @@ func (t *Transactions) Recover(ctx context.Context, prepared []Witness) (*Witnes
 		}
 		action = core.Step(event)
 		if _, ok := action.(barrier.Restore); ok {
-			return r.last, r.settleMarkers(ctx)
+			t.proved = r.committed
+			if err := t.settleMarkers(ctx); err != nil {
+				return r.last, err
+			}
+			return r.last, r.settleIntents(ctx)
 		}
 	}
 }
@@ -213,14 +217,10 @@ func (r *recovery) verdict(ctx context.Context) (barrier.RecoveryEvent, error) {
 // hanging transaction is committed if a witness or EndTxn proves its commit, and aborted otherwise.
 // Witnesses before the last may be needed, because a transaction can commit before the markers of
 // its predecessor are verified.
-func (r *recovery) settleMarkers(ctx context.Context) error {
-	parts, err := r.undecided(ctx)
+func (t *Transactions) settleMarkers(ctx context.Context) error {
+	parts, err := t.undecided(ctx)
 	if err != nil {
 		return err
 	}
-	err = r.repair(ctx, r.all(), parts, func(stuck record.Identity) bool { return r.committed[stuck] })
-	if err != nil {
-		return err
-	}
-	return r.settleIntents(ctx)
+	return t.repair(ctx, t.all(), parts, func(stuck record.Identity) bool { return t.proved[stuck] })
 }

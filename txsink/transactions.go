@@ -85,6 +85,8 @@ type Transactions struct {
 	mayNotAsk seldom.Log
 	// partitions are all that belong to a transaction: the outputs' and the ledger.
 	partitions []kafka.TopicPartition
+	// proved has the transactions that Recover found committed. It is nil until then.
+	proved map[record.Identity]bool
 }
 
 // slot is one transactional id.
@@ -124,9 +126,7 @@ func NewTransactions(cluster *kafka.Cluster, o TransactionOptions) *Transactions
 		t.slots = append(t.slots, t.newSlot(id))
 	}
 	for _, out := range o.Outputs {
-		for p := range out.Partitions {
-			t.partitions = append(t.partitions, kafka.TopicPartition{Topic: out.Topic, Partition: p})
-		}
+		t.partitions = append(t.partitions, out.partitions()...)
 	}
 	t.partitions = append(t.partitions, kafka.TopicPartition{Topic: o.Ledger})
 	return t

@@ -68,6 +68,8 @@ type Deploy struct {
 	SecondForms []string `json:"second_forms,omitempty"`
 	// Features is topology.Plan.Features.
 	Features map[topology.StateFeature][]string `json:"features,omitempty"`
+	// FormerOutputs is for topology.Plan.SetFormerOutputs. Plan covers it.
+	FormerOutputs topology.Partitions `json:"former_outputs,omitempty"`
 	// StartingWatermarks is task.Options.StartingWatermarks. An empty map differs from none.
 	StartingWatermarks map[string]int64 `json:"starting_watermarks,omitzero"`
 	// Idleness is task.Options.Idleness. An instance that does not know this field counts from zero.

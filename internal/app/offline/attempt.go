@@ -48,7 +48,7 @@ func newAttempt(j *Job, counts topology.Partitions) (*attempt, error) {
 		return nil, err
 	}
 	plan.ChooseFeatures(from.transitions, o.mayStart)
-	if err := from.forward(j.last, plan, j.now); err != nil {
+	if err := from.forward(j.last, plan, j.now, o.Partitions); err != nil {
 		return nil, err
 	}
 	a := &attempt{job: j, plan: plan, next: 1, waker: task.NewWaker()}

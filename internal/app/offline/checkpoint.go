@@ -127,7 +127,13 @@ func (c *checkpoint) restore(plan *topology.Plan, now time.Time, o *Options) (*c
 }
 
 // forward adds the in-flight records that the waiting records in stored become. c is its result of restore.
-func (c *checkpoint) forward(stored *checkpoint, plan *topology.Plan, now time.Time) error {
+func (c *checkpoint) forward(stored *checkpoint, plan *topology.Plan, now time.Time, counts topology.Partitions) error {
+	former := topology.Partitions{}
+	for _, rows := range plan.FormerRows(c.transitions) {
+		former[rows.Topic] = max(counts[rows.Topic], 1)
+	}
+	plan.SetFormerOutputs(former)
+
 	add := func(to topology.Target, records []record.Record) error {
 		file, err := exchange.AppendRecords(nil, 0, records)
 		handle := record.InFlight{Channels: []record.Channel{plan.ForwardedChannel(to)}}

@@ -32,6 +32,8 @@ const (
 type Cursor struct {
 	// Known are producers whose records the cursor may pass without decoding them. Gaps then misses their gaps.
 	Known []int64
+	// Uncommitted adds the records of open and aborted transactions.
+	Uncommitted bool
 
 	client *Client
 	topic  *Topic
@@ -153,6 +155,9 @@ func (c *Cursor) request(partitions []int32, wait time.Duration) *kmsg.FetchRequ
 	req.ReplicaID, req.IsolationLevel, req.Topics = -1, 1, []kmsg.FetchRequestTopic{topic}
 	//nolint:gosec // at most fetchWait
 	req.MinBytes, req.MaxBytes, req.MaxWaitMillis = 1, fetchBytes, int32(wait.Milliseconds())
+	if c.Uncommitted { // the response then lists no aborted transactions
+		req.IsolationLevel = 0
+	}
 	if c.progress != nil {
 		req.MinBytes, req.MaxWaitMillis = 0, 0
 	}

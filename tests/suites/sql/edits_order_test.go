@@ -187,10 +187,8 @@ func TestTheRecordsBeforeAnUpsertTableAreNotDropped(t *testing.T) {
 	job := startWithoutWatermark(t, byKafkaTime+rankingSink("last_rows", query), 0)
 	must(t, job.Commit(t.Context()))
 
-	err := job.Restart(withoutWatermark(t, rankingSink("others", query), 0))
-	if !strings.Contains(fmt.Sprint(err), "would lose state") {
-		t.Errorf("got %v", err)
-	}
+	must(t, job.Restart(withoutWatermark(t, rankingSink("others", query), 0)))
+	wantSameTopics(t, job, startWithoutWatermark(t, rankingSink("last_rows", query), 0), []string{"last_rows"})
 }
 
 // The records have 40 MB. A crash follows the first checkpoint, which must not overtake those on disk.

@@ -2,6 +2,7 @@ package sql
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -92,13 +93,15 @@ func TestWaitingUpsertsAreWrittenInTheirOldForm(t *testing.T) {
 		},
 	}
 	edits := map[string][]string{
-		"renamed column": {"a INT", "b INT"},
-		"renamed key":    {"p INT", "q INT"},
-		"renamed table":  {" o ", " other "},
-		"added column":   {"a INT", "b INT, a INT", "k, m", "k, id, m"},
-		"other type":     {"a INT", "a BOOLEAN", "k, m", "k, m > 0"},
-		"no upserts":     {" PRIMARY KEY", "", "'upsert-kafka'", "'kafka', 'key.fields' = 'p'"},
-		"group":          {"m FROM s", "SUM(m) FROM s GROUP BY k"},
+		"renamed column":       {"a INT", "b INT"},
+		"renamed key":          {"p INT", "q INT"},
+		"renamed table":        {" o ", " other "},
+		"added column":         {"a INT", "b INT, a INT", "k, m", "k, id, m"},
+		"other type":           {"a INT", "a BOOLEAN", "k, m", "k, m > 0"},
+		"no upserts":           {" PRIMARY KEY", "", "'upsert-kafka'", "'kafka', 'key.fields' = 'p'"},
+		"new topic and column": {"'o'", "'counted'", "a INT", "b INT"},
+		"new topic and table":  {"'o'", "'counted'", " o ", " other "},
+		"group":                {"m FROM s", "SUM(m) FROM s GROUP BY k"},
 	}
 	for sink, options := range sinks {
 		was := strings.NewReplacer(options...).Replace(editedUpserts)
@@ -138,21 +141,56 @@ func TestSortedUpsertsPassTheBufferOfTheirSink(t *testing.T) {
 	}
 }
 
-func TestWaitingUpsertsReachNoOtherTopicInAnotherForm(t *testing.T) {
+func TestWaitingUpsertsFollowAnUnchangedTable(t *testing.T) {
 	job := waitingUpserts(t, byKafkaTime+pairStatements(editedUpserts))
-	moved := strings.NewReplacer("'o'", "'counted'", "a INT", "b INT").Replace(editedUpserts)
+	moved := strings.Replace(editedUpserts, "'o'", "'counted'", 1)
+	must(t, job.edit(load(t, "job.sql", byKafkaTime+pairStatements(moved)).Graph))
+	wantRuleRows(t, job.finish(), []string{`{"p":1,"a":3}`})
+}
 
-	err := job.edit(load(t, "job.sql", byKafkaTime+pairStatements(moved)).Graph)
-	if !strings.Contains(fmt.Sprint(err), "encoded for the topic o") {
-		t.Fatalf("got %v", err)
+func TestWaitingUpsertsFollowARenamedDestination(t *testing.T) {
+	const was = `CREATE TABLE o (p INT PRIMARY KEY, a INT) WITH ('connector' = 'jdbc', 'topic' = 'o',
+  'url' = 'jdbc:postgresql://127.0.0.1:1/shop', 'table-name' = 't'); INSERT INTO o SELECT k, m FROM s`
+	for _, edit := range [][3]string{{"'t'", "m + 1", "counted"}, {"'u'", "m", "counted"}, {"'u'", "m + 1", "o"}} {
+		table, column, topic := edit[0], edit[1], edit[2]
+		job := waitingUpserts(t, byKafkaTime+pairStatements(was))
+		is := strings.NewReplacer("'o'", "'counted'", " o ", " other ", "k, m", "k, "+column, "'t'", table).Replace(was)
+		must(t, job.edit(load(t, "job.sql", byKafkaTime+pairStatements(is)).Graph))
+		job.finish()
+		if got := job.Output(topic); len(got) != 2 || len(job.Output("o"))+len(job.Output("counted")) != 2 {
+			t.Errorf("with %s, the topic %s has %v", edit, topic, got)
+		}
 	}
 
-	both := moved + ";" + strings.ReplaceAll(editedUpserts, " o ", " former ")
-	must(t, job.edit(load(t, "job.sql", byKafkaTime+pairStatements(both)).Graph))
-	if rows := job.finish(); len(rows) > 0 {
-		t.Errorf("the new topic has %s", rows)
+	for _, name := range []string{" o ", " other "} {
+		job := waitingUpserts(t, byKafkaTime+pairStatements(was))
+		is := strings.NewReplacer("'o'", "'counted'", " o ", name, "a INT", "b INT", "'t'", "'public.t'").Replace(was)
+		err := job.edit(load(t, "job.sql", byKafkaTime+pairStatements(is)).Graph)
+		if !strings.Contains(fmt.Sprint(err), "would lack them") {
+			t.Errorf("for a table that may be the same: got %v", err)
+		}
 	}
-	wantCompacted(t, job.Job, "o", map[string]string{`{"p":1}`: `{"p":1,"a":3}`})
+}
+
+// The job crashes after its first checkpoint, which is unaligned. Its key groups do not fit the former topic.
+func TestWaitingUpsertsOutlastTheirInsert(t *testing.T) {
+	for seed := range uint64(12) {
+		job := waitingUpserts(t, byKafkaTime+pairStatements(editedUpserts))
+		o := job.Options()
+		o.Graph = load(t, "job.sql", byKafkaTime+pairStatements("INSERT INTO counted SELECT k, 0, n FROM z")).Graph
+		o.Groups, o.Unaligned, o.Random = 5, true, rand.New(rand.NewPCG(seed, 0))
+		must(t, job.Restart(o))
+		must(t, job.Checkpoint(t.Context()))
+		must(t, job.Restart(o))
+
+		if rows := job.finish(); len(rows) > 0 {
+			t.Errorf("the new topic has %s", rows)
+		}
+		wantCompacted(t, job.Job, "o", map[string]string{`{"p":1}`: `{"p":1,"a":3}`})
+		if got := job.Output("o"); len(got) != 2 || got[0].Partition != int32(record.GroupOf(got[0].Key, 7)) {
+			t.Errorf("the former topic has %v", got)
+		}
+	}
 }
 
 // A script cannot look up rows that expire, or read a join by time.

@@ -114,6 +114,7 @@ func (dep *Deployment) makePlan() (err error) {
 	}
 	dep.plan.SetCanonicalKeys(d.CanonicalKeys)
 	dep.plan.SetFeatures(d.Features)
+	dep.plan.SetFormerOutputs(d.FormerOutputs)
 	dep.plan.KeepSourceNames(d.Positions)
 	dep.plan.OutputsAhead = d.Savepoint != "" || !dep.env.Settings.ExactlyOnce()
 	if err := dep.plan.SetBackfill(d.Backfill); err != nil {
@@ -166,6 +167,7 @@ func (dep *Deployment) buildWriter() {
 
 func (dep *Deployment) outputConfigs() outputConfigs {
 	topics := dep.env.Settings.Graph.Outputs(dep.deploy.Partitions.Topics())
+	topics = append(topics, dep.deploy.FormerOutputs.Topics()...)
 	return outputConfigs{cluster: dep.env.Kafka, topics: topics, limits: dep.limits, logger: dep.env.Settings.Logger}
 }
 

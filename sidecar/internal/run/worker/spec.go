@@ -24,7 +24,7 @@ func SpecOf(s *settings.Settings, brokers *kafka.Cluster, at *restore.Point) (co
 		Checkpoint: at.Base.Checkpoint, Manifest: at.Base.Manifest.Name, Restoring: at.FromSavepoint,
 		States: at.Base.States, InFlight: at.Base.InFlight, Cursors: at.Base.Cursors, Backfill: at.Plan.Backfill,
 		Positions: at.StartPositions(), Seeks: at.Seeks, Ends: at.Ends, Cutoffs: at.Cutoffs,
-		Alignment: s.Alignment(), ReportIdle: s.Checkpoint.IdleInterval > 0,
+		Alignment: s.Alignment(), ReportIdle: s.Checkpoint.IdleInterval > 0, FormerOutputs: at.FormerOutputs.Widths(),
 		StartingWatermarks: topology.StartingWatermarks(at.Plan.Blueprint(), at.Transitions, at.Base.Positions),
 	}
 	if at.Repair != nil {

@@ -120,6 +120,24 @@ func (t *JobTransactions) openCatalog() {
 	t.storeErr = err
 }
 
+// formerOutputs returns those of the newest checkpoint. The command must also work without the store.
+func (t *JobTransactions) formerOutputs(ctx context.Context) []checkpoint.Topic {
+	if t.catalog == nil {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, t.settings.Timeouts.Start/4)
+	defer cancel()
+	refs, err := t.catalog.List(ctx)
+	if err != nil || len(refs) == 0 {
+		return nil
+	}
+	m, err := t.catalog.Read(ctx, refs[0].Location, "")
+	if err != nil || m.Written == nil {
+		return nil
+	}
+	return m.Written.Former
+}
+
 // outputs are the output topics that exist.
 func (t *JobTransactions) outputs(ctx context.Context) ([]txsink.Output, error) {
 	matched, _, err := outputs.Discover(ctx, t.cluster, t.settings.Graph)
@@ -127,6 +145,11 @@ func (t *JobTransactions) outputs(ctx context.Context) ([]txsink.Output, error) 
 		return nil, err
 	}
 	names := t.settings.Graph.Outputs(matched)
+	for _, former := range t.formerOutputs(ctx) {
+		if !slices.Contains(names, former.Topic) {
+			names = append(slices.Clip(names), former.Topic)
+		}
+	}
 	var found []txsink.Output
 	for _, name := range names {
 		exists, err := t.cluster.Exists(ctx, name)

@@ -39,6 +39,9 @@ func (c *Checker) Check(
 	if err != nil || a.entries.State == nil {
 		return err
 	}
+	if err := a.checkFormerOutputs(ctx); err != nil {
+		return err
+	}
 	return c.checkEntries(ctx, a)
 }
 

@@ -10,6 +10,9 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 )
 
+// destinationNotes is the kind of the notes that name the topics with a destination.
+const destinationNotes = "destinations"
+
 // noteDestinations warns of each topic that has lost its destination since the last attempt, and
 // notes the current ones. A job without destinations makes no request.
 func (a *attempt) noteDestinations(ctx context.Context) error {
@@ -19,7 +22,7 @@ func (a *attempt) noteDestinations(ctx context.Context) error {
 	}
 	ctx, cancel := progress.WithTimeout(ctx, a.Settings.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()
-	notes := a.Catalog.Notes("destinations")
+	notes := a.Catalog.Notes(destinationNotes)
 	before, err := notes.Texts(ctx)
 	for _, topic := range now {
 		if err != nil || slices.Contains(before, topic) {

@@ -57,9 +57,18 @@ func (a *attempt) forwardWaiting(ctx context.Context) error {
 		return nil
 	}
 
-	err := a.entries.Forward(ctx, a.Settings, a.plan, a.point.Transitions, keep)
-	if err == nil && records > 0 {
+	former := a.plan.FormerRows(a.point.Transitions)
+	if err := a.addFormerOutputs(ctx, former); err != nil {
+		return err
+	}
+	if err := a.entries.Forward(ctx, a.Settings, a.plan, a.point.Transitions, keep); err != nil {
+		return err
+	}
+	for _, rows := range former {
+		a.warnOfUnwritten(rows, rows.Replaced, "it already has those rows, or newer ones for their keys")
+	}
+	if records > 0 {
 		a.Settings.Logger.Info("forwarding the waiting records of changed steps", "records", records)
 	}
-	return err
+	return nil
 }

@@ -164,7 +164,11 @@ func (a *attempt) resolveTransactions(ctx context.Context) (*txsink.Witness, err
 	if err := stored.MakeDurable(a.Catalog, prepared); err != nil {
 		return nil, err
 	}
-	last, err := a.txns.Recover(ctx, prepared)
+	former, err := a.formerOutputsInDoubt(ctx, hint, prepared)
+	if err != nil {
+		return nil, err
+	}
+	last, err := a.txns.RecoverWith(ctx, prepared, former)
 	if err != nil {
 		return nil, fmt.Errorf("resolve the previous attempt's transactions: %w", err)
 	}

@@ -63,8 +63,12 @@ func (a *attempt) placeCut(ctx context.Context) error {
 		return err
 	}
 	at.WrittenBefore, err = job.Written(ctx, own)
-	if err != nil || at.Repair == nil {
+	if err != nil {
 		return err
+	}
+	at.WrittenBefore.Former = at.FormerOutputs.topics()
+	if at.Repair == nil {
+		return nil
 	}
 
 	if at.Repair.In(checkpoint.Replaying) && at.Repair.Starts == nil {

@@ -3,6 +3,7 @@ package restore
 import (
 	"context"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
@@ -53,6 +54,8 @@ type Resolver struct {
 	subtasks int
 	// revision caches ownRevision.
 	revision string
+	// overtaken counts the attempts that have ended with errOvertaken.
+	overtaken atomic.Int32
 }
 
 // Layout is the job as planned for the current topics.
@@ -107,6 +110,8 @@ type Point struct {
 	WrittenBefore *checkpoint.Written
 	// Transitions say which stored state each operator continues with.
 	Transitions []topology.Transition
+	// FormerOutputs is empty unless an edit has removed a topic while records were waiting for it.
+	FormerOutputs FormerOutputs
 	// FromSavepoint is true if Base has the state of the savepoint that the settings name.
 	FromSavepoint bool
 	// Claimed is the savepoint that the job deletes after its next checkpoint, or nil.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"io"
 	"log/slog"
-	"strings"
 	"testing"
 
 	"github.com/weirstream/weir/checkpoint"
@@ -14,14 +13,14 @@ import (
 )
 
 func TestOnlyAnEmptyQueueIsRemovedWithoutAFlag(t *testing.T) {
-	const script = flagTables + "INSERT INTO shops SELECT shop, amount FROM orders;"
+	const script = flagTables + "INSERT INTO shops SELECT shop, LAST_VALUE(amount) FROM orders GROUP BY shop;"
 	c := Checkpoint{&checkpoint.Manifest{
 		Plan: graphOfScript(t, "SET 'weir.order' = 'time';"+script).Blueprint().Text(),
 		States: []record.StateHandle{
-			{Operator: "shops-keyed-upsert-sorted.order", KeyGroups: []record.KeyGroup{0}, Blobs: []record.Blob{{}}},
+			{Operator: "shops-group.order", KeyGroups: []record.KeyGroup{0}, Blobs: []record.Blob{{}}},
 		},
 	}}
-	edited := strings.Replace(script, "'topic' = 'shops'", "'topic' = 'others'", 1)
+	const edited = flagTables + "INSERT INTO others SELECT shop, amount FROM orders;"
 	s := &settings.Settings{Graph: graphOfScript(t, edited), Logger: slog.New(slog.DiscardHandler)}
 	s.State.Dir = t.TempDir()
 

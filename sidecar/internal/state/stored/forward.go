@@ -29,9 +29,7 @@ func (e Entries) Forward(
 	keep func(record.InFlight, []byte) error,
 ) error {
 	files := &forwardedFiles{plan: plan, keep: keep}
-	walk := func(step string, visit func(verb.Entry) error) error {
-		return e.scan(ctx, s, step, func(entry statestore.Entry) error { return visit(verb.Entry(entry)) })
-	}
+	walk := e.Steps(ctx, s)
 	inFlight := func(wanted func(record.Channel) bool, visit func(record.Record, bool) error) error {
 		return e.overtaken.walk(ctx, plan, wanted, visit)
 	}
@@ -62,8 +60,19 @@ func (e Entries) tryForward(ctx context.Context, s *settings.Settings, list []to
 	if err != nil {
 		return err
 	}
+	list = slices.Clone(list)
 	plan.ChooseFeatures(list, func(topology.StateFeature) bool { return true })
+	for _, rows := range plan.FormerRows(list) { // no step of the plan has to process them
+		rows.Discard()
+	}
 	return e.Forward(ctx, s, plan, list, func(record.InFlight, []byte) error { return ctx.Err() })
+}
+
+// Steps returns a function that visits the entries of a stored step.
+func (e Entries) Steps(ctx context.Context, s *settings.Settings) func(string, func(verb.Entry) error) error {
+	return func(step string, visit func(verb.Entry) error) error {
+		return e.scan(ctx, s, step, func(entry statestore.Entry) error { return visit(verb.Entry(entry)) })
+	}
 }
 
 // scan is walkStep in a scratch directory of its own.

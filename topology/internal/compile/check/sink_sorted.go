@@ -27,6 +27,7 @@ func encodeBeforeSorting(g *dag.Graph) {
 
 		values := keyed.ValuesOf(new(in.Omission.Written(in.Shape)))
 		o.Order.State.Encoded = fmt.Sprintf("%s as %s, key format %q", values, k.FormatName(), k.Encoding.KeyFormat)
+		o.Order.State.Destination, o.Order.State.DeliveredTable = dag.DescribeDestination(k)
 	}
 }
 

@@ -60,3 +60,14 @@ func (r *Registry) DestinationKinds() []kind.Kind {
 
 // RegistryWithKind returns a registry that treats k as a built-in destination. It is for tests.
 func RegistryWithKind(k kind.Kind) *Registry { return &Registry{kinds: []kind.Kind{k}} }
+
+// DescribeDestination returns a place that is equal for sinks which may deliver to the same one. table is the exact
+// name of a PostgreSQL table with the formats of its topic, or empty. Neither holds a secret.
+func DescribeDestination(s *SinkNode) (place, table string) {
+	place, _ = DestinationOf(s)
+	if s.Postgres == nil {
+		return place, ""
+	}
+	name := s.Postgres.Table
+	return place + " " + name.Folded().Table, name.String() + " from " + s.FormatName() + "/" + s.Encoding.KeyFormat
+}

@@ -38,7 +38,7 @@ func NewPlan(
 	partitions = maps.Clone(partitions) // the plan may be laid out again
 	plan.SetLayout(func() {
 		p := planner{
-			graph: graph, partitions: partitions, written: written, layout: l, checks: checks, plan: plan,
+			graph: graph, partitions: partitions, written: maps.Clone(written), layout: l, checks: checks, plan: plan,
 			streams: map[string]*stream{}, edges: map[edgeKey]*stream{},
 		}
 		p.layOut()
@@ -57,6 +57,7 @@ func (p *planner) layOut() {
 	p.applyPace()
 	p.paceSteps()
 	p.watermarkEdge()
+	p.formerOutputs()
 	p.deadLetters()
 	if p.graph.LacksSecrets {
 		for i := range p.plan.Steps {

@@ -42,14 +42,19 @@ func inputName(k *dag.SinkNode, from string) string {
 
 // write moves one input of a sink to the writers of k.Topic, and encodes it.
 func (p *planner) write(name string, k *dag.SinkNode, in *dag.SinkInput, s *stream) {
-	output := p.output(k.Name, k.Topic, false)
 	s = p.move("sink "+name, s, p.routeTo(k.Topic))
 	if k.Encoding.NetChanges && !in.Shape.Table {
 		s = p.net(name, k, s)
 	}
-	s = p.encode(name, k, *in, s)
+	p.endAt(k.Name, k.Topic, p.encode(name, k, *in, s))
+}
+
+// endAt gives encoded records to the output of a topic, and returns its index. They must be at its writers.
+func (p *planner) endAt(sink, topic string, s *stream) int {
+	output := p.output(sink, topic, false)
 	p.connect(s, physical.Target{Kind: physical.ToOutput, Index: output})
-	p.refusable(k.Name, output, s)
+	p.refusable(sink, output, s)
+	return output
 }
 
 // encode adds the steps that give keys and values the form of the topic. Each of them is a step.Each.

@@ -2,6 +2,8 @@ package lower
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/record"
@@ -33,10 +35,25 @@ func (p *planner) sortedSink(k *dag.SinkNode, o *dag.OperatorNode) {
 	if a := k.Inputs[0].Attributes; a != nil && a.Repartitions() {
 		s.route = unrouted
 	}
-	output := p.output(k.Name, k.Topic, false)
-	s = p.move("sink "+k.Name, s, p.routeTo(k.Topic))
-	p.connect(s, physical.Target{Kind: physical.ToOutput, Index: output})
-	p.refusable(k.Name, output, s)
+	p.endAt(k.Name, k.Topic, p.move("sink "+k.Name, s, p.routeTo(k.Topic)))
+}
+
+// formerOutputs gives each former output a chain that only barriers and restored records reach. A record that
+// the topic refuses follows the on_error of its source, or the strictest one if that source is gone.
+func (p *planner) formerOutputs() {
+	policies := map[int32]dag.ErrorPolicy{}
+	for i, source := range p.nodes {
+		policies[int32(i)] = source.OnError
+		policies[physical.NoSource] = stricter(policies, physical.NoSource, source.OnError)
+	}
+
+	maps.Copy(p.written, p.plan.FormerOutputs())
+	for _, topic := range slices.Sorted(maps.Keys(p.plan.FormerOutputs())) {
+		name := "former output " + topic
+		s := p.edge(name, &stream{route: unrouted, policies: policies}, unrouted, p.chain(name))
+		output := p.endAt(topic, topic, s)
+		p.plan.Outputs[output].Former = true
+	}
 }
 
 func newUnwrapper(ctx dag.OperatorContext) (dag.Operator, error) {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -12,17 +13,18 @@ import (
 // A stage that sorts only for a sink holds finished records; see stage.State.Encoded. They are results of the
 // old pipeline, and need only their topic.
 
-// encodingOf returns stage.State.Encoded of a step, or "". o may be nil.
-func encodingOf(o *blueprint.OperatorBlueprint) string {
-	if o == nil || o.StateKind != stage.Order {
-		return ""
+// orderStateOf returns the state of a stage Order, or the zero value. o may be nil.
+func orderStateOf(o *blueprint.OperatorBlueprint) *stage.State {
+	if o != nil && o.StateKind == stage.Order {
+		state, _ := blueprint.StateOf(nil, o) // Compare reports the error
+		if s, ok := state.(*stage.State); ok {
+			return s
+		}
 	}
-	state, _ := blueprint.StateOf(nil, o) // Compare reports the error
-	if s, ok := state.(*stage.State); ok {
-		return s.Encoded
-	}
-	return ""
+	return new(stage.State)
 }
+
+func encodingOf(o *blueprint.OperatorBlueprint) string { return orderStateOf(o).Encoded }
 
 // sortsResults reports whether o is such a stage.
 func sortsResults(o *blueprint.OperatorBlueprint) bool { return encodingOf(o) != "" }
@@ -58,14 +60,68 @@ func (r *backlogRules) forwardResultsOf(t *Transition) {
 	switch {
 	case t.continues && topicOfResults(r.now, t.To) == topic, !t.continues && dropped:
 	case writtenTo(r.now, topic) != nil:
-		*t = Transition{From: t.From, To: t.To, Empty: true}
-		t.forwarded = &forwarding{step: t.From, topic: topic}
-		t.add("", verb.Migrated, false, "any waiting records are written first, as the old pipeline has made them")
-	case p.redirectsResults():
-		t.giveUp("its waiting records are encoded for the topic %s, which the pipeline no longer writes; "+
-			"to keep them, write both topics until those records have left", topic)
-		t.wasQueue = true
-	case t.continues:
+		t.forwardTo(topic)
+	case t.continues && !p.redirectsResults():
 		t.note("any records that wait for the topic " + topic + " go to the new topic")
+	case dropped:
+		t.giveUp("its waiting records are encoded for the topic %s, which the pipeline no longer writes", topic)
+	default:
+		r.forwardWithoutSink(t, topic)
 	}
+}
+
+// forwardWithoutSink saves the records for a topic that the pipeline has lost. Nothing delivers from there, so a
+// destination that continues with a new topic takes them over.
+func (r *backlogRules) forwardWithoutSink(t *Transition, topic string) {
+	heirs := r.sameDestination(t.From)
+	continues := len(heirs) > 0
+	if !continues {
+		heirs = r.graph.ReadingBack()
+	}
+	for _, k := range heirs {
+		if writtenTo(r.before, k.Topic) == nil && r.continuesDelivery(t.From, k) {
+			t.forwardTo(k.Topic)
+			t.note("they go to the new topic " + k.Topic)
+			return
+		}
+	}
+
+	if continues {
+		t.giveUp("its waiting records are encoded for the topic %s, so the destination of %s would lack them; "+
+			"to keep them, write both topics until those records have left", topic, heirs[0].Name)
+		t.wasQueue = true
+		return
+	}
+	t.forwardTo(topic)
+	t.note("they go to the former topic " + topic + ", but not on to a database or another destination; " +
+		"if another job continues with the same records, pass --drop-state=" + t.From + ", or both write them")
+	t.Changes[0].Warning = true
+}
+
+// sameDestination returns the sinks that may deliver to the place that a stored stage sorts for. Only the place of a
+// PostgreSQL sink has a name, so another sink must also have a new topic.
+func (r *backlogRules) sameDestination(step string) []*dag.SinkNode {
+	was := orderStateOf(r.before.Operator(step)).Destination
+	return slices.DeleteFunc(r.graph.ReadingBack(), func(k *dag.SinkNode) bool {
+		place, table := dag.DescribeDestination(k)
+		return place != was || table == "" && writtenTo(r.before, k.Topic) != nil
+	})
+}
+
+// continuesDelivery reports whether k writes the table of a stored stage, or sorts the same rows in the same encoding.
+func (r *backlogRules) continuesDelivery(step string, k *dag.SinkNode) bool {
+	was, is := r.before.Operator(step), r.now.Operator(k.From[0]+stepname.Order)
+	if _, table := dag.DescribeDestination(k); table != "" && table == orderStateOf(was).DeliveredTable {
+		return true
+	}
+
+	inputs := &paths{from: r.before, to: r.now, stopAtAggregates: true}
+	return encodingOf(was) == encodingOf(is) &&
+		inputs.sameInputs(r.before.Operator(stepname.Owner(step)).From, r.now.Operator(k.From[0]).From)
+}
+
+func (t *Transition) forwardTo(topic string) {
+	*t = Transition{From: t.From, To: t.To, Empty: true}
+	t.forwarded = &forwarding{step: t.From, topic: topic}
+	t.add("", verb.Migrated, false, "any waiting records are written first, as the old pipeline has made them")
 }

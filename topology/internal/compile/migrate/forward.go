@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -27,6 +28,8 @@ type forwarding struct {
 	step string
 	// topic gets them. It is empty for those of a lookup.
 	topic string
+	// former is nil unless the pipeline no longer writes that topic.
+	former *FormerRows
 	// unwrap and columns may be nil. They make a stored record an input of its target.
 	unwrap  func(*record.Record) error
 	columns *keyed.Reshaping
@@ -55,14 +58,20 @@ func Forward(
 		return 0, err
 	}
 
+	waiting, err := f.former.withoutReplaced(waiting, dir, sources)
+	if err != nil {
+		return 0, err
+	}
+
 	passage := physical.NewPassage(p, now, f.reject, emit)
-	err := f.drain(waiting, sources, func(batch []record.Record) error { return passage.Pass(entrances, batch) })
+	err = f.drain(waiting, sources, func(batch []record.Record) error { return passage.Pass(entrances, batch) })
 	return passage.Rejected, err
 }
 
 // prepare completes f for a plan. It returns the targets of the records, which count only without an obstacle.
 func (f *forwarding) prepare(p *physical.Plan) []physical.Target {
-	f.unwrap = func(r *record.Record) error { return stage.UnwrapEncoded(r, p.Groups) }
+	groups := cmp.Or(p.FormerOutputs()[f.topic], p.Groups) // the key groups need not fit a former output
+	f.unwrap = func(r *record.Record) error { return stage.UnwrapEncoded(r, groups) }
 	d, ok := p.Destination(physical.TopicPrefix + f.topic)
 	if !ok {
 		f.obstacle = "the new pipeline does not write " + f.topic

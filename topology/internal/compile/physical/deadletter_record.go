@@ -40,6 +40,9 @@ func (p *Plan) DeadLetter(name string, r *record.Record, cause error) record.Rec
 	dead := *r
 	dead.Key, dead.Value = slices.Clone(r.Key), slices.Clone(r.Value)
 	dead.Headers, dead.Side = nil, 0
+	if int(dead.Group) >= p.Groups { // a former output can have more partitions than the job has key groups
+		dead.Group = 0
+	}
 	for _, h := range record.PublicHeaders(r.Headers) {
 		dead.Headers = append(dead.Headers, record.Header{Key: slices.Clone(h.Key), Value: slices.Clone(h.Value)})
 	}

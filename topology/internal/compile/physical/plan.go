@@ -45,6 +45,8 @@ type Plan struct {
 	floors    blueprint.Floors
 	shortcuts dag.Shortcuts
 	layOut    func()
+	// formerOutputs has the number of partitions for each Output.Former.
+	formerOutputs map[string]int
 }
 
 // Source is a topic to read. Sources belong to chain 0. A pattern has one Source for each topic,
@@ -222,6 +224,8 @@ type Output struct {
 	Owner []int32
 	// DeadLetter is true if the output gets only rejected records.
 	DeadLetter bool
+	// Former is true if the pipeline no longer writes the topic. It gets only the records that were waiting for it.
+	Former bool
 	// Refusals has an entry for each chain that writes results here.
 	Refusals []Refusal
 }

@@ -1,6 +1,7 @@
 package physical
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -26,8 +27,23 @@ func (p *Plan) TakeShortcuts(list dag.Shortcuts) {
 		return
 	}
 
-	sources := p.Sources // the job may have changed their names and their starts
 	p.shortcuts = list
+	p.layOutAgain()
+}
+
+// FormerOutputs returns the number of partitions for each Output.Former.
+func (p *Plan) FormerOutputs() map[string]int { return p.formerOutputs }
+
+// SetFormerOutputs lays p out again with such outputs. It must be called before any step is built.
+func (p *Plan) SetFormerOutputs(partitions map[string]int) {
+	if !maps.Equal(partitions, p.formerOutputs) {
+		p.formerOutputs = partitions
+		p.layOutAgain()
+	}
+}
+
+func (p *Plan) layOutAgain() {
+	sources := p.Sources // the job may have changed their names and their starts
 	p.Sources, p.Chains, p.Steps, p.Edges, p.Outputs = nil, nil, nil, nil, nil
 	p.layOut()
 

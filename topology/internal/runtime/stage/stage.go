@@ -43,6 +43,9 @@ type State struct {
 	Borrowed bool `json:"borrowed,omitempty"`
 	// Encoded is set if the stage Order holds finished records for a topic. It describes how new ones are encoded.
 	Encoded string `json:"encoded,omitempty"`
+	// Destination and DeliveredTable are the results of dag.DescribeDestination for the sink of those records.
+	Destination    string `json:"destination,omitempty"`
+	DeliveredTable string `json:"delivered_table,omitempty"`
 }
 
 // Forgets reports whether rows leave the stage while its readers keep them.

@@ -1,0 +1,379 @@
+package sidecar_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar"
+	"github.com/weirstream/weir/statestore"
+	"github.com/weirstream/weir/tests/kafkatest"
+)
+
+const formerKeys, formerPartitions = 10, 3
+
+// formerBench is a job in which the versions 0 and 1 of each key wait for the topic former.
+type formerBench struct {
+	*bench
+	fake   *kafkatest.FakeCluster
+	former string
+	// source and sink are further options of those tables.
+	source, sink string
+}
+
+func newFormerBench(t *testing.T) *formerBench {
+	t.Parallel()
+	b := &formerBench{fake: kafkatest.Fake(t)}
+	b.bench = newBench(t, b.fake.Endpoint, statestore.Memory)
+	b.former = b.e.CreateTopic("former", formerPartitions, "cleanup.policy=compact", "max.message.bytes=2000")
+	return b
+}
+
+func (b *formerBench) writeTo(topic, column string) {
+	c, err := config.Parse("job.sql", fmt.Appendf(nil, `SET 'pipeline.name' = '%s'; SET 'weir.order' = 'time';
+CREATE TABLE s (k INT, v STRING, ts TIMESTAMP(3), WATERMARK FOR ts AS ts - INTERVAL '1' HOUR)
+  WITH ('connector' = 'kafka', 'format' = 'json', 'topic' = '%s', 'scan.startup.mode' = 'earliest-offset' %s);
+CREATE TABLE o (k INT PRIMARY KEY, %s STRING)
+  WITH ('connector' = 'upsert-kafka', 'key.format' = 'json', 'value.format' = 'json', 'topic' = '%s' %s);
+INSERT INTO o SELECT k, v FROM s`, b.settings.Job, b.in, b.source, column, topic, b.sink), nil)
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	b.settings.Graph, b.settings.Upserts = c.Graph, c.ScriptUpserts()
+}
+
+func (b *formerBench) edit() { b.writeTo(b.copies, "b") }
+
+func versionOf(k int, v, clock string) kafkatest.Record {
+	return keyedText(0, "", fmt.Sprintf(`{"k":%d,"v":%q,"ts":"2026-01-05 %s:00"}`, k, v, clock))
+}
+
+// leaveWaiting runs the old pipeline.
+func (b *formerBench) leaveWaiting(input ...kafkatest.Record) {
+	for k := range formerKeys {
+		input = append(input, versionOf(k, "1", "12:30"), versionOf(k, "0", "12:00"))
+	}
+	b.e.Produce(b.in, input...)
+	b.writeTo(b.former, "a")
+	b.start()
+	b.awaitManifest("all input", func(m *checkpoint.Manifest) bool {
+		return slices.ContainsFunc(m.Positions, func(p record.Position) bool { return p.Offset == int64(len(input)) })
+	})
+	b.stop()
+	b.wantVersions("", "")
+}
+
+// awaitRelease waits for an attempt that does not write the former topic.
+func (b *formerBench) awaitRelease(job *sidecar.Job) {
+	b.t.Helper()
+	b.e.Until("an attempt without the former output", func(context.Context) error {
+		if s := job.Status(); s.State != admin.Running || strings.Contains(fmt.Sprint(s.Outputs), b.former) ||
+			len(s.Outputs) == 0 {
+			return fmt.Errorf("the job is %s (%s), and writes %v", s.State, s.Reason, s.Outputs)
+		}
+		return nil
+	})
+}
+
+// runEdited runs the new pipeline. The warning about the former output must contain the given text, or be absent.
+func (b *formerBench) runEdited(warning string) {
+	b.t.Helper()
+	b.edit()
+	b.start()
+	b.awaitRelease(b.job)
+	b.wantWarned("former output", warning != "")
+	if warning != "" {
+		b.wantWarned(warning, true)
+	}
+	b.stop()
+}
+
+// wantVersions checks the history of key 0, and that of each other key.
+func (b *formerBench) wantVersions(ofFirst, ofOthers string) {
+	b.t.Helper()
+	got := map[string]string{}
+	for _, r := range b.e.ReadCommitted(b.former) {
+		_, version, _ := strings.Cut(string(r.Value), `"a":"`)
+		got[string(r.Key)] += strings.TrimSuffix(version, `"}`)
+		if r.Partition != int32(record.GroupOf(r.Key, formerPartitions)) {
+			b.t.Errorf("%s is in partition %d", r.Key, r.Partition)
+		}
+	}
+	for k, want := 0, ofFirst; k < formerKeys; k, want = k+1, ofOthers {
+		if got[fmt.Sprintf(`{"k":%d}`, k)] != want {
+			b.t.Fatalf("got %v, want %q for key %d", got, want, k)
+		}
+	}
+}
+
+func newerRow() kafkatest.Record {
+	const key = `{"k":0}`
+	r := keyedText(int32(record.GroupOf([]byte(key), formerPartitions)), key, `{"k":0,"a":"new"}`)
+	r.Time = time.Date(2026, 1, 5, 12, 45, 0, 0, time.UTC) // from a backlog
+	return r
+}
+
+func (b *formerBench) forkFrom(savepoint string) {
+	b.settings.Restore.Savepoint = b.settings.Job + "/" + savepoint
+	b.rename("-fork")
+	b.settings.Group += "-fork"
+}
+
+// hold delays the first request that matches. reached waits for it.
+func (b *formerBench) hold(matches func(kmsg.Request) bool) (reached, release func()) {
+	var taken atomic.Bool
+	held, release := context.WithCancel(b.t.Context())
+	b.fake.Control(func(r kmsg.Request) (kmsg.Response, error, bool) {
+		if matches(r) && !taken.Swap(true) {
+			b.fake.SleepControl(func() { <-held.Done() })
+		}
+		return nil, nil, false
+	})
+	return func() {
+		b.e.Until("the request", func(context.Context) error {
+			if !taken.Load() {
+				return errors.New("it has not come")
+			}
+			return nil
+		})
+	}, release
+}
+
+func TestAFormerOutputGetsItsWaitingRows(t *testing.T) {
+	t.Parallel()
+	for name, prepare := range map[string]func(*formerBench){
+		"grown":     func(b *formerBench) { b.e.AddPartitions(b.former, 7) },
+		"savepoint": func(b *formerBench) { b.settings.Restore.Savepoint = b.savepoint("last").Name },
+		"renamed job": func(b *formerBench) {
+			name := b.savepoint("older").Name
+			b.start()
+			b.awaitCommit()
+			b.stop()
+			b.forkFrom(name)
+		},
+		"aborted row": func(b *formerBench) { b.e.Transactional("other").Begin().Write(b.former, newerRow()).Abort() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newFormerBench(t)
+			b.leaveWaiting()
+			prepare(b)
+			b.runEdited("")
+			b.wantVersions("01", "01")
+			b.wantCopies()
+		})
+	}
+}
+
+func TestTwoInstancesWriteAFormerOutput(t *testing.T) {
+	b := newFormerBench(t)
+	g := newEnsemble(t, b.e, 2, 2)
+	b.bench = g.bench
+	b.leaveWaiting()
+	b.edit()
+	for _, m := range g.members {
+		m.settings.Graph = b.settings.Graph
+	}
+	g.startAll()
+	b.awaitRelease(g.role(admin.RoleWorker).job)
+	b.wantVersions("01", "01")
+}
+
+func TestACrashBeforeTheCommitOfAFormerOutput(t *testing.T) {
+	b := newFormerBench(t)
+	b.leaveWaiting()
+	var opened atomic.Bool
+	reached, release := b.hold(func(r kmsg.Request) bool { // the comparison before the manifest
+		if r.Key() == kmsg.AddPartitionsToTxn.Int16() {
+			opened.Store(true)
+		}
+		fetch, ok := r.(*kmsg.FetchRequest)
+		return ok && fetch.IsolationLevel == 0 && opened.Load()
+	})
+	b.edit()
+	b.start()
+	reached()
+	b.crash()
+	release()
+
+	b.runEdited("")
+	b.wantVersions("01", "01")
+	if n := len(b.e.ReadAll(b.former)); n < 4*formerKeys {
+		t.Errorf("the topic has %d records, so the crash has aborted none", n)
+	}
+}
+
+func TestACrashAfterTheCommitOfAFormerOutput(t *testing.T) {
+	b := newFormerBench(t)
+	b.leaveWaiting()
+	var committed atomic.Bool
+	reached, release := b.hold(func(r kmsg.Request) bool { // the check of the markers
+		if end, ok := r.(*kmsg.EndTxnRequest); ok && end.Commit {
+			committed.Store(true)
+		}
+		return committed.Load() && r.Key() == kmsg.InitProducerID.Int16()
+	})
+	b.edit()
+	b.start()
+	reached()
+	b.cancel()
+	release()
+	b.crash()
+
+	inspected, release := b.hold(func(r kmsg.Request) bool {
+		list, ok := r.(*kmsg.ListOffsetsRequest)
+		isFormer := func(t kmsg.ListOffsetsRequestTopic) bool { return t.Topic == b.former }
+		return ok && slices.ContainsFunc(list.Topics, isFormer)
+	})
+	release()
+	b.runEdited("")
+	inspected()
+	b.wantVersions("01", "01")
+}
+
+func TestAFormerOutputKeepsNewerRows(t *testing.T) {
+	t.Parallel()
+	for guarantee, transactions := range map[string]int{"ExactlyOnce": 2, "AtLeastOnce": 0} {
+		t.Run(guarantee, func(t *testing.T) {
+			b := newFormerBench(t)
+			b.settings.Checkpoint.Transactions = transactions
+			b.leaveWaiting()
+			b.e.Produce(b.former, newerRow())
+			b.runEdited("does not get 2 of")
+			b.wantVersions("new", "01")
+		})
+	}
+}
+
+func TestAFormerOutputKeepsARowThatComesAfterTheRestore(t *testing.T) {
+	b := newFormerBench(t)
+	b.leaveWaiting()
+	reached, release := b.hold(func(r kmsg.Request) bool {
+		add, ok := r.(*kmsg.AddPartitionsToTxnRequest)
+		return ok && strings.HasSuffix(add.TransactionalID, "-0")
+	})
+	b.edit()
+	b.start()
+	reached()
+	b.e.Produce(b.former, newerRow())
+	release()
+	b.awaitRelease(b.job)
+	b.stop()
+	b.wantVersions("new", "01")
+}
+
+// The job has written the versions 0 since the savepoint, and one that the savepoint lacks.
+func TestAFormerOutputGetsTheRestOfItsRows(t *testing.T) {
+	b := newFormerBench(t)
+	b.in = b.e.CreateTopic("single", 1)
+	b.leaveWaiting()
+	older := b.savepoint("older").Name
+	b.e.Produce(b.in, versionOf(0, "-", "12:10"), versionOf(formerKeys, "0", "13:15"))
+	b.start()
+	b.awaitManifest("the written rows", func(m *checkpoint.Manifest) bool { return len(m.Written.Producers) > 0 })
+	b.stop()
+	b.wantVersions("0-", "0")
+
+	b.settings.Restore.Replay = b.savepoint("last").Checkpoint
+	b.settings.Restore.Savepoint = older
+	b.runEdited("does not get 10 of")
+	b.wantVersions("0-1", "01")
+}
+
+func TestAFormerOutputWithABusyWriterStopsTheJob(t *testing.T) {
+	b := newFormerBench(t)
+	b.leaveWaiting()
+	var next atomic.Int32
+	b.fake.ControlKey(kmsg.AddPartitionsToTxn.Int16(), func(kmsg.Request) (kmsg.Response, error, bool) {
+		key := fmt.Sprintf(`{"k":%d}`, next.Add(1))
+		row := keyedText(int32(record.GroupOf([]byte(key), formerPartitions)), key, "{}")
+		b.fake.SleepControl(func() { b.e.Produce(b.former, row) })
+		return nil, nil, false
+	})
+	b.edit()
+	b.start()
+	var err error
+	b.fails(&err)
+	if !strings.Contains(err.Error(), "pause that writer") {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestAFormerOutputFollowsOnError(t *testing.T) {
+	b := newFormerBench(t)
+	b.leaveWaiting(versionOf(0, strings.Repeat("x", 3000), "12:15"))
+	b.edit()
+	b.start()
+	b.fails(new(*record.RefusedError))
+	b.wantVersions("", "")
+
+	b.source = fmt.Sprintf(", 'weir.on_error' = 'dead_letter', 'weir.dead_letter' = '%s'", b.counts)
+	b.runEdited("")
+	b.wantVersions("01", "01")
+	if n := len(b.e.ReadCommitted(b.counts)); n != 1 {
+		t.Errorf("got %d dead letters", n)
+	}
+}
+
+func TestAFormerOutputIsNotDelivered(t *testing.T) {
+	b := newFormerBench(t)
+	server := httptest.NewServer(http.NotFoundHandler())
+	defer server.Close()
+	b.sink = fmt.Sprintf(", 'weir.deliver.url' = '%s'", server.URL)
+	b.leaveWaiting()
+	b.sink, b.settings.Restore.DropState = "", []string{"deliver:" + b.former}
+	b.runEdited("(20), but its destination does not")
+	b.wantVersions("01", "01")
+}
+
+func TestTheRowsOfAFormerOutputCanBeDropped(t *testing.T) {
+	b := newFormerBench(t)
+	b.leaveWaiting()
+	b.settings.Restore.DropState = []string{"o-keyed-upsert-sorted.order"}
+	b.runEdited("")
+	b.wantVersions("", "")
+}
+
+func TestRowsThatAFormerOutputDoesNotNeedAreCounted(t *testing.T) {
+	t.Parallel()
+	for reason, prepare := range map[string]func(*formerBench){
+		"it was deleted": func(b *formerBench) {
+			b.e.DeleteTopic(b.former)
+			b.settings.Timeouts.Missing = 1
+		},
+		"it was recreated": func(b *formerBench) {
+			b.e.DeleteTopic(b.former)
+			b.e.CreateExactTopic(b.former, formerPartitions)
+		},
+		"the job": func(b *formerBench) {
+			name := b.savepoint("older").Name
+			b.start()
+			b.awaitCommit()
+			original, done := b.job, b.done
+			b.t.Cleanup(func() {
+				original.Stop()
+				<-done
+			})
+			b.forkFrom(name)
+		},
+	} {
+		t.Run(reason, func(t *testing.T) {
+			b := newFormerBench(t)
+			b.leaveWaiting()
+			prepare(b)
+			b.runEdited("20 of the records that waited in o-keyed-upsert-sorted.order, because " + reason)
+		})
+	}
+}

@@ -1,0 +1,165 @@
+package restore
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"errors"
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/base/sized"
+	"github.com/weirstream/weir/internal/base/spill"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/instance/statedir"
+)
+
+// Another writer may have taken a former output over. Its rows are newer than those that have waited. The restore
+// yields to the rows below formerOutput.seen, and CheckOrder covers the time from there to the commit.
+
+// locate notes where the checkpoint m left the topic, if that holds upserts. A job without transactions stores
+// neither fact, so it compares timestamps in the whole of a compacted topic.
+func (o *formerOutput) locate(ctx context.Context, cluster *kafka.Cluster, m *checkpoint.Manifest) error {
+	if m.Written != nil {
+		o.left = m.Written.Topic(o.was.Topic).Ends
+		return nil
+	}
+
+	const policy = "cleanup.policy"
+	all, err := cluster.TopicSettings(ctx, []string{o.was.Topic}, policy)
+	if strings.Contains(all[o.was.Topic][policy], "compact") {
+		o.left, o.leftAt = make([]int64, o.was.Partitions), m.Created
+	}
+	return err
+}
+
+// replacesUpTo returns the latest timestamp of a waiting row that r replaces.
+func (o *formerOutput) replacesUpTo(r *scan.Record) int64 {
+	hasAppendTime := r.Attrs.TimestampType() > 0
+	switch {
+	case slices.Contains(o.producers, r.ProducerID): // the job writes each key in the order of time
+		return r.Timestamp.UnixMilli()
+	case o.leftAt.IsZero():
+		return math.MaxInt64
+	case hasAppendTime && r.Timestamp.Before(o.leftAt):
+		return math.MinInt64
+	}
+	return r.Timestamp.UnixMilli() - 1
+}
+
+// ends returns the high watermark of each written partition.
+func (o *formerOutput) ends(ctx context.Context, cluster *kafka.Cluster) ([]int64, error) {
+	var partitions []kafka.TopicPartition
+	for p := range int32(o.was.Partitions) {
+		partitions = append(partitions, kafka.TopicPartition{Topic: o.was.Topic, Partition: p})
+	}
+
+	found, err := cluster.ListOffsets(ctx, partitions, kafka.Latest, kafka.ReadUncommitted)
+	offsets := make([]int64, len(partitions))
+	for p, offset := range found {
+		offsets[p.Partition] = offset
+	}
+	return offsets, err
+}
+
+func (o *formerOutput) cursor(client *scan.Client, from, to []int64) *scan.Cursor {
+	spans := make([]scan.Span, min(len(from), len(to)))
+	for p := range spans {
+		spans[p] = scan.Span{From: from[p], To: to[p]}
+	}
+	return client.Cursor(&scan.Topic{Name: o.was.Topic, ID: o.was.ID}, spans)
+}
+
+// visitLater is topology.FormerRows.Later. It waits for the open transactions of other writers.
+func (o *formerOutput) visitLater(
+	ctx context.Context, s *settings.Settings, visit func(*record.Record, int64) error,
+) error {
+	client, err := scan.Open(ctx, s.Kafka)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+
+	err = o.cursor(client, o.left, o.seen).Each(ctx, func(r *scan.Record) error {
+		return visit(&record.Record{Key: r.Key, Value: r.Value, Timestamp: r.Timestamp.UnixMilli()}, o.replacesUpTo(r))
+	})
+	if err != nil {
+		return wrapFormer(err, o.was.Topic, o.step)
+	}
+	return nil
+}
+
+// maxOvertaken limits the attempts that end with errOvertaken, because no output commits meanwhile.
+const maxOvertaken = 3
+
+var errOvertaken = errors.New("another writer has just written one of their keys, so the next attempt compares again")
+
+// CheckOrder fails if committing the transaction own would overwrite a row that another writer has added since
+// the restore. All writes of that transaction must be acknowledged.
+func (f FormerOutputs) CheckOrder(ctx context.Context, s *settings.Settings, own record.Identity) error {
+	for topic, o := range f {
+		if o.seen == nil {
+			continue
+		}
+		scratch, err := statedir.NewScratch(s)
+		if err != nil {
+			return err
+		}
+
+		writes := spill.NewSorter(scratch.Path(""))
+		if err = o.collectWrites(ctx, s, own, writes); err == nil {
+			err = checkWrites(writes)
+		}
+		if errors.Is(err, errOvertaken) && o.overtaken.Add(1) >= maxOvertaken {
+			err = formerOutputError("another writer keeps writing their keys; pause that writer until this job has started")
+		}
+		if err := errors.Join(err, scratch.Close()); err != nil {
+			return wrapFormer(err, topic, o.step)
+		}
+	}
+	return nil
+}
+
+// collectWrites sorts the records since the restore by key and offset. Only those of own get a value.
+func (o *formerOutput) collectWrites(
+	ctx context.Context, s *settings.Settings, own record.Identity, writes *spill.Sorter,
+) error {
+	client, err := scan.Open(ctx, s.Kafka)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	ends, err := o.ends(ctx, client.Cluster)
+	if err != nil {
+		return err
+	}
+
+	cursor := o.cursor(client, o.seen, ends)
+	cursor.Uncommitted = true
+	return cursor.Each(ctx, func(r *scan.Record) error {
+		item := spill.Item{Key: binary.BigEndian.AppendUint64(sized.Append(nil, r.Key), uint64(r.Offset))}
+		if r.ProducerID == own.ProducerID {
+			item.Value = []byte{1}
+		}
+		return writes.Add(item)
+	})
+}
+
+// checkWrites fails if an own record follows a foreign one with its key.
+func checkWrites(writes *spill.Sorter) error {
+	var foreign []byte
+	return writes.Drain(func(item spill.Item) error {
+		key, _, _ := sized.Cut(item.Key)
+		if len(item.Value) == 0 {
+			foreign = key
+		} else if foreign != nil && bytes.Equal(key, foreign) {
+			return errOvertaken
+		}
+		return nil
+	})
+}

@@ -1,0 +1,49 @@
+package txsink
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/record"
+)
+
+func (o Output) partitions() (list []kafka.TopicPartition) {
+	for p := range o.Partitions {
+		list = append(list, kafka.TopicPartition{Topic: o.Topic, Partition: p})
+	}
+	return list
+}
+
+func (t *Transactions) include(out Output) {
+	if !slices.Contains(t.topics(), out.Topic) {
+		t.opts.Outputs = append(slices.Clip(t.opts.Outputs), out)
+		t.partitions = slices.Concat(t.partitions, out.partitions())
+	}
+}
+
+// RecoverWith is Recover after an attempt that had further outputs. New transactions do not include those.
+func (t *Transactions) RecoverWith(ctx context.Context, prepared []Witness, further []Output) (*Witness, error) {
+	outputs, partitions := t.opts.Outputs, t.partitions
+	defer func() { t.opts.Outputs, t.partitions = outputs, partitions }()
+
+	for _, out := range further {
+		t.include(out)
+	}
+	return t.Recover(ctx, prepared)
+}
+
+// AddOutput adds a topic to all transactions, of which none may have begun. After Recover, it also writes the
+// markers that the topic has missed.
+func (t *Transactions) AddOutput(ctx context.Context, out Output, id record.TopicID) error {
+	ids := map[string]record.TopicID{out.Topic: id}
+	maps.Copy(ids, t.opts.TopicIDs)
+	t.opts.TopicIDs = ids
+	t.include(out)
+
+	if t.proved == nil {
+		return nil
+	}
+	return t.settleMarkers(ctx)
+}
