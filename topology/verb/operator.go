@@ -112,6 +112,8 @@ type Context struct {
 	NetColumns []string
 	// MarksMoves tells a built-in verb to mark each change whose old row continues under another key.
 	MarksMoves bool
+	// AwaitsReplacements tells a built-in verb to hold the result of a key while an outer join replaces its row.
+	AwaitsReplacements bool
 	// Cutoff tells a built-in verb with windows where its input is incomplete. It may be nil.
 	Cutoff *cutoff.Cutoff
 	// Prune returns the value of the record in Frame without the columns that nothing reads. It may be

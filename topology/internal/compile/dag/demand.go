@@ -68,6 +68,7 @@ func (g *Graph) Complete() {
 	g.placeOrder()
 	g.borrowRows()
 	g.findMoves()
+	g.findReplacements()
 	g.findOrderedStreams()
 	g.placeValidation()
 }

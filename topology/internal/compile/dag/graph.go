@@ -181,8 +181,9 @@ type OperatorNode struct {
 	NetColumns []string
 	// PrunedOutput, unless it is nil, is verb.Context.Output if no checkpoint can hold a result.
 	PrunedOutput *row.Schema
-	// MarksMoves is true for a top before a sink with AwaitsMoves.
-	MarksMoves bool
+	// MarksMoves is true for a top before a sink with AwaitsMoves, and for a join before an operator with
+	// AwaitsReplacements, which is that of verb.Context.
+	MarksMoves, AwaitsReplacements bool
 }
 
 // SinkView is a topic to write.

@@ -89,10 +89,11 @@ type StepSetup struct {
 	NetColumns []string
 	// PrunedOutput is that of the OperatorNode.
 	PrunedOutput *row.Schema
-	// MarksMoves is verb.Context.MarksMoves.
-	MarksMoves bool
-	Lookup     func(key []byte) []byte
-	LookupKeys func() []string
+	// MarksMoves and AwaitsReplacements are those of verb.Context.
+	MarksMoves         bool
+	AwaitsReplacements bool
+	Lookup             func(key []byte) []byte
+	LookupKeys         func() []string
 }
 
 // validator returns the validator of a step that runs its expressions in f, or nil if it needs none.

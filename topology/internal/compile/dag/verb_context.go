@@ -27,6 +27,7 @@ func (o *OperatorNode) Build(ctx OperatorContext) (Operator, error) {
 	}
 	c.Cutoff = ctx.Cutoffs[o.Name]
 	c.OldRows, c.MarksMoves = o.Lends(), ctx.setup.MarksMoves
+	c.AwaitsReplacements = ctx.setup.AwaitsReplacements
 	c.Validator = func() *step.Validator {
 		validates = true
 		return validator()

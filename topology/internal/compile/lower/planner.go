@@ -314,8 +314,10 @@ func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step 
 			}
 		})
 	}
-	if o.MarksMoves {
-		st.New = dag.Configure(st.New, func(setup *dag.StepSetup) { setup.MarksMoves = true })
+	if o.MarksMoves || o.AwaitsReplacements {
+		st.New = dag.Configure(st.New, func(setup *dag.StepSetup) {
+			setup.MarksMoves, setup.AwaitsReplacements = o.MarksMoves, o.AwaitsReplacements
+		})
 	}
 	switch {
 	case o.ExpandsTable():

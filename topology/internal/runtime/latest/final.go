@@ -47,6 +47,10 @@ func (o *operator) Timer(c *keyed.Call, _ []byte) error {
 
 // end makes the result of the key final, and removes the key.
 func (o *operator) end(c *keyed.Call, stored []byte) (err error) {
+	if err := o.replacing.release(c); err != nil {
+		return err
+	}
+
 	// Release 23b9540 may find this record in a checkpoint, and takes it for the same row again.
 	final := c.Blank()
 	if final.Value, err = o.form.Result(c, stored); err != nil {

@@ -36,7 +36,8 @@ type operator struct {
 	rows  rows
 	saved savedPlaces
 	// shared has the keys that have changed lately, and have several rows.
-	shared map[string]sharedKey
+	shared    map[string]sharedKey
+	replacing replacements
 }
 
 type sharedKey struct {
@@ -48,6 +49,7 @@ type sharedKey struct {
 // New returns the operator of a verb with verb.Compiled.MakesTable. table has verb.CompositeKeys.
 func New(ctx *verb.Context, table verb.Table, form Form) (_ verb.Operator, err error) {
 	o := &operator{ctx: ctx, form: form, rows: rows{tree: btree.New(table)}, shared: map[string]sharedKey{}}
+	o.replacing = replacements{byKey: map[string]*replacement{}, sources: ctx.Sources}
 	if o.saved, err = openSaved(ctx); err != nil {
 		return nil, err
 	}
@@ -73,6 +75,10 @@ func (o *operator) Ahead(records []record.Record) int {
 // Record implements keyed.Handler.
 func (o *operator) Record(c *keyed.Call, r *record.Record) error {
 	o.rows.group, o.rows.key = c.Group, c.Key
+	awaited, err := o.track(r)
+	if err != nil {
+		return step.Fatal(err)
+	}
 	if err := o.apply(c, r); err != nil {
 		return step.Fatal(err)
 	}
@@ -96,7 +102,7 @@ func (o *operator) Record(c *keyed.Call, r *record.Record) error {
 			return step.Fatal(err)
 		}
 	}
-	c.Pass(result)
+	o.replacing.pass(c, r, result, awaited)
 
 	switch {
 	case stored == nil:
@@ -167,6 +173,10 @@ func (o *operator) watch(r *record.Record, several bool) {
 // Barrier implements verb.Operator. It counts a key at its second barrier, because the first one may
 // have overtaken the deletion of the other row.
 func (o *operator) Barrier(n record.CheckpointID, b *record.Batch) (more bool, err error) {
+	if more, err := o.replacing.releasePart(b); more || err != nil {
+		return more, err
+	}
+
 	for key, s := range o.shared {
 		if !s.pastBarrier {
 			o.shared[key] = sharedKey{example: s.example, pastBarrier: true}

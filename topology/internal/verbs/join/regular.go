@@ -111,7 +111,7 @@ func (h *regularJoin) replace(c *keyed.Call, r *record.Record) error {
 
 // finish revises the result that h.row has alone, and stores the row.
 func (h *regularJoin) finish(c *keyed.Call, r *record.Record) error {
-	if err := h.emitAlone(c, &h.row, h.old.Value != nil && h.standsAlone(r.Side, h.old.matches)); err != nil {
+	if err := h.reviseAlone(c); err != nil {
 		return err
 	}
 	if h.TTL[r.Side] > 0 && h.old.Value == nil {
@@ -275,10 +275,13 @@ func (h *regularJoin) meet(c *keyed.Call) error {
 	}
 
 	h.delayRest(c)
-	switch {
-	case was && is:
+	if was && is {
 		return h.emitPair(c, &h.row, &h.other)
-	case was: // a result is deleted before the one that replaces it is added
+	}
+
+	h.part = h.partOfPair(c, was)
+	defer h.endPart()
+	if was { // a result is deleted before the one that replaces it is added
 		h.row.matches--
 		h.deletePair(c, &h.row, &h.other)
 		return h.recount(c, h.other.matches-1)

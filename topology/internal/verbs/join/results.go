@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
@@ -31,7 +32,9 @@ type results struct {
 	*output
 	// cause is the record of the call, with the key that expressions see.
 	cause record.Record
-	buf   []byte
+	// part is the mark of the next results.
+	part change.Part
+	buf  []byte
 }
 
 // emitPair emits the result of two rows that match.
@@ -85,6 +88,9 @@ func (o *results) emitAlone(c *keyed.Call, row *storedRow, had bool) (err error)
 // put emits a row of the resulting table, or a tombstone. other may be nil.
 func (o *results) put(c *keyed.Call, row, other *storedRow, value []byte) {
 	c.PassAs(o.key(c, row, other), value)
+	if o.ctx.MarksMoves {
+		o.part.Mark(c.LastResult())
+	}
 }
 
 // forget declares a row of the resulting table final. other may be nil.

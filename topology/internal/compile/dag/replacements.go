@@ -1,0 +1,48 @@
+package dag
+
+import "slices"
+
+// findReplacements sets AwaitsReplacements for each operator that gives the results of regular joins the key
+// of a sink, and MarksMoves for those joins. A table with event time merges the two changes itself.
+func (g *Graph) findReplacements() {
+	urgent := g.urgentTables()
+	joins := map[string][]string{}
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		var upstream []string
+		for _, input := range o.Inputs() {
+			upstream = Union(upstream, joins[input])
+		}
+
+		o.AwaitsReplacements = o.Compiled.Traits.LatestWins && len(upstream) > 0 && !urgent[o.Name]
+		switch {
+		case o.AwaitsReplacements:
+			for _, name := range upstream {
+				g.Operator(name).MarksMoves = true
+			}
+		case !o.Out.Table || o.Out.Timed:
+		case o.Op == Join && o.Compiled.TwoInputs != nil && o.Compiled.TwoInputs.ByPair:
+			joins[o.Name] = Union(upstream, []string{o.Name})
+		case o.Op == Join, o.PassesTable():
+			joins[o.Name] = upstream
+		}
+	}
+}
+
+// urgentTables returns the tables whose changes must not wait for a barrier. A reader with state may depend
+// on their times. In a shared topic, a delayed tombstone could delete the row of another input.
+func (g *Graph) urgentTables() map[string]bool {
+	urgent := map[string]bool{}
+	for i := range g.Sinks {
+		for _, input := range g.Sinks[i].From {
+			urgent[input] = urgent[input] || g.HasOtherWriters(&g.Sinks[i])
+		}
+	}
+	for i := range slices.Backward(g.Operators) {
+		o := &g.Operators[i]
+		for _, input := range o.Inputs() {
+			urgent[input] = urgent[input] || urgent[o.Name] || !o.PassesTable() || !o.Out.Table
+		}
+	}
+	return urgent
+}

@@ -1,0 +1,208 @@
+package latest
+
+import (
+	"encoding/binary"
+	"maps"
+	"slices"
+
+	"github.com/cespare/xxhash/v2"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+)
+
+// An outer join inserts an unmatched row, deletes it, and inserts a pair. The pair can arrive before,
+// between or after the other two changes. With only one half of the replacement, the key may have no
+// row, or the unmatched row may displace the pair. The operator holds such a result until the other half comes.
+//
+// That half may never come, because a filter can drop it. A barrier therefore releases all results, and no
+// checkpoint has one. The stored rows do not depend on any of this.
+
+const (
+	// maxHeldBytes limits the memory of replacements. Beyond it, results pass at once.
+	maxHeldBytes = 8 << 20
+	// replacementBytes is the memory of a replacement without its key and its result.
+	replacementBytes = 128
+	// releasedRecords is the most that one call of Barrier emits.
+	releasedRecords = 1024
+)
+
+// replacements has the keys whose row is being replaced.
+type replacements struct {
+	byKey map[string]*replacement
+	bytes int
+	// releasing has the keys that the current barrier has yet to release.
+	releasing []string
+	sources   []string
+}
+
+type replacement struct {
+	// surplus is the sum of the causes of the inserted halves, minus that of the deleted ones. Halves of
+	// different replacements thus do not complete each other. It is 0 if only a follower has come.
+	surplus uint64
+	group   record.KeyGroup
+	// held is the last result as keyed.AppendRecord writes it, or nil if the readers have that result.
+	held []byte
+}
+
+// track returns the replacement for which the result of r must wait, or nil. Call it before r is applied.
+func (o *operator) track(r *record.Record) (*replacement, error) {
+	if !o.ctx.AwaitsReplacements {
+		return nil, nil
+	}
+	part, open := change.PartOf(r), o.replacing.byKey[string(r.Key)]
+	if part == change.NoPart && open == nil || r.Partition == change.ScannedPartition {
+		return nil, nil
+	}
+
+	added, err := addedRows(r)
+	if err != nil {
+		return nil, err
+	}
+	if added == 0 {
+		return open.ifHeld(), nil
+	}
+
+	isFirst := false
+	if open == nil {
+		if isFirst, err = o.isFirstRow(added); err != nil || part == change.Follower && !isFirst {
+			return nil, err
+		}
+		open = o.replacing.begin(r.Key, o.rows.group)
+	}
+	if part == change.Half {
+		open = o.replacing.count(r.Key, open, uint64(added)*causeOf(r))
+	}
+	if isFirst {
+		return nil, nil
+	}
+	return open, nil
+}
+
+// causeOf returns a hash of the input record that has caused r.
+func causeOf(r *record.Record) uint64 {
+	var place [16]byte
+	binary.BigEndian.PutUint32(place[:], uint32(r.Source))
+	binary.BigEndian.PutUint32(place[4:], uint32(r.Partition))
+	binary.BigEndian.PutUint64(place[8:], uint64(r.Offset))
+	return xxhash.Sum64(place[:])
+}
+
+// addedRows returns 1 for an insertion, -1 for a deletion, and 0 for any other change.
+func addedRows(r *record.Record) (int, error) {
+	before, after, err := change.Rows(r.Value)
+	switch {
+	case change.IsFinal(r.Value), (before == nil) == (after == nil):
+		return 0, err
+	case before == nil:
+		return 1, nil
+	}
+	return -1, nil
+}
+
+func (o *operator) isFirstRow(added int) (bool, error) {
+	if added < 0 {
+		return false, nil
+	}
+	stored, _, err := o.rows.last()
+	return stored == nil, err
+}
+
+// ifHeld returns p if it has a result. p may be nil.
+func (p *replacement) ifHeld() *replacement {
+	if p == nil || p.held == nil {
+		return nil
+	}
+	return p
+}
+
+// begin returns nil if the memory is full.
+func (s *replacements) begin(key []byte, group record.KeyGroup) *replacement {
+	if s.bytes >= maxHeldBytes {
+		return nil
+	}
+	p := &replacement{group: group}
+	s.byKey[string(key)] = p
+	s.bytes += replacementBytes + len(key)
+	return p
+}
+
+// count adds a half to p, which may be nil. It returns nil if that completes p.
+func (s *replacements) count(key []byte, p *replacement, half uint64) *replacement {
+	if p == nil {
+		return nil
+	}
+	p.surplus += half
+	if p.surplus != 0 {
+		return p
+	}
+	s.remove(string(key), p)
+	return nil
+}
+
+func (s *replacements) remove(key string, p *replacement) {
+	s.bytes -= replacementBytes + len(key) + len(p.held)
+	delete(s.byKey, key)
+}
+
+func (s *replacements) hold(p *replacement, result []byte) {
+	s.bytes += len(result) - len(p.held)
+	p.held = result
+}
+
+// pass emits the result of r, or holds it for awaited, which may be nil. Either drops an earlier result.
+func (s *replacements) pass(c *keyed.Call, r *record.Record, result []byte, awaited *replacement) {
+	if awaited != nil && s.bytes+len(result) < maxHeldBytes {
+		held := *r
+		held.Value, held.Side = result, 0
+		s.hold(awaited, keyed.AppendRecord(make([]byte, 0, replacementBytes+len(result)), &held, s.sources))
+		return
+	}
+
+	if p := s.byKey[string(c.Key)]; p != nil {
+		s.hold(p, nil)
+	}
+	c.Pass(result)
+}
+
+// take removes the result from p.
+func (s *replacements) take(key []byte, p *replacement) (record.Record, error) {
+	r, err := keyed.ReadRecord(p.held, s.sources)
+	r.Key, r.Group = key, p.group
+	s.hold(p, nil)
+	return r, err
+}
+
+// release emits the held result of the call's key, if it has one.
+func (s *replacements) release(c *keyed.Call) error {
+	p := s.byKey[string(c.Key)].ifHeld()
+	if p == nil {
+		return nil
+	}
+	r, err := s.take(c.Key, p)
+	c.EmitRecord(r)
+	return err
+}
+
+// releasePart ends some replacements, and appends their results to b.
+func (s *replacements) releasePart(b *record.Batch) (more bool, err error) {
+	if len(s.releasing) == 0 {
+		s.releasing = slices.Sorted(maps.Keys(s.byKey))
+	}
+
+	for len(s.releasing) > 0 && len(b.Records) < releasedRecords {
+		key := s.releasing[0]
+		s.releasing = s.releasing[1:]
+		p := s.byKey[key]
+		if p.held != nil {
+			r, err := s.take([]byte(key), p)
+			if err != nil {
+				return false, err
+			}
+			b.Records = append(b.Records, r)
+		}
+		s.remove(key, p)
+	}
+	return len(s.releasing) > 0, nil
+}

@@ -1,0 +1,40 @@
+package join
+
+import (
+	"github.com/weirstream/weir/topology/internal/runtime/change"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+)
+
+// partOfPair returns the mark for the insertion or deletion of the pair with h.other, before either is counted.
+func (h *regularJoin) partOfPair(c *keyed.Call, deleted bool) change.Part {
+	own, other := h.row.tree.side(), h.other.tree.side()
+	edge := uint64(flag(deleted, 1)) // the count before the first pair comes, or before the last one goes
+	switch {
+	case h.updatesOuterRow() && h.row.matches == edge:
+		return change.Half
+	case !h.keepsUnmatched(other):
+	case h.other.matches == edge:
+		return change.Half
+	case !deleted && (c.Time <= h.other.since || h.OfTable[own] && !h.OfTable[other]):
+		return change.Follower // any other pair is dated after the unmatched row, and wins in every order
+	}
+	return change.NoPart
+}
+
+// updatesOuterRow reports whether both versions of the call's row have a result, with or without a match.
+func (h *regularJoin) updatesOuterRow() bool {
+	return h.old.Value != nil && h.row.Value != nil && h.keepsUnmatched(h.row.tree.side())
+}
+
+// reviseAlone revises the result that h.row has alone.
+func (h *regularJoin) reviseAlone(c *keyed.Call) error {
+	side := h.row.tree.side()
+	had := h.old.Value != nil && h.standsAlone(side, h.old.matches)
+	if h.updatesOuterRow() && had != h.standsAlone(side, h.row.matches) {
+		h.part = change.Half
+		defer h.endPart()
+	}
+	return h.emitAlone(c, &h.row, had)
+}
+
+func (h *regularJoin) endPart() { h.part = change.NoPart }
