@@ -9,7 +9,8 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-func TestAKeyInAFormerNotationGetsNoTombstone(t *testing.T) {
+// correctKeys returns the corrections of a topic with the former keys, after a replay with one row.
+func correctKeys(t *testing.T, replayed string, former ...string) ([]record.Record, *partition) {
 	m := &model{t: t}
 	o := Options{Replays: true, Outputs: []Output{{
 		Correction: checkpoint.Correction{From: []int64{0}, To: []int64{2}}, Use: topology.TopicUse{DecodesKeys: true},
@@ -17,7 +18,7 @@ func TestAKeyInAFormerNotationGetsNoTombstone(t *testing.T) {
 	}}}
 	c, err := New(o)
 	m.must(err)
-	_, err = c.Admit(0, []record.Record{{Key: []byte(`{"id":7}`), Value: []byte("new")}})
+	_, err = c.Admit(0, []record.Record{{Key: []byte(replayed), Value: []byte("new")}})
 	m.must(err)
 	m.must(c.Barrier(1))
 
@@ -25,16 +26,33 @@ func TestAKeyInAFormerNotationGetsNoTombstone(t *testing.T) {
 	c, err = New(o)
 	m.must(err)
 	p := c.partitions[0]
-	for _, key := range []string{`7`, `{"id":8}`} {
+	for _, key := range former {
 		m.must(p.compareSince(&record.Record{Key: []byte(key), Value: []byte("old")}, false))
 	}
 	var out record.Batch
 	for p.Pending > 0 {
 		m.must(p.sweep(&out))
 	}
+	return out.Records, p
+}
 
+func TestTheTombstoneOfARespelledKeyHasAHeader(t *testing.T) {
+	for _, c := range []struct{ is, was, gone string }{{"7", "007", "8"}, {"007", "7", "008"}} {
+		corrections, _ := correctKeys(t, c.is, c.was, c.gone)
+		headers := map[string]int{}
+		for _, r := range corrections {
+			headers[string(r.Key)] = len(r.Headers)
+		}
+		if want := map[string]int{c.is: 0, c.was: 1, c.gone: 0}; !maps.Equal(headers, want) {
+			t.Errorf("the keys have %v headers, want %v", headers, want)
+		}
+	}
+}
+
+func TestAKeyInAFormerNotationGetsNoTombstone(t *testing.T) {
+	corrections, p := correctKeys(t, `{"id":7}`, `7`, `{"id":8}`)
 	written := rows{}
-	for _, r := range out.Records {
+	for _, r := range corrections {
 		written[string(r.Key)] = string(r.Value)
 	}
 	if !maps.Equal(written, rows{`{"id":7}`: "new", `{"id":8}`: ""}) || p.Foreign != 1 {
