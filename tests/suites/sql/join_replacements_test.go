@@ -126,6 +126,29 @@ func TestTheRecordsOfARowWhoseMatchChanges(t *testing.T) {
 	}
 }
 
+func TestARowThatGetsAnotherMatchHasNoTombstone(t *testing.T) {
+	for _, on := range []string{"a.n = b.n", "a.id = b.id AND a.n BETWEEN b.n AND b.n + 0"} {
+		o := sharedOptions(t, insertInto("x", unmatchedIsZero+"stock a LEFT JOIN rates b ON "+on), nil)
+		o.Random, o.Subtasks = rand.New(rand.NewPCG(1, 0)), 3
+		job, err := offline.Start(o)
+		must(t, err)
+		for n := 1; n < 5; n++ {
+			sharedRow{"rates", 0, n, n, sharedClock}.sendTo(t, job)
+		}
+
+		for i := range 40 {
+			must(t, job.Commit(t.Context()))
+			n := o.Random.IntN(5)
+			sharedRow{"stock", 0, 0, n, sharedClock + i}.sendTo(t, job)
+			must(t, job.Commit(t.Context()))
+			wantCompacted(t, job, "x", map[string]string{`{"k":0}`: fmt.Sprintf(`{"n":%d}`, n)})
+		}
+		if got := histories(job)[`{"k":0}`]; strings.Contains(got, "T") {
+			t.Errorf("with %s, the records are %s", on, got)
+		}
+	}
+}
+
 func TestACheckpointHasTheTombstonesOfAllFilteredMatches(t *testing.T) {
 	job := startShared(t, insertInto("x", leftJoined+" WHERE COALESCE(b.n, 0) < 1"), nil)
 	for i, topic := range []string{"live", "delayed"} {

@@ -66,7 +66,8 @@ func (o *operator) track(r *record.Record) (*replacement, error) {
 
 	isFirst := false
 	if open == nil {
-		if isFirst, err = o.isFirstRow(added); err != nil || part == change.Follower && !isFirst {
+		isFirst, err = o.isFirstRow(added)
+		if err != nil || part == change.Follower && !isFirst {
 			return nil, err
 		}
 		open = o.replacing.begin(r.Key, o.rows.group)

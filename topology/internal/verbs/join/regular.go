@@ -88,6 +88,7 @@ func (h *regularJoin) Record(c *keyed.Call, r *record.Record) error {
 	if e.final {
 		return h.markFinal(c)
 	}
+	h.markMove(r, &e)
 	return h.replace(c, r)
 }
 

@@ -1,6 +1,7 @@
 package join
 
 import (
+	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/change"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
@@ -10,7 +11,7 @@ func (h *regularJoin) partOfPair(c *keyed.Call, deleted bool) change.Part {
 	own, other := h.row.tree.side(), h.other.tree.side()
 	edge := uint64(flag(deleted, 1)) // the count before the first pair comes, or before the last one goes
 	switch {
-	case h.updatesOuterRow() && h.row.matches == edge:
+	case h.updatesOuterRow(): // a pair may also replace another
 		return change.Half
 	case !h.keepsUnmatched(other):
 	case h.other.matches == edge:
@@ -19,6 +20,13 @@ func (h *regularJoin) partOfPair(c *keyed.Call, deleted bool) change.Part {
 		return change.Follower // any other pair is dated after the unmatched row, and wins in every order
 	}
 	return change.NoPart
+}
+
+// markMove marks a record by which an outer row leaves one join key or enters another. Its results inherit that.
+func (h *regularJoin) markMove(r *record.Record, e *envelope) {
+	if e.moved && h.ctx.MarksMoves && h.keepsUnmatched(r.Side) {
+		change.Half.Mark(r)
+	}
 }
 
 // updatesOuterRow reports whether both versions of the call's row have a result, with or without a match.
