@@ -163,12 +163,16 @@ func (t *tableScan) noteKey(key []byte) {
 }
 
 // respelled returns the headers for the tombstone of a key.
-func (t *tableScan) respelled(key []byte, guard backfill.Guard) []record.Header {
+func (t *tableScan) respelled(key []byte, guard backfill.Guard) (headers []record.Header) {
 	if guard.Respelled == notation.NoValues {
 		return nil
 	}
+	rows, suspect := t.spelling, guard.Respelled
 	if _, inTopic, retired := backfill.CutRetired(key); retired { // its parts are not those of the table's keys
-		return new(notation.Spelling).Headers(inTopic, notation.NoValues)
+		key, rows, suspect = inTopic, nil, notation.NoValues
 	}
-	return t.spelling.Headers(key, guard.Respelled)
+	for _, value := range rows.Respelled(key, suspect) {
+		headers = append(headers, record.Header{Key: []byte(notation.RespelledHeader), Value: value})
+	}
+	return headers
 }

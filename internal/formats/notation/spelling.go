@@ -8,7 +8,6 @@ import (
 	"unicode"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
-	"github.com/weirstream/weir/record"
 )
 
 // RespelledHeader is the header of a tombstone whose key has a value that the new rows may spell differently.
@@ -54,9 +53,6 @@ func (s styles) isEmpty() bool {
 	return s.Frame.isEmpty() || s.Width.isEmpty() || s.Scale.isEmpty() || s.Case.isEmpty()
 }
 
-// unpadded is assumed for a part of which no value is known.
-var unpadded = styles{Frame: span{0, math.MaxUint32}, Scale: span{0, math.MaxUint32}, Case: span{0, 1}}
-
 // Add narrows s to the styles of a key.
 func (s *Spelling) Add(key []byte) {
 	eachPart(key, func(i int, value []byte, _ bool) { s.narrow(i, stylesOf(value)) })
@@ -66,6 +62,23 @@ func (s *Spelling) Add(key []byte) {
 func (s *Spelling) Merge(other Spelling) {
 	for i := range other {
 		s.narrow(i, other[i])
+	}
+}
+
+// AllowMixed drops each demand that neither the keys of s nor the former ones agree on. Times have two
+// offsets in a year, for example, although nothing has respelled them.
+func (s *Spelling) AllowMixed(former Spelling) {
+	allow := func(is *span, was span) {
+		if is.isEmpty() && was.isEmpty() {
+			*is = span{0, math.MaxUint32}
+		}
+	}
+	for i := range min(len(*s), len(former)) {
+		is, was := &(*s)[i], former[i]
+		allow(&is.Frame, was.Frame)
+		allow(&is.Width, was.Width)
+		allow(&is.Scale, was.Scale)
+		allow(&is.Case, was.Case)
 	}
 }
 
@@ -88,26 +101,28 @@ const (
 	AllValues
 )
 
-// Headers returns a RespelledHeader for each value of a deleted key that the keys of s may spell differently.
-func (s *Spelling) Headers(key []byte, suspect Suspicion) (headers []record.Header) {
+// Respelled returns the values of a deleted key that the keys of s may spell differently.
+func (s *Spelling) Respelled(key []byte, suspect Suspicion) (values [][]byte) {
 	eachPart(key, func(i int, value []byte, quoted bool) {
 		var rows styles
 		if i < len(*s) {
 			rows = (*s)[i]
 		}
-		if mayDiffer(rows, stylesOf(value), suspect == AllValues || suspect == Strings && quoted) {
-			headers = append(headers, record.Header{Key: []byte(RespelledHeader), Value: bytes.Clone(value)})
+		if mayDiffer(rows, stylesOf(value), suspect, quoted) {
+			values = append(values, bytes.Clone(value))
 		}
 	})
-	return headers
+	return values
 }
 
-func mayDiffer(rows, deleted styles, suspected bool) bool {
+func mayDiffer(rows, deleted styles, suspect Suspicion, quoted bool) bool {
+	suspected := suspect == AllValues || suspect == Strings && quoted
 	switch (styles{}) {
 	case deleted:
 		return false
 	case rows:
-		return suspected || unpadded.and(deleted).isEmpty()
+		hasZerosOrCapitals := deleted.Scale[0] > 0 || deleted.Case[0] > 0
+		return suspected || deleted.Width[0] > 0 || suspect != NoValues && hasZerosOrCapitals
 	}
 	common := rows.and(deleted)
 	return common.isEmpty() || suspected && common != rows

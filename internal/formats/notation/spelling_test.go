@@ -7,7 +7,7 @@ func isRespelled(deleted string, suspect Suspicion, rows ...string) bool {
 	for _, key := range rows {
 		s.Add([]byte(key))
 	}
-	return s.Headers([]byte(deleted), suspect) != nil
+	return s.Respelled([]byte(deleted), suspect) != nil
 }
 
 func TestEachOtherSpellingOfAValueIsFound(t *testing.T) {
@@ -39,7 +39,7 @@ func TestOtherRowsTellTheSpelling(t *testing.T) {
 		{"7", AllValues, []string{"123", "8"}, false}, {"7", NoValues, []string{"123", "045"}, true},
 		{"007", AllValues, []string{"123", "045"}, false}, {"1.50", NoValues, []string{"1.25", "2.00"}, false},
 		{"7", NoValues, nil, false}, {"007", NoValues, nil, true}, {"ann", AllValues, []string{"007"}, false},
-		{`[7]`, Strings, nil, false}, {`["7"]`, Strings, nil, true},
+		{`[7]`, Strings, nil, false}, {`["7"]`, Strings, nil, true}, {"7.0", Strings, nil, true},
 	} {
 		if got := isRespelled(c.deleted, c.suspect, c.rows...); got != c.want {
 			t.Errorf("%+v: got %t", c, got)

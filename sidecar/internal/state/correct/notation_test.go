@@ -2,6 +2,8 @@ package correct
 
 import (
 	"maps"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/weirstream/weir/checkpoint"
@@ -9,7 +11,7 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// correctKeys returns the corrections of a topic with the former keys, after a replay with one row.
+// correctKeys returns the corrections of a topic with the former keys, after a replay with a row for each word.
 func correctKeys(t *testing.T, replayed string, former ...string) ([]record.Record, *partition) {
 	m := &model{t: t}
 	o := Options{Replays: true, Outputs: []Output{{
@@ -18,8 +20,10 @@ func correctKeys(t *testing.T, replayed string, former ...string) ([]record.Reco
 	}}}
 	c, err := New(o)
 	m.must(err)
-	_, err = c.Admit(0, []record.Record{{Key: []byte(replayed), Value: []byte("new")}})
-	m.must(err)
+	for key := range strings.FieldsSeq(replayed) {
+		_, err = c.Admit(0, []record.Record{{Key: []byte(key), Value: []byte("new")}})
+		m.must(err)
+	}
 	m.must(c.Barrier(1))
 
 	o.Replays = false
@@ -46,6 +50,14 @@ func TestTheTombstoneOfARespelledKeyHasAHeader(t *testing.T) {
 		if want := map[string]int{c.is: 0, c.was: 1, c.gone: 0}; !maps.Equal(headers, want) {
 			t.Errorf("the keys have %v headers, want %v", headers, want)
 		}
+	}
+}
+
+func TestKeysThatHaveAlwaysHadTwoSpellingsAreDeleted(t *testing.T) {
+	const kept = "2026-01-01T00:00:00+01:00 2026-07-01T00:00:00.120+02:00"
+	corrections, p := correctKeys(t, kept, strings.Fields(kept+" 2026-01-02T00:00:00+01:00")...)
+	if p.Deleted != 1 || slices.ContainsFunc(corrections, func(r record.Record) bool { return len(r.Headers) > 0 }) {
+		t.Errorf("got %+v, want one tombstone and no header", corrections)
 	}
 }
 

@@ -36,6 +36,8 @@ type progress struct {
 	// Notations and Spelling are those of the replay's rows, if the readers of the topic decode its keys.
 	Notations notation.Set      `json:"notations,omitempty"`
 	Spelling  notation.Spelling `json:"spelling,omitempty"`
+	// Former is the spelling of the keys that were written since the savepoint.
+	Former notation.Spelling `json:"former,omitempty"`
 }
 
 func openPartition(t *topic, number int32) (*partition, error) {

@@ -120,18 +120,23 @@ func (t *topic) hasOtherNotation(key []byte) (other bool) {
 }
 
 // respelled returns the headers for the tombstone of a key that the replay has not touched.
-func (t *topic) respelled(key []byte) []record.Header {
+func (t *topic) respelled(key []byte) (headers []record.Header) {
 	if !t.Use.DecodesKeys {
 		return nil
 	}
 
-	var rows notation.Spelling
+	var rows, former notation.Spelling
 	for _, p := range t.partitions {
 		if p != nil {
 			rows.Merge(p.Spelling)
+			former.Merge(p.Former)
 		}
 	}
-	return rows.Headers(key, notation.NoValues)
+	rows.AllowMixed(former)
+	for _, value := range rows.Respelled(key, notation.NoValues) {
+		headers = append(headers, record.Header{Key: []byte(notation.RespelledHeader), Value: value})
+	}
+	return headers
 }
 
 // isHome reports whether the sink may write a key to p. A reader would apply a tombstone in another

@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/notation"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/record"
 )
 
 func testRespelledKeys(t *testing.T, db database) {
@@ -24,7 +25,9 @@ func testRespelledKeys(t *testing.T, db database) {
 	spelling.Add([]byte(current))
 	for _, key := range former {
 		d.add(key, "-")
-		d.log[len(d.log)-1].Headers = spelling.Headers([]byte(key), notation.Strings)
+		for _, value := range spelling.Respelled([]byte(key), notation.Strings) {
+			d.log[len(d.log)-1].Headers = []record.Header{{Key: []byte(notation.RespelledHeader), Value: value}}
+		}
 		d.succeeds()
 	}
 	wantRows(t, db, "SELECT concat_ws('|', a, b, n) FROM t", "1|7|2")
