@@ -106,8 +106,8 @@ func (e *expiring) timeOf(c *keyed.Call, r *record.Record) (int64, error) {
 	switch {
 	case e.deadline != nil:
 		return e.deadline.Last(r)
-	case e.ctx.Timed:
-		return c.Time, nil
+	case e.ctx.Timed, c.Carried():
+		return c.UsedAt(c.Time), nil
 	case r.Timestamp < 0:
 		return expiry.Undated, nil
 	}

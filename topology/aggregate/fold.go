@@ -115,10 +115,20 @@ func (f *fold) Apply(b *record.Batch, r *record.Record) (bool, error) {
 
 // read evaluates the arguments of a record.
 func (f *fold) read(r *record.Record) (err error) {
-	if f.onlyCounts {
-		return nil
+	var skipped accumulate.Skipped
+	if len(r.Headers) > 0 {
+		skipped = accumulate.CutSkipped(r)
 	}
-	if f.args, err = f.arguments.Eval(r); err == nil {
+
+	switch {
+	case f.onlyCounts:
+		return nil
+	case skipped != nil:
+		f.args, err = f.arguments.EvalExcept(r, skipped)
+	default:
+		f.args, err = f.arguments.Eval(r)
+	}
+	if err == nil {
 		f.room = f.accumulators.FirstTails(f.args)
 	}
 	return err

@@ -150,18 +150,16 @@ func backlogEdits(source, order string) map[string]backlogEdit {
 		edits["no stage"] = backlogEdit{
 			text: read, replace: append([]string{readerWithTTL, "", extraSink, "", source, "", order, ""}, widen...),
 		}
-		edits["new column"] = backlogEdit{text: read, replace: readWide, refusal: "lack the field x"}
+		edits["new column"] = backlogEdit{text: read, replace: readWide}
 		edits["sorted"] = backlogEdit{text: unique, replace: []string{order, ""}, stream: true}
 		return edits
 	}
 
-	edits["new column"] = backlogEdit{text: totals, replace: readWide, refusal: "lack the field x"}
+	edits["new column"] = backlogEdit{text: totals, replace: readWide}
 	edits["other unit"] = backlogEdit{
 		text: totals, replace: []string{"int(n)", "int(n) + 1", "sum(n)", "sum(n - 1)"}, refusal: "misread",
 	}
-	edits["other clock"] = backlogEdit{
-		text: totals, replace: []string{"json", "json" + timedSource}, refusal: "another clock",
-	}
+	edits["other clock"] = backlogEdit{text: totals, replace: []string{"json", "json" + timedSource}}
 	return edits
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
+	"github.com/weirstream/weir/topology/internal/runtime/pace"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -22,12 +23,14 @@ type backlogRules struct {
 	before, now *blueprint.Blueprint
 	graph       *dag.Graph
 	list        []Transition
+	// stored is that of the comparison.
+	stored *blueprint.Blueprint
 	// bypassed has the reason against the records of a stored operator that a reader would miss or repeat.
 	bypassed map[string]string
 }
 
-func keepBacklogs(before, now *blueprint.Blueprint, list []Transition) {
-	r := backlogRules{before: before, now: now, graph: blueprint.GraphOf(now), list: list}
+func (c *comparison) keepBacklogs() {
+	r := backlogRules{before: c.before, now: c.now, graph: blueprint.GraphOf(c.now), list: c.list, stored: c.stored}
 	if r.graph != nil {
 		r.convertQueues()
 		r.forwardResults()
@@ -89,6 +92,10 @@ func (r *backlogRules) orderStage(t *Transition) {
 	if t.To == "" || r.successor(stepname.Owner(t.From)) == nil {
 		return
 	}
+	misfits := len(t.Losses())+len(t.Nulls()) > 0
+	if misfits && !r.before.Operator(t.From).Copied && r.refillStage(t) {
+		return
+	}
 
 	switch losses := t.Losses(); {
 	case !t.Empty:
@@ -129,23 +136,57 @@ func (r *backlogRules) judge(from, to *Transition) *waitingRecords {
 	} else if showsNoStoredRow(r.now, is) { // its migration converts the records
 		_, w.obstacle = r.fit(was, is, stored, input)
 	}
-
-	redated := func(source string) bool {
-		return slices.Contains(stored.Dated, source) != slices.Contains(input.Dated, source) &&
-			blueprint.Reaches(r.now, source, o.Inputs()) && !r.continuesKafkaTime(source)
+	if isBacklog {
+		r.matchFields(w, to, stored, input)
 	}
+
+	w.carried = r.usesTimes(o) && r.getsOtherClock(was, o, stored, input)
 	switch {
-	case r.usesTimes(o) && slices.ContainsFunc(sourcesOf(r.before, was.Name), redated):
+	case w.carried && !(isBacklog && r.canCarry(was, o)):
 		w.obstacle = "their times are those of another clock"
 	case drains && o.Out.Timed && r.hasOrderedReader(o.Name):
 		w.obstacle = "the watermark could overtake their results"
 	}
 
 	w.obstacle = cmp.Or(w.obstacle, r.bypassed[stepname.Owner(to.From)])
-	if w.obstacle == "" && w.columns == nil && !w.moves {
+	if w.obstacle == "" && !w.rewrites() && !w.moves && !w.carried {
 		return nil
 	}
 	return w
+}
+
+// getsOtherClock reports whether the stored records of a step and the input of o have different clocks.
+func (r *backlogRules) getsOtherClock(
+	was *blueprint.OperatorBlueprint, o *dag.OperatorNode, stored, input blueprint.Backlog,
+) bool {
+	return slices.ContainsFunc(sourcesOf(r.before, was.Name), func(source string) bool {
+		return slices.Contains(stored.Dated, source) != slices.Contains(input.Dated, source) &&
+			blueprint.Reaches(r.now, source, o.Inputs()) && !r.continuesKafkaTime(source)
+	})
+}
+
+// canCarry reports whether o and its readers can take the records of a backlog before all others; see
+// keyed.Carrier. No reader may need their event times, or still await earlier results of the stored step.
+func (r *backlogRules) canCarry(was *blueprint.OperatorBlueprint, o *dag.OperatorNode) bool {
+	owner := stepname.Owner(was.Name)
+	if r.followsUnsortedJoin(o) || r.hasOrderedReader(o.Name) && waitsBehind(r.graph.Verbs, r.before, owner) {
+		return false
+	}
+
+	return !slices.ContainsFunc(r.graph.Operators, func(reader dag.OperatorNode) bool {
+		strict := !reader.Compiled.Traits.Pace.Flexible || comparesTimes(r.now, r.now.Operator(reader.Name))
+		needsTimes := reader.Closes() || strict && waitsForWatermark(&reader)
+		awaits := r.before.InFlight && reader.Keyed && reader.Name != o.Name
+		return (needsTimes || awaits) && blueprint.Reaches(r.now, o.Name, []string{reader.Name})
+	})
+}
+
+// followsUnsortedJoin reports whether o reads the pairs of a join that stores a backlog on arrival. A pair
+// has the later time of its rows, which is unknown if those have different clocks.
+func (r *backlogRules) followsUnsortedJoin(o *dag.OperatorNode) bool {
+	return slices.ContainsFunc(r.graph.Operators, func(join dag.OperatorNode) bool {
+		return join.Compiled.Traits.Pace.Order == pace.Any && blueprint.Reaches(r.now, join.Name, o.Inputs())
+	})
 }
 
 // continuesKafkaTime reports whether a source gains event time, and counts its Kafka timestamps until the
@@ -168,9 +209,12 @@ func (r *backlogRules) usesTimes(o *dag.OperatorNode) bool {
 // hasOrderedReader reports whether the results of an operator wait for the watermark in another one.
 func (r *backlogRules) hasOrderedReader(operator string) bool {
 	return slices.ContainsFunc(r.graph.Operators, func(o dag.OperatorNode) bool {
-		waits := o.Keyed && o.In.Timed && !o.Compiled.Arrival && !o.Pace.Immediate
-		return (waits || o.Closes()) && blueprint.Reaches(r.now, operator, o.Inputs())
+		return (waitsForWatermark(&o) || o.Closes()) && blueprint.Reaches(r.now, operator, o.Inputs())
 	})
+}
+
+func waitsForWatermark(o *dag.OperatorNode) bool {
+	return o.Keyed && o.In.Timed && !o.Compiled.Arrival && !o.Pace.Immediate
 }
 
 // describesInput reports whether the other rules count on records in the state of a step.

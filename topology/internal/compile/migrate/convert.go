@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/internal/runtime/tables"
 	"github.com/weirstream/weir/topology/verb"
@@ -47,6 +48,9 @@ func (t *Transition) Converter(from, to int, stored, now time.Time) *Converter {
 		maps.Copy(c.shared, c.migration.Initial)
 	}
 	c.migration = t.waiting.before(c.migration)
+	if t.waiting.isCarried() || slices.ContainsFunc(t.inherited, (*waitingRecords).isCarried) {
+		c.regroupers[keyed.QueueTable().Name] = keyed.Carrier(to)
+	}
 	if t.marking != stage.KeepMarks {
 		c.marker = stage.NewMarker(t.marking)
 	}

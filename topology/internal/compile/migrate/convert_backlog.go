@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -17,6 +18,12 @@ type waitingRecords struct {
 	changes bool
 	// moves is true if the records need a new queue, because the restore drops theirs.
 	moves bool
+	// carried is true if their source gets another clock.
+	carried bool
+	// accumulators is accumulate.Fields.Match for an aggregate that has changed. precede is true if its
+	// new accumulators skip all records, and not only those that an earlier edit has marked.
+	accumulators []int
+	precede      bool
 }
 
 // backlogError means that an edit needs a checkpoint in which no record waits for a TTL. A graceful
@@ -37,9 +44,11 @@ func (w *waitingRecords) mayRefuse() bool {
 	return w != nil && (w.obstacle != "" || w.columns != nil && len(w.columns.Checked) > 0)
 }
 
+func (w *waitingRecords) isCarried() bool { return w != nil && w.carried && w.obstacle == "" }
+
 // before returns m with the conversion of the records that stay in their queue. w may be nil.
 func (w *waitingRecords) before(m verb.Migration) verb.Migration {
-	if w == nil || w.columns == nil || w.moves {
+	if w == nil || !w.rewrites() || w.moves {
 		return m
 	}
 	if m.Value == nil {
@@ -48,7 +57,14 @@ func (w *waitingRecords) before(m verb.Migration) verb.Migration {
 	return chain(keyed.Rewrite(w.rewrite).Migration(nil), m)
 }
 
+func (w *waitingRecords) rewrites() bool { return w.columns != nil || w.accumulators != nil }
+
 func (w *waitingRecords) rewrite(r *record.Record) ([]byte, error) {
+	if w.accumulators != nil {
+		if skipped := accumulate.CutSkipped(r); skipped != nil || w.precede {
+			r.Headers = append(r.Headers, skipped.HeaderAfter(w.accumulators))
+		}
+	}
 	if w.columns == nil {
 		return r.Value, nil
 	}

@@ -18,7 +18,7 @@ func (c *comparison) recompute() {
 	c.addRemovals()
 	continueShortcuts(c.before, c.now, c.list)
 	c.list = withSortedCopies(c.before, c.now, c.list)
-	keepBacklogs(c.before, c.now, c.list)
+	c.keepBacklogs()
 }
 
 // addRemovals adds a transition for each stored step that no step continues.

@@ -57,8 +57,17 @@ func (a *Arguments) Eval(r *record.Record) ([]row.Value, error) {
 	if a.typed != nil && a.typed.block.Run() {
 		return a.fromRegisters()
 	}
+	return a.evalEach(nil)
+}
+
+// evalEach is the general path of Eval, for the record in the frame.
+func (a *Arguments) evalEach(skipped Skipped) ([]row.Value, error) {
 	for i := range a.columns {
 		c := &a.columns[i]
+		if skipped.has(i) {
+			a.values[i] = row.Value{}
+			continue
+		}
 		if c.Argument == nil {
 			a.values[i] = row.OfBool(true)
 			continue

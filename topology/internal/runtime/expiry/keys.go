@@ -102,6 +102,9 @@ func (k *Keys) Renew(c *keyed.Call, at int64) (expired bool, err error) {
 		return false, nil
 	}
 
+	if k.deadline == nil {
+		at = c.UsedAt(at)
+	}
 	now := min(at, record.MaxTime)
 	last, found, err := k.lastUse(c)
 	if err != nil {

@@ -39,6 +39,8 @@ type backlog struct {
 	ties    ties
 	// end is the greatest place of a record that waits because it was not live.
 	end int64
+	// carrying is true while the queue may have carried records.
+	carrying bool
 }
 
 func newBacklog(o *Operator) (*backlog, error) {
@@ -49,6 +51,7 @@ func newBacklog(o *Operator) (*backlog, error) {
 		return b, nil
 	}
 
+	b.carrying = true
 	err := o.queue.Visit(isRecord, b.restore)
 	if errors.Is(err, errWasOrdered) {
 		b.waiting.forget(b.waiting.count)
@@ -74,10 +77,17 @@ func (b *backlog) restore(it queue.Item) error {
 
 // admit queues the record of the call, or reports that the handler may take it now.
 func (b *backlog) admit(c *Call, r *record.Record) (now bool, err error) {
-	if c.Skewed() {
+	switch {
+	case c.Carried():
+		return false, b.admitCarried(r)
+	case c.Skewed():
 		return b.admitSkewed(c, r)
 	}
+	return b.admitByTime(c, r)
+}
 
+// admitByTime is admit for a record whose time can be compared with the others.
+func (b *backlog) admitByTime(c *Call, r *record.Record) (now bool, err error) {
 	front, place := &b.op.watermark.Front, r.Due()
 	if place == unplaced || b.live.isFuture(place, front) {
 		place = b.inPresent(r, b.live.present())
@@ -251,6 +261,10 @@ func (b *backlog) overtake(before int64) (moved bool, err error) {
 
 // holdBack returns the watermark behind the waiting records.
 func (b *backlog) holdBack(w record.Watermark) record.Watermark {
+	b.carrying = b.carrying && b.op.queue.Next() <= carriedPlace
+	if b.carrying { // no live record may overtake them in a later step
+		w.Front.Current = record.NoTime
+	}
 	if b.waiting.count == 0 {
 		b.live.endBacklog()
 		b.end = record.NoTime

@@ -41,7 +41,7 @@ func (c *Call) stamp(timestamp, due int64) *record.Stamp {
 		return o.stamps.New(due, o.origin)
 	case o.ctx.Timed && due > timestamp: // the verb behind an order stage may read the due time
 		return o.stamps.New(due, nil)
-	case o.ctx.Pace.TTL > 0 && due != timestamp:
+	case o.ctx.Pace.TTL > 0 && due != timestamp, due == carriedDue:
 		return o.stamps.New(due, nil)
 	}
 	return nil

@@ -48,6 +48,9 @@ func (o *Operator) catchUp(b *record.Batch, records []record.Record) error {
 // arriveOrdered buffers a record of an Ordered operator, unless it bypasses the queue.
 func (o *Operator) arriveOrdered(r *record.Record) error {
 	c := &o.call
+	if c.Carried() {
+		return o.buffer(r, carriedPlace, o.arrivalOrder(r))
+	}
 	if o.bypass.active {
 		c.inOrder = true
 		if o.opts.NewValues {

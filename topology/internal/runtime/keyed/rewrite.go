@@ -19,7 +19,8 @@ type Reshaper interface {
 	Reshape(inputs []*Reshaping) verb.Migration
 }
 
-// Rewrite returns the new value of a stored record, which has no key and is not a tombstone.
+// Rewrite returns the new value of a stored record, which has no key and is not a tombstone. It may
+// also give r other internal headers, in a new slice.
 type Rewrite func(r *record.Record) ([]byte, error)
 
 // Records returns the Rewrite for records that hold rows or, with changes, the changes of a table.
@@ -45,19 +46,25 @@ func (f Rewrite) Redate(at int64, other func(verb.Entry) ([]byte, error)) verb.M
 		if _, order := it.Parts(); err != nil || !isRecord(order) {
 			return value, err
 		}
-
-		d := reader{rest: value}
-		d.progress()
-		d.source()
-		head := value[:len(value)-len(d.rest)]
-		var numbers [6]int64
-		rest := d.rest[readVarints(&numbers, d.rest):] // f.item has checked them
-		shift := max(numbers[0], at) - numbers[0]
-		numbers[0], numbers[1] = numbers[0]+shift, numbers[1]-shift
-
-		var encoded [len(numbers) * binary.MaxVarintLen64]byte
-		return slices.Concat(head, encoded[:putVarints(encoded[:], &numbers)], rest), nil
+		return withTimes(value, func(t *Times) { t.Event = max(t.Event, at) }), nil
 	}, other)
+}
+
+// withTimes returns the value of a queued record with edited times. That value must be valid.
+func withTimes(value []byte, edit func(*Times)) []byte {
+	d := reader{rest: value}
+	d.progress()
+	d.source()
+	head := value[:len(value)-len(d.rest)]
+	var numbers [6]int64
+	rest := d.rest[readVarints(&numbers, d.rest):]
+
+	times := Times{Event: numbers[0], Due: numbers[0] + numbers[1]}
+	edit(&times)
+	numbers[0], numbers[1] = times.Event, times.Due-times.Event
+
+	var encoded [len(numbers) * binary.MaxVarintLen64]byte
+	return slices.Concat(head, encoded[:putVarints(encoded[:], &numbers)], rest)
 }
 
 // Rewind returns the migration that gives a cursor to each record whose call was resumed. A timer of
@@ -121,6 +128,12 @@ func (f Rewrite) Stored(stored []byte, start int) ([]byte, error) {
 		return stored, err
 	}
 	head := stored[:len(stored)-len(appendOptional(nil, r.Value))]
+	original := r
 	value, err := f(&r)
+	if slices.ContainsFunc(r.Headers, record.Header.Internal) {
+		d := reader{rest: stored[start:]}
+		original.Source, original.Headers, original.Value = 0, r.Headers, value
+		return AppendRecord(slices.Clip(stored[:start]), &original, []string{string(d.source())}), err
+	}
 	return appendOptional(slices.Clip(head), value), err
 }

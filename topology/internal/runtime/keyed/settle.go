@@ -114,6 +114,8 @@ func (o *Operator) progress(w record.Watermark, more bool) record.Watermark {
 func (c *Call) begin(r *record.Record) {
 	c.Time, c.due = r.Due(), record.NoTime
 	switch {
+	case c.Time == carriedDue:
+		c.Time = r.Timestamp
 	case c.Time == record.Initial && !c.op.ctx.Timed:
 		c.Time, c.due = r.Timestamp, record.Initial
 	case c.Time < r.Timestamp && c.Time > record.Initial && c.op.ctx.Pace.TTL > 0:
@@ -134,6 +136,9 @@ func (c *Call) SetDue(t int64) { c.due = t }
 
 // resultDue returns the due time of a result that would have the given one.
 func (c *Call) resultDue(due int64) int64 {
+	if c.Carried() {
+		return carriedDue
+	}
 	if c.due != record.NoTime {
 		due = c.due
 	}

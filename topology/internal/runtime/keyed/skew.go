@@ -43,6 +43,9 @@ func (c *Call) WithinOnOtherClock(t, span int64) bool {
 
 // Elapsed returns the time up to which a record of the time t shows that TTLs have run.
 func (c *Call) Elapsed(t int64) int64 {
+	if c.Carried() {
+		return record.Beginning
+	}
 	if !c.Skewed() {
 		return t
 	}

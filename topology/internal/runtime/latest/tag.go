@@ -86,9 +86,9 @@ func (t tag) version(c *keyed.Call, r *record.Record, was Version) Version {
 	case r.Partition == change.ScannedPartition:
 		return ScannedVersion(r)
 	case t.time == 0:
-		return v
+		return v.Of(c)
 	case was.sameTime(v.At(t.time)):
 		return was
 	}
-	return v.At(t.time).Capped(c)
+	return v.At(t.time).Capped(c).Of(c)
 }

@@ -49,6 +49,14 @@ func (v Version) Capped(c *keyed.Call) Version {
 	return v
 }
 
+// Of returns v as the version of the call's record, which may be from before a change of the clock.
+func (v Version) Of(c *keyed.Call) Version {
+	if c.Carried() {
+		return v.Aged()
+	}
+	return v
+}
+
 // Header returns the internal header with which a scanned row keeps its version.
 func (v Version) Header(b *record.Batch) record.Header {
 	value := append(b.Alloc(len(record.InternalPrefix) + versionBytes)[:0], record.InternalPrefix...)

@@ -20,6 +20,10 @@ func (h *rows) ascend(c *keyed.Call, r *record.Record, s *storedRow) {
 	if !h.ascends || c.Time < record.MinTime {
 		return
 	}
+	if c.Carried() { // so are the earlier changes that still wait
+		s.changed = lastChange{}
+		return
+	}
 
 	due := r.Due()
 	if h.ofSource && s.changed.known { // only the first row of a key is record.Initial

@@ -39,7 +39,7 @@ const (
 	movedFlag
 	nullPartFlag
 	finalFlag
-	// redatedFlag marks a row or a waiting record that has its time from State.RestartTTL.
+	// redatedFlag marks a row or a waiting record that has its time from State.RestartTTL or Call.UsedAt.
 	redatedFlag
 )
 

@@ -89,7 +89,7 @@ func (h *regularJoin) skipExpired(c *keyed.Call) (bool, error) {
 			now = min(now, c.Estimate())
 		}
 		if ttl == 0 || other.since+ttl >= now {
-			return !c.Skewed() && h.expiredBefore(other), nil
+			return !c.Skewed() && !c.Carried() && h.expiredBefore(other), nil
 		}
 		if h.ctx.Pace.Sorts && !h.OfTable[h.row.tree.side()] { // a record with an earlier time may still meet it
 			return true, nil

@@ -146,6 +146,8 @@ func (h *regularJoin) loadVersions(c *keyed.Call, r *record.Record, name treeNam
 	h.row = h.old
 	h.row.half, h.row.wrapped, h.row.since = e.own(), r.Value, max(c.Time, r.Timestamp)
 	switch {
+	case c.Carried():
+		h.row.wrapped, h.row.since = markRedated(r.Value), c.UsedAt(c.Time)
 	case h.row.isRedated() && !h.Ordered: // its due time is that of the former clock
 		c.SetDue(h.row.since)
 	case h.ctx.Pace.Sorts && c.Time > record.Initial: // a record from the future counts at c.Time
@@ -259,7 +261,8 @@ func (h *regularJoin) scan(
 
 // meet revises the pair with h.other.
 func (h *regularJoin) meet(c *keyed.Call) error {
-	if h.rests(&h.other) && c.Time > h.other.since+h.FinalTTL[verb.Left] { // the right side may be behind
+	// The right side may be behind.
+	if h.rests(&h.other) && !c.Carried() && c.Time > h.other.since+h.FinalTTL[verb.Left] {
 		return h.noteStale(c)
 	}
 	if skip, err := h.skipExpired(c); err != nil || skip {

@@ -123,7 +123,7 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 
 func (h *handler) process(c *keyed.Call, r *record.Record) (err error) {
 	defer step.Recover(&err)
-	now, waited := max(c.Time, h.head.time), h.head.waiting
+	now, waited := max(c.UsedAt(c.Time), h.head.time), h.head.waiting
 	if err := h.prepare(c, now); err != nil {
 		return err
 	}

@@ -1,0 +1,71 @@
+package migrate
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Records that wait for an aggregate over a stream may not fit its new accumulators. They then count as
+// records from before the edit, which only the accumulators that continue take; see accumulate.Skipped.
+
+// matchFields completes w for the step of to, and lifts the obstacle of fit where that rule applies.
+func (r *backlogRules) matchFields(w *waitingRecords, to *Transition, stored, input blueprint.Backlog) {
+	was, is := r.before.Operator(stepname.Owner(to.From)), r.now.Operator(stepname.Owner(to.To))
+	if was.State == nil || is.State == nil {
+		return
+	}
+
+	were, are := blueprint.Accumulators(was), blueprint.Accumulators(is)
+	sources := are.Match(were)
+	if !slices.Equal(were, are) {
+		w.accumulators = sources
+	}
+
+	columns, converts := keyed.NewReshaping(stored.Values, input.Values)
+	if w.obstacle == "" || !converts || !r.keepsCalls(was, is, sources) {
+		return
+	}
+	if columns.Changes() {
+		if r.graph.Operator(is.Name).NeededColumns(verb.Left).Names() == nil { // a call takes whole rows
+			return
+		}
+		w.columns = columns
+	}
+	w.obstacle, w.accumulators, w.precede = "", sources, true
+}
+
+// keepsCalls reports whether each accumulator that continues reads a stored record as it did before.
+func (r *backlogRules) keepsCalls(was, is *blueprint.OperatorBlueprint, sources []int) bool {
+	were := blueprint.Accumulators(r.stored.Operator(was.Name))
+	for i, field := range blueprint.Accumulators(is) {
+		if sources[i] >= 0 && !were[sources[i]].SameCall(field) {
+			return false
+		}
+	}
+	return true
+}
+
+// refillStage moves the records of a stage Order into a new queue of that stage, if they can count as
+// records from before the edit. It reports whether they can.
+func (r *backlogRules) refillStage(t *Transition) bool {
+	stored, _ := blueprint.BacklogIn(r.before, t.From)
+	w := cmp.Or(r.judge(t, t), &waitingRecords{step: t.source()})
+	if w.obstacle != "" {
+		return false
+	}
+
+	w.obstacle, w.moves = misread, true
+	r.matchFields(w, t, stored, blueprint.DescribeInput(r.now, r.graph.Operator(stepname.Owner(t.To))))
+	if w.obstacle != "" {
+		return false
+	}
+
+	t.waiting, t.Empty, t.migrate, t.Changes = w, false, dropEntries, nil
+	t.add("", verb.Kept, false, "any records that wait in it count only for the fields that continue")
+	return true
+}

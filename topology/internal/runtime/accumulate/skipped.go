@@ -1,0 +1,49 @@
+package accumulate
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// A new accumulator covers only the records after its edit. A record that has waited through that edit
+// may lack the argument, so an internal header names the accumulators that skip the record.
+
+var skippedHeader = []byte("skipped accumulators")
+
+// Skipped has a byte for each accumulator, which is 1 if that one skips a record. It is nil for an
+// ordinary record.
+type Skipped []byte
+
+func (s Skipped) has(field int) bool { return field < len(s) && s[field] == 1 }
+
+// CutSkipped removes that header from r, and returns its content.
+func CutSkipped(r *record.Record) Skipped {
+	for i, h := range r.Headers {
+		if h.Internal() && bytes.Equal(h.Key, skippedHeader) {
+			r.Headers = slices.Concat(r.Headers[:i], r.Headers[i+1:])
+			return h.Value[len(record.InternalPrefix):]
+		}
+	}
+	return nil
+}
+
+// HeaderAfter returns the header after an edit, whose new accumulators skip the record too. sources is
+// the result of Fields.Match.
+func (s Skipped) HeaderAfter(sources []int) record.Header {
+	next := make(Skipped, len(sources))
+	for i, source := range sources {
+		if source < 0 || s.has(source) {
+			next[i] = 1
+		}
+	}
+	return record.Header{Key: skippedHeader, Value: append([]byte(record.InternalPrefix), next...)}
+}
+
+// EvalExcept is Eval with null for the skipped columns, whose arguments it does not evaluate.
+func (a *Arguments) EvalExcept(r *record.Record, skipped Skipped) ([]row.Value, error) {
+	a.frame.Load(r)
+	return a.evalEach(skipped)
+}

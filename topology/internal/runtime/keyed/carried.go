@@ -1,0 +1,55 @@
+package keyed
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/queue"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// An edit can give a source another clock while the records of a backlog wait. Their times then tell
+// neither their place among the new records, nor whether those fill the gaps between them. The restore
+// therefore carries them over:
+//
+//   - They precede all new records, and keep their order of arrival and their timestamps.
+//   - They end no TTL. The TTL of their keys starts again at the time of the wall clock.
+//   - Their results are carried too, so the same holds in each later step.
+
+// carriedDue is the due time that marks such a record. It waits at carriedPlace, behind the rows of a scan.
+const carriedDue, carriedPlace = record.Initial - 1, record.Initial
+
+// Carrier returns a Regrouper for QueueTable that carries the records of a backlog over to another clock.
+func Carrier(groups int) verb.Regrouper {
+	return queue.NewRescheduler(queueTable, groups, func(it *queue.Item) error {
+		if _, order := it.Parts(); !isRecord(order) || !hasArrivalOrder(order) {
+			return nil
+		}
+		r, err := queuedRecord(it, nil)
+		if err != nil {
+			return err
+		}
+
+		it.Time = min(it.Time, carriedPlace)
+		if r.Due() > record.Initial {
+			it.Value = withTimes(it.Value, func(t *Times) { t.Due = carriedDue })
+		}
+		return nil
+	})
+}
+
+// Carried reports whether the record of the call has its time from a former clock.
+func (c *Call) Carried() bool { return c.cause != nil && c.cause.Due() == carriedDue }
+
+// UsedAt returns the time from which a TTL runs, for a record that counts at t.
+func (c *Call) UsedAt(t int64) int64 {
+	if c.Carried() {
+		return c.op.ctx.Now().UnixMilli()
+	}
+	return t
+}
+
+// admitCarried is admit for a carried record.
+func (b *backlog) admitCarried(r *record.Record) error {
+	b.carrying = true
+	b.waiting.add(r, carriedPlace)
+	return b.op.buffer(r, carriedPlace, b.op.arrivalOrder(r))
+}

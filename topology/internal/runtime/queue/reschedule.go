@@ -1,0 +1,42 @@
+package queue
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// rescheduler is a regrouper that changes items.
+type rescheduler struct {
+	regrouper
+	edit func(*Item) error
+}
+
+// NewRescheduler returns a Regrouper in which edit may replace the Time and the Value of each item. The
+// items of a key that get the same time must have different orders.
+func NewRescheduler(table string, groups int, edit func(*Item) error) verb.Regrouper {
+	return &rescheduler{regrouper{table: table, groups: groups, summaries: map[record.KeyGroup]summary{}}, edit}
+}
+
+// Add implements verb.Regrouper.
+func (r *rescheduler) Add(e verb.Entry, emit func(verb.Entry) error) error {
+	items, err := Items(e)
+	if err != nil {
+		return err
+	}
+	if len(items) == 0 {
+		return r.regrouper.Add(e, emit)
+	}
+
+	for i := range items {
+		it := &items[i]
+		if err := r.edit(it); err != nil {
+			return err
+		}
+		it.sort = append(record.AppendTime(nil, it.Time), it.sort[timeSize:]...)
+	}
+	slices.SortFunc(items, func(a, b Item) int { return bytes.Compare(a.sort, b.sort) })
+	return r.divide(items, emit)
+}
