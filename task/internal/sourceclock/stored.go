@@ -45,7 +45,8 @@ func (s storedClocks) of(source *source, number int32) record.Clock {
 	if clock.Timed && source.timed() {
 		return clock
 	}
-	if source.estimated() && (clock.Greatest > 0 || clock.Watermark == wasIdle) { // see Clock.Stored
+	// A former event time may be ahead of the Kafka timestamps that are still unread.
+	if source.estimated() && !clock.Timed && (clock.Greatest > 0 || clock.Watermark == wasIdle) { // see Clock.Stored
 		return clock
 	}
 	name := subscription.SourceOf(source.name)
