@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -68,7 +69,7 @@ func (j *busyBacklog) deploy(text string) {
 }
 
 // finish lets the job read the rest with some crashes, and checks the last row of each key.
-func (j *busyBacklog) finish(want func(k int) int) {
+func (j *busyBacklog) finish(want func(k int) string) {
 	for _, partition := range slices.Concat(j.unread[:]...) {
 		j.Deliver("a", partition)
 	}
@@ -84,7 +85,7 @@ func (j *busyBacklog) finish(want func(k int) int) {
 
 	var rows []string
 	for k := range backlogKeys {
-		rows = append(rows, fmt.Sprintf(`{"k":%d,"n":%d}`, k, want(k)))
+		rows = append(rows, fmt.Sprintf(`{"k":%d,"n":%s}`, k, want(k)))
 	}
 	j.wantRows(0, true, rows...)
 }
@@ -105,7 +106,7 @@ func checkClockEdit(t *testing.T, name, before, after string, ahead time.Duratio
 		t.Run(fmt.Sprint(name, " ", seed), func(t *testing.T) {
 			j := startBusyBacklog(t, before, seed, [...]time.Duration{-5 * time.Hour, 0, ahead}[seed%3])
 			j.deploy(after)
-			j.finish(func(int) int { return want })
+			j.finish(func(int) string { return strconv.Itoa(want) })
 		})
 	}
 }
@@ -143,11 +144,6 @@ var busyQueries = map[string]struct {
 		want:  busySum + backlogRounds,
 	},
 	"over": {query: "SELECT k, SUM(n) OVER (PARTITION BY k ORDER BY p) FROM a", want: busySum, noWindow: true},
-	"first": {
-		query: "SELECT k, COUNT(*) FROM (SELECT k FROM (SELECT k, (n + 1) / 2 AS h, p FROM a) " +
-			"QUALIFY ROW_NUMBER() OVER (PARTITION BY k, h ORDER BY p) = 1) GROUP BY k",
-		want: backlogRounds / 2, noWindow: true,
-	},
 }
 
 func withWindow(query string) string {
@@ -175,12 +171,42 @@ func TestWaitingRecordsAreCarriedToAnotherClock(t *testing.T) {
 	}
 }
 
-func TestThePairsOfTwoStreamsAreNotCarried(t *testing.T) {
-	j := startInBacklog(t, "job.sql", busyScript("", liveQueries["join"]))
-	edited := j.Options()
-	edited.Graph = load(t, "job.sql", withWindow(liveQueries["join"])).Graph
-	j.wantRefusalUntilCaughtUp(edited, "another clock")
-	j.wantRows(0, true, rowsWithN(backlogKeys, backlogRounds)...)
+func TestAnEditWithoutARightResultWaitsForTheBacklog(t *testing.T) {
+	const first = "SELECT k, n FROM a QUALIFY ROW_NUMBER() OVER (PARTITION BY k ORDER BY p) = 1"
+	const narrow = " FROM (SELECT k, n + 0 AS n, m FROM a) GROUP BY k"
+	sums, pairs := busyScript("", "SELECT k, SUM(n)"+narrow), liveQueries["join"]
+
+	for name, edit := range map[string][3]string{
+		"pairs":     {busyScript("", pairs), withWindow(pairs), "another clock"},
+		"first row": {busyScript(busyWatermark, first), busyScript("", first), "another clock"},
+		"divisor":   {sums, busyScript("", "SELECT k, SUM(n) / COUNT(m)"+narrow), "lack the field m"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			j := startInBacklog(t, "job.sql", edit[0])
+			edited := j.Options()
+			edited.Graph = load(t, "job.sql", edit[1]).Graph
+			j.wantRefusalUntilCaughtUp(edited, edit[2])
+		})
+	}
+}
+
+// More records wait than one part of the results has.
+func TestCarriedRecordsOfAllKeysKeepTheirOrder(t *testing.T) {
+	const records = 5000
+	const query = "SELECT MOD(k, 1), LAST_VALUE(s) FROM " +
+		"(SELECT k, SUM(n) OVER (PARTITION BY k ORDER BY p) AS s FROM a) GROUP BY MOD(k, 1)"
+	j := startClocked(t, "job.sql", busyScript(busyWatermark, query), 2, 1)
+	j.Stall("a", 1, true)
+	for i := 1; i <= records; i++ {
+		j.send("a", 0, records-i, i, fiveDaysAgo+time.Duration(i)*time.Second)
+	}
+	j.wantRows(0, true)
+
+	o := j.Options()
+	o.Graph = load(t, "job.sql", busyScript("", query)).Graph
+	must(t, j.Restart(o))
+	j.Stall("a", 1, false)
+	j.wantRows(quietLimit, true, rowsWithN(1, records)...)
 }
 
 func TestCarriedRecordsNeedNoFurtherInput(t *testing.T) {
@@ -213,9 +239,9 @@ func TestANewAccumulatorSkipsWaitingRecordsThatLackItsField(t *testing.T) {
 		return strings.Replace(text, backlogFields, fields+backlogFields, 1)
 	}
 
-	const added, formula = "100 * COALESCE(SUM(COALESCE(m, 7)), 0) + SUM(n)", `"n + 100 * (x ?? 0)"`
+	const added, formula = "100 * COALESCE(SUM(COALESCE(m, 7)), 0) + SUM(n)", `n, x: "x ?? 0"`
 	edits := map[string][]string{
-		"script": {script("", "", "SUM(n)"), script("", ", m", added), script("", ", m", "0 * COUNT(m) + "+added)},
+		"script": {script("", "", "SUM(n)"), script("", ", m", added), script("", ", m", "COALESCE(0 * MAX(m), 0) + "+added)},
 	}
 	for name, ttl := range map[string]string{"file": ", ttl: 1h", "stage": ""} {
 		edits[name] = []string{
@@ -232,7 +258,12 @@ func TestANewAccumulatorSkipsWaitingRecordsThatLackItsField(t *testing.T) {
 					j.deploy(text)
 					j.pass(0)
 				}
-				j.finish(func(k int) int { return busySum + 100*len(j.unread[k]) })
+				j.finish(func(k int) string {
+					if j.file == "job.sql" {
+						return strconv.Itoa(busySum + 100*len(j.unread[k]))
+					}
+					return fmt.Sprintf(`%d,"x":%d`, busySum, len(j.unread[k]))
+				})
 			})
 		}
 	}

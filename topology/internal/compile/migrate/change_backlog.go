@@ -10,7 +10,6 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
-	"github.com/weirstream/weir/topology/internal/runtime/pace"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -23,7 +22,7 @@ type backlogRules struct {
 	before, now *blueprint.Blueprint
 	graph       *dag.Graph
 	list        []Transition
-	// stored is that of the comparison.
+	// stored is before with the former arguments of its accumulators.
 	stored *blueprint.Blueprint
 	// bypassed has the reason against the records of a stored operator that a reader would miss or repeat.
 	bypassed map[string]string
@@ -153,48 +152,6 @@ func (r *backlogRules) judge(from, to *Transition) *waitingRecords {
 		return nil
 	}
 	return w
-}
-
-// getsOtherClock reports whether the stored records of a step and the input of o have different clocks.
-func (r *backlogRules) getsOtherClock(
-	was *blueprint.OperatorBlueprint, o *dag.OperatorNode, stored, input blueprint.Backlog,
-) bool {
-	return slices.ContainsFunc(sourcesOf(r.before, was.Name), func(source string) bool {
-		return slices.Contains(stored.Dated, source) != slices.Contains(input.Dated, source) &&
-			blueprint.Reaches(r.now, source, o.Inputs()) && !r.continuesKafkaTime(source)
-	})
-}
-
-// canCarry reports whether o and its readers can take the records of a backlog before all others; see
-// keyed.Carrier. No reader may need their event times, or still await earlier results of the stored step.
-func (r *backlogRules) canCarry(was *blueprint.OperatorBlueprint, o *dag.OperatorNode) bool {
-	owner := stepname.Owner(was.Name)
-	if r.followsUnsortedJoin(o) || r.hasOrderedReader(o.Name) && waitsBehind(r.graph.Verbs, r.before, owner) {
-		return false
-	}
-
-	return !slices.ContainsFunc(r.graph.Operators, func(reader dag.OperatorNode) bool {
-		strict := !reader.Compiled.Traits.Pace.Flexible || comparesTimes(r.now, r.now.Operator(reader.Name))
-		needsTimes := reader.Closes() || strict && waitsForWatermark(&reader)
-		awaits := r.before.InFlight && reader.Keyed && reader.Name != o.Name
-		return (needsTimes || awaits) && blueprint.Reaches(r.now, o.Name, []string{reader.Name})
-	})
-}
-
-// followsUnsortedJoin reports whether o reads the pairs of a join that stores a backlog on arrival. A pair
-// has the later time of its rows, which is unknown if those have different clocks.
-func (r *backlogRules) followsUnsortedJoin(o *dag.OperatorNode) bool {
-	return slices.ContainsFunc(r.graph.Operators, func(join dag.OperatorNode) bool {
-		return join.Compiled.Traits.Pace.Order == pace.Any && blueprint.Reaches(r.now, join.Name, o.Inputs())
-	})
-}
-
-// continuesKafkaTime reports whether a source gains event time, and counts its Kafka timestamps until the
-// two agree; see AfterKafkaTime. Its waiting records then have the same clock as its new ones.
-func (r *backlogRules) continuesKafkaTime(source string) bool {
-	had, known := blueprint.HadEventTime(r.before, source)
-	needs := func(t Transition) bool { return t.continues && slices.Contains(t.handedOver, source) }
-	return known && !had && slices.ContainsFunc(r.list, needs)
 }
 
 // drainsAtOnce reports whether a step is an aggregate in which no record waits for a TTL.

@@ -5,7 +5,9 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -20,6 +22,11 @@ func (r *backlogRules) matchFields(w *waitingRecords, to *Transition, stored, in
 		return
 	}
 
+	if _, stays := blueprint.BacklogIn(r.now, to.To); !stays && !drainsAtOnce(r.now.Operator(to.To)) {
+		w.leaves = true
+		return
+	}
+
 	were, are := blueprint.Accumulators(was), blueprint.Accumulators(is)
 	sources := are.Match(were)
 	if !slices.Equal(were, are) {
@@ -27,7 +34,7 @@ func (r *backlogRules) matchFields(w *waitingRecords, to *Transition, stored, in
 	}
 
 	columns, converts := keyed.NewReshaping(stored.Values, input.Values)
-	if w.obstacle == "" || !converts || !r.keepsCalls(was, is, sources) {
+	if w.obstacle == "" || !converts || !r.allowsSkipping(was, is, sources) {
 		return
 	}
 	if columns.Changes() {
@@ -39,15 +46,50 @@ func (r *backlogRules) matchFields(w *waitingRecords, to *Transition, stored, in
 	w.obstacle, w.accumulators, w.precede = "", sources, true
 }
 
-// keepsCalls reports whether each accumulator that continues reads a stored record as it did before.
-func (r *backlogRules) keepsCalls(was, is *blueprint.OperatorBlueprint, sources []int) bool {
+// allowsSkipping reports whether each accumulator that continues reads a stored record as it did before,
+// and whether the others may be empty in a row.
+func (r *backlogRules) allowsSkipping(was, is *blueprint.OperatorBlueprint, sources []int) bool {
 	were := blueprint.Accumulators(r.stored.Operator(was.Name))
 	for i, field := range blueprint.Accumulators(is) {
+		if sources[i] < 0 && r.mayFailIfEmpty(is.Name, field) {
+			return false
+		}
 		if sources[i] >= 0 && !were[sources[i]].SameCall(field) {
 			return false
 		}
 	}
 	return true
+}
+
+// mayFailIfEmpty reports whether an expression may fail for the result of an accumulator without records.
+// That is 0 for a count, and otherwise null, which SQL passes on.
+func (r *backlogRules) mayFailIfEmpty(aggregate string, field accumulate.Field) bool {
+	if field.UsedBy != "" {
+		return true
+	}
+
+	function, _ := accumulate.Parse(field.Function)
+	derived := map[string]bool{field.Name: true}
+	isDerived := func(path []string) bool {
+		return len(path) == 0 || slices.ContainsFunc(path, func(name string) bool { return derived[name] })
+	}
+	for _, o := range r.graph.Operators {
+		for _, e := range o.Expressions {
+			if !slices.ContainsFunc(e.Program.Paths(), isDerived) || !blueprint.Reaches(r.now, aggregate, o.Inputs()) {
+				continue
+			}
+			if failsIfEmpty(e.Program, function) {
+				return true
+			}
+			derived[e.Arg.Name] = true
+		}
+	}
+	return false
+}
+
+func failsIfEmpty(p *expression.Program, f accumulate.Function) bool {
+	counts := f == accumulate.Count || f == accumulate.CountDistinct || f == accumulate.ApproxDistinct
+	return p.CanFail() && (counts || p.SQL() == nil)
 }
 
 // refillStage moves the records of a stage Order into a new queue of that stage, if they can count as

@@ -24,6 +24,8 @@ type waitingRecords struct {
 	// new accumulators skip all records, and not only those that an earlier edit has marked.
 	accumulators []int
 	precede      bool
+	// leaves is true if the step stops being one of a backlog, so that no later edit would renew such a mark.
+	leaves bool
 }
 
 // backlogError means that an edit needs a checkpoint in which no record waits for a TTL. A graceful
@@ -41,7 +43,7 @@ func (backlogError) OperatorDecides() bool { return true }
 
 // mayRefuse reports whether a record can make the restore fail. w may be nil.
 func (w *waitingRecords) mayRefuse() bool {
-	return w != nil && (w.obstacle != "" || w.columns != nil && len(w.columns.Checked) > 0)
+	return w != nil && (w.obstacle != "" || w.leaves || w.columns != nil && len(w.columns.Checked) > 0)
 }
 
 func (w *waitingRecords) isCarried() bool { return w != nil && w.carried && w.obstacle == "" }
@@ -57,9 +59,14 @@ func (w *waitingRecords) before(m verb.Migration) verb.Migration {
 	return chain(keyed.Rewrite(w.rewrite).Migration(nil), m)
 }
 
-func (w *waitingRecords) rewrites() bool { return w.columns != nil || w.accumulators != nil }
+func (w *waitingRecords) rewrites() bool {
+	return w.columns != nil || w.accumulators != nil || w.leaves
+}
 
 func (w *waitingRecords) rewrite(r *record.Record) ([]byte, error) {
+	if w.leaves && accumulate.CutSkipped(r) != nil {
+		return nil, backlogError{w.step, "they are from before an earlier edit"}
+	}
 	if w.accumulators != nil {
 		if skipped := accumulate.CutSkipped(r); skipped != nil || w.precede {
 			r.Headers = append(r.Headers, skipped.HeaderAfter(w.accumulators))

@@ -10,12 +10,16 @@ import (
 // neither their place among the new records, nor whether those fill the gaps between them. The restore
 // therefore carries them over:
 //
-//   - They precede all new records, and keep their order of arrival and their timestamps.
+//   - They precede all new records, and keep their stored order.
 //   - They end no TTL. The TTL of their keys starts again at the time of the wall clock.
 //   - Their results are carried too, so the same holds in each later step.
 
-// carriedDue is the due time that marks such a record. It waits at carriedPlace, behind the rows of a scan.
+// carriedDue is the due time that marks such a record. A carried result waits at carriedPlace, behind the
+// records that its reader has stored, and behind the rows of a scan.
 const carriedDue, carriedPlace = record.Initial - 1, record.Initial
+
+// carriedShift moves the place of a stored record before carriedPlace.
+const carriedShift = record.MaxTime - record.MinTime + 1
 
 // Carrier returns a Regrouper for QueueTable that carries the records of a backlog over to another clock.
 func Carrier(groups int) verb.Regrouper {
@@ -28,12 +32,20 @@ func Carrier(groups int) verb.Regrouper {
 			return err
 		}
 
-		it.Time = min(it.Time, carriedPlace)
+		it.Time = max(min(it.Time, record.MaxTime)-carriedShift, record.Beginning)
 		if r.Due() > record.Initial {
 			it.Value = withTimes(it.Value, func(t *Times) { t.Due = carriedDue })
 		}
 		return nil
 	})
+}
+
+// TimeOf returns the due time of a record, or its timestamp if it is carried.
+func TimeOf(r *record.Record) int64 {
+	if r.Due() == carriedDue {
+		return r.Timestamp
+	}
+	return r.Due()
 }
 
 // Carried reports whether the record of the call has its time from a former clock.

@@ -54,7 +54,7 @@ func renderRecord(stored []byte, inputs []Input) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	text := appendTime(append(appendTime([]byte(`{"due":`), r.Due()), `,"time":`...), r.Timestamp)
+	text := appendTime(append(appendTime([]byte(`{"due":`), TimeOf(&r)), `,"time":`...), r.Timestamp)
 	d := reader{rest: stored}
 	if source := d.source(); len(source) > 0 {
 		text = lazyjson.AppendQuoted(append(text, `,"source":`...), source)

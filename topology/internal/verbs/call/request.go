@@ -4,6 +4,7 @@ import (
 	"unsafe"
 
 	"github.com/weirstream/weir/internal/remote/service"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/managed"
 )
 
@@ -166,7 +167,7 @@ func (r *request) complete(events *managed.Events) {
 			id := service.ID{Partition: rec.Partition, Offset: rec.Offset}
 			id.Topic, id.Suffix = events.Identify(rec)
 			r.events = append(r.events, service.Event{
-				ID: id, Time: rec.Timestamp, Due: rec.Due(), Value: it.value, Headers: rec.Headers,
+				ID: id, Time: rec.Timestamp, Due: keyed.TimeOf(rec), Value: it.value, Headers: rec.Headers,
 			})
 			r.items = append(r.items, it)
 		}

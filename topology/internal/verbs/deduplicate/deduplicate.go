@@ -170,13 +170,12 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	if err := h.timers.CheckTime(c); err != nil {
 		return err
 	}
-	c.Time = c.UsedAt(c.Time)
 	h.watchKey(r)
 	last, found, err := h.passed(c)
 	switch {
 	case err != nil:
 		return err
-	case found && c.Carried(), found && c.WithinOnOtherClock(last, h.within):
+	case found && c.WithinOnOtherClock(last, h.within):
 		return nil
 	case found && h.ctx.Timed && last-c.Time >= h.within:
 		return h.earlierRecord(c, r)

@@ -57,7 +57,7 @@ func (s *stateless) handle(b *record.Batch, r *record.Record) error {
 	if err := s.events.Read(&s.event, b, r); err != nil {
 		return err
 	}
-	s.event.Now = r.Due()
+	s.event.Now = keyed.TimeOf(r)
 	if !s.ctx.Timed {
 		s.event.Now = s.ctx.Now().UnixMilli()
 	}
