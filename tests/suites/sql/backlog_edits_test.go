@@ -268,3 +268,15 @@ func TestANewAccumulatorSkipsWaitingRecordsThatLackItsField(t *testing.T) {
 		}
 	}
 }
+
+func TestAStoredRowMeetsARowOfASlowerNewClock(t *testing.T) {
+	j := startClocked(t, "job.sql", busyScript("", busyPairs), 1, 1)
+	j.sendStamped("a", 0, 0, 1, j.epoch(-5*time.Hour), 0)
+	j.pass(quietLimit)
+
+	o := j.Options()
+	o.Graph = load(t, "job.sql", withWindow(busyPairs)).Graph
+	must(t, j.Restart(o))
+	j.sendStamped("a", 0, 0, 2, j.epoch(j.elapsed()-5*time.Hour), j.elapsed())
+	j.wantRows(quietLimit, true, rowsWithN(1, 1)...)
+}

@@ -45,6 +45,28 @@ func (s *stateChange) restartTTL() bool {
 	})
 }
 
+// markFormerClock makes the stored rows of a join count as earlier than all new ones, if a source jumps to
+// event time. That time may be more than a TTL behind, and the rows would then not meet.
+func (s *stateChange) markFormerClock() {
+	stored, isJoin := s.stored.(interface {
+		ttlRestarter
+		RedatesWaitingRecords()
+	})
+	g := blueprint.GraphOf(s.now)
+	if !isJoin || g == nil || !canRestartTTL(s.now, s.was) {
+		return
+	}
+
+	jumps := func(name string) bool {
+		had, known := blueprint.HadEventTime(s.before, name)
+		source := g.Source(name)
+		return known && !had && source != nil && source.Extraction.Program != nil && !handsOver(s.now, name)
+	}
+	if slices.ContainsFunc(sourcesOf(s.before, s.was.Name), jumps) {
+		s.include(verb.Comparison{Migrate: func(_, _ time.Time) verb.Migration { return stored.RestartTTL(time.Time{}) }})
+	}
+}
+
 // survivesQueueOf reports whether the records that wait in a stored step cannot end the TTL of p early.
 // The changes of a table cannot, because a key over a table stays until its rows are final.
 func (p operatorPair) survivesQueueOf(o *blueprint.OperatorBlueprint) bool {

@@ -19,6 +19,7 @@ import (
 
 // matchEventTime accepts that the input has gained or lost event time, if the entries stay valid.
 func (s *stateChange) matchEventTime(before, now *blueprint.Blueprint) {
+	s.markFormerClock()
 	restarted := s.restartTTL()
 	stored, wasNeutral := s.stored.(dag.TimeNeutral)
 	state, isNeutral := s.state.(dag.TimeNeutral)
