@@ -48,7 +48,8 @@ const AfterKafkaTime = migrate.AfterKafkaTime
 // StartingWatermarks returns the watermark at which each source of b must start that has none in the
 // stored positions. Such a source may feed an operator that continues with its state, and that
 // operator may have closed windows up to the watermark of any source that fed it before. A source
-// that feeds only new operators is left out: it starts as in a new job. The result is never nil.
+// that feeds only new operators is left out: it starts as in a new job. One that loses its event time
+// before a TTL starts at record.NoTime. The result is never nil.
 func StartingWatermarks(b *Blueprint, transitions []Transition, positions []record.Position) map[string]int64 {
 	return migrate.StartingWatermarks(b, transitions, positions)
 }

@@ -45,11 +45,10 @@ func (s storedClocks) of(source *source, number int32) record.Clock {
 	if clock.Timed && source.timed() {
 		return clock
 	}
-	// A former event time may be ahead of the Kafka timestamps that are still unread.
-	if source.estimated() && !clock.Timed && (clock.Greatest > 0 || clock.Watermark == wasIdle) { // see Clock.Stored
+	name := subscription.SourceOf(source.name)
+	if source.estimated() && s.continuesEstimate(name, clock) {
 		return clock
 	}
-	name := subscription.SourceOf(source.name)
 	if source.timed() && s.starting[name] == topology.AfterKafkaTime {
 		return handedOver(clock)
 	}
@@ -67,6 +66,13 @@ func (s storedClocks) of(source *source, number int32) record.Clock {
 		}
 	}
 	return clock
+}
+
+// continuesEstimate reports whether a stored clock counts Kafka timestamps; see Clock.Stored. A former
+// event time may be ahead of the records that are still unread.
+func (s storedClocks) continuesEstimate(source string, clock record.Clock) bool {
+	lostEventTime := clock.Timed && s.starting[source] == record.NoTime
+	return !lostEventTime && (clock.Greatest > 0 || clock.Watermark == wasIdle)
 }
 
 // wasIdle is the record.Clock.Watermark of an idle partition without event time. Earlier releases

@@ -153,6 +153,7 @@ func withWindow(query string) string {
 }
 
 func TestWaitingRecordsAreCarriedToAnotherClock(t *testing.T) {
+	testrun.Slow(t)
 	for name, c := range busyQueries {
 		plain := busyScript("", c.query)
 		checkClockEdit(t, name+" loses", busyScript(busyWatermark, c.query), plain, 5*time.Hour, c.want)
@@ -169,6 +170,14 @@ func TestWaitingRecordsAreCarriedToAnotherClock(t *testing.T) {
 		plain, timed := backlogPipeline("", kept[0], kept[1]), backlogPipeline(timedSource, kept[0], kept[1])
 		checkClockEdit(t, "file "+name, plain, timed, allowedAhead, 1)
 	}
+}
+
+// With this schedule, the unread records reach the join out of order.
+func TestAFormerEventTimeDoesNotSettleTheRestOfABacklog(t *testing.T) {
+	c := busyQueries["next"]
+	j := startBusyBacklog(t, busyScript(busyWatermark, c.query), 53, 5*time.Hour)
+	j.deploy(busyScript("", c.query))
+	j.finish(func(int) string { return strconv.Itoa(c.want) })
 }
 
 func TestAnEditWithoutARightResultWaitsForTheBacklog(t *testing.T) {

@@ -28,7 +28,8 @@ const AfterKafkaTime = record.EndOfTime - 1
 // StartingWatermarks returns the watermark at which each source of b must start that has none in the
 // stored positions. Such a source may feed an operator that continues with its state, and that
 // operator may have closed windows up to the watermark of any source that fed it before. A source
-// that feeds only new operators is left out: it starts as in a new job. The result is never nil.
+// that feeds only new operators is left out: it starts as in a new job. One that loses its event time
+// before a TTL starts at record.NoTime. The result is never nil.
 func StartingWatermarks(
 	b *blueprint.Blueprint, transitions []Transition, positions []record.Position,
 ) map[string]int64 {
@@ -50,22 +51,34 @@ func StartingWatermarks(
 			}
 		}
 	}
+	addChangedClocks(starting, stored, transitions)
+	return starting
+}
+
+// addChangedClocks adds the sources that gain or lose event time to starting.
+func addChangedClocks(starting, stored map[string]int64, transitions []Transition) {
 	for _, t := range transitions {
+		for _, name := range t.lostClocks {
+			starting[name] = record.NoTime
+		}
 		for _, name := range t.handedOver {
 			if _, resumes := stored[name]; t.continues && !resumes {
 				starting[name] = AfterKafkaTime
 			}
 		}
 	}
-	return starting
 }
 
-// noteStoredSources sets Transition.storedSources, Transition.handedOver and Transition.cutoff.
+// noteStoredSources sets the lists of sources in each Transition, and its cutoff.
 func noteStoredSources(before, now *blueprint.Blueprint, list []Transition) {
 	for _, t := range continuing(list) {
 		t.storedSources = sourcesOf(before, t.From)
 		if is := now.Operator(t.To); hasTTL(now, is) || comparesTimes(now, is) {
 			t.handedOver = slices.DeleteFunc(slices.Clone(t.storedSources), func(s string) bool { return !handsOver(now, s) })
+			t.lostClocks = slices.DeleteFunc(slices.Clone(t.storedSources), func(s string) bool {
+				had, _ := blueprint.HadEventTime(before, s)
+				return !had || !jumpsToKafkaTime(before, now, s)
+			})
 		}
 		t.cutoff = before.Cutoffs[t.From]
 	}

@@ -87,6 +87,8 @@ type Transition struct {
 	storedSources []string
 	// handedOver are those whose event time must continue from their Kafka timestamps, if it is new.
 	handedOver []string
+	// lostClocks are those whose Kafka timestamps replace their event time.
+	lostClocks []string
 	// cutoff is stored with the state of an operator whose first windows are incomplete.
 	cutoff *cutoff.Cutoff
 	// backfill is set for the tables of a backfill, and computedAs for the readers of one that starts.

@@ -62,7 +62,7 @@ func (r *backlogRules) allowsSkipping(was, is *blueprint.OperatorBlueprint, sour
 }
 
 // mayFailIfEmpty reports whether an expression may fail for the result of an accumulator without records.
-// That is 0 for a count, and otherwise null, which SQL passes on.
+// That is 0 for a count, and otherwise null.
 func (r *backlogRules) mayFailIfEmpty(aggregate string, field accumulate.Field) bool {
 	if field.UsedBy != "" {
 		return true
@@ -89,7 +89,7 @@ func (r *backlogRules) mayFailIfEmpty(aggregate string, field accumulate.Field) 
 
 func failsIfEmpty(p *expression.Program, f accumulate.Function) bool {
 	counts := f == accumulate.Count || f == accumulate.CountDistinct || f == accumulate.ApproxDistinct
-	return p.CanFail() && (counts || p.SQL() == nil)
+	return counts && p.CanFail() || p.CanFailForNull()
 }
 
 // refillStage moves the records of a stage Order into a new queue of that stage, if they can count as
