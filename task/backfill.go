@@ -15,8 +15,8 @@ import (
 type scannable interface {
 	// StartBackfill makes later calls of the operator append scanned rows to out, each row once.
 	StartBackfill(recomputed bool, out *record.Batch) error
-	// WatchKeys makes the started scan call watch with the keys of rows.
-	WatchKeys(watch func(key []byte))
+	// WatchNotations makes the started scan add the keys of rows to s.
+	WatchNotations(s *notation.Set)
 	// BackfillProgress returns the number of keys that are left, and whether the scan is done.
 	BackfillProgress() (keys int64, done bool)
 	// Deletion returns the value of a change that leaves its key without a row.
@@ -32,9 +32,8 @@ type tableScan struct {
 	rows    record.Batch
 	// passed has the results of the steps on the current route, by their names.
 	passed map[string][]record.Record
-	// notations and spelling are those of the table's rows, if a route has a guard.
+	// notations are those of the table's rows, if a route has a guard.
 	notations notation.Set
-	spelling  notation.Spelling
 }
 
 // attachScan starts the scan of step i.
@@ -48,7 +47,7 @@ func attachScan(s *Subtask, i int) error {
 		return err
 	}
 	if slices.ContainsFunc(s.opts.Plan.Steps[i].Backfill.Routes, isGuarded) {
-		table.WatchKeys(t.noteKey)
+		table.WatchNotations(&t.notations)
 	}
 	s.steps[i].scan = t
 	t.publish()
@@ -136,43 +135,21 @@ func (t *tableScan) settleDeletions(b *record.Batch, route backfill.Route) {
 		if sink, _, retired := backfill.CutRetired(r.Key); retired && sink != route.Sink {
 			continue
 		}
-		if !bytes.Equal(r.Value, deletion) {
-			b.Records = append(b.Records, r)
-		} else if t.mayDelete(r.Key, route.Guard) {
-			r.Headers = append(t.respelled(r.Key, route.Guard), r.Headers...)
+		if !bytes.Equal(r.Value, deletion) || t.mayDelete(r.Key, route.Guard) {
 			b.Records = append(b.Records, r)
 		}
 	}
 }
 
 func isGuarded(route backfill.Route) bool {
-	return route.Guard != backfill.Guard{} || slices.ContainsFunc(route.Next, isGuarded)
+	return route.Guard.On || slices.ContainsFunc(route.Next, isGuarded)
 }
 
 // mayDelete reports whether a guard lets the tombstone of a key pass.
 func (t *tableScan) mayDelete(key []byte, guard backfill.Guard) bool {
-	if guard.On && len(t.notations) == 0 {
-		return notation.Of(key) == guard.Expected
+	known := t.notations
+	if len(known) == 0 && guard.Example != "" {
+		known.Add([]byte(guard.Example))
 	}
-	return !guard.On || t.notations.Has(key)
-}
-
-func (t *tableScan) noteKey(key []byte) {
-	t.notations.Add(key)
-	t.spelling.Add(key)
-}
-
-// respelled returns the headers for the tombstone of a key.
-func (t *tableScan) respelled(key []byte, guard backfill.Guard) (headers []record.Header) {
-	if guard.Respelled == notation.NoValues {
-		return nil
-	}
-	rows, suspect := t.spelling, guard.Respelled
-	if _, inTopic, retired := backfill.CutRetired(key); retired { // its parts are not those of the table's keys
-		key, rows, suspect = inTopic, nil, notation.NoValues
-	}
-	for _, value := range rows.Respelled(key, suspect) {
-		headers = append(headers, record.Header{Key: []byte(notation.RespelledHeader), Value: value})
-	}
-	return headers
+	return !guard.On || known.Has(key)
 }

@@ -4,11 +4,7 @@
 // the coordinator sends it to the workers. Each worker derives a [Scan] for each table from it.
 package backfill
 
-import (
-	"slices"
-
-	"github.com/weirstream/weir/internal/formats/notation"
-)
+import "slices"
 
 // Version is the version of Work, and of the state that tables keep during a backfill.
 const Version = 1
@@ -45,10 +41,8 @@ type Sink struct {
 // Guard limits tombstones to keys in the notation of the new rows; see package notation.
 type Guard struct {
 	On bool `json:"on"`
-	// Expected is that notation, or 0 if the types do not tell. It serves a subtask that has no row.
-	Expected notation.ID `json:"expected,omitempty"`
-	// Respelled is not NoValues if the keys have changed. Their spelling is then compared, even without On.
-	Respelled notation.Suspicion `json:"respelled,omitempty"`
+	// Example is a key in that notation, or "" if the types do not tell. It serves a subtask that has no row.
+	Example string `json:"example,omitempty"`
 }
 
 // Computes reports whether the operator is one of w.Readers. w may be nil.

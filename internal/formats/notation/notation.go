@@ -14,26 +14,23 @@ import (
 // maxNotations limits a Set, which then takes no further notation.
 const maxNotations = 64
 
-// ID is the checksum of a notation. It is never 0.
-type ID uint32
-
-// Set has the notations of some keys. A repair stores it.
-type Set []ID
+// Set has the notations of some keys, as checksums. A repair stores it.
+type Set []uint32
 
 // Add adds the notation of a key.
 func (s *Set) Add(key []byte) {
-	if n := Of(key); len(*s) < maxNotations && !slices.Contains(*s, n) {
+	if n := of(key); len(*s) < maxNotations && !slices.Contains(*s, n) {
 		*s = append(*s, n)
 	}
 }
 
 // Has reports whether s has the notation of a key.
-func (s *Set) Has(key []byte) bool { return slices.Contains(*s, Of(key)) }
+func (s *Set) Has(key []byte) bool { return slices.Contains(*s, of(key)) }
 
-// Of returns the checksum of a key without its values, such as {"a":,"b":""}. All plain texts have that of a number.
-func Of(key []byte) ID {
+// of returns the checksum of a key without its values, such as {"a":,"b":""}. All plain texts have that of a number.
+func of(key []byte) uint32 {
 	if !bytes.ContainsAny(key, `"[{`) || !json.Valid(key) {
-		return 1
+		return 0
 	}
 
 	frame := make([]byte, 0, len(key))
@@ -50,7 +47,7 @@ func Of(key []byte) ID {
 			frame = append(frame, key[i])
 		}
 	}
-	return ID(crc32.ChecksumIEEE(frame) | 1)
+	return crc32.ChecksumIEEE(frame)
 }
 
 // closingQuote needs valid JSON.

@@ -26,9 +26,9 @@ func TestOnlyValuesMayDiffer(t *testing.T) {
 func FuzzAStringIsNoPartOfTheNotation(f *testing.F) {
 	f.Add(`{"a\\":["\""]}`)
 	f.Fuzz(func(t *testing.T, text string) {
-		Of([]byte(text))
+		of([]byte(text))
 		key, err := json.Marshal([]string{text})
-		if err != nil || Of(key) != Of([]byte(`[""]`)) {
+		if err != nil || of(key) != of([]byte(`[""]`)) {
 			t.Errorf("%s has its own notation, with the error %v", key, err)
 		}
 	})

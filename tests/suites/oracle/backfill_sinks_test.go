@@ -139,7 +139,7 @@ func withNotations(t *testing.T, k string, rows, subtasks int) *offline.Job {
 	})
 	must(t, err)
 	for i := range rows {
-		fields := map[string]any{"g": i, "next": i + 1, "named": map[string]any{"g": i}, "padded": fmt.Sprintf("%03d", i)}
+		fields := map[string]any{"g": i, "next": i + 1, "named": map[string]any{"g": i}}
 		send(t, job, event{source: "p", key: fmt.Sprintf(`{"g":%d}`, i), fields: fields})
 	}
 	must(t, job.Commit(t.Context()))
@@ -182,27 +182,6 @@ func TestTheRowsTellTheNotation(t *testing.T) {
 			}
 			if !strings.Contains(fmt.Sprint(changes), "PostgreSQL may keep") {
 				t.Errorf("got %v", changes)
-			}
-		})
-	}
-}
-
-func TestTombstonesTellPostgreSQLOfARespelledKey(t *testing.T) {
-	for _, c := range []struct {
-		was, is                string
-		rows, deleted, headers int
-	}{
-		{"padded", "g", 120, 100, 1}, {"g", "padded", 120, 100, 1}, {"g", "next", 120, 1, 0},
-		{"padded", "int(padded)", 2, 2, 1}, {"g", "string(padded)", 2, 2, 1}, // some subtasks have no row
-	} {
-		t.Run(c.was+" to "+c.is, func(t *testing.T) {
-			job := withNotations(t, c.was, c.rows, 4)
-			must(t, restartAs(t, job, keyedForPostgreSQL(c.is)))
-			wantDeleted(t, job, c.rows+c.deleted, c.deleted)
-			for _, r := range job.Output("out") {
-				if r.Value == nil && len(r.Headers) != c.headers {
-					t.Errorf("the tombstone of %s has the headers %q", r.Key, r.Headers)
-				}
 			}
 		})
 	}

@@ -32,10 +32,6 @@ func (p *partition) compare(c *chunk) error {
 
 // compareSince notes a record from after the savepoint.
 func (p *partition) compareSince(r *record.Record, isForeign bool) error {
-	if p.topic.Use.DecodesKeys {
-		p.Former.Add(r.Key)
-	}
-
 	e, err := p.get(r.Key)
 	if err != nil || e.is(live) {
 		return err

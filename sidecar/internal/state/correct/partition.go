@@ -33,11 +33,8 @@ type progress struct {
 	Pages int64 `json:"pages"`
 	// Trimmed is true if retention has deleted records.
 	Trimmed bool `json:"trimmed"`
-	// Notations and Spelling are those of the replay's rows, if the readers of the topic decode its keys.
-	Notations notation.Set      `json:"notations,omitempty"`
-	Spelling  notation.Spelling `json:"spelling,omitempty"`
-	// Former is the spelling of the keys that were written since the savepoint.
-	Former notation.Spelling `json:"former,omitempty"`
+	// Notations are those of the replay's rows, if the readers of the topic decode its keys.
+	Notations notation.Set `json:"notations,omitempty"`
 }
 
 func openPartition(t *topic, number int32) (*partition, error) {
@@ -128,7 +125,6 @@ func (p *partition) put(key []byte, e *entry) error {
 func (p *partition) hold(r *record.Record) error {
 	if p.topic.Use.DecodesKeys && r.Value != nil {
 		p.Notations.Add(r.Key)
-		p.Spelling.Add(r.Key)
 	}
 
 	was, err := p.get(r.Key)

@@ -3,7 +3,6 @@ package correct
 import (
 	"time"
 
-	"github.com/weirstream/weir/internal/formats/notation"
 	"github.com/weirstream/weir/record"
 )
 
@@ -52,9 +51,6 @@ func (p *partition) correct(key []byte, now int64, out *record.Batch) error {
 		return nil
 	}
 
-	if r.Value == nil && !e.is(replayed) {
-		r.Headers = append(r.Headers, p.topic.respelled(key)...)
-	}
 	if r.Value == nil {
 		p.Deleted++
 	} else {
@@ -117,26 +113,6 @@ func (t *topic) hasOtherNotation(key []byte) (other bool) {
 		other = true
 	}
 	return other
-}
-
-// respelled returns the headers for the tombstone of a key that the replay has not touched.
-func (t *topic) respelled(key []byte) (headers []record.Header) {
-	if !t.Use.DecodesKeys {
-		return nil
-	}
-
-	var rows, former notation.Spelling
-	for _, p := range t.partitions {
-		if p != nil {
-			rows.Merge(p.Spelling)
-			former.Merge(p.Former)
-		}
-	}
-	rows.AllowMixed(former)
-	for _, value := range rows.Respelled(key, notation.NoValues) {
-		headers = append(headers, record.Header{Key: []byte(notation.RespelledHeader), Value: value})
-	}
-	return headers
 }
 
 // isHome reports whether the sink may write a key to p. A reader would apply a tombstone in another

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/formats/backfill"
-	"github.com/weirstream/weir/internal/formats/notation"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
@@ -13,51 +12,25 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/keycover"
 )
 
-// guard returns the guard for the tombstones of a sink, and warns of it. A sink with its own key has one notation,
+// guard returns the guard for the tombstones of a sink, and warns of it. A sink with its own key needs none,
 // because it computes the keys of rows and tombstones alike.
 func (p *backfillPlanner) guard(in sinkInput) backfill.Guard {
 	writers := p.writers(in.Name)
 	i := slices.IndexFunc(writers, func(s *dag.SinkNode) bool { return s.Postgres != nil })
-	if i < 0 {
+	if i < 0 || in.TableKey != "" || !p.mayChangeNotation(in) {
 		return backfill.Guard{}
-	}
-
-	keyType := writers[i].Inputs[0].Shape.Types.Key
-	guard := backfill.Guard{On: in.TableKey == "" && p.mayChangeNotation(in)}
-	switch {
-	case !p.mayRespell(in):
-	case keyType != nil && keyType.Kind == schema.String:
-		guard.Respelled = notation.AllValues
-	default:
-		guard.Respelled = notation.Strings
-	}
-	if !guard.On {
-		return guard
 	}
 
 	p.warn(in, "PostgreSQL may keep rows that %s no longer has, because a former key gets a tombstone only if the new "+
 		`keys are known to have its form, such as 7 or {"id":7}; to avoid that, write to a new topic and table`, in.stream)
 	parts := blueprint.GraphOf(p.now).Stream(in.stream).Lineage.KeyParts
 	if len(writers[i].Postgres.Key) > 1 {
-		guard.Expected = listNotation(parts)
-	} else if exampleValue(keyType) != "" {
-		guard.Expected = notation.Of([]byte("0")) // a string alone has no quotes
+		return backfill.Guard{On: true, Example: exampleList(parts)}
 	}
-	return guard
-}
-
-// mayRespell reports whether the scan may list keys whose values were computed in another way than now.
-func (p *backfillPlanner) mayRespell(in sinkInput) bool {
-	return slices.ContainsFunc(p.before.Sinks, func(k blueprint.SinkBlueprint) bool {
-		return k.Topic == in.Topic && slices.ContainsFunc(k.From, func(stream string) bool {
-			unfinished := p.before.Backfill.Sink(k.Name, stream)
-			if k.TableKey != in.TableKey || unfinished != nil && unfinished.Guard.Respelled != notation.NoValues {
-				return true
-			}
-			table, _ := tablePath(p.before, stream)
-			return table != "" && !p.keepsKeyValues(table, in.table)
-		})
-	})
+	if exampleValue(writers[i].Inputs[0].Shape.Types.Key) != "" {
+		return backfill.Guard{On: true, Example: "0"} // a string alone has no quotes
+	}
+	return backfill.Guard{On: true}
 }
 
 // mayChangeNotation reports whether the scan may list keys that were made in another way than those of its rows.
@@ -79,13 +52,8 @@ func (p *backfillPlanner) mayChangeNotation(in sinkInput) bool {
 // sameNotation reports whether a stored table and a current one are sure to write their keys alike.
 func (p *backfillPlanner) sameNotation(stored, current string) bool {
 	was, is := p.before.Operator(stored), p.now.Operator(current)
-	return p.keepsKeyValues(stored, current) || sameTypedColumns(was.Key, is.Key)
-}
-
-// keepsKeyValues reports whether a stored table and a current one compute their keys alike from the same source.
-func (p *backfillPlanner) keepsKeyValues(stored, current string) bool {
-	unchanged := compareKeys(p.before, p.now, p.before.Operator(stored), p.now.Operator(current)) == keyComparison{}
-	return unchanged && firstSource(p.before, stored) == firstSource(p.now, current)
+	unchanged := compareKeys(p.before, p.now, was, is) == keyComparison{}
+	return unchanged && firstSource(p.before, stored) == firstSource(p.now, current) || sameTypedColumns(was.Key, is.Key)
 }
 
 // sameTypedColumns reports whether two key expressions give objects with the same names and known types.
@@ -109,16 +77,16 @@ func firstSource(b *blueprint.Blueprint, stream string) string {
 	return stream
 }
 
-// listNotation returns the notation of a JSON list with values of the given types, or 0 if one is unknown.
-func listNotation(parts []*schema.Type) notation.ID {
+// exampleList returns a JSON list with values of the given types, or "" if one is unknown.
+func exampleList(parts []*schema.Type) string {
 	var values []string
 	for _, t := range parts {
 		values = append(values, exampleValue(t))
 	}
 	if values == nil || slices.Contains(values, "") {
-		return 0
+		return ""
 	}
-	return notation.Of([]byte("[" + strings.Join(values, ",") + "]"))
+	return "[" + strings.Join(values, ",") + "]"
 }
 
 // exampleValue returns a JSON value in the notation of a scalar type, and "" for any other.

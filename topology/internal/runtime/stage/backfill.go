@@ -1,6 +1,7 @@
 package stage
 
 import (
+	"github.com/weirstream/weir/internal/formats/notation"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
@@ -45,8 +46,8 @@ type scan struct {
 	stamps              record.Stamps
 	origin              []byte
 	dates               *Dates
-	// watch may be nil.
-	watch func(key []byte)
+	// notations may be nil.
+	notations *notation.Set
 }
 
 // StartBackfill starts or continues the scan. Later calls of the operator append the scanned rows
@@ -65,14 +66,14 @@ func (o *rowsOperator) StartBackfill(recomputed bool, out *record.Batch) error {
 	return err
 }
 
-// WatchKeys makes the started scan call watch with the key of each row that it sees. A recomputed table sees
+// WatchNotations makes the started scan add the key of each row that it sees to s. A recomputed table sees
 // its rows before it scans the first key.
-func (o *rowsOperator) WatchKeys(watch func(key []byte)) { o.handler.scan.watch = watch }
+func (o *rowsOperator) WatchNotations(s *notation.Set) { o.handler.scan.notations = s }
 
-// noteKey serves WatchKeys. s may be nil.
+// noteKey serves WatchNotations. s may be nil.
 func (s *scan) noteKey(key []byte, row *storedRow) {
-	if s != nil && s.watch != nil && row.row != nil {
-		s.watch(key)
+	if s != nil && s.notations != nil && row.row != nil {
+		s.notations.Add(key)
 	}
 }
 

@@ -61,8 +61,6 @@ type batch struct {
 	leftOut string
 	// generated is the name of a generated column whose field was left out, or "".
 	generated string
-	// respelled is the name of a key column because of which a tombstone was skipped, or "".
-	respelled string
 	// wholeKeys has the keys that useWholeKeys looks for. usedWholeKeys is true if it has found one.
 	wholeKeys     []wholeKey
 	usedWholeKeys bool
@@ -129,12 +127,6 @@ func (b *batch) add(t *table, r *record.Record) error {
 	if len(t.key) > 0 {
 		if err := b.setKey(t, row, r.Key); err != nil {
 			return err
-		}
-	}
-	if c.tombstone {
-		if column := b.respelledColumn(t, row, r); column != "" {
-			b.respelled = column
-			return nil
 		}
 	}
 	return b.addToRun(t, c)

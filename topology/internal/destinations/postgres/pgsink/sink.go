@@ -30,7 +30,7 @@ type Sink struct {
 	rejecting seldom.Log
 	origin    destination.Origin
 
-	leavingOut, skippingGenerated, lackingClusters, keepingWholeKeys, keepingRespelled, cuttingTimes sync.Once
+	leavingOut, skippingGenerated, lackingClusters, keepingWholeKeys, cuttingTimes sync.Once
 }
 
 // New returns a Sink. It does no I/O.

@@ -38,7 +38,7 @@ func TestWritersOnPostgreSQL(t *testing.T) {
 		"restoring": testRestoreGetsItsLocks, "slow": testSlowTable, "bystander": testOtherSessionsSurvive,
 		"in_order": testChangesApplyInOrder, "moved": testMovedTable, "clusters": testTwoClusters,
 		"cascade": testCascadeSparesMovedRows, "released": testReleasedOffsets,
-		"whole_keys": testWholeKeys, "no_partition": testMissingPartition, "respelled": testRespelledKeys,
+		"whole_keys": testWholeKeys, "no_partition": testMissingPartition,
 		"bad_rows": testBadRows, "bad_tables": testBadTables, "columns": testSpecialColumns,
 		"redrive": testRedrive, "redrive_appends": testRedriveOfAppends, "redrive_race": testRedriveBesideAWriter,
 	} {

@@ -139,9 +139,6 @@ func (w *writer) commit(ctx context.Context, c *conn, t *table, b destination.Ba
 				"first", rows.leftOut)
 		})
 	}
-	if rows.respelled != "" {
-		w.sink.warnOfRespelling(t, rows.respelled)
-	}
 	if rows.usedWholeKeys {
 		w.sink.warnOfWholeKeys(t)
 	}
