@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/internal/report/nearest"
@@ -29,6 +30,9 @@ type OperatorError struct {
 
 // Error suggests the nearest name, or else lists the operators with state.
 func (e *OperatorError) Error() string {
+	if slices.Contains(e.views, e.Operator) {
+		return e.Operator + " keeps only records that wait for the watermark; weir state dump shows them"
+	}
 	if e.views != nil {
 		return fmt.Sprintf("%s has no state of %q; these views and tables keep state: %s",
 			e.From, e.Operator, strings.Join(e.views, ", "))

@@ -170,3 +170,13 @@ func TestARankingIsFoundByItsViewAndItsPartition(t *testing.T) {
 		}
 	}
 }
+
+func TestATableThatOnlySortsIsKnownByItsName(t *testing.T) {
+	script := "SET 'pipeline.name' = 'job'; SET 'weir.order' = 'time';" +
+		sqlTable("s", "k INT, at TIMESTAMP(3), WATERMARK FOR at AS at - INTERVAL '1' HOUR", asStream) +
+		sqlTable("o", "k INT PRIMARY KEY, at TIMESTAMP(3)", asUpsert) + "INSERT INTO o SELECT * FROM s"
+	v := viewOfScript(t, script, [][3]string{{"s", "", `{"k":1,"at":0}`}})
+	if _, err := v.Get(t.Context(), "o", "1"); err == nil || !strings.Contains(err.Error(), "o keeps only records") {
+		t.Errorf("got %v", err)
+	}
+}
