@@ -101,6 +101,36 @@ func TestInFlightRecordsFollowALookupToItsNewKey(t *testing.T) {
 	}
 }
 
+func TestALookupComparesOtherColumnsOfBothSides(t *testing.T) {
+	for _, settings := range []string{"", rulesOff} {
+		job := startRuleJob(t, settings+appendedPairs(pairLookup+"x.e = y.e"), offline.Options{Subtasks: 2})
+		job.put("u", 1, `"n":1,"e":"a","m":5`)
+		job.put("u", 2, `"n":2,"e":"b","m":6`)
+		job.delayTable("u")
+		job.put("s", 1, `"e":"a","m":6`)
+		job.commit(nil)
+
+		before, edited := job.Options().Graph, load(t, "job.sql", settings+appendedPairs(pairLookup+"x.m = y.m")).Graph
+		if err := job.edit(edited); err == nil || !strings.Contains(err.Error(), "until it has caught up") {
+			t.Fatalf("with a waiting record: got %v", err)
+		}
+		must(t, job.edit(before))
+		job.Deliver("u", 0)
+		job.commit(nil)
+
+		must(t, job.edit(edited))
+		job.put("s", 1, `"e":"a","m":6`)
+		job.finish()
+		var got string
+		for _, r := range job.Output("o") {
+			got += string(r.Value)
+		}
+		if got != `{"p":1,"q":1}{"p":1,"q":2}` {
+			t.Errorf("got %s", got)
+		}
+	}
+}
+
 // lookupOfPairs looks up the pairs of a regular join. Only a pipeline file can do that.
 const lookupOfPairs = `version: 1
 job: j

@@ -106,7 +106,7 @@ func (p *backfillPlanner) replaceResults(o *dag.OperatorNode) {
 }
 
 // computeLookup empties the copy of the table that o has. The records that it holds are kept if its
-// stream is unchanged, and are a loss otherwise.
+// stream is unchanged, and are a loss otherwise. For a broadcast, the restore checks that there are none.
 func (p *backfillPlanner) computeLookup(o *dag.OperatorNode, reason string) error {
 	t := transitionTo(p.list, o.Name)
 	was, is := p.before.Operator(t.From), p.now.Operator(t.To)
@@ -126,6 +126,8 @@ func (p *backfillPlanner) computeLookup(o *dag.OperatorNode, reason string) erro
 		*t = Transition{From: t.From, To: t.To, tables: o.Tables, migrate: keepHeldRecords, keepsHeld: true}
 	case wasLookup && (t.apartFromPairs != nil || p.sameStreamSide(was, is)):
 		*t = Transition{From: t.From, To: t.To, tables: o.Tables, migrate: dropEntries, reentry: p.reenterStream(o, t)}
+	case wasLookup && p.losesOnlyHeld(t):
+		*t = Transition{From: t.From, To: t.To, tables: o.Tables, migrate: dropEntries, reentry: &reentry{obstacle: misread}}
 	case t.continues:
 		t.giveUp("both its stream and its table have changed, and it may hold records of the stream")
 	}

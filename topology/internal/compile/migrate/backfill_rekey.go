@@ -42,7 +42,13 @@ func (p *backfillPlanner) needsOwnRows(o *dag.OperatorNode, table string) bool {
 	return p.lacksExpired(table) || p.followsExpiry(p.now, table)
 }
 
-// rekey lets such a lookup continue as a broadcast would.
+// losesOnlyHeld reports whether t is a broadcast lookup that can start empty without consent if it holds no record.
+func (p *backfillPlanner) losesOnlyHeld(t *Transition) bool {
+	return rekeyerOf(p.now, t.To) != nil && !p.followsExpiry(p.before, t.From) &&
+		!slices.Contains(p.before.Dropping, t.To)
+}
+
+// rekey lets a lookup that needs its own rows continue as a broadcast would.
 func (p *backfillPlanner) rekey(o *dag.OperatorNode) {
 	t := transitionTo(p.list, o.Name)
 	again := p.newReentry(o, t)
