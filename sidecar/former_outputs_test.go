@@ -32,6 +32,8 @@ type formerBench struct {
 	former string
 	// source and sink are further options of those tables.
 	source, sink string
+	// isFile replaces the script by a pipeline file, which declares no primary key.
+	isFile bool
 }
 
 func newFormerBench(t *testing.T) *formerBench {
@@ -49,11 +51,24 @@ CREATE TABLE s (k INT, v STRING, ts TIMESTAMP(3), WATERMARK FOR ts AS ts - INTER
 CREATE TABLE o (k INT PRIMARY KEY, %s STRING)
   WITH ('connector' = 'upsert-kafka', 'key.format' = 'json', 'value.format' = 'json', 'topic' = '%s' %s);
 INSERT INTO o SELECT k, v FROM s`, b.settings.Job, b.in, b.source, column, topic, b.sink), nil)
+	if b.isFile {
+		c, err = config.Parse("job.yaml", fmt.Appendf(nil, `version: 1
+job: %s
+sources:
+  s: {topic: %s, format: json, start: earliest, time: {from: ts, disorder: 1h}}
+operators:
+  rows: {from: s, key: "{k: k}", map: {%s: v}}
+  sorted: {from: rows, filter: "true", order: event_time}
+sinks:
+  o: {from: sorted, topic: %s}`, b.settings.Job, b.in, column, topic), nil)
+	}
 	if err != nil {
 		b.t.Fatal(err)
 	}
 	b.settings.Graph, b.settings.Upserts = c.Graph, c.ScriptUpserts()
 }
+
+func (b *formerBench) withoutCompaction() { b.former = b.e.CreateTopic("plain", formerPartitions) }
 
 func (b *formerBench) edit() { b.writeTo(b.copies, "b") }
 
@@ -215,8 +230,8 @@ func TestACrashBeforeTheCommitOfAFormerOutput(t *testing.T) {
 	}
 }
 
-func TestACrashAfterTheCommitOfAFormerOutput(t *testing.T) {
-	b := newFormerBench(t)
+// crashAfterCommit returns a function that waits until the former topic is checked for open transactions.
+func (b *formerBench) crashAfterCommit() (inspected func()) {
 	b.leaveWaiting()
 	var committed atomic.Bool
 	reached, release := b.hold(func(r kmsg.Request) bool { // the check of the markers
@@ -232,12 +247,34 @@ func TestACrashAfterTheCommitOfAFormerOutput(t *testing.T) {
 	release()
 	b.crash()
 
-	inspected, release := b.hold(func(r kmsg.Request) bool {
+	inspected, release = b.hold(func(r kmsg.Request) bool {
 		list, ok := r.(*kmsg.ListOffsetsRequest)
 		isFormer := func(t kmsg.ListOffsetsRequestTopic) bool { return t.Topic == b.former }
 		return ok && slices.ContainsFunc(list.Topics, isFormer)
 	})
 	release()
+	return inspected
+}
+
+func TestTheTransactionCommandsCoverAFormerOutput(t *testing.T) {
+	b := newFormerBench(t)
+	inspected := b.crashAfterCommit()
+	txns, err := sidecar.OpenTransactions(t.Context(), b.settings)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer txns.Close()
+
+	if _, err := txns.Abort(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	inspected()
+	b.wantVersions("01", "01")
+}
+
+func TestACrashAfterTheCommitOfAFormerOutput(t *testing.T) {
+	b := newFormerBench(t)
+	inspected := b.crashAfterCommit()
 	b.runEdited("")
 	inspected()
 	b.wantVersions("01", "01")
@@ -245,10 +282,18 @@ func TestACrashAfterTheCommitOfAFormerOutput(t *testing.T) {
 
 func TestAFormerOutputKeepsNewerRows(t *testing.T) {
 	t.Parallel()
-	for guarantee, transactions := range map[string]int{"ExactlyOnce": 2, "AtLeastOnce": 0} {
-		t.Run(guarantee, func(t *testing.T) {
+	for name, prepare := range map[string]func(*formerBench){
+		"ExactlyOnce": func(*formerBench) {},
+		"AtLeastOnce": func(b *formerBench) { b.settings.Checkpoint.Transactions = 0 },
+		"uncompacted": func(b *formerBench) {
+			b.settings.Checkpoint.Transactions = 0
+			b.withoutCompaction()
+		},
+		"pipeline file": func(b *formerBench) { b.isFile = true },
+	} {
+		t.Run(name, func(t *testing.T) {
 			b := newFormerBench(t)
-			b.settings.Checkpoint.Transactions = transactions
+			prepare(b)
 			b.leaveWaiting()
 			b.e.Produce(b.former, newerRow())
 			b.runEdited("does not get 2 of")
@@ -257,13 +302,85 @@ func TestAFormerOutputKeepsNewerRows(t *testing.T) {
 	}
 }
 
+func TestAFormerOutputKeepsNewerRowsInAddedPartitions(t *testing.T) {
+	b := newFormerBench(t)
+	b.leaveWaiting()
+	b.e.AddPartitions(b.former, 7)
+	newer := newerRow()
+	newer.Partition = 6
+	older := newer
+	older.Time = newer.Time.Add(-time.Hour)
+	b.e.Produce(b.former, newer, older)
+
+	reached, release := b.hold(beginsTransaction)
+	b.edit()
+	b.start()
+	reached()
+	newer.Key = []byte(`{"k":1}`)
+	b.e.Produce(b.former, slices.Repeat([]kafkatest.Record{older}, 2*formerKeys)...) // for a higher offset
+	b.e.Produce(b.former, newer)
+	release()
+	b.awaitRelease(b.job)
+	b.wantWarned("does not get 4 of", true)
+	b.stop()
+
+	own := slices.DeleteFunc(b.e.ReadCommitted(b.former), func(r kafkatest.Record) bool { return r.Partition == 6 })
+	if len(own) != 2*formerKeys-4 {
+		t.Errorf("the job has written %d rows", len(own))
+	}
+}
+
+func TestOnlyItsOwnJobAppendsToAFormerOutput(t *testing.T) {
+	b := newFormerBench(t)
+	b.isFile = true
+	b.withoutCompaction()
+	b.leaveWaiting()
+	b.e.Produce(b.former, newerRow())
+	older := b.savepoint("older").Name
+	b.runEdited("")
+
+	b.forkFrom(older)
+	b.start()
+	b.failsWith("may append them too; to drop them, pass --drop-state=sorted.order")
+	b.settings.Restore.DropState = []string{"sorted.order"}
+	b.runEdited("")
+	b.wantVersions("new01", "01")
+}
+
+func TestAFormerOutputNeedsItsRights(t *testing.T) {
+	b := newFormerBench(t)
+	b.leaveWaiting()
+	var denied atomic.Int32
+	b.fake.ControlKey(kmsg.Metadata.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		b.fake.KeepControl()
+		ask, _ := r.(*kmsg.MetadataRequest)
+		if !ask.IncludeTopicAuthorizedOperations || len(ask.Topics) != 1 || *ask.Topics[0].Topic != b.former {
+			return nil, nil, false
+		}
+		topic := kmsg.MetadataResponseTopic{Topic: &b.former, AuthorizedOperations: ^denied.Load()}
+		return &kmsg.MetadataResponse{Version: ask.Version, Topics: []kmsg.MetadataResponseTopic{topic}}, nil, true
+	})
+
+	b.edit()
+	for name, right := range map[string]kmsg.ACLOperation{"Read": kmsg.ACLOperationRead, "Write": kmsg.ACLOperationWrite} {
+		denied.Store(1 << right)
+		b.start()
+		b.failsWith("needs the right " + name)
+	}
+	denied.Store(0)
+	b.runEdited("")
+	b.wantVersions("01", "01")
+}
+
+func beginsTransaction(r kmsg.Request) bool {
+	add, ok := r.(*kmsg.AddPartitionsToTxnRequest)
+	return ok && strings.HasSuffix(add.TransactionalID, "-0")
+}
+
 func TestAFormerOutputKeepsARowThatComesAfterTheRestore(t *testing.T) {
 	b := newFormerBench(t)
 	b.leaveWaiting()
-	reached, release := b.hold(func(r kmsg.Request) bool {
-		add, ok := r.(*kmsg.AddPartitionsToTxnRequest)
-		return ok && strings.HasSuffix(add.TransactionalID, "-0")
-	})
+	reached, release := b.hold(beginsTransaction)
 	b.edit()
 	b.start()
 	reached()

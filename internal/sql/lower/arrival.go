@@ -166,7 +166,7 @@ func (l *lowering) orderFor(s *stream, r *relation.Relation, role string, u *arr
 	if r.Over == nil { // that verb ignores tombstones
 		l.dropTombstones(s, r)
 	}
-	o := l.stateful(s, r, role+"-sorted", "stream; records wait for the watermark")
+	o := l.stateful(s, r, role, "stream; records wait for the watermark")
 	if r.Query == nil { // the rows of an output have their keys already
 		o.setExpr("key", u.key)
 	}

@@ -22,7 +22,7 @@ func (l *lowering) over(r *relation.Relation) (s stream) {
 		l.operator(&s, r, "operands", r.Pos, describe(r.Facts)).setMap(slices.Concat(in.Columns, in.Hidden))
 	}
 	l.retime(&s, r, v.Role, v.Retime)
-	l.orderFor(&s, r, v.Role, arrivalUseOf(r))
+	l.orderFor(&s, r, v.Role+"-sorted", arrivalUseOf(r))
 	about, ttl := l.overBound(r)
 	o := l.stateful(&s, r, v.Role, describe(r.Facts)+"; "+about)
 	s.tombstones = false

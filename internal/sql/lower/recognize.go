@@ -17,7 +17,7 @@ func (l *lowering) recognize(r *relation.Relation) stream {
 	s := l.relation(k.Input)
 	l.dropTombstones(&s, r)
 	l.retime(&s, r, "match", k.Retime)
-	l.orderFor(&s, r, "match", arrivalUseOf(r))
+	l.orderFor(&s, r, "match-sorted", arrivalUseOf(r))
 	within := l.matchWithin(r)
 	about := "stream; results wait for the watermark"
 	if k.OnArrival {

@@ -26,10 +26,14 @@ type formerOutput struct {
 	was checkpoint.Topic
 	// step is one of those in which the records wait.
 	step string
-	// left has the offsets at which the job left the partitions, and seen their ends at the restore. Both are nil
-	// unless the topic holds upserts.
+	// partitions includes those that the job has never written.
+	partitions int
+	// isTable is true if the topic holds upserts.
+	isTable bool
+	// left has the offsets at which the job left the partitions, and seen their ends at the restore. Timestamps
+	// decide in a partition that left lacks.
 	left, seen []int64
-	// leftAt is zero unless those offsets are unknown. left then has zeros.
+	// leftAt is the time of the restored checkpoint.
 	leftAt time.Time
 	// producers are those of the job.
 	producers []int64
@@ -113,8 +117,10 @@ func (a *attempt) placeFormerRows(ctx context.Context, rows *topology.FormerRows
 			return err
 		}
 	}
-	if o := a.point.FormerOutputs[rows.Topic]; o.left != nil {
-		rows.Later = func(visit func(*record.Record, int64) error) error { return o.visitLater(ctx, a.Settings, visit) }
+	if o := a.point.FormerOutputs[rows.Topic]; o.isTable {
+		rows.Later = func(oldest int64, visit func(*record.Record, int64) error) error {
+			return o.visitLater(ctx, a.Settings, oldest, visit)
+		}
 	}
 	return a.warnOfUndelivered(ctx, rows.Topic, count)
 }
@@ -123,10 +129,10 @@ func (a *attempt) openFormerOutput(ctx context.Context, o *formerOutput) (err er
 	ctx, cancel := context.WithTimeoutCause(ctx, a.Settings.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()
 	a.point.FormerOutputs[o.was.Topic] = o
-	if err := a.txns.AddOutput(ctx, outputOf(o.was), o.was.ID); err != nil || o.left == nil {
+	if err := a.txns.AddOutput(ctx, outputOf(o.was), o.was.ID); err != nil || !o.isTable {
 		return err
 	}
-	o.seen, err = o.ends(ctx, a.Kafka)
+	o.seen, err = o.offsets(ctx, a.Kafka, kafka.Latest)
 	return err
 }
 
@@ -175,7 +181,7 @@ func (a *attempt) findFormerOutput(
 		return nil, "it was recreated, or is in another cluster", nil
 	}
 
-	o := &formerOutput{was: origin.Outputs[i], step: rows.Step, overtaken: &a.overtaken}
+	o := &formerOutput{was: origin.Outputs[i], step: rows.Step, partitions: len(is.Partitions), overtaken: &a.overtaken}
 	return o, "", a.inspectFormerOutput(ctx, o, origin)
 }
 
@@ -189,7 +195,7 @@ func (a *attempt) inspectFormerOutput(ctx context.Context, o *formerOutput, orig
 	if err := o.locate(ctx, a.Kafka, origin); err != nil {
 		return err
 	}
-	if o.left == nil && origin.Job != a.Settings.Job && a.Settings.ExactlyOnce() {
+	if !o.isTable && origin.Job != a.Settings.Job && a.Settings.ExactlyOnce() {
 		return formerOutputError("the job " + origin.Job + " may append them too")
 	}
 	return o.checkRights(ctx, a.Kafka)
@@ -227,7 +233,7 @@ func (o *formerOutput) checkRights(ctx context.Context, cluster *kafka.Cluster) 
 		return err
 	case !rights.Has(kafka.Write):
 		return formerOutputError("the job needs the right Write on that topic once more")
-	case !rights.Has(kafka.Read) && o.left != nil:
+	case !rights.Has(kafka.Read) && o.isTable:
 		return formerOutputError("the job needs the right Read on that topic, to look for newer rows")
 	}
 	return nil

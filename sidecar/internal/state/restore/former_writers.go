@@ -3,7 +3,6 @@ package restore
 import (
 	"bytes"
 	"context"
-	"encoding/binary"
 	"errors"
 	"math"
 	"slices"
@@ -14,6 +13,7 @@ import (
 	"github.com/weirstream/weir/internal/base/spill"
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/instance/statedir"
@@ -22,19 +22,18 @@ import (
 // Another writer may have taken a former output over. Its rows are newer than those that have waited. The restore
 // yields to the rows below formerOutput.seen, and CheckOrder covers the time from there to the commit.
 
-// locate notes where the checkpoint m left the topic, if that holds upserts. A job without transactions stores
-// neither fact, so it compares timestamps in the whole of a compacted topic.
+// locate sets o.isTable, and notes where the checkpoint m left the topic. A checkpoint has those offsets only with
+// transactions, and only if the pipeline declares upserts.
 func (o *formerOutput) locate(ctx context.Context, cluster *kafka.Cluster, m *checkpoint.Manifest) error {
-	if m.Written != nil {
-		o.left = m.Written.Topic(o.was.Topic).Ends
+	o.left, o.leftAt = m.Written.Topic(o.was.Topic).Ends, m.Created
+	o.isTable = o.left != nil || stepname.SortsUpserts(o.step)
+	if o.isTable {
 		return nil
 	}
 
 	const policy = "cleanup.policy"
 	all, err := cluster.TopicSettings(ctx, []string{o.was.Topic}, policy)
-	if strings.Contains(all[o.was.Topic][policy], "compact") {
-		o.left, o.leftAt = make([]int64, o.was.Partitions), m.Created
-	}
+	o.isTable = strings.Contains(all[o.was.Topic][policy], "compact")
 	return err
 }
 
@@ -44,7 +43,7 @@ func (o *formerOutput) replacesUpTo(r *scan.Record) int64 {
 	switch {
 	case slices.Contains(o.producers, r.ProducerID): // the job writes each key in the order of time
 		return r.Timestamp.UnixMilli()
-	case o.leftAt.IsZero():
+	case int(r.Partition) < len(o.left):
 		return math.MaxInt64
 	case hasAppendTime && r.Timestamp.Before(o.leftAt):
 		return math.MinInt64
@@ -52,32 +51,35 @@ func (o *formerOutput) replacesUpTo(r *scan.Record) int64 {
 	return r.Timestamp.UnixMilli() - 1
 }
 
-// ends returns the high watermark of each written partition.
-func (o *formerOutput) ends(ctx context.Context, cluster *kafka.Cluster) ([]int64, error) {
+// offsets returns the offset of each partition at a time. It is beyond the end if no record is that late.
+func (o *formerOutput) offsets(ctx context.Context, cluster *kafka.Cluster, at int64) ([]int64, error) {
 	var partitions []kafka.TopicPartition
-	for p := range int32(o.was.Partitions) {
+	for p := range int32(o.partitions) {
 		partitions = append(partitions, kafka.TopicPartition{Topic: o.was.Topic, Partition: p})
 	}
 
-	found, err := cluster.ListOffsets(ctx, partitions, kafka.Latest, kafka.ReadUncommitted)
+	found, err := cluster.ListOffsets(ctx, partitions, at, kafka.ReadUncommitted)
 	offsets := make([]int64, len(partitions))
 	for p, offset := range found {
+		if offset < 0 {
+			offset = math.MaxInt64
+		}
 		offsets[p.Partition] = offset
 	}
 	return offsets, err
 }
 
 func (o *formerOutput) cursor(client *scan.Client, from, to []int64) *scan.Cursor {
-	spans := make([]scan.Span, min(len(from), len(to)))
+	spans := make([]scan.Span, o.partitions)
 	for p := range spans {
-		spans[p] = scan.Span{From: from[p], To: to[p]}
+		spans[p] = scan.Span{From: min(from[p], to[p]), To: to[p]}
 	}
 	return client.Cursor(&scan.Topic{Name: o.was.Topic, ID: o.was.ID}, spans)
 }
 
 // visitLater is topology.FormerRows.Later. It waits for the open transactions of other writers.
 func (o *formerOutput) visitLater(
-	ctx context.Context, s *settings.Settings, visit func(*record.Record, int64) error,
+	ctx context.Context, s *settings.Settings, oldest int64, visit func(*record.Record, int64) error,
 ) error {
 	client, err := scan.Open(ctx, s.Kafka)
 	if err != nil {
@@ -85,7 +87,13 @@ func (o *formerOutput) visitLater(
 	}
 	defer client.Close()
 
-	err = o.cursor(client, o.left, o.seen).Each(ctx, func(r *scan.Record) error {
+	from, err := o.offsets(ctx, client.Cluster, max(oldest, 0))
+	if err != nil {
+		return wrapFormer(err, o.was.Topic, o.step)
+	}
+	copy(from, o.left)
+
+	err = o.cursor(client, from, o.seen).Each(ctx, func(r *scan.Record) error {
 		return visit(&record.Record{Key: r.Key, Value: r.Value, Timestamp: r.Timestamp.UnixMilli()}, o.replacesUpTo(r))
 	})
 	if err != nil {
@@ -99,11 +107,11 @@ const maxOvertaken = 3
 
 var errOvertaken = errors.New("another writer has just written one of their keys, so the next attempt compares again")
 
-// CheckOrder fails if committing the transaction own would overwrite a row that another writer has added since
+// CheckOrder fails if committing the transaction own could overwrite a row that another writer has added since
 // the restore. All writes of that transaction must be acknowledged.
 func (f FormerOutputs) CheckOrder(ctx context.Context, s *settings.Settings, own record.Identity) error {
 	for topic, o := range f {
-		if o.seen == nil {
+		if !o.isTable {
 			continue
 		}
 		scratch, err := statedir.NewScratch(s)
@@ -125,7 +133,8 @@ func (f FormerOutputs) CheckOrder(ctx context.Context, s *settings.Settings, own
 	return nil
 }
 
-// collectWrites sorts the records since the restore by key and offset. Only those of own get a value.
+// collectWrites sorts the records since the restore by key. Those of own come last, and get a value.
+// Offsets do not tell the order, because another writer may choose another partition.
 func (o *formerOutput) collectWrites(
 	ctx context.Context, s *settings.Settings, own record.Identity, writes *spill.Sorter,
 ) error {
@@ -134,7 +143,7 @@ func (o *formerOutput) collectWrites(
 		return err
 	}
 	defer client.Close()
-	ends, err := o.ends(ctx, client.Cluster)
+	ends, err := o.offsets(ctx, client.Cluster, kafka.Latest)
 	if err != nil {
 		return err
 	}
@@ -142,9 +151,9 @@ func (o *formerOutput) collectWrites(
 	cursor := o.cursor(client, o.seen, ends)
 	cursor.Uncommitted = true
 	return cursor.Each(ctx, func(r *scan.Record) error {
-		item := spill.Item{Key: binary.BigEndian.AppendUint64(sized.Append(nil, r.Key), uint64(r.Offset))}
+		item := spill.Item{Key: sized.Append(nil, r.Key)}
 		if r.ProducerID == own.ProducerID {
-			item.Value = []byte{1}
+			item.Key, item.Value = append(item.Key, 1), []byte{1}
 		}
 		return writes.Add(item)
 	})

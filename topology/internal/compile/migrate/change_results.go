@@ -93,9 +93,10 @@ func (r *backlogRules) forwardWithoutSink(t *Transition, topic string) {
 		return
 	}
 	t.forwardTo(topic)
-	t.note("they go to the former topic " + topic + ", but not on to a database or another destination; " +
-		"if another job continues with the same records, pass --drop-state=" + t.From + ", or both write them")
-	t.Changes[0].Warning = true
+	t.add("", verb.Migrated, false, "its waiting records go to the former topic %s, but not on to a database or "+
+		"another destination; if another job continues with the same records, pass --drop-state=%s, or both write them",
+		topic, t.From)
+	t.Changes[1].Warning = true
 }
 
 // sameDestination returns the sinks that may deliver to the place that a stored stage sorts for. Only the place of a

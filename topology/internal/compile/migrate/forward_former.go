@@ -3,6 +3,7 @@ package migrate
 import (
 	"bytes"
 	"encoding/binary"
+	"math"
 	"slices"
 
 	"github.com/weirstream/weir/internal/base/sized"
@@ -19,8 +20,8 @@ import (
 type FormerRows struct {
 	Step, Topic string
 	// Later, unless it is nil, visits the upserts that the topic has got since the state was stored, in their order.
-	// Each replaces the rows of its key whose timestamps are at most upTo.
-	Later func(visit func(r *record.Record, upTo int64) error) error
+	// Each replaces the rows of its key whose timestamps are at most upTo. No row has one below oldest.
+	Later func(oldest int64, visit func(r *record.Record, upTo int64) error) error
 	// Replaced counts the rows that Forward has left out because of those upserts.
 	Replaced int
 
@@ -57,9 +58,9 @@ func (f *FormerRows) Discard() { f.of.forwarded = nil }
 // The records of a key are compared in this order.
 const laterRecord, waitingRow byte = 0, 1
 
-// withoutReplaced drains waiting, and returns the rows that the last later record of their key does not replace.
-// If that record is one of the rows, another run from the same state has stopped there, and the rows after it stay.
-// f may be nil.
+// withoutReplaced drains waiting, and returns the rows that no later record of their key replaces.
+// If the last such record is one of the rows, another run from the same state has stopped there, and the rows after
+// it stay. f may be nil.
 func (f *FormerRows) withoutReplaced(waiting *spill.Sorter, dir string, sources []string) (*spill.Sorter, error) {
 	if f == nil || f.Later == nil {
 		return waiting, nil
@@ -77,6 +78,9 @@ func (f *FormerRows) withoutReplaced(waiting *spill.Sorter, dir string, sources 
 		at, n := binary.Varint(item.Value)
 		content, collected, _ := sized.Cut(item.Value[n:])
 		switch {
+		case place[0] == laterRecord && laterContent != nil && bytes.Equal(key, laterKey):
+			laterContent, upTo = content, max(upTo, at)
+			return nil
 		case place[0] == laterRecord:
 			laterKey, laterContent, upTo = key, content, at
 			return nil
@@ -103,10 +107,8 @@ func (f *FormerRows) sortByKey(waiting *spill.Sorter, dir string, sources []stri
 		return byKey.Add(spill.Item{Key: key, Value: append(value, collected...)})
 	}
 
-	if err := f.Later(func(r *record.Record, upTo int64) error { return add(laterRecord, r, upTo, nil) }); err != nil {
-		return nil, err
-	}
-	return byKey, waiting.Drain(func(item spill.Item) error {
+	oldest := int64(math.MaxInt64)
+	err := waiting.Drain(func(item spill.Item) error {
 		r, err := readCollected(item.Value, sources)
 		if err != nil {
 			return err
@@ -114,6 +116,11 @@ func (f *FormerRows) sortByKey(waiting *spill.Sorter, dir string, sources []stri
 		if err := stage.UnwrapEncoded(&r, 1); err != nil {
 			return err
 		}
+		oldest = min(oldest, r.Timestamp)
 		return add(waitingRow, &r, r.Timestamp, item.Value)
 	})
+	if err != nil {
+		return nil, err
+	}
+	return byKey, f.Later(oldest, func(r *record.Record, upTo int64) error { return add(laterRecord, r, upTo, nil) })
 }
