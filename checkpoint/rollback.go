@@ -91,7 +91,8 @@ func (c *Catalog) replayFile(n record.CheckpointID) string {
 
 // RecordReplay stores the positions of last, the checkpoint that a rollback is about to leave.
 func (c *Catalog) RecordReplay(ctx context.Context, last *Manifest) error {
-	err := c.writeDocument(ctx, c.replayFile(last.Checkpoint), &Replay{last.Checkpoint, last.Positions})
+	positions, _ := cutAhead(last.Positions)
+	err := c.writeDocument(ctx, c.replayFile(last.Checkpoint), &Replay{last.Checkpoint, positions})
 	if errors.Is(err, ErrExists) {
 		return nil // without transactions, two attempts can store a checkpoint with the same number
 	}

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/digest"
@@ -26,7 +27,7 @@ const InFlightSavepointVersion = 5
 // RemoteSavepointVersion adds positions in other Kafka clusters. It is written only if there is one.
 const RemoteSavepointVersion = 6
 
-// WrittenSavepointVersion adds the offsets of upsert topics. It is written only if there is one.
+// WrittenSavepointVersion adds the offsets of upsert topics, and record.Clock.Ahead.
 const WrittenSavepointVersion = 7
 
 // Savepoint is the state of a job at one committed checkpoint, in a form that depends on no back
@@ -91,7 +92,7 @@ type savepointEnvelope struct {
 
 // version returns the oldest version that can hold s.
 func (s *Savepoint) version() int {
-	if s.Written != nil {
+	if s.Written != nil || slices.ContainsFunc(s.Positions, isAhead) {
 		return WrittenSavepointVersion
 	}
 	if hasRemotes(s.Positions) {

@@ -63,7 +63,7 @@ func (w *Written) HasEnds() bool {
 	return w != nil && slices.ContainsFunc(w.Topics, func(t WrittenTopic) bool { return len(t.Ends) > 0 })
 }
 
-// A manifest stores Written as a last state handle without key groups. A member would need a new
+// A manifest stores its appendix as a last state handle without key groups. A member would need a new
 // version, and a release must read the last manifest before it obeys a rollback request.
 const (
 	writtenOperator = "weir.written"
@@ -71,14 +71,36 @@ const (
 	writtenFormat   = 1
 )
 
+// appendix has the parts of a manifest that earlier releases do not know.
+type appendix struct {
+	*Written
+	// Ahead has each record.Clock.Ahead that is set, by the index of its position.
+	Ahead map[int]int64 `json:"ahead,omitempty"`
+}
+
+func isAhead(p record.Position) bool { return p.Clock.Ahead != 0 }
+
+// cutAhead returns positions that earlier releases can read, and appendix.Ahead.
+func cutAhead(positions []record.Position) ([]record.Position, map[int]int64) {
+	plain, ahead := slices.Clone(positions), map[int]int64{}
+	for i, p := range positions {
+		if isAhead(p) {
+			ahead[i], plain[i].Clock.Ahead = p.Clock.Ahead, 0
+		}
+	}
+	return plain, ahead
+}
+
 // packed returns m in the form that is stored.
 func (m *Manifest) packed() *Manifest {
-	if m.Written == nil {
+	positions, ahead := cutAhead(m.Positions)
+	if m.Written == nil && len(ahead) == 0 {
 		return m
 	}
 
-	text, _ := json.Marshal(m.Written) // these types always marshal
+	text, _ := json.Marshal(appendix{m.Written, ahead}) // these types always marshal
 	stored := *m
+	stored.Positions = positions
 	stored.States = append(slices.Clip(m.States), record.StateHandle{
 		Operator: writtenOperator, Backend: writtenBackend, Format: writtenFormat, Inline: text,
 	})
@@ -97,6 +119,17 @@ func (m *Manifest) unpack() error {
 		return fmt.Errorf("format %d of the output offsets: %w", h.Format, ErrVersion)
 	}
 	m.States = m.States[:last]
-	m.Written = new(Written)
-	return strict(h.Inline, m.Written)
+
+	var a appendix
+	if err := strict(h.Inline, &a); err != nil {
+		return err
+	}
+	m.Written = a.Written
+	for i, time := range a.Ahead {
+		if i < 0 || i >= len(m.Positions) {
+			return fmt.Errorf("it has an event time for position %d, which does not exist", i)
+		}
+		m.Positions[i].Clock.Ahead = time
+	}
+	return nil
 }

@@ -150,6 +150,9 @@ type Clock struct {
 	// wall clock: state does not expire beyond Greatest until the wall clock has reached Watermark.
 	Watermark int64 `json:"watermark,omitempty"`
 	Greatest  int64 `json:"greatest,omitempty"`
+	// Ahead is the greatest event time of the partition's last records, if those are ahead and have yet
+	// to raise the watermark. Otherwise it is 0.
+	Ahead int64 `json:"ahead,omitempty"`
 	// Measured is true if InitialEnd is set.
 	Measured bool `json:"measured,omitempty"`
 	// InitialEnd is the end offset that the partition of a table had at the first start.

@@ -196,6 +196,7 @@ func (c *Clock) add(at record.SourcePartition, clock record.Clock, lowest int64)
 		front: record.NoFront(), latest: record.NoTime, release: offer{time: record.NoTime}, future: future{early: -1},
 	}
 	if p.source.timed() {
+		p.future.awaited, p.wall = clock.Ahead, wall.UnixMilli()
 		p.restoreHandover()
 		p.doubt(lowest, wall)
 	}

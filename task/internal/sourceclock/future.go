@@ -24,7 +24,7 @@ const (
 	usualAhead = time.Hour
 )
 
-// future is what a partition knows about its records that are ahead. No checkpoint stores it.
+// future is what a partition knows about its records that are ahead. A checkpoint stores only awaited.
 type future struct {
 	// follows is true if the times of the partition run ahead. judged is false until the first record.
 	follows, judged bool
@@ -35,6 +35,8 @@ type future struct {
 	// of them, began is when it was written, and offset is its offset.
 	run                  int
 	first, began, offset int64
+	// awaited is record.Clock.Ahead.
+	awaited int64
 	// early is the offset of the last record that was ahead of its Kafka timestamp, which was written.
 	early, written int64
 	// spikes are those that the survey has found.
@@ -76,7 +78,7 @@ func (p *partition) believed(r *record.Record) int64 {
 
 	switch {
 	case t <= written+tolerance:
-		f.follows, f.punctual = false, true
+		f.follows, f.punctual, f.awaited = false, true, 0
 		if f.run > 0 {
 			p.reportFuture(f.offset, f.run)
 		}
@@ -85,12 +87,35 @@ func (p *partition) believed(r *record.Record) int64 {
 		f.follows = true
 		t = max(t, f.first)
 	case f.run > 1 && !f.punctual: // the times may have run ahead before the restart
+		p.await(t)
 		return written
 	default:
+		p.await(t)
 		return record.NoTime
 	}
-	f.last, f.run = t, 0
+	f.reach(t)
 	return t
+}
+
+// await notes the time of a record that is not followed. One beyond time.ahead must not delay the others.
+func (p *partition) await(t int64) {
+	f := &p.future
+	switch limit := p.wall + p.source.time.Ahead.Milliseconds(); {
+	case f.awaited == 0:
+		f.awaited = t
+	case max(f.awaited, t) > limit:
+		f.awaited = min(f.awaited, t)
+	default:
+		f.awaited = max(f.awaited, t)
+	}
+}
+
+// reach notes a time that is believed.
+func (f *future) reach(t int64) {
+	f.last, f.run = t, 0
+	if t >= f.awaited {
+		f.awaited = 0
+	}
 }
 
 // extendsRun notes a record that is ahead, and reports whether the run shows that all are.
@@ -118,16 +143,16 @@ func (p *partition) reportFuture(offset int64, records int) {
 // believeLast lets a partition believe its last records, once the wall clock has reached them. If it
 // had done so when they were read, the partition must also be quiet.
 func (p *partition) believeLast(wall time.Time) {
-	f := &p.future
-	if f.run == 0 || f.first > wall.UnixMilli() || p.caughtUp.IsZero() {
+	t := p.future.awaited
+	if t == 0 || t > wall.UnixMilli() || p.caughtUp.IsZero() {
 		return
 	}
-	if f.first <= p.wall && !p.isQuietFor(p.source.quietPeriod()) {
+	if t <= p.wall && !p.isQuietFor(p.source.quietPeriod()) {
 		return
 	}
 
-	f.last, f.run = f.first, 0
-	p.observe(f.first)
+	p.future.reach(t)
+	p.observe(t)
 	for i := range p.quiet.trails {
 		p.quiet.trails[i].read(p.offset, p.clock.Greatest)
 	}

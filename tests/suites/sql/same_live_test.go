@@ -256,3 +256,29 @@ func TestAStoredWatermarkInTheFutureHeals(t *testing.T) {
 		})
 	}
 }
+
+// No later record shows whether the clock of the last ones was fast.
+func TestLastRecordsThatAreAheadLeaveOnceTheirTimeHasCome(t *testing.T) {
+	script := sortedByTime + overAAndB(delayedColumns, countsOfA, true)
+	for _, written := range []time.Duration{0, fiveDaysAgo} {
+		for _, restarts := range []bool{false, true} {
+			t.Run(fmt.Sprint(written, " ", restarts), func(t *testing.T) {
+				j := startClocked(t, "job.sql", script, 1, 1)
+				j.send("a", 0, 0, 0, written)
+				for _, minutes := range []time.Duration{30, 40, 35} {
+					j.sendStamped("a", 0, 0, 0, j.epoch(written+minutes*time.Minute), written)
+				}
+				j.pass(0)
+				if restarts {
+					must(t, j.Restart(j.Options()))
+				}
+
+				if written == 0 {
+					j.wantRows(quietLimit, true, rowKN(0, 1))
+					j.Wait(40 * time.Minute)
+				}
+				j.wantRows(quietLimit, true, rowKN(0, 4))
+			})
+		}
+	}
+}
