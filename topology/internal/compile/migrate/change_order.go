@@ -34,7 +34,7 @@ func (s *stateChange) matchEventTime(before, now *blueprint.Blueprint) {
 		return
 	}
 	continuous := sameClock || state.HasEventTime() && continuesClocks(before, now, s.is.Name)
-	if !continuous && (comparesTimes(now, s.was) || comparesTimes(now, s.is)) {
+	if !continuous && comparesTimes(now, s.is) {
 		return
 	}
 
