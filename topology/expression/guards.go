@@ -179,10 +179,6 @@ func (p *Program) CanFail() bool {
 	return !p.literal && canFail(p.Unguarded().tree)
 }
 
-// CanFailForNull reports whether a null argument may be the cause of such a failure. The operations of
-// SQL pass it on. It is for Weir's compiler.
-func (p *Program) CanFailForNull() bool { return p.checked == nil && p.CanFail() }
-
 // totalCalls have a result for all arguments of the right types.
 var totalCalls = []string{
 	"and", "or", "not", "in", "if", "??", "==", "!=", "<", "<=", ">", ">=",

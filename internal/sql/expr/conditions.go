@@ -16,8 +16,8 @@ func (e *Expr) ComparesTextWithNumber() bool {
 		slices.ContainsFunc(e.Args, func(arg *Expr) bool { return arg.Type.IsNumber() })
 }
 
-// canFail is false if the outermost operation of e has a result for all arguments.
-func canFail(e *Expr) bool {
+// OperationCanFail is false if the outermost operation of e has a result for all arguments.
+func OperationCanFail(e *Expr) bool {
 	if e.Constant() {
 		return false
 	}
@@ -60,7 +60,7 @@ func stopsAtNull(e *Expr) bool {
 }
 
 // CanFail reports whether an operation in e lacks a result for some arguments.
-func (e *Expr) CanFail() bool { return e.Contains(canFail) }
+func (e *Expr) CanFail() bool { return e.Contains(OperationCanFail) }
 
 // Mirrored has the operator of each comparison for swapped operands.
 var Mirrored = map[string]string{"=": "=", "<": ">", "<=": ">=", ">": "<", ">=": "<="}

@@ -68,11 +68,15 @@ func (j *busyBacklog) deploy(text string) {
 	must(j.t, j.Restart(o))
 }
 
-// finish lets the job read the rest with some crashes, and checks the last row of each key.
-func (j *busyBacklog) finish(want func(k int) string) {
+func (j *busyBacklog) deliverRest() {
 	for _, partition := range slices.Concat(j.unread[:]...) {
 		j.Deliver("a", partition)
 	}
+}
+
+// finish lets the job read the rest with some crashes, and checks the last row of each key.
+func (j *busyBacklog) finish(want func(k int) string) {
+	j.deliverRest()
 	for range j.random.IntN(4) {
 		must(j.t, j.Step(j.t.Context(), j.random.IntN(10)))
 		must(j.t, j.Checkpoint(j.t.Context()))
@@ -189,6 +193,7 @@ func TestAnEditWithoutARightResultWaitsForTheBacklog(t *testing.T) {
 		"pairs":     {busyScript("", pairs), withWindow(pairs), "another clock"},
 		"first row": {busyScript(busyWatermark, first), busyScript("", first), "another clock"},
 		"divisor":   {sums, busyScript("", "SELECT k, SUM(n) / COUNT(m)"+narrow), "lack the field m"},
+		"default":   {sums, busyScript("", "SELECT k, SUM(n) / COALESCE(SUM(m), 0)"+narrow), "lack the field m"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			j := startInBacklog(t, "job.sql", edit[0])
@@ -288,4 +293,72 @@ func TestAStoredRowMeetsARowOfASlowerNewClock(t *testing.T) {
 	must(t, j.Restart(o))
 	j.sendStamped("a", 0, 0, 2, j.epoch(j.elapsed()-5*time.Hour), j.elapsed())
 	j.wantRows(quietLimit, true, rowsWithN(1, 1)...)
+}
+
+// With this schedule, a restart follows each of the last records, which are ahead.
+func TestRestartsDoNotStrandTheEndOfABacklog(t *testing.T) {
+	j := startBusyBacklog(t, busyScript("", busySums), 50, allowedAhead)
+	j.deploy(sortedByTime + withWindow(busySums))
+	j.finish(func(int) string { return strconv.Itoa(busySum) })
+}
+
+func narrowSums(watermark, result string) string {
+	return busyScript(watermark, "SELECT k, "+result+" FROM (SELECT k, n + 0 AS n, m FROM a) GROUP BY k")
+}
+
+func TestAFormulaThatCannotFailTakesAnEmptyCount(t *testing.T) {
+	j := startBusyBacklog(t, narrowSums("", "SUM(n)"), 0, 0)
+	j.deploy(narrowSums("", "100 * COUNT(m) + COALESCE(SUM(n) / NULLIF(COUNT(m), 0), 0)"))
+	j.finish(func(k int) string {
+		if count := len(j.unread[k]); count > 0 {
+			return strconv.Itoa(100*count + busySum/count)
+		}
+		return "0"
+	})
+}
+
+func TestThePlanTellsWhatBecomesOfABacklog(t *testing.T) {
+	sums := narrowSums("", "SUM(n)")
+	expectPlanWarning(t, "job.sql", sums, sums, "")
+	expectPlanWarning(t, "job.sql", sums, narrowSums("", "SUM(n) + SUM(m)"), "skip them")
+	expectPlanWarning(t, "job.sql", busyScript("", busySums), sortedByTime+withWindow(busySums), "they come first")
+}
+
+func TestAnOverWindowLosesItsTTLAndItsEventTime(t *testing.T) {
+	script := busyScript(busyWatermark, busyQueries["over"].query)
+	checkClockEdit(t, "sum", script, strings.TrimPrefix(script, oneHourTTL), 5*time.Hour, busySum)
+}
+
+// deployStalled leaves a checkpoint of another text, in which the records still wait.
+func (j *busyBacklog) deployStalled(text string) {
+	j.deploy(text)
+	must(j.t, j.Checkpoint(j.t.Context()))
+	if len(waitingSteps(j.t, j.Job)) == 0 {
+		j.t.Fatal("no record waits after the edit")
+	}
+}
+
+func TestANewReaderOfTimesWaitsForCarriedRecords(t *testing.T) {
+	script := func(watermark string) string {
+		const view = "CREATE VIEW v AS SELECT k, SUM(n) OVER (PARTITION BY k ORDER BY p) AS n FROM a; INSERT INTO"
+		return strings.Replace(busyScript(watermark, "SELECT k, n FROM v"), "INSERT INTO", view, 1)
+	}
+	j := startBusyBacklog(t, script(busyWatermark), 0, 0)
+	j.deployStalled(script(""))
+
+	edited := j.Options()
+	edited.Graph = load(t, "job.sql", script("")+jsonTopicTable("firsts", "k INT, n BIGINT", false)+
+		"INSERT INTO firsts SELECT k, n FROM v QUALIFY ROW_NUMBER() OVER (PARTITION BY k ORDER BY PROCTIME()) = 1;").Graph
+	j.deliverRest()
+	j.wantRefusalUntilCaughtUp(edited, "an earlier edit")
+}
+
+// The records in the file are carried, and SUM(m) skips them.
+func TestTheStoredFormOfABacklogAfterAnEdit(t *testing.T) {
+	before := strings.Replace(narrowSums(busyWatermark, "SUM(n)"), ", m FROM", " FROM", 1)
+	j := startBusyBacklog(t, before, 0, -5*time.Hour)
+	j.deployStalled(narrowSums("", "100 * COALESCE(SUM(COALESCE(m, 7)), 0) + SUM(n)"))
+
+	must(t, j.Restore(storedCheckpoint(t, "testdata/carried-1.json", j.Job), j.Options()))
+	j.finish(func(k int) string { return strconv.Itoa(busySum + 100*len(j.unread[k])) })
 }

@@ -75,12 +75,17 @@ func noteStoredSources(before, now *blueprint.Blueprint, list []Transition) {
 		t.storedSources = sourcesOf(before, t.From)
 		if is := now.Operator(t.To); hasTTL(now, is) || comparesTimes(now, is) {
 			t.handedOver = slices.DeleteFunc(slices.Clone(t.storedSources), func(s string) bool { return !handsOver(now, s) })
-			t.lostClocks = slices.DeleteFunc(slices.Clone(t.storedSources), func(s string) bool {
+		}
+		t.cutoff = before.Cutoffs[t.From]
+	}
+
+	for i := range list { // a new step sorts by the clocks of its sources too
+		if is := now.Operator(list[i].To); is != nil && (hasTTL(now, is) || comparesTimes(now, is)) {
+			list[i].lostClocks = slices.DeleteFunc(sourcesOf(now, is.Name), func(s string) bool {
 				had, _ := blueprint.HadEventTime(before, s)
 				return !had || !jumpsToKafkaTime(before, now, s)
 			})
 		}
-		t.cutoff = before.Cutoffs[t.From]
 	}
 }
 

@@ -87,7 +87,7 @@ type Transition struct {
 	storedSources []string
 	// handedOver are those whose event time must continue from their Kafka timestamps, if it is new.
 	handedOver []string
-	// lostClocks are those whose Kafka timestamps replace their event time.
+	// lostClocks are the sources of the step whose Kafka timestamps replace their event time.
 	lostClocks []string
 	// cutoff is stored with the state of an operator whose first windows are incomplete.
 	cutoff *cutoff.Cutoff

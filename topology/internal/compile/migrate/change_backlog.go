@@ -34,6 +34,7 @@ func (c *comparison) keepBacklogs() {
 		r.convertQueues()
 		r.forwardResults()
 		r.dropSortedResults()
+		r.guardNewReaders()
 	}
 }
 
@@ -213,4 +214,19 @@ func (r *backlogRules) fit(
 		return columns, ""
 	}
 	return nil, ""
+}
+
+// warnOfBacklogs tells where the results of an edit depend on whether records wait.
+func warnOfBacklogs(list []Transition) {
+	for i := range list {
+		t := &list[i]
+		all := slices.Concat(t.inherited, []*waitingRecords{t.waiting})
+		if slices.ContainsFunc(all, (*waitingRecords).isCarried) {
+			t.warn("", t.Changes[0].Fate, "if records of a backlog wait in it, they come first, "+
+				"and the TTL of their keys starts again at the current time")
+		}
+		if slices.ContainsFunc(all, (*waitingRecords).isSkipped) {
+			t.warn("", t.Changes[0].Fate, "if records of a backlog wait in it, its new aggregate functions skip them")
+		}
+	}
 }

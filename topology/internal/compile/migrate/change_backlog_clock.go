@@ -33,6 +33,36 @@ func (r *backlogRules) canCarry(was *blueprint.OperatorBlueprint, o *dag.Operato
 	})
 }
 
+// guardNewReaders makes the restore look for records that an earlier edit has carried, in the steps before
+// each new or changed operator that needs their times.
+func (r *backlogRules) guardNewReaders() {
+	var readers []string
+	for _, t := range r.list {
+		o, was := r.graph.Operator(t.To), r.before.Operator(t.From)
+		if o != nil && r.needsTimes(o) && (was == nil || t.Empty && o.Keyed || !sameStep(was, r.now.Operator(t.To))) {
+			readers = append(readers, t.To)
+		}
+	}
+
+	for _, t := range continuing(r.list) {
+		if !blueprint.Reaches(r.now, stepname.Owner(t.To), readers) || !r.mayHaveCarried(t.From) {
+			continue
+		}
+		for _, w := range slices.Concat(t.inherited, []*waitingRecords{{step: t.source()}}) {
+			t.inherited = append(t.inherited, &waitingRecords{step: w.step, obstacle: earlierEdit, onlyCarried: true})
+		}
+	}
+}
+
+// mayHaveCarried reports whether a TTL can have made records wait for a stored step. No release carries any.
+func (r *backlogRules) mayHaveCarried(step string) bool {
+	owner := stepname.Owner(step)
+	return slices.ContainsFunc(r.before.Operators, func(o blueprint.OperatorBlueprint) bool {
+		related := blueprint.Reaches(r.before, o.Name, []string{owner}) || blueprint.Reaches(r.before, owner, o.From)
+		return related && !o.Step.Partial && canRestartTTL(r.now, &o)
+	})
+}
+
 // needsTimes reports whether the results of o depend on the times of its records, other than by a TTL.
 func (r *backlogRules) needsTimes(o *dag.OperatorNode) bool {
 	is := r.now.Operator(o.Name)

@@ -5,9 +5,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
-	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
-	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -61,37 +59,6 @@ func (r *backlogRules) allowsSkipping(was, is *blueprint.OperatorBlueprint, sour
 	return true
 }
 
-// mayFailIfEmpty reports whether an expression may fail for the result of an accumulator without records.
-// That is 0 for a count, and otherwise null.
-func (r *backlogRules) mayFailIfEmpty(aggregate string, field accumulate.Field) bool {
-	if field.UsedBy != "" {
-		return true
-	}
-
-	function, _ := accumulate.Parse(field.Function)
-	derived := map[string]bool{field.Name: true}
-	isDerived := func(path []string) bool {
-		return len(path) == 0 || slices.ContainsFunc(path, func(name string) bool { return derived[name] })
-	}
-	for _, o := range r.graph.Operators {
-		for _, e := range o.Expressions {
-			if !slices.ContainsFunc(e.Program.Paths(), isDerived) || !blueprint.Reaches(r.now, aggregate, o.Inputs()) {
-				continue
-			}
-			if failsIfEmpty(e.Program, function) {
-				return true
-			}
-			derived[e.Arg.Name] = true
-		}
-	}
-	return false
-}
-
-func failsIfEmpty(p *expression.Program, f accumulate.Function) bool {
-	counts := f == accumulate.Count || f == accumulate.CountDistinct || f == accumulate.ApproxDistinct
-	return counts && p.CanFail() || p.CanFailForNull()
-}
-
 // refillStage moves the records of a stage Order into a new queue of that stage, if they can count as
 // records from before the edit. It reports whether they can.
 func (r *backlogRules) refillStage(t *Transition) bool {
@@ -108,6 +75,6 @@ func (r *backlogRules) refillStage(t *Transition) bool {
 	}
 
 	t.waiting, t.Empty, t.migrate, t.Changes = w, false, dropEntries, nil
-	t.add("", verb.Kept, false, "any records that wait in it count only for the fields that continue")
+	t.add("", verb.Kept, false, "any records that wait in it are converted")
 	return true
 }

@@ -60,10 +60,14 @@ func (s *stateChange) markFormerClock() {
 	jumps := func(name string) bool {
 		had, known := blueprint.HadEventTime(s.before, name)
 		source := g.Source(name)
-		return known && !had && source != nil && source.Extraction.Program != nil && !handsOver(s.now, name)
+		dated := source != nil && source.Time.IsEventTime() && source.Extraction.Program != nil
+		return known && !had && dated && !handsOver(s.now, name)
 	}
 	if slices.ContainsFunc(sourcesOf(s.before, s.was.Name), jumps) {
-		s.include(verb.Comparison{Migrate: func(_, _ time.Time) verb.Migration { return stored.RestartTTL(time.Time{}) }})
+		s.include(verb.Comparison{
+			Migrate: func(_, _ time.Time) verb.Migration { return stored.RestartTTL(time.Time{}) },
+			Notes:   []string{"its stored rows also meet new rows whose event time is more than a TTL earlier"},
+		})
 	}
 }
 

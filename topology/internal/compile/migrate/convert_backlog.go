@@ -13,6 +13,8 @@ type waitingRecords struct {
 	step string
 	// obstacle, if set, is the reason why no record can continue.
 	obstacle string
+	// onlyCarried limits the obstacle to the records that an earlier edit has carried.
+	onlyCarried bool
 	// columns is nil if the values stay as they are. changes is that of the Backlog.
 	columns *keyed.Reshaping
 	changes bool
@@ -27,6 +29,8 @@ type waitingRecords struct {
 	// leaves is true if the step stops being one of a backlog, so that no later edit would renew such a mark.
 	leaves bool
 }
+
+const earlierEdit = "they are from before an earlier edit"
 
 // backlogError means that an edit needs a checkpoint in which no record waits for a TTL. A graceful
 // stop alone does not give one.
@@ -48,6 +52,8 @@ func (w *waitingRecords) mayRefuse() bool {
 
 func (w *waitingRecords) isCarried() bool { return w != nil && w.carried && w.obstacle == "" }
 
+func (w *waitingRecords) isSkipped() bool { return w != nil && w.precede && w.obstacle == "" }
+
 // before returns m with the conversion of the records that stay in their queue. w may be nil.
 func (w *waitingRecords) before(m verb.Migration) verb.Migration {
 	if w == nil || !w.rewrites() || w.moves {
@@ -65,7 +71,7 @@ func (w *waitingRecords) rewrites() bool {
 
 func (w *waitingRecords) rewrite(r *record.Record) ([]byte, error) {
 	if w.leaves && accumulate.CutSkipped(r) != nil {
-		return nil, backlogError{w.step, "they are from before an earlier edit"}
+		return nil, backlogError{w.step, earlierEdit}
 	}
 	if w.accumulators != nil {
 		if skipped := accumulate.CutSkipped(r); skipped != nil || w.precede {
@@ -101,7 +107,9 @@ func (w *waitingRecords) convert(c *Converter, walk Walk, emit func(verb.Entry) 
 
 func (w *waitingRecords) refuse(e verb.Entry) error {
 	waits := false
-	err := keyed.Pending(e, func(_ int64, r *record.Record) { waits = waits || r != nil })
+	err := keyed.Pending(e, func(_ int64, r *record.Record) {
+		waits = waits || r != nil && (!w.onlyCarried || keyed.IsCarried(r))
+	})
 	if waits {
 		return backlogError{w.step, w.obstacle}
 	}

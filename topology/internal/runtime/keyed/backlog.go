@@ -51,7 +51,6 @@ func newBacklog(o *Operator) (*backlog, error) {
 		return b, nil
 	}
 
-	b.carrying = true
 	err := o.queue.Visit(isRecord, b.restore)
 	if errors.Is(err, errWasOrdered) {
 		b.waiting.forget(b.waiting.count)
@@ -69,6 +68,7 @@ func (b *backlog) restore(it queue.Item) error {
 	}
 
 	r, err := queuedRecord(&it, b.op.ctx.Sources)
+	b.carrying = b.carrying || IsCarried(&r)
 	b.waiting.add(&r, it.Time)
 	b.live.noteBacklog(it.Time)
 	b.end = max(b.end, it.Time)

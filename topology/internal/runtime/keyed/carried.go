@@ -40,16 +40,19 @@ func Carrier(groups int) verb.Regrouper {
 	})
 }
 
+// IsCarried reports whether r has its time from a former clock.
+func IsCarried(r *record.Record) bool { return r.Due() == carriedDue }
+
 // TimeOf returns the due time of a record, or its timestamp if it is carried.
 func TimeOf(r *record.Record) int64 {
-	if r.Due() == carriedDue {
+	if IsCarried(r) {
 		return r.Timestamp
 	}
 	return r.Due()
 }
 
-// Carried reports whether the record of the call has its time from a former clock.
-func (c *Call) Carried() bool { return c.cause != nil && c.cause.Due() == carriedDue }
+// Carried is IsCarried for the record of the call.
+func (c *Call) Carried() bool { return c.cause != nil && IsCarried(c.cause) }
 
 // UsedAt returns the time from which a TTL runs, for a record that counts at t.
 func (c *Call) UsedAt(t int64) int64 {

@@ -68,7 +68,12 @@ func (h *sequence) Record(c *keyed.Call, r *record.Record) error {
 	if err != nil {
 		return err
 	}
-	h.position = binary.BigEndian.AppendUint64(c.Origin(record.AppendTime(h.position[:0], min(c.Time, r.Due()))), 0)
+
+	at := c.Time
+	if c.Carried() {
+		at = r.Due()
+	}
+	h.position = binary.BigEndian.AppendUint64(c.Origin(record.AppendTime(h.position[:0], at)), 0)
 	if bytes.Compare(h.position, latest) <= 0 {
 		end := len(latest) - countSize
 		h.position = binary.BigEndian.AppendUint64(append(h.position[:0], latest[:end]...),
