@@ -6,6 +6,8 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/provenance"
+	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -57,6 +59,36 @@ func (r *backlogRules) allowsSkipping(was, is *blueprint.OperatorBlueprint, sour
 		}
 	}
 	return true
+}
+
+// mayFailIfEmpty reports whether an expression may fail for the result of an accumulator without records.
+func (r *backlogRules) mayFailIfEmpty(aggregate string, field accumulate.Field) bool {
+	if field.UsedBy != "" {
+		return true
+	}
+
+	fields := provenance.EmptyFields{field.Name: provenance.BecomesNull}
+	f, _ := accumulate.Parse(field.Function)
+	if f == accumulate.Count || f == accumulate.CountDistinct || f == accumulate.ApproxDistinct {
+		fields[field.Name] = provenance.BecomesDefault
+	}
+
+	for _, o := range r.graph.Operators {
+		if !blueprint.Reaches(r.now, aggregate, o.Inputs()) {
+			continue
+		}
+		for _, e := range o.Expressions {
+			result := fields.Of(e.Program)
+			if result == provenance.Failing {
+				return true
+			}
+			if result == provenance.BecomesNull && o.Keyed { // it may count the nulls
+				result = provenance.BecomesDefault
+			}
+			fields[e.Arg.Name] = max(fields[e.Arg.Name], result)
+		}
+	}
+	return false
 }
 
 // refillStage moves the records of a stage Order into a new queue of that stage, if they can count as

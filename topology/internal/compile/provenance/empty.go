@@ -1,0 +1,89 @@
+package provenance
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/topology/expression"
+)
+
+// Emptiness tells what becomes of a value while an accumulator has no records.
+type Emptiness uint8
+
+// The outcomes, from the best to the worst.
+const (
+	Unaffected Emptiness = iota
+	BecomesNull
+	// BecomesDefault is a value that no record needs to have given, such as the count 0.
+	BecomesDefault
+	Failing
+)
+
+// EmptyFields has the Emptiness of each field.
+type EmptyFields map[string]Emptiness
+
+func (f EmptyFields) affects(path []string) bool {
+	return len(path) == 0 || slices.ContainsFunc(path, func(name string) bool { return f[name] != Unaffected })
+}
+
+// Of returns the Emptiness of the result of p. Only the operations of SQL pass a null on.
+func (f EmptyFields) Of(p *expression.Program) Emptiness {
+	if !slices.ContainsFunc(p.Paths(), f.affects) {
+		return Unaffected
+	}
+	if e := p.SQL(); e != nil {
+		if result := f.ofSQL(e); result != Unaffected {
+			return result
+		}
+	}
+	if p.CanFail() {
+		return Failing
+	}
+	return BecomesDefault
+}
+
+func (f EmptyFields) ofSQL(e *expr.Expr) Emptiness {
+	if e.Op == expr.Field {
+		return f[e.Name]
+	}
+
+	worst, last := Unaffected, Unaffected
+	for _, arg := range e.Args {
+		last = f.ofSQL(arg)
+		worst = max(worst, last)
+	}
+
+	switch {
+	case worst == Unaffected, worst == Failing, onlyOverflows(e):
+		return worst
+	case e.Calls("/", "%") && (last != BecomesDefault || excludesZero(e.Args[1])):
+		return worst
+	case e.Calls("NULLIF", "CASE OF"), !expr.OperationCanFail(e):
+		return BecomesDefault
+	case worst == BecomesDefault, expr.IsUserCall(e):
+		return Failing
+	}
+	return BecomesNull
+}
+
+// onlyOverflows reports whether the outermost operation of e fails for nothing but large numbers.
+func onlyOverflows(e *expr.Expr) bool {
+	return e.Calls("+", "-", "*", "ABS", "ROUND") || e.Op == expr.Cast && e.Type.IsNumber() && e.Args[0].Type.IsNumber()
+}
+
+// excludesZero reports whether e is NULLIF(x, 0).
+func excludesZero(e *expr.Expr) bool {
+	e = withoutCasts(e)
+	if !e.Calls("NULLIF") {
+		return false
+	}
+	excluded := withoutCasts(e.Args[1])
+	return excluded.Op == expr.Literal && excluded.Name == "0"
+}
+
+func withoutCasts(e *expr.Expr) *expr.Expr {
+	for e.Op == expr.Cast {
+		e = e.Args[0]
+	}
+	return e
+}
