@@ -71,6 +71,8 @@ type Transition struct {
 	migrate func(stored, now time.Time) verb.Migration
 	// inputs has the conversion of the stored rows of each input, or is nil if they need none.
 	inputs []*keyed.Reshaping
+	// resort is set if the records that wait for the watermark need other sort keys.
+	resort keyed.Resort
 	// checks is the result of ChecksValues. lacking is the element of LackingAfter for this step.
 	checks  bool
 	lacking []string

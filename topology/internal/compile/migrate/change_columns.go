@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -27,15 +28,19 @@ func storedInputs(o *blueprint.OperatorBlueprint, state verb.State) []keyed.Valu
 
 // reshapings returns the conversion of each input. It returns nil if no input needs one, or if one
 // cannot be converted.
-func reshapings(before, now []keyed.Values, renamed map[string]string) (inputs []*keyed.Reshaping) {
+func (s *stateChange) reshapings(renamed map[string]string) (inputs []*keyed.Reshaping) {
+	before, now := storedInputs(s.was, s.stored), storedInputs(s.is, s.state)
 	if len(before) != len(now) {
 		return nil
 	}
 	for side := range now {
-		in, ok := keyed.NewRenaming(before[side], now[side], renamed)
+		edits := s.digitEdits(side, before[side], now[side])
+		maps.Copy(edits.Renamed, renamed)
+		in, ok := edits.Reshaping(before[side], now[side])
 		if !ok {
 			return nil
 		}
+		in.Added = append(in.Added, s.prunedTimes(side, in)...)
 		inputs = append(inputs, in)
 	}
 	if !slices.ContainsFunc(inputs, (*keyed.Reshaping).Changes) {
@@ -52,7 +57,7 @@ func (s *stateChange) matchColumns(renamed map[string]string) {
 		return
 	}
 	r, ok := s.stored.(keyed.Reshaper)
-	inputs := reshapings(storedInputs(s.was, s.stored), storedInputs(s.is, s.state), renamed)
+	inputs := s.reshapings(renamed)
 	if !ok || inputs == nil {
 		return
 	}
@@ -80,6 +85,7 @@ func (s *stateChange) matchColumns(renamed map[string]string) {
 		note("the restore fails if a value of %s does not fit", in.Checked)
 	}
 	s.include(c)
+	s.matchTieOrder()
 }
 
 // renamesColumns reports whether a column of a table gets the stored values of another one.

@@ -52,7 +52,7 @@ func amongStoredColumns(is blueprint.OperatorBlueprint, inputs []*keyed.Reshapin
 		for _, column := range in.To.Columns {
 			name := column[0]
 			if (kept[side] == nil || slices.Contains(kept[side], name)) && !slices.Contains(in.Added, name) {
-				names = append(names, name)
+				names = append(names, in.StoredName(name))
 			}
 		}
 		kept[side] = names

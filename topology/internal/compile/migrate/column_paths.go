@@ -40,7 +40,8 @@ func (c *columnPaths) sameWhereRead(t *Transition) bool {
 				use = use.With(column[0])
 			}
 		}
-		if !c.sameInputs(were[side], are[side], use) {
+		pair := operatorPair{c.whole.from, c.whole.to, was, is}
+		if !c.sameInputs(were[side], are[side], use) && !pair.onlyDigitsDiffer(t, side, use) {
 			return false
 		}
 	}

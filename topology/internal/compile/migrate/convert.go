@@ -48,8 +48,9 @@ func (t *Transition) Converter(from, to int, stored, now time.Time) *Converter {
 		maps.Copy(c.shared, c.migration.Initial)
 	}
 	c.migration = t.waiting.before(c.migration)
-	if t.waiting.isCarried() || slices.ContainsFunc(t.inherited, (*waitingRecords).isCarried) {
-		c.regroupers[keyed.QueueTable().Name] = keyed.Carrier(to)
+	carries := t.waiting.isCarried() || slices.ContainsFunc(t.inherited, (*waitingRecords).isCarried)
+	if carries || t.resort != nil {
+		c.regroupers[keyed.QueueTable().Name] = keyed.Requeuing{Carries: carries, Resort: t.resort}.Regrouper(to)
 	}
 	if t.marking != stage.KeepMarks {
 		c.marker = stage.NewMarker(t.marking)

@@ -93,7 +93,7 @@ func (t *Transition) compareState(c *stateChange, keys keyComparison) {
 			dag.KeyPhrase(was.Key, was.KeyMeans), keys.reformatted)
 	default:
 		t.continues, t.keyForm, t.tables, t.migrate = true, was.KeyForm, c.state.Tables(), c.Migrate
-		t.inputs, t.checks = c.inputs, c.checks
+		t.inputs, t.resort, t.checks = c.inputs, c.resort, c.checks
 		t.mayRefuse = c.MayRefuse
 		t.describeContinued(was, is, keys, c.Comparison)
 		from, _ := c.stored.(*aggregate.Layout)

@@ -111,7 +111,7 @@ func withSortedCopies(before, now *blueprint.Blueprint, list []Transition) (all 
 func (t *Transition) ofSortedCopy() Transition {
 	c := Transition{
 		From: t.From, To: t.To + stepname.Sorted, Empty: t.Empty, Migration: t.Migration,
-		tables: t.tables, migrate: t.migrate, marking: t.marking, computedAs: t.computedAs,
+		tables: t.tables, migrate: t.migrate, resort: t.resort, marking: t.marking, computedAs: t.computedAs,
 		shared: t.copying == gainsCopy, places: t.places, reviser: t.reviser, reentry: t.reentry,
 	}
 

@@ -26,6 +26,8 @@ type stateChange struct {
 	args   map[string]string
 	// inputs has the conversion of the stored rows of each input, or is nil if they need none.
 	inputs []*keyed.Reshaping
+	// resort is set if the records that wait for the watermark need other sort keys.
+	resort keyed.Resort
 	// converts is false for a step of Blueprint.Unconverted. checks is Transition.ChecksValues.
 	converts, checks bool
 }

@@ -2,9 +2,11 @@ package steps
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/expression"
 )
 
@@ -42,7 +44,26 @@ func (v Value) Typed() Tree {
 	case v.Type == "" && !v.Decimal:
 		return v.Tree
 	}
-	return node(Call, fmt.Sprintf("stored as %s, decimal: %t", v.Type, v.Decimal), v.Tree)
+	return node(Call, fmt.Sprintf(storedAs+"%s, decimal: %t", v.Type, v.Decimal), v.Tree)
+}
+
+// storedAs begins the name of the node that Typed adds.
+const storedAs = "stored as "
+
+// Untyped returns t without the node that Value.Typed has added.
+func (t Tree) Untyped() Tree {
+	if t.Op == Call && strings.HasPrefix(t.Name, storedAs) {
+		return t.Arg(0)
+	}
+	return t
+}
+
+// SQLType returns the type of t, which is zero outside of sql("...").
+func (t Tree) SQLType() types.Type {
+	if e := expression.TypedSQL("field::" + t.Type); e != nil {
+		return e.Type
+	}
+	return types.Type{}
 }
 
 // Parse returns the value of an expression whose input is unknown.

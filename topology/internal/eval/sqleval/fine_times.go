@@ -44,6 +44,11 @@ func valueAt(at time.Time, t types.Type) (row.Value, error) {
 	return row.OfText(quoted[1 : len(quoted)-1]), nil
 }
 
+// WithDigits gives a timestamp that is not null the digits and the stored form of another type.
+func WithDigits(v row.Value, from, to types.Type) (row.Value, error) {
+	return valueAt(timeOf(v, from), to)
+}
+
 // withMillis returns the time in another millisecond, with the further digits of at.
 func withMillis(at time.Time, millis int64) time.Time {
 	return time.UnixMilli(millis).Add(time.Duration(at.Nanosecond()) % time.Millisecond)

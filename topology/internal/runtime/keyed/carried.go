@@ -3,7 +3,6 @@ package keyed
 import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/queue"
-	"github.com/weirstream/weir/topology/verb"
 )
 
 // An edit can give a source another clock while the records of a backlog wait. Their times then tell
@@ -21,23 +20,12 @@ const carriedDue, carriedPlace = record.Initial - 1, record.Initial
 // carriedShift moves the place of a stored record before carriedPlace.
 const carriedShift = record.MaxTime - record.MinTime + 1
 
-// Carrier returns a Regrouper for QueueTable that carries the records of a backlog over to another clock.
-func Carrier(groups int) verb.Regrouper {
-	return queue.NewRescheduler(queueTable, groups, func(it *queue.Item) error {
-		if _, order := it.Parts(); !isRecord(order) || !hasArrivalOrder(order) {
-			return nil
-		}
-		r, err := queuedRecord(it, nil)
-		if err != nil {
-			return err
-		}
-
-		it.Time = max(min(it.Time, record.MaxTime)-carriedShift, record.Beginning)
-		if r.Due() > record.Initial {
-			it.Value = withTimes(it.Value, func(t *Times) { t.Due = carriedDue })
-		}
-		return nil
-	})
+// carry carries the item of r over to another clock.
+func carry(it *queue.Item, r *record.Record) {
+	it.Time = max(min(it.Time, record.MaxTime)-carriedShift, record.Beginning)
+	if r.Due() > record.Initial {
+		it.Value = withTimes(it.Value, func(t *Times) { t.Due = carriedDue })
+	}
 }
 
 // IsCarried reports whether r has its time from a former clock.

@@ -19,6 +19,8 @@ type Reshaping struct {
 	Checked []string
 	// Renamed names the columns that get the values of a stored column with another name.
 	Renamed []string
+	// Casts has the columns of Retyped whose stored types do not tell their conversion.
+	Casts map[string]Cast
 
 	same bool
 	// sources has the index in from for each column of to, or -1.
@@ -29,20 +31,34 @@ type Reshaping struct {
 	convert func(stored []byte) ([]byte, error)
 }
 
+// Cast converts the values of a column.
+type Cast struct {
+	// Apply gets no null.
+	Apply   func(row.Value) (row.Value, error)
+	MayFail bool
+}
+
+// Edits tells what the names and the stored types of two lists of columns do not. Its keys are the new names.
+type Edits struct {
+	// Renamed has the stored names. AppendObject does not apply them.
+	Renamed map[string]string
+	Casts   map[string]Cast
+}
+
 // NewReshaping returns the conversion from stored values to those of now. It reports false if the
 // formats differ, or if the values of a column cannot have its new type.
-func NewReshaping(stored, now Values) (*Reshaping, bool) { return NewRenaming(stored, now, nil) }
+func NewReshaping(stored, now Values) (*Reshaping, bool) { return Edits{}.Reshaping(stored, now) }
 
 // NewConversion returns the Reshaping that applies a function to each stored row.
 func NewConversion(to Values, convert func(stored []byte) ([]byte, error)) *Reshaping {
 	return &Reshaping{To: to, to: to.Writer().schema, convert: convert}
 }
 
-// NewRenaming is NewReshaping with the stored names of some columns, by their new names. AppendObject
-// does not apply them.
-func NewRenaming(stored, now Values, renamed map[string]string) (*Reshaping, bool) {
-	renames := slices.ContainsFunc(now.Columns, func(c [2]string) bool { return renamed[c[0]] != "" })
-	r := &Reshaping{To: now, same: !renames && slices.Equal(stored.Columns, now.Columns)}
+// Reshaping is NewReshaping with the edits.
+func (e Edits) Reshaping(stored, now Values) (*Reshaping, bool) {
+	renames := slices.ContainsFunc(now.Columns, func(c [2]string) bool { return e.Renamed[c[0]] != "" })
+	r := &Reshaping{To: now, Casts: e.Casts}
+	r.same = !renames && len(e.Casts) == 0 && slices.Equal(stored.Columns, now.Columns)
 	if r.same || stored.Format != now.Format {
 		return r, stored.Format == now.Format
 	}
@@ -50,7 +66,7 @@ func NewRenaming(stored, now Values, renamed map[string]string) (*Reshaping, boo
 	for i := range r.to.Columns {
 		is := &r.to.Columns[i]
 		source := r.from.Index(is.Name)
-		if former := r.from.Index(renamed[is.Name]); former >= 0 {
+		if former := r.from.Index(e.Renamed[is.Name]); former >= 0 {
 			source = former
 			r.Renamed = append(r.Renamed, is.Name)
 		}
@@ -81,7 +97,10 @@ func (r *Reshaping) StoredName(column string) string {
 // match notes how a column converts, and reports whether it does. A decimal never becomes a float
 // or an int, because digits would be lost.
 func (r *Reshaping) match(was, is *row.Column) bool {
-	switch {
+	switch cast, isCast := r.Casts[is.Name]; {
+	case cast.MayFail:
+		r.Checked = append(r.Checked, is.Name)
+	case isCast:
 	case was.Type == is.Type:
 		if is.Type == row.Any {
 			was.Type, is.Type = row.String, row.String
@@ -117,8 +136,19 @@ func (r *Reshaping) Row(stored []byte) (_ []byte, err error) {
 		if values[i], err = r.from.Get(stored, source); err != nil {
 			return nil, err
 		}
+		name := r.to.Columns[i].Name
+		if values[i], err = r.cast(name, values[i]); err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
+		}
 	}
 	return r.to.Append(nil, values)
+}
+
+func (r *Reshaping) cast(column string, v row.Value) (row.Value, error) {
+	if cast, ok := r.Casts[column]; ok && v.Kind() != row.Null {
+		return cast.Apply(v)
+	}
+	return v, nil
 }
 
 // Change converts both rows of a change of a table.
@@ -154,6 +184,9 @@ func (r *Reshaping) appendMember(dst []byte, c row.Column, text []byte) ([]byte,
 		return append(dst, text...), nil
 	}
 	v, err := row.FromJSON(text)
+	if err == nil {
+		v, err = r.cast(c.Name, v)
+	}
 	if err == nil {
 		v, err = v.As(c.Type)
 	}

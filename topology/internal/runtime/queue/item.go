@@ -3,6 +3,7 @@ package queue
 import (
 	"bytes"
 	"encoding/binary"
+	"slices"
 
 	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/record"
@@ -25,6 +26,12 @@ const timeSize = 8
 func (it *Item) Parts() (key, order []byte) {
 	key, order, _ = sized.Cut(it.sort[timeSize:]) // itemOf has checked it
 	return key, order
+}
+
+// SetOrder replaces the order of an item that is in no queue.
+func (it *Item) SetOrder(order []byte) {
+	_, former := it.Parts()
+	it.sort = slices.Concat(it.sort[:len(it.sort)-len(former)], order)
 }
 
 func (it *Item) size() int64 { return int64(len(it.sort) + len(it.Value)) }

@@ -44,6 +44,8 @@ func Verb() verb.Verb {
 // record passed, as record.AppendTime writes it. Each key has a timer that removes it. earlier.go
 // describes the table "earlier".
 type State struct {
+	top.Resorter
+
 	Form int `json:"form"`
 	// Timed is true if the times are due times, and false if they are Kafka timestamps.
 	Timed bool `json:"timed"`

@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/eventtime"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
+	"github.com/weirstream/weir/topology/internal/verbs/top"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -18,6 +19,8 @@ const partialTable, parkedTable = "partial", "parked"
 // State describes the state. The table "partial" has an entry for each key with runs, and "parked"
 // has one for each parked run, by key and number.
 type State struct {
+	top.Resorter
+
 	Form    int    `json:"form"`
 	Pattern string `json:"pattern"`
 	Skip    string `json:"skip"`

@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
+	"github.com/weirstream/weir/topology/internal/verbs/top"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -26,6 +27,8 @@ func frameTable(i int) string { return "frame" + strconv.Itoa(i) }
 
 // State describes the state.
 type State struct {
+	top.Resorter
+
 	Form int `json:"form"`
 	// Timed is true if the times are event times, and false if they are Kafka timestamps.
 	Timed bool `json:"timed"`

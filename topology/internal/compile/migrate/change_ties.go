@@ -1,0 +1,59 @@
+package migrate
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// Event time counts milliseconds, so a time with more digits is also the first entry of then_by. That
+// entry comes, goes or changes with the precision, and so must the sort keys of the waiting records.
+
+// resorter is the verb.State of a verb with then_by.
+type resorter interface {
+	// Resort drops the first entry of each sort key if had is true, and puts column first unless that is "".
+	Resort(had bool, schema row.Schema, column string) keyed.Resort
+}
+
+// matchTieOrder accepts a then_by that differs only in such an entry, whose column s.inputs converts.
+func (s *stateChange) matchTieOrder() {
+	state, sorts := s.state.(resorter)
+	if !sorts {
+		return
+	}
+
+	in, path := s.inputs[0], string(s.is.Step.Kind)+".then_by"
+	for name := range in.Casts {
+		former, were := cutFineTime(s.was.Step.Option(path).Values, in.StoredName(name))
+		column, are := cutFineTime(s.is.Step.Option(path).Values, name)
+		if former == "" && column == "" || !slices.EqualFunc(were, are, steps.Value.Same) {
+			continue
+		}
+
+		s.resort = state.Resort(former != "", in.To.Writer().Schema(), column)
+		delete(s.args, path)
+		if text, given := s.is.StateArgs[path]; given {
+			s.args[path] = text
+		}
+	}
+}
+
+// cutFineTime cuts off the first entry of then_by if that is the given column, ascending and with more
+// than three digits.
+func cutFineTime(entries []steps.Value, column string) (cut string, rest []steps.Value) {
+	if len(entries) == 0 {
+		return "", nil
+	}
+
+	t := entries[0].Tree
+	if t.Op == steps.Call && t.Name == "" && strings.TrimSpace(t.Arg(2).Name) == "asc" {
+		t = t.Arg(1)
+	}
+	if t.Op != steps.Field || t.Name != column || !t.SQLType().Fine {
+		return "", entries
+	}
+	return t.Name, entries[1:]
+}

@@ -1,0 +1,49 @@
+package top
+
+import (
+	"bytes"
+	"errors"
+
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/row"
+)
+
+var errSortKey = errors.New("the sort key of a buffered record is corrupt")
+
+// Resorter is embedded in the state of each verb that uses SortKey.OfRecords.
+type Resorter struct{}
+
+// Resort returns the conversion for a SortKey whose first entry, an ascending string, comes, goes or changes.
+// had is true if the stored keys have that entry. column is the new entry, or "".
+func (Resorter) Resort(had bool, schema row.Schema, column string) keyed.Resort {
+	return func(dst, stored, value []byte) (_ []byte, err error) {
+		if had {
+			if stored, err = skipText(stored); err != nil {
+				return nil, err
+			}
+		}
+		if column == "" {
+			return append(dst, stored...), nil
+		}
+
+		v, err := schema.Get(value, schema.Index(column))
+		if err != nil {
+			return nil, err
+		}
+		dst, err = appendTerm(dst, v, false)
+		return append(dst, stored...), err
+	}
+}
+
+// skipText returns what follows the first term of a key, which is null or an ascending string.
+func skipText(key []byte) ([]byte, error) {
+	if rest, isNull := bytes.CutPrefix(key, []byte{nullTerm}); isNull {
+		return rest, nil
+	}
+	first, rest, ends := bytes.Cut(key, btree.AppendTerminated(nil, nil))
+	if !ends || !bytes.HasPrefix(first, []byte{stringTerm}) {
+		return nil, errSortKey
+	}
+	return rest, nil
+}
