@@ -36,7 +36,7 @@ func (d *document) formOf(p *lower.Pipeline, whole topology.Spec) *topology.Scri
 	other.addForms(&spec, whole)
 	return &topology.ScriptForm{
 		Written: d.specOf(d.script.pipeline), Other: spec,
-		Preferred: p.JoinOrder.Helps && !p.JoinOrder.Shows, RulesOutEdits: p.JoinOrder.RulesOutEdits,
+		Preferred: p.Preferred, MovedJoins: p.MovedJoins,
 	}
 }
 

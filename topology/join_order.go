@@ -12,21 +12,27 @@ import (
 type ScriptForm = written.Form
 
 // GraphFor returns the graph that continues from a stored plan, which is empty for a new job. The result
-// is g, unless g is a script whose comma joins can run in a better order. The order that keeps more
-// of the stored state is then chosen. Both orders read and write the same topics in the same way.
+// is g, unless g is a script whose joins can run in other orders. The order that keeps most
+// of the stored state is then chosen. All orders read and write the same topics in the same way.
 // A job that began on one of the first four releases also keeps its timestamps; see [HasMillisForm].
 func GraphFor(g *Graph, stored []byte) *Graph {
 	g = withDigitsOf(g, stored)
-	other := reordered(g)
-	if other == g {
+	others := reordered(g)
+	if others == nil {
 		return g
 	}
 
-	order := slices.Compare(disruption(other, stored), disruption(g, stored))
-	if order < 0 || order == 0 && g.compiled.StartsReordered {
-		return other
+	best, least := g, append(disruption(g, stored), 0)
+	for i, other := range others {
+		rank := len(other.compiled.MovedJoins) // decides a tie
+		if i == 0 && g.compiled.StartsReordered {
+			rank = -1
+		}
+		if cost := append(disruption(other, stored), rank); slices.Compare(cost, least) < 0 {
+			best, least = other, cost
+		}
 	}
-	return g
+	return best
 }
 
 // GraphWith returns the result of GraphFor whose plan has the given features.
@@ -37,15 +43,25 @@ func GraphWith(g *Graph, features map[StateFeature][]string) *Graph {
 	if features[FeatureJoinOrder] == nil {
 		return g
 	}
-	return reordered(g)
+	for _, other := range reordered(g) {
+		if slices.Equal(other.compiled.MovedJoins, features[FeatureJoinOrder]) {
+			return other
+		}
+	}
+	return g
 }
 
-// reordered returns the graph with the other order of joins, or g if there is none.
-func reordered(g *Graph) *Graph {
-	if g == nil || g.compiled == nil {
-		return g
+// reordered returns the graphs with other orders of joins. It returns nil if g is one of those.
+func reordered(g *Graph) (others []*Graph) {
+	if g == nil || g.compiled == nil || g.compiled.MovedJoins != nil {
+		return nil
 	}
-	return inForm(g, g.compiled.Reordered)
+	for form := g.compiled.Reordered; form != nil; form = form.Reordered {
+		if other := inForm(g, form); other != g {
+			others = append(others, other)
+		}
+	}
+	return others
 }
 
 // inForm returns another form of g, or g if that form is nil or would lack a change of a program.

@@ -15,7 +15,7 @@ const (
 	FeatureKafkaKeys StateFeature = "kafka_keys"
 	// FeatureShortcuts stands for the optimizer's rules that change what is stored.
 	FeatureShortcuts StateFeature = "shortcuts"
-	// FeatureJoinOrder marks a plan whose comma joins have left the written order. A plan gets it from
+	// FeatureJoinOrder marks a plan whose joins have left the written order. A plan gets it from
 	// its graph; see [GraphFor] and [GraphWith].
 	FeatureJoinOrder StateFeature = "join_order"
 	// FeatureMillis marks a plan whose timestamps keep only milliseconds. It too comes from the graph.
@@ -49,8 +49,8 @@ func (p *Plan) Features() map[StateFeature][]string {
 			features[f.name] = uses
 		}
 	}
-	if rules := p.inner().KeyRules(); rules != nil && rules.Graph.IsReordered {
-		features[FeatureJoinOrder] = []string{"by_equalities"}
+	if rules := p.inner().KeyRules(); rules != nil && rules.Graph.MovedJoins != nil {
+		features[FeatureJoinOrder] = rules.Graph.MovedJoins
 	}
 	if rules := p.inner().KeyRules(); rules != nil && rules.Graph.IsInMillis {
 		features[FeatureMillis] = []string{"timestamps"}

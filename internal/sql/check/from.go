@@ -30,9 +30,28 @@ func (c *checker) input(q clause.Context, f *syntax.From) (in *clause.Input) {
 	case f.Join == nil:
 		in = c.single(q, f)
 	default:
-		if in = c.join(q, f.Join); in != nil {
-			in.Where = q.Where
-		}
+		in = joinedInput(c, q, f.Join)
+	}
+	if q.Joined {
+		c.sides[f] = in
+	}
+	return in
+}
+
+// joinedInput is checker.input for a join.
+func joinedInput(c *checker, q clause.Context, def *syntax.Join) *clause.Input {
+	mayReorder := !q.Joined && !c.RunsOnce
+	if mayReorder {
+		def, q.Where = withProducts(def, q.Where, c.tables.Reordered)
+	}
+	in := c.join(q, def)
+	if in == nil {
+		return nil
+	}
+
+	in.Where = q.Where
+	if mayReorder {
+		findProducts(c, q, def, in.Names)
 	}
 	return in
 }

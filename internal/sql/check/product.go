@@ -3,6 +3,7 @@ package check
 import (
 	"slices"
 
+	"github.com/weirstream/weir/internal/sql/check/catalog"
 	"github.com/weirstream/weir/internal/sql/check/clause"
 	"github.com/weirstream/weir/internal/sql/check/joins"
 	"github.com/weirstream/weir/internal/sql/connector"
@@ -22,14 +23,27 @@ type product struct {
 	hasTwoOrders bool
 }
 
-// JoinOrder describes the comma joins that Catalog.ReordersJoins changes.
+// JoinOrder describes the joins that Catalog.Reordered can change.
 type JoinOrder struct {
-	// HasOther is true if there is one. Helps is true if it avoids a join without an equality.
-	HasOther, Helps bool
+	// Ranges has all of them. The other fields describe only those without ON.
+	Ranges []catalog.JoinRange
+	// Helps is true if the other order avoids a join without an equality.
+	Helps bool
 	// Shows is true if such a join can have other results in another place.
 	Shows bool
 	// RulesOutEdits is true if only the written order can follow some edit of an equality.
 	RulesOutEdits bool
+}
+
+// add notes a range once, although a view may be checked several times.
+func (o *JoinOrder) add(chain []*syntax.Join) {
+	added := catalog.JoinRange{HasOn: slices.ContainsFunc(chain, hasOn)}
+	for _, def := range chain {
+		added.Joins = append(added.Joins, def.Pos)
+	}
+	if !slices.ContainsFunc(o.Ranges, func(r catalog.JoinRange) bool { return slices.Equal(r.Joins, added.Joins) }) {
+		o.Ranges = append(o.Ranges, added)
+	}
 }
 
 // factor is an input of a product.
@@ -46,11 +60,16 @@ type factor struct {
 
 // crossJoins returns the joins without a condition with which def ends, from left to right.
 func crossJoins(def *syntax.Join) []*syntax.Join {
-	if def == nil || def.Type != syntax.Inner || def.On != nil || def.Using != nil || def.Natural ||
-		def.Right.Unnest != nil || def.Right.AsOf != nil || def.Lateral {
+	if def == nil || hasOn(def) || !isPlainInner(def) {
 		return nil
 	}
 	return append(crossJoins(def.Left.Join), def)
+}
+
+// isPlainInner reports whether def is an inner join of independent inputs that merges no columns.
+func isPlainInner(def *syntax.Join) bool {
+	return def.Type == syntax.Inner && def.Using == nil && !def.Natural &&
+		def.Right.Unnest == nil && def.Right.AsOf == nil && !def.Lateral
 }
 
 // joinProduct is checker.join for the result of crossJoins.
@@ -61,7 +80,7 @@ func joinProduct(c *checker, q clause.Context, chain []*syntax.Join) *clause.Inp
 	for _, def := range chain {
 		p.factors = append(p.factors, &factor{Input: rightInput(c, q, def), at: def.Pos})
 	}
-	if slices.ContainsFunc(p.factors, func(f *factor) bool { return f.Input == nil }) {
+	if p.lacksInput() {
 		return nil
 	}
 	for _, e := range syntax.SplitAnd(q.Where) {
@@ -69,7 +88,7 @@ func joinProduct(c *checker, q clause.Context, chain []*syntax.Join) *clause.Inp
 	}
 	order := p.connectedOrder()
 	if !c.RunsOnce || p.mayHaveTimeBounds() {
-		return p.joinForJob(order)
+		return p.joinForJob(chain, order)
 	}
 	for _, f := range p.factors {
 		p.filter(f)
@@ -77,20 +96,35 @@ func joinProduct(c *checker, q clause.Context, chain []*syntax.Join) *clause.Inp
 	return p.withWrittenColumns(p.join(order), order)
 }
 
-// joinForJob joins in the written order, or in the other one if the catalog asks for that.
-func (p product) joinForJob(connected []*factor) *clause.Input {
-	other, facts := connected, &p.c.script.JoinOrder
-	helps := !slices.Equal(connected, p.factors)
+func (p product) lacksInput() bool {
+	return slices.ContainsFunc(p.factors, func(f *factor) bool { return f.Input == nil })
+}
+
+// otherOrder returns the order that a job can have in place of the written one. The two may be equal.
+func (p product) otherOrder() []*factor {
 	if star := p.starOrder(); star != nil {
-		other = star
-	} else if helps && p.joinsTablesBesideStream() {
+		return star
+	}
+	return p.connectedOrder()
+}
+
+// joinForJob joins in the written order, or in the other one if the catalog asks for that.
+func (p product) joinForJob(chain []*syntax.Join, connected []*factor) *clause.Input {
+	other, facts := p.otherOrder(), &p.c.script.JoinOrder
+	helps := !slices.Equal(connected, p.factors)
+	if helps && p.starOrder() == nil && p.joinsTablesBesideStream() {
 		facts.RulesOutEdits = true
 	}
 
 	p.hasTwoOrders = !slices.Equal(other, p.factors)
-	facts.HasOther = facts.HasOther || p.hasTwoOrders
+	if p.hasTwoOrders {
+		facts.add(chain)
+	}
 	facts.Helps = facts.Helps || helps
-	if !p.c.tables.ReordersJoins || !p.hasTwoOrders {
+	isPart := func(r catalog.JoinRange) bool {
+		return slices.ContainsFunc(chain, func(def *syntax.Join) bool { return def.Pos == r.Joins[0] })
+	}
+	if !slices.ContainsFunc(p.c.tables.Reordered, isPart) || !p.hasTwoOrders {
 		p.warnOfOrder(connected)
 		return p.join(p.factors)
 	}
@@ -164,14 +198,19 @@ func (p product) names(column *syntax.Expr, f *factor) bool {
 }
 
 func (p product) addCondition(e *syntax.Expr) {
-	if f := p.owner(e); f != nil {
-		if !slices.ContainsFunc(p.c.Conjuncts(f.Names.Try(e)), expr.MayFail) {
-			f.filters = append(f.filters, e)
-		}
-	} else if syntax.IsCallOf(e, "=") {
-		if a, b := p.owner(e.Args[0]), p.owner(e.Args[1]); a != nil && b != nil {
-			a.partners, b.partners = append(a.partners, b), append(b.partners, a)
-		}
+	if f := p.owner(e); f == nil {
+		p.addPartners(e)
+	} else if !slices.ContainsFunc(p.c.Conjuncts(f.Names.Try(e)), expr.MayFail) {
+		f.filters = append(f.filters, e)
+	}
+}
+
+func (p product) addPartners(e *syntax.Expr) {
+	if !syntax.IsCallOf(e, "=") {
+		return
+	}
+	if a, b := p.owner(e.Args[0]), p.owner(e.Args[1]); a != nil && b != nil && a != b {
+		a.partners, b.partners = append(a.partners, b), append(b.partners, a)
 	}
 }
 

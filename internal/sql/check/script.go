@@ -29,7 +29,7 @@ type Script struct {
 	Last    []*relation.Output
 	LastPos syntax.Pos
 	Explain bool
-	// JoinOrder describes the comma joins in the order that was checked.
+	// JoinOrder describes the joins in the order that was checked.
 	JoinOrder JoinOrder
 
 	// named has the tables and views.
@@ -69,6 +69,8 @@ type checker struct {
 
 	checked       checkedInputs
 	derivedTables int
+	// sides has the latest result for each side of a join.
+	sides map[*syntax.From]*clause.Input
 }
 
 // binding gives a relation a name. The relation is nil after an error.
@@ -91,6 +93,7 @@ func Check(text syntax.Source, known *catalog.Catalog, final bool, report *synta
 	c := checker{
 		Builder: b, script: Script{Session: b.Session}, tables: catalog.Tables{Builder: b}, final: final,
 		viewInputs: newViewInputs(), views: map[*relation.Relation]*declaredView{}, checked: checkedInputs{},
+		sides: map[*syntax.From]*clause.Input{},
 	}
 	if known != nil {
 		c.tables.Catalog = *known

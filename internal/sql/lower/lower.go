@@ -58,10 +58,12 @@ type Pipeline struct {
 	Upserts []string
 	// Probes has, with Options.Local, an entry for each aggregate without GROUP BY. Inputs come first.
 	Probes []Probe
-	// Reordered is the same job with comma joins that follow their equalities, or nil if they do already.
+	// Reordered is the same job with joins that follow their equalities, or nil if they do already.
+	// Its own Reordered has the next choice of such joins.
 	Reordered *Pipeline
-	// JoinOrder is set in Reordered. Its Shows covers both orders, and the keys that sinks write.
-	JoinOrder check.JoinOrder
+	// MovedJoins identifies that choice. Preferred is true if a new job is to take it.
+	MovedJoins []string
+	Preferred  bool
 
 	// relations has the relation of each source and operator, by name.
 	relations map[string]*relation.Relation
@@ -177,7 +179,7 @@ func Job(text syntax.Source, known *catalog.Catalog, report *syntax.Report) *Pip
 	if p != nil && script.DigitsMatter && !ofJob.InMillis {
 		p.InMillis = inMillis(text, ofJob, p)
 	}
-	if p != nil && script.JoinOrder.HasOther {
+	if p != nil {
 		p.Reordered = reordered(text, ofJob, script)
 	}
 	return p

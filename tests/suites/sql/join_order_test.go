@@ -33,7 +33,11 @@ func TestJoinOrderKeepsTheRows(t *testing.T) {
 			query := spellOut(rand.New(rand.NewPCG(seed, 0)), queries[int(seed)%len(queries)])
 			t.Log(query)
 			rows := func(first, later string) []string {
-				job := startRuleJob(t, first+prunesJoins+pairScript(query), offline.Options{Subtasks: 2})
+				graph := load(t, "job.sql", first+prunesJoins+pairScript(query)).Graph
+				if first != rulesOff { // some of these jobs get the other order only through an edit
+					graph = topology.GraphWith(graph, map[topology.StateFeature][]string{topology.FeatureJoinOrder: {"0"}})
+				}
+				job := startRuleGraph(t, offline.Options{Graph: graph, Subtasks: 2})
 				job.pairRounds(seed, 0, 4)
 				must(t, job.edit(load(t, "job.sql", later+prunesJoins+pairScript(query)).Graph))
 				job.wantReordered(first != rulesOff)

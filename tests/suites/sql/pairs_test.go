@@ -133,7 +133,6 @@ func TestPairRulesKeepTheRows(t *testing.T) {
 // These queries also run with TTLs, crashes, late records and dead letters.
 func TestPairRulesKeepErrorsAndExpiry(t *testing.T) {
 	const band = "[x.d > y.d AND x.n < y.n|(x.d = y.d OR x.n = y.d)|x.d > y.d]"
-	const comparison = 4 // with a TTL, the rule of this query needs prune_state
 	queries := []string{
 		"$APPEND SELECT x.n, y.n FROM a x JOIN b y ON [" + band + "|x.d >= y.d AND x.d < y.d + 2 / y.m] [|AND $ANY]",
 		"$APPEND SELECT x.n, y.n FROM a x, b y WHERE $ANY AND " + band,
@@ -144,7 +143,7 @@ func TestPairRulesKeepErrorsAndExpiry(t *testing.T) {
 	}
 	for seed := range testrun.Seeds(t, 18) {
 		pruning, i := "", int(seed)%len(queries)
-		if seed%7 >= 5 || i == comparison {
+		if seed%7 >= 5 {
 			pruning = prunesState
 		}
 		compareRules(t, seed, "", pruning, queries[i])

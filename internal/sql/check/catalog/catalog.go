@@ -31,8 +31,8 @@ type Catalog struct {
 	SkipsSelects bool
 	// RenamesTopics is true if the records arrive without the name of their topic.
 	RenamesTopics bool
-	// ReordersJoins is true if the comma joins of a job are to follow their equalities.
-	ReordersJoins bool
+	// Reordered has the joins of a job that are to follow their equalities.
+	Reordered []JoinRange
 }
 
 // Tables checks the tables of a script, and completes them from a Catalog.
@@ -133,4 +133,11 @@ func (d *Tables) infer(t *tabledef.Table, def *syntax.CreateTable) {
 		}
 	}
 	t.Columns = append(t.Columns, def.Columns...)
+}
+
+// JoinRange is a series of inner joins in one FROM that can run in a second order.
+type JoinRange struct {
+	Joins []syntax.Pos
+	// HasOn is true if one of them has ON. A new job then keeps their written order.
+	HasOn bool
 }

@@ -19,13 +19,8 @@ func (c *compilation) offerReordered() {
 		return
 	}
 
-	g.Reordered.IsReordered = true
-	rulesOut := ""
-	if c.spec.Reordering.RulesOutEdits {
-		rulesOut = "changing those equalities"
-	}
-	permitted := rulesOut == "" || spec.PruneState || spec.PruneTables
-	g.StartsReordered = c.spec.Reordering.PreferredFor(c.spec) && !spec.NoRules && permitted
+	g.Reordered.MovedJoins = c.spec.Reordering.MovedJoins
+	g.StartsReordered = c.spec.Reordering.PreferredFor(c.spec) && !spec.NoRules
 	if !g.StartsReordered {
 		return
 	}
@@ -35,7 +30,7 @@ func (c *compilation) offerReordered() {
 	}
 	if i := slices.IndexFunc(g.Operators, isMoved); i >= 0 {
 		g.Explanation.Rules = append(g.Explanation.Rules, dag.Note{
-			Rule: "reorder_joins", Node: g.Operators[i].Name, RulesOut: rulesOut,
+			Rule: "reorder_joins", Node: g.Operators[i].Name,
 			Did: "and the joins after it follow their equalities, if they start empty",
 		})
 	}

@@ -61,9 +61,11 @@ type Graph struct {
 	// Shortcuts are those that an attempt may take.
 	Shortcuts Shortcuts
 	// Reordered is the graph of Spec.Reordering, or nil. StartsReordered is true if a new job runs
-	// that graph, in which IsReordered is true.
-	Reordered                    *Graph
-	StartsReordered, IsReordered bool
+	// that graph. Its own Reordered has the next order.
+	Reordered       *Graph
+	StartsReordered bool
+	// MovedJoins is that of the written.Form, or nil in the written order.
+	MovedJoins []string
 	// Edited is true if a program has changed the Wiring, so that the specs no longer describe the nodes.
 	Edited bool
 }

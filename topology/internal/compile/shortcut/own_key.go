@@ -32,11 +32,8 @@ func ownKey(g *graph, o *dag.OperatorNode) []offer {
 		}
 	}
 
-	found := offer{Shortcut: dag.Shortcut{Operator: o.Name, RowsOf: source.Name + stepname.Rows}}
-	if !g.readersFollow(o) {
-		found.rulesOut = "removing the primary_key of " + source.Name
-	}
-	return []offer{found}
+	off := !g.readersFollow(o) // an edit could not remove the primary key
+	return []offer{{Shortcut: dag.Shortcut{Operator: o.Name, RowsOf: source.Name + stepname.Rows, Off: off}}}
 }
 
 // readersFollow reports whether a backfill can compute all state that is made from the table of o.

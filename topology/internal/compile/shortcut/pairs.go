@@ -20,8 +20,6 @@ type scanningJoin struct {
 	// inOn has the parts of join.on, and later those conditions that follow the join.
 	inOn  []*expr.Expr
 	later []condition
-	// rulesOut is that of its offers.
-	rulesOut string
 }
 
 // asScanningJoin returns nil unless o is such a join of typed rows, with a repeatable condition.
@@ -74,7 +72,7 @@ func indexJoins(g *graph) {
 // offering returns the offer to run j with a plan, by which it lacks some rows.
 func (j *scanningJoin) offering(plan *pairing.Plan, lacks skip.Rows, off bool) offer {
 	lacks.Version, lacks.Side = skip.Version, dag.SideNames[verb.Right]
-	return offer{dag.Shortcut{Operator: j.Name, Skips: &lacks, Pairing: plan, Off: off}, j.rulesOut}
+	return offer{Shortcut: dag.Shortcut{Operator: j.Name, Skips: &lacks, Pairing: plan, Off: off}}
 }
 
 // keyLookup replaces the broadcast of a lookup by the key that its equalities give. Records with
@@ -127,9 +125,7 @@ func compareInJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
 		return nil
 	}
 	onArrival := !j.state.HasEventTime() || o.Compiled.Arrival || o.Pace.Immediate
-	if !j.state.Revisable() || !onArrival || o.Pace.Copied {
-		j.rulesOut = "changing that comparison"
-	}
+	followsEdits := j.state.Revisable() && onArrival && !o.Pace.Copied
 
 	for _, c := range j.later {
 		plan := j.filtering(c.Expr)
@@ -137,7 +133,7 @@ func compareInJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
 			continue
 		}
 
-		off := c.afterError || offers != nil
+		off := !followsEdits || c.afterError || offers != nil
 		offers = append(offers, j.offering(plan, skip.Rows{Pairs: c.Text}, off))
 		if j.inOn == nil && plan.Terms[0].OneSided && g.readsRightOnlyIn(j, c.Expr) {
 			crossings := *plan

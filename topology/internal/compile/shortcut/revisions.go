@@ -9,7 +9,7 @@ import (
 )
 
 // warnOfRevisions warns of a comparison with a running aggregate that compareInJoin does not make cheap.
-func warnOfRevisions(g *graph, o *dag.OperatorNode, pruneState bool) {
+func warnOfRevisions(g *graph, o *dag.OperatorNode) {
 	j := g.asScanningJoin(o)
 	if j == nil || !j.state.TakesFilter() || !g.isRunningAggregate(o.Sides[verb.Right].From[0]) {
 		return
@@ -19,17 +19,13 @@ func warnOfRevisions(g *graph, o *dag.OperatorNode, pruneState bool) {
 		return
 	}
 
-	remedy := "use a top-N, or OVER for the value so far"
 	if offers := compareInJoin(g, o); offers != nil && !offers[0].Off {
-		if offers[0].rulesOut == "" || pruneState {
-			return
-		}
-		remedy = "in a new job, SET 'weir.optimizer.prune_state' = 'true' avoids that"
+		return
 	}
 	g.Warnings = append(g.Warnings, written.Fault{
 		Path: "operators." + o.Name + "." + o.Verb,
 		Message: "each change of this aggregate revises all stored rows that are compared with it, " +
-			"so ten times those rows can cost a hundred times the work; " + remedy,
+			"so ten times those rows can cost a hundred times the work; use a top-N, or OVER for the value so far",
 	})
 }
 

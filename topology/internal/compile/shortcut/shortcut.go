@@ -68,7 +68,7 @@ func Offer(g *dag.Graph, options rewrite.Options) {
 	}
 
 	for i := range g.Operators {
-		warnOfRevisions(indexed, &g.Operators[i], options.PruneState)
+		warnOfRevisions(indexed, &g.Operators[i])
 	}
 }
 

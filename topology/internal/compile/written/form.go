@@ -12,8 +12,8 @@ type Form struct {
 	Written, Other Spec
 	// Preferred is true if the form saves work, and no row, key or error can tell it from the written one.
 	Preferred bool
-	// RulesOutEdits is true if only the written form can follow some edit of an equality.
-	RulesOutEdits bool
+	// MovedJoins identifies the joins that have left their written order.
+	MovedJoins []string
 }
 
 // InForm returns spec in the form f. ok is false if f is nil, or if a program has changed a part of the

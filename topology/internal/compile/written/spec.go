@@ -30,7 +30,7 @@ type Spec struct {
 	Places map[string]string
 	// Names has the views and columns of that script, for messages and commands. It may be nil.
 	Names *scriptnames.Names
-	// Reordering is nil unless the comma joins of that script can run in a better order.
+	// Reordering is nil unless the joins of that script can run in a better order.
 	Reordering *Form
 	// InMillis is nil unless that script has timestamps which the first four releases cut to milliseconds.
 	InMillis *Form
