@@ -14,8 +14,10 @@ func (d *document) addForms(spec *topology.Spec, whole topology.Spec) {
 	}
 
 	p := d.script.pipeline
-	if f := d.formOf(p.Reordered, whole); f != nil && f.KeepsTopics() {
-		spec.Reordering = f
+	for other := p.Reordered; other != nil && spec.Reordering == nil; other = other.Reordered {
+		if f := d.formOf(other, whole); f.KeepsTopics() {
+			spec.Reordering = f
+		}
 	}
 	spec.InMillis = d.formOf(p.InMillis, whole)
 }
@@ -36,7 +38,7 @@ func (d *document) formOf(p *lower.Pipeline, whole topology.Spec) *topology.Scri
 	other.addForms(&spec, whole)
 	return &topology.ScriptForm{
 		Written: d.specOf(d.script.pipeline), Other: spec,
-		Preferred: p.Preferred, MovedJoins: p.MovedJoins,
+		Preferred: p.Preferred, MovedJoins: p.MovedJoins, MovesOn: p.MovesOn,
 	}
 }
 

@@ -24,6 +24,9 @@ func GraphFor(g *Graph, stored []byte) *Graph {
 
 	best, least := g, append(disruption(g, stored), 0)
 	for i, other := range others {
+		if other.compiled.MovesOn && !wasReordered(stored) {
+			continue
+		}
 		rank := len(other.compiled.MovedJoins) // decides a tie
 		if i == 0 && g.compiled.StartsReordered {
 			rank = -1
@@ -33,6 +36,11 @@ func GraphFor(g *Graph, stored []byte) *Graph {
 		}
 	}
 	return best
+}
+
+func wasReordered(stored []byte) bool {
+	before, err := ParseBlueprint(stored)
+	return err == nil && before.Reordered
 }
 
 // GraphWith returns the result of GraphFor whose plan has the given features.

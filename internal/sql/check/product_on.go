@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/internal/sql/check/catalog"
 	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/relation"
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
@@ -56,7 +57,7 @@ func findProducts(c *checker, q clause.Context, def *syntax.Join, all *clause.Sc
 			end = len(rest)
 		}
 		if chain := rest[:end]; len(chain) > 1 && slices.ContainsFunc(chain, hasOn) {
-			product{c: c, q: q}.findOrders(chain, all)
+			product{c: c, q: q}.findOrders(rest, end, forTrials(all))
 		}
 		rest = rest[min(end+1, len(rest)):]
 	}
@@ -64,14 +65,29 @@ func findProducts(c *checker, q clause.Context, def *syntax.Join, all *clause.Sc
 
 func hasOn(def *syntax.Join) bool { return def.On != nil }
 
-// findOrders is findProducts for successive inner joins. The stored product may have ended at any of them.
-func (p product) findOrders(chain []*syntax.Join, all *clause.Scope) {
+// forTrials returns a scope in which reading a column does not make a join carry it.
+func forTrials(names *clause.Scope) *clause.Scope {
+	trial := *names
+	trial.Columns = slices.Clone(names.Columns)
+	for i := range trial.Columns {
+		trial.Columns[i].Use = nil
+	}
+	return &trial
+}
+
+// findOrders is findProducts for the first n of the remaining joins, which are inner ones. The stored
+// product may have ended at any of them.
+func (p product) findOrders(rest []*syntax.Join, n int, all *clause.Scope) {
+	chain := rest[:n]
 	p.factors = []*factor{{Input: p.c.sides[chain[0].Left]}}
 	for _, def := range chain {
 		p.factors = append(p.factors, &factor{Input: p.c.sides[def.Right]})
 	}
 	if p.lacksInput() {
 		return
+	}
+	for _, f := range p.factors {
+		f.Input = &clause.Input{Relation: f.Relation, Names: forTrials(f.Names)}
 	}
 	for _, e := range syntax.SplitAnd(p.q.Where) {
 		p.addPartners(e)
@@ -84,11 +100,26 @@ func (p product) findOrders(chain []*syntax.Join, all *clause.Scope) {
 			p.addPartners(e)
 		}
 		order := p.otherOrder()
-		if !slices.Equal(order[:i+1], previous) {
+		if !slices.Equal(order[:i+1], previous) && !p.needsGuard(rest[i+1:], all) {
 			p.noteOrder(chain[:i+1], order, all)
 		}
 		previous = order
 	}
+}
+
+// needsGuard reports whether one of the joins may fail, or call a database, for a row that an earlier ON drops.
+func (p product) needsGuard(later []*syntax.Join, all *clause.Scope) bool {
+	mayFail := func(e *syntax.Expr) bool {
+		bound := all.Try(e)
+		return bound.Has(expr.HasError) || bound.CanFail()
+	}
+	return slices.ContainsFunc(later, func(def *syntax.Join) bool {
+		conditions := syntax.SplitAnd(def.On)
+		if def.Type == syntax.Inner { // its key may come from WHERE
+			conditions = slices.Concat(conditions, syntax.SplitAnd(p.q.Where))
+		}
+		return def.Right.Unnest != nil || def.Right.AsOf != nil || def.Lateral || slices.ContainsFunc(conditions, mayFail)
+	})
 }
 
 // noteOrder notes the joins from the first one that an order moves, if WHERE can take their conditions.

@@ -64,6 +64,8 @@ type Pipeline struct {
 	// MovedJoins identifies that choice. Preferred is true if a new job is to take it.
 	MovedJoins []string
 	Preferred  bool
+	// MovesOn is true if one of those joins has ON.
+	MovesOn bool
 
 	// relations has the relation of each source and operator, by name.
 	relations map[string]*relation.Relation

@@ -37,6 +37,7 @@ func reordered(text syntax.Source, known catalog.Catalog, written *check.Script)
 
 		shows := order.Shows || script.JoinOrder.Shows || slices.ContainsFunc(script.Inserts, showsKey)
 		p.Preferred = i == 0 && order.Helps && !order.RulesOutEdits && !shows
+		p.MovesOn = slices.ContainsFunc(known.Reordered, func(r catalog.JoinRange) bool { return r.HasOn })
 		p.MovedJoins, p.Reordered = names, first
 		first = p
 	}

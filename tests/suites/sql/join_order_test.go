@@ -34,8 +34,10 @@ func TestJoinOrderKeepsTheRows(t *testing.T) {
 			t.Log(query)
 			rows := func(first, later string) []string {
 				graph := load(t, "job.sql", first+prunesJoins+pairScript(query)).Graph
-				if first != rulesOff { // some of these jobs get the other order only through an edit
-					graph = topology.GraphWith(graph, map[topology.StateFeature][]string{topology.FeatureJoinOrder: {"0"}})
+				tables := strings.Count(query, " u ")
+				mixed := tables > 1 && (strings.Contains(query, " s x") || strings.Contains(query, " z y"))
+				if first != rulesOff && mixed { // such a job gets the other order only through an edit
+					graph = withFirstJoinsMoved(graph)
 				}
 				job := startRuleGraph(t, offline.Options{Graph: graph, Subtasks: 2})
 				job.pairRounds(seed, 0, 4)

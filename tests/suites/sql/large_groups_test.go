@@ -127,7 +127,7 @@ func TestLargeComparisonsWithAnAggregateGetAWarning(t *testing.T) {
 	for script, want := range map[string]bool{
 		pairScript(pairLatest): false,
 		withTTL:                true,
-		prunesState + withTTL:  false,
+		prunesState + withTTL:  true,
 
 		pairScript("SELECT id p, n q FROM s WHERE n > (SELECT COUNT(*) FROM z)"): true,
 		pairScript("SELECT id p, n q FROM s WHERE n > (SELECT COUNT(*) FROM u)"): true,

@@ -50,18 +50,20 @@ func TestJoinOrderContinuesWithOn(t *testing.T) {
 	const equal, further = "x.n = w.n AND y.m = w.m", " LEFT JOIN u t ON t.id = x.id"
 	const all = equal + " AND x.id < y.id"
 	want := countedTriples(1, func(x, y, w int) bool { return x%3 == w%3 && y%4 == w%4 && x < y })
-	for _, edit := range [][2]string{
+	for _, edit := range [][3]string{
 		{"s x, z y, s w", "s x CROSS JOIN z y JOIN s w ON " + all},
 		{"u x, u y, s w", "u x JOIN u y ON TRUE JOIN s w ON " + all},
 		{"s x, z y, u w", "s x JOIN z y ON x.id < y.id JOIN u w ON " + equal},
 		{"s x, z y, s w", "s x JOIN z y ON x.id < y.id, s w WHERE " + equal},
 		{"s x, z y, s w" + further, "s x, z y JOIN s w ON " + all + further},
+		{"s x, z y, s w, z t", "s x, z y JOIN s w ON " + all + " JOIN z t ON t.id = x.id", " AND t.id = x.id"},
+		{"s x, z t, z y, s w", "s x JOIN z t ON t.id = x.id, z y JOIN s w ON " + all, " AND t.id = x.id"},
 		{"s x" + further + ", z y, s w", "s x" + further + ", z y JOIN s w ON " + all},
 	} {
 		t.Run(edit[1], func(t *testing.T) {
 			const query = "SELECT x.id p, y.id q FROM "
 			after := pairScript(query + edit[1])
-			job := editHalfway(t, pairScript(query+edit[0]+" WHERE "+all), after)
+			job := editHalfway(t, pairScript(query+edit[0]+" WHERE "+all+edit[2]), after)
 			job.wantReordered(true)
 			wantRuleRows(t, job.finish(), want)
 			startRuleJob(t, after, offline.Options{}).wantReordered(false)
@@ -95,10 +97,43 @@ func TestJoinOrderKeepsTheMeaningOfOn(t *testing.T) {
 		graph := load(t, "job.sql", pairScript("SELECT x.n p, y.m q FROM s x, (SELECT m FROM z) y "+
 			"JOIN (SELECT n, m FROM s) w ON x.n = w.n AND y.m = w.m AND ID > 3 "+
 			"LEFT JOIN (SELECT k, n AS "+column+" FROM z) t ON t.k = x.k")).Graph
-		other := topology.GraphWith(graph, map[topology.StateFeature][]string{topology.FeatureJoinOrder: {"0"}})
-		if got := other != graph; got != hasOther {
+		if got := withFirstJoinsMoved(graph) != graph; got != hasOther {
 			t.Errorf("with the column %s, there is another order: got %t, want %t", column, got, hasOther)
 		}
+	}
+}
+
+func TestJoinOrderKeepsAGuardInOn(t *testing.T) {
+	for key, hasOther := range map[string]bool{"10 / w.k": false, "w.k": true} {
+		graph := load(t, "job.sql", pairScript("SELECT x.n p, y.m q FROM s x, z y "+
+			"JOIN s w ON x.n = w.n AND y.m = w.m AND w.k <> 0 LEFT JOIN u t ON t.id = "+key)).Graph
+		if got := withFirstJoinsMoved(graph) != graph; got != hasOther {
+			t.Errorf("with the key %s, there is another order: got %t, want %t", key, got, hasOther)
+		}
+	}
+}
+
+func withFirstJoinsMoved(g *topology.Graph) *topology.Graph {
+	return topology.GraphWith(g, map[topology.StateFeature][]string{topology.FeatureJoinOrder: {"0"}})
+}
+
+func TestJoinOrderStaysAsWrittenAfterAnEditOfOn(t *testing.T) {
+	const query = "SELECT x.id p, y.id q FROM u x "
+	job := editHalfway(t, pairScript(query+"JOIN u w ON x.n = w.n JOIN u y ON y.m = w.m"),
+		pairScript(query+"JOIN u y ON TRUE JOIN u w ON x.n = w.n AND y.m = w.m"))
+	job.wantReordered(false)
+	wantRuleRows(t, job.finish(), countedTriples(1, func(x, y, w int) bool { return x%3 == w%3 && y%4 == w%4 }))
+}
+
+// Without the last table, D would stand for x.d.
+func TestJoinOrderAddsNoColumnToTheWrittenJoins(t *testing.T) {
+	plan := func(column string) string {
+		return load(t, "job.sql", pairScript("SELECT x.n p, x.m q FROM s x LEFT JOIN (SELECT k FROM z) a ON a.k = x.k "+
+			"JOIN (SELECT k FROM z) b ON b.k = x.k JOIN (SELECT k FROM z) c ON c.k = x.k "+
+			"LEFT JOIN (SELECT k, n AS D FROM z) t ON t.k = x.k WHERE "+column+" = 3")).Graph.Blueprint().Text()
+	}
+	if got, want := plan("D"), plan("t.D"); got != want {
+		t.Errorf("got the plan %s, want %s", got, want)
 	}
 }
 

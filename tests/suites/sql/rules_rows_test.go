@@ -63,7 +63,7 @@ func TestATableIsNotStoredAgainUnderItsKey(t *testing.T) {
 			t.Run(fmt.Sprint(name, "/", seed), func(t *testing.T) {
 				script := capturedScript(settings, objectQuery(clause, []string{"own", "sums"}[seed/2]))
 				job := runEdited(t, script, script, uint64(seed), true)
-				copies := clause == "versions" && name != "pruned"
+				copies := clause == "versions"
 				if plain := wantRowsWithoutRules(t, job, script); storesCopy(job) != copies || !storesCopy(plain) {
 					t.Errorf("a copy is stored with the rules: %t, and without: %t", storesCopy(job), storesCopy(plain))
 				}

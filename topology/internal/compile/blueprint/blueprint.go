@@ -35,6 +35,8 @@ type Blueprint struct {
 	Times map[string]string `json:"times,omitempty"`
 	// InMillis is true if the timestamps of a script keep only milliseconds, whatever their precision.
 	InMillis bool `json:"in_millis,omitempty"`
+	// Reordered is true if joins of a script have left their written order.
+	Reordered bool `json:"reordered,omitempty"`
 	// Backfill is set in a checkpoint that was taken during a backfill.
 	Backfill *backfill.Work `json:"backfill,omitempty"`
 	// Backlogs has an entry for each step in which records can wait because of a TTL.
@@ -169,6 +171,7 @@ type SinkBlueprint struct {
 func Of(g *dag.Graph) *Blueprint {
 	b := &Blueprint{graph: g, Times: declaredTimes(g), SQLRules: g.SQLRules, decodedKeys: decodedKeysOf(g)}
 	b.InMillis = g.IsInMillis
+	b.Reordered = g.MovedJoins != nil
 	if g.Settings != SettingsOf(b) {
 		b.Compiler = new(g.Settings)
 	}

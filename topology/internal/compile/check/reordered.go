@@ -7,20 +7,21 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/written"
 )
 
-// offerReordered sets Graph.Reordered, unless the other order of the joins does not compile.
+// offerReordered sets Graph.Reordered to the first other order of the joins that compiles.
 func (c *compilation) offerReordered() {
-	spec, ok := written.InForm(c.spec, c.spec.Reordering)
-	if !ok {
-		return
-	}
-	g := c.graph
-	g.Reordered, _ = Compile(g.Verbs, spec, c.schemas)
-	if g.Reordered == nil {
-		return
+	g, spec := c.graph, c.spec
+	var form *written.Form
+	for g.Reordered == nil {
+		var ok bool
+		form = spec.Reordering
+		if spec, ok = written.InForm(spec, form); !ok {
+			return
+		}
+		g.Reordered, _ = Compile(g.Verbs, spec, c.schemas)
 	}
 
-	g.Reordered.MovedJoins = c.spec.Reordering.MovedJoins
-	g.StartsReordered = c.spec.Reordering.PreferredFor(c.spec) && !spec.NoRules
+	g.Reordered.MovedJoins, g.Reordered.MovesOn = form.MovedJoins, form.MovesOn
+	g.StartsReordered = form.PreferredFor(c.spec) && !spec.NoRules
 	if !g.StartsReordered {
 		return
 	}

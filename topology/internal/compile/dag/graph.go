@@ -64,8 +64,9 @@ type Graph struct {
 	// that graph. Its own Reordered has the next order.
 	Reordered       *Graph
 	StartsReordered bool
-	// MovedJoins is that of the written.Form, or nil in the written order.
+	// MovedJoins identifies the joins that this graph has reordered. MovesOn is true if one has ON.
 	MovedJoins []string
+	MovesOn    bool
 	// Edited is true if a program has changed the Wiring, so that the specs no longer describe the nodes.
 	Edited bool
 }

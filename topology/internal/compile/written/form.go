@@ -14,6 +14,8 @@ type Form struct {
 	Preferred bool
 	// MovedJoins identifies the joins that have left their written order.
 	MovedJoins []string
+	// MovesOn is true if one of them has ON.
+	MovesOn bool
 }
 
 // InForm returns spec in the form f. ok is false if f is nil, or if a program has changed a part of the
