@@ -14,9 +14,9 @@ func (d *document) addForms(spec *topology.Spec, whole topology.Spec) {
 	}
 
 	p := d.script.pipeline
-	for other := p.Reordered; other != nil && spec.Reordering == nil; other = other.Reordered {
+	for _, other := range p.Reordered {
 		if f := d.formOf(other, whole); f.KeepsTopics() {
-			spec.Reordering = f
+			spec.Reordering = append(spec.Reordering, f)
 		}
 	}
 	spec.InMillis = d.formOf(p.InMillis, whole)
@@ -38,7 +38,7 @@ func (d *document) formOf(p *lower.Pipeline, whole topology.Spec) *topology.Scri
 	other.addForms(&spec, whole)
 	return &topology.ScriptForm{
 		Written: d.specOf(d.script.pipeline), Other: spec,
-		Preferred: p.Preferred, MovedJoins: p.MovedJoins, MovesOn: p.MovesOn,
+		Preferred: p.Preferred, MovesOn: p.MovesOn,
 	}
 }
 

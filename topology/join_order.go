@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/written"
 )
 
-// ScriptForm is the type of Spec.Reordering and Spec.InMillis. It is for Weir's commands.
+// ScriptForm is a form in Spec.Reordering and Spec.InMillis. It is for Weir's commands.
 type ScriptForm = written.Form
 
 // GraphFor returns the graph that continues from a stored plan, which is empty for a new job. The result
@@ -22,16 +22,14 @@ func GraphFor(g *Graph, stored []byte) *Graph {
 		return g
 	}
 
-	best, least := g, append(disruption(g, stored), 0)
-	for i, other := range others {
-		if other.compiled.MovesOn && !wasReordered(stored) {
+	mayMoveOn := wasReordered(stored)
+	best, least := g, disruption(g, stored)
+	for _, other := range others {
+		if other.compiled.MovesOn && !mayMoveOn {
 			continue
 		}
-		rank := len(other.compiled.MovedJoins) // decides a tie
-		if i == 0 && g.compiled.StartsReordered {
-			rank = -1
-		}
-		if cost := append(disruption(other, stored), rank); slices.Compare(cost, least) < 0 {
+		cost := disruption(other, stored)
+		if order := slices.Compare(cost, least); order < 0 || order == 0 && other.compiled.Preferred {
 			best, least = other, cost
 		}
 	}
@@ -52,7 +50,7 @@ func GraphWith(g *Graph, features map[StateFeature][]string) *Graph {
 		return g
 	}
 	for _, other := range reordered(g) {
-		if slices.Equal(other.compiled.MovedJoins, features[FeatureJoinOrder]) {
+		if slices.Contains(features[FeatureJoinOrder], other.compiled.JoinOrder) {
 			return other
 		}
 	}
@@ -61,10 +59,10 @@ func GraphWith(g *Graph, features map[StateFeature][]string) *Graph {
 
 // reordered returns the graphs with other orders of joins. It returns nil if g is one of those.
 func reordered(g *Graph) (others []*Graph) {
-	if g == nil || g.compiled == nil || g.compiled.MovedJoins != nil {
+	if g == nil || g.compiled == nil {
 		return nil
 	}
-	for form := g.compiled.Reordered; form != nil; form = form.Reordered {
+	for _, form := range g.compiled.Reordered {
 		if other := inForm(g, form); other != g {
 			others = append(others, other)
 		}

@@ -63,8 +63,8 @@ func schemaProblems(g *dag.Graph) []string {
 func (g *Graph) LeftOutFields() (messages []string) { return leftOutFields(g.inner()) }
 
 func leftOutFields(g *dag.Graph) (messages []string) {
-	if g.Reordered != nil { // only the graph that runs has written records
-		messages = leftOutFields(g.Reordered)
+	for _, other := range g.Reordered { // only the graph that runs has written records
+		messages = append(messages, leftOutFields(other)...)
 	}
 	if g.InMillis != nil {
 		messages = append(messages, leftOutFields(g.InMillis)...)

@@ -49,8 +49,8 @@ func (p *Plan) Features() map[StateFeature][]string {
 			features[f.name] = uses
 		}
 	}
-	if rules := p.inner().KeyRules(); rules != nil && rules.Graph.MovedJoins != nil {
-		features[FeatureJoinOrder] = rules.Graph.MovedJoins
+	if rules := p.inner().KeyRules(); rules != nil && rules.Graph.JoinOrder != "" {
+		features[FeatureJoinOrder] = []string{rules.Graph.JoinOrder}
 	}
 	if rules := p.inner().KeyRules(); rules != nil && rules.Graph.IsInMillis {
 		features[FeatureMillis] = []string{"timestamps"}

@@ -31,8 +31,8 @@ func (w *Warnings) List() []string {
 
 func unseenFields(inner *dag.Graph) []string {
 	var messages []string
-	if inner.Reordered != nil { // only the graph that runs has seen records
-		messages = unseenFields(inner.Reordered)
+	for _, other := range inner.Reordered { // only the graph that runs has seen records
+		messages = append(messages, unseenFields(other)...)
 	}
 	if inner.InMillis != nil {
 		messages = append(messages, unseenFields(inner.InMillis)...)

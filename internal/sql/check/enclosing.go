@@ -67,6 +67,7 @@ func withSubqueries(c *checker, q clause.Context, s *syntax.Select) *relation.Re
 	if o.failed() {
 		return nil
 	}
+	keepGuardsOfSubqueries(o)
 	s.From = c.checked.from(o.in)
 	return c.block(q.Name, s)
 }
@@ -218,6 +219,7 @@ func (o *enclosing) afterGroups(s *syntax.Select) *syntax.Select {
 	if o.failed() || !s.Contains(syntax.IsSubquery) {
 		return s
 	}
+	keepGuardsOfSubqueries(o)
 	groups := newDerivedTable(o.c, o.in.Names)
 	rest := &syntax.Select{
 		Pos: s.Pos, Hints: s.Hints, Distinct: s.Distinct, Items: s.Items, Where: s.Having, Order: s.Order,

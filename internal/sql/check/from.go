@@ -41,8 +41,13 @@ func (c *checker) input(q clause.Context, f *syntax.From) (in *clause.Input) {
 // joinedInput is checker.input for a join.
 func joinedInput(c *checker, q clause.Context, def *syntax.Join) *clause.Input {
 	mayReorder := !q.Joined && !c.RunsOnce
+	var moved []*syntax.Expr
 	if mayReorder {
-		def, q.Where = withProducts(def, q.Where, c.tables.Reordered)
+		def, moved = withProducts(def, c.tables.Reordered)
+	}
+	where := q.Where
+	if moved != nil {
+		q.Where = syntax.AllOf(slices.Concat(moved, syntax.SplitAnd(where)))
 	}
 	in := c.join(q, def)
 	if in == nil {
@@ -50,8 +55,10 @@ func joinedInput(c *checker, q clause.Context, def *syntax.Join) *clause.Input {
 	}
 
 	in.Where = q.Where
-	if mayReorder {
-		findProducts(c, q, def, in.Names)
+	if moved != nil {
+		in.Where = guardsFirst(moved, where, forTrials(in.Names))
+	} else if mayReorder {
+		findProducts(c, q, def, in)
 	}
 	return in
 }

@@ -27,8 +27,6 @@ type product struct {
 type JoinOrder struct {
 	// Ranges has all of them. The other fields describe only those without ON.
 	Ranges []catalog.JoinRange
-	// Helps is true if the other order avoids a join without an equality.
-	Helps bool
 	// Shows is true if such a join can have other results in another place.
 	Shows bool
 	// RulesOutEdits is true if only the written order can follow some edit of an equality.
@@ -36,8 +34,7 @@ type JoinOrder struct {
 }
 
 // add notes a range once, although a view may be checked several times.
-func (o *JoinOrder) add(chain []*syntax.Join) {
-	added := catalog.JoinRange{HasOn: slices.ContainsFunc(chain, hasOn)}
+func (o *JoinOrder) add(chain []*syntax.Join, added catalog.JoinRange) {
 	for _, def := range chain {
 		added.Joins = append(added.Joins, def.Pos)
 	}
@@ -118,9 +115,8 @@ func (p product) joinForJob(chain []*syntax.Join, connected []*factor) *clause.I
 
 	p.hasTwoOrders = !slices.Equal(other, p.factors)
 	if p.hasTwoOrders {
-		facts.add(chain)
+		facts.add(chain, catalog.JoinRange{Helps: helps})
 	}
-	facts.Helps = facts.Helps || helps
 	isPart := func(r catalog.JoinRange) bool {
 		return slices.ContainsFunc(chain, func(def *syntax.Join) bool { return def.Pos == r.Joins[0] })
 	}
@@ -160,9 +156,13 @@ func (p product) isNoWrittenKey(e *syntax.Expr) bool {
 	if !syntax.IsCallOf(e, "=") {
 		return false
 	}
-	inputs := slices.DeleteFunc(slices.Clone(p.factors), func(f *factor) bool { return !p.reads(e, f) })
+	inputs := p.readBy(e)
 	isLastAlone := func(operand *syntax.Expr) bool { return p.owner(operand) == inputs[len(inputs)-1] }
 	return len(inputs) > 2 && !slices.ContainsFunc(e.Args, isLastAlone)
+}
+
+func (p product) readBy(e *syntax.Expr) []*factor {
+	return slices.DeleteFunc(slices.Clone(p.factors), func(f *factor) bool { return !p.reads(e, f) })
 }
 
 func (p product) reads(e *syntax.Expr, f *factor) bool {
@@ -206,12 +206,18 @@ func (p product) addCondition(e *syntax.Expr) {
 }
 
 func (p product) addPartners(e *syntax.Expr) {
-	if !syntax.IsCallOf(e, "=") {
-		return
-	}
-	if a, b := p.owner(e.Args[0]), p.owner(e.Args[1]); a != nil && b != nil && a != b {
+	if a, b, ok := p.equated(e); ok {
 		a.partners, b.partners = append(a.partners, b), append(b.partners, a)
 	}
+}
+
+// equated returns the owners of the operands, if e is an equality between two inputs.
+func (p product) equated(e *syntax.Expr) (a, b *factor, ok bool) {
+	if !syntax.IsCallOf(e, "=") {
+		return nil, nil, false
+	}
+	a, b = p.owner(e.Args[0]), p.owner(e.Args[1])
+	return a, b, a != nil && b != nil && a != b
 }
 
 // connectedOrder is the written order, except that an input with an earlier partner goes first.

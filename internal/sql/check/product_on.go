@@ -22,9 +22,8 @@ func joinsBeforeWhere(def *syntax.Join) []*syntax.Join {
 	return append(joinsBeforeWhere(def.Left.Join), def)
 }
 
-// withProducts moves the conditions of the reordered joins from ON to WHERE. It changes copies.
-func withProducts(def *syntax.Join, where *syntax.Expr, moved []catalog.JoinRange) (*syntax.Join, *syntax.Expr) {
-	var conditions []*syntax.Expr
+// withProducts returns a copy of def whose reordered joins lack ON, and the conditions of those.
+func withProducts(def *syntax.Join, moved []catalog.JoinRange) (_ *syntax.Join, conditions []*syntax.Expr) {
 	var last *syntax.Join
 	for _, written := range joinsBeforeWhere(def) {
 		j := *written
@@ -40,14 +39,14 @@ func withProducts(def *syntax.Join, where *syntax.Expr, moved []catalog.JoinRang
 		last = &j
 	}
 	if conditions == nil {
-		return def, where
+		return def, nil
 	}
-	return last, syntax.AllOf(append(conditions, syntax.SplitAnd(where)...))
+	return last, conditions
 }
 
 // findProducts notes the joins with ON that would have another order as a product. def is a whole FROM
-// that has been checked, and all has its columns.
-func findProducts(c *checker, q clause.Context, def *syntax.Join, all *clause.Scope) {
+// that has been checked, and from is its result.
+func findProducts(c *checker, q clause.Context, def *syntax.Join, from *clause.Input) {
 	interrupts := func(j *syntax.Join) bool {
 		return !isPlainInner(j) || c.checked[j.Right] != nil || j.On.Contains(syntax.IsSubquery)
 	}
@@ -57,7 +56,7 @@ func findProducts(c *checker, q clause.Context, def *syntax.Join, all *clause.Sc
 			end = len(rest)
 		}
 		if chain := rest[:end]; len(chain) > 1 && slices.ContainsFunc(chain, hasOn) {
-			product{c: c, q: q}.findOrders(rest, end, forTrials(all))
+			product{c: c, q: q}.findOrders(rest, end, from)
 		}
 		rest = rest[min(end+1, len(rest)):]
 	}
@@ -77,7 +76,7 @@ func forTrials(names *clause.Scope) *clause.Scope {
 
 // findOrders is findProducts for the first n of the remaining joins, which are inner ones. The stored
 // product may have ended at any of them.
-func (p product) findOrders(rest []*syntax.Join, n int, all *clause.Scope) {
+func (p product) findOrders(rest []*syntax.Join, n int, from *clause.Input) {
 	chain := rest[:n]
 	p.factors = []*factor{{Input: p.c.sides[chain[0].Left]}}
 	for _, def := range chain {
@@ -100,31 +99,18 @@ func (p product) findOrders(rest []*syntax.Join, n int, all *clause.Scope) {
 			p.addPartners(e)
 		}
 		order := p.otherOrder()
-		if !slices.Equal(order[:i+1], previous) && !p.needsGuard(rest[i+1:], all) {
-			p.noteOrder(chain[:i+1], order, all)
+		if !slices.Equal(order[:i+1], previous) {
+			p.noteOrder(chain[:i+1], rest[i+1:], order, from)
 		}
 		previous = order
 	}
 }
 
-// needsGuard reports whether one of the joins may fail, or call a database, for a row that an earlier ON drops.
-func (p product) needsGuard(later []*syntax.Join, all *clause.Scope) bool {
-	mayFail := func(e *syntax.Expr) bool {
-		bound := all.Try(e)
-		return bound.Has(expr.HasError) || bound.CanFail()
-	}
-	return slices.ContainsFunc(later, func(def *syntax.Join) bool {
-		conditions := syntax.SplitAnd(def.On)
-		if def.Type == syntax.Inner { // its key may come from WHERE
-			conditions = slices.Concat(conditions, syntax.SplitAnd(p.q.Where))
-		}
-		return def.Right.Unnest != nil || def.Right.AsOf != nil || def.Lateral || slices.ContainsFunc(conditions, mayFail)
-	})
-}
-
 // noteOrder notes the joins from the first one that an order moves, if WHERE can take their conditions.
-func (p product) noteOrder(chain []*syntax.Join, order []*factor, all *clause.Scope) {
+func (p product) noteOrder(chain, later []*syntax.Join, order []*factor, from *clause.Input) {
+	all := forTrials(from.Names)
 	var moved []*syntax.Join
+	var on []*syntax.Expr
 	for i, def := range chain {
 		if moved == nil && order[i+1] == p.factors[i+1] {
 			continue
@@ -133,10 +119,22 @@ func (p product) noteOrder(chain []*syntax.Join, order []*factor, all *clause.Sc
 			return
 		}
 		moved = append(moved, def)
+		on = append(on, syntax.SplitAnd(def.On)...)
 	}
-	if slices.ContainsFunc(moved, hasOn) {
-		p.c.script.JoinOrder.add(moved)
+
+	isSupplied := func(e *syntax.Expr) bool { return all.Try(e).Contains(expr.IsSupplied) }
+	if on == nil || slices.ContainsFunc(on, isSupplied) || p.keyMayFail(on, all) {
+		return
 	}
+
+	found := catalog.JoinRange{HasOn: true, Helps: !slices.Equal(p.connectedOrder(), p.factors)}
+	if !p.areKeys(on, order, len(moved), all) {
+		if p.needsGuard(later, all) {
+			return
+		}
+		found.Unfiltered = from.Relation
+	}
+	p.c.script.JoinOrder.add(moved, found)
 }
 
 // mayReadOthers reports whether a name in e could stand for a column of all that is not from the inputs.

@@ -58,14 +58,11 @@ type Pipeline struct {
 	Upserts []string
 	// Probes has, with Options.Local, an entry for each aggregate without GROUP BY. Inputs come first.
 	Probes []Probe
-	// Reordered is the same job with joins that follow their equalities, or nil if they do already.
-	// Its own Reordered has the next choice of such joins.
-	Reordered *Pipeline
-	// MovedJoins identifies that choice. Preferred is true if a new job is to take it.
-	MovedJoins []string
-	Preferred  bool
-	// MovesOn is true if one of those joins has ON.
-	MovesOn bool
+	// Reordered has the same job for each choice of joins that follow their equalities. A choice precedes
+	// those that contain it.
+	Reordered []*Pipeline
+	// Preferred is true in the choice that a new job takes, and MovesOn in those that reorder a join with ON.
+	Preferred, MovesOn bool
 
 	// relations has the relation of each source and operator, by name.
 	relations map[string]*relation.Relation
@@ -182,7 +179,7 @@ func Job(text syntax.Source, known *catalog.Catalog, report *syntax.Report) *Pip
 		p.InMillis = inMillis(text, ofJob, p)
 	}
 	if p != nil {
-		p.Reordered = reordered(text, ofJob, script)
+		p.Reordered = reordered(text, ofJob, script.JoinOrder, p)
 	}
 	return p
 }

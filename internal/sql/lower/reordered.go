@@ -1,8 +1,8 @@
 package lower
 
 import (
+	"reflect"
 	"slices"
-	"strconv"
 
 	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/check/catalog"
@@ -11,65 +11,80 @@ import (
 	"github.com/weirstream/weir/internal/sql/tabledef"
 )
 
-// maxFreeRanges is the most ranges of joins for which each combination of orders is lowered.
+// maxFreeRanges is the most ranges of joins that switch their order one by one. Each combination is lowered.
 const maxFreeRanges = 3
 
-// reordered returns Pipeline.Reordered. It leaves out the choices with which the script is not valid.
-func reordered(text syntax.Source, known catalog.Catalog, written *check.Script) (first *Pipeline) {
-	order := written.JoinOrder
-	for i, choice := range slices.Backward(orderChoices(order.Ranges)) {
-		var names []string
-		known.Reordered = nil
-		for _, r := range choice {
-			known.Reordered = append(known.Reordered, order.Ranges[r])
-			names = append(names, strconv.Itoa(r))
-		}
-
+// reordered returns written.Reordered. It leaves out the choices with which the script is not valid, and
+// those that differ from another only in unused views.
+func reordered(text syntax.Source, known catalog.Catalog, order check.JoinOrder, written *Pipeline) (all []*Pipeline) {
+	commas := slices.DeleteFunc(slices.Clone(order.Ranges), hasOn)
+	helps := slices.ContainsFunc(commas, func(r catalog.JoinRange) bool { return r.Helps })
+	for _, choice := range orderChoices(order.Ranges) {
+		known.Reordered = choice
 		var report syntax.Report
 		script := check.Check(text, &known, false, &report)
 		if script == nil {
 			continue
 		}
 		p := Lower(Options{Text: text, Script: script, Outputs: script.Inserts}, &report)
-		if p == nil {
+		isSame := func(other *Pipeline) bool { return reflect.DeepEqual(other.Root, p.Root) }
+		if p == nil || isSame(written) {
 			continue
 		}
 
-		shows := order.Shows || script.JoinOrder.Shows || slices.ContainsFunc(script.Inserts, showsKey)
-		p.Preferred = i == 0 && order.Helps && !order.RulesOutEdits && !shows
-		p.MovesOn = slices.ContainsFunc(known.Reordered, func(r catalog.JoinRange) bool { return r.HasOn })
-		p.MovedJoins, p.Reordered = names, first
-		first = p
-	}
-	return first
-}
-
-// orderChoices returns the sets of ranges that a job may have reordered, as indexes. The set of all
-// ranges without ON comes first.
-func orderChoices(ranges []catalog.JoinRange) [][]int {
-	var commas, withOn []int
-	var groups [][]int
-	for i, r := range ranges {
-		groups = append(groups, []int{i})
-		if r.HasOn {
-			withOn = append(withOn, i)
+		movesOn := slices.ContainsFunc(choice, hasOn)
+		if i := slices.IndexFunc(all, isSame); i >= 0 {
+			p = all[i]
+			p.MovesOn = p.MovesOn && movesOn
 		} else {
-			commas = append(commas, i)
+			p.MovesOn = movesOn
+			all = append(all, p)
+		}
+		if !movesOn && len(choice) == len(commas) {
+			shows := order.Shows || script.JoinOrder.Shows || slices.ContainsFunc(script.Inserts, showsKey)
+			p.Preferred = helps && !order.RulesOutEdits && !shows
 		}
 	}
-	isEmpty := func(set []int) bool { return len(set) == 0 }
-	if len(ranges) > maxFreeRanges {
-		groups = slices.DeleteFunc([][]int{commas, withOn}, isEmpty)
-	}
+	return all
+}
 
-	choices := [][]int{nil}
-	for _, group := range groups {
+func hasOn(r catalog.JoinRange) bool { return r.HasOn }
+
+// orderChoices returns the sets of ranges that a job may have reordered.
+func orderChoices(ranges []catalog.JoinRange) [][]catalog.JoinRange {
+	choices := [][]catalog.JoinRange{nil}
+	for _, group := range orderGroups(ranges) {
 		for _, without := range choices {
 			choices = append(choices, slices.Concat(without, group))
 		}
 	}
-	choices = slices.DeleteFunc(choices, func(set []int) bool { return slices.Equal(set, commas) })
-	return slices.DeleteFunc(slices.Insert(choices, 0, commas), isEmpty)
+	return choices[1:]
+}
+
+// orderGroups returns the groups of ranges that switch together. Few ranges have a group each. Many are
+// grouped by their likely past: commas have started reordered, ON that needs no help has started as
+// written, and other ON has replaced commas.
+func orderGroups(ranges []catalog.JoinRange) [][]catalog.JoinRange {
+	if len(ranges) <= maxFreeRanges {
+		return slices.Collect(slices.Chunk(ranges, 1))
+	}
+
+	var commas, rewritten, connected []catalog.JoinRange
+	for _, r := range ranges {
+		switch {
+		case !r.HasOn:
+			commas = append(commas, r)
+		case r.Helps:
+			rewritten = append(rewritten, r)
+		default:
+			connected = append(connected, r)
+		}
+	}
+	groups := [][]catalog.JoinRange{commas, rewritten, connected}
+	if others := slices.Concat(commas, rewritten); len(others) <= maxFreeRanges {
+		groups = append(orderGroups(others), connected)
+	}
+	return slices.DeleteFunc(groups, func(group []catalog.JoinRange) bool { return group == nil })
 }
 
 // showsKey reports whether the order of the joins affects the keys and partitions of an output.
@@ -85,7 +100,7 @@ func hasMovableKey(r *relation.Relation) bool {
 	return r.Join != nil && r.Join.Movable || slices.ContainsFunc(r.Inputs(), hasMovableKey)
 }
 
-// rememberColumns makes known ask once for the columns of each table, so that both orders get the same.
+// rememberColumns makes known ask once for the columns of each table, so that all orders get the same.
 func rememberColumns(known *catalog.Catalog) {
 	ask, answers := known.Columns, map[syntax.Pos][]syntax.ColumnDef{}
 	if ask == nil {

@@ -140,4 +140,8 @@ type JoinRange struct {
 	Joins []syntax.Pos
 	// HasOn is true if one of them has ON. A new job then keeps their written order.
 	HasOn bool
+	// Helps is true if the second order avoids a join without an equality.
+	Helps bool
+	// Unfiltered is the result of that FROM, if the second order leaves rows in it that ON drops.
+	Unfiltered *relation.Relation
 }

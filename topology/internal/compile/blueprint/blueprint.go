@@ -171,7 +171,7 @@ type SinkBlueprint struct {
 func Of(g *dag.Graph) *Blueprint {
 	b := &Blueprint{graph: g, Times: declaredTimes(g), SQLRules: g.SQLRules, decodedKeys: decodedKeysOf(g)}
 	b.InMillis = g.IsInMillis
-	b.Reordered = g.MovedJoins != nil
+	b.Reordered = g.JoinOrder != ""
 	if g.Settings != SettingsOf(b) {
 		b.Compiler = new(g.Settings)
 	}

@@ -4,7 +4,7 @@ import "github.com/weirstream/weir/topology/internal/compile/written"
 
 // offerMillis sets Graph.InMillis, unless that form does not compile.
 func (c *compilation) offerMillis() {
-	for g := c.graph; g != nil; g = g.Reordered {
+	for _, g := range inAllOrders(c.graph) {
 		g.DigitsMatter = c.spec.InMillis != nil
 	}
 	spec, ok := written.InForm(c.spec, c.spec.InMillis)
@@ -13,7 +13,7 @@ func (c *compilation) offerMillis() {
 	}
 
 	c.graph.InMillis, _ = Compile(c.graph.Verbs, spec, c.schemas)
-	for g := c.graph.InMillis; g != nil; g = g.Reordered {
+	for _, g := range inAllOrders(c.graph.InMillis) {
 		g.IsInMillis = true
 	}
 }

@@ -2,31 +2,37 @@ package check
 
 import (
 	"slices"
+	"strconv"
 
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/written"
 )
 
-// offerReordered sets Graph.Reordered to the first other order of the joins that compiles.
+// offerReordered sets Graph.Reordered to the other orders of the joins that compile.
 func (c *compilation) offerReordered() {
-	g, spec := c.graph, c.spec
-	var form *written.Form
-	for g.Reordered == nil {
-		var ok bool
-		form = spec.Reordering
-		if spec, ok = written.InForm(spec, form); !ok {
-			return
+	g := c.graph
+	for i, form := range c.spec.Reordering {
+		spec, ok := written.InForm(c.spec, form)
+		if !ok {
+			continue
 		}
-		g.Reordered, _ = Compile(g.Verbs, spec, c.schemas)
-	}
+		other, _ := Compile(g.Verbs, spec, c.schemas)
+		if other == nil {
+			continue
+		}
 
-	g.Reordered.MovedJoins, g.Reordered.MovesOn = form.MovedJoins, form.MovesOn
-	g.StartsReordered = form.PreferredFor(c.spec) && !spec.NoRules
-	if !g.StartsReordered {
-		return
+		other.JoinOrder, other.MovesOn = strconv.Itoa(i), form.MovesOn
+		other.Preferred = form.PreferredFor(c.spec) && !spec.NoRules
+		g.Reordered = append(g.Reordered, other)
+		if other.Preferred {
+			explainReordered(g, other)
+		}
 	}
+}
+
+func explainReordered(g, reordered *dag.Graph) {
 	isMoved := func(o dag.OperatorNode) bool {
-		other := g.Reordered.Operator(o.Name)
+		other := reordered.Operator(o.Name)
 		return o.Op == dag.Join && (other == nil || other.KeyedBy != o.KeyedBy)
 	}
 	if i := slices.IndexFunc(g.Operators, isMoved); i >= 0 {
@@ -35,4 +41,12 @@ func (c *compilation) offerReordered() {
 			Did: "and the joins after it follow their equalities, if they start empty",
 		})
 	}
+}
+
+// inAllOrders returns g and its reordered graphs, or nil if g is nil.
+func inAllOrders(g *dag.Graph) []*dag.Graph {
+	if g == nil {
+		return nil
+	}
+	return append([]*dag.Graph{g}, g.Reordered...)
 }

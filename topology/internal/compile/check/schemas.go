@@ -17,8 +17,10 @@ func RegisterSchemas(ctx context.Context, g *dag.Graph) ([]written.Fault, error)
 	for _, s := range g.SinksBySubject() {
 		s.Encoding.Register(ctx, resolver)
 	}
-	if c.faults == nil && resolver.Err == nil && g.Reordered != nil {
-		return RegisterSchemas(ctx, g.Reordered)
+	for _, other := range g.Reordered {
+		if c.faults == nil && resolver.Err == nil {
+			c.faults, resolver.Err = RegisterSchemas(ctx, other)
+		}
 	}
 	return c.faults, resolver.Err
 }

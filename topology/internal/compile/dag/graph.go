@@ -60,13 +60,11 @@ type Graph struct {
 	IsInMillis, DigitsMatter bool
 	// Shortcuts are those that an attempt may take.
 	Shortcuts Shortcuts
-	// Reordered is the graph of Spec.Reordering, or nil. StartsReordered is true if a new job runs
-	// that graph. Its own Reordered has the next order.
-	Reordered       *Graph
-	StartsReordered bool
-	// MovedJoins identifies the joins that this graph has reordered. MovesOn is true if one has ON.
-	MovedJoins []string
-	MovesOn    bool
+	// Reordered has the graphs of Spec.Reordering. JoinOrder identifies each of them, and is empty otherwise.
+	Reordered []*Graph
+	JoinOrder string
+	// Preferred is true in the one that a new job runs, and MovesOn in those that reorder a join with ON.
+	Preferred, MovesOn bool
 	// Edited is true if a program has changed the Wiring, so that the specs no longer describe the nodes.
 	Edited bool
 }

@@ -12,9 +12,7 @@ type Form struct {
 	Written, Other Spec
 	// Preferred is true if the form saves work, and no row, key or error can tell it from the written one.
 	Preferred bool
-	// MovedJoins identifies the joins that have left their written order.
-	MovedJoins []string
-	// MovesOn is true if one of them has ON.
+	// MovesOn is true if the form reorders a join that has ON.
 	MovesOn bool
 }
 

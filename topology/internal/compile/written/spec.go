@@ -31,7 +31,7 @@ type Spec struct {
 	// Names has the views and columns of that script, for messages and commands. It may be nil.
 	Names *scriptnames.Names
 	// Reordering is nil unless the joins of that script can run in a better order.
-	Reordering *Form
+	Reordering []*Form
 	// InMillis is nil unless that script has timestamps which the first four releases cut to milliseconds.
 	InMillis *Form
 	// SQLRules is the version of the rules that made the pipeline from a SQL script, or 0.

@@ -1,0 +1,137 @@
+package check
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/check/catalog"
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// A guard is a condition that drops the rows for which another expression would fail. It must still do
+// so after it has moved from ON to WHERE.
+
+// mayFail also counts an expression that cannot be checked on trial, such as a subquery.
+func mayFail(e *expr.Expr) bool { return e.Has(expr.HasError) || e.CanFail() }
+
+func trialConjuncts(e *syntax.Expr, names *clause.Scope) []*expr.Expr {
+	trial := bind.Binder{Report: &syntax.Report{}}
+	return trial.Conjuncts(names.Try(e))
+}
+
+// guardsFirst combines the conditions of ON with where. A join checks those that can fail last, wherever
+// they are written, and its key may come from where.
+func guardsFirst(on []*syntax.Expr, where *syntax.Expr, names *clause.Scope) *syntax.Expr {
+	all := slices.Concat(on, syntax.SplitAnd(where))
+	if _, failing := splitGuards(on, names); failing == nil {
+		return syntax.AllOf(all)
+	}
+	guards, failing := splitGuards(all, names)
+	return syntax.AllOf(append(guards, failing...))
+}
+
+// splitGuards separates the conditions that cannot fail from the others.
+func splitGuards(conditions []*syntax.Expr, names *clause.Scope) (guards, failing []*syntax.Expr) {
+	for _, e := range conditions {
+		bound := trialConjuncts(e, names)
+		hasGuard := slices.ContainsFunc(bound, func(part *expr.Expr) bool { return !mayFail(part) })
+		switch parts := partsOfCondition(e); {
+		case !slices.ContainsFunc(bound, mayFail):
+			guards = append(guards, e)
+		case hasGuard && parts != nil:
+			first, last := splitGuards(parts, names)
+			guards, failing = append(guards, first...), append(failing, last...)
+		default:
+			failing = append(failing, e)
+		}
+	}
+	return guards, failing
+}
+
+// partsOfCondition returns smaller conditions that are all true exactly if e is true, or nil.
+func partsOfCondition(e *syntax.Expr) []*syntax.Expr {
+	switch {
+	case syntax.IsCallOf(e, "IS TRUE"):
+		return syntax.SplitAnd(e.Args[0])
+	case syntax.IsCallOf(e, "BETWEEN"):
+		value := e.Args[0]
+		return []*syntax.Expr{syntax.CallAt(e.Pos, ">=", value, e.Args[1]), syntax.CallAt(e.Pos, "<=", value, e.Args[2])}
+	}
+	return nil
+}
+
+// keyMayFail reports whether a join may get a key that can fail from on or WHERE. No guard precedes a key.
+func (p product) keyMayFail(on []*syntax.Expr, all *clause.Scope) bool {
+	isFailingEquality := func(e *expr.Expr) bool {
+		if e.Calls("NOT") && e.Args[0].Calls("IS DISTINCT FROM") {
+			e = e.Args[0]
+		} else if !e.Calls("=") {
+			return false
+		}
+		return e.CanFail() && !slices.ContainsFunc(e.Args, (*expr.Expr).Constant)
+	}
+	return slices.ContainsFunc(slices.Concat(on, syntax.SplitAnd(p.q.Where)), func(e *syntax.Expr) bool {
+		return len(p.readBy(e)) > 1 && !p.isNoWrittenKey(e) && slices.ContainsFunc(trialConjuncts(e, all), isFailingEquality)
+	})
+}
+
+// areKeys reports whether the keys of the last n joins of an order ensure all conditions. A join
+// without a stream may have only a primary key as its key.
+func (p product) areKeys(conditions []*syntax.Expr, order []*factor, n int, all *clause.Scope) bool {
+	isFilter := func(e *syntax.Expr) bool {
+		a, b, ok := p.equated(e)
+		if !ok {
+			return trialConjuncts(e, all) != nil
+		}
+		i := max(slices.Index(order, a), slices.Index(order, b))
+		return i < len(order)-n || !slices.ContainsFunc(order[:i+1], (*factor).isStream)
+	}
+	return !slices.ContainsFunc(conditions, isFilter)
+}
+
+// needsGuard reports whether one of the joins may fail, or call a database, for a row that an
+// earlier ON drops.
+func (p product) needsGuard(later []*syntax.Join, all *clause.Scope) bool {
+	return slices.ContainsFunc(later, func(def *syntax.Join) bool {
+		conditions := syntax.SplitAnd(def.On)
+		if def.Type == syntax.Inner { // its key may come from WHERE
+			conditions = slices.Concat(conditions, syntax.SplitAnd(p.q.Where))
+		}
+		_, failing := splitGuards(conditions, all)
+		return def.Right.Unnest != nil || def.Right.AsOf != nil || def.Lateral || failing != nil
+	})
+}
+
+// keepGuardsOfSubqueries withdraws the orders in which a subquery may fail for a row that ON drops.
+// Subqueries are joined before WHERE.
+func keepGuardsOfSubqueries(o *enclosing) {
+	order := &o.c.script.JoinOrder
+	order.Ranges = slices.DeleteFunc(order.Ranges, func(r catalog.JoinRange) bool {
+		return r.Unfiltered == o.base.Relation && mayFailFor(o.base.Relation, o.in.Relation)
+	})
+}
+
+// mayFailFor reports whether the steps that make joined from base may fail for a row of base.
+func mayFailFor(base, joined *relation.Relation) bool {
+	seen := map[*relation.Relation]bool{}
+	var readsBase func(*relation.Relation) bool
+	readsBase = func(r *relation.Relation) bool {
+		if seen[r] {
+			return false
+		}
+		seen[r] = true
+		return r == base || slices.ContainsFunc(r.Inputs(), readsBase)
+	}
+
+	canFail := func(e *expr.Expr) bool { return e != nil && e.CanFail() }
+	for r := joined; r != base; r = r.Join.Left.Input {
+		j := r.Join
+		if j == nil || canFail(j.Left.Key) || slices.ContainsFunc(r.Expressions(), canFail) || readsBase(j.Right.Input) {
+			return true
+		}
+	}
+	return false
+}
