@@ -139,8 +139,9 @@ func (p operatorPair) onlyDigitsDiffer(t *Transition, side int, use needed.Colum
 	}
 
 	input := p.input(side)
-	return input.was.selection().Equal(input.is.selection()) && !slices.ContainsFunc(use.Names(), func(column string) bool {
+	differs := func(column string) bool {
 		_, isCast := t.inputs[side].Casts[column]
 		return !isCast && !input.fits(column)
-	})
+	}
+	return input.was.selection().Equal(input.is.selection()) && !slices.ContainsFunc(use.Names(), differs)
 }
