@@ -3,6 +3,7 @@ package check
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/internal/sql/bind"
 	"github.com/weirstream/weir/internal/sql/check/clause"
@@ -26,7 +27,16 @@ func (c *checker) qualify(name string, s *syntax.Select) *relation.Relation {
 		c.Errorf(s.Qualify.Pos, "QUALIFY needs a function with OVER (...); use WHERE or HAVING for other conditions")
 		return nil
 	}
-	ranked, rest := ranks.LimitBy(c.Builder, numbered, clause.NewScope("", numbered.Columns), condition)
+
+	selected := clause.NewScope("", numbered.Columns)
+	if e := unselected(condition, selected, numbered.Numbering.From); e != nil {
+		column := strings.TrimPrefix(e.Table.Text+"."+e.Name.Text, ".")
+		c.Errorf(e.Pos, "QUALIFY with a row number or a rank reads only the names in the SELECT list; "+
+			"select %s, and use the name that it has there", column)
+		return nil
+	}
+
+	ranked, rest := ranks.LimitBy(c.Builder, numbered, selected, condition)
 	if ranked == nil {
 		return nil
 	}
@@ -35,6 +45,19 @@ func (c *checker) qualify(name string, s *syntax.Select) *relation.Relation {
 	c.Where(r, clause.NewScope("", ranked.Columns), rest, "QUALIFY")
 	c.Project(r, ranked.Columns)
 	return r
+}
+
+// unselected returns the first column in e that only FROM has, or nil.
+func unselected(e *syntax.Expr, selected *clause.Scope, from bind.OuterNames) *syntax.Expr {
+	if e.Kind == syntax.Column && from != nil && from.Knows(e) && !selected.Knows(e) {
+		return e
+	}
+	for _, arg := range e.Args {
+		if column := unselected(arg, selected, from); column != nil {
+			return column
+		}
+	}
+	return nil
 }
 
 // selectNumbers moves each ROW_NUMBER of e to the items of s, and returns e with its alias instead.

@@ -3,6 +3,7 @@ package relation
 import (
 	"slices"
 
+	"github.com/weirstream/weir/internal/sql/bind"
 	"github.com/weirstream/weir/internal/sql/eventtime"
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/syntax"
@@ -75,6 +76,8 @@ type Numbering struct {
 	*syntax.Order
 	// Candidates has the SELECT list, and then the further values of PARTITION BY and ORDER BY.
 	Candidates *Relation
+	// From has the names that the SELECT list can read. It may be nil.
+	From bind.OuterNames
 	// Unlimited has all rows with their numbers, once a reader has needed them.
 	Unlimited *Relation
 	// ByJoin is set for RANK and DENSE_RANK. It returns all rows with their ranks, or nil after an error.

@@ -29,6 +29,7 @@ func NumberingOf(b *clause.Builder, r *relation.Relation, names clause.Scope, s 
 		return nil
 	}
 	names.Selected = r.Columns
+	n.From = &names
 	for _, e := range n.Partition {
 		n.PartitionColumns = append(n.PartitionColumns, columnFor(r, b.Storable(b.Bind(&names, e))))
 	}
