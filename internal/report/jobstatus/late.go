@@ -104,7 +104,7 @@ func (s *Status) delayText(c *SourceClock, n Notice, cause notice.Cause) string 
 		}
 	case notice.Added:
 		reason = "behind the watermark at which an added partition or source started"
-		remedy = "No setting reopens windows that have closed. To count that history, run the pipeline as a new job."
+		remedy = "No setting reopens windows that have closed. To count that history, " + runRebuild
 	default:
 		reason = "behind the watermark of the restored checkpoint"
 		remedy = "Idleness, an added partition or a smaller disorder had raised it before this start. " +

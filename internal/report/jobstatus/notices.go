@@ -24,6 +24,9 @@ type Notice struct {
 	Warning bool   `json:"warning,omitempty"`
 }
 
+// runRebuild ends a sentence about results that only a replay of the input corrects.
+const runRebuild = "run weir rebuild, with a new topic for any appended results."
+
 // AddNotice adds the count of one subtask or instance.
 func (s *Status) AddNotice(part Notice) {
 	i := slices.IndexFunc(s.Notices, func(n Notice) bool { return n.Node == part.Node && n.Cause == part.Cause })
@@ -116,8 +119,8 @@ func (s *Status) explainNotice(n Notice, cause notice.Cause, ended bool) string 
 			n.Node, records, s.partialWindows())
 	case notice.WindowSkipped:
 		return fmt.Sprintf("%s did not write %s of windows that were open at the start of a source, and would be "+
-			"partial. To get them whole, run a new job that starts before those windows. To write partial rows, "+
-			"set %s.", n.Node, counted(n.Count, "row"), s.partialWindows())
+			"partial. To get them whole, set a start before those windows, and "+runRebuild+
+			" To write partial rows, set %s.", n.Node, counted(n.Count, "row"), s.partialWindows())
 	case notice.WindowPartial:
 		return fmt.Sprintf("%s wrote %s of windows that may be partial: their other records were deleted, "+
 			"skipped, read before the operator was added, or lie after --until. Do not rely on those rows.",
@@ -176,8 +179,8 @@ func explainInputNotice(n Notice, cause notice.Cause) string {
 			"convert them in top.by, min or max with int() or decimal(), or write key: NAME as int.", n.Node)
 	case notice.KafkaKeyKept:
 		return n.Node + " stores rows under Kafka keys that are not their PRIMARY KEY, because the job began " +
-			"that way. Rows with the same Kafka key are merged, and sinks may get wrong keys. Run the script as " +
-			"a new job with empty outputs. If the results are right, give the table 'weir.primary_key' = ''."
+			"that way. Rows with the same Kafka key are merged, and sinks may get wrong keys. To correct that, " +
+			runRebuild + " If the results are right, give the table 'weir.primary_key' = ''."
 	case notice.KeyShared:
 		return fmt.Sprintf("%s found %s with several rows, and passed on only the latest row of each. To keep all rows, "+
 			"add the columns that tell them apart to the key of the sink.", n.Node, counted(n.Count, "key"))
@@ -187,7 +190,7 @@ func explainInputNotice(n Notice, cause notice.Cause) string {
 	case notice.KeyMoved:
 		return fmt.Sprintf("%s read %s whose key is also in another partition, as happens after partitions are added. "+
 			"The later Kafka timestamp wins, but a deleted row can come back. If the topic has tombstones, set sources.%s.time "+
-			"to {disorder: 5s}, and run the pipeline as a new job.", n.Node, records, stepname.Owner(n.Node))
+			"to {disorder: 5s}, and "+runRebuild, n.Node, records, stepname.Owner(n.Node))
 	}
 	return ""
 }

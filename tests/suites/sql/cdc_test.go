@@ -175,7 +175,7 @@ func TestANewJobReturnsToKafkaKeysOnlyAfterACheck(t *testing.T) {
 
 	must(t, job.Restart(cdcCopy(t, idAndNumber, "")))
 	err = sendChanges(t, job, `0@3 - c null {"id":1,"n":5}`)
-	if !strings.Contains(fmt.Sprint(err), "run the script as a new job") {
+	if !strings.Contains(fmt.Sprint(err), "run weir rebuild") {
 		t.Errorf("an event without a Kafka key gives %v", err)
 	}
 }

@@ -44,7 +44,7 @@ func (a *attempt) warnOfPartialState() {
 
 		if operators := graph.WithoutCutoff(s.Name); len(operators) > 0 {
 			a.Settings.Logger.Warn("operators with state lack any records before the start of a source, so their "+
-				"results may be partial; to include those records, run a new job with an earlier start",
+				"results may be partial; to include those records, run weir rebuild with an earlier start",
 				"source", s.Name, "start", s.Start.String(), "operators", operators)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 func newMetadata(p operatorPair, _ *Transition) string {
 	for _, field := range p.is.Metadata {
 		if !slices.Contains(p.was.Metadata, field) {
-			return fmt.Sprintf("its stored rows lack the metadata %s; run a new job, which reads the topic again", field)
+			return fmt.Sprintf("its stored rows lack the metadata %s; run weir rebuild, which reads the topic again", field)
 		}
 	}
 	return ""

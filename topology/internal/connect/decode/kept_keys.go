@@ -8,7 +8,7 @@ import (
 )
 
 var errNoKeptKey = errors.New("the change event has no Kafka key, and this job stores its rows under their " +
-	"Kafka keys; run the script as a new job, which takes the PRIMARY KEY from the rows")
+	"Kafka keys; run weir rebuild, which takes the PRIMARY KEY from the rows")
 
 // KeepKafkaKeys makes o ignore primary_key, because the stored rows have their Kafka keys.
 func (o *Operator) KeepKafkaKeys() { o.rekeyer = nil }

@@ -45,7 +45,7 @@ func (k keyCheck) stored(e verb.Entry) error {
 }
 
 func (k keyCheck) check(key, row []byte, otherKafkaKey bool) error {
-	const fix = "run the pipeline as a new job with empty outputs, which reads the topic again"
+	const fix = "run weir rebuild, which reads the topic again"
 
 	switch {
 	case row == nil:
