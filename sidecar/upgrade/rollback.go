@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/sidecar/internal/instance/revision"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/state/ops"
@@ -61,6 +62,8 @@ type Rollback struct {
 	WhyNot string `json:"cannot_continue_because,omitempty"`
 	// Warnings name the records that would be late, missed or repeated if the old pipeline continued.
 	Warnings []topology.Change `json:"continue_warnings,omitempty"`
+	// Names has the words of a SQL job for Warnings. It is for Weir's commands.
+	Names *scriptnames.Names `json:"-"`
 	// Uncommitted are the manifests after checkpoint Until, as paths in the store. Only the stage Manual has them.
 	Uncommitted []string `json:"uncommitted_manifests,omitempty"`
 	// Refusals are the errors with which the job would stop at the savepoint.
@@ -250,6 +253,7 @@ func (r *Rollback) preview(ctx context.Context) (err error) {
 		r.WhyNot = err.Error()
 	} else {
 		r.Warnings = warningsOf(forward.Changes)
+		r.Names = forward.Names
 	}
 	return nil
 }

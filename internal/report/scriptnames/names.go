@@ -35,6 +35,8 @@ type Item struct {
 	Key, RowKey []KeyColumn
 	// Columns has the SQL for each field whose name is generated.
 	Columns map[string]string
+	// Broadcast is true for a join that has no key, because each subtask has a copy of its table.
+	Broadcast bool
 }
 
 // KeyColumn is one part of a key.
@@ -126,16 +128,35 @@ func (n *Names) Step(step string) string {
 	return "the " + item.Clause + " of " + item.View
 }
 
-// mention matches a flag with its value, a quoted text, or a word that may be the name of a step.
-var mention = regexp.MustCompile(`--\S+|"[^"]*"|\B'[^']*'\B|\w[\w-]*(\.(rows|order|merge|sequence|sorted)\b)*`)
+// Subject is Step, with the word "operator" in a job without a script.
+func (n *Names) Subject(step string) string {
+	if n == nil {
+		return "operator " + step
+	}
+	return n.Step(step)
+}
 
-// Reword replaces the names of steps and of generated fields in a message. The values of flags stay.
-func (n *Names) Reword(message string) string {
+// mention matches a flag with its value, a quoted text, a path, an option of a verb, or a word that
+// may be the name of a step.
+var mention = regexp.MustCompile(`--\S+|"[^"]*"|\B'[^']*'\B|[\w.-]*/\S+|` + optionPattern() +
+	`|\w[\w-]*(\.(rows|order|merge|sequence|sorted)\b)*`)
+
+// Reword replaces the names of steps, options and generated fields in a message about a step. The
+// values of flags stay, and so do the options of an operator from a pipeline file.
+func (n *Names) Reword(step, message string) string {
 	if n == nil {
 		return message
 	}
 
 	return mention.ReplaceAllStringFunc(message, func(word string) string {
+		words, isOption := options[word]
+		if isOption && n.Of(step).Clause != "" {
+			return words
+		}
+		if isOption || strings.Contains(word, "/") {
+			return word
+		}
+
 		if _, ok := n.find(word); ok {
 			return n.Step(word)
 		}

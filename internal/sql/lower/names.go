@@ -20,6 +20,7 @@ func (p *Pipeline) Item(name string) scriptnames.Item {
 	}
 
 	item := scriptnames.Item{View: view, Clause: clauseOf(r), RowKey: rowKey(r), Columns: generatedColumns(r)}
+	item.Broadcast = r.Join != nil && r.Join.Broadcast
 	if key := p.expressions["operators."+name+".key"]; key != nil {
 		item.Key = keyColumns(key, r)
 	}
@@ -37,6 +38,8 @@ func clauseOf(r *relation.Relation) string {
 		return "GROUP BY"
 	case r.Join != nil:
 		return "JOIN " + r.Join.Alias
+	case r.Rank != nil && (r.Rank.LatestWins || r.Rank.Kind == relation.Regroup):
+		return "upsert step"
 	case r.Rank != nil:
 		return "ranking"
 	case r.Over != nil:
@@ -138,9 +141,8 @@ func columnIn(e *expr.Expr) (name string) {
 func generatedColumns(r *relation.Relation) map[string]string {
 	columns := map[string]string{}
 	if r.Join != nil {
-		for _, c := range slices.Concat(r.Join.Left.Carried(), r.Join.Right.Carried()) {
-			columns[c.Field] = cmp.Or(c.Name, c.Value.Column, c.Field)
-		}
+		addCarried(columns, "left.", r.Join.Left)
+		addCarried(columns, "right.", r.Join.Right)
 	}
 
 	if r.Query != nil && r.Query.Group != nil {
@@ -154,4 +156,13 @@ func generatedColumns(r *relation.Relation) map[string]string {
 		}
 	}
 	return columns
+}
+
+// addCarried adds the fields of one side of a join, with and without the prefix of that side.
+func addCarried(columns map[string]string, prefix string, side *relation.Side) {
+	for _, c := range side.Carried() {
+		name := cmp.Or(c.Name, c.Value.Column, c.Field)
+		columns[c.Field] = name
+		columns[prefix+c.Field] = name
+	}
 }

@@ -58,7 +58,7 @@ func RollbackPlan(w io.Writer, r *upgrade.Rollback) error {
 	switch {
 	case len(r.Warnings) > 0:
 		fmt.Fprint(w, "\nThe old pipeline can also continue from the current state, but with these effects:\n")
-		ChangeWarnings(w, r.Warnings, nil)
+		ChangeWarnings(w, r.Warnings, r.Names)
 	case r.CanContinue:
 		fmt.Fprint(w, "\nThe old pipeline can also continue from the current state. If that state is right, roll the old\n"+
 			"release out without this command: that repeats nothing.\n")

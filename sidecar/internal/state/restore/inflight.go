@@ -59,10 +59,10 @@ func (a *attempt) forwardWaiting(ctx context.Context) error {
 
 	former := a.plan.FormerRows(a.point.Transitions)
 	if err := a.addFormerOutputs(ctx, former); err != nil {
-		return err
+		return a.inScript(err)
 	}
 	if err := a.entries.Forward(ctx, a.Settings, a.plan, a.point.Transitions, keep); err != nil {
-		return err
+		return a.inScript(err)
 	}
 	for _, rows := range former {
 		a.warnOfUnwritten(rows, rows.Replaced, "it already has those rows, or newer ones for their keys")

@@ -80,7 +80,8 @@ func (o *takeover) operator(ctx context.Context, t *topology.Transition) (handle
 		handles = append(handles, d.Handle(t.To, subtask, name, blob))
 	}
 	if err != nil {
-		return nil, fmt.Errorf("migrating the state of operator %s from %s: %w", t.To, o.from, err)
+		subject := topology.ScriptNames(o.attempt.graph()).Subject(t.To)
+		return nil, fmt.Errorf("migrating the state of %s from %s: %w", subject, o.from, o.attempt.inScript(err))
 	}
 	return handles, nil
 }
@@ -152,4 +153,8 @@ func renamed(all []record.StateHandle, from, to string) (handles []record.StateH
 		}
 	}
 	return handles
+}
+
+func (a *attempt) inScript(err error) error {
+	return stored.InScript(a.Settings, a.point.Transitions, err)
 }

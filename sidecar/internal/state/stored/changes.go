@@ -40,6 +40,7 @@ func Transitions(s *settings.Settings, from State) ([]topology.Transition, error
 		list = compare(s, from, before)
 	}
 	explainDrops(s, before, list)
+	adviseDropsByView(s, list)
 	return list, nil
 }
 

@@ -121,23 +121,24 @@ func (e Entries) Try(ctx context.Context, s *settings.Settings, list []topology.
 
 	for _, t := range conversions {
 		if err := e.try(ctx, s, &t); err != nil {
-			found = append(found, e.obstacle(t.To, err))
+			found = append(found, e.obstacle(s, list, t.To, err))
 		}
 	}
 	if forwarding >= 0 {
 		if err := e.tryForward(ctx, s, list); err != nil {
-			found = append(found, e.obstacle(list[forwarding].Name(), err))
+			found = append(found, e.obstacle(s, list, list[forwarding].Name(), err))
 		}
 	}
 	return found
 }
 
 // obstacle classifies the error of a trial with the entries of an operator.
-func (e Entries) obstacle(operator string, err error) Obstacle {
+func (e Entries) obstacle(s *settings.Settings, list []topology.Transition, operator string, err error) Obstacle {
 	_, isCheckpoint := e.State.(Checkpoint)
 	needsStop := isCheckpoint && errors.As(err, new(interface{ NeedsGracefulStop() }))
+	subject := topology.ComparedNames(s.Graph, list).Subject(operator)
 	return Obstacle{
-		Operator: operator, Err: fmt.Errorf("checking the state of operator %s in %s: %w", operator, e.State, err),
+		Operator: operator, Err: fmt.Errorf("checking the state of %s in %s: %w", subject, e.State, InScript(s, list, err)),
 		Refused: failure.NeedsIntervention(err) && !needsStop, NeedsStop: needsStop,
 	}
 }

@@ -1,0 +1,94 @@
+package stored
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/report/redact"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/topology"
+)
+
+// edited compares a script with its copy in which is replaces was.
+func edited(t *testing.T, script, was, is string, drop ...string) (*settings.Settings, State, []topology.Transition) {
+	plan := graphOfScript(t, flagTables+script).Blueprint().Text()
+	from := fullState{Checkpoint{&checkpoint.Manifest{Plan: plan}}}
+	graph := graphOfScript(t, flagTables+strings.Replace(script, was, is, 1))
+	s := &settings.Settings{Graph: graph, Logger: slog.New(slog.DiscardHandler)}
+	s.Restore.DropState = drop
+
+	list, err := Transitions(s, from)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s, from, list
+}
+
+func TestARefusalHasTheWordsOfTheScript(t *testing.T) {
+	const (
+		join   = "SELECT a.shop, b.amount FROM orders a LEFT JOIN orders b ON a.shop = b.shop"
+		best   = "SELECT shop, amount FROM orders QUALIFY ROW_NUMBER() OVER (PARTITION BY shop ORDER BY amount) <= 2"
+		hourly = "SELECT shop, COUNT(*) FROM orders GROUP BY shop, TUMBLE(ts, INTERVAL '1' HOUR)"
+	)
+	for _, c := range []struct{ query, was, is, want string }{
+		{join, "LEFT", "FULL", "the type of the JOIN was left"},
+		{join, "b.amount", "a.amount + b.amount", "amount in the JOIN b of shops"},
+		{join, join, hourly, "the upsert step of shops"},
+		{best, "<= 2", "<= 3", "the limit was"},
+		{best, "BY amount", "BY amount DESC", "ORDER BY was"},
+		{hourly, "'1'", "'2'", "the size of the window was"},
+	} {
+		s, from, list := edited(t, "INSERT INTO shops "+c.query, c.was, c.is)
+		if got := fmt.Sprint(CheckLoss(s, from, list), CheckNulls(s, from, list)); !strings.Contains(got, " "+c.want) {
+			t.Errorf("%s lacks %q", got, c.want)
+		}
+	}
+}
+
+const sortedUpserts = "SET 'weir.order' = 'time'; INSERT INTO shops SELECT shop, amount FROM orders"
+
+func TestTheFlagForWaitingUpsertsNamesTheirTable(t *testing.T) {
+	_, _, list := edited(t, sortedUpserts, "shops", "others")
+	forwards := func(t topology.Transition) bool { return topology.Forwards(&t) }
+	queue := list[slices.IndexFunc(list, forwards)]
+	if got := fmt.Sprint(queue.Changes); !strings.Contains(got, "--drop-state=shops,") {
+		t.Errorf("got %s", got)
+	}
+
+	for _, name := range []string{"shops", queue.From} {
+		s, from, list := edited(t, sortedUpserts, "shops", "others", name)
+		if err := CheckLoss(s, from, list); err != nil || slices.ContainsFunc(list, forwards) {
+			t.Errorf("--drop-state=%s keeps the records, or fails with %v", name, err)
+		}
+	}
+}
+
+func TestAFlagKeepsItsStepIfTheViewWouldDropMore(t *testing.T) {
+	const second = "; INSERT INTO shops SELECT amount, COUNT(*) FROM orders GROUP BY amount"
+	s, _, list := edited(t, sortedUpserts+second, "COUNT(*)", "MAX(shop)")
+	const flag = "--drop-state=shops-keyed-upsert-sorted.order"
+	if got := dropByView(s, list, flag); got != flag {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestARewordedRefusalKeepsItsTypeAndHidesRecords(t *testing.T) {
+	s, _, list := edited(t, sortedUpserts, "shops", "others")
+	const step = "shops-keyed-upsert-sorted.order"
+	cause := &failure.StateValueError{Cause: redact.Wrap(errors.New("private"))}
+	err := InScript(s, list, fmt.Errorf("%s has %[1]s/file, --drop-state=%[1]s: %w", step, cause))
+
+	const want = "shops has " + step + "/file, --drop-state=shops: "
+	if !errors.Is(err, cause) || !strings.HasPrefix(err.Error(), want+"private") {
+		t.Errorf("got %v", err)
+	}
+	if got := redact.Error(err); !strings.HasPrefix(got, want+redact.Mark) {
+		t.Errorf("the redacted text is %s", got)
+	}
+}
