@@ -28,3 +28,9 @@ func ComparedNames(g *Graph, list []Transition) *scriptnames.Names {
 
 // DroppedWith returns the other operators for which --drop-state covers the losses of t.
 func DroppedWith(t *Transition) []string { return migrate.DroppedWith(t) }
+
+// Formulas returns a function that gives the SQL for a generated field of a stored step, and returns
+// other names as they are. It is for Weir's commands.
+func Formulas(b *Blueprint, step string) func(field string) string {
+	return migrate.WordingOf(b, step).Message
+}

@@ -79,17 +79,21 @@ type AbsentError struct {
 	buffer string
 	// columns lists those of the key in a SQL job.
 	columns string
+	// ofView is true if Operator is a view.
+	ofView bool
 }
 
 // Error names the checkpoint or savepoint.
 func (e *AbsentError) Error() string {
 	text := fmt.Sprintf("%s keeps nothing for key %q in %s", e.Operator, e.Key, e.From)
-	if e.columns == "" {
-		text = "operator " + text
-	} else {
+	if e.columns != "" {
 		text += "; its key is " + e.columns
+	} else if !e.ofView {
+		text = "operator " + text
 	}
-	if e.buffer != "" {
+	if e.buffer != "" && e.ofView {
+		text += "; weir state dump shows the records that wait for the watermark"
+	} else if e.buffer != "" {
 		text += "; records that wait for the watermark are in " + e.buffer
 	}
 	return text

@@ -1,8 +1,11 @@
 package view
 
 import (
+	"bytes"
+	"regexp"
 	"slices"
 
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/topology"
@@ -27,10 +30,52 @@ func (v *View) resolve(name string) string {
 
 	for _, step := range slices.Backward(v.stepsOf(name)) {
 		if owner := stepname.Owner(step); step == owner || step == owner+stepname.Rows {
-			return owner
+			return v.keyedOriginal(owner)
 		}
 	}
 	return name
+}
+
+// keyedOriginal returns the table that a broadcast join copies, because the copies are not stored
+// under their keys. It returns any other operator as it is.
+func (v *View) keyedOriginal(operator string) string {
+	if o := v.blueprint.Operator(operator); o != nil && v.names().Of(operator).Broadcast && len(o.Mirrors) == 1 {
+		return stepname.Owner(o.Mirrors[0])
+	}
+	return operator
+}
+
+// generatedMember matches the name of a JSON member that the compiler has made from a hash.
+var generatedMember = regexp.MustCompile(`[{,]("(\w*\$[0-9a-f]{12}[\w$]*)":)`)
+
+// withFormulas renames the generated members in JSON. A member keeps its name if the new one is taken.
+func withFormulas(text []byte, formula func(field string) string) []byte {
+	seen := map[string]bool{}
+	for _, match := range generatedMember.FindAllSubmatch(text, -1) {
+		member, field := match[1], string(match[2])
+		if seen[field] {
+			continue
+		}
+
+		seen[field] = true
+		renamed := append(lazyjson.AppendQuoted(nil, []byte(formula(field))), ':')
+		if !bytes.Contains(text, renamed) {
+			text = bytes.ReplaceAll(text, member, renamed)
+		}
+	}
+	return text
+}
+
+// showingFormulas returns visit for rows of an operator whose generated fields get their SQL as names.
+func (v *View) showingFormulas(operator string, visit func(int, *Row) error) func(int, *Row) error {
+	formula := topology.Formulas(v.blueprint, operator)
+	return func(i int, row *Row) error {
+		if row != nil {
+			row.Value = withFormulas(row.Value, formula)
+			row.result = withFormulas(row.result, formula)
+		}
+		return visit(i, row)
+	}
 }
 
 // views returns the views and tables with state, or nil for a job without a script.

@@ -180,3 +180,56 @@ func TestATableThatOnlySortsIsKnownByItsName(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+// viewOfQuery runs a query of the stream s and the table d over one record.
+func viewOfQuery(t *testing.T, query string, input [3]string) *View {
+	script := "SET 'pipeline.name' = 'job'; SET 'table.exec.state.ttl' = '0';" +
+		sqlTable("s", "k INT, n INT, m INT, pt AS PROCTIME()", asStream) +
+		sqlTable("d", "id INT PRIMARY KEY, n INT", asUpsert) +
+		sqlTable("o", "k INT PRIMARY KEY, n INT", asUpsert) + "INSERT INTO o " + query
+	return viewOfScript(t, script, [][3]string{input})
+}
+
+func TestOnlyAViewShowsFormulasForGeneratedFields(t *testing.T) {
+	const ranked = " FROM s QUALIFY 1 = ROW_NUMBER() OVER (PARTITION BY k ORDER BY "
+	for _, c := range []struct{ name, query, want string }{
+		{"o", "SELECT k, n" + ranked + "m)", `"row":{"m":5,"k":1,"n":3}`},
+		{"o", "SELECT k, n" + ranked + "m * 2)", `[{"m * 2":10,`},
+		{"o", "SELECT k, SUM(n) + MAX(m) FROM s GROUP BY k", `"value":{"max(m)":5,"sum(n)":3}`},
+		{"o", "SELECT k, n AS m" + ranked + "s.m)", `"row":{"by$`}, // the name m is taken
+		{"o-top", "SELECT k, n" + ranked + "m)", `"row":{"by$`},
+	} {
+		v := viewOfQuery(t, c.query, [3]string{"s", "", `{"k":1,"n":3,"m":5}`})
+		row, err := v.Get(t.Context(), c.name, "1")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := string(row.AppendJSON(nil)); !strings.Contains(got, c.want) {
+			t.Errorf("%s: %s lacks %s", c.query, got, c.want)
+		}
+	}
+}
+
+func TestTheRowOfALookupIsFoundByTheKeyOfItsTable(t *testing.T) {
+	for _, on := range []string{"s.k = d.id", "s.n = d.n", "s.n > d.n"} {
+		v := viewOfQuery(t, "SELECT k, d.n FROM s JOIN d FOR SYSTEM_TIME AS OF pt ON "+on,
+			[3]string{"d", `{"id":9000}`, `{"id":9000,"n":3}`})
+		for _, name := range []string{"d", "o"} {
+			if row, err := v.Get(t.Context(), name, "9000"); err != nil || !strings.Contains(string(row.Value), `n":3`) {
+				t.Errorf("ON %s: %s gives %v, %v", on, name, row, err)
+			}
+			if _, err := v.Get(t.Context(), name, "0"); !strings.Contains(fmt.Sprint(err), "its key is (id INT)") {
+				t.Errorf("ON %s: an absent key of %s gives %v", on, name, err)
+			}
+		}
+	}
+}
+
+func TestAnAbsentKeyOfAViewNamesNoStage(t *testing.T) {
+	script := "SET 'pipeline.name' = 'job'; SET 'weir.order' = 'time';" +
+		sqlTable("s", "k INT, n INT, at TIMESTAMP(3), WATERMARK FOR at AS at", asStream) +
+		sqlTable("o", "k INT PRIMARY KEY, n INT", asUpsert) + "INSERT INTO o SELECT k, LAST_VALUE(n) FROM s GROUP BY k"
+	if err := viewOfScript(t, script, nil).Absent("o", "1"); !strings.Contains(err.Error(), "weir state dump shows") {
+		t.Errorf("got %v", err)
+	}
+}

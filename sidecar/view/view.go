@@ -143,7 +143,7 @@ func (v *View) reader(name string) (*reader, error) {
 		}
 	}
 	if work := v.blueprint.Backfill; work.Computes(o.Name) || slices.ContainsFunc(o.Mirrors, work.Computes) {
-		return nil, fmt.Errorf("operator %s in %s: %w", name, v.Origin, ErrBackfilling)
+		return nil, fmt.Errorf("%s in %s: %w", v.names().Subject(name), v.Origin, ErrBackfilling)
 	}
 	described, err := v.graph.StoredState(o)
 	if err != nil {
@@ -171,11 +171,16 @@ func (v *View) Get(ctx context.Context, operator, key string) (row *Row, err err
 // GetEach is Get for several keys. It calls visit with the index of each key and its row, which is
 // nil if the operator keeps nothing for the key. The row is valid until the next call of visit.
 func (v *View) GetEach(ctx context.Context, operator string, keys []string, visit func(i int, row *Row) error) error {
-	f, err := v.finder(ctx, v.resolve(operator))
+	resolved := v.resolve(operator)
+	f, err := v.finder(ctx, resolved)
 	if err != nil {
 		return err
 	}
 	defer f.close()
+
+	if resolved != operator { // the name of a step gives the stored fields, which clients may rely on
+		visit = v.showingFormulas(resolved, visit)
+	}
 	for i, key := range keys {
 		row, err := f.find(ctx, key)
 		if err == nil {
@@ -192,6 +197,7 @@ func (v *View) GetEach(ctx context.Context, operator string, keys []string, visi
 func (v *View) Absent(operator, key string) *AbsentError {
 	absent := &AbsentError{Operator: operator, Key: key, From: v.Origin}
 	operator = v.resolve(operator)
+	absent.ofView = operator != absent.Operator
 	for _, step := range []string{operator + stepname.Rows, operator} {
 		if key := v.columnKeyOf(step); v.hasState(step) && key.columns != nil && absent.columns == "" {
 			absent.columns = key.String()

@@ -47,6 +47,11 @@ func (c *comparison) word(t *Transition) {
 	}
 }
 
+// WordingOf returns the wording for the fields of a step of b.
+func WordingOf(b *blueprint.Blueprint, step string) steps.Wording {
+	return steps.NewWording(stepsUpTo(b, step))
+}
+
 // stepsUpTo returns the operator of a step, and then those before it.
 func stepsUpTo(b *blueprint.Blueprint, step string) (list []*steps.Step) {
 	blueprint.Skipping(b, []string{stepname.Owner(step)}, func(o *blueprint.OperatorBlueprint) bool {
