@@ -3,17 +3,14 @@
 package compat
 
 import (
-	"crypto/sha256"
-	"errors"
-	"fmt"
-	"io/fs"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
+
+	"github.com/weirstream/weir/tests/history"
 )
 
 // release is a commit whose interface and stored data the working tree must keep.
@@ -83,27 +80,15 @@ func forEach(t *testing.T, list []*release, test func(*testing.T, *release)) {
 
 func (r *release) hasSQL() bool { return slices.Contains(sqlReleases, r) }
 
-// source returns the directory of the release's source code.
-func (r *release) source() string {
-	// The build cache of Go only helps if the source has the same path in every run.
-	cache, err := os.UserCacheDir()
-	if err != nil {
-		cache = scratch
-	}
-	return filepath.Join(cache, "weir", r.version())
-}
-
 // version is the version that the release's binary reports in these tests.
-func (r *release) version() string { return "released-" + r.commit }
+func (r *release) version() string { return history.Version(r.commit) }
 
 // trees returns the release and the working tree. It builds each of them once.
 func (r *release) trees(t *testing.T) (released, current *tree) {
 	t.Helper()
 	r.once.Do(func() {
-		r.tree = &tree{dir: r.source()}
-		if r.err = r.extract("../../..", r.tree.dir); r.err == nil {
-			r.err = r.buildOnce(r.tree, mainPackage)
-		}
+		r.tree = &tree{dir: history.Source(r.commit)}
+		r.tree.weir, r.err = history.Build(r.commit)
 	})
 	must(t, r.err)
 	current, err := currentTree()
@@ -113,56 +98,20 @@ func (r *release) trees(t *testing.T) (released, current *tree) {
 
 // buildOnce gives t, a tree of the release, the binary of a package. Later runs reuse that binary.
 func (r *release) buildOnce(t *tree, path string) error {
-	inputs := sha256.New()
+	var added []byte
 	for _, file := range slices.Sorted(maps.Values(t.replaced)) {
 		content, err := os.ReadFile(file)
 		if err != nil {
 			return err
 		}
-		inputs.Write(content)
+		added = append(added, content...)
 	}
 
-	name := fmt.Sprintf("weir-%s-%.4x", r.version(), inputs.Sum(nil))
-	t.weir = filepath.Join(filepath.Dir(r.source()), "released-binaries", name)
-	if _, err := os.Stat(t.weir); !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-
-	partial := fmt.Sprintf("%s.%d", t.weir, os.Getpid())
-	if err := t.link(path, r.version(), partial); err != nil {
-		return err
-	}
-	return os.Rename(partial, t.weir)
-}
-
-// extract writes the source of the release into dir, unless an earlier run has done so.
-func (r *release) extract(repository, dir string) error {
-	if _, err := output(repository, "git", "cat-file", "-e", r.commit+"^{commit}"); err != nil {
-		return fmt.Errorf("the compatibility tests need commit %s, which this checkout does not have; in a "+
-			"shallow clone run git fetch --unshallow: %w", r.commit, err)
-	}
-	if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	if err := os.MkdirAll(filepath.Dir(dir), 0o700); err != nil {
-		return err
-	}
-	partial, err := os.MkdirTemp(filepath.Dir(dir), "partial-")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(partial)
-	archive := filepath.Join(scratch, r.version()+".tar")
-	if _, err := output(repository, "git", "archive", "--output", archive, r.commit); err != nil {
-		return err
-	}
-	if _, err := output(partial, "tar", "-xf", archive); err != nil {
-		return err
-	}
-	if err := os.Rename(partial, dir); !errors.Is(err, fs.ErrExist) {
-		return err
-	}
-	return nil
+	var err error
+	t.weir, err = history.LinkOnce(r.commit, added, func(binary string) error {
+		return t.link(path, r.version(), binary)
+	})
+	return err
 }
 
 // TestEachReleaseBuilds also runs alone before the other tests. With an empty cache, the builds would
@@ -182,7 +131,7 @@ func TestMissingHistoryIsExplained(t *testing.T) {
 	repository := t.TempDir()
 	_, err := output(repository, "git", "init")
 	must(t, err)
-	if err := first.extract(repository, t.TempDir()); err == nil ||
+	if err := history.Extract(repository, first.commit, t.TempDir()); err == nil ||
 		!strings.Contains(err.Error(), "git fetch --unshallow") {
 		t.Errorf("got %v, want advice to fetch the history", err)
 	}

@@ -15,6 +15,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/weirstream/weir/tests/history"
 )
 
 // scratch is the directory for the binaries that all tests share.
@@ -54,11 +56,8 @@ var currentTree = sync.OnceValues(func() (*tree, error) {
 	return t, t.build("current")
 })
 
-// mainPackage is the command in every release.
-const mainPackage = "./cmd/sidecar"
-
 func (t *tree) build(version string) error {
-	return t.buildPackage(mainPackage, version)
+	return t.buildPackage(history.MainPackage, version)
 }
 
 func (t *tree) buildPackage(path, version string) error {
