@@ -135,12 +135,13 @@ integration: ## the tests on a real Apache Kafka and a real S3 server, which are
 # These tests build programs of their own, which link faster without debug information.
 INTEGRATION_TEST = GOFLAGS='$(GOFLAGS) -ldflags=-s' $(GO) test -count=1 -parallel 3 -tags integration
 integration-packages: servers
-	$(INTEGRATION_TEST) -p 3 -timeout 20m -run '^($(INTEGRATION_TESTS))$$' $(SLOWEST) $(filter-out $(SLOWEST) ./tests/suites/chaos ./tests/suites/compat,$(INTEGRATION_PACKAGES))
+	$(INTEGRATION_TEST) -p 3 -timeout 20m -run '^($(INTEGRATION_TESTS))$$' -skip '^TestReleasedEdits' $(SLOWEST) $(filter-out $(SLOWEST) ./tests/suites/chaos ./tests/suites/compat,$(INTEGRATION_PACKAGES))
 
 # These tests fill two cores alone.
 integration-compat: servers
 	$(INTEGRATION_TEST) -v -timeout 20m -run '^TestEachReleaseBuilds$$' ./tests/suites/compat
 	TEST_TMPDIR='$(TEST_TMPDIR)' $(INTEGRATION_TEST) -timeout 20m ./tests/suites/compat
+	$(INTEGRATION_TEST) -run '^TestReleasedEdits' ./tests/suites/sql ./tests/suites/oracle
 
 integration-chaos: servers
 	$(INTEGRATION_TEST) -v -timeout 40m ./tests/suites/chaos

@@ -10,12 +10,14 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+var tableEditKinds = []editKind{
+	newReader, newLookup, otherCondition, otherKey, otherFormula, reorderColumns, addColumn, readColumn, retypeColumn,
+}
+
 // After any edit of the readers of tables, each topic ends with the rows that the new pipeline
 // computes from the whole input. Only a removed reader loses state.
 func TestRandomEditsOfTableReaders(t *testing.T) {
-	for _, kind := range []editKind{
-		newReader, newLookup, otherCondition, otherKey, otherFormula, reorderColumns, addColumn, readColumn, retypeColumn,
-	} {
+	for _, kind := range tableEditKinds {
 		t.Run(string(kind), func(t *testing.T) {
 			t.Parallel()
 			forSeeds(t, 6, func(t *testing.T, random *rand.Rand) {

@@ -1,0 +1,98 @@
+// Package edittest checks that the working tree accepts each edit of a job that a release accepts.
+// Both answer "weir plan NEW --against OLD", which needs no brokers and reads no stored state.
+package edittest
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/weirstream/weir/internal/app/cli"
+	"github.com/weirstream/weir/tests/history"
+)
+
+const release = "d4beb77"
+
+// The exit statuses of weir plan. A release finds a file with a later feature invalid.
+const (
+	accepted = 0
+	invalid  = 2
+	refused  = 3
+)
+
+// The release judges one of controlEvery edits that the working tree accepts.
+const controlEvery = 4
+
+// Edit has the text of a script or pipeline file before and after a change.
+type Edit struct{ Before, Now string }
+
+// Compare fails the test for each edit that only the release accepts. The texts are those of files
+// with the given extension.
+//
+// A release that rejects every file would prove nothing. So the working tree must accept a third of
+// the edits, and the release a third of a sample of those.
+func Compare(t *testing.T, extension string, edits []Edit) {
+	t.Helper()
+	binary, err := history.Build(release)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	dir := t.TempDir()
+	var kept, controls, keptByBoth int
+	for i, edit := range edits {
+		before := write(t, filepath.Join(dir, "before"+extension), edit.Before)
+		now := write(t, filepath.Join(dir, "now"+extension), edit.Now)
+		args := []string{"plan", now, "--against", before}
+
+		var plan bytes.Buffer
+		status := cli.Run(t.Context(), cli.Program{}, args, &plan, &plan)
+		if status == refused {
+			if accepts(t, binary, args) {
+				t.Errorf("only %s accepts edit %d, from\n%s\nto\n%s\n%s", release, i, edit.Before, edit.Now, &plan)
+			}
+			continue
+		}
+		if status != accepted {
+			t.Fatalf("no verdict on edit %d, from\n%s\nto\n%s\n%s", i, edit.Before, edit.Now, &plan)
+		}
+
+		if kept%controlEvery == 0 {
+			controls++
+			if accepts(t, binary, args) {
+				keptByBoth++
+			}
+		}
+		kept++
+	}
+
+	t.Logf("%d of %d edits are accepted; %s accepts %d of a sample of %d", kept, len(edits), release, keptByBoth, controls)
+	if 3*kept < len(edits) || 3*keptByBoth < controls {
+		t.Error("too few edits are accepted by both versions")
+	}
+}
+
+func write(t *testing.T, path, text string) string {
+	t.Helper()
+	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+func accepts(t *testing.T, binary string, args []string) bool {
+	t.Helper()
+	out, err := exec.CommandContext(t.Context(), binary, args...).CombinedOutput()
+	if err == nil {
+		return true
+	}
+
+	var exit *exec.ExitError
+	if !errors.As(err, &exit) || exit.ExitCode() != refused && exit.ExitCode() != invalid {
+		t.Fatalf("%s gives no verdict: %v\n%s", release, err, out)
+	}
+	return false
+}
