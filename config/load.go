@@ -128,6 +128,7 @@ func (d *document) config(flags *pflag.FlagSet) (*Config, error) {
 	c.Spec.PruneTables = c.Optimizer.PruneTables
 	c.Spec.Places, c.Spec.SQLRules = d.script.places(), c.Optimizer.SQLRules
 	c.Spec.Names = d.script.names(c.Spec)
+	c.Spec.Upserts = d.script.upserts()
 	d.addForms(&c.Spec, c.Spec)
 	d.cutDigitsOfScript(&c.Spec)
 	c.resolveCompiler()

@@ -50,6 +50,14 @@ func (s *script) places() map[string]string {
 	return places
 }
 
+// upserts returns topology.Spec.Upserts. s may be nil.
+func (s *script) upserts() []string {
+	if s == nil {
+		return nil
+	}
+	return s.pipeline.Upserts
+}
+
 // ScriptTable returns the SQL table that a source reads, or nil without a script. It is for Weir's
 // commands.
 func (c *Config) ScriptTable(source string) *tabledef.Table {
@@ -68,10 +76,7 @@ func (c *Config) ScriptTable(source string) *tabledef.Table {
 // ScriptUpserts returns the names of the sinks whose SQL tables have a PRIMARY KEY. It is for Weir's
 // commands.
 func (c *Config) ScriptUpserts() []string {
-	if c.doc == nil || c.doc.script == nil {
-		return nil
-	}
-	return slices.Clone(c.doc.script.pipeline.Upserts)
+	return slices.Clone(c.Spec.Upserts)
 }
 
 // ScriptBound returns the end that 'scan.bounded.mode' gives the input of a script, as weir run --until

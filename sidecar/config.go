@@ -65,7 +65,6 @@ func FromConfig(c *config.Config, version string, logger *slog.Logger) (Settings
 		Restart: Restart{Min: c.Restart.Min, Max: c.Restart.Max},
 
 		Credentials:     c.Credentials(),
-		Upserts:         c.ScriptUpserts(),
 		FitsTopics:      fitsTopics,
 		AllowUnverified: c.Kafka.AllowUnverified,
 	}

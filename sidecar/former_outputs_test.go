@@ -65,7 +65,7 @@ sinks:
 	if err != nil {
 		b.t.Fatal(err)
 	}
-	b.settings.Graph, b.settings.Upserts = c.Graph, c.ScriptUpserts()
+	b.settings.Graph = c.Graph
 }
 
 func (b *formerBench) withoutCompaction() { b.former = b.e.CreateTopic("plain", formerPartitions) }

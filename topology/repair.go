@@ -33,8 +33,8 @@ type TopicUse struct {
 	Timing string
 }
 
-// UseOf describes a topic that sinks of g name. upserts are the sinks that declare a primary key.
-func UseOf(g *Graph, topic string, upserts []string) (use TopicUse) {
+// UseOf describes a topic that sinks of g name.
+func UseOf(g *Graph, topic string) (use TopicUse) {
 	inner := g.inner()
 	var streams, keys []string
 	appends := false
@@ -45,9 +45,10 @@ func UseOf(g *Graph, topic string, upserts []string) (use TopicUse) {
 			continue
 		}
 
-		appends = appends || !writesRows(k, slices.Contains(upserts, k.Name))
+		declared := slices.Contains(inner.Upserts, k.Name)
+		appends = appends || !writesRows(k, declared)
 		streams = append(streams, k.From...)
-		keys = append(keys, use.addSink(k)+describeNotations(k, slices.Contains(upserts, k.Name)))
+		keys = append(keys, use.addSink(k)+describeNotations(k, declared))
 		_, use.Values = k.Encoding.Writers()
 	}
 	if len(keys) > 1 {

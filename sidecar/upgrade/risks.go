@@ -69,7 +69,7 @@ func (r *Rebuild) findRisks(ctx context.Context, plan *repair.Rebuild, exception
 
 	g := r.job.Settings.Graph
 	for _, topic := range r.Upserts {
-		if use := topology.UseOf(g, topic, r.job.Settings.Upserts); use.TakesStream && !use.Waits {
+		if use := topology.UseOf(g, topic); use.TakesStream && !use.Waits {
 			r.addRisk(repair.Timing, "topic %s keeps the last record of each key, which can differ in a replay "+
 				"if the key occurs in several input partitions", topic)
 		}

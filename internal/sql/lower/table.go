@@ -3,7 +3,6 @@ package lower
 import (
 	"slices"
 
-	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/sql/relation"
 	"github.com/weirstream/weir/internal/sql/tabledef"
@@ -147,7 +146,7 @@ func (l *lowering) output(out *relation.Output) {
 		projection = l.project(&s, r)
 	}
 	l.dropTombstones(&s, r)
-	l.orderFor(&s, r, stepname.UpsertSorter, arrivalUseOfOutput(out)) // finished rows fit any edit of the query
+	l.orderFor(&s, r, "upsert-sorted", arrivalUseOfOutput(out)) // finished rows fit any edit of the query
 	t := out.Target
 	if t != nil && t.Trial == connector.Blackhole {
 		return

@@ -117,7 +117,7 @@ func TestPostgreSQLGetsNoTombstoneInAFormerNotation(t *testing.T) {
 			t.Errorf("got %v for\n%s", got, now)
 		}
 
-		was, is := topology.UseOf(compile(t, before), "out", nil), topology.UseOf(compile(t, now), "out", nil)
+		was, is := topology.UseOf(compile(t, before), "out"), topology.UseOf(compile(t, now), "out")
 		if !same && was.Keys == is.Keys {
 			t.Errorf("a rebuild would delete the former keys of\n%s", now)
 		}

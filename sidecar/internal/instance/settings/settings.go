@@ -66,8 +66,6 @@ type Settings struct {
 
 	// Graph is the compiled pipeline.
 	Graph *topology.Graph
-	// Upserts names the sinks that declare a primary key. Their topics hold rows, whatever feeds them.
-	Upserts []string
 	// Restart bounds the pause between two attempts.
 	Restart Restart
 	Logger  *slog.Logger

@@ -59,7 +59,7 @@ func (dep *Deployment) correctedOutput(
 ) (o correct.Output, err error) {
 	s, owners := dep.env.Settings, dep.plan.Outputs[index].Owner
 	o = correct.Output{
-		Correction: c, Index: index, Use: topology.UseOf(s.Graph, c.Topic, s.Upserts),
+		Correction: c, Index: index, Use: topology.UseOf(s.Graph, c.Topic),
 		PartitionOf: s.Graph.SinkOf(c.Topic).PartitionOf,
 	}
 	if dep.env.Bystander != nil {

@@ -54,7 +54,7 @@ func (j *Job) sinkTopics() (list []sinkTopic) {
 			continue
 		}
 
-		use := topology.UseOf(g, t.Topic, j.Settings.Upserts)
+		use := topology.UseOf(g, t.Topic)
 		is := checkpoint.WrittenTopic{
 			Topic: t.Topic, Keys: short(fmt.Sprint(t.Partitions, " ", use.Keys)), Waits: use.Waits, Timing: short(use.Timing),
 		}

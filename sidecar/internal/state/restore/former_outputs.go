@@ -181,7 +181,10 @@ func (a *attempt) findFormerOutput(
 		return nil, "it was recreated, or is in another cluster", nil
 	}
 
-	o := &formerOutput{was: origin.Outputs[i], step: rows.Step, partitions: len(is.Partitions), overtaken: &a.overtaken}
+	o := &formerOutput{
+		was: origin.Outputs[i], step: rows.Step, partitions: len(is.Partitions), isTable: rows.Upserts,
+		overtaken: &a.overtaken,
+	}
 	return o, "", a.inspectFormerOutput(ctx, o, origin)
 }
 

@@ -13,7 +13,6 @@ import (
 	"github.com/weirstream/weir/internal/base/spill"
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/scan"
-	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/instance/statedir"
@@ -22,11 +21,11 @@ import (
 // Another writer may have taken a former output over. Its rows are newer than those that have waited. The restore
 // yields to the rows below formerOutput.seen, and CheckOrder covers the time from there to the commit.
 
-// locate sets o.isTable, and notes where the checkpoint m left the topic. A checkpoint has those offsets only with
+// locate completes o.isTable, and notes where the checkpoint m left the topic. A checkpoint has those offsets only with
 // transactions, and only if the pipeline declares upserts.
 func (o *formerOutput) locate(ctx context.Context, cluster *kafka.Cluster, m *checkpoint.Manifest) error {
 	o.left, o.leftAt = m.Written.Topic(o.was.Topic).Ends, m.Created
-	o.isTable = o.left != nil || stepname.SortsUpserts(o.step)
+	o.isTable = o.isTable || o.left != nil
 	if o.isTable {
 		return nil
 	}

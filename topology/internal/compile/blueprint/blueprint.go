@@ -70,6 +70,8 @@ type Blueprint struct {
 	kafkaTimes []string
 	// views has the place of each operator in its script.
 	views map[string]scriptnames.Place
+	// upsertTopics are those for which a script declares a primary key.
+	upsertTopics []string
 	// seeks is the argument of NoteSeeks.
 	seeks json.RawMessage
 	// repeatable is the result of repeatableOf.
@@ -199,6 +201,9 @@ func Of(g *dag.Graph) *Blueprint {
 		b.Sinks = append(b.Sinks, SinkBlueprint{
 			s.Name, s.TopicLabel(), s.From, s.FormatName(), s.Deliver != nil, tableKey(s), s.Route != nil,
 		})
+		if slices.Contains(g.Upserts, s.Name) {
+			b.upsertTopics = dag.AppendNew(b.upsertTopics, s.Topic)
+		}
 	}
 	b.clocks = clocksOf(b, g)
 	b.kafkaTimes = kafkaTimesOf(g)
@@ -213,6 +218,9 @@ func GraphOf(b *Blueprint) *dag.Graph { return b.graph }
 
 // ViewsOf returns the place of each operator of b in its script.
 func ViewsOf(b *Blueprint) map[string]scriptnames.Place { return b.views }
+
+// DeclaresUpserts reports whether the script of b has a primary key for a topic. No release has stored that.
+func DeclaresUpserts(b *Blueprint, topic string) bool { return slices.Contains(b.upsertTopics, topic) }
 
 // VerbsOf returns the verbs of the graph of b. A parsed blueprint has the built-in ones.
 func VerbsOf(b *Blueprint) *dag.Registry { return cmp.Or(b.graph, &dag.Graph{}).Verbs }
@@ -306,8 +314,9 @@ type document struct {
 	DecodedKeys       map[string]string      `json:"decoded_keys,omitempty"`
 	Steps             map[string]*steps.Step `json:"steps,omitempty"`
 
-	Views map[string]scriptnames.Place `json:"views,omitempty"`
-	Seeks json.RawMessage              `json:"seeks,omitempty"`
+	Views        map[string]scriptnames.Place `json:"views,omitempty"`
+	UpsertTopics []string                     `json:"upsert_topics,omitempty"`
+	Seeks        json.RawMessage              `json:"seeks,omitempty"`
 }
 
 // decode reads a stored plan of any version up to the current one.
@@ -325,7 +334,7 @@ func decode(text []byte) (*Blueprint, error) {
 	}
 	s.clocks, s.Cutoffs, s.lacking = s.EventTimes, s.IncompleteWindows, s.AddedFields
 	s.repeatable, s.decodedKeys, s.kafkaTimes = s.RepeatableParts, s.DecodedKeys, s.KafkaTimes
-	s.views, s.seeks = s.Views, s.Seeks
+	s.views, s.upsertTopics, s.seeks = s.Views, s.UpsertTopics, s.Seeks
 	for i := range s.Operators {
 		s.Operators[i].Step = s.Steps[s.Operators[i].Name]
 	}
@@ -336,7 +345,7 @@ func decode(text []byte) (*Blueprint, error) {
 func (b *Blueprint) Text() string {
 	stored := document{
 		planversion.Current, b, b.clocks, b.kafkaTimes, b.Cutoffs, b.lacking, b.repeatable, b.decodedKeys, stepsOf(b),
-		b.views, b.seeks,
+		b.views, b.upsertTopics, b.seeks,
 	}
 	text, _ := json.Marshal(stored) // these types always marshal
 	return string(text)

@@ -37,9 +37,10 @@ type Graph struct {
 	Sinks     []SinkNode
 
 	Verbs *Registry
-	// Places and Names are those of the spec.
-	Places map[string]string
-	Names  *scriptnames.Names
+	// Places, Names and Upserts are those of the spec.
+	Places  map[string]string
+	Names   *scriptnames.Names
+	Upserts []string
 	// SQLRules is that of the spec. It is only stored; decisions depend on Settings.
 	SQLRules int
 	Settings written.Settings

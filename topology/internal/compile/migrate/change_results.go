@@ -60,7 +60,7 @@ func (r *backlogRules) forwardResultsOf(t *Transition) {
 	switch {
 	case t.continues && topicOfResults(r.now, t.To) == topic, !t.continues && dropped:
 	case writtenTo(r.now, topic) != nil:
-		t.forwardTo(topic)
+		r.forwardTo(t, topic)
 	case t.continues && !p.redirectsResults():
 		t.note("any records that wait for the topic " + topic + " go to the new topic")
 	case dropped:
@@ -80,7 +80,7 @@ func (r *backlogRules) forwardWithoutSink(t *Transition, topic string) {
 	}
 	for _, k := range heirs {
 		if writtenTo(r.before, k.Topic) == nil && r.continuesDelivery(t.From, k) {
-			t.forwardTo(k.Topic)
+			r.forwardTo(t, k.Topic)
 			t.note("they go to the new topic " + k.Topic)
 			return
 		}
@@ -92,7 +92,7 @@ func (r *backlogRules) forwardWithoutSink(t *Transition, topic string) {
 		t.wasQueue = true
 		return
 	}
-	t.forwardTo(topic)
+	r.forwardTo(t, topic)
 	t.add("", verb.Migrated, false, "its waiting records go to the former topic %s, but not on to a database or "+
 		"another destination; if another job continues with the same records, pass --drop-state=%s, or both write them",
 		topic, t.From)
@@ -121,8 +121,8 @@ func (r *backlogRules) continuesDelivery(step string, k *dag.SinkNode) bool {
 		inputs.sameInputs(r.before.Operator(stepname.Owner(step)).From, r.now.Operator(k.From[0]).From)
 }
 
-func (t *Transition) forwardTo(topic string) {
+func (r *backlogRules) forwardTo(t *Transition, topic string) {
 	*t = Transition{From: t.From, To: t.To, Empty: true}
-	t.forwarded = &forwarding{step: t.From, topic: topic}
+	t.forwarded = &forwarding{step: t.From, topic: topic, upserts: blueprint.DeclaresUpserts(r.before, topic)}
 	t.add("", verb.Migrated, false, "any waiting records are written first, as the old pipeline has made them")
 }

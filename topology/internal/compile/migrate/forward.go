@@ -28,6 +28,8 @@ type forwarding struct {
 	step string
 	// topic gets them. It is empty for those of a lookup.
 	topic string
+	// upserts is FormerRows.Upserts.
+	upserts bool
 	// former is nil unless the pipeline no longer writes that topic.
 	former *FormerRows
 	// unwrap and columns may be nil. They make a stored record an input of its target.

@@ -19,6 +19,8 @@ import (
 // FormerRows are the records that wait in one step for a topic which the pipeline no longer writes.
 type FormerRows struct {
 	Step, Topic string
+	// Upserts is true if the stored script has declared a primary key for the topic.
+	Upserts bool
 	// Later, unless it is nil, visits the upserts that the topic has got since the state was stored, in their order.
 	// Each replaces the rows of its key whose timestamps are at most upTo. No row has one below oldest.
 	Later func(oldest int64, visit func(r *record.Record, upTo int64) error) error
@@ -35,7 +37,7 @@ func FormerRowsIn(p *physical.Plan, list []Transition) (found []*FormerRows) {
 		f := list[i].forwarded
 		writes := func(o physical.Output) bool { return o.Topic == f.topic }
 		if f != nil && !slices.ContainsFunc(p.Outputs, writes) {
-			f.former = &FormerRows{Step: f.step, Topic: f.topic, of: &list[i]}
+			f.former = &FormerRows{Step: f.step, Topic: f.topic, Upserts: f.upserts, of: &list[i]}
 			found = append(found, f.former)
 		}
 	}

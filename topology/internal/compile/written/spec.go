@@ -30,6 +30,8 @@ type Spec struct {
 	Places map[string]string
 	// Names has the views and columns of that script, for messages and commands. It may be nil.
 	Names *scriptnames.Names
+	// Upserts names the sinks whose tables have a PRIMARY KEY in that script. Their topics hold rows, whatever feeds them.
+	Upserts []string
 	// Reordering is nil unless the joins of that script can run in a better order.
 	Reordering []*Form
 	// InMillis is nil unless that script has timestamps which the first four releases cut to milliseconds.
