@@ -15,6 +15,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/coordinator"
 	"github.com/weirstream/weir/sidecar/internal/state/preload"
+	"github.com/weirstream/weir/sidecar/internal/state/stored"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/txsink"
@@ -95,7 +96,7 @@ func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (m
 	}
 	if done.Checkpoint == a.Base.Checkpoint+1 && a.settings.ExactlyOnce() {
 		if err := a.FormerOutputs.CheckOrder(ctx, a.settings, done.Identity); err != nil {
-			return record.Blob{}, err
+			return record.Blob{}, stored.InScript(a.settings, a.Transitions, err)
 		}
 	}
 	a.status.NoteInFlight(done.InFlightBytes(), done.Unaligned)

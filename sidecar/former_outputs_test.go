@@ -490,7 +490,7 @@ func TestRowsThatAFormerOutputDoesNotNeedAreCounted(t *testing.T) {
 			b := newFormerBench(t)
 			b.leaveWaiting()
 			prepare(b)
-			b.runEdited("20 of the records that waited in o-keyed-upsert-sorted.order, because " + reason)
+			b.runEdited("20 of the records that waited in o, because " + reason)
 		})
 	}
 }

@@ -142,8 +142,9 @@ func outputOf(t checkpoint.Topic) txsink.Output {
 
 func (a *attempt) warnOfUnwritten(rows *topology.FormerRows, count int, reason string) {
 	if count > 0 {
+		names := topology.ComparedNames(a.Settings.Graph, a.point.Transitions)
 		a.Status.Warn(fmt.Sprintf("the former output %s does not get %d of the records that waited in %s, because %s",
-			rows.Topic, count, rows.Step, reason))
+			rows.Topic, count, names.Step(rows.Step), reason))
 	}
 }
 
