@@ -40,16 +40,20 @@ func (c *comparison) keepBacklogs() {
 
 func (r *backlogRules) convertQueues() {
 	affected := func(t Transition) bool { return r.sorted(t.From) || r.heirOf(&t) != nil }
-	if !slices.ContainsFunc(r.list, affected) {
-		return
+	if slices.ContainsFunc(r.list, affected) {
+		r.findBypassed()
 	}
 
-	r.findBypassed()
 	for i := range r.list {
 		switch t := &r.list[i]; {
 		case r.heirOf(t) != nil:
 			r.handOver(t, r.heirOf(t))
+		case r.judgesStage(t):
+			r.orderStage(t)
 		case !r.sorted(t.From):
+			if !t.Empty && r.pairOf(t).queuesOnlyBacklog() {
+				t.waiting = r.leftovers(t)
+			}
 		case r.before.Operator(t.From).StateKind == stage.Order:
 			r.orderStage(t)
 		case t.finals != nil:
@@ -92,8 +96,7 @@ func (r *backlogRules) orderStage(t *Transition) {
 	if t.To == "" || r.successor(stepname.Owner(t.From)) == nil {
 		return
 	}
-	misfits := len(t.Losses())+len(t.Nulls()) > 0
-	if misfits && !r.before.Operator(t.From).Copied && r.refillStage(t) {
+	if t.misfits() && !r.before.Operator(t.From).Copied && r.refillStage(t) {
 		return
 	}
 
@@ -121,17 +124,19 @@ func (r *backlogRules) judge(from, to *Transition) *waitingRecords {
 	was, is := r.before.Operator(from.From), r.now.Operator(to.To)
 	o := r.graph.Operator(stepname.Owner(to.To))
 	input := blueprint.DescribeInput(r.now, o)
-	stored, isBacklog := blueprint.BacklogIn(r.before, from.From)
+	stored, isBacklog := backlogOf(r.before, from.From)
 	if !isBacklog {
 		stored = r.sortedRecords(was, is, input)
 	}
+	stored.Unread = slices.Concat(stored.Unread, blueprint.LackingOf(r.before)[from.From])
 	drains := drainsAtOnce(is)
+	judged := from == to && describesInput(was) && describesInput(is) && !r.pairOf(from).queuesOnlyBacklog()
 
 	w := &waitingRecords{step: from.source(), changes: stored.Changes, moves: from != to || drains}
 	if was.SameAs != "" && from.To == "" {
 		w.step = was.SameAs
 	}
-	if stored.Values.Format != "" && (from != to || !describesInput(was) || !describesInput(is)) {
+	if stored.Values.Format != "" && !judged {
 		w.columns, w.obstacle = r.fit(r.before.Operator(stepname.Owner(to.From)), is, stored, input)
 	} else if showsNoStoredRow(r.now, is) { // its migration converts the records
 		_, w.obstacle = r.fit(was, is, stored, input)
@@ -149,6 +154,7 @@ func (r *backlogRules) judge(from, to *Transition) *waitingRecords {
 	}
 
 	w.obstacle = cmp.Or(w.obstacle, r.bypassed[stepname.Owner(to.From)])
+	r.noteLacking(w, from, to)
 	if w.obstacle == "" && !w.rewrites() && !w.moves && !w.carried {
 		return nil
 	}
@@ -217,9 +223,12 @@ func (r *backlogRules) fit(
 }
 
 // warnOfBacklogs tells where the results of an edit depend on whether records wait.
-func warnOfBacklogs(list []Transition) {
+func warnOfBacklogs(before *blueprint.Blueprint, list []Transition) {
 	for i := range list {
 		t := &list[i]
+		if _, sorts := blueprint.BacklogIn(before, t.From); !sorts && isArrivalStage(before.Operator(t.From)) {
+			continue // its owner has the warnings
+		}
 		all := slices.Concat(t.inherited, []*waitingRecords{t.waiting})
 		if slices.ContainsFunc(all, (*waitingRecords).isCarried) {
 			t.warn("", t.Changes[0].Fate, "if records of a backlog wait in it, they come first, "+

@@ -22,7 +22,7 @@ func (r *backlogRules) matchFields(w *waitingRecords, to *Transition, stored, in
 		return
 	}
 
-	if _, stays := blueprint.BacklogIn(r.now, to.To); !stays && !drainsAtOnce(r.now.Operator(to.To)) {
+	if _, stays := backlogOf(r.now, to.To); !stays && !drainsAtOnce(r.now.Operator(to.To)) {
 		w.leaves = true
 		return
 	}
@@ -94,7 +94,7 @@ func (r *backlogRules) mayFailIfEmpty(aggregate string, field accumulate.Field) 
 // refillStage moves the records of a stage Order into a new queue of that stage, if they can count as
 // records from before the edit. It reports whether they can.
 func (r *backlogRules) refillStage(t *Transition) bool {
-	stored, _ := blueprint.BacklogIn(r.before, t.From)
+	stored, _ := backlogOf(r.before, t.From)
 	w := cmp.Or(r.judge(t, t), &waitingRecords{step: t.source()})
 	if w.obstacle != "" {
 		return false
@@ -106,6 +106,7 @@ func (r *backlogRules) refillStage(t *Transition) bool {
 		return false
 	}
 
+	r.noteLacking(w, t, t)
 	t.waiting, t.Empty, t.migrate, t.Changes = w, false, dropEntries, nil
 	t.add("", verb.Kept, false, "any records that wait in it are converted")
 	return true

@@ -18,7 +18,8 @@ func announceNulls(before, now *blueprint.Blueprint, list []Transition) {
 	for i := range list {
 		t := &list[i]
 		is, earlier := now.Operator(t.To), blueprint.LackingOf(before)[t.From]
-		mayLack := !t.Empty && (t.inputs != nil || earlier != nil)
+		p := operatorPair{before, now, before.Operator(t.From), is}
+		mayLack := !t.Empty && (t.inputs != nil || earlier != nil) && !p.queuesOnlyBacklog()
 		if mayLack && storesRecords(blueprint.VerbsOf(now), is) && !showsNoStoredRow(now, is) {
 			t.announceNulls(now, earlier)
 		}

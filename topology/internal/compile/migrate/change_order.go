@@ -107,7 +107,7 @@ func (p operatorPair) staysOnKafkaTime() bool {
 // readsWaitingRecords reports whether the records that wait in the step fit its new input. Nothing converts
 // them for a verb that no longer describes that input.
 func (p operatorPair) readsWaitingRecords() bool {
-	if !describesInput(p.was) || describesInput(p.is) {
+	if !describesInput(p.was) || describesInput(p.is) || p.queuesOnlyBacklog() {
 		return true
 	}
 	o := blueprint.GraphOf(p.now).Operator(p.is.Name)

@@ -12,6 +12,9 @@ import (
 
 // prunedRecords objects to stored records that may lack a column which the pipeline needs.
 func prunedRecords(p operatorPair, t *Transition) string {
+	if p.queuesOnlyBacklog() {
+		return ""
+	}
 	was, is := withShortcutFields(*p.was, *p.is, p.now)
 	if need := prunedNeed(was, amongStoredColumns(*is, t.inputs)); need != "" {
 		return fmt.Sprintf("optimizer.prune_state has removed the unread fields of its stored records, and it now needs %s; "+

@@ -44,7 +44,7 @@ func (c *comparison) staleRecords() objection {
 		was, is := p.was, p.is
 		switch {
 		case inputs.sameInputs(was.From, is.From):
-		case !storesRecords(blueprint.VerbsOf(p.now), was), sortsResults(was):
+		case !storesRecords(blueprint.VerbsOf(p.now), was), sortsResults(was), p.queuesOnlyBacklog():
 			t.note("the steps before it have changed, which applies only to new records")
 		case columns.sameWhereRead(t), sameResults(p.before, p.now, was, is):
 		case contents.bothSidesChanged(was, is):

@@ -15,7 +15,7 @@ func (c *comparison) explain() {
 	warnOfMixedPeriods(c.before, c.now, c.list)
 	warnOfChangedInputs(c.stored, c.now, c.list)
 	warnOfOtherTimestamps(c.before, c.now, c.list)
-	warnOfBacklogs(c.list)
+	warnOfBacklogs(c.before, c.list)
 
 	adviseLongTTL(c.before, c.now, c.list)
 	adviseEventTime(c.before, c.now, c.list)

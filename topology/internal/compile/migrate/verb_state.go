@@ -50,7 +50,9 @@ func compareStates(p operatorPair) *stateChange {
 	default:
 		s.include(planversion.Entries(was.StateForm))
 		s.matchEventTime(p.before, p.now)
-		if converts {
+		if p.queuesOnlyBacklog() {
+			s.acceptArg(dag.InputArg)
+		} else if converts {
 			s.matchColumns(renamedResults(p.before, p.now, was, is))
 		}
 		s.compareArgs()

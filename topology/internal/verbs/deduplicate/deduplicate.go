@@ -61,6 +61,9 @@ func (s *State) Waiting() ordering.Waiting { return ordering.UnlessArrival.If(s.
 // Sorting implements ordering.Sorter.
 func (s *State) Sorting() (sorts, inStep bool) { return s.Timed, true }
 
+// OnlyQueuesRecords declares that no other table than the queue has input records.
+func (*State) OnlyQueuesRecords() {}
+
 // Tables implements verb.State.
 func (*State) Tables() []verb.TableSpec {
 	return []verb.TableSpec{

@@ -1,0 +1,191 @@
+package sql
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/weirstream/weir/sidecar"
+)
+
+const (
+	firstOfView = "SELECT k, %s AS n FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY k ORDER BY p) AS place FROM v) " +
+		"WHERE place = 1"
+	sumsOfView = "SELECT k, %s AS n FROM v GROUP BY k"
+	withText   = "CAST(m AS STRING) AS m, n"
+)
+
+// overView returns a script whose table has event time only because of the TTL.
+func overView(columns, query, result string) string {
+	view := "CREATE VIEW v AS SELECT k, p, " + columns + " FROM a; INSERT INTO"
+	return strings.Replace(busyScript(busyWatermark, fmt.Sprintf(query, result)), "INSERT INTO", view, 1)
+}
+
+func wantAcceptedPlan(t *testing.T, before, now string) {
+	t.Helper()
+	c, err := sidecar.ComparePipelines(load(t, "job.sql", before).Graph, load(t, "job.sql", now).Graph, "before.sql")
+	must(t, err)
+	for _, change := range c.Changes {
+		if change.Loses || change.Nulls {
+			t.Errorf("the plan refuses the edit: %v", change)
+		}
+	}
+}
+
+// viewEdits leave all results as they are. Each side has the settings, the columns and the value that is read.
+var viewEdits = map[string]struct {
+	before, now [3]string
+	// first and sums are the reasons for a refusal in a backlog.
+	first, sums string
+}{
+	"add":    {before: [3]string{"", "n", "n"}, now: [3]string{"", "m, n", "n"}},
+	"remove": {before: [3]string{"", "m, n", "n"}, now: [3]string{"", "n", "n"}},
+	"rename": {
+		before: [3]string{"", "n", "n"}, now: [3]string{"", "n AS b", "b"},
+		first: "lack the field b", sums: "lack the field b",
+	},
+	"read": {
+		before: [3]string{"", "n", "n"}, now: [3]string{"", "m, n", "n * COALESCE(m, 1)"},
+		first: "lack the field m", sums: "lack the field m",
+	},
+	"retype": {
+		before: [3]string{"", withText, "n"}, now: [3]string{"", "m, n", "n"},
+		first: "in place of", sums: "in place of",
+	},
+	"widen": {
+		before: [3]string{"", "CAST(n AS INT) AS n", "n"}, now: [3]string{"", "n", "n"},
+		first: "misread", sums: "misread",
+	},
+	"prune":        {before: [3]string{"", withText, "n"}, now: [3]string{prunesState, withText, "n"}},
+	"stop pruning": {before: [3]string{prunesState, withText, "n"}, now: [3]string{"", withText, "n"}, first: "may lack"},
+}
+
+func TestAStepOnArrivalTakesOtherColumns(t *testing.T) {
+	for name, e := range viewEdits {
+		texts := func(query, call string) (before, now string) {
+			return e.before[0] + overView(e.before[1], query, call+"("+e.before[2]+")"),
+				e.now[0] + overView(e.now[1], query, call+"("+e.now[2]+")")
+		}
+		t.Run(name+" first", func(t *testing.T) {
+			before, now := texts(firstOfView, "")
+			checkCaughtUpEdit(t, before, now, 1)
+			checkFirstRowsOfBacklog(t, before, now, e.first)
+		})
+		t.Run(name+" sums", func(t *testing.T) {
+			before, now := texts(sumsOfView, "SUM")
+			checkCaughtUpEdit(t, before, now, 3)
+			j := startBusyBacklog(t, before, 0, 0)
+			j.deployOrCatchUp(now, e.sums)
+			j.finish(func(int) string { return strconv.Itoa(busySum) })
+		})
+	}
+}
+
+// checkCaughtUpEdit sends 1 before the edit and 2 after it. want is the result for that key.
+func checkCaughtUpEdit(t *testing.T, before, now string, want int) {
+	wantAcceptedPlan(t, before, now)
+	j := startClocked(t, "job.sql", before, 1, 1)
+	j.send("a", 0, 0, 1, 0)
+	j.pass(quietLimit)
+
+	o := j.Options()
+	o.Graph = load(t, "job.sql", now).Graph
+	must(t, j.Restart(o))
+	j.send("a", 0, 0, 2, j.elapsed())
+	j.send("a", 0, 1, 5, j.elapsed())
+	j.wantRows(quietLimit, true, fmt.Sprintf(`{"k":0,"n":%d}`, want), `{"k":1,"n":5}`)
+}
+
+// checkFirstRowsOfBacklog expects every other record, because two are 80 minutes apart.
+func checkFirstRowsOfBacklog(t *testing.T, before, now, refusal string) {
+	j := startBusyBacklog(t, before, 0, 0)
+	j.deployOrCatchUp(now, refusal)
+	j.deliverRest()
+
+	var rows []string
+	for i := range backlogKeys * backlogRounds / 2 {
+		rows = append(rows, fmt.Sprintf(`{"k":%d,"n":%d}`, i%backlogKeys, 1+i/backlogKeys*2))
+	}
+	j.wantRows(quietLimit, false, rows...)
+}
+
+// deployOrCatchUp expects the refusal until the job has caught up, unless that is "".
+func (j *busyBacklog) deployOrCatchUp(text, refusal string) {
+	if refusal == "" {
+		j.deployStalled(text)
+		return
+	}
+	edited := j.Options()
+	edited.Graph = load(j.t, j.file, text).Graph
+	edited.Random = j.random
+	j.deliverRest()
+	clear(j.unread[:])
+	j.wantRefusalUntilCaughtUp(edited, refusal)
+}
+
+func TestATableOfSumsTakesOtherColumns(t *testing.T) {
+	const query = sumsOfView + " HAVING COUNT(*) > 0"
+	checkCaughtUpEdit(t, overView("n", query, "SUM(n)"), overView("n AS b", query, "SUM(b)"), 3)
+	checkCaughtUpEdit(t, overView("n", query, "SUM(n)"), busyScript(busyWatermark, busyQueries["having"].query), 3)
+}
+
+func TestAStepWithoutATTLTakesOtherColumnsOnArrival(t *testing.T) {
+	script := func(columns, query, result string) string {
+		return strings.TrimPrefix(overView(columns, query, result), oneHourTTL) + oneHourTTL +
+			jsonTopicTable("counts", "k INT, n BIGINT", true) + "INSERT INTO counts SELECT k, COUNT(*) FROM a GROUP BY k;"
+	}
+	checkCaughtUpEdit(t, script("n", firstOfView, "n"), script("n AS b", firstOfView, "b"), 1)
+	checkCaughtUpEdit(t, script("n", sumsOfView, "SUM(n)"), script("n AS b", sumsOfView, "SUM(b)"), 3)
+}
+
+// A null in place of m would count as 7.
+const sumsWithM = "100 * COALESCE(SUM(COALESCE(m, 7)), 0) + SUM(n)"
+
+func TestWaitingRecordsStillLackTheColumnOfAnEarlierEdit(t *testing.T) {
+	for _, watermark := range []string{"", busyWatermark} {
+		script := func(columns, query, result string) string {
+			return strings.ReplaceAll(overView(columns, query, result), busyWatermark, watermark)
+		}
+		t.Run("first"+watermark, func(t *testing.T) {
+			j := startBusyBacklog(t, script("n", firstOfView, "n"), 0, 0)
+			j.deployStalled(script("m, n", firstOfView, "n"))
+			j.deployStalled(script("m, n", firstOfView, "n"))
+			j.deployOrCatchUp(script("m, n", firstOfView, "m"), "lack the field m")
+		})
+		t.Run("sums"+watermark, func(t *testing.T) {
+			j := startBusyBacklog(t, script("n", sumsOfView, "SUM(n)"), 0, 0)
+			j.deployStalled(script("m, n", sumsOfView, "SUM(n)"))
+			j.deploy(script("m, n", sumsOfView, sumsWithM))
+			j.finish(func(k int) string { return strconv.Itoa(busySum + 100*len(j.unread[k])) })
+		})
+	}
+}
+
+// The first edit ends the sorting, and its checkpoint precedes the release of the sorted records.
+func TestRecordsThatRemainInAnOrderStageAreConverted(t *testing.T) {
+	const records = 20000
+	plain := overView("n", sumsOfView, "SUM(n)")
+	j := startClocked(t, "job.sql", sortedByTime+plain, 2, 1)
+	j.Stall("a", 1, true)
+	for i := range records {
+		j.send("a", 0, 0, 1, fiveDaysAgo+time.Duration(i)*time.Second)
+	}
+	j.wantRows(0, true)
+
+	o := j.Options()
+	for _, text := range []string{plain, overView("m, n", sumsOfView, sumsWithM)} {
+		o.Graph = load(t, "job.sql", text).Graph
+		must(t, j.Restart(o))
+		must(t, j.Checkpoint(t.Context()))
+		if steps := waitingSteps(t, j.Job); !strings.Contains(fmt.Sprint(steps), ".order") {
+			t.Fatalf("records wait only in %v", steps)
+		}
+	}
+
+	o.Graph = load(t, "job.sql", overView("m, n", sumsOfView, "COALESCE(MAX(m), 0) + "+sumsWithM)).Graph
+	must(t, j.Restart(o))
+	j.Stall("a", 1, false)
+	j.wantRows(quietLimit, true, rowsWithN(1, records)...)
+}

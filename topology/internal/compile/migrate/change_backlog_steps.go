@@ -1,0 +1,88 @@
+package migrate
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// A step with event time describes its input even if it takes records on arrival. Its queue then has
+// records only in a backlog, or just after an edit has ended its sorting. The backlogRules judge those.
+
+// queuer is a verb.State that has input records nowhere but in its queue.
+type queuer interface {
+	OnlyQueuesRecords()
+}
+
+// queuesOnlyBacklog reports whether the stored step is a queuer that takes records on arrival.
+func (p operatorPair) queuesOnlyBacklog() bool {
+	if p.was == nil || !p.was.Step.Arrival || p.was.Copied || len(p.was.Step.Inputs) != 1 {
+		return false
+	}
+	state, _ := blueprint.StateOf(blueprint.VerbsOf(p.now), p.was) // Compare reports the error
+	_, queues := state.(queuer)
+	return queues && blueprint.GraphOf(p.now) != nil
+}
+
+// isArrivalStage reports whether o is a stage Order that takes records on arrival. o may be nil.
+func isArrivalStage(o *blueprint.OperatorBlueprint) bool {
+	return o != nil && o.StateKind == stage.Order && o.Step.Arrival && !o.Copied
+}
+
+// backlogOf is blueprint.BacklogIn, and also describes the records in the stage before such a step.
+func backlogOf(b *blueprint.Blueprint, step string) (blueprint.Backlog, bool) {
+	backlog, found := blueprint.BacklogIn(b, step)
+	if !found && isArrivalStage(b.Operator(step)) {
+		return blueprint.BacklogIn(b, stepname.Owner(step))
+	}
+	return backlog, found
+}
+
+func (r *backlogRules) pairOf(t *Transition) operatorPair {
+	return operatorPair{r.before, r.now, r.before.Operator(t.From), r.now.Operator(t.To)}
+}
+
+// judgesStage reports whether the rules apply to a stage Order that sorts nothing.
+func (r *backlogRules) judgesStage(t *Transition) bool {
+	_, precedesBacklog := backlogOf(r.before, t.From)
+	return isArrivalStage(r.before.Operator(t.From)) && (precedesBacklog || t.misfits())
+}
+
+func (t *Transition) misfits() bool { return len(t.Losses())+len(t.Nulls()) > 0 }
+
+// leftovers is judge for a step with queuesOnlyBacklog in which no record waits for a TTL.
+func (r *backlogRules) leftovers(t *Transition) *waitingRecords {
+	p := r.pairOf(t)
+	stored := blueprint.Backlog{Values: p.was.Step.Inputs[0], Unread: blueprint.LackingOf(r.before)[t.From]}
+	input := blueprint.DescribeInput(r.now, r.graph.Operator(stepname.Owner(t.To)))
+
+	w := &waitingRecords{step: t.source()}
+	w.columns, w.obstacle = r.fit(p.was, p.is, stored, input)
+	r.noteLacking(w, t, t)
+	if w.obstacle == "" && !w.rewrites() {
+		return nil
+	}
+	return w
+}
+
+// noteLacking adds the unread columns that are null in the records of w to those for LackingAfter.
+func (r *backlogRules) noteLacking(w *waitingRecords, from, to *Transition) {
+	if w.obstacle != "" {
+		return
+	}
+	names := blueprint.LackingOf(r.before)[from.From]
+	if w.columns != nil {
+		names = slices.Concat(names, w.columns.Added)
+	}
+
+	o := r.graph.Operator(stepname.Owner(to.To))
+	read := o.NeededColumns(verb.Left)
+	for _, name := range names {
+		if o.In.Fields.Index(name) >= 0 && !read.Has(name) && !slices.Contains(to.lacking, name) {
+			to.lacking = append(to.lacking, name)
+		}
+	}
+}
