@@ -218,8 +218,14 @@ func TestRowsAreRetractedAfterANewPrecision(t *testing.T) {
 				defer job.Close()
 				feed(job, c.topic, 1, 1, `"1970-01-01T00:00:00.999999999Z"`)
 				feed(job, c.topic, 2, 2, "null")
+				if c.topic == "d" {
+					feed(job, "d", 32, 3, `"1970-01-01T00:00:00.888888888Z"`)
+				}
 
 				must(t, job.Restart(load(t, "job.sql", script(1))))
+				if c.topic == "d" {
+					appendAndCommit(t, job, "d", []record.Record{{Key: []byte(`{"k":3}`)}})
+				}
 				feed(job, c.topic, 8, 1, "null")
 				feed(job, c.topic, 16, 1, `"1970-01-01T00:00:00.111111111Z"`)
 				must(t, job.Finish(t.Context()))
@@ -236,7 +242,7 @@ func TestRowsAreRetractedAfterANewPrecision(t *testing.T) {
 func TestANewPrecisionIsRefusedWhereStateDependsOnTheOldOne(t *testing.T) {
 	const scaled = "SELECT s.id / @, z.id FROM (SELECT id * @ AS id, k, ts FROM s) s " + nearTicks
 	const shifted = "SELECT s.id, z.id FROM (SELECT id, k, ts + INTERVAL '@' SECOND AS u FROM s) s " +
-		"JOIN z ON s.k = z.k AND u > z.ts"
+		"JOIN z ON s.k = z.k AND u > z.ts + INTERVAL '@' SECOND"
 	for _, query := range []string{
 		"SELECT s.id, z.id FROM s JOIN z ON s.ts = z.ts",
 		"SELECT k, id" + strings.Replace(firstTicks, "BY k", "BY k, ts", 1),
@@ -253,5 +259,157 @@ func TestANewPrecisionIsRefusedWhereStateDependsOnTheOldOne(t *testing.T) {
 		if !strings.Contains(fmt.Sprint(err), "would lose state") {
 			t.Errorf("%s: got %v, want a refusal because of the state", query, err)
 		}
+	}
+}
+
+// editTicks feeds s before and after an edit, and then z. It returns the results.
+func editTicks(t *testing.T, before, after string, stored, later timedTick) (rows []string, refusal error) {
+	job, err := offline.Start(load(t, "job.sql", before))
+	must(t, err)
+	defer job.Close()
+	appendTicks(t, job, "s", []timedTick{stored})
+
+	if err := job.Restart(load(t, "job.sql", after)); err != nil {
+		return nil, err
+	}
+	appendTicks(t, job, "s", []timedTick{later})
+	if strings.Contains(after, "z.ts") {
+		appendTicks(t, job, "z", []timedTick{{}})
+	}
+	must(t, job.Finish(t.Context()))
+
+	for _, r := range job.Output("o") {
+		rows = append(rows, string(r.Value))
+	}
+	return rows, nil
+}
+
+func firstOf(columns, input string) string {
+	return "SELECT " + columns + strings.Replace(firstTicks, "FROM s", "FROM ("+input+")", 1)
+}
+
+func TestANewPrecisionHidesNoOtherChange(t *testing.T) {
+	const union = "SELECT id * %d AS id, k, ts FROM s UNION ALL SELECT id * %d, k, ts FROM z"
+	for name, scripts := range map[string][2]string{
+		"the sources swap their units": {
+			tickScript(firstOf("k, id", fmt.Sprintf(union, 1, 100)), 9),
+			tickScript(firstOf("k, id / 100", fmt.Sprintf(union, 100, 1)), 6),
+		},
+		"another format": {
+			tickScript("SELECT k, id"+firstTicks, 9),
+			strings.Replace(tickScript("SELECT k, id / 100"+firstTicks, 6), "json", "csv", 1),
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			rows, err := editTicks(t, scripts[0], scripts[1], timedTick{id: 7}, timedTick{at: tickMilli})
+			if !strings.Contains(fmt.Sprint(err), "would lose state") {
+				t.Errorf("got %v and %v, want a refusal because of the state", rows, err)
+			}
+		})
+	}
+}
+
+func TestANewPrecisionGoesWithAChangeBeforeTheState(t *testing.T) {
+	const input = "SELECT id * @ AS id, k, ts, ts + INTERVAL '@' HOUR AS u FROM s WHERE id > @"
+	const pattern = "SELECT a, b FROM (" + input + ") MATCH_RECOGNIZE (PARTITION BY k ORDER BY ts " +
+		"MEASURES X.id AS a, Y.id AS b PATTERN (X Y) DEFINE Y AS Y.id <> X.id)"
+	for query, want := range map[string]string{
+		firstOf("k, id", input):                                   tickRow(0, 20),
+		strings.Replace(firstOf("k, id", input), "*", "k, id", 1): tickRow(0, 20),
+		pattern: tickRow(20, 300),
+	} {
+		for _, digits := range [][2]int{{3, 6}, {9, 6}, {6, 0}} {
+			before := tickScript(strings.ReplaceAll(query, "@", "2"), digits[0])
+			after := tickScript(strings.ReplaceAll(query, "@", "3"), digits[1])
+			rows, err := editTicks(t, before, after, timedTick{id: 10}, timedTick{id: 100, at: 2 * tickMilli})
+			if !slices.Equal(rows, []string{want}) {
+				t.Errorf("%s %v: got %v and %v, want %s", query, digits, rows, err, want)
+			}
+		}
+	}
+}
+
+func TestAFilterOnTheTimeGoesWithANewPrecision(t *testing.T) {
+	const query = "SELECT s.id, z.id FROM (SELECT * FROM s WHERE ts > TIMESTAMP '1970-01-01 00:00:00' " +
+		"AND ts < DATE '1971-01-01') s " + nearTicks
+	for _, kind := range []string{"TIMESTAMP(", "TIMESTAMP_LTZ("} {
+		script := func(digits int) string { return strings.ReplaceAll(tickScript(query, digits), "TIMESTAMP(", kind) }
+		rows, err := editTicks(t, script(0), script(6), timedTick{id: 1}, timedTick{id: 2, at: tickMilli + 1000})
+		if want := tickRow(1, 0); !slices.Equal(rows, []string{want}) {
+			t.Errorf("%s): got %v and %v, want %s", kind, rows, err, want)
+		}
+	}
+}
+
+func TestAStoredTimeKeepsItsFormerShift(t *testing.T) {
+	const query = "SELECT s.id, z.id FROM (SELECT id, k, ts + INTERVAL '%d' SECOND AS u FROM s) s " +
+		"JOIN z ON s.k = z.k AND u > z.ts"
+	for _, digits := range []int{9, 6, 3} {
+		before, after := tickScript(fmt.Sprintf(query, 2), 9), tickScript(fmt.Sprintf(query, -2), digits)
+		rows, err := editTicks(t, before, after, timedTick{id: 1}, timedTick{id: 2})
+		if want := tickRow(1, 0); !slices.Equal(rows, []string{want}) {
+			t.Errorf("%d digits: got %v and %v, want %s", digits, rows, err, want)
+		}
+	}
+}
+
+func TestRecordsInFlightBringNoFormerPrecision(t *testing.T) {
+	for _, query := range []string{"SELECT k, id" + firstTicks, "SELECT s.id, z.id FROM s " + nearTicks} {
+		for _, digits := range [][2]int{{3, 6}, {9, 6}, {6, 3}} {
+			was := startRuleJob(t, tickScript(query, digits[0]), offline.Options{}).Plan()
+			is := startRuleJob(t, tickScript(query, digits[1]), offline.Options{}).Plan()
+
+			name, misreads := is.MatchInFlight(was.Blueprint())(was.Destinations(was.Edges[0].Out)[0])
+			if _, fits := is.Destination(name); fits && !misreads {
+				t.Errorf("%v: the records would reach %s", digits, name)
+			}
+		}
+	}
+}
+
+func TestAFirstRowKeepsItsTimeWhenACoarserCopyGoes(t *testing.T) {
+	const branch = "SELECT id, k, ts, CAST(ts AS TIMESTAMP(3)) AS a FROM "
+	for _, input := range []string{branch + "s", branch + "s UNION ALL " + branch + "z"} {
+		before := tickScript(strings.Replace(firstOf("k, id", input), "*", "a, ts, k, id", 1), 9)
+		after := tickScript(strings.Replace(firstOf("k, id", input), "*", "k, id", 1), 6)
+
+		rows, err := editTicks(t, before, after, timedTick{id: 1, at: 9000}, timedTick{id: 2, at: 5000})
+		if want := tickRow(0, 2); !slices.Equal(rows, []string{want}) {
+			t.Errorf("%s: got %v and %v, want %s", input, rows, err, want)
+		}
+	}
+}
+
+func TestABacklogGetsANewPrecision(t *testing.T) {
+	const union = "(SELECT k, n, ts, p FROM a WHERE n < 5 UNION ALL SELECT k, n, ts, p FROM a WHERE n >= 5)"
+	for query, want := range map[string]int{
+		busySums: busySum,
+		"SELECT k, SUM(n) FROM " + union + " GROUP BY k":                  busySum,
+		"SELECT k, SUM(n) OVER (PARTITION BY k ORDER BY p) FROM " + union: busySum,
+		"SELECT k, SUM(n) FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY k, n ORDER BY p) r FROM a) " +
+			"WHERE r = 1 GROUP BY k": busySum,
+		"SELECT k, n FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY k ORDER BY n) r FROM a) WHERE r = 1": 1,
+		"SELECT k, SUM(n) FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY k ORDER BY n DESC) r FROM a) " +
+			"WHERE r <= 2 GROUP BY k": 2*backlogRounds - 1,
+	} {
+		script := func(digits int) string {
+			return oneHourTTL + overAAndB(fmt.Sprintf("k INT, n BIGINT, ts TIMESTAMP(%d), p AS PROCTIME()", digits), query, true)
+		}
+		for _, digits := range [][2]int{{3, 6}, {9, 6}, {6, 3}} {
+			t.Run(fmt.Sprint(query, digits), func(t *testing.T) {
+				j := startBusyBacklog(t, script(digits[0]), 1, 0)
+				j.deploy(script(digits[1]))
+				j.finish(func(int) string { return fmt.Sprint(want) })
+			})
+		}
+	}
+}
+
+func TestAFirstRowKeepsItsTimeThroughSeveralPrecisions(t *testing.T) {
+	precisions := []int{0, 3, 6}
+	got, _ := runWithPrecisions(t, "SELECT k, id"+strings.Replace(firstTicks, "*", "k, id", 1), precisions)
+	want, _ := runWithPrecisions(t, "SELECT k, id"+firstTicks, precisions)
+	if !slices.Equal(got, want) {
+		t.Errorf("got %v\nwant %v", got, want)
 	}
 }

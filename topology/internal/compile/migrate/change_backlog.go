@@ -192,7 +192,8 @@ func describesInput(o *blueprint.OperatorBlueprint) bool {
 func (r *backlogRules) fit(
 	was, is *blueprint.OperatorBlueprint, stored, input blueprint.Backlog,
 ) (_ *keyed.Reshaping, obstacle string) {
-	columns, ok := keyed.NewReshaping(stored.Values, input.Values)
+	p := operatorPair{r.before, r.now, was, is}
+	columns, ok := p.reshapeBacklog(stored, input)
 	if !ok {
 		return nil, "they have " + stored.Values.String() + " in place of " + input.Values.String()
 	}
@@ -211,15 +212,26 @@ func (r *backlogRules) fit(
 		return nil, "they may lack a field that the old pipeline did not read"
 	}
 
-	inputs := newColumnPaths(&paths{from: r.before, to: r.now, stopAtAggregates: true})
-	readers := &paths{from: r.now, to: r.before, stopAtAggregates: true}
+	if len(columns.Casts) > 0 && !stored.Changes {
+		p = p.withoutDigits()
+	}
+	inputs := newColumnPaths(&paths{from: p.before, to: p.now, stopAtAggregates: true})
+	readers := &paths{from: p.now, to: p.before, stopAtAggregates: true}
 	switch {
-	case !inputs.sameInputs(was.From, is.From, read) && !readers.sameReader(is, was):
+	case !inputs.sameInputs(was.From, is.From, read) && !readers.sameReader(p.is, p.was):
 		return nil, misread
 	case columns.Changes():
 		return columns, ""
 	}
 	return nil, ""
+}
+
+// reshapeBacklog is keyed.NewReshaping for the records that wait for an operator.
+func (p operatorPair) reshapeBacklog(stored, input blueprint.Backlog) (*keyed.Reshaping, bool) {
+	if stored.Changes {
+		return p.storedDigitEdits(verb.Left, stored.Values, input.Values).Reshaping(stored.Values, input.Values)
+	}
+	return p.digitEdits(verb.Left, input.Values).Reshaping(stored.Values, input.Values)
 }
 
 // warnOfBacklogs tells where the results of an edit depend on whether records wait.

@@ -8,7 +8,6 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/provenance"
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
-	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -33,7 +32,7 @@ func (r *backlogRules) matchFields(w *waitingRecords, to *Transition, stored, in
 		w.accumulators = sources
 	}
 
-	columns, converts := keyed.NewReshaping(stored.Values, input.Values)
+	columns, converts := operatorPair{r.before, r.now, was, is}.reshapeBacklog(stored, input)
 	if w.obstacle == "" || !converts || !r.allowsSkipping(was, is, sources) {
 		return
 	}

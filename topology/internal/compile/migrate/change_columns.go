@@ -34,7 +34,7 @@ func (s *stateChange) reshapings(renamed map[string]string) (inputs []*keyed.Res
 		return nil
 	}
 	for side := range now {
-		edits := s.digitEdits(side, before[side], now[side])
+		edits := s.storedDigitEdits(side, before[side], now[side])
 		maps.Copy(edits.Renamed, renamed)
 		in, ok := edits.Reshaping(before[side], now[side])
 		if !ok {

@@ -1,10 +1,10 @@
 package migrate
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
-	"github.com/weirstream/weir/internal/facts/needed"
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/provenance"
@@ -18,34 +18,23 @@ import (
 // When the precision of a timestamp changes, the stored records of a stream get the new type. The rows
 // of a table do so only if nothing reads that column, because readers must take back exactly what they got.
 
-// tracedInput follows the columns of one input of a step.
-type tracedInput struct {
-	provenance.Input
-	exact, anyDigits *provenance.Lineage
+// digitEdits returns the conversions of the timestamps in the records of one side of a stream.
+func (p operatorPair) digitEdits(side int, now keyed.Values) keyed.Edits {
+	edits := keyed.Edits{Renamed: formerTimes(p), Casts: map[string]keyed.Cast{}}
+	was := provenance.Input{Pipeline: p.before, Streams: blueprint.Sides(p.was)[side]}
+	is := provenance.Input{Pipeline: p.now, Streams: blueprint.Sides(p.is)[side]}
+	for _, column := range now.Columns {
+		name := column[0]
+		stored := cmp.Or(edits.Renamed[name], name)
+		if cast, ok := digitCast(was.Definition(stored), is.Definition(name)); ok {
+			edits.Casts[name] = cast
+		}
+	}
+	return edits
 }
 
-func traceInput(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint, side int) tracedInput {
-	exact := provenance.NewLineage(b, nil)
-	return tracedInput{provenance.Input{Pipeline: b, Streams: blueprint.Sides(o)[side]}, exact, exact.AnyDigits()}
-}
-
-func (in tracedInput) selection() provenance.Identity { return in.anyDigits.Selection(in.Streams) }
-
-// inputChange is one input of a step in both pipelines.
-type inputChange struct{ was, is tracedInput }
-
-func (p operatorPair) input(side int) inputChange {
-	return inputChange{traceInput(p.before, p.was, side), traceInput(p.now, p.is, side)}
-}
-
-// sameButForDigits reports whether a column is computed as a stored one was, apart from precisions.
-func (c inputChange) sameButForDigits(stored, column string) bool {
-	return c.was.anyDigits.Column(c.was.Streams, stored).Equal(c.is.anyDigits.Column(c.is.Streams, column))
-}
-
-// cast reports whether a column is a stored timestamp with other digits, and returns the conversion.
-func (c inputChange) cast(stored, column string) (_ keyed.Cast, ok bool) {
-	was, is := c.was.Definition(stored), c.is.Definition(column)
+// digitCast reports whether two expressions are timestamps with other digits, and returns the conversion.
+func digitCast(was, is steps.Tree) (_ keyed.Cast, ok bool) {
 	if was.Type == is.Type {
 		return keyed.Cast{}, false
 	}
@@ -54,56 +43,49 @@ func (c inputChange) cast(stored, column string) (_ keyed.Cast, ok bool) {
 	return keyed.Cast{
 		Apply:   func(v row.Value) (row.Value, error) { return sqleval.WithDigits(v, from, to) },
 		MayFail: !to.Fine, // it lacks the year 0
-	}, from.Kind == to.Kind && (from.Fine || to.Fine) && c.sameButForDigits(stored, column)
+	}, from.Kind == to.Kind && (from.Fine || to.Fine)
 }
 
-// fits reports whether the stored values of a column need no conversion.
-func (c inputChange) fits(column string) bool {
-	if was := c.was.Definition(column); was.Known() && was.Type == c.is.Definition(column).Type {
-		return c.sameButForDigits(column, column)
-	}
-	return c.was.exact.Column(c.was.Streams, column).Equal(c.is.exact.Column(c.is.Streams, column))
-}
-
-// digitEdits returns the conversions of the timestamps in the stored records of one side.
-func (p operatorPair) digitEdits(side int, stored, now keyed.Values) keyed.Edits {
-	edits := keyed.Edits{Renamed: map[string]string{}, Casts: map[string]keyed.Cast{}}
+// storedDigitEdits is digitEdits for the state of a step, whose rows may be retracted.
+func (p operatorPair) storedDigitEdits(side int, stored, now keyed.Values) keyed.Edits {
 	if blueprint.GraphOf(p.now) == nil || sortsResults(p.is) {
+		return keyed.Edits{Renamed: map[string]string{}}
+	}
+
+	edits := p.digitEdits(side, now)
+	if len(edits.Casts) == 0 || p.storesStream(side) {
 		return edits
 	}
-
-	input, were, are := p.input(side), stored.Writer().Schema(), now.Writer().Schema()
-	ofStream := p.storesStream(side)
-	for _, is := range are.Columns {
-		source := were.Index(is.Name)
-		if source < 0 && p.is.Step.Kind == steps.Deduplicate {
-			source = input.formerTime(were, are, is.Name)
-		}
-		if source < 0 {
-			continue
-		}
-
-		was := were.Columns[source]
-		if !ofStream && (was.Type == is.Type || readFromStored(p.now, p.is, side).Has(is.Name)) {
-			continue
-		}
-		if cast, ok := input.cast(was.Name, is.Name); ok {
-			edits.Casts[is.Name] = cast
-			if was.Name != is.Name {
-				edits.Renamed[is.Name] = was.Name
-			}
+	for _, column := range now.Columns {
+		if slices.Contains(stored.Columns, column) || readFromStored(p.now, p.is, side).Has(column[0]) {
+			delete(edits.Casts, column[0])
 		}
 	}
 	return edits
 }
 
-// formerTime returns the index of the removed column that a new one replaces, or -1. A first row has its
-// time in a column whose generated name depends on the precision.
-func (c inputChange) formerTime(were, are row.Schema, column string) int {
-	return slices.IndexFunc(were.Columns, func(was row.Column) bool {
-		return are.Index(was.Name) < 0 && c.sameButForDigits(was.Name, column) &&
-			c.was.Definition(was.Name).Op == c.is.Definition(column).Op
-	})
+// formerTimes returns keyed.Edits.Renamed for a first row. It has its time in a column whose generated name
+// depends on the precision.
+func formerTimes(p operatorPair) map[string]string {
+	names := map[string]string{}
+	was, is := candidatesOf(p.before, p.was), candidatesOf(p.now, p.is)
+	if was == nil || is == nil {
+		return names
+	}
+	for _, c := range is.Step.Columns {
+		if former := is.Step.FormerTime(was.Step, c.Name); former != "" {
+			names[c.Name] = former
+		}
+	}
+	return names
+}
+
+// candidatesOf returns the operator that makes the input of a deduplication. It returns nil for other steps.
+func candidatesOf(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *blueprint.OperatorBlueprint {
+	if o.Step.Kind != steps.Deduplicate || len(o.From) != 1 {
+		return nil
+	}
+	return b.Operator(o.From[0])
 }
 
 // prunedTimes returns the unread timestamps that in converts and that pruning has made null. They count
@@ -131,17 +113,37 @@ func (p operatorPair) storesStream(side int) bool {
 	return o != nil && !o.VerbInput(side).Table && (sorts || !o.Out.Table)
 }
 
-// onlyDigitsDiffer reports whether t converts timestamps on one side, which otherwise gets the same records
-// with the same columns in use.
-func (p operatorPair) onlyDigitsDiffer(t *Transition, side int, use needed.Columns) bool {
-	if t.inputs == nil || len(t.inputs[side].Casts) == 0 || use.Names() == nil {
-		return false
+// castsStreams reports whether t converts timestamps, and leaves none with its former precision.
+func (p operatorPair) castsStreams(t *Transition) (casts bool) {
+	for side, in := range t.inputs {
+		if len(p.digitEdits(side, in.To).Casts) == 0 {
+			continue
+		}
+		if len(in.Casts) == 0 || !p.storesStream(side) {
+			return false
+		}
+		casts = true
 	}
+	return casts
+}
 
-	input := p.input(side)
-	differs := func(column string) bool {
-		_, isCast := t.inputs[side].Casts[column]
-		return !isCast && !input.fits(column)
+// withoutDigits returns the pair in copies of both plans that have no precisions. Converted records are
+// judged in these copies, by the same rules as any other records.
+func (p operatorPair) withoutDigits() operatorPair {
+	before, now := planWithoutDigits(p.before), planWithoutDigits(p.now)
+	for name, former := range formerTimes(p) {
+		step := candidatesOf(before, p.was).Step
+		column := step.Column(former)
+		column.Name = name
+		step.Columns = append(step.Columns, column)
 	}
-	return input.was.selection().Equal(input.is.selection()) && !slices.ContainsFunc(use.Names(), differs)
+	return operatorPair{before, now, before.Operator(p.was.Name), now.Operator(p.is.Name)}
+}
+
+func planWithoutDigits(b *blueprint.Blueprint) *blueprint.Blueprint {
+	b = blueprint.Clone(b)
+	for i, o := range b.Operators {
+		b.Operators[i].Step = o.Step.WithoutDigits()
+	}
+	return b
 }

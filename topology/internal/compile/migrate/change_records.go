@@ -36,9 +36,20 @@ func storesRecords(r *dag.Registry, o *blueprint.OperatorBlueprint) bool {
 // staleRecords objects to stored records that the pipeline would misread, and notes any other
 // change before an operator that continues.
 func (c *comparison) staleRecords() objection {
-	inputs := &paths{from: c.before, to: c.now, stopAtAggregates: true}
-	contents := &paths{from: c.before, to: c.now, stopAtAggregates: true, skipSelections: true}
-	readers := &paths{from: c.now, to: c.before, stopAtAggregates: true}
+	exact := staleBetween(c.before, c.now)
+	return func(p operatorPair, t *Transition) string {
+		if !p.castsStreams(t) {
+			return exact(p, t)
+		}
+		p = p.withoutDigits()
+		return staleBetween(p.before, p.now)(p, t)
+	}
+}
+
+func staleBetween(before, now *blueprint.Blueprint) objection {
+	inputs := &paths{from: before, to: now, stopAtAggregates: true}
+	contents := &paths{from: before, to: now, stopAtAggregates: true, skipSelections: true}
+	readers := &paths{from: now, to: before, stopAtAggregates: true}
 	columns := newColumnPaths(inputs)
 	return func(p operatorPair, t *Transition) string {
 		was, is := p.was, p.is

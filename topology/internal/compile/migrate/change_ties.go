@@ -2,7 +2,6 @@ package migrate
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/topology/internal/compile/steps"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
@@ -25,10 +24,10 @@ func (s *stateChange) matchTieOrder() {
 		return
 	}
 
-	in, path := s.inputs[0], string(s.is.Step.Kind)+".then_by"
+	in, path := s.inputs[0], s.is.Step.TiePath()
 	for name := range in.Casts {
-		former, were := cutFineTime(s.was.Step.Option(path).Values, in.StoredName(name))
-		column, are := cutFineTime(s.is.Step.Option(path).Values, name)
+		former, were := cutFineTime(s.was.Step, in.StoredName(name))
+		column, are := cutFineTime(s.is.Step, name)
 		if former == "" && column == "" || !slices.EqualFunc(were, are, steps.Value.Same) {
 			continue
 		}
@@ -41,19 +40,11 @@ func (s *stateChange) matchTieOrder() {
 	}
 }
 
-// cutFineTime cuts off the first entry of then_by if that is the given column, ascending and with more
-// than three digits.
-func cutFineTime(entries []steps.Value, column string) (cut string, rest []steps.Value) {
-	if len(entries) == 0 {
-		return "", nil
+// cutFineTime is steps.Step.Ties, but cuts off only the given column.
+func cutFineTime(s *steps.Step, column string) (cut string, rest []steps.Value) {
+	cut, rest = s.Ties()
+	if cut != column {
+		return "", s.Option(s.TiePath()).Values
 	}
-
-	t := entries[0].Tree
-	if t.Op == steps.Call && t.Name == "" && strings.TrimSpace(t.Arg(2).Name) == "asc" {
-		t = t.Arg(1)
-	}
-	if t.Op != steps.Field || t.Name != column || !t.SQLType().Fine {
-		return "", entries
-	}
-	return t.Name, entries[1:]
+	return cut, rest
 }

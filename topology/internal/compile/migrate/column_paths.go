@@ -40,8 +40,7 @@ func (c *columnPaths) sameWhereRead(t *Transition) bool {
 				use = use.With(column[0])
 			}
 		}
-		pair := operatorPair{c.whole.from, c.whole.to, was, is}
-		if !c.sameInputs(were[side], are[side], use) && !pair.onlyDigitsDiffer(t, side, use) {
+		if !c.sameInputs(were[side], are[side], use) {
 			return false
 		}
 	}

@@ -51,9 +51,7 @@ type Lineage struct {
 	shallow bool
 	// byArguments is true if the Origins of added verbs are ignored.
 	byArguments bool
-	// anyDigits is true if the precisions of timestamps are ignored.
-	anyDigits bool
-	known     map[read]Identity
+	known       map[read]Identity
 }
 
 // part is a part of a record. With the op Attribute, it is the key or the whole value. With NamedKey, it
@@ -84,11 +82,6 @@ func (l *Lineage) ByArguments() *Lineage {
 	other := NewLineage(l.plan, l.ignored)
 	other.byArguments = true
 	return other
-}
-
-// Column returns the identity of a column of some streams.
-func (l *Lineage) Column(streams []string, name string) Identity {
-	return l.read(streams, part{op: steps.Field, name: name})
 }
 
 // EventTime returns the identity of the event time that an operator sets.
@@ -167,10 +160,6 @@ func (l *Lineage) origin(o *blueprint.OperatorBlueprint, t steps.Tree) Identity 
 
 // tree returns the identity of t, as far as it affects the member at the path below.
 func (l *Lineage) tree(t steps.Tree, below []string, in scope) Identity {
-	if l.anyDigits {
-		t = withoutDigits(t)
-	}
-
 	var parts []Identity
 	var belowArgs []string
 	switch {

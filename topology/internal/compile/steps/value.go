@@ -2,7 +2,6 @@ package steps
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/sql/expr"
@@ -44,18 +43,7 @@ func (v Value) Typed() Tree {
 	case v.Type == "" && !v.Decimal:
 		return v.Tree
 	}
-	return node(Call, fmt.Sprintf(storedAs+"%s, decimal: %t", v.Type, v.Decimal), v.Tree)
-}
-
-// storedAs begins the name of the node that Typed adds.
-const storedAs = "stored as "
-
-// Untyped returns t without the node that Value.Typed has added.
-func (t Tree) Untyped() Tree {
-	if t.Op == Call && strings.HasPrefix(t.Name, storedAs) {
-		return t.Arg(0)
-	}
-	return t
+	return node(Call, fmt.Sprintf("stored as %s, decimal: %t", v.Type, v.Decimal), v.Tree)
 }
 
 // SQLType returns the type of t, which is zero outside of sql("...").

@@ -1,49 +1,11 @@
 package provenance
 
 import (
-	"fmt"
-
-	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/steps"
 	"github.com/weirstream/weir/topology/verb"
 )
-
-// AnyDigits returns a lineage that ignores the precisions of timestamps.
-func (l *Lineage) AnyDigits() *Lineage {
-	other := NewLineage(l.plan, l.ignored)
-	other.anyDigits = true
-	return other
-}
-
-// withoutDigits removes the precision from the root of t. A cast that cuts milliseconds stays.
-func withoutDigits(t steps.Tree) steps.Tree {
-	root := t.Untyped()
-	switch result := root.SQLType(); {
-	case root.Copied() != "":
-		return root
-	case !result.IsTimestamp(), root.Op == steps.Cast && result.Precision < 3:
-		return t
-	case root.Op == steps.Cast && root.Arg(0).SQLType().Kind == result.Kind:
-		return withoutDigits(root.Arg(0))
-	default:
-		root.Type = types.Of(result.Kind).String()
-		return root
-	}
-}
-
-// Selection returns the identity of the sources and the options that decide which records reach some streams.
-func (l *Lineage) Selection(streams []string) Identity {
-	var parts []Identity
-	sources := blueprint.Skipping(l.plan, streams, func(o *blueprint.OperatorBlueprint) bool {
-		for _, option := range o.Step.Effective() {
-			parts = append(parts, derived(option.Path, l.values(o, option.Values)))
-		}
-		return true
-	})
-	return derived(fmt.Sprint(sources), parts...)
-}
 
 // Definition returns an expression that has the SQL type of a column of in. It is zero if the streams do
 // not state one type.

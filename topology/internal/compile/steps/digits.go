@@ -1,0 +1,103 @@
+package steps
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// TiePath returns the path of the option that sorts the records of one millisecond.
+func (s *Step) TiePath() string { return string(s.Kind) + ".then_by" }
+
+// Ties splits that option. time is its first entry, if that is an ascending column with more than three digits.
+func (s *Step) Ties() (time string, rest []Value) {
+	entries := s.Option(s.TiePath()).Values
+	if len(entries) == 0 {
+		return "", nil
+	}
+
+	t := entries[0].Tree
+	if t.Op == Call && t.Name == "" && strings.TrimSpace(t.Arg(2).Name) == "asc" {
+		t = t.Arg(1)
+	}
+	if t.Op != Field || !t.SQLType().Fine {
+		return "", entries
+	}
+	return t.Name, entries[1:]
+}
+
+// WithoutDigits returns a copy of s whose options and columns are the same for all precisions of timestamps.
+func (s *Step) WithoutDigits() *Step {
+	plain := *s
+	plain.Columns, plain.Options = withoutDigits(s.Columns), nil
+	for _, o := range s.Options {
+		if o.Path == s.TiePath() {
+			_, o.Values = s.Ties()
+			if len(o.Values) == 0 {
+				continue
+			}
+		}
+		o.Values = withoutDigits(o.Values)
+		plain.Options = append(plain.Options, o)
+	}
+	return &plain
+}
+
+func withoutDigits(values []Value) []Value {
+	values = slices.Clone(values)
+	for i, v := range values {
+		values[i].Tree = v.Tree.withoutDigits()
+		if v.Tree.SQLType().IsTimestamp() {
+			values[i].Type = ""
+		}
+	}
+	return values
+}
+
+// withoutDigits removes the precisions from t. A cast that cuts milliseconds stays.
+func (t Tree) withoutDigits() Tree {
+	result := t.SQLType()
+	switch {
+	case !result.IsTimestamp(), t.Op == Cast && result.Precision < 3 && t.Arg(0).SQLType().Kind != types.Date:
+	case t.Op == Cast && t.Arg(0).SQLType().Kind == result.Kind:
+		return t.Arg(0).withoutDigits()
+	default:
+		t.Type = types.Of(result.Kind).String()
+	}
+
+	t.Args = slices.Clone(t.Args)
+	for i, arg := range t.Args {
+		if result.Kind == types.Boolean && arg.castsTime() { // only a comparison of all digits needs one kind
+			arg = arg.Arg(0)
+		}
+		t.Args[i] = arg.withoutDigits()
+	}
+	return t
+}
+
+// castsTime reports whether t is a cast between timestamps of any kind that keeps the milliseconds.
+func (t Tree) castsTime() bool {
+	return t.Op == Cast && t.SQLType().IsTimestamp() && t.SQLType().Precision >= 3 && t.Arg(0).SQLType().IsTimestamp()
+}
+
+// FormerTime returns the removed column of was that a new column of s replaces with another precision, or "".
+// Of several columns with that time, only the one with the most digits counts.
+func (s *Step) FormerTime(was *Step, column string) string {
+	is := s.Column(column).Tree
+	if was.Column(column).Given() || !is.SQLType().IsTimestamp() {
+		return ""
+	}
+
+	var finest Value
+	for _, c := range was.Columns {
+		finer := !finest.Given() || c.Tree.SQLType().KeptDigits() > finest.Tree.SQLType().KeptDigits()
+		if finer && c.Tree.withoutDigits().Equal(is.withoutDigits()) {
+			finest = c
+		}
+	}
+	if finest.Tree.Type == is.Type || s.Column(finest.Name).Given() {
+		return ""
+	}
+	return finest.Name
+}
