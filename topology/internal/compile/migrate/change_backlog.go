@@ -140,6 +140,9 @@ func (r *backlogRules) judge(from, to *Transition) *waitingRecords {
 		w.columns, w.obstacle = r.fit(r.before.Operator(stepname.Owner(to.From)), is, stored, input)
 	} else if showsNoStoredRow(r.now, is) { // its migration converts the records
 		_, w.obstacle = r.fit(was, is, stored, input)
+		if to.inputs != nil && len(to.inputs[0].Partial) > 0 {
+			w.obstacle = "their values of " + to.inputs[0].Partial[0] + " may not fit the new type"
+		}
 	}
 	if isBacklog {
 		r.matchFields(w, to, stored, input)

@@ -36,6 +36,8 @@ func (s *stateChange) reshapings(renamed map[string]string) (inputs []*keyed.Res
 	for side := range now {
 		edits := s.storedDigitEdits(side, before[side], now[side])
 		maps.Copy(edits.Renamed, renamed)
+		edits.Unread = s.unreadColumns(side, now[side])
+		edits.Lenient = editsAsAggregate(s.owners().is)
 		in, ok := edits.Reshaping(before[side], now[side])
 		if !ok {
 			return nil
@@ -47,6 +49,24 @@ func (s *stateChange) reshapings(renamed map[string]string) (inputs []*keyed.Res
 		return nil
 	}
 	return inputs
+}
+
+// unreadColumns returns the columns of one side whose stored values can affect no result.
+func (p operatorPair) unreadColumns(side int, now keyed.Values) (names []string) {
+	if len(now.Columns) == 0 {
+		return nil
+	}
+
+	var read needed.Columns
+	if !showsNoStoredRow(p.before, p.was) || !showsNoStoredRow(p.now, p.is) {
+		read = readFromStored(p.now, p.is, side)
+	}
+	for _, column := range now.Columns {
+		if !read.Has(column[0]) {
+			names = append(names, column[0])
+		}
+	}
+	return names
 }
 
 // matchColumns gives the stored rows the columns that the inputs have now, if the state can do that.
@@ -78,14 +98,21 @@ func (s *stateChange) matchColumns(renamed map[string]string) {
 				c.Notes = append(c.Notes, fmt.Sprintf(text, strings.Join(qualified(inputs, side, names), ", ")))
 			}
 		}
-		note("they get null for %s", in.Added)
+		added := without(in.Added, in.Removed)
+		note("they get null for %s", added)
+		note("they get null for %s, whose old values are unused and do not fit the new type", without(in.Added, added))
 		note("they get the new name of %s", in.Renamed)
-		note("they lose %s", in.Removed)
+		note("they lose %s", without(in.Removed, in.Added))
 		note("they get the new type of %s", in.Retyped)
+		note("a value of %s that does not fit becomes null", in.Partial)
 		note("the restore fails if a value of %s does not fit", in.Checked)
 	}
 	s.include(c)
 	s.matchTieOrder()
+}
+
+func without(names, others []string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(others, name) })
 }
 
 // renamesColumns reports whether a column of a table gets the stored values of another one.

@@ -48,14 +48,14 @@ func (t *Transition) announceNulls(now *blueprint.Blueprint, earlier []string) {
 				stored = t.inputs[side].StoredName(name)
 			}
 
-			switch added := t.inputs != nil && slices.Contains(t.inputs[side].Added, name); {
+			switch added := t.inputs != nil && t.inputs[side].Lacks(name); {
 			case !added && !slices.Contains(earlier, stored):
 			case !read.Has(name):
 				t.lacking = append(t.lacking, field)
 			case added:
 				announce(field, "the stored rows lack this field, so the pipeline reads null from them until ")
 			default:
-				announce(field, "an earlier change added this field; if older rows remain, "+
+				announce(field, "an earlier change added this field or changed its type; if older rows remain, "+
 					"the pipeline reads null from them until ")
 			}
 		}

@@ -13,10 +13,13 @@ import (
 type Reshaping struct {
 	// To describes the results.
 	To Values
-	// Added, Removed and Retyped name the columns that differ. An added column is null.
+	// Added, Removed and Retyped name the columns that differ. An added column is null. A column
+	// that has lost its values with its type is both added and removed.
 	Added, Removed, Retyped []string
 	// Checked names those of Retyped whose new type cannot hold every value of the old one.
 	Checked []string
+	// Partial names those of Retyped in which a value that does not fit becomes null.
+	Partial []string
 	// Renamed names the columns that get the values of a stored column with another name.
 	Renamed []string
 	// Casts has the columns of Retyped whose stored types do not tell their conversion.
@@ -43,6 +46,10 @@ type Edits struct {
 	// Renamed has the stored names. AppendObject does not apply them.
 	Renamed map[string]string
 	Casts   map[string]Cast
+	// Unread names the columns that become null if their values cannot have the new type.
+	Unread []string
+	// Lenient puts the columns of Unread into Reshaping.Partial in place of Reshaping.Checked.
+	Lenient bool
 }
 
 // NewReshaping returns the conversion from stored values to those of now. It reports false if the
@@ -66,16 +73,24 @@ func (e Edits) Reshaping(stored, now Values) (*Reshaping, bool) {
 	for i := range r.to.Columns {
 		is := &r.to.Columns[i]
 		source := r.from.Index(is.Name)
-		if former := r.from.Index(e.Renamed[is.Name]); former >= 0 {
+		former := r.from.Index(e.Renamed[is.Name])
+		if former >= 0 {
 			source = former
-			r.Renamed = append(r.Renamed, is.Name)
+		}
+
+		unread := slices.Contains(e.Unread, is.Name)
+		if source >= 0 && !r.match(&r.from.Columns[source], is, unread && e.Lenient) {
+			if !unread {
+				return nil, false
+			}
+			source = -1
 		}
 
 		r.sources = append(r.sources, source)
 		if source < 0 {
 			r.Added = append(r.Added, is.Name)
-		} else if !r.match(&r.from.Columns[source], is) {
-			return nil, false
+		} else if former >= 0 {
+			r.Renamed = append(r.Renamed, is.Name)
 		}
 	}
 	for i, was := range r.from.Columns {
@@ -96,7 +111,7 @@ func (r *Reshaping) StoredName(column string) string {
 
 // match notes how a column converts, and reports whether it does. A decimal never becomes a float
 // or an int, because digits would be lost.
-func (r *Reshaping) match(was, is *row.Column) bool {
+func (r *Reshaping) match(was, is *row.Column, lenient bool) bool {
 	switch cast, isCast := r.Casts[is.Name]; {
 	case cast.MayFail:
 		r.Checked = append(r.Checked, is.Name)
@@ -108,12 +123,21 @@ func (r *Reshaping) match(was, is *row.Column) bool {
 		return true
 	case is.Type == row.Any, was.Type == row.Int && (is.Type == row.Float || is.Type == row.Decimal):
 	case was.Type == row.Any, is.Type == row.Decimal && (was.Type == row.Float || was.Type == row.String):
-		r.Checked = append(r.Checked, is.Name)
+		if lenient {
+			r.Partial = append(r.Partial, is.Name)
+		} else {
+			r.Checked = append(r.Checked, is.Name)
+		}
 	default:
 		return false
 	}
 	r.Retyped = append(r.Retyped, is.Name)
 	return true
+}
+
+// Lacks reports whether a converted row may have null in place of its value of a column.
+func (r *Reshaping) Lacks(column string) bool {
+	return slices.Contains(r.Added, column) || slices.Contains(r.Partial, column)
 }
 
 // Changes reports whether the stored values need the conversion.
@@ -136,19 +160,27 @@ func (r *Reshaping) Row(stored []byte) (_ []byte, err error) {
 		if values[i], err = r.from.Get(stored, source); err != nil {
 			return nil, err
 		}
-		name := r.to.Columns[i].Name
-		if values[i], err = r.cast(name, values[i]); err != nil {
-			return nil, fmt.Errorf("%s: %w", name, err)
+		column := r.to.Columns[i]
+		if values[i], err = r.cast(column, values[i]); err != nil {
+			return nil, fmt.Errorf("%s: %w", column.Name, err)
 		}
 	}
 	return r.to.Append(nil, values)
 }
 
-func (r *Reshaping) cast(column string, v row.Value) (row.Value, error) {
-	if cast, ok := r.Casts[column]; ok && v.Kind() != row.Null {
+func (r *Reshaping) cast(column row.Column, v row.Value) (row.Value, error) {
+	if cast, ok := r.Casts[column.Name]; ok && v.Kind() != row.Null {
 		return cast.Apply(v)
 	}
+	if slices.Contains(r.Partial, column.Name) && !fits(v, column.Type) {
+		return row.Value{}, nil
+	}
 	return v, nil
+}
+
+func fits(v row.Value, t row.Type) bool {
+	_, err := v.As(t)
+	return err == nil
 }
 
 // Change converts both rows of a change of a table.
@@ -178,14 +210,14 @@ func (r *Reshaping) AppendObject(dst, stored []byte) ([]byte, error) {
 
 func (r *Reshaping) appendMember(dst []byte, c row.Column, text []byte) ([]byte, error) {
 	switch {
-	case text == nil:
+	case text == nil, slices.Contains(r.Removed, c.Name):
 		return append(dst, "null"...), nil
 	case !slices.Contains(r.Retyped, c.Name):
 		return append(dst, text...), nil
 	}
 	v, err := row.FromJSON(text)
 	if err == nil {
-		v, err = r.cast(c.Name, v)
+		v, err = r.cast(c, v)
 	}
 	if err == nil {
 		v, err = v.As(c.Type)
