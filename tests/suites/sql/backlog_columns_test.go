@@ -44,7 +44,14 @@ var viewEdits = map[string]struct {
 	"remove": {before: [3]string{"", "m, n", "n"}, now: [3]string{"", "n", "n"}},
 	"rename": {
 		before: [3]string{"", "n", "n"}, now: [3]string{"", "n AS b", "b"},
+	},
+	"replace": {
+		before: [3]string{"", "n", "n"}, now: [3]string{"", "n + 1 AS b", "b - 1"},
 		first: "lack the field b", sums: "lack the field b",
+	},
+	"swap": {
+		before: [3]string{"", "m, n", "n"}, now: [3]string{"", "n AS m, m AS n", "m"},
+		first: "misread", sums: "misread",
 	},
 	"read": {
 		before: [3]string{"", "n", "n"}, now: [3]string{"", "m, n", "n * COALESCE(m, 1)"},
@@ -52,9 +59,8 @@ var viewEdits = map[string]struct {
 	},
 	"retype": {
 		before: [3]string{"", withText, "n"}, now: [3]string{"", "m, n", "n"},
-		first: "in place of", sums: "in place of",
 	},
-	"widen": {
+	"other value": {
 		before: [3]string{"", "CAST(n AS INT) AS n", "n"}, now: [3]string{"", "n", "n"},
 		first: "misread", sums: "misread",
 	},
@@ -125,6 +131,41 @@ func (j *busyBacklog) deployOrCatchUp(text, refusal string) {
 	j.wantRefusalUntilCaughtUp(edited, refusal)
 }
 
+func TestWaitingRecordsTakeAWiderType(t *testing.T) {
+	narrow := func(text string) string { return strings.Replace(text, "n BIGINT", "n INT", 1) }
+	first, sums := overView("n", firstOfView, "n"), overView("n", sumsOfView, "SUM(n)")
+	checkFirstRowsOfBacklog(t, narrow(first), first, "")
+	checkFirstRowsOfBacklog(t, first, narrow(first), "misread")
+
+	j := startBusyBacklog(t, narrow(sums), 0, 0)
+	j.deployStalled(sums)
+	j.finish(func(int) string { return strconv.Itoa(busySum) })
+}
+
+func TestTheBacklogOfALastRowTakesOtherUnreadColumns(t *testing.T) {
+	script := func(columns, result string) string {
+		query := strings.Replace(firstOfView, "BY p", "BY p DESC", 1)
+		return strings.ReplaceAll(overView(columns, query, "IF(MOD(k, 2) = 0, "+result+", 12)"), busyWatermark, "")
+	}
+	for _, columns := range []string{"n", withText} {
+		j := startBusyBacklog(t, script(columns, "n"), 0, 0)
+		j.deployStalled(script("m, n", "n"))
+		j.deployOrCatchUp(script("m, n", "n * m"), "lack the field m")
+		j.finish(func(int) string { return strconv.Itoa(backlogRounds) })
+	}
+}
+
+func TestWaitingRecordsHaveTheirUnreadColumns(t *testing.T) {
+	for _, watermark := range []string{"", busyWatermark} {
+		script := func(columns, result string) string {
+			return strings.ReplaceAll(overView(columns, sumsOfView, result), busyWatermark, watermark)
+		}
+		j := startBusyBacklog(t, script(withText, "SUM(n)"), 0, 0)
+		j.deployStalled(script("CAST(m AS STRING) AS b, n", "SUM(n) + COUNT(IF(b IS NULL, 1, NULL))"))
+		j.finish(func(int) string { return strconv.Itoa(busySum) })
+	}
+}
+
 func TestATableOfSumsTakesOtherColumns(t *testing.T) {
 	const query = sumsOfView + " HAVING COUNT(*) > 0"
 	checkCaughtUpEdit(t, overView("n", query, "SUM(n)"), overView("n AS b", query, "SUM(b)"), 3)
@@ -175,7 +216,8 @@ func TestRecordsThatRemainInAnOrderStageAreConverted(t *testing.T) {
 	j.wantRows(0, true)
 
 	o := j.Options()
-	for _, text := range []string{plain, overView("m, n", sumsOfView, sumsWithM)} {
+	renamed := overView("n AS b", sumsOfView, "SUM(b)")
+	for _, text := range []string{plain, renamed, plain, overView("m, n", sumsOfView, sumsWithM)} {
 		o.Graph = load(t, "job.sql", text).Graph
 		must(t, j.Restart(o))
 		must(t, j.Checkpoint(t.Context()))

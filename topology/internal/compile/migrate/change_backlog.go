@@ -128,7 +128,6 @@ func (r *backlogRules) judge(from, to *Transition) *waitingRecords {
 	if !isBacklog {
 		stored = r.sortedRecords(was, is, input)
 	}
-	stored.Unread = slices.Concat(stored.Unread, blueprint.LackingOf(r.before)[from.From])
 	drains := drainsAtOnce(is)
 	judged := from == to && describesInput(was) && describesInput(is) && !r.pairOf(from).queuesOnlyBacklog()
 
@@ -201,7 +200,7 @@ func (r *backlogRules) fit(
 		return nil, "they have " + stored.Values.String() + " in place of " + input.Values.String()
 	}
 
-	read := r.graph.Operator(is.Name).NeededColumns(verb.Left)
+	read := readFromStored(r.now, is, verb.Left)
 	for _, name := range slices.Concat(columns.Added, stored.Unread) {
 		if read.Has(name) && !slices.Contains(input.Unread, name) {
 			return nil, lacks(name)
@@ -215,26 +214,19 @@ func (r *backlogRules) fit(
 		return nil, "they may lack a field that the old pipeline did not read"
 	}
 
+	continues := !stored.Changes && p.continuesRecords(columns, read)
 	if len(columns.Casts) > 0 && !stored.Changes {
 		p = p.withoutDigits()
 	}
 	inputs := newColumnPaths(&paths{from: p.before, to: p.now, stopAtAggregates: true})
 	readers := &paths{from: p.now, to: p.before, stopAtAggregates: true}
 	switch {
-	case !inputs.sameInputs(was.From, is.From, read) && !readers.sameReader(p.is, p.was):
+	case !continues && !inputs.sameInputs(was.From, is.From, read) && !readers.sameReader(p.is, p.was):
 		return nil, misread
 	case columns.Changes():
 		return columns, ""
 	}
 	return nil, ""
-}
-
-// reshapeBacklog is keyed.NewReshaping for the records that wait for an operator.
-func (p operatorPair) reshapeBacklog(stored, input blueprint.Backlog) (*keyed.Reshaping, bool) {
-	if stored.Changes {
-		return p.storedDigitEdits(verb.Left, stored.Values, input.Values).Reshaping(stored.Values, input.Values)
-	}
-	return p.digitEdits(verb.Left, input.Values).Reshaping(stored.Values, input.Values)
 }
 
 // warnOfBacklogs tells where the results of an edit depend on whether records wait.

@@ -90,17 +90,20 @@ func (r *backlogRules) mayFailIfEmpty(aggregate string, field accumulate.Field) 
 	return false
 }
 
-// refillStage moves the records of a stage Order into a new queue of that stage, if they can count as
-// records from before the edit. It reports whether they can.
+// refillStage moves the records of a stage Order into a new queue of that stage, if they fit its owner
+// or can count as records from before the edit. It reports whether it does.
 func (r *backlogRules) refillStage(t *Transition) bool {
-	stored, _ := backlogOf(r.before, t.From)
+	stored, isBacklog := backlogOf(r.before, t.From)
 	w := cmp.Or(r.judge(t, t), &waitingRecords{step: t.source()})
-	if w.obstacle != "" {
+	if w.obstacle != "" || !isBacklog {
 		return false
 	}
 
-	w.obstacle, w.moves = misread, true
-	r.matchFields(w, t, stored, blueprint.DescribeInput(r.now, r.graph.Operator(stepname.Owner(t.To))))
+	owners := r.pairOf(t).owners()
+	input := blueprint.DescribeInput(r.now, r.graph.Operator(owners.is.Name))
+	w.moves = true
+	w.columns, w.obstacle = r.fit(owners.was, owners.is, stored, input)
+	r.matchFields(w, t, stored, input)
 	if w.obstacle != "" {
 		return false
 	}

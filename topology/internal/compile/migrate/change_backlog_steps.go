@@ -1,10 +1,13 @@
 package migrate
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -33,11 +36,13 @@ func isArrivalStage(o *blueprint.OperatorBlueprint) bool {
 }
 
 // backlogOf is blueprint.BacklogIn, and also describes the records in the stage before such a step.
+// Unread includes the columns that earlier edits have left null.
 func backlogOf(b *blueprint.Blueprint, step string) (blueprint.Backlog, bool) {
 	backlog, found := blueprint.BacklogIn(b, step)
 	if !found && isArrivalStage(b.Operator(step)) {
-		return blueprint.BacklogIn(b, stepname.Owner(step))
+		backlog, found = blueprint.BacklogIn(b, stepname.Owner(step))
 	}
+	backlog.Unread = slices.Concat(backlog.Unread, blueprint.LackingOf(b)[step])
 	return backlog, found
 }
 
@@ -73,16 +78,18 @@ func (r *backlogRules) noteLacking(w *waitingRecords, from, to *Transition) {
 	if w.obstacle != "" {
 		return
 	}
-	names := blueprint.LackingOf(r.before)[from.From]
-	if w.columns != nil {
-		names = slices.Concat(names, w.columns.Added)
+	o := r.graph.Operator(stepname.Owner(to.To))
+	is := r.now.Operator(o.Name)
+	columns := cmp.Or(w.columns, new(keyed.Reshaping))
+	if to.inputs != nil && showsNoStoredRow(r.now, is) {
+		columns = to.inputs[0]
 	}
 
-	o := r.graph.Operator(stepname.Owner(to.To))
-	read := o.NeededColumns(verb.Left)
-	for _, name := range names {
-		if o.In.Fields.Index(name) >= 0 && !read.Has(name) && !slices.Contains(to.lacking, name) {
-			to.lacking = append(to.lacking, name)
+	earlier, read := blueprint.LackingOf(r.before)[from.From], readFromStored(r.now, is, verb.Left)
+	for _, c := range o.In.Fields.Columns {
+		isNull := columns.Lacks(c.Name) || slices.Contains(earlier, columns.StoredName(c.Name))
+		if isNull && !read.Has(c.Name) {
+			to.lacking = dag.AppendNew(to.lacking, c.Name)
 		}
 	}
 }

@@ -129,6 +129,7 @@ func (r *backlogRules) sortedRecords(
 		stored.Values, stored.Changes = s.Values, s.Changes
 	}
 
+	stored.Unread = blueprint.LackingOf(r.before)[order.Name]
 	stored.Dated = sourcesOf(r.before, order.Name)
 	if carriesEventTimes(r.now, heir.From) || (operatorPair{r.before, r.now, order, heir}).staysOnKafkaTime() {
 		stored.Dated = input.Dated
