@@ -96,6 +96,13 @@ func TestAnUnreadColumnMayGetAnyType(t *testing.T) {
 	}
 }
 
+func TestASumOfExpiringRowsIgnoresAConvertedColumn(t *testing.T) {
+	query := "SET 'table.exec.state.ttl' = '7 d'; SET 'weir.order' = 'time';" + lastNoted("0, SUM(v)")
+	for _, r := range []retyping{{"STRING", `"x"`, "DECIMAL(8,2)", "5"}, {"INT", "1", "DOUBLE", "1.5"}} {
+		t.Run(r.to, func(t *testing.T) { r.run(t, query).expectValues(46) })
+	}
+}
+
 const readsNote = "k, v + COALESCE(CAST(note AS INT), 100)"
 
 func TestReadingARetypedColumnNeedsAcceptNulls(t *testing.T) {

@@ -37,7 +37,7 @@ func (s *stateChange) reshapings(renamed map[string]string) (inputs []*keyed.Res
 		edits := s.storedDigitEdits(side, before[side], now[side])
 		maps.Copy(edits.Renamed, renamed)
 		edits.Unread = s.unreadColumns(side, now[side])
-		edits.Lenient = editsAsAggregate(s.owners().is)
+		edits.Lenient = editsAsAggregate(s.owners().is) || s.readsLastRows()
 		in, ok := edits.Reshaping(before[side], now[side])
 		if !ok {
 			return nil
@@ -138,13 +138,21 @@ func (c *comparison) inexactRetractions(p operatorPair, t *Transition) string {
 		if hasStreamOnTheRight(g, t.To) {
 			side = verb.Left
 		}
-		retyped := side < len(t.inputs) && len(t.inputs[side].Retyped) > 0
+		retyped := side < len(t.inputs) && p.seesNewTypes(side, t.inputs[side])
 		table := transitionTo(c.list, name)
 		if retyped || table.renamesColumns() || table.inputs != nil && seesReshaping(g, t.To, side, table.inputs[0]) {
 			return fmt.Sprintf("its state is computed from fields of %s that have changed", name)
 		}
 	}
 	return ""
+}
+
+// seesNewTypes reports whether the state of a table's reader may depend on a column that in retypes.
+func (p operatorPair) seesNewTypes(side int, in *keyed.Reshaping) bool {
+	if p.readsLastRows() {
+		return slices.ContainsFunc(in.Retyped, readFromStored(p.now, p.is, side).Has)
+	}
+	return len(in.Retyped) > 0
 }
 
 func hasStreamOnTheRight(g *dag.Graph, reader string) bool {

@@ -23,6 +23,12 @@ func showsNoStoredRow(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bo
 	return editsAsAggregate(o) && !topOf(o).HasEventTime() && b.Operator(o.Name+stepname.Rows) == nil
 }
 
+// readsLastRows reports whether the only input of the step is the table of such a top.
+func (p operatorPair) readsLastRows() bool {
+	return len(p.is.From) == 1 && len(p.is.Mirrors) == 1 &&
+		editsAsAggregate(p.now.Operator(stepname.Owner(p.is.Mirrors[0])))
+}
+
 // renamedRanked returns the stored name of each column that the map before such a top has renamed. was and
 // is may also be the table of the top.
 func renamedRanked(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) map[string]string {
