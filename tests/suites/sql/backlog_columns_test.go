@@ -231,3 +231,44 @@ func TestRecordsThatRemainInAnOrderStageAreConverted(t *testing.T) {
 	j.Stall("a", 1, false)
 	j.wantRows(quietLimit, true, rowsWithN(1, records)...)
 }
+
+// After the first edit, the waiting records have null or another value for m, and only SUM(m) skips them.
+func TestNoLaterEditReadsTheColumnOfSkippedRecords(t *testing.T) {
+	const query = "SELECT k, n + 0 * COALESCE(x, 0) FROM (SELECT k, %s FROM v GROUP BY k)"
+	for _, watermark := range []string{"", busyWatermark} {
+		script := func(columns, calls string) string {
+			return strings.ReplaceAll(overView(columns, query, calls), busyWatermark, watermark)
+		}
+		for _, columns := range []string{"n", "m + 1 AS m, n"} {
+			for _, e := range []struct{ columns, calls, refusal string }{
+				{"m, n", "SUM(n * m) n, SUM(m) x", "an earlier edit"},
+				{"m, n", "SUM(n) n, SUM(m) / COUNT(m) x", "an earlier edit"},
+				{"m, n", "SUM(n) n, SUM(2 * m) x", ""},
+				{"m AS c, n AS b", "SUM(b) n, SUM(c) x", ""},
+			} {
+				t.Run(columns+e.calls+watermark, func(t *testing.T) {
+					j := startBusyBacklog(t, script(columns, "SUM(n) n, 0 x"), 0, 0)
+					j.deployStalled(script("m, n", "SUM(n) n, SUM(m) x"))
+					j.deployOrCatchUp(script(e.columns, e.calls), e.refusal)
+					j.finish(func(int) string { return strconv.Itoa(busySum) })
+				})
+			}
+		}
+	}
+}
+
+func TestWaitingRecordsLackAColumnThatChangedWhileUnread(t *testing.T) {
+	last := strings.Replace(firstOfView, "BY p", "BY p DESC", 1)
+	for _, c := range []struct{ query, call, watermark string }{
+		{firstOfView, "", ""}, {firstOfView, "", busyWatermark}, {sumsOfView, "SUM", busyWatermark}, {last, "", ""},
+	} {
+		script := func(columns, result string) string {
+			return strings.ReplaceAll(overView(columns, c.query, c.call+"("+result+")"), busyWatermark, c.watermark)
+		}
+		t.Run(c.query+c.watermark, func(t *testing.T) {
+			j := startBusyBacklog(t, script("100 * m AS m, n", "n"), 0, 0)
+			j.deployStalled(script("m, n", "n"))
+			j.deployOrCatchUp(script("m, n", "n * m"), "lack the field m")
+		})
+	}
+}

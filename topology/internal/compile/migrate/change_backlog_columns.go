@@ -56,6 +56,18 @@ func (p operatorPair) continuesColumn(stored, name string) bool {
 	return inputColumn(p.now, p.is, name).Continues(inputColumn(p.before, p.was, stored))
 }
 
+// redefines reports whether the new pipeline may give a column other values than the converted records have.
+func (p operatorPair) redefines(columns *keyed.Reshaping, name string) bool {
+	if p.continuesColumn(columns.StoredName(name), name) {
+		return false
+	}
+	if _, isCast := columns.Casts[name]; isCast {
+		p = p.withoutDigits()
+	}
+	inputs := newColumnPaths(&paths{from: p.before, to: p.now, stopAtAggregates: true})
+	return !inputs.sameInputs(p.was.From, p.is.From, needed.Columns{}.With(name))
+}
+
 // inputColumn returns what a column of the input of o is computed from. It returns nil without a SQL type.
 func inputColumn(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint, name string) *provenance.Term {
 	definition := provenance.Input{Pipeline: b, Streams: o.From}.Definition(name)

@@ -22,7 +22,7 @@ func (r *backlogRules) matchFields(w *waitingRecords, to *Transition, stored, in
 	}
 
 	if _, stays := backlogOf(r.now, to.To); !stays && !drainsAtOnce(r.now.Operator(to.To)) {
-		w.leaves = true
+		w.refusesMarked = true // no later edit would renew the marks
 		return
 	}
 
@@ -30,6 +30,13 @@ func (r *backlogRules) matchFields(w *waitingRecords, to *Transition, stored, in
 	sources := are.Match(were)
 	if !slices.Equal(were, are) {
 		w.accumulators = sources
+		for i, field := range are {
+			if source := sources[i]; source < 0 {
+				w.refusesMarked = w.refusesMarked || r.mayFailIfEmpty(is.Name, field)
+			} else if !were[source].SameCall(field) {
+				w.edited = append(w.edited, source)
+			}
+		}
 	}
 
 	columns, converts := operatorPair{r.before, r.now, was, is}.reshapeBacklog(stored, input)

@@ -36,7 +36,7 @@ func isArrivalStage(o *blueprint.OperatorBlueprint) bool {
 }
 
 // backlogOf is blueprint.BacklogIn, and also describes the records in the stage before such a step.
-// Unread includes the columns that earlier edits have left null.
+// Unread includes the columns that earlier edits have left null or outdated.
 func backlogOf(b *blueprint.Blueprint, step string) (blueprint.Backlog, bool) {
 	backlog, found := blueprint.BacklogIn(b, step)
 	if !found && isArrivalStage(b.Operator(step)) {
@@ -73,7 +73,7 @@ func (r *backlogRules) leftovers(t *Transition) *waitingRecords {
 	return w
 }
 
-// noteLacking adds the unread columns that are null in the records of w to those for LackingAfter.
+// noteLacking adds the unread columns that are null or outdated in the records of w to those for LackingAfter.
 func (r *backlogRules) noteLacking(w *waitingRecords, from, to *Transition) {
 	if w.obstacle != "" {
 		return
@@ -86,10 +86,19 @@ func (r *backlogRules) noteLacking(w *waitingRecords, from, to *Transition) {
 	}
 
 	earlier, read := blueprint.LackingOf(r.before)[from.From], readFromStored(r.now, is, verb.Left)
+	owners := r.pairOf(to).owners()
+	onlyBacklog := !o.In.Table && o.Sides == nil && r.storesOnlyBacklog(to)
 	for _, c := range o.In.Fields.Columns {
 		isNull := columns.Lacks(c.Name) || slices.Contains(earlier, columns.StoredName(c.Name))
-		if isNull && !read.Has(c.Name) {
+		if !read.Has(c.Name) && (isNull || onlyBacklog && owners.redefines(columns, c.Name)) {
 			to.lacking = dag.AppendNew(to.lacking, c.Name)
 		}
 	}
+}
+
+// storesOnlyBacklog reports whether the new step of t reads no stored records but those of a backlog.
+func (r *backlogRules) storesOnlyBacklog(t *Transition) bool {
+	is := r.now.Operator(t.To)
+	return !storesRecords(r.graph.Verbs, is) || isArrivalStage(is) || showsNoStoredRow(r.now, is) ||
+		operatorPair{r.now, r.now, is, is}.queuesOnlyBacklog()
 }

@@ -26,8 +26,10 @@ type waitingRecords struct {
 	// new accumulators skip all records, and not only those that an earlier edit has marked.
 	accumulators []int
 	precede      bool
-	// leaves is true if the step stops being one of a backlog, so that no later edit would renew such a mark.
-	leaves bool
+	// refusesMarked is true if no record with such a mark can continue.
+	refusesMarked bool
+	// edited has the stored accumulators that get another call. A marked record may lack its argument.
+	edited []int
 }
 
 const earlierEdit = "they are from before an earlier edit"
@@ -47,8 +49,10 @@ func (backlogError) OperatorDecides() bool { return true }
 
 // mayRefuse reports whether a record can make the restore fail. w may be nil.
 func (w *waitingRecords) mayRefuse() bool {
-	return w != nil && (w.obstacle != "" || w.leaves || w.columns != nil && len(w.columns.Checked) > 0)
+	return w != nil && (w.obstacle != "" || w.checksMarks() || w.columns != nil && len(w.columns.Checked) > 0)
 }
+
+func (w *waitingRecords) checksMarks() bool { return w.refusesMarked || w.edited != nil }
 
 func (w *waitingRecords) isCarried() bool { return w != nil && w.carried && w.obstacle == "" }
 
@@ -66,15 +70,16 @@ func (w *waitingRecords) before(m verb.Migration) verb.Migration {
 }
 
 func (w *waitingRecords) rewrites() bool {
-	return w.columns != nil || w.accumulators != nil || w.leaves
+	return w.columns != nil || w.accumulators != nil || w.checksMarks()
 }
 
 func (w *waitingRecords) rewrite(r *record.Record) ([]byte, error) {
-	if w.leaves && accumulate.CutSkipped(r) != nil {
-		return nil, backlogError{w.step, earlierEdit}
-	}
-	if w.accumulators != nil {
-		if skipped := accumulate.CutSkipped(r); skipped != nil || w.precede {
+	if w.accumulators != nil || w.refusesMarked {
+		skipped := accumulate.CutSkipped(r)
+		if skipped != nil && (w.refusesMarked || !skipped.HasAll(w.edited)) {
+			return nil, backlogError{w.step, earlierEdit}
+		}
+		if skipped != nil || w.precede {
 			r.Headers = append(r.Headers, skipped.HeaderAfter(w.accumulators))
 		}
 	}

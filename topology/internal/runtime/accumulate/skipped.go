@@ -19,6 +19,11 @@ type Skipped []byte
 
 func (s Skipped) has(field int) bool { return field < len(s) && s[field] == 1 }
 
+// HasAll reports whether each of the given accumulators skips the record.
+func (s Skipped) HasAll(fields []int) bool {
+	return !slices.ContainsFunc(fields, func(field int) bool { return !s.has(field) })
+}
+
 // CutSkipped removes that header from r, and returns its content.
 func CutSkipped(r *record.Record) Skipped {
 	for i, h := range r.Headers {
