@@ -112,8 +112,12 @@ func (r *keyReader) getText(ctx context.Context, key string) (*Row, error) {
 	}
 
 	refusal := &KeyError{Operator: r.row.Operator, KeyedBy: r.keyedBy, Cause: misfit}
-	if r.columns.columns != nil {
-		refusal.view = r.view.names().View(r.row.Operator)
+	if item := r.view.names().Of(r.row.Operator); item.OneKey && r.columns.columns == nil {
+		refusal.view = item.View
+		refusal.KeyedBy = "no column"
+		refusal.Cause = fmt.Errorf("%q does not fit; it has one key, []", key)
+	} else if r.columns.columns != nil {
+		refusal.view = item.View
 		refusal.KeyedBy = r.columns.String()
 		refusal.Cause = fmt.Errorf("%q does not fit; give the values as a JSON list, or as an object with those names", key)
 	}

@@ -41,6 +41,8 @@ func scriptView(t *testing.T) *View {
 		{"latest", "id BIGINT, customer STRING", "id", "SELECT id, customer FROM (SELECT *, " +
 			"ROW_NUMBER() OVER (PARTITION BY id ORDER BY at DESC) r FROM orders) WHERE r = 1"},
 		{"owners", "owner STRING, shop INT", "owner", "SELECT owner, shop FROM shops"},
+		{"best", "r BIGINT, id BIGINT", "r", "SELECT r, id FROM (SELECT *, " +
+			"ROW_NUMBER() OVER (ORDER BY price DESC) r FROM orders) WHERE r <= 10"},
 	} {
 		script += sqlTable("to_"+v[0], v[1]+", PRIMARY KEY ("+v[2]+") NOT ENFORCED", asUpsert)
 		script += fmt.Sprintf("CREATE VIEW %s AS %s;\nINSERT INTO to_%[1]s SELECT * FROM %[1]s;\n", v[0], v[3])
@@ -91,6 +93,7 @@ func TestARowIsFoundByItsViewAndItsColumns(t *testing.T) {
 		{"owned", "gold", []string{"2", "[2]", `{"shop":2}`, "7", `{"customer":"7"}`}},
 		{"to_owners", `"shop":2`, []string{"7", `["7"]`, `{"owner":"7"}`}},
 		{"daily", `"days":1`, []string{"3", "[3]", `{"n":3}`}},
+		{"best", `"id":5`, []string{"[]"}},
 		{"latest", `"7"`, []string{"5", "[5]", `{"id":5}`}},
 		{"typed", `"n":1`, []string{`{"placed":"2026-03-07","at":"2026-03-07 08:05:09.000","price":1.50,"paid":true}`}},
 	} {
@@ -117,6 +120,7 @@ func TestAFailedLookupNamesViewsAndColumns(t *testing.T) {
 	}{
 		{"totals", "8", "its key is (who STRING)", new(*AbsentError)},
 		{"owned", "8", "its key is (shop INT)", new(*AbsentError)},
+		{"best", "1", `best is keyed by no column: "1" does not fit; it has one key, []`, new(*KeyError)},
 		{"daily", "three", "daily is keyed by (n INT)", new(*KeyError)},
 		{"typed", "7", "(at TIMESTAMP(3), paid BOOLEAN, placed DATE, price DECIMAL(8,2))", new(*KeyError)},
 		{"orders", "7", "totals, typed, owned, daily, latest", new(*OperatorError)},

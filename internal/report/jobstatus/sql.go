@@ -70,7 +70,7 @@ var sqlNotices = map[notice.Cause]string{
 	notice.Dropped: "%s dropped %s with an error. To keep such records, give the table 'weir.on_error' = 'dead_letter' " +
 		"and a topic in 'weir.dead_letter'.",
 	notice.Unmatched: "%s dropped %s without a match. An outer join, such as LEFT JOIN, keeps such records.",
-	notice.TopCut:    "%s left out %s beyond the limit of its top-N.",
+	notice.TopCut:    "%s saw %s that other rows outrank or replace. That is normal for a top-N or a last row.",
 	notice.Epoch: "%s read %s with an event time in 1970, probably seconds read as milliseconds. If so, " +
 		convertSeconds + ".",
 	notice.NullKeyPart: "%s received %s with a null in PARTITION BY. Nulls count as equal, " +

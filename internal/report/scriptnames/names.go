@@ -33,6 +33,8 @@ type Item struct {
 	// Key is the key of the item's own state, and RowKey that of the table of its results. Each is nil
 	// if it is unknown.
 	Key, RowKey []KeyColumn
+	// OneKey is true if the key of the item's own state has no columns.
+	OneKey bool
 	// Columns has the SQL for each field whose name is generated.
 	Columns map[string]string
 	// Broadcast is true for a join that has no key, because each subtask has a copy of its table.
@@ -93,6 +95,16 @@ func (n *Names) WithFormer(places map[string]Place) *Names {
 
 // View returns the view or the table of a step.
 func (n *Names) View(step string) string { return n.Of(step).View }
+
+// Has reports whether the current script has an item of a view or a table.
+func (n *Names) Has(view string) bool {
+	for _, item := range n.Items {
+		if item.View == view {
+			return true
+		}
+	}
+	return false
+}
 
 // Key returns the columns in the key of a step, or nil if they are unknown.
 func (n *Names) Key(step string) []KeyColumn {

@@ -23,6 +23,7 @@ func (p *Pipeline) Item(name string) scriptnames.Item {
 	item.Broadcast = r.Join != nil && r.Join.Broadcast
 	if key := p.expressions["operators."+name+".key"]; key != nil {
 		item.Key = keyColumns(key, r)
+		item.OneKey = key.Calls("ROW") && len(key.Args) == 0
 	}
 	if k := r.Rank; k != nil && k.Several() {
 		item.RowKey = nil // a slot is no column

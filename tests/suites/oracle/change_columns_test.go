@@ -42,7 +42,7 @@ func TestReorderedColumnsAreMatchedByName(t *testing.T) {
 func TestReorderedColumnsHideNoOtherChange(t *testing.T) {
 	const swapped, ranked = `map: {«x: v, y: t¦y: t, x: v»}}; `, `out: {from: m, key: key, top: {n: 1, by: [x]}}`
 	for refusal, operators := range map[string]string{
-		`now "the fields y any, x int"`: `m: {from: a, map: {«x: string(v), y: t¦y: t, x: int(v)»}}; ` + ranked,
+		"x was string and is now int": `m: {from: a, map: {«x: string(v), y: t¦y: t, x: int(v)»}}; ` + ranked,
 		"the steps that read them": `m: {from: a, map: {«x: v¦x: v * 100, y: t»}}; out: {from: m, key: ` +
 			`key, aggregate: {n: sum(«x¦x / 100»)}}`,
 		"the steps that compute them": `m: {from: a, map: {x: v«¦, y: t»}}; j: {from: m, key: key, join: {with: p}}; ` +

@@ -96,7 +96,8 @@ func summarize(changes []topology.Change, names *scriptnames.Names) topology.Cha
 	changes = withinKeptView(changes)
 	gravest := slices.MaxFunc(changes, func(a, b topology.Change) int { return cmp.Compare(gravity(a), gravity(b)) })
 	if gravest.Stateless && !gravest.Unchanged {
-		if slices.ContainsFunc(changes, func(c topology.Change) bool { return c.Fate != gravest.Fate }) {
+		remains := gravest.Fate == topology.Dropped && names.Has(names.View(gravest.Operator))
+		if remains || slices.ContainsFunc(changes, func(c topology.Change) bool { return c.Fate != gravest.Fate }) {
 			gravest.Fate = topology.Kept
 		}
 		if gravest.Fate == topology.Kept {

@@ -51,6 +51,26 @@ func TestARefusalHasTheWordsOfTheScript(t *testing.T) {
 	}
 }
 
+func TestARefusedRankingNamesWhatDiffers(t *testing.T) {
+	const script = `CREATE TABLE noted (note INT) WITH ('topic' = 'noted') LIKE orders;
+CREATE VIEW v AS SELECT * FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY shop ORDER BY ts DESC) r FROM noted)
+  WHERE r = 1;
+INSERT INTO shops SELECT shop, amount FROM v`
+	for _, c := range []struct{ was, is, want, unwanted string }{
+		{"note INT", "note INT, extra INT", "in place of any *: amount, note, shop, ts", "would miss"},
+		{"note INT", "memo INT", "rows: memo is new, note is gone;", "would miss"},
+		{"note INT", "note STRING", "rows: note was int and is now string; a ranking", "amount int"},
+		{"*, ROW", "shop, amount, note, ROW", "rows: ts is gone;", "ORDER BY was"},
+		{"ts DESC", "amount DESC", `ORDER BY was "ts desc" and is now "amount desc"`, "in place of"},
+	} {
+		s, from, list := edited(t, script, c.was, c.is)
+		got := fmt.Sprint(CheckLoss(s, from, list))
+		if !strings.Contains(got, c.want) || strings.Contains(got, c.unwanted) {
+			t.Errorf("got %s, want %q without %q", got, c.want, c.unwanted)
+		}
+	}
+}
+
 const sortedUpserts = "SET 'weir.order' = 'time'; INSERT INTO shops SELECT shop, amount FROM orders"
 
 func TestTheFlagForWaitingUpsertsNamesTheirTable(t *testing.T) {

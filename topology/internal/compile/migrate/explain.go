@@ -17,6 +17,7 @@ func (c *comparison) explain() {
 	warnOfOtherTimestamps(c.before, c.now, c.list)
 	warnOfBacklogs(c.before, c.list)
 
+	c.adviseFormerColumns()
 	adviseLongTTL(c.before, c.now, c.list)
 	adviseEventTime(c.before, c.now, c.list)
 	adviseOwnInput(c.now, c.list, c.blocked)

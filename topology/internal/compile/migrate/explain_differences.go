@@ -85,22 +85,52 @@ func (p operatorPair) changedKeyColumns() string {
 // changedArguments describes how the arguments that the state depends on differ from stored ones. It
 // returns "" if they do not.
 func (p operatorPair) changedArguments(stored map[string]string) string {
-	did, does := tableFormulas(p.before, p.was), tableFormulas(p.now, p.is)
-	removed, added := notAmong(did, does), notAmong(does, did)
-	if stored[dag.TableArg] == p.is.StateArgs[dag.TableArg] || removed+added == "" {
-		return changedArgs(stored, p.is.StateArgs)
+	were, are := maps.Clone(stored), maps.Clone(p.is.StateArgs)
+	var changes []string
+	for _, path := range dag.SortedKeys(are) {
+		if were[path] == are[path] {
+			continue
+		}
+		if text := p.changedArgument(path, were[path], are[path]); text != "" {
+			changes = append(changes, text)
+			delete(were, path)
+			delete(are, path)
+		}
 	}
 
-	table := "the steps before it now have " + added + " in place of " + removed
-	if removed == "" {
-		table = "the steps before it now also have " + added
-	} else if added == "" {
-		table = "the steps before it no longer have " + removed
+	if rest := changedArgs(were, are); rest != "" {
+		changes = slices.Insert(changes, 0, rest)
 	}
-	were, are := maps.Clone(stored), maps.Clone(p.is.StateArgs)
-	delete(were, dag.TableArg)
-	delete(are, dag.TableArg)
-	return strings.TrimPrefix(changedArgs(were, are)+"; "+table, "; ")
+	return strings.Join(changes, "; ")
+}
+
+// changedArgument describes the change of one argument. It returns "" if the two texts do that best.
+func (p operatorPair) changedArgument(path, was, is string) string {
+	stored, current := p.was.Step.Inputs, p.is.Step.Inputs
+	switch side := slices.Index(inputArgs[:], path); {
+	case side >= 0 && side < min(len(stored), len(current)):
+		return stored[side].ChangedColumns(current[side])
+	case path == dag.TableArg:
+		return p.changedTableSteps()
+	case path == rankOrderArg:
+		return p.changedRankOrder(was, is)
+	}
+	return ""
+}
+
+// changedTableSteps describes the changed formulas between a reader and its tables, or returns "".
+func (p operatorPair) changedTableSteps() string {
+	did, does := tableFormulas(p.before, p.was), tableFormulas(p.now, p.is)
+	removed, added := notAmong(did, does), notAmong(does, did)
+	switch {
+	case removed+added == "":
+		return ""
+	case removed == "":
+		return "the steps before it now also have " + added
+	case added == "":
+		return "the steps before it no longer have " + removed
+	}
+	return "the steps before it now have " + added + " in place of " + removed
 }
 
 // tableFormulas returns the columns and the conditions between o and its stored tables.

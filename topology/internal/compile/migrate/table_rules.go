@@ -47,6 +47,8 @@ func spreadEmptiness(list []Transition, readers []blueprint.OperatorBlueprint) {
 					continue
 				case reader.continues && !table.continues:
 					reader.giveUp("its state is made from %s, which starts empty", name)
+				case table.continues && !reader.continues && o.Name == name+stepname.Rows:
+					table.giveUp("its stored results cannot continue")
 				case table.continues && !reader.continues:
 					table.giveUp("%s starts empty and would miss the stored rows", o.Name)
 				default:

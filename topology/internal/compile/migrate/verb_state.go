@@ -6,6 +6,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
@@ -101,11 +102,10 @@ func (s *stateChange) compareRest() (c verb.Comparison) {
 	checker, mayFail := s.state.(valueChecker)
 	switch changed := s.changedArguments(s.args); {
 	case changed != "" && compares:
-		c.Refusal = comparer.Compare(s.stored).Refusal
-		if c.Refusal != "" {
-			c.Refusal += "; "
+		c.Refusal = changed
+		if own := comparer.Compare(s.stored).Refusal; !strings.Contains(changed, own) {
+			c.Refusal = own + "; " + changed
 		}
-		c.Refusal += changed
 	case changed != "":
 		c.Refusal = changed
 	case mayFail:

@@ -2,9 +2,11 @@ package keyed
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/base64"
 	"encoding/json"
 	"math"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -42,6 +44,46 @@ func (v Values) String() string {
 		columns = append(columns, c[0]+" "+c[1])
 	}
 	return "the fields " + strings.Join(columns, ", ")
+}
+
+// Mismatch tells why the stored values v do not fit an input.
+func (v Values) Mismatch(input Values) string {
+	return cmp.Or(v.ChangedColumns(input), "it stores "+v.String()+", and its input now has "+input.String())
+}
+
+// ChangedColumns describes the columns that an input has gained, lost or retyped since v was stored.
+// It returns "" if there are none, or if either has no columns.
+func (v Values) ChangedColumns(input Values) string {
+	if len(v.Columns) == 0 || len(input.Columns) == 0 {
+		return ""
+	}
+
+	var changes []string
+	for _, c := range input.Columns {
+		if stored := v.typeName(c[0]); stored == "" {
+			changes = append(changes, c[0]+" is new")
+		} else if stored != c[1] {
+			changes = append(changes, c[0]+" was "+stored+" and is now "+c[1])
+		}
+	}
+	for _, c := range v.Columns {
+		if input.typeName(c[0]) == "" {
+			changes = append(changes, c[0]+" is gone")
+		}
+	}
+
+	if changes == nil {
+		return ""
+	}
+	return "its input differs from its stored rows: " + strings.Join(changes, ", ")
+}
+
+// typeName returns the type of a column, or "" if v lacks the column.
+func (v Values) typeName(column string) string {
+	if i := slices.IndexFunc(v.Columns, func(c [2]string) bool { return c[0] == column }); i >= 0 {
+		return v.Columns[i][1]
+	}
+	return ""
 }
 
 // AppendJSON appends a value as JSON. A value that is not text becomes {"base64": "…"}.

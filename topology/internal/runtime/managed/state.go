@@ -138,7 +138,7 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 		return verb.Comparison{Refusal: "its timers ran on the wall clock and would now run on event time"}
 	case was.StoresRecords() && s.StoresRecords() && was.Buffered.String() != s.Buffered.String():
 		return verb.Comparison{
-			Refusal: "it buffers " + was.Buffered.String() + ", and its input now has " + s.Buffered.String(),
+			Refusal: was.Buffered.Mismatch(s.Buffered),
 		}
 	}
 

@@ -105,7 +105,7 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 	case !ok || was.Form != s.Form:
 		return verb.Comparison{Refusal: verb.UnknownFormat}
 	case was.Values.String() != s.Values.String():
-		return verb.Comparison{Refusal: "it stores " + was.Values.String() + ", and its input now has " + s.Values.String()}
+		return verb.Comparison{Refusal: was.Values.Mismatch(s.Values)}
 	case (was.Encoded == "") != (s.Encoded == ""):
 		return verb.Comparison{Refusal: "only one of the two pipelines encodes its records before they wait"}
 	case was.Changes != s.Changes:

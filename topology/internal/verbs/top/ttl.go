@@ -41,7 +41,7 @@ func (s *State) difference(was *State) string {
 	case was.Timed != s.Timed:
 		return "its input has gained or lost event time"
 	case was.Input.String() != s.Input.String():
-		return "it stores " + was.Input.String() + ", and its input now has " + s.Input.String()
+		return was.Input.Mismatch(s.Input)
 	case was.FinalRows && !s.FinalRows:
 		return "the rows of its input no longer become final"
 	case was.Latest != s.Latest:
