@@ -481,7 +481,9 @@ func TestRowsThatAFormerOutputDoesNotNeedAreCounted(t *testing.T) {
 			original, done := b.job, b.done
 			b.t.Cleanup(func() {
 				original.Stop()
-				<-done
+				if err := <-done; err != nil {
+					b.t.Errorf("the original job has ended with %v", err)
+				}
 			})
 			b.forkFrom(name)
 		},

@@ -265,8 +265,8 @@ func TestLastRecordsThatAreAheadLeaveOnceTheirTimeHasCome(t *testing.T) {
 			t.Run(fmt.Sprint(written, " ", restarts), func(t *testing.T) {
 				j := startClocked(t, "job.sql", script, 1, 1)
 				j.send("a", 0, 0, 0, written)
-				for _, minutes := range []time.Duration{30, 40, 35} {
-					j.sendStamped("a", 0, 0, 0, j.epoch(written+minutes*time.Minute), written)
+				for _, ahead := range []time.Duration{30 * time.Minute, 40 * time.Minute, 35 * time.Minute} {
+					j.sendStamped("a", 0, 0, 0, j.epoch(written+ahead), written)
 				}
 				j.pass(0)
 				if restarts {

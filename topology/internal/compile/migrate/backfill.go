@@ -137,13 +137,15 @@ func (p *backfillPlanner) operator(o *dag.OperatorNode) error {
 			recomputed = input
 		}
 	}
+
+	readsOnlyKept := len(stored) > 0 && recomputed == ""
 	switch {
 	case !o.Keyed && recomputed != "" && (o.Unpacks || !o.PassesTable()):
 		return fmt.Errorf("%s reads the changes of %s as a stream", o.Name, recomputed)
 	case !o.Keyed || intact:
-	case len(stored) > 0 && recomputed == "" && windowsTable(o):
+	case readsOnlyKept && windowsTable(o):
 		p.refillWindows(o)
-	case len(stored) > 0 && recomputed == "" && p.needsOwnRows(o, stored[0]):
+	case readsOnlyKept && p.needsOwnRows(o, stored[0]):
 		p.rekey(o)
 	case len(stored) > 0:
 		return p.computeOrLose(o, stored)

@@ -129,20 +129,12 @@ func (r *backlogRules) judge(from, to *Transition) *waitingRecords {
 		stored = r.sortedRecords(was, is, input)
 	}
 	drains := drainsAtOnce(is)
-	judged := from == to && describesInput(was) && describesInput(is) && !r.pairOf(from).queuesOnlyBacklog()
 
 	w := &waitingRecords{step: from.source(), changes: stored.Changes, moves: from != to || drains}
 	if was.SameAs != "" && from.To == "" {
 		w.step = was.SameAs
 	}
-	if stored.Values.Format != "" && !judged {
-		w.columns, w.obstacle = r.fit(r.before.Operator(stepname.Owner(to.From)), is, stored, input)
-	} else if showsNoStoredRow(r.now, is) { // its migration converts the records
-		_, w.obstacle = r.fit(was, is, stored, input)
-		if to.inputs != nil && len(to.inputs[0].Partial) > 0 {
-			w.obstacle = "their values of " + to.inputs[0].Partial[0] + " may not fit the new type"
-		}
-	}
+	r.matchColumns(w, from, to, stored, input)
 	if isBacklog {
 		r.matchFields(w, to, stored, input)
 	}
@@ -161,6 +153,20 @@ func (r *backlogRules) judge(from, to *Transition) *waitingRecords {
 		return nil
 	}
 	return w
+}
+
+// matchColumns sets the conversion of the waiting records, or the obstacle to it.
+func (r *backlogRules) matchColumns(w *waitingRecords, from, to *Transition, stored, input blueprint.Backlog) {
+	was, is := r.before.Operator(from.From), r.now.Operator(to.To)
+	judged := from == to && describesInput(was) && describesInput(is) && !r.pairOf(from).queuesOnlyBacklog()
+	if stored.Values.Format != "" && !judged {
+		w.columns, w.obstacle = r.fit(r.before.Operator(stepname.Owner(to.From)), is, stored, input)
+	} else if showsNoStoredRow(r.now, is) { // its migration converts the records
+		_, w.obstacle = r.fit(was, is, stored, input)
+		if to.inputs != nil && len(to.inputs[0].Partial) > 0 {
+			w.obstacle = "their values of " + to.inputs[0].Partial[0] + " may not fit the new type"
+		}
+	}
 }
 
 // drainsAtOnce reports whether a step is an aggregate in which no record waits for a TTL.
