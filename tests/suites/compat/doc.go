@@ -17,6 +17,8 @@
 //	checkpoints, savepoints               the current binary continues a job of the released one
 //	state of every verb                   testdata/verbs.yaml, against a run without interruption
 //	waiting retries, checkpoint topics    the current binary continues a killed job
+//	the journal, the backlog of a TTL     the same
+//	rebuilds and rollbacks                the current binary finishes them from each phase
 //	SQL jobs and their EXPLAIN            testdata/sql, against a run without interruption
 //	offset tables and commit logs         both binaries in turn, writing to PostgreSQL and files
 //	upgrade and rollback records          weir upgrade and weir rollback with the released binary

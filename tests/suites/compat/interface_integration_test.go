@@ -87,6 +87,10 @@ var fourthRemovals = []removal{
 	{"admin/page.go", `"GET /api/v1/script"`, `"GET /api/v1/sql"`, "field GET /api/v1/script .script: removed"},
 }
 
+var fifthRemovals = []removal{
+	{"internal/app/cli/rebuild.go", `"in-job"`, `"in-place"`, "flag weir rebuild --in-job: removed"},
+}
+
 // testRemovals checks the checks. It edits the released source, whose layout never changes.
 func testRemovals(t *testing.T, r *release, want surface) {
 	testrun.OnlyLong(t, "TestAPICheckFollowsAliases and the test of the probe")

@@ -114,6 +114,7 @@ func (p *process) stop() {
 // manifest is a part of what weir checkpoint inspect prints.
 type manifest struct {
 	Positions []record.Position
+	States    []record.StateHandle
 	InFlight  []record.InFlight `json:"in_flight"`
 }
 

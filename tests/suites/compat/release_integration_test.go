@@ -10,12 +10,16 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/weirstream/weir/internal/testhook/failpoint"
 	"github.com/weirstream/weir/tests/history"
+	"github.com/weirstream/weir/topology"
 )
 
 // release is a commit whose interface and stored data the working tree must keep.
 type release struct {
 	commit string
+	// plan is the version of the plans that the release stores.
+	plan int
 	// commands is the directory of the release's commands and of its starter.yaml.
 	commands string
 	// reference is the directory of the release's pages on metrics and functions.
@@ -57,15 +61,26 @@ var (
 		probe:     []string{"probe/main.go", "probe/second.go", "probe/third.go", "probe/fourth.go"},
 		operators: []string{"verbs_third.yaml", "verbs_fourth.yaml"},
 		scripts:   []string{"defaults", "settings", "fourth"},
+	}, {
+		commit: "fd4853a", plan: 1, commands: "internal/app/cli", reference: "docs/reference", removals: fifthRemovals,
+		probe:     []string{"probe/main.go", "probe/second.go", "probe/third.go", "probe/fourth.go", "probe/fifth.go"},
+		operators: []string{"verbs_third.yaml", "verbs_fourth.yaml"},
+		scripts:   []string{"defaults", "settings", "fourth"},
 	}}
 	// sinceFourth are the releases with checkpoint topics and retries.
 	sinceFourth = sqlReleases[1:]
-	newest      = sqlReleases[len(sqlReleases)-1]
+	// sinceFifth are the releases with a journal, repairs, and records that wait for a TTL.
+	sinceFifth = sqlReleases[2:]
+	newest     = sqlReleases[len(sqlReleases)-1]
 
 	// laterReleases are the releases after first.
 	laterReleases = append([]*release{second}, sqlReleases...)
 
 	releases = append([]*release{first}, laterReleases...)
+
+	// outdated are the releases whose plans the working tree converts. An upgrade from one of them
+	// is a new revision, and keeps a savepoint.
+	outdated = slices.DeleteFunc(slices.Clone(releases), func(r *release) bool { return r.plan == topology.PlanVersion })
 )
 
 // forEach runs a parallel subtest for each release.
@@ -80,6 +95,17 @@ func forEach(t *testing.T, list []*release, test func(*testing.T, *release)) {
 
 func (r *release) hasSQL() bool { return slices.Contains(sqlReleases, r) }
 
+func (r *release) isOutdated() bool { return slices.Contains(outdated, r) }
+
+// midUpgrade returns a point that the current binary passes while it takes over the release's state.
+// Only plans of version 0 have operators to migrate in every job of these tests.
+func (r *release) midUpgrade() failpoint.Point {
+	if r.plan == 0 {
+		return failpoint.OperatorMigrated
+	}
+	return failpoint.Restored
+}
+
 // version is the version that the release's binary reports in these tests.
 func (r *release) version() string { return history.Version(r.commit) }
 
@@ -87,7 +113,7 @@ func (r *release) version() string { return history.Version(r.commit) }
 func (r *release) trees(t *testing.T) (released, current *tree) {
 	t.Helper()
 	r.once.Do(func() {
-		r.tree = &tree{dir: history.Source(r.commit)}
+		r.tree = &tree{dir: history.Source(r.commit), plan: r.plan}
 		r.tree.weir, r.err = history.Build(r.commit)
 	})
 	must(t, r.err)

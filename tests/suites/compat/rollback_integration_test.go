@@ -17,7 +17,7 @@ import (
 // new files in the store. A later release must obey the request that the current binary stores.
 func TestRollbackToTheRelease(t *testing.T) {
 	t.Parallel()
-	forEach(t, releases, testRollback)
+	forEach(t, outdated, testRollback)
 }
 
 func testRollback(t *testing.T, r *release) {
@@ -82,7 +82,7 @@ func (j *job) prepareRoll(current *tree, command string, flags ...string) {
 // upgrade. The release must then refuse the checkpoints, and continue from the job's own savepoint.
 func TestUpgradeKeepsTheWayBack(t *testing.T) {
 	t.Parallel()
-	forEach(t, releases, testWayBack)
+	forEach(t, outdated, testWayBack)
 }
 
 func testWayBack(t *testing.T, r *release) {
@@ -104,8 +104,7 @@ func testWayBack(t *testing.T, r *release) {
 	if !announces() {
 		t.Error("weir plan does not announce the conversion")
 	}
-	j.killAt(current, failpoint.SavepointFilesStored, failpoint.SavepointPublished, failpoint.OperatorMigrated,
-		failpoint.Restored)
+	j.killAt(current, failpoint.SavepointFilesStored, failpoint.SavepointPublished, r.midUpgrade(), failpoint.Restored)
 	run(current).stop()
 	j.requireRefusal(released)
 	p := run(current)
@@ -130,7 +129,7 @@ func testWayBack(t *testing.T, r *release) {
 // does not know its version, and needs the remedy that weir rollback prints.
 func TestRollbackAfterAKillBeforeTheCommit(t *testing.T) {
 	t.Parallel()
-	forEach(t, releases, testUncommitted)
+	forEach(t, outdated, testUncommitted)
 }
 
 func testUncommitted(t *testing.T, r *release) {
@@ -166,7 +165,7 @@ func testUncommitted(t *testing.T, r *release) {
 // TestClusterRollsBackOnRequest undoes a complete roll by another roll, in which no instance has a flag.
 func TestClusterRollsBackOnRequest(t *testing.T) {
 	t.Parallel()
-	released, current := newest.trees(t)
+	released, current := outdated[len(outdated)-1].trees(t)
 	kafka, load := kafkatest.Fake(t).Endpoint, newWorkload()
 	c := newCluster(newJob(t, kafka, kafka.CreateTopic("orders", partitions), t.TempDir(), "fs"))
 	for i := range instances {

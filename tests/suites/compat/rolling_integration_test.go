@@ -62,10 +62,14 @@ func testRoll(t *testing.T, r *release) {
 
 	// The coordinator is second, so that the two versions elect its successor together.
 	order := []int{(coordinator + 1) % instances, coordinator, (coordinator + 2) % instances}
-	if r == first { // its coordinator keeps the job until it stops
-		c.killTakeover(current, order...)
-	} else {
-		c.killTakeover(current, order[:majority]...)
+	switch {
+	case r == first: // its coordinator keeps the job until it stops
+		c.killTakeover(current, r.midUpgrade(), order...)
+	case r.isOutdated():
+		c.killTakeover(current, r.midUpgrade(), order[:majority]...)
+	default:
+		c.replace(order[0], current)
+		c.replace(order[1], current)
 	}
 	coordinator = c.replace(order[2], current)
 	released.run(t, "cluster", "status", "--address", c.members[order[2]].listen)
@@ -78,6 +82,9 @@ func testRoll(t *testing.T, r *release) {
 	load.awaitSessions(c.job, 0)
 	c.kill(current)
 	load.verify(t, c.job, 0)
+	if !r.isOutdated() {
+		return
+	}
 
 	if r == first { // see TestRollbackAfterAKillBeforeTheCommit
 		c.removeUncommitted(current, store)
@@ -91,8 +98,8 @@ func testRoll(t *testing.T, r *release) {
 }
 
 // killTakeover gives instances the current binary, so that it takes over. The takeover is
-// killed in the middle of the conversion. Those instances then start again.
-func (c *cluster) killTakeover(current *tree, replaced ...int) {
+// killed at point. Those instances then start again.
+func (c *cluster) killTakeover(current *tree, point failpoint.Point, replaced ...int) {
 	c.t.Helper()
 	var doomed []*process
 	for done, i := range replaced {
@@ -102,7 +109,7 @@ func (c *cluster) killTakeover(current *tree, replaced ...int) {
 		} else { // an election may have begun the takeover, whose kill can leave no quorum
 			must(c.t, c.members[i].Kill())
 		}
-		c.startMember(i, current, failAt(failpoint.OperatorMigrated))
+		c.startMember(i, current, failAt(point))
 		doomed = append(doomed, c.members[i])
 	}
 
@@ -232,8 +239,8 @@ func (c *cluster) kill(current *tree) {
 	current.run(c.t, "txn", "abort", c.file, "--yes")
 }
 
-// awaitProgress waits until the instances with the version of the coordinator run subtasks and commit,
-// and all others are spares. It returns the coordinator.
+// awaitProgress waits until the instances with the plan version of the coordinator run subtasks and
+// commit, and all others are spares. It returns the coordinator.
 func (c *cluster) awaitProgress() (coordinator int) {
 	c.t.Helper()
 	c.kafka.Until("all instances active", func(ctx context.Context) (err error) {
@@ -266,7 +273,7 @@ func (c *cluster) active(ctx context.Context) (coordinator int, err error) {
 		works := slices.ContainsFunc(members, func(m admin.Member) bool {
 			return m.Instance == fmt.Sprint("weir-", i) && len(m.Subtasks) > 0
 		})
-		if works != (p.version == c.members[coordinator].version) {
+		if works != (p.version.plan == c.members[coordinator].version.plan) {
 			return 0, fmt.Errorf("weir-%d runs %s, and the members are %+v", i, filepath.Base(p.version.weir), members)
 		}
 	}

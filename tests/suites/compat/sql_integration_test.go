@@ -10,7 +10,6 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/admin"
-	"github.com/weirstream/weir/internal/testhook/failpoint"
 )
 
 // sqlStateKinds returns the kinds of state that a script must have.
@@ -45,6 +44,7 @@ func TestSQLJobsContinue(t *testing.T) {
 // sqlTest has what the runs of one script share.
 type sqlTest struct {
 	t                 *testing.T
+	release           *release
 	released, current *tree
 	script            string
 	// values replace the names of servers in the script.
@@ -55,7 +55,7 @@ type sqlTest struct {
 }
 
 func testSQL(t *testing.T, r *release, script string) {
-	s := &sqlTest{t: t, script: script, values: startServers(t, script), parts: newSQLInput().all()}
+	s := &sqlTest{t: t, release: r, script: script, values: startServers(t, script), parts: newSQLInput().all()}
 	if !slices.Contains(sinceFourth, r) {
 		s.values["SINCE_FOURTH"] = "--"
 	}
@@ -96,11 +96,14 @@ func (s *sqlTest) restart(what string, j *sqlJob) (early sqlPart) {
 	early = j.written()
 	must(s.t, p.Kill())
 
-	j.killAt(s.current, failpoint.OperatorMigrated)
+	j.killAt(s.current, s.release.midUpgrade())
 	atUpgrade := j.written()
 	p = j.process(s.current, s.parts[1:]...)
 	s.awaitResults("restart of "+what, j, nil)
 	p.stop()
+	if !s.release.isOutdated() {
+		return early
+	}
 
 	j.ignoreWritten()
 	p = j.start(s.released, j.listen, nil, j.rollbackFlags(s.current)...)

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/tests/history"
+	"github.com/weirstream/weir/topology"
 )
 
 // scratch is the directory for the binaries that all tests share.
@@ -45,6 +46,8 @@ type tree struct {
 	// replaced maps files of dir to the files that the Go tool reads in their place.
 	replaced   map[string]string
 	tags, weir string
+	// plan is the plan version. Only binaries with the same one share the subtasks of a job.
+	plan int
 }
 
 var currentTree = sync.OnceValues(func() (*tree, error) {
@@ -52,7 +55,7 @@ var currentTree = sync.OnceValues(func() (*tree, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &tree{dir: dir, tags: "failpoints"}
+	t := &tree{dir: dir, tags: "failpoints", plan: topology.PlanVersion}
 	return t, t.build("current")
 })
 
@@ -82,7 +85,7 @@ const addedPackage = "./compatprogram"
 // with returns a copy of the tree, without a binary, in which files of testdata form addedPackage.
 func (t *tree) with(test *testing.T, files ...string) *tree {
 	test.Helper()
-	extended := &tree{dir: t.dir, tags: t.tags, replaced: map[string]string{}}
+	extended := &tree{dir: t.dir, tags: t.tags, plan: t.plan, replaced: map[string]string{}}
 	maps.Copy(extended.replaced, t.replaced)
 	for _, file := range files {
 		source, err := filepath.Abs(filepath.Join("testdata", file))

@@ -14,7 +14,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/weirstream/weir/internal/testhook/failpoint"
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 
@@ -59,7 +58,7 @@ func testVerbs(t *testing.T, r *release) {
 	must(t, p.Kill())
 	service.down.Store(false)
 
-	j.killAt(current, failpoint.OperatorMigrated)
+	j.killAt(current, r.midUpgrade())
 	atUpgrade := j.read("results")
 
 	input.produce()
@@ -99,7 +98,7 @@ func testVerbs(t *testing.T, r *release) {
 	}
 	must(t, compare(t.Context()))
 
-	if r.hasSQL() {
+	if r.hasSQL() && r.isOutdated() {
 		back := r.newVerbJob(t, kafka, store, delivered, forkService)
 		back.awaitInput(back.start(released, back.listen, nil, "--from-savepoint", j.name+"/"+j.wayBack(current)))
 		kafka.Until("the results of the way back", func(context.Context) error {
