@@ -141,17 +141,43 @@ func (p *partition) reportFuture(offset int64, records int) {
 }
 
 // believeLast lets a partition believe its last records, once the wall clock has reached them. If it
-// had done so when they were read, the partition must also be quiet.
+// had done so when they were read, the partition must also be quiet. Until then, it moves towards them.
 func (p *partition) believeLast(wall time.Time) {
 	t := p.future.awaited
-	if t == 0 || t > wall.UnixMilli() || p.caughtUp.IsZero() {
-		return
-	}
-	if t <= p.wall && !p.isQuietFor(p.source.quietPeriod()) {
+	if t == 0 || p.caughtUp.IsZero() {
 		return
 	}
 
-	p.future.reach(t)
+	switch {
+	case t <= wall.UnixMilli() && (t > p.wall || p.isQuietFor(p.source.quietPeriod())):
+		p.future.reach(t)
+		p.advanceTo(t)
+	case p.source.timed() && p.cut == nil:
+		p.advanceTo(min(t, p.presentTime()))
+	}
+}
+
+// presentTime returns the event time that a punctual record would have now, or record.NoTime. A mirror may
+// be hours behind the wall clock, so a partition keeps its lag for the quiet period after its last record.
+func (p *partition) presentTime() int64 {
+	now := p.caughtUp
+	if p.idle { // producers may still hold the records of an outage
+		unseen := p.quiet.checked.Sub(p.quiet.horizon()) - p.quiet.idle
+		now = now.Add(-unseen)
+	}
+
+	silent := min(p.quiet.length, p.caughtUp.Sub(time.UnixMilli(p.wall)))
+	switch {
+	case silent >= p.source.quietPeriod():
+		return now.UnixMilli()
+	case p.future.last > 0:
+		return min(p.future.last+silent.Milliseconds(), now.UnixMilli())
+	}
+	return record.NoTime
+}
+
+// advanceTo advances the clock between two batches.
+func (p *partition) advanceTo(t int64) {
 	p.observe(t)
 	for i := range p.quiet.trails {
 		p.quiet.trails[i].read(p.offset, p.clock.Greatest)
