@@ -55,7 +55,7 @@ func (c *Catalog) Collect(ctx context.Context, r Retention, now time.Time) (Coll
 		return Collected{}, fmt.Errorf("listing the checkpoints of %s: %w", c.job, err)
 	}
 	k := &collection{
-		catalog: c, attempt: attempt, pins: c.pinsAmong(names, now),
+		catalog: c, attempt: attempt, pins: c.pinsAmong(names, now), saved: c.unwrittenAmong(names),
 		needed: map[string]bool{}, freed: c.yetToRemove(),
 		before: c.readBefore(), written: c.takeWritten(), read: filesByManifest{},
 	}
@@ -189,6 +189,7 @@ type collection struct {
 	catalog *Catalog
 	attempt record.Attempt
 	pins    pins            // the pins of the current readers
+	saved   []string        // the automatic savepoints that need their checkpoints
 	remove  []Ref           // manifests to remove, oldest first
 	needed  map[string]bool // files that a manifest which stays refers to
 	freed   map[string]bool // files that a removed manifest refers to
@@ -213,7 +214,7 @@ func (k *collection) choose(ctx context.Context, refs []Ref, r Retention) error 
 			k.done.Newer = ref.Run
 		}
 		old := !newer && ref.Checkpoint <= r.Committed && kept >= r.Keep && ref.Checkpoint != last &&
-			!k.pins.manifests[ref.Location] && ref.Location != r.Former
+			!k.isHeld(ref) && ref.Location != r.Former
 		if old {
 			k.remove = append(k.remove, ref)
 		}
@@ -237,6 +238,11 @@ func (k *collection) choose(ctx context.Context, refs []Ref, r Retention) error 
 	}
 	slices.Reverse(k.remove)
 	return nil
+}
+
+// isHeld reports whether a reader or an automatic savepoint needs a checkpoint.
+func (k *collection) isHeld(ref Ref) bool {
+	return k.pins.manifests[ref.Location] || len(k.saved) > 0 && slices.Contains(k.saved, AutomaticName(ref))
 }
 
 // filesOf returns the names of the files that a manifest refers to. It reads only a manifest that

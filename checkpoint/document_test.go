@@ -34,6 +34,9 @@ func goldenDocuments() map[string]document {
 	return map[string]document{
 		"upgrade-v1.json":  sampleUpgrade("before"),
 		"rollback-v1.json": sampleRollback(),
+		"automatic-v1.json": &Automatic{
+			Checkpoint: 42, Run: "000007.abc", Taken: documentTime, Revision: "0a1b2c3d4e5f", Files: 3, Bytes: 1200,
+		},
 		"replay-v1.json": &Replay{
 			42, []record.Position{{Source: "views", Topic: "page-views", Partition: 1, Offset: 900, LeaderEpoch: 2}},
 		},

@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/internal/testhook/planted"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/coordinator"
+	"github.com/weirstream/weir/sidecar/internal/state/backup"
 	"github.com/weirstream/weir/sidecar/internal/state/preload"
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 	"github.com/weirstream/weir/statestore"
@@ -35,6 +36,8 @@ type checkpoints struct {
 	done    sync.WaitGroup
 	cancel  context.CancelFunc
 	staying seldom.Log
+	// pruned is true once the collecting goroutine has deleted the old automatic savepoints.
+	pruned bool
 	// size is that of the state files in the last manifest.
 	size atomic.Int64
 	// replaced is set if another instance has started the job, which stops this one. A job without
@@ -173,6 +176,7 @@ func (c *checkpoints) collectUpTo(ctx context.Context, n record.CheckpointID) {
 		w.Committed(n)
 	}
 	c.attempt.deleteClaimed(ctx)
+	c.pruneAutomatic(ctx)
 	s, now := c.attempt.settings, time.Now()
 	found, err := c.attempt.catalog.Collect(ctx, checkpoint.Retention{
 		Keep: s.Checkpoint.Keep, Committed: n, Run: c.attempt.Run, Former: c.attempt.Repair.Former().Name,
@@ -187,6 +191,19 @@ func (c *checkpoints) collectUpTo(ctx context.Context, n record.CheckpointID) {
 		c.replaced.Store(&AnotherInstanceError{
 			Job: s.Job, Evidence: "it has stored newer checkpoints, as run " + found.Newer, Fenced: true, Stays: true,
 		})
+	}
+}
+
+// pruneAutomatic succeeds once in an attempt, because only the start of one adds such a savepoint.
+func (c *checkpoints) pruneAutomatic(ctx context.Context) {
+	if c.pruned {
+		return
+	}
+	a := c.attempt
+	err := backup.PruneAutomatic(ctx, a.catalog, a.Base.Savepoint, a.settings.Logger)
+	c.pruned = err == nil
+	if ctx.Err() == nil {
+		a.cleanup.Note("old automatic savepoints", err)
 	}
 }
 

@@ -2,10 +2,13 @@ package sidecar
 
 import (
 	"context"
+	"fmt"
+	"strings"
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/sidecar/internal/state/ops"
+	"github.com/weirstream/weir/sidecar/internal/state/restore"
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 	"github.com/weirstream/weir/sidecar/view"
 	"github.com/weirstream/weir/topology"
@@ -47,6 +50,12 @@ func CreateSavepoint(ctx context.Context, s Settings, name string, p Progress) (
 // SavepointName returns the default name of a savepoint.
 func SavepointName(now time.Time) string { return ops.SavepointName(now) }
 
+// OpenSavepoint is FindSavepoint, but first writes the files of an automatic savepoint that
+// has none yet.
+func OpenSavepoint(ctx context.Context, s Settings, c *checkpoint.Catalog, name string) (*checkpoint.Saved, error) {
+	return ops.OpenSavepoint(ctx, s, c, name)
+}
+
 // FindSavepoint reads a savepoint by its name, by JOB/NAME, or by the path of its directory, which
 // begins with a slash or a dot.
 func FindSavepoint(ctx context.Context, catalog *checkpoint.Catalog, name string) (*checkpoint.Saved, error) {
@@ -75,7 +84,13 @@ func DumpState(ctx context.Context, s Settings, v *view.View, operators []string
 // Compare compares the pipeline with stored state. against is "checkpoint", which needs Kafka, or
 // "savepoint:NAME".
 func Compare(ctx context.Context, s Settings, catalog *checkpoint.Catalog, against string) (*Comparison, error) {
-	return ops.Compare(ctx, s, catalog, against)
+	if name, ok := strings.CutPrefix(against, "savepoint:"); ok && name != "" {
+		return ops.CompareSavepoint(ctx, s, catalog, name)
+	}
+	if against != "checkpoint" {
+		return nil, fmt.Errorf("%q: %w", against, ErrAgainst)
+	}
+	return restore.CompareStart(ctx, s, catalog)
 }
 
 // ComparePipelines is Compare with the checkpoint that a job of before would have. name is the file of

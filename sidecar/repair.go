@@ -34,7 +34,7 @@ func (a *attempt) watchRepair(ctx context.Context) error {
 
 		r := a.tracker.Progress()
 		orders.HandsOver = a.handsOver
-		if orders.EndsAttempt(r) || a.handsOver && r == nil {
+		if orders.EndsAttempt(r) || a.handsOver && r == nil || a.owesRollback(ctx) {
 			a.status.NoteDrain(a.Number, "a repair begins or ends a phase")
 			a.drain()
 			return nil
@@ -49,6 +49,14 @@ func (a *attempt) watchRepair(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// owesRollback reports whether a rollback is requested for the running release. No roll then
+// begins another attempt, as after a rebuild with an unchanged pipeline.
+func (a *attempt) owesRollback(ctx context.Context) bool {
+	r, _ := a.catalog.Rollback(ctx) // the status shows a damaged request
+	return r != nil && r.For.Matches(a.WrittenBefore.Revision, a.settings.Version) &&
+		r.Pending(&checkpoint.Manifest{Savepoint: a.Base.Savepoint}, time.Now())
 }
 
 // handOver returns an error if the next attempt belongs to another revision. If a rebuild needs a pause

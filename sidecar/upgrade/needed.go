@@ -22,7 +22,7 @@ func (e *WayBackError) Option() string { return "--force" }
 func CheckDelete(
 	ctx context.Context, catalog *checkpoint.Catalog, name string, last func() (*checkpoint.Manifest, error),
 ) error {
-	if !strings.HasPrefix(name, savepointPrefix) {
+	if !strings.HasPrefix(name, savepointPrefix) && !checkpoint.IsAutomatic(name) {
 		return nil
 	}
 	r, err := catalog.Rollback(ctx)
@@ -35,6 +35,9 @@ func CheckDelete(
 				"or withdraw it with weir rollback --cancel",
 				r.Expires.Format(time.RFC3339))}
 		}
+	}
+	if checkpoint.IsAutomatic(name) {
+		return checkDeleteAutomatic(ctx, catalog, name)
 	}
 	switch u, err := catalog.FindUpgrade(ctx, func(*checkpoint.Upgrade) bool { return true }); {
 	case errors.Is(err, checkpoint.ErrUnreadable):
@@ -50,4 +53,14 @@ func CheckDelete(
 		}
 	}
 	return nil
+}
+
+// checkDeleteAutomatic returns a *WayBackError for the newest automatic savepoint.
+func checkDeleteAutomatic(ctx context.Context, catalog *checkpoint.Catalog, name string) error {
+	names, err := catalog.AutomaticNames(ctx)
+	if len(names) > 0 && names[0] == name {
+		return &WayBackError{RefusedError{"it is the way back from the newest edit or rebuild; " +
+			"weir rollback cannot undo that change without it"}}
+	}
+	return err
 }

@@ -15,7 +15,6 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/revision"
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
 	"github.com/weirstream/weir/sidecar/internal/state/restore"
-	"github.com/weirstream/weir/sidecar/internal/state/stored"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -167,7 +166,7 @@ func (r *Rebuild) startFrom(ctx context.Context, name string, last *checkpoint.M
 	if strings.Contains(name, "/") {
 		return &RefusedError{"--from takes the name of a savepoint in the job's own store; see weir savepoint list"}
 	}
-	saved, err := stored.FindSavepoint(ctx, j.Catalog, name)
+	saved, err := j.openSavepoint(ctx, name)
 	if err != nil {
 		return err
 	}
@@ -211,13 +210,7 @@ func (r *Rebuild) Request(ctx context.Context, lifetime time.Duration) error {
 	if err := r.handOverHeadStart(ctx); err != nil {
 		return err
 	}
-	if _, err := r.job.withdraw(ctx); err != nil {
-		return err
-	}
-	if err := r.job.Catalog.RequestRebuild(ctx, r.request); err != nil {
-		return err
-	}
-	return r.job.allow(ctx, r.Revision)
+	return r.job.replaceRequest(ctx, r.request)
 }
 
 // AwaitPause returns when the instances may get the new pipeline.
@@ -303,7 +296,7 @@ func (j *Job) CancelRebuild(ctx context.Context) (*RebuildCancellation, error) {
 	}
 	if last.Repair.In(checkpoint.Correcting) {
 		return nil, &RefusedError{"it is too late to cancel, because the job is correcting its outputs; " +
-			"to return, run weir rebuild with the former pipeline afterwards"}
+			"to return, run weir rollback with the former pipeline afterwards"}
 	}
 	return &RebuildCancellation{
 		Job: j.Settings.Job, Withdrawn: withdrawn || released,

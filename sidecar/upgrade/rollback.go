@@ -10,7 +10,6 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/report/scriptnames"
-	"github.com/weirstream/weir/sidecar/internal/instance/revision"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/state/ops"
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
@@ -34,7 +33,7 @@ const (
 	Complete Stage = "complete"
 )
 
-// Rollback is the return to the savepoint of an upgrade.
+// Rollback is the return to the savepoint from before an upgrade, an edit or a rebuild.
 type Rollback struct {
 	Job       string             `json:"job"`
 	Stage     Stage              `json:"stage"`
@@ -75,15 +74,15 @@ type Rollback struct {
 	last    *checkpoint.Manifest
 }
 
-// PlanRollback finds the newest upgrade from the pipeline in the settings, and what a return to its
+// PlanRollback finds the newest change from the pipeline in the settings, and what a return to its
 // savepoint writes twice. It verifies that savepoint. If savepoint is not empty, it selects the
-// upgrade. The job need not run.
+// change. The job need not run.
 func (j *Job) PlanRollback(ctx context.Context, savepoint string) (r *Rollback, err error) {
 	r = &Rollback{Job: j.Settings.Job, Stage: Planned, Calls: callsOf(j.Settings.Graph), job: j}
-	if r.upgrade, err = j.upgradeToUndo(ctx, savepoint); err != nil {
+	if r.upgrade, err = j.changeToUndo(ctx, savepoint); err != nil {
 		return nil, err
 	}
-	if r.saved, err = stored.ExactSavepoint(ctx, j.Catalog, r.upgrade.Savepoint, r.upgrade.Digest); err != nil {
+	if r.saved, err = j.savepointBefore(ctx, r.upgrade); err != nil {
 		return nil, err
 	}
 	r.To, r.Savepoint, r.InFlight = r.upgrade.From, savepointOf(r.saved), countInFlight(r.saved.InFlight)
@@ -107,51 +106,6 @@ func (j *Job) PlanRollback(ctx context.Context, savepoint string) (r *Rollback, 
 		return nil, err
 	}
 	return r, r.preview(ctx)
-}
-
-// upgradeToUndo returns the newest upgrade from the pipeline in the settings. This binary cannot
-// compute the revisions of earlier plan versions, so an upgrade from one matches any pipeline if it is
-// the newest or is named.
-func (j *Job) upgradeToUndo(ctx context.Context, savepoint string) (*checkpoint.Upgrade, error) {
-	own, err := revision.Of(&j.Settings)
-	if err != nil {
-		return nil, err
-	}
-	var newest *checkpoint.Upgrade
-	u, err := j.findUpgrade(ctx, func(u *checkpoint.Upgrade) bool {
-		if savepoint != "" && u.Savepoint != savepoint {
-			return false
-		}
-		if newest == nil {
-			newest = u
-		}
-		return u.From.Revision == own || u == newest && j.isFromEarlierVersion(ctx, u)
-	})
-	switch {
-	case err != nil || u != nil:
-		return u, err
-	case newest != nil:
-		return nil, &RefusedError{fmt.Sprintf("the file has revision %s, but savepoint %s is from %s: "+
-			"name the file that the job ran before that upgrade",
-			own, newest.Savepoint, newest.From)}
-	case savepoint != "":
-		return nil, &RefusedError{
-			fmt.Sprintf("weir upgrade has not taken savepoint %s; weir run --from-savepoint restores any savepoint", savepoint),
-		}
-	}
-	return nil, &RefusedError{
-		fmt.Sprintf("job %s has no recorded upgrade; weir rebuild corrects its results without one, "+
-			"and weir run --from-savepoint restores any savepoint", j.Settings.Job),
-	}
-}
-
-// isFromEarlierVersion reports whether u replaced a binary with an earlier plan version.
-func (j *Job) isFromEarlierVersion(ctx context.Context, u *checkpoint.Upgrade) bool {
-	if u.From.Revision == "" {
-		return true
-	}
-	saved, err := stored.ExactSavepoint(ctx, j.Catalog, u.Savepoint, u.Digest)
-	return err == nil && stored.IsOutdated(stored.Savepoint{Saved: saved})
 }
 
 var errConverted = errors.New("the earlier release of Weir cannot read the checkpoints of this one")
@@ -307,6 +261,7 @@ func (r *Rollback) Request(ctx context.Context, lifetime time.Duration) error {
 	if err := r.job.Catalog.RemoveRollback(ctx); err != nil {
 		return err
 	}
+	r.countInstances(ctx)
 	now := time.Now().UTC().Truncate(time.Second)
 	request := &checkpoint.Rollback{
 		Created: now, Expires: now.Add(lifetime), For: r.To, Savepoint: r.saved.Name, Digest: r.saved.Digest,
@@ -317,6 +272,21 @@ func (r *Rollback) Request(ctx context.Context, lifetime time.Duration) error {
 	}
 	r.Stage, r.Expires = Requested, request.Expires
 	return r.job.readmit(ctx, r.To.Revision)
+}
+
+// countInstances takes the number of instances from the job if no upgrade has recorded it.
+func (r *Rollback) countInstances(ctx context.Context) {
+	if r.upgrade.Instances > 0 {
+		return
+	}
+	if s, _ := r.job.status(ctx); s != nil {
+		r.upgrade.Instances = len(members(s))
+	}
+}
+
+// Unchanged reports whether the job has the pipeline already, and so rolls back without a restart.
+func (r *Rollback) Unchanged() bool {
+	return r.To.Version == "" && r.last.Written != nil && r.last.Written.Revision == r.To.Revision
 }
 
 // Await returns when the job has committed a checkpoint that comes from the savepoint, and every
@@ -340,6 +310,9 @@ func (r *Rollback) unrestored(ctx context.Context) (string, error) {
 	case Planned:
 		return "", errors.New("the job has not restored the savepoint, and the request has expired or was withdrawn")
 	case Requested:
+		if r.Unchanged() {
+			return "waiting for the job to restore the savepoint", nil
+		}
 		return fmt.Sprintf("the job started with %s before the request; restart one instance to restore the savepoint",
 			r.To), nil
 	}

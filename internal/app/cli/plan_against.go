@@ -108,6 +108,10 @@ func shownNames(cmd *cobra.Command, c *sidecar.Comparison) *scriptnames.Names {
 }
 
 func writeComparison(w io.Writer, c *sidecar.Comparison, names *scriptnames.Names) error {
+	if c.Rebuild != "" {
+		_, err := fmt.Fprintf(w, "A rebuild is requested for this pipeline, so it need not fit %s.\n", c.Against)
+		return err
+	}
 	if _, err := fmt.Fprintf(w, "Going on from %s:\n\n", c.Against); err != nil {
 		return err
 	}

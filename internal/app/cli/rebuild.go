@@ -21,6 +21,8 @@ type rebuildCommand struct {
 	rollCommand
 	options     upgrade.RebuildOptions
 	yes, cancel bool
+	// requestOnly leaves the roll to the caller.
+	requestOnly bool
 	// running is nil unless the pipeline was loaded again by compile.
 	running *config.Config
 }
@@ -36,7 +38,8 @@ state. The job then takes that state over, and writes the rows of each upsert to
 has appended stay, and are not repeated. --dry-run counts those rows, and shows examples.
 
 After the replay, the command stores a request in the checkpoint store. It then runs COMMAND, or asks you to roll
-FILE out, and shows the progress. After an interruption, run the same command again.`,
+FILE out, and shows the progress. After an interruption, run the same command again.
+The job keeps a savepoint of its former state, to which weir rollback returns.`,
 		Example: `  weir rebuild new.sql --dry-run
   weir rebuild new.sql --address orders:8470 --yes -- kubectl apply -f orders.yaml
   weir rebuild new.sql --from monday
@@ -48,10 +51,14 @@ FILE out, and shows the progress. After an interruption, run the same command ag
 	f.BoolVar(&c.options.InJob, "in-job", false, "let the job replay the history, which stops its results meanwhile")
 	f.BoolVar(&c.yes, "yes", false, "do not ask for confirmation")
 	f.BoolVar(&c.cancel, "cancel", false, "withdraw the rebuild, unless its corrections have begun")
+	f.BoolVar(&c.requestOnly, "request-only", false, "exit when the roll may start, as a hook of a deployment must")
 	return c.bind(cmd, c.run)
 }
 
 func (c *rebuildCommand) run(ctx context.Context) (any, error) {
+	if err := c.checkRequestOnly(); err != nil {
+		return nil, err
+	}
 	if c.cancel {
 		return c.withdraw(ctx)
 	}
@@ -73,9 +80,11 @@ func (c *rebuildCommand) run(ctx context.Context) (any, error) {
 		return r, err
 	}
 
+	if c.requestOnly {
+		return r, c.leaveRoll(ctx, r)
+	}
 	if err := c.follow(ctx, r); err != nil {
-		return r, fmt.Errorf("%w; the job may write no results meanwhile: the same command resumes the rebuild, "+
-			"and --cancel withdraws it", err)
+		return r, c.unfinished(ctx, r, err)
 	}
 	fmt.Fprintf(c.text, "Job %s is rebuilt, and runs revision %s.\n", r.Job, r.Revision)
 	return r, render.Corrected(c.text, r.Corrected)
@@ -153,16 +162,13 @@ func (c *rebuildCommand) request(ctx context.Context, r *upgrade.Rebuild) error 
 // follow waits for each phase. The replay has no timeout, because its time depends on the history.
 func (c *rebuildCommand) follow(ctx context.Context, r *upgrade.Rebuild) error {
 	r.KeepAhead()
-	pausing, cancel := context.WithTimeoutCause(ctx, c.timeout,
-		fmt.Errorf("the job has not paused after --timeout %v", c.timeout))
-	defer cancel()
-	if err := r.AwaitPause(pausing, c.showProgress); err != nil {
+	if err := c.awaitPause(ctx, r); err != nil {
 		return err
 	}
 
 	prompt := rollPrompt("new")
 	if r.Unchanged {
-		prompt = "The job has this pipeline already, and needs no restart.\n"
+		prompt = noRollPrompt
 	}
 	if err := c.watch(ctx, prompt, r.AwaitRoll); err != nil {
 		return err

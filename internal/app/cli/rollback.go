@@ -26,11 +26,11 @@ func newRollback() *cobra.Command {
 	var c rollbackCommand
 	cmd := &cobra.Command{
 		Use:   "rollback FILE [-- COMMAND...]",
-		Short: "Return to the savepoint of an upgrade; appended results since then are written twice",
-		Long: `Returns a job to the savepoint that weir upgrade took. FILE is the pipeline from before that upgrade. The command shows
-what will be written twice, asks for confirmation, and stores a request in the checkpoint store. It then runs COMMAND, or asks
-you to roll FILE out, and waits. The first coordinator with FILE restores the savepoint. It then writes
-the rows of each upsert topic that differ from the result of FILE.
+		Short: "Undo an upgrade, an edit or a rebuild; appended results since then are written twice",
+		Long: `Returns a job to the savepoint from before an upgrade, an edit or a rebuild. FILE is the pipeline from
+before that change. The command shows what will be written twice, asks for confirmation, and stores a request in
+the checkpoint store. It then runs COMMAND, or asks you to roll FILE out, and waits. The first coordinator with FILE
+restores the savepoint. It then writes the rows of each upsert topic that differ from the result of FILE.
 
 A request takes effect once. It expires after an hour, or after --timeout if that is longer. After an interruption, run the
 same command again.`,
@@ -39,7 +39,7 @@ same command again.`,
   weir rollback old.yaml --cancel`,
 	}
 	f := cmd.Flags()
-	f.StringVar(&c.savepoint, "savepoint", "", "savepoint of an earlier upgrade from FILE (default the newest)")
+	f.StringVar(&c.savepoint, "savepoint", "", "savepoint of an earlier change from FILE (default the newest)")
 	f.BoolVar(&c.yes, "yes", false, "do not ask for confirmation")
 	f.BoolVar(&c.cancel, "cancel", false, "withdraw the job's rollback request")
 	return c.bind(cmd, c.run)
@@ -87,6 +87,9 @@ func (c *rollbackCommand) carryOut(ctx context.Context, r *upgrade.Rollback) err
 		}
 	}
 	prompt := rollPrompt("old")
+	if r.Unchanged() {
+		prompt = noRollPrompt
+	}
 	if r.Stage == upgrade.Restored {
 		prompt = "Checking that every instance has the old release.\n"
 	}

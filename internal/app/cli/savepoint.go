@@ -157,7 +157,10 @@ func newSavepointList() *cobra.Command {
 		if err != nil {
 			return err
 		}
-		list := make([]savepointLine, 0, len(names))
+		list, err := s.automaticLines(ctx, names)
+		if err != nil {
+			return err
+		}
 		for _, name := range names {
 			saved, err := s.catalog.Savepoint(ctx, name)
 			switch {
@@ -193,7 +196,7 @@ the path of a directory that it was copied to. The exit status is 1 if something
 		if len(s.names) != 1 {
 			return usageError{errors.New("which savepoint? weir savepoint list shows them")}
 		}
-		saved, err := sidecar.FindSavepoint(ctx, s.catalog, s.names[0])
+		saved, err := s.open(ctx, s.names[0])
 		if err != nil {
 			return err
 		}
@@ -219,11 +222,11 @@ func newSavepointDelete() *cobra.Command {
 		Use:   "delete FILE NAME...",
 		Short: "Delete savepoints",
 		Long: `Deletes savepoints. The exit status is 3 for the savepoint of a pending rollback, and without --force for that of the
-newest upgrade.`,
+newest upgrade, edit or rebuild.`,
 		Example: "  weir savepoint delete pipeline.yaml before-the-change",
 		Args:    arguments(cobra.MinimumNArgs(1)),
 	}
-	cmd.Flags().BoolVar(&s.force, "force", false, "also delete the savepoint of the newest upgrade")
+	cmd.Flags().BoolVar(&s.force, "force", false, "also delete the savepoint of the newest upgrade, edit or rebuild")
 	return s.bind(cmd, func(ctx context.Context) error {
 		if len(s.names) == 0 {
 			return usageError{errors.New("which savepoints? weir savepoint list shows them")}
@@ -248,6 +251,13 @@ newest upgrade.`,
 }
 
 func (s *savepointCommand) remove(ctx context.Context, name string) error {
+	switch found, err := s.removeAutomatic(ctx, name); {
+	case err != nil:
+		return fmt.Errorf("savepoint %s: %w", name, err)
+	case found:
+		return nil
+	}
+
 	saved, err := sidecar.FindSavepoint(ctx, s.catalog, name)
 	switch unusable := (*sidecar.SavepointError)(nil); {
 	case err == nil:

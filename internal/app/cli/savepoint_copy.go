@@ -51,7 +51,7 @@ func (s *savepointCommand) copyToStore(ctx context.Context) error {
 func (s *savepointCommand) copySavepoint(
 	ctx context.Context, name, store string, to sidecar.Settings,
 ) (*checkpoint.Saved, error) {
-	saved, err := sidecar.FindSavepoint(ctx, s.catalog, name)
+	saved, err := s.open(ctx, name)
 	if err != nil {
 		return nil, err
 	}

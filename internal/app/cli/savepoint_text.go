@@ -39,7 +39,18 @@ func (l savepointLine) kind() string {
 	if l.Scheduled {
 		return "scheduled"
 	}
+	if checkpoint.IsAutomatic(l.Name) {
+		return "automatic"
+	}
 	return "manual"
+}
+
+// entries is "-" for an automatic savepoint whose files are not written yet.
+func (l savepointLine) entries() string {
+	if l.Folder == "" {
+		return "-"
+	}
+	return humanize.Comma(l.Entries)
 }
 
 func lineOf(s *checkpoint.Saved) savepointLine {
@@ -78,8 +89,7 @@ func writeSavepoints(w io.Writer, list []savepointLine) error {
 			continue
 		}
 		rows = append(rows, []string{l.Name, fmt.Sprint(l.Checkpoint), l.Taken.Local().Format(time.DateTime),
-			humanize.Comma(l.Entries),
-			fmt.Sprint(l.Files), render.Size(l.Bytes), l.Weir, l.kind()})
+			l.entries(), fmt.Sprint(l.Files), render.Size(l.Bytes), l.Weir, l.kind()})
 	}
 	if err := render.Table(w, rows); err != nil {
 		return err

@@ -25,6 +25,8 @@ type rollCommand struct {
 	job  upgrade.Job
 	// roll is the user's command that starts the roll, or empty.
 	roll []string
+	// rollFailed is true once that command has failed.
+	rollFailed bool
 	// text receives the output for people. It is standard error if standard output is JSON.
 	text io.Writer
 	// dryRunOnlyReads keeps a dry run from writing the records with which a store in Kafka synchronizes.
@@ -150,6 +152,8 @@ func rollPrompt(release string) string {
 		" release, one at a time.\n"
 }
 
+const noRollPrompt = "The job has this pipeline already, and needs no restart.\n"
+
 // rollGrace is the time that the user's command has to exit after SIGTERM.
 const rollGrace = 30 * time.Second
 
@@ -163,6 +167,7 @@ func (r *rollCommand) watch(
 	if len(r.roll) == 0 {
 		fmt.Fprint(r.text, prompt)
 	} else if err := r.startRoll(ctx); err != nil {
+		r.rollFailed = true
 		return err
 	}
 	return await(ctx, r.showProgress)

@@ -22,10 +22,15 @@ export function showSavepoints(s) {
 function showList(savepoints) {
   const rows = savepoints.slice(0, maxRows).map((p) => p.damaged
     ? [p.name, html("span", { class: "badge error" }, "damaged"), p.damaged]
-    : [p.name, p.created && dateTime(p.created), p.scheduled ? "scheduled" : "manual", String(p.checkpoint), bytes(p.bytes)]);
+    : [p.name, p.created && dateTime(p.created), kind(p), String(p.checkpoint), bytes(p.bytes)]);
   show("savepoint-table",
     rows.length > 0
       ? table(["Name|wraps", "Created", "Kind|wraps", "Checkpoint|number", "Size|number"], rows)
       : note("No savepoints. Take one with weir savepoint create, or schedule them with savepoints.every."),
     savepoints.length > maxRows && note(`These are the newest ${maxRows}; weir savepoint list shows all.`));
+}
+
+function kind(savepoint) {
+  if (savepoint.scheduled) return "scheduled";
+  return /^before-change-\d{10,}-[0-9a-f]{6}$/.test(savepoint.name) ? "automatic" : "manual";
 }

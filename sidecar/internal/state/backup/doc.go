@@ -1,4 +1,4 @@
-// Package backup creates savepoints on a schedule, and deletes old ones.
+// Package backup creates savepoints on a schedule, and deletes old scheduled and automatic ones.
 //
 // One goroutine on the coordinator runs rounds. A round removes unfinished savepoints, creates one
 // if it is due, and applies the retention. It copies the last committed checkpoint from the store, as

@@ -16,7 +16,10 @@ func List(ctx context.Context, catalog *checkpoint.Catalog) ([]admin.Savepoint, 
 	if err != nil {
 		return nil, err
 	}
-	var list []admin.Savepoint
+	list, err := listAutomatic(ctx, catalog, names)
+	if err != nil {
+		return nil, err
+	}
 	for _, name := range names {
 		entry := admin.Savepoint{Name: name, Scheduled: checkpoint.IsScheduled(name)}
 		switch saved, err := catalog.Savepoint(ctx, name); {
@@ -36,4 +39,23 @@ func List(ctx context.Context, catalog *checkpoint.Catalog) ([]admin.Savepoint, 
 		return cmp.Compare(b.Created.UnixMilli(), a.Created.UnixMilli())
 	})
 	return list, nil
+}
+
+// listAutomatic returns the automatic savepoints that are not among written.
+func listAutomatic(ctx context.Context, c *checkpoint.Catalog, written []string) (list []admin.Savepoint, _ error) {
+	names, err := c.AutomaticNames(ctx)
+	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(written, name) })
+	for _, name := range names {
+		switch kept, err := c.Automatic(ctx, name); {
+		case errors.Is(err, checkpoint.ErrUnreadable):
+			list = append(list, admin.Savepoint{Name: name, Damaged: err.Error()})
+		case err != nil:
+			return nil, err
+		case kept != nil:
+			list = append(list, admin.Savepoint{
+				Name: name, Checkpoint: int64(kept.Checkpoint), Created: kept.Taken, Bytes: kept.Bytes,
+			})
+		}
+	}
+	return list, err
 }

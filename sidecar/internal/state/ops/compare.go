@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/report/scriptnames"
@@ -26,6 +25,8 @@ type Comparison struct {
 	Changes []topology.Change `json:"changes"`
 	// Conversion announces that the state is that of an earlier plan version. It is empty otherwise.
 	Conversion string `json:"conversion,omitempty"`
+	// Rebuild is the ID of the rebuild that is requested for the pipeline. Changes is then empty.
+	Rebuild string `json:"rebuild,omitempty"`
 	// Assumptions lists what a comparison with a pipeline file takes for granted.
 	Assumptions []string `json:"assumptions,omitempty"`
 	// Refusals are the errors that would prevent a start.
@@ -37,37 +38,26 @@ type Comparison struct {
 // ErrAgainst means that the target of a comparison is invalid.
 var ErrAgainst = errors.New("expected checkpoint (the last committed one) or savepoint:NAME")
 
-// Compare compares the pipeline with what against names: checkpoint, or savepoint:NAME. A savepoint
-// needs the brokers only to read input again. If a rollback to this pipeline is requested, its
-// savepoint takes the place of the checkpoint, as it does at a start.
-func Compare(
-	ctx context.Context, s settings.Settings, catalog *checkpoint.Catalog, against string,
+// CompareSavepoint compares the pipeline with a savepoint. It needs the brokers only to
+// read input again.
+func CompareSavepoint(
+	ctx context.Context, s settings.Settings, catalog *checkpoint.Catalog, name string,
 ) (*Comparison, error) {
-	if name, ok := strings.CutPrefix(against, "savepoint:"); ok && name != "" {
-		saved, err := stored.FindSavepoint(ctx, catalog, name)
-		if err != nil {
-			return nil, err
-		}
-		c, err := compareSavepoint(ctx, &s, stored.Savepoint{Saved: saved}, saved.Cursors)
-		if err != nil {
-			return nil, err
-		}
-		return c, c.compareStarts(ctx, &s, catalog, saved.Positions)
-	}
-	if against != "checkpoint" {
-		return nil, fmt.Errorf("%q: %w", against, ErrAgainst)
-	}
-	last, err := LastCommitted(ctx, s, catalog)
+	saved, err := OpenSavepoint(ctx, s, catalog, name)
 	if err != nil {
 		return nil, err
 	}
-	saved, err := stored.RollbackSavepoint(ctx, &s, catalog, last)
+	c, err := compareSavepoint(ctx, &s, stored.Savepoint{Saved: saved}, saved.Cursors)
 	if err != nil {
 		return nil, err
 	}
-	if saved != nil {
-		return CompareRollback(ctx, &s, saved, last)
-	}
+	return c, c.compareStarts(ctx, &s, catalog, saved.Positions)
+}
+
+// CompareLast is CompareUpgrade, and also checks the in-flight records.
+func CompareLast(
+	ctx context.Context, s settings.Settings, catalog *checkpoint.Catalog, last *checkpoint.Manifest,
+) (*Comparison, error) {
 	from := stored.Checkpoint{Manifest: last}
 	s = *stored.Continuing(&s, from)
 	c, list, err := compareUpgrade(ctx, &s, catalog, from)

@@ -11,7 +11,6 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/instance/statedir"
 	"github.com/weirstream/weir/sidecar/internal/instance/storeio"
-	"github.com/weirstream/weir/sidecar/internal/state/stored"
 	"github.com/weirstream/weir/sidecar/view"
 )
 
@@ -30,7 +29,7 @@ func LookInto(
 	use func(context.Context, *view.View) error,
 ) error {
 	if of.Savepoint != "" {
-		saved, err := stored.FindSavepoint(ctx, catalog, of.Savepoint)
+		saved, err := OpenSavepoint(ctx, s, catalog, of.Savepoint)
 		if err != nil {
 			return err
 		}

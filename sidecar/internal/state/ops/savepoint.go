@@ -23,9 +23,9 @@ var ErrInFlight = errors.New(
 	"the checkpoint has in-flight records, and the running version of Weir could not restore a savepoint with them: " +
 		"try again when the job has caught up, and with call when its service is answering")
 
-// ErrReservedName means that the name of a savepoint has the form of a scheduled one.
-var ErrReservedName = errors.New("names of this form are reserved for scheduled savepoints, " +
-	"which are deleted automatically; choose another name")
+// ErrReservedName means that the name of a savepoint has the form of a scheduled or automatic one.
+var ErrReservedName = errors.New("names of this form are reserved for scheduled and automatic savepoints, " +
+	"which the job deletes; choose another name")
 
 // savepointTries bounds how often a savepoint begins again with a newer checkpoint.
 const savepointTries = 10
@@ -46,7 +46,7 @@ func CreateAlignedSavepoint(
 }
 
 func createSavepoint(ctx context.Context, s settings.Settings, name string, export Export) (*checkpoint.Saved, error) {
-	if checkpoint.IsScheduled(name) {
+	if checkpoint.IsScheduled(name) || checkpoint.IsAutomatic(name) {
 		return nil, fmt.Errorf("savepoint %s: %w", name, ErrReservedName)
 	}
 	catalog, err := storeio.Open(ctx, &s)

@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/statedir"
+	"github.com/weirstream/weir/sidecar/internal/state/ops"
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/txsink"
@@ -48,6 +49,7 @@ func (a *attempt) obeyRequests(ctx context.Context, m *checkpoint.Manifest, mani
 	if m == nil {
 		return false, nil
 	}
+	a.beforeReplay = m.Repair.Former()
 	if a.repair.last, err = a.readOrders(ctx, m); err != nil {
 		return false, err
 	}
@@ -61,7 +63,7 @@ func (a *attempt) obeyRequests(ctx context.Context, m *checkpoint.Manifest, mani
 // savepointOrCheckpoint restores the savepoint that the settings name, unless that was done before.
 func (a *attempt) savepointOrCheckpoint(ctx context.Context, m *checkpoint.Manifest, manifest record.Blob) error {
 	r := a.Settings.Restore
-	saved, err := stored.FindSavepoint(ctx, a.Catalog, r.Savepoint)
+	saved, err := ops.OpenSavepoint(ctx, *a.Settings, a.Catalog, r.Savepoint)
 	if m != nil && m.Savepoint != nil && (r.Replay != m.Checkpoint || r.Replay == m.Savepoint.Replayed) {
 		claimed := err != nil && errors.Is(err, checkpoint.ErrNotFound) && m.Savepoint.Name == r.Savepoint
 		again := r.Replay != 0 && r.Replay != m.Savepoint.Replayed // a new replay, not a restart after one
@@ -103,7 +105,7 @@ func (a *attempt) replaceLostCheckpoint(ctx context.Context, last *txsink.Witnes
 	if r.Savepoint == "" || a.Settings.Until != "" || !errors.As(err, &lost) { // the lost checkpoint may be a live job's
 		return err
 	}
-	saved, missing := stored.FindSavepoint(ctx, a.Catalog, r.Savepoint)
+	saved, missing := ops.OpenSavepoint(ctx, *a.Settings, a.Catalog, r.Savepoint)
 	if missing != nil {
 		return fmt.Errorf("%w; %w", err, missing)
 	}

@@ -254,14 +254,19 @@ func (a *attempt) newest(
 	if err != nil {
 		return nil, record.Blob{}, err
 	}
+	damaged := false
 	for _, r := range refs {
 		if r.Checkpoint <= than {
 			break
+		}
+		if damaged && a.isAutomatic(ctx, r) { // it may be months old
+			continue
 		}
 		m, err := a.Catalog.Read(ctx, r.Location, "")
 		var corrupt *checkpoint.CorruptError
 		if errors.As(err, &corrupt) {
 			a.Settings.Logger.Warn("a checkpoint is damaged; trying the previous one", "location", r.Location, "error", err)
+			damaged = true
 			continue
 		}
 		if err != nil {

@@ -145,6 +145,8 @@ type attempt struct {
 	// entries are those of the checkpoint or savepoint that the attempt restores.
 	entries stored.Entries
 	repair  repairing
+	// beforeReplay is the manifest from before the rebuild that the last checkpoint replays, or zero.
+	beforeReplay record.Blob
 	// point is the result so far, without its Layout.
 	point Point
 }
@@ -219,6 +221,9 @@ func (r *Resolver) Resolve(ctx context.Context, l Layout, txns *txsink.Transacti
 	}
 	if err == nil {
 		err = a.noteDestinations(ctx)
+	}
+	if err == nil {
+		err = a.keepBeforeChange(ctx)
 	}
 	if err == nil {
 		a.noteStarts(ctx)

@@ -1,6 +1,7 @@
 package restore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/report/jobstatus"
+	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/revision"
 	"github.com/weirstream/weir/sidecar/internal/state/ops"
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
@@ -33,6 +35,11 @@ func (a *attempt) keepWayBack(ctx context.Context, c stored.Checkpoint) error {
 		a.Settings.Logger.Warn("converting the state of an earlier release without a savepoint", "because", refusal)
 		return nil
 	}
+	if c.Repair.In(checkpoint.Replaying, checkpoint.Correcting) && a.beforeReplay.Name == "" {
+		a.Settings.Logger.Warn("converting the state of an earlier release without a savepoint",
+			"because", "the outputs do not match the state during a repair")
+		return nil
+	}
 
 	own, err := revision.Of(a.Settings)
 	if err != nil {
@@ -55,37 +62,56 @@ func (a *attempt) keepWayBack(ctx context.Context, c stored.Checkpoint) error {
 	return nil
 }
 
-// recordedWayBack returns the savepoint of the newest upgrade if it can serve for c, and otherwise nil.
-func (a *attempt) recordedWayBack(ctx context.Context, c stored.Checkpoint, own string) (*checkpoint.Saved, error) {
+// newestUpgrade returns the newest upgrade and its savepoint. Both are nil unless both can be read.
+func (a *attempt) newestUpgrade(ctx context.Context) (*checkpoint.Upgrade, *checkpoint.Saved, error) {
 	u, err := a.Catalog.FindUpgrade(ctx, func(*checkpoint.Upgrade) bool { return true })
 	if errors.Is(err, checkpoint.ErrUnreadable) {
-		return nil, nil
+		return nil, nil, nil
 	}
 	if err != nil || u == nil {
-		return nil, err
+		return nil, nil, err
 	}
 
 	saved, err := a.Catalog.Savepoint(ctx, u.Savepoint)
-	if errors.Is(err, checkpoint.ErrNotFound) || errors.As(err, new(*checkpoint.CorruptError)) {
-		return nil, nil
+	if errors.Is(err, checkpoint.ErrNotFound) || errors.Is(err, checkpoint.ErrVersion) ||
+		errors.As(err, new(*checkpoint.CorruptError)) {
+		return nil, nil, nil
 	}
 	if err != nil || saved.Digest != u.Digest {
+		return nil, nil, err
+	}
+	return u, saved, nil
+}
+
+// prepares reports whether weir upgrade has recorded u for the change from c to the revision own.
+func prepares(u *checkpoint.Upgrade, c stored.Checkpoint, own string) bool {
+	rolledBack := c.Savepoint != nil && c.Savepoint.Digest == u.Digest
+	return !strings.HasPrefix(u.Savepoint, wayBackPrefix) && u.To.Revision == own &&
+		time.Since(u.Created) < preparedWithin && !rolledBack
+}
+
+// recordedWayBack returns the savepoint of the newest upgrade if it can serve for c, and
+// otherwise nil.
+func (a *attempt) recordedWayBack(ctx context.Context, c stored.Checkpoint, own string) (*checkpoint.Saved, error) {
+	u, saved, err := a.newestUpgrade(ctx)
+	if err != nil || saved == nil {
 		return nil, err
 	}
 
-	prepared := !strings.HasPrefix(saved.Name, wayBackPrefix) && u.To.Revision == own &&
-		time.Since(u.Created) < preparedWithin && stored.IsOutdated(stored.Savepoint{Saved: saved})
-	rolledBack := c.Savepoint != nil && c.Savepoint.Digest == saved.Digest
-	if saved.Manifest == a.point.Base.Manifest.Digest || prepared && !rolledBack {
+	prepared := prepares(u, c, own) && stored.IsOutdated(stored.Savepoint{Saved: saved})
+	if prepared || saved.Manifest == a.wayBack().Digest {
 		return saved, nil
 	}
 	return nil, nil
 }
 
+// wayBack returns the manifest of the last checkpoint that is no part of a rebuild's replay.
+func (a *attempt) wayBack() record.Blob { return cmp.Or(a.beforeReplay, a.point.Base.Manifest) }
+
 // recordWayBack takes the savepoint of c, and records it for weir rollback. The record names no
 // earlier revision, because only the earlier binary can compute that.
 func (a *attempt) recordWayBack(ctx context.Context, c stored.Checkpoint, own string) (*checkpoint.Saved, error) {
-	name := fmt.Sprintf("%s%d-%.8s", wayBackPrefix, c.Checkpoint, a.point.Base.Manifest.Digest)
+	name := fmt.Sprintf("%s%d-%.8s", wayBackPrefix, c.Checkpoint, a.wayBack().Digest)
 	saved, err := a.Catalog.Savepoint(ctx, name)
 	if errors.Is(err, checkpoint.ErrNotFound) {
 		saved, err = a.export(ctx, c, name)
@@ -114,6 +140,6 @@ func (a *attempt) export(ctx context.Context, c stored.Checkpoint, name string) 
 		},
 	}
 	defer a.Status.SetState(jobstatus.Recovering, "")
-	ref := checkpoint.Ref{Checkpoint: c.Checkpoint, Run: c.Run, Location: a.point.Base.Manifest.Name}
+	ref := checkpoint.Ref{Checkpoint: c.Checkpoint, Run: c.Run, Location: a.wayBack().Name}
 	return export.Run(ctx, name, ref)
 }

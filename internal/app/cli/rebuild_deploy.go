@@ -1,0 +1,55 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/weirstream/weir/sidecar/upgrade"
+)
+
+// postponeTimeout bounds the end of a pause, which an interruption must not cut short.
+const postponeTimeout = time.Minute
+
+// checkRequestOnly keeps a deployment from taking the success of a dry run for a stored request.
+func (c *rebuildCommand) checkRequestOnly() error {
+	if c.requestOnly && (c.dryRun || c.cancel || len(c.roll) > 0) {
+		return usageError{errors.New("--request-only takes no --dry-run, --cancel or command")}
+	}
+	return nil
+}
+
+func (c *rebuildCommand) awaitPause(ctx context.Context, r *upgrade.Rebuild) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, c.timeout,
+		fmt.Errorf("the job has not paused after --timeout %v", c.timeout))
+	defer cancel()
+	return r.AwaitPause(ctx, c.showProgress)
+}
+
+// leaveRoll returns when the caller of the command may start the roll.
+func (c *rebuildCommand) leaveRoll(ctx context.Context, r *upgrade.Rebuild) error {
+	if err := c.awaitPause(ctx, r); err != nil {
+		return c.unfinished(ctx, r, err)
+	}
+	fmt.Fprintf(c.text, "The rebuild of job %s is requested, and begins when the job has revision %s. "+
+		"weir status shows its progress.\n", r.Job, r.Revision)
+	return nil
+}
+
+// unfinished adds the next steps to an error after the request. If that error means that no roll
+// follows, it first ends the job's pause.
+func (c *rebuildCommand) unfinished(ctx context.Context, r *upgrade.Rebuild, cause error) error {
+	meanwhile := "the job may write no results meanwhile"
+	if c.requestOnly || c.rollFailed {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), postponeTimeout)
+		defer cancel()
+		switch continues, err := r.Postpone(ctx); {
+		case err != nil:
+			meanwhile = fmt.Sprintf("the job may still be paused (%v)", err)
+		case continues:
+			meanwhile = "the job continues with its former pipeline, so do not repeat the deployment alone"
+		}
+	}
+	return fmt.Errorf("%w; %s: the same command resumes the rebuild, and --cancel withdraws it", cause, meanwhile)
+}

@@ -1,0 +1,76 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/state/ops"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
+	"github.com/weirstream/weir/sidecar/internal/state/stored"
+	"github.com/weirstream/weir/topology"
+)
+
+// CompareStart compares the pipeline with the state that a start would give it. Like a start, it
+// obeys the job's rollback and rebuild requests.
+func CompareStart(ctx context.Context, s settings.Settings, catalog *checkpoint.Catalog) (*ops.Comparison, error) {
+	last, err := ops.LastCommitted(ctx, s, catalog)
+	if err != nil {
+		return nil, err
+	}
+
+	c, err := compareAfter(ctx, s, catalog, last)
+	if errors.As(err, new(*repair.RefusedError)) {
+		c = withoutChanges(last)
+		c.Refusals = []error{err}
+		return c, nil
+	}
+	return c, err
+}
+
+func withoutChanges(last *checkpoint.Manifest) *ops.Comparison {
+	return &ops.Comparison{Against: stored.Checkpoint{Manifest: last}.String(), Changes: []topology.Change{}}
+}
+
+func compareAfter(
+	ctx context.Context, s settings.Settings, catalog *checkpoint.Catalog, committed *checkpoint.Manifest,
+) (*ops.Comparison, error) {
+	a := &attempt{Resolver: quietResolver(s, nil, catalog), dryRun: true}
+	last, err := a.readOrders(ctx, committed)
+	if err != nil {
+		return nil, err
+	}
+	a.repair.last = last
+
+	saved, err := stored.RollbackSavepoint(ctx, &s, catalog, last)
+	switch {
+	case err != nil:
+		return nil, err
+	case saved != nil:
+		return ops.CompareRollback(ctx, &s, saved, last)
+	case a.repair.orders.Rebuilds(): // weir rebuild has checked this pipeline
+		c := withoutChanges(last)
+		c.Rebuild = a.repair.orders.Request.ID
+		return c, a.refusePostponed()
+	}
+	if err := a.refuseCanceled(ctx); err != nil {
+		return nil, err
+	}
+	return ops.CompareLast(ctx, s, catalog, last)
+}
+
+// refusePostponed fails if a rebuild needs the pause at a handover, which a single instance
+// never has.
+func (a *attempt) refusePostponed() error {
+	last := a.repair.last
+	if a.Settings.Cluster != nil || !a.repair.orders.Request.AtHandover || last.Repair != nil || last.Written == nil {
+		return nil
+	}
+	holdsAppends := func(t checkpoint.WrittenTopic) bool { return t.Waits && len(t.Ends) == 0 }
+	if !slices.ContainsFunc(last.Written.Topics, holdsAppends) {
+		return nil
+	}
+	return &repair.RefusedError{Reason: "the job has not paused for its rebuild; run weir rebuild again"}
+}

@@ -1,0 +1,72 @@
+package upgrade
+
+import (
+	"context"
+	"slices"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/base/sleep"
+)
+
+// Postpone lets the former pipeline continue after a failed deployment. It reports whether that
+// pipeline writes results. It changes nothing once an instance has the new pipeline.
+//
+// The request stays, with its pause put off until a handover. So the next command reuses the head
+// start, and a deployment that arrives after all does not become an ordinary edit.
+func (r *Rebuild) Postpone(ctx context.Context) (continues bool, _ error) {
+	j := r.job
+	s, _ := j.status(ctx)
+	changed := func(m admin.Member) bool { return m.Revision == r.Revision }
+	if r.Resumed || r.Unchanged || s != nil && slices.ContainsFunc(members(s), changed) {
+		return false, nil
+	}
+
+	orders, last, err := j.readRepair(ctx)
+	if err != nil || last.Repair.In(checkpoint.Replaying, checkpoint.Correcting) {
+		return false, err
+	}
+	if request := orders.Request; request != nil && request.ID == r.request.ID {
+		if err := j.postponePause(ctx, request); err != nil {
+			return false, err
+		}
+	}
+	if s == nil {
+		return false, nil
+	}
+	return j.awaitEndOfPause(ctx)
+}
+
+func (j *Job) postponePause(ctx context.Context, request *checkpoint.Rebuild) error {
+	if !request.Pause || request.AtHandover {
+		return nil
+	}
+	request.AtHandover = true
+	return j.replaceRequest(ctx, request)
+}
+
+// replaceRequest stores a request in place of any other.
+func (j *Job) replaceRequest(ctx context.Context, request *checkpoint.Rebuild) error {
+	if _, err := j.withdraw(ctx); err != nil {
+		return err
+	}
+	if err := j.Catalog.RequestRebuild(ctx, request); err != nil {
+		return err
+	}
+	return j.allow(ctx, request.Revision)
+}
+
+// awaitEndOfPause reports whether the pause has ended without a replay.
+func (j *Job) awaitEndOfPause(ctx context.Context) (bool, error) {
+	ctx, cancel := context.WithTimeout(ctx, j.Settings.Timeouts.Start+j.Settings.Checkpoint.Interval)
+	defer cancel()
+	for {
+		last, err := j.lastCommitted(ctx)
+		if err == nil && !last.Repair.In(checkpoint.Pausing) {
+			return last.Repair == nil, nil
+		}
+		if err := sleep.For(ctx, pollInterval); err != nil {
+			return false, err
+		}
+	}
+}

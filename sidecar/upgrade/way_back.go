@@ -1,0 +1,112 @@
+package upgrade
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/sidecar/internal/instance/revision"
+	"github.com/weirstream/weir/sidecar/internal/state/ops"
+	"github.com/weirstream/weir/sidecar/internal/state/stored"
+)
+
+// changeToUndo returns the newest change from the pipeline in the settings. This binary cannot
+// compute the revisions of earlier plan versions, so a change from one matches any pipeline if it
+// is the newest or is named.
+func (j *Job) changeToUndo(ctx context.Context, savepoint string) (*checkpoint.Upgrade, error) {
+	own, err := revision.Of(&j.Settings)
+	if err != nil {
+		return nil, err
+	}
+	named := func(name string) bool { return savepoint == "" || name == savepoint }
+	newest, err := j.findChange(ctx, named, func(string) bool { return true })
+	switch {
+	case err != nil:
+		return nil, err
+	case newest == nil && savepoint != "":
+		return nil, &RefusedError{fmt.Sprintf("savepoint %s is not from before an upgrade, an edit or a rebuild; "+
+			"weir run --from-savepoint restores any savepoint", savepoint)}
+	case newest == nil:
+		return nil, &RefusedError{fmt.Sprintf("job %s has no recorded upgrade, edit or rebuild; weir rebuild "+
+			"corrects its results without one, and weir run --from-savepoint restores any savepoint", j.Settings.Job)}
+	case newest.From.Revision == own || j.isFromEarlierVersion(ctx, newest):
+		return newest, nil
+	}
+
+	u, err := j.findChange(ctx, named, func(from string) bool { return from == own })
+	if err != nil || u != nil {
+		return u, err
+	}
+	return nil, &RefusedError{fmt.Sprintf("the file has revision %s, but savepoint %s is from %s: "+
+		"name the file that the job ran before that change", own, newest.Savepoint, newest.From)}
+}
+
+// findChange returns the newest upgrade, edit or rebuild whose savepoint and former revision are
+// accepted, or nil. For an automatic savepoint, the result has neither To nor Digest.
+func (j *Job) findChange(ctx context.Context, named, from func(string) bool) (*checkpoint.Upgrade, error) {
+	u, err := j.findUpgrade(ctx, func(u *checkpoint.Upgrade) bool { return named(u.Savepoint) && from(u.From.Revision) })
+	if err != nil {
+		return nil, err
+	}
+	kept, err := j.findAutomatic(ctx, named, from)
+	if err != nil || kept == nil || u != nil && j.isLater(ctx, u, kept) {
+		return u, err
+	}
+	return &checkpoint.Upgrade{From: checkpoint.Release{Revision: kept.Revision}, Savepoint: kept.Name()}, nil
+}
+
+func (j *Job) findAutomatic(ctx context.Context, named, from func(string) bool) (*checkpoint.Automatic, error) {
+	names, err := j.Catalog.AutomaticNames(ctx)
+	for _, name := range names {
+		if !named(name) {
+			continue
+		}
+		kept, err := j.Catalog.Automatic(ctx, name)
+		if errors.Is(err, checkpoint.ErrUnreadable) {
+			return nil, &RefusedError{err.Error() + "; restore that file from a copy, or name another --savepoint"}
+		}
+		if err != nil || kept != nil && from(kept.Revision) {
+			return kept, err
+		}
+	}
+	return nil, err
+}
+
+// isLater reports whether u follows kept. It relies on clocks only if the savepoint of u is gone.
+func (j *Job) isLater(ctx context.Context, u *checkpoint.Upgrade, kept *checkpoint.Automatic) bool {
+	saved, err := stored.ExactSavepoint(ctx, j.Catalog, u.Savepoint, u.Digest)
+	if err != nil {
+		return u.Created.After(kept.Taken)
+	}
+	return saved.Checkpoint > kept.Checkpoint
+}
+
+// savepointBefore returns the savepoint of a result of findChange.
+func (j *Job) savepointBefore(ctx context.Context, u *checkpoint.Upgrade) (*checkpoint.Saved, error) {
+	if checkpoint.IsAutomatic(u.Savepoint) {
+		return j.openSavepoint(ctx, u.Savepoint)
+	}
+	return stored.ExactSavepoint(ctx, j.Catalog, u.Savepoint, u.Digest)
+}
+
+func (j *Job) openSavepoint(ctx context.Context, name string) (*checkpoint.Saved, error) {
+	return ops.OpenSavepoint(ctx, j.Settings, j.Catalog, name)
+}
+
+// isFromEarlierVersion reports whether u replaced a binary with an earlier plan version.
+func (j *Job) isFromEarlierVersion(ctx context.Context, u *checkpoint.Upgrade) bool {
+	if u.From.Revision == "" {
+		return true
+	}
+	if saved, err := j.Catalog.Savepoint(ctx, u.Savepoint); err == nil {
+		return stored.IsOutdated(stored.Savepoint{Saved: saved})
+	}
+
+	kept, err := j.Catalog.Automatic(ctx, u.Savepoint)
+	if err != nil || kept == nil {
+		return false
+	}
+	m, err := j.Catalog.Read(ctx, j.Catalog.Ref(kept.Checkpoint, kept.Run).Location, "")
+	return err == nil && stored.IsOutdated(stored.Checkpoint{Manifest: m})
+}
