@@ -88,6 +88,15 @@ upgradeCheck:
   podLabels: {}
   podAnnotations: {}
 
+# An upgrade with a new id runs weir rebuild as a Job, in place of the check. That Job has the labels
+# and annotations of upgradeCheck, and keeps the whole state in an emptyDir.
+rebuild:
+  id: ""
+  # Further flags of weir rebuild, such as --accept=timing.
+  args: []
+  # The time allowed for the replay. Give helm upgrade a longer --timeout.
+  timeoutSeconds: 3600
+
 # These two need the Prometheus operator. labels must match the selectors of your Prometheus.
 serviceMonitor:
   enabled: false

@@ -45,3 +45,17 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- define "weir.scheme" -}}
 {{ if include "weir.setting" (list . "http.tls.cert") }}https{{ else }}http{{ end }}
 {{- end }}
+
+{{/* With --reuse-values, a release of an earlier chart has no key rebuild. */}}
+{{- define "weir.rebuildID" -}}
+{{ get (default dict .Values.rebuild) "id" }}
+{{- end }}
+
+{{/* "true" if rebuild.id is set, and the running workload has another one. */}}
+{{- define "weir.rebuilds" -}}
+{{- with include "weir.rebuildID" . }}
+{{- $kind := ternary "Deployment" "StatefulSet" (eq $.Values.mode "deployment") }}
+{{- $running := lookup "apps/v1" $kind $.Release.Namespace (include "weir.name" $) }}
+{{- if ne . (dig "metadata" "annotations" "weir/rebuild" "" $running) }}true{{ end }}
+{{- end }}
+{{- end }}

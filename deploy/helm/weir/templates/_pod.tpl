@@ -1,4 +1,4 @@
-{{/* The parts that the job's pods and the pod of the upgrade check have in common. */}}
+{{/* The parts that the job's pods and the pods of hooks have in common. */}}
 
 {{/* The settings that the chart owns. They override the pipeline file. */}}
 {{- define "weir.env" -}}

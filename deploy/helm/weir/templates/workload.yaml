@@ -9,6 +9,9 @@ metadata:
   labels:
     {{- include "weir.labels" . | nindent 4 }}
     weir/mode: {{ .Values.mode }}
+  {{- with include "weir.rebuildID" . }}
+  annotations: {weir/rebuild: {{ toJson . }}}
+  {{- end }}
 spec:
   replicas: {{ int .Values.replicas }}
   selector:

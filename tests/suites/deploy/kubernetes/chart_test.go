@@ -114,6 +114,31 @@ func testSingle(n *namespace, weir string) {
 		n.chart("upgrade", j.pipeline, "--reuse-values", "--set", "mode=deployment,store.existingClaim=store")...)
 }
 
+func testRebuild(n *namespace, weir string) {
+	const workload = "statefulsets/orders-weir"
+	j := newJob(n, weir, nil)
+	j.install(workload, "mode=single")
+	changed := strings.Replace(j.pipeline, "orders: count()", "orders: sum(1), cents: sum(cents)", 1)
+	upgrade := func(flags ...string) []string { return n.chart("upgrade", changed, append(flags, "--reuse-values")...) }
+
+	n.refused("pre-upgrade hooks failed", n.helm, upgrade("--set", "rebuild.id=cents,rebuild.args={--dry-run}")...)
+	j.wantCheck("takes no --dry-run", "exit status 2")
+	j.order()
+
+	n.run(n.helm, upgrade("--set", "rebuild.id=cents")...)
+	j.wantCheck("The results then pause for the roll", "is requested", "exit status 0")
+	j.awaitRollout(workload)
+	if last := j.order(); !strings.Contains(last, `"cents":15`) {
+		n.t.Errorf("the result %s lacks the cents from before the rebuild", last)
+	}
+
+	n.run(n.helm, upgrade()...) // with the same ID, only the check runs
+	j.wantCheck("exit status 0")
+	if hooks := n.run(n.helm, "get", "hooks", "orders"); !strings.Contains(hooks, "orders-weir-check") {
+		n.t.Errorf("the upgrade has run other hooks:\n%s", hooks)
+	}
+}
+
 func testStatefulSet(n *namespace, weir string) {
 	const workload = "statefulsets/orders-weir"
 	j := newJob(n, weir, nil)

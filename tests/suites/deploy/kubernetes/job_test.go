@@ -115,19 +115,19 @@ func (j *job) wantStopped(want int) {
 	}
 }
 
-// wantCheck checks that the upgrade check has run once since the last call, with this output.
+// wantCheck checks that one hook has run since the last call, with this output.
 func (j *job) wantCheck(parts ...string) {
 	j.t.Helper()
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	if len(j.mu.jobLogs) != 1 {
-		j.t.Fatalf("expected one run of the upgrade check: %q", j.mu.jobLogs)
+		j.t.Fatalf("expected one run of a hook: %q", j.mu.jobLogs)
 	}
 	log := j.mu.jobLogs[0]
 	j.mu.jobLogs = nil
 	for _, part := range parts {
 		if !strings.Contains(log, part) {
-			j.t.Errorf("the upgrade check does not say %q:\n%s", part, log)
+			j.t.Errorf("the hook does not say %q:\n%s", part, log)
 		}
 	}
 }

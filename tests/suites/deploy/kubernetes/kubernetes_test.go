@@ -20,6 +20,7 @@ func TestKubernetes(t *testing.T) {
 		{"deployment", func(n *namespace) { testDeployment(n, weir) }},
 		{"sidecar", func(n *namespace) { testSidecar(n, weir) }},
 		{"single", func(n *namespace) { testSingle(n, weir) }},
+		{"rebuild", func(n *namespace) { testRebuild(n, weir) }},
 		{"options", testOptions},
 		{"refusals", testRefusals},
 	} {

@@ -92,6 +92,9 @@ func (s *sandbox) resolve(host string) string {
 		}
 	}
 	name, domain, _ := strings.Cut(host, ".")
+	if domain == s.node.name+".svc" { // the Service of a StatefulSet, whose first pod will do
+		name, domain = name+"-0", host
+	}
 	subdomain, ok := strings.CutSuffix(domain, "."+s.node.name+".svc")
 	err := s.node.get("services/"+subdomain, &service)
 	// The pod of a Job has no DNS name, and needs none.
