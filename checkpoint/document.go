@@ -13,6 +13,24 @@ import (
 // documentVersion is the version of upgrade records, rollback requests and replay records.
 const documentVersion = 1
 
+// RepairRecordVersion adds horizons, kept outputs and rewrites to rebuild requests and outcomes.
+const RepairRecordVersion = 2
+
+// repairRecord is a document that may need RepairRecordVersion.
+type repairRecord interface{ needsVersion2() bool }
+
+// versionsOf returns the oldest version that can hold d, and the latest version of its kind.
+func versionsOf(d document) (needed, latest int) {
+	r, isRepair := d.(repairRecord)
+	switch {
+	case !isRepair:
+		return documentVersion, documentVersion
+	case r.needsVersion2():
+		return RepairRecordVersion, RepairRecordVersion
+	}
+	return documentVersion, RepairRecordVersion
+}
+
 // maxDocument bounds such a file in bytes. A replay record has about 150 bytes per partition.
 const maxDocument = 64 << 20
 
@@ -37,8 +55,9 @@ func encodeDocument(d document) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	version, _ := versionsOf(d)
 	return fmt.Appendf(nil, "{\"version\":%d,\"blake3\":\"%s\",\"content\":%s}\n",
-		documentVersion, digest.Of(body), body), nil
+		version, digest.Of(body), body), nil
 }
 
 func decodeDocument(content []byte, d document) error {
@@ -46,7 +65,7 @@ func decodeDocument(content []byte, d document) error {
 	if err := json.Unmarshal(content, &version); err != nil {
 		return err
 	}
-	if version.Version != documentVersion {
+	if _, latest := versionsOf(d); version.Version < documentVersion || version.Version > latest {
 		return fmt.Errorf("version %d: %w", version.Version, ErrVersion)
 	}
 	var e documentEnvelope
@@ -58,6 +77,9 @@ func decodeDocument(content []byte, d document) error {
 	}
 	if err := strict(e.Content, d); err != nil {
 		return err
+	}
+	if needed, _ := versionsOf(d); needed != e.Version {
+		return fmt.Errorf("it is marked as version %d, but its content is that of version %d", e.Version, needed)
 	}
 	return d.validate()
 }

@@ -31,6 +31,9 @@ const SourcesManifestVersion = 7
 // RepairManifestVersion adds the repair of a job.
 const RepairManifestVersion = 8
 
+// ScopedManifestVersion adds horizons, kept outputs and rewrites to that repair.
+const ScopedManifestVersion = 9
+
 // plainInFlight is the only format of in-flight files that ManifestVersion may name.
 const plainInFlight = 1
 
@@ -86,6 +89,9 @@ type Manifest struct {
 
 // version returns the oldest manifest version that can represent m.
 func (m *Manifest) version() int {
+	if m.Repair != nil && m.Repair.needsVersion2() {
+		return ScopedManifestVersion
+	}
 	if m.Repair != nil {
 		return RepairManifestVersion
 	}
@@ -170,7 +176,7 @@ func Decode(content []byte) (*Manifest, error) {
 	if err := json.Unmarshal(content, &version); err != nil {
 		return nil, err
 	}
-	if version.Version < plainVersion || version.Version > RepairManifestVersion {
+	if version.Version < plainVersion || version.Version > ScopedManifestVersion {
 		return nil, fmt.Errorf("version %d: %w", version.Version, ErrVersion)
 	}
 	var e envelope

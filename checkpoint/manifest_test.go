@@ -240,7 +240,7 @@ func TestUnknownVersion(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, other := range []string{ // the first has SHA-256 digests
-		`{"version":1,"sha256":"","manifest":{}}`, strings.Replace(string(content), `"version":3`, `"version":9`, 1),
+		`{"version":1,"sha256":"","manifest":{}}`, strings.Replace(string(content), `"version":3`, `"version":99`, 1),
 	} {
 		if _, err := checkpoint.Decode([]byte(other)); !errors.Is(err, checkpoint.ErrVersion) {
 			t.Errorf("%.12s…: %v, want ErrVersion", other, err)

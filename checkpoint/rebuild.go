@@ -30,7 +30,13 @@ type Rebuild struct {
 	HeadStart bool `json:"head_start,omitempty"`
 	// Accepted names the risks to which the user has consented.
 	Accepted []string `json:"accepted,omitempty"`
+	// Since is the time before which no row is to change, or zero. It needs version 2.
+	Since time.Time `json:"since,omitzero"`
+	// Scope is the one of the head start. It is nil if all outputs are Complete, and needs version 2.
+	Scope *Scope `json:"scope,omitempty"`
 }
+
+func (r *Rebuild) needsVersion2() bool { return !r.Since.IsZero() || r.Scope != nil }
 
 // Pending reports whether the request can still begin. r may be nil.
 func (r *Rebuild) Pending(now time.Time) bool { return r != nil && now.Before(r.Expires) }
@@ -43,6 +49,7 @@ func (r *Rebuild) validate() error {
 	f.add(!contract.ValidElement(r.ID), "rebuild %q: bad ID", r.ID)
 	f.add(r.Revision == "", "no revision to rebuild with")
 	f.add(r.Savepoint != "" && !digest.Valid(r.Digest), "savepoint %q: bad digest", r.Savepoint)
+	r.Scope.check(&f)
 	return errors.Join(f...)
 }
 

@@ -47,6 +47,15 @@ type Repair struct {
 	Silent []string `json:"silent,omitempty"`
 	// Outputs has an entry for each upsert topic.
 	Outputs []Correction `json:"outputs,omitempty"`
+	// Horizons has an entry for each topic whose earlier rows must stay as they are.
+	Horizons map[string]Horizon `json:"horizons,omitempty"`
+}
+
+// needsVersion2 also decides whether a manifest needs ScopedManifestVersion.
+func (r *Repair) needsVersion2() bool {
+	keeps := r.Rebuilding != nil && len(r.Rebuilding.Kept)+len(r.Rebuilding.KeptSteps) > 0
+	rewrites := func(c Correction) bool { return c.Rewrite || len(c.RewriteTo) > 0 }
+	return keeps || len(r.Horizons) > 0 || slices.ContainsFunc(r.Outputs, rewrites)
 }
 
 // Rebuilding is what a job needs to abandon a rebuild.
@@ -60,6 +69,9 @@ type Rebuilding struct {
 	Basis string `json:"basis,omitempty"`
 	// Former is the last manifest before the rebuild. It is kept until the replay ends.
 	Former record.Blob `json:"former"`
+	// Kept are the topics whose queries continue from the state in Former. KeptSteps have that state.
+	Kept      []string `json:"kept,omitempty"`
+	KeptSteps []string `json:"kept_steps,omitempty"`
 }
 
 // Correction is the repair of one upsert topic.
@@ -75,6 +87,10 @@ type Correction struct {
 	Partial bool `json:"partial,omitempty"`
 	// OwnsAll is true if the rows of other producers count as those of the job.
 	OwnsAll bool `json:"owns_all,omitempty"`
+	// Rewrite is true if a tombstone may have deleted the row of another key in a database, so that
+	// all rows are written again. RewriteTo has the ends of the partitions once that has begun.
+	Rewrite   bool    `json:"rewrite,omitempty"`
+	RewriteTo []int64 `json:"rewrite_to,omitempty"`
 	Tally
 }
 

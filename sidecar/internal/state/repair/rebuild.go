@@ -49,6 +49,8 @@ type Rebuild struct {
 	Risks []Risk
 	// Partial is true if the replay lacks input.
 	Partial bool
+	// Incomplete are the sources whose history the replay lacks in part.
+	Incomplete []string
 	// Unfinished is true if the last checkpoint may hold appended records that are due and not yet written.
 	Unfinished bool
 }

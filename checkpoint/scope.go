@@ -1,0 +1,70 @@
+package checkpoint
+
+import "slices"
+
+// Scope is what a rebuild may change if it lacks input, or has a horizon.
+type Scope struct {
+	// Decisions has an entry for the topic of each sink.
+	Decisions []Decision `json:"decisions"`
+	// Missing has the latest time of a record that the replay lacks, by source. It is record.EndOfTime
+	// if that time is unknown. A complete source has no entry.
+	Missing map[string]int64 `json:"missing,omitempty"`
+	// Starts has the first offsets of the replay for which Missing is true, by source of the plan.
+	Starts map[string][]int64 `json:"starts,omitempty"`
+}
+
+// Treatment is what a rebuild does to one output.
+type Treatment string
+
+// The treatments.
+const (
+	// Complete computes the output from its whole history.
+	Complete Treatment = "complete"
+	// Kept continues the former state of the output, and corrects no row.
+	Kept Treatment = "kept"
+	// FromHorizon corrects only the rows after a horizon.
+	FromHorizon Treatment = "horizon"
+	// Lossy computes the output from the remaining input, although that may make right rows wrong.
+	Lossy Treatment = "lossy"
+)
+
+// Decision is the treatment of one output.
+type Decision struct {
+	Topic     string    `json:"topic"`
+	Treatment Treatment `json:"treatment"`
+	// Horizon is zero unless the treatment is FromHorizon or Lossy.
+	Horizon Horizon `json:"horizon,omitzero"`
+	// Reason is for people.
+	Reason string `json:"reason,omitempty"`
+}
+
+// Horizon separates the rows that a rebuild may change from the earlier ones. The zero value
+// protects no row.
+type Horizon struct {
+	// Time is the least timestamp of a result that counts, in milliseconds.
+	Time int64 `json:"time"`
+	// Column is a member of the key that grows with the time of a row. It is empty if the whole key
+	// does. Last is its greatest value before the horizon, or empty if the key tells no time.
+	Column string `json:"column,omitempty"`
+	Last   string `json:"last,omitempty"`
+}
+
+// Of returns the decision for a topic. s may be nil.
+func (s *Scope) Of(topic string) Decision {
+	if s != nil {
+		if i := slices.IndexFunc(s.Decisions, func(d Decision) bool { return d.Topic == topic }); i >= 0 {
+			return s.Decisions[i]
+		}
+	}
+	return Decision{Topic: topic, Treatment: Complete}
+}
+
+func (s *Scope) check(f *faults) {
+	if s == nil {
+		return
+	}
+	for _, d := range s.Decisions {
+		known := slices.Contains([]Treatment{Complete, Kept, FromHorizon, Lossy}, d.Treatment)
+		f.add(!known, "topic %q: unknown treatment %q", d.Topic, d.Treatment)
+	}
+}
