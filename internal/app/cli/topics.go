@@ -46,7 +46,8 @@ func newTopicsCreate() *cobra.Command {
 		Short: "Create the missing topics of a pipeline",
 		Long: `Creates the inputs, sinks, dead-letter topics and late topics that do not exist. Existing topics are never changed.
 A topic that holds only tables, or whose sink has postgres.key, gets cleanup.policy=compact. A SQL table with a
-PRIMARY KEY counts as a table, even if a stream feeds it.
+PRIMARY KEY counts as a table, even if a stream feeds it. A compacted output also gets three days as its
+min.compaction.lag.ms, which is the time within which weir rollback can correct all its rows.
 The topic of a checkpoint store in Kafka gets eight partitions and its own settings; of --config, only
 min.insync.replicas applies to it. The same holds for the job's ledger, which has one partition. Without
 --replication-factor or min.insync.replicas, the job creates its ledger itself.`,

@@ -58,7 +58,7 @@ plans input STATE 6 map[cleanup.policy:compact retention.ms:5000]
 dead dead_letter STATE 6 map[retention.ms:5000]
 late late STATE 6 map[retention.ms:5000]
 copies sink exists 2 map[]
-paid sink STATE 6 map[cleanup.policy:compact retention.ms:5000]
+paid sink STATE 6 map[cleanup.policy:compact min.compaction.lag.ms:259200000 retention.ms:5000]
 mixed sink STATE 6 map[retention.ms:5000]
 `
 	for _, run := range [][2]string{{"--dry-run", "missing"}, {"--dry-run=false", "created"}} {

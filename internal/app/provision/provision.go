@@ -74,6 +74,9 @@ func Plan(ctx context.Context, cluster *kafka.Cluster, g *topology.Graph, o Opti
 	for i := range topics {
 		if t := &topics[i]; t.State == Missing {
 			t.Partitions, t.ReplicationFactor = partitions, o.ReplicationFactor
+			if o.Config[maxCompactionLag] != "" { // Kafka refuses a minimum above it
+				delete(t.Config, minCompactionLag)
+			}
 			maps.Copy(t.Config, o.Config)
 			if fills[t.Name] != nil {
 				t.Partitions = 1

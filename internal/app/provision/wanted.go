@@ -20,6 +20,12 @@ const (
 // default retention allows on a topic without compaction.
 const tombstoneRetention = "604800000"
 
+const minCompactionLag, maxCompactionLag = "min.compaction.lag.ms", "max.compaction.lag.ms"
+
+// rollbackPeriod is three days in milliseconds. For that long, compaction keeps the rows that a
+// deployment has replaced, so that a rollback can write them again.
+const rollbackPeriod = "259200000"
+
 // wanted returns the topics that g names and those of existing that it matches, each once and Missing.
 // upserts is Options.Upserts.
 func wanted(g *topology.Graph, existing, upserts []string) (topics []Topic) {
@@ -32,6 +38,9 @@ func wanted(g *topology.Graph, existing, upserts []string) (topics []Topic) {
 		}
 		if holdsOnlyTables(g, name, upserts) {
 			t.Config["cleanup.policy"] = "compact"
+			if t.Role == sink {
+				t.Config[minCompactionLag] = rollbackPeriod
+			}
 			if isUpserted(g, name) {
 				t.Config["delete.retention.ms"] = tombstoneRetention
 			}

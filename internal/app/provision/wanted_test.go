@@ -28,7 +28,8 @@ sinks:
 			got[topic.Name] = topic.Config
 		}
 	}
-	if fmt.Sprint(got) != "map[upserted:map[cleanup.policy:compact delete.retention.ms:604800000]]" {
+	const want = "map[upserted:map[cleanup.policy:compact delete.retention.ms:604800000 min.compaction.lag.ms:259200000]]"
+	if fmt.Sprint(got) != want {
 		t.Errorf("the settings are %v", got)
 	}
 }
