@@ -146,7 +146,13 @@ func TestAnotherClusterIsNotALostTopic(t *testing.T) {
 	}
 	r.kafka.DeleteTopic(r.job + "-weir-ledger")
 	r.start("run", file)
-	r.goesOn(r.decides("this looks like another Kafka cluster")) // at once, for all that is lost
+	status, log := r.ended(30*time.Second), r.logged()
+	_, advice, _ := strings.Cut(log, "weir: this looks like another Kafka cluster")
+	_, flag, named := strings.Cut(advice, "mirrored, add ")
+	if status != exitDecide || !named || strings.Contains(log, moveOn) { // the input may be a mirror without offsets
+		t.Fatalf("status %d, want 3, a flag and no command\n%s", status, log)
+	}
+	r.goesOn([]string{"run", file, strings.Fields(flag)[0]}) // at once, for all that is lost
 }
 
 func TestThePrintedCommandContinuesInAMirror(t *testing.T) {

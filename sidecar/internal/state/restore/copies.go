@@ -93,7 +93,7 @@ func (a *attempt) offerMove(ctx context.Context, lost *failure.LostLedgerError, 
 		}
 	}
 	if !mirrored {
-		return lost
+		return withoutOffer(lost, local, a.Settings.Group)
 	}
 
 	lost.Others = slices.DeleteFunc(lost.Others, func(name string) bool {
@@ -102,6 +102,33 @@ func (a *attempt) offerMove(ctx context.Context, lost *failure.LostLedgerError, 
 	offer.Options = append(offer.Options, "--accept-loss="+lost.Loss())
 	return offer
 }
+
+// withoutOffer keeps the command line from printing a command for lost if the job has read any input.
+// Until the offsets are translated, a mirrored topic looks like one that was created again.
+func withoutOffer(lost *failure.LostLedgerError, read []record.Position, group string) error {
+	if !slices.ContainsFunc(read, func(p record.Position) bool { return p.Offset > 0 }) {
+		return lost
+	}
+	return &untranslatedError{lost, group}
+}
+
+// untranslatedError means that the job is in another Kafka cluster, in which its group has no offsets.
+type untranslatedError struct {
+	lost  *failure.LostLedgerError
+	group string
+}
+
+// Error says what to do with and without a mirror.
+func (e *untranslatedError) Error() string {
+	return e.lost.Error() + ". Wait until the mirror has translated the offsets of group " + e.group +
+		", and start the job again to get the command. If no input is mirrored, add --accept-loss=" + e.lost.Loss()
+}
+
+// Unwrap returns the error of the ledger.
+func (e *untranslatedError) Unwrap() error { return e.lost }
+
+// Loss returns "", so that no instance prints a command with --accept-loss.
+func (e *untranslatedError) Loss() string { return "" }
 
 // offerMoveFrom names all options at once if a savepoint of this job comes from another Kafka cluster.
 func (a *attempt) offerMoveFrom(ctx context.Context, s *checkpoint.Savepoint) error {
