@@ -48,7 +48,8 @@ type attempt struct {
 	// bound is nil in a job without --until.
 	bound *bounded.Tracker
 	// tracker is nil in a job without transactions.
-	tracker *repair.Tracker
+	tracker   *repair.Tracker
+	databases *repair.Databases
 	// handsOver is true if the attempt is the pause before another revision rebuilds the job.
 	handsOver bool
 	// draining is true once drain was called.
@@ -67,6 +68,7 @@ func (a *attempt) build() (err error) {
 	a.cursors = deliver.NewCursors(a.Base.Cursors)
 	a.bound = bounded.NewTracker(a.Bound, a.Ends, a.StartPositions())
 	a.tracker = repair.NewTracker(a.WrittenBefore, a.Repair)
+	a.databases = a.tracker.AwaitDatabases(a.settings.Graph)
 	a.checkpoints = newCheckpoints(a)
 	a.spans = phasetrace.NewCheckpoints(s.Tracer, a.Number, observer{a.metrics, a.status})
 	a.coordinator, err = coordinator.New(coordinator.Options{

@@ -42,7 +42,7 @@ func (a *attempt) watchRepair(ctx context.Context) error {
 		if r != nil {
 			a.rollback.SetRepair(orders.Describe(r))
 		}
-		if r.In(checkpoint.Pausing, checkpoint.Replaying) && r.Remaining == 0 && !r.Done {
+		if a.repairNeedsCheckpoint(ctx, r) {
 			if err := a.coordinator.Report(ctx, worker.CheckpointRequest(a.Number)); err != nil {
 				return err
 			}
@@ -57,6 +57,17 @@ func (a *attempt) owesRollback(ctx context.Context) bool {
 	r, _ := a.catalog.Rollback(ctx) // the status shows a damaged request
 	return r != nil && r.For.Matches(a.WrittenBefore.Revision, a.settings.Version) &&
 		r.Pending(&checkpoint.Manifest{Savepoint: a.Base.Savepoint}, time.Now())
+}
+
+// repairNeedsCheckpoint reports whether r can end only with a checkpoint that no record may cause.
+func (a *attempt) repairNeedsCheckpoint(ctx context.Context, r *checkpoint.Repair) bool {
+	if r.In(checkpoint.Correcting) {
+		ctx, cancel := context.WithTimeout(ctx, maxRequestPoll) // a rollback must not wait for the database
+		defer cancel()
+		needed, _ := a.databases.Check(ctx) // the sink reports a failing database
+		return needed
+	}
+	return r != nil && r.Remaining == 0 && !r.Done
 }
 
 // handOver returns an error if the next attempt belongs to another revision. If a rebuild needs a pause

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
@@ -20,6 +21,22 @@ type Corrected struct {
 	Deleted int64  `json:"deleted"`
 	// Shortfalls say why rows may still be wrong.
 	Shortfalls []string `json:"shortfalls,omitempty"`
+	// Left is the number of keys that the repair could not correct.
+	Left int64 `json:"left,omitempty"`
+}
+
+// CheckCorrected returns an error if a repair has left keys that it could not correct.
+func CheckCorrected(topics []Corrected) error {
+	var left []string
+	for _, c := range topics {
+		if c.Left > 0 {
+			left = append(left, fmt.Sprintf("%d keys of topic %s", c.Left, c.Topic))
+		}
+	}
+	if len(left) == 0 {
+		return nil
+	}
+	return &RefusedError{Reason: "the job runs, but the repair could not correct " + strings.Join(left, " and ")}
 }
 
 func correctedBy(outcome *checkpoint.Repair) (list []Corrected) {
@@ -27,7 +44,7 @@ func correctedBy(outcome *checkpoint.Repair) (list []Corrected) {
 		return nil
 	}
 	for _, c := range outcome.Outputs {
-		list = append(list, Corrected{c.Topic, c.Changed, c.Deleted, repair.Shortfalls(&c)})
+		list = append(list, Corrected{c.Topic, c.Changed, c.Deleted, repair.Shortfalls(&c), repair.LeftKeys(&c)})
 	}
 	return list
 }

@@ -87,7 +87,7 @@ func (c *rebuildCommand) run(ctx context.Context) (any, error) {
 		return r, c.unfinished(ctx, r, err)
 	}
 	fmt.Fprintf(c.text, "Job %s is rebuilt, and runs revision %s.\n", r.Job, r.Revision)
-	return r, render.Corrected(c.text, r.Corrected)
+	return r, errors.Join(render.Corrected(c.text, r.Corrected), upgrade.CheckCorrected(r.Corrected))
 }
 
 func (c *rebuildCommand) plan(ctx context.Context) (*upgrade.Rebuild, error) {

@@ -192,10 +192,16 @@ func (r *repairRig) runWithKills(file string) {
 // roll starts a command, and returns when that asks for the roll. finish waits for its success.
 func (r *repairRig) roll(args ...string) (finish func()) {
 	r.t.Helper()
+	return r.rollTo(exitFine, args...)
+}
+
+// rollTo is roll for a command that ends with the given status.
+func (r *repairRig) rollTo(want int, args ...string) (finish func()) {
+	r.t.Helper()
 	_, wait := r.background("Start the roll", args...)
 	return func() {
 		r.t.Helper()
-		if status := wait(); status != exitFine {
+		if status := wait(); status != want {
 			r.t.Fatalf("weir %v: status %d", args, status)
 		}
 	}

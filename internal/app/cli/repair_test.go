@@ -168,10 +168,10 @@ func TestARollbackReportsRowsThatCompactionHasRemoved(t *testing.T) {
 	r, good := deployWrongSums(t, fake.Endpoint)
 	fake.Compact()
 
-	finish := r.roll("rollback", good, "--yes")
+	finish := r.rollTo(exitDecide, "rollback", good, "--yes")
 	r.run(good)
 	finish()
-	r.says("v1", []string{"rollback", good}, exitFine, "may have lost their rows")
+	r.says("v1", []string{"rollback", good}, exitDecide, "may have lost their rows", "could not correct 2 keys")
 	if rows := r.resultsOf(r.job).totals; rows["quiet"] == "" {
 		t.Fatalf("a row whose earlier value is unknown was deleted: %v", rows)
 	}
@@ -346,7 +346,7 @@ INSERT INTO notes SELECT k, REPEAT('x', MAX(amount) * %[2]d) FROM lenient GROUP 
 
 	var printed strings.Builder
 	r.printed = &printed
-	finish := r.roll("rebuild", after, "--yes")
+	finish := r.rollTo(exitDecide, "rebuild", after, "--yes")
 	r.run(after)
 	finish()
 	for _, want := range []string{"-notes 1 0", "1 keys stay as they are, because the topic has refused"} {

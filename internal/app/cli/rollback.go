@@ -118,7 +118,7 @@ func (c *rollbackCommand) awaitCorrections(ctx context.Context, r *upgrade.Rollb
 	case err != nil:
 		return err
 	}
-	return render.Corrected(c.text, r.Corrected)
+	return errors.Join(render.Corrected(c.text, r.Corrected), upgrade.CheckCorrected(r.Corrected))
 }
 
 func (c *rollbackCommand) request(ctx context.Context, r *upgrade.Rollback) error {

@@ -31,6 +31,15 @@ type OriginAware interface {
 	SetOrigin(Origin)
 }
 
+// KeyMerger is a Destination that may take different Kafka keys for one row.
+type KeyMerger interface {
+	Destination
+	// MergesKeys reports whether it can do so for this sink, as an integer column does with 070 and 70.
+	MergesKeys(ctx context.Context) (bool, error)
+	// HasWritten reports whether all records before ends are durable. ends is not empty.
+	HasWritten(ctx context.Context, ends []record.Position) (bool, error)
+}
+
 // Origin describes where a topic is.
 type Origin struct {
 	// Cluster is the ID of the Kafka cluster. Clusters that start from one image can share it.

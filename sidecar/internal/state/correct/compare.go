@@ -14,6 +14,10 @@ func (p *partition) compare(c *chunk) error {
 
 	read := p.current()
 	p.advance(c.next, c.gaps)
+	p.Uncleaned = c.uncleaned
+	if p.Rewriting {
+		return p.topic.each(c.records, func(_ *partition, r *record.Record) error { return p.noteRewrite(r, c.foreign) })
+	}
 	if read == &p.Again {
 		return p.topic.each(c.records, (*partition).confirm)
 	}
@@ -40,6 +44,7 @@ func (p *partition) compareSince(r *record.Record, isForeign bool) error {
 		if err := p.list(r.Key); err != nil {
 			return err
 		}
+		e.offset = r.Offset
 		e.want = p.topic.rowOf(&record.Record{Headers: r.Headers})
 	}
 

@@ -94,7 +94,7 @@ func (c *Corrector) open(o Output) (err error) {
 	if t.recoder, err = o.Use.Values.NewRecoder(); err != nil {
 		return err
 	}
-	if t.entries, err = o.State.Table("entries"); err != nil {
+	if t.entries, err = o.State.Table(o.entriesTable()); err != nil {
 		return err
 	}
 	if t.lists, err = o.State.Table("lists"); err != nil {
@@ -109,6 +109,7 @@ func (c *Corrector) open(o Output) (err error) {
 		if c.opts.Replays { // the topic has grown since a head start
 			p.planReading()
 		}
+		p.beginRewrite()
 		t.partitions[number] = p
 		c.partitions = append(c.partitions, p)
 		c.unread = append(c.unread, p.spans)
@@ -187,6 +188,9 @@ func (c *Corrector) Step(write func(int, []record.Record) error) (bool, error) {
 func (c *Corrector) Refused(output int, r *record.Record) {
 	p := c.topics[output].partitions[r.Group]
 	p.Refused++
+	if p.Rewriting {
+		return
+	}
 	if r.Value == nil {
 		p.Deleted--
 	} else {

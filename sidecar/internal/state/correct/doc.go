@@ -9,8 +9,9 @@
 //  3. The records before the savepoint are read back. They supply the wanted rows of those keys.
 //     Records that precede a gap in the offsets are read twice, because a log cleaner may be running.
 //  4. Each key whose wanted row differs from its last record is written.
+//  5. If a tombstone may have deleted another key's row in a database, all rows are written again.
 //
-// The job writes live results during steps 2 to 4. A live result settles its key.
+// The job writes live results during steps 2 to 5. A live result settles its key.
 //
 // One goroutine for each subtask fetches the records (reader.go). The subtask does everything else.
 package correct

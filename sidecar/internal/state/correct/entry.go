@@ -35,7 +35,7 @@ type entry struct {
 	flags byte
 	// have is that of the key's last record in the topic.
 	have fingerprint
-	// offset is that of the last record before the savepoint.
+	// offset is that of the last record before the savepoint, or else that of the first one after it.
 	offset int64
 	// want is a result of appendRow.
 	want []byte

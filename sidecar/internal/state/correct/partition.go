@@ -33,6 +33,10 @@ type progress struct {
 	Pages int64 `json:"pages"`
 	// Trimmed is true if retention has deleted records.
 	Trimmed bool `json:"trimmed"`
+	// Uncleaned is Fetched.Uncleaned of the last fetch.
+	Uncleaned int64 `json:"uncleaned,omitempty"`
+	// Rewriting is true in the second pass; see rewrite.go.
+	Rewriting bool `json:"rewriting,omitempty"`
 	// Notations are those of the replay's rows, if the readers of the topic decode its keys.
 	Notations notation.Set `json:"notations,omitempty"`
 }

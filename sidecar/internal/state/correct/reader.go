@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/base/backoff"
+	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/scan"
 	"github.com/weirstream/weir/record"
 )
@@ -26,6 +27,8 @@ type chunk struct {
 	gaps scan.Gaps
 	// denied is true if the partition cannot be read.
 	denied bool
+	// uncleaned is Fetched.Uncleaned in the last chunk of a fetch.
+	uncleaned int64
 }
 
 // Fetched is the start of a span.
@@ -36,6 +39,8 @@ type Fetched struct {
 	Gaps scan.Gaps
 	// Denied is true if the topic cannot be read.
 	Denied bool
+	// Uncleaned is an offset that the log cleaner had not reached when the span ended, or 0.
+	Uncleaned int64
 }
 
 // Fetch reads the first committed records of a span. Several goroutines may call it.
@@ -57,7 +62,11 @@ func FetchWith(client *scan.Client, log *slog.Logger) Fetch {
 		for {
 			records, err := cursor.Next(ctx)
 			if err == nil || ctx.Err() != nil {
-				return Fetched{Records: records, Next: min(cursor.Position(partition), s.To), Gaps: cursor.Gaps(partition)}, err
+				got := Fetched{Records: records, Next: min(cursor.Position(partition), s.To), Gaps: cursor.Gaps(partition)}
+				if got.Next == s.To {
+					got.Uncleaned = firstUncleaned(ctx, client.Cluster, kafka.TopicPartition{Topic: t.Name, Partition: partition})
+				}
+				return got, err
 			}
 
 			log.Warn("cannot read an output topic to correct it", "partition", partition, "error", err)
@@ -112,6 +121,7 @@ func (c *Corrector) divide(ctx context.Context, p *partition, got Fetched) error
 		open.foreign = isForeign
 		open.records = append(open.records, convert(r, p.group))
 	}
+	open.uncleaned = got.Uncleaned
 	return c.send(ctx, open, got.Next)
 }
 

@@ -51,9 +51,11 @@ func (p *partition) correct(key []byte, now int64, out *record.Batch) error {
 		return nil
 	}
 
-	if r.Value == nil {
+	switch {
+	case p.Rewriting: // the topic has that row already
+	case r.Value == nil:
 		p.Deleted++
-	} else {
+	default:
 		p.Changed++
 	}
 	if r.Value == nil || !p.topic.Use.Timestamp {
@@ -70,6 +72,9 @@ func (p *partition) correct(key []byte, now int64, out *record.Batch) error {
 
 // decide reports whether the wanted row of a key is written. It counts a key that may stay wrong.
 func (p *partition) decide(key []byte, e *entry, want fingerprint) bool {
+	if p.Rewriting {
+		return !p.Denied && want != fingerprint{}
+	}
 	if e.is(replayed) {
 		// A table may have a row that its topic has lost.
 		unseen := p.Denied || p.Trimmed && !e.is(writtenSince|writtenBefore)
@@ -97,8 +102,7 @@ func (p *partition) knowsRow(e *entry) bool {
 	if e.is(writtenBefore) {
 		return e.offset >= p.Again.To || e.is(confirmed)
 	}
-	// Any gap may have held the key's row. The rest of the log proves nothing, because a cleaner may be halfway.
-	return p.Before.To == 0 || !p.Trimmed && p.Again.To == 0
+	return p.wasAbsent(e)
 }
 
 // hasOtherNotation reports whether the subtask has replayed rows, and none in the notation of a key.

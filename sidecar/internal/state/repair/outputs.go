@@ -176,6 +176,9 @@ func (j *Job) Fit(ctx context.Context, r *checkpoint.Repair, w *checkpoint.Writt
 		if c.To == nil {
 			c.To = w.Topic(c.Topic).Ends
 		}
+		if awaitsRewrite(*c) {
+			c.RewriteTo = w.Topic(c.Topic).Ends
+		}
 
 		fits := func(t checkpoint.Topic) bool {
 			return t.Topic == c.Topic && !t.ID.Replaces(c.TopicID) && t.Partitions == len(c.To)

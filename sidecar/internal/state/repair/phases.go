@@ -85,17 +85,22 @@ func (o Orders) EndsAttempt(r *checkpoint.Repair) bool {
 		return o.Pauses() || o.Rebuilds()
 	case r.In(checkpoint.Pausing):
 		return !o.Pauses() || !o.Request.Caused(r) || r.Done && (o.Rebuilds() || o.HandsOver)
+	case slices.ContainsFunc(r.Outputs, awaitsRewrite):
+		return true
 	}
 	return o.Abandons(r) || r.Done && !o.cancels(r)
 }
 
-// Describe says how far a repair is.
-func (o Orders) Describe(r *checkpoint.Repair) string {
-	var sum checkpoint.Tally
+func total(r *checkpoint.Repair) (sum checkpoint.Tally) {
 	for _, c := range r.Corrected() {
 		sum.Add(c.Tally)
 	}
+	return sum
+}
 
+// Describe says how far a repair is.
+func (o Orders) Describe(r *checkpoint.Repair) string {
+	sum := total(r)
 	switch {
 	case o.cancels(r):
 		return "the rebuild is canceled, and the job writes no results until it gets its former pipeline"
@@ -109,9 +114,19 @@ func (o Orders) Describe(r *checkpoint.Repair) string {
 	case r.In(checkpoint.Replaying):
 		return fmt.Sprintf("replaying for a repair: %d input offsets are left, and %d rows are held back",
 			r.Remaining, sum.Pending)
+	case awaitsDatabase(r):
+		return "correcting the outputs: the topics are corrected, and the repair waits for PostgreSQL"
 	}
 	return fmt.Sprintf("correcting the outputs: %d offsets and %d keys are left; %d rows are changed and %d deleted",
 		sum.Unread, sum.Pending, sum.Changed, sum.Deleted)
+}
+
+// LeftKeys counts the keys that a correction was meant to put right, and had to leave as they were.
+func LeftKeys(c *checkpoint.Correction) int64 {
+	if c.Partial || c.Denied { // the user has agreed to leave the unknown keys
+		return c.Refused
+	}
+	return c.Unknown + c.Refused
 }
 
 // Shortfalls says why rows of a topic may still be wrong.
@@ -126,7 +141,8 @@ func Shortfalls(c *checkpoint.Correction) (reasons []string) {
 	add(c.Denied, "the job cannot read the topic, which needs the ACL Read, and writes only the keys of the replay")
 	add(c.Unknown > 0 && c.Partial, "%d keys have no result in the remaining input, and keep their rows", c.Unknown)
 	add(c.Unknown > 0 && !c.Partial,
-		"%d keys stay as they are, because the topic may have lost their rows from before the savepoint", c.Unknown)
+		"%d keys stay as they are, because the topic may have lost their rows from before the savepoint; "+
+			"weir rebuild computes them again, and min.compaction.lag.ms protects the rows from later deployments", c.Unknown)
 	add(c.Foreign > 0, "%d keys stay as they are, because they have another producer, partitioner or form", c.Foreign)
 	add(c.Refused > 0, "%d keys stay as they are, because the topic has refused their corrections", c.Refused)
 	add(c.Thinned, "Kafka has removed records that the job wrote, and a key that has none left is not found")

@@ -30,12 +30,15 @@ type Tracker struct {
 		sync.Mutex
 		committed summary
 		open      map[record.CheckpointID]*reports
+		// effects is keyed by topic. The map is replaced, and never changed.
+		effects map[string]tombstoneEffect
 	}
 }
 
 // reports are those of one checkpoint.
 type reports struct {
 	bySubtask map[int]*control.Report
+	effects   map[string]tombstoneEffect
 }
 
 // summary describes the job at a checkpoint. Its values are never changed.
@@ -70,7 +73,7 @@ func (t *Tracker) Report(r *control.Report) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.mu.open[r.Checkpoint] == nil {
-		t.mu.open[r.Checkpoint] = &reports{map[int]*control.Report{}}
+		t.mu.open[r.Checkpoint] = &reports{map[int]*control.Report{}, t.mu.effects}
 	}
 	t.mu.open[r.Checkpoint].bySubtask[r.Subtask] = r
 }
@@ -116,10 +119,12 @@ func (t *Tracker) Await(ctx context.Context, timeout time.Duration) error {
 }
 
 // Progress returns the repair as of the last commit, or nil.
-func (t *Tracker) Progress() *checkpoint.Repair {
+func (t *Tracker) Progress() *checkpoint.Repair { return t.committed().repair }
+
+func (t *Tracker) committed() summary {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.mu.committed.repair
+	return t.mu.committed
 }
 
 // at returns the summary of checkpoint n. The caller holds the lock.
@@ -172,7 +177,8 @@ func (s *summary) advance(all *reports, ends map[string][]int64) {
 		finished = finished && r.Outputs[i].Finished()
 	}
 	if r.In(checkpoint.Correcting) {
-		r.Done = finished
+		harmless := judgeTombstones(r.Outputs, all.effects)
+		r.Done = finished && harmless
 		return
 	}
 

@@ -1,0 +1,42 @@
+package cli
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kfake"
+
+	"github.com/weirstream/weir/tests/kafkatest"
+)
+
+func TestARollbackDeletesNewKeysFromATopicThatWasCompactedEarlier(t *testing.T) {
+	t.Parallel()
+	fake := kafkatest.Fake(t, kfake.NumBrokers(1))
+	r := newRepairRig(t, fake.Endpoint, 0)
+	good, bad := r.script(sumOfSmall), r.script(sumOfAll)
+	r.kafka.DeleteTopic(r.job + "-totals")
+	r.says("v1", []string{"topics", "create", good, "--partitions=1"}, exitFine)
+	r.run(good)
+	r.order("old", 1) // kfake would otherwise move the start of the log
+	r.awaitTotals("old=1")
+	for n := 1; n <= 3; n++ {
+		r.order("quiet", 1)
+		r.awaitTotals(fmt.Sprint("old=1 quiet=", n))
+	}
+	fake.Compact()
+	if r.resultsOf(r.job).written == 4 {
+		t.Fatal("compaction has removed no record")
+	}
+
+	finish := r.roll("upgrade", bad)
+	r.run(bad)
+	finish()
+	r.order("quiet", 70)
+	r.order("wrong", 70)
+	r.awaitTotals("old=1 quiet=73 wrong=70")
+
+	finish = r.roll("rollback", good, "--yes")
+	r.run(good)
+	finish()
+	r.awaitTotals("old=1 quiet=3")
+}

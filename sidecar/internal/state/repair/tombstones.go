@@ -1,0 +1,138 @@
+package repair
+
+import (
+	"context"
+	"log/slog"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/remote/destination"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+)
+
+// databasePoll is the time between two reads of a database's offsets.
+const databasePoll = 200 * time.Millisecond
+
+// tombstoneEffect tells what the tombstones of a correction have done to a database.
+type tombstoneEffect uint8
+
+const (
+	// ownRowsOnly means that each tombstone deletes at most the row of its own key.
+	ownRowsOnly tombstoneEffect = iota
+	// effectUnknown means that the repair waits for the database.
+	effectUnknown
+	// otherRowsToo means that the database has applied all tombstones, and may lack right rows.
+	otherRowsToo
+)
+
+// awaitsRewrite reports whether the next attempt begins to write the rows of a topic again.
+func awaitsRewrite(c checkpoint.Correction) bool {
+	return c.Rewrite && c.RewriteTo == nil && c.Skipped == ""
+}
+
+// hasNewTombstones reports whether the first pass over a topic has ended, and has deleted rows.
+func hasNewTombstones(c *checkpoint.Correction) bool {
+	return c.Finished() && c.Deleted > 0 && !c.Rewrite
+}
+
+// judgeTombstones sets Correction.Rewrite, and reports whether tombstones leave no work.
+func judgeTombstones(outputs []checkpoint.Correction, effects map[string]tombstoneEffect) bool {
+	harmless := true
+	for i := range outputs {
+		if c := &outputs[i]; hasNewTombstones(c) {
+			c.Rewrite = effects[c.Topic] == otherRowsToo
+			harmless = harmless && effects[c.Topic] == ownRowsOnly
+		}
+	}
+	return harmless && !slices.ContainsFunc(outputs, awaitsRewrite)
+}
+
+// Databases finds out whether the tombstones of a repair may have deleted the rows of other keys.
+// One goroutine uses it.
+type Databases struct {
+	tracker *Tracker
+	// sinks has, by topic, the sinks whose databases have not answered yet.
+	sinks map[string]*topology.SinkNode
+}
+
+// AwaitDatabases keeps the corrections from ending before Databases.Check has succeeded. It must
+// precede the first report.
+func (t *Tracker) AwaitDatabases(g *topology.Graph) *Databases {
+	d := &Databases{tracker: t, sinks: map[string]*topology.SinkNode{}}
+	if t == nil || !t.Progress().In(checkpoint.Correcting) {
+		return d
+	}
+	for _, sink := range g.ReadingBack() {
+		if sink.Postgres != nil {
+			d.sinks[sink.Topic] = sink
+			t.setEffect(sink.Topic, effectUnknown)
+		}
+	}
+	return d
+}
+
+// setEffect applies to the checkpoints for which no subtask has reported yet.
+func (t *Tracker) setEffect(topic string, effect tombstoneEffect) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	effects := map[string]tombstoneEffect{}
+	maps.Copy(effects, t.mu.effects)
+	effects[topic] = effect
+	t.mu.effects = effects
+}
+
+// Check waits for the databases of the topics whose corrections are committed. It reports whether
+// the repair needs a checkpoint to go on.
+func (d *Databases) Check(ctx context.Context) (needsCheckpoint bool, err error) {
+	last := d.tracker.committed()
+	for _, c := range last.repair.Corrected() {
+		sink := d.sinks[c.Topic]
+		if sink == nil || !hasNewTombstones(&c) {
+			continue
+		}
+		effect, err := effectOn(ctx, sink, correctedEnds(&c, last.written))
+		if err != nil {
+			return false, err
+		}
+		d.tracker.setEffect(c.Topic, effect)
+		delete(d.sinks, c.Topic)
+	}
+	return awaitsDatabase(last.repair), nil
+}
+
+// awaitsDatabase reports whether the subtasks have no work left in a repair that has not ended.
+func awaitsDatabase(r *checkpoint.Repair) bool {
+	sum := total(r)
+	return r.In(checkpoint.Correcting) && !r.Done && sum.Finished() && sum.Deleted > 0
+}
+
+// correctedEnds returns an offset after the corrections for each partition.
+func correctedEnds(c *checkpoint.Correction, w *checkpoint.Written) (ends []record.Position) {
+	for partition, end := range w.Topic(c.Topic).Ends {
+		ends = append(ends, record.Position{Topic: c.Topic, TopicID: c.TopicID, Partition: int32(partition), Offset: end})
+	}
+	return ends
+}
+
+// effectOn waits until a destination that merges keys has written the records before ends.
+func effectOn(ctx context.Context, sink *topology.SinkNode, ends []record.Position) (tombstoneEffect, error) {
+	to := topology.DestinationOf(sink).Open(destination.Env{Logger: slog.New(slog.DiscardHandler)})
+	defer to.Close()
+
+	database := to.(destination.KeyMerger)
+	if merges, err := database.MergesKeys(ctx); err != nil || !merges {
+		return ownRowsOnly, err
+	}
+	for {
+		if written, err := database.HasWritten(ctx, ends); err != nil || written {
+			return otherRowsToo, err
+		}
+		if err := sleep.For(ctx, databasePoll); err != nil {
+			return effectUnknown, err
+		}
+	}
+}

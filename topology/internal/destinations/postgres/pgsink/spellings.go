@@ -1,0 +1,65 @@
+package pgsink
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/remote/destination"
+	"github.com/weirstream/weir/record"
+)
+
+// looseCollationQuery finds out whether a column has a collation under which different texts are equal.
+const looseCollationQuery = `SELECT 1 FROM pg_attribute JOIN pg_collation c ON c.oid = attcollation
+WHERE attrelid = $1::regclass AND attname = $2 AND NOT collisdeterministic`
+
+// MergesKeys implements destination.KeyMerger.
+func (s *Sink) MergesKeys(ctx context.Context) (merges bool, err error) {
+	err = s.inspect(ctx, func(ctx context.Context, c *conn, t *table) error {
+		for n, i := range t.key {
+			loose, err := c.query(ctx, looseCollationQuery, t.name, t.columns[i].name)
+			if err != nil {
+				return err
+			}
+			merges = merges || len(loose) > 0 || !t.columns[i].keepsApart(s.target.Key[n].Type)
+		}
+		return nil
+	})
+	return merges, err
+}
+
+// keepsApart reports whether different values of a field are certain to differ in the column too.
+func (t *columnType) keepsApart(field *schema.Type) bool {
+	if t.cast == "text" || t.cast == "character varying" {
+		return true
+	}
+	hasSpellings := field.Kind == schema.Any || field.Kind == schema.String
+	return !hasSpellings && !t.array
+}
+
+// HasWritten implements destination.KeyMerger.
+func (s *Sink) HasWritten(ctx context.Context, ends []record.Position) (bool, error) {
+	err := s.inspect(ctx, func(ctx context.Context, c *conn, t *table) error {
+		topic, err := offsets{conn: c, of: t.name}.knownTopic(ctx, ends[0])
+		if err != nil {
+			return err
+		}
+		return offsets{conn: c, of: t.name, topic: topic}.reached(ctx, ends)
+	})
+	if errors.Is(err, destination.ErrWaiting) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// inspect calls f with a connection and a recent description of the table.
+func (s *Sink) inspect(ctx context.Context, f func(context.Context, *conn, *table) error) error {
+	return s.use(ctx, ctx, func(ctx context.Context, c *conn) error {
+		t, err := s.describe(ctx, c, time.Now().Add(-maxTableAge))
+		if err != nil {
+			return err
+		}
+		return f(ctx, c, t)
+	})
+}
