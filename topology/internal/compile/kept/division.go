@@ -1,0 +1,117 @@
+package kept
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate"
+)
+
+// Division tells which part of a pipeline continues from the former state.
+type Division struct {
+	// Topics are the kept outputs.
+	Topics []string
+	// Owners are the sources and operators whose steps restore the former state.
+	Owners []string
+}
+
+// Divide returns the division of b for the kept topics. incomplete are the sources that lack input.
+// An operator that also serves another output takes the replayed state if its input is complete.
+func Divide(b *blueprint.Blueprint, topics, incomplete []string) Division {
+	d := Division{Topics: topics}
+	shared := d.feedingOthers(b)
+	for _, name := range slices.Sorted(maps.Keys(feeding(b, topics...))) {
+		feeds := func(source string) bool { return blueprint.Reaches(b, source, []string{name}) }
+		if !shared[name] || slices.ContainsFunc(incomplete, feeds) {
+			d.Owners = append(d.Owners, name)
+		}
+	}
+	return d
+}
+
+// SharesState reports whether a step with state serves both a kept output and another one.
+func (d Division) SharesState(b *blueprint.Blueprint) bool {
+	own, others := feeding(b, d.Topics...), d.feedingOthers(b)
+	return slices.ContainsFunc(b.Operators, func(o blueprint.OperatorBlueprint) bool {
+		owner := stepname.Owner(o.Name)
+		return o.HasState() && own[owner] && others[owner]
+	})
+}
+
+// feedingOthers is feeding for the topics that are not kept.
+func (d Division) feedingOthers(b *blueprint.Blueprint) map[string]bool {
+	var others []string
+	for _, k := range b.Sinks {
+		if !slices.Contains(d.Topics, k.Topic) {
+			others = append(others, k.Topic)
+		}
+	}
+	return feeding(b, others...)
+}
+
+// feeding returns the sources and the operators whose records reach one of the topics.
+func feeding(b *blueprint.Blueprint, topics ...string) map[string]bool {
+	var streams []string
+	for _, k := range b.Sinks {
+		if slices.Contains(topics, k.Topic) {
+			streams = dag.Union(streams, k.From)
+		}
+	}
+
+	owners := map[string]bool{}
+	sources := blueprint.Skipping(b, streams, func(o *blueprint.OperatorBlueprint) bool {
+		owners[stepname.Owner(o.Name)] = true
+		return true
+	})
+	for _, name := range sources {
+		owners[name] = true
+	}
+	return owners
+}
+
+// Keeps reports whether a step restores the former state.
+func (d Division) Keeps(step string) bool { return slices.Contains(d.Owners, stepname.Owner(step)) }
+
+// Replayed returns the graph that is compared with the replayed state. A kept operator shares no
+// state with a replayed one there.
+func Replayed(g *dag.Graph, d Division) *dag.Graph {
+	apart := *g
+	apart.Shortcuts = slices.DeleteFunc(slices.Clone(g.Shortcuts), func(s *dag.Shortcut) bool {
+		return s.SameAs != "" && d.Keeps(s.Operator) != d.Keeps(s.SameAs)
+	})
+	return &apart
+}
+
+// Continued returns the graph that is compared with the former state. It has only the kept queries,
+// so that a change of another query cannot affect the verdict on a shared step.
+func Continued(g *dag.Graph, d Division) *dag.Graph {
+	needed := feeding(blueprint.Of(g), d.Topics...)
+	unneeded := func(name string) bool { return !needed[stepname.Owner(name)] }
+
+	part := Replayed(g, d)
+	part.Shortcuts = slices.DeleteFunc(part.Shortcuts, func(s *dag.Shortcut) bool {
+		return unneeded(s.Operator) || s.SameAs != "" && unneeded(s.SameAs)
+	})
+	part.Operators = slices.DeleteFunc(slices.Clone(g.Operators), func(o dag.OperatorNode) bool {
+		return unneeded(o.Name)
+	})
+	part.Sinks = slices.DeleteFunc(slices.Clone(g.Sinks), func(k dag.SinkNode) bool {
+		return !slices.Contains(d.Topics, k.Topic)
+	})
+	return part
+}
+
+// Split returns the transitions of the kept steps, and all others.
+func (d Division) Split(list []migrate.Transition) (kept, others []migrate.Transition) {
+	for _, t := range list {
+		if d.Keeps(t.To) {
+			kept = append(kept, t)
+		} else {
+			others = append(others, t)
+		}
+	}
+	return kept, others
+}

@@ -1,0 +1,73 @@
+package kept
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+)
+
+// Muted returns the targets of p whose records reach only kept topics and kept state. A replay gives
+// them no records, so that their steps neither fail nor call a service.
+func Muted(p *physical.Plan, d Division) map[physical.Target]bool {
+	if len(d.Topics) == 0 {
+		return nil
+	}
+
+	r := router{Division: d, plan: p, known: map[physical.Target]reach{}}
+	for _, s := range p.Sources {
+		r.ofAll(s.Out)
+	}
+	muted := map[physical.Target]bool{}
+	for t, outputs := range r.known {
+		if outputs == keptOutput {
+			muted[t] = true
+		}
+	}
+	return muted
+}
+
+// reach is the set of the kinds of outputs behind a target.
+type reach uint8
+
+const (
+	keptOutput reach = 1 << iota
+	otherOutput
+)
+
+// router follows the targets of a plan to its outputs.
+type router struct {
+	Division
+	plan  *physical.Plan
+	known map[physical.Target]reach
+}
+
+func (r *router) ofAll(targets []physical.Target) (outputs reach) {
+	for _, t := range targets {
+		if _, known := r.known[t]; !known {
+			r.known[t] = r.of(t)
+		}
+		outputs |= r.known[t]
+	}
+	return outputs
+}
+
+func (r *router) of(t physical.Target) reach {
+	switch {
+	case t.Kind == physical.ToStep:
+		return r.ofStep(&r.plan.Steps[t.Index])
+	case t.Kind == physical.ToEdge:
+		return r.ofAll(r.plan.Edges[t.Index].Out)
+	case slices.Contains(r.Topics, r.plan.Outputs[t.Index].Topic):
+		return keptOutput
+	}
+	return otherOutput
+}
+
+// ofStep counts replayed state as an output. The sorted copy of a shared table may have only kept readers.
+func (r *router) ofStep(s *physical.Step) reach {
+	outputs := r.ofAll(s.Out)
+	if s.Keyed && !r.Keeps(s.Name) {
+		outputs |= otherOutput
+	}
+	return outputs
+}

@@ -1,0 +1,94 @@
+package kept
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate"
+)
+
+// Obstacle returns a kept topic whose query cannot continue from the state of before, and the reason.
+// Both are empty if all can. list is the comparison of before with the result of Continued.
+func (d Division) Obstacle(before, now *blueprint.Blueprint, list []migrate.Transition) (topic, reason string) {
+	for _, topic := range d.Topics {
+		q := query{Division: d, before: before, now: now, was: feeding(before, topic), is: feeding(now, topic)}
+		if reason := cmp.Or(q.otherInput(), q.lostState(list), q.sharedTable(), q.sharedKeyForm(list)); reason != "" {
+			return topic, reason
+		}
+	}
+	return "", ""
+}
+
+// query is that of one kept topic. Its methods return an obstacle, or "".
+type query struct {
+	Division
+	before, now *blueprint.Blueprint
+	// was and is have the sources and the operators of the query in before and in now.
+	was, is map[string]bool
+}
+
+func (q *query) subject(step string) string { return blueprint.GraphOf(q.now).Names.Subject(step) }
+
+func (q *query) otherInput() string {
+	if g := blueprint.GraphOf(q.now); q.before.InMillis && (g.InMillis != nil || g.DigitsMatter) {
+		return "its stored timestamps have only three digits of a second"
+	}
+	for _, is := range q.now.Sources {
+		was := q.before.Source(is.Name)
+		if q.is[is.Name] && is.File == "" && (was == nil || was.Topic != is.Topic || was.TopicPattern != is.TopicPattern) {
+			return "source " + is.Name + " is new or has other topics"
+		}
+	}
+	return ""
+}
+
+func (q *query) lostState(list []migrate.Transition) string {
+	for i := range list {
+		t := &list[i]
+		removed := t.To == "" && q.was[stepname.Owner(t.From)]
+		if !removed && !q.is[stepname.Owner(t.To)] {
+			continue
+		}
+
+		if lost := append(t.Losses(), t.Nulls()...); len(lost) > 0 && (removed || q.Keeps(t.To)) {
+			return fmt.Sprintf("the state of %s does not fit: %s", q.subject(t.Name()), lost[0].Reason)
+		}
+		if migrate.Forwards(t) || migrate.BackfillOf(list[i:i+1]) != nil {
+			return fmt.Sprintf("the stored records of %s would have to be processed again", q.subject(t.Name()))
+		}
+	}
+	return ""
+}
+
+// sharedTable finds a replayed reader of a kept table. The table would later take back rows that the
+// reader has never had.
+func (q *query) sharedTable() string {
+	for _, o := range q.now.Operators {
+		i := slices.IndexFunc(o.Mirrors, func(table string) bool { return q.Keeps(table) && q.is[stepname.Owner(table)] })
+		if i >= 0 && !q.Keeps(o.Name) {
+			return fmt.Sprintf("it shares the rows of %s with %s, which is computed from the remaining input",
+				q.subject(o.Mirrors[i]), q.subject(o.Name))
+		}
+	}
+	return ""
+}
+
+// sharedKeyForm finds a replayed operator on which a kept one would force its key form.
+func (q *query) sharedKeyForm(list []migrate.Transition) string {
+	own, _ := q.Split(list)
+	own = slices.DeleteFunc(own, func(t migrate.Transition) bool { return !q.is[stepname.Owner(t.To)] })
+	during, after := dag.KeyRules{Graph: blueprint.GraphOf(q.now)}, dag.KeyRules{Graph: blueprint.GraphOf(q.now)}
+	migrate.KeepKeyForms(&during, nil)
+	migrate.KeepKeyForms(&after, own)
+
+	for _, name := range during.Canonical {
+		if !q.Keeps(name) && !slices.Contains(after.Canonical, name) {
+			return "its state has key form 0, and it shares a key expression with " + q.subject(name)
+		}
+	}
+	return ""
+}

@@ -1,0 +1,131 @@
+package kept
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/released"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+)
+
+// Unchanged returns the topics for which both pipelines have the same query. The names of operators
+// do not count, and neither do the columns of a view that the query does not read.
+func Unchanged(before, now *blueprint.Blueprint) map[string]bool {
+	before, now = released.Convert(before, now)
+	q := queries{before: before, now: now, known: map[[3]string]bool{}}
+
+	topics := map[string]bool{}
+	for _, k := range now.Sinks {
+		if slices.EqualFunc(sinksOf(before, k.Topic), sinksOf(now, k.Topic), q.sameSink) {
+			topics[k.Topic] = true
+		}
+	}
+	return topics
+}
+
+func sinksOf(b *blueprint.Blueprint, topic string) []blueprint.SinkBlueprint {
+	return slices.DeleteFunc(slices.Clone(b.Sinks), func(k blueprint.SinkBlueprint) bool { return k.Topic != topic })
+}
+
+// queries compares the streams of two pipelines.
+type queries struct {
+	before, now *blueprint.Blueprint
+	// known has the results of sameStream, because the number of paths can be exponential.
+	known map[[3]string]bool
+}
+
+func (q *queries) sameSink(was, is blueprint.SinkBlueprint) bool {
+	sameKey := was.TableKey == is.TableKey || expression.SameSyntax(is.TableKey)(was.TableKey)
+	return sameKey && was.Format == is.Format && q.sameStreams(was.From, is.From, fields{anyField})
+}
+
+func (q *queries) sameStreams(was, is []string, read fields) bool {
+	return slices.EqualFunc(was, is, func(a, b string) bool { return q.sameStream(a, b, read) })
+}
+
+// sameStream reports whether two streams have the same records, as far as the given fields tell.
+func (q *queries) sameStream(was, is string, read fields) bool {
+	a, b := q.before.Operator(was), q.now.Operator(is)
+	if a == nil || b == nil {
+		return was == is && sameSource(q.before, q.now, is)
+	}
+
+	key := [3]string{was, is, strings.Join(read, "\x00")}
+	if _, known := q.known[key]; !known {
+		former, step := read.project(a.Step), read.project(b.Step)
+		q.known[key] = sameStep(former, step) && q.sameStreams(a.From, b.From, read.before(step))
+	}
+	return q.known[key]
+}
+
+func sameSource(before, now *blueprint.Blueprint, name string) bool {
+	was, is := before.Source(name), now.Source(name)
+	return was != nil && is != nil && *was == *is && blueprint.DecodedKey(before, name) == blueprint.DecodedKey(now, name)
+}
+
+// sameStep includes the options that only concern timing, such as a TTL.
+func sameStep(was, is *steps.Step) bool {
+	return was.Kind == is.Kind && was.SameColumns(is) &&
+		slices.EqualFunc(was.Options, is.Options, steps.Option.Same) &&
+		slices.EqualFunc(was.Keys[:], is.Keys[:], steps.Value.Same)
+}
+
+// fields names the fields of a stream that a query reads.
+type fields []string
+
+// anyField stands for all fields.
+const anyField = ""
+
+func (f fields) has(name string) bool {
+	return slices.Contains(f, anyField) || slices.Contains(f, name)
+}
+
+// project removes the columns of a map that are not in f.
+func (f fields) project(s *steps.Step) *steps.Step {
+	if s.Kind != steps.Map {
+		return s
+	}
+	projected := *s
+	projected.Columns = slices.DeleteFunc(slices.Clone(s.Columns), func(c steps.Value) bool { return !f.has(c.Name) })
+	return &projected
+}
+
+// before returns the fields of the input of s that the fields f of its results depend on.
+func (f fields) before(s *steps.Step) (read fields) {
+	if s.ReadsAll || s.Hidden {
+		return fields{anyField}
+	}
+	if s.Passes || s.Columns == nil {
+		read = slices.Clone(f)
+	}
+
+	values := slices.Concat(s.Keys[:], s.Columns, s.Parts)
+	for _, o := range s.Options {
+		values = append(values, o.Values...)
+	}
+	for _, v := range values {
+		read = appendFields(read, v.Tree)
+	}
+	slices.Sort(read)
+	return slices.Compact(read)
+}
+
+// appendFields appends the fields that t reads. A field of a join counts for both sides.
+func appendFields(read fields, t steps.Tree) fields {
+	switch {
+	case t.Op == steps.Unchecked, t.Op == steps.Attribute && t.Name == dag.WholeValue:
+		read = append(read, anyField)
+	case t.Op == steps.Field, t.Op == steps.NamedKey:
+		read = append(read, t.Name)
+		if side, field := expression.SideOf(t.Name); side >= 0 {
+			read = append(read, field)
+		}
+	}
+	for _, arg := range t.Args {
+		read = appendFields(read, arg)
+	}
+	return read
+}
