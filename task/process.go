@@ -127,7 +127,7 @@ func (s *Subtask) deliver(chain int, targets []topology.Target, b *record.Batch)
 		if len(b.Records) == 0 {
 			return nil
 		}
-		if s.rereads.skips(t) || s.queueBehind(s.chains[chain], t, b.Records) {
+		if s.opts.Muted[t] || s.rereads.skips(t) || s.queueBehind(s.chains[chain], t, b.Records) {
 			continue
 		}
 		each := b

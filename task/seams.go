@@ -315,6 +315,8 @@ type Options struct {
 	// ActiveAtCut is the part of Cut whose partitions do not count as quiet. Records may then wait for them in a
 	// settled checkpoint.
 	ActiveAtCut []record.Position
+	// Muted has the targets that get no records, because a rebuild keeps their former state.
+	Muted map[topology.Target]bool
 	// Corrector is nil outside a repair.
 	Corrector Corrector
 	// Now is the wall clock; time.Now if it is nil.

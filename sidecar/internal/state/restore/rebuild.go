@@ -147,7 +147,7 @@ func (a *attempt) planRebuild(
 
 	ctx, cancel := context.WithTimeoutCause(ctx, a.Settings.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()
-	plan, err = a.repairJob().PlanRebuild(ctx, request, from)
+	plan, err = a.planWithKeptState(ctx, request, from)
 	return plan, saved, err
 }
 
@@ -190,6 +190,9 @@ func PlanRebuild(
 	a.repair.last = last
 	plan, saved, err := a.planRebuild(ctx, request)
 	if err != nil {
+		return nil, err
+	}
+	if err := a.tryKeptState(ctx, plan.Repair); err != nil {
 		return nil, err
 	}
 	return plan, a.startOver(ctx, record.Blob{}, saved)

@@ -78,6 +78,7 @@ func (a *attempt) placeCut(ctx context.Context) error {
 		return err
 	}
 	at.Ends = repair.Ends(at.Repair.Cut)
+	a.skipKeptInput()
 	if was := job.Last.Repair; was != nil && was.ID == at.Repair.ID {
 		at.keepCorrections(job.Last)
 	}

@@ -97,8 +97,18 @@ func (o *takeover) tell() {
 }
 
 // migrateState returns the state of one of this job's checkpoints, migrated to the current
-// pipeline. State that needs no migration keeps its files.
+// pipeline.
 func (a *attempt) migrateState(
+	ctx context.Context, c stored.Checkpoint, list []topology.Transition,
+) ([]record.StateHandle, error) {
+	if a.mergesKeptState(c.Manifest) {
+		return a.mergeKeptState(ctx, c)
+	}
+	return a.migrateSteps(ctx, c, list)
+}
+
+// migrateSteps returns the state of the steps in list. State that needs no migration keeps its files.
+func (a *attempt) migrateSteps(
 	ctx context.Context, c stored.Checkpoint, list []topology.Transition,
 ) (handles []record.StateHandle, err error) {
 	a.keepKeyForms(list)
@@ -114,7 +124,7 @@ func (a *attempt) migrateState(
 		if !topology.Restores(t, c.Holds) {
 			continue
 		}
-		if !t.Rewrites() {
+		if !t.Rewrites() && c.Groups == a.plan.Groups {
 			handles = append(handles, renamed(c.States, topology.StoredAs(t), t.To)...)
 			continue
 		}
@@ -123,7 +133,7 @@ func (a *attempt) migrateState(
 			if err != nil {
 				return nil, err
 			}
-			o = &takeover{attempt: a, scratch: s, from: a.entries}
+			o = &takeover{attempt: a, scratch: s, from: stored.CheckpointEntries(c, a.Settings, a.Catalog)}
 		}
 		a.Settings.Logger.Info("migrating the state of an operator", "operator", t.To, "from", c.String())
 		migrated, err := o.operator(ctx, t)

@@ -24,12 +24,27 @@ func Divide(b *blueprint.Blueprint, topics, incomplete []string) Division {
 	d := Division{Topics: topics}
 	shared := d.feedingOthers(b)
 	for _, name := range slices.Sorted(maps.Keys(feeding(b, topics...))) {
-		feeds := func(source string) bool { return blueprint.Reaches(b, source, []string{name}) }
-		if !shared[name] || slices.ContainsFunc(incomplete, feeds) {
+		if !shared[name] || readsAny(b, name, incomplete) {
 			d.Owners = append(d.Owners, name)
 		}
 	}
 	return d
+}
+
+func readsAny(b *blueprint.Blueprint, stream string, sources []string) bool {
+	return slices.ContainsFunc(sources, func(source string) bool { return blueprint.Reaches(b, source, []string{stream}) })
+}
+
+// Uncovered returns a step with state that reads an incomplete source and feeds no sink, or "". No
+// decision about an output protects that state.
+func (d Division) Uncovered(b *blueprint.Blueprint, incomplete []string) string {
+	others := d.feedingOthers(b)
+	for _, o := range b.Operators {
+		if o.HasState() && !d.Keeps(o.Name) && !others[stepname.Owner(o.Name)] && readsAny(b, o.Name, incomplete) {
+			return o.Name
+		}
+	}
+	return ""
 }
 
 // SharesState reports whether a step with state serves both a kept output and another one.
