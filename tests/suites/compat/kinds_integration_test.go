@@ -38,8 +38,8 @@ func (j *job) storedKinds(version *tree, name string) surface {
 
 		kind := cmp.Or(o.StateKind, "aggregate")
 		kinds[kind] = true
-		if o.StateForm != 0 {
-			kinds.add("%s in form %d", kind, o.StateForm)
+		if o.StateForm == 2 || version.plan > 0 { // later plans have no other form, and do not name it
+			kinds.add("%s in form 2", kind)
 		}
 		if kind == "join" {
 			join := decode[struct{ Kind, Type string }](j.t, o.StateSpec)

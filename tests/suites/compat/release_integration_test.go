@@ -65,7 +65,7 @@ var (
 		commit: "fd4853a", plan: 1, commands: "internal/app/cli", reference: "docs/reference", removals: fifthRemovals,
 		probe:     []string{"probe/main.go", "probe/second.go", "probe/third.go", "probe/fourth.go", "probe/fifth.go"},
 		operators: []string{"verbs_third.yaml", "verbs_fourth.yaml"},
-		scripts:   []string{"defaults", "settings", "fourth"},
+		scripts:   []string{"defaults", "settings", "fourth", "fifth"},
 	}}
 	// sinceFourth are the releases with checkpoint topics and retries.
 	sinceFourth = sqlReleases[1:]

@@ -17,6 +17,7 @@ func sqlStateKinds(script string) []string {
 	special := map[string][]string{
 		"settings": {"stage.order"},
 		"fourth":   {"last_row", "lookup", "sessions", "window_rows", "apply", "map_once"},
+		"fifth":    {"stage.order"},
 	}
 	if kinds, ok := special[script]; ok {
 		return kinds

@@ -54,6 +54,9 @@ func testVerbs(t *testing.T, r *release) {
 	service.down.Store(true)
 	input.produce()
 	p = j.start(released, j.listen, nil)
+	if !slices.Contains(sinceFifth, r) { // later sources stop reading while the service is down
+		j.awaitPositions(p)
+	}
 	j.awaitInFlight(p)
 	must(t, p.Kill())
 	service.down.Store(false)
@@ -145,14 +148,15 @@ func (r *release) newVerbJob(t *testing.T, kafka *kafkatest.Endpoint, store, del
 	return j
 }
 
-// awaitInFlight waits for a committed checkpoint that covers all input and has in-flight records.
+// awaitInFlight waits for a committed checkpoint that has in-flight records.
 func (j *job) awaitInFlight(p *process) {
 	j.t.Helper()
-	j.kafka.Until("an unaligned checkpoint", func(context.Context) error {
-		if len(j.awaitPositions(p).InFlight) == 0 {
+	j.kafka.Until("an unaligned checkpoint", func(ctx context.Context) error {
+		m, err := j.lastCommitted(ctx, p)
+		if err == nil && len(m.InFlight) == 0 {
 			return errors.New("the last checkpoint has no in-flight records")
 		}
-		return nil
+		return err
 	})
 }
 
