@@ -24,7 +24,7 @@ const (
 // entry, a record.Record and a record.Header.
 const (
 	batchWeight  = 192
-	recordWeight = 112
+	recordWeight = 120
 	headerWeight = 48
 )
 
@@ -40,10 +40,11 @@ const (
 	hasHeaders
 	// sameSource says that the record has the source and the partition of the one before.
 	sameSource
-	// hasSide and hasStamp occur only in plans with event time or joins.
+	// hasSide, hasStamp and hasWritten occur only in plans with event time or joins.
 	hasSide
 	hasStamp
-	allFlags = hasKey | hasValue | hasHeaders | sameSource | hasSide | hasStamp
+	hasWritten
+	allFlags = hasKey | hasValue | hasHeaders | sameSource | hasSide | hasStamp | hasWritten
 )
 
 // The maximum encoding overhead of a record, a header and a stamp.
@@ -64,6 +65,9 @@ func cut(records []record.Record) (n, headers, size int) {
 		more := recordExtra + len(r.Key) + len(r.Value) + min(int(r.Side), 1)
 		if r.Stamp != nil {
 			more += stampExtra + len(r.Stamp.Origin)
+		}
+		if r.Written.Known() {
+			more += binary.MaxVarintLen64
 		}
 		for _, h := range r.Headers {
 			more += headerExtra + len(h.Key) + len(h.Value)
@@ -131,6 +135,9 @@ func appendRecord(to []byte, r, last *record.Record) []byte {
 		to = binary.AppendVarint(to, r.Stamp.Due-r.Timestamp)
 		to = append(binary.AppendUvarint(to, uint64(len(r.Stamp.Origin))), r.Stamp.Origin...)
 	}
+	if r.Written.Known() {
+		to = binary.AppendVarint(to, int64(r.Written-last.Written))
+	}
 	return to
 }
 
@@ -140,6 +147,9 @@ func flagsOf(r, last *record.Record) (flags byte) {
 	}
 	if r.Stamp != nil {
 		flags |= hasStamp
+	}
+	if r.Written.Known() {
+		flags |= hasWritten
 	}
 	if r.Key != nil {
 		flags |= hasKey
@@ -247,6 +257,10 @@ func (d *decoder) record(r, last *record.Record) {
 	if flags&hasStamp != 0 {
 		due := r.Timestamp + d.varint()
 		r.Stamp = d.stamps.New(due, d.bytes(d.uvarint()))
+	}
+	r.Written = 0
+	if flags&hasWritten != 0 {
+		r.Written = last.Written + record.Written(d.varint())
 	}
 	if flags&^allFlags != 0 {
 		d.failed = true

@@ -18,8 +18,16 @@ const StampedFileFormat = 2
 // the same. The number keeps a release that would write those headers to topics from reading the file.
 const InternalFileFormat = 3
 
+// WrittenFileFormat is InternalFileFormat with record.Record.Written.
+const WrittenFileFormat = 4
+
 // FormatOf returns the oldest file format that can hold the records.
 func FormatOf(records []record.Record) int {
+	for i := range records {
+		if records[i].Written.Known() {
+			return WrittenFileFormat
+		}
+	}
 	if record.HasInternalHeaders(records) {
 		return InternalFileFormat
 	}

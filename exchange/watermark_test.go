@@ -27,21 +27,7 @@ func stampedRecords() []record.Record {
 // TestStampedFileFormat holds format 2 of in-flight files, which never changes.
 func TestStampedFileFormat(t *testing.T) {
 	want := stampedRecords()
-	file, err := os.ReadFile("testdata/in-flight-v2.bin")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if written, err := AppendRecords(nil, 5, want); err != nil || !bytes.Equal(written, file) {
-		t.Errorf("written as %x (%v), want %x", written, err, file)
-	}
-	var got []record.Record
-	err = ReadRecords(file, func(_ uint32, b *record.Batch) error {
-		got = append(got, b.Records...)
-		return nil
-	})
-	if err != nil || !reflect.DeepEqual(got, want) {
-		t.Errorf("read as %+v, %v", got, err)
-	}
+	checkFile(t, "testdata/in-flight-v2.bin", want)
 	for i, format := range []int{2, 2, 2, 1} {
 		if got := FormatOf(want[i : i+1]); got != format {
 			t.Errorf("record %d needs format %d, want %d", i, got, format)
@@ -182,4 +168,34 @@ func FuzzWatermark(f *testing.F) {
 			t.Errorf("%+v became %+v in %d bytes (%v)", w, again, len(written), err)
 		}
 	})
+}
+
+// TestWrittenFileFormat holds format 4 of in-flight files, which never changes.
+func TestWrittenFileFormat(t *testing.T) {
+	want := stampedRecords()
+	want[0].Written = record.WrittenAt(1_700_000_000_000, true)
+	want[1].Written = record.WrittenAt(-1, true)
+	want[3].Written = record.WrittenAt(0, false)
+	checkFile(t, "testdata/in-flight-v4.bin", want)
+	if got := FormatOf(want); got != 4 {
+		t.Errorf("the records need format %d, want 4", got)
+	}
+}
+
+func checkFile(t *testing.T, name string, want []record.Record) {
+	file, err := os.ReadFile(name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if written, err := AppendRecords(nil, 5, want); err != nil || !bytes.Equal(written, file) {
+		t.Errorf("written as %x (%v), want %x", written, err, file)
+	}
+	var got []record.Record
+	err = ReadRecords(file, func(_ uint32, b *record.Batch) error {
+		got = append(got, b.Records...)
+		return nil
+	})
+	if err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("read as %+v, %v", got, err)
+	}
 }

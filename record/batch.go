@@ -36,6 +36,8 @@ type Record struct {
 	Side uint8
 	// Stamp is nil if the record is due at its Timestamp and its origin is its input record.
 	Stamp *Stamp
+	// Written keeps the Kafka timestamp beside an event time. Results carry that of their cause.
+	Written Written
 }
 
 // PartialSide is the Side of a partial result, which stands for several records of its key on their

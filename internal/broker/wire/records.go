@@ -103,7 +103,7 @@ func (r *Records) next(into *record.Record) error {
 // place completes a record with its offset and timestamp, given relative to those of the batch.
 func (r *Records) place(into *record.Record, delta, stamp int64) {
 	into.Offset = r.batch.FirstOffset + delta
-	into.Timestamp = r.batch.firstTimestamp + stamp
+	into.SetTimestamp(r.batch.firstTimestamp + stamp)
 	if r.batch.attributes&appendTimeBit != 0 {
 		into.Timestamp = r.batch.maxTimestamp
 	}

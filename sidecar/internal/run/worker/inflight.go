@@ -71,7 +71,7 @@ func addChannel(h *record.InFlight, c record.Channel) int {
 func (dep *Deployment) restoreInFlight(ctx context.Context) (*task.Replay, error) {
 	replay := task.NewReplay(dep.plan, func(subtask int) bool { return dep.wakers[subtask] != nil })
 	for _, h := range dep.deploy.InFlight {
-		if h.Format < exchange.FileFormat || h.Format > exchange.InternalFileFormat {
+		if h.Format < exchange.FileFormat || h.Format > exchange.WrittenFileFormat {
 			return nil, fmt.Errorf("the in-flight records of subtask %d have format %d: %w",
 				h.Subtask, h.Format, statestore.ErrFormat)
 		}

@@ -147,7 +147,7 @@ func (f *forwardedFiles) flush() error {
 		return nil
 	}
 
-	handle := record.InFlight{Format: exchange.InternalFileFormat, Channels: f.channels}
+	handle := record.InFlight{Format: exchange.WrittenFileFormat, Channels: f.channels}
 	for i := range f.plan.Sources {
 		handle.Sources = append(handle.Sources, f.plan.Sources[i].Name)
 	}

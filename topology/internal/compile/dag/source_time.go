@@ -172,6 +172,7 @@ func (s *SourceNode) BuildTime(ctx OperatorContext) (Operator, error) {
 	return ctx.each(&eventtime.Assigner{
 		From: s.Extraction.Program, Frame: f, Unit: s.Extraction.Unit, Ahead: s.Time.Ahead, Now: ctx.Now, Stamp: ctx.Stamp,
 		Tolerance: s.Time.ClockTolerance(), Early: ctx.Early, Notices: ctx.Notices, DatesDeletes: s.DatesDeletes(),
-		KeepsInvalid: s.Time.KeepsInvalid,
+		KeepsInvalid:   s.Time.KeepsInvalid,
+		KeepsKafkaTime: s.Demand.Sorted || s.Demand.Expiry,
 	}, f), nil
 }

@@ -12,13 +12,17 @@ import (
 )
 
 // Current is the version of the plans that this binary stores. A plan without a version has version 0.
-const Current = 1
+const Current = 2
 
 // object is a JSON object whose members keep their text.
 type object map[string]json.RawMessage
 
 // converters has, at the index of each earlier version, the conversion to the next version.
-var converters = [Current]func(plan object) error{toVersion1}
+var converters = [Current]func(plan object) error{toVersion1, toVersion2}
+
+// toVersion2 changes nothing. Version 2 only adds to what plans, entries and messages can hold, such as
+// the Kafka timestamp beside the event time of a record.
+func toVersion2(object) error { return nil }
 
 // Of returns the version of a stored plan.
 func Of(text []byte) (int, error) {

@@ -15,10 +15,12 @@ func golden(t testing.TB, name string) []byte {
 	return text
 }
 
-func TestVersion0BecomesVersion1(t *testing.T) {
-	want := bytes.ReplaceAll(golden(t, "plan-1.json"), []byte("\n"), nil)
-	if got, err := Convert(golden(t, "plan-0.json")); err != nil || !bytes.Equal(got, want) {
-		t.Errorf("got %s, %v\nwant %s", got, err, want)
+func TestEarlierVersionsBecomeVersion2(t *testing.T) {
+	want := bytes.ReplaceAll(golden(t, "plan-2.json"), []byte("\n"), nil)
+	for _, name := range []string{"plan-0.json", "plan-1.json"} {
+		if got, err := Convert(golden(t, name)); err != nil || !bytes.Equal(got, want) {
+			t.Errorf("%s: got %s, %v\nwant %s", name, got, err, want)
+		}
 	}
 }
 

@@ -43,6 +43,8 @@ type Assigner struct {
 	// KeepsInvalid passes a record without a valid time on, like a tombstone without one. It leaves
 	// times in the future to Stamp.
 	KeepsInvalid bool
+	// KeepsKafkaTime sets record.Record.Written. ShowsKafkaTime makes that the visible timestamp.
+	KeepsKafkaTime, ShowsKafkaTime bool
 	// now caches the wall clock, which is read again before it refuses a record.
 	now int64
 }
@@ -57,6 +59,9 @@ var (
 // Apply implements step.Func.
 func (a *Assigner) Apply(_ *record.Batch, r *record.Record) (keep bool, err error) {
 	t := r.Timestamp
+	if a.KeepsKafkaTime {
+		r.Written = record.WrittenAt(t, a.ShowsKafkaTime)
+	}
 	switch {
 	case a.From != nil:
 		t, err = a.evaluate(r)

@@ -61,8 +61,14 @@ func appendRecordHead(dst []byte, r *record.Record, sources []string) []byte {
 	numbers := &[...]int64{
 		r.Timestamp, r.Due() - r.Timestamp, int64(r.Partition), r.Offset, int64(r.Side), int64(len(headers)),
 	}
+	if r.Written.Known() {
+		numbers[4] |= hasWritten
+	}
 	dst = slices.Grow(dst, len(numbers)*binary.MaxVarintLen64)
 	dst = dst[:len(dst)+putVarints(dst[len(dst):cap(dst)], numbers)]
+	if r.Written.Known() {
+		dst = binary.AppendUvarint(dst, uint64(r.Written))
+	}
 	for _, h := range headers {
 		dst = appendOptional(appendOptional(dst, h.Key), h.Value)
 	}
@@ -71,6 +77,10 @@ func appendRecordHead(dst []byte, r *record.Record, sources []string) []byte {
 	}
 	return binary.AppendUvarint(dst, uint64(len(r.Value))+1)
 }
+
+// hasWritten is added to the stored side of a record if record.Record.Written follows its numbers. Plan
+// version 1 lacks it.
+const hasWritten = 1 << 8
 
 // endOfName is a byte that the name of no source has.
 const endOfName = 0
@@ -111,6 +121,7 @@ func ReadValue(stored []byte) (_ Times, value []byte, err error) {
 		return Times{}, nil, step.Fatal(errCorrupt)
 	}
 	d := reader{rest: rest[n:]}
+	d.written(numbers[4])
 	for headers := numbers[5]; headers > 0 && !d.failed; headers-- {
 		_, _ = d.optional(), d.optional()
 	}
@@ -140,6 +151,7 @@ func readRecord(r *record.Record, stored []byte, sources []string) error {
 		r.Stamp = &record.Stamp{Due: r.Timestamp + delay}
 	}
 	r.Partition, r.Offset, r.Side = int32(numbers[2]), numbers[3], uint8(numbers[4])
+	r.Written = d.written(numbers[4])
 	for headers := numbers[5]; headers > 0 && !d.failed; headers-- {
 		r.Headers = append(r.Headers, record.Header{Key: d.optional(), Value: d.optional()})
 	}
@@ -188,6 +200,14 @@ func (d *reader) optional() []byte {
 		return d.bytes(n - 1)
 	}
 	return nil
+}
+
+// written reads what follows the numbers of a record with the given stored side.
+func (d *reader) written(side int64) record.Written {
+	if side&hasWritten == 0 {
+		return 0
+	}
+	return record.Written(d.uvarint())
 }
 
 // source reads the first field of a record, and returns the name in it.
