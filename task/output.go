@@ -3,6 +3,7 @@ package task
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/weirstream/weir/record"
@@ -11,7 +12,13 @@ import (
 
 // write hands the results of a chain to an output, unless a repair holds them back.
 func (s *Subtask) write(chain, output int, records []record.Record) (err error) {
+	// A refused record causes a nested call for its dead letter, which must not reuse the buffer.
+	buffer := s.visible
+	s.visible = nil
+	defer func() { s.visible = slices.Delete(buffer, 0, len(buffer)) }()
+
 	records = record.WithPublicHeaders(records)
+	records = record.WithVisibleTimestamps(records, &buffer)
 	if s.correction != nil {
 		if records, err = s.correction.Admit(output, records); err != nil {
 			return err

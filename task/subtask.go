@@ -24,8 +24,8 @@ type Subtask struct {
 	// sinks counts the chains that write to outputs. sunk counts those that have passed the current
 	// barrier.
 	sinks, sunk int
-	// keyless is the buffer of toSink.
-	keyless []record.Record
+	// keyless is the buffer of toSink, and visible is that of write.
+	keyless, visible []record.Record
 	// received is the buffer of deliverReceived.
 	received record.Batch
 	// leaving are the channels to other instances.

@@ -158,7 +158,7 @@ func (f *fold) merge(r *record.Record) error {
 	if err != nil {
 		return step.Fatal(err)
 	}
-	f.header.noteRecord(entry, r.Timestamp)
+	f.header.noteRecord(entry, r.Visible())
 	acc, err := f.addPartial(entry[f.header.size:], r.Value)
 	if err != nil {
 		return step.Stop(fmt.Errorf("the pre-aggregated records up to offset %d of partition %d cannot be processed: %w; "+

@@ -204,7 +204,7 @@ func (f *fold) add(b *record.Batch, group record.KeyGroup, r *record.Record, ent
 		return nil, err
 	}
 	if f.layout.Time {
-		f.header.noteRecord(entry, r.Timestamp)
+		f.header.noteRecord(entry, r.Visible())
 		return nil, f.store(group, r.Key, acc)
 	}
 	if err := f.store(group, r.Key, acc); err != nil {

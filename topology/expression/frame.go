@@ -255,7 +255,7 @@ func (s *Scope) name(name string) evaluator {
 	case "value":
 		return s.value()
 	case "timestamp":
-		return func(f *Frame) (row.Value, error) { return row.OfInt(f.record.Timestamp), nil }
+		return func(f *Frame) (row.Value, error) { return row.OfInt(f.record.Visible()), nil }
 	case "topic":
 		return func(f *Frame) (row.Value, error) { return row.OfString(f.topic(f.record.Source)), nil }
 	case "partition":

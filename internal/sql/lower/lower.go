@@ -93,6 +93,8 @@ type lowering struct {
 	built map[*relation.Relation]stream
 	// timed has the relations with event time.
 	timed map[*relation.Relation]bool
+	// timedWithoutTTL are those that would have event time in the same script without TTLs.
+	timedWithoutTTL map[*relation.Relation]bool
 	// validTimes has the relations in which a record without a valid event time is an error.
 	validTimes []*relation.Relation
 	// unbatched has the relations whose intermediate rows matter to a reader.

@@ -39,8 +39,8 @@ func upstreamOfAny(all []*relation.Relation, matches func(*relation.Relation) bo
 	return list
 }
 
-// chooseEventTime sets l.timed and l.validTimes. A WATERMARK counts if a connected step measures time,
-// as a window or a TTL does. Other jobs do not pay for reading it.
+// chooseEventTime decides which relations have event time. A WATERMARK counts if a connected step
+// measures time, as a window or a TTL does. Other jobs do not pay for reading it.
 func (l *lowering) chooseEventTime() {
 	all := relationsOf(l.Outputs)
 
@@ -49,24 +49,30 @@ func (l *lowering) chooseEventTime() {
 	always := session.DeclaredTime || session.InTimeOrder || slices.ContainsFunc(l.Script.Tables, isOfPipeline)
 	needs := func(r *relation.Relation) bool { return always || needsTime(r) || l.expiry.windows.Closes(r) }
 
-	l.timed = map[*relation.Relation]bool{}
-	for _, r := range upstreamOfAny(all, func(r *relation.Relation) bool { return needs(r) || l.expiry.hasTTL(r) }) {
-		l.timed[r] = r.Timed
-	}
-	spreadTime(all, l.timed, func(*relation.Relation) bool { return true })
-
-	// The bounds of a join need event time only before it, so the steps behind it stay as they are.
-	for _, r := range all {
-		if isBoundedJoin(r) {
-			l.timed[r.Join.Left.Input], l.timed[r.Join.Right.Input] = true, true
-		}
-	}
-	spreadTime(all, l.timed, func(r *relation.Relation) bool { return !isBoundedJoin(r) })
-
+	l.timed = timedFor(all, func(r *relation.Relation) bool { return needs(r) || l.expiry.hasTTL(r) })
+	l.timedWithoutTTL = timedFor(all, needs)
 	l.validTimes = upstreamOfAny(all, func(r *relation.Relation) bool { return needs(r) || isBoundedJoin(r) })
 	if session.InTimeOrder && l.Local == nil {
 		l.addKafkaTime(all)
 	}
+}
+
+// timedFor returns the relations that get event time for the sake of the steps that measure it.
+func timedFor(all []*relation.Relation, measures func(*relation.Relation) bool) map[*relation.Relation]bool {
+	timed := map[*relation.Relation]bool{}
+	for _, r := range upstreamOfAny(all, measures) {
+		timed[r] = r.Timed
+	}
+	spreadTime(all, timed, func(*relation.Relation) bool { return true })
+
+	// The bounds of a join need event time only before it, so the steps behind it stay as they are.
+	for _, r := range all {
+		if isBoundedJoin(r) {
+			timed[r.Join.Left.Input], timed[r.Join.Right.Input] = true, true
+		}
+	}
+	spreadTime(all, timed, func(r *relation.Relation) bool { return !isBoundedJoin(r) })
+	return timed
 }
 
 // spreadTime passes event time both ways between each relation that connects accepts and its inputs.
@@ -109,7 +115,7 @@ func (l *lowering) eventTime(s section, r *relation.Relation) {
 	if t.Time != nil {
 		s.setExpr("from", expr.InMillis(t.Time))
 		disorder = t.Disorder
-		l.warnOfReplacedTimestamps(r)
+		l.chooseTimestamp(s, r)
 	}
 	if l.Script.Session.Batch {
 		s.set("disorder", batchDisorder)
@@ -133,6 +139,16 @@ func (l *lowering) eventTime(s section, r *relation.Relation) {
 	} else if idle := l.Script.Session.Idle; idle != "" {
 		s.setDefault("idle", idle)
 	}
+}
+
+// chooseTimestamp keeps the Kafka timestamps of a table whose WATERMARK serves only TTLs, so that a TTL
+// changes no result but by expiry. The lines of a file have no such timestamps.
+func (l *lowering) chooseTimestamp(s section, r *relation.Relation) {
+	if l.timedWithoutTTL[r] || r.Table.OnLines() {
+		l.warnOfReplacedTimestamps(r)
+		return
+	}
+	s.setDefault("timestamp", "keep")
 }
 
 // warnOfReplacedTimestamps warns of each column of a stream that asks for the Kafka timestamp, and gets

@@ -202,7 +202,9 @@ func TestAReplacedKafkaTimestampHasAWarningAndARemedy(t *testing.T) {
 	remedied := strings.Replace(declared, " METADATA FROM 'timestamp'", "", 1)
 	remedied = strings.Replace(remedied, "'json')", "'json', 'weir.metadata.written' = 'timestamp')", 1)
 
-	for script, warns := range map[string]bool{declared: false, oneDay + declared: true, oneDay + remedied: false} {
+	for script, warns := range map[string]bool{
+		declared: false, oneDay + declared: false, declaredTime + declared: true, declaredTime + remedied: false,
+	} {
 		loaded, err := config.Parse("job.sql", []byte(script+query), nil)
 		must(t, err)
 		if got := fmt.Sprint(loaded.Warnings); strings.Contains(got, "'weir.metadata.written'") != warns {

@@ -33,6 +33,8 @@ type Blueprint struct {
 	Sinks     []SinkBlueprint     `json:"sinks"`
 	// Times has the type of each field that a source declares as a time, by SOURCE.FIELD.
 	Times map[string]string `json:"times,omitempty"`
+	// KeptTimestamps names the sources with time.timestamp: keep. Plan version 1 lacks it.
+	KeptTimestamps []string `json:"kept_timestamps,omitempty"`
 	// InMillis is true if the timestamps of a script keep only milliseconds, whatever their precision.
 	InMillis bool `json:"in_millis,omitempty"`
 	// Reordered is true if joins of a script have left their written order.
@@ -206,7 +208,7 @@ func Of(g *dag.Graph) *Blueprint {
 		}
 	}
 	b.clocks = clocksOf(b, g)
-	b.kafkaTimes = kafkaTimesOf(g)
+	b.kafkaTimes, b.KeptTimestamps = kafkaTimesOf(g), keptTimestampsOf(g)
 	b.views = g.Names.Places()
 	b.repeatable = repeatableOf(g)
 	b.Backlogs = backlogsOf(b, g)

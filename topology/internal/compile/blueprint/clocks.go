@@ -35,7 +35,7 @@ func clocksOf(b *Blueprint, g *dag.Graph) map[string]clock {
 
 	clocks := map[string]clock{}
 	for i := range g.Sources {
-		if s := &g.Sources[i]; s.Time.IsEventTime() && Reaches(b, s.Name, readers) {
+		if s := &g.Sources[i]; s.ShowsEventTime() && Reaches(b, s.Name, readers) {
 			clocks[s.Name] = clockOf(s)
 		}
 	}
@@ -63,3 +63,18 @@ func kafkaTimesOf(g *dag.Graph) (names []string) {
 
 // SortsByKafkaTime reports whether a source is among those.
 func SortsByKafkaTime(b *Blueprint, source string) bool { return slices.Contains(b.kafkaTimes, source) }
+
+func keptTimestampsOf(g *dag.Graph) (names []string) {
+	for i := range g.Sources {
+		if s := &g.Sources[i]; s.KeepsTimestamps {
+			names = append(names, s.Name)
+		}
+	}
+	return names
+}
+
+// ShowedEventTime is dag.SourceNode.ShowsEventTime for a stored blueprint, if NoteClocks has told.
+func ShowedEventTime(b *Blueprint, source string) (showed, known bool) {
+	had, known := HadEventTime(b, source)
+	return had && !slices.Contains(b.KeptTimestamps, source), known
+}

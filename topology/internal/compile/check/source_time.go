@@ -42,6 +42,7 @@ func (c *compilation) sourceTime(path string, given verb.Arg, node *dag.SourceNo
 		errorf(from, "the expression is not a time, expected a number or an RFC 3339 string")
 	}
 	node.Time.KeepsInvalid = given.Get("invalid").Text == "keep"
+	node.KeepsTimestamps = given.Get("timestamp").Text == "keep"
 	node.Versions = given.Get("versions").Text == "event_time"
 	node.OrderOnDemand = given.Get("order").Text == "on_demand"
 	node.PartialWindows = given.Get("partial_windows").Text == "write"

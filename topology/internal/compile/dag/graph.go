@@ -109,6 +109,8 @@ type SourceNode struct {
 	OrderOnDemand bool
 	// PartialWindows is true for time.partial_windows: write.
 	PartialWindows bool
+	// KeepsTimestamps is true for time.timestamp: keep.
+	KeepsTimestamps bool
 	// UndatedDeletes is true for time.deletes: partition.
 	UndatedDeletes bool
 }

@@ -37,6 +37,12 @@ func TimeProperty() verb.Property {
 					"of its partition. SQL sets keep if only TTLs need the time.",
 			},
 			{
+				Name: "timestamp", Enum: []string{"replace", "keep"},
+				Doc: "The timestamp that sinks and expressions see: replace (the default) gives them the event time, " +
+					"and keep the Kafka timestamp. The row of a closed window has its own time either way. " +
+					"SQL sets keep if only TTLs need the time.",
+			},
+			{
 				Name: "idle", Doc: "A partition that is read to its end and has delivered no event time for this " +
 					"long no longer holds the watermark back; 10s by default, or never. Outages and open transactions do not count.",
 			},
@@ -173,6 +179,9 @@ func (s *SourceNode) BuildTime(ctx OperatorContext) (Operator, error) {
 		From: s.Extraction.Program, Frame: f, Unit: s.Extraction.Unit, Ahead: s.Time.Ahead, Now: ctx.Now, Stamp: ctx.Stamp,
 		Tolerance: s.Time.ClockTolerance(), Early: ctx.Early, Notices: ctx.Notices, DatesDeletes: s.DatesDeletes(),
 		KeepsInvalid:   s.Time.KeepsInvalid,
-		KeepsKafkaTime: s.Demand.Sorted || s.Demand.Expiry,
+		KeepsKafkaTime: s.KeepsTimestamps || s.Demand.Sorted || s.Demand.Expiry, ShowsKafkaTime: s.KeepsTimestamps,
 	}, f), nil
 }
+
+// ShowsEventTime reports whether sinks and expressions see the event time as the timestamp of a record.
+func (s *SourceNode) ShowsEventTime() bool { return s.Time.IsEventTime() && !s.KeepsTimestamps }

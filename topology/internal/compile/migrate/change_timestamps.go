@@ -13,9 +13,10 @@ import (
 const (
 	gainsEventTime = "it gains event time, which replaces the Kafka timestamps of the results for %s"
 	losesEventTime = "it loses event time, so the results for %s now have the Kafka timestamps of their input"
+	hidesEventTime = "its event time no longer replaces the Kafka timestamps of the results for %s"
 )
 
-// warnOfOtherTimestamps warns of each source that gains or loses event time while it goes on feeding
+// warnOfOtherTimestamps warns of each source that gets other visible timestamps while it goes on feeding
 // a topic. In a script, an edit of one query can do that to the others.
 func warnOfOtherTimestamps(before, now *blueprint.Blueprint, list []Transition) {
 	g := blueprint.GraphOf(now)
@@ -26,13 +27,15 @@ func warnOfOtherTimestamps(before, now *blueprint.Blueprint, list []Transition) 
 	last := &list[len(list)-1] // a source has no transition of its own
 	for i := range g.Sources {
 		s := &g.Sources[i]
-		was, known := blueprint.HadEventTime(before, s.Name)
-		if !known || was == s.Time.IsEventTime() {
+		was, known := blueprint.ShowedEventTime(before, s.Name)
+		if !known || was == s.ShowsEventTime() {
 			continue
 		}
 
 		warning := gainsEventTime
-		if was {
+		if s.KeepsTimestamps {
+			warning = hidesEventTime
+		} else if was {
 			warning = losesEventTime
 		}
 		if topics := stillFed(before, now, s.Name); topics != nil {

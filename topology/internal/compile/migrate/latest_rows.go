@@ -112,11 +112,11 @@ func (t *Transition) warnOfDatedPairs(o *dag.OperatorNode) {
 	}
 }
 
-// changesClock reports whether a source of a stream gains, loses or changes its event time.
+// changesClock reports whether the visible timestamps of a stream come from another clock.
 func changesClock(before, now *blueprint.Blueprint, stream string) bool {
 	return slices.ContainsFunc(blueprint.GraphOf(now).Sources, func(s dag.SourceNode) bool {
-		had, known := blueprint.HadEventTime(before, s.Name)
-		changes := known && had != s.Time.IsEventTime() || blueprint.ChangesEventTime(before, now, s.Name)
+		had, known := blueprint.ShowedEventTime(before, s.Name)
+		changes := known && had != s.ShowsEventTime() || blueprint.ChangesEventTime(before, now, s.Name)
 		return changes && blueprint.Reaches(now, s.Name, []string{stream})
 	})
 }

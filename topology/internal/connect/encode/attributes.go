@@ -146,9 +146,11 @@ func (s *Setter) Apply(b *record.Batch, r *record.Record) (keep bool, err error)
 	if out.Headers, err = s.setHeaders(b, r); err != nil {
 		return false, err
 	}
-	if out.Timestamp, err = s.time(r); err != nil {
+	timestamp, err := s.time(r)
+	if err != nil {
 		return false, err
 	}
+	out.SetTimestamp(timestamp)
 	if s.sink.plainKey() && r.Key != nil {
 		if s.buf, err = s.sink.appendPlainKey(s.buf[:0], r.Key); err != nil {
 			return false, fmt.Errorf("key: %w", err)
@@ -199,11 +201,11 @@ func (s *Setter) setHeaders(b *record.Batch, r *record.Record) ([]record.Header,
 // time returns the new timestamp of r. A tombstone keeps its own if the expression yields none.
 func (s *Setter) time(r *record.Record) (int64, error) {
 	if s.timestamp == nil {
-		return r.Timestamp, nil
+		return r.Visible(), nil
 	}
 	v, err := s.timestamp.Eval(s.frame)
 	if r.Value == nil && (err != nil || v.IsNull()) {
-		return r.Timestamp, nil //nolint:nilerr // a tombstone has no fields
+		return r.Visible(), nil //nolint:nilerr // a tombstone has no fields
 	}
 	if err != nil {
 		return 0, fmt.Errorf("timestamp: %w", err)

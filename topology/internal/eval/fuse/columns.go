@@ -101,7 +101,7 @@ func (in *input) Read(b *typed.Builder, c scalar.Column) *typed.Register {
 			return out.Set(row.ParseText(r.record.Key, c.Type))
 		}
 	case attribute == "timestamp":
-		read = func(out *typed.Register) bool { return out.Set(row.OfInt(r.record.Timestamp), nil) }
+		read = func(out *typed.Register) bool { return out.Set(row.OfInt(r.record.Visible()), nil) }
 	default:
 		return nil
 	}

@@ -74,7 +74,7 @@ func (i *impatience) hasEnded(waits bool, front record.Front) bool {
 // floor makes a record with event time due no earlier than the items that have left the queue.
 func (o *Operator) floor(r *record.Record) {
 	floor := o.estimateOf(o.ctx.Group(r))
-	if due := r.Due(); due >= floor || due < record.MinTime {
+	if due := r.Due(); due >= floor || due < record.MinTime || due == unplaced {
 		return
 	}
 

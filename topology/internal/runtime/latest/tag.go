@@ -81,7 +81,7 @@ func takeTag(r *record.Record) tag {
 
 // version returns the version of the new row of r. was is that of the old row.
 func (t tag) version(c *keyed.Call, r *record.Record, was Version) Version {
-	v := NewVersion(r.Timestamp, r.Offset)
+	v := NewVersion(r.Visible(), r.Offset)
 	switch {
 	case r.Partition == change.ScannedPartition:
 		return ScannedVersion(r)

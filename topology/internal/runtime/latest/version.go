@@ -43,7 +43,7 @@ func (v Version) At(time uint64) Version {
 // Capped limits the time of v to that of a call in the order of time. A Dating can exceed it only if
 // the join has stored the row under another clock.
 func (v Version) Capped(c *keyed.Call) Version {
-	if time, offset := v.Parts(); c.InOrder() && c.Time > record.Beginning && time > c.Time {
+	if time, offset := v.Parts(); c.InOrder() && !c.ShowsKafkaTime() && c.Time > record.Beginning && time > c.Time {
 		return NewVersion(c.Time, offset)
 	}
 	return v

@@ -67,7 +67,7 @@ func (h *rows) redate(c *keyed.Call, r *record.Record, s *storedRow) {
 
 	switch time := h.dates.timeIn(c.Key); {
 	case time == 0:
-		s.date = latest.NewVersion(max(r.Timestamp, c.Time), r.Offset).Of(c)
+		s.date = latest.NewVersion(c.VisibleTime(max(r.Timestamp, c.Time)), r.Offset).Of(c)
 	case s.emitted == nil || !s.dated():
 		s.date = latest.NewVersion(0, r.Offset).At(time).Capped(c).Of(c)
 	}

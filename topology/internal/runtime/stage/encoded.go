@@ -19,7 +19,7 @@ var errNotEncoded = errors.New("a record that waits for its topic is damaged")
 
 // AppendEncoded appends that value. hash selects the partition for any number of key groups.
 func AppendEncoded(dst []byte, r *record.Record, hash uint32) []byte {
-	written := record.Record{Value: r.Value, Headers: r.Headers, Timestamp: r.Timestamp, Side: r.Side, Source: -1}
+	written := record.Record{Value: r.Value, Headers: r.Headers, Timestamp: r.Visible(), Side: r.Side, Source: -1}
 
 	var hasKey byte
 	if r.Key != nil {

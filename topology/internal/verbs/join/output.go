@@ -49,7 +49,7 @@ func (o *output) show(result *record.Record, pair [2]half) {
 		}
 	}
 	o.ctx.Frame.SetSides(sides[verb.Left], sides[verb.Right])
-	o.result.Key, o.result.Timestamp, o.result.Value = result.Key, result.Timestamp, []byte{}
+	o.result.Key, o.result.Timestamp, o.result.Value = result.Key, result.Visible(), []byte{}
 	if o.Broadcast {
 		o.result.Key = pair[verb.Left].Key
 	}

@@ -89,8 +89,7 @@ func (h *regularJoin) emitIfUnmatched(c *keyed.Call) error {
 		return nil
 	}
 
-	result := c.Blank()
-	result.Timestamp = row.since
+	result := c.BlankAt(row.since)
 	if row.wrapped[0]&nullKeyFlag != 0 {
 		result.Key = nil
 	}

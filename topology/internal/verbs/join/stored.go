@@ -159,11 +159,12 @@ func (s *rowStore) hasSibling(c *keyed.Call, row *storedRow) (has bool, err erro
 }
 
 // newID overwrites dst with the identity of the record of the call, which is of a stream: its due
-// time, the CRC-32 of its origin, and a uint32. That number counts down among the rows that share
-// both, so one seek finds the last one. A counter per key would repeat once the key has expired.
+// time or visible Kafka timestamp, the CRC-32 of its origin, and a uint32. That number counts down
+// among the rows that share both, so one seek finds the last one. A counter per key would repeat
+// once the key has expired.
 func (s *rowStore) newID(dst []byte, c *keyed.Call, name treeName) ([]byte, error) {
 	s.buf = c.Origin(s.buf[:0])
-	dst = binary.BigEndian.AppendUint32(record.AppendTime(dst[:0], c.Time), crc32.ChecksumIEEE(s.buf))
+	dst = binary.BigEndian.AppendUint32(record.AppendTime(dst[:0], c.VisibleTime(c.Time)), crc32.ChecksumIEEE(s.buf))
 	number := uint32(math.MaxUint32)
 	last, err := s.tree(c, name).FindGap(&s.gap, dst)
 	if len(last) == len(dst)+4 {

@@ -119,7 +119,7 @@ func (h *foreignKeyJoin) Record(c *keyed.Call, r *record.Record) error {
 }
 
 // Timer implements keyed.Handler. It continues a fan-out of a join that is not ordered. The tag is
-// the timestamp of the change and the next primary key. An empty tag asks for a revision.
+// that of fanOutTag. An empty tag asks for a revision.
 func (h *foreignKeyJoin) Timer(c *keyed.Call, tag []byte) error {
 	h.inTimer = true
 	defer func() { h.inTimer = false }()
@@ -130,8 +130,30 @@ func (h *foreignKeyJoin) Timer(c *keyed.Call, tag []byte) error {
 	case len(tag) < timeSize:
 		return errCorrupt
 	}
-	return h.fanOut(c, &record.Record{Timestamp: record.ReadTime(tag), Source: -1, Partition: -1, Offset: -1},
-		nil, tag[timeSize:])
+	cause, next := readFanOutTag(tag)
+	return h.fanOut(c, &cause, nil, next)
+}
+
+// fanOutTag returns the timestamp of a change and the next primary key. If the change has a
+// record.Written, that number comes between them, and record.EndOfTime precedes all as a mark.
+func fanOutTag(r *record.Record, next []byte) []byte {
+	if !r.Written.Known() {
+		return append(record.AppendTime(nil, r.Timestamp), next...)
+	}
+	tag := record.AppendTime(nil, record.EndOfTime)
+	tag = record.AppendTime(tag, r.Timestamp)
+	return append(record.AppendTime(tag, int64(r.Written)), next...)
+}
+
+func readFanOutTag(tag []byte) (cause record.Record, next []byte) {
+	cause = record.Record{Timestamp: record.ReadTime(tag), Source: -1, Partition: -1, Offset: -1}
+	next = tag[timeSize:]
+	if cause.Timestamp != record.EndOfTime || len(next) < 2*timeSize {
+		return cause, next
+	}
+	cause.Timestamp = record.ReadTime(next)
+	cause.Written = record.Written(record.ReadTime(next[timeSize:]))
+	return cause, next[2*timeSize:]
 }
 
 func (h *foreignKeyJoin) leftChange(c *keyed.Call, r *record.Record, e *envelope) (err error) {
@@ -172,7 +194,7 @@ func (h *foreignKeyJoin) fanOut(c *keyed.Call, r *record.Record, change *pairing
 		c.Resume(next)
 		return nil
 	}
-	return c.SetTimer(record.Beginning, append(record.AppendTime(nil, r.Timestamp), next...))
+	return c.SetTimer(record.Beginning, fanOutTag(r, next))
 }
 
 // sendPart does the work of one call of fanOut. It returns the next primary key, or nil at the end.

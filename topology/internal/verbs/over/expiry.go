@@ -39,10 +39,24 @@ func (h *handler) expire(c *keyed.Call) (err error) {
 		h.head.timer = record.EndOfTime
 		return h.save(c, h.schedule(c))
 	}
+	if h.rangeIsOpen() && c.Time < record.MaxTime {
+		h.head.timer = c.Time + max(c.Time-h.head.time, h.ttl) // each wait doubles the age of the key
+		return h.save(c, c.SetTimer(h.head.timer, nil))
+	}
 	if err := h.forget(c); err != nil {
 		return h.save(c, err)
 	}
 	return h.heads.Delete(c.Group, c.Key)
+}
+
+// rangeIsOpen reports whether the current key ends with a range of Kafka timestamps that later records
+// may still reach. The watermark cannot tell, because it follows event times. As for a source without
+// those, the key stays for twice its range.
+func (h *handler) rangeIsOpen() bool {
+	if !h.onlyDurations || h.head.rows == 0 || !h.head.byKafkaTime {
+		return false
+	}
+	return min(h.newestRange, h.ctx.Now().UnixMilli())-2*h.ttl < h.head.rangeTime
 }
 
 // forget emits the waiting rows of the current key, and removes all its entries but the head.

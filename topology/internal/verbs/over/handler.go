@@ -36,6 +36,8 @@ type handler struct {
 	timers   expiry.Timers
 	steps    int
 	buf      []byte
+	// newestRange is the greatest head.rangeTime of this attempt.
+	newestRange int64
 }
 
 func (p *plan) newOperator(ctx *verb.Context) (_ verb.Operator, err error) {
@@ -159,7 +161,7 @@ func (h *handler) prepare(c *keyed.Call, now int64) error {
 	if err := h.timers.Renew(c, now); err != nil {
 		return err
 	}
-	if h.head.rows == 0 || h.timers.Passed(h.head.time, c.Elapsed(now)) {
+	if h.head.rows == 0 || h.hasExpired(c, now) {
 		return h.forget(c)
 	}
 	// Timers have done this, unless the pipeline has changed since.
@@ -168,7 +170,7 @@ func (h *handler) prepare(c *keyed.Call, now int64) error {
 	}
 	for i := range h.calls {
 		if size := h.calls[i].Size; size > 0 {
-			if err := h.evict(c, i, h.position(i, now)-size); err != nil {
+			if err := h.evict(c, i, h.position(c, i, now)-size); err != nil {
 				return err
 			}
 		}
@@ -176,10 +178,27 @@ func (h *handler) prepare(c *keyed.Call, now int64) error {
 	return nil
 }
 
-// position returns the position of the next record in the frame of call i.
-func (h *handler) position(i int, now int64) int64 {
-	if h.calls[i].Range {
+// hasExpired reports whether the key starts again with a record of the time now. Event times do not end
+// a range that measures Kafka timestamps.
+func (h *handler) hasExpired(c *keyed.Call, now int64) bool {
+	if h.onlyDurations && c.ShowsKafkaTime() {
+		return false
+	}
+	return h.timers.Passed(h.head.time, c.Elapsed(now))
+}
+
+// rangeTime returns the position in a range of a record of the time now.
+func (h *handler) rangeTime(c *keyed.Call, now int64) int64 {
+	if h.ordered {
 		return now
+	}
+	return max(c.VisibleTime(now), h.head.rangeTime)
+}
+
+// position returns the position of the next record in the frame of call i.
+func (h *handler) position(c *keyed.Call, i int, now int64) int64 {
+	if h.calls[i].Range {
+		return h.rangeTime(c, now)
 	}
 	return h.head.rows + 1
 }
@@ -210,12 +229,15 @@ func (h *handler) add(c *keyed.Call, now int64) (err error) {
 		if t == nil {
 			err = h.supplyLead(c, i)
 		} else {
-			err = t.add(c, place{h.position(i, now), h.ordered && now == h.head.time}, h.arguments[i])
+			err = t.add(c, place{h.position(c, i, now), h.ordered && now == h.head.time}, h.arguments[i])
 		}
 		if err != nil {
 			return err
 		}
 	}
+	h.head.rangeTime = h.rangeTime(c, now)
+	h.head.byKafkaTime = !h.ordered && c.ShowsKafkaTime()
+	h.newestRange = max(h.newestRange, h.head.rangeTime)
 	h.head.rows, h.head.time = h.head.rows+1, now
 	return h.schedule(c)
 }

@@ -59,6 +59,8 @@ type plan struct {
 	ahead int64
 	// awaitsPeers is true if a result includes the later records with the same time.
 	awaitsPeers bool
+	// onlyDurations is true if each frame is a range of time. ttl is then the longest one.
+	onlyDurations bool
 }
 
 func compile(c *verb.Compiler) verb.Compiled {
@@ -109,6 +111,7 @@ func (p *plan) measure() {
 		}
 		onlyDurations = onlyDurations && c.Range && c.Size > 0
 	}
+	p.onlyDurations = onlyDurations
 	if onlyDurations {
 		p.ttl = longest
 	} else if p.ttl > 0 {

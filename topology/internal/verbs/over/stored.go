@@ -18,12 +18,16 @@ type extent struct{ first, end int64 }
 func (x extent) len() int64 { return x.end - x.first }
 
 // head is the value of a key in headTable. It is stored as the varints of numbers, and for each track
-// as its two varints and its value with the length in front.
+// as its two varints and its value with the length in front. rangeTime follows, if byKafkaTime is true.
 type head struct {
 	// rows counts the records. It is 0 while the state of an expired key is being removed.
 	rows int64
 	// time is the greatest time of a record, and timer is that of the only expiry timer that counts.
 	time, timer int64
+	// rangeTime is the position of the last record in a range. It follows the visible timestamps.
+	rangeTime int64
+	// byKafkaTime is true if that record has shown a Kafka timestamp in place of its event time.
+	byKafkaTime bool
 	// waiting has the records without a row. Those before settled have the results of their ranges.
 	waiting extent
 	settled int64
@@ -42,7 +46,7 @@ func (h *head) numbers() [6]*int64 {
 
 // reset makes h the head of a key without records, but keeps its timer.
 func (h *head) reset() {
-	*h = head{time: record.Beginning, timer: h.timer, tracks: h.tracks}
+	*h = head{time: record.Beginning, rangeTime: record.Beginning, timer: h.timer, tracks: h.tracks}
 	for i, t := range h.tracks {
 		h.tracks[i] = track{value: t.value[:0]}
 	}
@@ -54,6 +58,9 @@ func (h *head) append(dst []byte) []byte {
 	}
 	for _, t := range h.tracks {
 		dst = sized.Append(binary.AppendVarint(binary.AppendVarint(dst, t.first), t.end), t.value)
+	}
+	if h.byKafkaTime {
+		dst = binary.AppendVarint(dst, h.rangeTime)
 	}
 	return dst
 }
@@ -67,6 +74,10 @@ func (h *head) decode(stored []byte) error {
 	for i := range h.tracks {
 		t := &h.tracks[i]
 		t.first, t.end, t.value = d.number(), d.number(), append(t.value[:0], d.field()...)
+	}
+	h.rangeTime, h.byKafkaTime = h.time, len(d.rest) > 0
+	if h.byKafkaTime {
+		h.rangeTime = d.number()
 	}
 	if len(d.rest) > 0 {
 		return errCorrupt

@@ -224,6 +224,7 @@ func (k *ranking) sendPositions(c *keyed.Call) error {
 	byPosition := k.list
 	byPosition.slots = slotting{}
 	moves := func(int) bool { return k.ctx.MarksMoves }
-	emit := func(value []byte) { c.Emit(value, k.list.slots.changed) }
+	blank := c.BlankAt(k.list.slots.changed)
+	emit := func(value []byte) { c.EmitLike(&blank, value) }
 	return k.sendDifferences(c, &k.list, &byPosition, moves, emit)
 }

@@ -1,0 +1,26 @@
+package keyed
+
+import "github.com/weirstream/weir/record"
+
+// VisibleTime returns the Kafka timestamp of the call's record, if results show that timestamp in place
+// of the event time. Otherwise it returns t.
+func (c *Call) VisibleTime(t int64) int64 {
+	if c.ShowsKafkaTime() {
+		return c.cause.KafkaTime()
+	}
+	return t
+}
+
+// ShowsKafkaTime reports whether the call is for a record whose event time is hidden from results.
+func (c *Call) ShowsKafkaTime() bool { return c.cause != nil && c.cause.Written.Visible() }
+
+// BlankAt is Blank for a stored row that is emitted again after an edit. Such a row has only its event
+// time t. If t lies in the future, sinks write the present, because Kafka may refuse t.
+func (c *Call) BlankAt(t int64) record.Record {
+	blank := c.Blank()
+	blank.Timestamp = t
+	if now := c.op.ctx.Now().UnixMilli(); t > now {
+		blank.Written = record.WrittenAt(now, true)
+	}
+	return blank
+}
