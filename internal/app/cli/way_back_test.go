@@ -172,3 +172,20 @@ func TestThePlanObeysARebuildRequest(t *testing.T) {
 	r.awaitCommit(after, func(m *checkpoint.Manifest) bool { return m.Repair.In(checkpoint.Replaying) })
 	plan(before, exitFine)
 }
+
+func TestDamagedCheckpointsDoNotRewindAJobToItsLastEdit(t *testing.T) {
+	t.Parallel()
+	r, _, file := runBadEdit(t, "SET 'weir.checkpoint.guarantee' = 'at_least_once';")
+	r.outlastRetention(file)
+	r.crash()
+	kept := fmt.Sprintf("chk-%010d-", r.savepoints(file)[0].Checkpoint)
+	for _, manifest := range r.files("manifest.json") {
+		if !strings.Contains(manifest, kept) {
+			r.damage(r.dir, manifest)
+		}
+	}
+
+	if _, wait := r.background("damaged", "run", file, "--take-over"); wait() != exitDecide {
+		t.Error("the job has not refused to start")
+	}
+}
