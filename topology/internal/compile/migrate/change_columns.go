@@ -52,7 +52,7 @@ func (s *stateChange) reshapings(renamed map[string]string) (inputs []*keyed.Res
 }
 
 // unreadColumns returns the columns of one side whose stored values can affect no result.
-func (p operatorPair) unreadColumns(side int, now keyed.Values) (names []string) {
+func (p operatorPair) unreadColumns(side int, now keyed.Values) []string {
 	if len(now.Columns) == 0 {
 		return nil
 	}
@@ -61,12 +61,7 @@ func (p operatorPair) unreadColumns(side int, now keyed.Values) (names []string)
 	if !showsNoStoredRow(p.before, p.was) || !showsNoStoredRow(p.now, p.is) {
 		read = readFromStored(p.now, p.is, side)
 	}
-	for _, column := range now.Columns {
-		if !read.Has(column[0]) {
-			names = append(names, column[0])
-		}
-	}
-	return names
+	return slices.DeleteFunc(columnNames(now), read.Has)
 }
 
 // matchColumns gives the stored rows the columns that the inputs have now, if the state can do that.

@@ -55,12 +55,8 @@ func (c *comparison) adviseFormerColumns() {
 			t.note(changed)
 		}
 
-		var names []string
-		for _, column := range stored.Columns {
-			names = append(names, column[0])
-		}
 		t.note("a ranking stores every column that it selects, so keep the former columns and their types, " +
-			"and list them in place of any *: " + strings.Join(names, ", "))
+			"and list them in place of any *: " + strings.Join(columnNames(stored), ", "))
 	}
 }
 
