@@ -67,7 +67,7 @@ func joinMeets(l, r event, lower, upper int64) bool {
 	return leftWaits && rightWaits
 }
 
-// joinClosed reports whether e is late for an interval join.
+// joinClosed reports whether e is late for every type of interval join.
 func joinClosed(e event, left string, lower, upper int64) bool {
 	if e.source == left {
 		return e.late() && e.time+upper < e.due
@@ -93,6 +93,9 @@ func joinStreams(events []event, left, right, kind string, lower, upper int64) (
 	}
 	for i, e := range events {
 		if matched[i] || kind == "inner" || kind == "left" && e.source != left || joinClosed(e, left, lower, upper) {
+			continue
+		}
+		if e.late() && joinKey(e) != "" { // a match may have left
 			continue
 		}
 		result, wait := joinResult{key: joinKey(e), time: e.time, due: e.due, cause: i, left: e.fields}, upper
@@ -164,8 +167,9 @@ sinks:
   out: {from: pairs, topic: out}
   seen: {from: seen, topic: seen}
 `, joinTyped, disorder, kind, lower, upper), nil, events)
-		want, seen := rows{}, rows{}
+		want, seen, hasResult := rows{}, rows{}, map[any]bool{}
 		for _, r := range joinStreams(events, "a", "b", kind, lower, upper) {
+			hasResult[r.left["id"]] = true
 			want.add(r.key, map[string]any{
 				"l": r.left["id"], "r": r.right["id"], "t": r.time,
 				"total": joinPrice(joinCents(r.left) + joinCents(r.right)), "own": r.right["k"],
@@ -177,8 +181,11 @@ sinks:
 		slices.Sort(want[""])
 		expect(t, "results", joinOutput(t, job, "out"), want)
 		expect(t, "aggregate behind the join", output(t, job, "seen"), seen)
-		closed := slices.DeleteFunc(events, func(e event) bool { return !joinClosed(e, "a", lower, upper) })
-		expect(t, "late records", output(t, job, "late").sorted(), joinLate(closed, "a", "b"))
+		late := slices.DeleteFunc(events, func(e event) bool {
+			doubtful := kind == "full" || kind == "left" && (e.source == "b" || !hasResult[e.fields["id"]])
+			return !joinClosed(e, "a", lower, upper) && !(doubtful && joinKey(e) != "")
+		})
+		expect(t, "late records", output(t, job, "late").sorted(), joinLate(late, "a", "b"))
 		expectNoState(t, job, "pairs")
 	})
 }
@@ -239,6 +246,23 @@ func TestMistakeLeftJoinEmitsBothTheNullRowAndTheMatch(t *testing.T) {
 		joinEvent("a", "other", 500, nil), joinEvent("b", "other", 110, nil))
 	after("beyond the upper bound", rows{"paid": {`{"l":100,"r":110}`}, "unpaid": {`{"l":100,"r":null}`}},
 		joinEvent("b", "paid", 110, nil), joinEvent("b", "unpaid", 111, nil))
+}
+
+func TestADelayedRecordOfAnOuterJoinIsMatchedOrLate(t *testing.T) {
+	for kind, want := range map[string]rows{
+		"left": {"unpaid": {`{"l":105}`}, "paid later": {`{"l":100}`}},
+		"anti": {"unpaid": {`{"l":105}`}},
+	} {
+		pipeline := joinPipeline("with: b, key: on, between: [0ms, 10ms], select: {l: left.t}, type: " + kind)
+		job := start(t, strings.ReplaceAll(pipeline, "on_late: drop", "on_late: dead_letter, late_topic: late"), 2, nil)
+		send(t, job, joinEvent("a", "unpaid", 105, nil),
+			joinEvent("a", "paid", 100, nil), joinEvent("a", "paid later", 100, nil),
+			joinEvent("b", "paid", 102, nil), joinEvent("b", "paid later", 107, nil))
+		must(t, job.Finish(t.Context()))
+
+		expect(t, "results of "+kind, output(t, job, "out"), want)
+		expect(t, "late records of "+kind, output(t, job, "late"), rows{"paid": {`{"on":"paid","t":100}`}})
+	}
 }
 
 func TestIntervalSelfJoin(t *testing.T) {

@@ -82,7 +82,7 @@ func (b between) span(r sided) (first, last int64) {
 }
 
 // admitted reports the late records, and returns those that are not beyond max_per_key.
-func (m *reference) admitted(records []sided, b between) (out []sided) {
+func (m *reference) admitted(records []sided, j joining, b between) (out []sided) {
 	for _, r := range records {
 		waiting := 0
 		for _, other := range out {
@@ -90,9 +90,11 @@ func (m *reference) admitted(records []sided, b between) (out []sided) {
 				waiting++
 			}
 		}
+		if b.closed(r) || r.late() && r.matchable && j.keeps[1-r.side] {
+			m.miss(r.value)
+		}
 		switch {
 		case b.closed(r):
-			m.miss(r.value)
 			out = append(out, r)
 		case r.matchable && waiting >= b.maxPerKey:
 			m.reject(r.value)
@@ -115,7 +117,7 @@ func (m *reference) intervalJoin(records []sided, j joining, b between) (out []i
 		}
 	}
 	b.editedAt = m.editedAt()
-	records = m.admitted(records, b)
+	records = m.admitted(records, j, b)
 	for i, r := range records {
 		last, matched := b.deadline(r), false
 		for n, other := range records {
@@ -133,6 +135,10 @@ func (m *reference) intervalJoin(records []sided, j joining, b between) (out []i
 		}
 		switch {
 		case matched || !j.keeps[r.side] || b.closed(r):
+		case r.late() && r.matchable:
+			if !j.keeps[1-r.side] {
+				m.miss(r.value)
+			}
 		case !r.matchable || last < r.time:
 			emit(r.result(0, nil), r, nil)
 		default:

@@ -80,7 +80,8 @@ func TestARowBehindTheWatermarkEntersAnOpenSession(t *testing.T) {
 // The file has the timer of a record that came behind the watermark.
 func TestAStoredRecordFromBehindTheWatermarkLeavesItsJoin(t *testing.T) {
 	job := startRetimed(t, `{version: 1, job: j,
-	  sources: {in: {topic: in, format: json, time: {from: timestamp, disorder: 0s}, on_late: drop}},
+	  sources: {in: {topic: in, format: json, time: {from: timestamp, disorder: 0s},
+	    on_late: dead_letter, late_topic: late}},
 	  operators: {pairs: {from: in, key: at, join: {with: in, key: at, type: left, between: [1s, 10s]}}},
 	  sinks: {out: {from: pairs, topic: out}}}`, 1)
 	for _, at := range []int64{5000, 3000, 6000} {
@@ -88,9 +89,11 @@ func TestAStoredRecordFromBehindTheWatermarkLeavesItsJoin(t *testing.T) {
 	}
 
 	must(t, job.Restore(storedCheckpoint(t, "testdata/delayed-join-1.json", job), job.Options()))
+	earlier := len(job.Output("late"))
 	sendRetimed(t, job, 0, 14_000, 0)
-	if got := job.Output("out"); len(got) != 1 || string(got[0].Key) != "3000" || got[0].Timestamp != 13_000 {
-		t.Errorf("got %v, want the record of 3000 without a match", got)
+	late, results := job.Output("late")[earlier:], job.Output("out")
+	if len(late) != 1 || string(late[0].Value) != `{"at":3000}` || len(results) > 0 {
+		t.Errorf("got the late records %v and the results %v, want only the late record of 3000", late, results)
 	}
 }
 

@@ -127,7 +127,7 @@ func (h *intervalJoin) meet(c *keyed.Call, r *record.Record, own half) error {
 			"shorten join.between, or filter the key out", clip.Middle(string(c.Key), 64), n.waiting[r.Side], sideNames[r.Side])
 	}
 
-	late := h.hasClosed(c, r) // its matches may have left, so it never counts as unmatched
+	late := h.lateOnArrival(c, r) // its matches may have left, so it never counts as unmatched
 	switch matched, next, err := h.match(c, r, n, own); {
 	case err != nil:
 		return err
@@ -313,7 +313,7 @@ func (h *intervalJoin) Timer(c *keyed.Call, tag []byte) error {
 	return h.storeCounts(c, n)
 }
 
-// expire emits the result of a waiting record if it has had no match.
+// expire emits the result of a waiting record that has had no match, or applies on_late to it.
 func (h *intervalJoin) expire(c *keyed.Call, side uint8, key []byte) error {
 	stored, found, err := h.tree(c, side).Get(key)
 	if err != nil || !found && h.decidedByOneMatch(side) || len(stored) > 0 && stored[0] == 1 {
@@ -324,6 +324,11 @@ func (h *intervalJoin) expire(c *keyed.Call, side uint8, key []byte) error {
 	if err != nil {
 		return err
 	}
-	w.record.Group, w.record.Timestamp = c.Group, max(c.Time, w.record.Timestamp)
+	w.record.Group = c.Group
+	if h.standsAlone(side, 0) && h.mayMissMatches(&w.record, w.record.Due()) {
+		return h.late(&w.record)
+	}
+
+	w.record.Timestamp = max(c.Time, w.record.Timestamp)
 	return h.unmatched(c, &w.record, w.own)
 }

@@ -13,13 +13,28 @@ import (
 )
 
 // The interval of a record ends with the last event time that it can match. A record that is behind
-// the watermark is late only if that interval, or the window that final_at names, has closed.
+// the watermark is late if that interval, or the window that final_at names, has closed.
+//
+// Such a record is also late wherever a missed match could make an unmatched result false. If the
+// join emits the unmatched records of the other side, on_late applies at once. Otherwise on_late
+// takes the place of the record's own unmatched result.
 //
 // These rules read only the times of the records, so the order of arrival changes no result.
 
 // hasClosed reports whether r is behind the watermark, and due after the end of its interval.
 func (h *intervalJoin) hasClosed(c *keyed.Call, r *record.Record) bool {
 	return c.Time > r.Timestamp && c.Time > r.Timestamp+h.waitOf(r.Side)
+}
+
+// mayMissMatches reports whether a match of r may have left before r was due. An open window has
+// all its rows.
+func (h *intervalJoin) mayMissMatches(r *record.Record, due int64) bool {
+	return due > r.Timestamp && h.window == nil
+}
+
+// lateOnArrival reports whether r, which has a key, is late before it looks for matches.
+func (h *intervalJoin) lateOnArrival(c *keyed.Call, r *record.Record) bool {
+	return h.hasClosed(c, r) || h.mayMissMatches(r, c.Time) && h.standsAlone(1-r.Side, 0)
 }
 
 // inTime reports whether r and a stored record within its bounds meet. The interval of the record
@@ -65,15 +80,15 @@ func (h *intervalJoin) admit(c *keyed.Call, r *record.Record, e *envelope) (bool
 
 	matchable := !e.nullKey && !e.nullPart
 	switch {
-	case !h.hasClosed(c, r):
-		if h.window == nil && matchable { // an open window has all its rows
-			h.ctx.Notices.Add(notice.DelayedJoined, 1)
-		}
-		return true, nil
-	case matchable && c.Time <= r.Timestamp+h.Upper-h.Lower:
+	case h.hasClosed(c, r) && (!matchable || c.Time > r.Timestamp+h.Upper-h.Lower):
+		return false, h.late(r)
+	case !matchable:
+	case h.lateOnArrival(c, r):
 		return true, step.Fatal(late(r, &partlyLateError{time: r.Timestamp, watermark: c.Time}))
+	case h.mayMissMatches(r, c.Time):
+		h.ctx.Notices.Add(notice.DelayedJoined, 1)
 	}
-	return false, h.late(r)
+	return true, nil
 }
 
 // lastOfWindow returns the last due time that final_at allows for r.
@@ -88,8 +103,7 @@ func (h *intervalJoin) lastOfWindow(r *record.Record, own half) (int64, error) {
 	return h.window.Last(&h.result)
 }
 
-// partlyLateError is the cause for on_late of a record whose interval has closed, while records of
-// the other side may still wait for it.
+// partlyLateError is the cause for on_late of a record that can still match some records.
 type partlyLateError struct{ time, watermark int64 }
 
 // Error implements error.
