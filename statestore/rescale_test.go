@@ -363,7 +363,7 @@ func TestACopyIsWrittenInFewTables(t *testing.T) {
 	c.stop()
 }
 
-// TestAFolderThatIsRemovedUnderAStore, which goes on to write deltas, is no obstacle for the next start.
+// TestAFolderThatIsRemovedUnderAStore fails that store, and is no obstacle for the next start.
 func TestAFolderThatIsRemovedUnderAStore(t *testing.T) {
 	c := newCrew(t)
 	c.start(1, false)
@@ -373,16 +373,13 @@ func TestAFolderThatIsRemovedUnderAStore(t *testing.T) {
 	if err := os.RemoveAll(dir); err != nil {
 		t.Fatal(err)
 	}
-	c.put("a-1", "new")
-	snap := c.stores[0].Freeze(2)
-	if _, err := snap.Persist(t.Context(), c.files); err == nil {
-		t.Fatal("the store did not miss its folder")
+	_, err := c.stores[0].Freeze(2).Persist(t.Context(), c.files)
+	if !errors.Is(err, statestore.ErrBroken) || c.stores[0].Err() == nil {
+		t.Fatalf("got %v, want a failed store", err)
 	}
-	h, err := snap.Persist(t.Context(), c.files)
-	if left, _ := os.ReadDir(dir); err != nil || len(left) == 0 {
-		t.Fatalf("it left %d files, %v", len(left), err)
+	if err := os.WriteFile(filepath.Join(dir, "left-by-the-store"), nil, 0o600); err != nil {
+		t.Fatal(err)
 	}
-	c.handles = []record.StateHandle{h}
 	c.start(1, false)
 	c.compare(2)
 	c.stop()

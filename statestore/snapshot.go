@@ -70,6 +70,7 @@ func (s *Snapshot) Persist(ctx context.Context, up Uploader) (record.StateHandle
 }
 
 func (s *Snapshot) persist(ctx context.Context, up Uploader) (record.StateHandle, error) {
+	s.store.checkDir()
 	if err := s.store.Err(); err != nil {
 		return record.StateHandle{}, err
 	}
@@ -81,6 +82,17 @@ func (s *Snapshot) persist(ctx context.Context, up Uploader) (record.StateHandle
 	handle.Subtask, handle.Operator, handle.Backend = o.Subtask, o.Operator, string(o.Backend)
 	handle.KeyGroups = s.frozen.KeyGroups()
 	return handle, err
+}
+
+// checkDir fails the store if its directory has been removed. Snapshots build on the files there,
+// so only a restore helps.
+func (s *Store) checkDir() {
+	if s.options.Backend == Memory {
+		return
+	}
+	if err := storedir.CheckClaim(s.options.Dir); err != nil {
+		s.fail(fmt.Errorf("%w: %w", ErrBroken, err))
+	}
 }
 
 // begin marks snap as being persisted. It fails with ErrOrder unless snap is next and no other

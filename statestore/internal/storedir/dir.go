@@ -41,8 +41,8 @@ func Claim(dir string, files vfs.FS, deleter *Deleter) error {
 		return err
 	}
 	marked := slices.ContainsFunc(entries, func(e os.DirEntry) bool { return e.Name() == marker })
-	// If the directory of a running store is deleted, the store continues, and leaves local copies
-	// without the marker.
+	// If the directory of a running store is deleted, the store may leave local copies without the
+	// marker.
 	foreign := slices.ContainsFunc(entries, func(e os.DirEntry) bool {
 		_, copied := copyOf(e.Name())
 		return !copied && e.Name() != NextBaseDir && e.Name() != FlushDir
@@ -57,15 +57,29 @@ func Claim(dir string, files vfs.FS, deleter *Deleter) error {
 			}
 		}
 	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return err
-	}
-	err = os.WriteFile(filepath.Join(dir, marker), []byte("State of a Weir subtask. It is emptied at every start.\n"),
-		0o644)
+	err = mark(dir)
 	if err != nil || marked && len(entries) > 1 {
 		return err
 	}
 	return syncDir(files, dir) // first, or a power loss could leave files that look foreign
+}
+
+// mark creates dir and its marker.
+func mark(dir string) error {
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return err
+	}
+	const text = "State of a Weir subtask. It is emptied at every start.\n"
+	return os.WriteFile(filepath.Join(dir, marker), []byte(text), 0o644)
+}
+
+// CheckClaim returns an error if the marker of an open store has been removed. It then marks dir
+// again, so that the next Claim accepts the files that the store has left there.
+func CheckClaim(dir string) error {
+	if _, err := os.Stat(filepath.Join(dir, marker)); errors.Is(err, os.ErrNotExist) {
+		return errors.Join(fmt.Errorf("its directory was removed: %w", err), mark(dir))
+	}
+	return nil
 }
 
 // syncDir makes the names in a directory durable.

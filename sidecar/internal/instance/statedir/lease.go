@@ -9,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -22,6 +23,8 @@ import (
 // Lease is the exclusive right to use the state directory of a job. Without it a second process
 // would empty the directory under the first. The kernel releases the lock when the process ends.
 type Lease struct {
+	// mu guards file and content between NoteCommit and Renew.
+	mu   sync.Mutex
 	file *os.File
 	// id identifies the directory across restarts.
 	id string
@@ -104,9 +107,39 @@ func (l *Lease) take(s *settings.Settings) error {
 	return l.write()
 }
 
+// Renew takes the lease again, with the same ID, if the state directory has been removed. It fails
+// as TakeLease does.
+func (l *Lease) Renew(s *settings.Settings) error {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.file == nil || !wasRemoved(l.file) {
+		return nil
+	}
+
+	renewed, err := TakeLease(s)
+	if err != nil || renewed.file == nil {
+		return err
+	}
+	l.Release()
+	l.file = renewed.file
+	return l.write()
+}
+
+// wasRemoved reports whether the name of an open file leads to another file, or to none.
+func wasRemoved(f *os.File) bool {
+	named, err := os.Stat(f.Name())
+	if err != nil {
+		return errors.Is(err, os.ErrNotExist)
+	}
+	open, err := f.Stat()
+	return err == nil && !os.SameFile(open, named)
+}
+
 // NoteCommit records that the job has committed a checkpoint, so that an empty checkpoint store is
 // detected later. Any goroutine may call it.
 func (l *Lease) NoteCommit() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
 	if l.file == nil || l.noted.Swap(true) {
 		return
 	}

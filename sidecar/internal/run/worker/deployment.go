@@ -229,6 +229,9 @@ func (dep *Deployment) owner(source, partition int32) int {
 
 // addSubtasks builds and restores the subtasks, as many at once as there are processors.
 func (dep *Deployment) addSubtasks(ctx context.Context) error {
+	if err := dep.env.Lease.Renew(dep.env.Settings); err != nil {
+		return err
+	}
 	if err := dep.states.findLocalFiles(); err != nil {
 		return err
 	}
