@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -187,7 +188,11 @@ func (e *expiring) end(c *keyed.Call, entry []byte) error {
 }
 
 // Timer implements keyed.Handler.
-func (e *expiring) Timer(c *keyed.Call, _ []byte) error {
+func (e *expiring) Timer(c *keyed.Call, tag []byte) error {
+	if string(tag) == stage.ResendTag {
+		return e.resend(c)
+	}
+
 	f := e.fold
 	if !f.layout.Final { // the timer is from before an edit
 		return nil

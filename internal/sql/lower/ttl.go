@@ -138,7 +138,7 @@ func (e *expiry) grows(r *relation.Relation) bool {
 const century = "36500d"
 
 // ofGroup is ofKeys for a group. A single total never starts again. Without a table it keeps a TTL,
-// because that of a running job cannot be removed.
+// as the plans of running jobs do.
 func (e *expiry) ofGroup(r *relation.Relation) string {
 	ttl := r.Query.Group.TTL
 	if len(r.Key) == 0 {

@@ -65,14 +65,14 @@ func TestAFurtherColumnChangesAKeyOfTheWholeRankedRow(t *testing.T) {
 	}
 }
 
-func TestANewReaderOfAnExpiringTop1GetsLaterRows(t *testing.T) {
+func TestANewReaderOfAnExpiringTop1GetsItsStoredRows(t *testing.T) {
 	script := func(columns string) string {
 		query := "SET 'table.exec.state.ttl' = '7 d';" + bestOf(columns, "s", "PARTITION BY k ORDER BY v DESC", 1)
 		return strings.Replace(notedScript(query, "INT"), notedWatermark, "", 1)
 	}
 	for now, want := range map[string][]int{
 		script("k, v") + " AND v > 5": {13, 22, 31},
-		script("0, SUM(v)"):           {11, 13, 22, 31},
+		script("0, SUM(v)"):           {11, 13, 22, 66},
 	} {
 		job := newBank(t, 1)
 		job.start(script("k, v"))
@@ -81,7 +81,7 @@ func TestANewReaderOfAnExpiringTop1GetsLaterRows(t *testing.T) {
 		warnings, err := job.edit(now)
 		must(t, err)
 		if len(warnings) == 0 {
-			t.Error("the plan does not tell that the reader lacks the earlier rows")
+			t.Error("the plan does not tell that the reader lacks the expired rows")
 		}
 		job.sendNoted("0", 12, 21, 31)
 		job.expectValues(want...)

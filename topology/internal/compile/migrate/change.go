@@ -144,6 +144,9 @@ type Transition struct {
 	storedAs  string
 	ranked    ranked
 	repeats   *addedRepeats
+	omitted   omittedTables
+	// timers is set if the operator must visit each stored key at the start.
+	timers *keyTimers
 }
 
 // Name returns the operator's current name, or its stored name if it was removed.

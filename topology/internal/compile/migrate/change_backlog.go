@@ -33,7 +33,7 @@ func (c *comparison) keepBacklogs() {
 	if r.graph != nil {
 		r.convertQueues()
 		r.forwardResults()
-		r.dropSortedResults()
+		r.dropResultTables()
 		r.guardNewReaders()
 	}
 }
@@ -143,6 +143,8 @@ func (r *backlogRules) judge(from, to *Transition) *waitingRecords {
 	switch {
 	case w.carried && !(isBacklog && r.canCarry(was, o)):
 		w.obstacle = "their times are those of another clock"
+	case isBacklog && !drains && r.pairOf(to).endsTTL():
+		w.obstacle = lacksTTL
 	case drains && o.Out.Timed && r.hasOrderedReader(o.Name):
 		w.obstacle = "the watermark could overtake their results"
 	}

@@ -27,7 +27,7 @@ func (s *stateChange) matchEventTime(before, now *blueprint.Blueprint) {
 		return
 	}
 
-	expires := hasTTL(now, s.was)
+	expires := hasTTL(now, s.was) && !s.endsTTL()
 	losesTimes := stored.HasEventTime() && !carriesEventTimes(now, s.is.From)
 	sameClock := losesTimes && (restarted || s.staysOnKafkaTime() || s.keepsClocks())
 	if losesTimes && s.needsEventTimes(expires, sameClock) {
@@ -202,6 +202,12 @@ func sequenceIsObsolete(stored *blueprint.OperatorBlueprint, before, now *bluepr
 	owner := g.Operator(stepname.Owner(stored.Name))
 	if owner == nil {
 		return false
+	}
+
+	if owner.Rows == nil { // a removed table passes no row on
+		isTable := func(o blueprint.OperatorBlueprint) bool { return o.Name == owner.Name+stepname.Rows }
+		before = blueprint.Clone(before)
+		before.Operators = slices.DeleteFunc(before.Operators, isTable)
 	}
 
 	onlyInOriginal := !stored.Copied && before.Operator(owner.Name).Copied

@@ -1,7 +1,6 @@
 package migrate
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
@@ -135,26 +134,4 @@ func (r *backlogRules) sortedRecords(
 		stored.Dated = input.Dated
 	}
 	return stored
-}
-
-// dropSortedResults accepts that a new TTL removes the table of an aggregate that sorts by Kafka time.
-// Its results arrive in order and seldom wait, so the restore looks for such records.
-func (r *backlogRules) dropSortedResults() {
-	tables := backfillPlanner{before: r.before, now: r.now, list: r.list}
-	for i := range r.list {
-		t := &r.list[i]
-		was := r.before.Operator(t.From)
-		if t.To != "" || len(t.Losses()) == 0 || was.Copied || !tables.yieldsToTTL(was) {
-			continue
-		}
-
-		owner := r.successor(stepname.Owner(t.From))
-		if !(operatorPair{r.before, r.now, was, r.now.Operator(owner.To)}).staysOnKafkaTime() {
-			continue
-		}
-		check := &waitingRecords{step: cmp.Or(was.SameAs, was.Name), obstacle: "the new pipeline lacks that step"}
-		owner.inherited = append(owner.inherited, check)
-		t.Changes = nil
-		t.add("", verb.Dropped, false, "its rows follow from state that is kept, and the start checks that none waits")
-	}
 }

@@ -5,30 +5,13 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
-	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 )
 
 // redundant reports whether the state of a removed step follows from state that continues.
 func redundant(before, now *blueprint.Blueprint, list []Transition, step *blueprint.OperatorBlueprint) bool {
 	p := backfillPlanner{before: before, now: now, list: list}
-	waits := waitingIn(blueprint.VerbsOf(now), before, step.Name) != ordering.Never
-	return blueprint.GraphOf(now) != nil && (p.derived(step.Name) || !waits && p.yieldsToTTL(step))
-}
-
-// yieldsToTTL reports whether a step has only the results of an aggregate or a top that continues with
-// a TTL, and the sinks have all that do not wait in it.
-func (p *backfillPlanner) yieldsToTTL(step *blueprint.OperatorBlueprint) bool {
-	if step.StateKind != stage.Rows || p.before.Backfill != nil {
-		return false
-	}
-
-	return slices.ContainsFunc(continuing(p.list), func(t *Transition) bool {
-		layout, ranking := p.now.Operator(t.To).State, topOf(p.now.Operator(t.To))
-		expires := layout != nil && layout.Life != nil || ranking != nil && ranking.HasTTL()
-		return t.From == stepname.Owner(step.Name) && expires &&
-			(&paths{from: p.now, to: p.before}).sameReaders(t.To, t.From)
-	})
+	return blueprint.GraphOf(now) != nil && p.derived(step.Name)
 }
 
 // derived reports whether a stored step has only what a backfill can compute again from the tables

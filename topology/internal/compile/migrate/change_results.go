@@ -16,10 +16,16 @@ import (
 // orderStateOf returns the state of a stage Order, or the zero value. o may be nil.
 func orderStateOf(o *blueprint.OperatorBlueprint) *stage.State {
 	if o != nil && o.StateKind == stage.Order {
-		state, _ := blueprint.StateOf(nil, o) // Compare reports the error
-		if s, ok := state.(*stage.State); ok {
-			return s
-		}
+		return stageStateOf(o)
+	}
+	return new(stage.State)
+}
+
+// stageStateOf returns a copy of the state of a stage, or the zero value.
+func stageStateOf(o *blueprint.OperatorBlueprint) *stage.State {
+	state, _ := blueprint.StateOf(nil, o) // Compare reports the error
+	if s, ok := state.(*stage.State); ok {
+		return s
 	}
 	return new(stage.State)
 }

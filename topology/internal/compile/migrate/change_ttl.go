@@ -1,11 +1,47 @@
 package migrate
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
 )
+
+// endsTTL reports whether the edit removes the TTL of an aggregate or a top that can continue without.
+func (p operatorPair) endsTTL() bool {
+	return hasTTL(p.now, p.was) && rowHolderOf(p.now, p.is) != nil && !keysExpire(p.is)
+}
+
+// endsFinalRows reports whether the step is the table of such an operator, and only sinks have kept its
+// expired rows. A reader with state would lose them in its next backfill.
+func (p operatorPair) endsFinalRows() bool {
+	keepsExpired := func(o blueprint.OperatorBlueprint) bool { return slices.Contains(o.Mirrors, p.was.Name) }
+	return p.was.StateKind == stage.Rows && !p.was.Copied && p.owners().endsTTL() &&
+		!slices.ContainsFunc(p.before.Operators, keepsExpired)
+}
+
+// endFinalRows accepts that the rows of such a table no longer become final.
+func (s *stateChange) endFinalRows() {
+	if stored, ok := s.stored.(*stage.State); ok && s.endsFinalRows() {
+		stored.Final = false
+	}
+}
+
+// waitingFinalRows keeps such a table from taking a restored record with stage.Forget for a tombstone.
+func waitingFinalRows(p operatorPair, t *Transition) string {
+	if !p.endsFinalRows() || !stageStateOf(p.was).Final {
+		return ""
+	}
+	if p.before.InFlight && ranksSeveral(p.before, p.was.Name) {
+		return "final rows may be in flight to it; " + needsStop
+	}
+	t.inherited = append(t.inherited, &waitingRecords{step: cmp.Or(p.was.SameAs, p.was.Name), obstacle: lacksTTL})
+	return ""
+}
+
+const lacksTTL = "the new pipeline lacks that TTL"
 
 // adviseLongTTL sets Transition.Remedy for the state that a job loses because a TTL is gone. The
 // author of a script knows its tables, and not the names of its steps.

@@ -21,6 +21,8 @@ type comparison struct {
 	respelledKeys bool
 	// blocked has the readers that recompute could not fill from their tables.
 	blocked obstacles
+	// omitted has the tables that recompute has added to before.
+	omitted omittedTables
 }
 
 // Compare returns a Transition for each operator of now, and then for each removed operator.
@@ -35,11 +37,12 @@ func Compare(before, now *blueprint.Blueprint, sameKeys func(operator string) bo
 	c.match()
 	c.judge()
 	c.recompute()
-	noteRankings(before, now, conversion, c.list)
+	noteRankings(c.withOmittedTables(before), now, conversion, c.list)
 	c.explain()
 
 	for i := range c.list {
 		c.list[i].repeats = repeats
 	}
+	c.noteOmittedTables()
 	return c.list
 }

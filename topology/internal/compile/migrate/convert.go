@@ -27,13 +27,15 @@ type Converter struct {
 	regroupers map[string]verb.Regrouper
 	// marker prepares the converted entries of a table for a backfill. It may be nil.
 	marker *stage.Marker
+	// scratch is the argument of UseScratch.
+	scratch string
 }
 
 // Rewrites reports whether the stored entries must pass through a Converter even if the number of
 // key groups stays the same.
 func (t *Transition) Rewrites() bool {
 	return t.migrate != nil || t.marking != stage.KeepMarks || t.shared || t.waiting != nil || t.inherited != nil ||
-		t.ranked.rewrites(t.From) || t.repeats.resultsOf(t.From) != nil
+		t.ranked.rewrites(t.From) || t.repeats.resultsOf(t.From) != nil || t.omitted[t.From] != nil || t.timers != nil
 }
 
 // Converter returns the converter from state with from key groups to state with to key groups.
@@ -59,7 +61,10 @@ func (t *Transition) Converter(from, to int, stored, now time.Time) *Converter {
 }
 
 // UseScratch makes c keep its temporary files in dir, and not in the system's directory for those.
-func (c *Converter) UseScratch(dir string) { offerScratch(c.migration, dir) }
+func (c *Converter) UseScratch(dir string) {
+	c.scratch = dir
+	offerScratch(c.migration, dir)
+}
 
 // MigrationError means that a stored value cannot be migrated.
 type MigrationError struct{ Cause error }

@@ -28,7 +28,7 @@ type Walk = func(step string, visit func(verb.Entry) error) error
 
 // ConvertAll emits all entries with which the operator of t starts. c is a new Converter of t.
 func ConvertAll(t *Transition, c *Converter, walk Walk, emit func(verb.Entry) error) error {
-	walk = t.repeats.completing(t.ranked.reading(walk, c))
+	walk = t.repeats.completing(t.ranked.reading(t.omitted.reading(walk, c), c))
 	if !t.Empty && t.From != "" {
 		if err := convertOwn(t, c, walk, emit); err != nil {
 			return err
@@ -65,6 +65,9 @@ func convertOwn(t *Transition, c *Converter, walk Walk, emit func(verb.Entry) er
 		return err
 	}
 	if err := wakeToRevise(t, c, walk, emit); err != nil {
+		return err
+	}
+	if err := t.timers.convert(t.source(), c, walk, emit); err != nil {
 		return err
 	}
 	if err := t.stream.convert(t.source(), c, walk, emit); err != nil {

@@ -25,7 +25,7 @@ func (c *comparison) judge() {
 
 	// These objections concern the input of a step, so they need the verdicts on the other steps.
 	c.hear(c.otherKeyForm(), c.otherTable, c.otherCopy, c.inexactRetractions, c.reopenedTime(), otherEventTime,
-		c.staleRecords(), c.droppedLists)
+		c.staleRecords(), c.droppedLists, waitingFinalRows)
 	c.judgePairings()
 }
 

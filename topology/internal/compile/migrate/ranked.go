@@ -108,7 +108,8 @@ func topOf(o *blueprint.OperatorBlueprint) rowRanker {
 
 // asCompared returns a stored plan with the steps that the result of Compare names.
 func asCompared(before *blueprint.Blueprint, list []Transition) *blueprint.Blueprint {
-	if len(list) == 0 || list[0].ranked.conversion == nil {
+	hasOtherSteps := func(t Transition) bool { return t.ranked.conversion != nil || len(t.omitted) > 0 }
+	if !slices.ContainsFunc(list, hasOtherSteps) {
 		return before
 	}
 	return list[0].ranked.before

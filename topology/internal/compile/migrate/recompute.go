@@ -10,6 +10,7 @@ import (
 // recompute decides where each step gets its entries from: its own state, the stored rows of its tables,
 // or another step. It adds the transitions of removed steps and of sorted copies.
 func (c *comparison) recompute() {
+	c.addOmittedTables()
 	noteStoredSources(c.before, c.now, c.list)
 	c.blocked = reconcileTables(c.before, c.now, c.list)
 	ageRows(c.before, c.now, c.list)

@@ -133,7 +133,12 @@ func (t *Transition) rewritesForEdit() bool {
 func StoredAs(t *Transition) string { return t.holders(t.source())[0] }
 
 // holders returns the steps under whose names the checkpoint has the entries of a stored step.
-func (t *Transition) holders(step string) []string { return t.ranked.holders(t.repeats.holder(step)) }
+func (t *Transition) holders(step string) []string {
+	if table := t.omitted[step]; table != nil {
+		return table.owner.holders(table.owner.source())
+	}
+	return t.ranked.holders(t.repeats.holder(step))
+}
 
 // source returns the stored step whose entries t converts.
 func (t *Transition) source() string { return cmp.Or(t.storedAs, t.From) }

@@ -112,7 +112,7 @@ func (t *Transition) ofSortedCopy() Transition {
 	c := Transition{
 		From: t.From, To: t.To + stepname.Sorted, Empty: t.Empty, Migration: t.Migration,
 		tables: t.tables, migrate: t.migrate, resort: t.resort, marking: t.marking, computedAs: t.computedAs,
-		shared: t.copying == gainsCopy, places: t.places, reviser: t.reviser, reentry: t.reentry,
+		shared: t.copying == gainsCopy, places: t.places, reviser: t.reviser, reentry: t.reentry, timers: t.timers,
 	}
 
 	if c.shared && t.continues {

@@ -64,14 +64,7 @@ func spreadEmptiness(list []Transition, readers []blueprint.OperatorBlueprint) {
 func refuseIncompleteTables(before, now *blueprint.Blueprint, list []Transition) {
 	for _, t := range list {
 		name := t.To + stepname.Rows
-		switch {
-		case !t.continues || now.Operator(name) == nil || transitionTo(list, name).From != "":
-		case startsWithFinalRows(before, now, &t):
-			rows := transitionTo(list, name)
-			rows.add("", verb.New, false, "its readers get each key of %s with the key's next result, "+
-				"and the results that are already written are not taken back", t.To)
-			rows.Changes[len(rows.Changes)-1].Warning = true
-		default:
+		if t.continues && now.Operator(name) != nil && transitionTo(list, name).From == "" {
 			transitionTo(list, name).giveUp("%s continues with its state, so the table would lack its earlier results", t.To)
 		}
 	}
@@ -81,17 +74,6 @@ func refuseIncompleteTables(before, now *blueprint.Blueprint, list []Transition)
 			transitionTo(list, name).giveUp("the source continues from its offsets, so the table would lack the earlier rows")
 		}
 	}
-}
-
-// startsWithFinalRows reports whether an aggregate or a top-1 with a TTL has gained final: true. Its table
-// never has the rows of expired keys, so one that starts empty is complete once each key has
-// a new result or has expired.
-func startsWithFinalRows(before, now *blueprint.Blueprint, t *Transition) bool {
-	if ranking := topOf(before.Operator(t.From)); ranking != nil {
-		return ranking.HasTTL() && !ranking.RanksSeveral() && len(before.Operator(t.From).Mirrors) == 0
-	}
-	was, is := before.Operator(t.From), now.Operator(t.To)
-	return was.State != nil && was.State.Life != nil && is.State != nil && is.State.Final
 }
 
 // explainMissingRows sets Transition.Resuming of each table that loses its rows permanently.

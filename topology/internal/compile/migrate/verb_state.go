@@ -50,6 +50,7 @@ func compareStates(p operatorPair) *stateChange {
 		s.Refusal = fmt.Sprintf("its state belongs to the verb %s, and its verb is now %s", was.StateVerb(), is.StateVerb())
 	default:
 		s.include(planversion.Entries(was.StateForm))
+		s.endFinalRows()
 		s.matchEventTime(p.before, p.now)
 		if p.queuesOnlyBacklog() {
 			s.acceptArg(dag.InputArg)

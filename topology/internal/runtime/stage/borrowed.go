@@ -67,11 +67,11 @@ func CopiedRow(group record.KeyGroup, key, value []byte) verb.Entry {
 // WithOwnRows returns all rows in the table of a top-1. lent has the copies from the operator, and own the
 // entries of the stage. No copy is ahead of the readers, because both steps are in one chain.
 func WithOwnRows(lent, own keyed.Entries) keyed.Entries {
-	return overlaid(settledRows(lent), settledRows(own))
+	return overlaid(SettledRows(lent), SettledRows(own))
 }
 
-// settledRows returns only the rows among entries, without their versions and marks.
-func settledRows(entries keyed.Entries) keyed.Entries {
+// SettledRows returns only the rows among entries, without their versions and marks.
+func SettledRows(entries keyed.Entries) keyed.Entries {
 	return entries.Migrated(verb.Migration{Value: func(e verb.Entry) ([]byte, bool, error) {
 		if e.Table != rowsTable {
 			return nil, false, nil

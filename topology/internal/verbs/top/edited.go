@@ -29,6 +29,27 @@ func (s *State) startsTTL(was *State) bool {
 	return s.Packed && !s.Several && s.HasTTL() && !was.Expires
 }
 
+// endsTTL reports whether an edit takes the TTL from the stored lists.
+func (s *State) endsTTL(was *State) bool { return s.Packed && was.HasTTL() && !s.Expires }
+
+// withoutTTL returns only the lists and the waiting records among the entries of packed lists.
+func withoutTTL(stored keyed.Entries, groups int) keyed.Entries {
+	return func(visit func(verb.Entry) error) error {
+		unchanged := func(r *record.Record) ([]byte, error) { return r.Value, nil }
+		records := keyed.Rewrite(unchanged).Extractor(groups)
+		err := stored(func(e verb.Entry) error {
+			if e.Table == listsTable {
+				return visit(e)
+			}
+			return records.Add(e, visit)
+		})
+		if err != nil {
+			return err
+		}
+		return records.Finish(visit)
+	}
+}
+
 func (s *State) renumbers(was *State) bool { return was.Slots && !s.Slots }
 
 // StartsSlots reports whether s has Slots, and differs from the stored state only in that.
@@ -41,13 +62,16 @@ func (s *State) StartsSlots(stored verb.State) bool {
 // NeedsTimers reports whether the lists that were stored as described need WithTimers to continue as s.
 func (s *State) NeedsTimers(described verb.State) bool {
 	was, ok := described.(*State)
-	return ok && (s.startsTTL(was) || s.renumbers(was))
+	return ok && (s.startsTTL(was) || s.endsTTL(was) || s.renumbers(was))
 }
 
-// WithTimers returns the stored entries, with the timers that an edit adds. groups and taken describe
-// the checkpoint.
+// WithTimers returns the stored entries, with the timers that s needs. groups and taken describe the
+// checkpoint.
 func (s *State) WithTimers(described verb.State, stored keyed.Entries, groups int, taken time.Time) keyed.Entries {
 	was, _ := described.(*State) // NeedsTimers has checked it
+	if s.endsTTL(was) {
+		stored = withoutTTL(stored, groups)
+	}
 	return func(visit func(verb.Entry) error) error {
 		timers := keyed.NewTimerWriter(groups, visit)
 		add := func(e verb.Entry) error {

@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/packed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -39,9 +40,12 @@ func newKeeper(r *ranking, table verb.Table) *keeper {
 // Ahead implements step.Ahead.
 func (h *keeper) Ahead(records []record.Record) int { return h.table.Warm(records, h.ctx.Group) }
 
-// Timer implements keyed.Handler for renumberTag.
-func (h *keeper) Timer(c *keyed.Call, _ []byte) error {
-	_, err := h.load(c)
+// Timer implements keyed.Handler for renumberTag and stage.ResendTag.
+func (h *keeper) Timer(c *keyed.Call, tag []byte) error {
+	entry, err := h.load(c)
+	if err == nil && len(entry) > 0 && string(tag) == stage.ResendTag {
+		err = h.resend(c, entry)
+	}
 	return step.Fatal(err)
 }
 

@@ -6,11 +6,12 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Compare implements verb.Comparer. A ttl may be added. Weir names the keys of window that have changed.
+// Compare implements verb.Comparer. Weir names the keys of window that have changed.
 func (s *State) Compare(stored verb.State) (c verb.Comparison) {
 	was, ok := stored.(*State)
 	if !ok {
@@ -20,6 +21,8 @@ func (s *State) Compare(stored verb.State) (c verb.Comparison) {
 	c.Refusal = s.difference(was)
 	switch {
 	case c.Refusal != "":
+	case s.endsTTL(was):
+		c.Notes = []string{"keys no longer expire"}
 	case was.Expires:
 		c.Refusal = s.ExpiryRefusal(was.KeysState)
 	case s.startsTTL(was):
@@ -119,7 +122,7 @@ func (h *expiring) ExpiresAt(c *keyed.Call, _ uint8) (int64, error) { return h.k
 // Timer implements keyed.Handler.
 func (h *expiring) Timer(c *keyed.Call, tag []byte) error {
 	switch string(tag) {
-	case renumberTag:
+	case renumberTag, stage.ResendTag:
 		return h.streamHandler.Timer(c, tag)
 	case startTag:
 		return step.Fatal(h.keys.Start(c))

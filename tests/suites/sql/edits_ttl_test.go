@@ -1,0 +1,155 @@
+package sql
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/record"
+)
+
+const (
+	sumsByPayer  = "SELECT payer, SUM(amount) FROM payments GROUP BY payer"
+	evenSums     = " HAVING SUM(amount) / 1000 % 2 = 0"
+	lastPayments = `CREATE VIEW kept AS SELECT payer, amount FROM payments
+		QUALIFY ROW_NUMBER() OVER (PARTITION BY payer ORDER BY ts DESC) = 1;`
+	keptPayments = "SELECT payer, amount FROM kept"
+	copyOfKept   = "CREATE TABLE copies (payer INT PRIMARY KEY NOT ENFORCED, amount INT) " + upserts + "'copies');" +
+		"INSERT INTO copies " + keptPayments + ";"
+	sumOfKept = "SELECT payer % 2, SUM(amount) FROM kept GROUP BY payer % 2"
+)
+
+// underATTL gives a script over bank a TTL of an hour.
+func underATTL(script string) string { return strings.Replace(script, "ttl' = '0'", "ttl' = '1 h'", 1) }
+
+// editsUnderATTL returns pairs of scripts, by the name of the edit.
+func editsUnderATTL() map[string][2]string {
+	edits := map[string][2]string{}
+	const large = " WHERE amount > 5000"
+	for name, q := range map[string]struct{ text, filter string }{
+		"group":    {sumsByPayer, evenSums},
+		"distinct": {"SELECT payer, COUNT(DISTINCT amount) + AVG(fee) FROM payments GROUP BY payer", " HAVING AVG(fee)>1.5"},
+		"total":    {"SELECT 1, SUM(amount) FROM payments", " HAVING SUM(amount) < 0"},
+		"last":     {lastPayments + keptPayments, large},
+		"arrival":  {strings.Replace(lastPayments, "ts DESC", "pt DESC", 1) + keptPayments, large},
+		"greatest": {strings.Replace(lastPayments, "ts DESC", "amount DESC", 1) + keptPayments, large},
+		"top-2": {`CREATE VIEW kept AS SELECT *, ROW_NUMBER() OVER (PARTITION BY payer ORDER BY amount) AS n
+			FROM payments QUALIFY n <= 2; SELECT payer, n, amount FROM kept`, large},
+	} {
+		plain := bankScript(q.text)
+		if name == "top-2" {
+			plain = strings.Replace(plain, "PRIMARY KEY NOT ENFORCED, v DECIMAL(24,2)",
+				", n BIGINT, v INT, PRIMARY KEY (k, n) NOT ENFORCED", 1)
+		}
+		filtered := plain + q.filter
+		edits[name+" gains a filter"] = [2]string{underATTL(plain), underATTL(filtered)}
+		edits[name+" loses its filter"] = [2]string{underATTL(filtered), underATTL(plain)}
+		edits[name+" loses its TTL"] = [2]string{underATTL(plain), plain}
+		edits[name+" with a filter loses its TTL"] = [2]string{underATTL(filtered), filtered}
+	}
+	for name, view := range map[string]string{
+		"last":  lastPayments,
+		"group": "CREATE VIEW kept AS SELECT payer, SUM(amount) AS amount FROM payments GROUP BY payer;",
+	} {
+		copied := view + copyOfKept
+		edits[name+" gains a sum"] = [2]string{underATTL(bank + copied), underATTL(bankScript(copied + sumOfKept))}
+	}
+	return edits
+}
+
+func TestAnEditUnderATTLReachesAllLiveKeys(t *testing.T) {
+	clocks := map[string]*strings.Replacer{
+		"watermark":  strings.NewReplacer(),
+		"Kafka time": strings.NewReplacer(",\n  WATERMARK FOR ts AS ts", ""),
+		"time order": strings.NewReplacer("'bank';", "'bank'; SET 'weir.order' = 'time';"),
+	}
+	edits := editsUnderATTL()
+	for clock, replacer := range clocks {
+		for seed, name := range slices.Sorted(maps.Keys(edits)) {
+			t.Run(clock+"/"+name, func(t *testing.T) {
+				t.Parallel()
+				before, after := replacer.Replace(edits[name][0]), replacer.Replace(edits[name][1])
+				b := newBank(t, uint64(seed))
+				b.start(before)
+				b.feed(20)
+				b.commit()
+
+				copies := len(b.Output("copies"))
+				_, err := b.edit(after)
+				must(t, err)
+				b.commit()
+				if more := len(b.Output("copies")) - copies; more > 0 {
+					t.Errorf("the edit has written %d records to an unchanged topic", more)
+				}
+				b.feed(2)
+				b.expectRowsOf(after)
+			})
+		}
+	}
+}
+
+// payAtHour commits a payment that is made some hours after the epoch.
+func (b *bankJob) payAtHour(hour int64, payer, amount int) {
+	at := hour * 3_600_000
+	value := fmt.Appendf(nil, `{"payer":%d,"amount":%d,"ts":%d}`, payer, amount, at)
+	b.send("payments", record.Record{Value: value, Timestamp: at})
+	b.commit()
+}
+
+// Payer 1 has expired before the edit. Payer 2 returns long after it, and payer 3 does not.
+func TestAnEditUnderATTLLeavesExpiredKeysAlone(t *testing.T) {
+	const small = " HAVING SUM(amount) < 5"
+	expiring := underATTL(bankScript(sumsByPayer))
+	for name, c := range map[string]struct{ before, after, want string }{
+		"add HAVING":    {expiring, expiring + small, "1:10 2:1"},
+		"remove HAVING": {expiring + small, expiring, "2:1 3:30"},
+		"remove TTL":    {expiring, bankScript(sumsByPayer), "1:10 2:21 3:30"},
+	} {
+		b := newBank(t, 1)
+		b.start(c.before)
+		b.payAtHour(1, 1, 10)
+		b.payAtHour(10, 2, 20)
+		b.payAtHour(10, 3, 30)
+		_, err := b.edit(c.after)
+		must(t, err)
+		b.commit()
+		b.payAtHour(20, 2, 1)
+
+		short := strings.NewReplacer(`{"k":`, "", `,"v"`, "", ".00}", "")
+		rows := slices.Sorted(maps.Values(compactedTopic(b.Job, "res")))
+		if got := short.Replace(strings.Join(rows, " ")); got != c.want {
+			t.Errorf("%s: the sink has %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+// The last edit would write each row that the table still has.
+func TestTheRowsOfANewTableExpireUnderATTL(t *testing.T) {
+	script := underATTL(bankScript(sumsByPayer))
+	b := newBank(t, 1)
+	b.start(script)
+	b.payAtHour(1, 1, 10)
+	_, err := b.edit(script + " HAVING SUM(amount) > 15")
+	must(t, err)
+	b.commit()
+	b.payAtHour(10, 2, 12)
+
+	_, err = b.edit(script + " HAVING SUM(amount) > 5")
+	must(t, err)
+	b.commit()
+	if rows := compactedTopic(b.Job, "res"); len(rows) != 1 || rows[`{"k":2}`] == "" {
+		t.Errorf("the sink has %v, want only the row of payer 2", rows)
+	}
+}
+
+func TestANewHavingOverANewAggregateNeedsConsent(t *testing.T) {
+	b := newBank(t, 1)
+	b.start(underATTL(bankScript(sumsByPayer)))
+	b.payAtHour(1, 1, 10)
+	_, err := b.edit(underATTL(bankScript(sumsByPayer + " HAVING COUNT(*) > 0")))
+	if err == nil || !strings.Contains(err.Error(), "the stored keys lack this field") {
+		t.Errorf("got %v, want a refusal", err)
+	}
+}
