@@ -252,6 +252,7 @@ func (c *Clock) Read(b *record.Batch) error {
 	c.moved = watch
 	if p.source.time != nil {
 		c.survey(p, b.Records)
+		c.review(p, b.Records)
 	}
 	p.noteDelay(b.Records, watch)
 	if p.needsKafkaTimes() {

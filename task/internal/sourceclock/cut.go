@@ -26,6 +26,15 @@ type cutEnd struct {
 // follows reports whether the partition was idle when the cut was made, and has no watermark there.
 func (e *cutEnd) follows() bool { return e.clock.Watermark == record.EndOfTime }
 
+// allows reports whether a last record that may be ahead raises the partition to a watermark. It does if
+// it has done so in the job.
+func (e *cutEnd) allows(watermark int64) bool {
+	if e.clock.Timed && !e.follows() {
+		return watermark <= e.clock.Watermark
+	}
+	return !e.active
+}
+
 // StopAt declares that the input ends at a cut. It must be called before the first Update.
 func (c *Clock) StopAt(cut, active []record.Position) {
 	clocks := newStoredClocks(cut, nil).clocks

@@ -44,6 +44,8 @@ type future struct {
 	spikes []spike
 	// jumps are those of the surveyed records since the last watermark.
 	jumps []jump
+	// hindsight is nil outside a replay.
+	hindsight *hindsight
 	// stored is the clock of the checkpoint while it is doubted, and otherwise nil.
 	stored *record.Clock
 }
@@ -77,6 +79,9 @@ func (p *partition) believed(r *record.Record) int64 {
 	}
 
 	switch {
+	case t <= written+tolerance && p.wasAhead(r):
+		p.await(t)
+		return record.NoTime
 	case t <= written+tolerance:
 		f.follows, f.punctual, f.awaited = false, true, 0
 		if f.run > 0 {
@@ -148,8 +153,12 @@ func (p *partition) believeLast(wall time.Time) {
 		return
 	}
 
+	isLast := t > p.wall || p.isQuietFor(p.source.quietPeriod())
+	if p.cut != nil {
+		isLast = p.cut.allows(t - p.source.disorder)
+	}
 	switch {
-	case t <= wall.UnixMilli() && (t > p.wall || p.isQuietFor(p.source.quietPeriod())):
+	case t <= wall.UnixMilli() && isLast:
 		p.future.reach(t)
 		p.advanceTo(t)
 	case p.source.timed() && p.cut == nil:

@@ -1,0 +1,177 @@
+package sourceclock
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weirstream/weir/record"
+)
+
+// The job saw from the wall clock that a record was ahead. A replay has only the Kafka timestamps, such as
+// 10:00:00, 10:00:31, 10:00:02. They do not tell a fast second record from a delayed third one. A repair
+// must not lose a record that the job has counted, so it assumes the fast clock.
+
+// hindsight finds the records of a partition that were ahead when the job read them.
+type hindsight struct {
+	// end is the offset at which the replay ends, and cut has the job's watermark there.
+	end int64
+	cut *cutEnd
+	// next is the first offset that has not been reviewed.
+	next int64
+	// level is the greatest Kafka timestamp before the undecided records, without those of fast clocks.
+	// It is 0 at first.
+	level int64
+	// suspects are in the order of their offsets. They are from one review, and so they number at most
+	// a batch plus twice surveyRecords. Those from the index undecided on are reviewed again.
+	suspects  []reviewed
+	undecided int
+}
+
+// reviewed is what a review knows about one record.
+type reviewed struct {
+	offset, kafkaTime int64
+	// written is the Kafka timestamp that a right clock would have given the record.
+	written int64
+	// fast is true if a later record has shown that.
+	fast bool
+	// withheld is the event time if it has not advanced the clock, and otherwise 0.
+	withheld int64
+}
+
+// ReplayTo declares that the job has read the input up to ends before. It must be called before the
+// first Read, and after any StopAt.
+func (c *Clock) ReplayTo(ends []record.Position) {
+	byName := map[partitionName]record.Position{}
+	for _, end := range ends {
+		byName[partitionName{end.Source, end.Partition}] = end
+	}
+
+	for _, p := range c.partitions {
+		end := byName[partitionName{p.source.name, p.at.Partition}]
+		if p.source.timed() && p.source.mayBeLate && p.offset < end.Offset {
+			p.future.hindsight = &hindsight{end: end.Offset, cut: cmp.Or(p.cut, &cutEnd{clock: end.Clock})}
+		}
+	}
+}
+
+// review judges a batch of a replay and the records that follow it, unless an earlier call has.
+func (c *Clock) review(p *partition, records []record.Record) {
+	h := p.future.hindsight
+	if h == nil || len(records) == 0 || records[len(records)-1].Offset < h.next {
+		return
+	}
+	if records[0].Offset >= h.end {
+		p.future.hindsight = nil
+		return
+	}
+
+	unread, _ := h.find(records[0].Offset)
+	list := slices.Clone(h.suspects[h.undecided:])
+	h.suspects = h.suspects[min(unread, h.undecided):h.undecided]
+	for _, r := range c.withFollowing(records) {
+		if r.Offset >= h.next && r.Timestamp > 0 && r.Timestamp <= p.wall+p.source.tolerated {
+			list = append(list, reviewed{offset: r.Offset, kafkaTime: r.Timestamp})
+		}
+		h.next = max(h.next, r.Offset+1)
+	}
+	if h.level == 0 {
+		h.level = lowestKafkaTime(list, p.clock.Watermark)
+	}
+
+	decided := h.decide(list, p.source.tolerated)
+	for _, r := range list[:decided] {
+		if r.fast {
+			h.suspects = append(h.suspects, r)
+		} else if r.withheld != 0 {
+			p.future.reach(r.withheld)
+			p.observe(r.withheld)
+		}
+	}
+	h.undecided = len(h.suspects)
+	h.suspects = append(h.suspects, list[decided:]...)
+}
+
+// lowestKafkaTime ignores the records behind a watermark. It returns 0 if there is no other.
+func lowestKafkaTime(list []reviewed, watermark int64) (lowest int64) {
+	for _, r := range list {
+		if r.kafkaTime >= watermark && (lowest == 0 || r.kafkaTime < lowest) {
+			lowest = r.kafkaTime
+		}
+	}
+	return lowest
+}
+
+// decide marks the records of fast clocks. It returns the number of records before the first jump that
+// further records may still take back.
+func (h *hindsight) decide(list []reviewed, tolerance int64) (decided int) {
+	decided, level := len(list), h.level
+	for i := 0; i < len(list); i++ {
+		if level > 0 && list[i].kafkaTime > level+tolerance {
+			run, open := fastRun(list[i:], level, tolerance)
+			for k := range run {
+				list[i+k].fast, list[i+k].written = true, list[i+run].kafkaTime
+			}
+			if run > 0 {
+				i += run - 1
+				continue
+			}
+			if open {
+				decided = min(decided, i)
+			}
+		}
+
+		level = max(level, list[i].kafkaTime)
+		if i < decided {
+			h.level = level
+		}
+		list[i].fast, list[i].written = false, h.level
+	}
+	return decided
+}
+
+// fastRun takes records that begin with a jump from level. It returns the index of the first one that
+// falls back, but not below that level, or 0. open is true if such a record may still follow.
+func fastRun(list []reviewed, level, tolerance int64) (length int, open bool) {
+	top := list[0].kafkaTime
+	greatest := top
+	for i, r := range list {
+		if level-tolerance <= r.kafkaTime && r.kafkaTime < greatest-tolerance {
+			return i, false
+		}
+		greatest = max(greatest, r.kafkaTime)
+
+		// After as much time as the jump is high, a right clock has passed it. The last record may be
+		// from a clock that is faster still.
+		if i > 0 && min(r.kafkaTime, list[i-1].kafkaTime)-top >= top-level {
+			return 0, false
+		}
+	}
+	return 0, len(list) <= surveyRecords && list[len(list)-1].kafkaTime-top <= longRunMillis
+}
+
+func (h *hindsight) find(offset int64) (index int, found bool) {
+	return slices.BinarySearchFunc(h.suspects, offset, func(r reviewed, offset int64) int {
+		return cmp.Compare(r.offset, offset)
+	})
+}
+
+// wasAhead reports whether r must not advance the clock, although the wall clock has reached it.
+func (p *partition) wasAhead(r *record.Record) bool {
+	h := p.future.hindsight
+	if h == nil {
+		return false
+	}
+	i, found := h.find(r.Offset)
+	if !found || r.Timestamp <= h.suspects[i].written+p.source.tolerated {
+		return false
+	}
+
+	isLast := h.end <= h.next+1 // the marker of a transaction may follow
+	if h.suspects[i].fast {
+		p.reportFuture(r.Offset, 1)
+	} else if isLast && h.cut.allows(r.Timestamp-p.source.disorder) {
+		return false
+	}
+	h.suspects[i].withheld = r.Timestamp
+	return true
+}
