@@ -43,6 +43,8 @@ type Repair struct {
 	Exact bool `json:"exact,omitempty"`
 	// Remaining is the number of input offsets before the cut.
 	Remaining int64 `json:"remaining,omitempty"`
+	// Doubts need version 2.
+	Doubts Doubts `json:"doubts,omitzero"`
 	// Silent are the topics to which the replay writes nothing.
 	Silent []string `json:"silent,omitempty"`
 	// Outputs has an entry for each upsert topic.
@@ -55,7 +57,7 @@ type Repair struct {
 func (r *Repair) needsVersion2() bool {
 	keeps := r.Rebuilding != nil && len(r.Rebuilding.Kept)+len(r.Rebuilding.KeptSteps) > 0
 	rewrites := func(c Correction) bool { return c.Rewrite || len(c.RewriteTo) > 0 }
-	return keeps || len(r.Horizons) > 0 || slices.ContainsFunc(r.Outputs, rewrites)
+	return keeps || r.Doubts != (Doubts{}) || len(r.Horizons) > 0 || slices.ContainsFunc(r.Outputs, rewrites)
 }
 
 // Rebuilding is what a job needs to abandon a rebuild.

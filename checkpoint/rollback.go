@@ -71,7 +71,7 @@ func (c *Catalog) RemoveRollback(ctx context.Context) error {
 
 // Replay records how far a job had read when it was rolled back. It is stored before the restore, as
 // <job>/rollbacks/replay-<checkpoint>.json, and is never collected. It counts only if a committed
-// manifest names its checkpoint in Origin.Replayed.
+// manifest names its checkpoint in Origin.Replayed. A rebuild stores one too, for weir dlq redrive.
 type Replay struct {
 	// Checkpoint is the last one that was committed before the rollback.
 	Checkpoint record.CheckpointID `json:"checkpoint"`

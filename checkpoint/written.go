@@ -23,6 +23,8 @@ type Written struct {
 	Topics     []WrittenTopic       `json:"topics,omitempty"`
 	// Former are the topics that belong to the transaction although the pipeline no longer writes them.
 	Former []Topic `json:"former,omitempty"`
+	// Lateness leaves replays out. A savepoint does not store it.
+	Lateness Lateness `json:"-"`
 }
 
 // EventTime tells how a source computes its watermark.
@@ -101,7 +103,8 @@ func (m *Manifest) packed() *Manifest {
 	text, _ := json.Marshal(appendix{m.Written, ahead}) // these types always marshal
 	stored := *m
 	stored.Positions = positions
-	stored.States = append(slices.Clip(m.States), record.StateHandle{
+	stored.States = appendLateness(slices.Clip(m.States), m.Written)
+	stored.States = append(stored.States, record.StateHandle{
 		Operator: writtenOperator, Backend: writtenBackend, Format: writtenFormat, Inline: text,
 	})
 	return &stored
@@ -131,5 +134,5 @@ func (m *Manifest) unpack() error {
 		}
 		m.Positions[i].Clock.Ahead = time
 	}
-	return nil
+	return m.unpackLateness()
 }

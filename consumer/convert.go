@@ -141,7 +141,7 @@ func (f *fetched) read(out *record.Batch) (more bool, err error) {
 	for len(f.batches) > 0 && !p.lane.isFull(out) && err == nil {
 		err = f.readSome(out)
 	}
-	out.Records = p.dropSkipped(out.Records)
+	out.Records = p.dropOmitted(p.dropSkipped(out.Records))
 	if more = len(f.batches) > 0; !more {
 		out.Next, out.LeaderEpoch = f.next, f.epoch
 	}

@@ -19,12 +19,16 @@ func (l *Lane) Following() iter.Seq[*record.Record] {
 // peek yields the unread records before the bound. It ends at a damaged one, which read reports.
 func (f *fetched) peek(yield func(*record.Record) bool) {
 	one := make([]record.Record, 1)
+	template := record.Record{Source: f.partition.at.Source, Partition: f.partition.at.Partition}
 	for _, unread := range f.batches { // a copy of each reader
 		for unread.records.Left() > 0 {
-			if _, err := unread.records.Append(one[:0], record.Record{}, 1); err != nil {
+			if _, err := unread.records.Append(one[:0], template, 1); err != nil {
 				return
 			}
-			if f.partition.bound.excludes(one[0].Offset) || !yield(&one[0]) {
+			if f.partition.bound.excludes(one[0].Offset) {
+				return
+			}
+			if len(f.partition.dropOmitted(one)) > 0 && !yield(&one[0]) {
 				return
 			}
 		}

@@ -33,6 +33,9 @@ type Options struct {
 	Positions []record.Position
 	// Skipped, unless it is nil, returns the offsets of the records to leave out in the partition of start.
 	Skipped func(start record.Position) []int64
+	// Omits, unless it is nil, reports whether to leave a record out. The goroutine of its lane calls it,
+	// perhaps more than once.
+	Omits func(r *record.Record) bool
 	// Subtasks is the number of lanes, Owner the lane of each partition, or Elsewhere; Wake wakes the subtask of a lane.
 	Subtasks int
 	Owner    func(source, partition int32) int

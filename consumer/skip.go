@@ -25,3 +25,20 @@ func (p *partition) dropSkipped(records []record.Record) []record.Record {
 	}
 	return records
 }
+
+// dropOmitted removes the records of Options.Omits.
+func (p *partition) dropOmitted(records []record.Record) []record.Record {
+	omits := p.lane.consumer.opts.Omits
+	if omits == nil {
+		return records
+	}
+
+	kept := records[:0]
+	for i := range records {
+		if !omits(&records[i]) {
+			kept = append(kept, records[i])
+		}
+	}
+	clear(records[len(kept):])
+	return kept
+}

@@ -319,6 +319,8 @@ type Options struct {
 	Muted map[topology.Target]bool
 	// Corrector is nil outside a repair.
 	Corrector Corrector
+	// ReplayEnds are the positions up to which the job has read the input before.
+	ReplayEnds []record.Position
 	// Now is the wall clock; time.Now if it is nil.
 	Now func() time.Time
 	// Stopwatch measures how long a partition has been quiet and how long its records have been in

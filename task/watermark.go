@@ -115,6 +115,7 @@ func buildWatermarks(s *Subtask) (*watermarks, error) {
 		if w.hasCut {
 			w.clock.StopAt(s.opts.Cut, s.opts.ActiveAtCut)
 		}
+		w.clock.ReplayTo(s.opts.ReplayEnds)
 	}
 	w.connect(s)
 	for i, c := range s.chains {

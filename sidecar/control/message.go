@@ -108,6 +108,9 @@ type Deploy struct {
 	// Repair is nil unless one is under way. Ends then has its cut, and Producers the job's producer IDs.
 	Repair    *checkpoint.Repair `json:"repair,omitempty"`
 	Producers []int64            `json:"producers,omitempty"`
+	// The job reads the input between ReplayStarts and ReplayEnds for the second time.
+	ReplayStarts []record.Position `json:"replay_starts,omitempty"`
+	ReplayEnds   []record.Position `json:"replay_ends,omitempty"`
 	// Members are the instances that take part.
 	Members []Member `json:"members"`
 }
@@ -209,6 +212,10 @@ type Report struct {
 	Flushed record.CheckpointID `json:",omitempty"`
 	// Tallies has the progress of a repair in the subtask's partitions, by topic.
 	Tallies map[string]checkpoint.Tally `json:",omitempty"`
+	// Lateness counts the subtask's records since its previous acknowledgement.
+	Lateness checkpoint.Lateness `json:",omitzero"`
+	// Redriven is that of checkpoint.Doubts.
+	Redriven bool `json:",omitempty"`
 }
 
 // Failed reports that a worker's part of an attempt has failed.

@@ -66,7 +66,10 @@ const maxProgressPause = 2 * time.Second
 func (j *Job) awaitRepair(ctx context.Context, id string, progress Progress) (*checkpoint.Repair, error) {
 	pause := backoff.Delay{Min: pollInterval, Max: maxProgressPause}
 	for told := ""; ; {
-		line := j.describeRepair(ctx, id)
+		line, doubt := j.describeRepair(ctx, id)
+		if doubt != nil {
+			return nil, fmt.Errorf("nothing is corrected, because %w", doubt)
+		}
 		if line == "" {
 			return j.Catalog.Repaired(ctx, id)
 		}
@@ -84,25 +87,32 @@ func (j *Job) awaitRepair(ctx context.Context, id string, progress Progress) (*c
 	}
 }
 
-// describeRepair returns "" unless the repair is requested or under way.
-func (j *Job) describeRepair(ctx context.Context, id string) string {
+// describeRepair returns "" unless the repair is requested or under way. doubt is repair.Orders.Doubt.
+func (j *Job) describeRepair(ctx context.Context, id string) (line string, doubt error) {
 	orders, last, err := j.readRepair(ctx)
 	switch {
 	case err != nil:
-		return "cannot read the last checkpoint: " + err.Error()
+		return fmt.Sprintf("cannot read the last checkpoint: %v", err), nil
 	case last.Repair != nil && last.Repair.ID == id:
-		return orders.Describe(last.Repair)
+		return orders.Describe(last.Repair), orders.Doubt(last.Repair)
 	case orders.Request.Pending(time.Now()) && orders.Request.ID == id:
-		return "waiting for the replay to begin"
+		return "waiting for the replay to begin", nil
 	}
-	return ""
+	return "", nil
 }
 
 // AwaitCorrections returns when the job has corrected its upsert topics. It follows Await.
 func (r *Rollback) AwaitCorrections(ctx context.Context, progress Progress) error {
 	outcome, err := r.job.awaitRepair(ctx, checkpoint.RollbackID(r.last.Savepoint.Replayed), progress)
 	r.Corrected = correctedBy(outcome)
-	return err
+	if err != nil || outcome == nil {
+		return err
+	}
+	if doubt := repair.CheckReplay(outcome, nil); doubt != nil {
+		return &RefusedError{Reason: "the job is rolled back, but has deleted no row and may have wrong ones, because " +
+			doubt.Error() + "; weir rebuild --from the savepoint corrects them"}
+	}
+	return nil
 }
 
 // previewCorrections tells for each upsert topic whether the rollback corrects it.

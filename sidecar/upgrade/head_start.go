@@ -66,7 +66,7 @@ func (r *Rebuild) reuseHeadStart(ctx context.Context, earlier *checkpoint.Rebuil
 	}
 
 	m, err := r.job.Catalog.HeadStart(earlier.ID).Latest(ctx)
-	if m != nil && r.fits(m) && ahead.Distance(m.Positions, last.Positions) <= maxReusedLag {
+	if m != nil && r.fits(m) && repair.Distance(m.Positions, last.Positions) <= maxReusedLag {
 		r.request.ID, r.request.HeadStart = earlier.ID, true
 	}
 	return err
@@ -161,7 +161,7 @@ func (h *headStart) catchUp() error {
 		}
 
 		if h.reached != nil {
-			behind := ahead.Distance(h.reached.Positions, last.Positions)
+			behind := repair.Distance(h.reached.Positions, last.Positions)
 			if behind <= min(fewOffsets, h.offsets/smallShare) || last.Written.Revision != h.reached.Written.Revision {
 				return nil
 			}

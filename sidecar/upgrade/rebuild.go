@@ -258,6 +258,11 @@ func (r *Rebuild) AwaitRoll(ctx context.Context, progress Progress) error {
 
 // AwaitCorrections returns when the rebuild is complete.
 func (r *Rebuild) AwaitCorrections(ctx context.Context, progress Progress) error {
+	if r.Resumed {
+		if err := repair.AcceptLater(ctx, r.job.Catalog, r.request.ID, r.options.Accepted); err != nil {
+			return err
+		}
+	}
 	outcome, err := r.job.awaitRepair(ctx, r.request.ID, progress)
 	if err == nil && outcome == nil {
 		return errWithdrawn

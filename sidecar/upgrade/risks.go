@@ -20,7 +20,7 @@ type Risk = repair.Risk
 func RiskKinds() []string {
 	return []string{
 		repair.LostHistory, repair.UnknownHistory, repair.EarlierStart, repair.Timing, repair.Calls, repair.Deliveries,
-		repair.OtherWriters, repair.Unfinished, repair.SharedTable,
+		repair.OtherWriters, repair.Unfinished, repair.SharedTable, repair.Late, repair.Redriven,
 	}
 }
 

@@ -133,7 +133,7 @@ The progress is kept in the compacted topic JOB-weir-redrive.
 
 The command refuses, with exit status 3, unless --accept names each risk that applies or --to names another topic:
 
-  duplicates   another branch, a stateful operator or a service may have processed the record already
+  duplicates   another branch, a stateful operator, a service or a replay may have processed the record already
   dropped      deduplicate or a table has seen the record and will drop it; use --to instead
   overwrites   the record or its result reaches a compacted topic or a table, where it can replace a newer row
   late         the record keeps its event time, so on_late will probably apply to it
@@ -163,6 +163,7 @@ record if a newer one has its key. If the topic cannot tell that any more, the r
 			if d.sink != "" {
 				return d.redriveRejects(ctx, o)
 			}
+			o.Replayed = d.replayedInput(ctx, cmd.ErrOrStderr())
 			report, err := q.Redrive(ctx, o)
 			d.progress.End()
 			if errors.As(err, new(*dlq.UnknownCauseError)) {

@@ -9,6 +9,8 @@ import (
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/scan"
 	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/formats/redrive"
+	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -27,6 +29,8 @@ type Options struct {
 	DryRun bool
 	// Batch is the most dead letters in one transaction, from 1 to MaxBatch.
 	Batch int
+	// Replayed are the positions up to which a rebuild or a rollback has read the input again.
+	Replayed []record.Position
 }
 
 // MaxBatch keeps an entry of the progress topic below Kafka's default size limit.
@@ -239,18 +243,16 @@ func (r *run) settings(ctx context.Context, topic string) kafka.Settings {
 	return s
 }
 
-// redriveHeader marks a redriven record. Its value is the position of the original.
-const redriveHeader = "weir.redrive"
-
 // outgoing returns the record to write for the input record of p.
 func (r *run) outgoing(p *pending, original *scan.Record) *scan.Record {
 	topic := r.topics[r.target(p.origin)]
 	headers := slices.DeleteFunc(slices.Clone(original.Headers), func(h scan.Header) bool {
 		return strings.HasPrefix(h.Key, "weir.")
 	})
+	at := redrive.Original{Topic: p.origin.Topic, Partition: p.origin.Partition, Offset: p.origin.Offset}
 	return &scan.Record{
 		Topic: topic.Name, Partition: p.origin.Partition % int32(len(topic.Spans)), //nolint:gosec // a partition count
 		Key: original.Key, Value: original.Value, Timestamp: original.Timestamp,
-		Headers: append(headers, scan.Header{Key: redriveHeader, Value: []byte(p.origin.String())}),
+		Headers: append(headers, scan.Header{Key: redrive.Header, Value: []byte(at.String())}),
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/record"
 )
 
 // The risks that a user can accept.
@@ -55,7 +56,7 @@ func (r *run) assess(ctx context.Context) {
 			byTopic[origin.Topic] = r.risksOfTopic(ctx, origin.Topic)
 		}
 		risks := byTopic[origin.Topic]
-		if reason := r.processed(byFailures, siblings); reason != "" {
+		if reason := cmp.Or(r.processed(byFailures, siblings), r.replayed(origin)); reason != "" {
 			risks = append(slices.Clip(risks), Risk{Name: Duplicates, Reason: reason})
 		}
 		for i := range siblings {
@@ -100,6 +101,18 @@ func (r *run) processed(cache map[string]string, siblings []pending) string {
 		cache[key] = reason
 	}
 	return reason
+}
+
+// replayed returns a reason for the risk Duplicates if a replay may have read the record at origin, or "".
+func (r *run) replayed(origin Position) string {
+	covers := func(end record.Position) bool {
+		sameTopic := end.Topic == origin.Topic && !end.TopicID.Replaces(origin.TopicID)
+		return sameTopic && end.Partition == origin.Partition && origin.Offset < end.Offset
+	}
+	if !slices.ContainsFunc(r.Replayed, covers) {
+		return ""
+	}
+	return "a rebuild or rollback may have counted the record since it failed"
 }
 
 // risksOfTopic returns the risks of writing any old record to an input topic.

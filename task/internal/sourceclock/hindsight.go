@@ -7,9 +7,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// The job saw from the wall clock that a record was ahead. A replay has only the Kafka timestamps, such as
-// 10:00:00, 10:00:31, 10:00:02. They do not tell a fast second record from a delayed third one. A repair
-// must not lose a record that the job has counted, so it assumes the fast clock.
+// The job saw from the wall clock that a record was ahead. A replay has only the Kafka timestamps,
+// such as 10:00:00, 10:00:31, 10:00:02. They do not tell a fast second record from a delayed third
+// one. A repair must not lose a record that the job has counted, so it assumes the fast clock.
 
 // hindsight finds the records of a partition that were ahead when the job read them.
 type hindsight struct {
@@ -18,8 +18,8 @@ type hindsight struct {
 	cut *cutEnd
 	// next is the first offset that has not been reviewed.
 	next int64
-	// level is the greatest Kafka timestamp before the undecided records, without those of fast clocks.
-	// It is 0 at first.
+	// level is the greatest Kafka timestamp before the undecided records, without those of fast
+	// clocks. It is 0 at first.
 	level int64
 	// suspects are in the order of their offsets. They are from one review, and so they number at most
 	// a batch plus twice surveyRecords. Those from the index undecided on are reviewed again.
@@ -101,8 +101,8 @@ func lowestKafkaTime(list []reviewed, watermark int64) (lowest int64) {
 	return lowest
 }
 
-// decide marks the records of fast clocks. It returns the number of records before the first jump that
-// further records may still take back.
+// decide marks the records of fast clocks. It returns the number of records before the first jump
+// that further records may still take back.
 func (h *hindsight) decide(list []reviewed, tolerance int64) (decided int) {
 	decided, level := len(list), h.level
 	for i := 0; i < len(list); i++ {
@@ -129,8 +129,8 @@ func (h *hindsight) decide(list []reviewed, tolerance int64) (decided int) {
 	return decided
 }
 
-// fastRun takes records that begin with a jump from level. It returns the index of the first one that
-// falls back, but not below that level, or 0. open is true if such a record may still follow.
+// fastRun takes records that begin with a jump from level. It returns the index of the first one
+// that falls back, but not below that level, or 0. open is true if such a record may still follow.
 func fastRun(list []reviewed, level, tolerance int64) (length int, open bool) {
 	top := list[0].kafkaTime
 	greatest := top

@@ -20,6 +20,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/status"
 	"github.com/weirstream/weir/sidecar/internal/instance/storeio"
 	"github.com/weirstream/weir/sidecar/internal/run/worker"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
 	"github.com/weirstream/weir/sidecar/internal/state/restore"
 	"github.com/weirstream/weir/statestore"
 )
@@ -140,29 +141,16 @@ func (r *Replay) CatchUp(ctx context.Context, last *checkpoint.Manifest) error {
 		}
 
 		before := r.latest
-		r.Offsets = Distance(at.StartPositions(), at.Repair.Cut)
-		_, err = r.run(ctx, at)
-		if err == nil || ctx.Err() != nil || r.latest == before || r.opts.DryRun || failure.IsFinal(err) {
+		r.Offsets = repair.Distance(at.StartPositions(), at.Repair.Cut)
+		outcome, err := r.run(ctx, at)
+		if err == nil {
+			return repair.CheckReplay(outcome, r.opts.Request.Accepted)
+		}
+		if ctx.Err() != nil || r.latest == before || r.opts.DryRun || failure.IsFinal(err) {
 			return err
 		}
 		r.env.Settings.Logger.Warn("the replay has failed, and continues from its last checkpoint", "error", err)
 	}
-}
-
-// Distance returns the number of offsets by which the positions to are ahead.
-func Distance(from, to []record.Position) (offsets int64) {
-	type partition struct {
-		topic  string
-		number int32
-	}
-	starts := map[partition]int64{}
-	for _, p := range from {
-		starts[partition{p.Topic, p.Partition}] = p.Offset
-	}
-	for _, p := range to {
-		offsets += max(p.Offset-starts[partition{p.Topic, p.Partition}], 0)
-	}
-	return offsets
 }
 
 // resolve returns the starting point of the next round, and the checkpoint that it continues, or nil.

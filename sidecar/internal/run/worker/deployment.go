@@ -29,6 +29,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/monitor/load"
 	"github.com/weirstream/weir/sidecar/internal/state/correct"
 	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
+	"github.com/weirstream/weir/sidecar/internal/topics/redriven"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/txsink"
@@ -72,6 +73,9 @@ type Deployment struct {
 	meter atomic.Pointer[load.Meter]
 	ends  logEnds
 	flush flushes
+	// redriven is nil outside a replay.
+	redriven *redriven.Filter
+	lateness reportedLateness
 }
 
 // Spec returns the message from which the deployment was restored.
@@ -199,7 +203,7 @@ func (dep *Deployment) buildConsumer(ctx context.Context) (err error) {
 		Positions: inputs.WithoutDeleted(set.Graph, dep.plan.Sources, dep.deploy.Positions), Ends: dep.deploy.Ends,
 		Subtasks: dep.plan.Subtasks, Wake: dep.wake, Owner: dep.owner, Skipped: dep.seeks().Unconditional().Skipped,
 		Prefetch: set.Buffers.Prefetch, FetchBytes: set.Buffers.FetchBytes, MaxWait: set.Buffers.FetchWait,
-		Linger: linger(set), Discovery: set.Discovery,
+		Linger: linger(set), Discovery: set.Discovery, Omits: dep.filterRedriven(),
 		UnheardAfter: unreachableTimeout(set), MissingAfter: set.Timeouts.Missing, Logger: set.Logger,
 	})
 	if err = cmp.Or(dep.sameRemotes(), err); err != nil { // a mistake of this instance alone must not end the job
@@ -261,7 +265,7 @@ func (dep *Deployment) addSubtask(ctx context.Context, i int) error {
 		Positions: dep.consumer.Positions(i), JobPositions: dep.deploy.Positions,
 		InFlight: dep.env.Settings.Checkpoint.InFlight,
 		Report:   dep.acknowledge, ReportIdle: dep.deploy.ReportIdle, Logger: dep.env.Settings.Logger,
-		Tracer: dep.env.Settings.Tracer, Skipped: dep.isSkipped,
+		Tracer: dep.env.Settings.Tracer, Skipped: dep.isSkipped, ReplayEnds: dep.deploy.ReplayEnds,
 		Alignment: dep.deploy.Alignment, Restored: dep.restored.Restored(i), Paused: len(dep.deploy.InFlight) > 0,
 		Rereads: dep.restored.Rereads(i), StopPatience: settings.StopPatience(dep.env.Settings),
 		Synchronous:        dep.env.Settings.State.Synchronous,
@@ -291,6 +295,8 @@ func (dep *Deployment) acknowledge(ctx context.Context, r task.Report) error {
 	if dep.env.Settings.ExactlyOnce() {
 		full.Identity = dep.identities.get(r.Checkpoint)
 		full.Written = dep.writer.LastOffsets(r.Subtask, full.Identity)
+		full.Lateness = dep.lateness.next(r.Subtask, dep.subtasks[r.Subtask].Stats())
+		full.Redriven = dep.redriven.Crossed()
 	}
 	if c := dep.correctors[r.Subtask]; c != nil {
 		full.Tallies = c.TakeTallies(r.Checkpoint)

@@ -27,6 +27,7 @@ func SpecOf(s *settings.Settings, brokers *kafka.Cluster, at *restore.Point) (co
 		Alignment: s.Alignment(), ReportIdle: s.Checkpoint.IdleInterval > 0, FormerOutputs: at.FormerOutputs.Widths(),
 		StartingWatermarks: topology.StartingWatermarks(at.Plan.Blueprint(), at.Transitions, at.Base.Positions),
 	}
+	d.ReplayStarts, d.ReplayEnds = at.Replayed()
 	if at.Repair != nil {
 		d.Repair, d.Producers = at.Repair, at.WrittenBefore.Producers
 		d.ReportIdle = false // a repair advances without input

@@ -136,3 +136,19 @@ func Ends(cut []record.Position) map[string][]int64 {
 	}
 	return ends
 }
+
+// Distance returns the number of offsets by which the positions to are ahead.
+func Distance(from, to []record.Position) (offsets int64) {
+	type partition struct {
+		topic  string
+		number int32
+	}
+	starts := map[partition]int64{}
+	for _, p := range from {
+		starts[partition{p.Topic, p.Partition}] = p.Offset
+	}
+	for _, p := range to {
+		offsets += max(p.Offset-starts[partition{p.Topic, p.Partition}], 0)
+	}
+	return offsets
+}

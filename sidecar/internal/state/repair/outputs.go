@@ -79,7 +79,7 @@ func (j *Job) Written(ctx context.Context, revision string) (*checkpoint.Written
 		Revision: revision, LostTopics: lost, EventTimes: j.eventTimes(), SharedTables: j.SharedTables,
 	}
 	if j.Last.Written != nil {
-		w.Producers = j.Last.Written.Producers
+		w.Producers, w.Lateness = j.Last.Written.Producers, j.Last.Written.Lateness
 	}
 
 	var partitions []kafka.TopicPartition
@@ -172,7 +172,7 @@ func (j *Job) Fit(ctx context.Context, r *checkpoint.Repair, w *checkpoint.Writt
 
 	for i := range r.Outputs {
 		c := &r.Outputs[i]
-		c.Partial = c.Partial || skips
+		c.Partial = c.Partial || skips || len(rollbackRisks(r)) > 0
 		if c.To == nil {
 			c.To = w.Topic(c.Topic).Ends
 		}

@@ -17,6 +17,8 @@ type Orders struct {
 	Revision string
 	// HandsOver is true if the cluster has chosen another revision.
 	HandsOver bool
+	// acceptedLater are the kinds that AcceptLater has stored for the request.
+	acceptedLater []string
 }
 
 // ReadOrders reads the job's request. A damaged one counts as canceled.
@@ -25,7 +27,11 @@ func ReadOrders(ctx context.Context, catalog *checkpoint.Catalog, revision strin
 	if errors.Is(err, checkpoint.ErrUnreadable) {
 		err = nil
 	}
-	return Orders{Request: request, Revision: revision}, err
+	orders := Orders{Request: request, Revision: revision}
+	if err == nil && request != nil {
+		orders.acceptedLater, err = consents(catalog, request.ID).Texts(ctx)
+	}
+	return orders, err
 }
 
 // Rebuilds reports whether this coordinator is to begin a rebuild.
@@ -68,7 +74,7 @@ func (o Orders) Next(r *checkpoint.Repair) *checkpoint.Repair {
 	case r.In(checkpoint.Replaying, checkpoint.Correcting):
 		next := *r
 		next.Outputs = slices.Clone(r.Outputs)
-		if r.Done && !o.cancels(r) {
+		if o.mayCorrect(r) {
 			next.Phase, next.Done = checkpoint.Correcting, false
 		}
 		return &next
@@ -88,7 +94,7 @@ func (o Orders) EndsAttempt(r *checkpoint.Repair) bool {
 	case slices.ContainsFunc(r.Outputs, awaitsRewrite):
 		return true
 	}
-	return o.Abandons(r) || r.Done && !o.cancels(r)
+	return o.Abandons(r) || o.mayCorrect(r)
 }
 
 func total(r *checkpoint.Repair) (sum checkpoint.Tally) {
@@ -104,6 +110,8 @@ func (o Orders) Describe(r *checkpoint.Repair) string {
 	switch {
 	case o.cancels(r):
 		return "the rebuild is canceled, and the job writes no results until it gets its former pipeline"
+	case o.Doubt(r) != nil:
+		return "the job writes no results until weir rebuild runs with --accept or --cancel: " + o.Doubt(r).Error()
 	case r.In(checkpoint.Pausing) && r.Done:
 		return "the job is paused until it gets the pipeline of the rebuild; weir rebuild --cancel ends the pause"
 	case r.In(checkpoint.Pausing):

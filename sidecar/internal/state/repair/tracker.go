@@ -138,6 +138,7 @@ func (t *Tracker) at(n record.CheckpointID) summary {
 		if s.repair != nil {
 			s.advance(t.mu.open[id], t.ends)
 		}
+		s.countLate(t.mu.open[id])
 	}
 	return s
 }

@@ -70,7 +70,7 @@ func (a *attempt) useHeadStart(
 		return err
 	}
 
-	r.Starts = m.Repair.Starts
+	r.Starts, r.Doubts = m.Repair.Starts, m.Repair.Doubts
 	for i, c := range r.Outputs {
 		lackedInput := func(was checkpoint.Correction) bool { return was.Topic == c.Topic && was.Partial }
 		r.Outputs[i].Partial = c.Partial || slices.ContainsFunc(m.Repair.Outputs, lackedInput)

@@ -119,6 +119,7 @@ type Point struct {
 
 	// deleted are the sources of Base.Positions whose topics no longer exist.
 	deleted map[string]bool
+	rewound rewoundInput
 }
 
 // attempt is the working state of one call of Resolve.
@@ -218,6 +219,9 @@ func (r *Resolver) Resolve(ctx context.Context, l Layout, txns *txsink.Transacti
 	}
 	if err == nil {
 		err = a.placeRepair(ctx)
+	}
+	if err == nil {
+		err = a.placeReplay(ctx)
 	}
 	if err == nil {
 		err = a.noteDestinations(ctx)

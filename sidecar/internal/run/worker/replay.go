@@ -1,0 +1,43 @@
+package worker
+
+import (
+	"sync"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/topics/redriven"
+	"github.com/weirstream/weir/task"
+)
+
+// filterRedriven returns consumer.Options.Omits.
+func (dep *Deployment) filterRedriven() func(*record.Record) bool {
+	if len(dep.deploy.ReplayEnds) == 0 {
+		return nil
+	}
+	dep.redriven = redriven.NewFilter(dep.plan, dep.deploy.ReplayStarts, dep.deploy.ReplayEnds, dep.isSkipped)
+	return dep.redriven.Omits
+}
+
+// reportedLateness has the counts that the subtasks have reported so far. Any goroutine may use it.
+type reportedLateness struct {
+	mu        sync.Mutex
+	bySubtask map[int]checkpoint.Lateness
+}
+
+// next returns control.Report.Lateness. Only the step with the most late records counts, so that a
+// further query over the same input adds none.
+func (l *reportedLateness) next(subtask int, stats *task.Stats) checkpoint.Lateness {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	now := checkpoint.Lateness{Read: stats.RecordsIn.Load()}
+	for i := range stats.Steps {
+		now.Late = max(now.Late, stats.Steps[i].Late.Load())
+	}
+
+	if l.bySubtask == nil {
+		l.bySubtask = map[int]checkpoint.Lateness{}
+	}
+	before := l.bySubtask[subtask]
+	l.bySubtask[subtask] = now
+	return checkpoint.Lateness{Late: now.Late - before.Late, Read: now.Read - before.Read}
+}

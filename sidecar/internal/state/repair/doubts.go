@@ -1,0 +1,127 @@
+package repair
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/checkpoint"
+)
+
+// The kinds of risk that only a replay shows.
+const (
+	Late     = "late"
+	Redriven = "redriven"
+)
+
+// A replay may have lateFactor times as many late records as the job, plus lateMargin.
+const lateFactor, lateMargin = 2, 10
+
+// countLate adds the late records of a checkpoint to those of the replay, or else to those of the
+// job. It follows the other changes of that checkpoint, which have copied the values of s.
+func (s *summary) countLate(all *reports) {
+	job, r := &s.written.Lateness, s.repair
+	if !r.In(checkpoint.Replaying) {
+		for _, report := range all.bySubtask {
+			job.Late += report.Lateness.Late
+			job.Read += report.Lateness.Read
+		}
+		return
+	}
+
+	for _, report := range all.bySubtask {
+		r.Doubts.Late += report.Lateness.Late
+		r.Doubts.Redriven = r.Doubts.Redriven || report.Redriven
+	}
+	if r.Doubts.Late > 0 {
+		share := float64(Distance(r.Starts, r.Cut)) / float64(max(job.Read, 1))
+		r.Doubts.Expected = int64(float64(job.Late) * min(share, 1))
+	}
+}
+
+// replayRisks returns the risks that the replay of r has shown, without the accepted kinds.
+func replayRisks(r *checkpoint.Repair, accepted []string) (risks []Risk) {
+	if d := r.Doubts; d.Late > lateFactor*d.Expected+lateMargin {
+		risks = append(risks, Risk{Kind: Late, Text: fmt.Sprintf("the replay has dropped %d records as late, and the "+
+			"job has recorded about %d; a longer watermark delay keeps them", d.Late, d.Expected)})
+	}
+	if r.Doubts.Redriven {
+		risks = append(risks, Risk{Kind: Redriven, Text: "the replay has left out records that were redriven to " +
+			"another input topic; they count only if the pipeline now accepts their originals"})
+	}
+	return slices.DeleteFunc(risks, func(risk Risk) bool { return slices.Contains(accepted, risk.Kind) })
+}
+
+// DoubtError means that a replay has shown risks to which the user has not consented.
+type DoubtError struct{ Risks []Risk }
+
+// CheckReplay returns a *DoubtError if the replay of r has risks beyond the accepted kinds.
+func CheckReplay(r *checkpoint.Repair, accepted []string) error {
+	if risks := replayRisks(r, accepted); len(risks) > 0 {
+		return &DoubtError{risks}
+	}
+	return nil
+}
+
+// Error names the risks.
+func (e *DoubtError) Error() string {
+	var texts []string
+	for _, risk := range e.Risks {
+		texts = append(texts, risk.Text)
+	}
+	return strings.Join(texts, "; ")
+}
+
+// OperatorDecides reports that another replay would end in the same way.
+func (e *DoubtError) OperatorDecides() bool { return true }
+
+// Option is the flag of weir rebuild that accepts the risks.
+func (e *DoubtError) Option() string {
+	var kinds []string
+	for _, risk := range e.Risks {
+		kinds = append(kinds, risk.Kind)
+	}
+	return "--accept=" + strings.Join(kinds, ",")
+}
+
+// Doubt returns why the job must not begin the corrections after the replay r, or nil. r may be
+// nil.
+func (o Orders) Doubt(r *checkpoint.Repair) error {
+	if !r.In(checkpoint.Replaying) || !r.Done || !o.Request.Caused(r) {
+		return nil
+	}
+	return CheckReplay(r, slices.Concat(o.Request.Accepted, o.acceptedLater))
+}
+
+// mayCorrect reports whether the phase of r is done, and the next one may begin.
+func (o Orders) mayCorrect(r *checkpoint.Repair) bool {
+	return r.Done && !o.cancels(r) && o.Doubt(r) == nil
+}
+
+// rollbackRisks returns the risks that the replay of a rollback has shown. A rollback cannot be
+// canceled, so it goes on despite them, but deletes no row.
+func rollbackRisks(r *checkpoint.Repair) []Risk {
+	if r.Rebuilding != nil {
+		return nil
+	}
+	return replayRisks(r, nil)
+}
+
+// consents has a note for each risk that was accepted after the request, which cannot change.
+func consents(catalog *checkpoint.Catalog, id string) checkpoint.Notes {
+	return catalog.Notes("accepted-" + id)
+}
+
+// AcceptLater stores the consent to risks of the replay for a rebuild that is under way.
+func AcceptLater(ctx context.Context, catalog *checkpoint.Catalog, id string, kinds []string) error {
+	for _, kind := range kinds {
+		if kind != Late && kind != Redriven {
+			continue
+		}
+		if err := consents(catalog, id).Create(ctx, kind, kind); err != nil {
+			return err
+		}
+	}
+	return nil
+}

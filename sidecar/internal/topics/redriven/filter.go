@@ -1,0 +1,114 @@
+// Package redriven makes a replay count each redriven record once.
+//
+// The job has failed on the original, and has counted the copy that weir dlq redrive wrote. A
+// replay with the fixed pipeline would count both. It therefore leaves out each copy whose original
+// it reads. The original is the one to keep, because a copy may be late. A copy of a copy names the
+// first copy, so the earliest record that remains in the topic counts.
+package redriven
+
+import (
+	"slices"
+	"sync/atomic"
+
+	"github.com/weirstream/weir/internal/formats/redrive"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+)
+
+// Filter finds the copies to leave out. Any goroutine may use it.
+type Filter struct {
+	// sources are those of the plan.
+	sources []source
+	skipped func(*record.Record) bool
+	crossed atomic.Bool
+}
+
+type source struct {
+	topic string
+	table bool
+	// starts and ends have the offsets of the replay, by partition.
+	starts, ends map[int32]int64
+	// outputs are those that the records of the source reach.
+	outputs []topology.Target
+}
+
+// NewFilter returns the filter of a replay between two lists of positions. skipped reports whether
+// an administrator has given up an input record.
+func NewFilter(plan *topology.Plan, starts, ends []record.Position, skipped func(*record.Record) bool) *Filter {
+	f := &Filter{skipped: skipped}
+	for _, s := range plan.Sources {
+		f.sources = append(f.sources, source{
+			topic: s.Topic, table: s.Table, starts: offsetsOf(&s, starts), ends: offsetsOf(&s, ends),
+			outputs: outputsOf(plan, s.Out),
+		})
+	}
+	return f
+}
+
+func offsetsOf(s *topology.Source, positions []record.Position) map[int32]int64 {
+	offsets := map[int32]int64{}
+	for _, p := range positions {
+		if p.Source == s.Name && p.Topic == s.Topic {
+			offsets[p.Partition] = p.Offset
+		}
+	}
+	return offsets
+}
+
+func outputsOf(plan *topology.Plan, targets []topology.Target) (outputs []topology.Target) {
+	pending := slices.Clone(targets)
+	for _, step := range plan.Downstream(targets...) {
+		pending = append(pending, plan.Steps[step].Out...)
+	}
+	for i := 0; i < len(pending); i++ {
+		switch t := pending[i]; t.Kind {
+		case topology.ToEdge:
+			pending = append(pending, plan.Edges[t.Index].Out...)
+		case topology.ToOutput:
+			outputs = append(outputs, t)
+		}
+	}
+	return outputs
+}
+
+// Omits reports whether the replay leaves r out. A table keeps its copies: they replace a row as
+// they did in the job, and compaction removes their originals.
+func (f *Filter) Omits(r *record.Record) bool {
+	original, isCopy := originalOf(r)
+	own := &f.sources[r.Source]
+	if !isCopy || own.table || r.Offset >= own.ends[r.Partition] {
+		return false
+	}
+	if original.Topic == own.topic {
+		return original.Partition == r.Partition && original.Offset < r.Offset && f.reads(r.Source, original)
+	}
+
+	isShared := func(output topology.Target) bool { return slices.Contains(own.outputs, output) }
+	for i := range f.sources {
+		if f.reads(int32(i), original) && slices.ContainsFunc(f.sources[i].outputs, isShared) {
+			f.crossed.Store(true)
+			return true
+		}
+	}
+	return false
+}
+
+func originalOf(r *record.Record) (_ redrive.Original, isCopy bool) {
+	for _, h := range r.Headers {
+		if string(h.Key) == redrive.Header {
+			return redrive.Parse(string(h.Value))
+		}
+	}
+	return redrive.Original{}, false
+}
+
+// reads reports whether a source reads an original during the replay.
+func (f *Filter) reads(source int32, o redrive.Original) bool {
+	s := &f.sources[source]
+	return s.topic == o.Topic && s.starts[o.Partition] <= o.Offset && o.Offset < s.ends[o.Partition] &&
+		!f.skipped(&record.Record{Source: source, Partition: o.Partition, Offset: o.Offset})
+}
+
+// Crossed reports whether a copy was left out whose original is in another topic. The original
+// takes another path through the pipeline, on which it may still fail. f may be nil.
+func (f *Filter) Crossed() bool { return f != nil && f.crossed.Load() }
