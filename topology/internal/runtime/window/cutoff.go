@@ -21,6 +21,15 @@ func (o *Options) LastResult(t int64) int64 {
 	return g.end(g.windowsOf(t).last) - 1
 }
 
+// LastStart returns the latest start of a window that a record of the time t can change.
+func (o *Options) LastStart(t int64) int64 {
+	g, err := newGrid(o.Spec)
+	if err != nil || o.Sessions() { // New reports the error
+		return t + o.Gap
+	}
+	return g.start(g.windowsOf(t).last)
+}
+
 // noteCut counts a record whose first window will be skipped. first is the earliest time of a record
 // that could belong to that window.
 func (s *store) noteCut(first int64) {

@@ -1,5 +1,10 @@
 package windowed
 
+import "github.com/weirstream/weir/topology/internal/runtime/window"
+
+// StreamWindows returns the windows of the operator.
+func (s *State) StreamWindows() *window.Options { return &s.Window }
+
 // HasWindows reports whether the operator needs verb.Context.Cutoff.
 func (*State) HasWindows() bool { return true }
 

@@ -1,0 +1,160 @@
+package reach
+
+import (
+	"maps"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// bounds has the greatest values that the affected records can have, by the result of nameOf. A
+// null value is unknown.
+type bounds map[string]row.Value
+
+// These prefixes keep the parts of the key and whole expressions apart from the names of fields.
+const keyPrefix, expressionPrefix = "\x00key ", "\x00expression "
+
+func nameOf(e *expr.Expr) string {
+	switch {
+	case e.Op == expr.Field:
+		return e.Name
+	case e.Op == expr.Part && e.Name == "KEY" && len(e.Args) == 1:
+		return keyPrefix + e.Args[0].Name
+	}
+	return expressionPrefix + e.Text
+}
+
+func isKey(name string, _ row.Value) bool { return strings.HasPrefix(name, keyPrefix) }
+
+func (b bounds) hasKey() bool {
+	for name, value := range b {
+		if isKey(name, value) && !value.IsNull() {
+			return true
+		}
+	}
+	return false
+}
+
+// setTime notes that e, which may be nil, is the event time.
+func (b bounds) setTime(e *expr.Expr, latest int64) {
+	if e == nil || !e.Type.IsTimestamp() {
+		return
+	}
+
+	b[nameOf(e)] = row.OfInt(latest)
+	if e.Type.Fine {
+		b[nameOf(e)] = row.OfString(time.UnixMilli(latest + 1).Add(-1).UTC().Format(time.RFC3339Nano))
+	}
+	if e.Op == expr.Cast && e.Args[0].Type.Fine {
+		b.setTime(e.Args[0], latest)
+	}
+}
+
+// setKey replaces the bounds of the key. e may be nil.
+func (b bounds) setKey(e *expr.Expr) {
+	before := maps.Clone(b)
+	maps.DeleteFunc(b, isKey)
+	if e == nil || !e.Calls("ROW") {
+		return
+	}
+	for i, part := range e.Args {
+		b[keyPrefix+strconv.Itoa(i+1)] = before.of(part)
+	}
+}
+
+// merge returns the bounds of two streams together.
+func (b bounds) merge(other bounds) bounds {
+	both := bounds{}
+	for name, value := range b {
+		if value.Kind() == row.IsInt && other[name].Kind() == row.IsInt {
+			both[name] = row.OfInt(max(value.Int(), other[name].Int()))
+		}
+	}
+	return both
+}
+
+// through returns the bounds of the results of an operator with one input.
+func (b bounds) through(o *dag.OperatorNode, s *steps.Step) bounds {
+	out := bounds{}
+	switch {
+	case o.Compiled.PassesValues && (!o.Keyed || o.Op == dag.Deduplicate):
+		maps.Copy(out, b)
+		maps.DeleteFunc(out, isKey)
+	case s.Kind == steps.Map:
+		out = b.project(s.Columns)
+	case s.Kind == steps.FlatMap:
+		out = b.unnest(steps.SQL(s.Own().Text))
+	case o.Op == dag.TopN && s.Value("top.output").Text == "rows":
+		out = b.keyFields(steps.SQL(s.Keys[0].Text))
+	}
+
+	for name, value := range b {
+		if isKey(name, value) && s.ResultKey == "" && !o.Compiled.Traits.Ranked.Numbered {
+			out[name] = value
+		}
+	}
+	return out
+}
+
+func (b bounds) project(columns []steps.Value) bounds {
+	out := bounds{}
+	for _, c := range columns {
+		out[c.Name] = b.ofValue(c)
+	}
+	return out
+}
+
+// keyFields returns the bounds of the fields that all records with one key share. key may be nil.
+func (b bounds) keyFields(key *expr.Expr) bounds {
+	out := bounds{}
+	if key == nil || !key.Calls("ROW") {
+		return out
+	}
+	for _, part := range key.Args {
+		if part.Op == expr.Field {
+			out[part.Name] = b[part.Name]
+		}
+	}
+	return out
+}
+
+// unnest returns the bounds of the rows that e lists. e may be nil.
+func (b bounds) unnest(e *expr.Expr) bounds {
+	if e == nil || !e.Calls("UNNEST_ROWS") {
+		return bounds{}
+	}
+
+	out := bounds{"element": b.ofWindowList(e.Args[0])}
+	for i := 2; i+1 < len(e.Args); i += 2 {
+		out[e.Args[i].Name] = b.of(e.Args[i+1])
+	}
+	return out
+}
+
+// ofSinkKey returns Reach.Column and Reach.Last. key may be nil.
+func (b bounds) ofSinkKey(key *expr.Expr) (column, last string) {
+	if key == nil || !key.Calls("KEY_OBJECT") {
+		return "", textOf(b.of(key))
+	}
+	for i := 0; i+1 < len(key.Args); i += 2 {
+		if text := textOf(b.of(key.Args[i+1])); len(text) > len(last) { // a longer time is more precise
+			column, last = key.Args[i].Name, text
+		}
+	}
+	return column, last
+}
+
+func textOf(v row.Value) string {
+	switch {
+	case v.IsNull():
+		return ""
+	case v.Kind() == row.IsInt:
+		return strconv.FormatInt(v.Int(), 10)
+	}
+	return string(v.Text())
+}

@@ -1,0 +1,113 @@
+package reach
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+	"github.com/weirstream/weir/topology/internal/eval/sqleval"
+	"github.com/weirstream/weir/topology/row"
+)
+
+var unknown row.Value
+
+// clockChange is the most by which a time zone puts its clocks back, in milliseconds.
+const clockChange = 2 * 60 * 60 * 1000
+
+// sortedPatterns give texts that sort as their times do. So does each prefix that ends with a field.
+var sortedPatterns = []string{"yyyy-MM-dd HH:mm:ss.SSS", "yyyy-MM-dd'T'HH:mm:ss.SSS", "yyyyMMddHHmmss"}
+
+// ofValue is bounds.of for an expression of either language.
+func (b bounds) ofValue(v steps.Value) row.Value {
+	if field := v.Tree.Copied(); field != "" {
+		return b[field]
+	}
+	return b.of(steps.SQL(v.Text))
+}
+
+// of returns the greatest value of e in an affected record. e may be nil.
+func (b bounds) of(e *expr.Expr) row.Value {
+	if e == nil {
+		return unknown
+	}
+	if value, known := b[nameOf(e)]; known {
+		return value
+	}
+	if !rises(e) {
+		return unknown
+	}
+
+	operand := b.of(e.Args[0])
+	value := apply(e, operand)
+	if !e.Calls("TO_LOCAL") {
+		return value
+	}
+	if value.Kind() != row.IsInt {
+		return unknown
+	}
+	earlier := apply(e, row.OfInt(operand.Int()-clockChange))
+	return row.OfInt(max(value.Int(), earlier.Int()+clockChange))
+}
+
+// rises reports whether e depends only on a time in its first argument, and never falls as that rises.
+func rises(e *expr.Expr) bool {
+	varies := func(arg *expr.Expr) bool { return !arg.Constant() }
+	if len(e.Args) == 0 || !hasDate(e.Args[0].Type) || slices.ContainsFunc(e.Args[1:], varies) {
+		return false
+	}
+
+	switch {
+	case e.Op == expr.Cast:
+		return hasDate(e.Type) || e.Type.Kind == types.String
+	case e.Calls("DATE_FORMAT"):
+		return len(e.Args) == 2 && e.Args[1].Op == expr.Literal && isSorted(e.Args[1].Name)
+	}
+	return e.Calls("+", "-", "FLOOR", "CEIL", "WINDOW_START", "JSON_TIME", "TO_LOCAL", "FROM_LOCAL")
+}
+
+func hasDate(t types.Type) bool { return t.IsTimestamp() || t.Kind == types.Date }
+
+func isSorted(pattern string) bool {
+	return slices.ContainsFunc(sortedPatterns, func(whole string) bool {
+		rest, begins := strings.CutPrefix(whole, pattern)
+		return begins && (rest == "" || !strings.HasSuffix(pattern, rest[:1]))
+	})
+}
+
+// apply computes e with a value in place of its first argument.
+func apply(e *expr.Expr, operand row.Value) row.Value {
+	args := slices.Clone(e.Args)
+	args[0] = expr.New(expr.Field, "operand", args[0].Type)
+	eval, bad := sqleval.Compile(expr.New(e.Op, e.Name, e.Type, args...), func(*expr.Expr) sqleval.Eval {
+		return func(*sqleval.Frame) (row.Value, error) { return operand, nil }
+	})
+	if bad != nil {
+		return unknown
+	}
+
+	value, err := eval(new(sqleval.Frame))
+	if err != nil {
+		return unknown
+	}
+	return value
+}
+
+// ofWindowList returns the greatest element in a list of the bounds of a record's windows.
+func (b bounds) ofWindowList(list *expr.Expr) row.Value {
+	if !list.Calls("HOP_STARTS", "CUMULATE_ENDS") {
+		return unknown
+	}
+	start := expr.New(expr.Call, "WINDOW_START", types.Of(types.Timestamp), list.Args[:3]...)
+	if list.Calls("HOP_STARTS") {
+		return b.of(start)
+	}
+
+	size, err := strconv.ParseInt(list.Args[1].Name, 10, 64)
+	if err != nil {
+		return unknown
+	}
+	return b.of(expr.Later(start, size))
+}

@@ -1,0 +1,143 @@
+package reach
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+	"github.com/weirstream/weir/topology/internal/runtime/expiry"
+	"github.com/weirstream/weir/topology/internal/runtime/window"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// windowed is the verb.State of an operator that may put the records of a stream into windows.
+type windowed interface{ StreamWindows() *window.Options }
+
+// joinState is the verb.State of a join.
+type joinState interface {
+	LooksUp() bool
+	HasInterval() bool
+	// Span is the greatest distance in time between a record and a result that depends on it.
+	Span() int64
+}
+
+// operator is tracer.of for an operator with one input.
+func (t *tracer) operator(o *dag.OperatorNode, floor int64) *Reach {
+	move := o.Compiled.Retimes
+	r := t.union(o.From, floor)
+	if r == nil {
+		return nil
+	}
+
+	s := steps.Of(t.graph, o)
+	if key := s.Keys[verb.Left]; key.Given() {
+		r.bounds.setKey(steps.SQL(key.Text))
+	}
+	in := r.bounds
+	r.bounds = in.through(o, s)
+
+	switch {
+	case move != nil:
+		r.retime(move, in)
+	case o.Keyed:
+		r.Stateful = true
+		r.keyed(o, s, in)
+	case s.Kind == steps.Added && o.Compiled.Traits.Results == verb.AnyResults:
+		r.block("operator " + o.Name + " may change the times of its records")
+	}
+	return r
+}
+
+func (r *Reach) retime(move *verb.Retiming, in bounds) {
+	r.Wait += move.Earlier.Milliseconds()
+	r.Time += move.Later.Milliseconds()
+	if p := dag.ProgramOf(move.From); p != nil {
+		e := p.Unguarded().SQL()
+		if at := in.of(e); at.Kind() == row.IsInt && e.Type.IsTimestamp() {
+			r.Time = min(r.Time, at.Int())
+		}
+		r.bounds.setTime(e, r.Time)
+	}
+}
+
+// keyed applies an operator with state, whose input has the bounds in.
+func (r *Reach) keyed(o *dag.OperatorNode, s *steps.Step, in bounds) {
+	var windows *window.Options
+	if state, ok := o.Compiled.State.(windowed); ok {
+		windows = state.StreamWindows()
+	}
+	deadline := s.Value("top.until")
+	if !deadline.Given() {
+		deadline = s.Value(expiry.DeadlineOption)
+	}
+
+	switch end := in.ofValue(deadline); {
+	case end.Kind() == row.IsInt:
+		r.Time = max(r.Time, end.Int()-1)
+	case windows != nil && !deadline.Given():
+		r.window(o.Name, windows)
+	case o.Compiled.Traits.LatestWins && o.In.Table: // each result is one row of the input
+	case r.bounds.hasKey():
+		r.block("a late record can change any old key of " + o.Name + ", which weir.final_windows prevents for windows")
+	case o.Op == dag.Deduplicate:
+		r.block("operator " + o.Name + " would pass the repeats of lost records")
+	default:
+		r.block("operator " + o.Name + " keeps totals or rows that belong to no window")
+		r.Timeless = true
+	}
+}
+
+func (r *Reach) window(operator string, w *window.Options) {
+	r.bounds[window.StartColumn] = row.OfInt(w.LastStart(r.Time))
+	r.Time = w.LastResult(r.Time)
+	if w.Sessions() {
+		r.block("a session of " + operator + " can last for any time")
+		return
+	}
+	r.bounds[window.EndColumn] = row.OfInt(r.Time + 1)
+}
+
+// join is tracer.of for an operator with two inputs.
+func (t *tracer) join(o *dag.OperatorNode, floor int64) *Reach {
+	inputs := o.InputsBySide()
+	state, isJoin := o.Compiled.State.(joinState)
+	columns := steps.Of(t.graph, o).Columns
+	if isJoin && state.LooksUp() && t.union(inputs[verb.Right], record.NoTime) == nil {
+		r := t.union(inputs[verb.Left], floor)
+		if r != nil {
+			r.bounds = ofSides(r).project(columns)
+		}
+		return r
+	}
+
+	r := t.union(o.Inputs(), floor)
+	if r == nil {
+		return nil
+	}
+	r.Stateful, r.bounds = true, nil
+	if !isJoin || !state.HasInterval() {
+		r.block("join " + o.Name + " can match rows of any age")
+		r.Timeless = true
+		return r
+	}
+
+	// A missing record also affects its partners, so the columns need the bounds of all records so far.
+	r.Time += state.Span()
+	partners := r.Time + t.union(o.Inputs(), r.Time).Wait
+	r.bounds = ofSides(t.union(inputs[verb.Left], partners), t.union(inputs[verb.Right], partners)).project(columns)
+	return r
+}
+
+// ofSides returns the bounds as the expressions of a join see them. A side may be nil.
+func ofSides(sides ...*Reach) bounds {
+	all := bounds{}
+	for side, r := range sides {
+		if r == nil {
+			continue
+		}
+		for name, value := range r.bounds {
+			all[dag.SideNames[side]+"."+name] = value
+		}
+	}
+	return all
+}

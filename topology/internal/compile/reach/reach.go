@@ -1,0 +1,150 @@
+// Package reach finds the results that can depend on the records of a source up to some time.
+//
+// A replay that lacks those records still computes all other results exactly. The package follows
+// two kinds of upper bound through the graph: one for the timestamps of the affected results, and
+// one for each column that grows with time. An operator without a rule here is an obstacle.
+package reach
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+)
+
+// Reach describes the affected results of a stream or a topic.
+type Reach struct {
+	// Time is their latest timestamp. The last of them is written once the watermarks of the sources
+	// have passed Time + Wait.
+	Time, Wait int64
+	// Stateful is true if a result can depend on several records of an incomplete source.
+	Stateful bool
+	// Obstacle says why later results may be affected too. Time is then only an estimate.
+	Obstacle string
+	// Timeless is true if the results belong to no time, so that Time means nothing.
+	Timeless bool
+	// Column and Last are those of checkpoint.Horizon.
+	Column, Last string
+
+	bounds bounds
+}
+
+// OfTopic returns nil if no result in a topic is affected. missing has the latest time of the
+// records in question by source, or record.EndOfTime. floor is such a time for all sources that are
+// no tables, or record.NoTime.
+func OfTopic(g *dag.Graph, topic string, missing map[string]int64, floor int64) (all *Reach) {
+	t := tracer{graph: g, missing: missing, known: map[question]*Reach{}}
+	for i := range g.Sinks {
+		k := &g.Sinks[i]
+		if k.Topic != topic {
+			continue
+		}
+		for j, stream := range k.From {
+			if r := t.of(stream, floor); r != nil {
+				all = merge(all, written(*r, k, &k.Inputs[j]))
+			}
+		}
+	}
+	return all
+}
+
+// written returns the reach of what a sink makes of one input.
+func written(r Reach, k *dag.SinkNode, in *dag.SinkInput) *Reach {
+	hasTextKeys := slices.Contains([]string{"", "json"}, k.Encoding.KeyFormat)
+	if hasTextKeys && in.Key != nil {
+		r.Column, r.Last = r.bounds.ofSinkKey(in.Key.Program.Unguarded().SQL())
+	}
+	if r.Last == "" && in.Attributes.SetsTimestamp() {
+		r.block("sink " + k.Name + " replaces the times of its rows")
+		r.Timeless = true
+	}
+	return &r
+}
+
+// block keeps the first obstacle.
+func (r *Reach) block(obstacle string) { r.Obstacle = cmp.Or(r.Obstacle, obstacle) }
+
+// merge returns the reach of two streams together. Both may be nil.
+func merge(a, b *Reach) *Reach {
+	if a == nil || b == nil {
+		return cmp.Or(a, b)
+	}
+	both := &Reach{
+		Time: max(a.Time, b.Time), Wait: max(a.Wait, b.Wait), Stateful: a.Stateful || b.Stateful,
+		Obstacle: cmp.Or(a.Obstacle, b.Obstacle), Timeless: a.Timeless || b.Timeless, bounds: a.bounds.merge(b.bounds),
+	}
+	if a.Column == b.Column && len(a.Last) == len(b.Last) {
+		both.Column, both.Last = a.Column, max(a.Last, b.Last)
+	}
+	return both
+}
+
+// tracer follows the missing records through a graph.
+type tracer struct {
+	graph   *dag.Graph
+	missing map[string]int64
+	// known has values that are never changed.
+	known map[question]*Reach
+}
+
+// question has the arguments of tracer.of.
+type question struct {
+	stream string
+	floor  int64
+}
+
+// of returns the reach in a stream, or nil. All results up to floor count as affected.
+func (t *tracer) of(stream string, floor int64) *Reach {
+	r, known := t.known[question{stream, floor}]
+	if known {
+		return r
+	}
+
+	switch o := t.graph.Operator(stream); {
+	case o == nil:
+		r = t.source(t.graph.Source(stream), floor)
+	case o.Sides != nil:
+		r = t.join(o, floor)
+	default:
+		r = t.operator(o, floor)
+	}
+	t.known[question{stream, floor}] = r
+	return r
+}
+
+// union returns a reach that the caller may change, or nil.
+func (t *tracer) union(streams []string, floor int64) (all *Reach) {
+	for _, name := range streams {
+		all = merge(all, t.of(name, floor))
+	}
+	if all == nil {
+		return nil
+	}
+
+	own := *all
+	own.bounds = bounds{}
+	maps.Copy(own.bounds, all.bounds)
+	return &own
+}
+
+func (t *tracer) source(s *dag.SourceNode, floor int64) *Reach {
+	latest, lacks := t.missing[s.Name]
+	switch {
+	case !lacks && (s.Shape.Table || floor == record.NoTime):
+		return nil
+	case !lacks:
+		latest = floor
+	case s.Shape.Table:
+		return &Reach{Obstacle: "any result may need a lost row of table " + s.Name, Timeless: true, Stateful: true}
+	case latest == record.EndOfTime:
+		return &Reach{Obstacle: "the times of the lost records of " + s.Name + " are unknown", Timeless: true}
+	}
+
+	r := &Reach{Time: max(latest, floor), bounds: bounds{}}
+	if p := s.Extraction.Program; p != nil {
+		r.bounds.setTime(p.Unguarded().SQL(), r.Time)
+	}
+	return r
+}
