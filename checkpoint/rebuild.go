@@ -32,7 +32,8 @@ type Rebuild struct {
 	Accepted []string `json:"accepted,omitempty"`
 	// Since is the time before which no row is to change, or zero. It needs version 2.
 	Since time.Time `json:"since,omitzero"`
-	// Scope is the one of the head start. It is nil if all outputs are Complete, and needs version 2.
+	// Scope is the one of the head start. It needs version 2, and is nil if the replay lacks no
+	// input and has no horizon.
 	Scope *Scope `json:"scope,omitempty"`
 }
 

@@ -59,6 +59,16 @@ func (s *Scope) Of(topic string) Decision {
 	return Decision{Topic: topic, Treatment: Complete}
 }
 
+// SameTreatments reports whether two scopes differ at most in their horizons. Both may be nil.
+func (s *Scope) SameTreatments(other *Scope) bool {
+	if s == nil || other == nil {
+		return s == other
+	}
+	return slices.EqualFunc(s.Decisions, other.Decisions, func(a, b Decision) bool {
+		return a.Topic == b.Topic && a.Treatment == b.Treatment
+	})
+}
+
 func (s *Scope) check(f *faults) {
 	if s == nil {
 		return

@@ -50,6 +50,7 @@ type attempt struct {
 	// tracker is nil in a job without transactions.
 	tracker   *repair.Tracker
 	databases *repair.Databases
+	quiet     repair.QuietPeriods
 	// handsOver is true if the attempt is the pause before another revision rebuilds the job.
 	handsOver bool
 	// draining is true once drain was called.
@@ -69,6 +70,7 @@ func (a *attempt) build() (err error) {
 	a.bound = bounded.NewTracker(a.Bound, a.Ends, a.StartPositions())
 	a.tracker = repair.NewTracker(a.WrittenBefore, a.Repair)
 	a.databases = a.tracker.AwaitDatabases(a.settings.Graph)
+	a.quiet.Observe(a.StartPositions(), a.WrittenBefore)
 	a.checkpoints = newCheckpoints(a)
 	a.spans = phasetrace.NewCheckpoints(s.Tracer, a.Number, observer{a.metrics, a.status})
 	a.coordinator, err = coordinator.New(coordinator.Options{

@@ -118,6 +118,7 @@ func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (m
 		Bound:   a.Bound, TableFiles: a.tables.Stored(),
 	}
 	a.tracker.Complete(m)
+	a.quiet.Observe(m.Positions, m.Written)
 	what := fmt.Sprintf("the manifest of checkpoint %d", done.Checkpoint)
 	err = a.writes.Write(ctx, what, func(ctx context.Context) (err error) {
 		manifest, err = a.catalog.Write(ctx, m)

@@ -32,6 +32,9 @@ func (r *Rebuild) Count(ctx context.Context, progress Progress) error {
 		r.Uncounted = err.Error()
 		return context.Cause(ctx)
 	}
+	if err := r.decideAgain(ctx, progress); err != nil {
+		return err
+	}
 	replay, err := ahead.Open(ctx, ahead.Options{
 		Settings: s, Catalog: r.job.Catalog, Request: r.request, DryRun: true, Progress: progress,
 	}, last)

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"sync"
 	"time"
 
@@ -16,7 +15,6 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/storeio"
 	"github.com/weirstream/weir/sidecar/internal/run/ahead"
-	"github.com/weirstream/weir/sidecar/internal/state/repair"
 )
 
 const (
@@ -60,8 +58,7 @@ func (r *Rebuild) reuseHeadStart(ctx context.Context, earlier *checkpoint.Rebuil
 	if r.InJob != "" || !earlier.Pending(time.Now()) || earlier.Revision != r.Revision {
 		return nil
 	}
-	isPartial := func(request *checkpoint.Rebuild) bool { return slices.Contains(request.Accepted, repair.LostHistory) }
-	if earlier.Digest != r.request.Digest || isPartial(earlier) != isPartial(r.request) {
+	if earlier.Digest != r.request.Digest || !earlier.Scope.SameTreatments(r.request.Scope) {
 		return nil
 	}
 
@@ -87,6 +84,9 @@ func (r *Rebuild) ReplayAhead(ctx context.Context, progress Progress) error {
 	if err != nil {
 		return &RefusedError{"the job is not changed, because " + err.Error() +
 			"; if only this host is the cause, --in-job lets the job replay, which stops its results meanwhile"}
+	}
+	if err := r.decideAgain(ctx, progress); err != nil {
+		return err
 	}
 	if _, err := r.job.withdraw(ctx); err != nil { // an earlier request may keep the job paused
 		return err
@@ -223,9 +223,9 @@ func (r *Rebuild) recheck(ctx context.Context) error {
 		return &RefusedError{"the job or its output topics have changed during the replay; run the command again"}
 	}
 	for _, risk := range r.inputRisks(plan) {
-		if !slices.Contains(r.request.Accepted, risk.Kind) {
+		if !risk.AcceptedBy(r.request) {
 			reason := "the job is not changed, because a risk has arisen meanwhile: " + risk.Text
-			return &consentError{RefusedError{reason}, []string{risk.Kind}}
+			return &consentError{RefusedError{reason}, []string{risk.Consent()}}
 		}
 	}
 	return nil

@@ -22,8 +22,10 @@ import (
 type RebuildOptions struct {
 	// From names a savepoint, or is empty for an empty state.
 	From string
-	// Accepted are kinds of Risk.
+	// Accepted are results of Consents.
 	Accepted []string
+	// Since is the time before which no row is to change, or zero.
+	Since time.Time
 	// Exceptions is the result of topology.ReplayExceptions.
 	Exceptions []topology.Exception
 	// InJob leaves the whole replay to the job.
@@ -48,6 +50,8 @@ type Rebuild struct {
 	Appends []string `json:"append_topics,omitempty"`
 	Added   []string `json:"added_topics,omitempty"`
 	Risks   []Risk   `json:"risks,omitempty"`
+	// Decisions has an entry for each output. A kept one is in none of the lists above.
+	Decisions []Decision `json:"decisions,omitempty"`
 	// InJob says why the job replays the history itself, and writes no results meanwhile. It is usually empty.
 	InJob string `json:"in_job_because,omitempty"`
 	// Differences is the result of a dry run. Uncounted says why that has none.
@@ -89,6 +93,7 @@ func (j *Job) PlanRebuild(ctx context.Context, o RebuildOptions) (r *Rebuild, er
 
 	r.request = &checkpoint.Rebuild{
 		ID: checkpoint.RebuildPrefix + strings.ToLower(rand.Text()[:10]), Revision: r.Revision, Accepted: o.Accepted,
+		Since: o.Since,
 	}
 	plan, err := r.check(ctx, last)
 	if err != nil {
@@ -148,7 +153,8 @@ func (r *Rebuild) check(ctx context.Context, last *checkpoint.Manifest) (*repair
 	canPause := r.instances > 0 && !last.Repair.In(checkpoint.Replaying, checkpoint.Correcting)
 	r.mustPause = r.request.Pause && canPause && !r.Unchanged
 	r.request.AtHandover = r.mustPause && r.instances >= rollingInstances
-	return plan, nil
+	r.adoptScope(plan)
+	return plan, r.checkRelease(ctx)
 }
 
 // rollingInstances is the least number with which the former pipeline still runs when the new one has a majority.
@@ -189,7 +195,7 @@ func (r *Rebuild) listTopics(plan *repair.Rebuild) {
 	}
 	for _, topic := range r.job.Settings.Graph.Outputs(nil) {
 		switch {
-		case slices.Contains(r.Upserts, topic):
+		case slices.Contains(r.Upserts, topic), slices.Contains(plan.Rebuilding.Kept, topic):
 		case slices.Contains(plan.Silent, topic):
 			r.Appends = append(r.Appends, topic)
 		default:

@@ -33,18 +33,37 @@ type consentError struct {
 // Option is the flag that accepts them.
 func (e *consentError) Option() string { return "--accept=" + strings.Join(e.kinds, ",") }
 
+// Consents returns what a user can accept in a rebuild with g.
+func Consents(g *topology.Graph) []string {
+	list := RiskKinds()
+	for _, topic := range g.Outputs(nil) {
+		list = append(list, Risk{Kind: repair.LostHistory, Topic: topic}.Consent())
+	}
+	return list
+}
+
 // CheckConsent fails unless all risks are accepted.
 func (r *Rebuild) CheckConsent() error {
-	var missing []string
+	var kinds, outputs []string
 	for _, risk := range r.Risks {
-		if !slices.Contains(r.request.Accepted, risk.Kind) && !slices.Contains(missing, risk.Kind) {
-			missing = append(missing, risk.Kind)
+		switch {
+		case risk.AcceptedBy(r.request), slices.Contains(kinds, risk.Kind):
+		case risk.Topic != "":
+			outputs = append(outputs, risk.Consent())
+		default:
+			kinds = append(kinds, risk.Kind)
 		}
 	}
-	if len(missing) == 0 {
+	if len(kinds)+len(outputs) == 0 {
 		return nil
 	}
-	return &consentError{RefusedError{"nothing is changed, because the rebuild has risks that need consent"}, missing}
+
+	reason := "nothing is changed, because the rebuild has risks that need consent"
+	if len(outputs) > 0 {
+		reason += "; to keep the history, deploy the change as an ordinary edit with weir upgrade, " +
+			"or rebuild --from a savepoint whose later input Kafka still has"
+	}
+	return &consentError{RefusedError{reason}, append(kinds, outputs...)}
 }
 
 func (r *Rebuild) addRisk(kind, format string, args ...any) {
@@ -79,7 +98,7 @@ func (r *Rebuild) findRisks(ctx context.Context, plan *repair.Rebuild, exception
 	}
 	for _, sink := range g.ReadingBack() {
 		isCode := sink.Deliver != nil || sink.Destination != nil
-		if isCode && !slices.Contains(r.Appends, sink.Topic) {
+		if isCode && !slices.Contains(r.Appends, sink.Topic) && !slices.Contains(plan.Rebuilding.Kept, sink.Topic) {
 			r.addRisk(repair.Deliveries, "sink %s delivers the rebuilt results to its destination", sink.Name)
 		}
 	}

@@ -20,6 +20,7 @@ import (
 type rebuildCommand struct {
 	rollCommand
 	options     upgrade.RebuildOptions
+	since       string
 	yes, cancel bool
 	// requestOnly leaves the roll to the caller.
 	requestOnly bool
@@ -37,17 +38,23 @@ The command replays that history beside the job, and needs the memory of one ins
 state. The job then takes that state over, and writes the rows of each upsert topic that differ. Records that it
 has appended stay, and are not repeated. --dry-run counts those rows, and shows examples.
 
+If Kafka has deleted input, an unchanged query keeps its state, windows are corrected from a horizon on, and a
+changed total needs consent. The command first shows its decision for each output.
+
 After the replay, the command stores a request in the checkpoint store. It then runs COMMAND, or asks you to roll
 FILE out, and shows the progress. After an interruption, run the same command again.
 The job keeps a savepoint of its former state, to which weir rollback returns.`,
 		Example: `  weir rebuild new.sql --dry-run
   weir rebuild new.sql --address orders:8470 --yes -- kubectl apply -f orders.yaml
+  weir rebuild new.sql --since 3d
   weir rebuild new.sql --from monday
   weir rebuild new.sql --cancel`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&c.options.From, "from", "", "savepoint at which the replay starts (default an empty state)")
-	f.StringSliceVar(&c.options.Accepted, "accept", nil, "risks to accept: "+strings.Join(upgrade.RiskKinds(), ", "))
+	f.StringVar(&c.since, "since", "", "correct only the rows from this time on, such as 2026-01-31 or 3d")
+	f.StringSliceVar(&c.options.Accepted, "accept", nil,
+		"risks to accept: lost-history:TOPIC, "+strings.Join(upgrade.RiskKinds(), ", "))
 	f.BoolVar(&c.options.InJob, "in-job", false, "let the job replay the history, which stops its results meanwhile")
 	f.BoolVar(&c.yes, "yes", false, "do not ask for confirmation")
 	f.BoolVar(&c.cancel, "cancel", false, "withdraw the rebuild, unless its corrections have begun")
@@ -91,10 +98,8 @@ func (c *rebuildCommand) run(ctx context.Context) (any, error) {
 }
 
 func (c *rebuildCommand) plan(ctx context.Context) (*upgrade.Rebuild, error) {
-	for _, kind := range c.options.Accepted {
-		if known := upgrade.RiskKinds(); !slices.Contains(known, kind) {
-			return nil, usageError{fmt.Errorf("--accept %q: expected %s", kind, strings.Join(known, ", "))}
-		}
+	if err := c.readOptions(); err != nil {
+		return nil, usageError{err}
 	}
 	if err := c.findInstances(); err != nil {
 		return nil, err

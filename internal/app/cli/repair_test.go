@@ -314,18 +314,18 @@ func TestARebuildRefusesBeforeItChangesAnything(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.crash()
-	refuses(sumOfSmall+sumSales, "--accept=lost-history,unfinished,other-writers")
+	refuses(sumOfSmall+sumSales, "--accept=unfinished,other-writers,lost-history:"+r.job+"-totals", "ordinary edit")
 	r.says("v1", []string{"rebuild", running, "--cancel"}, exitFine, "no rebuild request")
 
 	r.run(running)
-	r.says("v1", []string{"rebuild", running, "--yes", "--accept=lost-history,other-writers"}, exitFine,
-		"2 keys have no result")
+	consent := "--accept=other-writers,lost-history:" + r.job + "-totals"
+	r.says("v1", []string{"rebuild", running, "--yes", consent}, exitFine, "2 keys have no result")
 	r.awaitTotals("gone=1 a=2 theirs=5")
 
 	r.crash()
 	r.kafka.DeleteTopic(r.job + "-in")
 	r.kafka.CreateExactTopic(r.job+"-in", 2)
-	refuses(sumOfAll, "was deleted or replaced")
+	refuses(sumOfSmall, "was deleted or replaced")
 }
 
 func TestARebuildReportsRefusedCorrections(t *testing.T) {

@@ -45,8 +45,11 @@ type Status struct {
 	Revision string `json:"revision,omitempty"`
 	// SavepointVersion is the newest format of savepoints that the instance restores. It is absent
 	// before format 5.
-	SavepointVersion int   `json:"savepoint_version,omitempty"`
-	State            State `json:"state"`
+	SavepointVersion int `json:"savepoint_version,omitempty"`
+	// RepairVersion is the newest format of rebuild requests that the instance reads. It is absent
+	// before format 2.
+	RepairVersion int   `json:"repair_version,omitempty"`
+	State         State `json:"state"`
 	// Reason says why the job failed, or what it waits for; empty where there is nothing to say.
 	Reason string `json:"reason,omitempty"`
 	// Attempt is the number of the present run of the job, from one restore to the next.
@@ -305,6 +308,7 @@ func (s *Status) Within(job *Status) Status {
 	all.Sources = slices.Clone(job.Sources) // which derive completes
 	all.Identity, all.Started, all.Incidents, all.Store, all.Peers = s.Identity, s.Started, s.Incidents, s.Store, s.Peers
 	all.Memory, all.Tracing, all.Credentials, all.SavepointVersion = s.Memory, s.Tracing, s.Credentials, s.SavepointVersion
+	all.RepairVersion = s.RepairVersion
 	if all.Graph == nil { // a coordinator of an earlier release passes neither on
 		all.Graph, all.Loads = s.Graph, s.Loads
 	}

@@ -24,16 +24,7 @@ func RebuildPlan(w io.Writer, r *upgrade.Rebuild) error {
 	ReplayPlace(w, r)
 	fmt.Fprintln(w)
 
-	rows := [][]string{{"OUTPUT TOPIC", "RESULTS"}}
-	add := func(topics []string, results string) {
-		for _, topic := range topics {
-			rows = append(rows, []string{topic, results})
-		}
-	}
-	add(r.Upserts, correctedResults)
-	add(r.Appends, "appended: earlier records stay, and none is repeated")
-	add(r.Added, "new: gets all results of the replay")
-	if err := Table(w, rows); err != nil {
+	if err := decisions(w, r); err != nil {
 		return err
 	}
 

@@ -31,10 +31,11 @@ func (dep *Deployment) addCorrector(ctx context.Context, subtask int) (_ task.Co
 
 	o := correct.Options{
 		Replays: r.In(checkpoint.Replaying), Producers: dep.deploy.Producers, Wake: dep.wakers[subtask].Wake,
-		Logger: dep.env.Settings.Logger,
+		Logger: dep.env.Settings.Logger, Horizons: map[int]checkpoint.Horizon{},
 	}
 	corrected := r.Corrected()
 	for index, planned := range dep.plan.Outputs {
+		o.Horizons[index] = r.Horizons[planned.Topic]
 		if slices.Contains(r.Silent, planned.Topic) {
 			o.Silent = append(o.Silent, index)
 		}

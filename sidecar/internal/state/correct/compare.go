@@ -48,7 +48,10 @@ func (p *partition) compareSince(r *record.Record, isForeign bool) error {
 		e.want = p.topic.rowOf(&record.Record{Headers: r.Headers})
 	}
 
-	e.flags = e.flags&^foreign | writtenSince
+	e.flags = e.flags&^(foreign|early) | writtenSince
+	if p.topic.horizon.isEarly(r) {
+		e.flags |= early
+	}
 	if isForeign {
 		e.flags |= foreign
 	}

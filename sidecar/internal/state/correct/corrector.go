@@ -25,6 +25,8 @@ type Options struct {
 	// Silent has the indexes of the outputs to which the replay writes nothing.
 	Silent  []int
 	Outputs []Output
+	// Horizons is keyed by the index of an output.
+	Horizons map[int]checkpoint.Horizon
 	// Producers are the producer IDs of the job.
 	Producers []int64
 	// Wake wakes the subtask.
@@ -65,6 +67,7 @@ type Corrector struct {
 // topic is an Output with its tables.
 type topic struct {
 	Output
+	horizon        horizon
 	entries, lists topology.Table
 	// partitions has nil for the partitions of other subtasks.
 	partitions []*partition
@@ -89,7 +92,7 @@ func New(o Options) (*Corrector, error) {
 }
 
 func (c *Corrector) open(o Output) (err error) {
-	t := &topic{Output: o, partitions: make([]*partition, len(o.To))}
+	t := &topic{Output: o, horizon: horizon(c.opts.Horizons[o.Index]), partitions: make([]*partition, len(o.To))}
 	c.topics[o.Index] = t
 	if t.recoder, err = o.Use.Values.NewRecoder(); err != nil {
 		return err
@@ -137,6 +140,8 @@ func (c *Corrector) States() map[string]task.State {
 func (c *Corrector) Admit(output int, records []record.Record) (appended []record.Record, err error) {
 	t := c.topics[output]
 	switch {
+	case t == nil && c.opts.Replays:
+		appended = horizon(c.opts.Horizons[output]).later(records)
 	case t == nil:
 		appended = records
 	case c.opts.Replays:

@@ -25,6 +25,8 @@ const (
 	live
 	// confirmed means that the second reading has found the same last record before the savepoint.
 	confirmed
+	// early means that the last record has a timestamp before the horizon.
+	early
 )
 
 // fingerprint identifies the content of a row. It is zero for a tombstone.

@@ -47,7 +47,7 @@ func (p *partition) correct(key []byte, now int64, out *record.Batch) error {
 	if err != nil {
 		return err
 	}
-	if !p.decide(key, &e, p.topic.fingerprintOf(&r)) {
+	if p.protects(key, &e, &r) || !p.decide(key, &e, p.topic.fingerprintOf(&r)) {
 		return nil
 	}
 

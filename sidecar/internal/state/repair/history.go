@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/broker/kafka"
@@ -51,70 +50,44 @@ func (j *Job) lostTopics(ctx context.Context) (sources []string, err error) {
 	return sources, nil
 }
 
-// historyRisks checks the sources that have no position in from, which may be nil.
-func (j *Job) historyRisks(ctx context.Context, from *checkpoint.Savepoint) (risks []Risk, err error) {
+// startingOver returns the indexes of the sources with a topic and no position in from, which may be nil.
+func (j *Job) startingOver(from *checkpoint.Savepoint) (sources []int) {
 	var resuming map[string]bool
 	if from != nil {
 		resuming = inputs.Resuming(j.Settings.Graph, from.Positions)
 	}
-	lost, err := j.lostTopics(ctx)
-	if err != nil {
-		return nil, err
-	}
-
-	for _, s := range j.Sources {
-		name := subscription.SourceOf(s.Name)
-		if s.Topic == "" || resuming[name] {
-			continue
+	for i, s := range j.Sources {
+		if s.Topic != "" && !resuming[subscription.SourceOf(s.Name)] {
+			sources = append(sources, i)
 		}
+	}
+	return sources
+}
+
+// historyRisks returns the risks of the sources that no decision for an output covers.
+func (j *Job) historyRisks(ctx context.Context, from *checkpoint.Savepoint) (risks []Risk) {
+	for _, i := range j.startingOver(from) {
+		s := &j.Sources[i]
 		if s.Start != StartOf(s.Start) {
-			risks = append(risks, Risk{EarlierStart, fmt.Sprintf(
+			risks = append(risks, Risk{Kind: EarlierStart, Text: fmt.Sprintf(
 				"source %s has the start %s, but the replay reads all of topic %s", s.Name, s.Start, s.Topic)})
 		}
-		if slices.Contains(lost, name) {
-			risks = append(risks, lossOf("source %s has read a topic that was deleted or replaced since", name))
+		if needsEachRecord(s) && j.cleanupPolicy(ctx, s.Topic) == "" {
+			text := "topic " + s.Topic + " may be compacted; that check needs the ACL DescribeConfigs"
+			risks = append(risks, Risk{Kind: UnknownHistory, Text: text})
 		}
-
-		trimmed, err := j.retentionRisks(ctx, &s)
-		if err != nil {
-			return nil, fmt.Errorf("source %s: check its history: %w", s.Name, err)
-		}
-		risks = slices.Concat(risks, trimmed, j.compactionRisks(ctx, &s))
 	}
-	return slices.Compact(risks), nil
+	return slices.Compact(risks)
 }
 
-func lossOf(format string, args ...any) Risk {
-	return Risk{LostHistory, fmt.Sprintf(format, args...) + ", so totals would cover only the remaining records"}
-}
+// needsEachRecord reports whether compaction takes input away from a source.
+func needsEachRecord(s *topology.Source) bool { return !s.Table || s.ReadAsOf }
 
-func (j *Job) compactionRisks(ctx context.Context, s *topology.Source) []Risk {
-	if s.Table && !s.ReadAsOf {
-		return nil
-	}
-
+// cleanupPolicy returns "" if the setting cannot be read.
+func (j *Job) cleanupPolicy(ctx context.Context, topic string) string {
 	const key = "cleanup.policy"
-	configs, _ := j.Kafka.TopicSettings(ctx, []string{s.Topic}, key) // after an error, the topic has no entry
-	switch policy := configs[s.Topic][key]; {
-	case policy == "":
-		return []Risk{{UnknownHistory, "topic " + s.Topic + " may be compacted; that check needs the ACL DescribeConfigs"}}
-	case strings.Contains(policy, "compact"):
-		return []Risk{lossOf("topic %s is compacted", s.Topic)}
-	}
-	return nil
-}
-
-func (j *Job) retentionRisks(ctx context.Context, s *topology.Source) ([]Risk, error) {
-	partitions := partitionsOf(s.Topic, len(s.Owner))
-	logs, err := j.Kafka.Extents(ctx, partitions)
-	if err != nil {
-		return nil, err
-	}
-	trimmed, err := inputs.Trimmed(ctx, j.Kafka, partitions, logs, inputs.StartOf(StartOf(s.Start)))
-	if len(trimmed) == 0 {
-		return nil, err
-	}
-	return []Risk{lossOf("Kafka has deleted the first %d offsets of %v", logs[trimmed[0]].First, trimmed[0])}, nil
+	configs, _ := j.Kafka.TopicSettings(ctx, []string{topic}, key) // after an error, the topic has no entry
+	return configs[topic][key]
 }
 
 // maySkipInput reports whether --accept-loss lets a replay from the given positions pass deleted records.

@@ -23,6 +23,9 @@ type Job struct {
 	Sources []topology.Source
 	// SharedTables is the result of task.SharedTables.
 	SharedTables []string
+	// Plan has the Sources, and Catalog the marks of their event times.
+	Plan    *topology.Plan
+	Catalog *checkpoint.Catalog
 }
 
 func short(text string) string {

@@ -27,6 +27,21 @@ const (
 type Risk struct {
 	Kind string `json:"kind"`
 	Text string `json:"text"`
+	// Topic is the output at risk, or empty if the risk concerns the whole job.
+	Topic string `json:"topic,omitempty"`
+}
+
+// Consent returns the value of --accept for only this risk.
+func (r Risk) Consent() string {
+	if r.Topic == "" {
+		return r.Kind
+	}
+	return r.Kind + ":" + r.Topic
+}
+
+// AcceptedBy reports whether a request names the risk or its whole kind.
+func (r Risk) AcceptedBy(request *checkpoint.Rebuild) bool {
+	return slices.Contains(request.Accepted, r.Kind) || slices.Contains(request.Accepted, r.Consent())
 }
 
 // RefusedError means that the pipeline cannot carry out or continue a repair.
@@ -47,8 +62,8 @@ type Rebuild struct {
 	*checkpoint.Repair
 	// Risks has those that concern the input.
 	Risks []Risk
-	// Partial is true if the replay lacks input.
-	Partial bool
+	// Scope is nil if the replay lacks no input and has no horizon.
+	Scope *checkpoint.Scope
 	// Incomplete are the sources whose history the replay lacks in part.
 	Incomplete []string
 	// Unfinished is true if the last checkpoint may hold appended records that are due and not yet written.
@@ -69,24 +84,26 @@ func (j *Job) PlanRebuild(
 			Revision: request.Revision, Unchanged: j.Last.Written.Revision == request.Revision, Basis: j.basis(),
 		},
 	}}
+	if plan.Scope, err = j.scopeOf(ctx, request, from); err != nil {
+		return nil, err
+	}
+	j.applyScope(plan)
 	if err := j.silence(plan); err != nil {
 		return nil, err
 	}
-	plan.Risks, err = j.historyRisks(ctx, from)
+	plan.Risks = append(plan.Risks, j.historyRisks(ctx, from)...)
 	if plan.Exact {
 		plan.Risks = append(plan.Risks, j.sharedTableRisks()...)
 	}
-	plan.Partial = slices.Contains(request.Accepted, LostHistory)
 
 	for i := range plan.Outputs {
 		c := &plan.Outputs[i]
 		if c.Skipped != "" {
 			return nil, refuse("topic %s cannot be corrected: %s; give its sink a new topic", c.Topic, c.Skipped)
 		}
-		c.Partial = plan.Partial
 		c.OwnsAll = slices.Contains(request.Accepted, OtherWriters)
 	}
-	return plan, err
+	return plan, nil
 }
 
 // sharedTableRisks covers both pipelines, because the former one pauses and the new one replays.
@@ -94,9 +111,9 @@ func (j *Job) sharedTableRisks() (risks []Risk) {
 	tables := slices.Concat(j.Last.Written.SharedTables, j.SharedTables)
 	slices.Sort(tables)
 	for _, name := range slices.Compact(tables) {
-		risks = append(risks, Risk{SharedTable, "a temporal join shares table " + name + " with another stream, " +
-			"and may append records with an outdated version, or twice; to avoid that, stop the changes to the " +
-			"table, and wait until all its streams have passed the last one"})
+		risks = append(risks, Risk{Kind: SharedTable, Text: "a temporal join shares table " + name + " with another " +
+			"stream, and may append records with an outdated version, or twice; to avoid that, stop the changes to " +
+			"the table, and wait until all its streams have passed the last one"})
 	}
 	return risks
 }
@@ -131,7 +148,7 @@ func (j *Job) silence(plan *Rebuild) error {
 	waits := false
 	for _, t := range j.sinkTopics() {
 		name := t.written.Topic
-		if t.use.Upserts {
+		if t.use.Upserts || slices.Contains(plan.Rebuilding.Kept, name) {
 			continue
 		}
 		if !slices.Contains(plan.Silent, name) {

@@ -68,10 +68,6 @@ func (a *attempt) cutoffOf(ctx context.Context, source string) cutoff.Cutoff {
 		c = c.WithoutSkipping()
 	}
 
-	if a.repair.partial { // the outputs have those windows whole
-		c.Skipped = max(c.Skipped, c.Missed)
-	}
-
 	if c.Skipped != cutoff.None().Skipped {
 		a.Settings.Logger.Info("windows that could hold records from before the start of a source are incomplete",
 			"source", source, "last_skipped_event_time", time.UnixMilli(c.Skipped).UTC())

@@ -79,7 +79,13 @@ func (a *attempt) rebuild(ctx context.Context, manifest, former record.Blob) (bo
 	if !a.repair.orders.Rebuilds() {
 		return false, a.refuseCanceled(ctx)
 	}
+	return a.beginRebuild(ctx, request, manifest, former)
+}
 
+// beginRebuild is rebuild for a request that is due.
+func (a *attempt) beginRebuild(
+	ctx context.Context, request *checkpoint.Rebuild, manifest, former record.Blob,
+) (bool, error) {
 	plan, saved, err := a.planRebuild(ctx, request)
 	if err == nil && plan.Unfinished && plan.Rebuilding.Unchanged && request.Pause {
 		return false, nil // this pipeline pauses first
@@ -98,6 +104,11 @@ func (a *attempt) rebuild(ctx context.Context, manifest, former record.Blob) (bo
 	head, err := a.findHeadStart(ctx, request, plan.Repair)
 	if err != nil {
 		return true, fmt.Errorf("reading the state that weir rebuild has computed: %w", err)
+	}
+	if head == nil && request.Scope != nil && !a.dryRun { // Kafka may have deleted more since the request
+		undecided := *request
+		undecided.Scope, undecided.HeadStart = nil, false
+		return a.beginRebuild(ctx, &undecided, manifest, former)
 	}
 	return true, a.beginReplay(ctx, plan, manifest, saved, head)
 }
@@ -121,7 +132,7 @@ func (a *attempt) refuseCanceled(ctx context.Context) error {
 func (a *attempt) beginReplay(
 	ctx context.Context, plan *repair.Rebuild, manifest record.Blob, saved *checkpoint.Saved, head *checkpoint.Manifest,
 ) error {
-	a.repair.rebuilds, a.repair.partial = true, plan.Partial
+	a.repair.rebuilds, a.repair.scope = true, plan.Scope
 	if head != nil {
 		return a.useHeadStart(ctx, plan.Repair, *head, manifest)
 	}
@@ -157,7 +168,7 @@ func checkConsent(plan *repair.Rebuild, request *checkpoint.Rebuild) error {
 		return new(failure.NotPausedError)
 	}
 	for _, risk := range plan.Risks {
-		if risk.Kind != repair.UnknownHistory && !slices.Contains(request.Accepted, risk.Kind) {
+		if risk.Kind != repair.UnknownHistory && !risk.AcceptedBy(request) {
 			return &repair.RefusedError{Reason: risk.Text}
 		}
 	}

@@ -17,8 +17,9 @@ type repairing struct {
 	orders repair.Orders
 	// last is the checkpoint that the attempt follows, or nil.
 	last *checkpoint.Manifest
-	// rebuilds is true if the attempt begins a rebuild. partial is true if that lacks input.
-	rebuilds, partial bool
+	// rebuilds is true if the attempt begins a rebuild. scope is that of its plan.
+	rebuilds bool
+	scope    *checkpoint.Scope
 }
 
 // repairJob describes the attempt, whose plan must be final.
@@ -29,6 +30,7 @@ func (a *attempt) repairJob() *repair.Job {
 	return &repair.Job{
 		Settings: &s, Kafka: a.Kafka, Last: cmp.Or(a.repair.last, new(checkpoint.Manifest)),
 		Outputs: layout.Written(), Sources: a.plan.Sources, SharedTables: task.SharedTables(a.plan),
+		Plan: a.plan, Catalog: a.Catalog,
 	}
 }
 
@@ -73,6 +75,9 @@ func (a *attempt) placeCut(ctx context.Context) error {
 
 	if at.Repair.In(checkpoint.Replaying) && at.Repair.Starts == nil {
 		at.Repair.Starts = at.StartPositions()
+		if err := repair.CheckStarts(a.repair.scope, at.Repair.Starts); err != nil {
+			return err
+		}
 	}
 	if err := job.Fit(ctx, at.Repair, at.WrittenBefore); err != nil {
 		return err

@@ -50,8 +50,12 @@ func (t *timeReader) stamp(r *record.Record, hasTime bool) {
 	}
 }
 
-// read returns the event time of a record, or record.NoTime.
+// read returns the event time of a record, or record.NoTime. A nil t returns the Kafka timestamp.
 func (t *timeReader) read(ctx context.Context, in *scan.Record) (int64, error) {
+	if t == nil {
+		return in.Timestamp.UnixMilli(), nil
+	}
+
 	r := record.Record{
 		Key: in.Key, Value: in.Value, Timestamp: in.Timestamp.UnixMilli(),
 		Source: t.source, Partition: in.Partition, Offset: in.Offset, Group: record.NoGroup,

@@ -116,6 +116,13 @@ type sampler struct {
 
 // sample calls visit with the event times at one edge of each span, in the order of their offsets.
 func (s *sampler) sample(ctx context.Context, spans []scan.Span, at edge, visit func(partition int32, t int64)) error {
+	return s.sampleRecords(ctx, spans, at, func(r *scan.Record, t int64) { visit(r.Partition, t) })
+}
+
+// sampleRecords is sample with the records.
+func (s *sampler) sampleRecords(
+	ctx context.Context, spans []scan.Span, at edge, visit func(r *scan.Record, t int64),
+) error {
 	open := slices.Clone(spans)
 
 	for size := int64(firstSample); size <= lastSample; size *= sampleGrowth {
@@ -128,7 +135,7 @@ func (s *sampler) sample(ctx context.Context, spans []scan.Span, at edge, visit 
 			t, err := s.times.read(ctx, r)
 			if t != record.NoTime {
 				open[r.Partition] = scan.Span{}
-				visit(r.Partition, t)
+				visit(r, t)
 			}
 			return err
 		})

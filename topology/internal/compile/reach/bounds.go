@@ -94,7 +94,7 @@ func (b bounds) through(o *dag.OperatorNode, s *steps.Step) bounds {
 	}
 
 	for name, value := range b {
-		if isKey(name, value) && s.ResultKey == "" && !o.Compiled.Traits.Ranked.Numbered {
+		if isKey(name, value) && keepsKey(o, s) {
 			out[name] = value
 		}
 	}
@@ -136,8 +136,8 @@ func (b bounds) unnest(e *expr.Expr) bounds {
 	return out
 }
 
-// ofSinkKey returns Reach.Column and Reach.Last. key may be nil.
-func (b bounds) ofSinkKey(key *expr.Expr) (column, last string) {
+// ofKey returns Reach.Column and Reach.Last. key may be nil.
+func (b bounds) ofKey(key *expr.Expr) (column, last string) {
 	if key == nil || !key.Calls("KEY_OBJECT") {
 		return "", textOf(b.of(key))
 	}

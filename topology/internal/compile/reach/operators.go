@@ -31,7 +31,12 @@ func (t *tracer) operator(o *dag.OperatorNode, floor int64) *Reach {
 
 	s := steps.Of(t.graph, o)
 	if key := s.Keys[verb.Left]; key.Given() {
-		r.bounds.setKey(steps.SQL(key.Text))
+		e := steps.SQL(key.Text)
+		r.Column, r.Last = r.bounds.ofKey(e)
+		r.bounds.setKey(e)
+	}
+	if !keepsKey(o, s) {
+		r.Column, r.Last = "", ""
 	}
 	in := r.bounds
 	r.bounds = in.through(o, s)
@@ -46,6 +51,10 @@ func (t *tracer) operator(o *dag.OperatorNode, floor int64) *Reach {
 		r.block("operator " + o.Name + " may change the times of its records")
 	}
 	return r
+}
+
+func keepsKey(o *dag.OperatorNode, s *steps.Step) bool {
+	return s.ResultKey == "" && !o.Compiled.Traits.Ranked.Numbered
 }
 
 func (r *Reach) retime(move *verb.Retiming, in bounds) {
@@ -105,7 +114,7 @@ func (t *tracer) join(o *dag.OperatorNode, floor int64) *Reach {
 	if isJoin && state.LooksUp() && t.union(inputs[verb.Right], record.NoTime) == nil {
 		r := t.union(inputs[verb.Left], floor)
 		if r != nil {
-			r.bounds = ofSides(r).project(columns)
+			r.bounds, r.Column, r.Last = ofSides(r).project(columns), "", ""
 		}
 		return r
 	}
@@ -114,7 +123,8 @@ func (t *tracer) join(o *dag.OperatorNode, floor int64) *Reach {
 	if r == nil {
 		return nil
 	}
-	r.Stateful, r.bounds = true, nil
+	r.Stateful = true
+	r.bounds, r.Column, r.Last = nil, "", ""
 	if !isJoin || !state.HasInterval() {
 		r.block("join " + o.Name + " can match rows of any age")
 		r.Timeless = true

@@ -52,9 +52,11 @@ func OfTopic(g *dag.Graph, topic string, missing map[string]int64, floor int64) 
 
 // written returns the reach of what a sink makes of one input.
 func written(r Reach, k *dag.SinkNode, in *dag.SinkInput) *Reach {
-	hasTextKeys := slices.Contains([]string{"", "json"}, k.Encoding.KeyFormat)
-	if hasTextKeys && in.Key != nil {
-		r.Column, r.Last = r.bounds.ofSinkKey(in.Key.Program.Unguarded().SQL())
+	if in.Key != nil {
+		r.Column, r.Last = r.bounds.ofKey(in.Key.Program.Unguarded().SQL())
+	}
+	if !slices.Contains([]string{"", "json"}, k.Encoding.KeyFormat) {
+		r.Column, r.Last = "", ""
 	}
 	if r.Last == "" && in.Attributes.SetsTimestamp() {
 		r.block("sink " + k.Name + " replaces the times of its rows")

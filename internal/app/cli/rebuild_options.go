@@ -1,0 +1,38 @@
+package cli
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/duration"
+	"github.com/weirstream/weir/internal/formats/timetext"
+	"github.com/weirstream/weir/sidecar/upgrade"
+)
+
+// readOptions checks --accept and --since.
+func (c *rebuildCommand) readOptions() (err error) {
+	known := upgrade.Consents(c.conf.Graph)
+	for _, consent := range c.options.Accepted {
+		if !slices.Contains(known, consent) {
+			return fmt.Errorf("--accept %q: expected %s", consent, strings.Join(known, ", "))
+		}
+	}
+	if c.cmd.Flags().Changed("since") {
+		c.options.Since, err = parseSince(c.since, time.Now())
+	}
+	return err
+}
+
+// parseSince takes 3d and -3d alike.
+func parseSince(text string, now time.Time) (time.Time, error) {
+	if ago, err := duration.Parse(text); err == nil {
+		return now.Add(-ago.Abs()).UTC(), nil
+	}
+	at, _, ok := timetext.Parse(text)
+	if !ok || at.After(now) || at.UnixMilli() <= 0 {
+		return at, fmt.Errorf("--since %q: expected a past time such as 2026-01-31T00:00:00Z, or a duration such as 3d", text)
+	}
+	return at.UTC(), nil
+}

@@ -1,0 +1,53 @@
+package render
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/sidecar/upgrade"
+)
+
+// decisions says what a rebuild does to each output, and why.
+func decisions(w io.Writer, r *upgrade.Rebuild) error {
+	rows, notes := [][]string{{"OUTPUT TOPIC", "RESULTS"}}, ""
+	for _, d := range r.Decisions {
+		rows = append(rows, []string{d.Topic, resultsAfter(r, &d)})
+		if d.Reason != "" && d.Treatment != checkpoint.Lossy { // the risk has that reason
+			notes += fmt.Sprintf("  %s: %s\n", d.Topic, d.Reason)
+		}
+	}
+	err := Table(w, rows)
+	if notes != "" {
+		fmt.Fprint(w, "\nReasons:\n", notes)
+	}
+	return err
+}
+
+func resultsAfter(r *upgrade.Rebuild, d *upgrade.Decision) (text string) {
+	horizon := d.Horizon.Format(time.RFC3339Nano)
+	switch added := slices.Contains(r.Added, d.Topic); {
+	case d.Treatment == checkpoint.Kept:
+		return "kept: continues with its state, and no row is corrected"
+	case slices.Contains(r.Appends, d.Topic):
+		text = "appended: earlier records stay, and none is repeated"
+	case added && d.Horizon.IsZero():
+		text = "new: gets all results of the replay"
+	case added:
+		text = "new: gets the results from " + horizon
+	case d.Horizon.IsZero():
+		text = correctedResults
+	default:
+		text = "corrected from " + horizon + ": earlier rows stay"
+	}
+
+	if d.KeepsUnmatched {
+		text += "; keys without a result stay"
+	}
+	if d.Treatment == checkpoint.Lossy {
+		text = "LOSES HISTORY; " + text
+	}
+	return text
+}

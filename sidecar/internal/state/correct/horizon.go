@@ -1,0 +1,82 @@
+package correct
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/record"
+)
+
+// horizon tells the rows that a rebuild must leave alone.
+type horizon checkpoint.Horizon
+
+// isEarly reports whether the timestamp of r is before the horizon.
+func (h horizon) isEarly(r *record.Record) bool { return h != horizon{} && r.Timestamp < h.Time }
+
+// later returns the records after the horizon. It does not change records.
+func (h horizon) later(records []record.Record) []record.Record {
+	if h == (horizon{}) {
+		return records
+	}
+	return slices.DeleteFunc(slices.Clone(records), func(r record.Record) bool {
+		if at := h.timeIn(r.Key); at != "" {
+			return at <= h.last()
+		}
+		return h.isEarly(&r)
+	})
+}
+
+// timeIn returns the time that a key has in the notation of h.Last, or "".
+func (h horizon) timeIn(key []byte) string {
+	if h.Column != "" {
+		var members map[string]json.RawMessage
+		_ = json.Unmarshal(key, &members) // any other key has no time
+		key = members[h.Column]
+	}
+	if text := strings.Trim(string(key), `"Z`); shapeOf(text) == shapeOf(h.last()) {
+		return text
+	}
+	return ""
+}
+
+// last returns h.Last in a form that sorts before the same time with further digits.
+func (h horizon) last() string { return strings.TrimSuffix(h.Last, "Z") }
+
+// shapeOf returns a time without its fraction, and with 0 for each digit.
+func shapeOf(text string) string {
+	return strings.Map(func(r rune) rune {
+		if r >= '0' && r <= '9' {
+			return '0'
+		}
+		return r
+	}, text[:min(len(text), len(time.DateTime))])
+}
+
+// protects reports whether a key may belong before the horizon. want is its wanted row.
+//
+// A timestamp in the topic may be that of an earlier correction. It can show that a row is old,
+// but never that the replay had its input.
+func (p *partition) protects(key []byte, e *entry, want *record.Record) bool {
+	h := p.topic.horizon
+	if h == (horizon{}) || p.Rewriting { // a rewrite changes no row
+		return false
+	}
+
+	switch at := h.timeIn(key); {
+	case at != "":
+		return at <= h.last()
+	case e.is(replayed):
+		return h.isEarly(want) || p.topic.Use.Timestamp
+	case e.is(early):
+		return true
+	case h.Last == "": // the correction is Partial if it lacks input
+		return false
+	}
+	if e.have != (fingerprint{}) {
+		p.Foreign++
+	}
+	return true
+}

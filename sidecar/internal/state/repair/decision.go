@@ -1,0 +1,77 @@
+package repair
+
+import (
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/topology"
+)
+
+// evidence is what is known about one output of a rebuild.
+type evidence struct {
+	topic   string
+	upserts bool
+	// exists is true if the job has written the topic, and unchanged if it did so with the same query.
+	exists, unchanged bool
+	// named is true if the user has accepted lost history for this very topic.
+	named bool
+	// hasStart is true if a source has a start time.
+	hasStart bool
+	// lost is the reach of the input that the replay lacks, excluded that of the input before
+	// --since, and both that of the two together. Each is nil without such input.
+	lost, excluded, both *topology.Reach
+	// cause says why input is lost.
+	cause string
+	// watermark is the lowest one of the sources at the cut.
+	watermark int64
+}
+
+// decide returns the treatment of the output. Whatever no rule proves safe is Lossy.
+func (e *evidence) decide() checkpoint.Decision {
+	if e.lost == nil {
+		return e.withWholeInput()
+	}
+
+	closed := !e.lost.Stateful || e.watermark > e.lost.Time+e.lost.Wait
+	proven := closed && e.lost.Obstacle == ""
+	asked := e.named || proven && e.upserts && (e.excluded != nil || e.hasStart)
+	switch {
+	case e.unchanged && !asked:
+		return e.decision(checkpoint.Kept, nil, e.cause+", and the query is unchanged")
+	case !e.lost.Stateful && !(e.exists && e.upserts): // no result is wrong, or can replace a later one
+		return e.decision(checkpoint.FromHorizon, e.excluded, e.cause)
+	case e.lost.Obstacle != "":
+		return e.decision(checkpoint.Lossy, e.both, e.cause+", and "+e.lost.Obstacle)
+	case e.named && e.excluded != nil && e.excluded.Time < e.lost.Time:
+		return e.decision(checkpoint.Lossy, e.excluded, e.cause+", and --since is earlier")
+	case closed && e.both.Time > e.lost.Time:
+		return e.decision(checkpoint.FromHorizon, e.both, sinceIsSet)
+	case closed:
+		return e.decision(checkpoint.FromHorizon, e.both, e.cause)
+	}
+
+	reason := e.cause + ", and a window that needs those records may still be open"
+	if e.exists && !e.named {
+		return e.decision(checkpoint.Kept, nil, reason)
+	}
+	return e.decision(checkpoint.Lossy, e.both, reason)
+}
+
+const sinceIsSet = "--since is set"
+
+func (e *evidence) withWholeInput() checkpoint.Decision {
+	switch {
+	case e.excluded == nil:
+		return e.decision(checkpoint.Complete, nil, "")
+	case e.excluded.Timeless:
+		return e.decision(checkpoint.Complete, nil, "its input is complete, and --since cannot tell the times of its rows")
+	}
+	return e.decision(checkpoint.FromHorizon, e.excluded, sinceIsSet)
+}
+
+// decision protects the rows within a reach, which may be nil.
+func (e *evidence) decision(t checkpoint.Treatment, r *topology.Reach, reason string) checkpoint.Decision {
+	d := checkpoint.Decision{Topic: e.topic, Treatment: t, Reason: reason}
+	if r != nil && !r.Timeless {
+		d.Horizon = checkpoint.Horizon{Time: r.Time + 1, Column: r.Column, Last: r.Last}
+	}
+	return d
+}

@@ -1,0 +1,153 @@
+package repair
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
+	"github.com/weirstream/weir/sidecar/internal/topics/unread"
+	"github.com/weirstream/weir/topology"
+)
+
+// losses describes the input that a replay lacks.
+type losses struct {
+	// latest and starts are Missing and Starts of checkpoint.Scope. causes explains latest.
+	latest map[string]int64
+	starts map[string][]int64
+	causes map[string]string
+}
+
+// add notes that a source of the plan lacks records up to a time, unless that is record.NoTime.
+func (l *losses) add(source string, latest int64, format string, args ...any) {
+	name := subscription.SourceOf(source)
+	if was, lacks := l.latest[name]; latest != record.NoTime && (!lacks || latest > was) {
+		l.latest[name], l.causes[name] = latest, fmt.Sprintf(format, args...)
+	}
+}
+
+// cause explains the latest loss among a set of streams, which must have one.
+func (l *losses) cause(streams map[string]bool) (text string) {
+	latest := record.NoTime
+	for _, name := range slices.Sorted(maps.Keys(l.latest)) {
+		if streams[name] && l.latest[name] > latest {
+			latest, text = l.latest[name], l.causes[name]
+		}
+	}
+	return text
+}
+
+// findLosses checks the sources that have no position in from, which may be nil.
+func (j *Job) findLosses(ctx context.Context, from *checkpoint.Savepoint) (*losses, error) {
+	l := &losses{latest: map[string]int64{}, starts: map[string][]int64{}, causes: map[string]string{}}
+	lost, err := j.lostTopics(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, i := range j.startingOver(from) {
+		s := &j.Sources[i]
+		policy := j.cleanupPolicy(ctx, s.Topic)
+		switch name := subscription.SourceOf(s.Name); {
+		case slices.Contains(lost, name):
+			l.add(s.Name, record.EndOfTime, "source %s has read a topic that was deleted or replaced since", name)
+		case needsEachRecord(s) && strings.Contains(policy, "compact"):
+			l.add(s.Name, record.EndOfTime, "topic %s is compacted", s.Topic)
+		case policy == "compact" && s.Start.At.IsZero(): // each key has its last row, whatever the first offset is
+		default:
+			if err := j.findTrimmed(ctx, i, l); err != nil {
+				return nil, fmt.Errorf("source %s: check its history: %w", s.Name, err)
+			}
+		}
+	}
+	return l, nil
+}
+
+// findTrimmed adds the records before the start of a source to l.
+func (j *Job) findTrimmed(ctx context.Context, source int, l *losses) error {
+	s := &j.Sources[source]
+	partitions := partitionsOf(s.Topic, len(s.Owner))
+	offsets, err := j.Kafka.StartOffsets(ctx, partitions, inputs.StartOf(StartOf(s.Start)))
+	if err != nil {
+		return err
+	}
+	starts := make([]int64, len(partitions))
+	for i, p := range partitions {
+		starts[i] = offsets[p]
+	}
+	l.starts[s.Name] = starts
+	if slices.Max(starts) == 0 {
+		return nil
+	}
+
+	marks, err := j.marksFor(ctx, s)
+	if err != nil {
+		return err
+	}
+	client, err := scan.Open(ctx, j.Settings.Kafka)
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+
+	list, err := unread.Before(ctx, client, j.Plan, source, starts)
+	for i, m := range list {
+		starts[i] = m.Start
+		l.add(s.Name, latestDeleted(m, partitions[i], marks),
+			"Kafka has deleted the first %d offsets of %v", m.First, partitions[i])
+		l.add(s.Name, m.Skipped, "source %s starts at %s", s.Name, s.Start.At.UTC().Format(time.RFC3339))
+	}
+	return err
+}
+
+// marksFor returns the marks that have the topic and the event time of a source.
+func (j *Job) marksFor(ctx context.Context, s *topology.Source) ([]checkpoint.TimeMark, error) {
+	t, err := j.Kafka.Topic(ctx, s.Topic)
+	if err != nil || !s.Time.IsEventTime() {
+		return nil, err
+	}
+	marks, err := j.Catalog.TimeMarks(ctx)
+	marks = slices.AppendSeq(marks, maps.Values(marksOf(j.Last.Positions, j.Last.Written)))
+
+	from := j.eventTimes()[subscription.SourceOf(s.Name)].From
+	return slices.DeleteFunc(marks, func(m checkpoint.TimeMark) bool {
+		return m.Topic != s.Topic || m.From != from || record.TopicID(t.ID).Replaces(m.TopicID)
+	}), err
+}
+
+// latestDeleted corrects m.Deleted by what the job has seen.
+func latestDeleted(m unread.Missing, p kafka.TopicPartition, marks []checkpoint.TimeMark) int64 {
+	most, least := m.Deleted, record.NoTime
+	for _, mark := range marks {
+		if mark.Partition == p.Partition && mark.Offset >= m.First {
+			most = min(most, mark.Greatest)
+		}
+		if mark.Partition == p.Partition && mark.Offset <= m.First && m.First > 0 {
+			least = max(least, mark.Greatest)
+		}
+	}
+	return max(most, least)
+}
+
+// CheckStarts fails if a replay from the given positions lacks more input than its horizons allow for.
+// s may be nil.
+func CheckStarts(s *checkpoint.Scope, positions []record.Position) error {
+	if s == nil {
+		return nil
+	}
+	for _, p := range positions {
+		if starts := s.Starts[p.Source]; int(p.Partition) < len(starts) && p.Offset > starts[p.Partition] {
+			return fmt.Errorf("Kafka has just deleted further records of %s-%d, so the rebuild must begin again",
+				p.Topic, p.Partition)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,92 @@
+package repair
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/record"
+)
+
+const (
+	// quietPeriod is the least step in the event time of a partition that gets a mark.
+	quietPeriod = 10 * time.Minute
+	// maxMarks limits the marks of a job, in memory and in the store.
+	maxMarks = 1024
+)
+
+// QuietPeriods notes where the event time of a partition leaps between two checkpoints. Once Kafka
+// has deleted the records before such a leap, nothing else tells how old they were. Any goroutine
+// may use it.
+type QuietPeriods struct {
+	mu       sync.Mutex
+	last     map[sourcePartition]checkpoint.TimeMark
+	unstored []checkpoint.TimeMark
+}
+
+type sourcePartition struct {
+	source    string
+	partition int32
+}
+
+// marksOf returns a mark for each position with an event time. w may be nil.
+func marksOf(positions []record.Position, w *checkpoint.Written) map[sourcePartition]checkpoint.TimeMark {
+	marks := map[sourcePartition]checkpoint.TimeMark{}
+	for _, p := range positions {
+		greatest := p.Clock.Greatest
+		if w == nil || !p.Clock.Timed || greatest < record.MinTime || greatest > record.MaxTime {
+			continue
+		}
+		marks[sourcePartition{p.Source, p.Partition}] = checkpoint.TimeMark{
+			Topic: p.Topic, TopicID: p.TopicID, Partition: p.Partition, Offset: p.Offset,
+			From: w.EventTimes[subscription.SourceOf(p.Source)].From, Greatest: max(greatest, p.Clock.Ahead),
+		}
+	}
+	return marks
+}
+
+// Observe takes the positions at the start of an attempt, and then those of each checkpoint.
+func (q *QuietPeriods) Observe(positions []record.Position, w *checkpoint.Written) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	now := marksOf(positions, w)
+	for at, was := range q.last {
+		was.Next = now[at].Greatest
+		if was.Next-was.Greatest >= quietPeriod.Milliseconds() {
+			q.unstored = append(q.unstored, was)
+		}
+	}
+	q.last, q.unstored = now, thin(q.unstored)
+}
+
+// Store adds the new marks to those in the catalog. After an error, the next call tries again.
+func (q *QuietPeriods) Store(ctx context.Context, catalog *checkpoint.Catalog) {
+	q.mu.Lock()
+	added := q.unstored
+	q.unstored = nil
+	q.mu.Unlock()
+
+	add := func(marks []checkpoint.TimeMark) []checkpoint.TimeMark { return thin(append(marks, added...)) }
+	if len(added) > 0 && catalog.UpdateTimeMarks(ctx, add) != nil { // checkpoints report a failing store
+		q.mu.Lock()
+		defer q.mu.Unlock()
+		q.unstored = add(q.unstored)
+	}
+}
+
+// thin keeps the marks whose quiet periods are the longest for their age.
+func thin(marks []checkpoint.TimeMark) []checkpoint.TimeMark {
+	if len(marks) <= maxMarks {
+		return marks
+	}
+	now := time.Now().UnixMilli()
+	worth := func(m checkpoint.TimeMark) float64 {
+		return float64(m.Next-m.Greatest) / float64(max(now-m.Greatest, 1))
+	}
+	slices.SortFunc(marks, func(a, b checkpoint.TimeMark) int { return cmp.Compare(worth(b), worth(a)) })
+	return marks[:maxMarks]
+}

@@ -1,0 +1,81 @@
+package unread
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+)
+
+// Missing describes the records of a partition before its start. The times are Kafka timestamps if
+// the source has no event time. They are record.NoTime if there is no such record.
+type Missing struct {
+	// First is the first offset that Kafka has, and Start the first that is read.
+	First, Start int64
+	// Deleted is the latest time that a record before First can have, unless the next record was late.
+	Deleted int64
+	// Skipped is the latest time of the last records between First and Start.
+	Skipped int64
+}
+
+// punctual is how far a live record may be behind its Kafka timestamp, beyond the disorder.
+const punctual = time.Minute
+
+// Before returns an entry for each partition of a source. starts has an offset for each.
+func Before(
+	ctx context.Context, client *scan.Client, plan *topology.Plan, source int, starts []int64,
+) ([]Missing, error) {
+	topic, err := client.Describe(ctx, plan.Sources[source].Topic)
+	if err != nil {
+		return nil, err
+	}
+	s, timing := sampler{client: client, topic: topic}, new(topology.Timing)
+	if plan.Sources[source].Time.IsEventTime() {
+		timing = plan.Sources[source].Time
+		if s.times, err = newTimeReader(plan, source); err != nil {
+			return nil, err
+		}
+	}
+
+	present := time.Now().Add(timing.ClockTolerance()).UnixMilli()
+	list := make([]Missing, min(len(starts), len(topic.Spans)))
+	trimmed, skipped := make([]scan.Span, len(topic.Spans)), make([]scan.Span, len(topic.Spans))
+	for p, log := range topic.Spans[:len(list)] {
+		list[p] = Missing{First: log.From, Start: max(starts[p], log.From), Deleted: record.NoTime, Skipped: record.NoTime}
+		skipped[p] = scan.Span{From: log.From, To: list[p].Start}
+		if log.From > 0 {
+			trimmed[p], list[p].Deleted = log, present
+		}
+	}
+
+	heads := map[int32][]dated{}
+	err = s.sampleRecords(ctx, trimmed, head, func(r *scan.Record, t int64) {
+		heads[r.Partition] = append(heads[r.Partition], dated{event: t, written: r.Timestamp.UnixMilli()})
+	})
+	if err != nil {
+		return nil, err
+	}
+	for p, records := range heads {
+		list[p].Deleted = min(present, latestBefore(records, timing.Disorder))
+	}
+	return list, s.sample(ctx, skipped, tail, func(p int32, t int64) {
+		list[p].Skipped = max(list[p].Skipped, min(t, present))
+	})
+}
+
+// dated has the event time and the Kafka timestamp of a record.
+type dated struct{ event, written int64 }
+
+// latestBefore returns the latest event time before the first records of a partition. The very first
+// may be late. Among live records, its Kafka timestamp shows that.
+func latestBefore(records []dated, disorder time.Duration) int64 {
+	lags := func(r dated) bool { return r.written-r.event > (disorder + punctual).Milliseconds() }
+	first := records[0]
+	if live := slices.DeleteFunc(slices.Clone(records), lags); 2*len(live) > len(records) {
+		return max(first.event, first.written) + disorder.Milliseconds()
+	}
+	return first.event + disorder.Milliseconds()
+}

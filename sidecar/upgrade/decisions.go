@@ -1,0 +1,76 @@
+package upgrade
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
+)
+
+// Decision says what a rebuild does to one output.
+type Decision struct {
+	Topic     string               `json:"topic"`
+	Treatment checkpoint.Treatment `json:"treatment"`
+	// Horizon is the time before which no row changes, or zero.
+	Horizon time.Time `json:"horizon,omitzero"`
+	// KeepsUnmatched is true if a key without a result keeps its row, even after the horizon.
+	KeepsUnmatched bool   `json:"keeps_keys_without_result,omitempty"`
+	Reason         string `json:"reason,omitempty"`
+}
+
+// adoptScope puts the decisions of a plan into the request, so that a head start keeps them.
+func (r *Rebuild) adoptScope(plan *repair.Rebuild) {
+	r.request.Scope, r.Decisions = plan.Scope, nil
+	for _, topic := range r.job.Settings.Graph.Outputs(nil) {
+		stored := plan.Scope.Of(topic)
+		d := Decision{Topic: topic, Treatment: stored.Treatment, Reason: stored.Reason}
+		if stored.Horizon != (checkpoint.Horizon{}) {
+			d.Horizon = time.UnixMilli(stored.Horizon.Time).UTC()
+		}
+		d.KeepsUnmatched = slices.ContainsFunc(plan.Outputs, func(c checkpoint.Correction) bool {
+			return c.Topic == topic && c.Partial
+		})
+		r.Decisions = append(r.Decisions, d)
+	}
+}
+
+// checkRelease refuses a request that the running job would take for a damaged one.
+func (r *Rebuild) checkRelease(ctx context.Context) error {
+	if r.request.Scope == nil {
+		return nil
+	}
+	if s, _ := r.job.status(ctx); s != nil && s.RepairVersion < checkpoint.RepairRecordVersion {
+		return &RefusedError{"the rebuild lacks input or has a horizon, and the job's release cannot protect the " +
+			"earlier rows; first deploy this release with the job's current pipeline"}
+	}
+	return nil
+}
+
+// decideAgain precedes a replay, because retention goes on while the user reads the plan.
+func (r *Rebuild) decideAgain(ctx context.Context, progress Progress) error {
+	if r.request.Scope == nil {
+		return nil
+	}
+	last, err := r.job.lastCommitted(ctx)
+	if err != nil {
+		return err
+	}
+	shown := r.Decisions
+	r.request.Scope = nil
+	if _, err := r.check(ctx, last); err != nil {
+		return err
+	}
+
+	for i, d := range r.Decisions {
+		if d.Treatment != shown[i].Treatment {
+			return &RefusedError{"the job is not changed, because the input of topic " + d.Topic +
+				" now calls for another decision; run the command again"}
+		}
+		if !d.Horizon.Equal(shown[i].Horizon) {
+			progress("the horizon of topic " + d.Topic + " has moved to " + d.Horizon.Format(time.RFC3339))
+		}
+	}
+	return nil
+}
