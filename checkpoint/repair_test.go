@@ -8,13 +8,15 @@ import (
 )
 
 func TestGoldenVersionsOfARepair(t *testing.T) {
-	manifest, _ := os.ReadFile("testdata/repair-manifest-8.json") // Decode refuses no content
-	m, err := Decode(manifest)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if again, err := m.Encode(); !bytes.Equal(again, manifest) || !m.Written.HasEnds() || m.Repair.Former().Name == "" {
-		t.Errorf("the manifest is written as %s (%v)", again, err)
+	for _, name := range []string{"repair-manifest-8.json", "repair-manifest-9.json"} {
+		manifest, _ := os.ReadFile("testdata/" + name) // Decode refuses no content
+		m, err := Decode(manifest)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if again, err := m.Encode(); !bytes.Equal(again, manifest) || !m.Written.HasEnds() || m.Repair.Former().Name == "" {
+			t.Errorf("the manifest is written as %s (%v)", again, err)
+		}
 	}
 
 	savepoint, _ := os.ReadFile("testdata/repair-savepoint-7.json")
@@ -26,7 +28,10 @@ func TestGoldenVersionsOfARepair(t *testing.T) {
 		t.Errorf("the savepoint is written as %s (%v)", again, err)
 	}
 
-	for name, d := range map[string]document{"rebuild-v1.json": new(Rebuild), "repaired-v1.json": new(Repair)} {
+	for name, d := range map[string]document{
+		"rebuild-v1.json": new(Rebuild), "repaired-v1.json": new(Repair), "time-marks-v1.json": new(timeMarks),
+		"rebuild-v2.json": new(Rebuild), "repaired-v2.json": new(Repair),
+	} {
 		content, _ := os.ReadFile("testdata/" + name)
 		if err := decodeDocument(content, d); err != nil {
 			t.Fatal(name, err)

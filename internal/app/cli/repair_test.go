@@ -310,11 +310,12 @@ func TestARebuildRefusesBeforeItChangesAnything(t *testing.T) {
 	refuses(strings.Replace(sumOfAll, "100", "RAND()", 1), "--accept=timing")
 	r.writeForeignRow()
 	refuses(sumOfAll, "--accept=other-writers")
+	r.crash()
+	refuses(sumOfSmall+sumSales, "--accept=unfinished,other-writers")
 	if err := fake.DeleteRecords(r.job+"-in", 1, 1); err != nil {
 		t.Fatal(err)
 	}
-	r.crash()
-	refuses(sumOfSmall+sumSales, "--accept=unfinished,other-writers,lost-history:"+r.job+"-totals", "ordinary edit")
+	refuses(sumOfSmall+sumSales, "--accept=other-writers,lost-history:"+r.job+"-totals", "ordinary edit")
 	r.says("v1", []string{"rebuild", running, "--cancel"}, exitFine, "no rebuild request")
 
 	r.run(running)
