@@ -223,8 +223,9 @@ func (c *checkpoints) close() {
 }
 
 // deleteClaimed deletes a claimed savepoint once a checkpoint that no longer needs it is committed.
+// An automatic one stays, because a restart would write it again and take it for a new savepoint.
 func (a *attempt) deleteClaimed(ctx context.Context) {
-	if a.Claimed == nil {
+	if a.Claimed == nil || checkpoint.IsAutomatic(a.Claimed.Name) {
 		return
 	}
 	err := a.Claimed.Delete(ctx)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 )
 
@@ -188,4 +189,34 @@ func TestDamagedCheckpointsDoNotRewindAJobToItsLastEdit(t *testing.T) {
 	if _, wait := r.background("damaged", "run", file, "--take-over"); wait() != exitDecide {
 		t.Error("the job has not refused to start")
 	}
+}
+
+func TestRetentionWarningsIgnoreTheCheckpointOfTheLastEdit(t *testing.T) {
+	t.Parallel()
+	r, _, file := runBadEdit(t,
+		"SET 'weir.checkpoint.guarantee' = 'at_least_once'; SET 'weir.kafka.partition_discovery' = '1s';")
+	const offsetAtEdit = 2
+	r.kafka.Until("a position after the edit", func(context.Context) error {
+		r.order("ignored", -1)
+		s := decoded[admin.Status](t, r.says("v1", []string{"status", file, "-o", "json"}, exitFine))
+		if len(s.Inputs) != 1 || s.Inputs[0].Position <= offsetAtEdit {
+			return fmt.Errorf("the job watches %+v", s.Inputs)
+		}
+		return nil
+	})
+}
+
+func TestAJobRestartsAfterItHasClaimedAnAutomaticSavepoint(t *testing.T) {
+	t.Parallel()
+	r, good, bad := runBadEdit(t, "")
+	r.says("v1", []string{"stop", bad}, exitFine)
+	last := r.awaitCommit(bad, func(*checkpoint.Manifest) bool { return true })
+	saved := r.savepoints(good)[0].Name
+	for range 2 {
+		r.crash()
+		r.crash, _ = r.background("processing", "run", good, "--take-over",
+			"--from-savepoint", saved, "--claim", fmt.Sprint("--replay=", last.Checkpoint))
+		r.outlastRetention(good)
+	}
+	r.awaitTotals("a=72 b=70")
 }

@@ -177,14 +177,15 @@ func (w *watcher) read(all []record.Position) (read []record.Position) {
 }
 
 // readCommitted reads the positions that a restart would continue from. Without transactions, any
-// retained checkpoint may be restored, so it uses the oldest.
+// retained checkpoint may be restored, so it uses the oldest within checkpoint.keep. The checkpoint
+// of an automatic savepoint stays longer, but no restart falls back to it.
 func (w *watcher) readCommitted(ctx context.Context) error {
 	ref, err := w.LastCommit()
 	if err == nil && !w.Settings.ExactlyOnce() {
 		var refs []checkpoint.Ref
 		refs, err = w.Catalog.List(ctx)
 		if len(refs) > 0 {
-			ref = refs[len(refs)-1]
+			ref = refs[min(len(refs), max(w.Settings.Checkpoint.Keep, 1))-1]
 		}
 	}
 	if err != nil || ref.Location == w.committed.location {
