@@ -35,6 +35,7 @@ func (a *attempt) watchRepair(ctx context.Context) error {
 
 		r := a.tracker.Progress()
 		orders.HandsOver = a.handsOver
+		orders.Earlier = a.EarlierRevision
 		if orders.EndsAttempt(r) || a.handsOver && r == nil || a.owesRollback(ctx) {
 			a.status.NoteDrain(a.Number, "a repair begins or ends a phase")
 			a.drain()
@@ -65,8 +66,7 @@ func (a *attempt) repairNeedsCheckpoint(ctx context.Context, r *checkpoint.Repai
 	if r.In(checkpoint.Correcting) {
 		ctx, cancel := context.WithTimeout(ctx, maxRequestPoll) // a rollback must not wait for the database
 		defer cancel()
-		needed, _ := a.databases.Check(ctx) // the sink reports a failing database
-		return needed
+		return a.databases.Check(ctx, a.settings.Logger)
 	}
 	return r != nil && r.Remaining == 0 && !r.Done
 }

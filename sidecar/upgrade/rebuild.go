@@ -116,7 +116,8 @@ func (r *Rebuild) countInstances(ctx context.Context) {
 
 // resumes reports whether the job is carrying out this rebuild.
 func (r *Rebuild) resumes(active *checkpoint.Repair, request *checkpoint.Rebuild, from string) bool {
-	if active == nil || active.Rebuilding == nil || active.Rebuilding.Revision != r.Revision {
+	orders := repair.Orders{Revision: r.Revision, Earlier: revision.Earlier(&r.job.Settings)}
+	if active == nil || active.Rebuilding == nil || !orders.IsOwn(active.Rebuilding.Revision) {
 		return false
 	}
 	return active.In(checkpoint.Correcting) || request.Caused(active) && request.Savepoint == from

@@ -13,6 +13,17 @@ import (
 // the column types, because rows are sent without them. It covers the plan version, because
 // the subtasks of two versions need not understand each other.
 func Digest(p *topology.Plan, g *topology.Graph) string {
+	return digestOf(topology.PlanVersion, p, g.Blueprint())
+}
+
+// DigestInVersion1 is Digest for a binary with plan version 1 that plans the same steps.
+func DigestInVersion1(p *topology.Plan, g *topology.Graph) string {
+	b := *g.Blueprint()
+	b.KeptTimestamps = nil
+	return digestOf(1, p, &b)
+}
+
+func digestOf(version int, p *topology.Plan, b *topology.Blueprint) string {
 	var takes []string
 	for _, s := range p.Steps {
 		takes = append(takes, s.Takes)
@@ -24,7 +35,7 @@ func Digest(p *topology.Plan, g *topology.Graph) string {
 		Takes         []string
 		CanonicalKeys []string           `json:",omitempty"`
 		Backfill      *topology.Backfill `json:",omitempty"`
-	}{topology.PlanVersion, p.Describe(), g.Blueprint(), takes, p.CanonicalKeys(), p.Backfill})
+	}{version, p.Describe(), b, takes, p.CanonicalKeys(), p.Backfill})
 	return digest.Of(text)
 }
 

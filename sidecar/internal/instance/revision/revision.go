@@ -21,13 +21,25 @@ func Of(s *settings.Settings) (string, error) {
 	return Short(sum), nil
 }
 
+// Earlier returns the revision that release fd4853a gives to the pipeline in s, provided that it
+// plans the same steps. The result is empty if Of fails.
+func Earlier(s *settings.Settings) string {
+	sum, err := digestWith(s, plans.DigestInVersion1)
+	if err != nil {
+		return ""
+	}
+	return Short(sum)
+}
+
 // Short returns the revision that belongs to a result of Digest.
 func Short(sum string) string { return digest.Of([]byte(sum))[:length] }
 
 // Digest returns the value by which peers compare their pipelines. It is independent of partition
 // counts. It covers the guarantee and the ledger, because successive coordinators must agree on
 // which checkpoint is committed.
-func Digest(s *settings.Settings) (string, error) {
+func Digest(s *settings.Settings) (string, error) { return digestWith(s, plans.Digest) }
+
+func digestWith(s *settings.Settings, ofPlan func(*topology.Plan, *topology.Graph) string) (string, error) {
 	g := s.Graph
 	inputs, outputs := g.Topics()
 	partitions := topology.Partitions{}
@@ -40,7 +52,7 @@ func Digest(s *settings.Settings) (string, error) {
 	if err != nil {
 		return "", &failure.PlanError{Cause: err}
 	}
-	sum := plans.Digest(p, g)
+	sum := ofPlan(p, g)
 	if s.Until != "" { // an instance without the same bound must not get subtasks
 		sum = digest.Of([]byte(sum + " until " + s.Until))
 	}

@@ -15,6 +15,8 @@ type Orders struct {
 	// Request may be nil. Revision is that of the coordinator.
 	Request  *checkpoint.Rebuild
 	Revision string
+	// Earlier is the revision of the coordinator's pipeline in an earlier release, or empty.
+	Earlier string
 	// HandsOver is true if the cluster has chosen another revision.
 	HandsOver bool
 	// acceptedLater are the kinds that AcceptLater has stored for the request.
@@ -36,7 +38,12 @@ func ReadOrders(ctx context.Context, catalog *checkpoint.Catalog, revision strin
 
 // Rebuilds reports whether this coordinator is to begin a rebuild.
 func (o Orders) Rebuilds() bool {
-	return o.Request.Pending(time.Now()) && o.Request.Revision == o.Revision
+	return o.Request.Pending(time.Now()) && o.IsOwn(o.Request.Revision)
+}
+
+// IsOwn reports whether a revision names the coordinator's pipeline.
+func (o Orders) IsOwn(revision string) bool {
+	return revision == o.Revision || o.Earlier != "" && revision == o.Earlier
 }
 
 // Pauses reports whether a job without another repair is to read no input.
@@ -56,7 +63,7 @@ func (o Orders) Abandons(r *checkpoint.Repair) bool {
 	switch {
 	case r.Former().Name == "":
 		return false
-	case r.Rebuilding.Revision != o.Revision:
+	case !o.IsOwn(r.Rebuilding.Revision):
 		return true
 	}
 	return o.cancels(r) && (r.Rebuilding.Unchanged || o.Rebuilds())

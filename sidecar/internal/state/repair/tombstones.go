@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/internal/remote/destination"
+	"github.com/weirstream/weir/internal/report/seldom"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -57,12 +58,16 @@ type Databases struct {
 	tracker *Tracker
 	// sinks has, by topic, the sinks whose databases have not answered yet.
 	sinks map[string]*topology.SinkNode
+	// ends has, by topic, the offsets to wait for. They do not follow the live results, which a
+	// database with a steady lag would never reach.
+	ends    map[string][]record.Position
+	failing seldom.Log
 }
 
 // AwaitDatabases keeps the corrections from ending before Databases.Check has succeeded. It must
 // precede the first report.
 func (t *Tracker) AwaitDatabases(g *topology.Graph) *Databases {
-	d := &Databases{tracker: t, sinks: map[string]*topology.SinkNode{}}
+	d := &Databases{tracker: t, sinks: map[string]*topology.SinkNode{}, ends: map[string][]record.Position{}}
 	if t == nil || !t.Progress().In(checkpoint.Correcting) {
 		return d
 	}
@@ -87,21 +92,28 @@ func (t *Tracker) setEffect(topic string, effect tombstoneEffect) {
 
 // Check waits for the databases of the topics whose corrections are committed. It reports whether
 // the repair needs a checkpoint to go on.
-func (d *Databases) Check(ctx context.Context) (needsCheckpoint bool, err error) {
+func (d *Databases) Check(ctx context.Context, log *slog.Logger) (needsCheckpoint bool) {
 	last := d.tracker.committed()
 	for _, c := range last.repair.Corrected() {
 		sink := d.sinks[c.Topic]
 		if sink == nil || !hasNewTombstones(&c) {
 			continue
 		}
-		effect, err := effectOn(ctx, sink, correctedEnds(&c, last.written))
+		if d.ends[c.Topic] == nil {
+			d.ends[c.Topic] = correctedEnds(&c, last.written)
+		}
+
+		effect, err := effectOn(ctx, sink, d.ends[c.Topic])
 		if err != nil {
-			return false, err
+			if ctx.Err() == nil {
+				d.failing.Warn(log, "the repair cannot query PostgreSQL; retrying", "sink", sink.Name, "error", err)
+			}
+			return false
 		}
 		d.tracker.setEffect(c.Topic, effect)
 		delete(d.sinks, c.Topic)
 	}
-	return awaitsDatabase(last.repair), nil
+	return awaitsDatabase(last.repair)
 }
 
 // awaitsDatabase reports whether the subtasks have no work left in a repair that has not ended.

@@ -34,6 +34,9 @@ func (a *attempt) readOrders(ctx context.Context, m *checkpoint.Manifest) (*chec
 		return nil, err
 	}
 	a.repair.orders.HandsOver = a.HandsOver
+	if err := a.inheritRebuild(ctx, m); err != nil {
+		return nil, err
+	}
 	if !a.repair.orders.Abandons(m.Repair) {
 		return m, nil
 	}

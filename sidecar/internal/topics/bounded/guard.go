@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/revision"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 )
 
@@ -65,9 +66,9 @@ func CheckStore(ctx context.Context, s *settings.Settings, catalog *checkpoint.C
 	return nil
 }
 
-// Completed reports whether the run with s and the given revision has finished. It fails if the job
+// Completed reports whether the run with s and the revision own has finished. It fails if the job
 // has finished with another bound or pipeline, because exit status 0 would then be misleading.
-func Completed(ctx context.Context, s *settings.Settings, catalog *checkpoint.Catalog, revision string) (bool, error) {
+func Completed(ctx context.Context, s *settings.Settings, catalog *checkpoint.Catalog, own string) (bool, error) {
 	done, err := catalog.Completion(ctx)
 	switch {
 	case errors.Is(err, checkpoint.ErrNotFound):
@@ -76,9 +77,9 @@ func Completed(ctx context.Context, s *settings.Settings, catalog *checkpoint.Ca
 		return false, err
 	case done.Until != s.Until:
 		return false, Check(s, &checkpoint.Bound{Until: done.Until})
-	case done.Revision != revision:
+	case done.Revision != own && done.Revision != revision.Earlier(s):
 		return false, refuse("job %s has finished with another pipeline (revision %s, this one is %s); "+
-			"use another name (--job) to process the input again", s.Job, done.Revision, revision)
+			"use another name (--job) to process the input again", s.Job, done.Revision, own)
 	}
 	return true, nil
 }
