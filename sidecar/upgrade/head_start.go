@@ -15,6 +15,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/storeio"
 	"github.com/weirstream/weir/sidecar/internal/run/ahead"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
 )
 
 const (
