@@ -259,7 +259,7 @@ func (dep *Deployment) addSubtask(ctx context.Context, i int) error {
 	}
 	dep.subtasks[i], err = task.New(task.Options{
 		Index: i, Plan: dep.plan, Attempt: dep.deploy.Attempt, Waker: dep.wakers[i], Source: dep.consumer.Lane(i),
-		Sink: dep.sinkOf(i), Corrector: corrector, Cut: dep.cut(), ActiveAtCut: dep.activeAtCut(),
+		Sink: dep.sinkOf(i), Corrector: corrector, Cut: dep.cut(), ActiveAtCut: dep.activeAtCut(), Muted: dep.muted(),
 		State: func(step int) (task.State, error) { return dep.states.store(ctx, i, step) }, Mesh: dep.mesh,
 		Idleness:  dep.deploy.Idleness,
 		Positions: dep.consumer.Positions(i), JobPositions: dep.deploy.Positions,
