@@ -2,8 +2,8 @@ package topology
 
 import "github.com/weirstream/weir/topology/internal/compile/kept"
 
-// UnchangedOutputs returns the topics for which g has the same query as a stored plan. It is for Weir's
-// own packages.
+// UnchangedOutputs returns the topics for which g has the same query as a stored plan. It is for
+// Weir's own packages.
 func UnchangedOutputs(g *Graph, stored []byte) map[string]bool {
 	before, err := ParseBlueprint(stored)
 	if err != nil {
@@ -15,14 +15,14 @@ func UnchangedOutputs(g *Graph, stored []byte) map[string]bool {
 // Division tells which steps keep their state through a rebuild. It is for Weir's own packages.
 type Division = kept.Division
 
-// Divide returns the division for the kept topics. incomplete are the sources that lack input. It is
-// for Weir's own packages.
+// Divide returns the division for the kept topics. incomplete are the sources that lack input. It
+// is for Weir's own packages.
 func Divide(g *Graph, topics, incomplete []string) Division {
 	return kept.Divide(g.Blueprint(), topics, incomplete)
 }
 
-// DividedGraphs returns the forms of g that are compared with the former state and with the replayed
-// one. It is for Weir's own packages.
+// DividedGraphs returns the forms of g that are compared with the former state and with the
+// replayed one. It is for Weir's own packages.
 func DividedGraphs(g *Graph, d Division) (continued, replayed *Graph) {
 	return graphOf(kept.Continued(g.inner(), d)), graphOf(kept.Replayed(g.inner(), d))
 }

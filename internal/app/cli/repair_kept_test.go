@@ -14,7 +14,8 @@ import (
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 
-// keptTables adds the complete table users and the output others. JOB and INPUT begin the names of topics.
+// keptTables adds the complete table users and the output others. JOB and INPUT begin the names of
+// topics.
 const keptTables = `CREATE TABLE users (u STRING PRIMARY KEY NOT ENFORCED, age INT)
   WITH ('connector' = 'upsert-kafka', 'topic' = 'INPUT-users', 'key.format' = 'raw', 'value.format' = 'json');
 CREATE TABLE others (k STRING PRIMARY KEY NOT ENFORCED, n BIGINT)

@@ -9,7 +9,8 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// DivisionOf returns what the replay r leaves to the former state. r may be nil, or in another phase.
+// DivisionOf returns what the replay r leaves to the former state. r may be nil, or in another
+// phase.
 func DivisionOf(r *checkpoint.Repair) topology.Division {
 	if !r.In(checkpoint.Replaying) || r.Rebuilding == nil {
 		return topology.Division{}
@@ -17,8 +18,8 @@ func DivisionOf(r *checkpoint.Repair) topology.Division {
 	return topology.Division{Topics: r.Rebuilding.Kept, Owners: r.Rebuilding.KeptSteps}
 }
 
-// Keep completes a plan for its kept outputs. It returns a *RefusedError if state that the replay cannot
-// compute would be lost.
+// Keep completes a plan for its kept outputs. It returns a *RefusedError if state that the replay
+// cannot compute would be lost.
 func (j *Job) Keep(plan *Rebuild, request *checkpoint.Rebuild) error {
 	d := topology.Divide(j.Settings.Graph, plan.Rebuilding.Kept, plan.Incomplete)
 	now := j.Settings.Graph.Blueprint()
@@ -55,8 +56,8 @@ func (j *Job) checkKept(d topology.Division) error {
 	return err
 }
 
-// requirePause makes the former pipeline finish its work at the cut. A kept step would otherwise lose
-// its in-flight records, and a shared step could be at another point than its readers.
+// requirePause makes the former pipeline finish its work at the cut. A kept step would otherwise
+// lose its in-flight records, and a shared step could be at another point than its readers.
 func (j *Job) requirePause(plan *Rebuild, request *checkpoint.Rebuild, sharesState bool) error {
 	if !plan.Exact {
 		plan.Risks = append(plan.Risks, j.sharedTableRisks()...)

@@ -14,7 +14,8 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// keepScript takes the queries of the topics kept and other. Each @ is a number that the edit changes.
+// keepScript takes the queries of the topics kept and other. Each @ is a number that the edit
+// changes.
 const keepScript = `SET 'pipeline.name' = 'job'; SET 'table.exec.state.ttl' = '0';
 CREATE TABLE orders (k STRING, amount INT, ts TIMESTAMP(3), WATERMARK FOR ts AS ts)
   WITH ('connector' = 'kafka', 'topic' = 'orders', 'format' = 'json', 'properties.bootstrap.servers' = '127.0.0.1:1');

@@ -13,8 +13,8 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// skipKeptInput moves the sources that feed only kept outputs to the cut, so that the replay does not
-// read them.
+// skipKeptInput moves the sources that feed only kept outputs to the cut, so that the replay does
+// not read them.
 func (a *attempt) skipKeptInput() {
 	at := &a.point
 	muted := topology.MutedTargets(a.plan, repair.DivisionOf(at.Repair))
@@ -34,13 +34,14 @@ func (a *attempt) skipKeptInput() {
 	}
 }
 
-// mergesKeptState reports whether the attempt is the first after the replay m, which has kept outputs.
+// mergesKeptState reports whether the attempt is the first after the replay m, which has kept
+// outputs.
 func (a *attempt) mergesKeptState(m *checkpoint.Manifest) bool {
 	return m.Repair.Former().Name != "" && len(m.Repair.Rebuilding.Kept) > 0 && a.point.Repair.In(checkpoint.Correcting)
 }
 
-// mergeKeptState gives the kept steps their state from before the rebuild, and all others that of the
-// replay. If the attempt ends before its first commit, the next one merges again.
+// mergeKeptState gives the kept steps their state from before the rebuild, and all others that of
+// the replay. If the attempt ends before its first commit, the next one merges again.
 func (a *attempt) mergeKeptState(ctx context.Context, replayed stored.Checkpoint) ([]record.StateHandle, error) {
 	m, err := BeforeReplay(ctx, a.Catalog, replayed.Manifest)
 	if err != nil {
@@ -82,8 +83,9 @@ func (a *attempt) replayedTransitions(replayed stored.Checkpoint, d topology.Div
 	return list, err
 }
 
-// mergePositions returns the positions of the replay, with the former ones for kept sources. The replay
-// may have started beyond those offsets, and may have seen none of the times in their clocks.
+// mergePositions returns the positions of the replay, with the former ones for kept sources. The
+// replay may have started beyond those offsets, and may have seen none of the times in their
+// clocks.
 func mergePositions(former, replayed *checkpoint.Manifest, d topology.Division) []record.Position {
 	type place struct {
 		source, topic string

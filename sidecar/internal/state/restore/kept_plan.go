@@ -10,8 +10,8 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 )
 
-// planWithKeptState plans a rebuild for the attempt's plan. If an output is kept, it prefers the order
-// of joins, the timestamps and the key groups of the last checkpoint. from may be nil.
+// planWithKeptState plans a rebuild for the attempt's plan. If an output is kept, it prefers the
+// order of joins, the timestamps and the key groups of the last checkpoint. from may be nil.
 func (a *attempt) planWithKeptState(
 	ctx context.Context, request *checkpoint.Rebuild, from *checkpoint.Savepoint,
 ) (plan *repair.Rebuild, err error) {
@@ -45,8 +45,8 @@ func (a *attempt) planInFormerLayout(ctx context.Context, request *checkpoint.Re
 	return plan, nil
 }
 
-// tryKeptState fails if a stored value of a kept step cannot be converted. The job would find that only
-// after its replay.
+// tryKeptState fails if a stored value of a kept step cannot be converted. The job would find that
+// only after its replay.
 func (a *attempt) tryKeptState(ctx context.Context, r *checkpoint.Repair) error {
 	if len(r.Rebuilding.Kept) == 0 {
 		return nil

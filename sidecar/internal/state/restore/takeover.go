@@ -107,7 +107,8 @@ func (a *attempt) migrateState(
 	return a.migrateSteps(ctx, c, list)
 }
 
-// migrateSteps returns the state of the steps in list. State that needs no migration keeps its files.
+// migrateSteps returns the state of the steps in list. State that needs no migration keeps its
+// files.
 func (a *attempt) migrateSteps(
 	ctx context.Context, c stored.Checkpoint, list []topology.Transition,
 ) (handles []record.StateHandle, err error) {

@@ -6,8 +6,8 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
 
-// Muted returns the targets of p whose records reach only kept topics and kept state. A replay gives
-// them no records, so that their steps neither fail nor call a service.
+// Muted returns the targets of p whose records reach only kept topics and kept state. A replay
+// gives them no records, so that their steps neither fail nor call a service.
 func Muted(p *physical.Plan, d Division) map[physical.Target]bool {
 	if len(d.Topics) == 0 {
 		return nil
@@ -63,7 +63,8 @@ func (r *router) of(t physical.Target) reach {
 	return otherOutput
 }
 
-// ofStep counts replayed state as an output. The sorted copy of a shared table may have only kept readers.
+// ofStep counts replayed state as an output. The sorted copy of a shared table may have only kept
+// readers.
 func (r *router) ofStep(s *physical.Step) reach {
 	outputs := r.ofAll(s.Out)
 	if s.Keyed && !r.Keeps(s.Name) {

@@ -11,8 +11,8 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate"
 )
 
-// Obstacle returns a kept topic whose query cannot continue from the state of before, and the reason.
-// Both are empty if all can. list is the comparison of before with the result of Continued.
+// Obstacle returns a kept topic whose query cannot continue from the state of before, and the
+// reason. Both are empty if all can. list is the comparison of before with the result of Continued.
 func (d Division) Obstacle(before, now *blueprint.Blueprint, list []migrate.Transition) (topic, reason string) {
 	for _, topic := range d.Topics {
 		q := query{Division: d, before: before, now: now, was: feeding(before, topic), is: feeding(now, topic)}
@@ -64,8 +64,8 @@ func (q *query) lostState(list []migrate.Transition) string {
 	return ""
 }
 
-// sharedTable finds a replayed reader of a kept table. The table would later take back rows that the
-// reader has never had.
+// sharedTable finds a replayed reader of a kept table. The table would later take back rows that
+// the reader has never had.
 func (q *query) sharedTable() string {
 	for _, o := range q.now.Operators {
 		i := slices.IndexFunc(o.Mirrors, func(table string) bool { return q.Keeps(table) && q.is[stepname.Owner(table)] })
