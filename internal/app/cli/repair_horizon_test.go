@@ -75,6 +75,10 @@ func TestARebuildTouchesNoRowBeforeItsHorizon(t *testing.T) {
 
 			r.rebuildWith(fmt.Sprintf(c.query, "amount * 100", "id <> 3"), c.flag, "--since=2024-03-04")
 			r.awaitDays("1=2 2=3 3=20 4=200 5=200 " + c.today[2])
+			r.crash()
+			if strings.Contains(r.logged.text.String(), "window_partial") {
+				t.Error("the job warns of partial rows that it has not written")
+			}
 		})
 	}
 }

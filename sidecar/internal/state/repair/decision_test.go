@@ -50,6 +50,17 @@ func TestTheHorizonFollowsFromTheQuery(t *testing.T) {
 	}
 }
 
+func TestAPipelineFileHasAHorizon(t *testing.T) {
+	c, err := config.Load(config.Options{File: "testdata/horizon.yaml", PipelineOnly: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := topology.ReachOf(c.Graph, "results", map[string]int64{"orders": 90_000}, record.NoTime)
+	if r.Obstacle != "" || r.Time != 119_999 || r.Last != "60000" {
+		t.Errorf("the reach is %+v", r)
+	}
+}
+
 func TestTheDecisionForAnOutput(t *testing.T) {
 	upTo := func(time int64) *topology.Reach { return &topology.Reach{Time: time, Stateful: true} }
 	total := &topology.Reach{Stateful: true, Timeless: true, Obstacle: "a total"}

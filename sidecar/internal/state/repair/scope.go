@@ -114,3 +114,14 @@ func (j *Job) applyScope(plan *Rebuild) {
 		plan.Outputs[i].Partial = d.Treatment == checkpoint.Lossy || lacksInput && d.Horizon.Last == ""
 	}
 }
+
+// HidesPartialRows reports whether a source lacks records, and no window without them reaches an
+// output. s may be nil.
+func HidesPartialRows(s *checkpoint.Scope, source string) bool {
+	if s == nil {
+		return false
+	}
+	_, lacks := s.Missing[source]
+	isLossy := func(d checkpoint.Decision) bool { return d.Treatment == checkpoint.Lossy }
+	return lacks && !slices.ContainsFunc(s.Decisions, isLossy)
+}

@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/internal/broker/scan"
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/formats/cutoff"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
 	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
 	"github.com/weirstream/weir/sidecar/internal/topics/unread"
 )
@@ -66,6 +67,10 @@ func (a *attempt) cutoffOf(ctx context.Context, source string) cutoff.Cutoff {
 
 	if inputs.Resuming(a.Settings.Graph, a.point.Base.Positions)[source] { // the job has read those records
 		c = c.WithoutSkipping()
+	}
+
+	if repair.HidesPartialRows(a.repair.scope, source) {
+		c.Missed = cutoff.None().Missed
 	}
 
 	if c.Skipped != cutoff.None().Skipped {

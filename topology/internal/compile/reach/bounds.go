@@ -88,9 +88,9 @@ func (b bounds) through(o *dag.OperatorNode, s *steps.Step) bounds {
 	case s.Kind == steps.Map:
 		out = b.project(s.Columns)
 	case s.Kind == steps.FlatMap:
-		out = b.unnest(steps.SQL(s.Own().Text))
+		out = b.unnest(s.Own().Computed())
 	case o.Op == dag.TopN && s.Value("top.output").Text == "rows":
-		out = b.keyFields(steps.SQL(s.Keys[0].Text))
+		out = b.keyFields(s.Keys[0].Computed())
 	}
 
 	for name, value := range b {
@@ -104,7 +104,7 @@ func (b bounds) through(o *dag.OperatorNode, s *steps.Step) bounds {
 func (b bounds) project(columns []steps.Value) bounds {
 	out := bounds{}
 	for _, c := range columns {
-		out[c.Name] = b.ofValue(c)
+		out[c.Name] = b.of(c.Computed())
 	}
 	return out
 }

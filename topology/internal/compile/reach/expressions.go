@@ -7,7 +7,6 @@ import (
 
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
-	"github.com/weirstream/weir/topology/internal/compile/steps"
 	"github.com/weirstream/weir/topology/internal/eval/sqleval"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -19,14 +18,6 @@ const clockChange = 2 * 60 * 60 * 1000
 
 // sortedPatterns give texts that sort as their times do. So does each prefix that ends with a field.
 var sortedPatterns = []string{"yyyy-MM-dd HH:mm:ss.SSS", "yyyy-MM-dd'T'HH:mm:ss.SSS", "yyyyMMddHHmmss"}
-
-// ofValue is bounds.of for an expression of either language.
-func (b bounds) ofValue(v steps.Value) row.Value {
-	if field := v.Tree.Copied(); field != "" {
-		return b[field]
-	}
-	return b.of(steps.SQL(v.Text))
-}
 
 // of returns the greatest value of e in an affected record. e may be nil.
 func (b bounds) of(e *expr.Expr) row.Value {

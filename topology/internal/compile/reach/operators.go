@@ -31,7 +31,7 @@ func (t *tracer) operator(o *dag.OperatorNode, floor int64) *Reach {
 
 	s := steps.Of(t.graph, o)
 	if key := s.Keys[verb.Left]; key.Given() {
-		e := steps.SQL(key.Text)
+		e := key.Computed()
 		r.Column, r.Last = r.bounds.ofKey(e)
 		r.bounds.setKey(e)
 	}
@@ -60,13 +60,11 @@ func keepsKey(o *dag.OperatorNode, s *steps.Step) bool {
 func (r *Reach) retime(move *verb.Retiming, in bounds) {
 	r.Wait += move.Earlier.Milliseconds()
 	r.Time += move.Later.Milliseconds()
-	if p := dag.ProgramOf(move.From); p != nil {
-		e := p.Unguarded().SQL()
-		if at := in.of(e); at.Kind() == row.IsInt && e.Type.IsTimestamp() {
-			r.Time = min(r.Time, at.Int())
-		}
-		r.bounds.setTime(e, r.Time)
+	e := steps.ComputedBy(dag.ProgramOf(move.From))
+	if at := in.of(e); at.Kind() == row.IsInt && e.Type.IsTimestamp() {
+		r.Time = min(r.Time, at.Int())
 	}
+	r.bounds.setTime(e, r.Time)
 }
 
 // keyed applies an operator with state, whose input has the bounds in.
@@ -80,7 +78,7 @@ func (r *Reach) keyed(o *dag.OperatorNode, s *steps.Step, in bounds) {
 		deadline = s.Value(expiry.DeadlineOption)
 	}
 
-	switch end := in.ofValue(deadline); {
+	switch end := in.of(deadline.Computed()); {
 	case end.Kind() == row.IsInt:
 		r.Time = max(r.Time, end.Int()-1)
 	case windows != nil && !deadline.Given():

@@ -12,6 +12,7 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
 )
 
 // Reach describes the affected results of a stream or a topic.
@@ -53,7 +54,7 @@ func OfTopic(g *dag.Graph, topic string, missing map[string]int64, floor int64) 
 // written returns the reach of what a sink makes of one input.
 func written(r Reach, k *dag.SinkNode, in *dag.SinkInput) *Reach {
 	if in.Key != nil {
-		r.Column, r.Last = r.bounds.ofKey(in.Key.Program.Unguarded().SQL())
+		r.Column, r.Last = r.bounds.ofKey(steps.ComputedBy(in.Key.Program))
 	}
 	if !slices.Contains([]string{"", "json"}, k.Encoding.KeyFormat) {
 		r.Column, r.Last = "", ""
@@ -145,8 +146,6 @@ func (t *tracer) source(s *dag.SourceNode, floor int64) *Reach {
 	}
 
 	r := &Reach{Time: max(latest, floor), bounds: bounds{}}
-	if p := s.Extraction.Program; p != nil {
-		r.bounds.setTime(p.Unguarded().SQL(), r.Time)
-	}
+	r.bounds.setTime(steps.ComputedBy(s.Extraction.Program), r.Time)
 	return r
 }
