@@ -254,7 +254,7 @@ bench-everyday: ## everyday SQL on Weir and Flink, into bench-results/; SCRIPTS=
 
 .PHONY: bench-rebuild
 bench-rebuild: servers ## the longest pause and the CPU of weir rebuild on three instances; KEYS= sets the size; the machine should be idle
-	KEYS=$(or $(KEYS),1000000) $(GO) test -count=1 -timeout 20m -tags integration -v ./tests/suites/rebuild
+	KEYS=$(or $(KEYS),1000000) $(GO) test -count=1 -timeout 20m -tags integration -v -run AClusterRepairs ./tests/suites/rebuild
 
 .PHONY: bench-ttl
 bench-ttl: ## the CPU time of SQL jobs with a TTL against release d4beb77; ORDERS= sets the size, ONLY= selects jobs

@@ -30,6 +30,7 @@ type cluster struct {
 	kafka            *kafkatest.Endpoint
 	db               postgrestest.Database
 	binary, dir, job string
+	script           string
 	logs             []string
 	peers, addresses []string
 	members          [3]*instance.Instance
@@ -37,10 +38,10 @@ type cluster struct {
 	peaks map[string]int
 }
 
-func newCluster(t *testing.T) *cluster {
+func newCluster(t *testing.T, script string, broker ...kafkatest.Option) *cluster {
 	c := &cluster{
-		t: t, binary: programs.BuildWeir(t), dir: t.TempDir(), peaks: map[string]int{},
-		kafka: kafkatest.Start(t).Endpoint, db: postgrestest.Start(t).Database,
+		t: t, script: script, binary: programs.BuildWeir(t), dir: t.TempDir(), peaks: map[string]int{},
+		kafka: kafkatest.Start(t, broker...).Endpoint, db: postgrestest.Start(t).Database,
 	}
 	c.job = c.kafka.CreateTopic("orders", partitions)
 	c.kafka.CreateExactTopic(c.job+"-sales", 1)
@@ -63,7 +64,7 @@ func (c *cluster) must(err error) {
 
 func (c *cluster) file(limit int) string {
 	name := fmt.Sprintf("%s/%d.sql", c.dir, limit)
-	text := fmt.Appendf(nil, script, c.job, c.kafka.Brokers()[0], c.dir, strings.Join(c.peers, ","), limit)
+	text := fmt.Appendf(nil, c.script, c.job, c.kafka.Brokers()[0], c.dir, strings.Join(c.peers, ","), limit)
 	c.must(os.WriteFile(name, text, 0o600))
 	return name
 }
@@ -76,8 +77,10 @@ func (c *cluster) flags(i int) []string {
 	}
 }
 
+func logOf(file string, i int) string { return fmt.Sprintf("%s-%d.log", file, i) }
+
 func (c *cluster) start(i int, file string) {
-	log := fmt.Sprintf("%s-%d.log", file, i)
+	log := logOf(file, i)
 	c.logs = append(c.logs, log)
 	m, err := instance.New(log, nil, append([]string{c.binary, "run", file}, c.flags(i)...)...)
 	c.must(err)
@@ -162,11 +165,11 @@ type command struct {
 	lines   *bufio.Scanner
 }
 
-func (c *cluster) rebuild(file string) *command {
+func (c *cluster) rebuild(file string, flags ...string) *command {
 	ctx, cancel := context.WithTimeout(c.t.Context(), 5*time.Minute)
 	c.t.Cleanup(cancel)
-	args := []string{"rebuild", file, "--yes", "--accept=timing", "--address", strings.Join(c.addresses, ",")}
-	cmd := exec.CommandContext(ctx, c.binary, append(args, c.flags(0)...)...)
+	args := []string{"rebuild", file, "--yes", "--address", strings.Join(c.addresses, ",")}
+	cmd := exec.CommandContext(ctx, c.binary, slices.Concat(args, flags, c.flags(0))...)
 	printed, err := cmd.StdoutPipe()
 	c.must(err)
 	cmd.Stderr = cmd.Stdout

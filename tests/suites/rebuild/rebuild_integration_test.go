@@ -47,7 +47,7 @@ const (
 func TestAClusterRepairsAWrongDeployment(t *testing.T) {
 	keys := int(testrun.Number(t, "KEYS", 40_000)) / refundEvery * refundEvery
 	differing := keys/refundEvery + strangers
-	c := newCluster(t)
+	c := newCluster(t, script)
 	c.load(keys)
 	plain := c.plainRun()
 	wrong, right := c.file(refund+1), c.file(refund)
@@ -60,7 +60,7 @@ func TestAClusterRepairsAWrongDeployment(t *testing.T) {
 	_, writtenBefore := c.totals()
 
 	flow := startTraffic(c)
-	command := c.rebuild(right)
+	command := c.rebuild(right, "--accept=timing")
 	command.awaitLine("Start the roll")
 	replay, _ := proc.Used(command.Process.Pid)
 	c.notePeak("the command", command.Process.Pid)
