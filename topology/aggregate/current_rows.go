@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
@@ -23,12 +24,54 @@ func (l *Layout) KeysTable() string {
 
 // CurrentRows returns the result of each key that has not expired. It is for Weir's compiler.
 func (l *Layout) CurrentRows(entries keyed.Entries, results keyed.Values, _ int) keyed.Entries {
+	return l.currentRows(entries, results, nil)
+}
+
+// formulaLayout is the stage.RowHolder of an aggregate with formulas.
+type formulaLayout struct {
+	*Layout
+	results accumulate.Results
+}
+
+func withFormulas(l *Layout, results accumulate.Results) verb.State {
+	if !results.HasFormulas() {
+		return nil
+	}
+	return &formulaLayout{l, results}
+}
+
+// KeysTable implements stage.RowHolder.
+func (*formulaLayout) KeysTable() string { return valuesTable }
+
+// CurrentRows implements stage.RowHolder.
+func (l *formulaLayout) CurrentRows(entries keyed.Entries, results keyed.Values, _ int) keyed.Entries {
+	return l.currentRows(entries, results, l.results.Evaluator())
+}
+
+// noRowError means that the result of a stored key cannot be computed.
+type noRowError struct {
+	key   string
+	cause error
+}
+
+// Error implements error.
+func (e noRowError) Error() string {
+	return fmt.Sprintf("the new table needs the row of the key %q: %v; "+
+		"change that field so that it cannot fail, or use weir rebuild", e.key, e.cause)
+}
+
+// OperatorDecides marks an error that a restart would repeat.
+func (noRowError) OperatorDecides() bool { return true }
+
+func (l *Layout) currentRows(
+	entries keyed.Entries, results keyed.Values, formulas *accumulate.Evaluator,
+) keyed.Entries {
 	return func(visit func(verb.Entry) error) error {
 		live := NewMigration(l, l)
 		if live.invalid != nil {
 			return live.invalid
 		}
-		rows := newRowMaker(results.Writer().Schema(), live.after.Accumulators, len(l.Fields), nil)
+		rows := newRowMaker(results.Writer().Schema(), live.after.Accumulators, len(l.Fields), formulas)
 
 		var memory record.Batch
 		return entries(func(e verb.Entry) error {
@@ -43,7 +86,7 @@ func (l *Layout) CurrentRows(entries keyed.Entries, results keyed.Values, _ int)
 			defer memory.Reset()
 			result, err := rows.row(&memory, entry[live.after.header.size:])
 			if err != nil {
-				return fmt.Errorf("key %q: %w", e.Key, err)
+				return noRowError{string(e.Key), err}
 			}
 			return visit(stage.CopiedRow(e.Group, e.Key, result))
 		})

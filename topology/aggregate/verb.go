@@ -71,6 +71,7 @@ func compileVerb(c *verb.Compiler) verb.Compiled {
 	layout.Shared = layout.canShare()
 	compiled.MakesFinal, compiled.ReportsLate = layout.Final, layout.Closes()
 	compiled.State, compiled.Does = layout, describe(c.Args, layout)
+	compiled.WithFormulas = withFormulas(layout, results)
 	compiled.Supersedes, compiled.Traits.Pace = true, paceOf(shared, layout)
 	compiled.Arrival = !ordering.OnDemand(c.Args.Items) && ordering.OnArrival(c)
 	if compiled.Arrival {

@@ -119,6 +119,9 @@ type Compiled struct {
 	// StateKind is the key of State in [Verb.StateKinds], or empty for the type of [Verb.NewState].
 	// State of one kind never continues as another.
 	StateKind string
+	// WithFormulas is for the built-in verb aggregate. It is State with the expressions over its
+	// accumulators, which a restore needs to compute results. It is nil if there are none.
+	WithFormulas State
 
 	// Does describes the operator in plans. The default lists the verb and its arguments. Instances
 	// compare it to find out whether they run the same pipeline.

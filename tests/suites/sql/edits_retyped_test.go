@@ -138,9 +138,8 @@ func TestALastRowThatIsNeverShownAgainMayGetAnyType(t *testing.T) {
 	untimed := strings.NewReplacer(notedWatermark, "", "= '0'", "= '7 d'")
 	script := func(noteType string) string { return untimed.Replace(notedScript(lastNoted(readsNote), noteType)) }
 	for columns, want := range map[string][]int{
-		readsNote:                     {13, 14, 26},
-		readsNote + " + 1":            {13, 14, 27},
-		"0, SUM(COALESCE(note, 100))": {5, 12, 13, 14}, // a new reader gets only later rows
+		readsNote:          {13, 14, 26},
+		readsNote + " + 1": {13, 14, 27},
 	} {
 		t.Run(columns, func(t *testing.T) {
 			job := newBank(t, 1)
@@ -182,4 +181,28 @@ func TestAColumnInUseKeepsItsValues(t *testing.T) {
 	if job.Restart(o) == nil {
 		t.Error("the job has given up values that it counts")
 	}
+}
+
+// No stored note fits its new type. The first edit needs no consent, because it shows no stored row.
+func TestANewSumOfLastRowsNeedsConsentForEarlierNulls(t *testing.T) {
+	untimed := strings.NewReplacer(notedWatermark, "", "= '0'", "= '7 d'")
+	script := func(noteType, columns string) string {
+		return untimed.Replace(notedScript(lastNoted(columns), noteType))
+	}
+	job := newBank(t, 1)
+	job.start(script("DOUBLE", readsNote))
+	job.sendNoted("1.5", 11, 12, 13)
+	for range 2 { // an unchanged start must remember the column too
+		must(t, job.Restart(job.options(script("INT", readsNote))))
+		job.commit()
+	}
+
+	summed := job.options(script("INT", "0, SUM(COALESCE(note, 100))"))
+	if err := job.Restart(summed); err == nil || !strings.Contains(err.Error(), "an earlier change") {
+		t.Fatalf("got %v, want a refusal", err)
+	}
+	summed.AcceptNulls = true
+	must(t, job.Restart(summed))
+	job.sendNoted("5", 21)
+	job.expectValues(12, 13, 14, 205)
 }

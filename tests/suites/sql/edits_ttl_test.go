@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/internal/app/offline"
 	"github.com/weirstream/weir/record"
 )
 
@@ -55,6 +56,14 @@ func editsUnderATTL() map[string][2]string {
 	} {
 		copied := view + copyOfKept
 		edits[name+" gains a sum"] = [2]string{underATTL(bank + copied), underATTL(bankScript(copied + sumOfKept))}
+	}
+
+	const pairs = " FROM payments a JOIN payments b ON a.payer = b.payer"
+	for name, query := range map[string]string{
+		"join":         "SELECT a.amount * 10000 + b.amount, a.fee" + pairs,
+		"sum of pairs": "SELECT a.payer, SUM(b.amount)" + pairs + " GROUP BY a.payer",
+	} {
+		edits[name+" loses its TTL"] = [2]string{underATTL(bankScript(query)), bankScript(query)}
 	}
 	return edits
 }
@@ -150,6 +159,99 @@ func TestANewHavingOverANewAggregateNeedsConsent(t *testing.T) {
 	b.payAtHour(1, 1, 10)
 	_, err := b.edit(underATTL(bankScript(sumsByPayer + " HAVING COUNT(*) > 0")))
 	if err == nil || !strings.Contains(err.Error(), "the stored keys lack this field") {
+		t.Errorf("got %v, want a refusal", err)
+	}
+}
+
+func TestASecondEditUnderATTLWaitsForTheRowsOfTheFirst(t *testing.T) {
+	const payers = 3000
+	sums, last := bankScript(sumsByPayer), bankScript(lastPayments+keptPayments)
+	for name, c := range map[string]struct{ plain, filter, second string }{
+		"group loses its TTL":  {sums, " HAVING SUM(amount) < 0", sums},
+		"group gains a filter": {sums, " HAVING SUM(amount) < 0", underATTL(sums + " HAVING SUM(amount) > 0")},
+		"last loses its TTL":   {last, " WHERE amount < 0", last},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newBank(t, 1)
+			b.start(underATTL(c.plain + c.filter))
+			for payer := range payers {
+				b.send("payments", record.Record{Value: fmt.Appendf(nil, `{"payer":%d,"amount":1,"ts":0}`, payer)})
+			}
+			b.commit()
+
+			first, second := b.options(underATTL(c.plain)), b.options(c.second)
+			first.Subtasks = 1
+			must(t, b.Restart(first))
+			must(t, b.Stop(t.Context()))
+			if err := b.Restart(second); !strings.Contains(fmt.Sprint(err), "the previous edit has yet to write") {
+				b.commit()
+				t.Fatalf("got %v and %d rows, want a refusal", err, len(compactedTopic(b.Job, "res")))
+			}
+
+			for _, o := range []offline.Options{first, second} {
+				must(t, b.Restart(o))
+				b.commit()
+			}
+			if rows := len(compactedTopic(b.Job, "res")); rows != payers {
+				t.Errorf("the sink has %d rows, want %d", rows, payers)
+			}
+		})
+	}
+}
+
+func TestAJoinLosesItsTTLInABacklog(t *testing.T) {
+	withEachClock(t, func(t *testing.T, columns string) {
+		script := oneHourTTL + overAAndB(columns, "SELECT a.k, 100 * a.n + b.n FROM a JOIN b ON a.k = b.k", false)
+		continueWith := func(ttl string) clockedJob {
+			j := startInBacklog(t, "job.sql", script)
+			edited := startClocked(t, "job.sql", strings.Replace(script, "1 h", ttl, 1), 2, 3)
+			must(t, j.Restart(edited.Options()))
+			j.catchUp()
+			return j
+		}
+		want := resultValues(continueWith("36500 d").Job, false)
+		continueWith("0").wantRows(0, false, want...)
+	})
+}
+
+// startWithFormula returns a job with a formula and no table, and the edit that adds a filtered table.
+func startWithFormula(t *testing.T) (*bankJob, offline.Options) {
+	const before = `
+version: 1
+job: ratios
+sources:
+  payments: {topic: payments, format: json, on_error: drop}
+operators:
+  ratios: {from: payments, key: payer, aggregate: {ratio: 60 * count() / sum(amount)}, ttl: 1h}
+sinks:
+  res: {from: ratios, topic: res}
+`
+	after := strings.NewReplacer(
+		"ttl: 1h}", "ttl: 1h, table: true, final: true}\n  high: {from: ratios, filter: ratio > 2}",
+		"res: {from: ratios", "res: {from: high",
+	).Replace(before)
+
+	job, err := offline.Start(load(t, "job.yaml", before))
+	must(t, err)
+	t.Cleanup(job.Close)
+	return &bankJob{Job: job, t: t}, load(t, "job.yaml", after)
+}
+
+func TestANewTableUnderATTLHasTheResultsOfFormulas(t *testing.T) {
+	b, edited := startWithFormula(t)
+	b.payAtHour(1, 1, 10)
+	b.payAtHour(1, 1, 20)
+	b.payAtHour(1, 2, 60)
+	must(t, b.Restart(edited))
+	b.commit()
+	requireSameRows(t, compactedTopic(b.Job, "res"), map[string]string{"1": `{"ratio":4}`})
+}
+
+func TestANewTableUnderATTLNamesAKeyWhoseFormulaFails(t *testing.T) {
+	b, edited := startWithFormula(t)
+	b.payAtHour(1, 7, 10)
+	b.payAtHour(1, 7, -10)
+	if err := b.Restart(edited); !strings.Contains(fmt.Sprint(err), `needs the row of the key "7": ratio`) {
 		t.Errorf("got %v, want a refusal", err)
 	}
 }

@@ -76,6 +76,8 @@ type Transition struct {
 	// checks is the result of ChecksValues. lacking is the element of LackingAfter for this step.
 	checks  bool
 	lacking []string
+	// hiddenNulls is the element of LackingAfter for the table that this step omits.
+	hiddenNulls []string
 	// mayRefuse is verb.Comparison.MayRefuse.
 	mayRefuse bool
 	// continues is true if the operator takes over stored state, and keyForm is the form of its keys.
@@ -147,6 +149,8 @@ type Transition struct {
 	omitted   omittedTables
 	// timers is set if the operator must visit each stored key at the start.
 	timers *keyTimers
+	// needsRowsSent is true if the edit would lose rows that an earlier edit has yet to write.
+	needsRowsSent bool
 }
 
 // Name returns the operator's current name, or its stored name if it was removed.
@@ -182,7 +186,7 @@ func (t *Transition) ChecksValues() bool { return t.checks }
 
 // MayRefuse reports whether only the stored entries can tell if the conversion succeeds.
 func (t *Transition) MayRefuse() bool {
-	return t.checks || t.mayRefuse || t.waiting.mayRefuse() ||
+	return t.checks || t.mayRefuse || t.needsRowsSent || t.waiting.mayRefuse() ||
 		slices.ContainsFunc(t.inherited, (*waitingRecords).mayRefuse)
 }
 

@@ -9,8 +9,8 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/steps"
 )
 
-// A top with the last row of each key never emits a stored row again. With top.latest or a TTL, it
-// accepts the edits of the aggregate that it has replaced.
+// A top with the last row of each key emits a stored row again only for an edit. With top.latest or
+// a TTL, it accepts the edits of the aggregate that it has replaced.
 
 // editsAsAggregate reports whether o is such a top.
 func editsAsAggregate(o *blueprint.OperatorBlueprint) bool {
@@ -18,7 +18,8 @@ func editsAsAggregate(o *blueprint.OperatorBlueprint) bool {
 	return s != nil && s.EditsAsAggregate()
 }
 
-// showsNoStoredRow reports whether o is such a top without a table, in which only a backlog can wait.
+// showsNoStoredRow reports whether o is such a top without a table, in which only a backlog can
+// wait.
 func showsNoStoredRow(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
 	return editsAsAggregate(o) && !topOf(o).HasEventTime() && b.Operator(o.Name+stepname.Rows) == nil
 }

@@ -23,6 +23,7 @@ func announceNulls(before, now *blueprint.Blueprint, list []Transition) {
 		if mayLack && storesRecords(blueprint.VerbsOf(now), is) && !showsNoStoredRow(now, is) {
 			t.announceNulls(now, earlier)
 		}
+		t.noteHiddenNulls(before, now)
 	}
 }
 
@@ -68,8 +69,11 @@ func (t *Transition) announceNulls(now *blueprint.Blueprint, earlier []string) {
 func LackingAfter(list []Transition, holds func(step string) bool) blueprint.Lacking {
 	lacking, held := blueprint.Lacking{}, false
 	for i := range list {
-		if t := &list[i]; t.lacking != nil {
-			lacking[t.To], held = t.lacking, held || holds(StoredAs(t))
+		t := &list[i]
+		for step, columns := range map[string][]string{t.To: t.lacking, t.To + stepname.Rows: t.hiddenNulls} {
+			if columns != nil {
+				lacking[step], held = columns, held || holds(StoredAs(t))
+			}
 		}
 	}
 	if !held {

@@ -27,7 +27,7 @@ func (s *stateChange) matchEventTime(before, now *blueprint.Blueprint) {
 		return
 	}
 
-	expires := hasTTL(now, s.was) && !s.endsTTL()
+	expires := hasTTL(now, s.was) && !s.endsTTL() && !s.endsJoinTTL()
 	losesTimes := stored.HasEventTime() && !carriesEventTimes(now, s.is.From)
 	sameClock := losesTimes && (restarted || s.staysOnKafkaTime() || s.keepsClocks())
 	if losesTimes && s.needsEventTimes(expires, sameClock) {

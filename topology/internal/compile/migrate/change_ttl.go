@@ -14,6 +14,13 @@ func (p operatorPair) endsTTL() bool {
 	return hasTTL(p.now, p.was) && rowHolderOf(p.now, p.is) != nil && !keysExpire(p.is)
 }
 
+// endsJoinTTL reports whether the edit removes the TTL of a join, which then compares no stored time.
+// The join itself refuses that if its results are a table.
+func (s *stateChange) endsJoinTTL() bool {
+	_, isJoin := s.state.(interface{ RedatesWaitingRecords() })
+	return isJoin && !hasTTL(s.now, s.is) && s.readsWaitingRecords()
+}
+
 // endsFinalRows reports whether the step is the table of such an operator, and only sinks have kept its
 // expired rows. A reader with state would lose them in its next backfill.
 func (p operatorPair) endsFinalRows() bool {

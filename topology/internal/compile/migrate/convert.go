@@ -35,7 +35,8 @@ type Converter struct {
 // key groups stays the same.
 func (t *Transition) Rewrites() bool {
 	return t.migrate != nil || t.marking != stage.KeepMarks || t.shared || t.waiting != nil || t.inherited != nil ||
-		t.ranked.rewrites(t.From) || t.repeats.resultsOf(t.From) != nil || t.omitted[t.From] != nil || t.timers != nil
+		t.ranked.rewrites(t.From) || t.repeats.resultsOf(t.From) != nil || t.omitted[t.From] != nil || t.timers != nil ||
+		t.needsRowsSent
 }
 
 // Converter returns the converter from state with from key groups to state with to key groups.

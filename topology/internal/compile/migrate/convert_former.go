@@ -28,6 +28,10 @@ type Walk = func(step string, visit func(verb.Entry) error) error
 
 // ConvertAll emits all entries with which the operator of t starts. c is a new Converter of t.
 func ConvertAll(t *Transition, c *Converter, walk Walk, emit func(verb.Entry) error) error {
+	if err := t.refuseUnsentRows(walk); err != nil {
+		return err
+	}
+
 	walk = t.repeats.completing(t.ranked.reading(t.omitted.reading(walk, c), c))
 	if !t.Empty && t.From != "" {
 		if err := convertOwn(t, c, walk, emit); err != nil {

@@ -32,10 +32,22 @@ func rowHolderOf(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) stage
 		return nil
 	}
 	state, _ := blueprint.StateOf(blueprint.VerbsOf(now), o) // judge reports the error
+	if complete := withFormulas(now, o); complete != nil {
+		state = complete
+	}
 	if holder, ok := state.(stage.RowHolder); ok && holder.KeysTable() != "" {
 		return holder
 	}
 	return nil
+}
+
+// withFormulas returns verb.Compiled.WithFormulas of a step of now, or nil.
+func withFormulas(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) verb.State {
+	g := blueprint.GraphOf(now)
+	if g == nil || g.Operator(o.Name) == nil {
+		return nil
+	}
+	return g.Operator(o.Name).Compiled.WithFormulas
 }
 
 // keysExpire reports whether o is an aggregate over a stream or a top whose keys expire.
@@ -67,6 +79,7 @@ func (c *comparison) addOmittedTable(owner *Transition, table *blueprint.Operato
 	blueprint.SetState(&stored, state)
 	blueprint.InsertBeforeReaders(c.before, stored)
 	c.assumeSinkKeys(stored.Name)
+	c.renameHiddenNulls(owner)
 
 	is := c.now.Operator(owner.To)
 	holder := rowHolderOf(c.now, is)
@@ -78,8 +91,11 @@ func (c *comparison) addOmittedTable(owner *Transition, table *blueprint.Operato
 	t := transitionTo(c.list, table.Name)
 	*t = Transition{From: stored.Name, To: t.To, continues: true, keyForm: stored.KeyForm, tables: state.Tables()}
 	t.add("", verb.Migrated, false, "it gets the rows of all keys of %s that have not expired", owner.To)
+
+	hasFormulas := withFormulas(c.now, is) != nil // a formula can fail, and can read any accumulator
+	t.mayRefuse = hasFormulas
 	for _, field := range emptyFields(owner) {
-		if is.State != nil && readFromStored(c.now, table, verb.Left).Has(field) {
+		if hasFormulas || is.State != nil && readFromStored(c.now, table, verb.Left).Has(field) {
 			t.add(field, verb.New, false, "the stored keys lack this field, so their rows have its result for no records")
 			t.Changes[len(t.Changes)-1].Nulls = true
 		}

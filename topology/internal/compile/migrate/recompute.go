@@ -20,6 +20,7 @@ func (c *comparison) recompute() {
 	continueShortcuts(c.before, c.now, c.list)
 	c.list = withSortedCopies(c.before, c.now, c.list)
 	c.keepBacklogs()
+	c.guardUnsentRows()
 }
 
 // addRemovals adds a transition for each stored step that no step continues.

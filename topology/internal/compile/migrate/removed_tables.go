@@ -57,7 +57,8 @@ func (r *backlogRules) dropResultTable(t, owner *Transition) {
 func (r *backlogRules) resendRows(owner *Transition) bool {
 	is := r.now.Operator(owner.To)
 	holder := rowHolderOf(r.now, is)
-	if holder == nil || drainsAtOnce(is) || emptyFields(owner) != nil || !r.onlyMapsFollow(is.Name) {
+	lacksValues := emptyFields(owner) != nil || owner.readsHiddenNulls(r.now)
+	if holder == nil || drainsAtOnce(is) || lacksValues || !r.onlyMapsFollow(is.Name) {
 		return false
 	}
 	sinks := slices.DeleteFunc(slices.Clone(r.graph.Sinks), func(k dag.SinkNode) bool {

@@ -1,6 +1,8 @@
 package keyed
 
 import (
+	"slices"
+
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/queue"
 	"github.com/weirstream/weir/topology/verb"
@@ -80,4 +82,17 @@ func queuedRecord(it *queue.Item, sources []string) (record.Record, error) {
 	r, err := ReadRecord(d.rest, sources)
 	r.Key, _ = it.Parts()
 	return r, err
+}
+
+// HasTimer reports whether e is a stored entry of QueueTable that has a timer with the tag.
+func HasTimer(e verb.Entry, tag string) (bool, error) {
+	if e.Table != queueTable {
+		return false, nil
+	}
+
+	items, err := queue.Items(e)
+	return slices.ContainsFunc(items, func(it queue.Item) bool {
+		_, order := it.Parts()
+		return len(order) > 0 && order[0] == timerClass && string(order[1:]) == tag
+	}), err
 }
