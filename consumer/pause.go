@@ -106,6 +106,7 @@ func (p *partition) applyRewind() {
 		p.next, p.epoch, p.rest = to.offset, to.epoch, nil
 		p.stats.fetched.Store(p.next)
 		p.flow.rewound = to.number
+		p.progress.blocked.Store(nil)
 		p.progress.caughtUp.Store(nil) // before the rewind is reset, which lets CaughtUp read it
 		p.flow.rewind.CompareAndSwap(to, nil)
 	}

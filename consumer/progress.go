@@ -28,6 +28,9 @@ type progress struct {
 	// caughtUp is the last request that proved the end to be reached, or nil. The
 	// holder stores it after it has pushed the records, so readers load it before unpolled.
 	caughtUp atomic.Pointer[proof]
+	// blocked is the send time of the last request if it ended at an open transaction, or nil. It is
+	// stored and loaded in the same order as caughtUp.
+	blocked atomic.Pointer[time.Time]
 	// sight belongs to the holder, and seen is its total for the subtask.
 	sight sight.Meter
 	seen  atomic.Int64
@@ -81,6 +84,21 @@ func (l *Lane) CaughtUp(at record.SourcePartition) time.Time {
 		return time.Time{}
 	}
 	return last.sent
+}
+
+// Blocked returns the send time of the last fetch, if an open transaction has kept that fetch from the
+// high watermark, and all earlier records have been polled. It returns zero otherwise. It belongs to the
+// goroutine of the lane's subtask.
+func (l *Lane) Blocked(at record.SourcePartition) time.Time {
+	p := l.partition(at)
+	if p == nil || p.bound.set || p.flow.stopped() || p.deposed.Load() || l.damaged {
+		return time.Time{}
+	}
+	sent := p.progress.blocked.Load()
+	if sent == nil || p.progress.unpolled.Load() > 0 {
+		return time.Time{}
+	}
+	return *sent
 }
 
 // Seen returns for how long the consumer could see a partition in total. That leaves out failed
@@ -153,6 +171,7 @@ func (p *partition) noteEnd(got *wire.Fetched) {
 // after its records are pushed. An open transaction keeps the fetch offset below the high watermark.
 func (p *partition) noteProgress(got *wire.Fetched, sent time.Time) {
 	p.progress.atFollower.Store(p.replica.following)
+	p.progress.blocked.Store(nil)
 	if got == nil || got.Code != 0 || got.HighWatermark < 0 {
 		p.loseSight()
 		return
@@ -191,6 +210,7 @@ func (p *partition) noteProgress(got *wire.Fetched, sent time.Time) {
 // always have one open. Reaching the end that an earlier request found is then the only proof, and
 // it holds for the time of that request.
 func (p *partition) noteOpenTransaction(end leaderEnd) {
+	p.progress.blocked.Store(&end.sent)
 	if last := p.progress.caughtUp.Load(); last != nil && !last.overtaken {
 		p.progress.caughtUp.Store(nil)
 	}

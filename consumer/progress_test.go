@@ -120,3 +120,19 @@ func TestASlowLinkStaysCaughtUpAndInSight(t *testing.T) {
 		})
 	}
 }
+
+func TestAnOpenTransactionBlocksOnlyAPartitionThatIsReadUpToIt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, lane := brokerless(1, 1<<20)
+		p := f.holding()[0]
+		for _, c := range []struct {
+			stable, end int64
+			want        bool
+		}{{0, 0, false}, {0, 1, true}, {0, 2, true}, {2, 3, false}} {
+			fetchFor(p, time.Second, DefaultMaxWait, &wire.Fetched{LastStable: c.stable, HighWatermark: c.end})
+			if got := !lane.Blocked(p.at).IsZero(); got != c.want {
+				t.Errorf("last stable offset %d, high watermark %d: blocked is %t", c.stable, c.end, got)
+			}
+		}
+	})
+}

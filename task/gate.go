@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/task/internal/sourceclock"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -74,4 +75,13 @@ func (c gatedClock) CaughtUp(at record.SourcePartition) time.Time {
 		return time.Time{}
 	}
 	return c.ClockedSource.CaughtUp(at)
+}
+
+// Blocked implements sourceclock.Transactions.
+func (c gatedClock) Blocked(at record.SourcePartition) time.Time {
+	source, ok := c.ClockedSource.(sourceclock.Transactions)
+	if !ok || c.gate.holds() && c.gate.held.At == at {
+		return time.Time{}
+	}
+	return source.Blocked(at)
 }

@@ -101,9 +101,11 @@ func buildWatermarks(s *Subtask) (*watermarks, error) {
 		}
 		observer, _ := input.(sourceclock.Observer)
 		lookahead, _ := input.(sourceclock.Lookahead)
+		gated := s.gate.clocked(input)
+		transactions, _ := gated.(sourceclock.Transactions)
 		w.clock = sourceclock.New(sourceclock.Options{
 			Plan: p, Subtask: s.opts.Index, Stored: s.opts.JobPositions, Start: s.positions,
-			Input: s.gate.clocked(input), Now: s.opts.Now,
+			Input: gated, Transactions: transactions, Now: s.opts.Now,
 			Stopwatch: s.opts.Stopwatch, StartingWatermarks: s.opts.StartingWatermarks,
 			Budget:   cmp.Or(s.opts.ReadAhead, DefaultReadAhead),
 			Observer: observer, Lookahead: lookahead, Feed: s.opts.Feed,

@@ -67,6 +67,8 @@ type Job struct {
 	inputs map[string][][]record.Record
 	// stalled marks the partitions that deliver nothing, as with an unreachable broker.
 	stalled map[topicPartition]bool
+	// stable has the offset of each open transaction of an upstream producer.
+	stable map[topicPartition]int
 	// held counts the records at the end of each partition that cannot be read yet.
 	held map[topicPartition]int
 	// waited is the sum of all waits.
@@ -98,6 +100,7 @@ func newJob(o Options) *Job {
 	return &Job{
 		now: o.Start, inputs: map[string][][]record.Record{}, stalled: map[topicPartition]bool{},
 		committed: map[string][]record.Record{},
+		stable:    map[topicPartition]int{},
 		held:      map[topicPartition]int{},
 	}
 }

@@ -44,10 +44,14 @@ func (s *source) Position(at record.SourcePartition) record.Position {
 	return record.Position{Source: planned.Name, Topic: planned.Topic, Partition: at.Partition, Offset: s.next[at]}
 }
 
-// log returns the records of a partition, and whether it can be reached.
+// log returns the committed records of a partition, and whether it can be reached.
 func (s *source) log(at record.SourcePartition) (records []record.Record, reachable bool) {
 	topic := s.plan.Sources[at.Source].Topic
-	return s.job.inputs[topic][at.Partition], !s.job.stalled[topicPartition{topic, at.Partition}]
+	records = s.job.inputs[topic][at.Partition]
+	if end, open := s.openTransaction(at); open {
+		records = records[:end]
+	}
+	return records, !s.job.stalled[topicPartition{topic, at.Partition}]
 }
 
 const batchRecords = 2048
@@ -92,6 +96,9 @@ func (s *source) CaughtUp(at record.SourcePartition) time.Time {
 		return time.Time{}
 	}
 	if topic := s.plan.Sources[at.Source].Topic; slices.Contains(s.job.stillOpen(), topic) || s.job.uncommitted(topic) {
+		return time.Time{}
+	}
+	if _, open := s.openTransaction(at); open {
 		return time.Time{}
 	}
 	return s.job.now

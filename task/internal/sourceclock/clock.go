@@ -42,9 +42,10 @@ type Options struct {
 	// Start are the positions at which the subtask's partitions start.
 	Start map[record.SourcePartition]record.Position
 	Input Input
-	// Observer and Lookahead may be nil.
-	Observer  Observer
-	Lookahead Lookahead
+	// Observer, Lookahead and Transactions may be nil.
+	Observer     Observer
+	Lookahead    Lookahead
+	Transactions Transactions
 	// Now is the wall clock. Stopwatch measures periods, and is Now if it is nil.
 	Now, Stopwatch func() time.Time
 	// Budget is the number of bytes that a partition may read ahead of the others.
@@ -278,9 +279,12 @@ func (c *Clock) Stamp(r *record.Record, hasTime bool) {
 func (c *Clock) Done(bytes int) {
 	p := c.current
 	p.kafkaTimes = nil
-	if p.source.timed() && p.first != record.NoTime {
+	if p.first != record.NoTime {
 		_, watch := c.now()
-		p.endSilence(watch)
+		p.speed.note(p.greatest(), watch)
+		if p.source.timed() && !p.isTableWithOldTimes(watch) {
+			p.endSilence(watch)
+		}
 	}
 
 	c.uncounted += int64(bytes)
@@ -384,6 +388,7 @@ func (c *Clock) look(p *partition, wall, watch time.Time) {
 	p.idle = false
 	p.caughtUp = c.opts.Input.CaughtUp(p.at)
 	if p.caughtUp.IsZero() {
+		c.passTransaction(p, instant{wall, watch})
 		return
 	}
 	p.offset = max(p.offset, p.clock.InitialEnd, p.startEnd) // also if the topic was recreated, or never had a record

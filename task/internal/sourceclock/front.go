@@ -24,7 +24,7 @@ const (
 	maxRelease, releaseDelay = 20 * time.Second, 3 * time.Second
 	// staleAfter is the time since a partition was read to its end from which it has a backlog.
 	staleAfter = 3 * time.Second
-	// maxUnseen replaces staleAfter while no unread record is known, as during an open transaction.
+	// maxUnseen replaces staleAfter while no unread record is known, as while a broker is down.
 	maxUnseen = 5 * time.Minute
 	// currentStep is the precision of Front.Current. Each change of it costs a message on every channel.
 	currentStep = 250 * time.Millisecond
@@ -164,7 +164,7 @@ func (p *partition) released() int64 {
 	}
 
 	due, reached := p.release.time, s.circle.sightings.before(now.Add(-period)).greatest
-	if !p.isQuietFor(period) && p.steadyLag == 0 { // its producer may be loading history
+	if !p.isQuietFor(period) && p.catchesUp(now) {
 		reached = min(reached, p.greatest())
 	}
 	p.release = offer{time: reached + 1, arrived: now}

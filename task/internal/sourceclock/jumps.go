@@ -19,10 +19,10 @@ func (s *source) spikeHeight() int64 { return max(s.tolerated, minSpike) }
 // noteJump must precede the observation of the time t of r.
 func (p *partition) noteJump(r *record.Record, t int64) {
 	s, f := p.source, &p.future
-	if !s.time.KeepsInvalid || t-s.spikeHeight() <= p.clock.Greatest || p.clock.Greatest == record.NoTime {
+	if !s.servesOnlyTTLs() || t-s.spikeHeight() <= p.clock.Greatest || p.clock.Greatest == record.NoTime {
 		return
 	}
-	if s.circle != nil && !s.table && !s.mayBeLate && p.hold == nil {
+	if !s.table && p.hold == nil {
 		f.jumps = append(f.jumps, jump{r.Offset, t, p.clock.Greatest, p.clock.Watermark})
 	}
 }

@@ -41,6 +41,7 @@ type partition struct {
 type pacing struct {
 	front  record.Front
 	reach  reach
+	speed  speed
 	future future
 	// onKafkaTime is true until event time has taken over; see handover.go.
 	onKafkaTime bool

@@ -101,7 +101,7 @@ func (b *backlog) admitByTime(c *Call, r *record.Record) (now bool, err error) {
 	case place == unplaced:
 		return false, b.push(r, place)
 	case undated, place < front.Settled:
-	case !b.live.accepts(place, front):
+	case !b.live.accepts(r, place, front):
 		if free, err := b.needsNoOrder(c); err != nil {
 			return false, err
 		} else if !free {
@@ -209,6 +209,7 @@ func (b *backlog) mayLeave(c *Call) (bool, error) {
 func (b *backlog) leave(c *Call, r *record.Record, it *queue.Item) (bool, error) {
 	q, front, due := b.op.queue, &b.op.watermark.Front, r.Due()
 	if it.Time == record.Beginning {
+		c.released = front.Settled < front.Released && front.Released < record.EndOfTime
 		if due == unplaced || b.live.isFuture(due, front) {
 			c.moveTo(b.timeFor(r, b.live.greatest))
 		}

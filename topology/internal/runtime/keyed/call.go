@@ -34,6 +34,8 @@ type Call struct {
 	due int64
 	// inOrder is the result of InOrder.
 	inOrder bool
+	// released is true if the record has left the queue while record.Front.Settled was held back.
+	released bool
 }
 
 // Blank returns a record with the key and the time of the call, no value and no source. It stands for

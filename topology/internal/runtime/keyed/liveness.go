@@ -22,9 +22,9 @@ type liveness struct {
 	slack int64
 	// now is the wall clock at the start of the batch.
 	now int64
-	// shift is the distance of the last unexpected time from the wall clock, which then showed
-	// shifted. A lagging mirror or a wrong time zone keeps that distance.
-	shift, shifted int64
+	// shift is that of the last unexpected time. shifts has the last one of each partition.
+	shift  shift
+	shifts map[record.SourcePartition]shift
 	// greatest is the greatest time so far. punctual is true if it was near the wall clock.
 	greatest int64
 	punctual bool
@@ -34,15 +34,19 @@ type liveness struct {
 	unread int64
 }
 
+// shift is the distance of a time from the wall clock, which then showed seen. A lagging mirror or a
+// wrong time zone keeps that distance.
+type shift struct{ millis, seen int64 }
+
 func newLiveness(ttl int64) liveness {
 	return liveness{
 		ttl: ttl, slack: min(max(ttl/100, minSlack), maxSlack), greatest: unplaced, unread: record.NoTime,
-		least: record.EndOfTime, onTime: record.NoTime,
+		least: record.EndOfTime, onTime: record.NoTime, shifts: map[record.SourcePartition]shift{},
 	}
 }
 
-// accepts reports whether a record with the time t is live.
-func (l *liveness) accepts(t int64, front *record.Front) bool {
+// accepts reports whether r, which counts at the time t, is live.
+func (l *liveness) accepts(r *record.Record, t int64, front *record.Front) bool {
 	current := l.isCurrent(front)
 	punctual := l.isNear(t, l.now)
 	straggles := t <= l.greatest && t > l.greatest-l.ttl
@@ -57,10 +61,18 @@ func (l *liveness) accepts(t int64, front *record.Front) bool {
 	switch {
 	case punctual, straggles:
 		return current
-	case l.isNear(t, l.now+l.shift):
-		return current && front.Current > l.shifted
+	case l.isNear(t, l.now+l.shift.millis):
+		return current && front.Current > l.shift.seen
 	}
-	l.shift, l.shifted = t-l.now, l.now
+
+	at := record.SourcePartition{Source: r.Source, Partition: r.Partition}
+	if own := l.shifts[at]; l.isNear(t, l.now+own.millis) {
+		return current && front.Current > own.seen
+	}
+	l.shift = shift{millis: t - l.now, seen: l.now}
+	if front.Current != record.NoTime {
+		l.shifts[at] = l.shift
+	}
 	l.noteBacklog(t)
 	return false
 }

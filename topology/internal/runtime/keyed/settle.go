@@ -112,7 +112,7 @@ func (o *Operator) progress(w record.Watermark, more bool) record.Watermark {
 
 // begin sets the times of the call for a record.
 func (c *Call) begin(r *record.Record) {
-	c.Time, c.due = r.Due(), record.NoTime
+	c.Time, c.due, c.released = r.Due(), record.NoTime, false
 	switch {
 	case c.Time == carriedDue:
 		c.Time = r.Timestamp

@@ -41,8 +41,17 @@ func (c *Call) WithinOnOtherClock(t, span int64) bool {
 	return c.Skewed() && max(apart, -apart) < span
 }
 
-// Elapsed returns the time up to which a record of the time t shows that TTLs have run.
+// Elapsed returns the time up to which a record of the time t shows that its group has had no other.
+// A partition that is behind may still renew the group of a record that waits for it no longer.
 func (c *Call) Elapsed(t int64) int64 {
+	if c.released && !c.Skewed() {
+		t = min(t, max(c.op.watermark.Front.Settled, record.Beginning))
+	}
+	return c.Aged(t)
+}
+
+// Aged returns the time up to which a record of the time t shows that stored rows have aged.
+func (c *Call) Aged(t int64) int64 {
 	if c.Carried() {
 		return record.Beginning
 	}
@@ -128,7 +137,7 @@ func (b *backlog) awaitsLag(r *record.Record) bool {
 // pushUnjudged queues a record for which awaitsLag is true.
 func (b *backlog) pushUnjudged(r *record.Record, place int64) error {
 	front := &b.op.watermark.Front
-	if place != unplaced && place >= front.Settled && !b.live.accepts(place, front) {
+	if place != unplaced && place >= front.Settled && !b.live.accepts(r, place, front) {
 		b.end = max(b.end, place)
 	}
 	return b.push(r, place)

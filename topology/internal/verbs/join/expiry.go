@@ -84,7 +84,7 @@ func (h *regularJoin) setTimer(c *keyed.Call, row *storedRow, at int64) error {
 // timer, or between two calls of a timer. It must not revise a result that readers take as final.
 func (h *regularJoin) skipExpired(c *keyed.Call) (bool, error) {
 	if other := &h.other; !other.expired {
-		ttl, now := h.ttlOf(other), c.Elapsed(c.Time)
+		ttl, now := h.ttlOf(other), c.Aged(c.Time)
 		if (!h.Ordered || h.arrival) && !h.ctx.Pace.Sorts {
 			now = min(now, c.Estimate())
 		}
