@@ -150,7 +150,7 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 		retrier = attachRetrier(s, i)
 	}
 	ctx := topology.OperatorContext{
-		Groups: s.opts.Plan.Groups,
+		Groups: s.opts.Plan.Groups, WithoutKafka: !s.opts.Feed.HasKafka(),
 		State: func(name string) (topology.Table, error) {
 			if s.steps[i].state == nil {
 				return nil, errors.New("the plan gives this operator no state")

@@ -108,11 +108,11 @@ func (e *expiring) timeOf(c *keyed.Call, r *record.Record) (int64, error) {
 	case e.deadline != nil:
 		return e.deadline.Last(r)
 	case e.ctx.Timed, c.Carried():
-		return c.UsedAt(c.Time), nil
+		return c.LastUse(c.Time), nil
 	case r.Timestamp < 0:
 		return expiry.Undated, nil
 	}
-	return min(c.Time, record.MaxTime), nil
+	return c.LastUse(min(c.Time, record.MaxTime)), nil
 }
 
 func (e *expiring) add(c *keyed.Call, r *record.Record, entry []byte) (err error) {

@@ -255,8 +255,7 @@ func (c *Clock) Read(b *record.Batch) error {
 		c.survey(p, b.Records)
 		c.review(p, b.Records)
 	}
-	p.noteDelay(b.Records, watch)
-	if p.needsKafkaTimes() {
+	if p.onKafkaTime {
 		c.noteKafkaTimes(p, b.Records)
 	}
 
@@ -268,6 +267,9 @@ func (c *Clock) Read(b *record.Batch) error {
 
 // Stamp implements topology.OperatorContext.Stamp for the batch of the last Read.
 func (c *Clock) Stamp(r *record.Record, hasTime bool) {
+	if hasTime && c.opts.Feed.HasKafka() {
+		c.current.limitToArrival(r)
+	}
 	if c.current.source.readers != nil {
 		c.stampShared(r, hasTime)
 		return

@@ -24,3 +24,6 @@ func (f Feed) grace() time.Duration {
 	}
 	return 0
 }
+
+// HasKafka reports whether the timestamps of the records tell when they were written.
+func (f Feed) HasKafka() bool { return f == Kafka || f == Simulation }

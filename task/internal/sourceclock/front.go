@@ -98,9 +98,9 @@ func (s *source) followsData() bool { return s.estimated() || s.time.Idle > 0 &&
 func (p *partition) updateFront(now instant, feed Feed) {
 	s, own := p.source, p.ownTime()
 	next := record.Front{Read: own, Settled: own, Released: own, Greatest: record.NoTime, Current: record.EndOfTime}
+	next.Lags = record.NoLags()
 	k := s.circle
 	if k == nil {
-		next.Lags = record.NoLags()
 		p.front = next
 		return
 	}
@@ -130,7 +130,6 @@ func (p *partition) updateFront(now instant, feed Feed) {
 	if feed == Script {
 		next.Read, next.Released = record.EndOfTime, record.EndOfTime
 	}
-	next.Lags = p.lags(feed)
 	p.front = p.front.Raise(next)
 }
 

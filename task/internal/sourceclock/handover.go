@@ -41,10 +41,6 @@ func (p *partition) restoreHandover() {
 	}
 }
 
-func (p *partition) needsKafkaTimes() bool {
-	return p.onKafkaTime || p.source.meetsOtherClocks() && p.source.timed()
-}
-
 // noteKafkaTimes keeps the timestamps of a batch, which event times are about to replace.
 func (c *Clock) noteKafkaTimes(p *partition, records []record.Record) {
 	c.kafkaTimes = c.kafkaTimes[:0]
@@ -63,11 +59,7 @@ func (p *partition) compareClocks(r *record.Record) {
 	if len(p.kafkaTimes) > 0 {
 		written = p.kafkaTimes[0].time
 	}
-
-	if p.onKafkaTime {
-		p.handOver(r, written)
-	}
-	p.measureLag(r.Timestamp, written)
+	p.handOver(r, written)
 }
 
 // handOver gives r its Kafka timestamp back, or lets event time take over.

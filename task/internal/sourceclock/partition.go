@@ -45,9 +45,8 @@ type pacing struct {
 	future future
 	// onKafkaTime is true until event time has taken over; see handover.go.
 	onKafkaTime bool
-	// kafkaTimes has the rest of the current batch if needsKafkaTimes is true.
+	// kafkaTimes has the rest of the current batch if onKafkaTime is true.
 	kafkaTimes []kafkaTime
-	lag        clockLag
 	// wall is the wall clock when the last batch was read.
 	wall int64
 	// latest is the greatest Kafka timestamp that a partition without event time has believed.

@@ -56,6 +56,19 @@ func (c *Clock) Early(r *record.Record, eventTime int64) {
 	}
 }
 
+// limitToArrival gives r its Kafka timestamp, if only TTLs see its event time, and that time is ahead as a
+// local time may be. The watermark then never passes records that have yet to reach Kafka.
+func (p *partition) limitToArrival(r *record.Record) {
+	written := r.KafkaTime()
+	if lead := r.Timestamp - written; lead <= p.source.spikeHeight() || lead > record.FarFuture {
+		return
+	}
+	if r.Written.Visible() && written > 0 && p.source.servesOnlyTTLs() {
+		r.Timestamp = written
+		p.reportFuture(r.Offset, 1)
+	}
+}
+
 // stamp gives r its due time and advances the clock.
 func (p *partition) stamp(r *record.Record, hasTime bool) {
 	if !hasTime {
@@ -64,7 +77,7 @@ func (p *partition) stamp(r *record.Record, hasTime bool) {
 	}
 
 	s := p.source
-	if p.needsKafkaTimes() {
+	if p.onKafkaTime {
 		p.compareClocks(r)
 	}
 	if p.future.stored != nil {

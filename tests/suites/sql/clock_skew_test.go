@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/app/offline"
-	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
@@ -105,9 +104,6 @@ func (j skewedJob) wantPairs(t *testing.T, first, n int) {
 	}
 
 	wantCompacted(t, j.Job, "res", skewRows(keys, n))
-	if count := countNotices(j.Job, notice.ClockSkew); count > 0 != (j.skews["a"] != 0) {
-		t.Errorf("%d records count as skewed", count)
-	}
 }
 
 func TestABacklogOfClocksThatDisagreeKeepsItsMatches(t *testing.T) {
@@ -135,33 +131,17 @@ func TestTwoLocalTimesMatchFromTheirFirstRecords(t *testing.T) {
 	}
 }
 
-func TestAHistoryBesideAnotherClockHasANotice(t *testing.T) {
+func TestAHistoryMeetsTheRecordsThatArriveWithIt(t *testing.T) {
 	job := startSkewed(t, skewJoin, "", 0, 0)
-	job.write(t, "b", 0, 1)
-	for _, job.skews["a"] = range []time.Duration{-200 * time.Hour, -100 * time.Hour} {
-		job.write(t, "a", 0, 2)
+	for k, age := range []time.Duration{200 * time.Hour, 100 * time.Hour} {
+		job.skews["a"] = -age
+		job.write(t, "a", k, 2)
+		job.write(t, "b", k, 1)
 	}
 
 	must(t, job.Elapse(t.Context(), time.Minute))
 	must(t, job.Commit(t.Context()))
-	if countNotices(job.Job, notice.HistoryMixed) == 0 {
-		t.Error("the lost matches have no notice")
-	}
-}
-
-func TestASlowClockInKafkaTimestampsHasANotice(t *testing.T) {
-	job := startSkewed(t, skewJoin, "", 0, 0)
-	for range 3 {
-		job.send(t, "b", 0, 1)
-		at := job.Now().Add(-5 * time.Hour).UnixMilli()
-		_, err := job.Append("a", record.Record{Value: fmt.Appendf(nil, `{"k":0,"n":2,"ts":%d}`, at), Timestamp: at})
-		must(t, err)
-	}
-
-	must(t, job.Commit(t.Context()))
-	if countNotices(job.Job, notice.HistoryMixed) == 0 {
-		t.Error("the slow clock has no notice")
-	}
+	wantCompacted(t, job.Job, "res", skewRows(2, 3))
 }
 
 func TestRowsStillExpireWhileClocksDisagree(t *testing.T) {
@@ -178,22 +158,6 @@ func TestRowsStillExpireWhileClocksDisagree(t *testing.T) {
 		job.send(t, "b", 100, 1)
 		job.send(t, "a", 101, 1)
 		wantCompacted(t, job.Job, "res", skewRows(keys, 3))
-	}
-}
-
-// A first record that is late looks like a wrong clock, until the next one has another lag.
-func TestALongBackfillIsNoSkew(t *testing.T) {
-	job := startSkewed(t, skewJoin, "", -20*time.Hour, 0)
-	load := func() int64 {
-		for range 3 {
-			job.send(t, "a", 0, 2)
-			job.skews["a"] += 2 * time.Hour
-		}
-		return countNotices(job.Job, notice.ClockSkew)
-	}
-
-	if early, later := load(), load(); later != early {
-		t.Errorf("%d further records count as skewed", later-early)
 	}
 }
 

@@ -49,6 +49,8 @@ type OperatorContext struct {
 	Owns func(record.KeyGroup) bool
 	// Fronts promises that the operator gets watermarks with a record.Front. Only then does it sort a backlog.
 	Fronts bool
+	// WithoutKafka is true if the records come from files or a test. A TTL then ignores when they arrive.
+	WithoutKafka bool
 	// Now is the wall clock.
 	Now func() time.Time
 	// Reject applies the on_error policy to a record that could not be processed: nil means that the record is dealt with

@@ -61,6 +61,7 @@ func (ctx *OperatorContext) verbContext(kind string, specs []verb.TableSpec, f *
 	var paced pace.Step
 	if ctx.Fronts {
 		paced = ctx.setup.Pace
+		paced.WithoutKafka = ctx.WithoutKafka
 	}
 
 	return &verb.Context{

@@ -100,13 +100,12 @@ func (p *planner) flexiblePace(st *physical.Step, o *dag.OperatorNode, d demand)
 	}, d
 }
 
-// mixesClocks reports whether o has several sources, of which one has event time.
+// mixesClocks reports whether o reads a union of different sources, with no join in between.
 func (p *planner) mixesClocks(o *dag.OperatorNode) bool {
-	hasEventTime := func(name string) bool {
-		source := p.graph.Source(name)
-		return source != nil && source.Time != nil
+	if o == nil || o.Sides != nil || len(o.Lineage.Clocks) < 2 {
+		return false
 	}
-	return len(o.Lineage.Clocks) > 1 && slices.ContainsFunc(o.Lineage.Clocks, hasEventTime)
+	return len(o.From) > 1 || p.mixesClocks(p.graph.Operator(o.From[0]))
 }
 
 func (p *planner) operatorOf(st *physical.Step) *dag.OperatorNode {

@@ -103,7 +103,7 @@ func (k *Keys) Renew(c *keyed.Call, at int64) (expired bool, err error) {
 	}
 
 	if k.deadline == nil {
-		at = c.UsedAt(at)
+		at = c.LastUse(at)
 	}
 	now := min(at, record.MaxTime)
 	last, found, err := k.lastUse(c)

@@ -62,12 +62,12 @@ func (s KeysState) RestartTTL(at time.Time) verb.Migration {
 	return RaiseTimes(usedTable, at)
 }
 
-// RaiseTimes returns the migration after which no value of a table is before at. The values are times
+// RaiseTimes returns the migration after which no value of a table is before at. The values begin with times
 // as record.AppendTime writes them.
 func RaiseTimes(table string, at time.Time) verb.Migration {
 	restarted := record.AppendTime(nil, at.UnixMilli())
 	return verb.Migration{Value: func(e verb.Entry) ([]byte, bool, error) {
-		if e.Table == table && len(e.Value) == timeSize && record.ReadTime(e.Value) < at.UnixMilli() {
+		if e.Table == table && len(e.Value) >= timeSize && record.ReadTime(e.Value) < at.UnixMilli() {
 			return restarted, true, nil
 		}
 		return e.Value, true, nil

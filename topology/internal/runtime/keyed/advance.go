@@ -18,9 +18,8 @@ func (o *Operator) Advance(w record.Watermark, b *record.Batch) (p verb.Progress
 	if !o.ctx.Timed && o.ctx.Pace.TTL > 0 { // the wall clock must not expire the keys of a backlog
 		w.Time = min(w.Time, w.Front.Settled)
 	}
-	if o.mixesClocks() {
-		o.judgeClocks(w.Front.Lags)
-		w = o.bySlowestClock(w)
+	if o.skew.millis > 0 {
+		w = o.allowForSkew(w)
 	}
 	o.watermark, o.bypass = w, bypass{}
 	o.readClock()
@@ -56,19 +55,6 @@ func (o *Operator) Advance(w record.Watermark, b *record.Batch) (p verb.Progress
 
 // fireDue handles a part of the timers and records that may leave the queue.
 func (o *Operator) fireDue(b *record.Batch, w record.Watermark, p *verb.Progress) (err error) {
-	if o.lacksLags() && !o.backlog.isEmpty() {
-		if o.skew.awaited != 0 {
-			p.Alarm = o.skew.deadline
-		}
-		return nil
-	}
-	if o.skew.millis > 0 && !o.backlog.isEmpty() { // no timer may come before a record of a faster clock
-		p.More, err = o.backlog.overtake(record.EndOfTime)
-		if p.More || err != nil {
-			return err
-		}
-	}
-
 	limit := o.limit(w)
 	if o.settles() {
 		limit = max(limit, o.settledLimit(w))
@@ -211,6 +197,5 @@ func (o *Operator) handle(stored []byte, it *queue.Item) (err error) {
 			return err
 		}
 	}
-	o.reportSkew()
 	return o.handler.Record(c, &o.stored)
 }

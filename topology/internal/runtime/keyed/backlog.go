@@ -39,6 +39,8 @@ type backlog struct {
 	ties    ties
 	// end is the greatest place of a record that waits because it was not live.
 	end int64
+	// lastArrival is the greatest Arrival.Latest.
+	lastArrival int64
 	// carrying is true while the queue may have carried records.
 	carrying bool
 }
@@ -77,11 +79,8 @@ func (b *backlog) restore(it queue.Item) error {
 
 // admit queues the record of the call, or reports that the handler may take it now.
 func (b *backlog) admit(c *Call, r *record.Record) (now bool, err error) {
-	switch {
-	case c.Carried():
+	if c.Carried() {
 		return false, b.admitCarried(r)
-	case c.Skewed():
-		return b.admitSkewed(c, r)
 	}
 	return b.admitByTime(c, r)
 }
@@ -96,8 +95,6 @@ func (b *backlog) admitByTime(c *Call, r *record.Record) (now bool, err error) {
 
 	undated := place <= record.Initial || !b.op.ctx.Timed && r.Timestamp < 0
 	switch {
-	case !undated && b.awaitsLag(r):
-		return false, b.pushUnjudged(r, place)
 	case place == unplaced:
 		return false, b.push(r, place)
 	case undated, place < front.Settled:

@@ -98,7 +98,7 @@ type Operator struct {
 	// backlog is nil unless the operator sorts a backlog.
 	backlog  *backlog
 	patience impatience
-	skew     skew
+	skew     formerSkew
 	// passed is a time before which all items have left the queue.
 	passed int64
 	// lastDue is a time after which no buffered record is due.
@@ -146,9 +146,8 @@ func New(ctx *verb.Context, opts Options, h Handler) (*Operator, error) {
 		o.opts.Arrival = true
 		err = o.releaseBuffered()
 	}
-	if err == nil && o.mixesClocks() {
-		o.skew.restored = o.queue.Skew()
-		o.skew.millis = o.skew.restored
+	if err == nil {
+		o.restoreSkew()
 	}
 	return o, err
 }
@@ -244,7 +243,6 @@ func (o *Operator) arrive(b *record.Batch, r *record.Record) error {
 	case o.holds(r):
 		return o.hold(r)
 	}
-	o.reportSkew()
 	if err := o.handler.Record(c, r); err != nil || len(c.resume) == 0 {
 		return err
 	}
@@ -284,7 +282,7 @@ func (o *Operator) Barrier(record.CheckpointID, *record.Batch) (more bool, err e
 	} else if o.ctx.Timed && o.queue.Ready() { // the watermark has caught up with the clocks
 		o.queue.DropClocks(min(o.watermark.Time, o.queue.Next()))
 	}
-	o.storeSkew()
+	o.queue.DropSkew(o.skew.millis)
 	err = o.queue.Flush()
 	if err == nil && o.alarms != nil {
 		err = o.alarms.Flush()

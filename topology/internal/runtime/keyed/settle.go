@@ -90,7 +90,7 @@ func (o *Operator) progress(w record.Watermark, more bool) record.Watermark {
 	next := o.queue.Next()
 	w.Loading = w.Loading || more
 	switch {
-	case more, next == record.Beginning, o.lacksLags() && !o.backlog.isEmpty():
+	case more, next == record.Beginning:
 		w = w.HeldAt(next)
 	case o.ctx.Timed:
 		w.Time = min(w.Time, next)

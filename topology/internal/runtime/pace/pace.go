@@ -40,10 +40,12 @@ type Step struct {
 	// has moved the sorting to the stage before it.
 	Resumes bool
 	Order   Order
-	// Mixes is true if the step has a TTL to serve, and sources whose clocks may disagree.
+	// Mixes is true if the step has a TTL to serve, and reads a union of different sources.
 	Mixes bool
 	// Finalizes is true if the timers of the step make rows final.
 	Finalizes bool
+	// WithoutKafka is true if the records come from files or a test, and so have no time of arrival.
+	WithoutKafka bool
 	// Calm has, for each side of a join, the time after a change in which a row does not become final.
 	Calm [2]int64
 	// Loads is true if a lookup waits until the results have caught up.

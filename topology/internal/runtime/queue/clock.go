@@ -10,7 +10,7 @@ type Clock struct {
 	// Renewed is the latest time at which a record far behind the estimate has counted. With event
 	// time, it is the latest time at which a record was queued behind an earlier offset.
 	Renewed int64
-	// Skew is how far apart the clocks of the sources are, if they disagree.
+	// Skew is how far apart the clocks of the sources were. Only plan version 1 has set it.
 	Skew int64
 }
 

@@ -40,9 +40,8 @@ func Verb() verb.Verb {
 	}
 }
 
-// State describes the state. The value of a key in the table "passed" is the time at which its last
-// record passed, as record.AppendTime writes it. Each key has a timer that removes it. earlier.go
-// describes the table "earlier".
+// State describes the state. The value of a key in the table "passed" is the passage of its last
+// record. Each key has a timer that removes it. earlier.go describes the table "earlier".
 type State struct {
 	top.Resorter
 
@@ -81,10 +80,11 @@ func (*State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
 }
 
 func render(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
-	if len(e.Value) != timeSize {
-		return verb.Rendered{}, errCorrupt
+	last, err := readPassage(e.Value)
+	if err != nil {
+		return verb.Rendered{}, err
 	}
-	return verb.Rendered{JSON: fmt.Appendf(nil, `{"passed":%q}`, eventtime.Format(record.ReadTime(e.Value)))}, nil
+	return verb.Rendered{JSON: fmt.Appendf(nil, `{"passed":%q}`, eventtime.Format(last.at))}, nil
 }
 
 func compile(c *verb.Compiler) verb.Compiled {
@@ -146,15 +146,13 @@ type handler struct {
 	buf     []byte
 }
 
-func (h *handler) passed(c *keyed.Call) (at int64, found bool, err error) {
+func (h *handler) passed(c *keyed.Call) (last passage, found bool, err error) {
 	value, found, err := h.table.Get(c.Group, c.Key)
-	switch {
-	case err != nil || !found:
-		return 0, false, err
-	case len(value) != timeSize:
-		return 0, false, errCorrupt
+	if err != nil || !found {
+		return passage{}, false, err
 	}
-	return record.ReadTime(value), true, nil
+	last, err = readPassage(value)
+	return last, true, err
 }
 
 // Ahead implements step.Ahead.
@@ -176,25 +174,34 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 		return err
 	}
 	h.watchKey(r)
+	next := h.passageOf(c)
 	last, found, err := h.passed(c)
 	switch {
 	case err != nil:
 		return err
-	case found && c.WithinOnOtherClock(last, h.within):
+	case found && h.repeatsInKafka(c, last, next):
+		if distance(last.at, r.Timestamp) >= h.within {
+			h.watchDelay(notice.DelayedDropped, r, max(c.Time, last.at))
+		}
 		return nil
-	case found && h.ctx.Timed && last-c.Time >= h.within:
+	case found && h.ctx.Timed && last.at-c.Time >= h.within:
 		return h.earlierRecord(c, r)
-	case found && c.Time-last < h.within:
-		h.watchDelay(notice.DelayedDropped, r, max(c.Time, last))
+	case found && c.Time-last.at < h.within:
+		h.watchDelay(notice.DelayedDropped, r, max(c.Time, last.at))
 		return nil
 	case found && h.ctx.Timed && !c.InOrder():
-		if err := h.remember(c, last); err != nil {
+		if err := h.remember(c, last.at); err != nil {
 			return err
 		}
 	}
 	h.watchDelay(notice.DelayedPassed, r, c.Time)
 	c.Pass(r.Value)
-	h.buf = record.AppendTime(h.buf[:0], c.Time)
+	return h.store(c, next, found)
+}
+
+// store notes the last record that has passed. found tells whether the key had one before.
+func (h *handler) store(c *keyed.Call, last passage, found bool) error {
+	h.buf = last.append(h.buf[:0])
 	if err := h.table.Put(c.Group, c.Key, h.buf); err != nil || h.within == forever {
 		return err
 	}
@@ -213,11 +220,14 @@ func (h *handler) Timer(c *keyed.Call, tag []byte) error {
 	if err != nil || !found || h.within == forever {
 		return err
 	}
-	if end := c.Outlast(h.timers.Removal(last)); end > c.Time {
+	if end := c.Outlast(h.timers.Removal(last.at)); end > c.Time {
 		return c.SetTimer(end, nil)
 	}
-	if due, err := h.timers.Due(c, last); !due {
+	if due, err := h.timers.Due(c, last.at); !due {
 		return err
+	}
+	if next, stays := c.Stays(last.arrival, last.at, h.within); stays {
+		return c.SetTimer(next, nil)
 	}
 	return h.table.Delete(c.Group, c.Key)
 }

@@ -84,12 +84,15 @@ func (h *regularJoin) setTimer(c *keyed.Call, row *storedRow, at int64) error {
 // timer, or between two calls of a timer. It must not revise a result that readers take as final.
 func (h *regularJoin) skipExpired(c *keyed.Call) (bool, error) {
 	if other := &h.other; !other.expired {
+		if h.meetsInKafka(other) {
+			return false, nil
+		}
 		ttl, now := h.ttlOf(other), c.Aged(c.Time)
 		if (!h.Ordered || h.arrival) && !h.ctx.Pace.Sorts {
 			now = min(now, c.Estimate())
 		}
 		if ttl == 0 || other.since+ttl >= now {
-			return !c.Skewed() && !c.Carried() && h.expiredBefore(other), nil
+			return !c.Carried() && h.expiredBefore(other, c.FormerSkew()), nil
 		}
 		if h.ctx.Pace.Sorts && !h.OfTable[h.row.tree.side()] { // a record with an earlier time may still meet it
 			return true, nil
@@ -108,9 +111,9 @@ func (h *regularJoin) skipExpired(c *keyed.Call) (bool, error) {
 
 // expiredBefore reports whether h.row and other are records of streams that have arrived out of order,
 // and are too far apart to meet.
-func (h *regularJoin) expiredBefore(other *storedRow) bool {
+func (h *regularJoin) expiredBefore(other *storedRow, skew int64) bool {
 	ttl := h.ttlOf(&h.row)
-	return h.ctx.Pace.Sorts && h.OfTable == [2]bool{} && ttl > 0 && h.row.since+ttl < h.row.pairTime(other)
+	return h.ctx.Pace.Sorts && h.OfTable == [2]bool{} && ttl > 0 && h.row.since+ttl+skew < h.row.pairTime(other)
 }
 
 // Timer implements keyed.Handler. It removes an expired row, whose tree and identity are the tag.
@@ -138,6 +141,9 @@ func (h *regularJoin) Timer(c *keyed.Call, tag []byte) (err error) {
 	case h.row.since+ttl > c.Time:
 		return c.Postpone(h.row.since + ttl)
 	default:
+		if next, stays := c.Stays(h.row.arrival, h.row.since, ttl); stays {
+			return c.Postpone(next)
+		}
 		c.Cursor = nil // any cursor is that of an earlier row with this key
 	}
 

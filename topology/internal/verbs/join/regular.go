@@ -32,6 +32,8 @@ type regularJoin struct {
 	id, tag   []byte
 	// old and row are the versions of the call's row, and other is the row that they meet.
 	old, row, other storedRow
+	// written is the Kafka timestamp of the call's record.
+	written int64
 	// change is the result of changeFrom.
 	change pairing.Change
 	// rewound is true during a scan whose cursor has rewoundFlag.
@@ -159,6 +161,7 @@ func (h *regularJoin) loadVersions(c *keyed.Call, r *record.Record, name treeNam
 	if h.old.Value != nil {
 		h.row.since = h.old.since
 	}
+	h.noteArrival(c, r.Side)
 	h.noteChange(c, r.Side)
 	return err
 }
@@ -173,14 +176,15 @@ func (h *regularJoin) meetAll(c *keyed.Call) (done bool, err error) {
 	case !h.filters() || h.condition != nil:
 		return h.scan(c, h.changeFrom(h.old.half), h.meet)
 	case h.row.tree == verb.Left: // all rows of the key match, so a count is 0 or 1
-		return true, h.store.tree(c, verb.Right).Scan(nil, func(btree.Entry) (bool, error) {
+		has, err := h.hasRightRow(c)
+		if has {
 			h.row.matches = 1
 			h.noteMatch()
-			return false, nil
-		})
+		}
+		return true, err
 	}
 	// Only the first right row that comes and the last one that leaves change anything.
-	if has, err := h.store.hasSibling(c, &h.row); err != nil || has || h.old.Value != nil && h.row.Value != nil {
+	if has, err := h.hasRightRow(c); err != nil || has || h.old.Value != nil && h.row.Value != nil {
 		return true, err
 	}
 	return h.scan(c, nil, func(c *keyed.Call) error {

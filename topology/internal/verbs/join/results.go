@@ -44,10 +44,9 @@ func (o *results) emitPair(c *keyed.Call, row, other *storedRow) error {
 		return nil
 	}
 	pair, result := row.with(other.half), o.cause
-	if o.Ordered && !o.makesTable() {
-		result.Timestamp = row.pairTime(other)
-	} else if o.ctx.Pace.Sorts && !o.makesTable() {
-		c.SetDue(row.pairTime(other))
+	var due int64
+	if !o.makesTable() {
+		due = o.datePair(c, &result, row, other)
 	}
 	value, err := o.rowOrReject(c, &result, pair)
 	switch {
@@ -55,14 +54,13 @@ func (o *results) emitPair(c *keyed.Call, row, other *storedRow) error {
 	case o.makesTable():
 		o.put(c, row, other, value)
 	case value != nil:
-		result.Value = value
 		if o.Broadcast {
 			result.Key, result.Group = pair[verb.Left].Key, record.NoGroup
 			if result.Key != nil {
 				result.Key = format.Copy(c.Batch, result.Key)
 			}
 		}
-		c.EmitRecord(result)
+		c.EmitDue(&result, value, due)
 	}
 	return err
 }

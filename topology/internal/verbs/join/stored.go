@@ -1,7 +1,6 @@
 package join
 
 import (
-	"bytes"
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
@@ -27,14 +26,15 @@ func (t treeName) isNull() bool    { return t >= nullTree }
 func (t treeName) other() treeName { return t ^ 1 }
 
 // storedRow is a row of a regular join or a broadcast. It is stored as tree, since and matches
-// (uvarints), followed by the envelope.
+// (uvarints), followed by the envelope. With arrivalFlag, arrival precedes the envelope.
 type storedRow struct {
 	half
 	tree treeName
 	// id is the key of a table's row. For a stream, see rowStore.newID.
 	id []byte
 	// since is the time at which join.ttl begins.
-	since int64
+	since   int64
+	arrival keyed.Arrival
 	// matches includes matches that have expired. It is kept only if State.counts is true.
 	// With indexes.decides, it may stop at any number above 0.
 	matches uint64
@@ -46,19 +46,27 @@ type storedRow struct {
 // isFinal reports whether the table of the row has declared it final.
 func (s *storedRow) isFinal() bool { return len(s.wrapped) > 0 && s.wrapped[0]&finalFlag != 0 }
 
-// expiredFlag is added to the stored tree of a row for storedRow.expired.
-const expiredFlag = 4
+// These flags are added to the stored tree of a row. Plan version 1 lacks arrivalFlag.
+const expiredFlag, arrivalFlag = 4, 8
 
 func (s *storedRow) append(dst []byte) []byte {
-	tree := uint64(s.tree) | uint64(flag(s.expired, expiredFlag))
-	return append(appendUvarints(dst, tree, uint64(s.since), s.matches), s.wrapped...)
+	tree := uint64(s.tree) | uint64(flag(s.expired, expiredFlag)|flag(s.arrival.Differs(), arrivalFlag))
+	dst = appendUvarints(dst, tree, uint64(s.since), s.matches)
+	if s.arrival.Differs() {
+		dst = s.arrival.Append(dst)
+	}
+	return append(dst, s.wrapped...)
 }
 
 // read sets s to views of an entry of the given join key.
 func (s *storedRow) read(e btree.Entry, joinKey []byte) error {
 	var v [3]uint64
 	rest, ok := cutUvarints(e.Value, v[:])
-	s.expired, v[0] = v[0]&expiredFlag != 0, v[0]&^expiredFlag
+	s.arrival = keyed.Arrival{}
+	if ok && v[0]&arrivalFlag != 0 {
+		s.arrival, rest, ok = keyed.CutArrival(rest)
+	}
+	s.expired, v[0] = v[0]&expiredFlag != 0, v[0]&^(expiredFlag|arrivalFlag)
 	if !ok || v[0] > uint64(nullTree+verb.Right) {
 		return errCorrupt
 	}
@@ -147,15 +155,6 @@ func (s *rowStore) resize(c *keyed.Call, row *storedRow) error {
 	}
 	s.buf = appendUvarints(s.buf[:0], n, size)
 	return s.sizes.Put(c.Group, c.Key, s.buf)
-}
-
-// hasSibling reports whether the tree of a row has another one.
-func (s *rowStore) hasSibling(c *keyed.Call, row *storedRow) (has bool, err error) {
-	err = s.tree(c, row.tree).Scan(nil, func(e btree.Entry) (bool, error) {
-		has = !bytes.Equal(e.Key, row.id)
-		return !has, nil
-	})
-	return has, err
 }
 
 // newID overwrites dst with the identity of the record of the call, which is of a stream: its due

@@ -1,0 +1,29 @@
+package keyed
+
+import "github.com/weirstream/weir/record"
+
+// Plan version 1 stored no Arrival, but how far apart the clocks of an operator's sources were. An operator
+// that restores such a skew extends its TTLs by it, until the rows of that version have had their time.
+
+// formerSkew has milliseconds. until is on the wall clock.
+type formerSkew struct{ millis, until int64 }
+
+func (o *Operator) restoreSkew() {
+	if millis := o.queue.Skew(); millis > 0 && millis <= record.FarFuture && !o.opts.Ordered {
+		o.skew = formerSkew{millis: millis, until: o.ctx.Now().UnixMilli() + o.ctx.Pace.TTL}
+	}
+}
+
+// FormerSkew returns by how many milliseconds the time of a row without an Arrival may be off.
+func (c *Call) FormerSkew() int64 { return c.op.skew.millis }
+
+// allowForSkew holds w back, unless that would delay windows.
+func (o *Operator) allowForSkew(w record.Watermark) record.Watermark {
+	if w.Front.Current >= o.skew.until || w.Time == record.EndOfTime {
+		o.skew = formerSkew{}
+	} else if o.ctx.Pace.Settles {
+		w.Time = max(w.Time, record.Beginning) - o.skew.millis
+		w.Front.Settled = min(w.Front.Settled, w.Time)
+	}
+	return w
+}

@@ -1,0 +1,61 @@
+package deduplicate
+
+import (
+	"cmp"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+)
+
+// passage has the times of a record. It is stored as record.AppendTime writes at, followed by arrival if
+// that differs. Plan version 1 stores no arrival.
+type passage struct {
+	at      int64
+	arrival keyed.Arrival
+}
+
+func (p passage) append(dst []byte) []byte {
+	dst = record.AppendTime(dst, p.at)
+	if p.arrival.Differs() {
+		return p.arrival.Append(dst)
+	}
+	return dst
+}
+
+func readPassage(stored []byte) (passage, error) {
+	if len(stored) < timeSize {
+		return passage{}, errCorrupt
+	}
+	at := record.ReadTime(stored)
+	if len(stored) == timeSize {
+		return passage{at: at}, nil
+	}
+
+	arrival, rest, ok := keyed.CutArrival(stored[timeSize:])
+	if !ok || len(rest) > 0 {
+		return passage{}, errCorrupt
+	}
+	return passage{at: at, arrival: arrival}, nil
+}
+
+// passageOf returns the times of the call's record.
+func (h *handler) passageOf(c *keyed.Call) passage {
+	if h.within == forever {
+		return passage{at: c.Time}
+	}
+	return passage{at: c.Time, arrival: c.Arrival(c.Time)}
+}
+
+// repeatsInKafka reports whether two records are less than within apart by their Kafka timestamps. It is
+// false if those tell no more than their event times.
+func (h *handler) repeatsInKafka(c *keyed.Call, last, next passage) bool {
+	if skew := c.FormerSkew(); skew > 0 && distance(distance(last.at, next.at), skew) < h.within {
+		return true
+	}
+	if last.arrival.Timestamp == 0 && next.arrival.Timestamp == 0 {
+		return false
+	}
+	return distance(cmp.Or(last.arrival.Timestamp, last.at), cmp.Or(next.arrival.Timestamp, next.at)) < h.within
+}
+
+func distance(a, b int64) int64 { return max(a-b, b-a) }
