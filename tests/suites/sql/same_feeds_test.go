@@ -16,15 +16,17 @@ const quietLimit = 30 * time.Second
 type ttlFeed struct {
 	name string
 	run  func(*ttlRun, ttlInput)
+	// live is true if the job gets some records at their own times.
+	live bool
 }
 
 var ttlFeeds = []ttlFeed{
-	{"gradual", (*ttlRun).gradually},
-	{"backlog", (*ttlRun).backlog},
-	{"partition_ahead", (*ttlRun).partitionAhead},
-	{"side_ahead", (*ttlRun).sideAhead},
-	{"burst", (*ttlRun).burst},
-	{"regrouped", (*ttlRun).regrouped},
+	{name: "gradual", run: (*ttlRun).gradually, live: true},
+	{name: "backlog", run: (*ttlRun).backlog},
+	{name: "partition_ahead", run: (*ttlRun).partitionAhead},
+	{name: "side_ahead", run: (*ttlRun).sideAhead},
+	{name: "burst", run: (*ttlRun).burst, live: true},
+	{name: "regrouped", run: (*ttlRun).regrouped},
 }
 
 // ttlRun is a job that is being fed. It does no more work after its first error.
@@ -99,6 +101,11 @@ func (r *ttlRun) gradually(input ttlInput) {
 // were written live or loaded at once, up to five days ago.
 func (r *ttlRun) store(input ttlInput) {
 	end, loaded := input[len(input)-1].sentAt(), r.random.IntN(2) == 0
+	if loading := input[0].table.loading; loading == alwaysLoaded {
+		end, loaded = end.Add(time.Hour), true
+	} else if loading == alwaysLive {
+		loaded = false
+	}
 	r.job.SetClock(end.Add(oneAmong(r.random, 0, time.Hour, 120*time.Hour)))
 	for _, rec := range input {
 		written := rec.sentAt()

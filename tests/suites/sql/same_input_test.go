@@ -22,7 +22,20 @@ type ttlTable struct {
 	// The partitions from filled on stay empty. byKey puts all records of a key into one partition.
 	partitions, filled int
 	byKey              bool
+	loading            ttlLoading
 }
+
+// ttlLoading tells which Kafka timestamps the records of a backlog have, if they have a WATERMARK.
+type ttlLoading int
+
+const (
+	// liveOrLoaded leaves that to chance. It suits the steps that go by the column alone.
+	liveOrLoaded ttlLoading = iota
+	// alwaysLive gives each record the time at which a live producer sends it.
+	alwaysLive
+	// alwaysLoaded gives all records the time of the load, an hour after the last of them.
+	alwaysLoaded
+)
 
 func newTTLTable(random *rand.Rand, name string, watermark bool) *ttlTable {
 	t := &ttlTable{name: name, keyed: name == keyedTTLTable, watermark: watermark, filled: oneAmong(random, 1, 2, 3, 3)}
@@ -103,6 +116,10 @@ const ttlKeys = 6
 
 // input returns twelve TTLs of records, each with a time of its own. Key 0 is always busy.
 func (s *ttlScript) input() (input ttlInput) {
+	for _, table := range s.tables {
+		table.loading = s.loading
+	}
+
 	taken := map[int]bool{}
 	for k := range ttlKeys {
 		table := oneAmong(s.random, s.tables...)

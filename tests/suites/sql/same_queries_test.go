@@ -34,6 +34,9 @@ type ttlScript struct {
 	// sideOrders has ttlOutput.rightFirst of each join.
 	sideOrders []*bool
 	ties       ttlTies
+	// loading is that of all tables. A regular join or a union compares Kafka timestamps too, so the
+	// reference has to know them.
+	loading ttlLoading
 }
 
 func newTTLScript(random *rand.Rand, watermarks int) *ttlScript {
@@ -48,8 +51,18 @@ func newTTLScript(random *rand.Rand, watermarks int) *ttlScript {
 	}
 	s.result = s.insert("result", view)
 	if random.IntN(4) == 0 {
+		loading := s.loading
 		s.unrelatedQuery()
+		s.loading = loading
 	}
+	return s
+}
+
+// newLoadedJoin returns a join of two streams whose records have all reached Kafka together. No two of
+// them are a TTL apart by both times, so all must meet.
+func newLoadedJoin(random *rand.Rand) *ttlScript {
+	s := &ttlScript{random: random, ttl: 3_600_000, watermarks: 2, loading: alwaysLoaded, text: oneHourTTL}
+	s.result = s.insert("result", s.join(s.source(), s.source()))
 	return s
 }
 
@@ -234,6 +247,7 @@ func (s *ttlScript) group(in ttlView, summary ttlSummary) ttlView {
 }
 
 func (s *ttlScript) union(a, b ttlView) ttlView {
+	s.loading = max(s.loading, alwaysLive)
 	stream := a.stream && b.stream
 	part := func(view ttlView, input ttlInput) ttlHistory {
 		if view.stream && !stream {
@@ -269,6 +283,10 @@ func (s *ttlScript) join(a, b ttlView) ttlView {
 	}
 
 	hint, ttls := s.hint(!a.stream || !b.stream, "a", "b")
+	s.loading = max(s.loading, alwaysLive)
+	if s.loading == alwaysLoaded {
+		ttls = []int{noTTL, noTTL}
+	}
 	sides := [2]ttlJoinSide{
 		{ttl: ttls[0], stream: a.stream, outer: keepsLeft}, {ttl: ttls[1], stream: b.stream, outer: keepsRight},
 	}

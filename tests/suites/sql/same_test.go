@@ -29,6 +29,10 @@ func TestRandomTTLQueriesGiveTheSameAnswerFromAnyFeed(t *testing.T) {
 	})
 }
 
+func TestRandomJoinsOfALoadedHistoryKeepAllPairs(t *testing.T) {
+	forTTLTrials(t, 4, func(random *rand.Rand) ttlTrial { return ttlTrial{script: newLoadedJoin(random)} })
+}
+
 // A job that sorts a finite input processes it as the reference does, so this test checks the reference.
 func TestTheTTLReferenceEqualsASortedRun(t *testing.T) {
 	forTTLTrials(t, 4, func(random *rand.Rand) ttlTrial {
@@ -60,6 +64,9 @@ func forTTLTrials(t *testing.T, quick uint64, compose func(*rand.Rand) ttlTrial)
 			trial.options, trial.answers = load(t, "job.sql", text), trial.script.answers(input)
 
 			for _, trial.feed = range ttlFeeds {
+				if trial.feed.live && trial.script.loading == alwaysLoaded {
+					continue
+				}
 				trial.vary(random)
 				t.Run(trial.feed.name, func(t *testing.T) { trial.check(t, input, shrink) })
 			}
