@@ -112,12 +112,15 @@ func (t *Transition) warnOfDatedPairs(o *dag.OperatorNode) {
 	}
 }
 
-// changesClock reports whether the visible timestamps of a stream come from another clock.
+// changesClock reports whether the visible timestamps of a stream come from another clock. The loss of
+// an event time counts too, because the waiting records are then carried, and their versions age.
 func changesClock(before, now *blueprint.Blueprint, stream string) bool {
 	return slices.ContainsFunc(blueprint.GraphOf(now).Sources, func(s dag.SourceNode) bool {
 		had, known := blueprint.ShowedEventTime(before, s.Name)
 		changes := known && had != s.ShowsEventTime() || blueprint.ChangesEventTime(before, now, s.Name)
-		return changes && blueprint.Reaches(now, s.Name, []string{stream})
+		timed, _ := blueprint.HadEventTime(before, s.Name)
+		loses := timed && !s.Time.IsEventTime()
+		return (changes || loses) && blueprint.Reaches(now, s.Name, []string{stream})
 	})
 }
 
