@@ -17,7 +17,7 @@ type Front struct {
 	// Current is the wall-clock time at which no partition had a backlog. It falls to NoTime while one
 	// has, and behind an operator that still holds a part of it.
 	Current int64
-	// Lags tells whether the other times come from one clock.
+	// Lags is filled only by peers of earlier releases. No operator reads it.
 	Lags Lags
 }
 

@@ -72,9 +72,9 @@ const (
 	TimeReplaced
 	// FutureTime counts the records from a fast clock that have raised no watermark.
 	FutureTime
-	// ClockSkew counts the records that a step with a TTL took while the clocks of its sources disagreed.
+	// ClockSkew is counted only by earlier releases, for a TTL over sources whose clocks disagreed.
 	ClockSkew
-	// HistoryMixed counts the records that such a step took while old records kept its sources a TTL apart.
+	// HistoryMixed counts the records of a join that are a TTL behind the watermark by both times.
 	HistoryMixed
 	// NullKeyPart counts the records that reached deduplicate with a null in their key.
 	NullKeyPart

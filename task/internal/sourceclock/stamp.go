@@ -141,7 +141,8 @@ func (p *partition) isInitial(r *record.Record) bool {
 // replaceFuture gives a record beyond time.ahead, which the partition does not follow, the time of the
 // partition. With its own time, it would end the TTL of its key.
 func (p *partition) replaceFuture(r *record.Record) {
-	if p.clock.Greatest == record.NoTime || r.Timestamp-p.writtenAt(r) <= p.source.time.Ahead.Milliseconds() {
+	leads := p.clock.Greatest != record.NoTime && r.Timestamp > p.clock.Greatest
+	if !leads || r.Timestamp-p.writtenAt(r) <= p.source.time.Ahead.Milliseconds() {
 		return
 	}
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
@@ -142,6 +143,21 @@ func TestAHistoryMeetsTheRecordsThatArriveWithIt(t *testing.T) {
 	must(t, job.Elapse(t.Context(), time.Minute))
 	must(t, job.Commit(t.Context()))
 	wantCompacted(t, job.Job, "res", skewRows(2, 3))
+}
+
+func TestASlowClockInKafkaTimestampsHasANotice(t *testing.T) {
+	job := startSkewed(t, skewJoin, "", 0, 0)
+	for range 3 {
+		job.send(t, "b", 0, 1)
+		at := job.Now().Add(-5 * time.Hour).UnixMilli()
+		_, err := job.Append("a", record.Record{Value: fmt.Appendf(nil, `{"k":0,"n":2,"ts":%d}`, at), Timestamp: at})
+		must(t, err)
+	}
+
+	must(t, job.Commit(t.Context()))
+	if countNotices(job.Job, notice.HistoryMixed) == 0 {
+		t.Error("the slow clock has no notice")
+	}
 }
 
 func TestRowsStillExpireWhileClocksDisagree(t *testing.T) {

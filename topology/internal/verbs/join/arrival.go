@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 
+	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
@@ -32,6 +33,9 @@ func (h *regularJoin) noteArrival(c *keyed.Call, side uint8) {
 	default:
 		h.row.arrival = c.Arrival(h.row.since)
 		h.written = h.row.kafkaTime()
+		if ttl := h.TTL[1-side]; ttl > 0 && h.written+ttl < h.row.since { // its partners may have left
+			h.ctx.Notices.Add(notice.HistoryMixed, 1)
+		}
 	}
 }
 
