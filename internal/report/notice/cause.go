@@ -74,7 +74,7 @@ const (
 	FutureTime
 	// ClockSkew is counted only by earlier releases, for a TTL over sources whose clocks disagreed.
 	ClockSkew
-	// HistoryMixed counts the records of a join that are a TTL behind the watermark by both times.
+	// HistoryMixed counts the records of a join that are a TTL behind the others by both times.
 	HistoryMixed
 	// NullKeyPart counts the records that reached deduplicate with a null in their key.
 	NullKeyPart

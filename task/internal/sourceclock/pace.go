@@ -10,7 +10,7 @@ import (
 // up: it has committed records that are unread, or its producer loads history. Waiting for any other
 // partition would not end. Examples are a site in another time zone and an open transaction.
 
-// leapMillis is how far the times of a history advance at least within defaultQuiet.
+// leapMillis is how far the times of a history outrun the stopwatch at least within defaultQuiet.
 const leapMillis = 30_000
 
 // Transactions is implemented by an Input whose partitions can have open transactions.
@@ -25,15 +25,16 @@ type speed struct {
 	// from is the greatest time that the partition had at the moment since.
 	from  int64
 	since time.Time
-	// leapt is the last moment at which the times had advanced by more than leapMillis.
+	// leapt is the last moment at which the times had outrun the stopwatch by more than leapMillis.
 	leapt time.Time
 }
 
 // note takes the greatest time of the partition after a batch.
 func (s *speed) note(greatest int64, watch time.Time) {
-	if s.since.IsZero() || greatest > s.from+leapMillis {
+	elapsed := watch.Sub(s.since)
+	if s.since.IsZero() || greatest > s.from+elapsed.Milliseconds()+leapMillis {
 		s.leapt = watch
-	} else if watch.Sub(s.since) < defaultQuiet {
+	} else if elapsed < defaultQuiet {
 		return
 	}
 	s.from, s.since = greatest, watch

@@ -53,12 +53,13 @@ func wantScanResult(t *testing.T, job *offline.Job, n int) {
 	wantCompacted(t, job, "res", map[string]string{`{"k":1}`: fmt.Sprintf(`{"k":1,"n":%d}`, n)})
 }
 
+// A first row also counts the Kafka timestamps, which are all the same here.
 func TestEveryTTLCountsTheWatermarkColumn(t *testing.T) {
 	for query, want := range map[string]int{
 		scanSums: 6, scanSums + " HAVING SUM(n) > 0": 6,
 		"SELECT * FROM (" + scanSums + ") WHERE n > 0":                                      6,
 		"SELECT k, SUM(n) OVER (PARTITION BY k ORDER BY pt) FROM scans":                     6,
-		"SELECT k, n FROM scans QUALIFY ROW_NUMBER() OVER (PARTITION BY k ORDER BY pt) = 1": 2,
+		"SELECT k, n FROM scans QUALIFY ROW_NUMBER() OVER (PARTITION BY k ORDER BY pt) = 1": 1,
 
 		"SELECT k, SUM(n) FROM (SELECT k, n FROM scans UNION ALL SELECT k, n FROM plain WHERE n < 0) GROUP BY k": 6,
 

@@ -91,6 +91,7 @@ func TestAnExportLeavesTheStateATTLAfterItsArrival(t *testing.T) {
 	j.wantRows(0, false, rowsWithN(2, 1)...)
 
 	j.Wait(5 * time.Minute)
+	j.pass(0)
 	send(2, 25*time.Hour)
 	send(0, 0)
 	j.wantRows(0, false, append(rowsWithN(3, 1), rowKN(0, 1))...)

@@ -23,6 +23,7 @@ func (o *Operator) Advance(w record.Watermark, b *record.Batch) (p verb.Progress
 	}
 	o.watermark, o.bypass = w, bypass{}
 	o.readClock()
+	o.backlog.noteRead(w.Front.Current)
 	o.newest = max(o.newest, w.Greatest)
 	for _, q := range [...]*queue.Queue{o.queue, o.alarms} {
 		for ; q != nil && !q.Ready() && p.Fired < absorbLeaves && err == nil; p.Fired++ {

@@ -66,9 +66,37 @@ func (c *Call) Arrival(counted int64) (a Arrival) {
 	}
 	if written-counted > sameTime {
 		a.Latest = written
-		b.lastArrival = max(b.lastArrival, written)
+		b.read.upTo = max(b.read.upTo, written-backlogMargin)
 	}
 	return a
+}
+
+// IsFarBehind reports whether the record of the call is new, although the sources are beyond the time t.
+func (c *Call) IsFarBehind(t int64) bool {
+	front, waited := &c.op.watermark.Front, c.cause == &c.op.stored
+	return t < front.Greatest && front.Current != record.NoTime && !waited && !c.op.ctx.Pace.WithoutKafka
+}
+
+// readProgress tells how far an operator has handled the records in Kafka, by the wall clock.
+type readProgress struct {
+	upTo int64
+	// caughtUp is when the sources first had no backlog, or 0.
+	caughtUp int64
+}
+
+// noteRead takes record.Front.Current. That time does not count at first, because an Ordered operator
+// upstream may still hold the end of a backlog. b may be nil.
+func (b *backlog) noteRead(current int64) {
+	switch {
+	case b == nil, current == record.NoTime:
+	case b.read.caughtUp == 0:
+		b.read.caughtUp = current
+	case current-b.read.caughtUp < sameTime:
+	case b.waiting.count > 0 && b.waiting.first <= b.end:
+		b.read.upTo = max(b.read.upTo, min(current, b.waiting.oldest))
+	default:
+		b.read.upTo = max(b.read.upTo, current)
+	}
 }
 
 // Stays reports whether a row must stay although the watermark has passed its TTL, which began at since.
@@ -81,7 +109,7 @@ func (c *Call) Stays(a Arrival, since, ttl int64) (next int64, stays bool) {
 	}
 
 	// No event time is long after its arrival, so the watermark too shows how far the job has read.
-	until, read := a.Latest+ttl, max(w.Front.Current, c.Time, b.lastArrival-backlogMargin)
+	until, read := a.Latest+ttl, max(b.read.upTo, c.Time)
 	if read >= until {
 		return 0, false
 	}

@@ -37,10 +37,9 @@ type backlog struct {
 	live    liveness
 	waiting waiting
 	ties    ties
+	read    readProgress
 	// end is the greatest place of a record that waits because it was not live.
 	end int64
-	// lastArrival is the greatest Arrival.Latest.
-	lastArrival int64
 	// carrying is true while the queue may have carried records.
 	carrying bool
 }

@@ -38,9 +38,10 @@ func readPassage(stored []byte) (passage, error) {
 	return passage{at: at, arrival: arrival}, nil
 }
 
-// passageOf returns the times of the call's record.
+// passageOf returns the times of the call's record. Where the event time of a source is the timestamp of
+// its records, within measures only that time.
 func (h *handler) passageOf(c *keyed.Call) passage {
-	if h.within == forever {
+	if h.within == forever || !c.ShowsKafkaTime() {
 		return passage{at: c.Time}
 	}
 	return passage{at: c.Time, arrival: c.Arrival(c.Time)}

@@ -33,7 +33,7 @@ func (h *regularJoin) noteArrival(c *keyed.Call, side uint8) {
 	default:
 		h.row.arrival = c.Arrival(h.row.since)
 		h.written = h.row.kafkaTime()
-		if ttl := h.TTL[1-side]; ttl > 0 && h.written+ttl < h.row.since { // its partners may have left
+		if ttl := h.TTL[1-side]; ttl > 0 && c.IsFarBehind(h.written+ttl) { // its partners may have left
 			h.ctx.Notices.Add(notice.HistoryMixed, 1)
 		}
 	}
