@@ -1,0 +1,109 @@
+package untidy
+
+import (
+	"math/rand/v2"
+	"slices"
+)
+
+const (
+	// Length is the span of most feeds, which have an event each minute.
+	Length = 8 * TTL
+	// loadedAt is when a producer loads such a span at once.
+	loadedAt = Length + 20
+
+	hour, partitions = 60, 3
+	// otherKey is a key that no regular event has.
+	otherKey = -1
+)
+
+// shape has the random measures of one input.
+type shape struct {
+	*rand.Rand
+	// keys is the number of busy keys. It is prime, so each key visits all partitions.
+	keys int
+	// gap lies between the two records of a pair, or between an event and its copy.
+	gap int
+	// excess is a delay or the error of a clock, of more than a TTL.
+	excess int
+	// zone is the distance of a local time from UTC.
+	zone int
+	// cycle is the time after which a key is used again, of more than three TTLs.
+	cycle int
+	// moment is the time of a single incident.
+	moment int
+}
+
+func newShape(random *rand.Rand) *shape {
+	return &shape{
+		Rand: random, keys: []int{7, 13, 19}[random.IntN(3)], gap: 5 + random.IntN(10), excess: 90 + random.IntN(40),
+		zone: (5 + random.IntN(4)) * hour, cycle: 190 + random.IntN(20), moment: 165 + random.IntN(240),
+	}
+}
+
+func each(minutes int, record func(at int) Record) (records []Record) {
+	for at := range minutes {
+		records = append(records, record(at))
+	}
+	return records
+}
+
+// cycling has an event each minute. The keys and the partitions take turns.
+func cycling(keys, partitionCount int) []Record {
+	return each(Length, func(at int) Record { return event(at, at%keys, at%partitionCount) })
+}
+
+func (s *shape) busy() []Record { return cycling(s.keys, partitions) }
+
+func distinct() []Record { return cycling(Length, partitions) }
+
+func changed(records []Record, change func(Record) Record) []Record {
+	return each(len(records), func(i int) Record { return change(records[i]) })
+}
+
+// withCopies sends each record a second time.
+func (s *shape) withCopies(records []Record) []Record {
+	return slices.Concat(records, changed(records, func(r Record) Record { return r.sentAt(r.Sent + s.gap) }))
+}
+
+// partners returns a record of Right for each one of Left.
+func (s *shape) partners(lefts []Record) []Record {
+	return changed(lefts, func(r Record) Record { return event(r.Happened+s.gap, r.Key, r.Partition).in(Right) })
+}
+
+func (s *shape) pairs(lefts []Record) []Record { return slices.Concat(lefts, s.partners(lefts)) }
+
+func (s *shape) shuffled(records []Record) []Record {
+	s.Shuffle(len(records), func(i, j int) { records[i], records[j] = records[j], records[i] })
+	return records
+}
+
+// inRuns returns the order in which a job copies a backlog, if it reads one partition after another.
+func (s *shape) inRuns(records []Record) []Record {
+	var runs [partitions][]Record
+	for _, r := range records {
+		i := s.IntN(partitions)
+		runs[i] = append(runs[i], r)
+	}
+	return slices.Concat(runs[:]...)
+}
+
+func loaded(r Record) Record   { return r.sentAt(loadedAt) }
+func replayed(r Record) Record { return loaded(r).stamped() }
+
+// paused holds the records of three TTLs back, and sends them at the end of that time.
+func (s *shape) paused(r Record) Record {
+	if end := s.cycle + 3*TTL; r.Sent > s.cycle && r.Sent < end {
+		return r.sentAt(end)
+	}
+	return r
+}
+
+// lagging gives partition 0 events that have happened long before they are sent.
+func (s *shape) lagging(r Record) Record {
+	if r.Partition > 0 {
+		return r
+	}
+	return event(r.Happened-s.excess, r.Key, 0).sentAt(r.Sent)
+}
+
+func (s *shape) behindUTC(r Record) Record { return r.offBy(-s.zone) }
