@@ -3,9 +3,9 @@
 package compat
 
 import (
-	"bytes"
 	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/topology"
@@ -28,10 +28,10 @@ func (j *job) storedKinds(version *tree, name string) surface {
 	kinds := surface{}
 	plan := decode[topology.Blueprint](j.t, savepoint.Plan)
 	for _, o := range plan.Operators {
-		if !o.HasState() || o.Does == passesOn || readsClosedWindows(&plan, &o) {
+		if !o.HasState() || o.Does == passesOn || isBypassed(&plan, &o) || readsClosedWindows(&plan, &o) {
 			continue
 		}
-		if entries[holderOf(&o)] == 0 {
+		if entries[j.holderOf(&o)] == 0 {
 			j.t.Errorf("the savepoint has no state of %s, so its restore is not tested", o.Name)
 			continue
 		}
@@ -50,6 +50,12 @@ func (j *job) storedKinds(version *tree, name string) surface {
 	return kinds
 }
 
+// isBypassed reports whether o is an operator that the optimizer lets store nothing, or its table.
+func isBypassed(plan *topology.Blueprint, o *topology.OperatorBlueprint) bool {
+	owner := plan.Operator(strings.TrimSuffix(o.Name, ".rows"))
+	return owner != nil && owner.Bypassed
+}
+
 // readsClosedWindows reports whether o gets the rows of a window only when that window closes, so that
 // no checkpoint need have any.
 func readsClosedWindows(plan *topology.Blueprint, o *topology.OperatorBlueprint) bool {
@@ -61,11 +67,11 @@ func readsClosedWindows(plan *topology.Blueprint, o *topology.OperatorBlueprint)
 }
 
 // holderOf returns the step that has the entries of o.
-func holderOf(o *topology.OperatorBlueprint) string {
+func (j *job) holderOf(o *topology.OperatorBlueprint) string {
 	if slices.Contains([]string{"apply", "lookup", "map_once"}, o.StateKind) { // only their results are stored
 		return o.Name + ".rows"
 	}
-	if bytes.Contains(o.StateSpec, []byte(`"borrowed":true`)) {
+	if o.StateKind == "stage.rows" && decode[struct{ Borrowed bool }](j.t, o.StateSpec).Borrowed {
 		return o.From[0]
 	}
 	return cmp.Or(o.SameAs, o.KeptBy, o.Name)
