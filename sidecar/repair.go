@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/base/backoff"
 	"github.com/weirstream/weir/sidecar/internal/run/worker"
+	"github.com/weirstream/weir/sidecar/internal/state/correct"
 	"github.com/weirstream/weir/sidecar/internal/state/ops"
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
 )
@@ -21,6 +22,7 @@ func (a *attempt) watchRepair(ctx context.Context) error {
 		return nil
 	}
 	defer a.rollback.SetRepair("")
+	a.noteCompactionLags(ctx)
 
 	pause := backoff.Delay{Min: minRepairPoll, Max: maxRequestPoll}
 	if a.Repair != nil {
@@ -51,6 +53,16 @@ func (a *attempt) watchRepair(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// noteCompactionLags lets a later rollback rely on the compaction lags that the outputs have now.
+func (a *attempt) noteCompactionLags(ctx context.Context) {
+	limited, cancel := context.WithTimeout(ctx, maxRequestPoll)
+	defer cancel()
+	lags := correct.Lags{Kafka: a.kafka, Catalog: a.catalog}
+	if err := lags.Note(limited, a.WrittenBefore); err != nil && ctx.Err() == nil {
+		a.settings.Logger.Warn("cannot store the compaction lags of the outputs, so a rollback may leave rows", "error", err)
+	}
 }
 
 // owesRollback reports whether a rollback is requested for the running release. No roll then

@@ -76,6 +76,7 @@ func (r *Replay) open(ctx context.Context, last *checkpoint.Manifest) (err error
 	if err != nil {
 		return err
 	}
+	r.env.JobCatalog = r.opts.Catalog
 	if r.env.Catalog, err = checkpoint.NewCatalog(store, s.Job); err != nil {
 		return err
 	}

@@ -31,10 +31,12 @@ type Env struct {
 	Settings *settings.Settings
 	Kafka    *kafka.Cluster
 	Catalog  *checkpoint.Catalog
-	Writes   *storeio.Writes
-	Lease    *statedir.Lease
-	Metrics  *admin.Metrics
-	Status   *status.Tracker
+	// JobCatalog is nil unless Catalog holds the scratch files of a replay beside the job.
+	JobCatalog *checkpoint.Catalog
+	Writes     *storeio.Writes
+	Lease      *statedir.Lease
+	Metrics    *admin.Metrics
+	Status     *status.Tracker
 	// JobStatus returns the status of the whole job, as far as this instance knows of the others.
 	JobStatus func() admin.Status
 	// Bystander is nil in the job itself.

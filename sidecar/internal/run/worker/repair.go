@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -90,7 +91,8 @@ func (dep *Deployment) readOutputs(ctx context.Context) error {
 	}
 	defer client.Close()
 
-	fetch := correct.FetchWith(client, dep.env.Settings.Logger)
+	lags := correct.Lags{Kafka: client.Cluster, Catalog: cmp.Or(dep.env.JobCatalog, dep.env.Catalog)}
+	fetch := correct.FetchWith(client, lags, dep.env.Settings.Logger)
 	g, ctx := errgroup.WithContext(ctx)
 	for _, i := range dep.local {
 		g.Go(func() error { return dep.correctors[i].Read(ctx, fetch) })

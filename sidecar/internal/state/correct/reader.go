@@ -51,7 +51,7 @@ const readPatience = 20 * time.Minute
 
 // FetchWith returns a Fetch that makes one request at a time. It fails only when its context ends, because
 // the job must go on without its corrections.
-func FetchWith(client *scan.Client, log *slog.Logger) Fetch {
+func FetchWith(client *scan.Client, lags Lags, log *slog.Logger) Fetch {
 	var turn sync.Mutex
 	return func(ctx context.Context, t *scan.Topic, partition int32, s scan.Span) (Fetched, error) {
 		turn.Lock()
@@ -64,7 +64,7 @@ func FetchWith(client *scan.Client, log *slog.Logger) Fetch {
 			if err == nil || ctx.Err() != nil {
 				got := Fetched{Records: records, Next: min(cursor.Position(partition), s.To), Gaps: cursor.Gaps(partition)}
 				if got.Next == s.To {
-					got.Uncleaned = firstUncleaned(ctx, client.Cluster, kafka.TopicPartition{Topic: t.Name, Partition: partition})
+					got.Uncleaned = lags.firstUncleaned(ctx, kafka.TopicPartition{Topic: t.Name, Partition: partition})
 				}
 				return got, err
 			}

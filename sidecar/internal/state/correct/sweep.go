@@ -105,6 +105,22 @@ func (p *partition) knowsRow(e *entry) bool {
 	return p.wasAbsent(e)
 }
 
+// wasAbsent reports whether a key without a record before the savepoint had no row at that time.
+//
+// Compaction removes a row only when the cleaner has reached a later record of its key. A gap after
+// the savepoint shows that the cleaner was there, whatever the topic's lag is now.
+func (p *partition) wasAbsent(e *entry) bool {
+	switch {
+	case p.Before.To == 0:
+		return true
+	case p.Trimmed:
+		return false
+	case p.Again.To == 0:
+		return true
+	}
+	return !p.Thinned && p.Uncleaned > 0 && e.offset >= p.Uncleaned
+}
+
 // hasOtherNotation reports whether the subtask has replayed rows, and none in the notation of a key.
 func (t *topic) hasOtherNotation(key []byte) (other bool) {
 	for _, p := range t.partitions {
