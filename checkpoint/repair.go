@@ -32,6 +32,9 @@ type Repair struct {
 	Done bool `json:"done,omitempty"`
 	// Rebuilding is nil in a rollback and while the job pauses.
 	Rebuilding *Rebuilding `json:"rebuilding,omitempty"`
+	// Kept are the topics whose queries continue from Rebuilding.Former. KeptSteps have their state.
+	Kept      []string `json:"kept,omitempty"`
+	KeptSteps []string `json:"kept_steps,omitempty"`
 	// Starts has the positions at which the replay began.
 	Starts []record.Position `json:"starts,omitempty"`
 	// Cut has the offsets at which the sources stop, and the watermarks that they then have. The watermark
@@ -55,7 +58,7 @@ type Repair struct {
 
 // needsVersion2 also decides whether a manifest needs ScopedManifestVersion.
 func (r *Repair) needsVersion2() bool {
-	keeps := r.Rebuilding != nil && len(r.Rebuilding.Kept)+len(r.Rebuilding.KeptSteps) > 0
+	keeps := len(r.Kept)+len(r.KeptSteps) > 0
 	rewrites := func(c Correction) bool { return c.Rewrite || len(c.RewriteTo) > 0 }
 	return keeps || r.Doubts != (Doubts{}) || len(r.Horizons) > 0 || slices.ContainsFunc(r.Outputs, rewrites)
 }
@@ -71,9 +74,6 @@ type Rebuilding struct {
 	Basis string `json:"basis,omitempty"`
 	// Former is the last manifest before the rebuild. It is kept until the replay ends.
 	Former record.Blob `json:"former"`
-	// Kept are the topics whose queries continue from the state in Former. KeptSteps have that state.
-	Kept      []string `json:"kept,omitempty"`
-	KeptSteps []string `json:"kept_steps,omitempty"`
 }
 
 // Correction is the repair of one upsert topic.

@@ -196,7 +196,7 @@ func (r *Rebuild) listTopics(plan *repair.Rebuild) {
 	}
 	for _, topic := range r.job.Settings.Graph.Outputs(nil) {
 		switch {
-		case slices.Contains(r.Upserts, topic), slices.Contains(plan.Rebuilding.Kept, topic):
+		case slices.Contains(r.Upserts, topic), slices.Contains(plan.Kept, topic):
 		case slices.Contains(plan.Silent, topic):
 			r.Appends = append(r.Appends, topic)
 		default:

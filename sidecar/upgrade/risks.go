@@ -98,7 +98,7 @@ func (r *Rebuild) findRisks(ctx context.Context, plan *repair.Rebuild, exception
 	}
 	for _, sink := range g.ReadingBack() {
 		isCode := sink.Deliver != nil || sink.Destination != nil
-		if isCode && !slices.Contains(r.Appends, sink.Topic) && !slices.Contains(plan.Rebuilding.Kept, sink.Topic) {
+		if isCode && !slices.Contains(r.Appends, sink.Topic) && !slices.Contains(plan.Kept, sink.Topic) {
 			r.addRisk(repair.Deliveries, "sink %s delivers the rebuilt results to its destination", sink.Name)
 		}
 	}

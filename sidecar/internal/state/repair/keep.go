@@ -15,13 +15,13 @@ func DivisionOf(r *checkpoint.Repair) topology.Division {
 	if !r.In(checkpoint.Replaying) || r.Rebuilding == nil {
 		return topology.Division{}
 	}
-	return topology.Division{Topics: r.Rebuilding.Kept, Owners: r.Rebuilding.KeptSteps}
+	return topology.Division{Topics: r.Kept, Owners: r.KeptSteps}
 }
 
 // Keep completes a plan for its kept outputs. It returns a *RefusedError if state that the replay
 // cannot compute would be lost.
 func (j *Job) Keep(plan *Rebuild, request *checkpoint.Rebuild) error {
-	d := topology.Divide(j.Settings.Graph, plan.Rebuilding.Kept, plan.Incomplete)
+	d := topology.Divide(j.Settings.Graph, plan.Kept, plan.Incomplete)
 	now := j.Settings.Graph.Blueprint()
 	if step := d.Uncovered(now, plan.Incomplete); step != "" && !slices.Contains(request.Accepted, LostHistory) {
 		return refuse("%s lacks input, and only the state before a sink can be kept; first give it a sink, "+
@@ -34,7 +34,7 @@ func (j *Job) Keep(plan *Rebuild, request *checkpoint.Rebuild) error {
 	if err := j.checkKept(d); err != nil {
 		return err
 	}
-	plan.Rebuilding.KeptSteps = d.Owners
+	plan.KeptSteps = d.Owners
 	return j.requirePause(plan, request, d.SharesState(now))
 }
 
@@ -70,7 +70,7 @@ func (j *Job) requirePause(plan *Rebuild, request *checkpoint.Rebuild, sharesSta
 	}
 	if slices.Contains(request.Accepted, Unfinished) {
 		return refuse("topic %s keeps its state, which is complete only after a pause; "+
-			"run the former pipeline, and rebuild without --accept=%s", plan.Rebuilding.Kept[0], Unfinished)
+			"run the former pipeline, and rebuild without --accept=%s", plan.Kept[0], Unfinished)
 	}
 	plan.Unfinished = true
 	return nil

@@ -67,7 +67,7 @@ func editedJob(t *testing.T, kept, other string) *Job {
 }
 
 func keepWithoutOrders(j *Job, accepted ...string) (*Rebuild, error) {
-	r := &checkpoint.Repair{Phase: checkpoint.Replaying, Rebuilding: &checkpoint.Rebuilding{Kept: []string{"kept"}}}
+	r := &checkpoint.Repair{Phase: checkpoint.Replaying, Rebuilding: new(checkpoint.Rebuilding), Kept: []string{"kept"}}
 	plan := &Rebuild{Repair: r, Incomplete: []string{"orders"}}
 	return plan, j.Keep(plan, &checkpoint.Rebuild{Accepted: accepted})
 }
@@ -117,11 +117,11 @@ func TestKeptStateMustBeComplete(t *testing.T) {
 	overtaken.Last.InFlight = make([]record.InFlight, 1)
 	for j, needsPause := range map[*Job]bool{apart: false, overtaken: true, editedJob(t, keptJoin, ofCities): true} {
 		plan, err := keepWithoutOrders(j)
-		if err != nil || plan.Unfinished != needsPause || slices.Contains(plan.Rebuilding.KeptSteps, "users") {
-			t.Errorf("%v: unfinished is %t, error %v", plan.Rebuilding.KeptSteps, plan.Unfinished, err)
+		if err != nil || plan.Unfinished != needsPause || slices.Contains(plan.KeptSteps, "users") {
+			t.Errorf("%v: unfinished is %t, error %v", plan.KeptSteps, plan.Unfinished, err)
 		}
 		if _, err := keepWithoutOrders(j, Unfinished); (err != nil) != needsPause {
-			t.Errorf("%v without a pause: error %v", plan.Rebuilding.KeptSteps, err)
+			t.Errorf("%v without a pause: error %v", plan.KeptSteps, err)
 		}
 	}
 

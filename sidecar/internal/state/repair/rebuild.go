@@ -148,7 +148,7 @@ func (j *Job) silence(plan *Rebuild) error {
 	waits := false
 	for _, t := range j.sinkTopics() {
 		name := t.written.Topic
-		if t.use.Upserts || slices.Contains(plan.Rebuilding.Kept, name) {
+		if t.use.Upserts || slices.Contains(plan.Kept, name) {
 			continue
 		}
 		if !slices.Contains(plan.Silent, name) {

@@ -98,7 +98,7 @@ func (j *Job) applyScope(plan *Rebuild) {
 		}
 		switch d.Treatment {
 		case checkpoint.Kept:
-			plan.Rebuilding.Kept = append(plan.Rebuilding.Kept, d.Topic)
+			plan.Kept = append(plan.Kept, d.Topic)
 		case checkpoint.Lossy:
 			text := "the totals and rows of topic " + d.Topic + " will lose history, because " + d.Reason
 			plan.Risks = append(plan.Risks, Risk{Kind: LostHistory, Topic: d.Topic, Text: text})
@@ -106,7 +106,7 @@ func (j *Job) applyScope(plan *Rebuild) {
 	}
 
 	plan.Outputs = slices.DeleteFunc(plan.Outputs, func(c checkpoint.Correction) bool {
-		return slices.Contains(plan.Rebuilding.Kept, c.Topic)
+		return slices.Contains(plan.Kept, c.Topic)
 	})
 	for i, c := range plan.Outputs {
 		d, upstream := plan.Scope.Of(c.Topic), topology.StreamsBefore(j.Settings.Graph, c.Topic)

@@ -49,8 +49,8 @@ func (a *attempt) misfit(ctx context.Context, r *checkpoint.Repair, m *checkpoin
 	if source := tablefiles.FirstChanged(ctx, a.Settings.Graph.Files(), m.TableFiles); source != "" {
 		return "it was computed with another file for source " + source, nil
 	}
-	if !slices.Equal(m.Repair.Rebuilding.Kept, r.Rebuilding.Kept) ||
-		!slices.Equal(m.Repair.Rebuilding.KeptSteps, r.Rebuilding.KeptSteps) {
+	if !slices.Equal(m.Repair.Kept, r.Kept) ||
+		!slices.Equal(m.Repair.KeptSteps, r.KeptSteps) {
 		return "it has left other queries to the former state", nil
 	}
 	if m.Groups < min(a.plan.Subtasks, a.plan.Groups) {

@@ -37,7 +37,7 @@ func (a *attempt) skipKeptInput() {
 // mergesKeptState reports whether the attempt is the first after the replay m, which has kept
 // outputs.
 func (a *attempt) mergesKeptState(m *checkpoint.Manifest) bool {
-	return m.Repair.Former().Name != "" && len(m.Repair.Rebuilding.Kept) > 0 && a.point.Repair.In(checkpoint.Correcting)
+	return m.Repair.Former().Name != "" && len(m.Repair.Kept) > 0 && a.point.Repair.In(checkpoint.Correcting)
 }
 
 // mergeKeptState gives the kept steps their state from before the rebuild, and all others that of

@@ -38,7 +38,7 @@ func (a *attempt) planInFormerLayout(ctx context.Context, request *checkpoint.Re
 	}
 
 	plan, err := trial.repairJob().PlanRebuild(ctx, request, nil)
-	if err != nil || len(plan.Rebuilding.Kept) == 0 {
+	if err != nil || len(plan.Kept) == 0 {
 		return nil, err
 	}
 	a.plan, a.continuing = trial.plan, trial.continuing
@@ -48,7 +48,7 @@ func (a *attempt) planInFormerLayout(ctx context.Context, request *checkpoint.Re
 // tryKeptState fails if a stored value of a kept step cannot be converted. The job would find that
 // only after its replay.
 func (a *attempt) tryKeptState(ctx context.Context, r *checkpoint.Repair) error {
-	if len(r.Rebuilding.Kept) == 0 {
+	if len(r.Kept) == 0 {
 		return nil
 	}
 	list, err := repair.KeptTransitions(a.continuing, a.repair.last, repair.DivisionOf(r))
