@@ -1,6 +1,7 @@
 package unread
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -15,7 +16,7 @@ import (
 type Missing struct {
 	// First is the first offset that Kafka has, and Start the first that is read.
 	First, Start int64
-	// Deleted is the latest time that a record before First can have, unless the next record was late.
+	// Deleted is the latest time that a record before First can have, as the next records tell.
 	Deleted int64
 	// Skipped is the latest time of the last records between First and Start.
 	Skipped int64
@@ -70,12 +71,29 @@ func Before(
 type dated struct{ event, written int64 }
 
 // latestBefore returns the latest event time before the first records of a partition. The very first
-// may be late. Among live records, its Kafka timestamp shows that.
+// may be late. The next records show that, and among live records its Kafka timestamp does too.
 func latestBefore(records []dated, disorder time.Duration) int64 {
-	lags := func(r dated) bool { return r.written-r.event > (disorder + punctual).Milliseconds() }
-	first := records[0]
-	if live := slices.DeleteFunc(slices.Clone(records), lags); 2*len(live) > len(records) {
-		return max(first.event, first.written) + disorder.Milliseconds()
+	tolerance := (disorder + punctual).Milliseconds()
+	latest := records[0].event
+	if usual := usualStart(records); usual-latest > tolerance {
+		latest = usual
 	}
-	return first.event + disorder.Milliseconds()
+
+	lags := func(r dated) bool { return r.written-r.event > tolerance }
+	if live := slices.DeleteFunc(slices.Clone(records), lags); 2*len(live) > len(records) {
+		latest = max(latest, records[0].written)
+	}
+	return latest + disorder.Milliseconds()
+}
+
+// recordsPerOutlier is how many records of a sample allow for one wrong time at its start. In a
+// sparse partition, the horizon moves past the same share of the sample.
+const recordsPerOutlier = 50
+
+// usualStart returns the median event time of the first records, which ignores a fast clock too.
+func usualStart(records []dated) int64 {
+	outliers := len(records) / recordsPerOutlier
+	first := slices.Clone(records[:2*outliers+1])
+	slices.SortFunc(first, func(a, b dated) int { return cmp.Compare(a.event, b.event) })
+	return first[outliers].event
 }
