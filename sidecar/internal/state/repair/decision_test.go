@@ -50,6 +50,38 @@ func TestTheHorizonFollowsFromTheQuery(t *testing.T) {
 	}
 }
 
+func TestTheHorizonOfLocalDaysIsALocalMidnight(t *testing.T) {
+	content, err := os.ReadFile("testdata/horizons.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	tables, _, _ := strings.Cut(string(content), "\n\n")
+	script := strings.NewReplacer("TIMESTAMP(3)", "TIMESTAMP_LTZ(3)", "KEY_TYPE", "TIMESTAMP(3)").Replace(tables) +
+		"INSERT INTO results SELECT window_start, COUNT(*) FROM TUMBLE(orders, ts, INTERVAL '1' DAY) " +
+		"GROUP BY window_start, window_end;"
+	since := time.Date(2024, 3, 31, 0, 0, 0, 0, time.UTC)
+	file := filepath.Join(t.TempDir(), "job.sql")
+
+	for zone, want := range map[string]string{
+		"Europe/Berlin":    "03-31 22:00 [2024-03-31 00:00:00]", // a day of 23 hours
+		"America/New_York": "03-31 04:00 [2024-03-30 00:00:00]",
+		"Asia/Kolkata":     "03-31 18:30 [2024-03-31 00:00:00]",
+	} {
+		if err := os.WriteFile(file, []byte("SET 'table.local-time-zone' = '"+zone+"';"+script), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		c, err := config.Load(config.Options{File: file, PipelineOnly: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		r := topology.ReachOf(c.Graph, "results", nil, since.UnixMilli()-1)
+		if got := fmt.Sprintf("%s [%s]", time.UnixMilli(r.Time+1).UTC().Format("01-02 15:04"), r.Last); got != want {
+			t.Errorf("%s: got %s, want %s", zone, got, want)
+		}
+	}
+}
+
 func TestAPipelineFileHasAHorizon(t *testing.T) {
 	c, err := config.Load(config.Options{File: "testdata/horizon.yaml", PipelineOnly: true})
 	if err != nil {
