@@ -163,7 +163,7 @@ record if a newer one has its key. If the topic cannot tell that any more, the r
 			if d.sink != "" {
 				return d.redriveRejects(ctx, o)
 			}
-			o.Replayed = d.replayedInput(ctx, cmd.ErrOrStderr())
+			d.addReplays(ctx, &o, cmd.ErrOrStderr())
 			report, err := q.Redrive(ctx, o)
 			d.progress.End()
 			if errors.As(err, new(*dlq.UnknownCauseError)) {

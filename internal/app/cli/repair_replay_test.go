@@ -80,7 +80,7 @@ func TestARebuildCountsARedrivenRecordOnce(t *testing.T) {
 	}
 }
 
-func TestARedriveAfterARebuildNeedsConsent(t *testing.T) {
+func TestARedriveDuringOrAfterARebuildNeedsConsent(t *testing.T) {
 	r := newReplayRig(t)
 	r.kafka.CreateExactTopic(r.job+"-failed", 1)
 	strict, lenient := r.withDeadLetters(strictSum), r.withDeadLetters(sumOfAll)
@@ -88,11 +88,13 @@ func TestARedriveAfterARebuildNeedsConsent(t *testing.T) {
 	r.run(strict)
 	r.awaitDeadLetters(1)
 
+	redrive := []string{"dlq", "redrive", lenient, "--accept=overwrites"}
 	finish := r.roll("rebuild", lenient, "--yes")
+	r.says("v1", redrive, exitDecide, "may have counted the record")
 	r.run(lenient)
 	finish()
 	r.awaitTotals("a=7")
-	r.says("v1", []string{"dlq", "redrive", lenient, "--accept=overwrites"}, exitDecide, "may have counted the record")
+	r.says("v1", redrive, exitDecide, "may have counted the record")
 }
 
 func (r *repairRig) runAndUpgrade(before, after string) {

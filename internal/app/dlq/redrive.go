@@ -31,6 +31,8 @@ type Options struct {
 	Batch int
 	// Replayed are the positions up to which a rebuild or a rollback has read the input again.
 	Replayed []record.Position
+	// Rebuilding is true while a rebuild is requested. Replayed may not have its positions yet.
+	Rebuilding bool
 }
 
 // MaxBatch keeps an entry of the progress topic below Kafka's default size limit.

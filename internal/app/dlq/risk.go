@@ -109,7 +109,7 @@ func (r *run) replayed(origin Position) string {
 		sameTopic := end.Topic == origin.Topic && !end.TopicID.Replaces(origin.TopicID)
 		return sameTopic && end.Partition == origin.Partition && origin.Offset < end.Offset
 	}
-	if !slices.ContainsFunc(r.Replayed, covers) {
+	if !r.Rebuilding && !slices.ContainsFunc(r.Replayed, covers) {
 		return ""
 	}
 	return "a rebuild or rollback may have counted the record since it failed"
