@@ -2,6 +2,7 @@ package sql
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 )
@@ -93,5 +94,29 @@ func TestATableWithOldTimesHoldsNoExpiry(t *testing.T) {
 	rows := lifeResult(j.Job)
 	if first, last := rows[`{"k":0}`], rows[`{"k":49}`]; first != rowKN(0, 1) || last != rowKN(49, 2) {
 		t.Errorf("the first and the last row are %s and %s, want only the last to be revised", first, last)
+	}
+}
+
+// The times of a are five hours behind. Its first record meets only later records of b, by Kafka
+// timestamp. The second meets none, and the third meets the first of b by event time.
+func TestAFilterInABacklogFindsAMatchAmongEarlierRecords(t *testing.T) {
+	const start, zone = -10 * time.Hour, -5 * time.Hour
+	written := []time.Duration{start + 100*time.Minute, start + 200*time.Minute, start + 4*time.Hour}
+	results := map[string][]string{"EXISTS": {rowKN(0, 0), rowKN(2, 2)}, "NOT EXISTS": {rowKN(1, 1)}}
+	for _, timestamp := range []string{"", "'weir.time.timestamp' = 'replace', "} {
+		for filter, want := range results {
+			t.Run(timestamp+filter, func(t *testing.T) {
+				query := "SELECT CAST(n AS INT), n FROM a WHERE " + filter + " (SELECT 1 FROM b WHERE b.k = a.k)"
+				script := strings.Replace(overAAndB(delayedColumns, query, true), "'topic'", timestamp+"'topic'", 2)
+				j := startClocked(t, "job.sql", oneHourTTL+script, 1, 1)
+				for i, at := range written {
+					j.sendStamped("a", 0, 0, i, j.epoch(at+zone), at)
+				}
+				for at := start; at <= start+2*time.Hour; at += 20 * time.Minute {
+					j.send("b", 0, 0, 0, at)
+				}
+				j.wantRows(quietLimit, true, want...)
+			})
+		}
 	}
 }

@@ -70,6 +70,57 @@ func (h *regularJoin) hasRightRow(c *keyed.Call) (has bool, err error) {
 	return has, err
 }
 
+// changesLeftRows reports whether h.row, a right row of a filter without a condition, may change a
+// count. The first row that comes and the last one that leaves do, as does one that reaches further.
+func (h *regularJoin) changesLeftRows(c *keyed.Call) (bool, error) {
+	if h.old.Value != nil && h.row.Value != nil {
+		return false, nil
+	}
+	if has, err := h.hasRightRow(c); err != nil || !has {
+		return !has, err
+	}
+	return h.reachesUnmatchedRow(c)
+}
+
+// reachesUnmatchedRow reports whether a left row without a match is within the TTL of h.row by Kafka
+// timestamp, and beyond that of the previous right row. In a backlog, a left row with an old event
+// time is stored before right rows that are too early to meet it.
+func (h *regularJoin) reachesUnmatchedRow(c *keyed.Call) (reaches bool, err error) {
+	ttl, other := h.ttlOf(&h.row), &h.other
+	if ttl == 0 || h.OfTable != [2]bool{} {
+		return false, nil
+	}
+
+	var bound [timeSize]byte
+	end := h.written + ttl
+	if found, err := h.loadBefore(c, verb.Left, record.AppendTime(bound[:0], end+1)); err != nil || !found {
+		return false, err
+	}
+	shift := other.kafkaTime() - record.ReadTime(other.id) // an identity may have the event time
+	if found, err := h.loadBefore(c, verb.Right, h.row.id); err != nil || !found {
+		return false, err
+	}
+
+	from := record.AppendTime(bound[:0], other.kafkaTime()+ttl-shift)
+	err = h.store.tree(c, verb.Left).Scan(from, func(e btree.Entry) (bool, error) {
+		if err := other.read(e, c.Key); err != nil {
+			return false, err
+		}
+		reaches = other.matches == 0 && h.meetsInKafka(other)
+		return !reaches && other.kafkaTime() <= end, nil
+	})
+	return reaches, err
+}
+
+// loadBefore sets h.other to the last row of a tree whose identity is below id.
+func (h *regularJoin) loadBefore(c *keyed.Call, name treeName, id []byte) (found bool, err error) {
+	e, found, err := h.store.tree(c, name).Before(id)
+	if err != nil || !found {
+		return false, err
+	}
+	return true, h.other.read(e, c.Key)
+}
+
 // datePair sets the times of a pair of two streams, and returns a time before which it is not due.
 // If no sink sees the timestamp, a pair of records behind the watermark keeps their own time in it.
 func (o *results) datePair(c *keyed.Call, result *record.Record, row, other *storedRow) (due int64) {

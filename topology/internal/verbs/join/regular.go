@@ -183,8 +183,7 @@ func (h *regularJoin) meetAll(c *keyed.Call) (done bool, err error) {
 		}
 		return true, err
 	}
-	// Only the first right row that comes and the last one that leaves change anything.
-	if has, err := h.hasRightRow(c); err != nil || has || h.old.Value != nil && h.row.Value != nil {
+	if changes, err := h.changesLeftRows(c); err != nil || !changes {
 		return true, err
 	}
 	return h.scan(c, nil, func(c *keyed.Call) error {
