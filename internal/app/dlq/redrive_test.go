@@ -111,7 +111,7 @@ func (b *bed) redrive(o Options, summary, values string) {
 
 func (b *bed) redriven(topic string) (values string) {
 	for _, r := range b.ReadCommitted(topic) {
-		if slices.ContainsFunc(r.Headers, func(h record.Header) bool { return string(h.Key) == redriveHeader }) {
+		if slices.ContainsFunc(r.Headers, func(h record.Header) bool { return string(h.Key) == "weir.redrive" }) {
 			values += string(r.Value)
 		}
 	}
