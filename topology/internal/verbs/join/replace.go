@@ -8,7 +8,7 @@ import (
 
 // partOfPair returns the mark for the insertion or deletion of the pair with h.other, before either is counted.
 func (h *regularJoin) partOfPair(c *keyed.Call, deleted bool) change.Part {
-	own, other := h.row.tree.side(), h.other.tree.side()
+	other := h.other.tree.side()
 	edge := uint64(flag(deleted, 1)) // the count before the first pair comes, or before the last one goes
 	switch {
 	case h.updatesOuterRow(): // a pair may also replace another
@@ -16,10 +16,24 @@ func (h *regularJoin) partOfPair(c *keyed.Call, deleted bool) change.Part {
 	case !h.keepsUnmatched(other):
 	case h.other.matches == edge:
 		return change.Half
-	case !deleted && (c.Time <= h.other.since || h.OfTable[own] && !h.OfTable[other]):
+	case !deleted && h.mayPrecedeUnmatched(c):
 		return change.Follower // any other pair is dated after the unmatched row, and wins in every order
 	}
 	return change.NoPart
+}
+
+// mayPrecedeUnmatched reports whether the new pair may have no later date than h.other had alone.
+// If the event time is hidden, those dates are Kafka timestamps.
+func (h *regularJoin) mayPrecedeUnmatched(c *keyed.Call) bool {
+	switch {
+	case c.Time <= h.other.since:
+		return true
+	case h.OfTable[h.other.tree.side()]: // the row lacks its exact Kafka timestamp
+		return c.ShowsKafkaTime()
+	case h.OfTable[h.row.tree.side()]:
+		return true
+	}
+	return record.ReadTime(h.row.id) <= record.ReadTime(h.other.id)
 }
 
 // markMove marks a record by which an outer row leaves one join key or enters another. Its results inherit that.
