@@ -49,6 +49,8 @@ type bankJob struct {
 	unsent []bankRecord
 	// dropsState passes --drop-state to each start.
 	dropsState bool
+	// delay is how many milliseconds sendAt adds for the Kafka timestamp. 0 means kafkaDelay.
+	delay int64
 }
 
 func newBank(t *testing.T, seed uint64) *bankJob {

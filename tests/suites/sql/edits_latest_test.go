@@ -126,6 +126,9 @@ func (m *latestModel) expire(n int) {
 	for k := range 40 { // a join on arrival needs a later record in each subtask
 		m.job.sendAt("refunds", -2-k, 0, 30_000)
 	}
+	if m.input == "outer" && m.job.delay == kafkaDelay {
+		return // a join keeps a row of a backlog until the watermark is a TTL beyond its Kafka timestamp
+	}
 	for i, r := range m.rows[:n] {
 		m.rows[i] = modelRow{k: r.k, final: m.value(r)}
 	}
@@ -177,33 +180,39 @@ func (m *latestModel) deploy() {
 
 func TestTheLatestRowWinsThroughEdits(t *testing.T) {
 	for seed := range testrun.Seeds(t, 12) {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			m := latestModel{job: newBank(t, seed), ended: map[int]bool{}, returned: map[int]bool{}}
-			m.input, m.keys = []string{"table", "last", "sums", "outer", "stamped"}[seed%5], 12
-			m.ttl = !m.readsStock() && m.job.random.IntN(2) == 0
-			m.eventTime = m.ttl || m.job.random.IntN(3) == 0
-			m.job.start(m.script())
-
-			m.write(0, 20, true)
-			early := len(m.rows)
-			m.write(15, 20, !m.ttl)
-			if m.ttl {
-				m.expire(early)
-			} else if m.input == "table" || m.input == "last" {
-				m.touch(30)
-			}
-			m.job.commit()
-
-			for second := 31; second < 34; second++ {
-				m.noteReturns()
-				m.deploy()
-				m.noteReturns()
-				m.write(second, 3, !m.ttl)
-			}
-			m.check(t)
-			m.job.expectNoSavedPlaces()
-		})
+		input := []string{"table", "last", "sums", "outer", "stamped"}[seed%5]
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { checkLatestRows(t, seed, input, kafkaDelay) })
+		if input == "outer" {
+			t.Run(fmt.Sprint(seed, " soon in Kafka"), func(t *testing.T) { checkLatestRows(t, seed, input, 10_000) })
+		}
 	}
+}
+
+func checkLatestRows(t *testing.T, seed uint64, input string, delay int64) {
+	m := latestModel{job: newBank(t, seed), ended: map[int]bool{}, returned: map[int]bool{}}
+	m.input, m.keys, m.job.delay = input, 12, delay
+	m.ttl = !m.readsStock() && m.job.random.IntN(2) == 0
+	m.eventTime = m.ttl || m.job.random.IntN(3) == 0
+	m.job.start(m.script())
+
+	m.write(0, 20, true)
+	early := len(m.rows)
+	m.write(15, 20, !m.ttl)
+	if m.ttl {
+		m.expire(early)
+	} else if m.input == "table" || m.input == "last" {
+		m.touch(30)
+	}
+	m.job.commit()
+
+	for second := 31; second < 34; second++ {
+		m.noteReturns()
+		m.deploy()
+		m.noteReturns()
+		m.write(second, 3, !m.ttl)
+	}
+	m.check(t)
+	m.job.expectNoSavedPlaces()
 }
 
 // The index of the key has inner nodes. The updates remove the latest rows.

@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -18,7 +19,7 @@ const kafkaDelay = 3_600_000
 
 func (b *bankJob) sendAt(topic string, k, v int, millis int64) {
 	b.send(topic, record.Record{
-		Key: fmt.Appendf(nil, `{"k":%d}`, k), Timestamp: millis + kafkaDelay,
+		Key: fmt.Appendf(nil, `{"k":%d}`, k), Timestamp: millis + cmp.Or(b.delay, kafkaDelay),
 		Value: fmt.Appendf(nil, `{"k":%d,"v":%d,"ts":%d}`, k, v, millis),
 	})
 }

@@ -49,12 +49,15 @@ func TestRegularJoinsAndSubqueriesKeepTheirState(t *testing.T) {
 }
 
 func TestAnOuterJoinWritesByThePrimaryKeyAndExpires(t *testing.T) {
-	for _, order := range []string{"arrival", "time"} {
-		t.Run(order, func(t *testing.T) { checkOuterJoin(t, order) })
-	}
+	const loaded = 3 * 3_600_000
+	t.Run("arrival", func(t *testing.T) { checkOuterJoin(t, "arrival", 0, "null") })
+	t.Run("arrival of a load", func(t *testing.T) { checkOuterJoin(t, "arrival", loaded, "4") })
+	t.Run("time", func(t *testing.T) { checkOuterJoin(t, "time", loaded, "null") })
 }
 
-func checkOuterJoin(t *testing.T, order string) {
+// checkOuterJoin sends no Kafka timestamp before loaded. match is the result of the row whose partner
+// is two hours later by event time.
+func checkOuterJoin(t *testing.T, order string, loaded int64, match string) {
 	job, err := offline.Start(load(t, "job.sql", eventTables+"SET 'weir.order' = '"+order+`'; INSERT INTO result
 SELECT /*+ STATE_TTL('a' = '1 min', 'b' = '1 min') */ a.n, b.n
 FROM (SELECT * FROM events WHERE k = 'a') a LEFT JOIN (SELECT * FROM events WHERE k = 'b') b USING (g)`))
@@ -65,7 +68,7 @@ FROM (SELECT * FROM events WHERE k = 'a') a LEFT JOIN (SELECT * FROM events WHER
 		g, ts int
 	}{{"a", 1, 1}, {"a", 2, 2}, {"b", 1, 3}, {"b", 3, hour}, {"b", 2, 2 * hour}, {"b", 3, 3 * hour}} {
 		value := fmt.Appendf(nil, `{"k":%q,"g":%d,"n":%d,"ts":%d}`, e.k, e.g, n, e.ts)
-		_, err := job.Append("events", record.Record{Value: value, Timestamp: 3 * hour})
+		_, err := job.Append("events", record.Record{Value: value, Timestamp: max(loaded, int64(e.ts))})
 		must(t, err)
 		must(t, job.Commit(t.Context()))
 	}
@@ -76,7 +79,8 @@ FROM (SELECT * FROM events WHERE k = 'a') a LEFT JOIN (SELECT * FROM events WHER
 			t.Errorf("%s is deleted when its row gets a match", r.Key)
 		}
 	}
-	if want := map[string]string{`{"id":0}`: `{"id":0,"n":2}`, `{"id":1}`: `{"id":1,"n":null}`}; !maps.Equal(got, want) {
+	want := map[string]string{`{"id":0}`: `{"id":0,"n":2}`, `{"id":1}`: `{"id":1,"n":` + match + "}"}
+	if !maps.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
