@@ -26,13 +26,12 @@ type ttlTable struct {
 }
 
 // ttlLoading tells which Kafka timestamps the records of a backlog have, if they have a WATERMARK.
+// The zero value leaves that to chance, which suits the steps that go by the column alone.
 type ttlLoading int
 
 const (
-	// liveOrLoaded leaves that to chance. It suits the steps that go by the column alone.
-	liveOrLoaded ttlLoading = iota
 	// alwaysLive gives each record the time at which a live producer sends it.
-	alwaysLive
+	alwaysLive ttlLoading = iota + 1
 	// alwaysLoaded gives all records the time of the load, an hour after the last of them.
 	alwaysLoaded
 )

@@ -47,7 +47,10 @@ func (e *evidence) decide() checkpoint.Decision {
 	case closed:
 		return e.decision(checkpoint.FromHorizon, e.both, e.cause)
 	}
+	return e.withOpenWindow()
+}
 
+func (e *evidence) withOpenWindow() checkpoint.Decision {
 	reason := e.cause + ", and a window that needs those records may still be open"
 	if e.exists && !e.named {
 		return e.decision(checkpoint.Kept, nil, reason)
