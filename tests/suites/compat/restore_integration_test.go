@@ -41,6 +41,7 @@ func testContinue(t *testing.T, r *release, backend string) {
 	kafka.Produce(input, slices.Concat(load.idle(3*sessionTTL), load.many(2000), load.next(2000))...)
 	p := j.start(released, j.listen, nil)
 	j.awaitInput(p)
+	load.awaitSessions(j, 0) // the fork would rightly process orders that wait in the savepoint
 	want := j.observeRunning(released)
 	want.addJSON(t, "weir stop", released.run(t, "stop", j.file, "--savepoint", "released", "--output", "json"))
 	_ = p.Ended(<-p.Exited()) // weir stop has reported how the job ended
