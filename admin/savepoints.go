@@ -26,7 +26,9 @@ type Savepoint struct {
 	Bytes      int64     `json:"bytes"`
 	// Scheduled is true if the schedule created the savepoint, and its retention will delete it.
 	Scheduled bool `json:"scheduled"`
-	// Damaged says why the savepoint cannot be read. Only Name and Scheduled are set beside it.
+	// Automatic is true if the job has kept the savepoint before an edit or a rebuild.
+	Automatic bool `json:"automatic,omitempty"`
+	// Damaged says why the savepoint cannot be read. Only the name and the kind are set beside it.
 	Damaged string `json:"damaged,omitempty"`
 }
 

@@ -151,7 +151,7 @@ declare namespace Weir {
     outages?: { instance: string; error: string }[];
   }
 
-  interface Savepoint { name: string; checkpoint: number; created?: string; bytes: number; scheduled: boolean; damaged?: string }
+  interface Savepoint { name: string; checkpoint: number; created?: string; bytes: number; scheduled: boolean; automatic?: boolean; damaged?: string }
 
   interface Excerpt { text: string; base64?: boolean; bytes: number; truncated?: boolean }
 

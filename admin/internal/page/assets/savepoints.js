@@ -30,7 +30,8 @@ function showList(savepoints) {
     savepoints.length > maxRows && note(`These are the newest ${maxRows}; weir savepoint list shows all.`));
 }
 
+/** @param {Weir.Savepoint} savepoint */
 function kind(savepoint) {
   if (savepoint.scheduled) return "scheduled";
-  return /^before-change-\d{10,}-[0-9a-f]{6}$/.test(savepoint.name) ? "automatic" : "manual";
+  return savepoint.automatic ? "automatic" : "manual";
 }

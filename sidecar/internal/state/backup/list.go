@@ -21,7 +21,7 @@ func List(ctx context.Context, catalog *checkpoint.Catalog) ([]admin.Savepoint, 
 		return nil, err
 	}
 	for _, name := range names {
-		entry := admin.Savepoint{Name: name, Scheduled: checkpoint.IsScheduled(name)}
+		entry := admin.Savepoint{Name: name, Scheduled: checkpoint.IsScheduled(name), Automatic: checkpoint.IsAutomatic(name)}
 		switch saved, err := catalog.Savepoint(ctx, name); {
 		case err == nil:
 			entry.Checkpoint, entry.Created = int64(saved.Checkpoint), saved.Created
@@ -48,12 +48,12 @@ func listAutomatic(ctx context.Context, c *checkpoint.Catalog, written []string)
 	for _, name := range names {
 		switch kept, err := c.Automatic(ctx, name); {
 		case errors.Is(err, checkpoint.ErrUnreadable):
-			list = append(list, admin.Savepoint{Name: name, Damaged: err.Error()})
+			list = append(list, admin.Savepoint{Name: name, Automatic: true, Damaged: err.Error()})
 		case err != nil:
 			return nil, err
 		case kept != nil:
 			list = append(list, admin.Savepoint{
-				Name: name, Checkpoint: int64(kept.Checkpoint), Created: kept.Taken, Bytes: kept.Bytes,
+				Name: name, Automatic: true, Checkpoint: int64(kept.Checkpoint), Created: kept.Taken, Bytes: kept.Bytes,
 			})
 		}
 	}
