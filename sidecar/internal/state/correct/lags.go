@@ -3,6 +3,8 @@ package correct
 import (
 	"context"
 	"encoding/json"
+	"maps"
+	"slices"
 	"strconv"
 	"time"
 
@@ -36,22 +38,25 @@ func (l Lags) notes() checkpoint.Notes { return l.Catalog.Notes("compaction-lags
 
 // Note stores the lags that have changed. w describes the outputs at the start of an attempt.
 func (l Lags) Note(ctx context.Context, w *checkpoint.Written) error {
+	ends := map[string][]int64{}
 	for _, t := range w.Topics {
-		if len(t.Ends) == 0 {
-			continue
+		if len(t.Ends) > 0 {
+			ends[t.Topic] = t.Ends
 		}
-		if err := l.noteTopic(ctx, t.Topic, t.Ends); err != nil {
+	}
+	if len(ends) == 0 {
+		return nil
+	}
+
+	for topic, lag := range l.current(ctx, slices.Sorted(maps.Keys(ends))...) {
+		if err := l.noteTopic(ctx, topic, lag, ends[topic]); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (l Lags) noteTopic(ctx context.Context, topic string, ends []int64) error {
-	lag, known := l.current(ctx, topic)
-	if !known {
-		return nil
-	}
+func (l Lags) noteTopic(ctx context.Context, topic string, lag int64, ends []int64) error {
 	was, err := l.noted(ctx, topic)
 	if err != nil || was.Millis == lag && (lag == 0 || len(was.Since) == len(ends)) {
 		return err
@@ -64,10 +69,16 @@ func (l Lags) noteTopic(ctx context.Context, topic string, ends []int64) error {
 	return l.notes().Create(ctx, topic, string(text))
 }
 
-func (l Lags) current(ctx context.Context, topic string) (millis int64, known bool) {
-	configs, _ := l.Kafka.TopicSettings(ctx, []string{topic}, lagSetting) // after an error, the topic has no entry
-	millis, err := strconv.ParseInt(configs[topic][lagSetting], 10, 64)
-	return millis, err == nil
+// current returns the lags in milliseconds. It leaves out the topics whose settings cannot be read.
+func (l Lags) current(ctx context.Context, topics ...string) map[string]int64 {
+	configs, _ := l.Kafka.TopicSettings(ctx, topics, lagSetting)
+	lags := map[string]int64{}
+	for topic, settings := range configs {
+		if millis, err := strconv.ParseInt(settings[lagSetting], 10, 64); err == nil {
+			lags[topic] = millis
+		}
+	}
+	return lags
 }
 
 func (l Lags) noted(ctx context.Context, topic string) (lagNote, error) {
@@ -93,8 +104,7 @@ func (l Lags) firstUncleaned(ctx context.Context, p kafka.TopicPartition) int64 
 	if err != nil || int(p.Partition) >= len(was.Since) {
 		return 0
 	}
-	lag, _ := l.current(ctx, p.Topic) // an unknown lag is 0
-	lag = min(lag, was.Millis)
+	lag := min(l.current(ctx, p.Topic)[p.Topic], was.Millis) // an unknown lag is 0
 	if lag <= 0 {
 		return 0
 	}

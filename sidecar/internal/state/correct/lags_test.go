@@ -28,7 +28,7 @@ func TestACompactionLagProtectsOnlyLaterRecords(t *testing.T) {
 		t.Errorf("a lag that the job has never seen protects offset %d", got)
 	}
 	for _, end := range []int64{2, 3} {
-		m.must(lags.noteTopic(t.Context(), topic, []int64{end}))
+		m.must(lags.noteTopic(t.Context(), topic, lags.current(t.Context(), topic)[topic], []int64{end}))
 		if got := lags.firstUncleaned(t.Context(), p); got != 2 {
 			t.Errorf("after an attempt at offset %d, the lag protects offset %d, want 2", end, got)
 		}
