@@ -1,12 +1,15 @@
 package config
 
 import (
+	"maps"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/weirstream/weir/internal/remote/secret"
 	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/topology"
 )
 
 // Kafka configures the connection to the brokers, and the sizes of fetches and batches.
@@ -55,12 +58,28 @@ type TLS struct {
 	Cert       string `key:"cert" doc:"PEM, JKS or PKCS12 file with the client's certificate, for mutual TLS."`
 	Key        string `key:"key" doc:"PEM, JKS or PKCS12 file with the client's private key."`
 	ServerName string `key:"server_name" doc:"Name that the brokers' certificates must contain, if it differs from the host name."`
+	SkipName   bool   `key:"skip_name" default:"false" doc:"Accept a broker's certificate whatever name it has. Its authority is still checked, so anyone with a certificate of that authority can pose as a broker."`
 	StorePasswords
 }
 
 // Secure reports whether connections to the brokers use TLS.
 func (t TLS) Secure() bool {
 	return t.Enable || t.CA != "" || t.Cert != "" || t.Key != "" || t.ServerName != ""
+}
+
+// skippedNames returns a warning for each cluster whose certificates may have any name.
+func (c *Config) skippedNames() (warnings []topology.Fault) {
+	warn := func(section string, t TLS) {
+		if t.Secure() && t.SkipName {
+			warnings = append(warnings, located(section+".tls.skip_name", "the names in the brokers' certificates "+
+				"are not checked, so anyone with a certificate of a trusted authority can pose as a broker"))
+		}
+	}
+	warn("kafka", c.Kafka.TLS)
+	for _, name := range slices.Sorted(maps.Keys(c.clusters)) {
+		warn("kafka_clusters."+name, c.clusters[name].Kafka.TLS)
+	}
+	return warnings
 }
 
 // SASL authenticates at the brokers.

@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -48,6 +49,7 @@ func kafkaProperties() []kafkaProperty {
 		{name: "ssl.truststore.certificates", keys: []string{"kafka.tls.ca"}, convert: secret.Inline},
 		{name: "ssl.keystore.certificate.chain", keys: []string{"kafka.tls.cert"}, convert: secret.Inline},
 		{name: "ssl.keystore.key", keys: []string{"kafka.tls.key"}, convert: secret.Inline},
+		{name: "ssl.endpoint.identification.algorithm", keys: []string{"kafka.tls.skip_name"}, convert: isEmpty},
 		{name: "sasl.mechanism", keys: []string{"kafka.sasl.mechanism"}},
 		{name: "sasl.oauthbearer.token.endpoint.url", keys: []string{"kafka.sasl.token_url"}},
 		{name: "sasl.oauthbearer.extensions", keys: []string{"kafka.sasl.extensions"}}, // librdkafka's name
@@ -78,6 +80,9 @@ func milliseconds(text string) (string, error) {
 	}
 	return text + "ms", nil
 }
+
+// isEmpty writes whether text is empty as a boolean.
+func isEmpty(text string) (string, error) { return strconv.FormatBool(text == ""), nil }
 
 // encrypted says of a security protocol whether it is one over TLS.
 func encrypted(text string) (string, error) {

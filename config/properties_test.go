@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -91,5 +92,22 @@ func TestWrongPropertiesAreRefusedWithTheirLines(t *testing.T) {
 		if !strings.Contains(err.Error(), want) {
 			t.Errorf("%q is not told in:\n%v", want, err)
 		}
+	}
+}
+
+func TestOnlyAnEmptyAlgorithmSkipsTheName(t *testing.T) {
+	const property = "ssl.endpoint.identification.algorithm"
+	for value, skips := range map[string]bool{"": true, "https": false} {
+		check := func(c *Config, err error) {
+			t.Helper()
+			if err != nil {
+				t.Fatal(err)
+			}
+			if c.Kafka.TLS.SkipName != skips || strings.Contains(fmt.Sprint(c.Warnings), "are not checked") != skips {
+				t.Errorf("%q: skip_name is %t, with the warnings %v", value, c.Kafka.TLS.SkipName, c.Warnings)
+			}
+		}
+		check(Parse("p.yaml", withProperties("  properties: {security.protocol: SSL, "+property+": '"+value+"'}"), nil))
+		check(parseTwoClients("security.protocol=SSL "+property+"="+value, property+"="+value))
 	}
 }

@@ -22,7 +22,8 @@ func (d *document) lint(c *Config, members map[string][]string) []Fault {
 	warnings := slices.Concat(d.ignored, d.scriptWarnings())
 	generated := func(operator string) bool { return d.lines[join("operators", operator)] == 0 }
 	options := topology.LintOptions{Quoted: d.quoted, Written: d.written, Members: members, Generated: generated}
-	for _, w := range append(topology.Lint(c.Spec, c.Graph, options), computedTopics(c.Spec.Sinks)...) {
+	found := slices.Concat(topology.Lint(c.Spec, c.Graph, options), computedTopics(c.Spec.Sinks), c.skippedNames())
+	for _, w := range found {
 		warnings = append(warnings, d.locate(w))
 	}
 	return inFileOrder(warnings)

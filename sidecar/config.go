@@ -127,7 +127,7 @@ func connection(c *config.Config, section string) kafka.Options {
 		Brokers: c.Kafka.Brokers, ClientID: c.Kafka.ClientID, Rack: c.Kafka.ClientRack,
 		TLS: kafka.TLS{
 			Enable: c.Kafka.TLS.Secure(), CA: c.Kafka.TLS.CA, Cert: c.Kafka.TLS.Cert, Key: c.Kafka.TLS.Key,
-			ServerName: c.Kafka.TLS.ServerName, Stores: c.Kafka.TLS.Stores(),
+			ServerName: c.Kafka.TLS.ServerName, SkipName: c.Kafka.TLS.SkipName, Stores: c.Kafka.TLS.Stores(),
 		}.WatchedAs(section + ".tls"),
 		SASL: kafka.SASL{
 			Mechanism: c.Kafka.SASL.Mechanism, Username: c.Kafka.SASL.Username, Password: c.Kafka.SASL.Password,

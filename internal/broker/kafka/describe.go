@@ -174,7 +174,7 @@ func describeTLS(err error) string {
 	case errors.As(err, &unknown):
 		return "the broker's certificate is signed by an authority that is not trusted here (kafka.tls.ca)"
 	case errors.As(err, &host):
-		return "the broker's certificate is not for this host name (kafka.tls.server_name): " + host.Error()
+		return describeWrongName(host)
 	case errors.As(err, &verify):
 		return "the broker's certificate is not valid: " + verify.Err.Error()
 	case isAlert(err):

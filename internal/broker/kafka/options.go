@@ -44,6 +44,8 @@ type TLS struct {
 	Stores *secret.Stores
 	// ServerName overrides the name that the broker's certificate must carry.
 	ServerName string
+	// SkipName accepts a certificate with any name. Its chain is still checked.
+	SkipName bool
 
 	// files is nil until Watched.
 	files *secret.ClientTLS
@@ -199,5 +201,9 @@ func (t TLS) config(host string) (*tls.Config, error) {
 	if t.files != nil {
 		files = *t.files
 	}
-	return files.Config(cmp.Or(t.ServerName, host))
+	config, err := files.Config(cmp.Or(t.ServerName, host))
+	if err == nil && t.SkipName {
+		checkOnlyChain(config)
+	}
+	return config, err
 }

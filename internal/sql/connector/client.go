@@ -52,10 +52,16 @@ var builtInClasses = [][]string{
 // simpleName returns the name of a Java class without its package, which differs in shaded jars.
 func simpleName(class string) string { return class[strings.LastIndexByte(class, '.')+1:] }
 
+// nameCheck is the property that Java's clients leave empty to accept any name in a certificate.
+const nameCheck = "ssl.endpoint.identification.algorithm"
+
 // clientProperties takes the options properties.NAME. Package config checks those that it passes on.
 func (t *Table) clientProperties(o *options) {
 	t.login(o)
 	t.plainLogin(o)
+	if check, ok := o.take("properties." + nameCheck); ok && check.Value == "" {
+		t.Job = append(t.Job, Setting{check.Pos, []string{"kafka", "tls", "skip_name"}, "true"})
+	}
 	checkTLS(o, "properties.")
 	o.ignore(clientTuning)
 	for _, option := range o.takeFunc(func(key string) bool { return isListed(topicSettings, key) }) {
@@ -85,8 +91,8 @@ func checkTLS(o *options, prefix string) {
 		ignoreUnresolved(o, prefix+"ssl.truststore.password") // a PEM file needs none
 	}
 
-	if check, ok := o.take(prefix + "ssl.endpoint.identification.algorithm"); ok && check.Value == "" {
-		o.report.WarnOnce(check.Pos, "'"+check.Key+"' is ignored; the name in a certificate is always checked")
+	if check, ok := o.take(prefix + nameCheck); ok && check.Value == "" {
+		o.report.WarnOnce(check.Pos, "'"+check.Key+"' is ignored; the name in this certificate is always checked")
 	}
 
 	o.ignore([]string{prefix + "ssl.protocol"}) // Java falls back to TLS 1.2 unless the next property forbids it

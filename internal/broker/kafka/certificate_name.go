@@ -1,0 +1,32 @@
+package kafka
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+)
+
+// checkOnlyChain makes config accept a certificate with any name. Package tls can only skip all its
+// checks, so VerifyConnection repeats the others.
+func checkOnlyChain(config *tls.Config) {
+	config.InsecureSkipVerify = true
+	config.VerifyConnection = func(s tls.ConnectionState) error {
+		options := x509.VerifyOptions{Roots: config.RootCAs, Intermediates: x509.NewCertPool()}
+		for _, c := range s.PeerCertificates[1:] { // a client always has the server's certificate
+			options.Intermediates.AddCert(c)
+		}
+		if _, err := s.PeerCertificates[0].Verify(options); err != nil {
+			return &tls.CertificateVerificationError{UnverifiedCertificates: s.PeerCertificates, Err: err}
+		}
+		return nil
+	}
+}
+
+func describeWrongName(e x509.HostnameError) string {
+	if c := e.Certificate; c.Subject.CommonName != "" && len(c.DNSNames)+len(c.IPAddresses) == 0 {
+		return fmt.Sprintf("the broker's certificate has only the common name %q, which does not count as a host name; "+
+			"issue it with %s as a subject alternative name (keytool -ext SAN=...), or leave the name unchecked "+
+			"with an empty ssl.endpoint.identification.algorithm (kafka.tls.skip_name)", c.Subject.CommonName, e.Host)
+	}
+	return "the broker's certificate is not for this host name (kafka.tls.server_name): " + e.Error()
+}
