@@ -22,6 +22,7 @@ type Builder struct {
 	MissingBounds int
 	// JoinHints has the entries of STATE_TTL that a regular join has used.
 	JoinHints map[syntax.Pos]bool
+	Ensured   Ensured
 }
 
 // NewBuilder returns the state before the first statement.
@@ -31,6 +32,7 @@ func NewBuilder(session connector.Session, report *syntax.Report) *Builder {
 		Session:   session,
 		Forms:     StreamForms{Expanded: map[*syntax.Window]bool{}},
 		JoinHints: map[syntax.Pos]bool{},
+		Ensured:   Ensured{},
 	}
 }
 

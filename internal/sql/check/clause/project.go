@@ -53,7 +53,7 @@ func (b *Builder) SelectAll(of *relation.Relation, role string) *relation.Relati
 // Where gives r a condition, unless e is nil.
 func (b *Builder) Where(r *relation.Relation, names *Scope, e *syntax.Expr, clause string) {
 	if e != nil {
-		r.Query.Where = b.PerRow(b.Condition(names, e, clause), clause)
+		r.Query.Where = b.PerRow(b.Condition(names, b.Ensured.assume(e), clause), clause)
 	}
 }
 

@@ -41,7 +41,7 @@ func CheckLookup(b *clause.Builder, q clause.Context, def *syntax.Join, left, ri
 
 	k.On = pairCondition(b.Binder, without(on, addLookupKeys(k, j, on)))
 	if !k.Outer && !slices.ContainsFunc(k.By, func(part relation.Column) bool { return !part.Value.Constant() }) {
-		addLookupKeys(k, j, b.Borrowed(q, names))
+		addKeysOfWhere(b, q, k, j, names)
 	}
 	if k.By == nil {
 		b.Errorf(def.Pos, "a lookup in PostgreSQL needs a key; "+
@@ -132,6 +132,22 @@ func withLookupPrefix(e *expr.Expr) *expr.Expr {
 
 func lacksKey(k *relation.Lookup, name string) bool {
 	return !slices.Contains(relation.NamesOf(k.By), name)
+}
+
+// addKeysOfWhere makes keys of the equalities in WHERE. WHERE must not compare their strings again,
+// because PostgreSQL takes different strings for equal, such as a uuid in upper and in lower case.
+func addKeysOfWhere(b *clause.Builder, q clause.Context, k *relation.Lookup, j *relation.Join, names *clause.Scope) {
+	for _, e := range syntax.SplitAnd(q.Where) {
+		q.Where = e
+		conditions := b.Borrowed(q, names)
+		if b.Exhausted() {
+			return
+		}
+		ensured := addLookupKeys(k, j, conditions)
+		if len(conditions) == 1 && len(ensured) == 1 && k.By[len(k.By)-1].Read.Type.Kind == types.String {
+			b.Ensured.Add(e)
+		}
+	}
 }
 
 // addLookupKeys makes keys of the equalities among conditions, and returns those that need no other check.

@@ -196,3 +196,22 @@ func testPadding(t *testing.T, db postgrestest.Database) {
 		}
 	}
 }
+
+func testKeysInWhere(t *testing.T, db postgrestest.Database) {
+	const id = "7c9e6a7b-74ab-40de-944b-e07fc1f90aef"
+	db.Query("CREATE TABLE devices (id uuid PRIMARY KEY, n int); INSERT INTO devices VALUES ('" + id + "', 1)")
+	head := jdbcTable(db, "devices", "id STRING, n INT", "") + "SELECT d.n FROM o "
+	for join, rows := range map[string]int{
+		"JOIN d ON d.id = device":                                2,
+		"CROSS JOIN d WHERE d.id = device":                       2,
+		"CROSS JOIN d WHERE (device, 1) = (d.id, d.n)":           2,
+		"CROSS JOIN d WHERE d.n < 2 AND device = d.id":           2,
+		"CROSS JOIN d WHERE d.id = device AND device LIKE '7C%'": 1,
+		"CROSS JOIN d WHERE (d.id, d.n + 1) = (device, 1)":       0,
+	} {
+		got := ask(t, head+join, `{"device":"`+id+`"}`, `{"device":"`+strings.ToUpper(id)+`"}`, `{"device":"x"}`)
+		if !slices.Equal(got, slices.Repeat([]string{`{"n":1}`}, rows)) {
+			t.Errorf("%s: got %q, want %d rows", join, got, rows)
+		}
+	}
+}
