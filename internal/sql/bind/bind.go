@@ -110,6 +110,7 @@ func (b *Binder) Bind(names Resolver, e *syntax.Expr) *expr.Expr {
 	case e.Site != "":
 		bound = bindUnrepeatable(b, names, e)
 	case e.Kind == syntax.Call:
+		warnOfNullComparison(b, e)
 		if bound = b.shorthand(names, e); bound == nil {
 			bound = b.call(names, e)
 		}

@@ -1,6 +1,23 @@
 package bind
 
-import "github.com/weirstream/weir/internal/sql/expr"
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// nullTests has the tests that people mean when they compare a value with NULL.
+var nullTests = map[string]string{"=": "IS NULL", "<>": "IS NOT NULL"}
+
+// warnOfNullComparison warns if the call e is x = NULL or x <> NULL.
+func warnOfNullComparison(b *Binder, e *syntax.Expr) {
+	isNull := func(arg *syntax.Expr) bool { return arg.Kind == syntax.Literal && arg.Type.Kind == types.Null }
+	if meant, compares := nullTests[e.Text]; compares && slices.ContainsFunc(e.Args, isNull) {
+		b.Warnf(e.Pos, "a comparison with NULL is never true; write %s", meant)
+	}
+}
 
 // Conjuncts returns conditions that are all true exactly if e is true.
 func (b *Binder) Conjuncts(e *expr.Expr) (all []*expr.Expr) {

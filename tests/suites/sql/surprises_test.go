@@ -44,3 +44,15 @@ func TestSecretsInQueries(t *testing.T) {
 		}
 	}
 }
+
+func TestAComparisonWithNullWarns(t *testing.T) {
+	for condition, advice := range map[string]string{
+		"n = NULL": "write IS NULL", "NULL = n": "write IS NULL", "n != NULL": "write IS NOT NULL",
+		"n <> NULL OR n > 1": "write IS NOT NULL", "n IS NULL": "", "n IS DISTINCT FROM NULL": "", "n = 1": "",
+	} {
+		got := ask(t, "SELECT n FROM t WHERE "+condition, map[string]string{"t": `{"n":1}`}, query.Options{})
+		if strings.Contains(got, "never true") != (advice != "") || !strings.Contains(got, advice) {
+			t.Errorf("%s: %s", condition, got)
+		}
+	}
+}
