@@ -76,9 +76,13 @@ func (c *Clock) review(p *partition, records []record.Record) {
 	}
 	if h.level == 0 {
 		h.level = lowestKafkaTime(list, p.clock.Watermark)
+		if p.clock.Greatest > 0 { // the first records after a restore may all be from a fast clock
+			h.level = min(h.level, p.clock.Greatest)
+		}
 	}
 
 	decided := h.decide(list, p.source.tolerated)
+	joinFastRuns(list, decided)
 	for _, r := range list[:decided] {
 		if r.fast {
 			h.suspects = append(h.suspects, r)
@@ -127,6 +131,16 @@ func (h *hindsight) decide(list []reviewed, tolerance int64) (decided int) {
 		list[i].fast, list[i].written = false, h.level
 	}
 	return decided
+}
+
+// joinFastRuns dates a run by the next record of a right clock. The record that has ended the run may
+// be from another fast one.
+func joinFastRuns(list []reviewed, decided int) {
+	for next := len(list) - 1; next > 0; next-- {
+		if r := &list[next-1]; r.fast && (list[next].fast || next >= decided) {
+			r.written = min(r.written, list[next].written)
+		}
+	}
 }
 
 // fastRun takes records that begin with a jump from level. It returns the index of the first one

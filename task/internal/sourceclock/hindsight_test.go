@@ -62,6 +62,27 @@ func TestAReplayMayBeginWithAFastClock(t *testing.T) {
 	}
 }
 
+func TestOneFastClockDoesNotConfirmAnother(t *testing.T) {
+	for fetched := 1; fetched <= 5; fetched++ {
+		if late := replayOf(t, []int64{0, 30_000, 40_000, 31_000, 2000}, fetched, 1); len(late) > 0 {
+			t.Errorf("fetches of %d: the offsets %v are late", fetched, late)
+		}
+	}
+}
+
+func TestAReplayMayContinueWithAFastClock(t *testing.T) {
+	l := newLivePartition(t)
+	first := l.now.Add(-time.Hour).UnixMilli()
+	l.clock.sources[0].mayBeLate = true
+	l.send(t, -time.Hour)
+
+	l.clock.ReplayTo([]record.Position{{Source: "a", Offset: 1000}})
+	l.send(t, -time.Hour+30*time.Second)
+	if got := l.clock.Stored(record.SourcePartition{}); got.Greatest != first {
+		t.Errorf("the clock has advanced by %d ms", got.Greatest-first)
+	}
+}
+
 func TestADelayedRecordStaysLateInAReplay(t *testing.T) {
 	for _, step := range []int64{500, 5000} {
 		var times []int64
