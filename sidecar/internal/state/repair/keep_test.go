@@ -26,6 +26,7 @@ CREATE TABLE kept (k STRING PRIMARY KEY NOT ENFORCED, n BIGINT)
 CREATE TABLE other (k STRING PRIMARY KEY NOT ENFORCED, n BIGINT)
   WITH ('connector' = 'upsert-kafka', 'topic' = 'other', 'key.format' = 'raw', 'value.format' = 'json');
 CREATE VIEW priced AS SELECT k, amount, amount * @ AS price, ts FROM orders;
+CREATE VIEW sizes AS SELECT city, COUNT(*) AS n FROM users GROUP BY city;
 CREATE VIEW sums AS SELECT k, SUM(amount) AS n FROM orders GROUP BY k;
 INSERT INTO other %[2]s;
 INSERT INTO kept %[1]s;`
@@ -102,6 +103,9 @@ func TestAQueryThatCannotContinueIsRefused(t *testing.T) {
 		"a window or a watermark": {strings.Replace(keptDaily, "'1'", "'@'", 1), ofCities},
 		"does not fit":            {strings.Replace(keptDaily, "SUM(amount)", "SUM(amount * @)", 1), ofCities},
 		"shares the rows":         {"SELECT * FROM sums", "SELECT CAST(n / @ AS STRING), COUNT(*) FROM sums GROUP BY 1"},
+		"stores the rows": {
+			"SELECT k, SUM(n) FROM orders JOIN sizes ON k = city GROUP BY k", "SELECT city, n + @ FROM sizes",
+		},
 	} {
 		_, err := keepWithoutOrders(editedJob(t, queries[0], queries[1]))
 		refusal, refused := errors.AsType[*RefusedError](err)

@@ -16,7 +16,8 @@ import (
 func (d Division) Obstacle(before, now *blueprint.Blueprint, list []migrate.Transition) (topic, reason string) {
 	for _, topic := range d.Topics {
 		q := query{Division: d, before: before, now: now, was: feeding(before, topic), is: feeding(now, topic)}
-		if reason := cmp.Or(q.otherInput(), q.lostState(list), q.sharedTable(), q.sharedKeyForm(list)); reason != "" {
+		reason := cmp.Or(q.otherInput(), q.lostState(list), q.sharedTable(), q.replayedView(), q.sharedKeyForm(list))
+		if reason != "" {
 			return topic, reason
 		}
 	}
@@ -72,6 +73,19 @@ func (q *query) sharedTable() string {
 		if i >= 0 && !q.Keeps(o.Name) {
 			return fmt.Sprintf("it shares the rows of %s with %s, which is computed from the remaining input",
 				q.subject(o.Mirrors[i]), q.subject(o.Name))
+		}
+	}
+	return ""
+}
+
+// replayedView finds a kept reader of a table that the replay computes. The reader would keep the
+// former rows, and the table would take back the corrected ones. The rows of a source stay the same.
+func (q *query) replayedView() string {
+	isReplayed := func(table string) bool { return !q.Keeps(table) && q.now.Source(stepname.Owner(table)) == nil }
+	for _, o := range q.now.Operators {
+		if i := slices.IndexFunc(o.Mirrors, isReplayed); i >= 0 && q.Keeps(o.Name) && q.is[stepname.Owner(o.Name)] {
+			return fmt.Sprintf("it stores the rows of %s, which are computed again for another output",
+				q.subject(o.Mirrors[i]))
 		}
 	}
 	return ""
