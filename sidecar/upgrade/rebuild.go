@@ -101,7 +101,8 @@ func (j *Job) PlanRebuild(ctx context.Context, o RebuildOptions) (r *Rebuild, er
 	}
 	r.listTopics(plan)
 	r.InJob = r.whyInJob(plan, last)
-	if err := r.findRisks(ctx, plan, o.Exceptions); err != nil {
+	r.findRisks(plan, o.Exceptions)
+	if err := r.findRisksInTopics(ctx, plan, last); err != nil {
 		return r, err
 	}
 	return r, r.reuseHeadStart(ctx, orders.Request, last)

@@ -80,7 +80,7 @@ func (r *Rebuild) inputRisks(plan *repair.Rebuild) []Risk {
 	return append(plan.Risks, Risk{Kind: repair.Unfinished, Text: text})
 }
 
-func (r *Rebuild) findRisks(ctx context.Context, plan *repair.Rebuild, exceptions []topology.Exception) error {
+func (r *Rebuild) findRisks(plan *repair.Rebuild, exceptions []topology.Exception) {
 	r.Risks = r.inputRisks(plan)
 	for _, e := range exceptions {
 		r.addRisk(repair.Timing, "%s: %s", e.Path, e.Text)
@@ -102,17 +102,24 @@ func (r *Rebuild) findRisks(ctx context.Context, plan *repair.Rebuild, exception
 			r.addRisk(repair.Deliveries, "sink %s delivers the rebuilt results to its destination", sink.Name)
 		}
 	}
-	return r.findOtherWriters(ctx, plan.Outputs)
 }
 
-// findOtherWriters reads the upsert topics, which also proves that this user may do so.
-func (r *Rebuild) findOtherWriters(ctx context.Context, outputs []checkpoint.Correction) error {
+// findRisksInTopics adds the risks that only the records show.
+func (r *Rebuild) findRisksInTopics(ctx context.Context, plan *repair.Rebuild, last *checkpoint.Manifest) error {
 	client, err := scan.Open(ctx, r.job.Settings.Kafka)
 	if err != nil {
 		return err
 	}
 	defer client.Close()
 
+	if err := r.findUnreadCopies(ctx, client, last.Positions); err != nil {
+		return err
+	}
+	return r.findOtherWriters(ctx, client, plan.Outputs)
+}
+
+// findOtherWriters reads the upsert topics, which also proves that this user may do so.
+func (r *Rebuild) findOtherWriters(ctx context.Context, client *scan.Client, outputs []checkpoint.Correction) error {
 	for _, c := range outputs {
 		switch err := r.job.checkWriters(ctx, client, &c); {
 		case errors.Is(err, errOtherWriter):

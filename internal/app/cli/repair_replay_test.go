@@ -80,6 +80,22 @@ func TestARebuildCountsARedrivenRecordOnce(t *testing.T) {
 	}
 }
 
+func TestARebuildBeforeTheJobHasReadACopyNeedsConsent(t *testing.T) {
+	r := newReplayRig(t)
+	r.kafka.CreateExactTopic(r.job+"-failed", 1)
+	strict, lenient := r.withDeadLetters(strictSum), r.withDeadLetters(sumOfAll)
+	r.order("a", 7)
+	r.run(strict)
+	r.awaitDeadLetters(1)
+	r.crash()
+	r.redriveAfter(1, lenient)
+	r.says("v1", []string{"rebuild", lenient, "--dry-run"}, exitDecide, "may count twice")
+
+	r.run(lenient)
+	r.awaitTotals("a=7")
+	r.says("v1", []string{"rebuild", lenient, "--dry-run"}, exitFine)
+}
+
 func TestARedriveDuringOrAfterARebuildNeedsConsent(t *testing.T) {
 	r := newReplayRig(t)
 	r.kafka.CreateExactTopic(r.job+"-failed", 1)

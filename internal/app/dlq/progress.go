@@ -9,11 +9,12 @@ import (
 	"strconv"
 
 	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/formats/redrive"
 	"github.com/weirstream/weir/record"
 )
 
 // ProgressTopic returns the name of the topic that records what has been redriven for a job.
-func ProgressTopic(job string) string { return job + "-weir-redrive" }
+func ProgressTopic(job string) string { return redrive.ProgressTopic(job) }
 
 // progressVersion is the version of entry.
 const progressVersion = 1

@@ -1,4 +1,4 @@
-// Package redrive defines the header by which a redriven record names its original.
+// Package redrive defines what a redrive leaves in Kafka.
 package redrive
 
 import (
@@ -7,8 +7,11 @@ import (
 	"strings"
 )
 
-// Header is the key of that header. Its value is an Original.
+// Header is the key of the header by which a copy names its original. Its value is an Original.
 const Header = "weir.redrive"
+
+// ProgressTopic returns the name of the topic that records what has been redriven for a job.
+func ProgressTopic(job string) string { return job + "-weir-redrive" }
 
 // Original is the position of the record that has failed.
 type Original struct {

@@ -1,0 +1,64 @@
+package upgrade
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/formats/redrive"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
+)
+
+var errRedriven = errors.New("the record is a redriven copy")
+
+// findUnreadCopies looks for redriven records after the job's positions. A replay may end between
+// such a copy and its original, and only a replay leaves copies out.
+func (r *Rebuild) findUnreadCopies(ctx context.Context, client *scan.Client, positions []record.Position) error {
+	_, err := client.Describe(ctx, redrive.ProgressTopic(r.Job))
+	if errors.Is(err, scan.ErrNoTopic) { // nothing was redriven
+		return nil
+	}
+
+	var topics []string
+	for _, p := range positions {
+		topics = append(topics, p.Topic)
+	}
+	slices.Sort(topics)
+	for _, topic := range slices.Compact(topics) {
+		switch err := checkUnread(ctx, client, topic, positions); {
+		case errors.Is(err, errRedriven):
+			r.addRisk(repair.Redriven, "topic %s has redriven records that the job has not read, and that may count "+
+				"twice; let the job catch up first", topic)
+		case err != nil && !errors.Is(err, scan.ErrNoTopic):
+			return err
+		}
+	}
+	return nil
+}
+
+// checkUnread returns errRedriven if a topic has a copy after one of the positions.
+func checkUnread(ctx context.Context, client *scan.Client, topic string, positions []record.Position) error {
+	t, err := client.Describe(ctx, topic)
+	if err != nil {
+		return err
+	}
+	for i := range t.Spans {
+		span := &t.Spans[i]
+		unread := span.To
+		for _, p := range positions {
+			if p.Topic == topic && int(p.Partition) == i {
+				unread = min(unread, p.Offset)
+			}
+		}
+		span.From = max(span.From, unread)
+	}
+
+	return client.Each(ctx, t, t.Spans, func(r *scan.Record) error {
+		if slices.ContainsFunc(r.Headers, func(h scan.Header) bool { return h.Key == redrive.Header }) {
+			return errRedriven
+		}
+		return nil
+	})
+}
