@@ -14,7 +14,8 @@ import (
 // this process. It covers the top-level JSON fields that expressions read, and the nested fields
 // that an operator drops or computes from their old values. A message begins with the path of the
 // operator or sink, contains a count of records that grows, and disappears once a record has the
-// field. Any goroutine may call UnseenFields.
+// field. For SQL, it also covers the members of a ROW, and has a message for each timestamp that gets
+// epoch seconds. Any goroutine may call UnseenFields.
 func (g *Graph) UnseenFields() []string { return unseenFields(g.inner()) }
 
 // Warnings gives the SchemaProblems and UnseenFields of a graph, cheaply enough for each status. It is
@@ -47,6 +48,7 @@ func unseenFields(inner *dag.Graph) []string {
 			path += " (" + place + ")"
 		}
 		messages = appendUnseen(messages, path, scopeOf(o.Key), o.Scope)
+		messages = appendInSeconds(messages, path, o)
 		if o.Sides != nil {
 			read := o.Scope.Sides()
 			messages = appendUnseen(messages, "operators."+o.Name+" (left)", read[verb.Left])
@@ -59,6 +61,15 @@ func unseenFields(inner *dag.Graph) []string {
 			scopes = append(scopes, scopeOf(in.Key), in.TopicScope)
 		}
 		messages = appendUnseen(messages, "sinks."+s.Name, scopes...)
+	}
+	return messages
+}
+
+func appendInSeconds(messages []string, path string, o *dag.OperatorNode) []string {
+	fields := dag.Union(scopeOf(o.Key).FieldsInSeconds(), o.Scope.FieldsInSeconds())
+	for _, field := range fields {
+		messages = append(messages, fmt.Sprintf("%s: the field %s has times in 1970, probably epoch seconds read as "+
+			"milliseconds; if so, declare it as BIGINT, and use TO_TIMESTAMP_LTZ(%[2]s, 0)", path, field))
 	}
 	return messages
 }

@@ -42,8 +42,10 @@ type Frame struct {
 	// unseenPaths and searched are the same for nested fields.
 	unseenPaths []*watchedPath
 	searched    int64
-	machine     vm.VM
-	env         map[string]any
+	// nestedValues counts those that a valueWatch has been given.
+	nestedValues int64
+	machine      vm.VM
+	env          map[string]any
 	// general has the simple expressions that have taken the general path.
 	general map[*typed.Code]*typed.General
 	fast    fastPath

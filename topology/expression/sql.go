@@ -44,6 +44,7 @@ func (s *Scope) compileSQL(source string, text *ast.StringNode) (*Program, error
 	e, err := s.checkSQL(text)
 	var eval sqleval.Eval
 	if err == nil {
+		s.watchValues(e)
 		eval, err = sqleval.Compiler{Inputs: s.sqlInput, SkipSecrets: s.skipsSecrets}.Compile(e)
 	}
 	if err != nil {
@@ -143,7 +144,7 @@ func readsBinaryHeaders(e *expr.Expr) bool {
 
 // sqlInput implements sqleval.Inputs.
 func (s *Scope) sqlInput(e *expr.Expr) sqleval.Eval {
-	read := s.sqlReader(e)
+	read := s.valueWatchOf(e).around(s.sqlReader(e))
 	return func(f *sqleval.Frame) (row.Value, error) { return read(f.Record.(*Frame)) }
 }
 

@@ -16,8 +16,8 @@ import (
 func (s *Scope) setSQLCode(p *Program, e *expr.Expr) {
 	columns := map[*expr.Expr]scalar.Column{}
 	s.addSQLReaders(e, columns)
-	p.code = sqlCode(e, columns)
-	p.code.Unnest = unnestCode(e, columns)
+	p.code = s.sqlCode(e, columns)
+	p.code.Unnest = s.unnestCode(e, columns)
 	if c, ok := columns[e]; ok && c.Kind == scalar.Field && e.Type.IsInteger() {
 		p.code.Copies = &c
 	}
@@ -31,11 +31,11 @@ func (s *Scope) setSQLCode(p *Program, e *expr.Expr) {
 }
 
 // sqlCode returns the code of e, whose inputs are in columns.
-func sqlCode(e *expr.Expr, columns map[*expr.Expr]scalar.Column) *typed.Code {
+func (s *Scope) sqlCode(e *expr.Expr, columns map[*expr.Expr]scalar.Column) *typed.Code {
 	return &typed.Code{Foreign: func(b *typed.Builder, in typed.Input) *typed.Register {
 		return sqleval.Emitter{Builder: b, Record: fmt.Sprintf("%p", in), Input: func(input *expr.Expr) *typed.Register {
 			if c, ok := columns[input]; ok {
-				return in.Read(b, c)
+				return s.valueWatchOf(input).emit(b, in.Read(b, c))
 			}
 			return nil
 		}}.Emit(e)

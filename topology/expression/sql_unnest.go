@@ -68,14 +68,16 @@ func UnnestColumns(e *expr.Expr) (columns []row.Column) {
 }
 
 // unnestCode returns typed.Code.Unnest.
-func unnestCode(e *expr.Expr, columns map[*expr.Expr]scalar.Column) *typed.Unnest {
+func (s *Scope) unnestCode(e *expr.Expr, columns map[*expr.Expr]scalar.Column) *typed.Unnest {
 	if unnestArguments(e) == nil || e.Args[1].Op != expr.Literal {
 		return nil
 	}
 
-	u := &typed.Unnest{Collection: sqlCode(e.Args[0], columns), Outer: e.Args[1].Name == "TRUE", Columns: UnnestColumns(e)}
+	u := &typed.Unnest{
+		Collection: s.sqlCode(e.Args[0], columns), Outer: e.Args[1].Name == "TRUE", Columns: UnnestColumns(e),
+	}
 	for pair := range slices.Chunk(e.Args[2:], 2) {
-		u.Carried = append(u.Carried, sqlCode(pair[1], columns))
+		u.Carried = append(u.Carried, s.sqlCode(pair[1], columns))
 	}
 	return u
 }

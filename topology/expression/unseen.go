@@ -14,9 +14,10 @@ import (
 // fieldWatch records which of the JSON members that a scope reads have occurred in a record. All
 // frames of the scope share it.
 type fieldWatch struct {
-	// fields and paths are complete once the scope's expressions are compiled.
+	// fields, paths and values are complete once the scope's expressions are compiled.
 	fields []*watchedField
 	paths  []*watchedPath
+	values []*valueWatch
 	// records is a lower bound of the number of records that frames have scanned.
 	records atomic.Int64
 	// sample has the member names of the first record that lacked a field.
@@ -114,7 +115,7 @@ type UnseenField struct {
 func (s *Scope) UnseenFields() []UnseenField {
 	records, sample := s.watched.records.Load(), s.watched.sample.Load()
 	if records == 0 || sample == nil {
-		return s.unseenPaths()
+		return append(s.unseenPaths(), s.unseenMembers()...)
 	}
 	var unseen []UnseenField
 	for _, w := range s.watched.fields {
@@ -122,13 +123,14 @@ func (s *Scope) UnseenFields() []UnseenField {
 			unseen = append(unseen, UnseenField{w.name, records, advice(w.name, *sample)})
 		}
 	}
-	return append(unseen, s.unseenPaths()...)
+	return slices.Concat(unseen, s.unseenPaths(), s.unseenMembers())
 }
 
 func advice(name string, members []string) string {
 	if slices.Contains(members, "schema") && slices.Contains(members, "payload") {
 		return fmt.Sprintf("the records have schema and payload, like a Kafka Connect envelope: read payload.%s, "+
-			"or set value.converter.schemas.enable=false on the connector", name)
+			"or set value.converter.schemas.enable=false on the connector; "+
+			"in SQL, set 'weir.envelope' = 'flattened'", name)
 	}
 	if match := nearest.Match(name, members); match != "" {
 		return fmt.Sprintf("it reads as null, did you mean %q?", match)

@@ -138,6 +138,15 @@ func (in *Input) inferredNotation() notation {
 	return in.notation
 }
 
+// noteTitle adds a warning if a sample has taken lines for a title.
+func (in *Input) noteTitle(p pass) {
+	if file, ok := p.(*filePass); ok && file.rows.TitleLines() > 0 {
+		text := fmt.Sprintf("line %d is read as the header, and the lines above it are skipped; "+
+			"for another header, declare the columns", file.rows.TitleLines()+1)
+		in.notation.warnings = append(in.notation.warnings, text)
+	}
+}
+
 // samplePatience is how long a query that prints changes samples a stream after its first row.
 const samplePatience = 100 * time.Millisecond
 
@@ -149,7 +158,10 @@ func (in *Input) columns(ctx context.Context, patient bool) ([]syntax.ColumnDef,
 	}
 	defer p.close()
 	var s sample
-	defer func() { in.notation = s.notation }()
+	defer func() {
+		in.notation = s.notation
+		in.noteTitle(p)
+	}()
 	for first := time.Now(); ctx.Err() == nil; {
 		chunk, err := p.chunk()
 		if s.rows == 0 {

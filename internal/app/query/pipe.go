@@ -75,7 +75,9 @@ func (p *pipe) read(declared []string) error {
 		return err
 	}
 	defer stream.Close()
-	for rows := rowfile.NewReader(p.name, stream, declared); ; {
+	rows := rowfile.NewReader(p.name, stream, declared)
+	rows.Live = true
+	for {
 		r, err := rows.Next()
 		if err != nil {
 			p.header = rows.Header()

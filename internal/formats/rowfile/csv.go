@@ -25,6 +25,7 @@ type csvRows struct {
 	budget *budget
 	// skipped counts the lines before those of in, and line is that of the last row.
 	skipped, line int
+	hasTitle      bool
 	// header is as in the file. names has the spellings of the declared columns, and members has
 	// the names as JSON.
 	header, names []string
@@ -46,19 +47,22 @@ func (b *budget) Read(p []byte) (int, error) {
 	return n, err
 }
 
-func newCSVRows(in *bufio.Reader, skipped int, columns []string) (format, error) {
-	peeked, err := in.ReadSlice('\n')
-	if len(peeked) == 0 {
-		return nil, err
+// newCSVRows reads the header. With live, it waits for no line below that.
+func newCSVRows(in *bufio.Reader, skipped int, columns []string, live bool) (_ format, err error) {
+	h := &head{in: in}
+	if !h.has(0) {
+		return nil, h.err
 	}
-	first := string(peeked)
-	separator := separatorOf(first)
-	if strings.EqualFold(first, "sep="+string(separator)+"\n") {
-		first = "\n"
+	if separator := h.separatorAt(0); strings.EqualFold(h.lines[0], "sep="+string(separator)+"\n") {
+		h.separator, h.lines[0] = separator, "\n"
 	}
-	c := &csvRows{budget: &budget{in: io.MultiReader(strings.NewReader(first), in)}, skipped: skipped}
-	c.in = csv.NewReader(c.budget)
-	c.in.Comma, c.in.FieldsPerRecord, c.in.TrimLeadingSpace = separator, -1, separator != '\t'
+	first := h.headerWith(columns)
+	if len(columns) == 0 && !live {
+		first = h.headerBelowTitle()
+	}
+
+	c := &csvRows{budget: &budget{in: h.from(first)}, skipped: skipped + first, hasTitle: first > 0}
+	c.in = newCSVReader(c.budget, h.separatorAt(first))
 	if c.header, err = c.cells(); err != nil {
 		return nil, err
 	}
@@ -101,7 +105,7 @@ func (c *csvRows) nameColumns(declared []string) error {
 		case seen[name]:
 		case i < 0:
 			return fmt.Errorf("the header lacks the column %s; "+
-				"the first row of a CSV file must name all columns of the table", name)
+				"the header of a CSV file must name all columns of the table", name)
 		default:
 			c.names[i] = name
 		}
@@ -148,7 +152,7 @@ func (c *csvRows) next() (Row, error) {
 	}
 	if len(cells) < len(c.names) || slices.ContainsFunc(cells[len(c.names):], filled) {
 		return r, fmt.Errorf("the row has %d columns, and the header has %d; "+
-			"expected the header as the first row, and quotes around each value with %q",
+			"put quotes around each value with %q, and declare the columns if a title is above the header",
 			len(cells), len(c.names), c.in.Comma)
 	}
 	for i, member := range c.members {

@@ -42,6 +42,9 @@ type format interface{ next() (Row, error) }
 
 // Reader reads one file.
 type Reader struct {
+	// Live is true for input that may pause. Only given columns then show that a line of CSV is a title.
+	Live bool
+
 	name    string
 	in      io.Reader
 	columns []string
@@ -81,6 +84,14 @@ func (r *Reader) Header() []string {
 	return nil
 }
 
+// TitleLines returns the number of lines above the header of a CSV file that has a title, and otherwise 0.
+func (r *Reader) TitleLines() int {
+	if c, ok := r.format.(*csvRows); ok && c.hasTitle {
+		return c.skipped
+	}
+	return 0
+}
+
 func (r *Reader) detect() (format, error) {
 	text, err := textfile.NewReader(r.in)
 	if err != nil {
@@ -100,7 +111,7 @@ func (r *Reader) detect() (format, error) {
 	if r.layout != nil || extension != ".csv" && extension != ".tsv" && isJSON {
 		return j, nil
 	}
-	return newCSVRows(j.in, j.line-1, r.columns)
+	return newCSVRows(j.in, j.line-1, r.columns, r.Live)
 }
 
 func isOneOf(c byte, set string) bool { return strings.IndexByte(set, c) >= 0 }

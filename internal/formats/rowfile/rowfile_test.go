@@ -36,11 +36,12 @@ func FuzzReader(f *testing.F) {
 		"\xff\xfea\x00\n\x00\x3d\xd8\x00\xde":                  `2{"a":"😀"} .`,
 		"\xff\xfea\x00\n\x00\x3d\xd8":                          "f:2: the file starts as UTF-16",
 		"\nsep=;\nA;b,c,d;\n\"x\n\"\"\"; ;\n;;\nA;b,c,d;\n1;2": `4{"a":"x\n\"","b,c,d":null} 8{"a":"1","b,c,d":"2"} .`,
-		"a,b\n1\n":        "f:2: the row has 1 columns",
-		"a,b\n\"1,2\n3,4": "f:2: a quote is misplaced",
-		"a\n\xe9\n":       "f:2: column 1 is not UTF-8",
-		"a,a\n":           "f:1: the header has the column",
-		"1,2\n":           "f:1: the header lacks the column a",
+		"Sales, net\n\nb;A\n1;2":                               `4{"b":"1","a":"2"} .`,
+		"a,b\n1\n":                                             "f:2: the row has 1 columns",
+		"a,b\n\"1,2\n3,4":                                      "f:2: a quote is misplaced",
+		"a\n\xe9\n":                                            "f:2: column 1 is not UTF-8",
+		"a,a\n":                                                "f:1: the header has the column",
+		"1,2\n":                                                "f:1: the header lacks the column a",
 	} {
 		if got := read(f, strings.NewReader(text), "a"); !strings.HasPrefix(got, want) {
 			f.Errorf("%q gives %s, want %s", text, got, want)
@@ -60,6 +61,21 @@ func TestARowHasALimit(t *testing.T) {
 	for _, start := range []string{`{"a":"`, "a\n"} {
 		if got := read(t, strings.NewReader(start+long)); !strings.Contains(got, "16MiB") {
 			t.Errorf("%.100s", got)
+		}
+	}
+}
+
+func TestTitlesAboveColumnsThatAreNotDeclared(t *testing.T) {
+	for text, want := range map[string]string{
+		"Sales\na,b\nx,2": `3{"a":"x","b":"2"} .`,
+		"Sales;;\nAs of;2026-03-04;\n;;\na;b;c\nx;y;z": `5{"a":"x","b":"y","c":"z"} .`,
+		"tags\nred;green\nblue;black":                  `2{"tags":"red;green"} 3{"tags":"blue;black"} .`,
+		",a\n0,x\n":                                    `2{"":"0","a":"x"} .`,
+		"amount\n12,50\n3,20":                          "f:2: the row has 2 columns",
+		"name\nLee, Ann\nKim, Bo":                      "f:2: the row has 2 columns",
+	} {
+		if got := read(t, strings.NewReader(text)); !strings.HasPrefix(got, want) {
+			t.Errorf("%q gives %s, want %s", text, got, want)
 		}
 	}
 }

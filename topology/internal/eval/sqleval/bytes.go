@@ -6,7 +6,6 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/fixedwidth"
@@ -56,7 +55,7 @@ func toBytes(v row.Value, to types.Type) (row.Value, error) {
 
 	data, err := base64.StdEncoding.AppendDecode(nil, v.Text())
 	if err != nil {
-		return null, fmt.Errorf("%w, expected base64 with padding", cannotRead(v, to))
+		return null, cannotRead(v, to)
 	}
 	return ofBytes(data)
 }

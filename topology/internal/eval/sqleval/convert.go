@@ -14,13 +14,8 @@ import (
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/internal/eval/decimal"
-	"github.com/weirstream/weir/topology/internal/eval/function"
 	"github.com/weirstream/weir/topology/row"
 )
-
-func cannotRead(v row.Value, to types.Type) error {
-	return fmt.Errorf("the %s cannot be read as %s", function.TypeOf(v), to)
-}
 
 // convert reads a value of any kind but null as a scalar type. Every integer type takes 64 bits,
 // because sums have the type of their arguments.
@@ -100,12 +95,13 @@ func toDouble(v row.Value, to types.Type) (row.Value, error) {
 
 func toTime(v row.Value, to types.Type) (row.Value, error) {
 	if v.Kind() == row.IsInt {
-		if to.Kind == types.Date && v.Int() != int64(int32(v.Int())) {
-			return null, errYears
+		at, err := timeValue(millisOf(v, types.Type{Kind: to.Kind}), to)
+		if err != nil || to.Kind == types.Date && v.Int() != int64(int32(v.Int())) {
+			return null, cannotRead(v, to)
 		}
-		return timeValue(millisOf(v, types.Type{Kind: to.Kind}), to)
+		return at, nil
 	}
-	t, _, ok := timetext.Parse(string(v.Text()))
+	t, _, ok := timetext.Parse(timetext.WithISODate(string(v.Text())))
 	if !ok {
 		return null, cannotRead(v, to)
 	}

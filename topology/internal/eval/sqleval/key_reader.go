@@ -32,6 +32,9 @@ func NewKeyReader(rowType string) (*KeyReader, error) {
 	return k, nil
 }
 
+var errConnectKey = errors.New("the key has the schema and payload of Kafka Connect; " +
+	"set envelope: flattened, or in SQL 'weir.envelope' = 'flattened'")
+
 // Read returns the ROW of a key. A missing member is an error, because it would merge different rows.
 // The key of a ROW with one member may also be the bare value of that member, such as 7.
 func (k *KeyReader) Read(key []byte) (row.Value, error) {
@@ -40,6 +43,9 @@ func (k *KeyReader) Read(key []byte) (row.Value, error) {
 		v, err := k.parts[i](row.OfText(key))
 		if err != nil && len(k.parts) == 1 && isBare(key) {
 			v, err = row.FromJSON(lazyjson.Trim(key))
+		}
+		if err != nil && follow(row.OfText(key), step{name: []string{"payload"}}) != nil {
+			err = errConnectKey
 		}
 		if err == nil && !v.IsNull() {
 			v, err = k.layout.members[i].convert(v)

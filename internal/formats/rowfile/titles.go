@@ -1,0 +1,120 @@
+package rowfile
+
+import (
+	"bufio"
+	"cmp"
+	"encoding/csv"
+	"errors"
+	"io"
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// maxTitleLines limits the lines above a header.
+const maxTitleLines = 20
+
+// head has the first lines of a CSV file. It reads no more of them than the search for the header needs.
+type head struct {
+	in *bufio.Reader
+	// lines are each limited by the buffer of in.
+	lines []string
+	// err has ended the reading of lines.
+	err error
+	// separator is that of a first line such as sep=; or 0.
+	separator rune
+}
+
+// has reports whether the file has line i.
+func (h *head) has(i int) bool {
+	for i >= len(h.lines) && h.err == nil {
+		var line []byte
+		line, h.err = h.in.ReadSlice('\n')
+		if len(line) > 0 {
+			h.lines = append(h.lines, string(line))
+		}
+	}
+	return i < len(h.lines)
+}
+
+// from returns the file from line i on.
+func (h *head) from(i int) io.Reader {
+	return io.MultiReader(strings.NewReader(strings.Join(h.lines[i:], "")), h)
+}
+
+// Read returns what follows the lines.
+func (h *head) Read(p []byte) (int, error) {
+	if h.err != nil && !errors.Is(h.err, bufio.ErrBufferFull) {
+		return 0, h.err
+	}
+	return h.in.Read(p)
+}
+
+func (h *head) separatorAt(i int) rune { return cmp.Or(h.separator, separatorOf(h.lines[i])) }
+
+// cells returns the cells of line i up to the last filled one.
+func (h *head) cells(i int, separator rune) []string {
+	cells, _ := newCSVReader(strings.NewReader(h.lines[i]), separator).Read() // a title need not be valid CSV
+	for n := range cells {
+		cells[n] = strings.TrimSpace(cells[n])
+	}
+	for len(cells) > 0 && cells[len(cells)-1] == "" {
+		cells = cells[:len(cells)-1]
+	}
+	return cells
+}
+
+func newCSVReader(in io.Reader, separator rune) *csv.Reader {
+	r := csv.NewReader(in)
+	r.Comma, r.FieldsPerRecord, r.TrimLeadingSpace = separator, -1, separator != '\t'
+	return r
+}
+
+// headerWith returns the first line that names all columns. Without one, it returns the line that names most.
+func (h *head) headerWith(columns []string) (best int) {
+	most := 0
+	for i := 0; most < len(columns) && i <= maxTitleLines && h.has(i); i++ {
+		cells, named := h.cells(i, h.separatorAt(i)), 0
+		for _, name := range columns {
+			if slices.ContainsFunc(cells, func(cell string) bool { return strings.EqualFold(cell, name) }) {
+				named++
+			}
+		}
+		if named > most {
+			best, most = i, named
+		}
+		if i == 0 && strings.Count(h.lines[0], `"`)%2 == 1 { // a name in the header has a line break
+			break
+		}
+	}
+	return best
+}
+
+// headerBelowTitle returns the header of a file whose columns are not known. That is line 0, unless the
+// file starts with a single cell, and a table follows that is wider than all lines above it.
+func (h *head) headerBelowTitle() int {
+	widest := 0
+	for i := 0; i <= maxTitleLines && h.has(i+1); i++ {
+		width := len(h.cells(i, h.separatorAt(i)))
+		switch {
+		case widest == 0 && (width > 1 || strings.Count(h.lines[i], `"`)%2 == 1):
+			return 0
+		case widest > 0 && width > widest && h.startsTable(i):
+			return i
+		}
+		widest = max(widest, width)
+	}
+	return 0
+}
+
+// startsTable tells a header from the values of a single column, such as red;green. A header has only
+// names, and has an empty line above it or a number below it.
+func (h *head) startsTable(i int) bool {
+	separator := h.separatorAt(i)
+	names, below := h.cells(i, separator), h.cells(i+1, separator)
+	isNumber := func(cell string) bool { return cell != "" && !strings.ContainsFunc(cell, unicode.IsLetter) }
+	if slices.ContainsFunc(names, isNumber) || len(below) < 2 || len(below) > len(names) {
+		return false
+	}
+	return len(h.cells(i-1, separator)) == 0 || slices.ContainsFunc(below, isNumber)
+}

@@ -1,0 +1,224 @@
+package expression
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/formats/timetext"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/eval/typed"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// valueWatch looks for two mistakes that cause no error when SQL reads a JSON field or a part of one:
+// a member of a ROW that no record has, and epoch seconds in a timestamp. All frames share it.
+type valueWatch struct {
+	// name is the last part of path. It is empty for the elements of an ARRAY or a MAP.
+	name, path string
+	typ        types.Type
+	// parts has those that an expression reads.
+	parts []*valueWatch
+
+	seen, hasSeconds atomic.Bool
+	// lacking counts the objects without this member, and siblings has the names in one of them.
+	lacking  atomic.Int64
+	siblings atomic.Pointer[[]string]
+}
+
+// After its first countEvery values, a reader searches one in searchEvery nested values.
+const searchEvery = 251
+
+// watchValues adds the fields and the parts of fields that e reads.
+func (s *Scope) watchValues(e *expr.Expr) {
+	if w := s.watchSelected(e); w != nil {
+		w.addAllParts()
+		return
+	}
+	for _, arg := range e.Args {
+		s.watchValues(arg)
+	}
+}
+
+// watchSelected returns the watch of the field or the part that e selects. It is nil for any other e.
+func (s *Scope) watchSelected(e *expr.Expr) *valueWatch {
+	if e.Op == expr.Field {
+		if s.valueWatchOf(e) == nil && s.isJSONField(e.Name) && needsWatch(e.Type) {
+			s.watched.values = append(s.watched.values, &valueWatch{name: e.Name, path: e.Name, typ: e.Type})
+		}
+		return s.valueWatchOf(e)
+	}
+	if !e.Calls("ITEM") || e.Args[1].Op != expr.Literal {
+		return nil
+	}
+
+	if outer := s.watchSelected(e.Args[0]); outer != nil {
+		return outer.part(e.Args[1].Name, e.Type)
+	}
+	return nil
+}
+
+func needsWatch(t types.Type) bool {
+	if t.Kind == types.Array || t.Kind == types.Map {
+		return needsWatch(t.Element())
+	}
+	return t.Kind == types.Struct || t.IsTimestamp()
+}
+
+func (s *Scope) isJSONField(name string) bool {
+	if side, _ := SideOf(name); side >= 0 && s.sides != nil {
+		return s.sides[side].shape.Format == format.JSON
+	}
+	return s.shape.Format == format.JSON
+}
+
+// valueWatchOf returns the watch of an input, or nil.
+func (s *Scope) valueWatchOf(e *expr.Expr) *valueWatch {
+	for _, w := range s.watched.values {
+		if e.Op == expr.Field && w.name == e.Name && w.typ == e.Type {
+			return w
+		}
+	}
+	return nil
+}
+
+func (w *valueWatch) part(name string, t types.Type) *valueWatch {
+	path := w.path + "." + name
+	if w.typ.Kind != types.Struct {
+		name, path = "", w.path
+	}
+
+	if i := slices.IndexFunc(w.parts, func(p *valueWatch) bool { return p.name == name }); i >= 0 {
+		return w.parts[i]
+	}
+	w.parts = append(w.parts, &valueWatch{name: name, path: path, typ: t})
+	return w.parts[len(w.parts)-1]
+}
+
+func (w *valueWatch) addAllParts() {
+	switch w.typ.Kind {
+	case types.Array, types.Map:
+		w.part("", w.typ.Element()).addAllParts()
+	case types.Struct:
+		for _, m := range w.typ.Members() {
+			w.part(m.Name, m.Type).addAllParts()
+		}
+	}
+}
+
+// around returns read with the watch. w may be nil.
+func (w *valueWatch) around(read evaluator) evaluator {
+	if w == nil {
+		return read
+	}
+	return func(f *Frame) (row.Value, error) {
+		v, err := read(f)
+		w.observe(&v, &f.nestedValues)
+		return v, err
+	}
+}
+
+// emit is around for the fast path. w and x may be nil.
+func (w *valueWatch) emit(b *typed.Builder, x *typed.Register) *typed.Register {
+	if w == nil {
+		return x
+	}
+	b.Pure(fmt.Sprintf("watch %p", w), func(*typed.Register) typed.Instruction {
+		var nestedValues int64
+		return func() bool {
+			w.observe(&x.Value, &nestedValues)
+			return true
+		}
+	}, x)
+	return x
+}
+
+func (w *valueWatch) observe(v *row.Value, nestedValues *int64) {
+	switch v.Kind() {
+	case row.IsInt:
+		w.noteNumber(v.Int())
+	case row.IsJSON:
+		*nestedValues++
+		if *nestedValues <= countEvery || *nestedValues%searchEvery == 0 {
+			w.search(v.Text())
+		}
+	}
+}
+
+func (w *valueWatch) noteNumber(n int64) {
+	if timetext.IsRecent(n, time.Second) && w.typ.IsTimestamp() && !w.hasSeconds.Load() {
+		w.hasSeconds.Store(true)
+	}
+}
+
+// search examines JSON that a scan has validated.
+func (w *valueWatch) search(text []byte) {
+	element := func(text []byte) error { //nolint:unparam // lazyjson.Elements needs this signature
+		w.parts[0].search(text)
+		return nil
+	}
+
+	switch kind := w.typ.Kind; {
+	case w.typ.IsTimestamp() && text[0]-'0' <= 9:
+		n, _ := strconv.ParseInt(string(text), 10, 64) // the expression refuses other numbers
+		w.noteNumber(n)
+	case kind == types.Array && text[0] == '[':
+		_ = lazyjson.Elements(text, element)
+	case kind == types.Map && text[0] == '{':
+		_ = lazyjson.Members(text, func(_, value []byte) error { return element(value) })
+	case kind == types.Struct && text[0] == '{':
+		for _, member := range w.parts {
+			member.searchIn(text)
+		}
+	}
+}
+
+func (w *valueWatch) searchIn(object []byte) {
+	if w.seen.Load() && !needsWatch(w.typ) {
+		return
+	}
+
+	var found [1][]byte
+	if lazyjson.Fields(object, []string{w.name}, found[:]) == nil && found[0] != nil {
+		w.seen.Store(true)
+		w.search(found[0])
+	} else if w.lacking.Add(1) == 1 {
+		w.siblings.Store(memberNames(object))
+	}
+}
+
+// withParts returns the watches and all their parts.
+func withParts(watches []*valueWatch) (all []*valueWatch) {
+	for _, w := range watches {
+		all = append(append(all, w), withParts(w.parts)...)
+	}
+	return all
+}
+
+func (s *Scope) unseenMembers() (unseen []UnseenField) {
+	for _, w := range withParts(s.watched.values) {
+		if siblings := w.siblings.Load(); siblings != nil && !w.seen.Load() {
+			unseen = append(unseen, UnseenField{w.path, w.lacking.Load(), advice(w.name, *siblings)})
+		}
+	}
+	return unseen
+}
+
+// FieldsInSeconds returns the timestamps that have had a number which looks like epoch seconds. It is for
+// Weir's own packages. s may be nil, and any goroutine may call it.
+func (s *Scope) FieldsInSeconds() (paths []string) {
+	if s == nil {
+		return nil
+	}
+	for _, w := range withParts(s.watched.values) {
+		if w.hasSeconds.Load() {
+			paths = append(paths, w.path)
+		}
+	}
+	return paths
+}

@@ -1,0 +1,132 @@
+package sqleval
+
+import (
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/timetext"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/internal/eval/function"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// unreadableError is the error of a value that does not fit a type. It finds its advice only when it is
+// printed, because TRY_CAST drops most of these errors. It never quotes the value.
+type unreadableError struct {
+	kind string
+	// text is the start of the value.
+	text string
+	to   types.Type
+}
+
+func cannotRead(v row.Value, to types.Type) error {
+	const enough = 64
+	text := v.Text()
+	if v.IsNumber() {
+		text = strconv.AppendFloat(nil, v.Float(), 'f', -1, 64)
+	}
+	return &unreadableError{function.TypeOf(v), string(text[:min(len(text), enough)]), to}
+}
+
+func (e *unreadableError) Error() string {
+	return strings.TrimSuffix(fmt.Sprintf("the %s cannot be read as %s: %s", e.kind, e.to, e.advice()), ": ")
+}
+
+const (
+	asString   = "declare the column as STRING, and use "
+	ofDebezium = "for a table from Debezium, set 'weir.encoding.time' to the connector's time.precision.mode, " +
+		"by default 'adaptive' or for MySQL 'adaptive_time_microseconds', and declare the column as in the database"
+)
+
+var (
+	yearLast     = regexp.MustCompile(`^\d\d?([-/.])\d\d?[-/.](\d{4}|\d\d)( \d\d?:\d\d(:\d\d)?)?$`)
+	compactDate  = regexp.MustCompile(`^(19|20)\d\d[01]\d[0-3]\d$`)
+	beyondDay    = regexp.MustCompile(`^(-\d+|2[4-9]|[3-9]\d|\d{3,}):`)
+	withComma    = regexp.MustCompile(`^[-+]?\d[\d.]*,[\d.,]+$`)
+	withSigns    = regexp.MustCompile(`\d.*[\p{Sc}%'’\p{Zs}]|[\p{Sc}\p{Zs}].*\d`)
+	paddedBase64 = regexp.MustCompile(`^[A-Za-z0-9+/]+==?$`)
+	startOfTime  = regexp.MustCompile(`^(\d{4}-\d\d-\d\d|\d\d:\d\d:\d\d)`)
+)
+
+func (e *unreadableError) advice() string {
+	switch {
+	case e.to.IsTime():
+		return e.timeAdvice()
+	case e.to.Kind == types.Time && beyondDay.MatchString(e.text):
+		return "it is outside 00:00 to 23:59:59; if the database has such times, declare the column as BIGINT or " +
+			"STRING; otherwise, " + ofDebezium
+	case e.to.Kind == types.Time:
+		return "expected 08:30:00 or the milliseconds of a day; a larger number probably counts microseconds; " + ofDebezium
+	case e.to.IsNumber():
+		return e.numberAdvice()
+	case e.to.Kind == types.Bytes:
+		return "expected base64 with padding; for a table from Debezium, set 'weir.encoding.binary' to the connector's " +
+			"binary.handling.mode, such as 'hex'"
+	}
+	return ""
+}
+
+// epochUnits has the expression that reads a column x in each unit.
+var epochUnits = []struct {
+	size       time.Duration
+	name, read string
+}{
+	{time.Second, "seconds", "TO_TIMESTAMP_LTZ(x, 0)"},
+	{time.Millisecond, "milliseconds", "TO_TIMESTAMP_LTZ(x, 3)"},
+	{time.Microsecond, "microseconds", "TO_TIMESTAMP_LTZ(x / 1000, 3); " + ofDebezium},
+	{time.Nanosecond, "nanoseconds", "TO_TIMESTAMP_LTZ(x / 1000000, 3); " + ofDebezium},
+}
+
+func (e *unreadableError) timeAdvice() string {
+	expected, parse := "expected a form such as 2026-03-04 08:00:00", "TO_TIMESTAMP"
+	if e.to.Kind == types.Date {
+		expected, parse = "expected a form such as 2026-03-04", "TO_DATE"
+	}
+
+	whole, _, hasFraction := strings.Cut(e.text, ".")
+	n, notNumber := strconv.ParseInt(whole, 10, 64)
+	numberType := "BIGINT"
+	if hasFraction {
+		numberType = "DOUBLE"
+	}
+	for _, unit := range epochUnits {
+		if timetext.IsRecent(n, unit.size) {
+			return fmt.Sprintf("it probably counts epoch %s; declare the column as %s, and use %s",
+				unit.name, numberType, unit.read)
+		}
+	}
+
+	switch parts := yearLast.FindStringSubmatch(e.text); {
+	case parts != nil:
+		clock := [...]string{"", " H:mm", " H:mm:ss"}[strings.Count(parts[3], ":")]
+		rest := parts[1] + strings.Repeat("y", len(parts[2])) + clock
+		return fmt.Sprintf("%s; this form may start with the day or the month, so %s%s(x, '%s') or %[3]s(x, '%[5]s')",
+			expected, asString, parse, "d"+parts[1]+"M"+rest, "M"+parts[1]+"d"+rest)
+	case compactDate.MatchString(e.text):
+		return expected + "; " + asString + "TO_DATE(x, 'yyyyMMdd')"
+	case notNumber == nil, strings.HasSuffix(e.text, "Z"):
+		return expected + ", in the years 1 to 9999; " + ofDebezium
+	}
+	return expected + "; for another form, " + asString + parse + " with a pattern"
+}
+
+func (e *unreadableError) numberAdvice() string {
+	const expected = "expected a form such as 1234.50; " + asString
+	switch {
+	case withComma.MatchString(e.text):
+		return fmt.Sprintf("%sCAST(REPLACE(REPLACE(x, '.', ''), ',', '.') AS %s) for a decimal comma, "+
+			"or CAST(REPLACE(x, ',', '') AS %[2]s) for commas between thousands", expected, e.to)
+	case paddedBase64.MatchString(e.text):
+		return "it is probably a decimal in base64; for a table from Debezium, declare the column as DECIMAL with " +
+			"the scale that it has in the database, and set 'weir.encoding.decimal' = 'precise'"
+	case startOfTime.MatchString(e.text), strings.HasSuffix(e.text, "infinity"):
+		return "it is a time; declare the column as TIMESTAMP, DATE or TIME; for the number of a time in the key of " +
+			"a table from Debezium, set 'weir.encoding.time' = 'schema'"
+	case withSigns.MatchString(e.text):
+		return expected + "REPLACE to remove the other characters before a CAST"
+	}
+	return ""
+}
