@@ -168,6 +168,10 @@ integration-old: ## kill-and-count on the oldest Kafka that exactly_once support
 	KAFKA_VERSION=$(REFUSED_KAFKA) $(TEST_ON_OLD_KAFKA) -run '^TestKafkaBefore36' ./tests/suites/chaos ./txsink; refused=$$?; \
 	wait $$oldest && exit $$refused
 
+.PHONY: debezium-test
+debezium-test: ## random changes in PostgreSQL and MySQL, through Debezium in each mode; SEED and ROWS vary them, RECORD=1 records them
+	WEIR_LIVE_DEBEZIUM=1 $(GO) test -count=1 -v -timeout 30m -tags integration -run '^TestLive' ./tests/suites/debezium
+
 .PHONY: flink-test
 flink-test: ## checks the rows in tests/suites/sql/testdata/flink on a real Flink; RECORD=1 records them; needs Java 17 and Maven
 	$(GO) test -count=1 -v -timeout 30m -tags flink -run '^TestFlink' ./tests/suites/sql $(if $(RECORD),-rewrite)

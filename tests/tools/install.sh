@@ -89,6 +89,7 @@ for program; do
 	initdb) from_conda "$program" postgresql 17.10 ;;
 	kube-apiserver | kube-controller-manager) from_conda "$program" kubernetes-server 1.34.3 ;;
 	kubectl) from_conda "$program" kubernetes-client 1.34.3 ;;
+	mysqld) from_conda "$program" mysql-server 9.6.0 ;;
 	pgbouncer) from_debian "$program" pgbouncer sbin ;;
 	prometheus | promtool) from_debian "$program" prometheus ;;
 	syft) from_conda "$program" syft 1.44.0 ;;

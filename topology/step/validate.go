@@ -14,6 +14,8 @@ type Validator struct {
 	Frame *expression.Frame
 	// Objects is true for each source whose values must be objects.
 	Objects []bool
+	// Tables is true for each source in which the value null is a tombstone.
+	Tables []bool
 	// DroppedOnly limits validation to the records that the step does not pass on.
 	DroppedOnly bool
 }
@@ -30,13 +32,21 @@ func (v *Validator) Validate(r *record.Record) error {
 	if r.Value[0] == '{' {
 		return nil
 	}
-	if r.Source >= 0 && int(r.Source) < len(v.Objects) && v.Objects[r.Source] {
+	if holdsFor(v.Tables, r) && string(lazyjson.Trim(r.Value)) == "null" {
+		r.Value = nil
+		return v.Frame.Scan(r)
+	}
+	if holdsFor(v.Objects, r) {
 		if err := lazyjson.RequireObject(r.Value); err != nil {
 			return fmt.Errorf("the source declares fields: %w", err)
 		}
 	}
 	r.Value = lazyjson.TrimBOM(r.Value)
 	return nil
+}
+
+func holdsFor(bySource []bool, r *record.Record) bool {
+	return r.Source >= 0 && int(r.Source) < len(bySource) && bySource[r.Source]
 }
 
 // Around returns f with validation. It returns f itself for a nil Validator.

@@ -150,6 +150,11 @@ func explainInputNotice(n Notice, cause notice.Cause) string {
 			"Set sources.%s.unit to the "+
 			"unit of time.from, such as s. Without time.from, the producer must write Kafka timestamps in "+
 			"milliseconds.", n.Node, records, n.Node)
+	case notice.EncodingInDoubt:
+		return fmt.Sprintf("%s read %s with a time or a decimal whose encoding is in doubt. Declare the column as in "+
+			"the database. Set encoding.time and encoding.decimal (in SQL, 'weir.encoding.time' and "+
+			"'weir.encoding.decimal') to the connector's time.precision.mode and decimal.handling.mode.",
+			stepname.Owner(n.Node), records)
 	case notice.TimeReplaced:
 		return fmt.Sprintf("%s read %s with a missing, invalid or far future time. TTLs count such a record "+
 			"at the latest time of its partition. Correct the producer, or the expression of the time.", n.Node, records)

@@ -68,6 +68,8 @@ const (
 	FailedInCopy
 	// Epoch counts the event times in 1970 that are recent times in a larger unit.
 	Epoch
+	// EncodingInDoubt counts the change events with a time or a decimal that may mean something else.
+	EncodingInDoubt
 	// TimeReplaced counts the records without a valid event time that took the time of their partition.
 	TimeReplaced
 	// FutureTime counts the records from a fast clock that have raised no watermark.
@@ -114,8 +116,8 @@ var names = [causes]string{
 	LateChange: "late_change", LateRemoval: "late_removal", FailedInCopy: "failed_in_copy",
 	CollectCut: "collect_cut", TopCut: "top_cut", Epoch: "time_in_1970", NullKeyPart: "null_key_part",
 	RankedAsText: "ranked_as_text", TimeReplaced: "time_replaced", FutureTime: "future_time",
-	PercentileRounded: "percentile_rounded",
-	LeftBeforeMatch:   "left_before_match", RightBeforeMatch: "right_before_match", FirstMatch: "first_match",
+	PercentileRounded: "percentile_rounded", EncodingInDoubt: "encoding_in_doubt",
+	LeftBeforeMatch: "left_before_match", RightBeforeMatch: "right_before_match", FirstMatch: "first_match",
 	KeyMoved: "key_moved", MatchCut: "match_cut", FieldNulled: "field_nulled", KafkaKeyKept: "kafka_key_kept",
 	DeleteDropped: "delete_dropped", KeyShared: "key_shared", VersionExpired: "version_expired",
 	DelayedJoined: "delayed_joined", ClockSkew: "clock_skew", HistoryMixed: "history_mixed",

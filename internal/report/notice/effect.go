@@ -21,7 +21,7 @@ var effects = [causes]Effect{
 	Disorder: Suspect, FastClock: Suspect, Idleness: Suspect, Added: Suspect, Restored: Suspect,
 	DelayedPassed: Suspect, Epoch: Suspect, NullKeyPart: Suspect, KeyMoved: Suspect, FieldNulled: Suspect,
 	TimeReplaced: Suspect, FutureTime: Suspect, DelayedJoined: Suspect, ClockSkew: Suspect, HistoryMixed: Suspect,
-	KafkaKeyKept: Suspect, KeyShared: Suspect, LateRemoval: Suspect,
+	KafkaKeyKept: Suspect, KeyShared: Suspect, LateRemoval: Suspect, EncodingInDoubt: Suspect,
 	// These follow from a start, an end or a limit that the user has chosen.
 	WindowCut: Suspect, WindowSkipped: Suspect, WindowPartial: Suspect, CollectCut: Suspect,
 	PercentileRounded: Suspect,

@@ -53,6 +53,10 @@ type Table struct {
 	IgnoresParseErrors bool
 	// AvroEvents is true for debezium-avro-confluent, whose Format is Debezium.
 	AvroEvents bool
+	// goldenGate is true for ogg-json, whose Format is Debezium too.
+	goldenGate bool
+	// Flattened is true if the values are rows of Debezium's ExtractNewRecordState.
+	Flattened bool
 	// plainAvro is true for the format avro, whose Format is Avro too.
 	plainAvro bool
 	// PlainAvroKey is the same for the keys and KeyFormat.
@@ -80,6 +84,9 @@ func (t *Table) SourceKey(path string) string {
 	}
 	return ""
 }
+
+// FromDebezium reports whether the columns have Debezium's encodings.
+func (t *Table) FromDebezium() bool { return t.Flattened || t.Format == Debezium && !t.goldenGate }
 
 // NamesSchema reports whether the table has a given schema, so that a sink derives none.
 func (t *Table) NamesSchema() bool {
@@ -109,7 +116,9 @@ var tuning = []string{
 }
 
 // derivedKeys are the keys of sources and sinks that the columns and the other options decide.
-var derivedKeys = []string{"from", "key", "table", "fields", "format", "key_format", "key_type", "envelope", "omit"}
+var derivedKeys = []string{
+	"from", "key", "table", "fields", "format", "key_format", "key_type", "envelope", "omit", "column_types",
+}
 
 // Parse reads the options of a table.
 func Parse(def *syntax.CreateTable, report *syntax.Report) Table {
@@ -164,7 +173,7 @@ func Parse(def *syntax.CreateTable, report *syntax.Report) Table {
 var (
 	sourceKeys = []string{
 		"start", "on_error", "dead_letter", "time", "on_late", "late_topic", "primary_key", "decimals", "null_unless",
-		"metadata", "required",
+		"metadata", "required", "encoding",
 	}
 	sinkKeys = []string{
 		"deliver", "postgres", "files", "destination", "headers", "headers_from", "omit_key", "timestamp",

@@ -95,11 +95,12 @@ func (t *Table) valueFormat(o *options) {
 	case CSV:
 		t.csv(o, prefix)
 	case JSON:
+		t.Flattened = o.choose("weir.envelope", "flattened") != ""
 		t.RequiresFields = o.choose(prefix+"fail-on-missing-field", "true", "false") == "true"
 	case debeziumAvro:
 		t.Format, t.AvroEvents = Debezium, true
 	case goldenGate:
-		t.Format = Debezium
+		t.Format, t.goldenGate = Debezium, true
 	case plainAvro:
 		t.Format, t.plainAvro = Avro, true
 		t.unframedAvro(o, prefix, "schema")

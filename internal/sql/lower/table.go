@@ -10,7 +10,7 @@ import (
 )
 
 // localKeys are the options of a source that also apply to a local run.
-var localKeys = []string{"on_error", "dead_letter", "on_late", "late_topic", "decimals"}
+var localKeys = []string{"on_error", "dead_letter", "on_late", "late_topic", "decimals", "encoding"}
 
 // timeKeys are the options of a source that apply only with event time.
 var timeKeys = []string{"time", "on_late", "late_topic"}
@@ -35,7 +35,7 @@ func (l *lowering) source(r *relation.Relation) stream {
 		l.requireOptions(t)
 	}
 	s.apply(slices.DeleteFunc(slices.Clone(t.Source), func(option connector.Setting) bool {
-		if isPrimaryKey(option) {
+		if isPrimaryKey(option) || t.File != "" && option.Path[0] == "encoding" {
 			return true
 		}
 		key := option.Path[0]
@@ -45,6 +45,7 @@ func (l *lowering) source(r *relation.Relation) stream {
 	requireFields(s, t)
 	l.refuseNestedCSV(t)
 	l.decoding(s, t)
+	l.columnTypes(s, t)
 	l.decodeKeys(s, t)
 	for _, attribute := range t.StoredMetadata {
 		s.sub("metadata").set(tabledef.MetadataField(attribute), attribute)
@@ -119,6 +120,8 @@ func (l *lowering) decoding(s section, t *tabledef.Table) {
 		return
 	case debezium:
 		s.set("envelope", "debezium")
+	case t.Flattened && t.File == "":
+		s.set("envelope", "flattened")
 	}
 	if t.Format == connector.CSV && t.File == "" {
 		s.set("format", "csv")

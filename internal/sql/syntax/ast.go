@@ -60,6 +60,8 @@ type ColumnDef struct {
 	// Lengths has an entry for each string or binary type within the type, from left to right. It is
 	// the n of VARCHAR(n) and the like, or NoLength.
 	Lengths []int
+	// TimeDigits has the precision of each TIME within the type, or -1 if it states none. Type keeps at most 3.
+	TimeDigits []int
 }
 
 // Option is 'key' = 'value'. The value may be a secret.

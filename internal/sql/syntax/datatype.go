@@ -44,7 +44,9 @@ func (p *parser) scalarType() types.Type {
 			p.expect(")")
 		}
 	case types.Time:
-		t.Precision = min(p.precisionOr(0), 3)
+		digits := p.precisionOr(-1)
+		p.timeDigits = append(p.timeDigits, digits)
+		t.Precision = min(max(digits, 0), 3)
 		p.accept("WITHOUT TIME ZONE")
 	case types.Timestamp, types.TimestampLTZ:
 		t = p.timestampType(t.Kind)

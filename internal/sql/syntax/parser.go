@@ -39,9 +39,9 @@ type parser struct {
 	// functions has the functions that the script has declared so far, by their names in upper case.
 	functions map[string]*Function
 	sites     callSites
-	// lengths collects ColumnDef.Lengths.
-	lengths []int
-	digits  Digits
+	// lengths and timeDigits collect those of a ColumnDef.
+	lengths, timeDigits []int
+	digits              Digits
 }
 
 func newParser(text Source, limit int) *parser {

@@ -238,9 +238,9 @@ func (p *parser) columnDef(t *CreateTable) ColumnDef {
 		return c
 	}
 	first := p.at
-	p.lengths = nil
+	p.lengths, p.timeDigits = nil, nil
 	c.Type = p.dataType()
-	c.Lengths = p.lengths
+	c.Lengths, c.TimeDigits = p.lengths, p.timeDigits
 	c.Spelling = p.wordsSince(first)
 	c.NotNull = !p.accept("NULL") && p.accept("NOT NULL")
 	if p.accept("METADATA") {

@@ -11,13 +11,6 @@ import (
 	"github.com/weirstream/weir/tests/postgrestest"
 )
 
-func check(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 const workerProperties = `bootstrap.servers=%s
 key.converter=org.apache.kafka.connect.json.JsonConverter
 value.converter=org.apache.kafka.connect.json.JsonConverter

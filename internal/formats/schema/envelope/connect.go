@@ -39,6 +39,8 @@ type connectReader struct {
 	members members
 	// columns lists the members of a row.
 	columns *lazyjson.Lister
+	// schema is that of the last row or key.
+	schema RowSchema
 }
 
 // members has the text of each member in memberNames, or nil.

@@ -36,6 +36,8 @@ type converter struct {
 	guessed bool
 	// lenient marks a field of Options.Lenient.
 	lenient bool
+	// ambiguous calls Options.Ambiguous. It may be nil.
+	ambiguous func()
 	// fields has only the fields that need a conversion.
 	fields       map[string]*converter
 	key, element *converter

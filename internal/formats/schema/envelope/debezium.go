@@ -10,8 +10,8 @@ import (
 
 var (
 	errNoEvent = errors.New("the value is not a Debezium change event with op and after: " +
-		"if the connector flattens events with ExtractNewRecordState, remove that transform, " +
-		"or replace envelope: debezium by table: true")
+		"if the connector flattens events with ExtractNewRecordState, set envelope: flattened and table: true; " +
+		"in SQL, use 'upsert-kafka' with 'value.format' = 'json' and 'weir.envelope' = 'flattened'")
 	errNoRow = errors.New("the field after of the change event is not a row: " +
 		"for MongoDB, flatten events with ExtractNewDocumentState and replace envelope: debezium by table: true")
 	errTruncate = errors.New("the database table was truncated, and the event does not name the deleted rows: " +

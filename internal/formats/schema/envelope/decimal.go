@@ -15,7 +15,11 @@ import (
 func configuredConverter(o Options) (*converter, error) {
 	root := &converter{fields: map[string]*converter{}}
 	for _, path := range o.Declared {
-		root.put(path, &converter{kind: convertUnscaled, lenient: slices.Contains(o.Lenient, path)})
+		leaf := &converter{kind: convertUnscaled, lenient: slices.Contains(o.Lenient, path)}
+		if o.Ambiguous != nil {
+			leaf.ambiguous = func() { o.Ambiguous(path) }
+		}
+		root.put(path, leaf)
 	}
 	for _, path := range slices.Sorted(maps.Keys(o.Decimals)) {
 		scale := o.Decimals[path]
@@ -49,19 +53,19 @@ func (c *converter) put(path string, leaf *converter) {
 func (c *converter) appendDecimal(dst, value []byte) ([]byte, error) {
 	switch {
 	case value[0] == '{':
-		return appendVariableScale(dst, value)
+		return AppendVariableScale(dst, value)
 	case value[0] == '"' && c.kind == convertDecimal:
 		return appendBase64(dst, value, c.scale)
-	case value[0] == '"' && isBase64(value):
-		// Digits such as "1234" are base64 too, of another number. Only the user knows which is meant.
-		return dst, fmt.Errorf(
-			"%s may be a decimal in base64, whose scale the record does not tell: give the scale under decimals; "+
-				"with decimal.handling.mode=string, declare the field as a string and convert it with decimal()",
-			logical.Show(value))
+	case value[0] == '"' && !isDigits(value[1:len(value)-1]) && isBase64(value):
+		return dst, fmt.Errorf("%s may be a decimal in base64, whose scale the record does not tell: give the scale "+
+			"under decimals; in SQL, declare the scale that the column has in the database, and set "+
+			"'weir.encoding.decimal' = 'precise'", logical.Show(value))
+	case value[0] == '"' && c.ambiguous != nil && isBase64(value):
+		c.ambiguous()
 	}
 	scale, err := logical.Scale(value)
 	if err != nil {
-		return dst, err
+		return dst, fmt.Errorf("%w; to read such values, declare the column as a string", err)
 	}
 	var buf [logical.MaxUnscaledBytes]byte
 	unscaled, err := logical.ParseDecimal(buf[:0], value, 0, max(scale, c.scale))
@@ -117,13 +121,14 @@ func appendBase64(dst, value []byte, scale int) ([]byte, error) {
 	var buf [logical.MaxUnscaledBytes]byte
 	unscaled, err := logical.ParseBytes(buf[:0], value)
 	if err != nil || len(unscaled) == 0 {
-		return dst, logical.Mismatch("a decimal in base64, as decimal.handling.mode=precise writes it", value)
+		return dst, fmt.Errorf("%w; for another mode, remove decimals and encoding.decimal",
+			logical.Mismatch("a decimal in base64, as decimal.handling.mode=precise writes it", value))
 	}
 	return logical.AppendDecimal(dst, unscaled, scale)
 }
 
-// appendVariableScale converts Debezium's form of a decimal column that has no declared scale.
-func appendVariableScale(dst, value []byte) ([]byte, error) {
+// AppendVariableScale converts Debezium's form of a decimal column that has no declared scale.
+func AppendVariableScale(dst, value []byte) ([]byte, error) {
 	var members [2][]byte
 	if err := lazyjson.Fields(value, []string{"scale", "value"}, members[:]); err != nil {
 		return dst, err

@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
@@ -20,10 +21,12 @@ const (
 	Connect = "connect"
 	// Debezium is a change event, with or without the envelope of Connect around it.
 	Debezium = "debezium"
+	// Flattened is a row of Debezium's ExtractNewRecordState, with or without the envelope of Connect.
+	Flattened = "flattened"
 )
 
 // Kinds lists the kinds of envelopes.
-func Kinds() []string { return []string{Connect, Debezium} }
+func Kinds() []string { return []string{Connect, Debezium, Flattened} }
 
 // Action tells what to do with a record.
 type Action uint8
@@ -44,14 +47,20 @@ type Options struct {
 	// names of nested fields. A record with a schema in its envelope uses that schema instead.
 	Decimals map[string]int
 	// Declared lists the fields that a source of format json declares as decimals. In a record
-	// without a schema, Debezium's object of scale and value becomes a number. A string that may be
-	// base64 is an error unless Decimals gives its scale.
+	// without a schema, Debezium's object of scale and value becomes a number. A string is the text
+	// of a number, unless Decimals gives a scale.
 	Declared []string
+	// Ambiguous receives the path of such a field if its digits, such as "1234", are also the base64 of
+	// another number. It may be nil.
+	Ambiguous func(path string)
 	// Lenient lists the decimal fields whose value is copied if it is neither a decimal nor base64.
 	Lenient []string
-	// Unused reports whether a column has no effect on any result. Debezium's placeholder stays in such
-	// a column, and is an error in any other. Unused may be nil.
+	// Unused reports whether a column has no effect on any result. Such a column causes no error.
+	// Unused may be nil.
 	Unused func(column string) bool
+	// Stored reports whether a table can replace Debezium's placeholder in a column. The placeholder is an
+	// error in a column that is used and not stored. Stored may be nil.
+	Stored func(column string) bool
 	// Described receives the type of the time fields whenever the schema inside the values changes.
 	// It may be nil.
 	Described func(times *schema.Type)
@@ -69,11 +78,13 @@ type Unwrapper struct {
 	configured   *converter
 	keys, values connectReader
 	event        Event
+	// unchanged lists the columns with a placeholder in the last value.
+	unchanged []string
 }
 
 // New returns an Unwrapper for one of Kinds.
 func New(kind string, o Options) (*Unwrapper, error) {
-	if kind != Connect && kind != Debezium {
+	if !slices.Contains(Kinds(), kind) {
 		return nil, fmt.Errorf("unknown envelope %q: use %s", kind, strings.Join(Kinds(), " or "))
 	}
 	configured, err := configuredConverter(o)
@@ -89,7 +100,7 @@ func New(kind string, o Options) (*Unwrapper, error) {
 // Value validates a value that is not a tombstone. It appends the row to dst if the action is Keep,
 // and returns dst unchanged otherwise. Any error is the fault of the record.
 func (u *Unwrapper) Value(dst, value []byte) (out []byte, what Action, err error) {
-	u.event = Event{}
+	u.event, u.unchanged = Event{}, u.unchanged[:0]
 	c, err := u.values.read(value)
 	switch {
 	case err != nil:
@@ -114,6 +125,7 @@ func (u *Unwrapper) Value(dst, value []byte) (out []byte, what Action, err error
 	}
 
 	u.event.converter = c.converter
+	u.values.schema = RowSchema{c.hasSchema, c.converter}
 	if what == Tombstone {
 		return dst, Tombstone, nil
 	}
@@ -140,7 +152,7 @@ func (r *connectReader) copyRow(dst, row []byte, c *converter) ([]byte, bool) {
 	var copied, end uint32
 	for i, at := range values {
 		value := at.In(row)
-		if int(at.Start-end) != len(names[i])+len(`,"":`) || isPlaceholder(value) {
+		if int(at.Start-end) != len(names[i])+len(`,"":`) || IsPlaceholder(value) {
 			return nil, false
 		}
 		end = at.End
@@ -164,17 +176,24 @@ func (r *connectReader) copyRow(dst, row []byte, c *converter) ([]byte, bool) {
 func (u *Unwrapper) rebuildRow(dst, row []byte, c *converter) ([]byte, error) {
 	dst = append(dst, '{')
 	err := lazyjson.Members(row, func(name, value []byte) (err error) {
-		switch {
-		case u.kind != Debezium || !isPlaceholder(value):
-			dst, err = c.member(dst, name, value)
-		case u.isUnused(name):
-			dst = append(append(append(lazyjson.AppendQuoted(dst, name), ':'), value...), ',')
-		default:
-			err = &fieldError{string(name), errUnavailable}
-		}
+		dst, err = u.appendColumn(dst, name, value, c)
 		return err
 	})
 	return logical.CloseWith(dst, '}'), err
+}
+
+// appendColumn appends a member of a row, and a comma.
+func (u *Unwrapper) appendColumn(dst, name, value []byte, c *converter) ([]byte, error) {
+	if u.kind != Connect && IsPlaceholder(value) {
+		if err := u.noteUnchanged(name); err != nil {
+			return dst, err
+		}
+	} else if out, err := c.member(dst, name, value); err == nil || !u.isUnused(name) {
+		return out, err
+	}
+
+	dst = append(lazyjson.AppendQuoted(dst, name), ':')
+	return append(append(dst, value...), ','), nil
 }
 
 // Key appends the JSON of a key to dst, without the envelope of Connect if it has one. A connector
@@ -197,6 +216,7 @@ func (u *Unwrapper) Key(dst, key []byte) ([]byte, error) {
 	case !c.hasSchema:
 		c.converter = u.configured
 	}
+	u.keys.schema = RowSchema{c.hasSchema, c.converter}
 	if c.converter != nil && c.converter.kind == convertStruct {
 		if out, ok := u.keys.copyRow(dst, c.payload, c.converter); ok {
 			return out, nil

@@ -125,7 +125,7 @@ func TestDecimalsWithoutSchema(t *testing.T) {
 		{`{"rate":{"scale":4,"value":"BOI="}}`, `{"rate":0.1250}`},
 		{`{"rate":{"value":"BOI="}}`, "error: field rate: the scale of the decimal"},
 		{`{"rate":"0.125"}`, `{"rate":0.125}`},
-		{`{"rate":"1234"}`, `error: field rate: "1234" may be a decimal in base64`},
+		{`{"rate":"1234"}`, `{"rate":1234}`},
 		{`{"rate":"BOI="}`, `error: field rate: "BOI=" may be a decimal in base64`},
 	}
 	for i := range cases {

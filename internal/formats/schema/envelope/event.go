@@ -39,7 +39,7 @@ func (e *Event) Before(columns *lazyjson.Finder, values [][]byte) error {
 	for i, name := range lazyjson.NamesOf(columns) {
 		c := e.converter.field(name)
 		switch {
-		case values[i] == nil || isPlaceholder(values[i]):
+		case values[i] == nil || IsPlaceholder(values[i]):
 			values[i] = nil
 		case c != nil:
 			converted, err := c.convert(nil, values[i])
@@ -51,6 +51,21 @@ func (e *Event) Before(columns *lazyjson.Finder, values [][]byte) error {
 	}
 	return nil
 }
+
+// Source returns the member source of the event as JSON, or nil.
+func (e *Event) Source() []byte { return e.source }
+
+// FromMySQL reports whether the event names the connector of MySQL or MariaDB.
+func (e *Event) FromMySQL() bool {
+	var name [1][]byte
+	if isNull(e.source) || lazyjson.Fields(e.source, []string{"connector"}, name[:]) != nil {
+		return false
+	}
+	return string(name[0]) == `"mysql"` || string(name[0]) == `"mariadb"`
+}
+
+// Processed returns the member ts_ms, which tells when the connector read the change, or nil.
+func (e *Event) Processed() []byte { return e.processed }
 
 // Time returns when the database made the change, or else when the connector read it, in
 // milliseconds. It returns otherwise if the event has neither time.

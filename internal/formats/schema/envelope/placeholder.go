@@ -24,6 +24,18 @@ var errUnavailable = errors.New("the value is the placeholder of Debezium for an
 	"the pipeline reads or writes this column, so remove it with map or drop, set REPLICA IDENTITY FULL on the table, " +
 	"use ReselectColumnsPostProcessor, or add the column to column.exclude.list")
 
+// Unchanged lists the columns that have a placeholder in the last value. It is valid until the next one.
+func (u *Unwrapper) Unchanged() []string { return u.unchanged }
+
+func (u *Unwrapper) noteUnchanged(column []byte) error {
+	name := string(column)
+	if isStored := u.options.Stored != nil && u.options.Stored(name); !isStored && !u.isUnused(column) {
+		return &fieldError{name, errUnavailable}
+	}
+	u.unchanged = append(u.unchanged, name)
+	return nil
+}
+
 // maxCachedColumns bounds Unwrapper.unused. A table of PostgreSQL has at most 1,600 columns.
 const maxCachedColumns = 2048
 
@@ -47,8 +59,8 @@ var placeholderStrings = []string{
 	strconv.Quote(`{"` + placeholder + `":"` + placeholder + `"}`),
 }
 
-// isPlaceholder reports whether the value of a column stands for one that Debezium does not have.
-func isPlaceholder(value []byte) bool {
+// IsPlaceholder reports whether the value of a column stands for one that Debezium does not have.
+func IsPlaceholder(value []byte) bool {
 	switch {
 	case len(value) <= len(placeholder):
 		return false

@@ -70,3 +70,28 @@ func AppendDateOrInfinity(dst []byte, days int32) []byte {
 	}
 	return AppendDate(dst, days)
 }
+
+// InfiniteDate returns Infinity or NegativeInfinity for a JSON value that stands for it in some
+// time.precision.mode, with or without a schema. It returns "" for any other value.
+func InfiniteDate(value []byte) string {
+	switch string(value) {
+	case `"infinity"`, "-2147472692", "-622191234", `"-5877611-06-21Z"`, `"+292278994-08-16Z"`:
+		return Infinity
+	case `"-infinity"`, "-2147472691", "-625821272", `"-5877611-06-22Z"`, `"+292269055-12-02Z"`:
+		return NegativeInfinity
+	}
+	return ""
+}
+
+// InfiniteTimestamp is InfiniteDate for a timestamp.
+func InfiniteTimestamp(value []byte) string {
+	switch string(value) {
+	case `"infinity"`, "9223372036825200", "9223372036825200000", "9223372036854775807",
+		`"+294247-01-10T04:00:25.2Z"`, `"2262-04-11T23:47:16.854775807Z"`:
+		return Infinity
+	case `"-infinity"`, "-9223372036832400", "-9223372036832400000", "-9223372036854775808",
+		`"-290308-12-21T19:59:27.6Z"`, `"1677-09-21T00:12:43.145224192Z"`:
+		return NegativeInfinity
+	}
+	return ""
+}

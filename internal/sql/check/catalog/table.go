@@ -127,24 +127,18 @@ func (d *Tables) computeColumns(r *relation.Relation, plain []relation.Column) {
 }
 
 func (d *Tables) metadata(def syntax.ColumnDef, r *relation.Relation) *expr.Expr {
-	attribute := def.Metadata
-	kind, known := expr.MetadataKinds[attribute]
-	if attribute == "value.source.timestamp" && r.Table.Format == connector.Debezium {
-		attribute, kind, known = "change_time", types.TimestampLTZ, true
-		if r.Table.OnLines() { // the lines are rows, and no change events
-			attribute = "timestamp"
-		}
-	}
-
+	attribute, kind, known := attributeOf(def.Metadata, r.Table)
 	switch t := expr.MetadataType(kind, def.Type); {
 	case !known:
-		return d.Refuse(def.Name.Pos, "the metadata "+def.Metadata, "use "+expr.MetadataNames)
+		return d.Refuse(def.Name.Pos, "the metadata "+def.Metadata, "use "+metadataNames(r.Table))
 	case !types.Castable(t, def.Type), t.IsNested() != def.Type.IsNested():
 		return d.Fail(def.Name.Pos, "the metadata %s is of type %s; declare the column so", def.Metadata, t)
+	case attribute == "":
+		return d.Zone.Cast(expr.Null(), def.Type)
 	case attribute == "topic" && d.RenamesTopics && r.Table.File == "":
 		name, _ := envref.Expand(r.Table.Topic) // reading the topic reports an unset variable
 		return d.Zone.Cast(expr.StringLiteral(name), def.Type)
-	case r.Updating && t.Holds(types.Bytes):
+	case r.Updating && attribute == expr.Headers && t.Holds(types.Bytes):
 		return r.Table.Store("headers_base64", t)
 	case r.Updating:
 		return d.Zone.Cast(r.Table.Store(attribute, t), def.Type.Holding(t))

@@ -62,6 +62,8 @@ type Blueprint struct {
 	graph *dag.Graph
 	// decodedKeys has the results of DecodedKey.
 	decodedKeys map[string]string
+	// conversions has the results of ConversionsOf.
+	conversions conversions
 	// pickers is the result of ColumnPickers.
 	pickers []string
 	// lacking is the result of LackingOf.
@@ -174,6 +176,7 @@ type SinkBlueprint struct {
 // Of describes g.
 func Of(g *dag.Graph) *Blueprint {
 	b := &Blueprint{graph: g, Times: declaredTimes(g), SQLRules: g.SQLRules, decodedKeys: decodedKeysOf(g)}
+	b.conversions = conversionsIn(g)
 	b.InMillis = g.IsInMillis
 	b.Reordered = g.JoinOrder != ""
 	if g.Settings != SettingsOf(b) {
@@ -319,6 +322,7 @@ type document struct {
 	Views        map[string]scriptnames.Place `json:"views,omitempty"`
 	UpsertTopics []string                     `json:"upsert_topics,omitempty"`
 	Seeks        json.RawMessage              `json:"seeks,omitempty"`
+	Conversions  conversions                  `json:"conversions,omitempty"`
 }
 
 // decode reads a stored plan of any version up to the current one.
@@ -336,7 +340,7 @@ func decode(text []byte) (*Blueprint, error) {
 	}
 	s.clocks, s.Cutoffs, s.lacking = s.EventTimes, s.IncompleteWindows, s.AddedFields
 	s.repeatable, s.decodedKeys, s.kafkaTimes = s.RepeatableParts, s.DecodedKeys, s.KafkaTimes
-	s.views, s.upsertTopics, s.seeks = s.Views, s.UpsertTopics, s.Seeks
+	s.views, s.upsertTopics, s.seeks, s.conversions = s.Views, s.UpsertTopics, s.Seeks, s.Conversions
 	for i := range s.Operators {
 		s.Operators[i].Step = s.Steps[s.Operators[i].Name]
 	}
@@ -347,7 +351,7 @@ func decode(text []byte) (*Blueprint, error) {
 func (b *Blueprint) Text() string {
 	stored := document{
 		planversion.Current, b, b.clocks, b.kafkaTimes, b.Cutoffs, b.lacking, b.repeatable, b.decodedKeys, stepsOf(b),
-		b.views, b.upsertTopics, b.seeks,
+		b.views, b.upsertTopics, b.seeks, b.conversions,
 	}
 	text, _ := json.Marshal(stored) // these types always marshal
 	return string(text)

@@ -3,6 +3,7 @@ package check
 import (
 	"slices"
 
+	"github.com/weirstream/weir/internal/facts/needed"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
@@ -13,20 +14,24 @@ import (
 func followChangeEvents(g *dag.Graph) {
 	for i := range g.Sources {
 		s := &g.Sources[i]
-		if !s.Decoding.IsTable() {
+		if !s.Decoding.FromDebezium() {
 			continue
 		}
 		s.Decoding.KeepsRows, s.Decoding.NeedsDeletes = s.Rows != nil, s.Demand.TableDeletes || s.Demand.SinkDeletes
-		s.Decoding.DatesDeletes = s.DatesDeletes()
+		s.Decoding.DatesDeletes = s.Decoding.IsTable() && s.DatesDeletes()
 
-		used := s.Demand.Columns
+		var beforeTable needed.Columns
 		for _, column := range s.Decoding.PrimaryKey() {
-			used = used.WithPaths([]string{column})
+			beforeTable = beforeTable.WithPaths([]string{column})
 		}
 		if p := s.Extraction.Program; p != nil {
-			used = used.WithPaths(p.Paths()...)
+			beforeTable = beforeTable.WithPaths(p.Paths()...)
 		}
-		s.Decoding.TolerateUnavailable(func(column string) bool { return !used.Has(column) })
+
+		used, hasTable := s.Demand.Columns.Union(beforeTable), s.Rows != nil
+		s.Decoding.SetColumnUse(
+			func(column string) bool { return !used.Has(column) },
+			func(column string) bool { return hasTable && !beforeTable.Has(column) })
 	}
 }
 

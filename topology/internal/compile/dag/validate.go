@@ -73,6 +73,8 @@ type StepSetup struct {
 	Validation Validation
 	// Objects is true for each source whose values must be objects. It is nil if none must.
 	Objects []bool
+	// Tables is that of step.Validator.
+	Tables []bool
 	// Marks are those of the rules.
 	Marks Marks
 	// Pairing and WholeLists are those of verb.Context.
@@ -101,7 +103,7 @@ func (s StepSetup) validator(f *expression.Frame) *step.Validator {
 	if s.Validation == ValidateNone {
 		return nil
 	}
-	return &step.Validator{Frame: f, Objects: s.Objects, DroppedOnly: s.Validation == validateDropped}
+	return &step.Validator{Frame: f, Objects: s.Objects, Tables: s.Tables, DroppedOnly: s.Validation == validateDropped}
 }
 
 // each returns the operator that validates records and applies apply, which uses the frame f.

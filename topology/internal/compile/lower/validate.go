@@ -10,14 +10,15 @@ import (
 // setUp returns build with the plan's setup for a step that takes records of the given shape.
 func (p *planner) setUp(build dag.Builder, v dag.Validation, in *format.Shape) dag.Builder {
 	rules := p.plan.KeyRules()
-	var objects []bool
+	var objects, tables []bool
 	if in.Made[dag.WholeValue] == "" { // values that an operator made still carry the index of their source
 		for _, s := range p.nodes {
 			objects = append(objects, len(s.Shape.Fields.Columns) > 0)
+			tables = append(tables, s.Rows != nil)
 		}
 	}
 	return dag.Configure(build, func(s *dag.StepSetup) {
-		s.KeyRules, s.Validation, s.Objects = rules, v, objects
+		s.KeyRules, s.Validation, s.Objects, s.Tables = rules, v, objects, tables
 		s.WholeLists = p.graph.Settings.WholeLists
 	})
 }

@@ -21,7 +21,7 @@ func (c *comparison) judge() {
 		keys.declaredSame = c.sameKeys(stepname.Owner(p.is.Name))
 		c.list = append(c.list, compareOperator(p, keys))
 	}
-	c.hear(prunedRecords, skippedRows, endedBypass, otherTimeForm, newMetadata, otherPrimaryKey)
+	c.hear(prunedRecords, skippedRows, endedBypass, otherTimeForm, newMetadata, otherPrimaryKey, otherConversions)
 
 	// These objections concern the input of a step, so they need the verdicts on the other steps.
 	c.hear(c.otherKeyForm(), c.otherTable, c.otherCopy, c.inexactRetractions, c.reopenedTime(), otherEventTime,

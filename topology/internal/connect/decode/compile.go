@@ -11,6 +11,7 @@ import (
 
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/formats/schema/dbcolumn"
 	"github.com/weirstream/weir/internal/formats/schema/envelope"
 	"github.com/weirstream/weir/internal/formats/schema/logical"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
@@ -47,7 +48,7 @@ func Properties() []verb.Property {
 		{
 			Name: "envelope", Enum: envelope.Kinds(),
 			Doc: "debezium reads change events as a table of their rows. connect unwraps the {schema, " +
-				"payload} of Kafka Connect's JSON converter.",
+				"payload} of Kafka Connect's JSON converter. flattened reads the rows of Debezium's ExtractNewRecordState.",
 		},
 		{
 			Name: "primary_key", Form: verb.Strings,
@@ -57,6 +58,8 @@ func Properties() []verb.Property {
 			Name: "decimals", Form: verb.Map,
 			Doc: "Scale of each field that Debezium writes as a base64 decimal in JSON without a schema.",
 		},
+		columnsProperty(),
+		encodingProperty(),
 		nullUnlessProperty(),
 		metadataProperty(),
 		requiredProperty(),
@@ -87,6 +90,9 @@ type Source struct {
 
 	value, key part
 	unwrapping envelope.Options
+	columns    dbcolumn.Options
+	// decimalMode is encoding.decimal.
+	decimalMode string
 	// csv is nil for other formats. Each operator uses a copy.
 	csv *csvtext.Decoder
 	// nulling is nil without null_unless.
@@ -141,6 +147,7 @@ func Compile(r *schemas.Resolver, spec Spec) *Source {
 		s.KeyType = nil
 	}
 	s.compileEnvelope(r, spec, get)
+	s.compileColumns(r, get("column_types"), get("encoding"))
 	s.compilePrimaryKey(r, get("primary_key"))
 	s.csv = compileCSV(r, spec)
 	s.compileNulling(r, get("null_unless"))
@@ -187,11 +194,13 @@ func (s *Source) compileEnvelope(r *schemas.Resolver, spec Spec, get func(string
 	switch {
 	case s.Envelope == envelope.Connect && spec.Format != "json":
 		r.Errorf(get("envelope"), "only JSON has the envelope of Kafka Connect, expected format: json")
+	case s.Envelope == envelope.Flattened && spec.Format != "json":
+		r.Errorf(get("envelope"), "only JSON needs this envelope; remove it, or set format: json")
 	case s.Envelope == envelope.Debezium && spec.Format != "json" && !schemas.IsFormat(spec.Format):
 		r.Errorf(get("envelope"), "needs format: json, avro, protobuf or json_schema")
 	case s.Envelope != "" && get("schema").Get("type_field").Given():
 		r.Errorf(get("schema").Get("type_field"), "has no effect with an envelope")
-	case s.Envelope != envelope.Debezium && get("decimals").Given():
+	case !s.FromDebezium() && get("decimals").Given():
 		r.Errorf(get("decimals"), "has no effect without envelope: debezium")
 	case s.Envelope != "" && s.ValueType != nil:
 		var err error
@@ -217,9 +226,10 @@ func scales(r *schemas.Resolver, decimals verb.Arg) map[string]int {
 	return scales
 }
 
-// TolerateUnavailable lets Debezium's placeholder pass in the columns for which unused is true. Any
-// goroutine may call unused.
-func (s *Source) TolerateUnavailable(unused func(column string) bool) { s.unwrapping.Unused = unused }
+// SetColumnUse gives the functions Unused and Stored of envelope.Options. Any goroutine may call them.
+func (s *Source) SetColumnUse(unused, stored func(column string) bool) {
+	s.unwrapping.Unused, s.unwrapping.Stored = unused, stored
+}
 
 // CopyTo notes that a sink writes the keys or the values with w, so that it gets their originals.
 func (s *Source) CopyTo(w *serde.Writer, keys bool) {
@@ -261,17 +271,17 @@ func (s *Source) decodesKafkaKeys() bool {
 // schema has gained or lost a field.
 func (s *Source) KeyMeans() string {
 	if s.typedKey != nil {
-		return "key as " + s.typedKey.Type.String()
+		return "key as " + s.typedKey.Type.String() + s.describeKeyConversions()
 	}
 	if !s.compositeKey() {
-		return "decoded key"
+		return "decoded key" + s.describeKeyConversions()
 	}
 	var names []string
 	for _, f := range s.KeyType.Fields {
 		names = append(names, f.Name)
 	}
 	slices.Sort(names)
-	return "decoded key {" + strings.Join(names, " ") + "}"
+	return "decoded key {" + strings.Join(names, " ") + "}" + s.describeKeyConversions()
 }
 
 func (s *Source) compositeKey() bool { return s.KeyType != nil && len(s.KeyType.Fields) > 1 }
@@ -284,6 +294,11 @@ func (s *Source) HasSchema() bool {
 
 // IsTable reports whether the records are the changes of a table. It is false for a nil Source.
 func (s *Source) IsTable() bool { return s != nil && s.Envelope == envelope.Debezium }
+
+// FromDebezium reports whether the rows have Debezium's encodings. It is false for a nil Source.
+func (s *Source) FromDebezium() bool {
+	return s.IsTable() || s != nil && s.Envelope == envelope.Flattened
+}
 
 // CanSkip reports whether Fields has an effect. It is false for a nil Source.
 func (s *Source) CanSkip() bool {

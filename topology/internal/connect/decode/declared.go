@@ -59,8 +59,8 @@ func Describe(fields ...schema.Field) string {
 // convertDeclared returns a JSON object with its declared fields converted. All other bytes are kept.
 func (o *Operator) convertDeclared(b *record.Batch, object []byte) ([]byte, error) {
 	object, err := lazyjson.Value(object)
-	if err != nil {
-		return nil, err
+	if err != nil || isNull(object) { // a later step deletes the row, or refuses the value
+		return object, err
 	}
 	out, copied := o.converted[:0], 0
 	err = lazyjson.Members(object, func(name, value []byte) (err error) {
@@ -91,7 +91,7 @@ func appendDeclared(dst, value []byte, t *schema.Type) ([]byte, error) {
 		return append(dst, value...), err
 	}
 	v, err := row.FromJSON(value)
-	text := string(v.Text())
+	text := timetext.WithISODate(string(v.Text()))
 	if text == logical.Infinity || text == logical.NegativeInfinity {
 		return lazyjson.AppendQuoted(dst, v.Text()), nil
 	}
@@ -101,7 +101,7 @@ func appendDeclared(dst, value []byte, t *schema.Type) ([]byte, error) {
 	case t.Kind == schema.Date && (!ok || len(text) != len(time.DateOnly)):
 		return nil, logical.Mismatch("a date such as 2026-01-31", value)
 	case t.Kind == schema.Date:
-		return lazyjson.AppendQuoted(dst, v.Text()), nil
+		return lazyjson.AppendQuoted(dst, []byte(text)), nil
 	case err != nil || !ok || at.Year() < 0 || at.Year() > 9999:
 		return nil, logical.Mismatch("a timestamp such as 2026-01-31T08:00:00Z", value)
 	}

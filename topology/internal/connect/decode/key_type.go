@@ -2,6 +2,7 @@ package decode
 
 import (
 	"github.com/weirstream/weir/internal/formats/fixedwidth"
+	"github.com/weirstream/weir/internal/formats/schema/envelope"
 	"github.com/weirstream/weir/internal/formats/schema/logical"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/record"
@@ -26,7 +27,7 @@ func (s *Source) compileKeyType(r *schemas.Resolver, a verb.Arg) {
 	case !a.Given() && s.key.format == csvtext.Name:
 		r.Errorf(a, "is missing, expected the columns of key_format: csv, such as ROW<shop STRING, id BIGINT>")
 	case !a.Given():
-	case s.IsTable(), s.key.format != "" && s.Envelope != "":
+	case s.IsTable(), s.key.format != "" && s.Envelope == envelope.Connect:
 		r.Errorf(a, "does not read the keys of an envelope; remove it")
 	case s.key.format == "raw", s.key.format == "string":
 		r.Errorf(a, "does not read plain text; remove it, or remove key_format")
@@ -66,6 +67,8 @@ func (o *Operator) typedKey(r *record.Record) (_ row.Value, err error) {
 	case fixedwidth.IsFormat(keyFormat):
 		o.decoded, err = fixedwidth.Decode(o.decoded[:0], keyFormat, r.Key)
 		text = o.decoded
+	case o.source.Envelope == envelope.Flattened:
+		text, err = o.flattenedKey(r.Key)
 	}
 	if err != nil {
 		return row.Value{}, err

@@ -22,17 +22,24 @@ func metadataProperty() verb.Property {
 	return verb.Property{
 		Name: "metadata", Form: verb.Map,
 		Doc: "Fields to set from the Kafka record, so that a table stores them, as in `{written: timestamp}`. " +
-			"Each is topic, partition, offset, timestamp, headers, headers_base64, or change_time of a Debezium event.",
+			"Each is topic, partition, offset, timestamp, headers or headers_base64. A Debezium event also has " +
+			"change_time, change_read_time, change_database, change_schema, change_table, change_source and " +
+			"change_connect_schema.",
 	}
 }
 
-const changeTime, binaryHeaders = "change_time", "headers_base64"
+const binaryHeaders = "headers_base64"
+
+var optionalText = schema.Type{Kind: schema.String, Nullable: true}
 
 var attributeTypes = map[string]schema.Type{
 	"topic": {Kind: schema.String}, "partition": {Kind: schema.Int}, "offset": {Kind: schema.Int},
-	"timestamp": {Kind: schema.Int}, changeTime: {Kind: schema.Int},
+	"timestamp":   {Kind: schema.Int},
 	"headers":     {Kind: schema.Map, Element: &schema.Type{Kind: schema.String}},
 	binaryHeaders: {Kind: schema.Map, Element: &schema.Type{Kind: schema.Bytes, Nullable: true}},
+
+	changeTime: {Kind: schema.Int}, changeReadTime: {Kind: schema.Int, Nullable: true}, changeSource: {Nullable: true},
+	changeDatabase: optionalText, changeSchema: optionalText, changeTable: optionalText, changeConnectSchema: optionalText,
 }
 
 // metadata is the compiled key of that name.
@@ -73,7 +80,7 @@ func (s *Source) compileMetadata(r *schemas.Resolver, spec Spec, a verb.Arg) {
 			r.Errorf(at, "needs a format with fields, such as json")
 		case field.Text == "topic" && s.metadata.topic == "":
 			r.Errorf(at, "needs a source with one topic; read each topic separately")
-		case field.Text == changeTime && !s.IsTable():
+		case isOfEvent(field.Text) && !s.IsTable():
 			r.Errorf(at, "needs envelope: debezium; use timestamp")
 		default:
 			s.metadata.fields = append(s.metadata.fields, field.Name)
@@ -154,8 +161,9 @@ func (o *Operator) appendAttribute(dst []byte, r *record.Record, attribute strin
 		return strconv.AppendInt(dst, r.Timestamp, 10)
 	case binaryHeaders:
 		return append(dst, sqleval.BinaryHeaders(r)...)
-	case changeTime:
-		return strconv.AppendInt(dst, o.envelope.Event().Time(r.Timestamp), 10)
+	}
+	if isOfEvent(attribute) {
+		return o.appendOfEvent(dst, r, attribute)
 	}
 
 	headers := map[string]string{}

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/fixedwidth"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/formats/schema/dbcolumn"
 	"github.com/weirstream/weir/internal/formats/schema/envelope"
 	"github.com/weirstream/weir/internal/formats/schema/logical"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
@@ -33,6 +34,10 @@ type Operator struct {
 	// values and keys are nil for a format without schemas, and envelope is nil without an envelope.
 	values, keys *serde.Decoder
 	envelope     *envelope.Unwrapper
+	// columns and keyColumns are nil unless column_types may change a row or a flattened key.
+	columns, keyColumns *dbcolumn.Converter
+	// ambiguous names a decimal of the current record that may be base64, or is empty.
+	ambiguous string
 	// whole decodes all fields, and batch holds the records before decoding. Both are nil unless the
 	// source Completes.
 	whole *serde.Decoder
@@ -65,9 +70,6 @@ func (s *Source) New(reject step.Reject, wake func(), notices *notice.Counters) 
 	if s.Envelope != "" {
 		fields = s.envelopeFields()
 	}
-	if s.primaryKey != nil {
-		o.rekeyer = &rekeyer{keys: newRowKeys(s.primaryKey), reject: reject}
-	}
 	if o.values, err = s.value.decoder(fields, wake); err != nil {
 		return nil, err
 	}
@@ -78,9 +80,14 @@ func (s *Source) New(reject step.Reject, wake func(), notices *notice.Counters) 
 		o.whole = s.value.reader.NewDecoder(nil, wake)
 	}
 	if s.Envelope != "" {
-		o.envelope, err = envelope.New(s.Envelope, s.unwrapping)
+		if err := o.addEnvelope(); err != nil {
+			return nil, err
+		}
 	}
-	return o, err
+	if s.primaryKey != nil {
+		o.rekeyer = &rekeyer{keys: newRowKeys(s.primaryKey, o.columns, s.keyConversions()), reject: reject}
+	}
+	return o, nil
 }
 
 func (p *part) decoder(fields []string, wake func()) (d *serde.Decoder, err error) {
@@ -124,7 +131,7 @@ func (o *Operator) Complete(r *record.Record) *record.Record {
 // Apply implements step.Func. After an error r is unchanged, so its dead letter is the original.
 func (o *Operator) Apply(b *record.Batch, r *record.Record) (keep bool, err error) {
 	value := r.Value
-	o.originals = o.originals[:0]
+	o.originals, o.ambiguous = o.originals[:0], ""
 	if value != nil && o.source.DecodesValues() {
 		value, keep, err = o.value(b, r)
 		if !keep {
@@ -155,6 +162,9 @@ func (o *Operator) Apply(b *record.Batch, r *record.Record) (keep bool, err erro
 	}
 	r.Key, r.Value = key, value
 	o.setHeaders(r)
+	if value != nil {
+		o.markUnchanged(b, r)
+	}
 	return true, nil
 }
 
@@ -166,7 +176,10 @@ func (o *Operator) adjustFields(b *record.Batch, r *record.Record, value []byte)
 		}
 	}
 
-	value, err := o.nullUnfit(r, value)
+	value, err := o.convertColumns(b, r, value)
+	if err == nil {
+		value, err = o.nullUnfit(r, value)
+	}
 	if err == nil && o.source.metadata.fields != nil {
 		value, err = o.withMetadata(b, r, value)
 	}

@@ -68,7 +68,7 @@ func (s *Source) envelopeFields() []string {
 	if s.primaryKey != nil {
 		fields = append(fields, "before")
 	}
-	if s.DatesDeletes || slices.Contains(s.metadata.attributes, changeTime) {
+	if s.DatesDeletes || slices.ContainsFunc(s.metadata.attributes, isOfEvent) {
 		fields = append(fields, "source")
 	}
 	return fields

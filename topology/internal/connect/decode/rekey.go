@@ -54,11 +54,7 @@ func (o *Operator) Process(b *record.Batch) error {
 func (k *rekeyer) apply(
 	o *Operator, b *record.Batch, r *record.Record, row []byte, unfit error,
 ) (keep bool, err error) {
-	event := o.envelope.Event()
-	if r.Value == nil {
-		event = &k.noEvent
-	}
-
+	event := k.eventOf(o, r)
 	kafkaKey, err := o.keyJSON(r)
 	if err != nil {
 		return false, fmt.Errorf("key: %w", err)
@@ -89,6 +85,9 @@ func (k *rekeyer) apply(
 
 	o.setHeaders(r)
 	r.Group = record.NoGroup
+	if newKey != nil {
+		o.markUnchanged(b, r)
+	}
 	switch {
 	case newKey == nil:
 		k.setKey(o, b, r, oldKey, deletion)
@@ -101,6 +100,13 @@ func (k *rekeyer) apply(
 
 	k.kept++
 	return true, nil
+}
+
+func (k *rekeyer) eventOf(o *Operator, r *record.Record) *envelope.Event {
+	if r.Value == nil {
+		return &k.noEvent
+	}
+	return o.envelope.Event()
 }
 
 // addDelete puts a tombstone for the old key of an update before the next kept record.

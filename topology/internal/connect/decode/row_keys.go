@@ -8,6 +8,7 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/formats/schema/dbcolumn"
 	"github.com/weirstream/weir/internal/formats/schema/envelope"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
@@ -29,13 +30,17 @@ type rowKeys struct {
 	// covered is true if the Kafka key has all columns, and exact if it has nothing else. bare is
 	// true if it is the value of the only column, which may also be a coincidence.
 	covered, exact, bare bool
+	// converter applies to the columns in conversions.
+	converter   *dbcolumn.Converter
+	conversions map[string]string
 	// values and text are scratch memory.
 	values [][]byte
 	text   []byte
 }
 
-func newRowKeys(columns rowkey.Columns) *rowKeys {
+func newRowKeys(columns rowkey.Columns, converter *dbcolumn.Converter, conversions map[string]string) *rowKeys {
 	return &rowKeys{
+		converter: converter, conversions: conversions,
 		columns: columns, inNew: lazyjson.NewFinder(columns), inOld: lazyjson.NewFinder(columns),
 		inKey: make([][]byte, len(columns)), values: make([][]byte, len(columns)),
 	}
@@ -117,7 +122,16 @@ func (k *rowKeys) complete() int {
 	return -1
 }
 
-func (k *rowKeys) build(b *record.Batch) ([]byte, error) {
+func (k *rowKeys) build(b *record.Batch) (_ []byte, err error) {
+	for i, name := range k.columns {
+		if k.conversions[name] == "" {
+			continue
+		}
+		if k.values[i], err = k.converter.Key(name, k.values[i]); err != nil {
+			return nil, fmt.Errorf("PRIMARY KEY: column %s: %w", name, err)
+		}
+	}
+
 	text, err := k.columns.Append(k.text[:0], k.values)
 	if err != nil {
 		return nil, fmt.Errorf("PRIMARY KEY: %w", err)

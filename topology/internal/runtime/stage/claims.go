@@ -99,14 +99,23 @@ func (h *rows) applyClaimed(c *keyed.Call, r *record.Record, s *storedRow, e row
 	}
 
 	own := &all.list[i]
+	base := baseRow{version: own.version, row: own.row}
+	if wasShown {
+		base.origins = s.origins
+	}
 	newer := h.advance(c, r, &own.version)
+	row, copied, err := h.nextRow(r, base, newer)
+	if err != nil {
+		return err
+	}
+	own.row = row
 	if newer {
-		own.row = r.Value
 		own.written = max(own.written, e.Written)
 	}
 
 	h.storeClaims(c, s, all)
 	if wasShown || all.shown().kafkaKey == e.KafkaKey {
+		s.origins = copied
 		h.noteOvertaken(c, r, s, newer)
 	}
 	return nil

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"time"
 
+	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/change"
@@ -19,7 +20,8 @@ import (
 const rowsTable = "rows"
 
 // storedRow is the state of a key. It is stored as three varints (partition, offset, due), a byte
-// of flags, with changedFlag a time as record.AppendTime writes it, and a change from emitted to row.
+// of flags, with changedFlag a time as record.AppendTime writes it, with originsFlag a field, and a
+// change from emitted to row.
 type storedRow struct {
 	version
 	// row is nil for a deleted key that is remembered for its offset.
@@ -33,10 +35,12 @@ type storedRow struct {
 	// date is zero in a table without Dates.
 	date    latest.Version
 	changed lastChange
+	// origins is empty unless row has values that its change event left out.
+	origins origins
 	extension
 }
 
-const pendingFlag, unscannedFlag, extendedFlag, changedFlag = 1, 2, 4, 8
+const pendingFlag, unscannedFlag, extendedFlag, changedFlag, originsFlag = 1, 2, 4, 8, 16
 
 func (s *storedRow) append(dst []byte) []byte {
 	v := s.storedVersion()
@@ -55,10 +59,17 @@ func (s *storedRow) append(dst []byte) []byte {
 }
 
 func (s *storedRow) appendFlags(dst []byte, flags byte) []byte {
+	at := len(dst)
+	dst = append(dst, flags)
 	if s.changed.known {
-		return record.AppendTime(append(dst, flags|changedFlag), s.changed.due)
+		dst[at] |= changedFlag
+		dst = record.AppendTime(dst, s.changed.due)
 	}
-	return append(dst, flags)
+	if len(s.origins) > 0 {
+		dst[at] |= originsFlag
+		dst = sized.Append(dst, s.origins)
+	}
+	return dst
 }
 
 // settledResult begins the stored form of an operator's result that is not pending. The row follows.
@@ -92,6 +103,13 @@ func readRow(stored []byte) (s storedRow, err error) {
 			return s, errCorrupt
 		}
 		s.changed, stored = lastChange{known: true, due: record.ReadTime(stored)}, stored[timeSize:]
+	}
+	if flags&originsFlag != 0 {
+		var ok bool
+		s.origins, stored, ok = sized.Cut(stored)
+		if !ok {
+			return s, errCorrupt
+		}
 	}
 	s.emitted, s.row, err = change.Rows(stored)
 	if err == nil && flags&extendedFlag != 0 {
@@ -287,9 +305,15 @@ func (h *rows) applyFromSource(c *keyed.Call, r *record.Record, s *storedRow) er
 		s.version = h.deleted.find(c.Key)
 	}
 
-	newer := h.advance(c, r, &s.version)
+	next := s.version
+	newer := h.advance(c, r, &next)
+	row, copied, err := h.nextRow(r, baseRow{s.version, s.row, s.origins}, newer)
+	if err != nil {
+		return err
+	}
+	s.version, s.row, s.origins = next, row, copied
 	if newer {
-		s.row, s.claims = r.Value, nil
+		s.claims = nil
 	}
 	h.noteOvertaken(c, r, s, newer)
 

@@ -1,0 +1,165 @@
+package dbcolumn
+
+import (
+	"bytes"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/numbertext"
+	"github.com/weirstream/weir/internal/formats/schema/logical"
+	"github.com/weirstream/weir/internal/formats/timetext"
+)
+
+const millisPerDay = 24 * 60 * 60 * 1000
+
+// firstMillis starts the year 1, and endMillis the year 10000.
+const firstMillis, endMillis = -62135596800000, 253402300800000
+
+var unitNames = [...]string{millis: "milliseconds", micros: microseconds, nanos: nanoseconds}
+
+// SQL has no infinite times, so they become its last and its first time.
+const (
+	lastDate, lastTimestamp   = `"9999-12-31"`, `"9999-12-31T23:59:59.999999999Z"`
+	firstDate, firstTimestamp = `"0001-01-01"`, `"0001-01-01T00:00:00Z"`
+)
+
+func appendDate(dst, value []byte) []byte {
+	switch logical.InfiniteDate(value) {
+	case logical.Infinity:
+		return append(dst, lastDate...)
+	case logical.NegativeInfinity:
+		return append(dst, firstDate...)
+	}
+	if len(value) == len(`"2026-01-31Z"`) {
+		return appendWithoutZ(dst, value)
+	}
+	return append(dst, value...)
+}
+
+func appendWithoutZ(dst, value []byte) []byte {
+	if open, found := bytes.CutSuffix(value, []byte(`Z"`)); found {
+		return append(append(dst, open...), '"')
+	}
+	return append(dst, value...)
+}
+
+func integer(value []byte) (int64, bool) {
+	if !logical.IsNumber(value) {
+		return 0, false
+	}
+	n, err := logical.ParseInt(value, 64)
+	return n, err == nil
+}
+
+func (c *Converter) appendTime(dst, value []byte, t Type) ([]byte, error) {
+	n, isCount := integer(value)
+	if !isCount {
+		return appendWithoutZ(dst, value), nil
+	}
+
+	unit, err := c.unitOf(n, t)
+	if unit == millis || err != nil {
+		return append(dst, value...), err
+	}
+	return logical.AppendTime(dst, n, unit), nil
+}
+
+func (c *Converter) appendTimestamp(dst, value []byte, t Type) ([]byte, error) {
+	switch logical.InfiniteTimestamp(value) {
+	case logical.Infinity:
+		return append(dst, lastTimestamp...), nil
+	case logical.NegativeInfinity:
+		return append(dst, firstTimestamp...), nil
+	}
+	n, isCount := integer(value)
+	if !isCount {
+		return append(dst, value...), nil
+	}
+
+	unit, err := c.unitOf(n, t)
+	if unit == millis || err != nil || unit == micros && !t.holdsMillis(n/1000) {
+		return append(dst, value...), err
+	}
+	if timetext.IsRecent(n, time.Second) || timetext.IsRecent(n, time.Millisecond) ||
+		unit == nanos && timetext.IsRecent(n, time.Microsecond) {
+		c.Doubt = Doubt{c.column, n, unitNames[unit]}
+	}
+	return logical.AppendTimestamp(dst, n, unit), nil
+}
+
+// unitOf returns the unit of a number in a time or a timestamp.
+//
+// Without a setting, a type with more than three digits has its declared unit if the number is too large
+// for any other. A smaller number is ambiguous. Scripts often declare TIMESTAMP or TIME for milliseconds,
+// and every release has read those, so usual values keep that meaning. The others are errors.
+func (c *Converter) unitOf(n int64, t Type) (int, error) {
+	if c.options.Encoding.Time != "" || c.schema.HasSchema() || n == 0 {
+		return c.options.Encoding.unit(t), nil
+	}
+
+	unit := t.declaredUnit()
+	if t.Kind == Time && c.options.FromMySQL != nil && c.options.FromMySQL() { // its default ignores the precision
+		unit = micros
+	}
+	switch {
+	case unit == millis:
+		return millis, nil
+	case unit == micros && !t.holdsMillis(n), unit == nanos && !t.holdsMillis(n/1000):
+		return unit, nil
+	case t.isUsualInMillis(n):
+		c.Doubt = Doubt{c.column, n, unitNames[millis]}
+		return millis, nil
+	default:
+		return 0, fmt.Errorf("%d probably counts %s, but is also a time in a larger unit; set encoding.time "+
+			"(in SQL, 'weir.encoding.time') to the connector's time.precision.mode, which by default is "+
+			"'adaptive_time_microseconds' for MySQL and otherwise 'adaptive'", n, unitNames[unit])
+	}
+}
+
+// holdsMillis reports whether a database may have n milliseconds in a column of type t.
+func (t Type) holdsMillis(n int64) bool {
+	if t.Kind == Time {
+		return n >= 0 && n <= millisPerDay
+	}
+	return n >= firstMillis && n < endMillis
+}
+
+// isUsualInMillis includes the years 1 and 9999, which applications use for "always" and "never".
+func (t Type) isUsualInMillis(n int64) bool {
+	if t.Kind == Time {
+		return t.Digits <= millis
+	}
+	year := time.UnixMilli(n).UTC().Year()
+	return year >= 1000 && year <= 3000 || year == 1 || year == 9999
+}
+
+// appendCount appends the number from which a schema has made the text of a time. That text has one
+// digit after the seconds for each digit of its unit.
+func appendCount(dst, text []byte) []byte {
+	_, fraction, _ := bytes.Cut(text, []byte("."))
+	digits, _ := numbertext.CutDigits(fraction)
+	unit := min(len(digits), nanos)
+
+	var count int64
+	var err error
+	switch {
+	case !bytes.ContainsAny(text, "0123456789"): // an infinity does not tell its unit
+		return append(dst, text...)
+	case bytes.ContainsRune(text, 'Z'):
+		count, err = logical.ParseTimestamp(text, unit)
+	case bytes.ContainsRune(text, 'T'):
+		count, err = logical.ParseLocalTimestamp(text, unit)
+	case unit > 0:
+		count, err = logical.ParseTime(text, unit)
+	default:
+		var days int32
+		days, err = logical.ParseDate(text)
+		count = int64(days)
+	}
+
+	if err != nil {
+		return append(dst, text...)
+	}
+	return strconv.AppendInt(dst, count, 10)
+}

@@ -1,0 +1,72 @@
+package lower
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/tabledef"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// columnTypes lets a source convert Debezium's values to the declared types of t.
+func (l *lowering) columnTypes(s section, t *tabledef.Table) {
+	if !t.FromDebezium() || t.File != "" {
+		return
+	}
+	if t.AvroEvents && l.Local != nil { // a local run gets the values as JSON
+		s.sub("encoding").setDefault("time", "schema")
+	}
+
+	for _, c := range slices.Concat(t.Fields, t.KeyColumns()) {
+		w := columnTypeWriter{s.at(c.Name.Pos), c.TimeDigits}
+		w.write(c.Name.Text, c.Type)
+	}
+}
+
+// columnTypeWriter writes the entries of column_types for one column.
+type columnTypeWriter struct {
+	source section
+	// timeDigits has the entries of syntax.ColumnDef.TimeDigits that are left.
+	timeDigits []int
+}
+
+var plainColumnTypes = map[types.Kind]string{
+	types.Bytes: "bytes", types.Date: "date", types.Millis: "interval", types.Months: "months",
+}
+
+// write leaves out a MAP, because Debezium's maps have only strings.
+func (w *columnTypeWriter) write(path string, t types.Type) {
+	name := plainColumnTypes[t.Kind]
+	switch {
+	case t.Kind == types.Array:
+		w.write(path, t.Element())
+	case t.Kind == types.Struct:
+		for _, m := range t.Members() {
+			w.write(path+"."+m.Name, m.Type)
+		}
+	case t.Kind == types.Decimal:
+		name = strings.ToLower(t.String())
+	case t.IsNumber():
+		name = "number"
+	case t.IsTimestamp():
+		name = fmt.Sprintf("timestamp(%d)", t.Precision)
+	case t.Kind == types.Time:
+		name = w.nextTime()
+	}
+
+	if name != "" {
+		w.source.sub("column_types").setDefault(path, name)
+	}
+}
+
+func (w *columnTypeWriter) nextTime() string {
+	digits := -1
+	if len(w.timeDigits) > 0 {
+		digits, w.timeDigits = w.timeDigits[0], w.timeDigits[1:]
+	}
+	if digits < 0 {
+		return "time"
+	}
+	return fmt.Sprintf("time(%d)", digits)
+}

@@ -1,0 +1,27 @@
+package blueprint
+
+import (
+	"github.com/weirstream/weir/internal/formats/schema/dbcolumn"
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+)
+
+// conversions tells how the rows of the sources' tables were decoded, by step and column.
+type conversions map[string]map[string]dbcolumn.Conversion
+
+func conversionsIn(g *dag.Graph) (all conversions) {
+	for _, s := range g.Sources {
+		if columns := s.Decoding.Conversions(); s.Rows != nil && len(columns) > 0 {
+			if all == nil {
+				all = conversions{}
+			}
+			all[s.Name+stepname.Rows] = columns
+		}
+	}
+	return all
+}
+
+// ConversionsOf returns the conversion of each column of a step's stored rows. Plan version 1 has none.
+func ConversionsOf(b *Blueprint, step string) map[string]dbcolumn.Conversion {
+	return b.conversions[step]
+}

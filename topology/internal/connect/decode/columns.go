@@ -1,0 +1,219 @@
+package decode
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/schema/dbcolumn"
+	"github.com/weirstream/weir/internal/formats/schema/envelope"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/connect/schemas"
+	"github.com/weirstream/weir/topology/internal/runtime/rowkey"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+func columnsProperty() verb.Property {
+	return verb.Property{
+		Name: "column_types", Form: verb.Map,
+		Doc: "Type of each column in the database, so that Debezium's values get the form that SQL reads: " +
+			dbcolumn.TypeNames + ". SQL sets it.",
+	}
+}
+
+const precise = "precise"
+
+func encodingProperty() verb.Property {
+	return verb.Property{
+		Name: "encoding", Form: verb.Section, Doc: "Settings of the Debezium connector, for column_types.",
+		Keys: []verb.Property{
+			{
+				Name: "time", Enum: dbcolumn.TimeModes(),
+				Doc: "Its time.precision.mode. schema says that every record has a schema.",
+			},
+			{
+				Name: "decimal", Enum: []string{precise, "string", "double"},
+				Doc: "Its decimal.handling.mode. With precise, a string is base64 with the scale of its column.",
+			},
+			{Name: "binary", Enum: dbcolumn.BinaryModes(), Doc: "Its binary.handling.mode."},
+		},
+	}
+}
+
+// compileColumns reads column_types and encoding, after the envelope.
+func (s *Source) compileColumns(r *schemas.Resolver, columns, encoding verb.Arg) {
+	for _, a := range []verb.Arg{columns, encoding} {
+		if a.Given() && s.Envelope == "" {
+			r.Errorf(a, "has no effect without an envelope; "+
+				"in SQL, use 'format' = 'debezium-json' or 'weir.envelope' = 'flattened'")
+			return
+		}
+	}
+
+	mode := func(name string) string { return r.Enum(schemas.Get(encoding, name), encodingProperty().Keys) }
+	s.columns = dbcolumn.Options{
+		Types: map[string]dbcolumn.Type{}, Encoding: dbcolumn.Encoding{Time: mode("time"), Binary: mode("binary")},
+	}
+	s.decimalMode = mode("decimal")
+	for _, column := range columns.Items {
+		t, err := dbcolumn.ParseType(column.Text)
+		if err != nil {
+			r.Errorf(schemas.Get(columns, column.Name), "%v", err)
+		}
+		s.columns.Types[column.Name] = t
+		if t.Kind == dbcolumn.Decimal {
+			s.addDecimal(column.Name, t.Digits)
+		}
+	}
+}
+
+// addDecimal lets the envelope convert a decimal. The key decimals overrides its scale.
+func (s *Source) addDecimal(path string, scale int) {
+	u := &s.unwrapping
+	if _, given := u.Decimals[path]; s.decimalMode == precise && !given {
+		u.Decimals[path] = scale
+	}
+	if !slices.Contains(u.Declared, path) { // an invalid part of an ARRAY or a ROW fails where it is read
+		u.Declared = append(u.Declared, path)
+		u.Lenient = append(u.Lenient, path)
+	}
+}
+
+func (s *Source) isUnused(column string) bool {
+	return s.unwrapping.Unused != nil && s.unwrapping.Unused(column)
+}
+
+// Conversions returns the conversion of each of column_types, with the decimals only in the mode
+// precise. s may be nil.
+func (s *Source) Conversions() map[string]dbcolumn.Conversion {
+	if s == nil {
+		return nil
+	}
+
+	all := map[string]dbcolumn.Conversion{}
+	for column, t := range s.columns.Types {
+		if t.Kind != dbcolumn.Decimal {
+			all[column] = s.columns.Encoding.Conversion(t)
+		} else if s.decimalMode == precise {
+			all[column] = dbcolumn.InBase64(s.unwrapping.Decimals[column])
+		}
+	}
+	return all
+}
+
+// keyConversions returns the result of dbcolumn.Encoding.InKey for each column of the primary key that has one.
+func (s *Source) keyConversions() map[string]string {
+	conversions := map[string]string{}
+	columns := slices.Clone(s.primaryKey)
+	for _, m := range s.DeclaredKey().Members() {
+		columns = append(columns, m.Name)
+	}
+	for _, column := range columns {
+		if name := s.columns.Encoding.InKey(s.columns.Types[column]); name != "" {
+			conversions[column] = name
+		}
+	}
+	return conversions
+}
+
+// describeKeyConversions ends the result of KeyMeans.
+func (s *Source) describeKeyConversions() string {
+	var text strings.Builder
+	conversions := s.keyConversions()
+	for _, column := range slices.Sorted(maps.Keys(conversions)) {
+		text.WriteString(", " + column + " as " + conversions[column])
+	}
+	return text.String()
+}
+
+// formatSchema is the dbcolumn.Schema of a format such as Avro.
+type formatSchema struct{}
+
+func (formatSchema) HasSchema() bool      { return true }
+func (formatSchema) HasTimes(string) bool { return true }
+
+// addEnvelope sets o.envelope, o.columns and o.keyColumns.
+func (o *Operator) addEnvelope() (err error) {
+	s, unwrapping, options := o.source, o.source.unwrapping, o.source.columns
+	if s.decimalMode == "" {
+		unwrapping.Ambiguous = o.noteAmbiguous
+	}
+	if o.envelope, err = envelope.New(s.Envelope, unwrapping); err != nil {
+		return err
+	}
+	if s.Envelope == envelope.Flattened {
+		o.keyColumns = dbcolumn.NewConverter(options, o.envelope.KeySchema())
+	}
+
+	var described dbcolumn.Schema = o.envelope.ValueSchema()
+	if s.value.format == serde.Avro {
+		described = formatSchema{}
+	}
+	options.Unused, options.Lenient = s.unwrapping.Unused, s.unwrapping.Lenient
+	options.FromMySQL = o.envelope.Event().FromMySQL
+	o.columns = dbcolumn.NewConverter(options, described)
+	return nil
+}
+
+func (o *Operator) noteAmbiguous(path string) {
+	if column, _, _ := strings.Cut(path, "."); !o.source.isUnused(column) || !o.source.isUnused(path) {
+		o.ambiguous = path
+	}
+}
+
+// countDoubt counts r. It calls text only for an example.
+func (o *Operator) countDoubt(r *record.Record, text func() string) {
+	if o.notices.Count(notice.EncodingInDoubt) {
+		example := notice.Example{Source: r.Source, Partition: r.Partition, Offset: r.Offset, Text: text()}
+		o.notices.Keep(notice.EncodingInDoubt, example)
+	}
+}
+
+// convertColumns returns value, which is the JSON of r, in the forms of column_types.
+func (o *Operator) convertColumns(b *record.Batch, r *record.Record, value []byte) ([]byte, error) {
+	if o.ambiguous != "" {
+		o.countDoubt(r, func() string { return o.ambiguous + ": digits are read as a number, and may also be base64" })
+	}
+	if o.columns == nil {
+		return value, nil
+	}
+
+	converted, err := o.columns.Row(value)
+	if o.columns.Doubt.Column != "" && o.ambiguous == "" {
+		o.countDoubt(r, o.columns.Doubt.String)
+	}
+	if converted == nil {
+		return value, err
+	}
+	return format.Copy(b, converted), nil
+}
+
+// flattenedKey returns the key of a flattened event in the forms of column_types.
+func (o *Operator) flattenedKey(key []byte) (_ []byte, err error) {
+	o.decoded, err = o.envelope.Key(o.decoded[:0], key)
+	if err != nil || o.keyColumns == nil {
+		return o.decoded, err
+	}
+
+	converted, err := o.keyColumns.Row(o.decoded)
+	if converted == nil {
+		return o.decoded, err
+	}
+	return converted, nil
+}
+
+// markUnchanged tells the table which values the current change event has left out.
+func (o *Operator) markUnchanged(b *record.Batch, r *record.Record) {
+	if o.envelope == nil || !o.source.KeepsRows || len(o.envelope.Unchanged()) == 0 {
+		return
+	}
+
+	var columns []rowkey.Unchanged
+	for _, name := range o.envelope.Unchanged() {
+		columns = append(columns, rowkey.Unchanged{Column: name, Needed: !o.source.isUnused(name)})
+	}
+	rowkey.AttachUnchanged(b, r, columns)
+}
