@@ -261,7 +261,7 @@ bench-rebuild: servers ## the longest pause and the CPU of weir rebuild on three
 	KEYS=$(or $(KEYS),1000000) $(GO) test -count=1 -timeout 20m -tags integration -v -run AClusterRepairs ./tests/suites/rebuild
 
 .PHONY: bench-ttl
-bench-ttl: ## the CPU time of SQL jobs with a TTL against release d4beb77; ORDERS= sets the size, ONLY= selects jobs
+bench-ttl: ## the CPU time of SQL jobs with a TTL against release fd4853a; ORDERS= sets the size, ONLY= selects jobs
 	tests/broker/kafka.sh fetch
 	$(GO) test -count=1 -timeout 2h -tags bench -v -run 'TestCPU/$(ONLY)' ./tests/bench/ttl
 

@@ -27,31 +27,20 @@ func (c *Channel) SendWatermark(w record.Watermark) {
 }
 
 // maxWatermark is the most bytes that a watermark takes in a frame, without its leads.
-const maxWatermark = 1 + 12*binary.MaxVarintLen64
+const maxWatermark = 1 + 8*binary.MaxVarintLen64
 
-// The flags of a watermark.
-const loadingFlag, pendingFlag, historyFlag = 1, 2, 4
+// loadingFlag is the only flag of a watermark.
+const loadingFlag = 1
 
 func appendWatermark(to []byte, w record.Watermark) []byte {
 	var flags byte
 	if w.Loading {
 		flags |= loadingFlag
 	}
-	lags := w.Front.Lags
-	if lags.History {
-		flags |= historyFlag
-	}
-	if lags.Pending {
-		flags |= pendingFlag
-	}
-	to = binary.AppendVarint(binary.AppendVarint(append(to, flags), w.Time), w.Greatest)
-	for _, t := range [...]int64{w.Front.Read, w.Front.Settled, w.Front.Released, w.Front.Greatest, w.Front.Current} {
+	to = append(to, flags)
+	f := &w.Front
+	for _, t := range [...]int64{w.Time, w.Greatest, f.Read, f.Settled, f.Released, f.Greatest, f.Current, f.Written} {
 		to = binary.AppendVarint(to, t)
-	}
-	to = binary.AppendVarint(to, lags.Greatest)
-	to = binary.AppendVarint(to, lags.Least)
-	for _, sources := range [...]uint64{lags.Sources, lags.Measured, lags.Heard} {
-		to = binary.AppendVarint(to, int64(sources))
 	}
 	if w.Leads != nil { // they fill the rest of the frame
 		for _, lead := range *w.Leads {
@@ -69,10 +58,7 @@ func decodeWatermark(body []byte) (record.Watermark, error) {
 	w := record.Watermark{Loading: flags&loadingFlag != 0, Time: d.varint(), Greatest: d.varint()}
 	w.Front = record.Front{
 		Read: d.varint(), Settled: d.varint(), Released: d.varint(), Greatest: d.varint(), Current: d.varint(),
-	}
-	w.Front.Lags = record.Lags{
-		Greatest: d.varint(), Least: d.varint(), Sources: uint64(d.varint()), Measured: uint64(d.varint()),
-		Heard: uint64(d.varint()), Pending: flags&pendingFlag != 0, History: flags&historyFlag != 0,
+		Written: d.varint(),
 	}
 	for !d.failed && d.at < len(body) {
 		if w.Leads == nil {
@@ -80,7 +66,7 @@ func decodeWatermark(body []byte) (record.Watermark, error) {
 		}
 		*w.Leads = append(*w.Leads, record.Lead{Watermark: d.varint(), Slowest: d.varint(), Furthest: d.varint()})
 	}
-	if d.failed || flags > loadingFlag|pendingFlag|historyFlag {
+	if d.failed || flags > loadingFlag {
 		return w, errBody
 	}
 	return w, nil

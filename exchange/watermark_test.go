@@ -60,9 +60,7 @@ func TestAWatermarkNeedsNoCredit(t *testing.T) {
 	out, in := left.mesh.Channel(0, 0, 1), right.mesh.Channel(0, 0, 1)
 	left.send(0, 0, 1, Message{Batch: records(1, 1)}, Message{Barrier: record.Barrier{Checkpoint: 3}})
 	want := record.Watermark{Time: -7, Loading: true, Greatest: record.NoTime}
-	want.Front.Lags = record.Lags{
-		Greatest: 5, Least: -6, Sources: 1<<63 | 1, Measured: 1, Heard: 3, Pending: true, History: true,
-	}
+	want.Front = record.Front{Read: 1, Settled: 2, Released: 3, Greatest: 4, Current: 5, Written: -6}
 	out.SendWatermark(want)
 	right.await(func() bool { return in.length.Load() == 3 }) // the batch has used up the credit
 	var last Message

@@ -17,7 +17,10 @@ type Front struct {
 	// Current is the wall-clock time at which no partition had a backlog. It falls to NoTime while one
 	// has, and behind an operator that still holds a part of it.
 	Current int64
-	// Lags is filled only by peers of earlier releases. No operator reads it.
+	// Written is the Kafka timestamp that the slowest partition has reached, or the earliest one that
+	// an operator still holds. It is NoTime until each partition with unread records has delivered one.
+	Written int64
+	// Deprecated: Lags is always zero.
 	Lags Lags
 }
 
@@ -31,23 +34,22 @@ const FarFuture = 26 * 60 * 60 * 1000
 
 // NoFront returns the front of an input of which nothing is known yet.
 func NoFront() Front {
-	lags := NoLags()
-	lags.Pending = true
-	return Front{Read: NoTime, Settled: NoTime, Released: NoTime, Greatest: NoTime, Current: NoTime, Lags: lags}
+	return Front{Read: NoTime, Settled: NoTime, Released: NoTime, Greatest: NoTime, Current: NoTime, Written: NoTime}
 }
 
 // LastFront returns the front of an input that holds no other input back.
 func LastFront() Front {
 	return Front{
-		Read: EndOfTime, Settled: EndOfTime, Released: EndOfTime, Greatest: NoTime, Current: EndOfTime, Lags: NoLags(),
+		Read: EndOfTime, Settled: EndOfTime, Released: EndOfTime, Greatest: NoTime, Current: EndOfTime,
+		Written: EndOfTime,
 	}
 }
 
-// Raise returns f after the same input has reported next. Only Current and Lags can fall.
+// Raise returns f after the same input has reported next. Only Current and Written can fall.
 func (f Front) Raise(next Front) Front {
 	return Front{
 		Read: max(f.Read, next.Read), Settled: max(f.Settled, next.Settled), Released: max(f.Released, next.Released),
-		Greatest: max(f.Greatest, next.Greatest), Current: next.Current, Lags: next.Lags,
+		Greatest: max(f.Greatest, next.Greatest), Current: next.Current, Written: next.Written,
 	}
 }
 

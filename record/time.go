@@ -130,7 +130,7 @@ func (w *Watermark) Lower(other *Watermark) {
 	f.Released = min(f.Released, g.Released)
 	f.Greatest = max(f.Greatest, g.Greatest)
 	f.Current = min(f.Current, g.Current)
-	f.Lags.add(&g.Lags)
+	f.Written = min(f.Written, g.Written)
 }
 
 // Raise returns w after the same input has reported next. A watermark never falls.

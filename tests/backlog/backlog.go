@@ -28,6 +28,9 @@ type History struct {
 	Span time.Duration
 	// Returning makes the ID of an order return after three hundredths of Span.
 	Returning bool
+	// Loaded gives all records the Kafka timestamp of the end. It leaves out the late payments, which
+	// would then match.
+	Loaded bool
 }
 
 // event is a record about an order. It is written together with the later order slot.
@@ -50,7 +53,7 @@ func (h History) payments(yield func(event) bool) {
 		if prompt := slot - h.Orders/400; prompt >= 0 && prompt%11 != 0 && !yield(event{prompt, slot}) {
 			return
 		}
-		if late := slot - h.Orders*3/200; late >= 0 && late%11 == 0 && !yield(event{late, slot}) {
+		if late := slot - h.Orders*3/200; !h.Loaded && late >= 0 && late%11 == 0 && !yield(event{late, slot}) {
 			return
 		}
 	}
@@ -69,6 +72,9 @@ func (h History) record(e event, start time.Time) kafkatest.Record {
 
 	id, at := sha256.Sum256(fmt.Append(nil, number)), start.Add(h.Span/time.Duration(h.Orders)*time.Duration(e.slot))
 	value := fmt.Appendf(nil, `{"id":"%x","shop":%d,"cents":%d,"ts":%d}`, id, shop, 1+e.order%997, at.UnixMilli())
+	if h.Loaded {
+		at = start.Add(h.Span)
+	}
 	return kafkatest.Record{Partition: int32(id[0] % partitions), Value: value, Time: at.Truncate(time.Millisecond)}
 }
 

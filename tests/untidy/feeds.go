@@ -56,6 +56,23 @@ var wrongClocks = []Feed{
 		west := [partitions]int{0, hour, 3 * hour}
 		return changed(distinct(), func(r Record) Record { return s.behindUTC(r).offBy(-west[r.Partition]) })
 	}},
+	{"count over two zones", Count, func(s *shape) []Record { return changed(s.busy()[:2*TTL], s.firstBehindUTC) }},
+	{"copies in two zones", First, func(s *shape) []Record {
+		originals := cycling(s.cycle, partitions)
+		copies := changed(originals, func(r Record) Record {
+			return event(r.Happened, r.Key, (r.Partition+1)%partitions).sentAt(r.Sent + s.gap)
+		})
+		return changed(slices.Concat(originals, copies), s.firstBehindUTC)
+	}},
+	{"one side ahead", Join, func(s *shape) []Record {
+		return slices.Concat(distinct(), changed(s.partners(distinct()), func(r Record) Record { return r.offBy(s.zone) }))
+	}},
+	{"timestamp of the request", Join, func(s *shape) []Record {
+		return slices.Concat(distinct(), changed(s.partners(distinct()), func(r Record) Record {
+			r.Timestamp -= s.excess
+			return r
+		}))
+	}},
 	{"one side in local time", Join, func(s *shape) []Record {
 		return slices.Concat(changed(distinct(), s.behindUTC), s.partners(distinct()))
 	}},

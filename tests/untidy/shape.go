@@ -107,3 +107,11 @@ func (s *shape) lagging(r Record) Record {
 }
 
 func (s *shape) behindUTC(r Record) Record { return r.offBy(-s.zone) }
+
+// firstBehindUTC gives only partition 0 local times.
+func (s *shape) firstBehindUTC(r Record) Record {
+	if r.Partition > 0 {
+		return r
+	}
+	return s.behindUTC(r)
+}

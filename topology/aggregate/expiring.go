@@ -21,6 +21,8 @@ type expiring struct {
 	deadline *expiry.Deadline
 	// passed is the watermark of the results.
 	passed int64
+	// ended is a time before which a key with distinct values has ended, or 0.
+	ended int64
 }
 
 func newExpiring(f *fold, deadline *expiry.Deadline) (_ *expiring, err error) {
@@ -47,7 +49,7 @@ func (e *expiring) Ahead(records []record.Record) int { return e.fold.Ahead(reco
 func (e *expiring) Advance(w record.Watermark, b *record.Batch) (verb.Progress, error) {
 	p, err := e.Operator.Advance(w, b)
 	e.passed = e.Passed(p)
-	e.fold.horizon.Pass(e.passed)
+	e.fold.horizon.Pass(e.Removable(e.passed))
 	return p, err
 }
 
@@ -91,6 +93,10 @@ func (e *expiring) Record(c *keyed.Call, r *record.Record) error {
 		return err
 	}
 
+	if c.Time >= e.ended { // a delayed record must not find the distinct values of an earlier row
+		e.fold.horizon.Pass(e.ended)
+	}
+	c.NoteUse()
 	e.fold.horizon.Begin(c)
 	entry, err := e.renew(c, at)
 	if err != nil {
@@ -108,11 +114,11 @@ func (e *expiring) timeOf(c *keyed.Call, r *record.Record) (int64, error) {
 	case e.deadline != nil:
 		return e.deadline.Last(r)
 	case e.ctx.Timed, c.Carried():
-		return c.LastUse(c.Time), nil
+		return c.UsedAt(c.Time), nil
 	case r.Timestamp < 0:
 		return expiry.Undated, nil
 	}
-	return c.LastUse(min(c.Time, record.MaxTime)), nil
+	return min(c.Time, record.MaxTime), nil
 }
 
 func (e *expiring) add(c *keyed.Call, r *record.Record, entry []byte) (err error) {
@@ -172,6 +178,9 @@ func (e *expiring) restart(c *keyed.Call, entry []byte) ([]byte, error) {
 
 // end emits the last results of a key. entry is nil if the store no longer has the key.
 func (e *expiring) end(c *keyed.Call, entry []byte) error {
+	if entry != nil && len(e.fold.seen) > 0 && e.ctx.Timed && e.CountsBothTimes() {
+		e.ended = max(e.ended, e.fold.ttl.Removal(expiry.ReadUse(entry).Kept)+1)
+	}
 	if entry != nil && e.fold.header.isPending(entry) {
 		r, ok, err := e.fold.changedRow(c.Batch, c.Group, c.Key, entry)
 		if err != nil {
@@ -214,7 +223,7 @@ func (e *expiring) Timer(c *keyed.Call, tag []byte) error {
 	}
 
 	if !e.ctx.Timed { // a record behind the estimate must not find the distinct values of the final row
-		f.horizon.Pass(c.Time + 1)
+		f.horizon.Pass(f.ttl.Removal(use.Kept) + 1)
 	}
 	if err := e.end(c, entry); err != nil {
 		return step.Fatal(err)

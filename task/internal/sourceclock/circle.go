@@ -31,39 +31,46 @@ type reading struct {
 	slowest int64
 	// lowest is the time that all partitions with a backlog have reached.
 	lowest int64
+	// written is the greatest Kafka timestamp.
+	written int64
 }
 
 // leadsPerCircle is the number of leads in which subtasks exchange a reading.
 const leadsPerCircle = 2
 
 func noReading() reading {
-	return reading{greatest: noRecords, ofStreams: noRecords, slowest: record.EndOfTime, lowest: record.EndOfTime}
+	return reading{
+		greatest: noRecords, ofStreams: noRecords, slowest: record.EndOfTime, lowest: record.EndOfTime,
+		written: record.NoTime,
+	}
 }
 
 func (r reading) combine(other reading) reading {
 	return reading{
 		arrivals: r.arrivals + other.arrivals, greatest: max(r.greatest, other.greatest),
 		ofStreams: max(r.ofStreams, other.ofStreams), slowest: min(r.slowest, other.slowest),
-		lowest: min(r.lowest, other.lowest),
+		lowest: min(r.lowest, other.lowest), written: max(r.written, other.written),
 	}
 }
 
 func (r reading) appendLeads(leads record.Leads) record.Leads {
 	return append(leads,
 		record.Lead{Watermark: r.lowest, Slowest: r.slowest, Furthest: r.ofStreams},
-		record.Lead{Watermark: r.arrivals, Furthest: r.greatest})
+		record.Lead{Watermark: r.arrivals, Slowest: r.written, Furthest: r.greatest})
 }
 
 // readingIn returns the reading that another subtask has sent in the leads from the given index on.
 func readingIn(w *record.Watermark, index int) reading {
 	if w.Leads == nil || index+leadsPerCircle > len(*w.Leads) {
-		return reading{greatest: noRecords, ofStreams: noRecords, slowest: record.NoTime, lowest: record.NoTime}
+		unknown := noReading()
+		unknown.slowest, unknown.lowest = record.NoTime, record.NoTime
+		return unknown
 	}
 
 	first, second := (*w.Leads)[index], (*w.Leads)[index+1]
 	return reading{
 		lowest: first.Watermark, slowest: first.Slowest, ofStreams: first.Furthest,
-		arrivals: second.Watermark, greatest: second.Furthest,
+		arrivals: second.Watermark, written: second.Slowest, greatest: second.Furthest,
 	}
 }
 

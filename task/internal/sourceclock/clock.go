@@ -61,8 +61,6 @@ type Clock struct {
 	partitions []*partition
 	byAt       map[record.SourcePartition]*partition
 	current    *partition
-	// uncounted is the size of its batches that Done has left for later.
-	uncounted int64
 	// groups, circles, readers and relays are those of the whole plan.
 	groups  []*group
 	circles []*circle
@@ -195,6 +193,7 @@ func (c *Clock) add(at record.SourcePartition, clock record.Clock, lowest int64)
 	p := &partition{at: at, source: &c.sources[at.Source], clock: clock, offset: -1, end: -1, startEnd: -1}
 	p.pacing = pacing{
 		front: record.NoFront(), latest: record.NoTime, release: offer{time: record.NoTime}, future: future{early: -1},
+		written: record.NoTime,
 	}
 	if p.source.timed() {
 		p.future.awaited, p.wall = clock.Ahead, wall.UnixMilli()
@@ -255,6 +254,9 @@ func (c *Clock) Read(b *record.Batch) error {
 		c.survey(p, b.Records)
 		c.review(p, b.Records)
 	}
+	if p.source.circle != nil {
+		p.noteWritten(b.Records)
+	}
 	if p.onKafkaTime {
 		c.noteKafkaTimes(p, b.Records)
 	}
@@ -267,9 +269,6 @@ func (c *Clock) Read(b *record.Batch) error {
 
 // Stamp implements topology.OperatorContext.Stamp for the batch of the last Read.
 func (c *Clock) Stamp(r *record.Record, hasTime bool) {
-	if hasTime && c.opts.Feed.HasKafka() {
-		c.current.limitToArrival(r)
-	}
 	if c.current.source.readers != nil {
 		c.stampShared(r, hasTime)
 		return
@@ -281,22 +280,12 @@ func (c *Clock) Stamp(r *record.Record, hasTime bool) {
 func (c *Clock) Done(bytes int) {
 	p := c.current
 	p.kafkaTimes = nil
-	if p.first != record.NoTime {
+	if p.first != record.NoTime && p.source.timed() && !p.isTableWithOldTimes() {
 		_, watch := c.now()
-		p.speed.note(p.greatest(), watch)
-		if p.source.timed() && !p.isTableWithOldTimes(watch) {
-			p.endSilence(watch)
-		}
+		p.endSilence(watch)
 	}
 
-	c.uncounted += int64(bytes)
-	if p.mayUndoJump() {
-		return
-	}
-
-	p.future.jumps = p.future.jumps[:0]
-	p.count(c.uncounted, c.opts.Budget)
-	c.uncounted = 0
+	p.count(int64(bytes), c.opts.Budget)
 	if p.offset > p.end { // the consumer has skipped a gap, or knows no end
 		c.noteEnd(p, p.offset)
 	}
@@ -341,10 +330,6 @@ func (c *Clock) Bound() { c.bounded = true }
 // returned in each other subtask. Update returns when it must be called again at the latest.
 func (c *Clock) Update(others []*record.Watermark) time.Time {
 	wall, watch := c.now()
-	if c.current != nil && c.current.mayUndoJump() {
-		return wall.Add(c.tick)
-	}
-
 	for _, p := range c.partitions {
 		c.look(p, wall, watch)
 	}
@@ -424,7 +409,6 @@ func (c *Clock) update(p *partition, now instant) {
 	if s.time == nil && !s.table {
 		return
 	}
-	p.future.jumps = p.future.jumps[:0]
 	p.believeLast(now.wall)
 	if p.idle {
 		p.follow(now.watch)

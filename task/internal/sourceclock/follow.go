@@ -67,7 +67,7 @@ func (p *partition) lead(t *trail, now time.Time) record.Lead {
 
 	lead := noLead()
 	lead.Furthest = t.greatest
-	if !p.idle && !p.staysBehind(now) {
+	if !p.idle && !p.staysBehind() {
 		lead.Watermark = p.watermark()
 	}
 	unread := p.caughtUp.IsZero() && (p.end < 0 || p.offset < p.end)

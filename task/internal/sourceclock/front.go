@@ -19,9 +19,8 @@ import (
 const (
 	// defaultQuiet is the period of Front.Settled for a source without an idle period of its own.
 	defaultQuiet = 10 * time.Second
-	// maxRelease bounds how long the disorder of a source delays Front.Released, which then follows
-	// Front.Settled by releaseDelay.
-	maxRelease, releaseDelay = 20 * time.Second, 3 * time.Second
+	// releaseDelay is how long Front.Released follows the quiet period.
+	releaseDelay = 3 * time.Second
 	// staleAfter is the time since a partition was read to its end from which it has a backlog.
 	staleAfter = 3 * time.Second
 	// maxUnseen replaces staleAfter while no unread record is known, as while a broker is down.
@@ -35,6 +34,7 @@ const (
 func (p *partition) reading(watch time.Time) reading {
 	r := noReading()
 	r.arrivals, r.greatest = p.reach.arrivals, max(p.clock.Greatest, p.latest, noRecords)
+	r.written = p.written
 	if p.source.timed() || !p.source.table || p.clock.Measured && p.offset > p.clock.InitialEnd {
 		r.ofStreams = r.greatest
 		if !p.isQuietFor(p.source.quietPeriod()) && !p.finished {
@@ -97,14 +97,15 @@ func (s *source) followsData() bool { return s.estimated() || s.time.Idle > 0 &&
 // updateFront recomputes the front of a partition.
 func (p *partition) updateFront(now instant, feed Feed) {
 	s, own := p.source, p.ownTime()
-	next := record.Front{Read: own, Settled: own, Released: own, Greatest: record.NoTime, Current: record.EndOfTime}
-	next.Lags = record.NoLags()
+	next := record.LastFront()
+	next.Read, next.Settled, next.Released = own, own, own
 	k := s.circle
 	if k == nil {
 		p.front = next
 		return
 	}
 
+	next.Written = p.writtenFront()
 	if k.job.greatest > noRecords {
 		next.Greatest = k.job.greatest
 	}
@@ -153,7 +154,7 @@ func (p *partition) settled() int64 {
 // was found, so that Front.Settled gets there first if it can.
 func (p *partition) released() int64 {
 	s, now := p.source, p.reach.watch
-	period := max(s.quietPeriod(), min(s.time.Disorder, maxRelease))
+	period := s.quietPeriod()
 	if now.Sub(s.circle.behind) < period {
 		p.release = offer{time: record.NoTime}
 		return record.NoTime
@@ -163,9 +164,6 @@ func (p *partition) released() int64 {
 	}
 
 	due, reached := p.release.time, s.circle.sightings.before(now.Add(-period)).greatest
-	if !p.isQuietFor(period) && p.catchesUp(now) {
-		reached = min(reached, p.greatest())
-	}
 	p.release = offer{time: reached + 1, arrived: now}
 	return due
 }

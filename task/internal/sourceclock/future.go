@@ -42,8 +42,6 @@ type future struct {
 	// spikes are those that the survey has found.
 	survey survey
 	spikes []spike
-	// jumps are those of the surveyed records since the last watermark.
-	jumps []jump
 	// hindsight is nil outside a replay.
 	hindsight *hindsight
 	// stored is the clock of the checkpoint while it is doubted, and otherwise nil.

@@ -41,7 +41,6 @@ type partition struct {
 type pacing struct {
 	front  record.Front
 	reach  reach
-	speed  speed
 	future future
 	// onKafkaTime is true until event time has taken over; see handover.go.
 	onKafkaTime bool
@@ -51,6 +50,8 @@ type pacing struct {
 	wall int64
 	// latest is the greatest Kafka timestamp that a partition without event time has believed.
 	latest int64
+	// written is the greatest Kafka timestamp, but no later than the wall clock.
+	written int64
 	// release is the next Front.Released.
 	release offer
 	// steadyLag is quiet.lag once the partition has kept it while it was live. lagging is the moment

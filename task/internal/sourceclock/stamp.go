@@ -56,19 +56,6 @@ func (c *Clock) Early(r *record.Record, eventTime int64) {
 	}
 }
 
-// limitToArrival gives r its Kafka timestamp, if only TTLs see its event time, and that time is ahead as a
-// local time may be. The watermark then never passes records that have yet to reach Kafka.
-func (p *partition) limitToArrival(r *record.Record) {
-	written := r.KafkaTime()
-	if lead := r.Timestamp - written; lead <= p.source.spikeHeight() || lead > record.FarFuture {
-		return
-	}
-	if r.Written.Visible() && written > 0 && p.source.servesOnlyTTLs() {
-		r.Timestamp = written
-		p.reportFuture(r.Offset, 1)
-	}
-}
-
 // stamp gives r its due time and advances the clock.
 func (p *partition) stamp(r *record.Record, hasTime bool) {
 	if !hasTime {
@@ -82,9 +69,6 @@ func (p *partition) stamp(r *record.Record, hasTime bool) {
 	}
 	if p.future.stored != nil {
 		p.resolveDoubt(r.Timestamp)
-	}
-	if r.Timestamp < p.clock.Watermark {
-		p.undoJumps(r)
 	}
 
 	switch {
@@ -101,7 +85,6 @@ func (p *partition) stamp(r *record.Record, hasTime bool) {
 	}
 
 	if t := p.believed(r); t != record.NoTime {
-		p.noteJump(r, t)
 		p.observe(t)
 		s.report.behind.add(max(p.clock.Greatest-r.Timestamp, 0))
 	} else if s.time.KeepsInvalid {

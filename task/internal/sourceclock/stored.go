@@ -123,9 +123,6 @@ func (c *Clock) Stored(at record.SourcePartition) (clock record.Clock) {
 		own := cmp.Or(p.future.stored, &p.clock)
 		clock.Timed, clock.Watermark, clock.Greatest = true, own.Watermark, own.Greatest
 		clock.Ahead = p.future.awaited
-		if p.mayUndoJump() {
-			clock.Watermark, clock.Greatest = p.future.jumps[0].watermark, p.future.jumps[0].greatest
-		}
 		if p.onKafkaTime {
 			clock.Greatest = handingOver
 		}

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	maxRatio = 1.3
+	maxRatio = 1.2
 	// quietLimit is the time in which a job must complete its result after it has read all input.
 	quietLimit = 30 * time.Second
 )
@@ -27,21 +27,27 @@ type rig struct{ broker, current, baseline string }
 
 // No ID returns, because a baseline that joins expired rows would then do more work.
 func TestCPU(t *testing.T) {
-	source := programs.SourceOf(t, cmp.Or(os.Getenv("BASELINE"), "d4beb77"))
+	source := programs.SourceOf(t, cmp.Or(os.Getenv("BASELINE"), "fd4853a"))
 	r := rig{current: programs.BuildWeir(t), baseline: programs.BuildWeirFrom(t, source)}
 	orders := int(testrun.Number(t, "ORDERS", 3_000_000))
 
-	for _, span := range []time.Duration{100 * backlog.TTL, backlog.TTL / 2} {
-		t.Run(fmt.Sprint(float64(span)/float64(backlog.TTL), " TTLs"), func(t *testing.T) {
+	for name, history := range map[string]backlog.History{
+		"100 TTLs": {Orders: orders, Span: 100 * backlog.TTL},
+		"0.5 TTLs": {Orders: orders, Span: backlog.TTL / 2},
+		"loaded":   {Orders: orders, Span: 100 * backlog.TTL, Loaded: true},
+	} {
+		t.Run(name, func(t *testing.T) {
 			kafka := kafkatest.Start(t)
 			r.broker = kafka.Brokers()[0]
-			input := backlog.Write(t, kafka.Endpoint, backlog.History{Orders: orders, Span: span})
+			input := backlog.Write(t, kafka.Endpoint, history)
 
 			for _, q := range []backlog.Query{backlog.Totals, backlog.Paid} {
 				t.Run(string(q), func(t *testing.T) {
 					want := input.Expected(t, q)
 					t.Run("watermark", func(t *testing.T) { r.compare(t, input, q, true, want) })
-					t.Run("kafka", func(t *testing.T) { r.compare(t, input, q, false, want) })
+					if !history.Loaded {
+						t.Run("kafka", func(t *testing.T) { r.compare(t, input, q, false, want) })
+					}
 				})
 			}
 		})

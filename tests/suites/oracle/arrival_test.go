@@ -146,6 +146,9 @@ func TestARecordWithManyPairsContinuesOnArrival(t *testing.T) {
 func TestDeduplicateOnArrivalDropsOnlyDuplicates(t *testing.T) {
 	forSeeds(t, 8, func(t *testing.T, random *rand.Rand) {
 		events, within := arrivalInput(random), 1+random.Int64N(15)
+		for i := range events { // a union also compares Kafka timestamps
+			events[i].written = max(events[i].due, 1)
+		}
 		job := runChangingOrder(t, random, arrivalSources+fmt.Sprintf(`
 operators:
   unique: {from: [a, b], key: k, order: ORDER, deduplicate: {within: %dms}}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/weirstream/weir/internal/app/offline"
 	"github.com/weirstream/weir/record"
@@ -101,7 +102,8 @@ func TestAnEditUnderATTLReachesAllLiveKeys(t *testing.T) {
 
 // payAtHour commits a payment that is made some hours after the epoch.
 func (b *bankJob) payAtHour(hour int64, payer, amount int) {
-	at := hour * 3_600_000
+	b.SetClock(b.Options().Start.Add(time.Duration(hour) * time.Hour))
+	at := b.Now().UnixMilli()
 	value := fmt.Appendf(nil, `{"payer":%d,"amount":%d,"ts":%d}`, payer, amount, at)
 	b.send("payments", record.Record{Value: value, Timestamp: at})
 	b.commit()

@@ -34,7 +34,7 @@ type ttlScript struct {
 	// sideOrders has ttlOutput.rightFirst of each join.
 	sideOrders []*bool
 	ties       ttlTies
-	// loading is that of all tables. A regular join or a union compares Kafka timestamps too, so the
+	// loading is that of all tables. A regular join or a first row compares Kafka timestamps too, so the
 	// reference has to know them.
 	loading ttlLoading
 }
@@ -58,11 +58,15 @@ func newTTLScript(random *rand.Rand, watermarks int) *ttlScript {
 	return s
 }
 
-// newLoadedJoin returns a join of two streams whose records have all reached Kafka together. No two of
-// them are a TTL apart by both times, so all must meet.
-func newLoadedJoin(random *rand.Rand) *ttlScript {
+// newLoadedScript returns a script whose records have all reached Kafka together. No two of them are a
+// TTL apart by both times, so joins and first rows keep them all. Groups still go by the column.
+func newLoadedScript(random *rand.Rand) *ttlScript {
 	s := &ttlScript{random: random, ttl: 3_600_000, watermarks: 2, loading: alwaysLoaded, text: oneHourTTL}
-	s.result = s.insert("result", s.join(s.source(), s.source()))
+	view := s.source()
+	for range 1 + random.IntN(3) {
+		view = s.step(view)
+	}
+	s.result = s.insert("result", view)
 	return s
 }
 
@@ -225,6 +229,10 @@ func (s *ttlScript) summary(in ttlView) ttlView {
 	}
 
 	query, ttl := s.over(in, firstRowsBy(order, 1))
+	s.loading = max(s.loading, alwaysLive)
+	if s.loading == alwaysLoaded {
+		ttl = noTTL
+	}
 	history := func(input ttlInput) ttlHistory { return in.history(input).firstRows(ttl) }
 	return s.declare(ttlView{stream: true, grows: true, history: history}, "%s", query)
 }
@@ -247,7 +255,9 @@ func (s *ttlScript) group(in ttlView, summary ttlSummary) ttlView {
 }
 
 func (s *ttlScript) union(a, b ttlView) ttlView {
-	s.loading = max(s.loading, alwaysLive)
+	if s.watermarks == 1 { // a table without a WATERMARK cannot be loaded with the others
+		s.loading = alwaysLive
+	}
 	stream := a.stream && b.stream
 	part := func(view ttlView, input ttlInput) ttlHistory {
 		if view.stream && !stream {

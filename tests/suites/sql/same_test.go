@@ -29,8 +29,8 @@ func TestRandomTTLQueriesGiveTheSameAnswerFromAnyFeed(t *testing.T) {
 	})
 }
 
-func TestRandomJoinsOfALoadedHistoryKeepAllPairs(t *testing.T) {
-	forTTLTrials(t, 4, func(random *rand.Rand) ttlTrial { return ttlTrial{script: newLoadedJoin(random)} })
+func TestRandomTTLQueriesOverALoadedHistory(t *testing.T) {
+	forTTLTrials(t, 12, func(random *rand.Rand) ttlTrial { return ttlTrial{script: newLoadedScript(random)} })
 }
 
 // A job that sorts a finite input processes it as the reference does, so this test checks the reference.

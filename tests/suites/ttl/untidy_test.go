@@ -12,16 +12,13 @@ import (
 // longIdle keeps a partition active between its records. Each feed has it with every second seed.
 const longIdle = "SET 'table.exec.source.idle-timeout' = '5 min';"
 
-// mayLose reports whether a run is at one of the limits in docs/build/expiry.md. idles is true if a
-// partition becomes idle between its records.
-func mayLose(feed, way string, idles bool) bool {
+// mayLose reports whether a run is at one of the limits in docs/build/expiry.md.
+func mayLose(feed, way string) bool {
 	switch feed {
 	case "both times wrong", "count behind another job":
 		return true
 	case "one side pauses":
 		return way != "backlog"
-	case "lagging partition", "count of a lagging mirror", "join of a lagging mirror":
-		return way != "backlog" && idles
 	}
 	return false
 }
@@ -57,7 +54,7 @@ func checkFeed(t *testing.T, feed untidy.Feed, seed, number uint64) {
 
 	r := untidyRun{t: t, random: rand.New(rand.NewPCG(schedule, 0)), query: feed.Query, records: records}
 	got := r.run(graph, down)
-	if mayLose(feed.Name, way, idles) {
+	if mayLose(feed.Name, way) {
 		t.Logf("lost %d at a known limit", got.Lost)
 		got.Lost = 0
 	}

@@ -20,8 +20,8 @@ type Lineage struct {
 	Tables []string
 	// Sources names the sources whose due times the records have. That excludes the table of a lookup.
 	Sources []string
-	// Clocks names all sources upstream, apart from the tables of lookups.
-	Clocks []string
+	// Joined is true behind a join other than a lookup.
+	Joined bool
 	// Computed is true if an operator has replaced the values of those sources. Edited is also true
 	// if one has changed single fields. Rekeyed is true behind a key change.
 	Computed, Edited, Rekeyed bool
@@ -61,7 +61,6 @@ type Identity struct {
 func (g *Graph) AddSource(s SourceNode) {
 	l := &s.Lineage
 	l.Sources, l.Tolerant = []string{s.Name}, s.OnError.Policy != Fail
-	l.Clocks = l.Sources
 	l.DeadLetters, l.LateLetters = s.OnError.writesTopic(), s.OnLate.writesTopic()
 	switch {
 	case s.File != nil: // it sends no records
@@ -79,7 +78,7 @@ func (g *Graph) AddOperator(o OperatorNode) {
 	left, both := g.Merged(o.From), g.Merged(o.Inputs())
 	o.Lineage = Lineage{
 		Sources:  left.Sources,
-		Clocks:   o.clocks(left, both),
+		Joined:   o.joined(left),
 		Computed: left.Computed || !o.KeepsFields(),
 		Edited:   left.Edited || !o.Compiled.PassesValues,
 		Rekeyed:  left.Rekeyed || o.Key != nil,
@@ -122,11 +121,8 @@ func (g *Graph) AddOperator(o OperatorNode) {
 	g.Operators = append(g.Operators, o)
 }
 
-func (o *OperatorNode) clocks(left, both *Lineage) []string {
-	if o.Sides != nil && o.looksUp() {
-		return left.Clocks
-	}
-	return both.Clocks
+func (o *OperatorNode) joined(left *Lineage) bool {
+	return left.Joined || o.Sides != nil && !o.looksUp()
 }
 
 func (l *Lineage) storedBy(owner string) {
@@ -148,7 +144,7 @@ func (g *Graph) Merged(streams []string) *Lineage {
 			Streams:     Union(a.Streams, b.Streams),
 			Tables:      Union(a.Tables, b.Tables),
 			Sources:     Union(a.Sources, b.Sources),
-			Clocks:      Union(a.Clocks, b.Clocks),
+			Joined:      a.Joined || b.Joined,
 			Computed:    a.Computed || b.Computed,
 			Edited:      a.Edited || b.Edited,
 			Rekeyed:     a.Rekeyed || b.Rekeyed,

@@ -84,6 +84,7 @@ func (p *planner) flexiblePace(st *physical.Step, o *dag.OperatorNode, d demand)
 	if needs.Order == pace.ByLife && d.ttl > 0 { // the intermediate results renew the keys of a later TTL
 		needs.Order = pace.ByTime
 	}
+	retains := d == demand{} && groupsStream(o)
 	d.ttl = pace.Shortest(d.ttl, p.graph.TTLOf(o))
 	finalizes := p.graph.TTLOf(o) > 0 && (o.Compiled.MakesFinal || o.Compiled.MakesTable) ||
 		d.ttl > 0 && o.Lineage.FinalTTL > 0
@@ -96,16 +97,23 @@ func (p *planner) flexiblePace(st *physical.Step, o *dag.OperatorNode, d demand)
 		Sorts:     d.ttl > 0 && st.Role == p.graph.SortingRole(o),
 		Resumes:   st.Role == dag.RoleVerb && needs.TTL > 0 && p.graph.SortingRole(o) == dag.RoleOrder,
 		Finalizes: st.Role == dag.RoleVerb && finalizes,
-		Mixes:     d.ttl > 0 && p.mixesClocks(o),
+		BothTimes: deduplicatesByBothTimes(o),
+		Joined:    p.graph.Merged(o.Inputs()).Joined,
+		Retains:   retains,
 	}, d
 }
 
-// mixesClocks reports whether o reads a union of different sources, with no join in between.
-func (p *planner) mixesClocks(o *dag.OperatorNode) bool {
-	if o == nil || o.Sides != nil || len(o.Lineage.Clocks) < 2 {
-		return false
-	}
-	return len(o.From) > 1 || p.mixesClocks(p.graph.Operator(o.From[0]))
+// groupsStream reports whether the state of o consists of groups over a stream with event time.
+func groupsStream(o *dag.OperatorNode) bool {
+	return o.In.Timed && !o.In.Table && o.Sides == nil && !o.Compiled.Traits.DropsRepeats
+}
+
+// deduplicatesByBothTimes returns pace.Step.BothTimes. A source with time.order: always asks for event
+// time alone, but a union that is taken on arrival has no common one.
+func deduplicatesByBothTimes(o *dag.OperatorNode) bool {
+	traits := &o.Compiled.Traits
+	mixes := len(o.Lineage.Sources) > 1 && (o.Compiled.Arrival || !o.In.Timed)
+	return traits.DropsRepeats && traits.Pace.TTL > 0 && (!o.Pace.Fixed || mixes)
 }
 
 func (p *planner) operatorOf(st *physical.Step) *dag.OperatorNode {

@@ -161,7 +161,9 @@ func (t TTL) FirstTimer(c *keyed.Call, from int64) int64 {
 
 // Due reports, in the call for a timer, whether a key with the given last record has expired. If
 // not, it sets the timer again.
-func (t TTL) Due(c *keyed.Call, last int64) (bool, error) { return dueAt(c, t.Removal(last)) }
+func (t TTL) Due(c *keyed.Call, last int64) (bool, error) {
+	return dueAt(c, c.GroupEnd(t.Removal(last)))
+}
 
 func dueAt(c *keyed.Call, at int64) (bool, error) {
 	if at > c.Time {

@@ -103,7 +103,8 @@ func (k *Keys) Renew(c *keyed.Call, at int64) (expired bool, err error) {
 	}
 
 	if k.deadline == nil {
-		at = c.LastUse(at)
+		c.NoteUse()
+		at = c.UsedAt(at)
 	}
 	now := min(at, record.MaxTime)
 	last, found, err := k.lastUse(c)

@@ -82,5 +82,5 @@ func (t *Timers) Due(c *keyed.Call, last int64) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	return dueAt(c, end)
+	return dueAt(c, c.GroupEnd(end))
 }

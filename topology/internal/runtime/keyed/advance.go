@@ -21,9 +21,12 @@ func (o *Operator) Advance(w record.Watermark, b *record.Batch) (p verb.Progress
 	if o.skew.millis > 0 {
 		w = o.allowForSkew(w)
 	}
+	if o.bothTimes && w.Front.Written == record.NoTime { // a restored watermark alone removes nothing
+		w = w.HeldAt(record.Initial + 1)
+	}
 	o.watermark, o.bypass = w, bypass{}
 	o.readClock()
-	o.backlog.noteRead(w.Front.Current)
+	o.noteRead()
 	o.newest = max(o.newest, w.Greatest)
 	for _, q := range [...]*queue.Queue{o.queue, o.alarms} {
 		for ; q != nil && !q.Ready() && p.Fired < absorbLeaves && err == nil; p.Fired++ {

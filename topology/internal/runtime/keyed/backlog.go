@@ -37,7 +37,6 @@ type backlog struct {
 	live    liveness
 	waiting waiting
 	ties    ties
-	read    readProgress
 	// end is the greatest place of a record that waits because it was not live.
 	end int64
 	// carrying is true while the queue may have carried records.
@@ -70,7 +69,7 @@ func (b *backlog) restore(it queue.Item) error {
 
 	r, err := queuedRecord(&it, b.op.ctx.Sources)
 	b.carrying = b.carrying || IsCarried(&r)
-	b.waiting.add(&r, it.Time)
+	b.add(&r, it.Time)
 	b.live.noteBacklog(it.Time)
 	b.end = max(b.end, it.Time)
 	return err
@@ -97,7 +96,7 @@ func (b *backlog) admitByTime(c *Call, r *record.Record) (now bool, err error) {
 	case place == unplaced:
 		return false, b.push(r, place)
 	case undated, place < front.Settled:
-	case !b.live.accepts(r, place, front):
+	case !b.live.accepts(place, front):
 		if free, err := b.needsNoOrder(c); err != nil {
 			return false, err
 		} else if !free {
@@ -173,8 +172,16 @@ func (b *backlog) push(r *record.Record, place int64) error {
 	}
 
 	place = max(place, behind, record.Beginning+1)
-	b.waiting.add(r, place)
+	b.add(r, place)
 	return b.op.buffer(r, place, b.op.arrivalOrder(r))
+}
+
+// add notes a record that enters the queue.
+func (b *backlog) add(r *record.Record, place int64) {
+	b.waiting.add(r, place)
+	if written, known := b.op.kafkaPosition(r); known {
+		b.waiting.written.add(written, place)
+	}
 }
 
 // mayLeave reports whether the first item of the queue is a record that need not wait for the limit of
@@ -219,7 +226,7 @@ func (b *backlog) leave(c *Call, r *record.Record, it *queue.Item) (bool, error)
 	case due <= max(it.Time, b.live.horizon()), front.Greatest == record.NoTime:
 	case !b.live.isFuture(due, front): // all times have turned out to run ahead
 		key, order := it.Parts()
-		b.waiting.add(r, due)
+		b.add(r, due)
 		return false, q.Push(due, it.Group, key, order, it.Value)
 	default:
 		c.moveTo(b.timeFor(r, it.Time))
@@ -268,6 +275,7 @@ func (b *backlog) holdBack(w record.Watermark) record.Watermark {
 		return w
 	}
 
+	w.Front.Written = b.op.unhandled()
 	if b.waiting.first <= b.end {
 		w.Front.Current = record.NoTime
 		w.Loading = w.Loading || b.op.ctx.Pace.Loads
@@ -307,7 +315,10 @@ func (b *backlog) isSorting() bool {
 }
 
 func (o *Operator) readClock() {
+	if o.backlog != nil || o.bothTimes {
+		o.now = o.ctx.Now().UnixMilli()
+	}
 	if o.backlog != nil {
-		o.backlog.live.now = o.ctx.Now().UnixMilli()
+		o.backlog.live.now = o.now
 	}
 }

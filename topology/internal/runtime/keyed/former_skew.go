@@ -9,7 +9,7 @@ import "github.com/weirstream/weir/record"
 type formerSkew struct{ millis, until int64 }
 
 func (o *Operator) restoreSkew() {
-	if millis := o.queue.Skew(); millis > 0 && millis <= record.FarFuture && !o.opts.Ordered {
+	if millis := o.queue.Latest().Skew; millis > 0 && millis <= record.FarFuture && !o.opts.Ordered {
 		o.skew = formerSkew{millis: millis, until: o.ctx.Now().UnixMilli() + o.ctx.Pace.TTL}
 	}
 }

@@ -99,6 +99,12 @@ type Operator struct {
 	backlog  *backlog
 	patience impatience
 	skew     formerSkew
+	// bothTimes is true if Kafka timestamps count for a TTL. Only then are slowest and read in use.
+	bothTimes bool
+	slowest   slowest
+	read      readProgress
+	// now is the wall clock at the start of the batch, with a backlog or bothTimes.
+	now int64
 	// passed is a time before which all items have left the queue.
 	passed int64
 	// lastDue is a time after which no buffered record is due.
@@ -136,6 +142,7 @@ func New(ctx *verb.Context, opts Options, h Handler) (*Operator, error) {
 	if err == nil && ctx.Immediate && (opts.Ordered || o.queue.Sequenced()) {
 		o.opts.Ordered, o.opts.Arrival = false, true
 	}
+	o.bothTimes = countsBothTimes(&ctx.Pace, o.opts)
 
 	switch {
 	case err != nil, o.opts.Ordered, o.opts.Holds != nil:
@@ -148,6 +155,7 @@ func New(ctx *verb.Context, opts Options, h Handler) (*Operator, error) {
 	}
 	if err == nil {
 		o.restoreSkew()
+		o.restoreSlowest()
 	}
 	return o, err
 }
@@ -282,7 +290,7 @@ func (o *Operator) Barrier(record.CheckpointID, *record.Batch) (more bool, err e
 	} else if o.ctx.Timed && o.queue.Ready() { // the watermark has caught up with the clocks
 		o.queue.DropClocks(min(o.watermark.Time, o.queue.Next()))
 	}
-	o.queue.DropSkew(o.skew.millis)
+	o.storeSlowest()
 	err = o.queue.Flush()
 	if err == nil && o.alarms != nil {
 		err = o.alarms.Flush()

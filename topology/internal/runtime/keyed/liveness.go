@@ -22,9 +22,8 @@ type liveness struct {
 	slack int64
 	// now is the wall clock at the start of the batch.
 	now int64
-	// shift is that of the last unexpected time. shifts has the last one of each partition.
-	shift  shift
-	shifts map[record.SourcePartition]shift
+	// shift is that of the last unexpected time.
+	shift shift
 	// greatest is the greatest time so far. punctual is true if it was near the wall clock.
 	greatest int64
 	punctual bool
@@ -40,16 +39,18 @@ type shift struct{ millis, seen int64 }
 
 func newLiveness(ttl int64) liveness {
 	return liveness{
-		ttl: ttl, slack: min(max(ttl/100, minSlack), maxSlack), greatest: unplaced, unread: record.NoTime,
-		least: record.EndOfTime, onTime: record.NoTime, shifts: map[record.SourcePartition]shift{},
+		ttl: ttl, slack: slackOf(ttl), greatest: unplaced, unread: record.NoTime,
+		least: record.EndOfTime, onTime: record.NoTime,
 	}
 }
 
-// accepts reports whether r, which counts at the time t, is live.
-func (l *liveness) accepts(r *record.Record, t int64, front *record.Front) bool {
+func slackOf(ttl int64) int64 { return min(max(ttl/100, minSlack), maxSlack) }
+
+// accepts reports whether a record that counts at the time t is live.
+func (l *liveness) accepts(t int64, front *record.Front) bool {
 	current := l.isCurrent(front)
 	punctual := l.isNear(t, l.now)
-	straggles := t <= l.greatest && t > l.greatest-l.ttl
+	straggles := t <= l.greatest
 	if t > l.greatest {
 		l.greatest, l.punctual = t, punctual
 	}
@@ -65,14 +66,7 @@ func (l *liveness) accepts(r *record.Record, t int64, front *record.Front) bool 
 		return current && front.Current > l.shift.seen
 	}
 
-	at := record.SourcePartition{Source: r.Source, Partition: r.Partition}
-	if own := l.shifts[at]; l.isNear(t, l.now+own.millis) {
-		return current && front.Current > own.seen
-	}
 	l.shift = shift{millis: t - l.now, seen: l.now}
-	if front.Current != record.NoTime {
-		l.shifts[at] = l.shift
-	}
 	l.noteBacklog(t)
 	return false
 }

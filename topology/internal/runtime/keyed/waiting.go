@@ -20,8 +20,8 @@ type waiting struct {
 	count int
 	// first is at most the least place.
 	first int64
-	// oldest is at most the least Kafka timestamp.
-	oldest int64
+	// written has the Kafka timestamps.
+	written timestamps
 	// delay is the most by which a place is after the due time of its record.
 	delay int64
 	// places has the greatest place for each hash of a key.
@@ -50,9 +50,7 @@ func (w *waiting) add(r *record.Record, place int64) {
 	if w.count == 0 {
 		w.places, w.tails = map[uint64]int64{}, map[lane]tail{}
 		w.first, w.others, w.pruned = place, record.NoTime, record.NoTime
-		w.oldest = record.EndOfTime
 	}
-	w.oldest = min(w.oldest, r.KafkaTime())
 	w.first = min(w.first, place)
 	w.count++
 

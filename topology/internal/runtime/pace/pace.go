@@ -40,8 +40,12 @@ type Step struct {
 	// has moved the sorting to the stage before it.
 	Resumes bool
 	Order   Order
-	// Mixes is true if the step has a TTL to serve, and reads a union of different sources.
-	Mixes bool
+	// BothTimes is true for a deduplication that counts Kafka timestamps, even if its source replaces them.
+	BothTimes bool
+	// Joined is true behind a join. A pair has the Kafka timestamp of either of its records.
+	Joined bool
+	// Retains is true if no later step depends on when the step removes a group over a stream.
+	Retains bool
 	// Finalizes is true if the timers of the step make rows final.
 	Finalizes bool
 	// WithoutKafka is true if the records come from files or a test, and so have no time of arrival.

@@ -12,11 +12,27 @@ type Clock struct {
 	Renewed int64
 	// Skew is how far apart the clocks of the sources were. Only plan version 1 has set it.
 	Skew int64
+	// Slowest is the last record of the partition whose event times are furthest behind.
+	Slowest Times
+}
+
+// Times are the event time and the Kafka timestamp of a record.
+type Times struct{ Event, Written int64 }
+
+// Lag returns how far the event time is behind.
+func (t Times) Lag() int64 { return t.Written - t.Event }
+
+func (t Times) slower(other Times) Times {
+	if other.Lag() > t.Lag() {
+		return other
+	}
+	return t
 }
 
 func (c Clock) later(other Clock) Clock {
 	return Clock{
 		Estimate: max(c.Estimate, other.Estimate), Renewed: max(c.Renewed, other.Renewed), Skew: max(c.Skew, other.Skew),
+		Slowest: c.Slowest.slower(other.Slowest),
 	}
 }
 
@@ -48,19 +64,26 @@ func (q *Queue) raiseClock(group record.KeyGroup, to Clock) (changed bool) {
 	return true
 }
 
-// Skew returns the greatest Clock.Skew.
-func (q *Queue) Skew() (millis int64) {
+// Latest combines the clocks of all key groups.
+func (q *Queue) Latest() (all Clock) {
 	for _, clock := range q.clocks {
-		millis = max(millis, clock.Skew)
+		all = all.later(clock)
 	}
-	return millis
+	return all
 }
 
-// DropSkew resets each Clock.Skew that differs from the given one. The next Flush stores that.
-func (q *Queue) DropSkew(except int64) {
-	for group, clock := range q.clocks {
-		if clock.Skew != 0 && clock.Skew != except {
-			q.clocks[group].Skew = 0
+// DropOthers resets each Clock.Skew and Clock.Slowest that differs from the given one. The next Flush
+// stores that.
+func (q *Queue) DropOthers(skew int64, slowest Times) {
+	for group, was := range q.clocks {
+		clock := &q.clocks[group]
+		if clock.Skew != skew {
+			clock.Skew = 0
+		}
+		if clock.Slowest != slowest {
+			clock.Slowest = Times{}
+		}
+		if *clock != was {
 			q.dirty[record.KeyGroup(group)] = true
 		}
 	}
@@ -69,7 +92,8 @@ func (q *Queue) DropSkew(except int64) {
 // DropClocks resets the clocks whose times are all before the given one. The next Flush stores that.
 func (q *Queue) DropClocks(before int64) {
 	for group, clock := range q.clocks {
-		if rest := (Clock{Skew: clock.Skew}); clock != rest && max(clock.Estimate, clock.Renewed) < before {
+		rest := Clock{Skew: clock.Skew, Slowest: clock.Slowest}
+		if clock != rest && max(clock.Estimate, clock.Renewed) < before {
 			q.clocks[group] = rest
 			q.dirty[record.KeyGroup(group)] = true
 		}

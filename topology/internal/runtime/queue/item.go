@@ -69,8 +69,8 @@ const (
 	summaryKey = 's'
 )
 
-// summary is stored as three uvarints, two more if it has a clock, and a sixth for its skew. Releases
-// ignore those that they lack. A key group with neither items nor a clock has no summary.
+// summary is stored as three uvarints, two more if it has a clock, a sixth for its skew, and two for its
+// slowest record. A key group with neither items nor a clock has no summary.
 type summary struct {
 	// inbox is the number of leaves in the inbox, and bytes is the size of all stored items.
 	inbox, bytes uint64
@@ -85,16 +85,20 @@ func (s summary) encode() []byte {
 		return b
 	}
 	b = binary.AppendUvarint(binary.AppendUvarint(b, uint64(s.clock.Estimate)), uint64(s.clock.Renewed))
-	if s.clock.Skew == 0 {
+	slowest := s.clock.Slowest
+	if s.clock.Skew != 0 || slowest != (Times{}) {
+		b = binary.AppendUvarint(b, uint64(s.clock.Skew))
+	}
+	if slowest == (Times{}) {
 		return b
 	}
-	return binary.AppendUvarint(b, uint64(s.clock.Skew))
+	return binary.AppendUvarint(binary.AppendUvarint(b, uint64(slowest.Event)), uint64(slowest.Written))
 }
 
 func decodeSummary(stored []byte) (s summary, err error) {
-	var estimate, renewed, skew uint64
-	for _, field := range []*uint64{&s.inbox, &s.bytes, &s.sequence, &estimate, &renewed, &skew} {
-		if (field == &estimate || field == &skew) && len(stored) == 0 {
+	var estimate, renewed, skew, event, written uint64
+	for _, field := range []*uint64{&s.inbox, &s.bytes, &s.sequence, &estimate, &renewed, &skew, &event, &written} {
+		if (field == &estimate || field == &skew || field == &event) && len(stored) == 0 {
 			break
 		}
 
@@ -107,6 +111,7 @@ func decodeSummary(stored []byte) (s summary, err error) {
 	}
 
 	s.clock = Clock{Estimate: int64(estimate), Renewed: int64(renewed), Skew: int64(skew)}
+	s.clock.Slowest = Times{Event: int64(event), Written: int64(written)}
 	return s, nil
 }
 

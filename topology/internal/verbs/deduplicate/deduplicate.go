@@ -176,27 +176,52 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	h.watchKey(r)
 	next := h.passageOf(c)
 	last, found, err := h.passed(c)
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case found && h.repeatsInKafka(c, last, next):
+	}
+	if found {
+		return h.furtherRecord(c, r, last, next)
+	}
+	h.pass(c, r)
+	return h.store(c, next, false)
+}
+
+// furtherRecord handles a record of a key that has passed before.
+func (h *handler) furtherRecord(c *keyed.Call, r *record.Record, last, next passage) error {
+	if h.repeatsInKafka(c, last, next) {
 		if distance(last.at, r.Timestamp) >= h.within {
 			h.watchDelay(notice.DelayedDropped, r, max(c.Time, last.at))
 		}
 		return nil
-	case found && h.ctx.Timed && last.at-c.Time >= h.within:
-		return h.earlierRecord(c, r)
-	case found && c.Time-last.at < h.within:
+	}
+	precedes := h.ctx.Timed && last.at-c.Time >= h.within
+	if !precedes && c.Time-last.at < h.within {
 		h.watchDelay(notice.DelayedDropped, r, max(c.Time, last.at))
 		return nil
-	case found && h.ctx.Timed && !c.InOrder():
-		if err := h.remember(c, last.at); err != nil {
+	}
+
+	if repeats, err := h.repeatsEarlier(c, last, next); err != nil {
+		return err
+	} else if repeats {
+		h.watchDelay(notice.DelayedDropped, r, c.Time)
+		return nil
+	}
+
+	h.pass(c, r)
+	if precedes {
+		last, next = next, last
+	}
+	if precedes || h.ctx.Timed && !c.InOrder() || last.arrival.Differs() {
+		if err := h.remember(c, last); err != nil {
 			return err
 		}
 	}
+	return h.store(c, next.outlasting(last), true)
+}
+
+func (h *handler) pass(c *keyed.Call, r *record.Record) {
 	h.watchDelay(notice.DelayedPassed, r, c.Time)
 	c.Pass(r.Value)
-	return h.store(c, next, found)
 }
 
 // store notes the last record that has passed. found tells whether the key had one before.
@@ -208,7 +233,7 @@ func (h *handler) store(c *keyed.Call, last passage, found bool) error {
 	if found {
 		return h.timers.Renew(c, c.Time)
 	}
-	return h.timers.Start(c)
+	return h.timers.StartAt(c, c.FirstCheck(last.arrival, last.at, h.within)-h.within)
 }
 
 // Timer implements keyed.Handler. The key may have passed again since, or within may have changed.

@@ -1,7 +1,6 @@
 package deduplicate
 
 import (
-	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
@@ -10,48 +9,51 @@ import (
 // earlierTable serves order: arrival. One partition may be far ahead of another, so a key can pass
 // with a time long before that in the table "passed". Such a record is no duplicate, but it has
 // duplicates of its own. The table has a tree for each key, with the other times at which the key has
-// passed as entry keys. Each entry has a timer that removes it, whose tag is the entry key.
+// passed as entry keys. The value of an entry is the rest of its passage. Each entry has a timer that
+// removes it, whose tag is the whole passage.
 const earlierTable = "earlier"
 
-// earlierRecord handles a record that is at least within before the last one that has passed.
-func (h *handler) earlierRecord(c *keyed.Call, r *record.Record) error {
-	duplicate := false
-	h.buf = record.AppendTime(h.buf[:0], c.Time-h.within+1)
-	err := h.earlier.SelectKey(c.Group, c.Key, nil).Scan(h.buf, func(e btree.Entry) (bool, error) {
-		if len(e.Key) != timeSize {
-			return false, errCorrupt
-		}
-		duplicate = record.ReadTime(e.Key)-c.Time < h.within
+// repeatsEarlier reports whether next is a duplicate of a record that has passed before the last one.
+func (h *handler) repeatsEarlier(c *keyed.Call, last, next passage) (repeats bool, err error) {
+	if next.at > last.at && next.kafkaTime()-last.latest() >= h.within {
 		return false, nil
+	}
+
+	// The entries are in no order of Kafka timestamps. Without those, one entry decides.
+	var from []byte
+	if !last.arrival.Differs() && !next.arrival.Differs() {
+		from = record.AppendTime(nil, next.at-h.within+1)
+	}
+	err = h.earlier.SelectKey(c.Group, c.Key, nil).Scan(from, func(e btree.Entry) (bool, error) {
+		h.buf = append(append(h.buf[:0], e.Key...), e.Value...)
+		earlier, err := readPassage(h.buf)
+		repeats = distance(earlier.at, next.at) < h.within || h.repeatsInKafka(c, earlier, next)
+		return !repeats && from == nil, err
 	})
-	if err != nil {
-		return err
-	}
-	if duplicate {
-		h.watchDelay(notice.DelayedDropped, r, c.Time)
-		return nil
-	}
-	h.watchDelay(notice.DelayedPassed, r, c.Time)
-	c.Pass(r.Value)
-	return h.remember(c, c.Time)
+	return repeats, err
 }
 
-// remember stores a time at which the key has passed.
-func (h *handler) remember(c *keyed.Call, at int64) error {
-	h.buf = record.AppendTime(h.buf[:0], at)
-	if err := h.earlier.SelectKey(c.Group, c.Key, nil).Put(btree.Entry{Key: h.buf}); err != nil {
+// remember stores a passage that is not the last one of the key.
+func (h *handler) remember(c *keyed.Call, p passage) error {
+	h.buf = p.append(h.buf[:0])
+	entry := btree.Entry{Key: h.buf[:timeSize], Value: h.buf[timeSize:]}
+	if err := h.earlier.SelectKey(c.Group, c.Key, nil).Put(entry); err != nil {
 		return err
 	}
-	return c.SetTimer(h.timers.Removal(at), h.buf)
+	return c.SetTimer(h.timers.Removal(p.at), h.buf)
 }
 
 // forget handles the timer of an entry. within may have grown since it was set.
 func (h *handler) forget(c *keyed.Call, tag []byte) error {
-	if len(tag) != timeSize {
-		return errCorrupt
+	p, err := readPassage(tag)
+	if err != nil {
+		return err
 	}
-	if expiry := c.Outlast(h.timers.Removal(record.ReadTime(tag))); expiry > c.Time {
+	if expiry := c.Outlast(h.timers.Removal(p.at)); expiry > c.Time {
 		return c.SetTimer(expiry, tag)
 	}
-	return h.earlier.SelectKey(c.Group, c.Key, nil).Delete(tag)
+	if next, stays := c.Stays(p.arrival, p.at, h.within); stays {
+		return c.SetTimer(next, tag)
+	}
+	return h.earlier.SelectKey(c.Group, c.Key, nil).Delete(tag[:timeSize])
 }

@@ -38,12 +38,25 @@ func readPassage(stored []byte) (passage, error) {
 	return passage{at: at, arrival: arrival}, nil
 }
 
-// passageOf returns the times of the call's record. Where the event time of a source is the timestamp of
-// its records, within measures only that time.
+func (p passage) kafkaTime() int64 { return cmp.Or(p.arrival.Timestamp, p.at) }
+
+// latest returns a time by which the record was in Kafka.
+func (p passage) latest() int64 { return cmp.Or(p.arrival.Latest, p.kafkaTime()) }
+
+// outlasting returns p with an arrival that is not before that of an earlier passage.
+func (p passage) outlasting(earlier passage) passage {
+	if earlier.latest() > p.latest() {
+		p.arrival.Latest = earlier.latest()
+	}
+	return p
+}
+
+// passageOf returns the times of the call's record.
 func (h *handler) passageOf(c *keyed.Call) passage {
-	if h.within == forever || !c.ShowsKafkaTime() {
+	if h.within == forever || !c.ShowsKafkaTime() && !h.ctx.Pace.BothTimes {
 		return passage{at: c.Time}
 	}
+	c.NoteUse()
 	return passage{at: c.Time, arrival: c.Arrival(c.Time)}
 }
 
@@ -56,7 +69,7 @@ func (h *handler) repeatsInKafka(c *keyed.Call, last, next passage) bool {
 	if last.arrival.Timestamp == 0 && next.arrival.Timestamp == 0 {
 		return false
 	}
-	return distance(cmp.Or(last.arrival.Timestamp, last.at), cmp.Or(next.arrival.Timestamp, next.at)) < h.within
+	return distance(last.kafkaTime(), next.kafkaTime()) < h.within
 }
 
 func distance(a, b int64) int64 { return max(a-b, b-a) }

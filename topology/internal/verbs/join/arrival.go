@@ -31,6 +31,7 @@ func (h *regularJoin) noteArrival(c *keyed.Call, side uint8) {
 			h.row.arrival = arrival
 		}
 	default:
+		c.NoteUse()
 		h.row.arrival = c.Arrival(h.row.since)
 		h.written = h.row.kafkaTime()
 		if ttl := h.TTL[1-side]; ttl > 0 && c.IsFarBehind(h.written+ttl) { // its partners may have left

@@ -72,7 +72,10 @@ func (h *regularJoin) replaceFinal(c *keyed.Call, r *record.Record) error {
 
 // setExpiry sets the timer of a row.
 func (h *regularJoin) setExpiry(c *keyed.Call, row *storedRow) error {
-	return h.setTimer(c, row, row.since+h.ttlOf(row))
+	if row.expired {
+		return h.setTimer(c, row, row.since+h.ttlOf(row))
+	}
+	return h.setTimer(c, row, c.FirstCheck(row.arrival, row.since, h.ttlOf(row)))
 }
 
 func (h *regularJoin) setTimer(c *keyed.Call, row *storedRow, at int64) error {

@@ -39,6 +39,10 @@ func (h *handler) expire(c *keyed.Call) (err error) {
 		h.head.timer = record.EndOfTime
 		return h.save(c, h.schedule(c))
 	}
+	if next := c.GroupEnd(end); h.head.rows > 0 && h.ahead == 0 && next > c.Time { // no row waits for the end
+		h.head.timer = next
+		return h.save(c, c.SetTimer(next, nil))
+	}
 	if h.rangeIsOpen() && c.Time < record.MaxTime {
 		h.head.timer = c.Time + max(c.Time-h.head.time, h.ttl) // each wait doubles the age of the key
 		return h.save(c, c.SetTimer(h.head.timer, nil))

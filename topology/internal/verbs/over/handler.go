@@ -126,9 +126,7 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 func (h *handler) process(c *keyed.Call, r *record.Record) (err error) {
 	defer step.Recover(&err)
 	now, waited := max(c.UsedAt(c.Time), h.head.time), h.head.waiting
-	if c.ShowsKafkaTime() { // no range measures now
-		now = max(now, c.LastUse(c.Time))
-	}
+	c.NoteUse()
 	if err := h.prepare(c, now); err != nil {
 		return err
 	}

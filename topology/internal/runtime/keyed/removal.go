@@ -1,0 +1,159 @@
+package keyed
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/weirstream/weir/record"
+)
+
+// State is removed once the watermark is a TTL beyond it, and the job has read all that Kafka held a TTL
+// after it was written. Timers follow the watermark. This file has the second condition.
+
+const (
+	// margin bounds a long backlog. State leaves once the job is a TTL and the margin beyond it.
+	margin = int64(24 * time.Hour / time.Millisecond)
+	// maxGrowth bounds the postponement of a row's timer, as a multiple of the age of the row.
+	maxGrowth = 8
+)
+
+// readProgress tells how far an operator has handled the records in Kafka, by the wall clock.
+type readProgress struct {
+	upTo int64
+	// caughtUp is when the sources first had no backlog, or 0.
+	caughtUp int64
+	// backlogFrom is the time of the first row that FirstCheck has got in the current backlog, or 0.
+	backlogFrom int64
+	// older and newer cover the writes of the last TTL, because a group does not store when it was written.
+	older, newer writes
+}
+
+// writes were at most lag after the times of their records. Their TTLs end by until on the wall clock.
+type writes struct{ lag, until int64 }
+
+// unhandled returns the earliest Kafka timestamp of the records that are unread or wait.
+func (o *Operator) unhandled() int64 {
+	written := o.watermark.Front.Written
+	if b := o.backlog; !b.isEmpty() {
+		return min(written, b.waiting.written.earliest(max(b.waiting.first, o.queue.Next())))
+	}
+	return written
+}
+
+// handled is unhandled within the years from 1970 to the present.
+func (o *Operator) handled() int64 { return min(max(o.unhandled(), 0), o.now) }
+
+// hasBacklog reports whether records that are not live are unread or wait.
+func (o *Operator) hasBacklog() bool {
+	b := o.backlog
+	return o.watermark.Front.Current == record.NoTime || !b.isEmpty() && b.waiting.first <= b.end
+}
+
+// noteRead takes record.Front.Current. That time does not count at first, because an Ordered operator
+// upstream may still hold the end of a backlog.
+func (o *Operator) noteRead() {
+	r, current := &o.read, o.watermark.Front.Current
+	switch {
+	case !o.bothTimes, current == record.NoTime:
+	case r.caughtUp == 0:
+		r.caughtUp = current
+	case current-r.caughtUp < sameTime:
+	case o.opts.Ordered: // the records of another zone may wait for the watermark
+		r.upTo = max(r.upTo, current-o.disorder())
+	case o.hasBacklog():
+		r.upTo = max(r.upTo, min(current, o.unhandled()))
+	default:
+		r.upTo = max(r.upTo, current)
+	}
+
+	if r.older.until <= r.upTo {
+		r.older, r.newer = r.newer, writes{}
+	}
+}
+
+// disorder returns how far the greatest time is beyond the items that have left the queue.
+func (o *Operator) disorder() int64 {
+	passed := max(o.passed, record.Beginning)
+	return max(o.watermark.Front.Greatest, passed) - passed
+}
+
+// noteWrite notes that a record which counts at t changes the state now.
+func (o *Operator) noteWrite(t int64) {
+	if lag := o.now - t; lag > sameTime && o.ctx.Pace.Retains {
+		o.read.newer = writes{lag: max(o.read.newer.lag, lag), until: o.now + o.ctx.Pace.TTL}
+	}
+}
+
+// Removable returns the time up to which groups may leave, once the watermark has reached t.
+func (o *Operator) Removable(t int64) int64 {
+	if !o.bothTimes || t < record.MinTime || t > record.MaxTime {
+		return t
+	}
+
+	limit := min(t, o.watermarkAt(o.handled(), t))
+	for _, w := range [...]writes{o.read.older, o.read.newer} {
+		if w.until > o.read.upTo {
+			limit = min(limit, o.read.upTo-w.lag+sameTime)
+		}
+	}
+	return max(limit, t-margin)
+}
+
+// GroupEnd returns, in the call for a timer, when to check again on a group whose TTL ends at the given
+// time. The group may leave now unless the result is after c.Time.
+func (c *Call) GroupEnd(end int64) int64 {
+	if end > c.Time {
+		return end
+	}
+	missing := end - c.op.Removable(c.Time)
+	if missing <= 0 {
+		return end
+	}
+
+	expected := min(c.Time+missing, c.op.now+c.op.ctx.Pace.TTL)
+	doubled := c.Time + max(c.Time-end, sameTime)
+	return min(max(expected, doubled), end+margin)
+}
+
+// FirstCheck returns the time of the first timer for a row whose TTL begins at since. A backlog passes
+// many TTLs long before a row that has just reached Kafka may leave. The delay grows with the backlog.
+func (c *Call) FirstCheck(a Arrival, since, ttl int64) int64 {
+	o, r := c.op, &c.op.read
+	if !o.hasBacklog() {
+		r.backlogFrom = 0
+		return since + ttl
+	}
+	if a.Latest == 0 || a.Latest+ttl <= o.now || since < record.MinTime {
+		return since + ttl
+	}
+
+	r.backlogFrom = cmp.Or(r.backlogFrom, since)
+	delay := min(a.Latest-since, maxGrowth*min(since-r.backlogFrom, margin))
+	return since + ttl + max(delay, 0)
+}
+
+// Stays reports whether a row must stay although the watermark has passed its TTL, which began at since.
+// The timer of the call must then fire again at next.
+func (c *Call) Stays(a Arrival, since, ttl int64) (next int64, stays bool) {
+	o := c.op
+	if !o.bothTimes {
+		return 0, false
+	}
+
+	until, handled := cmp.Or(a.Latest, a.Timestamp, since)+ttl, o.handled()
+	if read := max(o.read.upTo, c.Time, handled-margin); a.Latest > 0 && read < until {
+		// The watermark may advance at any speed. The step grows with the row's age, and shrinks near the end.
+		remaining := min(float64(until-read)/float64(ttl), 1)
+		distance := int64(maxGrowth*remaining*float64(c.Time-since)) + slackOf(ttl)
+		return min(max(c.Time+distance, o.watermark.Time), until), true
+	}
+
+	// The watermark is beyond the arrival, but the event times of a partition may be ahead or behind.
+	end := since + ttl
+	missing := end - min(o.watermarkAt(handled, c.Time), end)
+	if o.hasBacklog() && handled > 0 {
+		missing = max(missing, min(until, o.now)-handled-sameTime)
+	}
+	next = min(c.Time+max(missing, c.Time-end, sameTime), end+margin)
+	return next, missing > 0 && next > c.Time
+}

@@ -1,0 +1,101 @@
+package keyed
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/queue"
+)
+
+// A group ends by the watermark that the job would have if it merged its partitions by Kafka timestamp.
+// The queue has another order, that of event time, because it shares that order with the timers. A site
+// that is five hours behind thus comes five hours early, and the distance looks like a pause.
+//
+// So the operator remembers both times of the slowest partition's last record. They give the event time
+// of that partition at another Kafka timestamp, also while it is idle for up to a TTL.
+
+// slowest is the last record of the partition whose event times are furthest behind.
+type slowest struct {
+	queue.Times
+	at record.SourcePartition
+	// restored is true if at is unknown.
+	restored bool
+}
+
+// isLoadedWith reports whether next continues a history that a producer writes at once. Event times
+// then leap in all partitions, and the ordinary watermark tells how far.
+func (s *slowest) isLoadedWith(next queue.Times) bool {
+	later := next.Written - s.Written
+	return later == 0 || later > 0 && later < sameTime && next.Lag() > sameTime
+}
+
+// kafkaPosition returns where a merge by Kafka timestamp would put r, which may be nil.
+func (o *Operator) kafkaPosition(r *record.Record) (written int64, known bool) {
+	if !o.bothTimes || r == nil || r.Source < 0 || r.Due() <= unplaced || o.ctx.Timed && !r.Written.Known() {
+		return 0, false
+	}
+
+	written = o.kafkaTime(r)
+	if max(written-r.Timestamp, r.Timestamp-written) <= sameTime { // a delayed record follows those before it
+		written = max(written, r.Due())
+	}
+	return written, written > 0
+}
+
+// ownTime returns the time of the call's record, even if that is behind the watermark.
+func (c *Call) ownTime() int64 {
+	if c.op.ctx.Pace.Joined {
+		return c.Time
+	}
+	return min(c.cause.Timestamp, c.Time)
+}
+
+// NoteUse must be called for each record that renews a group, or stores a row of a stream.
+func (c *Call) NoteUse() {
+	o, s := c.op, &c.op.slowest
+	written, known := o.kafkaPosition(c.cause)
+	if !known {
+		return
+	}
+	o.noteWrite(c.Time)
+
+	next := slowest{
+		Times: queue.Times{Event: c.ownTime(), Written: min(written, o.now)},
+		at:    record.SourcePartition{Source: c.cause.Source, Partition: c.cause.Partition},
+	}
+	follows := next.at == s.at && !s.restored ||
+		s.isLoadedWith(next.Times) && (s.restored || c.Time <= o.watermark.Front.Settled)
+	inFuture := next.Event > o.now+sameTime
+	if follows && !inFuture || next.Lag() >= s.Lag() || next.Written >= s.Written+o.ctx.Pace.TTL {
+		*s = next
+	}
+}
+
+// watermarkAt returns the event time that the slowest partition has at a Kafka timestamp, if that is
+// before t, and otherwise record.EndOfTime. The result is at most margin before t.
+func (o *Operator) watermarkAt(written, t int64) int64 {
+	s, at := &o.slowest, queue.Times{Event: t, Written: min(written, o.now)}
+	behind := s.Lag() - at.Lag()
+	if s.Written == 0 || behind <= sameTime || at.Written >= s.Written+o.ctx.Pace.TTL || s.isLoadedWith(at) {
+		return record.EndOfTime
+	}
+	return t - min(behind, margin)
+}
+
+func (o *Operator) restoreSlowest() {
+	if stored := o.queue.Latest().Slowest; o.bothTimes && stored.Written > 0 {
+		o.slowest = slowest{Times: stored, restored: true}
+	}
+}
+
+// storeSlowest stores nothing while the two times agree.
+func (o *Operator) storeSlowest() {
+	var stored queue.Times
+	s, ended := &o.slowest, o.watermark.Time > record.MaxTime
+	if s.Lag() > sameTime && !ended && o.handled() < s.Written+o.ctx.Pace.TTL {
+		stored = s.Times
+	}
+
+	o.queue.DropOthers(o.skew.millis, stored)
+	if stored.Written > 0 {
+		o.storeClock(queue.Clock{Slowest: stored})
+	}
+}

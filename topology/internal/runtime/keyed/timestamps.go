@@ -1,0 +1,55 @@
+package keyed
+
+import (
+	"container/heap"
+
+	"github.com/weirstream/weir/record"
+)
+
+// maxTimestamps bounds the length of timestamps. A further record shares the entry of another one.
+const maxTimestamps = 1 << 16
+
+// timestamps is a heap that finds the earliest Kafka timestamp of the records that wait.
+type timestamps []waitingTimestamp
+
+// waitingTimestamp stands for records that have all left once the queue is beyond place.
+type waitingTimestamp struct{ written, place int64 }
+
+func (t *timestamps) add(written, place int64) {
+	if n := len(*t); n == 0 || n < maxTimestamps && (*t)[n-1].written != written {
+		*t = append(*t, waitingTimestamp{written, place})
+	}
+
+	last := &(*t)[len(*t)-1]
+	*last = waitingTimestamp{min(last.written, written), max(last.place, place)}
+	heap.Fix(t, len(*t)-1)
+}
+
+// earliest forgets the records before a place. It returns record.EndOfTime if none is left.
+func (t *timestamps) earliest(from int64) int64 {
+	for len(*t) > 0 {
+		if first := (*t)[0]; first.place >= from {
+			return first.written
+		}
+		heap.Pop(t)
+	}
+	return record.EndOfTime
+}
+
+// Len implements heap.Interface.
+func (t *timestamps) Len() int { return len(*t) }
+
+// Less implements heap.Interface.
+func (t *timestamps) Less(i, j int) bool { return (*t)[i].written < (*t)[j].written }
+
+// Swap implements heap.Interface.
+func (t *timestamps) Swap(i, j int) { (*t)[i], (*t)[j] = (*t)[j], (*t)[i] }
+
+// Push implements heap.Interface.
+func (t *timestamps) Push(entry any) { *t = append(*t, entry.(waitingTimestamp)) }
+
+// Pop implements heap.Interface. It returns nil, which saves an allocation.
+func (t *timestamps) Pop() any {
+	*t = (*t)[:len(*t)-1]
+	return nil
+}
