@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/netting"
 	"github.com/weirstream/weir/topology/internal/verbs/lookup"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -50,9 +51,10 @@ func (g *Graph) Exceptions(spec Spec) []Exception {
 			list.operator(o, &spec.Operators[i])
 		}
 	}
+	netted := netting.Decide(inner)
 	for i := range inner.Sinks {
 		k := &inner.Sinks[i]
-		list.addIf(k.Encoding.NetChanges, "emit_on_checkpoint", "sinks."+k.Name+".emit", byCheckpoints)
+		list.addIf(netted.Nets(k), "emit_on_checkpoint", "sinks."+k.Name+".emit", byCheckpoints)
 	}
 	list.sinkClocks(spec)
 	return list

@@ -4,19 +4,20 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/netting"
 )
 
-// NetExceptions lists where a transaction of a sink with emit: on_checkpoint can hold a part of an
+// NetExceptions lists where a transaction of a sink with net changes can hold a part of an
 // update. aligned is false if the settings let a barrier overtake records. The result is nil if g has
 // no such sink. The kinds are input_partitions, unaligned, shared_topic, call and watermark.
 func NetExceptions(g *Graph, aligned bool) []Exception {
 	inner := g.inner()
 	var list exceptions
-	feeds := map[string]bool{}
+	feeds, netted := map[string]bool{}, netting.Decide(inner)
 
 	for i := range inner.Sinks {
 		k := &inner.Sinks[i]
-		if !k.Encoding.NetChanges {
+		if !netted.Nets(k) {
 			continue
 		}
 		for _, name := range k.From {

@@ -46,7 +46,7 @@ func UseOf(g *Graph, topic string) (use TopicUse) {
 		}
 
 		declared := slices.Contains(inner.Upserts, k.Name)
-		appends = appends || !writesRows(k, declared)
+		appends = appends || !inner.WritesRows(k)
 		streams = append(streams, k.From...)
 		keys = append(keys, use.addSink(k)+describeNotations(k, declared))
 		_, use.Values = k.Encoding.Writers()
@@ -59,15 +59,6 @@ func UseOf(g *Graph, topic string) (use TopicUse) {
 	use.Keys = describeSet(keys)
 	use.addTiming(inner, inner.Feeding(streams))
 	return use
-}
-
-func writesRows(k *dag.SinkNode, declared bool) bool {
-	target := DestinationOf(new(k.View()))
-	if target.AppendsTo != "" || k.Encoding.OmitsKey || !k.Encoding.KeepsKeysTogether() {
-		return false
-	}
-	hasStream := slices.ContainsFunc(k.Inputs, func(in dag.SinkInput) bool { return !in.Shape.Table })
-	return declared || target.Keyed || k.Encoding.NetChanges || !hasStream
 }
 
 // addSink notes what k writes, and returns a description of its keys.

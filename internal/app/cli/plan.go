@@ -90,6 +90,7 @@ func plannedSubtasks(c *config.Config, partitions topology.Partitions) int {
 func writePlan(w io.Writer, d topology.Description, c *config.Config, output string) error {
 	e, exceptions, tables := c.Graph.Explain(), plannedExceptions(c), plannedTables(c.Graph)
 	others, net := plannedDestinations(c.Graph), plannedNetExceptions(c)
+	transient := plannedTransientRows(c)
 	switch output {
 	case "json":
 		return writeJSON(w, struct {
@@ -97,16 +98,18 @@ func writePlan(w io.Writer, d topology.Description, c *config.Config, output str
 			topology.Explanation
 			Exceptions   []topology.Exception `json:"exceptions,omitzero"`
 			Net          []topology.Exception `json:"net_exceptions,omitempty"`
+			Transient    []topology.Exception `json:"transient_rows,omitempty"`
 			Postgres     []plannedTable       `json:"postgres,omitempty"`
 			Destinations []plannedDestination `json:"destinations,omitempty"`
 			FileTables   []plannedFileTable   `json:"file_tables,omitempty"`
-		}{d, e, exceptions, net, tables, others, plannedFileTables(c.Graph)})
+		}{d, e, exceptions, net, transient, tables, others, plannedFileTables(c.Graph)})
 	case "mermaid":
 		_, err := io.WriteString(w, d.Mermaid()+tablesMermaid(d, tables)+destinationsMermaid(d, others))
 		return err
 	}
 	connectors := fileTablesText(plannedFileTables(c.Graph)) + tablesText(tables) + destinationsText(others)
-	_, err := io.WriteString(w, d.Text()+connectors+"\n"+e.Text()+exceptionsText(exceptions)+netText(net))
+	promises := exceptionsText(exceptions) + netText(net) + transientText(transient)
+	_, err := io.WriteString(w, d.Text()+connectors+"\n"+e.Text()+promises)
 	return err
 }
 
@@ -128,6 +131,14 @@ func netText(list []topology.Exception) string {
 		return ""
 	}
 	return promiseText("\nEach transaction moves a sink with net changes from one correct answer to the next", list)
+}
+
+// transientText is empty unless a sink can write transient rows.
+func transientText(list []topology.Exception) string {
+	if list == nil {
+		return ""
+	}
+	return promiseText("\nSinks write only rows that were true for some prefix of each input partition", list)
 }
 
 func promiseText(promise string, list []topology.Exception) string {

@@ -36,6 +36,11 @@ func plannedNetExceptions(c *config.Config) []topology.Exception {
 	return inWordsOfScript(c, list)
 }
 
+// plannedTransientRows is plannedExceptions for the promise that each row was true.
+func plannedTransientRows(c *config.Config) []topology.Exception {
+	return inWordsOfScript(c, topology.TransientRows(c.Graph))
+}
+
 func inWordsOfScript(c *config.Config, list []topology.Exception) []topology.Exception {
 	for i, e := range list {
 		_, below, _ := strings.Cut(e.Path, ".")

@@ -38,6 +38,7 @@ func Run(ctx context.Context, o Options, engine offline.Options) (*Result, error
 
 func (o Options) run(ctx context.Context, engine offline.Options) (*Result, error) {
 	engine.Start, engine.Partitions = time.Now(), o.partitions()
+	engine.EveryUpdate = true // with its single checkpoint, the run would show only the final rows
 	if _, err := topology.NewPlan(engine.Graph, engine.Partitions, max(engine.Subtasks, 1)); err != nil {
 		return nil, o.Failure(planError{err})
 	}

@@ -35,7 +35,11 @@ type attempt struct {
 
 func newAttempt(j *Job, counts topology.Partitions) (*attempt, error) {
 	o := &j.opts
-	plan, err := topology.NewPlanWithGroups(topology.GraphFor(o.Graph, j.last.storedPlan()), counts, o.Subtasks, o.Groups)
+	graph := topology.GraphFor(o.Graph, j.last.storedPlan())
+	if o.EveryUpdate {
+		graph = topology.WithEveryUpdate(graph)
+	}
+	plan, err := topology.NewPlanWithGroups(graph, counts, o.Subtasks, o.Groups)
 	if err != nil {
 		return nil, err
 	}

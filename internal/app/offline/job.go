@@ -32,6 +32,8 @@ type Options struct {
 	// IdleByWaiting makes idleness depend on Job.Wait alone. SetClock then makes no partition idle,
 	// and Restart does not restart the idle period. Restart must then follow a Commit, and keep the sources.
 	IdleByWaiting bool
+	// EveryUpdate selects topology.WithEveryUpdate.
+	EveryUpdate bool
 	// Scripted selects task.FeedScript.
 	Scripted bool
 	// ReadAhead is task.Options.ReadAhead.

@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strings"
 	"time"
+
+	"github.com/weirstream/weir/topology"
 )
 
 // Options select tests and tell how to run them.
@@ -50,6 +52,8 @@ func (f *File) Run(ctx context.Context, o Options) (results []Result, err error)
 
 // first runs a test in the mode that its expectations describe. If the job is to fail, the results
 // of all records before the failure are committed.
+//
+// Where sinks write net changes by default, a test may list either those or every update.
 func (f *File) first(ctx context.Context, t *test) (*trial, *outcome, error) {
 	timeline, err := newTimeline(ctx, f.pipeline, t)
 	if err != nil {
@@ -58,6 +62,13 @@ func (f *File) first(ctx context.Context, t *test) (*trial, *outcome, error) {
 	tr, m := &trial{test: t, path: f.path, pipeline: f.pipeline, timeline: timeline}, plain
 	if t.fails != "" {
 		m = checkpointing
+	}
+	if topology.NetsByDefault(f.pipeline.graph) {
+		detailed := *tr
+		detailed.everyUpdate = true
+		if out, err := detailed.execute(ctx, m); err != nil || len(detailed.failures(out)) == 0 {
+			return &detailed, out, err
+		}
 	}
 	out, err := tr.execute(ctx, m)
 	return tr, out, err
@@ -68,21 +79,27 @@ func (f *File) check(ctx context.Context, t *test, crash bool, r *Result) error 
 	if err != nil {
 		return err
 	}
-	failure := tr.checkFailure(out)
+	r.Failures = tr.failures(out)
+	if crash && len(r.Failures) == 0 {
+		r.Failures, r.Note, err = tr.checkCrashes(ctx, out)
+	}
+	return err
+}
+
+// failures compares an outcome with the expectations.
+func (t *trial) failures(out *outcome) (list []string) {
+	failure := t.checkFailure(out)
 	for i := range t.steps {
 		// After an unexpected failure of the job, missing records tell nothing new.
 		if failure != "" && out.failure != nil && i > out.failedStep {
 			break
 		}
-		r.Failures = append(r.Failures, tr.checkStep(&t.steps[i], out.received[i])...)
+		list = append(list, t.checkStep(&t.steps[i], out.received[i])...)
 	}
 	if failure != "" {
-		r.Failures = append(r.Failures, failure)
+		list = append(list, failure)
 	}
-	if crash && len(r.Failures) == 0 {
-		r.Failures, r.Note, err = tr.checkCrashes(ctx, out)
-	}
-	return err
+	return list
 }
 
 // checkFailure returns a message unless the job failed, or did not fail, as the test demands.

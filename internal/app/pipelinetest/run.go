@@ -38,6 +38,8 @@ type trial struct {
 	path     string
 	pipeline *pipeline
 	timeline *timeline
+	// everyUpdate is offline.Options.EveryUpdate.
+	everyUpdate bool
 }
 
 // run is one execution of a trial.
@@ -67,6 +69,7 @@ func (t *trial) execute(ctx context.Context, m mode) (*outcome, error) {
 	r := &run{trial: t, mode: m, lines: map[position]int{}}
 	r.job, err = offline.Start(offline.Options{
 		Graph: graph, Partitions: t.partitions, Start: time.UnixMilli(t.timeline.start), IdleByWaiting: true, Scripted: true,
+		EveryUpdate: t.everyUpdate,
 	})
 	if err != nil {
 		return nil, err

@@ -126,7 +126,7 @@ func (e *execution) start(ctx context.Context, graph *topology.Graph) (err error
 	if first := e.script.Last[0].First; first != nil {
 		e.result = &firstRows{result: e.result, order: first}
 	}
-	o := offline.Options{Graph: graph, Partitions: partitions, Start: e.feed.now}
+	o := offline.Options{Graph: graph, Partitions: partitions, Start: e.feed.now, EveryUpdate: true}
 	e.job, err = offline.StartStreaming(o, streams)
 	return err
 }

@@ -45,7 +45,7 @@ var modelSteps = []modelStep{
 		slices.SortFunc(x, func(r, s triple) int { return cmp.Or(r[2]-s[2], r[1]-s[1], r[0]-s[0]) })
 		return x[:min(3, len(x))]
 	}},
-	{"SELECT a, e AS b, c FROM %[1]s CROSS JOIN UNNEST(ARRAY[b, c]) AS u (e)", func(x, _ []triple) []triple {
+	{"SELECT a, e AS b, c FROM %[1]s CROSS JOIN UNNEST(ARRAY[b, c]) AS elements (e)", func(x, _ []triple) []triple {
 		for _, r := range x {
 			x = append(x, triple{r[0], r[2], r[2]})
 		}

@@ -26,7 +26,7 @@ func Compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*d
 		streams: map[string]*format.Shape{},
 	}
 	resolver.Errorf, c.graph.SQLRules = c.errorf, spec.SQLRules
-	c.graph.Upserts = spec.Upserts
+	c.graph.Upserts, c.graph.EveryUpdate = spec.Upserts, spec.EveryUpdate
 	c.graph.Settings = written.SettingsOr(spec.Compiler, spec.SQLRules)
 	c.names()
 	c.sources()

@@ -41,6 +41,8 @@ type Graph struct {
 	Places  map[string]string
 	Names   *scriptnames.Names
 	Upserts []string
+	// EveryUpdate is that of the spec. Only the layout of a plan depends on it.
+	EveryUpdate bool
 	// SQLRules is that of the spec. It is only stored; decisions depend on Settings.
 	SQLRules int
 	Settings written.Settings

@@ -3,6 +3,8 @@ package dag
 import (
 	"cmp"
 	"slices"
+
+	"github.com/weirstream/weir/internal/remote/destination"
 )
 
 // Writes reports whether topic is the topic of s, or one that its topic_from may name.
@@ -33,6 +35,19 @@ func (s *SinkView) HasPattern() bool { return s.Route != nil && s.Route.Pattern 
 func (s *SinkNode) SharesTopic(other *SinkNode) bool {
 	return slices.ContainsFunc(s.NamedTopics(), other.Writes) ||
 		s.HasPattern() && other.HasPattern() && s.Route.MayOverlap(other.Route)
+}
+
+// WritesRows reports whether each record of k replaces the previous one with its key.
+func (g *Graph) WritesRows(k *SinkNode) bool {
+	var target destination.Target
+	if _, compiled := DestinationOf(k); compiled != nil {
+		target = compiled.Describe()
+	}
+	if target.AppendsTo != "" || k.Encoding.OmitsKey || !k.Encoding.KeepsKeysTogether() {
+		return false
+	}
+	hasStream := slices.ContainsFunc(k.Inputs, func(in SinkInput) bool { return !in.Shape.Table })
+	return slices.Contains(g.Upserts, k.Name) || target.Keyed || k.Encoding.NetChanges || !hasStream
 }
 
 // ForTopic returns s with one of its topics, and with the schemas of that topic.

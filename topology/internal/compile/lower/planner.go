@@ -10,6 +10,7 @@ import (
 
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/netting"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 	"github.com/weirstream/weir/topology/internal/runtime/change"
 	"github.com/weirstream/weir/topology/verb"
@@ -48,6 +49,10 @@ func NewPlan(
 
 // layOut fills the lists of the plan.
 func (p *planner) layOut() {
+	if p.checks { // the revision, which is that of the basic plan, does not depend on these decisions
+		p.netted = netting.Decide(p.graph)
+	}
+
 	p.chain("sources")
 	p.sources()
 	p.operators()
@@ -132,6 +137,7 @@ type planner struct {
 	refusals []refusing
 	// checks is false for a basic plan; see topology.NewBasicPlan.
 	checks bool
+	netted netting.Sinks
 }
 
 type edgeKey struct {

@@ -13,11 +13,14 @@ import (
 func (p *planner) sinkChanges(k *dag.SinkNode, from string) *stream {
 	name := inputName(k, from)
 	s := p.read("sink."+name, from, false)
-	if k.AwaitsMoves || k.Encoding.NetChanges && s.shape.Table && !p.isNet(from) {
+	if p.awaitsMoves(k) || k.Encoding.NetChanges && s.shape.Table && !p.isNet(from) {
 		return p.net(name, k, s)
 	}
 	return s
 }
+
+// awaitsMoves is dag.SinkNode.AwaitsMoves, unless net changes hold those deletions anyway.
+func (p *planner) awaitsMoves(k *dag.SinkNode) bool { return k.AwaitsMoves && !p.netted.Nets(k) }
 
 // isNet reports whether a table changes each row at most once in a checkpoint, and so needs no buffer.
 func (p *planner) isNet(table string) bool {
@@ -31,10 +34,10 @@ func (p *planner) isNet(table string) bool {
 	return o.Compiled.EmitsAtBarriers && o.Compiled.Traits.Results == verb.RunningRows
 }
 
-// net adds the step for emit: on_checkpoint, or for dag.SinkNode.AwaitsMoves.
+// net adds the step for net changes, or for dag.SinkNode.AwaitsMoves.
 func (p *planner) net(name string, k *dag.SinkNode, s *stream) *stream {
 	newStep, does := netchange.New, "hold the last change of each key until the checkpoint"
-	if k.AwaitsMoves {
+	if p.awaitsMoves(k) {
 		newStep, does = netchange.NewMoves, "hold the deletion of a row that moves until it returns"
 	}
 

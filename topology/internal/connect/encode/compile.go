@@ -62,8 +62,9 @@ func Properties() []verb.Property {
 		},
 		{
 			Name: "emit", Enum: []string{"every_update", "on_checkpoint"},
-			Doc: "every_update (the default) writes each change. on_checkpoint writes only the last change of each key " +
-				"in a checkpoint, and nothing for a row of a table that ends as it began.",
+			Doc: "every_update writes each change. on_checkpoint writes only the last change of each key in a checkpoint, " +
+				"and nothing for a row of a table that ends as it began. By default, a sink of a table writes only " +
+				"the last change if an earlier one could show a part of an update.",
 		},
 		{
 			Name: "excess_digits", Enum: []string{"refuse", "cut"},
@@ -80,8 +81,8 @@ type Sink struct {
 	KeyFormat, Partitioner string
 	// OmitsKey is true with omit_key.
 	OmitsKey bool
-	// NetChanges is true with emit: on_checkpoint.
-	NetChanges bool
+	// NetChanges is true with emit: on_checkpoint, and EveryUpdate with emit: every_update.
+	NetChanges, EveryUpdate bool
 	// CutsTimes is true with excess_digits: cut.
 	CutsTimes bool
 
@@ -114,7 +115,8 @@ func Compile(r *schemas.Resolver, topic, format string, given verb.Arg) *Sink {
 	s := &Sink{KeyFormat: r.Enum(get("key_format"), Properties()), Partitioner: r.Enum(get("partitioner"), Properties())}
 	s.OmitsKey = r.Enum(get("omit_key"), Properties()) == "true"
 	s.decodesHeaders = r.Enum(get("headers_from_base64"), Properties()) == "true"
-	s.NetChanges = r.Enum(get("emit"), Properties()) == "on_checkpoint"
+	emit := r.Enum(get("emit"), Properties())
+	s.NetChanges, s.EveryUpdate = emit == "on_checkpoint", emit == "every_update"
 	if s.NetChanges && (s.OmitsKey || s.Partitioner == roundRobin) {
 		r.Errorf(get("emit"), "on_checkpoint is for a topic in which a record replaces the previous one with its key; "+
 			"remove it, or do without omit_key and partitioner: round_robin")

@@ -1,0 +1,195 @@
+package sql
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+)
+
+// truthScript takes a TTL, a PRIMARY KEY and what follows FROM.
+const truthScript = `SET 'pipeline.name' = 'j'; SET 'table.exec.state.ttl' = '%s';
+CREATE TABLE t (a BIGINT PRIMARY KEY, b BIGINT, c BIGINT) WITH ('topic' = 't', ` + cdcUpserts + `);
+CREATE TABLE u (a BIGINT PRIMARY KEY, b BIGINT, c BIGINT) WITH ('topic' = 'u', ` + cdcUpserts + `);
+CREATE TABLE s (a BIGINT, b BIGINT, c BIGINT) WITH ('topic' = 's', 'connector' = 'kafka', 'format' = 'json');
+CREATE TABLE o (a BIGINT, b BIGINT, c BIGINT, PRIMARY KEY (%s)) WITH ('topic' = 'o', ` + cdcUpserts + `);
+INSERT INTO o SELECT a, b, c FROM %s;`
+
+// truthRun feeds a job in rounds. Each record that a round commits must be true for prefixes that end
+// within the round, so not even a tombstone is true by default.
+type truthRun struct {
+	*offline.Job
+	t      *testing.T
+	random *rand.Rand
+	query  truthQuery
+	key    string
+	logs   []*truthLog
+	// checked counts the records of the former rounds.
+	checked int
+}
+
+func startTruthRun(t *testing.T, random *rand.Rand, ttl, key string, query truthQuery) *truthRun {
+	t.Logf("the TTL is %s, and the key is (%s) for %s", ttl, key, query.text)
+	o := load(t, "job.sql", fmt.Sprintf(truthScript, ttl, key, query.text))
+	o.Random, o.Subtasks, o.Groups = random, 1+random.IntN(4), 12
+	o.Partitions = topology.Partitions{"t": 2, "u": 1, "s": 1 + random.IntN(2), "o": 1 + random.IntN(4)}
+	job, err := offline.Start(o)
+	must(t, err)
+
+	r := &truthRun{Job: job, t: t, random: random, query: query, key: key}
+	inputs, _ := o.Graph.Topics()
+	for _, topic := range inputs {
+		for p := range int32(o.Partitions[topic]) {
+			r.logs = append(r.logs, &truthLog{topic: topic, partition: p, prefixes: [][]triple{nil}})
+		}
+	}
+	return r
+}
+
+func startRandomTruthRun(t *testing.T, random *rand.Rand) *truthRun {
+	ttl, key := []string{"0", "0", "1 d"}[random.IntN(3)], []string{"a", "a", "b, a", "c, b, a"}[random.IntN(4)]
+	return startTruthRun(t, random, ttl, key, randomTruthQuery(random, 1+random.IntN(3)))
+}
+
+// send appends a row to a stream, or sets or deletes it in a table.
+func (r *truthRun) send(to *truthLog, row triple, deletes bool) {
+	r.SetClock(r.Now().Add(time.Millisecond))
+	sent, rows := record.Record{Partition: to.partition, Timestamp: r.Now().UnixMilli()}, slices.Clone(to.rows())
+	if to.topic != "s" {
+		sent.Key = []byte(row.object("a"))
+		rows = slices.DeleteFunc(rows, func(old triple) bool { return old[0] == row[0] })
+	}
+	if !deletes {
+		rows, sent.Value = append(rows, row), []byte(row.object(allColumns))
+	}
+
+	to.prefixes = append(to.prefixes, rows)
+	_, err := r.Append(to.topic, sent)
+	must(r.t, err)
+}
+
+// round sends rows whose a and b begin at least, and returns the result of endRound.
+func (r *truthRun) round(least int) []string {
+	for range 1 + r.random.IntN(6) {
+		to := r.logs[r.random.IntN(len(r.logs))]
+		row := triple{least + r.random.IntN(4), least + r.random.IntN(3), r.random.IntN(30)}
+		if to.topic == "t" {
+			row[0] += int(to.partition) - row[0]%2
+		}
+		r.send(to, row, to.topic != "s" && r.random.IntN(4) == 0)
+		r.disturb()
+	}
+	return r.endRound()
+}
+
+func (r *truthRun) disturb() {
+	if r.random.IntN(3) == 0 {
+		r.Trigger()
+	}
+	must(r.t, r.Step(r.t.Context(), r.random.IntN(12)))
+	disturb(r.t, r.Job, r.random)
+}
+
+// results returns the rows of each key, for each combination of prefixes. That of the whole input is last.
+func (r *truthRun) results() (all []map[string][]string) {
+	eachPrefix(r.logs, map[string][]triple{}, func(inputs map[string][]triple) {
+		result := map[string][]string{}
+		for _, row := range r.query.rows(inputs) {
+			key := row.object(r.key)
+			result[key] = append(result[key], row.object(allColumns))
+		}
+		all = append(all, result)
+	})
+	return all
+}
+
+// endRound commits all input, checks the final rows, and returns the new records that were never true.
+func (r *truthRun) endRound() (untrue []string) {
+	must(r.t, r.Commit(r.t.Context()))
+	results := r.results()
+	if got, want := compactedTopic(r.Job, "o"), results[len(results)-1]; !maps.EqualFunc(want, got, slices.Contains) {
+		r.t.Fatalf("the topic has\n%v, want\n%v", got, want)
+	}
+
+	for _, written := range r.Output("o")[r.checked:] {
+		isTrueIn := func(result map[string][]string) bool {
+			rows := result[string(written.Key)]
+			return written.Value == nil && rows == nil || slices.Contains(rows, string(written.Value))
+		}
+		if !slices.ContainsFunc(results, isTrueIn) {
+			untrue = append(untrue, fmt.Sprintf("%s=%s", written.Key, written.Value))
+		}
+	}
+
+	r.checked = len(r.Output("o"))
+	for _, l := range r.logs {
+		l.prefixes = [][]triple{l.rows()}
+	}
+	return untrue
+}
+
+func wantOnlyTrueRecords(t *testing.T, untrue []string) {
+	t.Helper()
+	if untrue != nil {
+		t.Fatalf("no prefix of the input gives %v", untrue)
+	}
+}
+
+const truthRounds = 6
+
+func TestEveryCommittedRecordWasTrue(t *testing.T) {
+	eachSeed(t, 120, func(t *testing.T, random *rand.Rand) {
+		r := startRandomTruthRun(t, random)
+		for range truthRounds {
+			wantOnlyTrueRecords(t, r.round(0))
+		}
+	})
+}
+
+// The keys of different days are disjoint, so their expiry does not change the result.
+func TestEveryCommittedRecordWasTrueWhileKeysExpire(t *testing.T) {
+	s := truthInput("s")
+	legs, sums := legsStep.over(s, s), groupStep.over(s, s)
+	queries := []truthQuery{
+		groupStep.over(legs, s), havingStep.over(legs, s), rankStep.over(sums, s),
+		groupStep.over(enrichStep.over(s, sums), s), havingStep.over(antiStep.over(s, s), s),
+	}
+
+	eachSeed(t, 20, func(t *testing.T, random *rand.Rand) {
+		r := startTruthRun(t, random, "1 h", "a", queries[random.IntN(len(queries))])
+		for day := range 3 {
+			wantOnlyTrueRecords(t, r.round(10*day))
+			wantOnlyTrueRecords(t, r.round(10*day))
+			r.SetClock(r.Now().Add(24 * time.Hour))
+		}
+	})
+}
+
+func TestTheReferenceRejectsEveryUpdate(t *testing.T) {
+	const seeds = 20
+	failed := 0
+	for seed := range uint64(seeds) {
+		r := startRandomTruthRun(t, rand.New(rand.NewPCG(seed, 4)))
+		o := r.Options()
+		o.EveryUpdate = true
+		must(t, r.Restart(o))
+
+		for range truthRounds {
+			if r.round(0) != nil {
+				failed++
+				break
+			}
+		}
+	}
+
+	t.Logf("%d of %d jobs have committed a record that was never true", failed, seeds)
+	if failed == 0 {
+		t.Error("the reference cannot tell every update from net changes")
+	}
+}

@@ -1,0 +1,127 @@
+package netting
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weirstream/weir/internal/facts/unique"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/keycover"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// flow tells how the records of a stream relate to those of the input partitions.
+type flow struct {
+	// topics are the inputs of the job that cause the records.
+	topics []string
+	// several is true if one input record can cause several records.
+	several bool
+	// exchanged is true if the records of a partition can be in different subtasks. reordered is true
+	// if they have got another key since, under which they can overtake each other.
+	exchanged, reordered bool
+	// onArrival is true behind order: arrival, where the effects of a record can differ in their times.
+	onArrival bool
+	// rows is true if each record replaces the previous one of its key.
+	rows bool
+	// transient is true if a record can reflect a part of an input record, or lack an earlier one.
+	transient bool
+}
+
+// flowsOf returns the flow of each stream.
+func flowsOf(g *dag.Graph) map[string]flow {
+	flows := map[string]flow{}
+	for i := range g.Sources {
+		if s := &g.Sources[i]; s.File == nil {
+			topics := []string{cmp.Or(s.Topic, s.TopicPattern)}
+			flows[s.Name] = flow{topics: topics, exchanged: s.Rows != nil, rows: s.Rows != nil}
+		}
+	}
+
+	for i := range g.Operators {
+		s := operator{OperatorNode: &g.Operators[i], graph: g}
+		for _, name := range s.Inputs() {
+			s.addInput(flows[name])
+		}
+		flows[s.Name] = s.results()
+	}
+	return flows
+}
+
+// operator is a node with the flow of all its inputs.
+type operator struct {
+	*dag.OperatorNode
+	graph *dag.Graph
+	in    flow
+	// rejoins is true if a topic feeds several of the inputs.
+	rejoins bool
+}
+
+func (o *operator) addInput(f flow) {
+	in := &o.in
+	topics := dag.Union(in.topics, f.topics)
+	o.rejoins = o.rejoins || len(topics) < len(in.topics)+len(f.topics)
+
+	in.topics = topics
+	in.several = in.several || f.several || o.rejoins
+	in.exchanged = in.exchanged || f.exchanged
+	in.reordered = in.reordered || f.reordered || f.exchanged && o.Key != nil
+	in.onArrival = in.onArrival || f.onArrival || o.Compiled.Arrival
+	in.transient = in.transient || f.transient
+	in.rows = f.rows && len(o.Inputs()) == 1
+}
+
+func (o *operator) results() flow {
+	out := o.in
+	out.several = out.several || o.multiplies()
+	out.exchanged = out.exchanged || o.ByKey() || o.Rows != nil
+	out.transient = o.makesTransientRows()
+
+	keepsRows := out.rows && o.Key == nil && o.Compiled.Traits.Results == verb.OneAtMost
+	out.rows = o.Out.Table || o.Unpacks || o.Compiled.Supersedes || keepsRows
+	return out
+}
+
+// multiplies reports whether one record can have several results.
+func (o *operator) multiplies() bool {
+	if o.In.Table && o.Key != nil { // a row that moves changes two keys
+		return true
+	}
+	traits := &o.Compiled.Traits
+	isOneRow := traits.Results == verb.RunningRows || traits.Ranked.Rows && !traits.Ranked.Numbered
+	return traits.Results != verb.OneAtMost && !isOneRow
+}
+
+func (o *operator) makesTransientRows() bool {
+	c := &o.Compiled
+	switch {
+	case o.SortsRows() && !o.in.onArrival: // the table merges all changes with one due time
+		return false
+	case c.EmitsAtBarriers:
+		return false
+	case o.in.transient:
+		return true
+	case c.TwoInputs != nil && c.MakesTable: // without ByPair, a result has one row of each side
+		return o.rejoins || c.TwoInputs.ByPair
+	case o.In.Table:
+		return !o.keepsRowsApart()
+	case o.Rows == nil && !c.Supersedes:
+		return false
+	case o.multiplies() && !c.Traits.Results.Summarize():
+		return true
+	}
+	return o.in.several || o.in.reordered && !o.FollowsTime()
+}
+
+// keepsRowsApart reports whether each key of the results depends on one key of the input table.
+func (o *operator) keepsRowsApart() bool {
+	switch {
+	case len(o.From) > 1:
+		return false
+	case o.Key == nil, o.graph.Shortcuts.Bypass(o.Name), o.Compiled.Traits.UniqueKey && !o.in.several:
+		return true
+	case slices.ContainsFunc(o.Key.Program.Names(), func(name string) bool { return name != dag.RecordKey }):
+		return false
+	}
+
+	return keycover.LayoutOf(o.graph, o.From[0]).Judge(keycover.Reads(o.Key.Program)...) == unique.Distinct
+}
