@@ -25,6 +25,9 @@ type Written struct {
 	Former []Topic `json:"former,omitempty"`
 	// Lateness leaves replays out. A savepoint does not store it.
 	Lateness Lateness `json:"-"`
+	// Inherited is true if an upsert topic had records before the job's first transaction in it. A
+	// savepoint does not store it.
+	Inherited bool `json:"-"`
 }
 
 // EventTime tells how a source computes its watermark.
@@ -103,7 +106,8 @@ func (m *Manifest) packed() *Manifest {
 	text, _ := json.Marshal(appendix{m.Written, ahead}) // these types always marshal
 	stored := *m
 	stored.Positions = positions
-	stored.States = appendLateness(slices.Clip(m.States), m.Written)
+	stored.States = appendInherited(slices.Clip(m.States), m.Written)
+	stored.States = appendLateness(stored.States, m.Written)
 	stored.States = append(stored.States, record.StateHandle{
 		Operator: writtenOperator, Backend: writtenBackend, Format: writtenFormat, Inline: text,
 	})
@@ -134,5 +138,6 @@ func (m *Manifest) unpack() error {
 		}
 		m.Positions[i].Clock.Ahead = time
 	}
+	m.unpackInherited()
 	return m.unpackLateness()
 }

@@ -38,3 +38,34 @@ sinks: {copies: {from: src, topic: %s, emit: on_checkpoint}}
 	b.requestRollback(saved, func(*checkpoint.Rollback) {})
 	set("1")
 }
+
+// Another job has left the rows 1 and 3. This job has each only within a checkpoint, and the second one
+// after a restart.
+func TestDefaultNetChangesDeleteARowOfAnotherJob(t *testing.T) {
+	t.Parallel()
+	const pipeline = `
+sources: {src: {topic: %s}}
+operators:
+  counts: {from: src, key: key, aggregate: {n: count()}, table: true}
+  sizes: {from: counts, key: n, aggregate: {members: count()}}
+sinks: {copies: {from: sizes, topic: %s}}
+`
+	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.FS)
+	b.settings.Graph = b.graphOf(pipeline, b.in, b.copies)
+	b.e.Produce(b.copies, keyedText(0, "1", `{"members":1}`), keyedText(0, "3", `{"members":1}`))
+
+	for _, key := range []string{"1", "3"} {
+		b.e.Produce(b.in, keyedText(0, "k", "v"), keyedText(0, "k", "v"))
+		b.start()
+		b.e.Until("the tombstone of "+key, func(context.Context) error {
+			rows := b.e.ReadCommitted(b.copies)
+			for _, r := range rows {
+				if string(r.Key) == key && r.Value == nil {
+					return nil
+				}
+			}
+			return fmt.Errorf("the topic has %v", rows)
+		})
+		b.stop()
+	}
+}

@@ -20,7 +20,8 @@ func TestTheCompilerLeaksNoMembers(t *testing.T) {
 		new(SinkInput): "Key Shape Format Encode",
 		new(KeyChange): "String",
 		new(Registry):  "",
-		new(Plan):      "Job Groups Subtasks Owners Sources Chains Steps Edges Outputs Backfill OutputsAhead Files",
+		new(Plan): "Job Groups Subtasks Owners Sources Chains Steps Edges Outputs Backfill OutputsAhead Files " +
+			"OutputsInherited",
 		new(Step): "Name Owner Role Does Chain New Out Keyed Takes Along Rejections Timed EventTime Lates Async " +
 			"Retries Gated Partial Combiner Backfill VersionsOf Late Rejection RejectionFor FunctionError",
 		new(Blueprint): "Sources Operators Sinks Times Backfill Cutoffs SQLRules Compiler Unconverted Dropping " +

@@ -129,6 +129,7 @@ const (
 	RoleMerge      = dag.RoleMerge
 	RoleNumber     = dag.RoleNumber
 	RoleSequence   = dag.RoleSequence
+	RoleBatch      = dag.RoleBatch
 	RoleRows       = dag.RoleRows
 	RoleNet        = dag.RoleNet
 	RoleChanges    = dag.RoleChanges

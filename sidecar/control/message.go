@@ -88,6 +88,8 @@ type Deploy struct {
 	// "". Restoring is true if no checkpoint has been committed since that restore.
 	Savepoint string `json:"savepoint,omitempty"`
 	Restoring bool   `json:"restoring,omitempty"`
+	// Inherited is checkpoint.Written.Inherited.
+	Inherited bool `json:"inherited,omitempty"`
 	// Seeks are the requests that the job has applied. The worker leaves out their skipped records.
 	Seeks []checkpoint.Seek `json:"seeks,omitempty"`
 	// InFlight locates the in-flight records of the checkpoint.

@@ -62,7 +62,7 @@ func (f *flow) traitsOf(s *topology.Step) traits {
 		return traits{atomic: true, preserves: true}
 	case topology.RoleDecode, topology.RoleValidate, topology.RoleInput, topology.RoleKey, topology.RoleSide,
 		topology.RoleCombine, topology.RoleChanges, topology.RoleAttributes, topology.RoleEncode, topology.RoleReject,
-		topology.RoleTopic, topology.RoleNet:
+		topology.RoleTopic, topology.RoleNet, topology.RoleBatch:
 		return traits{atomic: true}
 	case topology.RoleRows:
 		return traits{

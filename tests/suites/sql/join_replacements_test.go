@@ -79,6 +79,7 @@ func wantHistories(t *testing.T, pattern string, queries map[string]string) {
 	for name, query := range queries {
 		for i, settings := range []string{"", hourOfState, "SET 'weir.order' = 'time';"} {
 			o := sharedOptions(t, settings+insertInto("x", query), nil)
+			o.EveryUpdate = true // net changes would hide a tombstone
 			for seed := range testrun.Seeds(t, 3) {
 				t.Run(fmt.Sprint(name, "/", i, "/", seed), func(t *testing.T) {
 					o.Random, o.Subtasks = rand.New(rand.NewPCG(seed, 0)), 3
@@ -129,7 +130,7 @@ func TestTheRecordsOfARowWhoseMatchChanges(t *testing.T) {
 func TestARowThatGetsAnotherMatchHasNoTombstone(t *testing.T) {
 	for _, on := range []string{"a.n = b.n", "a.id = b.id AND a.n BETWEEN b.n AND b.n + 0"} {
 		o := sharedOptions(t, insertInto("x", unmatchedIsZero+"stock a LEFT JOIN rates b ON "+on), nil)
-		o.Random, o.Subtasks = rand.New(rand.NewPCG(1, 0)), 3
+		o.Random, o.Subtasks, o.EveryUpdate = rand.New(rand.NewPCG(1, 0)), 3, true
 		job, err := offline.Start(o)
 		must(t, err)
 		for n := 1; n < 5; n++ {

@@ -43,7 +43,7 @@ func TestRowsThatMoveUnderLoadGetNoTombstones(t *testing.T) {
 			script += rankingSink(topic, readers[topic])
 		}
 		o := rankingOptions(t, "job.sql", rankingTables+script, seed)
-		o.Unaligned = seed >= 6
+		o.Unaligned, o.EveryUpdate = seed >= 6, true
 		job, err := offline.Start(o)
 		must(t, err)
 		net := startRanking(t, "SET 'table.exec.mini-batch.enabled' = 'true';"+script, seed)
@@ -75,6 +75,7 @@ func TestTheTombstoneOfARowThatLeavesDoesNotWaitForTheCheckpoint(t *testing.T) {
 	for _, input := range []string{"events", "items"} {
 		own := rankingSink("own", "SELECT id, 0, CAST(rn AS STRING) FROM ranked")
 		job := startRanking(t, bothInputs+numberedView(input, 2)+own, 1)
+		restartWithEveryUpdate(t, job)
 		for n, id := range []int{1, 2, 3, 1} {
 			appendScore(t, job, id, n)
 			must(t, job.Settle(t.Context()))

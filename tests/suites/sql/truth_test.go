@@ -109,9 +109,15 @@ func (r *truthRun) results() (all []map[string][]string) {
 	return all
 }
 
+func (r *truthRun) commit() {
+	must(r.t, r.Commit(r.t.Context()))
+	must(r.t, r.Elapse(r.t.Context(), time.Minute)) // a TTL may wait for a quiet partition
+	must(r.t, r.Commit(r.t.Context()))
+}
+
 // endRound commits all input, checks the final rows, and returns the new records that were never true.
 func (r *truthRun) endRound() (untrue []string) {
-	must(r.t, r.Commit(r.t.Context()))
+	r.commit()
 	results := r.results()
 	if got, want := compactedTopic(r.Job, "o"), results[len(results)-1]; !maps.EqualFunc(want, got, slices.Contains) {
 		r.t.Fatalf("the topic has\n%v, want\n%v", got, want)
@@ -171,15 +177,18 @@ func TestEveryCommittedRecordWasTrueWhileKeysExpire(t *testing.T) {
 	})
 }
 
+func restartWithEveryUpdate(t *testing.T, job *offline.Job) {
+	o := job.Options()
+	o.EveryUpdate = true
+	must(t, job.Restart(o))
+}
+
 func TestTheReferenceRejectsEveryUpdate(t *testing.T) {
 	const seeds = 20
 	failed := 0
 	for seed := range uint64(seeds) {
 		r := startRandomTruthRun(t, rand.New(rand.NewPCG(seed, 4)))
-		o := r.Options()
-		o.EveryUpdate = true
-		must(t, r.Restart(o))
-
+		restartWithEveryUpdate(t, r.Job)
 		for range truthRounds {
 			if r.round(0) != nil {
 				failed++

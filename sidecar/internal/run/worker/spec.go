@@ -28,6 +28,7 @@ func SpecOf(s *settings.Settings, brokers *kafka.Cluster, at *restore.Point) (co
 		StartingWatermarks: topology.StartingWatermarks(at.Plan.Blueprint(), at.Transitions, at.Base.Positions),
 	}
 	d.ReplayStarts, d.ReplayEnds = at.Replayed()
+	d.Inherited = at.WrittenBefore.HasInherited()
 	if at.Repair != nil {
 		d.Repair, d.Producers = at.Repair, at.WrittenBefore.Producers
 		d.ReportIdle = false // a repair advances without input

@@ -51,6 +51,7 @@ func NewPlan(
 func (p *planner) layOut() {
 	if p.checks { // the revision, which is that of the basic plan, does not depend on these decisions
 		p.netted = netting.Decide(p.graph)
+		p.batched = p.netted.Batched(p.graph, p.plan.Shortcuts())
 	}
 
 	p.chain("sources")
@@ -137,7 +138,9 @@ type planner struct {
 	refusals []refusing
 	// checks is false for a basic plan; see topology.NewBasicPlan.
 	checks bool
-	netted netting.Sinks
+	// netted and batched are the decisions of package netting.
+	netted  netting.Sinks
+	batched map[string]bool
 }
 
 type edgeKey struct {

@@ -70,7 +70,7 @@ func (p *planner) results(o *dag.OperatorNode, s *stream) *stream {
 		s = p.stage(o.Name, sequence, s, dag.ValidateNone, true)
 	}
 	if o.Rows != nil {
-		s = p.stage(o.Name, o.Rows, s, dag.ValidateNone, o.Out.Timed && o.Demand.Stamps)
+		s = p.stage(o.Name, o.Rows, p.batch(o, s), dag.ValidateNone, o.Out.Timed && o.Demand.Stamps)
 	}
 	if o.Unpacks {
 		s = p.unpack(o.Name, s)

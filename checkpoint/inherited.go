@@ -1,0 +1,33 @@
+package checkpoint
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/record"
+)
+
+// A manifest stores Written.Inherited as a state handle before that of the lateness. An earlier release
+// would refuse a new member of the appendix.
+const inheritedOperator = "weir.inherited"
+
+// HasInherited returns w.Inherited. w may be nil.
+func (w *Written) HasInherited() bool { return w != nil && w.Inherited }
+
+// appendInherited appends that handle if it is needed. w may be nil.
+func appendInherited(states []record.StateHandle, w *Written) []record.StateHandle {
+	if !w.HasInherited() {
+		return states
+	}
+	return append(states, record.StateHandle{
+		Operator: inheritedOperator, Backend: writtenBackend, Format: writtenFormat, Inline: []byte("true"),
+	})
+}
+
+// unpackInherited reverses appendInherited.
+func (m *Manifest) unpackInherited() {
+	i := slices.IndexFunc(m.States, func(h record.StateHandle) bool { return h.Operator == inheritedOperator })
+	if m.Written != nil && i >= 0 {
+		m.Written.Inherited = true
+		m.States = slices.Delete(m.States, i, i+1)
+	}
+}

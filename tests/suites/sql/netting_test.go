@@ -1,0 +1,146 @@
+package sql
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+)
+
+// nettingOf lists the steps of a job that hold rows, and then the reasons for which sinks lack them.
+func nettingOf(t *testing.T, o offline.Options) string {
+	job, err := offline.Start(o)
+	must(t, err)
+
+	var words []string
+	for _, s := range job.Plan().Steps {
+		if s.Role == topology.RoleBatch || s.Role == topology.RoleNet {
+			words = append(words, string(s.Role))
+		}
+	}
+	for _, e := range topology.TransientRows(o.Graph) {
+		words = append(words, e.Kind)
+	}
+	return strings.Join(words, " ")
+}
+
+func TestWhichQueriesGetNetChanges(t *testing.T) {
+	table, other, s := truthInput("t"), truthInput("u"), truthInput("s")
+	sums, legs := groupStep.over(s, s), legsStep.over(s, s)
+	for _, c := range []struct {
+		ttl, key string
+		query    truthQuery
+		want     string
+	}{
+		{"0", "a", table, ""},
+		{"0", "b, a", table, ""},
+		{"0", "a", sums, ""},
+		{"1 d", "a", sums, ""},
+		{"0", "a", havingStep.over(s, s), ""},
+		{"0", "a", rankStep.over(s, s), ""},
+		{"0", "a", legs, ""},
+		{"0", "a", enrichStep.over(table, other), ""},
+		{"0", "a", enrichStep.over(table, table), "net"},
+		{"0", "b", table, "net"},
+		{"0", "b", sums, "net"},
+		{"0", "a", groupStep.over(table, s), "net"},
+		{"0", "a", groupStep.over(legs, s), "batch net"},
+		{"1 d", "a", groupStep.over(legs, s), "net"},
+		{"0", "a", groupStep.over(sums, s), "batch net"},
+		{"1 d", "a", groupStep.over(sums, s), "net"},
+		{"0", "a", rankStep.over(sums, s), "batch net"},
+	} {
+		if got := nettingOf(t, load(t, "job.sql", fmt.Sprintf(truthScript, c.ttl, c.key, c.query.text))); got != c.want {
+			t.Errorf("%s with the key (%s) and the TTL %s: got %q, want %q", c.query.text, c.key, c.ttl, got, c.want)
+		}
+	}
+}
+
+const sumsOfLegs = `{version: 1, job: j, sources: {s: {topic: s, format: json}},
+	operators: {legs: {from: s, flat_map: legs}, sums: {from: legs, key: k, aggregate: {n: sum(n)}, table: true}},
+	sinks: {o: {from: sums, topic: o}}}`
+
+func TestWhichSinksGetNetChanges(t *testing.T) {
+	for want, edit := range map[string][]string{
+		"batch net":        nil,
+		"net":              {"job: j", "job: j, optimizer: {rules: false}"},
+		"net every_update": {"sinks: {", "sinks: {p: {from: sums, topic: p, emit: every_update}, "},
+		"at_least_once":    {"job: j", "job: j, checkpoint: {guarantee: at_least_once}"},
+		"appends":          {", table: true", ""},
+		"shared_topic":     {"sinks: {", "sinks: {p: {from: s, topic: o}, "},
+		"topic_from":       {"topic: o", `topic_from: '"o"', topics: [o]`},
+		"postgres":         {"topic: o", "topic: o, postgres: {url: 'postgres://localhost/db', table: sums, key: [k]}"},
+		"read_back":        {"sources: {", "sources: {r: {topic: o}, ", "sinks: {", "sinks: {p: {from: r, topic: p}, "},
+	} {
+		if got := nettingOf(t, load(t, "job.yaml", strings.NewReplacer(edit...).Replace(sumsOfLegs))); got != want {
+			t.Errorf("with %q: got %q, want %q", edit, got, want)
+		}
+	}
+}
+
+// The releases have the plan of EveryUpdate, and a revision is a digest of the basic plan.
+func TestDefaultNetChangesAreNoEdit(t *testing.T) {
+	eachSeed(t, 20, func(t *testing.T, random *rand.Rand) {
+		r := startRandomTruthRun(t, random)
+		o := r.Options()
+		describe := func(g *topology.Graph) []any {
+			plan, err := topology.NewBasicPlan(g, o.Partitions, 1, 0)
+			must(t, err)
+			return []any{plan.Describe(), g.Blueprint().Text()}
+		}
+		if was, is := describe(topology.WithEveryUpdate(o.Graph)), describe(o.Graph); !reflect.DeepEqual(was, is) {
+			t.Fatalf("the plan was\n%v\nand is\n%v", was, is)
+		}
+
+		for round := range 4 {
+			o.EveryUpdate = round%2 == 0
+			must(t, r.Restart(o))
+			if untrue := r.round(0); !o.EveryUpdate {
+				wantOnlyTrueRecords(t, untrue)
+			}
+		}
+	})
+}
+
+func TestDefaultNetChangesDeleteAnExpiredRowWhoseKeyReturns(t *testing.T) {
+	s := truthInput("s")
+	r := startTruthRun(t, rand.New(rand.NewPCG(1, 0)), "1 h", "a", havingStep.over(legsStep.over(s, s), s))
+	for range 21 {
+		r.send(r.logs[0], triple{}, false)
+	}
+	wantOnlyTrueRecords(t, r.endRound())
+
+	r.SetClock(r.Now().Add(24 * time.Hour))
+	r.send(r.logs[0], triple{0, 0, 50}, false) // the new sum is 51, and then 1
+	r.commit()
+	wantCompacted(t, r.Job, "o", nil)
+}
+
+// The keys exceed the memory of the batch and of the sink.
+func TestABatchPassesOnWhatDoesNotFit(t *testing.T) {
+	job, err := offline.Start(load(t, "job.yaml", sumsOfLegs))
+	must(t, err)
+
+	const keys = 3000
+	for i := range 2 * keys {
+		value := fmt.Appendf(nil, `{"legs":[{"k":"%02000[1]d","n":3},{"k":"%02000[1]d","n":-2}]}`, i%keys)
+		_, err := job.Append("s", record.Record{Value: value})
+		must(t, err)
+	}
+	must(t, job.Commit(t.Context()))
+
+	if records, rows := len(job.Output("o")), len(compactedTopic(job, "o")); records != keys || rows != keys {
+		t.Errorf("%d records give %d rows, want %d of each", records, rows, keys)
+	}
+	for _, r := range job.Output("o") {
+		if string(r.Value) != `{"n":2}` {
+			t.Fatalf("a sum is %s, want 2", r.Value)
+		}
+	}
+}

@@ -1,0 +1,31 @@
+package lower
+
+import (
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/internal/runtime/netchange"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// batch adds the step that merges the rows of the aggregate o, if no output needs each of them.
+func (p *planner) batch(o *dag.OperatorNode, s *stream) *stream {
+	if !p.batched[o.Name] {
+		return s
+	}
+
+	plan := p.plan
+	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
+		// An intermediate row may be the only cause of a tombstone for a row that the state does not know.
+		// An unaligned barrier would overtake the rows that it releases.
+		if plan.OutputsAhead || plan.OutputsInherited || plan.Backfill != nil || !ctx.Aligned {
+			return step.NewEach(step.Keep{}, ctx.Reject), nil
+		}
+		return netchange.NewBatch(ctx.Sources), nil
+	}
+
+	in := *s
+	in.shape.Table = false
+	return p.append(&in, physical.Step{
+		Name: o.Name + ".batch", Role: dag.RoleBatch, Does: "merge the rows of each key until the checkpoint", New: build,
+	})
+}

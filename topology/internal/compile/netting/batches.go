@@ -1,0 +1,65 @@
+package netting
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Batched returns the aggregates over streams whose intermediate rows can affect no output. taken are
+// the shortcuts of the plan.
+func (s Sinks) Batched(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
+	if g.EveryUpdate || g.Explanation.RulesOff {
+		return nil
+	}
+
+	needsEveryRow := map[string]bool{}
+	need := func(streams ...string) {
+		for _, name := range streams {
+			needsEveryRow[name] = true
+		}
+	}
+	for i := range g.Sinks {
+		if k := &g.Sinks[i]; !s.Nets(k) {
+			need(k.From...)
+		}
+	}
+
+	batched := map[string]bool{}
+	for i := range slices.Backward(g.Operators) {
+		o := &g.Operators[i]
+		if needsEveryRow[o.Name] {
+			need(taken.RunsAs(o.Name))
+		}
+		if needsEveryRow[o.Name] || !readsOnlyCurrentRows(g, o) {
+			need(o.Inputs()...)
+		}
+		batched[o.Name] = !needsEveryRow[o.Name] && isRunningTotal(o) && makesTimelessTable(g, o)
+	}
+	return batched
+}
+
+func isRunningTotal(o *dag.OperatorNode) bool {
+	return o.Op == dag.Aggregate && o.Compiled.Supersedes && !o.Compiled.EmitsAtBarriers
+}
+
+// makesTimelessTable reports whether the results of o are a table without event time and expiry.
+func makesTimelessTable(g *dag.Graph, o *dag.OperatorNode) bool {
+	expires := g.TTLOf(o) > 0 || o.Out.Final || o.Compiled.Time == verb.InOrderWithExpiry
+	return o.Out.Table && !o.Out.Timed && !expires
+}
+
+// readsOnlyCurrentRows reports whether the rows of o are the same however its tables got their rows.
+func readsOnlyCurrentRows(g *dag.Graph, o *dag.OperatorNode) bool {
+	traits := &o.Compiled.Traits
+	switch {
+	case !makesTimelessTable(g, o), o.Compiled.Async, traits.StoresResults, traits.Nondeterminism != nil:
+		return false
+	case traits.LatestWins:
+		return traits.UniqueKey
+	case o.Op == dag.Join:
+		return o.Compiled.MakesTable && !o.Compiled.TwoInputs.AwaitsTable
+	}
+	return o.Op != dag.Extension || o.Merger() != nil && o.Key == nil
+}
