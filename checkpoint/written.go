@@ -25,8 +25,8 @@ type Written struct {
 	Former []Topic `json:"former,omitempty"`
 	// Lateness leaves replays out. A savepoint does not store it.
 	Lateness Lateness `json:"-"`
-	// Inherited is true if an upsert topic had records before the job's first transaction in it. A
-	// savepoint does not store it.
+	// Inherited is true if an upsert topic had records before the job's first transaction in it, or
+	// if an edit has dropped state. A savepoint does not store it.
 	Inherited bool `json:"-"`
 }
 

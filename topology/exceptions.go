@@ -54,7 +54,8 @@ func (g *Graph) Exceptions(spec Spec) []Exception {
 	netted := netting.Decide(inner)
 	for i := range inner.Sinks {
 		k := &inner.Sinks[i]
-		list.addIf(netted.Nets(k), "emit_on_checkpoint", "sinks."+k.Name+".emit", byCheckpoints)
+		list.addIf(k.Encoding.NetChanges, "emit_on_checkpoint", "sinks."+k.Name+".emit", byCheckpoints)
+		list.addIf(netted.ByDefault[k.Name], "emit_on_checkpoint", "sinks."+k.Name, byCheckpoints)
 	}
 	list.sinkClocks(spec)
 	return list

@@ -1,11 +1,18 @@
 package topology
 
-import "github.com/weirstream/weir/topology/internal/compile/netting"
+import (
+	"maps"
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/netting"
+)
 
 // The names of this file are for Weir's own packages.
 
-// NetsByDefault reports whether a sink of g writes net changes without emit: on_checkpoint.
-func NetsByDefault(g *Graph) bool { return len(netting.Decide(g.inner()).ByDefault) > 0 }
+// NettedByDefault names the sinks that write net changes without emit: on_checkpoint.
+func NettedByDefault(g *Graph) []string {
+	return slices.Sorted(maps.Keys(netting.Decide(g.inner()).ByDefault))
+}
 
 // WithEveryUpdate returns g as Spec.EveryUpdate would make it. Apply it to the result of GraphFor.
 func WithEveryUpdate(g *Graph) *Graph {

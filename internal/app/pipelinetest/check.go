@@ -63,7 +63,7 @@ func (f *File) first(ctx context.Context, t *test) (*trial, *outcome, error) {
 	if t.fails != "" {
 		m = checkpointing
 	}
-	if topology.NetsByDefault(f.pipeline.graph) {
+	if len(topology.NettedByDefault(f.pipeline.graph)) > 0 {
 		detailed := *tr
 		detailed.everyUpdate = true
 		if out, err := detailed.execute(ctx, m); err != nil || len(detailed.failures(out)) == 0 {
@@ -80,6 +80,9 @@ func (f *File) check(ctx context.Context, t *test, crash bool, r *Result) error 
 		return err
 	}
 	r.Failures = tr.failures(out)
+	if netted := topology.NettedByDefault(f.pipeline.graph); len(netted) > 0 && len(r.Failures) > 0 {
+		r.Failures[0] += printable("\n  only the last record of each key in a step goes to " + strings.Join(netted, ", "))
+	}
 	if crash && len(r.Failures) == 0 {
 		r.Failures, r.Note, err = tr.checkCrashes(ctx, out)
 	}

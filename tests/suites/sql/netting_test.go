@@ -62,14 +62,29 @@ func TestWhichQueriesGetNetChanges(t *testing.T) {
 	}
 }
 
+func TestTheWinnersOfWindowsDoNotReplaceEachOther(t *testing.T) {
+	const script = cdcSettings + `
+		CREATE TABLE e (k INT, ts TIMESTAMP(3), WATERMARK FOR ts AS ts)
+		WITH ('topic' = 'e', 'connector' = 'kafka', 'format' = 'json');
+		CREATE TABLE o (w TIMESTAMP(3) %s, k INT, n BIGINT) WITH ('topic' = 'o', %s);
+		INSERT INTO o SELECT window_end, k, COUNT(*) AS n FROM TUMBLE(e, ts, INTERVAL '1' HOUR)
+		GROUP BY k, window_start, window_end QUALIFY ROW_NUMBER() OVER (PARTITION BY window_end ORDER BY n DESC) = 1`
+
+	sinks := map[string]string{"PRIMARY KEY": cdcUpserts, "": "'connector' = 'kafka', 'format' = 'json'"}
+	for key, options := range sinks {
+		if got := nettingOf(t, load(t, "job.sql", fmt.Sprintf(script, key, options))); got != "" {
+			t.Errorf("with %s: got %q", options, got)
+		}
+	}
+}
+
 const sumsOfLegs = `{version: 1, job: j, sources: {s: {topic: s, format: json}},
 	operators: {legs: {from: s, flat_map: legs}, sums: {from: legs, key: k, aggregate: {n: sum(n)}, table: true}},
 	sinks: {o: {from: sums, topic: o}}}`
 
 func TestWhichSinksGetNetChanges(t *testing.T) {
 	for want, edit := range map[string][]string{
-		"batch net":        nil,
-		"net":              {"job: j", "job: j, optimizer: {rules: false}"},
+		"batch net":        {"job: j", "job: j, optimizer: {rules: false}"},
 		"net every_update": {"sinks: {", "sinks: {p: {from: sums, topic: p, emit: every_update}, "},
 		"at_least_once":    {"job: j", "job: j, checkpoint: {guarantee: at_least_once}"},
 		"appends":          {", table: true", ""},
@@ -84,7 +99,7 @@ func TestWhichSinksGetNetChanges(t *testing.T) {
 	}
 }
 
-// The releases have the plan of EveryUpdate, and a revision is a digest of the basic plan.
+// The releases have the plan of EveryUpdate, and their revisions are digests of the basic plan.
 func TestDefaultNetChangesAreNoEdit(t *testing.T) {
 	eachSeed(t, 20, func(t *testing.T, random *rand.Rand) {
 		r := startRandomTruthRun(t, random)

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -36,7 +37,11 @@ type truthRun struct {
 
 func startTruthRun(t *testing.T, random *rand.Rand, ttl, key string, query truthQuery) *truthRun {
 	t.Logf("the TTL is %s, and the key is (%s) for %s", ttl, key, query.text)
-	o := load(t, "job.sql", fmt.Sprintf(truthScript, ttl, key, query.text))
+	return startTruthScript(t, random, fmt.Sprintf(truthScript, ttl, key, query.text), key, query)
+}
+
+func startTruthScript(t *testing.T, random *rand.Rand, script, key string, query truthQuery) *truthRun {
+	o := load(t, "job.sql", script)
 	o.Random, o.Subtasks, o.Groups = random, 1+random.IntN(4), 12
 	o.Partitions = topology.Partitions{"t": 2, "u": 1, "s": 1 + random.IntN(2), "o": 1 + random.IntN(4)}
 	job, err := offline.Start(o)
@@ -152,6 +157,21 @@ const truthRounds = 6
 func TestEveryCommittedRecordWasTrue(t *testing.T) {
 	eachSeed(t, 120, func(t *testing.T, random *rand.Rand) {
 		r := startRandomTruthRun(t, random)
+		for range truthRounds {
+			wantOnlyTrueRecords(t, r.round(0))
+		}
+	})
+}
+
+// The times ascend, so a prefix in the order of time is also one of each partition.
+func TestEveryCommittedRecordWasTrueInTheOrderOfTime(t *testing.T) {
+	const timed = "c BIGINT, ts TIMESTAMP_LTZ(3) METADATA FROM 'timestamp', WATERMARK FOR ts AS ts) WITH"
+	script := "SET 'weir.order' = 'time';" + strings.ReplaceAll(truthScript, "c BIGINT) WITH", timed)
+
+	eachSeed(t, 30, func(t *testing.T, random *rand.Rand) {
+		query := randomTruthQuery(random, 1+random.IntN(3))
+		t.Log(query.text)
+		r := startTruthScript(t, random, fmt.Sprintf(script, "0", "a", query.text), "a", query)
 		for range truthRounds {
 			wantOnlyTrueRecords(t, r.round(0))
 		}

@@ -1,6 +1,8 @@
 package revision
 
 import (
+	"strings"
+
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/formats/digest"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
@@ -37,7 +39,16 @@ func Short(sum string) string { return digest.Of([]byte(sum))[:length] }
 // Digest returns the value by which peers compare their pipelines. It is independent of partition
 // counts. It covers the guarantee and the ledger, because successive coordinators must agree on
 // which checkpoint is committed.
-func Digest(s *settings.Settings) (string, error) { return digestWith(s, plans.Digest) }
+func Digest(s *settings.Settings) (string, error) { return digestWith(s, withNettedSinks) }
+
+// withNettedSinks adds to plans.Digest the sinks whose steps the basic plan p lacks.
+func withNettedSinks(p *topology.Plan, g *topology.Graph) string {
+	sum, netted := plans.Digest(p, g), topology.NettedByDefault(g)
+	if len(netted) == 0 {
+		return sum
+	}
+	return digest.Of([]byte(sum + " nets " + strings.Join(netted, " ")))
+}
 
 func digestWith(s *settings.Settings, ofPlan func(*topology.Plan, *topology.Graph) string) (string, error) {
 	g := s.Graph

@@ -3,9 +3,31 @@ package revision
 import (
 	"testing"
 
+	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/topology"
 )
+
+func TestDefaultNetChangesCountOnlyForTheCurrentRevision(t *testing.T) {
+	revisions := func(emit string) (own, earlier string) {
+		c, err := config.ParseWith("job.yaml", []byte(`{version: 1, job: j,
+			sources: {t: {topic: t, format: json, table: true}}, sinks: {o: {from: t, topic: o, key: b`+emit+`}}}`), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s := &settings.Settings{Job: "j", Graph: c.Graph}
+		if own, err = Of(s); err != nil {
+			t.Fatal(err)
+		}
+		return own, Earlier(s)
+	}
+
+	netted, nettedEarlier := revisions("")
+	each, eachEarlier := revisions(", emit: every_update")
+	if netted == each || nettedEarlier != eachEarlier {
+		t.Errorf("the revisions are %s and %s, and were %s and %s", netted, each, nettedEarlier, eachEarlier)
+	}
+}
 
 // TestPipelinesThatDoNotFit have different digests: instances that have them must not exchange
 // rows, nor take turns at coordinating.

@@ -158,6 +158,7 @@ func (h *Host) restore(ctx context.Context, d control.Deploy, links Links, repor
 	}
 	dep.states.preloaded = h.preloads.ForRestore(dep.states.files)
 	dep.states.makeShared()
+	dep.states.spills = spillsOf(dep.plan, dep.graph())
 	dep.states.pace = h.paceOf(dep.states.stores())
 	if dep.restored, err = dep.restoreInFlight(ctx); err == nil {
 		err = dep.addSubtasks(ctx)

@@ -23,6 +23,8 @@ import (
 type states struct {
 	settings *settings.Settings
 	plan     *topology.Plan
+	// spills names the steps whose stores are empty unless a checkpoint changes very many keys.
+	spills []string
 	// local is the number of subtasks of this instance.
 	local   int
 	run     string
@@ -144,7 +146,7 @@ func (s *states) openStore(
 	}
 	o := statestore.Options{
 		Backend: s.settings.State.Backend, Dir: s.dir(name, subtask),
-		CacheBytes: s.cacheOfEach(), Groups: s.plan.Groups, Subtask: subtask, Operator: name,
+		CacheBytes: s.cacheOf(name), Groups: s.plan.Groups, Subtask: subtask, Operator: name,
 		Run: s.run, Log: s.settings.Logger, Shared: s.shared, Budget: s.budgetOf(subtask), Ahead: s.files,
 		Pace: s.pace, TailBytes: s.tailBytes,
 	}
@@ -182,7 +184,30 @@ const minCache = 1 << 20
 // cacheOfEach divides state.cache among the stores. The setting is validated for the planned
 // subtasks, and an instance that has taken over those of others exceeds it rather than fail.
 func (s *states) cacheOfEach() int64 {
-	return max((s.settings.State.Cache-s.journalReserve())/int64(s.stores()), minCache)
+	spills := len(s.spills) * s.local
+	parts := (s.stores()-spills)*spillsPerStore + spills
+	return max((s.settings.State.Cache-s.journalReserve())*spillsPerStore/int64(parts), minCache)
+}
+
+// spillsPerStore is the number of spills that get as much cache as another store.
+const spillsPerStore = 4
+
+func (s *states) cacheOf(step string) int64 {
+	if slices.Contains(s.spills, step) {
+		return max(s.cacheOfEach()/spillsPerStore, minCache)
+	}
+	return s.cacheOfEach()
+}
+
+// spillsOf returns the steps of the sinks that write net changes by default.
+func spillsOf(p *topology.Plan, g *topology.Graph) (names []string) {
+	netted := topology.NettedByDefault(g)
+	for i := range p.Steps {
+		if s := &p.Steps[i]; s.Role == topology.RoleNet && slices.Contains(netted, s.Owner.Name) {
+			names = append(names, s.Name)
+		}
+	}
+	return names
 }
 
 // journalReserve returns the part of state.cache that pays for the tails of the job. The coordinator's

@@ -69,6 +69,11 @@ func (a *attempt) placeCut(ctx context.Context) error {
 		return err
 	}
 	at.WrittenBefore.Former = at.FormerOutputs.topics()
+	for i := range at.Transitions {
+		if len(at.Transitions[i].Losses()) > 0 && at.WrittenBefore.HasEnds() {
+			at.WrittenBefore.Inherited = true
+		}
+	}
 	if at.Repair == nil {
 		return nil
 	}

@@ -3,6 +3,7 @@ package kept
 import (
 	"slices"
 
+	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
 
@@ -64,10 +65,10 @@ func (r *router) of(t physical.Target) reach {
 }
 
 // ofStep counts replayed state as an output. The sorted copy of a shared table may have only kept
-// readers.
+// readers. The step for net changes has no state at a checkpoint.
 func (r *router) ofStep(s *physical.Step) reach {
 	outputs := r.ofAll(s.Out)
-	if s.Keyed && !r.Keeps(s.Name) {
+	if s.Keyed && s.Role != dag.RoleNet && !r.Keeps(s.Name) {
 		outputs |= otherOutput
 	}
 	return outputs

@@ -13,11 +13,11 @@ func (p *planner) batch(o *dag.OperatorNode, s *stream) *stream {
 		return s
 	}
 
-	plan := p.plan
+	plan, rulesOff := p.plan, p.graph.Explanation.RulesOff // instances with and without rules have the same steps
 	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
 		// An intermediate row may be the only cause of a tombstone for a row that the state does not know.
 		// An unaligned barrier would overtake the rows that it releases.
-		if plan.OutputsAhead || plan.OutputsInherited || plan.Backfill != nil || !ctx.Aligned {
+		if plan.OutputsAhead || plan.OutputsInherited || plan.Backfill != nil || !ctx.Aligned || rulesOff {
 			return step.NewEach(step.Keep{}, ctx.Reject), nil
 		}
 		return netchange.NewBatch(ctx.Sources), nil

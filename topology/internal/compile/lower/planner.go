@@ -49,7 +49,7 @@ func NewPlan(
 
 // layOut fills the lists of the plan.
 func (p *planner) layOut() {
-	if p.checks { // the revision, which is that of the basic plan, does not depend on these decisions
+	if p.checks { // the basic plan must still give the revisions of earlier releases
 		p.netted = netting.Decide(p.graph)
 		p.batched = p.netted.Batched(p.graph, p.plan.Shortcuts())
 	}

@@ -10,7 +10,7 @@ import (
 // Batched returns the aggregates over streams whose intermediate rows can affect no output. taken are
 // the shortcuts of the plan.
 func (s Sinks) Batched(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
-	if g.EveryUpdate || g.Explanation.RulesOff {
+	if g.EveryUpdate {
 		return nil
 	}
 

@@ -77,8 +77,13 @@ func (o *operator) results() flow {
 	out.transient = o.makesTransientRows()
 
 	keepsRows := out.rows && o.Key == nil && o.Compiled.Traits.Results == verb.OneAtMost
-	out.rows = o.Out.Table || o.Unpacks || o.Compiled.Supersedes || keepsRows
+	out.rows = o.Out.Table || o.updatesRows() || keepsRows
 	return out
+}
+
+// updatesRows reports whether the verb has one changing result for each key. The top of a window has not.
+func (o *operator) updatesRows() bool {
+	return o.Compiled.Supersedes && (o.Op != dag.TopN || !o.Closes())
 }
 
 // multiplies reports whether one record can have several results.
@@ -104,7 +109,7 @@ func (o *operator) makesTransientRows() bool {
 		return o.rejoins || c.TwoInputs.ByPair
 	case o.In.Table:
 		return !o.keepsRowsApart()
-	case o.Rows == nil && !c.Supersedes:
+	case o.Rows == nil && !o.updatesRows():
 		return false
 	case o.multiplies() && !c.Traits.Results.Summarize():
 		return true

@@ -1,8 +1,8 @@
 // Package netting decides which sinks write net changes without being asked to, and which groups
 // may then merge their updates.
 //
-// The decisions add only steps that hold records until a barrier. They change neither the blueprint
-// nor the revision, so a running job takes them at any restart.
+// The decisions add only steps that hold records until a barrier. They do not change the
+// blueprint, so a running job takes them at any restart.
 package netting
 
 import (

@@ -36,7 +36,8 @@ type Plan struct {
 	// OutputsAhead is true if the outputs may have newer rows than the state: without transactions, or
 	// after the restore of a savepoint. The job sets it before it builds the steps.
 	OutputsAhead bool
-	// OutputsInherited is true if they may have rows from another job, or from a run without transactions.
+	// OutputsInherited is true if they may have rows from another job, from dropped state, or from a run
+	// without transactions.
 	OutputsInherited bool
 	// Files has the table of each source with a file. The job sets it before it builds the steps.
 	Files map[string]*filetable.Table
