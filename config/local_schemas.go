@@ -79,6 +79,6 @@ func (l *Local) anchor(at, file string) error {
 		return fmt.Errorf("%s: %w", at, err)
 	}
 	n := l.doc.nodes[at]
-	n.Value, n.Tag, n.Style = envref.Pattern.ReplaceAllString(path, "$$$0"), "!!str", yaml.DoubleQuotedStyle
+	n.Value, n.Tag, n.Style = envref.Escape(path), "!!str", yaml.DoubleQuotedStyle
 	return nil
 }

@@ -32,7 +32,7 @@ type scriptSchemas struct {
 // columns implements catalog.Catalog.Columns.
 func (s scriptSchemas) columns(t *tabledef.Table) ([]syntax.ColumnDef, error) {
 	if t.Format != connector.Avro {
-		return nil, errors.New("a job infers no columns from records; list them, as DESCRIBE in weir sql shows them")
+		return nil, errors.New("a job infers no columns from records; list them, as SHOW CREATE TABLE in weir sql does")
 	}
 	topic, err := envref.Expand(t.Topic)
 	if err != nil {

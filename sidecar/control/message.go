@@ -249,6 +249,16 @@ type Fault struct {
 	Fenced bool `json:"fenced,omitempty"`
 	// Unlinked is the unreachable instance if the error is a failed link.
 	Unlinked string `json:"unlinked,omitempty"`
+	// Record is zero unless one input record has caused the error.
+	Record FailedRecord `json:"record,omitzero"`
+}
+
+// FailedRecord is the position of an input record that cannot be processed.
+type FailedRecord struct {
+	Source    string `json:"source"`
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	Offset    int64  `json:"offset"`
 }
 
 // Concerns reports whether a participant of attempt n should handle m. n is 0 outside any attempt.

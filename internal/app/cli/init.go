@@ -48,13 +48,13 @@ With --lang, the argument is a directory, by default the current one. It gets a 
 a pipeline that calls the service, and tests. A service in Python or TypeScript includes a copy of the SDK.
 A service in Go needs only the standard library.
 
-With --from-topic, the pipeline reads that topic and has the fields of its schema, or those of its last 1,000
+With --from-topic, the job reads that topic and has the fields of its schema, or those of its last 1,000
 JSON records. No value of a record and no credential is written to the file.`,
 		Example: `  weir init pipeline.yaml
   weir validate pipeline.yaml
   weir init job.sql
   weir init --lang python shop
-  weir init orders.yaml --from-topic orders --brokers localhost:9092`,
+  weir init orders.sql --from-topic orders --brokers localhost:9092`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := checkInitFlags(cmd, topic); err != nil {
@@ -83,7 +83,7 @@ JSON records. No value of a record and no credential is written to the file.`,
 		},
 	}
 	cmd.Flags().StringVar(&lang, "lang", "", "also write a service in this language: python, typescript or go")
-	cmd.Flags().StringVar(&topic, "from-topic", "", "write a pipeline with the fields of this topic")
+	cmd.Flags().StringVar(&topic, "from-topic", "", "write a job with the fields of this topic")
 	connectionFlags(cmd)
 	output = outputFlag(cmd, "text", "json")
 	return cmd

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -17,60 +16,63 @@ import (
 	"github.com/weirstream/weir/sidecar"
 )
 
-// initFromTopic writes a pipeline for the records of a topic.
+// initFromTopic writes a pipeline or a SQL job for the records of a topic.
 func initFromTopic(cmd *cobra.Command, topic, file string, asJSON bool) error {
-	if textfile.IsSQL(file) {
-		return usageError{
-			errors.New("--from-topic writes YAML; name a .yaml file, or see the topic's columns with DESCRIBE in weir sql"),
-		}
-	}
 	c, err := loadConnection(cmd, "")
 	if err != nil {
 		return err
 	}
-	source, err := describeTopic(cmd, c, topic)
+	catalog, closeCatalog, err := openSchemas(c)
 	if err != nil {
 		return err
 	}
-	text := source.Pipeline(scaffold.Connection{
-		Brokers: c.Kafka.Brokers, Registry: c.SchemaRegistry.URL, Secured: secured(c),
-	})
+	defer closeCatalog()
+	client, err := scan.Open(cmd.Context(), sidecar.Connection(c))
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+
+	connection := scaffold.Connection{Brokers: c.Kafka.Brokers, Registry: c.SchemaRegistry.URL, Secured: secured(c)}
+	if textfile.IsSQL(file) {
+		table, err := scaffold.ReadTable(cmd.Context(), client, catalog, topic)
+		if err != nil {
+			return err
+		}
+		return initScript(cmd, table, connection, file, asJSON)
+	}
+
+	sample, err := scaffold.Sample(cmd.Context(), client, topic)
+	if err != nil {
+		return err
+	}
+	source, err := scaffold.Describe(cmd.Context(), catalog, topic, sample)
+	if err != nil {
+		return err
+	}
+	return initPipeline(cmd, source, connection, file, asJSON)
+}
+
+func initPipeline(cmd *cobra.Command, source *scaffold.Source, c scaffold.Connection, file string, asJSON bool) error {
+	text := source.Pipeline(c)
 	if _, err := config.Parse(file, text, nil); err != nil {
-		return fmt.Errorf("the pipeline for topic %s would not be valid: %w", topic, err)
+		return fmt.Errorf("the pipeline for topic %s would not be valid: %w", source.Topic, err)
 	}
 	if err := writeNew(file, text); err != nil {
 		return err
 	}
 	for _, w := range []*scaffold.Warning{source.OmittedWarning(), source.UnfitWarning()} {
 		if w != nil {
-			writeWarning(cmd.ErrOrStderr(), w.Problem+"; "+w.Fix)
+			writeWarning(cmd.ErrOrStderr(), w.String())
 		}
 	}
 	if asJSON {
 		return writePrintableJSON(cmd.OutOrStdout(), map[string]any{"file": file, "source": source})
 	}
-	_, err = fmt.Fprintf(cmd.OutOrStdout(), "wrote %s for format %s, envelope %s, %s; next: %s\n", file, source.Format,
+	_, err := fmt.Fprintf(cmd.OutOrStdout(), "wrote %s for format %s, envelope %s, %s; next: %s\n", file, source.Format,
 		cmp.Or(source.Envelope, "none"), render.Count(len(source.Fields), "field"),
 		commandLine([]string{"weir", "validate", file}))
 	return err
-}
-
-func describeTopic(cmd *cobra.Command, c *config.Config, topic string) (*scaffold.Source, error) {
-	catalog, closeCatalog, err := openSchemas(c)
-	if err != nil {
-		return nil, err
-	}
-	defer closeCatalog()
-	client, err := scan.Open(cmd.Context(), sidecar.Connection(c))
-	if err != nil {
-		return nil, err
-	}
-	defer client.Close()
-	sample, err := scaffold.Sample(cmd.Context(), client, topic)
-	if err != nil {
-		return nil, err
-	}
-	return scaffold.Describe(cmd.Context(), catalog, topic, sample)
 }
 
 // secured reports whether c has TLS settings or credentials.

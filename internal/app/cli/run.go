@@ -51,7 +51,7 @@ With --checkpoint-store kafka://TOPIC, the job needs only Kafka.`,
 	config.AddFlags(cmd.Flags())
 	requireSecrets(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		c, _, err := loadNamed(cmd, args)
+		c, file, err := loadNamed(cmd, args)
 		if err != nil {
 			return err
 		}
@@ -69,7 +69,8 @@ With --checkpoint-store kafka://TOPIC, the job needs only Kafka.`,
 		} else if err != nil {
 			return err
 		}
-		return explainDefaultDirs(runJob(cmd.Context(), c, settings), c, canCreate)
+		err = explainDefaultDirs(runJob(cmd.Context(), c, settings), c, canCreate)
+		return withTailCommand(err, cmd, file, c)
 	}
 	return cmd
 }

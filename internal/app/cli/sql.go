@@ -121,7 +121,12 @@ func openSQLCluster(cmd *cobra.Command) (*query.Cluster, error) {
 		closeSchemas()
 		return nil, err
 	}
-	return &query.Cluster{Client: client, Schemas: schemas}, nil
+	return &query.Cluster{
+		Client: client, Schemas: schemas, Registry: settings.SchemaRegistry.URL,
+		Tail: func(topic string, partition int32, offset int64) string {
+			return tailLine(cmd, partition, offset, topic)
+		},
+	}, nil
 }
 
 func (c *sqlCommand) parts(args []string) (parts []query.Part, err error) {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/app/cli/render"
@@ -29,6 +30,7 @@ type tailCommand struct {
 	from              string
 	follow            bool
 	partition         int32
+	offset            int64
 	format, keyFormat string
 	output            *string
 	printer           tail.Printer
@@ -60,14 +62,24 @@ output of --output json.`,
 	f.IntVar(&t.printer.Limit, "count", 0,
 		"exit after this many records; with --follow, wait for them; also the default of --last")
 	f.Int32VarP(&t.partition, "partition", "p", 0, "read only this partition")
+	f.Int64Var(&t.offset, "offset", 0, "show only the record at this offset of --partition, with its key and headers")
 	f.BoolVar(&t.printer.ShowKeys, "keys", false, "show keys")
 	f.BoolVar(&t.printer.ShowHeaders, "headers", false, "show headers")
 	f.BoolVar(&t.printer.ShowPositions, "offsets", false, "show partitions, offsets and timestamps")
 	f.StringVar(&t.format, "format", "", "format of the values: "+strings.Join(tail.Formats(), ", "))
 	f.StringVar(&t.keyFormat, "key-format", "", "format of the keys")
 	connectionFlags(cmd)
+	f.AddFlagSet(hiddenSettingFlags())
 	t.output = outputFlag(cmd, "text", "json")
 	return cmd
+}
+
+// hiddenSettingFlags returns the setting flags of weir run, without which a file may not be valid.
+func hiddenSettingFlags() *pflag.FlagSet {
+	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
+	config.AddFlags(flags)
+	flags.VisitAll(func(f *pflag.Flag) { f.Hidden = f.Name != "job" })
+	return flags
 }
 
 // checkFormats checks the values of --format and --key-format.
@@ -83,6 +95,9 @@ func checkFormats(formats ...string) error {
 func (t *tailCommand) check(cmd *cobra.Command) error {
 	if err := checkFormats(t.format, t.keyFormat); err != nil {
 		return err
+	}
+	if cmd.Flags().Changed("offset") {
+		return t.checkOffset(cmd.Flags())
 	}
 	if t.printer.Limit > 0 && t.from == "" && !cmd.Flags().Changed("last") {
 		// From a later start, --follow would wait forever if the records have already arrived.
@@ -110,6 +125,14 @@ func (t *tailCommand) check(cmd *cobra.Command) error {
 		return fmt.Errorf("--from %s is not a start, expected earliest, a time such as 2026-01-31T00:00:00Z, "+
 			"or a duration such as 15m", t.from)
 	}
+	return nil
+}
+
+func (t *tailCommand) checkOffset(flags *pflag.FlagSet) error {
+	if !flags.Changed("partition") || slices.ContainsFunc([]string{"from", "last", "follow", "count"}, flags.Changed) {
+		return errors.New("--offset selects one record; give --partition, and none of --from, --last, --follow and --count")
+	}
+	t.printer.ShowPositions, t.printer.ShowKeys, t.printer.ShowHeaders = true, true, true
 	return nil
 }
 
@@ -177,6 +200,9 @@ func (t *tailCommand) print(ctx context.Context, cmd *cobra.Command, c *config.C
 		return err
 	}
 	defer client.Close()
+	if cmd.Flags().Changed("offset") {
+		return t.printOne(ctx, client, topic)
+	}
 	cursor, err := t.cursor(ctx, client, stream.Values.Topic, cmd.Flags().Changed("partition"))
 	if err != nil {
 		return err
@@ -184,18 +210,44 @@ func (t *tailCommand) print(ctx context.Context, cmd *cobra.Command, c *config.C
 	return p.Print(ctx, cursor)
 }
 
+// printOne prints the record that --offset selects.
+func (t *tailCommand) printOne(ctx context.Context, client *scan.Client, name string) error {
+	topic, err := t.describe(ctx, client, name)
+	if err != nil {
+		return err
+	}
+
+	printed, kept := 0, topic.Spans[t.partition]
+	t.printer.Printed = func(n int) { printed = n }
+	if t.offset >= kept.From && t.offset < kept.To {
+		one := scan.Only(t.partition, scan.Span{From: t.offset, To: t.offset + 1})
+		err = t.printer.Print(ctx, client.Cursor(topic, one))
+	}
+	if err == nil && printed == 0 {
+		return fmt.Errorf("%s-%d has no committed record at offset %d; the partition starts at %d and ends before %d",
+			name, t.partition, t.offset, kept.From, kept.To)
+	}
+	return err
+}
+
+// describe returns a topic that has the partition of the flags.
+func (t *tailCommand) describe(ctx context.Context, client *scan.Client, name string) (*scan.Topic, error) {
+	topic, err := client.Describe(ctx, name)
+	if err == nil && (t.partition < 0 || int(t.partition) >= len(topic.Spans)) {
+		err = usageError{fmt.Errorf("topic %s has no partition %d, expected 0 to %d", name, t.partition, len(topic.Spans)-1)}
+	}
+	return topic, err
+}
+
 // cursor returns a cursor over the records that the flags select.
 func (t *tailCommand) cursor(
 	ctx context.Context, client *scan.Client, name string, onePartition bool,
 ) (*scan.Cursor, error) {
-	topic, err := client.Describe(ctx, name)
+	topic, err := t.describe(ctx, client, name)
 	if err != nil {
 		return nil, err
 	}
 	spans := topic.Spans
-	if onePartition && (t.partition < 0 || int(t.partition) >= len(spans)) {
-		return nil, usageError{fmt.Errorf("topic %s has no partition %d, expected 0 to %d", name, t.partition, len(spans)-1)}
-	}
 	if !t.since.IsZero() {
 		if spans, err = client.Since(ctx, topic, t.since); err != nil {
 			return nil, err

@@ -19,10 +19,19 @@ import (
 )
 
 // RecordError is a record for which the query fails.
-type RecordError struct{ config.Fault }
+type RecordError struct {
+	config.Fault
+	// Tail is the command that shows the record, or empty.
+	Tail string
+}
 
 // Error implements error.
-func (e *RecordError) Error() string { return e.String() }
+func (e *RecordError) Error() string {
+	if e.Tail == "" {
+		return e.String()
+	}
+	return e.String() + "\nto see the record: " + e.Tail
+}
 
 // OperatorDecides gives the error the exit status of a job's record error.
 func (*RecordError) OperatorDecides() bool { return true }
@@ -245,15 +254,18 @@ func (e *execution) recordError(failed *task.RecordError) error {
 	if at == 0 {
 		at, _ = e.pipeline.Locate("sources." + failed.Operator)
 	}
-	message := failed.Cause.Error()
+	message, tail := failed.Cause.Error(), ""
 	for _, s := range e.feed.sources {
 		if s.Name != failed.Topic || s.Table == nil {
 			continue
 		}
 		message = "the record at " + s.place(failed.Partition, failed.Offset) + " fails: " + message
+		if r, ok := s.reader.(*topicReader); ok {
+			tail = r.tailCommand(failed.Partition, failed.Offset)
+		}
 		if s.Table.Inferred && (e.feed.live || e.feed.records > 1000) { // fewer records were all sampled
 			message += "; if an inferred type is wrong, list the columns in CREATE TABLE"
 		}
 	}
-	return &RecordError{e.fault(syntax.Error{Pos: at, Message: message})}
+	return &RecordError{e.fault(syntax.Error{Pos: at, Message: message}), tail}
 }

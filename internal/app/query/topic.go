@@ -1,7 +1,6 @@
 package query
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,6 +23,10 @@ type Cluster struct {
 	Client *scan.Client
 	// Schemas is nil without a registry.
 	Schemas *serde.Catalog
+	// Registry has the URLs of that registry.
+	Registry []string
+	// Tail returns the command that shows a record. It may be nil.
+	Tail func(topic string, partition int32, offset int64) string
 }
 
 // Topics returns the sorted names of the topics, without Kafka's own. c may be nil.
@@ -97,8 +100,6 @@ func (t *topic) inspect(ctx context.Context) error {
 		t.columns = sqlcolumns.Of(t.schema.Type())
 		return nil
 	}
-	// The order of the columns must not depend on that of the fetches.
-	slices.SortStableFunc(records, func(a, b *scan.Record) int { return cmp.Compare(a.Partition, b.Partition) })
 	var s sample
 	for _, r := range records {
 		s.add(r.Value, false)
@@ -126,4 +127,12 @@ func (t *topic) schemaFor(ctx context.Context, table *tabledef.Table) (*serde.Re
 		err = mistake{err}
 	}
 	return r, err
+}
+
+// tailCommand returns RecordError.Tail for a record of t.
+func (t *topic) tailCommand(partition int32, offset int64) string {
+	if t.cluster.Tail == nil {
+		return ""
+	}
+	return t.cluster.Tail(t.Name, partition, offset)
 }

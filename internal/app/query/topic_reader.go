@@ -177,7 +177,7 @@ func (r *topicReader) decode(decoder *tail.Decoder, in *scan.Record, data []byte
 		return []byte{0}, nil // no JSON, so the job applies the policy and counts the record
 	}
 	message := fmt.Sprintf("the record at %s fails: %v", r.place(in.Partition, in.Offset), d.Err)
-	return nil, &RecordError{config.Fault{Place: r.table.Name, Message: message}}
+	return nil, &RecordError{config.Fault{Place: r.table.Name, Message: message}, r.tailCommand(in.Partition, in.Offset)}
 }
 
 // checkPartitions ends a query that would miss the records of an added partition.

@@ -32,6 +32,8 @@ const (
 type seen struct {
 	name    string
 	records int
+	// values are those that are not null.
+	values [][]byte
 	// kinds has a byte for each kind of value: b, n, s, or o for an object or a list.
 	kinds []byte
 	// The numbers: any has a fraction, a fraction of other than two digits, an exponent, or is an
@@ -58,6 +60,7 @@ func (s *seen) add(value []byte) {
 	default:
 		s.addNumber(value)
 	}
+	s.values = append(s.values, value)
 	if !slices.Contains(s.kinds, kind) {
 		s.kinds = append(s.kinds, kind)
 	}
@@ -80,8 +83,12 @@ var (
 	notAnAmount = regexp.MustCompile(`(^|[^a-z])(at|cents|code|count|date|id|items|ms|no|number|time|type)$`)
 )
 
+func snakeCase(name string) string {
+	return strings.ToLower(wordStart.ReplaceAllString(name, "${1}_$2"))
+}
+
 func isMoney(name string) bool {
-	name = strings.ToLower(wordStart.ReplaceAllString(name, "${1}_$2"))
+	name = snakeCase(name)
 	return moneyWord.MatchString(name) && !notAnAmount.MatchString(name)
 }
 
@@ -108,9 +115,13 @@ func (s *seen) typeOf(exact bool) string {
 // likeData matches a name that may be personal data: an address, or an ID or a phone number.
 var likeData = regexp.MustCompile(`.@.|([0-9][^0-9]*){5}`)
 
-// infer returns the fields of valid JSON objects, and the number of names that it leaves out.
-func infer(objects [][]byte, exact bool) (fields []Field, omitted int) {
-	var all []*seen
+// mayBeData reports whether the name must stay out of a file. objects is the size of the sample.
+func (s *seen) mayBeData(objects int) bool {
+	return likeData.MatchString(s.name) || s.records == 1 && objects >= enoughRecords
+}
+
+// observe returns the members of valid JSON objects, in the order in which they first occur.
+func observe(objects [][]byte) (all []*seen) {
 	byName := map[string]*seen{}
 	for _, object := range objects {
 		_ = lazyjson.Members(object, func(name, value []byte) error { // the object is valid
@@ -124,8 +135,14 @@ func infer(objects [][]byte, exact bool) (fields []Field, omitted int) {
 			return nil
 		})
 	}
+	return all
+}
+
+// infer returns the fields of valid JSON objects, and the number of names that it leaves out.
+func infer(objects [][]byte, exact bool) (fields []Field, omitted int) {
+	all := observe(objects)
 	for _, s := range all {
-		if !likeData.MatchString(s.name) && (s.records > 1 || len(objects) < enoughRecords) {
+		if !s.mayBeData(len(objects)) {
 			fields = append(fields, Field{s.name, s.typeOf(exact)})
 		}
 	}

@@ -1,8 +1,9 @@
-// Package scaffold writes a first pipeline for an existing topic. The pipeline has names and types
+// Package scaffold writes a first pipeline or SQL script for an existing topic. It has names and types
 // of fields, and never a value of a record or a secret.
 package scaffold
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -40,6 +41,10 @@ type Source struct {
 	expected string
 	// values and keys locate the schemas of formats that have one.
 	values, keys serde.Options
+	// rowType and keyType are the types of those schemas, without an envelope.
+	rowType, keyType *schema.Type
+	// hasObjects is true if the values are JSON objects.
+	hasObjects bool
 }
 
 // Sample returns the last records of a topic.
@@ -62,6 +67,8 @@ func Sample(ctx context.Context, c *scan.Client, name string) (sample []*scan.Re
 		}
 		sample = append(sample, records...)
 	}
+	// The order of the fields must not depend on that of the fetches.
+	slices.SortStableFunc(sample, func(a, b *scan.Record) int { return cmp.Compare(a.Partition, b.Partition) })
 	return sample, nil
 }
 
@@ -113,6 +120,7 @@ func (s *Source) fromSchema(ctx context.Context, catalog *serde.Catalog, sample 
 			t, s.Envelope = row, envelope.Debezium
 		}
 	}
+	s.rowType = t
 	s.Format, s.Fields = s.values.Format, append(s.Fields, fieldsOf(t)...)
 	return nil
 }
@@ -121,7 +129,7 @@ func (s *Source) fromSchema(ctx context.Context, catalog *serde.Catalog, sample 
 func (s *Source) describeKeys(ctx context.Context, catalog *serde.Catalog, keys []*scan.Record) (err error) {
 	switch framed := mostlyFramed(keys, true); {
 	case framed && catalog != nil:
-		s.keys, _, err = findSchema(ctx, catalog, serde.Options{Topic: s.Topic, Key: true}, keys)
+		s.keys, s.keyType, err = findSchema(ctx, catalog, serde.Options{Topic: s.Topic, Key: true}, keys)
 		s.KeyFormat = s.keys.Format
 	case s.Envelope == envelope.Debezium && s.values.Format != "" && len(keys) > 0:
 		s.KeyFormat = "json" // with an envelope, it accepts plain text too
@@ -169,18 +177,14 @@ func recordNames(
 	ctx context.Context, catalog *serde.Catalog, o serde.Options, sample []*scan.Record,
 ) (names []string, err error) {
 	o.Format, o.TypeField = tail.Auto, "weir.record"
-	d, err := tail.NewDecoder(ctx, catalog, o)
+	decoded, err := decodeAll(ctx, catalog, o, sample)
 	if err != nil {
 		return nil, err
 	}
-	if err := d.Prepare(ctx, sample); err != nil {
-		return nil, err
-	}
-	for _, r := range sample {
+	for _, datum := range decoded {
 		var value struct {
 			Name string `json:"weir.record"`
 		}
-		datum := d.Decode(r)
 		if datum.HasSchema && json.Unmarshal(datum.Bytes, &value) == nil && value.Name != "" &&
 			!slices.Contains(names, value.Name) {
 			names = append(names, value.Name)
@@ -219,6 +223,7 @@ func (s *Source) fromSample(ctx context.Context, sample []*scan.Record) error {
 }
 
 func (s *Source) fromObjects(objects [][]byte) error {
+	s.hasObjects = true
 	counts := map[string]int{}
 	for _, object := range objects {
 		counts[envelopeOf(object)]++

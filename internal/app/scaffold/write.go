@@ -33,6 +33,9 @@ type Connection struct {
 // Warning is a way in which the pipeline loses or fails on data of the sample.
 type Warning struct{ Problem, Fix string }
 
+// String returns the problem and its fix.
+func (w Warning) String() string { return w.Problem + "; " + w.Fix }
+
 // OmittedWarning returns the warning about the fields that the pipeline's map drops, or nil.
 func (s *Source) OmittedWarning() *Warning {
 	if s.Omitted == 0 || len(s.Fields) == 0 {
@@ -58,10 +61,15 @@ func (s *Source) UnfitWarning() *Warning {
 }
 
 // Pipeline returns a pipeline file that copies the fields of s to another topic.
-func (s *Source) Pipeline(c Connection) []byte {
+func (s *Source) Pipeline(c Connection) []byte { return s.pipeline(c, "", false) }
+
+// pipeline has no operators and sinks if it names a script.
+func (s *Source) pipeline(c Connection, scriptFile string, isTable bool) []byte {
 	var b bytes.Buffer
 	// The data has every name that the template uses, and a buffer takes every write.
-	_ = pipeline.Execute(&b, map[string]any{"Source": s, "Connection": c, "Values": s.values, "Keys": s.keys})
+	_ = pipeline.Execute(&b, map[string]any{
+		"Source": s, "Connection": c, "Values": s.values, "Keys": s.keys, "Script": scriptFile, "Table": isTable,
+	})
 	return b.Bytes()
 }
 

@@ -40,3 +40,8 @@ func Expand(text string) (string, error) {
 	})
 	return out, fault
 }
+
+// Escape returns the text that Expand turns into the given one.
+func Escape(text string) string {
+	return Pattern.ReplaceAllStringFunc(text, func(ref string) string { return "$" + ref })
+}

@@ -9,8 +9,8 @@ import (
 // plainAvro is Avro without the ID of a registered schema.
 const plainAvro = "avro"
 
-// debeziumAvro is Debezium with the keys and values of Avro.
-const debeziumAvro = "debezium-avro-confluent"
+// DebeziumAvro is Debezium with the keys and values of Avro.
+const DebeziumAvro = "debezium-avro-confluent"
 
 // goldenGate has the change events of Oracle GoldenGate, which the envelope of Debezium also reads.
 const goldenGate = "ogg-json"
@@ -80,7 +80,7 @@ func (t *Table) valueFormat(o *options) {
 	if o.has("value.format") {
 		prefix = "value."
 	}
-	t.Format = o.format(prefix+"format", JSON, Raw, Debezium, Avro, CSV, plainAvro, debeziumAvro, goldenGate)
+	t.Format = o.format(prefix+"format", JSON, Raw, Debezium, Avro, CSV, plainAvro, DebeziumAvro, goldenGate)
 	if o.has("format") && t.Format != "" {
 		if other, _ := o.take("format"); !strings.EqualFold(other.Value, t.Format) {
 			o.report.Errorf(other.Pos, "'format' and 'value.format' name different formats; keep one of them")
@@ -97,7 +97,7 @@ func (t *Table) valueFormat(o *options) {
 	case JSON:
 		t.Flattened = o.choose("weir.envelope", "flattened") != ""
 		t.RequiresFields = o.choose(prefix+"fail-on-missing-field", "true", "false") == "true"
-	case debeziumAvro:
+	case DebeziumAvro:
 		t.Format, t.AvroEvents = Debezium, true
 	case goldenGate:
 		t.Format, t.goldenGate = Debezium, true

@@ -135,7 +135,7 @@ func (o *options) takeCredentials(key string) (syntax.Option, bool) {
 	if err != nil {
 		o.report.Errorf(option.Pos, "'%s': %v", key, err)
 	}
-	option.Value = envref.Pattern.ReplaceAllStringFunc(text, func(ref string) string { return "$" + ref })
+	option.Value = envref.Escape(text)
 	return option, err == nil
 }
 

@@ -100,8 +100,8 @@ func Keywords() []string {
 	return slices.AppendSeq(strings.Fields(`ARRAY ASC BIGINT BOOLEAN CAST DATE DAY DECIMAL DESC DESCRIBE DESCRIPTOR DOUBLE
 		DROP ENFORCED EXPLAIN FILTER FUNCTIONS HELP HOP HOUR INT INTERVAL INTO KEY METADATA MINUTE OVER
 		PARTITION PRIMARY QUALIFY QUIT RESET
-		ROW_NUMBER SECOND SESSION SET SHOW STRING SYSTEM_TIME TABLES TIMESTAMP TIMESTAMP_LTZ TUMBLE UNNEST VIEW VIEWS
-		WATERMARK WINDOW_END WINDOW_START`), maps.Keys(reserved))
+		ROW_NUMBER SECOND SESSION SET SHOW STRING SYSTEM_TIME TABLES TIMESTAMP TIMESTAMP_LTZ TOPICS TUMBLE UNNEST VIEW
+		VIEWS WATERMARK WINDOW_END WINDOW_START`), maps.Keys(reserved))
 }
 
 // Action is what a Command does.
@@ -111,6 +111,8 @@ type Action uint8
 const (
 	ShowTables Action = iota
 	ShowViews
+	ShowTopics
+	ShowCreateTable
 	ShowFunctions
 	ShowUserFunctions
 	Describe
@@ -150,6 +152,10 @@ func (p *parser) command() *Command {
 		return &Command{Action: ShowTables}
 	case p.accept("SHOW VIEWS"):
 		return &Command{Action: ShowViews}
+	case p.accept("SHOW TOPICS"):
+		return &Command{Action: ShowTopics}
+	case p.accept("SHOW CREATE TABLE"):
+		return &Command{Action: ShowCreateTable, Name: p.tableName()}
 	case p.accept("SHOW FUNCTIONS"):
 		return &Command{Action: ShowFunctions}
 	case p.accept("SHOW USER FUNCTIONS"):
@@ -172,7 +178,7 @@ func (p *parser) command() *Command {
 	case p.accept("QUIT", "EXIT"):
 		return &Command{Action: Quit}
 	case p.accept("SHOW"):
-		p.expected("TABLES, VIEWS or FUNCTIONS")
+		p.expected("TABLES, TOPICS, VIEWS, FUNCTIONS or CREATE TABLE")
 	case p.accept("DROP"):
 		p.expected("TABLE, VIEW or FUNCTION")
 	default:

@@ -25,6 +25,7 @@ const help = `A statement ends with a semicolon, and may have several lines.
   CREATE TABLE ...; CREATE VIEW ...;         define a name for this session
   DROP TABLE name; DROP VIEW name;           remove a definition; the topic stays
   SHOW TABLES; SHOW VIEWS; DESCRIBE name;    list tables, topics and columns
+  SHOW TOPICS; SHOW CREATE TABLE name;       list the topics, or write the table of one
   SHOW FUNCTIONS; SHOW USER FUNCTIONS;       list all functions, or your own
   SET 'execution.runtime-mode' = 'batch';    stop at the end; 'streaming' follows
   SET 'key' = 'value'; RESET 'key';          change another setting
@@ -35,6 +36,10 @@ func (s *Shell) command(ctx context.Context, part query.Part, c *syntax.Command)
 	switch c.Action {
 	case syntax.ShowTables, syntax.ShowViews:
 		return s.show(ctx, c.Action == syntax.ShowViews)
+	case syntax.ShowTopics:
+		return s.showTopics(ctx, part)
+	case syntax.ShowCreateTable:
+		return s.showCreate(ctx, part, c.Name)
 	case syntax.ShowFunctions:
 		return s.showFunctions(function.Callable())
 	case syntax.ShowUserFunctions:
@@ -128,6 +133,18 @@ func (s *Shell) show(ctx context.Context, onlyViews bool) error {
 		}
 	}
 	return s.print([]string{"name", "kind"}, rows)
+}
+
+func (s *Shell) showTopics(ctx context.Context, part query.Part) error {
+	if s.options.Cluster == nil {
+		at := len(part.Text) - len(strings.TrimLeft(string(part.Text), " \n"))
+		return mistake(part, syntax.Errorf(syntax.Pos(at), "SHOW TOPICS needs Kafka; start weir sql with --brokers"))
+	}
+	names, err := s.options.Cluster.Topics(ctx)
+	if err != nil {
+		return err
+	}
+	return s.print([]string{"name"}, slices.Collect(slices.Chunk(names, 1)))
 }
 
 // showFunctions lists the given built-in functions, and those of the session.

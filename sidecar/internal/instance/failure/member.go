@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/report/redact"
 	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/txsink"
 )
 
@@ -57,6 +58,9 @@ func ToFault(instance string, err error) control.Fault {
 	var option interface{ Option() string }
 	if errors.As(err, &option) {
 		f.Option = option.Option()
+	}
+	if bad, ok := errors.AsType[*task.RecordError](err); ok {
+		f.Record = control.FailedRecord{Source: bad.Source, Topic: bad.Topic, Partition: bad.Partition, Offset: bad.Offset}
 	}
 	if link := (*LinkError)(nil); errors.As(err, &link) {
 		f.Unlinked = link.Instance

@@ -1,0 +1,51 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/app/tail"
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/sidecar"
+	"github.com/weirstream/weir/sidecar/control"
+	"github.com/weirstream/weir/task"
+)
+
+// withTailCommand adds the command that shows the input record for which a job has stopped, if any.
+func withTailCommand(err error, cmd *cobra.Command, file string, c *config.Config) error {
+	var at control.FailedRecord
+	if bad, ok := errors.AsType[*task.RecordError](err); ok {
+		at = control.FailedRecord{Source: bad.Source, Topic: bad.Topic, Partition: bad.Partition, Offset: bad.Offset}
+	} else if remote, ok := errors.AsType[*sidecar.RemoteError](err); ok {
+		at = remote.Fault.Record
+	}
+	if at.Topic == "" || at.Partition < 0 || at.Offset < 0 {
+		return err
+	}
+
+	// A sink may have the name of the source, and another source that of the topic.
+	for _, name := range []string{at.Source, subscription.Name(at.Source, at.Topic), at.Topic} {
+		if stream, _ := tail.Named(&c.Spec, c.Graph, name); stream.Values.Topic == at.Topic {
+			return fmt.Errorf("%w\nweir: to see the record: %s", err, tailLine(cmd, at.Partition, at.Offset, file, name))
+		}
+	}
+	return err
+}
+
+// tailLine returns the weir tail that shows one record, with the connection of cmd.
+func tailLine(cmd *cobra.Command, partition int32, offset int64, arguments ...string) string {
+	flags := append([]string{fmt.Sprint("--partition=", partition), fmt.Sprint("--offset=", offset)}, given(cmd)...)
+	if f := cmd.Flags().Lookup("schema-registry"); f != nil && f.Changed {
+		flags = append(flags, "--schema-registry="+f.Value.String())
+	}
+
+	if slices.ContainsFunc(arguments, func(a string) bool { return strings.HasPrefix(a, "-") }) {
+		return commandLine(slices.Concat([]string{"weir", "tail"}, flags, []string{"--"}, arguments))
+	}
+	return commandLine(slices.Concat([]string{"weir", "tail"}, arguments, flags))
+}

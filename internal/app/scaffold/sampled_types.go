@@ -1,0 +1,175 @@
+package scaffold
+
+import (
+	"bytes"
+	"regexp"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/formats/timetext"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+const (
+	// A value with more levels stays JSON text, and an object with more members is a MAP.
+	maxDepth, maxMembers = 8, 200
+	// doubleDigits is the most significant digits that a program prints for a DOUBLE.
+	doubleDigits = 17
+	// maxMoneyPlaces tells an amount from the result of a computation in floating point.
+	maxMoneyPlaces = 8
+)
+
+// sampledColumns returns the columns of valid JSON objects, and the number of names that it leaves out.
+func sampledColumns(objects [][]byte, ofDatabase bool) (columns []column, omitted int) {
+	all := observe(objects)
+	for _, s := range all {
+		if ofDatabase || !s.mayBeData(len(objects)) {
+			columns = append(columns, s.column(ofDatabase))
+		}
+	}
+	return columns, len(all) - len(columns)
+}
+
+func (s *seen) column(ofDatabase bool) column {
+	c := column{Member: types.Member{Name: s.name, Type: s.sqlType(0)}}
+	switch {
+	case s.values == nil:
+		c.note = "always null in the sample"
+	case c.Type.Kind == types.Decimal:
+		c.note = "further places are rounded"
+	case ofDatabase:
+	case s.countsSince1970(time.Millisecond):
+		c.Type, c.note = types.Of(types.TimestampLTZ), "from epoch milliseconds"
+	case s.countsSince1970(time.Second):
+		c.note = "for epoch seconds, add: event_time AS TO_TIMESTAMP_LTZ(" + syntax.QuoteName(s.name) + ", 0)"
+	}
+	return c
+}
+
+var timeWord = regexp.MustCompile(`(^|[^a-z])(at|created|date|datetime|time|timestamp|ts|updated)(_ms|_millis)?$`)
+
+// countsSince1970 reports whether the field has the name of a time, and all its values count the given
+// unit up to a time in this century.
+func (s *seen) countsSince1970(unit time.Duration) bool {
+	const year = 8766 * time.Hour
+	return timeWord.MatchString(snakeCase(s.name)) && !slices.ContainsFunc(s.values, func(value []byte) bool {
+		n, err := strconv.ParseInt(string(value), 10, 64)
+		return err != nil || n < int64(30*year/unit) || n > int64(130*year/unit)
+	})
+}
+
+// sqlType returns a type that holds all sampled values. STRING holds any value.
+func (s *seen) sqlType(depth int) types.Type {
+	slices.Sort(s.kinds)
+	switch kinds := string(s.kinds); {
+	case kinds == "b":
+		return types.Of(types.Boolean)
+	case kinds == "n" && !s.fraction && !s.exponent && !s.huge:
+		return types.Of(types.BigInt)
+	case kinds == "n":
+		return s.numberType(types.Double)
+	case (kinds == "s" || kinds == "ns") && !s.words && isMoney(s.name):
+		return s.numberType(types.String)
+	case kinds == "s":
+		return timeType(s.values)
+	case kinds == "o" && depth < maxDepth:
+		return s.nestedType(depth + 1)
+	}
+	return types.Of(types.String)
+}
+
+// numberType returns a DECIMAL for amounts and for numbers that a DOUBLE would round.
+func (s *seen) numberType(otherwise types.Kind) types.Type {
+	var whole, places int
+	needsAllDigits := false
+	for _, value := range s.values {
+		before, after, _ := bytes.Cut(bytes.Trim(value, `"-`), []byte("."))
+		whole, places = max(whole, len(before)), max(places, len(after))
+		digits := len(bytes.Trim(slices.Concat(before, after), "0"))
+		needsAllDigits = needsAllDigits || digits > doubleDigits || len(before) >= doubleDigits-1
+	}
+
+	isAmount := isMoney(s.name) && places > 0 && places <= maxMoneyPlaces
+	if isAmount {
+		places = max(places, 2)
+	}
+	switch {
+	case s.exponent, !isAmount && !needsAllDigits:
+		return types.Of(otherwise)
+	case whole+places > types.MaxPrecision:
+		return types.Of(types.String)
+	}
+	return types.DecimalOf(types.MaxPrecision, places)
+}
+
+var dateAndPlaces = regexp.MustCompile(`^\d{4}-\d\d-\d\d[^.,]*[.,]?(\d*)`)
+
+// timeType returns the type of JSON strings that are all times of one kind, and otherwise STRING.
+func timeType(values [][]byte) types.Type {
+	kind, digits := types.Invalid, 3
+	for _, value := range values {
+		text := textOf(value)
+		parts := dateAndPlaces.FindStringSubmatch(text)
+		at, hasOffset, ok := timetext.Parse(text)
+		found := types.Timestamp
+		if hasOffset {
+			found = types.TimestampLTZ
+		} else if len(text) == len(time.DateOnly) {
+			found = types.Date
+		}
+
+		if parts == nil || !ok || at.UTC().Year() < 1 || len(parts[1]) > 9 || kind != types.Invalid && kind != found {
+			return types.Of(types.String)
+		}
+		kind, digits = found, max(digits, (len(parts[1])+2)/3*3)
+	}
+
+	if kind == types.Date {
+		return types.Of(kind)
+	}
+	return types.TimestampOf(kind, digits)
+}
+
+// nestedType returns the type of values that are arrays or objects.
+func (s *seen) nestedType(depth int) types.Type {
+	opening := s.values[0][0]
+	if slices.ContainsFunc(s.values, func(value []byte) bool { return value[0] != opening }) {
+		return types.Of(types.String)
+	}
+	if opening == '{' {
+		return s.objectType(depth)
+	}
+
+	elements := seen{name: s.name}
+	for _, array := range s.values {
+		_ = lazyjson.Elements(array, func(element []byte) error { // the array is valid
+			elements.add(element)
+			return nil
+		})
+	}
+	return types.ArrayOf(elements.sqlType(depth))
+}
+
+// objectType returns a ROW, or a MAP if the script must not or cannot list the names of the members.
+func (s *seen) objectType(depth int) types.Type {
+	all := observe(s.values)
+	isUnlisted := func(m *seen) bool { return m.mayBeData(len(s.values)) || !isColumnName(m.name) }
+	if len(all) == 0 || len(all) > maxMembers || slices.ContainsFunc(all, isUnlisted) {
+		entries := seen{name: s.name}
+		for _, m := range all {
+			for _, value := range m.values {
+				entries.add(value)
+			}
+		}
+		return types.MapOf(types.Of(types.String), entries.sqlType(depth))
+	}
+
+	var members []types.Member
+	for _, m := range all {
+		members = append(members, types.Member{Name: m.name, Type: m.sqlType(depth)})
+	}
+	return types.Nest(types.Struct, members...)
+}

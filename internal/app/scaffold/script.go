@@ -1,0 +1,181 @@
+package scaffold
+
+import (
+	"bytes"
+	_ "embed"
+	"regexp"
+	"slices"
+	"strings"
+	"text/template"
+
+	"github.com/weirstream/weir/internal/formats/envref"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+//go:embed job.sql.tmpl
+var scriptText string
+
+var script = template.Must(template.New("").Funcs(template.FuncMap{
+	"name": syntax.QuoteName, "text": literal, "join": strings.Join,
+}).Parse(scriptText))
+
+// literal returns the value of an option that stands for exactly s.
+func literal(s string) string { return syntax.QuoteString(envref.Escape(s)) }
+
+// withClause has the options of a table, each as 'KEY' = 'VALUE'.
+type withClause []string
+
+// add adds an option, unless its value is empty.
+func (w *withClause) add(key, value string) {
+	if value != "" {
+		*w = append(*w, syntax.QuoteString(key)+" = "+literal(value))
+	}
+}
+
+func (w *withClause) String() string { return "WITH (\n  " + strings.Join(*w, ",\n  ") + "\n)" }
+
+// Create returns the statement CREATE TABLE. registry has the URLs of the schema registry.
+func (t *Table) Create(name string, registry []string) string {
+	var elements, notes []string
+	for _, c := range t.columns {
+		elements = append(elements, syntax.QuoteName(c.Name)+" "+c.Type.Declared())
+		notes = append(notes, c.note)
+	}
+	if t.hasPrimaryKey() {
+		elements = append(elements, t.primaryKey())
+		notes = append(notes, "")
+	}
+
+	lines := []string{"CREATE TABLE " + syntax.QuoteName(name) + " ("}
+	for i, line := range elements {
+		if i < len(elements)-1 {
+			line += ","
+		}
+		if notes[i] != "" {
+			line += "  -- " + notes[i]
+		}
+		lines = append(lines, "  "+line)
+	}
+	if hint := t.watermarkHint(); hint != "" {
+		lines = append(lines, "  -- "+hint)
+	}
+	return strings.Join(lines, "\n") + "\n) " + t.inputOptions(registry).String() + ";"
+}
+
+func (t *Table) primaryKey() string {
+	var names []string
+	for _, name := range t.key.columns {
+		names = append(names, syntax.QuoteName(name))
+	}
+	return "PRIMARY KEY (" + strings.Join(names, ", ") + ") NOT ENFORCED"
+}
+
+// watermarkHint is only a comment, because a sample does not tell which time is that of the event.
+func (t *Table) watermarkHint() string {
+	i := slices.IndexFunc(t.columns, func(c column) bool { return c.Type.IsTimestamp() })
+	if i < 0 || t.hasPrimaryKey() || t.NeedsPipeline() {
+		return ""
+	}
+	name := syntax.QuoteName(t.columns[i].Name)
+	return "For windows, add: WATERMARK FOR " + name + " AS " + name + " - INTERVAL '5' SECOND"
+}
+
+func (t *Table) inputOptions(registry []string) *withClause {
+	w := new(withClause)
+	switch {
+	case t.NeedsPipeline():
+		w.add("connector", connector.Pipeline)
+		w.add("stream", "input")
+		return w
+	case t.isDebezium():
+		w.addTopic(t.Topic, false, tableKey{}, t.format())
+	default:
+		w.addTopic(t.Topic, t.hasPrimaryKey(), t.key, t.format())
+	}
+
+	if t.values.Format != "" {
+		w.add("value."+t.format()+".url", strings.Join(registry, ","))
+		w.addSubject("schema", t.values)
+	} else if t.key.format == connector.Avro {
+		w.add("key."+connector.Avro+".url", strings.Join(registry, ","))
+	}
+	if t.key.format == connector.Avro {
+		w.addSubject("key_schema", t.keys)
+	}
+	return w
+}
+
+func (w *withClause) addTopic(topic string, upsert bool, key tableKey, format string) {
+	name, fields := "kafka", strings.Join(key.columns, ";")
+	if upsert {
+		name, fields = "upsert-kafka", ""
+	}
+
+	w.add("connector", name)
+	w.add("topic", topic)
+	w.add("key.format", key.format)
+	w.add("key.fields", fields)
+	w.add("key.fields-prefix", key.prefix)
+	w.add("value.format", format)
+	if key.isSeparate {
+		w.add("value.fields-include", "EXCEPT_KEY")
+	}
+}
+
+// addSubject locates a schema that is not under the subject of its topic.
+func (w *withClause) addSubject(section string, o serde.Options) {
+	if o.Strategy != "" {
+		w.add("weir."+section+".strategy", o.Strategy)
+		w.add("weir."+section+".record", o.Records[0])
+	}
+}
+
+// output returns the part of the output's CREATE TABLE between its name and AS. It uses no schema, so
+// that a first run registers none.
+func (t *Table) output() string {
+	key, format := t.key, connector.JSON
+	if key.format == connector.Avro {
+		key.format = connector.JSON
+	}
+	if t.format() == connector.Raw && !t.NeedsPipeline() {
+		format = connector.Raw
+	}
+
+	w := new(withClause)
+	if t.isDebezium() && !t.hasPrimaryKey() { // no topic takes changing rows without a key
+		w.add("connector", connector.Blackhole)
+		return w.String()
+	}
+	w.addTopic(t.Topic+"-copy", t.hasPrimaryKey(), key, format)
+	if t.hasPrimaryKey() {
+		return "(" + t.primaryKey() + ") " + w.String()
+	}
+	return w.String()
+}
+
+var notInTableNames = regexp.MustCompile(`\W`)
+
+// Script returns a job that copies the rows of t to another topic.
+func (t *Table) Script(c Connection) []byte {
+	name := notInTableNames.ReplaceAllString(t.Topic, "_")
+	if !identifier.MatchString(name) || name == "input" && t.NeedsPipeline() {
+		name = "topic_" + name
+	}
+
+	var b bytes.Buffer
+	// The data has every name that the template uses, and a buffer takes every write.
+	_ = script.Execute(&b, map[string]any{
+		"Table": t, "Connection": c, "Name": name, "Input": t.Create(name, c.Registry), "Output": t.output(),
+		"Sampled": t.isSampled,
+	})
+	return b.Bytes()
+}
+
+// PipelineFor returns the pipeline file that decodes the topic for the script in the named file.
+func (t *Table) PipelineFor(scriptFile string, c Connection) []byte {
+	source := *t.Source
+	source.Fields, source.Omitted = nil, 0
+	return source.pipeline(c, scriptFile, t.hasPrimaryKey())
+}

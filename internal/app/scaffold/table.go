@@ -1,0 +1,252 @@
+package scaffold
+
+import (
+	"context"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/app/tail"
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/formats/schema/envelope"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// Table is the SQL table of a topic.
+type Table struct {
+	*Source
+	columns []column
+	key     tableKey
+	// hasUpserts is true if a record replaces the row of its key.
+	hasUpserts bool
+	// isSampled is true if no schema has given the types.
+	isSampled bool
+	// leftOut counts the fields that get no column.
+	leftOut int
+}
+
+type column struct {
+	types.Member
+	// note is a comment for the reader of the script, or empty.
+	note string
+}
+
+// columnName matches the names that a script can show as they are, also in a comment.
+var columnName = regexp.MustCompile(`^[^\pC\pZ]+( +[^\pC\pZ]+)*$`)
+
+func isColumnName(name string) bool { return len(name) <= maxNameBytes && columnName.MatchString(name) }
+
+// ReadTable samples a topic and returns its table. catalog is nil without a registry.
+func ReadTable(ctx context.Context, c *scan.Client, catalog *serde.Catalog, topic string) (*Table, error) {
+	sample, err := Sample(ctx, c, topic)
+	if err != nil {
+		return nil, err
+	}
+
+	// The newest record has the current schema.
+	slices.SortStableFunc(sample, func(a, b *scan.Record) int { return a.Timestamp.Compare(b.Timestamp) })
+
+	const policy = "cleanup.policy"
+	limited, cancel := context.WithTimeout(ctx, scan.Patience)
+	defer cancel()
+	settings, _ := c.Cluster.TopicSettings(limited, []string{topic}, policy) // without the ACL, tombstones decide
+	return describeTable(ctx, catalog, topic, sample, strings.Contains(settings[topic][policy], "compact"))
+}
+
+func describeTable(
+	ctx context.Context, catalog *serde.Catalog, topic string, sample []*scan.Record, compacted bool,
+) (*Table, error) {
+	source, err := Describe(ctx, catalog, topic, sample)
+	if err != nil {
+		return nil, err
+	}
+	rows, err := source.decode(ctx, catalog, sample)
+	if err != nil {
+		return nil, err
+	}
+
+	t := &Table{Source: source}
+	t.findColumns(rows)
+	if t.columns == nil {
+		return nil, fmt.Errorf("the sample of topic %s has no field that can be a column; "+
+			"look at its records with weir tail, and write the table by hand", topic)
+	}
+	t.hasUpserts = compacted || slices.ContainsFunc(rows, func(r sampledRow) bool { return r.isDelete })
+	t.findKey(rows)
+	return t, nil
+}
+
+// sampledRow is a record without its encoding and its envelope.
+type sampledRow struct {
+	key tail.Datum
+	// object is nil unless the row is a JSON object. wrapped is that row in its envelope.
+	object, wrapped []byte
+	isDelete        bool
+}
+
+// decode returns the rows of a sample. It leaves out heartbeats, and records with an invalid envelope.
+func (s *Source) decode(ctx context.Context, catalog *serde.Catalog, sample []*scan.Record) ([]sampledRow, error) {
+	keys, err := decodeAll(ctx, catalog, serde.Options{Topic: s.Topic, Format: tail.Auto, Key: true}, sample)
+	if err != nil {
+		return nil, err
+	}
+	values, err := decodeAll(ctx, catalog, serde.Options{Topic: s.Topic, Format: tail.Auto}, sample)
+	if err != nil {
+		return nil, err
+	}
+
+	rows := make([]sampledRow, len(sample))
+	for i, v := range values {
+		rows[i] = sampledRow{key: keys[i], isDelete: v.Form == tail.Null}
+		if v.Form == tail.JSON && v.Bytes[0] == '{' {
+			rows[i].object = v.Bytes
+		}
+	}
+	if s.Envelope == "" {
+		return rows, nil
+	}
+	return unwrap(s.Envelope, rows)
+}
+
+func decodeAll(
+	ctx context.Context, catalog *serde.Catalog, o serde.Options, sample []*scan.Record,
+) (decoded []tail.Datum, err error) {
+	d, err := tail.NewDecoder(ctx, catalog, o)
+	if err != nil {
+		return nil, err
+	}
+	if err := d.Prepare(ctx, sample); err != nil {
+		return nil, err
+	}
+	for _, r := range sample {
+		decoded = append(decoded, d.Decode(r))
+	}
+	return decoded, nil
+}
+
+func unwrap(kind string, wrapped []sampledRow) (rows []sampledRow, err error) {
+	u, err := envelope.New(kind, envelope.Options{Unused: func(string) bool { return true }})
+	if err != nil {
+		return nil, err
+	}
+
+	for _, r := range wrapped {
+		if key, err := u.Key(nil, r.key.Bytes); err == nil {
+			r.key.Bytes = key
+		}
+		if r.object == nil {
+			rows = append(rows, r)
+			continue
+		}
+
+		switch object, action, err := u.Value(nil, r.object); {
+		case err != nil, action == envelope.Skip:
+		case action == envelope.Tombstone:
+			rows = append(rows, sampledRow{key: r.key, isDelete: true})
+		case object[0] == '{':
+			rows = append(rows, sampledRow{key: r.key, object: object, wrapped: r.object})
+		}
+	}
+	return rows, nil
+}
+
+func (t *Table) findColumns(rows []sampledRow) {
+	var objects [][]byte
+	var latest []byte
+	for _, r := range rows {
+		if r.object != nil {
+			objects, latest = append(objects, r.object), r.wrapped
+		}
+	}
+
+	switch embedded := connectColumns(latest, t.Envelope); {
+	case t.rowType != nil:
+		t.columns = schemaColumns(t.rowType)
+	case embedded != nil:
+		t.columns = embedded
+	case t.hasObjects:
+		t.columns, t.leftOut = sampledColumns(objects, t.Envelope != "")
+		t.isSampled = true
+	case t.Format == "raw":
+		t.columns = []column{{Member: types.Member{Name: "data", Type: types.Of(types.Bytes)}}}
+	default:
+		t.columns = []column{{Member: types.Member{Name: "line", Type: types.Of(types.String)}}}
+	}
+
+	var usable []column
+	for _, c := range t.columns {
+		if isColumnName(c.Name) && len(usable) < maxFields {
+			usable = append(usable, c)
+		}
+	}
+	t.leftOut += len(t.columns) - len(usable)
+	t.columns = usable
+}
+
+// NeedsPipeline reports whether only the source of a pipeline file can decode the topic.
+func (t *Table) NeedsPipeline() bool {
+	isBeyondSQL := func(o serde.Options) bool {
+		return o.Format != "" && o.Format != serde.Avro || o.Strategy != "" && len(o.Records) > 1
+	}
+	hasOtherKeys := t.isDebezium() && t.values.Format != t.keys.Format && t.KeyFormat != ""
+	return isBeyondSQL(t.values) || isBeyondSQL(t.keys) || hasOtherKeys || t.Envelope == envelope.Connect
+}
+
+func (t *Table) isDebezium() bool { return t.Envelope == envelope.Debezium }
+
+func (t *Table) hasPrimaryKey() bool { return t.key.columns != nil && (t.hasUpserts || t.isDebezium()) }
+
+// format returns the option 'format'.
+func (t *Table) format() string {
+	switch {
+	case t.isDebezium() && t.Format == serde.Avro:
+		return connector.DebeziumAvro
+	case t.isDebezium():
+		return connector.Debezium
+	case t.Format == serde.Avro:
+		return connector.Avro
+	case t.hasObjects:
+		return connector.JSON
+	}
+	return connector.Raw
+}
+
+// Columns returns the names and the SQL types of the columns.
+func (t *Table) Columns() (fields []Field) {
+	for _, c := range t.columns {
+		fields = append(fields, Field{c.Name, c.Type.Declared()})
+	}
+	return fields
+}
+
+// Warnings returns the ways in which the table loses or fails on data of the sample.
+func (t *Table) Warnings() (list []Warning) {
+	if t.leftOut > 0 {
+		list = append(list, Warning{
+			fmt.Sprintf("%d of the fields have no column, because their names are rare, unusable or may be data", t.leftOut),
+			"find them with weir tail, and add those that you need",
+		})
+	}
+	if t.isSampled && t.isDebezium() {
+		list = append(list, Warning{
+			"the events have no schema, so a date or a time can look like a BIGINT, and a decimal like a STRING",
+			"give such columns the types that they have in the database",
+		})
+	}
+	if w := t.UnfitWarning(); w != nil {
+		if !t.NeedsPipeline() {
+			w.Fix = "set 'weir.on_error' to 'drop', or to 'dead_letter' with a topic in 'weir.dead_letter'"
+		}
+		list = append(list, *w)
+	}
+	if (t.isDebezium() || t.hasUpserts) && !t.hasPrimaryKey() {
+		list = append(list, Warning{
+			"the topic has changing rows, but its sampled keys do not tell which columns identify a row",
+			"declare them as the PRIMARY KEY, also in the table that you write to",
+		})
+	}
+	return list
+}

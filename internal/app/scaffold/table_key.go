@@ -1,0 +1,145 @@
+package scaffold
+
+import (
+	"bytes"
+	"encoding/json"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/app/tail"
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// tableKey tells how a table reads the keys of its records. The zero value does not read them.
+type tableKey struct {
+	columns []string
+	format  string
+	// isSeparate is true if the values lack the columns. prefix is 'key.fields-prefix'.
+	isSeparate bool
+	prefix     string
+}
+
+// findKey sets t.key. A key that the values do not repeat gets columns of its own.
+func (t *Table) findKey(rows []sampledRow) {
+	if slices.ContainsFunc(rows, func(r sampledRow) bool { return r.key.Form == tail.Null }) {
+		return
+	}
+	members, format := t.keyMembers(rows)
+	var names []string
+	for _, m := range members {
+		names = append(names, m.Name)
+	}
+
+	switch same := t.columnsEqualToKey(rows); {
+	case names != nil && t.repeatsKey(rows, names):
+		t.key = tableKey{columns: names, format: format}
+	case len(same) == 1 && same[0].Type.Kind == types.String:
+		t.key = tableKey{columns: []string{same[0].Name}, format: connector.Raw}
+	case len(same) == 1:
+		t.key = tableKey{columns: []string{same[0].Name}, format: connector.CSV}
+	case t.isDebezium(), t.NeedsPipeline(): // these tables take their keys from their rows
+	case names != nil:
+		t.addKeyColumns(members, format)
+	case slices.ContainsFunc(rows, func(r sampledRow) bool { return r.key.Form != tail.Text }):
+		t.addRawKey(types.Bytes)
+	case len(rows) > 0:
+		t.addRawKey(types.String)
+	}
+}
+
+// keyMembers returns the members and the 'key.format' of keys that are objects, and nil for others.
+func (t *Table) keyMembers(rows []sampledRow) (members []column, format string) {
+	if t.keyType != nil {
+		return schemaColumns(t.keyType), connector.Avro
+	}
+
+	var objects [][]byte
+	for _, r := range rows {
+		objects = append(objects, r.key.Bytes)
+		if membersOf(r.key.Bytes) == nil {
+			return nil, ""
+		}
+	}
+	for _, s := range observe(objects) {
+		if s.records < len(objects) || !isKeyName(s.name) || s.mayBeData(len(objects)) {
+			return nil, ""
+		}
+		members = append(members, column{Member: types.Member{Name: s.name, Type: s.sqlType(0)}})
+	}
+	return members, connector.JSON
+}
+
+// isKeyName reports whether 'key.fields' can list a name.
+func isKeyName(name string) bool { return isColumnName(name) && !strings.Contains(name, ";") }
+
+// membersOf returns nil unless text is a JSON object.
+func membersOf(text []byte) (members map[string]json.RawMessage) {
+	_ = json.Unmarshal(text, &members) // an error leaves the map nil
+	return members
+}
+
+func (t *Table) hasColumn(name string) bool {
+	return slices.ContainsFunc(t.columns, func(c column) bool { return c.Name == name })
+}
+
+// repeatsKey reports whether the named members of the keys are columns with the same values.
+func (t *Table) repeatsKey(rows []sampledRow, names []string) bool {
+	if slices.ContainsFunc(names, func(name string) bool { return !t.hasColumn(name) }) {
+		return false
+	}
+	if t.isDebezium() { // its keys may have another converter, and so another spelling
+		return true
+	}
+
+	return !slices.ContainsFunc(rows, func(r sampledRow) bool {
+		key, value := membersOf(r.key.Bytes), membersOf(r.object)
+		return value != nil && slices.ContainsFunc(names, func(n string) bool { return !bytes.Equal(key[n], value[n]) })
+	})
+}
+
+// columnsEqualToKey returns the strings and integers whose text is the key of every row.
+func (t *Table) columnsEqualToKey(rows []sampledRow) []column {
+	rows = slices.DeleteFunc(slices.Clone(rows), func(r sampledRow) bool { return r.object == nil })
+	hasSchema := t.keyType != nil && !t.NeedsPipeline() && !t.isDebezium()
+	if len(rows) == 0 || hasSchema {
+		return nil
+	}
+
+	same := slices.DeleteFunc(slices.Clone(t.columns), func(c column) bool {
+		return !isKeyName(c.Name) || c.Type.Kind != types.String && !c.Type.IsInteger()
+	})
+	for _, r := range rows {
+		key, value := string(r.key.Bytes), membersOf(r.object)
+		if t.Envelope != "" || r.key.HasSchema {
+			key = textOf(r.key.Bytes)
+		}
+		same = slices.DeleteFunc(same, func(c column) bool { return textOf(value[c.Name]) != key })
+	}
+	return same
+}
+
+// textOf returns the content of a JSON string, and any other text as it is.
+func textOf(value []byte) string {
+	text := string(value)
+	_ = json.Unmarshal(value, &text) // an error leaves text as it is
+	return text
+}
+
+func (t *Table) addRawKey(kind types.Kind) {
+	t.addKeyColumns([]column{{Member: types.Member{Name: "record_key", Type: types.Of(kind)}}}, connector.Raw)
+}
+
+// addKeyColumns puts columns that only the key has before the others.
+func (t *Table) addKeyColumns(members []column, format string) {
+	t.key = tableKey{format: format, isSeparate: true}
+	for slices.ContainsFunc(members, func(m column) bool { return t.hasColumn(t.key.prefix + m.Name) }) {
+		t.key.prefix += "key_"
+	}
+
+	for i, m := range members {
+		m.Name = t.key.prefix + m.Name
+		t.key.columns = append(t.key.columns, m.Name)
+		t.columns = slices.Insert(t.columns, i, m)
+	}
+}
