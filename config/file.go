@@ -49,6 +49,8 @@ type document struct {
 	ownSections map[string][]property
 	// skipSecrets is Options.SkipSecrets.
 	skipSecrets bool
+	// observedView is TestOptions.View.
+	observedView string
 	// script is nil for a pipeline without SQL.
 	script *script
 }
@@ -63,22 +65,27 @@ func newDocument(name string) *document {
 // parseDocument reads YAML, or a SQL script. After an error in the encoding or the syntax, the root is nil.
 func parseDocument(name string, data []byte) *document {
 	d := newDocument(name)
+	d.parse(data)
+	return d
+}
+
+func (d *document) parse(data []byte) {
 	if len(data) > maxFile {
 		d.fault(nil, "", "the file is larger than %s", Size(maxFile))
-		return d
+		return
 	}
 	text, err := textfile.Decode(data)
 	if err != nil {
 		d.fault(nil, "", "%v", err)
-		return d
+		return
 	}
-	if textfile.IsSQL(name) {
-		d.root = d.lowerScript(&script{name: name, text: syntax.Source(text)}, nil)
-		return d
+	if textfile.IsSQL(d.name) {
+		d.root = d.lowerScript(&script{name: d.name, text: syntax.Source(text)}, nil)
+		return
 	}
 	d.raw = yamlBreak.Split(string(text), -1)
 	if !d.checkCharacters() {
-		return d
+		return
 	}
 	switch root := d.decode(text); {
 	case root == nil:
@@ -87,7 +94,6 @@ func parseDocument(name string, data []byte) *document {
 	default:
 		d.root = d.includeScript(d.flatten(root))
 	}
-	return d
 }
 
 // decode returns the content of the file's only YAML document, or nil after an error.

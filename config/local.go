@@ -68,14 +68,19 @@ func LoadLocalWith(file string, verbs *topology.Registry) (*Local, error) {
 	if err != nil {
 		return nil, err
 	}
-	whole := parseDocument(file, text)
+	return newLocal(parseDocument(file, text), verbs)
+}
+
+func newLocal(whole *document, verbs *topology.Registry) (_ *Local, err error) {
 	if whole.root == nil {
 		return nil, invalid(whole.faults)
 	}
 	whole.verbs = verbs
 	whole.nameTrial()
 	deployed, _ := whole.config(nil) // the errors are in whole.faults
-	l := &Local{doc: newDocument(file), registry: deployed.SchemaRegistry, registryFaults: registryFaults(whole.faults)}
+	l := &Local{
+		doc: newDocument(whole.name), registry: deployed.SchemaRegistry, registryFaults: registryFaults(whole.faults),
+	}
 	l.doc.root, l.doc.local, l.doc.verbs, l.doc.script = whole.root, true, verbs, whole.script
 	for _, section := range whole.deploymentSections() {
 		dropSection(l.doc.root, section)

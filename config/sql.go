@@ -96,7 +96,8 @@ func (c *Config) ScriptBound() string {
 // mapping that names the script, or nil.
 func (d *document) lowerScript(s *script, file *yaml.Node) *yaml.Node {
 	var report syntax.Report
-	s.pipeline = lower.Job(s.text, &catalog.Catalog{Columns: scriptSchemas{d.name, file, s.text}.columns}, &report)
+	known := &catalog.Catalog{Columns: scriptSchemas{d.name, file, s.text}.columns, Observed: d.observedView}
+	s.pipeline = lower.Job(s.text, known, &report)
 	for _, e := range report.Errors {
 		d.faults = append(d.faults, s.fault(e))
 	}

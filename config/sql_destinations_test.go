@@ -52,7 +52,7 @@ func TestAScriptReachesDestinations(t *testing.T) {
 		t.Errorf("the files are %+v", f)
 	}
 	for _, c := range [][3]string{
-		{"jdbc:postgresql", "jdbc:mysql", "job.sql:4:3: sinks.db.postgres.url: is not a PostgreSQL URL"},
+		{"jdbc:postgresql", "jdbc:mysql", "job.sql:4:3: this is not a PostgreSQL URL"},
 		{"1/shop", "1/shop?targetServerType=slave", "accepts no writes; remove targetServerType"},
 		{"1/shop", "1/shop?target_session_attrs=standby", "accepts no writes; remove target_session_attrs"},
 		{"1/shop", "1/shop?readOnly=true", "accepts no writes; remove readOnly"},

@@ -83,6 +83,14 @@ func (f *File) check(ctx context.Context, t *test, crash bool, r *Result) error 
 	if netted := topology.NettedByDefault(f.pipeline.graph); len(netted) > 0 && len(r.Failures) > 0 {
 		r.Failures[0] += printable("\n  only the last record of each key in a step goes to " + strings.Join(netted, ", "))
 	}
+	if out.failure != nil && len(r.Failures) > 0 { // the views would repeat the error
+		return nil
+	}
+	ofViews, err := f.checkViews(ctx, t, crash)
+	if err != nil {
+		return err
+	}
+	r.Failures = append(r.Failures, ofViews...)
 	if crash && len(r.Failures) == 0 {
 		r.Failures, r.Note, err = tr.checkCrashes(ctx, out)
 	}

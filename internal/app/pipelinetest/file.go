@@ -13,7 +13,6 @@ import (
 	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/formats/textfile"
 	"github.com/weirstream/weir/topology"
-	"github.com/weirstream/weir/topology/invoke"
 )
 
 // File is a parsed test file with its pipeline.
@@ -24,6 +23,10 @@ type File struct {
 	lines    []string
 	pipeline *pipeline
 	tests    []*test
+	// byView has the same file for each view that a test checks, with a pipeline that writes its rows.
+	byView map[string]*File
+	// changed has the variables that the file sets while it is open.
+	changed environment
 }
 
 type test struct {
@@ -34,8 +37,10 @@ type test struct {
 	// manual is true if the clock does not follow the times of the records.
 	manual     bool
 	partitions topology.Partitions
-	// steps ends with the end of the input and an expect step, which may both be implied.
+	// steps ends with the end of the input and an expect step, which may both be implied. A test
+	// that lists only views has no expect step.
 	steps []step
+	views []viewCheck
 	// fails is a part of the error with which the job must fail, or empty.
 	fails     string
 	failsLine int
@@ -48,6 +53,8 @@ const (
 	advanceStep
 	expectStep
 	endStep
+	// viewsStep becomes entries of test.views.
+	viewsStep
 )
 
 type step struct {
@@ -71,7 +78,7 @@ type expectation struct {
 const maxWait = 36500 * 24 * time.Hour
 
 // Load reads a test file and its pipeline. Errors in either are a *config.InvalidError. The
-// caller must close the file.
+// caller must close the file before it loads another, because its variables apply to the process.
 func Load(ctx context.Context, path string, verbs *topology.Registry) (*File, error) {
 	data, err := textfile.Read(path, maxFile)
 	if err != nil {
@@ -79,31 +86,56 @@ func Load(ctx context.Context, path string, verbs *topology.Registry) (*File, er
 		d.fault(0, "the file cannot be read: %v", cmp.Or(errors.Unwrap(err), err))
 		return nil, d.err()
 	}
-	f, err := parse(path, data, func(name string, files schemaFiles, standIns []invoke.Function) (*pipeline, error) {
-		with, err := verbs.WithFunctions(standIns...)
-		if err != nil {
+	changed := environment{}
+	load := func(s setup) (*pipeline, error) {
+		if err := changed.set(s.variables); err != nil {
 			return nil, err
 		}
-		return loadPipeline(ctx, name, with, files)
-	})
-	if err != nil && f != nil {
+		return loadPipeline(ctx, s, verbs)
+	}
+	f, err := parse(path, data, load)
+	if f == nil {
+		changed.restore()
+		return nil, err
+	}
+
+	f.changed = changed
+	if err == nil {
+		err = f.loadViews(load)
+	}
+	if err != nil {
 		f.Close()
 		return nil, err
 	}
-	return f, err
+	return f, nil
 }
 
-// Close stops the embedded schema registry, if the pipeline has one.
-func (f *File) Close() { f.pipeline.schemas.Close() }
+// Close stops the embedded schema registries, if there are any, and restores the environment.
+func (f *File) Close() {
+	for _, other := range f.byView {
+		other.Close()
+	}
+	f.pipeline.schemas.Close()
+	f.changed.restore()
+}
 
-// loader returns the pipeline in the file called name.
-type loader func(name string, files schemaFiles, standIns []invoke.Function) (*pipeline, error)
+// setup is what a test file says about loading its pipeline.
+type setup struct {
+	file      string
+	schemas   schemaFiles
+	standIns  []standIn
+	variables map[string]string
+	// view is config.TestOptions.View.
+	view string
+}
+
+type loader func(setup) (*pipeline, error)
 
 // parser turns a document into tests.
 type parser struct {
 	document
 	pipeline *pipeline
-	standIns []invoke.Function
+	setup    setup
 	// test is being parsed. records, waited and ended describe its steps so far.
 	test    *test
 	records int
@@ -125,12 +157,13 @@ func parse(path string, data []byte, load loader) (*File, error) {
 	if root == nil {
 		return nil, p.err()
 	}
-	top := p.fields(root, "a test file", "pipeline", "schemas", "files", "functions", "lookups", "tests")
+	top := p.fields(root, "a test file", "pipeline", "variables", "schemas", "files", "functions", "lookups", "tests")
 	if !top["tests"].given() || len(p.items(top["tests"])) == 0 {
 		p.fault(root.Line, "the file has no tests, expected the key tests with a list")
 	}
 	files, lines := p.parseSchemas(top["schemas"])
 	p.parseStandIns(top["functions"])
+	p.setup.variables = p.parseVariables(top["variables"])
 	if err := p.err(); err != nil {
 		return nil, err
 	}
@@ -156,7 +189,7 @@ func (p *parser) parseTest(n *yaml.Node) *test {
 	t := &test{line: n.Line, partitions: topology.Partitions{}}
 	p.test, p.records, p.waited, p.ended = t, 0, 0, false
 	faults := len(p.faults)
-	fields := p.fields(n, "a test", "name", "start", "clock", "partitions", "inputs", "expect", "steps", "fails")
+	fields := p.fields(n, "a test", "name", "start", "clock", "partitions", "inputs", "expect", "views", "steps", "fails")
 	misspelled := len(p.faults) > faults
 	t.name, _ = p.scalar(fields["name"])
 	if t.name == "" && !misspelled {
@@ -177,6 +210,13 @@ func (p *parser) parseTest(n *yaml.Node) *test {
 		t.steps = append(t.steps, last)
 	case !misspelled:
 		p.fault(n.Line, "the test has neither inputs nor steps")
+	}
+	if views := fields["views"]; views.given() {
+		p.parseViews(views)
+	}
+	isWritten := func(s step) bool { return s.kind == expectStep && !s.place.implied }
+	if t.views != nil && !slices.ContainsFunc(t.steps, isWritten) {
+		t.steps = t.actions()
 	}
 	if p.records > maxRecords {
 		p.fault(n.Line, "the test sends %d records, and the limit is %d", p.records, maxRecords)
@@ -233,6 +273,9 @@ func (p *parser) parseSteps(parent *yaml.Node, steps entry) {
 	last := step{kind: expectStep, line: steps.key.Line, place: placeAfter(parent, steps)}
 	for _, n := range items {
 		s := p.parseStep(n)
+		if s.kind == viewsStep {
+			continue
+		}
 		if p.ended && s.kind != expectStep {
 			p.fault(n.Line, "only expect steps can follow the end of the input")
 		}
@@ -251,12 +294,12 @@ func (p *parser) parseSteps(parent *yaml.Node, steps entry) {
 }
 
 func (p *parser) parseStep(n *yaml.Node) step {
-	kinds := []string{"send", "advance", "expect", "end"}
+	kinds := []string{"send", "advance", "expect", "views", "end"}
 	invalid := step{kind: expectStep}
 	if word := resolve(n); word.Kind == yaml.ScalarNode && word.Value == "end" {
 		return step{kind: endStep, line: n.Line}
 	} else if word.Kind != yaml.MappingNode || len(p.entries(n, "a step")) != 1 {
-		p.fault(n.Line, "a step is the word end, or has exactly one of the keys send, advance and expect")
+		p.fault(n.Line, "a step is the word end, or has exactly one of the keys send, advance, expect and views")
 		return invalid
 	}
 	switch e := p.entries(n, "a step")[0]; e.name {
@@ -266,6 +309,9 @@ func (p *parser) parseStep(n *yaml.Node) step {
 		return p.parseAdvance(e)
 	case "expect":
 		return p.parseExpect(n, e)
+	case "views":
+		p.parseViews(e)
+		return step{kind: viewsStep}
 	case "end":
 		if !isNull(e.value) && resolve(e.value).Value != "true" {
 			p.fault(n.Line, `end takes no value; write "- end"`)
@@ -336,6 +382,10 @@ func (p *parser) parseExpect(parent *yaml.Node, e entry) step {
 	s := step{kind: expectStep, line: e.key.Line, place: place{entry: e, editable: owns(parent, e)}}
 	for _, list := range p.entries(e.value, "expect") {
 		x := expectation{entry: list, output: p.output(list.name)}
+		if x.output == nil && slices.Contains(p.pipeline.views, list.name) {
+			p.fault(list.key.Line, "%s is a view; list its rows beside expect, as in views: {%[1]s: [{id: 1}]}", list.name)
+			continue
+		}
 		if x.output == nil {
 			p.unknown(list, "a sink, dead-letter topic or late topic of the pipeline", p.pipeline.outputNames())
 			continue

@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/topology/invoke"
 )
 
 func TestMistakesAreNamed(t *testing.T) {
@@ -64,15 +63,14 @@ func TestMistakesAreNamed(t *testing.T) {
 }
 
 func FuzzParse(f *testing.F) {
-	p, err := loadPipeline(f.Context(), "testdata/formats/pipeline.yaml", nil, nil)
+	p, err := loadPipeline(f.Context(), setup{file: "testdata/formats/pipeline.yaml"}, nil)
 	must(f, err)
 	seed, err := os.ReadFile("testdata/formats/pipeline_test.yaml")
 	must(f, err)
 	f.Add(seed)
 	f.Add([]byte(strings.NewReplacer("in:", "json:", "out:", "json_out:").Replace(version("<", ">"))))
 	f.Fuzz(func(t *testing.T, data []byte) {
-		file, err := parse("a_test.yaml", data,
-			func(string, schemaFiles, []invoke.Function) (*pipeline, error) { return p, nil })
+		file, err := parse("a_test.yaml", data, func(setup) (*pipeline, error) { return p, nil })
 		if err != nil {
 			if !errors.As(err, new(*config.InvalidError)) {
 				t.Fatalf("error without a position: %v", err)

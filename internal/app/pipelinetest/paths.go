@@ -50,7 +50,8 @@ func (p *parser) loadPipeline(e entry, files schemaFiles, lines map[string]int, 
 		name, line = text, e.key.Line
 	}
 	name = p.beside(name)
-	if p.pipeline, err = load(name, files, p.standIns); err == nil {
+	p.setup.file, p.setup.schemas = name, files
+	if p.pipeline, err = load(p.setup); err == nil {
 		return nil
 	}
 	if mistake, ok := errors.AsType[*trialschema.FileError](err); ok {

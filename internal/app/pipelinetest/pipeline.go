@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/invoke"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -20,6 +21,8 @@ type pipeline struct {
 	// graph is for looking things up. Each attempt of a job compiles its own.
 	graph   *topology.Graph
 	outputs []*output
+	// views has the names of the views of a script.
+	views []string
 }
 
 // output is a topic that the pipeline writes.
@@ -31,18 +34,30 @@ type output struct {
 }
 
 // loadPipeline reads a pipeline with its schemas, which the caller must close.
-func loadPipeline(ctx context.Context, name string, verbs *topology.Registry, files schemaFiles) (*pipeline, error) {
-	local, err := config.LoadLocalWith(name, verbs)
+func loadPipeline(ctx context.Context, s setup, verbs *topology.Registry) (*pipeline, error) {
+	var names []string
+	var functions []invoke.Function
+	for _, f := range s.standIns {
+		names = append(names, f.name)
+		functions = append(functions, f.function())
+	}
+	verbs, err := verbs.WithFunctions(functions...)
+	if err != nil {
+		return nil, err
+	}
+
+	local, err := config.LoadForTest(s.file, config.TestOptions{Verbs: verbs, StandIns: names, View: s.view})
 	if err != nil {
 		return nil, err
 	}
 	schemas, err := trialschema.Start(ctx, local, trialschema.Options{
-		Files: files, Advice: "schemas: {%s: FILE} in the test file",
+		Files: s.schemas, Advice: "schemas: {%s: FILE} in the test file",
 	})
 	if err != nil {
 		return nil, err
 	}
 	p := &pipeline{spec: local.Config.Spec, verbs: verbs, schemas: schemas, graph: local.Config.Graph}
+	p.views = local.Config.ScriptViews()
 	p.withoutFills()
 	for _, sink := range p.graph.Sinks {
 		for _, topic := range sink.NamedTopics() {

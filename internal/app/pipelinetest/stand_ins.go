@@ -38,9 +38,12 @@ func (p *parser) parseStandIns(functions entry) {
 		for _, n := range p.items(e) {
 			s.answers = append(s.answers, p.parseAnswer(n))
 		}
-		instance := func() invoke.Func { return s.call }
-		p.standIns = append(p.standIns, invoke.Function{Name: invoke.StandIn(e.name), New: instance})
+		p.setup.standIns = append(p.setup.standIns, s)
 	}
+}
+
+func (s standIn) function() invoke.Function {
+	return invoke.Function{Name: invoke.StandIn(s.name), New: func() invoke.Func { return s.call }}
 }
 
 func (p *parser) parseAnswer(n *yaml.Node) (a cannedAnswer) {

@@ -15,7 +15,6 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/textfile"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/invoke"
 )
 
 // place tells where an expect step is in the file, or where an implied one would be.
@@ -64,11 +63,11 @@ func (f *File) Update(ctx context.Context, o Options) (changed bool, err error) 
 			if err := replaceFile(f.path, f.data, next.data); err != nil {
 				return false, fmt.Errorf("updating %s: %w", f.path, err)
 			}
+			next.byView, next.changed = f.byView, f.changed
 			*f = *next
 			return true, nil
 		}
-		next, err = parse(f.path, next.apply(edits),
-			func(string, schemaFiles, []invoke.Function) (*pipeline, error) { return f.pipeline, nil })
+		next, err = parse(f.path, next.apply(edits), func(setup) (*pipeline, error) { return f.pipeline, nil })
 		if err != nil {
 			return false, fmt.Errorf("%s was not updated, because the result would be invalid: %s", f.path, err.Error())
 		}

@@ -23,24 +23,23 @@ const (
 )
 
 // sampledColumns returns the columns of valid JSON objects, and the number of names that it leaves out.
-func sampledColumns(objects [][]byte, ofDatabase bool) (columns []column, omitted int) {
+func sampledColumns(objects [][]byte) (columns []column, omitted int) {
 	all := observe(objects)
 	for _, s := range all {
-		if ofDatabase || !s.mayBeData(len(objects)) {
-			columns = append(columns, s.column(ofDatabase))
+		if !s.mayBeData(len(objects)) {
+			columns = append(columns, s.column())
 		}
 	}
 	return columns, len(all) - len(columns)
 }
 
-func (s *seen) column(ofDatabase bool) column {
-	c := column{Member: types.Member{Name: s.name, Type: s.sqlType(0)}}
+func (s *seen) column() column {
+	c := newColumn(s.name, s.sqlType(0))
 	switch {
 	case s.values == nil:
 		c.note = "always null in the sample"
 	case c.Type.Kind == types.Decimal:
-		c.note = "further places are rounded"
-	case ofDatabase:
+		c.note = roundsPlaces
 	case s.countsSince1970(time.Millisecond):
 		c.Type, c.note = types.Of(types.TimestampLTZ), "from epoch milliseconds"
 	case s.countsSince1970(time.Second):

@@ -2,6 +2,7 @@ package scaffold
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"slices"
 	"strconv"
@@ -13,29 +14,24 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// schemaColumns returns the columns of a record. They have the types that a table without a list of
-// columns gets, except for those that only such a list can ask for.
-func schemaColumns(record *schema.Type) (columns []column) {
-	for i, def := range sqlcolumns.Of(record) {
-		c := column{Member: types.Member{Name: def.Name.Text, Type: def.Type}}
-		switch t := record.Fields[i].Type; {
-		case !hasColumnNames(c.Type):
-			c.Type = types.Of(types.String)
-		case t.Zoned:
-			c.Type = types.TimestampOf(types.TimestampLTZ, 6)
-		case t.Kind == schema.Bytes:
-			c.Type = types.Of(types.Bytes)
-		case t.Kind == schema.Time && t.Scale <= 3:
-			c.Type = types.Of(types.Time)
-		case t.Kind == schema.Time:
-			c.note = "a time of day; TIME(3) would cut it to milliseconds"
-		case t.Kind == schema.Decimal && c.Type.Kind == types.String:
-			c.note = "a decimal of any size; to compute with it, declare DECIMAL(p,s)"
-		}
-		columns = append(columns, c)
+// anyDecimal is the type for a decimal whose schema does not limit its digits.
+var anyDecimal = types.DecimalOf(types.MaxPrecision, 18)
+
+// newColumn returns a column with a note on the digits that its type can lose.
+func newColumn(name string, t types.Type) column {
+	c := column{Member: types.Member{Name: name, Type: t}}
+	switch {
+	case !hasColumnNames(t):
+		c.Type = types.Of(types.String)
+	case t == anyDecimal:
+		c.note = roundsPlaces
+	case t.Kind == types.Time, t.Kind == types.Millis:
+		c.note = "cut to milliseconds"
 	}
-	return columns
+	return c
 }
+
+const roundsPlaces = "further places are rounded"
 
 // hasColumnNames reports whether a script can show the names of all members of t.
 func hasColumnNames(t types.Type) bool {
@@ -44,67 +40,103 @@ func hasColumnNames(t types.Type) bool {
 	})
 }
 
+// schemaColumns returns the columns of a record. They have the types that a table without a list of
+// columns gets, except for those that only such a list can ask for.
+func schemaColumns(record *schema.Type) (columns []column) {
+	for i, def := range sqlcolumns.Of(record) {
+		switch t := record.Fields[i].Type; {
+		case t.Zoned:
+			def.Type = types.TimestampOf(types.TimestampLTZ, 6)
+		case t.Kind == schema.Bytes:
+			def.Type = types.Of(types.Bytes)
+		case t.Kind == schema.Time:
+			def.Type = types.Of(types.Time)
+		case t.Kind == schema.Decimal && t.Precision == 0:
+			def.Type = anyDecimal
+		}
+		columns = append(columns, newColumn(def.Name.Text, def.Type))
+	}
+	return columns
+}
+
 // connectSchema is a schema as Kafka Connect's JsonConverter writes it.
 type connectSchema struct {
 	Type, Name, Field   string
 	Parameters          map[string]json.RawMessage
-	Fields              []*connectSchema
+	Fields              []connectSchema
 	Items, Keys, Values *connectSchema
 }
 
 // connectColumns returns the columns of the schema inside a value, or nil if it has none.
-func connectColumns(value []byte, kind string) []column {
-	var wrapped struct{ Schema *connectSchema }
-	if json.Unmarshal(value, &wrapped) != nil {
-		return nil
-	}
+func connectColumns(value []byte, kind string) (columns []column) {
+	var wrapped struct{ Schema connectSchema }
+	_ = json.Unmarshal(value, &wrapped) // any other value has no fields
 
-	row := wrapped.Schema.typeOf()
-	if kind == envelope.Debezium {
-		row = row.Field("after")
+	fields := wrapped.Schema.Fields
+	after := slices.IndexFunc(fields, func(f connectSchema) bool { return f.Field == "after" })
+	if kind == envelope.Debezium && after >= 0 {
+		fields = fields[after].Fields
 	}
-	if row == nil {
-		return nil
+	for _, f := range fields {
+		columns = append(columns, newColumn(f.Field, f.sqlType()))
 	}
-	return schemaColumns(row)
+	return columns
 }
 
-var connectKinds = map[string]schema.Kind{
-	"boolean": schema.Bool, "int8": schema.Int, "int16": schema.Int, "int32": schema.Int, "int64": schema.Int,
-	"float": schema.Float, "double": schema.Float, "string": schema.String, "bytes": schema.Bytes,
-	"struct": schema.Record,
+var connectKinds = map[string]types.Kind{
+	"boolean": types.Boolean, "int8": types.TinyInt, "int16": types.SmallInt, "int32": types.Int, "int64": types.BigInt,
+	"float": types.Double, "double": types.Double, "bytes": types.Bytes,
 }
 
-// typeOf returns the type that the values of s have once they are unwrapped. s may be nil.
-func (s *connectSchema) typeOf() *schema.Type {
-	if s == nil {
-		return &schema.Type{}
+// namedTypes has the logical types that logical.ConnectTime does not know.
+var namedTypes = map[string]types.Type{
+	"io.debezium.time.IsoDate":       types.Of(types.Date),
+	"io.debezium.time.IsoTime":       types.Of(types.Time),
+	"io.debezium.time.ZonedTime":     types.Of(types.Time),
+	"io.debezium.time.IsoTimestamp":  types.TimestampOf(types.Timestamp, 6),
+	"io.debezium.time.MicroDuration": types.Of(types.Millis),
+	"io.debezium.time.Interval":      types.Of(types.Millis),
+	logical.ZonedTimestamp:           types.TimestampOf(types.TimestampLTZ, 6),
+	logical.VariableScaleDecimal:     anyDecimal,
+}
+
+func (s *connectSchema) sqlType() types.Type {
+	if t, isNamed := namedTypes[s.Name]; isNamed {
+		return t
 	}
 
-	switch kind, scale := logical.ConnectTime(s.Name); {
-	case kind == schema.Timestamp: // the column of the database has no time zone
-		return &schema.Type{Kind: schema.LocalTimestamp, Scale: scale}
-	case kind != schema.Any:
-		return &schema.Type{Kind: kind, Scale: scale}
+	switch kind, digits := logical.ConnectTime(s.Name); {
+	case kind == schema.Date:
+		return types.Of(types.Date)
+	case kind == schema.Time:
+		return types.Of(types.Time)
+	case kind == schema.Timestamp:
+		return types.TimestampOf(types.Timestamp, digits)
 	case s.Name == logical.ConnectDecimal:
-		scale = s.parameter("scale", 0)
-		precision := s.parameter("connect.decimal.precision", types.MaxPrecision) - min(scale, 0)
-		return &schema.Type{Kind: schema.Decimal, Precision: max(precision, scale), Scale: max(scale, 0)}
-	case s.Name == logical.VariableScaleDecimal:
-		return &schema.Type{Kind: schema.Decimal}
-	case s.Type == "array":
-		return &schema.Type{Kind: schema.List, Element: s.Items.typeOf()}
-	case s.Type == "map" && s.Keys.typeOf().Kind == schema.String:
-		return &schema.Type{Kind: schema.Map, Element: s.Values.typeOf()}
+		return s.decimalType()
+	case s.Items != nil:
+		return types.ArrayOf(s.Items.sqlType())
+	case s.Keys != nil && s.Keys.Type == "string" && s.Values != nil:
+		return types.MapOf(types.Of(types.String), s.Values.sqlType())
+	case len(s.Fields) == 0:
+		return types.Of(cmp.Or(connectKinds[s.Type], types.String))
 	}
 
-	t := &schema.Type{Kind: connectKinds[s.Type], Zoned: s.Name == logical.ZonedTimestamp}
+	var members []types.Member
 	for _, f := range s.Fields {
-		if f != nil {
-			t.Fields = append(t.Fields, schema.Field{Name: f.Field, Type: f.typeOf()})
-		}
+		members = append(members, types.Member{Name: f.Field, Type: f.sqlType()})
 	}
-	return t
+	return types.Nest(types.Struct, members...)
+}
+
+// decimalType returns STRING for more digits than a DECIMAL has. A negative scale adds zeros.
+func (s *connectSchema) decimalType() types.Type {
+	scale := s.parameter("scale", 0)
+	precision := max(s.parameter("connect.decimal.precision", types.MaxPrecision)-min(scale, 0), scale, 1)
+	if precision > types.MaxPrecision {
+		return types.Of(types.String)
+	}
+	return types.DecimalOf(precision, max(scale, 0))
 }
 
 func (s *connectSchema) parameter(name string, otherwise int) int {

@@ -95,6 +95,12 @@ func (t *Table) inputOptions(registry []string) *withClause {
 		w.addTopic(t.Topic, t.hasPrimaryKey(), t.key, t.format())
 	}
 
+	if t.isFlattened {
+		w.add("weir.envelope", "flattened")
+	}
+	if slices.ContainsFunc(t.columns, func(c column) bool { return c.needsUnit }) {
+		w.add("weir.encoding.time", "adaptive")
+	}
 	if t.values.Format != "" {
 		w.add("value."+t.format()+".url", strings.Join(registry, ","))
 		w.addSubject("schema", t.values)

@@ -22,6 +22,8 @@ type Table struct {
 	key     tableKey
 	// hasUpserts is true if a record replaces the row of its key.
 	hasUpserts bool
+	// isFlattened is true for the rows of Kafka Connect that are no change events.
+	isFlattened bool
 	// isSampled is true if no schema has given the types.
 	isSampled bool
 	// leftOut counts the fields that get no column.
@@ -32,6 +34,8 @@ type column struct {
 	types.Member
 	// note is a comment for the reader of the script, or empty.
 	note string
+	// needsUnit is true for a count since 1970 whose unit follows from the precision of the type.
+	needsUnit bool
 }
 
 // columnName matches the names that a script can show as they are, also in a comment.
@@ -59,6 +63,7 @@ func ReadTable(ctx context.Context, c *scan.Client, catalog *serde.Catalog, topi
 func describeTable(
 	ctx context.Context, catalog *serde.Catalog, topic string, sample []*scan.Record, compacted bool,
 ) (*Table, error) {
+	sample, hasNullText := withTombstones(sample)
 	source, err := Describe(ctx, catalog, topic, sample)
 	if err != nil {
 		return nil, err
@@ -69,14 +74,27 @@ func describeTable(
 	}
 
 	t := &Table{Source: source}
+	ofDebezium := hasNullText || slices.ContainsFunc(rows, func(r sampledRow) bool { return isFlattened(r.object) })
+	t.isFlattened = t.hasObjects && !t.isDebezium() && (ofDebezium || t.Envelope == envelope.Connect)
 	t.findColumns(rows)
 	if t.columns == nil {
 		return nil, fmt.Errorf("the sample of topic %s has no field that can be a column; "+
 			"look at its records with weir tail, and write the table by hand", topic)
 	}
-	t.hasUpserts = compacted || slices.ContainsFunc(rows, func(r sampledRow) bool { return r.isDelete })
+	t.hasUpserts = compacted || ofDebezium || slices.ContainsFunc(rows, func(r sampledRow) bool { return r.isDelete })
 	t.findKey(rows)
 	return t, nil
+}
+
+// withTombstones replaces each keyed value that is the text null, as in a flattened delete.
+func withTombstones(sample []*scan.Record) (_ []*scan.Record, found bool) {
+	sample = slices.Clone(sample)
+	for i, r := range sample {
+		if r.Key != nil && string(r.Value) == "null" {
+			sample[i], found = &scan.Record{Key: r.Key, Headers: r.Headers}, true
+		}
+	}
+	return sample, found
 }
 
 // sampledRow is a record without its encoding and its envelope.
@@ -167,13 +185,16 @@ func (t *Table) findColumns(rows []sampledRow) {
 		t.columns = schemaColumns(t.rowType)
 	case embedded != nil:
 		t.columns = embedded
+	case t.isOfDatabase():
+		t.columns = databaseColumns(objects)
+		t.isSampled = true
 	case t.hasObjects:
-		t.columns, t.leftOut = sampledColumns(objects, t.Envelope != "")
+		t.columns, t.leftOut = sampledColumns(objects)
 		t.isSampled = true
 	case t.Format == "raw":
-		t.columns = []column{{Member: types.Member{Name: "data", Type: types.Of(types.Bytes)}}}
+		t.columns = []column{newColumn("data", types.Of(types.Bytes))}
 	default:
-		t.columns = []column{{Member: types.Member{Name: "line", Type: types.Of(types.String)}}}
+		t.columns = []column{newColumn("line", types.Of(types.String))}
 	}
 
 	var usable []column
@@ -192,8 +213,10 @@ func (t *Table) NeedsPipeline() bool {
 		return o.Format != "" && o.Format != serde.Avro || o.Strategy != "" && len(o.Records) > 1
 	}
 	hasOtherKeys := t.isDebezium() && t.values.Format != t.keys.Format && t.KeyFormat != ""
-	return isBeyondSQL(t.values) || isBeyondSQL(t.keys) || hasOtherKeys || t.Envelope == envelope.Connect
+	return isBeyondSQL(t.values) || isBeyondSQL(t.keys) || hasOtherKeys
 }
+
+func (t *Table) isOfDatabase() bool { return t.isDebezium() || t.isFlattened }
 
 func (t *Table) isDebezium() bool { return t.Envelope == envelope.Debezium }
 
@@ -230,10 +253,11 @@ func (t *Table) Warnings() (list []Warning) {
 			"find them with weir tail, and add those that you need",
 		})
 	}
-	if t.isSampled && t.isDebezium() {
+	if t.isSampled && t.isOfDatabase() {
 		list = append(list, Warning{
 			"the events have no schema, so a date or a time can look like a BIGINT, and a decimal like a STRING",
-			"give such columns the types that they have in the database",
+			"give such columns the types that they have in the database; a decimal in base64 also needs " +
+				"'weir.encoding.decimal' = 'precise'",
 		})
 	}
 	if w := t.UnfitWarning(); w != nil {

@@ -65,7 +65,7 @@ func (t *Table) keyMembers(rows []sampledRow) (members []column, format string) 
 		if s.records < len(objects) || !isKeyName(s.name) || s.mayBeData(len(objects)) {
 			return nil, ""
 		}
-		members = append(members, column{Member: types.Member{Name: s.name, Type: s.sqlType(0)}})
+		members = append(members, newColumn(s.name, s.sqlType(0)))
 	}
 	return members, connector.JSON
 }
@@ -127,7 +127,7 @@ func textOf(value []byte) string {
 }
 
 func (t *Table) addRawKey(kind types.Kind) {
-	t.addKeyColumns([]column{{Member: types.Member{Name: "record_key", Type: types.Of(kind)}}}, connector.Raw)
+	t.addKeyColumns([]column{newColumn("record_key", types.Of(kind))}, connector.Raw)
 }
 
 // addKeyColumns puts columns that only the key has before the others.

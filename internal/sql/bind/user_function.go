@@ -25,7 +25,7 @@ func bindUserCall(b *Binder, names Resolver, e *syntax.Expr) *expr.Expr {
 		if value.Has(expr.HasError) {
 			return value
 		}
-		if !types.Assignable(value.Type, param.Type) {
+		if !value.Fits(param.Type) {
 			return b.Fail(value.Pos, "this is of type %s, and the parameter %s of %s is of type %s; use CAST",
 				value.Type, param.Name, f.Name.Text, param.Type)
 		}

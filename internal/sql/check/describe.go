@@ -28,3 +28,13 @@ func (s *Script) Describe() map[string][]DescribedColumn {
 	}
 	return all
 }
+
+// Views returns the names of the views that exist at the end of the script.
+func (s *Script) Views() (names []string) {
+	for _, b := range s.named {
+		if b.relation != nil && b.relation.Table == nil {
+			names = append(names, b.name)
+		}
+	}
+	return names
+}

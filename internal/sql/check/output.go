@@ -87,3 +87,13 @@ func (c *checker) addInsert(s *syntax.Insert) {
 	}
 	c.script.Inserts = append(c.script.Inserts, out)
 }
+
+// observe adds the output for Catalog.Observed.
+func (c *checker) observe() {
+	if c.tables.Observed == "" {
+		return
+	}
+	s := syntax.SelectAll(0, &syntax.From{Table: syntax.Name{Text: c.tables.Observed, Quoted: true}})
+	out, _ := inEitherForm(c, func() *relation.Output { return c.result(s, false) })
+	c.script.Inserts = append(c.script.Inserts, out)
+}

@@ -23,6 +23,9 @@ func (c *checker) query(name string, s *syntax.Select) *relation.Relation {
 
 // block is query without the limit of ORDER BY or ROW_NUMBER. With those, the result has a numbering.
 func (c *checker) block(name string, s *syntax.Select) *relation.Relation {
+	if s.SortsRanked {
+		return sortOutside(c, name, s)
+	}
 	if s.Qualify != nil && ranks.NeedsOverVerb(s) {
 		return qualifyOver(c, name, s)
 	}

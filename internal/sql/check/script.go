@@ -120,6 +120,7 @@ func Check(text syntax.Source, known *catalog.Catalog, final bool, report *synta
 			break
 		}
 	}
+	c.observe()
 	if len(report.Errors) > 0 {
 		return nil
 	}

@@ -98,6 +98,7 @@ func (s *subquery) derive(role string, t *derivedTable, step syntax.Select, in *
 
 // read sets rows and present.
 func (s *subquery) read(def syntax.Select) {
+	def = withOrderInFrom(def)
 	o, c, q := s.outer, s.outer.c, s.context("")
 	for _, v := range def.With {
 		c.declare(v.Name, c.view(q.Name+"-"+v.Name.Text, v))

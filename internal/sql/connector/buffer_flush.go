@@ -10,7 +10,7 @@ func (t *Table) bufferFlush(o *options) {
 	}
 
 	for _, key := range []string{"sink.buffer-flush.max-rows", "sink.buffer-flush.interval"} {
-		if option, ok := o.take(key); ok && strings.ContainsAny(option.Value, "123456789") {
+		if option, ok := o.take(key); ok && strings.ContainsAny(peek(option), "123456789") {
 			t.Buffers = true
 		}
 	}

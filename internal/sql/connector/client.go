@@ -69,7 +69,7 @@ func (t *Table) clientProperties(o *options) {
 	}
 
 	for _, entry := range builtInClasses {
-		if class, ok := o.take("properties." + entry[0]); ok && simpleName(class.Value) != entry[1] {
+		if class, ok := o.read("properties." + entry[0]); ok && simpleName(class.Value) != entry[1] {
 			o.report.Errorf(class.Pos,
 				"Weir cannot run the Java class in '%s'; remove the option if the job can do without", class.Key)
 		}
@@ -96,7 +96,7 @@ func checkTLS(o *options, prefix string) {
 	}
 
 	o.ignore([]string{prefix + "ssl.protocol"}) // Java falls back to TLS 1.2 unless the next property forbids it
-	versions, ok := o.take(prefix + "ssl.enabled.protocols")
+	versions, ok := o.read(prefix + "ssl.enabled.protocols")
 	if ok && !slices.Contains(strings.Split(strings.ReplaceAll(versions.Value, " ", ""), ","), "TLSv1.2") {
 		o.report.Errorf(versions.Pos, "Weir offers TLS 1.2 and 1.3; limit the versions on the server, and remove '%s'",
 			versions.Key)

@@ -129,10 +129,10 @@ func Parse(def *syntax.CreateTable, report *syntax.Report) Table {
 	if name := o.trial(); name != "" {
 		return Table{Trial: name}
 	}
-	name := o.require("connector", "kafka", "upsert-kafka", JDBC, Filesystem, Datagen, Pipeline)
+	name := o.connector(def)
 	if def.PartitionedBy != nil && (name == "kafka" || name == "upsert-kafka") {
 		report.Warnf(def.PartitionedBy[0].Pos, "PARTITIONED BY is ignored; the key of a record chooses its partition")
-	} else if def.PartitionedBy != nil && name != Filesystem {
+	} else if def.PartitionedBy != nil && name != Filesystem && name != "" {
 		report.Errorf(def.PartitionedBy[0].Pos, "PARTITIONED BY needs 'connector' = 'filesystem'; remove it")
 	}
 	if o.failed() {
@@ -185,6 +185,9 @@ var (
 // ownKeys takes the options weir.KEY. Package config reports the unknown ones.
 func (t *Table) ownKeys(o *options) {
 	for _, own := range o.takePrefix("weir.") {
+		if own.Key == "primary_key" { // package lower reads it
+			own.Value = peek(own)
+		}
 		s := setting(own, own.Key)
 		switch key := s.Path[0]; {
 		case slices.Contains(derivedKeys, key):
@@ -207,7 +210,7 @@ func (t *Table) topic(o *options) {
 		o.report.Errorf(o.at, "the table needs either 'topic' or 'topic-pattern'")
 	case matched:
 		t.Source = append(t.Source, setting(pattern, "topic_pattern"))
-	case strings.Contains(topic.Value, ";"):
+	case strings.Contains(peek(topic), ";"):
 		o.report.Unsupported(topic.Pos, "a list of topics", "to read them, write 'topic-pattern' = 'a|b'; "+
 			"to write them, use a table and an INSERT for each, or topic_from in a pipeline file")
 	default:
@@ -218,7 +221,7 @@ func (t *Table) topic(o *options) {
 
 func (t *Table) csv(o *options, prefix string) {
 	for _, names := range [][2]string{{"field-delimiter", "csv.separator"}, {"null-literal", "csv.null_text"}} {
-		if given, ok := o.take(prefix + names[0]); ok && given.Value != "" {
+		if given, ok := o.take(prefix + names[0]); ok && peek(given) != "" {
 			t.Dialect = append(t.Dialect, setting(given, names[1]))
 		}
 	}
@@ -265,7 +268,7 @@ func (t *Table) end(o *options) {
 
 // instant takes a required option in epoch milliseconds, and returns it in RFC 3339.
 func (o *options) instant(key string) string {
-	given, _ := o.take(key)
+	given, _ := o.read(key)
 	millis, err := strconv.ParseInt(given.Value, 10, 64)
 	at, outOfRange := time.UnixMilli(millis).UTC().MarshalText()
 	if err != nil || outOfRange != nil {

@@ -193,7 +193,7 @@ var decimalText = regexp.MustCompile(`^[-+]?(\d{1,40}\.?|\d{0,40}\.\d{1,40})([eE
 
 // scaled takes a number, and returns it times 10 to the power of scale. It returns nil without one.
 func (o *options) scaled(key string, scale int) *big.Int {
-	option, given := o.take(key)
+	option, given := o.read(key)
 	if !given {
 		return nil
 	}
@@ -209,7 +209,7 @@ func (o *options) scaled(key string, scale int) *big.Int {
 }
 
 func (o *options) integer(key string, byDefault, least, most int64) int64 {
-	option, given := o.take(key)
+	option, given := o.read(key)
 	n, err := strconv.ParseInt(option.Value, 10, 64)
 	if err == nil && n >= least && n <= most {
 		return n
@@ -222,7 +222,7 @@ func (o *options) integer(key string, byDefault, least, most int64) int64 {
 }
 
 func (o *options) fraction(key string) float64 {
-	option, given := o.take(key)
+	option, given := o.read(key)
 	n, err := strconv.ParseFloat(option.Value, 64)
 	if valid := err == nil && n >= 0 && n <= 1; given && !valid {
 		o.report.Errorf(option.Pos, "'%s' needs a number from 0 to 1", key)

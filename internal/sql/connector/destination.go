@@ -131,16 +131,22 @@ func (t *Table) csvFlag(o *options, option, key string) bool {
 	return isSet
 }
 
+// storeURL returns a path of Flink as files.path takes it.
+func storeURL(path string) string {
+	if scheme, rest, _ := strings.Cut(path, "://"); scheme == "s3a" || scheme == "s3p" {
+		return "s3://" + rest
+	}
+	if strings.HasPrefix(path, "/") {
+		return "file://" + path
+	}
+	return path
+}
+
 func (t *Table) filesystem(def *syntax.CreateTable, o *options) {
 	path := o.need("path", "s3://BUCKET/PREFIX")
 	t.Destination.Fill = []Setting{setting(path, "path")}
 	t.Destination.Monitored = o.has("source.monitor-interval")
-	if scheme, rest, _ := strings.Cut(path.Value, "://"); scheme == "s3a" || scheme == "s3p" {
-		path.Value = "s3://" + rest
-	} else if strings.HasPrefix(path.Value, "/") {
-		path.Value = "file://" + path.Value
-	}
-	t.Sink = append(t.Sink, setting(path, "files.path"))
+	t.Sink = append(t.Sink, setting(translated(path, storeURL), "files.path"))
 	t.Destination.Columns = def.PartitionedBy
 	t.fileFormat(o)
 	if every, ok := o.take("sink.rolling-policy.rollover-interval"); ok {
@@ -148,7 +154,7 @@ func (t *Table) filesystem(def *syntax.CreateTable, o *options) {
 		t.Sink = append(t.Sink, setting(every, "files.roll.every"))
 	}
 	if size, ok := o.take("sink.rolling-policy.file-size"); ok {
-		size.Value = flinkSize.ReplaceAllString(size.Value, "${1}${2}iB")
+		size = translated(size, func(text string) string { return flinkSize.ReplaceAllString(text, "${1}${2}iB") })
 		t.Sink = append(t.Sink, setting(size, "files.roll.size"))
 	}
 	if def.PartitionedBy != nil { // otherwise Flink commits no partitions either

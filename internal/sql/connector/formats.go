@@ -24,7 +24,7 @@ var pipelineFormats = map[string]string{
 // format takes the required option that names one of the supported formats.
 func (o *options) format(key string, supported ...string) string {
 	for _, option := range o.rest {
-		name := pipelineFormats[strings.ToLower(option.Value)]
+		name := pipelineFormats[strings.ToLower(peek(option))]
 		if option.Key != key || name == "" {
 			continue
 		}
@@ -32,7 +32,7 @@ func (o *options) format(key string, supported ...string) string {
 		o.report.Unsupported(option.Pos, "the format "+name+" in CREATE TABLE", "declare the source or the sink in a "+
 			"pipeline file, put the script below its key sql, and give the table only 'connector' = 'pipeline'")
 		o.take(key)
-		o.takePrefix(strings.TrimSuffix(key, "format") + option.Value + ".")
+		o.takePrefix(strings.TrimSuffix(key, "format") + peek(option) + ".")
 		return ""
 	}
 	return o.require(key, supported...)
@@ -40,7 +40,7 @@ func (o *options) format(key string, supported ...string) string {
 
 // keyFormat takes the options that describe the key of a record.
 func (t *Table) keyFormat(o *options) {
-	if fields, ok := o.take("key.fields"); ok {
+	if fields, ok := o.read("key.fields"); ok {
 		t.KeyFields = strings.FieldsFunc(fields.Value, func(r rune) bool { return r == ';' })
 	}
 	if t.Upsert || len(t.KeyFields) > 0 {
@@ -49,7 +49,7 @@ func (t *Table) keyFormat(o *options) {
 		o.report.Errorf(format.Pos, "'key.format' needs 'key.fields'")
 	}
 
-	prefix, _ := o.take("key.fields-prefix")
+	prefix, _ := o.read("key.fields-prefix")
 	t.KeyPrefix = prefix.Value
 	t.ExceptKey = o.choose("value.fields-include", "ALL", "EXCEPT_KEY") == "EXCEPT_KEY"
 	t.ISOKey = o.choose("key.json.timestamp-format.standard", "SQL", "ISO-8601") == "ISO-8601"
@@ -82,7 +82,7 @@ func (t *Table) valueFormat(o *options) {
 	}
 	t.Format = o.format(prefix+"format", JSON, Raw, Debezium, Avro, CSV, plainAvro, DebeziumAvro, goldenGate)
 	if o.has("format") && t.Format != "" {
-		if other, _ := o.take("format"); !strings.EqualFold(other.Value, t.Format) {
+		if other, _ := o.read("format"); !strings.EqualFold(other.Value, t.Format) {
 			o.report.Errorf(other.Pos, "'format' and 'value.format' name different formats; keep one of them")
 		}
 		if o.hasPrefix(t.Format + ".") { // the options may belong to either name

@@ -76,7 +76,7 @@ func parseJAAS(at syntax.Pos, text string) (settings []Setting, err error) {
 
 // login takes properties.sasl.jaas.config.
 func (t *Table) login(o *options) {
-	jaas, ok := o.takeCredentials("properties.sasl.jaas.config")
+	jaas, ok := o.takeSecret("properties.sasl.jaas.config")
 	if !ok {
 		return
 	}
@@ -93,7 +93,11 @@ func (t *Table) login(o *options) {
 			"and 'properties.security.protocol' = 'SASL_SSL' or 'SASL_PLAINTEXT'")
 	}
 
-	settings, err := parseJAAS(jaas.Pos, jaas.Value)
+	text, ok := t.credentials(jaas, "kafka.sasl")
+	if !ok {
+		return
+	}
+	settings, err := parseJAAS(jaas.Pos, text)
 	if err != nil {
 		o.report.Errorf(jaas.Pos, "'%s': %v", jaas.Key, err)
 	}
@@ -123,20 +127,19 @@ func asksForSASL(option syntax.Option) bool {
 // HasSASL reports whether a value of security.protocol asks for a login.
 func HasSASL(protocol string) bool { return strings.HasPrefix(strings.ToUpper(protocol), "SASL_") }
 
-// takeCredentials takes an option that holds several settings. Variables stay in their parts, so their
-// values need no escapes. Only a variable that stands for the whole option is expanded here.
-func (o *options) takeCredentials(key string) (syntax.Option, bool) {
-	option, ok := o.takeSecret(key)
-	if !ok || envref.Pattern.FindString(option.Value) != option.Value {
-		return option, ok
+// credentials returns the value of an option that holds several settings of a section. Variables stay
+// in their parts, so their values need no escapes. Only a variable that stands for the whole option is
+// expanded here. If it is not set, package config reports that to the commands that need the login.
+func (t *Table) credentials(option syntax.Option, section string) (text string, isKnown bool) {
+	if envref.Pattern.FindString(option.Value) != option.Value {
+		return option.Value, true
 	}
 
 	text, err := envref.Expand(option.Value)
 	if err != nil {
-		o.report.Errorf(option.Pos, "'%s': %v", key, err)
+		t.Job = append(t.Job, setting(option, section+".username"), setting(option, section+".password"))
 	}
-	option.Value = envref.Escape(text)
-	return option, err == nil
+	return envref.Escape(text), err == nil
 }
 
 // takeSecret takes an option. It reports an invalid reference to a variable, which package config

@@ -80,7 +80,7 @@ func legacyCache(o *options) []Setting {
 	if expires && !limited {
 		o.report.WarnOnce(ttl.Pos, "'lookup.cache.ttl' is ignored without 'lookup.cache.max-rows'")
 	}
-	if !limited || strings.HasPrefix(rows.Value, "-") {
+	if !limited || strings.HasPrefix(peek(rows), "-") {
 		return nil
 	}
 	return completeCache([]Setting{setting(rows, "cache.rows")}, ttl, missing)
@@ -89,7 +89,8 @@ func legacyCache(o *options) []Setting {
 // completeCache adds two keys to cache. It returns nil if a limit is zero.
 func completeCache(cache []Setting, ttl syntax.Option, missing bool) []Setting {
 	cache = append(cache, setting(ttl, "cache.ttl"))
-	if slices.ContainsFunc(cache, func(s Setting) bool { return s.Value == "0" || s.Value == Forever }) {
+	isZero := func(s Setting) bool { return peek(syntax.Option{Value: s.Value}) == "0" || s.Value == Forever }
+	if slices.ContainsFunc(cache, isZero) {
 		return nil
 	}
 	return append(cache, Setting{ttl.Pos, []string{"cache", "missing"}, strconv.FormatBool(missing)})

@@ -89,7 +89,7 @@ func (o *options) takePrefix(prefix string) []syntax.Option {
 
 // choose returns the one of values that key has in any case, or "".
 func (o *options) choose(key string, values ...string) string {
-	option, given := o.take(key)
+	option, given := o.read(key)
 	if i := slices.IndexFunc(values, func(v string) bool { return strings.EqualFold(v, option.Value) }); i >= 0 {
 		return values[i]
 	}

@@ -10,7 +10,7 @@ import (
 const Pipeline = "pipeline"
 
 func parsePipeline(def *syntax.CreateTable, o *options) Table {
-	given, _ := o.take("stream")
+	given, _ := o.read("stream")
 	o.refuseRest()
 
 	return Table{Stream: cmp.Or(given.Value, def.Name.Text), Upsert: def.PrimaryKey != nil, ISOKey: true, ISOValue: true}

@@ -49,7 +49,7 @@ func (t *Table) registry(o *options, prefix, section string) {
 		}
 	}
 	for _, key := range withPrefix(prefix, "basic-auth.user-info properties.basic.auth.user.info") {
-		if option, ok := o.takeCredentials(key); ok {
+		if option, ok := o.takeSecret(key); ok {
 			t.registryLogin(option, o.report)
 		}
 	}
@@ -61,7 +61,11 @@ func (t *Table) registry(o *options, prefix, section string) {
 }
 
 func (t *Table) registryLogin(option syntax.Option, report *syntax.Report) {
-	parts := userInfo.FindStringSubmatch(option.Value)
+	text, ok := t.credentials(option, "schema_registry")
+	if !ok {
+		return
+	}
+	parts := userInfo.FindStringSubmatch(text)
 	if parts == nil {
 		report.Errorf(option.Pos, "'%s' needs the form 'USER:PASSWORD'", option.Key)
 		return

@@ -32,6 +32,8 @@ type Session struct {
 	MiniBatch bool
 	// Batch is true if all inputs end, and no row is late.
 	Batch bool
+	// OnNull is ERROR or DropNull if INSERT enforces NOT NULL, and otherwise empty.
+	OnNull string
 	// Zone is the name of the time zone, or empty for UTC.
 	Zone string
 	// WindowWait is how long after its end a window over changing rows takes changes, or nil.
@@ -39,6 +41,9 @@ type Session struct {
 	// SessionLimits has keys of the verb sessions.
 	SessionLimits []Setting
 }
+
+// DropNull is the value of Session.OnNull that leaves a row out.
+const DropNull = "DROP"
 
 // Forever is the result of Duration for zero.
 const Forever = "0s"
@@ -69,13 +74,8 @@ func ParseSession(list []syntax.Option, report *syntax.Report) Session {
 	s.DeclaredTime = o.choose("weir.event_time", "declared", "needed") == "declared"
 	s.FinalWindows = o.choose("weir.final_windows", "true", "false") == "true"
 	s.BoundedJoins = o.choose("weir.bounded_joins", "true", "false") == "true"
-	if name, ok := o.take("table.local-time-zone"); ok && name.Value != "UTC" {
-		if _, err := zone.Load(name.Value); err != nil {
-			report.Errorf(name.Pos, "%v", err)
-		} else {
-			s.Zone = name.Value
-		}
-	}
+	s.Zone = o.timeZone()
+	s.OnNull = o.choose("table.exec.sink.not-null-enforcer", "ERROR", DropNull)
 	s.MiniBatch = o.choose("table.exec.mini-batch.enabled", "true", "false") == "true"
 	s.Batch = o.choose("execution.runtime-mode", "streaming", "automatic", "batch") == "batch"
 	o.choose("execution.type", "streaming")
@@ -86,7 +86,7 @@ func ParseSession(list []syntax.Option, report *syntax.Report) Session {
 	} else if ok {
 		s.Job = append(s.Job, setting(name, "job"))
 	}
-	if parallelism, ok := o.take("parallelism.default"); ok {
+	if parallelism, ok := o.take("parallelism.default"); ok && peek(parallelism) != "-1" { // -1 is the default
 		s.Job = append(s.Job, setting(parallelism, "parallelism"))
 	}
 	if interval, ok := o.take("execution.checkpointing.interval"); ok {
@@ -113,6 +113,25 @@ func ParseSession(list []syntax.Option, report *syntax.Report) Session {
 	o.ignoreForeign()
 	o.refuseRest()
 	return s
+}
+
+// timeZone takes the option for Session.Zone.
+func (o *options) timeZone() string {
+	option, given := o.take("table.local-time-zone")
+	name, ok := Expand(option, o.report)
+	if !given || !ok || name == "UTC" {
+		return ""
+	}
+
+	switch _, err := zone.Load(name); {
+	case err == nil:
+		return name
+	case name == option.Value:
+		o.report.Errorf(option.Pos, "%v", err)
+	default: // err quotes the value of a variable
+		o.report.Errorf(option.Pos, "the value of '%s' is no time zone, expected one such as Europe/Berlin", option.Key)
+	}
+	return ""
 }
 
 // decisive lists the keys of SET that may decide about results, restored state, storage or security.
@@ -152,7 +171,9 @@ var (
 
 // Duration returns a value such as '10 min' as a pipeline file has it. A bare number is milliseconds.
 func Duration(o syntax.Option, report *syntax.Report) string {
-	switch m := durationText.FindStringSubmatch(strings.ToLower(o.Value)); {
+	text, ok := Expand(o, report)
+	switch m := durationText.FindStringSubmatch(strings.ToLower(text)); {
+	case !ok:
 	case m == nil || durationUnits[m[2]] == "":
 		report.Errorf(o.Pos, "the value of '%s' is not a duration, expected one such as '30 s', '10 min' or '7 d'", o.Key)
 	case m[1] != "0":

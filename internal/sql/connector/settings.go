@@ -10,33 +10,80 @@ import (
 // jobs. They do not change what a query computes.
 var perJob = []string{"pipeline.name", "parallelism.default", "execution.checkpointing.interval"}
 
-// Settings returns the SET statements that apply, one for each key. A later value replaces an earlier
-// one, unless a query stands between them.
-func Settings(statements []syntax.Statement, report *syntax.Report) (list []syntax.Option) {
-	used := 0 // the settings before this index precede a query
+// Settings returns the SET statements that apply, one for each key. A later value or a RESET replaces
+// an earlier value, unless a query stands between them.
+func Settings(statements []syntax.Statement, report *syntax.Report) []syntax.Option {
+	s := settings{report: report, resets: map[string]syntax.Pos{}}
 	for _, statement := range statements {
 		if runsQuery(statement) {
-			used = len(list)
+			s.use()
 		}
-		set, ok := statement.(*syntax.Option)
-		if !ok || len(list) > maxOptions { // ParseSession reports the limit
-			continue
-		}
-
-		switch i := slices.IndexFunc(list, func(o syntax.Option) bool { return o.Key == set.Key }); {
-		case i < 0, hasValue(set.Key): // ParseSession refuses such a key
-			list = append(list, *set)
-		case list[i].Value == set.Value:
-		case i >= used:
-			list[i] = *set
-		case slices.Contains(perJob, set.Key), isListed(sessionTuning, set.Key):
-			report.Warnf(set.Pos, "all statements form one job, which keeps the earlier value of '%s'", set.Key)
-		default:
-			report.Errorf(set.Pos, "%s applies to the whole script; keep one value, or split the script into jobs",
-				QuoteKey(set.Key))
+		switch statement := statement.(type) {
+		case *syntax.Option:
+			s.set(*statement)
+		case *syntax.Unset:
+			s.reset(statement)
 		}
 	}
-	return list
+	return s.list
+}
+
+// settings follows the SET and RESET statements of a script.
+type settings struct {
+	report *syntax.Report
+	list   []syntax.Option
+	// The settings before the index used precede a query.
+	used int
+	// resets has the RESET of such a setting by key. It matters only if another query follows.
+	resets map[string]syntax.Pos
+}
+
+func (s *settings) set(set syntax.Option) {
+	if len(s.list) > maxOptions { // ParseSession reports the limit
+		return
+	}
+
+	delete(s.resets, set.Key)
+	switch i := slices.IndexFunc(s.list, func(o syntax.Option) bool { return o.Key == set.Key }); {
+	case i < 0, hasValue(set.Key): // ParseSession refuses such a key
+		s.list = append(s.list, set)
+	case s.list[i].Value == set.Value:
+	case i >= s.used:
+		s.list[i] = set
+	default:
+		s.reportChange(set.Pos, set.Key)
+	}
+}
+
+func (s *settings) reset(r *syntax.Unset) {
+	for i, o := range slices.Backward(s.list) {
+		switch {
+		case r.Key != "" && r.Key != o.Key:
+		case i < s.used:
+			s.resets[o.Key] = r.Pos
+		default:
+			s.list = slices.Delete(s.list, i, i+1)
+		}
+	}
+}
+
+// use notes a query.
+func (s *settings) use() {
+	for _, o := range s.list {
+		if at, isReset := s.resets[o.Key]; isReset {
+			s.reportChange(at, o.Key)
+		}
+	}
+	s.used = len(s.list)
+}
+
+// reportChange reports a setting that differs between two queries.
+func (s *settings) reportChange(at syntax.Pos, key string) {
+	if !hasValue(key) && (slices.Contains(perJob, key) || isListed(sessionTuning, key)) {
+		s.report.Warnf(at, "all statements form one job, which keeps the earlier value of '%s'", key)
+		return
+	}
+	s.report.Errorf(at, "%s applies to the whole script; keep one value, or split the script into jobs", QuoteKey(key))
 }
 
 func runsQuery(statement syntax.Statement) bool {

@@ -16,7 +16,7 @@ const (
 // trial returns Blackhole or Print if the table has that connector, and then takes all options.
 func (o *options) trial() string {
 	if !slices.ContainsFunc(o.rest, func(option syntax.Option) bool {
-		return option.Key == "connector" && slices.Contains([]string{Blackhole, Print}, strings.ToLower(option.Value))
+		return option.Key == "connector" && slices.Contains([]string{Blackhole, Print}, strings.ToLower(peek(option)))
 	}) {
 		return ""
 	}

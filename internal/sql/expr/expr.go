@@ -63,6 +63,8 @@ const (
 	HasError
 	// FromClock marks a value that depends on the wall clock, also through the column of a view.
 	FromClock
+	// FromRemainder marks a value that is computed from a remainder, also through the column of a view.
+	FromRemainder
 	// abridged marks an expression whose Text differs from its FullText.
 	abridged
 )
@@ -72,6 +74,13 @@ func (e *Expr) Has(t Traits) bool { return e.Traits&t != 0 }
 
 // Constant reports whether the expression has the same value for all records.
 func (e *Expr) Constant() bool { return !e.Has(ReadsRecord | HasAggregate) }
+
+// Fits reports whether a column or a parameter of a type takes e without a CAST. In Flink, a remainder
+// has the type of its divisor. Here it has the wider type, on which stored keys depend, and the
+// conversion checks the range.
+func (e *Expr) Fits(t types.Type) bool {
+	return types.Insertable(e.Type, t) || e.Has(FromRemainder) && e.Type.IsInteger() && t.IsInteger()
+}
 
 // New returns an expression with its canonical text and its traits. It checks no types.
 func New(op Op, name string, t types.Type, args ...*Expr) *Expr {
@@ -94,6 +103,8 @@ func New(op Op, name string, t types.Type, args ...*Expr) *Expr {
 		e.Traits |= ReadsRecord
 	case op == AggregateCall:
 		e.Traits |= HasAggregate
+	case e.Calls("%"):
+		e.Traits |= FromRemainder
 	}
 
 	if Site(e) != "" {
@@ -133,7 +144,7 @@ func Stored(e *Expr, op Op, name string, args ...*Expr) *Expr {
 	}
 	read := New(op, name, e.Type, args...)
 	read.Weight += min(e.Weight, MaxInherited)
-	read.Traits |= e.Traits & FromClock
+	read.Traits |= e.Traits & (FromClock | FromRemainder)
 	return read
 }
 

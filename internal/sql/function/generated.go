@@ -18,6 +18,10 @@ func generated() Group {
 		Doc:     "A time or bytes as a sink writes them, with the text between date and hour",
 		Example: "JSON_TIME(TO_TIMESTAMP_LTZ(500), 'T')", Gives: "1970-01-01T00:00:00.5Z",
 	}, {
+		Name: "REFUSE_NULL", Params: "boolean, 'literal'", result: gives(types.Boolean),
+		Doc:     "Fails if the condition says that the named `NOT NULL` column gets null",
+		Example: "REFUSE_NULL(7 IS NULL, 'orders.id')", Gives: "TRUE",
+	}, {
 		Name: "RAW_BYTES", Params: "bytes", result: gives(types.String),
 		Doc: "Bytes as the format `raw` writes them", Example: "RAW_BYTES(X'6162')", Gives: "ab",
 	}, {

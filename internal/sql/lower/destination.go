@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"slices"
 
-	"go.yaml.in/yaml/v3"
-
 	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/sql/relation"
 	"github.com/weirstream/weir/internal/sql/tabledef"
@@ -40,8 +38,8 @@ func (l *lowering) destination(sink section, out *relation.Output) {
 	sink.apply(slices.DeleteFunc(slices.Clone(t.Sink), func(s connector.Setting) bool {
 		return !first && (s.Path[0] == "postgres" || s.Path[0] == "files")
 	}))
-	if job := l.root.index("job"); job >= 0 {
-		sink.setDefault("topic", l.Root.Content[job+1].Value+"-"+itemName(t.Name))
+	if job := l.root.index("job"); job >= 0 && sink.index("topic") < 0 {
+		sink.setOption("topic", l.Root.Content[job+1].Value+"-"+itemName(t.Name))
 	} else if sink.index("topic") < 0 {
 		l.unnamed = append(l.unnamed, sink.put("topic", scalar(itemName(t.Name))).value)
 	}
@@ -50,14 +48,22 @@ func (l *lowering) destination(sink section, out *relation.Output) {
 	case t.Destination.Connector == connector.Filesystem:
 		fileColumns(sink.sub("files"), t)
 	case t.Upsert:
-		key := &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle}
+		var key []string
 		for _, name := range t.Destination.Columns {
-			key.Content = append(key.Content, scalar(name.Text))
+			key = append(key, name.Text)
 		}
-		sink.sub("postgres").put("key", key)
+		sink.sub("postgres").setList("key", key...)
 	}
 	if first && t.Destination.Connector == connector.JDBC {
+		l.requirePostgres(t)
 		declareColumns(sink.sub("postgres"), t)
+	}
+}
+
+// requirePostgres reports a jdbc table of another database. EXPLAIN has only the warning of package config.
+func (l *lowering) requirePostgres(t *tabledef.Table) {
+	if !l.Script.Explain {
+		connector.RequirePostgres(t.Definition, l.report)
 	}
 }
 

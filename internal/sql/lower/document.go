@@ -7,6 +7,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/weirstream/weir/internal/formats/envref"
 	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/relation"
@@ -112,7 +113,11 @@ func (s section) put(name string, value *yaml.Node) section {
 
 func (s section) sub(name string) section { return s.put(name, &yaml.Node{Kind: yaml.MappingNode}) }
 
-func (s section) set(name, value string) { s.put(name, scalar(value)) }
+// set sets a key to exactly the given text, even if a name in it looks like a variable.
+func (s section) set(name, value string) { s.setOption(name, envref.Escape(value)) }
+
+// setOption sets a key to a text that comes from an option, and so may refer to variables.
+func (s section) setOption(name, value string) { s.put(name, scalar(value)) }
 
 // setDefault sets a key that no option has set, and reports whether it did.
 func (s section) setDefault(name, value string) bool {
@@ -139,7 +144,7 @@ func (s section) setFrom(streams []string) {
 func (s section) setList(name string, values ...string) {
 	list := &yaml.Node{Kind: yaml.SequenceNode, Style: yaml.FlowStyle}
 	for _, value := range values {
-		list.Content = append(list.Content, scalar(value))
+		list.Content = append(list.Content, scalar(envref.Escape(value)))
 	}
 	s.put(name, list)
 }

@@ -36,7 +36,7 @@ func (l *lowering) lookup(r *relation.Relation) stream {
 	l.Lookups = append(l.Lookups, Lookup{o.key.Value, k.Table})
 
 	verb := o.sub("lookup")
-	lookupTable(verb, k)
+	l.lookupTable(verb, k)
 	for _, part := range k.By {
 		verb.sub("by").setExpr(part.Name, part.Value, l.guards.OfLookupKey(r, part)...)
 	}
@@ -91,13 +91,15 @@ func (l *lowering) lookupPrefilter(r *relation.Relation) (all *expr.Expr) {
 }
 
 // lookupTable sets the keys that describe the table. For a file, the caller of Lower gives the rows.
-func lookupTable(verb section, k *relation.Lookup) {
+func (l *lowering) lookupTable(verb section, k *relation.Lookup) {
 	settings := k.Table.Destination.Lookup
 	if k.Table.File != "" {
 		verb.set("stand_in", "{}")
 		settings = slices.DeleteFunc(slices.Clone(settings), func(s connector.Setting) bool {
 			return s.Path[0] == "postgres" && s.Path[1] != "table"
 		})
+	} else {
+		l.requirePostgres(k.Table)
 	}
 	verb.apply(settings)
 

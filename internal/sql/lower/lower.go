@@ -56,6 +56,8 @@ type Pipeline struct {
 	InMillis *Pipeline
 	// Upserts names the sinks whose tables have a PRIMARY KEY.
 	Upserts []string
+	// DeclaredViews is the result of check.Script.Views.
+	DeclaredViews []string
 	// Probes has, with Options.Local, an entry for each aggregate without GROUP BY. Inputs come first.
 	Probes []Probe
 	// Reordered has the same job for each choice of joins that follow their equalities. A choice precedes
@@ -114,7 +116,7 @@ type stream struct {
 // Lower returns the pipeline for some outputs of a script, or nil if it has reported an error.
 func Lower(o Options, report *syntax.Report) *Pipeline {
 	p := &Pipeline{
-		Lines: map[string]int{}, Document: newDocument(report),
+		Lines: map[string]int{}, Document: newDocument(report), DeclaredViews: o.Script.Views(),
 		relations: map[string]*relation.Relation{}, views: map[string]string{},
 	}
 	l := lowering{

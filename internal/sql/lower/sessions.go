@@ -30,7 +30,7 @@ func (l *lowering) windowRows(r *relation.Relation) stream {
 	verb := windowRowsVerb(o, k)
 	if k.Window.Gap > 0 {
 		for _, limit := range l.Script.Session.SessionLimits {
-			verb.at(limit.Pos).set(limit.Path[0], limit.Value)
+			verb.at(limit.Pos).setOption(limit.Path[0], limit.Value)
 		}
 	}
 	l.inEventTime(r)

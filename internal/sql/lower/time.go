@@ -132,9 +132,9 @@ func (l *lowering) eventTime(s section, r *relation.Relation) {
 		s.setDefault("ahead", "100000d") // the lines of a file have no Kafka timestamps to compare with
 	}
 	if l.Local != nil {
-		s.set("idle", cmp.Or(t.SourceKey("time.idle"), l.Script.Session.Idle, localIdle))
+		s.setOption("idle", cmp.Or(t.SourceKey("time.idle"), l.Script.Session.Idle, localIdle))
 		if follow := t.SourceKey("time.follow"); follow != "" {
-			s.set("follow", follow)
+			s.setOption("follow", follow)
 		}
 	} else if idle := l.Script.Session.Idle; idle != "" {
 		s.setDefault("idle", idle)

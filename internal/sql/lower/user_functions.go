@@ -219,7 +219,7 @@ func (h *hoisting) writeCall(reader, from section, call analysis.HoistedCall) {
 		return
 	}
 
-	verb.set("type", strings.ReplaceAll(f.Returns.String(), "${", "$${"))
+	verb.set("type", f.Returns.String())
 	if f.Table {
 		verb.set("list", "true")
 	}

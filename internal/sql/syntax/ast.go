@@ -111,6 +111,9 @@ type Select struct {
 	// Qualify and Order are nil if they are absent.
 	Qualify *Expr
 	Order   *Order
+	// SortsRanked marks a SELECT * that the parser has put around a query with a rank or QUALIFY, to
+	// hold the ORDER BY of that query.
+	SortsRanked bool
 }
 
 // Hint is one entry of a comment that starts with a plus sign. An argument without = has only a Key.

@@ -18,9 +18,9 @@ var (
 // become strings, so no message shows the value.
 func (l *lexer) bareSetting(rest string) string {
 	switch n := len(l.tokens); {
-	case l.beginsSet(n - 1):
+	case l.begins("SET", n-1), l.begins("RESET", n-1):
 		return bareKey.FindString(rest)
-	case !l.beginsSet(n-3) || l.tokens[n-1].key != "=":
+	case !l.begins("SET", n-3) || l.tokens[n-1].key != "=":
 		return ""
 	}
 
@@ -40,7 +40,7 @@ func (l *lexer) emitBare(text string) *Error {
 	return l.emit(token{kind: stringToken, text: text}, len(text))
 }
 
-// beginsSet reports whether the token with index i is the first of a SET statement.
-func (l *lexer) beginsSet(i int) bool {
-	return i >= 0 && l.tokens[i].key == "SET" && (i == 0 || l.tokens[i-1].key == ";")
+// begins reports whether the token with index i is the given keyword, and the first of a statement.
+func (l *lexer) begins(keyword string, i int) bool {
+	return i >= 0 && l.tokens[i].key == keyword && (i == 0 || l.tokens[i-1].key == ";")
 }

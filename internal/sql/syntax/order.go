@@ -75,6 +75,7 @@ func (p *parser) ordered(s *Select) *Select {
 	if s.Order != nil || s.Qualify != nil ||
 		slices.ContainsFunc(s.Items, func(i Item) bool { return i.Expr.Over != nil }) {
 		s = SelectAll(o.Pos, &From{Query: s})
+		s.SortsRanked = s.From.Query.Order == nil
 	}
 	s.Order = o
 	return s

@@ -14,6 +14,14 @@ type Drop struct {
 
 func (*Drop) statement() {}
 
+// Unset is RESET in a script. Key is empty for all keys.
+type Unset struct {
+	Pos Pos
+	Key string
+}
+
+func (*Unset) statement() {}
+
 // Show is SHOW or DESCRIBE in a script.
 type Show struct{ Pos Pos }
 
@@ -22,7 +30,7 @@ func (*Show) statement() {}
 // skipShow reads the rest of SHOW or DESCRIBE. It stops at a word that begins another statement,
 // so that a missing semicolon cannot hide that statement.
 func (p *parser) skipShow() {
-	ends := wordSet("; ALTER BEGIN CREATE DROP EXECUTE EXPLAIN INSERT SELECT SET USE WITH")
+	ends := wordSet("; ALTER BEGIN CREATE DROP EXECUTE EXPLAIN INSERT RESET SELECT SET USE WITH")
 	for !p.done() && !ends[p.peek(0).key] {
 		p.next()
 	}
@@ -64,11 +72,9 @@ func (p *parser) statement() []Statement {
 	case p.accept("CREATE"):
 		p.expected("TABLE, VIEW or FUNCTION")
 	case p.accept("SET"):
-		option := p.option()
-		if !p.done() && !p.is(";") {
-			p.fail(p.pos(), "expected a semicolon after the value")
-		}
-		return []Statement{&option}
+		return []Statement{p.setting()}
+	case p.is("RESET"):
+		return []Statement{&Unset{Pos: at, Key: p.command().Name.Text}}
 	case p.accept("EXPLAIN PLAN FOR", "EXPLAIN"):
 		if p.done() || p.is(";") {
 			return []Statement{&Explain{Pos: at}}
@@ -76,6 +82,14 @@ func (p *parser) statement() []Statement {
 		return []Statement{&Explain{Pos: at, Statements: p.runnable()}}
 	}
 	return p.runnable()
+}
+
+func (p *parser) setting() *Option {
+	option := p.option()
+	if !p.done() && !p.is(";") {
+		p.fail(p.pos(), "expected a semicolon after the value")
+	}
+	return &option
 }
 
 func (p *parser) drop() []Statement {

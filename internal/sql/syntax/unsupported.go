@@ -27,7 +27,6 @@ var (
 	unsupportedStatements = []construct{
 		{"UPDATE|DELETE|MERGE|TRUNCATE|INSERT OVERWRITE|UPSERT", "", "use INSERT INTO a table with a PRIMARY KEY"},
 		{"ALTER VIEW|ALTER FUNCTION|ALTER DATABASE", "", "edit the CREATE statement, or use DROP and CREATE"},
-		{"RESET", "RESET in a script", "remove it, because each SET applies to the whole script"},
 		{"ANALYZE", "", "remove it, because no plan depends on statistics"},
 		{"LOAD MODULE|USE MODULES|CALL", "", "remove it, and declare your own code with CREATE FUNCTION"},
 		{"CREATE STREAM|CREATE SOURCE|CREATE SINK|CREATE MATERIALIZED TABLE", "", "use CREATE TABLE and INSERT INTO"},

@@ -186,7 +186,15 @@ func Castable(from, to Type) bool {
 	return from.IsTime() == to.IsTime()
 }
 
-// Assignable reports whether INSERT converts from one type to the other without a CAST.
+// Insertable reports whether INSERT converts from one type to the other without a CAST.
+func Insertable(from, to Type) bool {
+	if from.IsNested() {
+		return byMember(from, to, Insertable)
+	}
+	return Assignable(from, to) || from.Kind == Double && to.Kind == Decimal
+}
+
+// Assignable reports whether the kind of to is that of from, or a wider one.
 func Assignable(from, to Type) bool {
 	if from.IsNested() {
 		return byMember(from, to, Assignable)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/app/query"
+	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
@@ -123,9 +124,13 @@ func (s *Shell) amend(ctx context.Context, part query.Part, table syntax.Name) e
 }
 
 func (s *Shell) set(ctx context.Context, part query.Part, o *syntax.Option) error {
-	switch mode := strings.ToLower(o.Value); {
+	var report syntax.Report
+	value, ok := connector.Expand(*o, &report)
+	switch mode := strings.ToLower(value); {
 	case o.Key != modeKey:
 		return s.redefine(ctx, append(s.without(syntax.Reset, o.Key), definition{syntax.Reset, o.Key, part}))
+	case !ok:
+		return mistake(part, &report.Errors[0])
 	case mode != "batch" && mode != "streaming":
 		return mistake(part, syntax.Errorf(o.Pos, "the value of '%s' is not known, expected 'batch' or 'streaming'", modeKey))
 	default:

@@ -31,6 +31,8 @@ type Catalog struct {
 	SkipsSelects bool
 	// RenamesTopics is true if the records arrive without the name of their topic.
 	RenamesTopics bool
+	// Observed names a view whose rows a job also gives as the result of a SELECT. It may be empty.
+	Observed string
 	// Reordered has the joins of a job that are to follow their equalities.
 	Reordered []JoinRange
 }

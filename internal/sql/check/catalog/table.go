@@ -102,7 +102,7 @@ func (d *Tables) readColumns(r *relation.Relation) {
 		default:
 			column.Read, t.Fields = expr.New(expr.Field, def.Name.Text, def.Type), append(t.Fields, def)
 		}
-		if def.NotNull && !slices.Contains(t.KeyIndexes, i) {
+		if def.NotNull && d.Session.OnNull == "" && !slices.Contains(t.KeyIndexes, i) {
 			d.Warnf(def.Name.Pos, "NOT NULL is not enforced; use WHERE %s IS NOT NULL", def.Name.Text)
 		}
 		plain = append(plain, r.Columns[i])

@@ -108,15 +108,39 @@ func (s *Scope) Resolve(b *bind.Binder, e *syntax.Expr) *expr.Expr {
 			"read it in the WHERE or the SELECT list of the subquery directly inside that query")
 	case e.Table.Text == "":
 		return s.Column(b, e.Name)
-	case syntax.MatchNames(e.Table, s.Tables) == nil && syntax.MatchNames(e.Table, s.Names) != nil:
+	case syntax.MatchNames(e.Table, s.Tables) != nil:
+		return columnAmong(b, s.Of(e.Table), e.Name)
+	case syntax.MatchNames(e.Table, s.Names) != nil:
 		return b.Member(b.Place(e.Pos, s.Column(b, e.Table)), e.Name)
-	case s.IsTable(b, e.Table):
-		columns := s.Of(e.Table)
-		if i := b.Find("column", e.Name, relation.NamesOf(columns)); i >= 0 {
-			return columns[i].Reference()
+	}
+
+	if row := s.member(b, e.Table); row != nil {
+		return b.Member(row, e.Name)
+	}
+	s.IsTable(b, e.Table) // reports the error
+	return expr.Invalid()
+}
+
+// columnAmong resolves a name within the columns of one table.
+func columnAmong(b *bind.Binder, columns []relation.Column, name syntax.Name) *expr.Expr {
+	names := relation.NamesOf(columns)
+	if syntax.MatchNames(name, names) == nil {
+		if member := bareMember(b, columns, name); member != nil {
+			return member
 		}
 	}
+	if i := b.Find("column", name, names); i >= 0 {
+		return columns[i].Reference()
+	}
 	return expr.Invalid()
+}
+
+// member is bareMember for a name without a table. With s.exact, a later input may have such a column.
+func (s *Scope) member(b *bind.Binder, name syntax.Name) *expr.Expr {
+	if s.exact {
+		return nil
+	}
+	return bareMember(b, s.Of(syntax.Name{}), name)
 }
 
 // call resolves the functions that only a script has, and returns nil for the others.
@@ -152,6 +176,9 @@ func (s *Scope) Column(b *bind.Binder, name syntax.Name) *expr.Expr {
 		// A column with such a name hides the function. With s.exact, a later input may have it.
 		if t := bind.LocalClocks[upper]; t.Kind == types.Time && !name.Quoted {
 			return b.Zone.Cast(b.Apply(name.Pos, "NOW"), t)
+		}
+		if member := s.member(b, name); member != nil {
+			return member
 		}
 		if instead := function.Missing(upper); instead != "" && strings.HasPrefix(upper, "CURRENT_") {
 			return b.Refuse(name.Pos, upper, instead)

@@ -56,7 +56,8 @@ func (g *grouping) store(field, function string, arg *expr.Expr, t types.Type, a
 		a.Argument = g.counted(arg, at)
 	}
 	g.aggregates[field] = a
-	return expr.Stored(&expr.Expr{Type: t, Weight: arg.Weight, Traits: arg.Traits & expr.HasError}, expr.Field, field)
+	traits := arg.Traits & (expr.HasError | expr.FromRemainder)
+	return expr.Stored(&expr.Expr{Type: t, Weight: arg.Weight, Traits: traits}, expr.Field, field)
 }
 
 // counted returns the condition under which COUNT counts arg, or nil if it always does.

@@ -15,6 +15,7 @@ import (
 // Check writes r to t, which must take such rows. It returns nil after an error.
 func Check(b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *relation.Relation) *relation.Output {
 	earlier := len(b.Errors)
+	r = enforceNotNull(b, s, t, r)
 	if !r.Updating && t.KeyIndexes != nil {
 		// An operator sets its new key first, and the columns of the query may read the old one.
 		r = b.SelectAll(r, "-keyed")
@@ -106,8 +107,7 @@ func assign(b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *relation.
 	}
 	for n, i := range targets {
 		assigned[i] = r.Columns[n]
-		if value, def := assigned[i].Value, t.Columns[i]; !types.Assignable(value.Type, def.Type) &&
-			!value.Has(expr.HasError) {
+		if value, def := assigned[i].Value, t.Columns[i]; !value.Fits(def.Type) && !value.Has(expr.HasError) {
 			b.Errorf(value.Pos, "this is of type %s, and goes into the column %s of type %s; reorder the columns, or use CAST",
 				value.Type, def.Name.Text, def.Type)
 		}
@@ -132,6 +132,7 @@ func derivedSchemaTakes(t types.Type) bool { return !t.Holds(types.Bytes) }
 
 // CheckTrial checks an INSERT of r into blackhole or print, which take changing rows with any key.
 func CheckTrial(b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *relation.Relation) *relation.Output {
+	r = enforceNotNull(b, s, t, r)
 	assigned := assign(b, s, t, r)
 	r.Columns = nil
 	for i, column := range assigned {

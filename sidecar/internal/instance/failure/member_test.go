@@ -15,6 +15,9 @@ func TestTheErrorOfAnotherInstanceIsRedacted(t *testing.T) {
 	fault := failure.ToFault("weir-1", &task.RecordError{
 		Source: "in", Topic: "cards", Offset: 7, Cause: errors.New("HUSH"),
 	})
+	if at := fault.Record; at.Source != "in" || at.Topic != "cards" || at.Offset != 7 {
+		t.Errorf("the position of the record is %+v", at)
+	}
 	earlier := fault
 	earlier.Redacted = ""
 	for want, remote := range map[string]error{

@@ -1,0 +1,95 @@
+package config
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/weirstream/weir/internal/formats/envref"
+	"github.com/weirstream/weir/topology"
+)
+
+// TestOptions say how LoadForTest changes a pipeline.
+type TestOptions struct {
+	// Verbs are the verbs that operators may use; nil stands for the built-in ones.
+	Verbs *topology.Registry
+	// StandIns names the functions whose services the test does not call.
+	StandIns []string
+	// View names a view of the script whose rows also go to a topic. It may be empty.
+	View string
+}
+
+// LoadForTest is LoadLocal for a run that reaches no broker, store or destination, and so needs no
+// variable for their addresses. It is for Weir's commands.
+func LoadForTest(file string, o TestOptions) (*Local, error) {
+	text, err := readFile(file)
+	if err != nil {
+		return nil, err
+	}
+	d := newDocument(file)
+	d.observedView = o.View
+	d.parse(text)
+
+	for path, value := range unusedAddresses {
+		replaceUnset(d.root, path, value)
+	}
+	for _, call := range nodesAt(d.root, "operators.*.apply") {
+		if name := nodesAt(call, "function"); name != nil && slices.Contains(o.StandIns, name[0].Value) {
+			replaceUnset(call, "url", unusedURL)
+			replaceUnset(call, "socket", unusedPath)
+		}
+	}
+	return newLocal(d, o.Verbs)
+}
+
+const unusedURL, unusedPath = "https://unused.invalid", "/unused"
+
+// unusedAddresses has a valid value for each address that LoadLocal keeps, and that no test uses.
+var unusedAddresses = map[string]string{
+	"kafka.brokers":          "unused.invalid:9092",
+	"checkpoint.store":       "file://" + unusedPath,
+	"state.dir":              unusedPath + "-state",
+	"sources.*.fill.path":    unusedPath,
+	"sinks.*.deliver.url":    unusedURL,
+	"sinks.*.deliver.socket": unusedPath,
+}
+
+// replaceUnset gives the keys at path, or the entries of their lists, a value if they lack a variable.
+func replaceUnset(root *yaml.Node, path, value string) {
+	for _, key := range nodesAt(root, path) {
+		for _, n := range append([]*yaml.Node{key}, key.Content...) {
+			if _, err := envref.Expand(n.Value); err != nil && !errors.Is(err, envref.ErrSyntax) {
+				n.Value = value
+			}
+		}
+	}
+}
+
+// nodesAt returns the values at a path below n, which may be nil. A * matches any name.
+func nodesAt(n *yaml.Node, path string) (found []*yaml.Node) {
+	if n == nil || n.Kind != yaml.MappingNode {
+		return nil
+	}
+
+	name, rest, isNested := strings.Cut(path, ".")
+	for pair := range slices.Chunk(n.Content, 2) {
+		switch {
+		case name != "*" && name != pair[0].Value:
+		case isNested:
+			found = append(found, nodesAt(pair[1], rest)...)
+		default:
+			found = append(found, pair[1])
+		}
+	}
+	return found
+}
+
+// ScriptViews returns the names of the views of a script. It is for Weir's commands.
+func (c *Config) ScriptViews() []string {
+	if c.doc == nil || c.doc.script == nil {
+		return nil
+	}
+	return slices.Clone(c.doc.script.pipeline.DeclaredViews)
+}

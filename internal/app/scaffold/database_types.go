@@ -1,0 +1,64 @@
+package scaffold
+
+import (
+	"bytes"
+	"regexp"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// unchangedValue is what Debezium writes for a large value that an update has not changed.
+const unchangedValue = "__debezium_unavailable_value"
+
+// debeziumForms has the types that the JSON of a value reveals without a schema.
+var debeziumForms = []struct {
+	value *regexp.Regexp
+	typ   types.Type
+}{
+	{regexp.MustCompile(`^"\d{4}-\d\d-\d\dZ"$`), types.Of(types.Date)},
+	{regexp.MustCompile(`^"\d\d:\d\d:\d\d(\.\d+)?Z"$`), types.Of(types.Time)},
+	{regexp.MustCompile(`^"P0Y0M-?\d+DT-?\d+H-?\d+M-?[\d.]+S"$`), types.Of(types.Millis)},
+	{regexp.MustCompile(`^\{"scale":-?\d+,"value":"[^"]*"\}$`), anyDecimal},
+}
+
+// databaseColumns returns the columns of rows that Debezium has written without a schema.
+func databaseColumns(objects [][]byte) (columns []column) {
+	for _, all := range observe(objects) {
+		s := seen{name: all.name}
+		for _, value := range all.values {
+			if !bytes.Contains(value, []byte(unchangedValue)) {
+				s.add(value)
+			}
+		}
+		columns = append(columns, s.databaseColumn())
+	}
+	return columns
+}
+
+func (s *seen) databaseColumn() column {
+	c := s.column()
+	if s.values == nil {
+		return c
+	}
+
+	for _, form := range debeziumForms {
+		if !slices.ContainsFunc(s.values, func(value []byte) bool { return !form.value.Match(value) }) {
+			return newColumn(s.name, form.typ)
+		}
+	}
+	for digits, unit := range map[int]time.Duration{3: time.Millisecond, 6: time.Microsecond, 9: time.Nanosecond} {
+		if s.countsSince1970(unit) {
+			c = newColumn(s.name, types.TimestampOf(types.Timestamp, digits))
+			c.needsUnit = digits > 3
+		}
+	}
+	return c
+}
+
+// isFlattened reports whether a value shows that Debezium's ExtractNewRecordState has written it.
+func isFlattened(value []byte) bool {
+	members := membersOf(value)
+	return members["__deleted"] != nil || members["__op"] != nil
+}

@@ -1,0 +1,79 @@
+package scaffold
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+func TestSampledColumnTypes(t *testing.T) {
+	for _, c := range [][3]string{
+		{"n", `1 | null`, "BIGINT"},
+		{"n", `1 | 2.5`, "DOUBLE"},
+		{"n", `9007199254740993 | 2.5`, "DECIMAL(38,1)"},
+		{"n", `18446744073709551615`, "DECIMAL(38,0)"},
+		{"n", `1 | "a"`, "STRING"},
+		{"unitPrice", `1 | 2.5`, "DECIMAL(38,2)"},
+		{"total", `"1.125"`, "DECIMAL(38,3)"},
+		{"version", `"1.10"`, "STRING"},
+		{"createdAt", `1767225600000`, "TIMESTAMP_LTZ(3)"},
+		{"createdAt", `1767225600`, "BIGINT"},
+		{"ean", `4006381333931`, "BIGINT"},
+		{"t", `"2026-01-31"`, "DATE"},
+		{"t", `"2026-01-31 08:00:00" | "2026-01-31 08:00:00.0001"`, "TIMESTAMP(6)"},
+		{"t", `"2026-01-31T08:00:00+01:00"`, "TIMESTAMP_LTZ(3)"},
+		{"t", `"2026-01-31T08:00:00Z" | "2026-01-31"`, "STRING"},
+		{"r", `[{"a":1}] | [] | [{"b":true}]`, "ARRAY<ROW<`a` BIGINT, `b` BOOLEAN>>"},
+		{"r", `{"ann@example.com":1}`, "MAP<STRING, BIGINT>"},
+		{"r", `{} | []`, "STRING"},
+	} {
+		var objects [][]byte
+		for value := range strings.SplitSeq(c[1], " | ") {
+			objects = append(objects, fmt.Appendf(nil, `{%q:%s}`, c[0], value))
+		}
+		if columns, _ := sampledColumns(objects); columns[0].Type.Declared() != c[2] {
+			t.Errorf("%q gives %s", c, columns[0].Type.Declared())
+		}
+	}
+}
+
+// FuzzNamesStayText checks that no name in a key or a value becomes SQL, or a reference to a variable.
+func FuzzNamesStayText(f *testing.F) {
+	for _, name := range []string{
+		"a` INT); DROP TABLE t; --", "it's", "${WEIR_UNSET}", "$${x}", "a\nSET 'x' = 'y'; -- at", "select", "a.b", "*/",
+		"key", "value", "timestamp", "watermark", "constraint", "ID", "größe", " a", "", "<<", "null", `a"b\`, "a,b",
+	} {
+		f.Add(name, `"2026-01-31 08:00:00"`)
+	}
+	f.Fuzz(func(t *testing.T, name, value string) {
+		quoted, _ := json.Marshal(name)
+		key := fmt.Sprintf(`{%s:%s}`, quoted, value)
+		row := fmt.Sprintf(`{"id":1,"nested":%s,%s`, key, key[1:])
+		if !json.Valid([]byte(value)) {
+			return
+		}
+
+		for i, text := range []string{row, row, `{"op":"c","source":{},"after":` + row + `}`} {
+			table, err := describeTable(t.Context(), nil, "1.a-b", []*scan.Record{{Key: []byte(key), Value: []byte(text)}}, i > 0)
+			if err != nil {
+				t.Fatal(err)
+			}
+			script := table.Script(Connection{Brokers: []string{"localhost:9092"}})
+			if _, err := config.Parse("job.sql", script, nil); err != nil {
+				t.Fatalf("%v\n%s", err, script)
+			}
+
+			statements, _ := syntax.Parse(syntax.Source(script))
+			same := func(def syntax.ColumnDef, c column) bool { return def.Name.Text == c.Name && def.Type == c.Type }
+			if len(statements) != 5 || !slices.EqualFunc(statements[3].(*syntax.CreateTable).Columns, table.columns, same) {
+				t.Fatalf("the script has other statements or columns:\n%s", script)
+			}
+		}
+	})
+}

@@ -1,0 +1,46 @@
+package inserts
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/tabledef"
+)
+
+// enforceNotNull applies Session.OnNull to the rows that r gives t. A PRIMARY KEY implies NOT NULL.
+func enforceNotNull(b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *relation.Relation) *relation.Relation {
+	if b.Session.OnNull == "" {
+		return r
+	}
+
+	checked := b.SelectAll(r, "")
+	checked.Previously = r.Previously
+	var conditions []*expr.Expr
+	for i, column := range assign(b, s, t, checked) {
+		def := t.Columns[i]
+		inPrimaryKey := t.Definition.PrimaryKey != nil && slices.Contains(t.KeyIndexes, i)
+		if column.Value == nil || !def.NotNull && !inPrimaryKey {
+			continue
+		}
+
+		at := s.Table.Pos
+		isNull := b.Apply(at, "IS NULL", column.Value)
+		if b.Session.OnNull == connector.DropNull {
+			conditions = append(conditions, b.Apply(at, "NOT", isNull))
+		} else {
+			conditions = append(conditions, b.Apply(at, "REFUSE_NULL", isNull, expr.StringLiteral(t.Name+"."+def.Name.Text)))
+		}
+	}
+	if conditions == nil {
+		return r
+	}
+
+	checked.Query.Where = bind.AllTrue(b.Binder, conditions)
+	b.Project(checked, r.Columns)
+	return checked
+}

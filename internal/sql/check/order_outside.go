@@ -1,0 +1,88 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// sortOutside checks a query with syntax.Select.SortsRanked. Its subquery also selects the values that
+// only ORDER BY reads, and the result leaves them out.
+func sortOutside(c *checker, name string, s *syntax.Select) *relation.Relation {
+	written := s.From.Query
+	inner := *written
+	inner.Items = slices.Clone(written.Items)
+	outer := syntax.Rewriter(func(e *syntax.Expr) *syntax.Expr {
+		if !needsInput(e, written) {
+			return nil
+		}
+		alias := syntax.Name{Pos: e.Pos, Text: fmt.Sprint(bind.DerivedMark, "_sort", len(inner.Items)-len(written.Items))}
+		inner.Items = append(inner.Items, syntax.Item{Expr: e, Alias: alias})
+		return &syntax.Expr{Kind: syntax.Column, Pos: e.Pos, Name: alias}
+	}).Select(s)
+
+	outer.SortsRanked = false
+	added := len(inner.Items) - len(written.Items)
+	if added == 0 {
+		return c.block(name, outer)
+	}
+	if written.Distinct {
+		c.Errorf(s.Order.Pos, "with DISTINCT and a rank, ORDER BY takes only the names of the SELECT list")
+		return nil
+	}
+
+	outer.From = &syntax.From{Query: &inner}
+	r := c.block(name, outer)
+	if r == nil {
+		return nil
+	}
+	r.Columns = r.Columns[:len(r.Columns)-added]
+	for _, key := range s.Order.By {
+		if key.Expr.Kind == syntax.Literal && key.Expr.Type.IsInteger() {
+			c.AtPosition(key.Expr, r.Columns, "ORDER BY") // reports the position of an added column
+		}
+	}
+	return r
+}
+
+// needsInput reports whether e, a part of ORDER BY, has a value only inside s.
+func needsInput(e *syntax.Expr, s *syntax.Select) bool {
+	if !syntax.IsColumnName(e) {
+		return isGroupAggregate(e)
+	}
+
+	first := e.Name
+	if e.Table.Text != "" {
+		first = e.Table
+	}
+	return !strings.HasPrefix(strings.ToUpper(first.Text), bind.Unnamed) &&
+		!slices.ContainsFunc(s.Items, func(item syntax.Item) bool { return mayHaveName(item, first) })
+}
+
+// mayHaveName reports whether a column of an item may have the given name.
+func mayHaveName(item syntax.Item, name syntax.Name) bool {
+	if item.Alias.Text != "" {
+		return syntax.MatchNames(name, []string{item.Alias.Text}) != nil
+	}
+
+	e := item.Expr
+	if syntax.IsWindowFunction(e) || isGroupAggregate(e) {
+		return false
+	}
+	return e.Contains(func(part *syntax.Expr) bool {
+		return part.Kind == syntax.Star || strings.EqualFold(part.Name.Text, name.Text)
+	})
+}
+
+// withOrderInFrom returns a form of s without SortsRanked, whose clauses can be checked one by one.
+func withOrderInFrom(s syntax.Select) syntax.Select {
+	if s.SortsRanked && s.Contains(isGroupAggregate) {
+		return *syntax.SelectAll(s.Pos, &syntax.From{Query: &s})
+	}
+	s.SortsRanked = false
+	return s
+}

@@ -1,0 +1,62 @@
+package connector
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/report/nearest"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// connectors are those that read or write rows.
+var connectors = []string{"kafka", "upsert-kafka", JDBC, Filesystem, Datagen, Pipeline}
+
+// connector takes the required option of that name. It returns "" after an error.
+func (o *options) connector(def *syntax.CreateTable) string {
+	if !o.has("connector") {
+		return o.require("connector", connectors...)
+	}
+
+	option, ok := o.read("connector")
+	name := strings.ToLower(option.Value)
+	if !ok || slices.Contains(connectors, name) {
+		return name
+	}
+	o.report.Errorf(option.Pos, "Weir lacks this connector%s; %s",
+		nearest.Hint(name, slices.Concat(connectors, []string{Blackhole, Print})),
+		onTopic(def, strings.HasSuffix(name, "-cdc")))
+	return ""
+}
+
+// jdbcDriver matches a JDBC URL up to the name of its driver.
+var jdbcDriver = regexp.MustCompile(`^\s*jdbc:(\w+):`)
+
+// RequirePostgres reports a table whose JDBC URL is that of another database.
+func RequirePostgres(def *syntax.CreateTable, report *syntax.Report) {
+	var url syntax.Option
+	for _, option := range def.Options {
+		if option.Key == "url" {
+			url = option
+		}
+	}
+	if m := jdbcDriver.FindStringSubmatch(peek(url)); m != nil && m[1] != "postgresql" && m[1] != "postgres" {
+		report.Errorf(url.Pos, "this is not a PostgreSQL URL, and Weir reaches no other database; %s", onTopic(def, false))
+	}
+}
+
+var notInTopics = regexp.MustCompile(`[^\w.-]`)
+
+// onTopic returns the advice to replace a table by one on a topic. It quotes none of the options.
+func onTopic(def *syntax.CreateTable, hasChangeEvents bool) string {
+	copier, name, formats := "Kafka Connect", "kafka", "'format' = 'json'"
+	if hasChangeEvents {
+		copier, formats = "Debezium", "'format' = 'debezium-json'"
+	} else if def.PrimaryKey != nil {
+		name, formats = "upsert-kafka", "'key.format' = 'json', 'value.format' = 'json'"
+	}
+
+	return "let " + copier + " link the other system to a topic, keep the columns, and write CREATE TABLE " +
+		syntax.QuoteName(def.Name.Text) + " (...) WITH ('connector' = '" + name + "', 'topic' = '" +
+		notInTopics.ReplaceAllString(def.Name.Text, "_") + "', " + formats + ")"
+}

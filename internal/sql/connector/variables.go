@@ -1,0 +1,48 @@
+package connector
+
+import (
+	"errors"
+
+	"github.com/weirstream/weir/internal/formats/envref"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// An option that becomes a Setting as it is keeps its references to variables, so that EXPLAIN shows
+// no secret. Package config expands them. This file serves the options whose values decide something here.
+
+// Expand returns the value of an option with its variables replaced. It reports false after an error.
+func Expand(o syntax.Option, report *syntax.Report) (string, bool) {
+	text, err := envref.Expand(o.Value)
+	if errors.Is(err, envref.ErrSyntax) {
+		err = envref.ErrSyntax // the whole error quotes a part of the value
+	}
+	if err != nil {
+		report.Errorf(o.Pos, "'%s': %v", o.Key, err)
+		return "", false
+	}
+	return text, true
+}
+
+// read is take with the variables replaced. After an error, the option counts as absent.
+func (o *options) read(key string) (syntax.Option, bool) {
+	option, ok := o.take(key)
+	if ok {
+		option.Value, ok = Expand(option, o.report)
+	}
+	return option, ok
+}
+
+// peek is Expand without errors. A reference that cannot be replaced stays in the result.
+func peek(o syntax.Option) string {
+	text, _ := envref.Expand(o.Value)
+	return text
+}
+
+// translated returns o with its value in Weir's spelling. A value that needs no change keeps its references.
+func translated(o syntax.Option, translate func(string) string) syntax.Option {
+	o.Value = translate(o.Value)
+	if text, err := envref.Expand(o.Value); err == nil && translate(text) != text {
+		o.Value = envref.Escape(translate(text))
+	}
+	return o
+}
