@@ -13,16 +13,18 @@ SET 'pipeline.name' = 'shop'; SET 'parallelism.default' = '-1'; SET 'execution.c
 SET 'table.exec.state.ttl' = '1 d'; SET 'table.local-time-zone' = 'Asia/Tokyo'; SET 'weir.order' = 'time';
 SET 'table.exec.source.idle-timeout' = '1 min'; SET 'table.exec.sink.not-null-enforcer' = 'drop';
 CREATE TABLE a (k_id INT, n INT, ts TIMESTAMP_LTZ(3), p AS PROCTIME(), WATERMARK FOR ts AS ts) WITH (
-  'connector' = 'kafka', 'topic' = 'a', 'format' = 'json', 'json.ignore-parse-errors' = 'true', 'key.format' = 'json',
+  'connector' = 'kafka', 'properties.security.protocol' = 'SSL',
+  'topic' = 'a', 'format' = 'json', 'json.ignore-parse-errors' = 'true', 'key.format' = 'json',
   'key.fields' = 'k_id', 'key.fields-prefix' = 'k_', 'value.fields-include' = 'EXCEPT_KEY',
   'scan.startup.mode' = 'timestamp', 'scan.startup.timestamp-millis' = '1767225600000', 'weir.on_late' = 'drop',
   'properties.ssl.enabled.protocols' = 'TLSv1.2', 'properties.key.serializer' = 'ByteArraySerializer');
 CREATE TABLE changes (n INT PRIMARY KEY) WITH (
-  'connector' = 'kafka', 'topic' = 'c', 'format' = 'debezium-json', 'weir.primary_key' = '');
+  'connector' = 'kafka', 'topic' = 'c', 'format' = 'debezium-json', 'weir.primary_key' = '',
+  'properties.security.protocol' = 'SSL', 'properties.ssl.endpoint.identification.algorithm' = '');
 CREATE TABLE made (n INT) WITH ('connector' = 'datagen', 'number-of-rows' = '5', 'fields.n.max' = '9',
   'fields.n.null-rate' = '0.5');
 CREATE TABLE nowhere WITH ('connector' = 'blackhole') AS SELECT * FROM changes;
-CREATE TABLE db (n INT PRIMARY KEY, c BIGINT) WITH ('connector' = 'jdbc', 'url' = 'postgresql://localhost/shop',
+CREATE TABLE db (n BIGINT PRIMARY KEY, c BIGINT) WITH ('connector' = 'jdbc', 'url' = 'postgresql://localhost/shop',
   'table-name' = 't', 'sink.buffer-flush.max-rows' = '100', 'lookup.cache.max-rows' = '-1', 'lookup.cache.ttl' = '1 s');
 INSERT INTO db SELECT HOUR(ts), SUM(k_id) FROM a GROUP BY HOUR(ts);
 CREATE TABLE archive WITH ('connector' = 'filesystem', 'path' = 's3a://bucket/a', 'format' = 'csv',

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/formats/schema/registry"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 
@@ -78,6 +79,9 @@ func TestTheScriptOfATopicCopiesItsRows(t *testing.T) {
 		"proto": {[]string{"", string(proto)}, "'connector' = 'pipeline'", `{"a":5}`},
 	} {
 		t.Run(topic, func(t *testing.T) {
+			if topic != "shop.orders" {
+				testrun.Slow(t)
+			}
 			b := &topicBed{b.Endpoint, t, b.registry}
 			b.CreateExactTopic(topic, 1)
 			b.CreateExactTopic(topic+"-copy", 1)

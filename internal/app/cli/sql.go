@@ -37,7 +37,8 @@ func newSQL() *cobra.Command {
 		Long: `Runs the last SELECT of a script in this process, or prints the pipeline file for its last EXPLAIN. A QUERY
 beside -f is added to the end of the file. The command writes nothing to the brokers; weir run runs INSERT statements.
 
-Without a query it is a shell, which also takes its statements from a pipe.
+Without a query it is a shell, which also takes its statements from a pipe. QUERY may also be one command of
+the shell, such as SHOW TOPICS or SHOW CREATE TABLE orders.
 
 A query follows its topics until Ctrl-C, unless --final is given. A table without CREATE TABLE is the file
 or the topic of that name, with the columns of its schema or of a sample. docs/build/sql-shell.md has examples, and
@@ -99,6 +100,9 @@ func runSQL(cmd *cobra.Command, o query.Options) error {
 	context.AfterFunc(ctx, stop) // a second signal ends a process whose output is blocked
 	if o.Parts == nil {
 		return shell.New(o).Pipe(ctx, "stdin", cmd.InOrStdin())
+	}
+	if command, bad := syntax.ParseCommand(o.Parts[0].Text); command != nil && bad == nil && len(o.Parts) == 1 {
+		return shell.New(o).Pipe(ctx, o.Parts[0].Name, strings.NewReader(string(o.Parts[0].Text)))
 	}
 	return query.Run(ctx, o)
 }

@@ -29,6 +29,8 @@ func TestSQLCommand(t *testing.T) {
 		{[]string{"-f", "v.sql", "SELECT n FROM v"}, exitFine, "+ 7"},
 		{[]string{"-f", "v.sql", "SELECT m FROM v"}, exitUsage, "query:1:8: unknown column m"},
 		{[]string{"-f", "v.sql"}, exitUsage, "nothing to run"},
+		{[]string{"SHOW CREATE TABLE views", brokers}, exitFine, "n BIGINT"},
+		{[]string{"SHOW TOPICS"}, exitUsage, "--brokers"},
 		{[]string{"v.sql"}, exitUsage, "-f v.sql"},
 		{[]string{"SELECT 1", "--input", "t"}, exitUsage, "TABLE=FILE"},
 		{[]string{"--input", "t=-"}, exitUsage, "give a query"},

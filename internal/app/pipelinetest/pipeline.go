@@ -51,7 +51,7 @@ func loadPipeline(ctx context.Context, s setup, verbs *topology.Registry) (*pipe
 		return nil, err
 	}
 	schemas, err := trialschema.Start(ctx, local, trialschema.Options{
-		Files: s.schemas, Advice: "schemas: {%s: FILE} in the test file",
+		Files: s.schemas, Advice: "schemas: {%s: FILE} in the test file", ColumnsSuffice: true,
 	})
 	if err != nil {
 		return nil, err

@@ -25,7 +25,8 @@ CREATE TABLE labels WITH ('connector' = 'kafka', 'topic' = 'labels', 'format' = 
 CREATE TABLE db WITH ('connector' = 'jdbc', 'url' = '${NO_URL}', 'table-name' = 't') AS SELECT * FROM archive;
 CREATE TABLE copies WITH ('connector' = 'kafka', 'topic' = 'copies', 'format' = 'avro-confluent',
   'avro-confluent.url' = '${NO_URL}', 'avro-confluent.basic-auth.user-info' = '${NO_LOGIN}') AS SELECT * FROM archive;
-CREATE TABLE events (shop STRING) WITH ('connector' = 'kafka', 'topic' = 'events', 'format' = 'avro-confluent');
+CREATE TABLE events (shop STRING) WITH ('connector' = 'kafka', 'topic' = 'events', 'format' = 'avro-confluent',
+  'key.format' = 'avro-confluent', 'key.fields' = 'shop');
 INSERT INTO copies SELECT * FROM events;
 `
 
@@ -51,6 +52,9 @@ func TestViewsAndVariables(t *testing.T) {
           shares: [{shop: a, part: 5, paid: null}, {shop: b, part: 2, paid: null}, {shop: a, part: 5, paid: null}]
       - send: {orders: [{value: {shop: a, n: 7}}]}
     views: {rare: [{shop: b, total: 5}], best: [{shop: a, n: 7}]}
+  - name: the columns give the schemas
+    inputs: {events: [{key: '{"shop":"a"}', value: {shop: a}}]}
+    expect: {copies: [{key: '{"shop":"a"}', value: {shop: a}}]}
   - name: the job does not compute an unread column
     inputs: {orders: [{value: {shop: a, n: 0}}]}
     expect: {labels: [{value: {l: x, paid: null}}]}

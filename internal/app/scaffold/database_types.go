@@ -23,9 +23,15 @@ var debeziumForms = []struct {
 	{regexp.MustCompile(`^\{"scale":-?\d+,"value":"[^"]*"\}$`), anyDecimal},
 }
 
-// databaseColumns returns the columns of rows that Debezium has written without a schema.
-func databaseColumns(objects [][]byte) (columns []column) {
+// databaseColumns returns the columns of rows that Debezium has written without a schema, and the
+// number of names that it leaves out. Only a change event proves that no name is data.
+func databaseColumns(objects [][]byte, ofEvents bool) (columns []column, omitted int) {
 	for _, all := range observe(objects) {
+		if !ofEvents && all.name != deletedMark && all.mayBeData(len(objects)) {
+			omitted++
+			continue
+		}
+
 		s := seen{name: all.name}
 		for _, value := range all.values {
 			if !bytes.Contains(value, []byte(unchangedValue)) {
@@ -34,7 +40,7 @@ func databaseColumns(objects [][]byte) (columns []column) {
 		}
 		columns = append(columns, s.databaseColumn())
 	}
-	return columns
+	return columns, omitted
 }
 
 func (s *seen) databaseColumn() column {
@@ -60,5 +66,29 @@ func (s *seen) databaseColumn() column {
 // isFlattened reports whether a value shows that Debezium's ExtractNewRecordState has written it.
 func isFlattened(value []byte) bool {
 	members := membersOf(value)
-	return members["__deleted"] != nil || members["__op"] != nil
+	return members[deletedMark] != nil || members["__op"] != nil
+}
+
+// deletedMark is the field by which ExtractNewRecordState can mark the last row of a key as deleted.
+const deletedMark = "__deleted"
+
+// Filter returns the condition that leaves out the rows with such a mark, or "".
+func (t *Table) Filter() string {
+	i := slices.IndexFunc(t.columns, func(c column) bool { return c.Name == deletedMark })
+	switch {
+	case i >= 0 && t.columns[i].Type.Kind == types.String:
+		return deletedMark + " IS DISTINCT FROM 'true'"
+	case i >= 0 && t.columns[i].Type.Kind == types.Boolean:
+		return deletedMark + " IS NOT TRUE"
+	}
+	return ""
+}
+
+// timeModeOf returns the default time.precision.mode of the connector that has written an event.
+func timeModeOf(event []byte) string {
+	source := membersOf(membersOf(event)["source"])
+	if name := textOf(source["connector"]); name == "mysql" || name == "mariadb" {
+		return "adaptive_time_microseconds"
+	}
+	return "adaptive"
 }

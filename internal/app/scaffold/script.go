@@ -99,7 +99,7 @@ func (t *Table) inputOptions(registry []string) *withClause {
 		w.add("weir.envelope", "flattened")
 	}
 	if slices.ContainsFunc(t.columns, func(c column) bool { return c.needsUnit }) {
-		w.add("weir.encoding.time", "adaptive")
+		w.add("weir.encoding.time", t.timeMode)
 	}
 	if t.values.Format != "" {
 		w.add("value."+t.format()+".url", strings.Join(registry, ","))

@@ -20,6 +20,10 @@ type Table struct {
 	*Source
 	columns []column
 	key     tableKey
+	// cleanupPolicy is empty if it is not known.
+	cleanupPolicy string
+	// timeMode is the default time.precision.mode of the connector, for change events.
+	timeMode string
 	// hasUpserts is true if a record replaces the row of its key.
 	hasUpserts bool
 	// isFlattened is true for the rows of Kafka Connect that are no change events.
@@ -56,12 +60,12 @@ func ReadTable(ctx context.Context, c *scan.Client, catalog *serde.Catalog, topi
 	const policy = "cleanup.policy"
 	limited, cancel := context.WithTimeout(ctx, scan.Patience)
 	defer cancel()
-	settings, _ := c.Cluster.TopicSettings(limited, []string{topic}, policy) // without the ACL, tombstones decide
-	return describeTable(ctx, catalog, topic, sample, strings.Contains(settings[topic][policy], "compact"))
+	settings, _ := c.Cluster.TopicSettings(limited, []string{topic}, policy) // Warnings reports an unknown policy
+	return describeTable(ctx, catalog, topic, sample, settings[topic][policy])
 }
 
 func describeTable(
-	ctx context.Context, catalog *serde.Catalog, topic string, sample []*scan.Record, compacted bool,
+	ctx context.Context, catalog *serde.Catalog, topic string, sample []*scan.Record, cleanupPolicy string,
 ) (*Table, error) {
 	sample, hasNullText := withTombstones(sample)
 	source, err := Describe(ctx, catalog, topic, sample)
@@ -73,7 +77,7 @@ func describeTable(
 		return nil, err
 	}
 
-	t := &Table{Source: source}
+	t := &Table{Source: source, cleanupPolicy: cleanupPolicy}
 	ofDebezium := hasNullText || slices.ContainsFunc(rows, func(r sampledRow) bool { return isFlattened(r.object) })
 	t.isFlattened = t.hasObjects && !t.isDebezium() && (ofDebezium || t.Envelope == envelope.Connect)
 	t.findColumns(rows)
@@ -81,7 +85,8 @@ func describeTable(
 		return nil, fmt.Errorf("the sample of topic %s has no field that can be a column; "+
 			"look at its records with weir tail, and write the table by hand", topic)
 	}
-	t.hasUpserts = compacted || ofDebezium || slices.ContainsFunc(rows, func(r sampledRow) bool { return r.isDelete })
+	t.hasUpserts = t.isCompacted() || ofDebezium ||
+		slices.ContainsFunc(rows, func(r sampledRow) bool { return r.isDelete })
 	t.findKey(rows)
 	return t, nil
 }
@@ -186,7 +191,8 @@ func (t *Table) findColumns(rows []sampledRow) {
 	case embedded != nil:
 		t.columns = embedded
 	case t.isOfDatabase():
-		t.columns = databaseColumns(objects)
+		t.columns, t.leftOut = databaseColumns(objects, t.isDebezium())
+		t.timeMode = timeModeOf(latest)
 		t.isSampled = true
 	case t.hasObjects:
 		t.columns, t.leftOut = sampledColumns(objects)
@@ -218,6 +224,8 @@ func (t *Table) NeedsPipeline() bool {
 
 func (t *Table) isOfDatabase() bool { return t.isDebezium() || t.isFlattened }
 
+func (t *Table) isCompacted() bool { return strings.Contains(t.cleanupPolicy, "compact") }
+
 func (t *Table) isDebezium() bool { return t.Envelope == envelope.Debezium }
 
 func (t *Table) hasPrimaryKey() bool { return t.key.columns != nil && (t.hasUpserts || t.isDebezium()) }
@@ -243,34 +251,4 @@ func (t *Table) Columns() (fields []Field) {
 		fields = append(fields, Field{c.Name, c.Type.Declared()})
 	}
 	return fields
-}
-
-// Warnings returns the ways in which the table loses or fails on data of the sample.
-func (t *Table) Warnings() (list []Warning) {
-	if t.leftOut > 0 {
-		list = append(list, Warning{
-			fmt.Sprintf("%d of the fields have no column, because their names are rare, unusable or may be data", t.leftOut),
-			"find them with weir tail, and add those that you need",
-		})
-	}
-	if t.isSampled && t.isOfDatabase() {
-		list = append(list, Warning{
-			"the events have no schema, so a date or a time can look like a BIGINT, and a decimal like a STRING",
-			"give such columns the types that they have in the database; a decimal in base64 also needs " +
-				"'weir.encoding.decimal' = 'precise'",
-		})
-	}
-	if w := t.UnfitWarning(); w != nil {
-		if !t.NeedsPipeline() {
-			w.Fix = "set 'weir.on_error' to 'drop', or to 'dead_letter' with a topic in 'weir.dead_letter'"
-		}
-		list = append(list, *w)
-	}
-	if (t.isDebezium() || t.hasUpserts) && !t.hasPrimaryKey() {
-		list = append(list, Warning{
-			"the topic has changing rows, but its sampled keys do not tell which columns identify a row",
-			"declare them as the PRIMARY KEY, also in the table that you write to",
-		})
-	}
-	return list
 }

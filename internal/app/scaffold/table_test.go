@@ -60,7 +60,8 @@ func FuzzNamesStayText(f *testing.F) {
 		}
 
 		for i, text := range []string{row, row, `{"op":"c","source":{},"after":` + row + `}`} {
-			table, err := describeTable(t.Context(), nil, "1.a-b", []*scan.Record{{Key: []byte(key), Value: []byte(text)}}, i > 0)
+			sample := []*scan.Record{{Key: []byte(key), Value: []byte(text)}}
+			table, err := describeTable(t.Context(), nil, "1.a-b", sample, []string{"delete", "compact", ""}[i])
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -76,4 +77,28 @@ func FuzzNamesStayText(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestAScriptTellsWhatItsSampleLeavesOpen(t *testing.T) {
+	for _, c := range [][3]string{
+		{"delete", `{"id":1,"private@example.com":1} | null`, "only the last row of each key"},
+		{"", `{"id":1}`, "cleanup.policy of the topic cannot be read"},
+		{"delete", `{"id":1,"item":{"price":1.5}}`, "more places is rounded"},
+		{"compact", `{"id":1,"__deleted":"false"}`, "FROM t WHERE __deleted IS DISTINCT FROM 'true';"},
+		{"delete", `{"op":"c","source":{},"after":{"n":1}}`, "do not tell which columns identify a row"},
+		{"delete", `{"op":"c","source":{"connector":"mysql"},"after":{"ts":1767225600000000}}`, "_time_microseconds'"},
+	} {
+		var sample []*scan.Record
+		for value := range strings.SplitSeq(c[1], " | ") {
+			sample = append(sample, &scan.Record{Key: []byte(`{"id":1}`), Value: []byte(value)})
+		}
+		table, err := describeTable(t.Context(), nil, "t", sample, c[0])
+		if err != nil {
+			t.Fatal(err)
+		}
+		if script := string(table.Script(Connection{})); !strings.Contains(script, c[2]) ||
+			strings.Contains(script, "private") {
+			t.Errorf("%q gives\n%s", c, script)
+		}
+	}
 }

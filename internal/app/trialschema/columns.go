@@ -3,6 +3,7 @@ package trialschema
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/weirstream/weir/internal/formats/schema/sqlcolumns"
 	"github.com/weirstream/weir/internal/sql/types"
@@ -12,19 +13,23 @@ import (
 // the other parts.
 func (s *Schemas) deriveFromColumns(ctx context.Context, parts []part) (rest []part, _ error) {
 	for _, p := range parts {
-		table := s.local.Config.ScriptTable(p.name)
-		if p.sink || table == nil || p.Version != "" {
+		table := s.local.Config.ScriptTable(strings.TrimSuffix(p.name, ".key"))
+		if p.sink || table == nil || table.AvroEvents || p.Version != "" {
 			rest = append(rest, p)
 			continue
 		}
 
+		name, columns := "weir.row", table.Fields
+		if p.Key {
+			name, columns = "weir.key", table.KeyColumns()
+		}
 		var members []types.Member
-		for _, c := range table.Fields {
+		for _, c := range columns {
 			members = append(members, types.Member{Name: c.Name.Text, Type: c.Type})
 		}
 
 		row := sqlcolumns.SchemaType(types.Nest(types.Struct, members...))
-		w, err := s.producers.Writer(ctx, p.Options, "weir.row", row)
+		w, err := s.producers.Writer(ctx, p.Options, name, row)
 		if err == nil {
 			err = w.Register(ctx)
 		}
@@ -33,4 +38,13 @@ func (s *Schemas) deriveFromColumns(ctx context.Context, parts []part) (rest []p
 		}
 	}
 	return rest, nil
+}
+
+// lacksRegistrySettings reports whether the configured registry needs a variable or a file that is absent.
+func (s *Schemas) lacksRegistrySettings() bool {
+	client, err := s.local.Registry()
+	if client != nil {
+		client.Close()
+	}
+	return err != nil
 }

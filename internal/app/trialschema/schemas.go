@@ -28,6 +28,8 @@ type Options struct {
 	Advice string
 	// Offline forbids reading the configured registry.
 	Offline bool
+	// ColumnsSuffice derives the schemas of SQL tables if this machine lacks a setting of the registry.
+	ColumnsSuffice bool
 }
 
 // FileError is a mistake in an entry of Options.Files.

@@ -164,6 +164,7 @@ func (c *checker) align(branches []*relation.Relation, i int) relation.Column {
 		merged.Repeats = merged.Repeats || column.Repeats
 		merged.IsProcTime = merged.IsProcTime && column.IsProcTime
 		all.Weight += column.Value.Weight
+		all.Traits |= column.Value.Traits & expr.FromRemainder
 	}
 	merged.Read = expr.Stored(all, expr.Field, first.Field)
 	return merged

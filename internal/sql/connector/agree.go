@@ -31,7 +31,7 @@ func Agree(settings []Setting, report *syntax.Report) (agreed []Setting) {
 		case !seen:
 			places[path] = len(agreed)
 			agreed = append(agreed, s)
-		case agreed[i].Value == s.Value:
+		case agreed[i].expanded() == s.expanded():
 		case path == "kafka.brokers" && shareBroker(agreed[i].Value, s.Value):
 			agreed[i].Value = strings.Join(unite(brokers(agreed[i].Value), brokers(s.Value)), ",")
 		case slices.Contains(firstApplies, path):

@@ -59,7 +59,7 @@ const nameCheck = "ssl.endpoint.identification.algorithm"
 func (t *Table) clientProperties(o *options) {
 	t.login(o)
 	t.plainLogin(o)
-	if check, ok := o.take("properties." + nameCheck); ok && check.Value == "" {
+	if check, ok := o.take("properties." + nameCheck); ok && peek(check) == "" {
 		t.Job = append(t.Job, Setting{check.Pos, []string{"kafka", "tls", "skip_name"}, "true"})
 	}
 	checkTLS(o, "properties.")
@@ -91,7 +91,7 @@ func checkTLS(o *options, prefix string) {
 		ignoreUnresolved(o, prefix+"ssl.truststore.password") // a PEM file needs none
 	}
 
-	if check, ok := o.take(prefix + nameCheck); ok && check.Value == "" {
+	if check, ok := o.take(prefix + nameCheck); ok && peek(check) == "" {
 		o.report.WarnOnce(check.Pos, "'"+check.Key+"' is ignored; the name in this certificate is always checked")
 	}
 

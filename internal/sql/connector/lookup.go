@@ -89,7 +89,7 @@ func legacyCache(o *options) []Setting {
 // completeCache adds two keys to cache. It returns nil if a limit is zero.
 func completeCache(cache []Setting, ttl syntax.Option, missing bool) []Setting {
 	cache = append(cache, setting(ttl, "cache.ttl"))
-	isZero := func(s Setting) bool { return peek(syntax.Option{Value: s.Value}) == "0" || s.Value == Forever }
+	isZero := func(s Setting) bool { return s.expanded() == "0" || s.Value == Forever }
 	if slices.ContainsFunc(cache, isZero) {
 		return nil
 	}

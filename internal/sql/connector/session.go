@@ -80,7 +80,7 @@ func ParseSession(list []syntax.Option, report *syntax.Report) Session {
 	s.Batch = o.choose("execution.runtime-mode", "streaming", "automatic", "batch") == "batch"
 	o.choose("execution.type", "streaming")
 	o.choose("table.sql-dialect", "default")
-	if name, ok := o.take("pipeline.name"); displayName.MatchString(name.Value) {
+	if name, ok := o.take("pipeline.name"); displayName.MatchString(peek(name)) {
 		report.Warnf(name.Pos, "'pipeline.name' is ignored, because the name of a job has only letters, digits, dots, "+
 			"dashes and underscores")
 	} else if ok {

@@ -38,6 +38,9 @@ func peek(o syntax.Option) string {
 	return text
 }
 
+// expanded is peek for a setting.
+func (s Setting) expanded() string { return peek(syntax.Option{Value: s.Value}) }
+
 // translated returns o with its value in Weir's spelling. A value that needs no change keeps its references.
 func translated(o syntax.Option, translate func(string) string) syntax.Option {
 	o.Value = translate(o.Value)

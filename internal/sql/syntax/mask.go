@@ -14,7 +14,8 @@ type Masked struct {
 	Before, Text string
 }
 
-const hiddenString = "'…'"
+// HiddenString is what Mask writes for a string that it hides.
+const HiddenString = "'…'"
 
 var (
 	timeKeywords = wordSet("INTERVAL DATE TIME TIMESTAMP")
@@ -42,7 +43,7 @@ func Mask(text Source, statements []Statement, isPlain func(Option) bool) []Mask
 
 		written := string(text[t.pos:ends[i]])
 		if t.kind == stringToken && !shown[i] {
-			written = hiddenString + lineBreaks(written)
+			written = HiddenString + lineBreaks(written)
 		}
 		current.WriteString(written)
 		previousEnd = ends[i]

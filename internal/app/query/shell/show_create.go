@@ -82,5 +82,10 @@ func (s *Shell) declaration(name string) string {
 			}
 		}
 	}
-	return strings.Join(texts, "\n")
+
+	text := strings.Join(texts, "\n")
+	if strings.Contains(text, syntax.HiddenString) {
+		s.options.Warn("each " + syntax.HiddenString + " hides a string that may be a secret; fill it in before you use this")
+	}
+	return text
 }
