@@ -60,6 +60,14 @@ func TestTheScriptOfATopicCopiesItsRows(t *testing.T) {
 		},
 		"cdc-schema": {[]string{`{"id":1}`, `{"schema":{"type":"struct","fields":[{"field":"after","type":"struct",` +
 			`"fields":` + fields + `}]},"payload":{"op":"c","source":{},"after":` + encoded + `}}`}, "day DATE", decoded},
+		"connect": {
+			[]string{`{"schema":{"type":"struct","fields":[{"field":"id","type":"int32"}]},"payload":{"id":1}}`,
+				`{"schema":{"type":"struct","fields":` + fields + `},"payload":` + encoded + `}`}, "'flattened'", decoded,
+		},
+		"flattened": {
+			[]string{`{"id":2}`, "null", `{"id":1}`, `{"id":1,"price":"1.50","ts":1767225600000001,"__deleted":"false"}`},
+			"'weir.encoding.decimal' = 'string'", `{"id":1,"price":1.50,"ts":"2026-01-01 00:00:00.000001",`,
+		},
 		"avro": {
 			[]string{avro("avro-key", keySchema, "\x0e"), avro("avro-value", orderSchema, "\x0e\x00")},
 			"'key.format' = 'avro-confluent'", `{"id":7} ` + seven,

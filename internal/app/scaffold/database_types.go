@@ -49,6 +49,7 @@ func (s *seen) databaseColumn() column {
 		return c
 	}
 
+	c.isDecimalText = c.Type.Kind == types.Decimal && slices.Contains(s.kinds, 's')
 	for _, form := range debeziumForms {
 		if !slices.ContainsFunc(s.values, func(value []byte) bool { return !form.value.Match(value) }) {
 			return newColumn(s.name, form.typ)

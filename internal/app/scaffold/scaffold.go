@@ -234,7 +234,7 @@ func (s *Source) fromObjects(objects [][]byte) error {
 		}
 	}
 	if s.Envelope != "" {
-		unwrapper, err := envelope.New(s.Envelope, envelope.Options{})
+		unwrapper, err := newUnwrapper(s.Envelope)
 		if err != nil {
 			return err
 		}
@@ -252,6 +252,11 @@ func (s *Source) fromObjects(objects [][]byte) error {
 	fields, omitted := infer(objects, s.Envelope != "")
 	s.Fields, s.Omitted = append(s.Fields, fields...), omitted
 	return nil
+}
+
+// newUnwrapper accepts the placeholder of an unchanged value, as a table does.
+func newUnwrapper(kind string) (*envelope.Unwrapper, error) {
+	return envelope.New(kind, envelope.Options{Stored: func(string) bool { return true }})
 }
 
 // envelopeOf returns the kind of envelope that a JSON object is, or "".

@@ -101,6 +101,9 @@ func (t *Table) inputOptions(registry []string) *withClause {
 	if slices.ContainsFunc(t.columns, func(c column) bool { return c.needsUnit }) {
 		w.add("weir.encoding.time", t.timeMode)
 	}
+	if slices.ContainsFunc(t.columns, func(c column) bool { return c.isDecimalText }) {
+		w.add("weir.encoding.decimal", "string")
+	}
 	if t.values.Format != "" {
 		w.add("value."+t.format()+".url", strings.Join(registry, ","))
 		w.addSubject("schema", t.values)

@@ -40,6 +40,8 @@ type column struct {
 	note string
 	// needsUnit is true for a count since 1970 whose unit follows from the precision of the type.
 	needsUnit bool
+	// isDecimalText is true for a DECIMAL that Debezium writes as a string of digits.
+	isDecimalText bool
 }
 
 // columnName matches the names that a script can show as they are, also in a comment.
@@ -151,7 +153,7 @@ func decodeAll(
 }
 
 func unwrap(kind string, wrapped []sampledRow) (rows []sampledRow, err error) {
-	u, err := envelope.New(kind, envelope.Options{Unused: func(string) bool { return true }})
+	u, err := newUnwrapper(kind)
 	if err != nil {
 		return nil, err
 	}
