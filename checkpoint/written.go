@@ -28,6 +28,8 @@ type Written struct {
 	// Inherited is true if an upsert topic had records before the job's first transaction in it, or
 	// if an edit has dropped state. A savepoint does not store it.
 	Inherited bool `json:"-"`
+	// Settled is read with Manifest.LastSettled. A savepoint does not store it.
+	Settled Settled `json:"-"`
 }
 
 // EventTime tells how a source computes its watermark.
@@ -107,7 +109,7 @@ func (m *Manifest) packed() *Manifest {
 	stored := *m
 	stored.Positions = positions
 	stored.States = appendInherited(slices.Clip(m.States), m.Written)
-	stored.States = appendLateness(stored.States, m.Written)
+	stored.States = m.appendSupplements(stored.States)
 	stored.States = append(stored.States, record.StateHandle{
 		Operator: writtenOperator, Backend: writtenBackend, Format: writtenFormat, Inline: text,
 	})
@@ -139,5 +141,5 @@ func (m *Manifest) unpack() error {
 		m.Positions[i].Clock.Ahead = time
 	}
 	m.unpackInherited()
-	return m.unpackLateness()
+	return m.unpackSupplements()
 }

@@ -76,15 +76,21 @@ func (h header) check(b *[frameHeader]byte, body []byte) error {
 	return nil
 }
 
+// The flags of a barrier.
+const finalFlag, unsettledFlag = 1, 2
+
 // appendBarrier appends a barrier.
 func appendBarrier(to []byte, b record.Barrier) []byte {
-	var final byte
+	var flags byte
 	if b.Final {
-		final = 1
+		flags |= finalFlag
+	}
+	if b.Unsettled {
+		flags |= unsettledFlag
 	}
 	to = binary.AppendVarint(to, int64(b.Checkpoint))
 	to = binary.AppendVarint(to, int64(b.Attempt))
-	to = append(to, final)
+	to = append(to, flags)
 	to = binary.AppendVarint(to, b.Next.ProducerID)
 	to = binary.AppendVarint(to, int64(b.Next.Epoch))
 	return appendBytes(to, []byte(b.Next.TransactionalID))
@@ -98,13 +104,13 @@ func maxBarrier(b record.Barrier) int {
 func decodeBarrier(body []byte) (b record.Barrier, err error) {
 	d := decoder{body: body}
 	b.Checkpoint, b.Attempt = record.CheckpointID(d.varint()), record.Attempt(d.varint())
-	final := d.byte()
-	b.Final = final == 1
+	flags := d.byte()
+	b.Final, b.Unsettled = flags&finalFlag != 0, flags&unsettledFlag != 0
 	b.Next.ProducerID = d.varint()
 	epoch := d.varint()
 	b.Next.Epoch = int16(epoch) //nolint:gosec // checked below
 	b.Next.TransactionalID = string(d.bytes(d.uvarint()))
-	if d.failed || d.at < len(body) || final > 1 || int64(b.Next.Epoch) != epoch {
+	if d.failed || d.at < len(body) || flags > finalFlag|unsettledFlag || int64(b.Next.Epoch) != epoch {
 		return b, errBody
 	}
 	return b, nil

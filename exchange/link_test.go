@@ -471,7 +471,8 @@ func FuzzBatch(f *testing.F) {
 
 func FuzzBarrier(f *testing.F) {
 	f.Add(appendBarrier(nil, record.Barrier{
-		Checkpoint: 5, Attempt: 2, Final: true, Next: record.Identity{TransactionalID: "job-0", ProducerID: 4, Epoch: 9},
+		Checkpoint: 5, Attempt: 2, Final: true, Unsettled: true,
+		Next: record.Identity{TransactionalID: "job-0", ProducerID: 4, Epoch: 9},
 	}))
 	f.Fuzz(func(t *testing.T, body []byte) {
 		b, err := decodeBarrier(body)

@@ -41,6 +41,7 @@ func (c *Channel) overtake(n record.CheckpointID) (records []record.Record, foun
 		sent = 0
 	}
 	barrier := queue[at]
+	barrier.Barrier.Unsettled = true // a receiver on another instance cannot tell otherwise
 	copy(queue[first+1:at+1], queue[first:at])
 	queue[first] = barrier
 	return own.Records, true

@@ -17,6 +17,11 @@ type Barrier struct {
 	Next Identity
 	// Final ends the stream: no record follows.
 	Final bool
+	// Settle is set only in a trigger, while results wait for a settled barrier. The sources then pause until
+	// they are resumed, and the barrier waits for unfinished work even if others do not.
+	Settle bool `json:",omitempty"`
+	// Unsettled is set only in a channel. Records before the barrier may still have results behind it.
+	Unsettled bool `json:"-"`
 }
 
 // Identity identifies a transaction, and all its writers share it. (ProducerID, Epoch) is an opaque

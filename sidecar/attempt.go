@@ -55,6 +55,8 @@ type attempt struct {
 	handsOver bool
 	// draining is true once drain was called.
 	draining atomic.Bool
+	// resumed is true after the first call of Resume. The coordinator's loop owns it.
+	resumed bool
 }
 
 // steps are the parts of a start.
@@ -146,7 +148,10 @@ func (a *attempt) Resume() {
 	for _, w := range a.team.Workers {
 		w.Resume()
 	}
-	a.settings.Logger.Info("in-flight records are replayed; input resumes", "attempt", a.Number)
+	if len(a.Base.InFlight) > 0 && !a.resumed {
+		a.settings.Logger.Info("in-flight records are replayed; input resumes", "attempt", a.Number)
+	}
+	a.resumed = true
 }
 
 // Trigger implements coordinator.Subtasks.

@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/exchange"
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/formats/deadletter"
+	"github.com/weirstream/weir/internal/report/failing"
 	"github.com/weirstream/weir/internal/report/keyretry"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
@@ -21,6 +22,9 @@ func New(o Options) (*Subtask, error) {
 	s := &Subtask{opts: o, positions: o.Positions, rereads: rereads{left: o.Rereads}}
 	if o.Now == nil {
 		s.opts.Now = time.Now
+	}
+	if o.SettleTimeout == 0 {
+		s.opts.SettleTimeout = DefaultSettleTimeout
 	}
 	s.stats.detail = &detail{Steps: make([]StepStats, len(o.Plan.Steps))}
 	s.stats.Notices.Exhaustive = o.Bounded
@@ -40,6 +44,9 @@ func New(o Options) (*Subtask, error) {
 		s.stats.clock.ReportTo(&s.stats.Notices)
 	}
 	if err := buildSteps(s); err != nil {
+		return nil, err
+	}
+	if err := restoreFailing(s); err != nil {
 		return nil, err
 	}
 	s.correction = newCorrection(s)
@@ -71,7 +78,11 @@ func buildChains(s *Subtask) {
 		s.chains[st.Chain].steps = append(s.chains[st.Chain].steps, i)
 	}
 	markSinks(s)
+	markSettling(s)
 	for _, r := range s.opts.Restored {
+		if failing.IsStored(r.Records) {
+			continue
+		}
 		s.chains[r.Chain].ahead = append(s.chains[r.Chain].ahead, r)
 		s.chains[r.Chain].aheadRecords.Add(int64(len(r.Records)))
 	}
@@ -82,8 +93,12 @@ func markSinks(s *Subtask) {
 	p := s.opts.Plan
 	mark := func(chain int, out []topology.Target) {
 		for _, t := range out {
-			if t.Kind == topology.ToOutput {
-				s.chains[chain].sink = s.opts.Sink
+			if t.Kind != topology.ToOutput {
+				continue
+			}
+			s.chains[chain].sink = s.opts.Sink
+			if t.Index < len(p.Outputs) && p.Outputs[t.Index].Netted {
+				addNetted(s, s.chains[chain], t.Index)
 			}
 		}
 	}
@@ -132,6 +147,7 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 		countsFor = st.Owner.Name
 	}
 	s.steps[i].notices = s.stats.Notices.Of(countsFor)
+	s.steps[i].failing = new(failing.Rows)
 	var sources []string
 	for _, source := range s.opts.Plan.Sources {
 		sources = append(sources, source.Name)
@@ -167,7 +183,8 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 		Cutoffs:    s.opts.Cutoffs,
 		Notices:    s.steps[i].notices,
 		Late:       func(r *record.Record, cause error) error { return s.reject(i, r, deadletter.LateError{Cause: cause}) },
-		Reject:     func(r *record.Record, cause error) error { return s.reject(i, r, cause) },
+		Reject:     func(r *record.Record, cause error) error { return holdOrReject(s, i, r, cause) },
+		Failing:    s.steps[i].failing,
 		SourceName: func(source int32) string { return subscription.SourceOf(sources[source]) },
 		TopicName:  func(source int32) string { return s.opts.Plan.Sources[source].Topic },
 		Wake:       s.opts.Waker.Wake,

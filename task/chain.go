@@ -32,6 +32,14 @@ type chain struct {
 	// next step that its barrier has to pass.
 	passing *checkpoint
 	step    int
+	// settles is true if the chain leads to a netted output, so that each barrier waits for its due work.
+	settles bool
+	// unsettled is true if the next barrier to pass has left unfinished work behind, here or upstream.
+	unsettled bool
+	// catchingUp is true within a call that does due work for the barrier. caughtUp is true once the barrier
+	// waits for no more of that in its next step.
+	catchingUp, caughtUp bool
+	netted               []*nettedOutput
 	// ahead is the replay queue, which comes before anything that the inputs deliver. It holds the
 	// restored in-flight records, and records whose results found no capacity. Their memory is never
 	// reused, because an unaligned barrier shares it with its checkpoint.
@@ -41,10 +49,9 @@ type chain struct {
 	// scanning is true while the chain has the scanned rows of a table. None of them may wait in
 	// ahead, because changes of the same rows follow at once.
 	scanning bool
-	// final is nil until the subtask has seen the final barrier. catchingUp is true while that barrier
-	// waits in catchUp, and parked is true after park.
-	final              *checkpoint
-	catchingUp, parked bool
+	// final is nil until the subtask has seen the final barrier. parked is true after park.
+	final  *checkpoint
+	parked bool
 	// ended is true once the final barrier has passed. No transaction takes results after it.
 	ended bool
 	// async is the operator of the first step, if that is asynchronous.
@@ -119,6 +126,9 @@ func (c *chain) mayReplay(to topology.Target) bool {
 	}
 	return b == notBlocked || b == blockedByRetry
 }
+
+// flushing reports whether the records in c are pending output, which the barrier follows at once.
+func (c *chain) flushing() bool { return c.phase == passingBarrier && !c.catchingUp }
 
 // hasCapacity reports whether c is free of backpressure from its sink and its outgoing channels.
 func (c *chain) hasCapacity() bool {

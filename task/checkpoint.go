@@ -40,8 +40,14 @@ type checkpoint struct {
 	leavesResults bool
 	// patience is the timer of the alignment timeout, or nil if there is none.
 	patience *time.Timer
-	// catchUpEnd is zero unless the barrier is final and waits for due work.
-	catchUpEnd time.Time
+	// patient is record.Barrier.Settle of the trigger, and settlesAll is the result of settlesAllChains.
+	patient, settlesAll bool
+	// settleBy is when the barrier stops waiting for due work. partsAtLimit counts the parts of that work
+	// that have ended with a state at its dirty limit.
+	settleBy     time.Time
+	partsAtLimit int
+	// behind is true if the state of a step has unfinished work. asksToSettle is that of Report.
+	behind, asksToSettle bool
 	// parkAt is when a final barrier stops waiting for services, or zero for never.
 	parkAt time.Time
 }
@@ -53,8 +59,8 @@ type frozen struct {
 	backfilling bool
 }
 
-// pass takes barrier b through chain c: it emits pending output, freezes state and forwards the
-// barrier. Under backpressure the chain continues in later turns, and takes no records until it is
+// pass takes barrier b through chain c: it does due work, emits pending output, freezes state and
+// forwards the barrier. Under backpressure the chain continues in later turns, and takes no records until it is
 // done. Chain 0 never has pending output, because stateful operators are downstream of an edge.
 func (s *Subtask) pass(c *chain, b record.Barrier) error {
 	cp := s.checkpointOf(b)
@@ -68,32 +74,61 @@ func (s *Subtask) pass(c *chain, b record.Barrier) error {
 
 // passOn resumes the barrier that is passing c, once c has capacity and awaits no replies.
 func (s *Subtask) passOn(c *chain) (worked bool, err error) {
-	if !c.hasCapacity() || c.awaitsReplies() {
+	switch {
+	case !c.hasCapacity():
+		return false, nil
+	case len(c.ahead) > 0:
+		return true, replayAtBarrier(s, c)
+	case c.awaitsReplies():
 		return false, nil
 	}
 	return true, s.proceed(c)
 }
 
 // proceed does the work of pass until it is complete or has to wait.
-func (s *Subtask) proceed(c *chain) error {
-	if c.awaitsReplies() {
-		return nil
-	}
+func (s *Subtask) proceed(c *chain) (err error) {
 	cp := c.passing
 	for c.step < len(c.steps) {
-		more, err := s.passStep(c.steps[c.step], cp)
+		if c.awaitsReplies() || len(c.ahead) > 0 && !cp.hurried {
+			return nil
+		}
+		if !c.caughtUp {
+			if c.caughtUp, err = catchUp(s, c, c.steps[c.step]); err != nil || !c.caughtUp {
+				return err
+			}
+			continue
+		}
+
+		more, err := s.passStep(c, c.steps[c.step])
 		if err != nil {
 			return err
 		}
 		if !more {
 			c.step++
+			c.caughtUp = false
 		} else if !cp.hurried && !c.hasCapacity() {
 			return nil
 		}
 	}
+	return s.forward(c)
+}
+
+// forward sends on the barrier that has passed all steps of c.
+func (s *Subtask) forward(c *chain) error {
+	cp := c.passing
+	if err := catchUpEdges(s, c); err != nil {
+		return err
+	}
+	for _, n := range c.netted { // the dead letter of a refused row must precede the barrier
+		if err := n.pass(s, cp, c.unsettled); err != nil {
+			return err
+		}
+	}
+
 	cp.settled = cp.settled && c.settled(s.steps) && s.time.appliedAtCut(c)
 	cp.leavesResults = cp.leavesResults || c.asyncBusy() || s.time.behind()
 	b := cp.barrier
+	b.Unsettled, c.unsettled = c.unsettled, false
 	c.phase, c.passing, c.passed, c.ended = processing, nil, b.Checkpoint, b.Final
 	for _, ch := range c.out {
 		ch.Send(exchange.Message{Barrier: b})
@@ -147,6 +182,9 @@ func (s *Subtask) checkpointOf(b record.Barrier) *checkpoint {
 		}
 	}
 	cp := &checkpoint{id: b.Checkpoint, barrier: b, left: len(s.chains), settled: s.opts.Finite || s.opts.Cut != nil}
+	cp.patient, cp.barrier.Settle = b.Settle, false
+	cp.settlesAll = settlesAllChains(s, b)
+	cp.settleBy = s.opts.Now().Add(s.opts.SettleTimeout)
 	for at, p := range s.positions {
 		p.Clock = (record.Clock{})
 		if s.stats.clock != nil {
@@ -155,7 +193,6 @@ func (s *Subtask) checkpointOf(b record.Barrier) *checkpoint {
 		cp.positions = append(cp.positions, p)
 	}
 	if b.Final {
-		cp.catchUpEnd = catchUpEnd(s)
 		limitStop(s, cp)
 	}
 	if b.Final && s.stats.clock != nil {
@@ -167,8 +204,8 @@ func (s *Subtask) checkpointOf(b record.Barrier) *checkpoint {
 
 // passStep makes step i emit some or all of its pending output, and reports whether more remains.
 // If none does, it freezes the step's state.
-func (s *Subtask) passStep(i int, cp *checkpoint) (more bool, err error) {
-	st := &s.steps[i]
+func (s *Subtask) passStep(c *chain, i int) (more bool, err error) {
+	st, cp := &s.steps[i], c.passing
 	err = s.steps[i].call(func(op topology.Operator) (err error) {
 		more, err = op.Barrier(cp.id, &st.owed)
 		return err
@@ -185,15 +222,19 @@ func (s *Subtask) passStep(i int, cp *checkpoint) (more bool, err error) {
 		}
 		st.owed.Reset()
 	}
-	if !more {
-		st.retrier.store(cp)
+	if more {
+		return true, nil
 	}
-	if !more && st.state != nil {
+
+	st.retrier.store(cp)
+	c.unsettled = c.unsettled || st.retrier.Paused()
+	cp.behind = cp.behind || st.retrier.Paused() || st.delaysResults()
+	if st.state != nil {
 		begin := time.Now()
 		cp.snapshots = append(cp.snapshots, frozen{s.opts.Plan.Steps[i].Name, st.state.Freeze(cp.id), st.scan != nil})
 		cp.froze += time.Since(begin)
 	}
-	return more, nil
+	return false, passFailing(s, c, i)
 }
 
 // passSink switches the sink to the next transaction once every chain with a sink has passed the

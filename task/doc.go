@@ -55,6 +55,17 @@
 // (Options.Paused). Otherwise the channels would fill behind them, the next checkpoint would have
 // both, and a job that fails again and again would store more each time.
 //
+// # Settled barriers
+//
+// A barrier is settled at a step if all results of the records before it have reached that step. Before
+// it passes a step, it lets the step finish its due work, such as a fan-out (settle.go). It becomes
+// unsettled if it stops waiting for that, overtakes a record, or passes a paused step. It then stays
+// unsettled in all chains downstream, in every subtask.
+//
+// Two things wait for a settled barrier: the rows of netted outputs (netted.go) and the errors of a table's
+// rows (failing.go). An unsettled barrier stores both as in-flight data, and they wait again after a restore.
+// The coordinator then pauses the sources, so the unfinished work ends.
+//
 // # Asynchronous steps
 //
 // A step that calls a service (verb.Async) is the first of a chain of its own (async.go). Each turn

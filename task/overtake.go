@@ -21,9 +21,14 @@ func (s *Subtask) await(b record.Barrier) {
 	if s.opts.Alignment.never() || b.Final {
 		return
 	}
+
+	timeout := s.opts.Alignment.Timeout
+	if b.Settle {
+		timeout = max(timeout, s.opts.SettleTimeout)
+	}
 	for _, cp := range s.open {
 		if cp.id == b.Checkpoint {
-			cp.patience = time.AfterFunc(s.opts.Alignment.Timeout, func() {
+			cp.patience = time.AfterFunc(timeout, func() {
 				s.commands.expire(b.Checkpoint)
 				s.opts.Waker.Wake()
 			})
@@ -77,7 +82,7 @@ func (s *Subtask) overtake(cp *checkpoint) error {
 	cp.hurried = true
 	for _, c := range s.chains[1:] {
 		if c.passing == cp {
-			overtakeAsync(cp, c, s.opts.Index)
+			overtakeTaken(cp, c, s.opts.Index)
 			if err := s.proceed(c); err != nil {
 				return err
 			}
@@ -89,10 +94,8 @@ func (s *Subtask) overtake(cp *checkpoint) error {
 		if !passes {
 			continue
 		}
-		overtakeAsync(cp, c, s.opts.Index)
-		for _, r := range c.ahead {
-			cp.overtake(Overtaken{NoEdge, r.From, s.opts.Index, []topology.Target{r.Target}, slices.Clone(r.Records)})
-		}
+		c.unsettled = true // an input may have records before the barrier
+		overtakeTaken(cp, c, s.opts.Index)
 		if err := s.pass(c, cp.barrier); err != nil {
 			return err
 		}
@@ -103,6 +106,15 @@ func (s *Subtask) overtake(cp *checkpoint) error {
 	}
 	cp.overtaking, s.owed = true, true
 	return nil
+}
+
+// overtakeTaken adds the records that c has taken and not finished to a checkpoint.
+func overtakeTaken(cp *checkpoint, c *chain, subtask int) {
+	c.unsettled = c.unsettled || c.asyncBusy() || len(c.ahead) > 0
+	overtakeAsync(cp, c, subtask)
+	for _, r := range c.ahead {
+		cp.overtake(Overtaken{NoEdge, r.From, subtask, []topology.Target{r.Target}, slices.Clone(r.Records)})
+	}
 }
 
 // collect takes the outstanding barriers out of input i, and adds the records that they overtake to
@@ -121,7 +133,7 @@ func (s *Subtask) collect(c *chain, i int) error {
 			}
 		}
 		m, _ := in.channel.Receive()
-		if _, err := c.aligner.Arrive(i, m.Barrier); err != nil {
+		if _, err := c.arrive(i, m.Barrier); err != nil {
 			return err
 		}
 	}
@@ -167,6 +179,10 @@ func (s *Subtask) replay(c *chain) (worked bool, err error) {
 	if !c.mayReplay(c.ahead[0].Target) {
 		return false, nil
 	}
+	return true, s.replayFirst(c)
+}
+
+func (s *Subtask) replayFirst(c *chain) error {
 	r := c.ahead[0]
 	c.ahead[0] = Restored{}
 	c.aheadRecords.Add(-int64(len(r.Records)))
@@ -176,13 +192,13 @@ func (s *Subtask) replay(c *chain) (worked bool, err error) {
 	}
 	records, err := r.take()
 	if err != nil {
-		return false, err
+		return err
 	}
-	return true, s.deliverTo(c.index, r.Target, &record.Batch{Records: records})
+	return s.deliverTo(c.index, r.Target, &record.Batch{Records: records})
 }
 
 // pause stops reading from the sources until all subtasks have processed their restored in-flight
-// records.
+// records, or until no results wait for a settled barrier.
 type pause struct {
 	lasts atomic.Bool
 	// untold is true until this subtask has reported the end of its replay. replayed carries that

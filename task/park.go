@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology"
 )
 
 // The final barrier is aligned, so it waits for the replies of services. A chain that has waited long
@@ -55,14 +54,11 @@ func isDown(step *StepStats) bool {
 // park stops the asynchronous step of c, and moves its records and the replay queue to the final
 // checkpoint.
 func park(c *chain, subtask int) {
-	c.parked = true
+	c.parked, c.unsettled = true, true
 	c.final.settled = false
 	c.final.leavesResults = true
 
-	overtakeAsync(c.final, c, subtask)
-	for _, r := range c.ahead {
-		c.final.overtake(Overtaken{NoEdge, r.From, subtask, []topology.Target{r.Target}, r.Records})
-	}
+	overtakeTaken(c.final, c, subtask)
 	c.ahead = nil
 	c.aheadRecords.Store(0)
 }

@@ -12,8 +12,8 @@ import (
 const partBytes = 1 << 20
 
 // processParts is process for an operator with chunked output. Under backpressure, the unprocessed
-// records go to the chain's replay queue. While a barrier passes, all records are processed,
-// because their results belong before it. Chain 0 also processes all, because nothing replays its
+// records go to the chain's replay queue. All pending output of a barrier is processed,
+// because its results belong before it. Chain 0 also processes all, because nothing replays its
 // queue.
 func (s *Subtask) processParts(i int, b *record.Batch) error {
 	c := s.chains[s.opts.Plan.Steps[i].Chain]
@@ -31,7 +31,7 @@ func (s *Subtask) processParts(i int, b *record.Batch) error {
 			s.pace.parts++
 		}
 		clear(b.Records[:cap(b.Records)]) // rest shares this array and would retain all that it refers to
-		mayWait := c.index > 0 && c.phase != passingBarrier && !c.scanning
+		mayWait := c.index > 0 && !c.flushing() && !c.scanning
 		if mayWait && (len(c.ahead) > waiting || !c.hasCapacity()) {
 			s.stats.Steps[i].RecordsIn.Add(-int64(len(rest))) // they come again
 			entry := s.replayEntry(i, rest)
@@ -60,7 +60,7 @@ func (s *Subtask) queueBehind(c *chain, t topology.Target, records []record.Reco
 
 	entry := s.replayEntry(t.Index, records)
 	c.enqueue(at, entry)
-	if c.phase == passingBarrier { // the checkpoint has the older ones already
+	if c.flushing() { // the checkpoint has the older ones already
 		c.passing.overtake(Overtaken{NoEdge, entry.From, s.opts.Index, []topology.Target{t}, slices.Clone(entry.Records)})
 	}
 	return true

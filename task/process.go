@@ -19,7 +19,7 @@ func (s *Subtask) process(i int, b *record.Batch) error {
 		return nil
 	}
 	s.stats.Steps[i].RecordsIn.Add(int64(len(b.Records)))
-	s.steps[i].settled = false
+	s.steps[i].settled, s.steps[i].advanced = false, false
 	if s.steps[i].parted != nil {
 		return s.processParts(i, b)
 	}
@@ -52,9 +52,6 @@ func (s *Subtask) drain(c *chain) (worked bool, err error) {
 	}
 	if len(c.ahead) > 0 {
 		return s.replay(c)
-	}
-	if c.catchingUp {
-		return catchUp(s, c)
 	}
 	for i := range c.inputs {
 		if c.inputs[i].channel.Empty() || c.aligner.Held(i) { // first, because ready looks at every outgoing channel
@@ -103,11 +100,18 @@ func (s *Subtask) receive(c *chain, input int, m exchange.Message) error {
 	if c.first.IsZero() {
 		c.first = time.Now()
 	}
-	aligned, err := c.aligner.Arrive(input, m.Barrier)
-	if err != nil || !aligned || holdsFinal(c, m.Barrier) {
+	c.unsettled = c.unsettled || m.Barrier.Unsettled
+	aligned, err := c.arrive(input, m.Barrier)
+	if err != nil || !aligned {
 		return err
 	}
 	return s.pass(c, m.Barrier)
+}
+
+// arrive gives a barrier to the aligner, which requires it to be the same on all inputs.
+func (c *chain) arrive(input int, b record.Barrier) (aligned bool, err error) {
+	b.Unsettled = false
+	return c.aligner.Arrive(input, b)
 }
 
 // deliverReceived is deliver for a batch from a channel. The targets get its records in a slice of
@@ -150,7 +154,10 @@ func (s *Subtask) deliverTo(chain int, t topology.Target, b *record.Batch) error
 		return s.process(t.Index, b)
 	case topology.ToEdge:
 		return s.route(t.Index, b)
-	default:
-		return s.write(chain, t.Index, b.Records)
 	}
+
+	if n := s.chains[chain].nettedFor(t.Index); n != nil {
+		return n.add(s, b.Records)
+	}
+	return s.write(chain, t.Index, b.Records)
 }

@@ -95,16 +95,12 @@ func (r *retrier) hold(records []record.Record) {
 	r.subtask.stats.Steps[r.step].Waiting.Store(int64(max(len(r.held.Records), 1)))
 }
 
-// store adds the held records to a checkpoint whose barrier passes the step. They are older than any
-// other in-flight record for that step. r may be nil.
+// store adds the held records to a checkpoint whose barrier passes the step. r may be nil.
 func (r *retrier) store(cp *checkpoint) {
 	if r == nil || len(r.held.Records) == 0 {
 		return
 	}
-	me, target := r.subtask.opts.Index, topology.Target{Kind: topology.ToStep, Index: r.step}
-	cp.overtaken = slices.Insert(cp.overtaken, 0, Overtaken{
-		NoEdge, me, me, []topology.Target{target}, slices.Clone(r.held.Records),
-	})
+	cp.hold(r.subtask.opts.Index, topology.Target{Kind: topology.ToStep, Index: r.step}, slices.Clone(r.held.Records))
 }
 
 // retry gives the paused steps their held records again once the pause is over, the last step first.

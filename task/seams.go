@@ -201,6 +201,12 @@ type Report struct {
 	// Settled is true if the checkpoint holds no unfinished work of the subtask: without further
 	// input, only the wall clock can cause a result. See Options.Finite.
 	Settled bool `json:",omitempty"`
+	// Behind is true if input before the positions may have results in a later checkpoint, apart from
+	// those that wait for the watermark.
+	Behind bool `json:",omitempty"`
+	// AsksToSettle is true if rows or errors wait for a settled barrier. The coordinator must then set
+	// record.Barrier.Settle until a checkpoint has no such report, and then resume all subtasks.
+	AsksToSettle bool `json:",omitempty"`
 	// Results counts the records that the subtask has written in this attempt, up to the barrier.
 	Results int64 `json:",omitempty"`
 	// Idleness is set at a final checkpoint, for the partitions with event time.
@@ -279,6 +285,8 @@ type Options struct {
 	// StopPatience is how long the final barrier waits for services. Its checkpoint then stores the
 	// records that still wait. With 0, the barrier waits without a limit.
 	StopPatience time.Duration
+	// SettleTimeout is how long a barrier waits for unfinished work before it passes unsettled.
+	SettleTimeout time.Duration
 	// Paused keeps the subtask from reading its sources until Resume, and makes it send one report
 	// with Replayed. If any subtask of an attempt has Restored records, all must be Paused.
 	Paused bool

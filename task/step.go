@@ -5,6 +5,7 @@ import (
 	"runtime/debug"
 	"slices"
 
+	"github.com/weirstream/weir/internal/report/failing"
 	"github.com/weirstream/weir/internal/report/keyretry"
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/internal/report/redact"
@@ -16,7 +17,12 @@ import (
 type step struct {
 	// settled is true if a timed operator has fired all that is due at the last watermark, and has
 	// had no record or reply since.
-	settled  bool
+	settled bool
+	// advanced is true if a timed operator has had no record since its last call of Advance. delaysRecords is
+	// true if that call has left records that wait for a TTL or for a table.
+	advanced, delaysRecords bool
+	// failing has the errors that wait for a settled barrier.
+	failing  *failing.Rows
 	name     string
 	operator topology.Operator
 	// probe is told the index of the step at each call.

@@ -24,6 +24,8 @@ type Subtask struct {
 	// sinks counts the chains that write to outputs. sunk counts those that have passed the current
 	// barrier.
 	sinks, sunk int
+	// netted has the netted outputs of all chains.
+	netted []*nettedOutput
 	// keyless is the buffer of toSink, and visible is that of write.
 	keyless, visible []record.Record
 	// received is the buffer of deliverReceived.
@@ -92,7 +94,7 @@ func (s *Subtask) Begin(first record.Identity) {
 	s.opts.Waker.Wake()
 }
 
-// Resume lets a subtask that was Paused read its sources. Any goroutine may call it.
+// Resume ends the pause of Options.Paused or record.Barrier.Settle. Any goroutine may call it.
 func (s *Subtask) Resume() {
 	s.pause.lasts.Store(false)
 	s.opts.Waker.Wake()
@@ -100,6 +102,9 @@ func (s *Subtask) Resume() {
 
 // Trigger injects a barrier at the sources. Any goroutine may call it, in the order of the checkpoints.
 func (s *Subtask) Trigger(b record.Barrier) {
+	if b.Settle {
+		s.pause.lasts.Store(true)
+	}
 	s.commands.Lock()
 	s.commands.triggers = append(s.commands.triggers, b)
 	s.commands.Unlock()
@@ -265,10 +270,11 @@ func (s *Subtask) obey() (bool, error) {
 			}
 		}
 		s.checkpointOf(b).idle = s.opts.ReportIdle && s.activity.barrier()
+		s.time.start()
 		if err := s.pass(s.chains[0], b); err != nil {
 			return false, err
 		}
-		if s.opts.Alignment.Unaligned {
+		if s.opts.Alignment.Unaligned && !b.Settle {
 			overdue = b.Checkpoint
 		} else {
 			s.await(b)

@@ -3,6 +3,7 @@ package task
 import (
 	"context"
 	"testing"
+	"time"
 
 	"github.com/weirstream/weir/record"
 )
@@ -19,7 +20,7 @@ func withFillingState(o Options) *Subtask {
 // TestFillingStateAsksForABarrier once, and again only when that has come.
 func TestFillingStateAsksForABarrier(t *testing.T) {
 	reports := make(chan Report, 10)
-	s := withFillingState(Options{Attempt: 4, Index: 2, Report: func(_ context.Context, r Report) error {
+	s := withFillingState(Options{Now: time.Now, Attempt: 4, Index: 2, Report: func(_ context.Context, r Report) error {
 		if r.Urgent {
 			reports <- r
 		}

@@ -55,6 +55,8 @@ type watermarks struct {
 	flushes   flushes
 	// hasCut is true with Options.Cut.
 	hasCut bool
+	// started is true once sources has the watermarks of the clock.
+	started bool
 }
 
 type watermarkChain struct {
@@ -65,12 +67,16 @@ type watermarkChain struct {
 	more bool
 }
 
+func (c *watermarkChain) noteMore() {
+	c.more = slices.ContainsFunc(c.nodes, func(n *watermarkNode) bool { return n.more })
+}
+
 // watermarkNode is a step, or the sending end of an edge.
 type watermarkNode struct {
 	// in points to the watermarks of the streams that lead here.
 	in  []*record.Watermark
 	out record.Watermark
-	// applied is the minimum of in at the last pass. It is set only with a cut.
+	// applied is the minimum of in at the last pass.
 	applied record.Watermark
 	// step is -1 for an edge, which has channels.
 	step     int
@@ -206,11 +212,20 @@ func minimum(all []*record.Watermark) (w record.Watermark) {
 	return w
 }
 
+// start makes sure that the restored watermarks precede the first barrier. Work that was due at the restored
+// checkpoint would otherwise not count as due. w may be nil.
+func (w *watermarks) start() {
+	if w != nil && !w.started {
+		w.updateSources()
+	}
+}
+
 // updateSources advances the clock, and tells the other subtasks.
 func (w *watermarks) updateSources() {
 	if w.clock == nil {
 		return
 	}
+	w.started = true
 	w.tick = w.clock.Update(w.others)
 	w.wakeAt(w.tick)
 	for i := range w.sources {
@@ -266,7 +281,8 @@ func (w *watermarks) advance(s *Subtask, c *chain) (worked bool, err error) {
 			return false, err
 		}
 	}
-	pass.next, pass.more = 0, slices.ContainsFunc(pass.nodes, func(n *watermarkNode) bool { return n.more })
+	pass.next = 0
+	pass.noteMore()
 	worked = worked || pass.more
 	c.rest.endPass(worked)
 	return worked, nil
@@ -274,9 +290,7 @@ func (w *watermarks) advance(s *Subtask, c *chain) (worked bool, err error) {
 
 func (w *watermarks) advanceNode(s *Subtask, n *watermarkNode) (worked bool, err error) {
 	next := minimum(n.in)
-	if w.hasCut {
-		n.applied = next
-	}
+	n.applied = next
 	if n.step >= 0 && s.steps[n.step].timed != nil {
 		p, err := fire(s, n.step, next)
 		if err != nil {
@@ -326,6 +340,8 @@ func fire(s *Subtask, i int, w record.Watermark) (p verb.Progress, err error) {
 	s.stats.Steps[i].WaitingForTTL.Store(p.WaitingForTTL)
 	isLast := w.Time > record.MaxTime && !w.Loading || s.time.hasCut && (p.WaitingForTTL == 0 || s.opts.ActiveAtCut != nil)
 	st.settled = isLast && !p.More
+	st.advanced = true
+	st.delaysRecords = p.WaitingForTTL > 0 || w.Loading && p.Buffered > 0
 	if s.commands.sealed.Load() != nil {
 		p.Alarm = time.Time{} // the operator's clock never reaches it
 	}

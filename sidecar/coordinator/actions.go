@@ -71,12 +71,18 @@ func (c *Coordinator) trigger(b record.Barrier) {
 		Complete: Complete{Checkpoint: b.Checkpoint, Attempt: b.Attempt},
 		phase:    "barrier", triggered: now, since: now, final: b.Final,
 	}
+	b.Settle = c.settling
 	c.opts.Subtasks.Trigger(b)
 }
 
 func (c *Coordinator) prepare(ctx context.Context, a barrier.Prepare) {
 	p := c.open[a.Checkpoint]
 	p.Identity = a.Identity
+	if c.settling && !p.asksToSettle {
+		c.opts.Subtasks.Resume()
+	}
+	c.settling = p.asksToSettle
+
 	c.phase(p, "barrier", "manifest")
 	complete, show := p.Complete, c.offsetsDue(p)
 	p.shown = show != nil
@@ -155,7 +161,7 @@ func (c *Coordinator) committed(n record.CheckpointID) {
 	for len(c.opened) > 0 && c.opened[0].checkpoint <= n {
 		c.opened = c.opened[1:]
 	}
-	if !p.busy && p.shown && len(p.InFlight) == 0 {
+	if !p.busy && p.shown && len(p.InFlight) == 0 && !p.asksToSettle {
 		c.idle.quiet = n
 	}
 	c.last = Committed{Checkpoint: n, At: time.Now(), Manifest: p.manifest}

@@ -36,6 +36,8 @@ type Coordinator struct {
 	triggered record.CheckpointID
 	// replayed lists the subtasks that have processed their restored in-flight records.
 	replayed []int
+	// settling is true if the last complete checkpoint has task.Report.AsksToSettle.
+	settling bool
 	// shown is closed when the latest offset commit to the consumer group has finished. shownAt is
 	// when it began.
 	shown   <-chan struct{}
@@ -65,6 +67,8 @@ type progress struct {
 	final     bool
 	// busy is true if a subtask has read records for it; shown if it publishes its offsets.
 	busy, shown bool
+	// asksToSettle is true if a report does.
+	asksToSettle bool
 }
 
 // reported carries a subtask's report into the loop.
@@ -315,6 +319,7 @@ func (c *Coordinator) gather(e reported) {
 	p.InFlight = append(p.InFlight, e.report.InFlight...)
 	p.Unaligned = p.Unaligned || e.report.Overtook
 	p.busy = p.busy || !e.report.Idle
+	p.asksToSettle = p.asksToSettle || e.report.AsksToSettle
 	p.acked = append(p.acked, e.Subtask)
 }
 

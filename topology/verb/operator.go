@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/cutoff"
 	"github.com/weirstream/weir/internal/remote/tracing"
+	"github.com/weirstream/weir/internal/report/failing"
 	"github.com/weirstream/weir/internal/report/keyretry"
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
@@ -142,6 +143,8 @@ type Context struct {
 	Tracer *tracing.Tracer
 	// Notices counts what the built-in verbs drop or cut. It may be nil.
 	Notices *notice.Counters
+	// Failing lets a built-in verb tell which row of a table a rejection concerns. It may be nil.
+	Failing *failing.Rows
 	// Validator returns the JSON validator, which may be nil, for an operator that does not use
 	// Each. An operator that takes it in New must run it on every record. If New calls neither
 	// Validator nor Each, Weir validates each batch beforehand, which costs a second scan.

@@ -1,9 +1,11 @@
 package offline
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/weirstream/weir/exchange"
 	"github.com/weirstream/weir/record"
@@ -27,6 +29,9 @@ type attempt struct {
 	expired record.CheckpointID
 	// replaying counts the subtasks that have restored in-flight records left.
 	replaying int
+	// settling is true if the last checkpoint has task.Report.AsksToSettle. paused is true once a barrier has
+	// paused the sources for that.
+	settling, paused bool
 	// full and stalls are what all states report during the current turn.
 	full, stalls bool
 	// waker is shared by all subtasks.
@@ -84,7 +89,7 @@ func (a *attempt) addSubtask(i int, from *checkpoint, mesh *exchange.Mesh, resto
 	out := &sink{plan: a.plan, streams: a.job.streams, open: map[string][]record.Record{}}
 	out.subtask, err = task.New(task.Options{
 		Index: i, Plan: a.plan, Attempt: 1, Waker: a.waker, Source: in, Sink: out, Mesh: mesh, InFlight: 1,
-		NoRetries: !a.job.opts.Retries,
+		NoRetries: !a.job.opts.Retries, SettleTimeout: cmp.Or(a.job.opts.SettleTimeout, time.Hour),
 		Positions: positions, JobPositions: from.positions, Restored: restored, Paused: a.replaying > 0,
 		Alignment: a.job.opts.alignment(), ReadAhead: a.job.opts.ReadAhead, Bounded: a.job.bounded, Now: a.job.Now,
 		Stopwatch: a.job.stopwatch, StartingWatermarks: from.starting, Feed: a.job.feed(),
@@ -160,18 +165,24 @@ func (a *attempt) trigger() {
 	}
 	a.open = newCheckpoint(a.plan, a.job.now)
 	for _, s := range a.subtasks {
-		s.Trigger(record.Barrier{Checkpoint: a.next, Attempt: 1, Final: a.stopping})
+		s.Trigger(record.Barrier{Checkpoint: a.next, Attempt: 1, Final: a.stopping, Settle: a.settling})
 	}
+	a.paused = a.settling
 	a.next++
+}
+
+func (a *attempt) resume() {
+	a.paused = false
+	for _, s := range a.subtasks {
+		s.Resume()
+	}
 }
 
 func (a *attempt) report(_ context.Context, r task.Report) error {
 	if r.Replayed {
 		a.replaying--
 		if a.replaying == 0 {
-			for _, s := range a.subtasks {
-				s.Resume()
-			}
+			a.resume()
 		}
 	}
 	if !r.Acknowledges() {
@@ -179,9 +190,16 @@ func (a *attempt) report(_ context.Context, r task.Report) error {
 	}
 	a.open.positions = append(a.open.positions, r.Positions...)
 	a.open.handles = append(a.open.handles, r.States...)
+	a.open.behind = a.open.behind || r.Behind
+	a.open.asksToSettle = a.open.asksToSettle || r.AsksToSettle
 	a.open.reports++
 	if a.open.reports < len(a.subtasks) {
 		return nil
+	}
+
+	a.settling = a.open.asksToSettle
+	if a.paused && !a.settling {
+		a.resume()
 	}
 	for _, s := range a.sinks {
 		for topic, records := range s.sealed {

@@ -35,6 +35,8 @@ type checkpoint struct {
 	inFlight []InFlight
 	// reports counts the subtasks that have acknowledged the checkpoint.
 	reports int
+	// behind and asksToSettle are true if they are in one of the reports.
+	behind, asksToSettle bool
 	// handles are the states in their reports.
 	handles []record.StateHandle
 }

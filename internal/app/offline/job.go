@@ -27,6 +27,9 @@ type Options struct {
 	Unaligned bool
 	// Expires gives aligned barriers a timeout, which ends at a random turn. It requires Random.
 	Expires bool
+	// SettleTimeout is that of task.Options, on the virtual clock. It is an hour by default. With a negative
+	// one, no barrier waits for due work.
+	SettleTimeout time.Duration
 	// Start is the first time of the virtual clock.
 	Start time.Time
 	// IdleByWaiting makes idleness depend on Job.Wait alone. SetClock then makes no partition idle,
@@ -55,10 +58,10 @@ type Options struct {
 }
 
 func (o *Options) alignment() task.Alignment {
-	if o.Expires && !o.Unaligned {
-		return task.Alignment{Timeout: math.MaxInt64}
+	if o.Expires || o.Unaligned {
+		return task.Alignment{Unaligned: o.Unaligned, Timeout: math.MaxInt64}
 	}
-	return task.Alignment{Unaligned: o.Unaligned}
+	return task.Alignment{}
 }
 
 // Job is a running pipeline.
@@ -212,8 +215,17 @@ func (j *Job) Step(ctx context.Context, turns int) error {
 	return nil
 }
 
-// Settle runs the job until it has nothing left to do.
-func (j *Job) Settle(ctx context.Context) error { return j.run(ctx, func() bool { return false }) }
+// Settle runs the job until it has nothing left to do. It takes checkpoints only while the sources wait for one.
+func (j *Job) Settle(ctx context.Context) error {
+	for {
+		if err := j.run(ctx, func() bool { return false }); err != nil || !j.attempt.paused {
+			return err
+		}
+		if err := j.Checkpoint(ctx); err != nil {
+			return err
+		}
+	}
+}
 
 func (j *Job) run(ctx context.Context, done func() bool) error {
 	// A turn without work can still resume a partition, so the job rests only after two such rounds.
@@ -233,7 +245,7 @@ func (j *Job) run(ctx context.Context, done func() bool) error {
 				return err
 			}
 		}
-		if resting == 2 && j.opts.Expires && j.attempt.expire() {
+		if resting == 2 && j.opts.alignment().Timeout > 0 && j.attempt.expire() {
 			resting = 0
 		}
 		if resting == 2 && !done() && j.attempt.waiting() {
@@ -283,6 +295,14 @@ func (j *Job) Commit(ctx context.Context) error {
 
 // HasInFlight reports whether the last checkpoint has in-flight records.
 func (j *Job) HasInFlight() bool { return j.last != nil && len(j.last.inFlight) > 0 }
+
+// SettledPositions returns the positions of the last checkpoint, or nil if that is not settled.
+func (j *Job) SettledPositions() []record.Position {
+	if j.last == nil || j.last.behind {
+		return nil
+	}
+	return j.last.positions
+}
 
 // Output returns the committed records of a topic. The records of one key are in the topic's order.
 func (j *Job) Output(topic string) []record.Record { return j.committed[topic] }

@@ -197,6 +197,21 @@ func explainInputNotice(n Notice, cause notice.Cause) string {
 			"The later Kafka timestamp wins, but a deleted row can come back. If the topic has tombstones, set sources.%s.time "+
 			"to {disorder: 5s}, and "+runRebuild, n.Node, records, stepname.Owner(n.Node))
 	}
+	return explainSinkNotice(n, cause)
+}
+
+// explainSinkNotice explains the notices about checkpoints that are not settled.
+func explainSinkNotice(n Notice, cause notice.Cause) string {
+	switch cause {
+	case notice.UnsettledHeld:
+		return fmt.Sprintf("%s put off %s to a later checkpoint, because a service or a large join had not finished a "+
+			"change. The input pauses until it has. Make that step faster, or give the sink emit: every_update "+
+			"(in SQL, 'weir.emit').", n.Node, counted(n.Count, "write"))
+	case notice.UnsettledWritten:
+		return fmt.Sprintf("%s wrote %s that may show a part of a change, because they could not wait for a slow step. "+
+			"Later checkpoints correct them. Keep checkpoints aligned, and raise parallelism or state.cache.",
+			n.Node, counted(n.Count, "row"))
+	}
 	return ""
 }
 

@@ -97,6 +97,10 @@ const (
 	// DelayedJoined counts the records that an interval join took behind the watermark. Some of their
 	// matches may have left.
 	DelayedJoined
+	// UnsettledHeld counts the rows of a netted sink at each checkpoint that has waited for them in vain.
+	// UnsettledWritten counts those that were written although they may show a part of a change.
+	UnsettledHeld
+	UnsettledWritten
 
 	// LeftBeforeMatch and RightBeforeMatch count the records of the sides of a join until the subtask
 	// has its first match. FirstMatch counts the subtasks that have had one.
@@ -121,6 +125,7 @@ var names = [causes]string{
 	KeyMoved: "key_moved", MatchCut: "match_cut", FieldNulled: "field_nulled", KafkaKeyKept: "kafka_key_kept",
 	DeleteDropped: "delete_dropped", KeyShared: "key_shared", VersionExpired: "version_expired",
 	DelayedJoined: "delayed_joined", ClockSkew: "clock_skew", HistoryMixed: "history_mixed",
+	UnsettledHeld: "unsettled_held", UnsettledWritten: "unsettled_written",
 }
 
 // String returns the published name.

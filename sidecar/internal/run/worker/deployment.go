@@ -269,6 +269,7 @@ func (dep *Deployment) addSubtask(ctx context.Context, i int) error {
 		Tracer: dep.env.Settings.Tracer, Skipped: dep.isSkipped, ReplayEnds: dep.deploy.ReplayEnds,
 		Alignment: dep.deploy.Alignment, Restored: dep.restored.Restored(i), Paused: len(dep.deploy.InFlight) > 0,
 		Rereads: dep.restored.Rereads(i), StopPatience: settings.StopPatience(dep.env.Settings),
+		SettleTimeout:      min(task.DefaultSettleTimeout, dep.env.Settings.Timeouts.Transaction/10),
 		Synchronous:        dep.env.Settings.State.Synchronous,
 		StartingWatermarks: dep.deploy.StartingWatermarks, ReadAhead: dep.env.Settings.Buffers.ReadAhead,
 		Bounded: dep.env.Settings.Bounded, NoRetries: dep.env.Settings.Bounded,

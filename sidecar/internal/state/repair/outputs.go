@@ -85,6 +85,9 @@ func (j *Job) Written(ctx context.Context, revision string) (*checkpoint.Written
 	}
 	if j.Last.Written != nil {
 		w.Producers, w.Lateness = j.Last.Written.Producers, j.Last.Written.Lateness
+		if j.Last.Written.Revision == revision {
+			w.Settled = j.Last.LastSettled()
+		}
 	}
 
 	var partitions []kafka.TopicPartition

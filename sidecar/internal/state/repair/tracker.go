@@ -139,6 +139,7 @@ func (t *Tracker) at(n record.CheckpointID) summary {
 			s.advance(t.mu.open[id], t.ends)
 		}
 		s.countLate(t.mu.open[id])
+		s.noteSettled(id, t.mu.open[id])
 	}
 	return s
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/cutoff"
 	"github.com/weirstream/weir/internal/remote/tracing"
+	"github.com/weirstream/weir/internal/report/failing"
 	"github.com/weirstream/weir/internal/report/keyretry"
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
@@ -77,8 +78,9 @@ type OperatorContext struct {
 	NoRetries bool
 	Tracer    *tracing.Tracer
 	Notices   *notice.Counters
-	// KeyRetries is that of verb.Context.
+	// KeyRetries and Failing are those of verb.Context.
 	KeyRetries *keyretry.Monitor
+	Failing    *failing.Rows
 	// Aligned promises that no barrier of the attempt overtakes records.
 	Aligned bool
 	// Remote is true if the subtask sends records to other instances.

@@ -23,7 +23,7 @@ func overExcusedTable(build dag.Builder, marked bool) dag.Builder {
 			return nil, err
 		}
 
-		return change.LiftExcused(ctx.Reject, func(reject step.Reject) (dag.Operator, error) {
+		return change.LiftExcused(rowErrors(&ctx), func(reject step.Reject) (dag.Operator, error) {
 			ctx.Reject = reject
 			return build(ctx)
 		}, excused, marked)

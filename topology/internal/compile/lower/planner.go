@@ -65,6 +65,7 @@ func (p *planner) layOut() {
 	p.watermarkEdge()
 	p.formerOutputs()
 	p.deadLetters()
+	p.markNettedOutputs()
 	if p.graph.LacksSecrets {
 		for i := range p.plan.Steps {
 			p.plan.Steps[i].New = refuseWithoutSecrets

@@ -3,6 +3,7 @@ package lower
 import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/step"
 )
@@ -43,12 +44,16 @@ func (p *planner) read(name, from string, versions bool) *stream {
 }
 
 // tableAdapter is change.Lift or change.Expand.
-type tableAdapter func(step.Reject, func(step.Reject) (dag.Operator, error)) (dag.Operator, error)
+type tableAdapter func(change.Errors, func(step.Reject) (dag.Operator, error)) (dag.Operator, error)
+
+func rowErrors(ctx *dag.OperatorContext) change.Errors {
+	return change.Errors{Reject: ctx.Reject, Failing: ctx.Failing}
+}
 
 // overTable returns build for the changes of a table.
 func overTable(adapt tableAdapter, build dag.Builder) dag.Builder {
 	return func(ctx dag.OperatorContext) (dag.Operator, error) {
-		return adapt(ctx.Reject, func(reject step.Reject) (dag.Operator, error) {
+		return adapt(rowErrors(&ctx), func(reject step.Reject) (dag.Operator, error) {
 			ctx.Reject = reject
 			return build(ctx)
 		})

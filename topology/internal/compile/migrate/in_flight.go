@@ -25,6 +25,10 @@ func MatchInFlight(p *physical.Plan, before *blueprint.Blueprint) func(stored st
 	c.match()
 
 	return func(stored string) (string, bool) {
+		if strings.HasPrefix(stored, physical.ErrorsPrefix) {
+			return stored, false
+		}
+
 		name, rows := physical.CutFormerRows(stored)
 		if _, ok := p.Destination(name); !ok {
 			name = withMatchedKey(name, before, c.stored)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/report/failing"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
@@ -77,6 +78,9 @@ func (p *Plan) Destinations(targets []Target) (names []string) {
 // have in-flight records. Chain 0 is fed directly by the sources, so its only in-flight records are
 // those that wait for a retry.
 func (p *Plan) Destination(name string) (d Destination, ok bool) {
+	if strings.HasPrefix(name, ErrorsPrefix) {
+		return p.errorsDestination(name), true
+	}
 	if plain, added := CutFormerRows(name); added != "" {
 		return p.rankedDestination(plain, added)
 	}
@@ -130,6 +134,9 @@ func (d *Destination) Subtask(r *record.Record) (subtask int, sure bool) {
 		o := &p.Outputs[d.Target.Index]
 		return int(o.Owner[group%int(o.Partitions)]), true
 	}
+	if d.Target.Index < 0 { // obsolete errors
+		return 0, true
+	}
 	if along := p.Steps[d.Target.Index].Along; along != nil {
 		return int(along[group]), true
 	}
@@ -143,8 +150,12 @@ func (d *Destination) Subtask(r *record.Record) (subtask int, sure bool) {
 const PartialsPrefix = "partial results "
 
 // DestinationsOf is Destinations for the given records. If they include partial results, the name is
-// one that only a step which can merge those has.
+// one that only a step which can merge those has. Held errors have a name of their own too.
 func (p *Plan) DestinationsOf(targets []Target, records []record.Record) []string {
+	if failing.IsStored(records) {
+		return []string{p.errorsName(targets[0].Index)}
+	}
+
 	names := p.Destinations(targets)
 	if !slices.ContainsFunc(records, func(r record.Record) bool { return r.Side == record.PartialSide }) {
 		return names

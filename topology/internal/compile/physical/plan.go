@@ -229,6 +229,8 @@ type Output struct {
 	DeadLetter bool
 	// Former is true if the pipeline no longer writes the topic. It gets only the records that were waiting for it.
 	Former bool
+	// Netted is true if all sinks of the topic write net changes.
+	Netted bool
 	// Refusals has an entry for each chain that writes results here.
 	Refusals []Refusal
 }

@@ -14,11 +14,11 @@ import (
 // The row may instead have been rejected. A reader must therefore ignore the deletion of a row that
 // it does not have. If some readers cannot, set marked, and put a SelectExcused before each reader.
 func LiftExcused(
-	reject step.Reject, build func(step.Reject) (verb.Operator, error), excused verb.Operator, marked bool,
+	errs Errors, build func(step.Reject) (verb.Operator, error), excused verb.Operator, marked bool,
 ) (verb.Operator, error) {
 	l := &lifted{excused: &excusing{lifted: lifted{Operator: excused}, marked: marked}}
 	l.apply = l.change
-	return l, l.build(reject, build)
+	return l, l.build(errs, build)
 }
 
 // excusing computes the results that old rows had while their errors were excused.

@@ -10,10 +10,10 @@ import (
 
 // Expand is Lift for an operator that has a list of results for each record. A result gets the key
 // [key, position], with positions from 1. Only the positions whose rows differ have a change.
-func Expand(reject step.Reject, build func(step.Reject) (verb.Operator, error)) (verb.Operator, error) {
+func Expand(errs Errors, build func(step.Reject) (verb.Operator, error)) (verb.Operator, error) {
 	e := new(expanded)
 	e.apply = e.changes
-	return e, e.build(reject, build)
+	return e, e.build(errs, build)
 }
 
 // expanded compares the lists that an operator makes of both rows of each change.

@@ -3,6 +3,7 @@ package change
 import (
 	"bytes"
 
+	"github.com/weirstream/weir/internal/report/failing"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -36,9 +37,18 @@ func (Unpack) Apply(_ *record.Batch, r *record.Record) (keep bool, err error) {
 	return err == nil, err
 }
 
+// Errors tells where the errors of rows go.
+type Errors struct {
+	Reject step.Reject
+	// Failing may be nil.
+	Failing *failing.Rows
+}
+
 // lifted applies an operator to both rows of each change.
 type lifted struct {
 	verb.Operator
+	// current is the change that the operator has a row of.
+	current *record.Record
 	// retracting is true while the operator has an old row.
 	retracting bool
 	out, one   []record.Record
@@ -52,20 +62,27 @@ type lifted struct {
 
 // Lift returns an operator for changes, made of one that build returns for rows. That one has no
 // state and at most one result for each record, and it may change the key or choose a branch. A row
-// without a result counts as absent. An error in an old row is ignored, because it was reported when
-// the row was new.
-func Lift(reject step.Reject, build func(step.Reject) (verb.Operator, error)) (verb.Operator, error) {
+// without a result counts as absent. An error in an old row cancels the error that the row had when
+// it was new, unless a checkpoint has reported that.
+func Lift(errs Errors, build func(step.Reject) (verb.Operator, error)) (verb.Operator, error) {
 	l := new(lifted)
 	l.apply = l.change
-	return l, l.build(reject, build)
+	return l, l.build(errs, build)
 }
 
-func (l *lifted) build(reject step.Reject, build func(step.Reject) (verb.Operator, error)) (err error) {
+func (l *lifted) build(errs Errors, build func(step.Reject) (verb.Operator, error)) (err error) {
 	l.Operator, err = build(func(r *record.Record, cause error) error {
-		if l.retracting {
-			return nil
+		change := l.current
+		before, after, _ := Rows(change.Value) // apply has read it
+		if !l.retracting {
+			errs.Failing.Begin(change.Group, failing.ID{Key: change.Key, Row: after})
+			return errs.Reject(r, cause)
 		}
-		return reject(r, cause)
+
+		if !IsFinal(change.Value) {
+			errs.Failing.Retract(failing.ID{Key: change.Key, Row: before})
+		}
+		return nil
 	})
 	return err
 }
@@ -75,6 +92,7 @@ func (l *lifted) Process(b *record.Batch) error {
 	in := b.Records
 	l.out = l.out[:0]
 	for i := range in {
+		l.current = &in[i]
 		if err := l.apply(b, &in[i]); err != nil {
 			return err
 		}

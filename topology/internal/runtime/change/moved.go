@@ -31,8 +31,8 @@ func IsMoved(r *record.Record) bool {
 }
 
 // LiftMarking is Lift that calls MarkMoved when the operator gives the rows of an update different keys.
-func LiftMarking(reject step.Reject, build func(step.Reject) (verb.Operator, error)) (verb.Operator, error) {
+func LiftMarking(errs Errors, build func(step.Reject) (verb.Operator, error)) (verb.Operator, error) {
 	l := &lifted{marksMoves: true}
 	l.apply = l.change
-	return l, l.build(reject, build)
+	return l, l.build(errs, build)
 }

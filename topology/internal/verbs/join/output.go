@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 
+	"github.com/weirstream/weir/internal/report/failing"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
@@ -93,6 +94,13 @@ func (o *output) rejectPair(result *record.Record, pair [2]half, cause error) er
 
 // tableRow is rowOrReject for two tables. It returns nil if the join has no row for the pair.
 func (o *output) tableRow(c *keyed.Call, result *record.Record, pair [2]half) ([]byte, error) {
+	if !o.FinalRows { // a new row can have the key of a final one, whose error must stay
+		id := failing.ID{Key: c.Key, Row: pair[verb.Left].Key}
+		o.ctx.Failing.Retract(id)
+		o.ctx.Failing.Begin(c.Group, id)
+		defer o.ctx.Failing.End()
+	}
+
 	matches, err := o.matchesOrReject(result, pair)
 	if err != nil || pair[verb.Left].Value == nil || !matches && o.Type == innerJoin {
 		return nil, err

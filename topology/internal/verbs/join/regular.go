@@ -272,7 +272,12 @@ func (h *regularJoin) meet(c *keyed.Call) error {
 		return err
 	}
 	was := h.matched(&h.cause, h.old.with(h.other.half))
+	if h.old.Value != nil {
+		h.ctx.Failing.Retract(resultID(c, &h.row, &h.other))
+	}
+	h.beginResult(c, &h.row, &h.other)
 	is, err := h.matchesOrReject(&h.cause, h.row.with(h.other.half))
+	h.ctx.Failing.End()
 	switch {
 	case h.rewound && !was && !is:
 		h.deletePair(c, &h.row, &h.other)

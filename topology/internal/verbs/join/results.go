@@ -4,6 +4,7 @@ import (
 	"encoding/hex"
 	"unicode/utf8"
 
+	"github.com/weirstream/weir/internal/report/failing"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/change"
@@ -37,6 +38,23 @@ type results struct {
 	buf  []byte
 }
 
+// resultID identifies the result of a row for its errors. other may be nil.
+func resultID(c *keyed.Call, row, other *storedRow) failing.ID {
+	var ids [2][]byte
+	ids[row.tree.side()] = row.id
+	if other != nil {
+		ids[other.tree.side()] = other.id
+	}
+	return failing.ID{Key: c.Key, Row: ids[verb.Left], Other: ids[verb.Right]}
+}
+
+// beginResult calls failing.Rows.Begin if a later change can take the result back.
+func (o *results) beginResult(c *keyed.Call, row, other *storedRow) {
+	if o.makesTable() {
+		o.ctx.Failing.Begin(c.Group, resultID(c, row, other))
+	}
+}
+
 // emitPair emits the result of two rows that match.
 func (o *results) emitPair(c *keyed.Call, row, other *storedRow) error {
 	o.noteMatch()
@@ -48,7 +66,9 @@ func (o *results) emitPair(c *keyed.Call, row, other *storedRow) error {
 	if !o.makesTable() {
 		due = o.datePair(c, &result, row, other)
 	}
+	o.beginResult(c, row, other)
 	value, err := o.rowOrReject(c, &result, pair)
+	o.ctx.Failing.End()
 	switch {
 	case err != nil:
 	case o.makesTable():
@@ -73,9 +93,15 @@ func (o *results) deletePair(c *keyed.Call, row, other *storedRow) {
 
 // emitAlone emits the result that a row has without the other side, or deletes the one that it had.
 func (o *results) emitAlone(c *keyed.Call, row *storedRow, had bool) (err error) {
+	if had {
+		o.ctx.Failing.Retract(resultID(c, row, nil))
+	}
+
 	var value []byte
 	if row.Value != nil && o.standsAlone(row.tree.side(), row.matches) {
+		o.beginResult(c, row, nil)
 		value, err = o.rowOrReject(c, &o.cause, row.with(half{}))
+		o.ctx.Failing.End()
 	}
 	if value != nil || had {
 		o.put(c, row, nil, value)

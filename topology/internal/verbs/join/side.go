@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"strconv"
 
+	"github.com/weirstream/weir/internal/report/failing"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
@@ -89,7 +90,7 @@ func (s *sideStep) streamRecord(b *record.Batch, r *record.Record) error {
 }
 
 // tableChange sends the new row to its join key, and removes the old row if that had another one. A
-// row whose key fails counts as absent. The error is reported only when the row is new.
+// row whose key fails counts as absent. The error counts only if the row stays.
 func (s *sideStep) tableChange(b *record.Batch, r *record.Record) error {
 	before, after, err := change.Rows(r.Value)
 	if err != nil {
@@ -110,7 +111,11 @@ func (s *sideStep) tableChange(b *record.Batch, r *record.Record) error {
 	// If the old key fails, a guard that has since been removed may have given the row a null key.
 	oldKey, _, _ := s.rowKey(b, r, before)
 	was := before != nil
+	s.ctx.Failing.Retract(failing.ID{Key: r.Key, Row: before})
 	newKey, is, err := s.rowKey(b, r, after)
+	if err != nil {
+		s.ctx.Failing.Begin(r.Group, failing.ID{Key: r.Key, Row: after})
+	}
 	moved := was && is && (!change.Same(oldKey.text, newKey.text) || oldKey.nullPart != newKey.nullPart)
 	if was && (moved || !is) {
 		s.send(b, r, oldKey, s.removal(before, moved))

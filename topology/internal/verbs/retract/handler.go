@@ -1,6 +1,7 @@
 package retract
 
 import (
+	"github.com/weirstream/weir/internal/report/failing"
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
@@ -103,6 +104,9 @@ func (h *handler) change(c *keyed.Call, r *record.Record, before, after []byte) 
 	if err := h.load(c); err != nil {
 		return err
 	}
+	if h.group.rows > 0 { // its result is replaced
+		h.ctx.Failing.Retract(failing.ID{Key: c.Key})
+	}
 	if err := h.apply(c, r, before, -1); err != nil {
 		return err
 	}
@@ -142,7 +146,7 @@ func (h *handler) load(c *keyed.Call) error {
 }
 
 // apply adds a row with weight 1, and retracts it with weight -1. A row that was rejected when it was
-// new fails in the same way when it is old, and is not reported again.
+// new fails in the same way when it is old, which cancels its error.
 func (h *handler) apply(c *keyed.Call, r *record.Record, value []byte, weight int64) error {
 	if value == nil {
 		return nil
@@ -159,8 +163,10 @@ func (h *handler) apply(c *keyed.Call, r *record.Record, value []byte, weight in
 	case err == nil:
 		err = h.fold(c, values, weight)
 	case weight > 0:
+		h.ctx.Failing.Begin(c.Group, failing.ID{Key: c.Key, Row: value})
 		return step.Refuse(h.ctx.Reject, r, err)
 	default:
+		h.ctx.Failing.Retract(failing.ID{Key: c.Key, Row: value})
 		return nil
 	}
 	g.rows += weight
@@ -218,6 +224,7 @@ func (h *handler) emit(c *keyed.Call, r *record.Record) (err error) {
 	h.group.result = nil
 	if h.group.rows > 0 {
 		if h.group.result, err = h.result(c); err != nil {
+			h.ctx.Failing.Begin(c.Group, failing.ID{Key: c.Key})
 			err = step.Refuse(h.ctx.Reject, r, err)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 
+	"github.com/weirstream/weir/internal/report/failing"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/change"
@@ -121,6 +122,7 @@ func (h *retracting) Record(c *keyed.Call, r *record.Record) error {
 
 	h.first = h.first[:0]
 	h.assigner.updated[0] = h.assigner.updated[0][:0]
+	h.ctx.Failing.Retract(failing.ID{Key: c.Key, Row: before})
 	if before != nil && h.readChanged(r, before) == nil {
 		h.assigner.updated[0] = append(h.assigner.updated[0], h.key...)
 		err = h.retract(c, before)
@@ -169,6 +171,7 @@ func (h *retracting) insert(c *keyed.Call, r *record.Record, value []byte) error
 			return err
 		}
 	}
+	h.ctx.Failing.Begin(c.Group, failing.ID{Key: c.Key, Row: value})
 	return step.Fatal(h.ctx.Reject(r, cause))
 }
 

@@ -1,0 +1,64 @@
+package checkpoint
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"github.com/weirstream/weir/record"
+)
+
+// A supplement is a part of Written that a manifest stores as a state handle before its appendix. An earlier
+// release would refuse a new member of the appendix.
+const (
+	settledOperator  = "weir.settled"
+	latenessOperator = "weir.lateness"
+	supplementFormat = 1
+)
+
+// appendSupplements appends the handles that m needs.
+func (m *Manifest) appendSupplements(states []record.StateHandle) []record.StateHandle {
+	if m.Written == nil {
+		return states
+	}
+
+	if settled := m.Written.Settled; settled.Checkpoint == m.Checkpoint {
+		states = append(states, supplement(settledOperator, Settled{Checkpoint: m.Checkpoint}))
+	} else if settled.Checkpoint > 0 {
+		states = append(states, supplement(settledOperator, settled))
+	}
+	if m.Written.Lateness.Late > 0 {
+		states = append(states, supplement(latenessOperator, m.Written.Lateness))
+	}
+	return states
+}
+
+func supplement(name string, content any) record.StateHandle {
+	text, _ := json.Marshal(content) // these types always marshal
+	return record.StateHandle{Operator: name, Backend: writtenBackend, Format: supplementFormat, Inline: text}
+}
+
+// unpackSupplements reverses appendSupplements.
+func (m *Manifest) unpackSupplements() error {
+	if m.Written == nil {
+		return nil
+	}
+	if err := m.cutSupplement(latenessOperator, &m.Written.Lateness); err != nil {
+		return err
+	}
+	return m.cutSupplement(settledOperator, &m.Written.Settled)
+}
+
+// cutSupplement removes and decodes the last handle, if it has the given name.
+func (m *Manifest) cutSupplement(name string, content any) error {
+	last := len(m.States) - 1
+	if last < 0 || m.States[last].Operator != name {
+		return nil
+	}
+
+	h := m.States[last]
+	m.States = m.States[:last]
+	if h.Format != supplementFormat {
+		return fmt.Errorf("format %d of %s: %w", h.Format, name, ErrVersion)
+	}
+	return strict(h.Inline, content)
+}

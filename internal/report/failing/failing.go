@@ -1,0 +1,140 @@
+// Package failing holds the errors of a table's rows until the checkpoint. One input record can make a row
+// and take it back, and the error of such a row must not count.
+package failing
+
+import (
+	"container/list"
+	"strings"
+
+	"github.com/weirstream/weir/internal/base/sized"
+	"github.com/weirstream/weir/record"
+)
+
+const (
+	// maxBytes is the memory for the errors of one step in one subtask.
+	maxBytes = 8 << 20
+	// entryBytes is the memory of an error besides its record and its texts.
+	entryBytes = 512
+)
+
+// ID identifies a row within a step. Equal rows may share an ID.
+type ID struct {
+	// Key is the key by which the step gets the changes of the row.
+	Key []byte
+	// Row tells the rows of that key apart. A pair of a join also needs Other.
+	Row, Other []byte
+}
+
+func (id *ID) append(dst []byte) []byte {
+	return append(sized.Append(sized.Append(dst, id.Key), id.Row), id.Other...)
+}
+
+// Failure is a rejected record with its error.
+type Failure struct {
+	Record record.Record
+	Cause  error
+
+	id    string
+	group record.KeyGroup
+	bytes int
+}
+
+// Rows has the failures of one step, oldest first. Its operator calls Begin, End and Retract, which do
+// nothing on a nil Rows. Its subtask calls the other methods.
+type Rows struct {
+	// current and group are the arguments of Begin, while active is true.
+	current ID
+	group   record.KeyGroup
+	active  bool
+
+	order list.List
+	byID  map[string][]*list.Element
+	bytes int
+	// id is scratch memory.
+	id []byte
+}
+
+// Begin declares that the next rejection before End concerns a new row. group is that of id.Key.
+func (f *Rows) Begin(group record.KeyGroup, id ID) {
+	if f != nil {
+		f.current, f.group, f.active = id, group, true
+	}
+}
+
+// End declares that further rejections count at once.
+func (f *Rows) End() {
+	if f != nil {
+		f.current, f.active = ID{}, false
+	}
+}
+
+// Retract cancels the error of a row that is updated or deleted, if it has one.
+func (f *Rows) Retract(id ID) {
+	if f != nil && f.bytes > 0 {
+		f.id = id.append(f.id[:0])
+		f.remove(string(f.id))
+	}
+}
+
+// Hold keeps a copy of a rejected record, and calls End. It reports false without a Begin.
+func (f *Rows) Hold(r *record.Record, cause error) bool {
+	if !f.active {
+		return false
+	}
+
+	f.id = f.current.append(f.id[:0])
+	f.add(string(f.id), f.group, r, &copiedError{strings.Clone(cause.Error()), cause})
+	f.End()
+	return true
+}
+
+// copiedError has the text of an error that may refer to the memory of a batch.
+type copiedError struct {
+	text  string
+	cause error
+}
+
+func (e *copiedError) Error() string { return e.text }
+func (e *copiedError) Unwrap() error { return e.cause }
+
+func (f *Rows) add(id string, group record.KeyGroup, r *record.Record, cause error) {
+	plain := *r
+	plain.Stamp = nil    // nothing sorts a rejected record
+	var own record.Batch // never reset, because checkpoints share its memory
+	own.Keep(&plain)
+	size := entryBytes + own.Bytes + len(id) + len(cause.Error())
+
+	if f.byID == nil {
+		f.byID = map[string][]*list.Element{}
+	}
+	f.byID[id] = append(f.byID[id], f.order.PushBack(&Failure{own.Records[0], cause, id, group, size}))
+	f.bytes += size
+}
+
+// remove deletes the oldest failure with an ID.
+func (f *Rows) remove(id string) {
+	same := f.byID[id]
+	if len(same) == 0 {
+		return
+	}
+
+	f.bytes -= f.order.Remove(same[0]).(*Failure).bytes
+	if len(same) == 1 {
+		delete(f.byID, id)
+	} else {
+		f.byID[strings.Clone(id)] = same[1:]
+	}
+}
+
+// Len returns the number of failures.
+func (f *Rows) Len() int { return f.order.Len() }
+
+// Full reports whether the failures exceed their memory.
+func (f *Rows) Full() bool { return f.bytes > maxBytes }
+
+// Take removes the oldest failure. There must be one.
+func (f *Rows) Take() *Failure {
+	oldest := f.order.Front().Value.(*Failure)
+	f.remove(oldest.id)
+	return oldest
+}

@@ -1,0 +1,143 @@
+package task
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+)
+
+// maxNettedBytes is the memory for the rows of all netted outputs of a subtask. At twice that size, rows
+// are written without waiting for the barrier.
+const maxNettedBytes = 2 << 20
+
+// nettedOutput holds the rows that one chain has for a netted output, until a settled barrier has passed
+// that chain. The rows are encoded, so a checkpoint stores them as in-flight records for their topic.
+type nettedOutput struct {
+	chain, output int
+	// shared is true if another chain writes the output too. A held row could then replace a newer one.
+	shared bool
+	rows   record.Batch
+	// unsettled is true if rows from an unsettled barrier may be held, or may still arrive.
+	unsettled bool
+	// overflow counts the rows since the last barrier that could not be held.
+	overflow int64
+}
+
+// nettedFor returns nil unless c writes an output that is netted.
+func (c *chain) nettedFor(output int) *nettedOutput {
+	for _, n := range c.netted {
+		if n.output == output {
+			return n
+		}
+	}
+	return nil
+}
+
+// addNetted notes that c writes a netted output.
+func addNetted(s *Subtask, c *chain, output int) {
+	if c.nettedFor(output) != nil {
+		return
+	}
+
+	// Chain 0 cannot take in-flight records.
+	n := &nettedOutput{chain: c.index, output: output, shared: c.index == 0, unsettled: s.opts.Paused}
+	for _, other := range s.netted {
+		if other.output == output {
+			other.shared, n.shared = true, true
+		}
+	}
+	c.netted, s.netted = append(c.netted, n), append(s.netted, n)
+}
+
+// add holds rows, or writes them if there is no memory. A record without a key is no row, and never waits.
+func (n *nettedOutput) add(s *Subtask, records []record.Record) error {
+	if n.shared || n.overflow > 0 {
+		n.overflow += int64(len(records))
+		return s.write(n.chain, n.output, records)
+	}
+
+	for i := range records {
+		if records[i].Key != nil {
+			n.rows.Keep(&records[i])
+		} else if err := s.write(n.chain, n.output, records[i:i+1]); err != nil {
+			return err
+		}
+	}
+
+	limit := maxNettedBytes / len(s.netted)
+	if n.rows.Bytes <= 2*limit {
+		return nil
+	}
+	n.dropReplaced(s.opts.Plan.Groups)
+	if n.rows.Bytes <= limit {
+		return nil
+	}
+	n.overflow = int64(len(n.rows.Records))
+	return n.flush(s)
+}
+
+// dropReplaced keeps only the last row of each key. The rows of one barrier are netted already.
+func (n *nettedOutput) dropReplaced(groups int) {
+	if !n.unsettled {
+		return
+	}
+
+	type place struct {
+		group record.KeyGroup
+		key   string
+	}
+	placeOf := func(r *record.Record) place { return place{topology.EnsureGroup(r, groups), string(r.Key)} }
+	all, last := n.rows, map[place]int{}
+	for i := range all.Records {
+		last[placeOf(&all.Records[i])] = i
+	}
+
+	n.rows = record.Batch{}
+	for i := range all.Records {
+		if r := &all.Records[i]; last[placeOf(r)] == i {
+			n.rows.Keep(r)
+		}
+	}
+	all.Reset()
+}
+
+func (n *nettedOutput) flush(s *Subtask) error {
+	defer n.rows.Reset()
+	if len(n.rows.Records) == 0 {
+		return nil
+	}
+	return s.write(n.chain, n.output, n.rows.Records)
+}
+
+// pass writes the rows if the barrier of cp is settled. Otherwise they stay, and cp stores a copy.
+func (n *nettedOutput) pass(s *Subtask, cp *checkpoint, unsettled bool) error {
+	n.dropReplaced(s.opts.Plan.Groups)
+	if n.overflow > 0 && (unsettled || n.unsettled) {
+		n.count(s, notice.UnsettledWritten, n.overflow)
+		cp.asksToSettle = cp.asksToSettle || unsettled
+	}
+	n.unsettled, n.overflow = unsettled, 0
+	if !unsettled || len(n.rows.Records) == 0 {
+		return n.flush(s)
+	}
+
+	if cp.patient {
+		n.count(s, notice.UnsettledHeld, int64(len(n.rows.Records)))
+	}
+	var own record.Batch // never reset
+	own.KeepAll(n.rows.Records)
+	cp.hold(s.opts.Index, topology.Target{Kind: topology.ToOutput, Index: n.output}, own.Records)
+	cp.asksToSettle = true
+	return nil
+}
+
+func (n *nettedOutput) count(s *Subtask, as notice.Cause, rows int64) {
+	s.stats.Notices.Of(s.opts.Plan.Outputs[n.output].Name).Add(as, rows)
+}
+
+// hold stores records that wait at their target. They are older than its other in-flight records.
+func (c *checkpoint) hold(subtask int, at topology.Target, records []record.Record) {
+	c.overtaken = slices.Insert(c.overtaken, 0, Overtaken{NoEdge, subtask, subtask, []topology.Target{at}, records})
+}

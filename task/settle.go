@@ -1,0 +1,143 @@
+package task
+
+import (
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/record"
+)
+
+// DefaultSettleTimeout is Options.SettleTimeout if that is 0.
+const DefaultSettleTimeout = 3 * time.Second
+
+// partsBeyondLimit is the number of parts for which a barrier still waits while a state is at its dirty
+// limit. Only the barrier can free that memory.
+const partsBeyondLimit = 16
+
+// markSettling sets chain.settles. An edge leads from a chain to a later one.
+func markSettling(s *Subtask) {
+	for _, c := range slices.Backward(s.chains) {
+		c.settles = len(c.netted) > 0
+		for _, e := range s.opts.Plan.Edges {
+			c.settles = c.settles || e.From == c.index && s.chains[e.To].settles
+		}
+	}
+}
+
+// catchesUpAtStop reports whether the operator cannot be edited from a checkpoint with due work.
+func (st *step) catchesUpAtStop() bool {
+	o, ok := st.timed.(interface{ CatchesUpAtStop() bool })
+	return ok && o.CatchesUpAtStop()
+}
+
+// settlesAllChains reports whether barrier b waits for due work even where no netted output follows.
+func settlesAllChains(s *Subtask, b record.Barrier) bool {
+	for i := range s.steps {
+		if st := &s.steps[i]; st.failing.Len() > 0 || b.Final && st.catchesUpAtStop() {
+			return true
+		}
+	}
+	return b.Settle
+}
+
+// awaitsDueWork reports whether the barrier that is passing c waits for a further part of due work.
+func awaitsDueWork(s *Subtask, c *chain) bool {
+	cp := c.passing
+	return c.index > 0 && (c.settles || cp.settlesAll) && cp.partsAtLimit < partsBeyondLimit &&
+		s.opts.Now().Before(cp.settleBy)
+}
+
+// needsBarrier reports whether a state that cp has yet to freeze is at its dirty limit.
+func needsBarrier(s *Subtask, cp *checkpoint) bool {
+	return slices.ContainsFunc(s.keyed, func(st *step) bool {
+		return st.state.Full() && !slices.ContainsFunc(cp.snapshots, func(f frozen) bool { return f.operator == st.name })
+	})
+}
+
+// catchUp lets step i do a part of its due work before the barrier passes it. It reports false if the
+// barrier waits for another part.
+func catchUp(s *Subtask, c *chain, i int) (done bool, err error) {
+	st, cp := &s.steps[i], c.passing
+	n := s.time.nodeOf(c, i)
+	if n == nil || st.scan != nil || n.isCurrent() && (st.timed == nil || st.advanced) {
+		return true, nil
+	}
+
+	// A step that may well have no work gets one call in any case, unless that could start calls of a service.
+	waits := awaitsDueWork(s, c)
+	if !c.mayCatchUp() || !waits && (n.more || s.opts.Plan.Steps[i].Async) {
+		c.unsettled, cp.behind = true, true
+		return true, nil
+	}
+
+	if err := s.time.advanceAtBarrier(s, c, n); err != nil || !n.more {
+		return true, err
+	}
+	if !waits {
+		c.unsettled, cp.behind = true, true
+	} else if needsBarrier(s, cp) {
+		cp.partsAtLimit++
+	}
+	return !waits, nil
+}
+
+// catchUpEdges sends the watermarks of the steps of c ahead of the barrier.
+func catchUpEdges(s *Subtask, c *chain) error {
+	if s.time == nil {
+		return nil
+	}
+
+	for _, n := range s.time.chains[c.index].nodes {
+		if n.step >= 0 || n.isCurrent() {
+			continue
+		}
+		if !c.mayCatchUp() {
+			c.unsettled = true
+		} else if err := s.time.advanceAtBarrier(s, c, n); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// mayCatchUp reports whether the passing barrier has left no record of c behind. A watermark must not
+// overtake such a record.
+func (c *chain) mayCatchUp() bool { return !c.passing.hurried && !c.parked && c.paused == 0 }
+
+// nodeOf returns the node of step i, or nil. w may be nil.
+func (w *watermarks) nodeOf(c *chain, i int) *watermarkNode {
+	if w == nil {
+		return nil
+	}
+	for _, n := range w.chains[c.index].nodes {
+		if n.step == i {
+			return n
+		}
+	}
+	return nil
+}
+
+// isCurrent reports whether n has finished the work of the last watermark that has reached it.
+func (n *watermarkNode) isCurrent() bool { return !n.more && n.applied == minimum(n.in) }
+
+// advanceAtBarrier is advanceNode outside a pass.
+func (w *watermarks) advanceAtBarrier(s *Subtask, c *chain, n *watermarkNode) error {
+	c.catchingUp = true
+	_, err := w.advanceNode(s, n)
+	c.catchingUp = false
+	w.chains[c.index].noteMore()
+	return err
+}
+
+// replayAtBarrier processes results of catchUp that have found no capacity.
+func replayAtBarrier(s *Subtask, c *chain) error {
+	c.catchingUp = true
+	err := s.replayFirst(c)
+	c.catchingUp = false
+	return err
+}
+
+// delaysResults reports whether results of the step wait in its state for more than the watermark.
+func (st *step) delaysResults() bool {
+	return st.delaysRecords || st.scan != nil || st.keyRetries.Keys.Load() > 0
+}

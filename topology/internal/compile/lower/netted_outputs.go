@@ -1,0 +1,16 @@
+package lower
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+)
+
+// markNettedOutputs sets physical.Output.Netted.
+func (p *planner) markNettedOutputs() {
+	for i := range p.plan.Outputs {
+		o := &p.plan.Outputs[i]
+		writesEach := func(k dag.SinkNode) bool { return k.Writes(o.Topic) && !p.netted.Nets(&k) }
+		o.Netted = !o.DeadLetter && !o.Former && !slices.ContainsFunc(p.graph.Sinks, writesEach)
+	}
+}
