@@ -81,6 +81,9 @@ func (s *Subtask) passOn(c *chain) (worked bool, err error) {
 		return true, replayAtBarrier(s, c)
 	case c.awaitsReplies():
 		return false, nil
+	case awaitsStore(s, c):
+		s.time.wakeAt(c.passing.settleBy)
+		return false, nil
 	}
 	return true, s.proceed(c)
 }

@@ -2,6 +2,7 @@ package task
 
 import (
 	"errors"
+	"fmt"
 
 	"github.com/weirstream/weir/internal/report/failing"
 	"github.com/weirstream/weir/record"
@@ -21,7 +22,7 @@ func holdOrReject(s *Subtask, i int, r *record.Record, cause error) error {
 
 	for st.failing.Full() {
 		if err := rejectOldest(s, i); err != nil {
-			return err
+			return fmt.Errorf("too many rows fail to wait for the checkpoint, so this one may be an intermediate row: %w", err)
 		}
 	}
 	return nil

@@ -8,9 +8,9 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// maxNettedBytes is the memory for the rows of all netted outputs of a subtask. At twice that size, rows
-// are written without waiting for the barrier.
-const maxNettedBytes = 2 << 20
+// maxNettedBytes is the memory for the rows of all netted outputs of a subtask. Rows that reach it are
+// written at once, unless half of them are replaced by later ones.
+const maxNettedBytes = 8 << 20
 
 // nettedOutput holds the rows that one chain has for a netted output, until a settled barrier has passed
 // that chain. The rows are encoded, so a checkpoint stores them as in-flight records for their topic.
@@ -46,6 +46,7 @@ func addNetted(s *Subtask, c *chain, output int) {
 	for _, other := range s.netted {
 		if other.output == output {
 			other.shared, n.shared = true, true
+			other.unsettled, n.unsettled = false, false
 		}
 	}
 	c.netted, s.netted = append(c.netted, n), append(s.netted, n)
@@ -67,11 +68,11 @@ func (n *nettedOutput) add(s *Subtask, records []record.Record) error {
 	}
 
 	limit := maxNettedBytes / len(s.netted)
-	if n.rows.Bytes <= 2*limit {
+	if n.rows.Bytes <= limit {
 		return nil
 	}
 	n.dropReplaced(s.opts.Plan.Groups)
-	if n.rows.Bytes <= limit {
+	if n.rows.Bytes <= limit/2 {
 		return nil
 	}
 	n.overflow = int64(len(n.rows.Records))

@@ -47,10 +47,15 @@ func awaitsDueWork(s *Subtask, c *chain) bool {
 		s.opts.Now().Before(cp.settleBy)
 }
 
-// needsBarrier reports whether a state that cp has yet to freeze is at its dirty limit.
-func needsBarrier(s *Subtask, cp *checkpoint) bool {
+// awaitsStore reports whether the due work of c waits until an earlier snapshot is persisted.
+func awaitsStore(s *Subtask, c *chain) bool {
+	return s.time.behind() && !c.caughtUp && awaitsDueWork(s, c) && anyUnfrozen(s, c.passing, State.Stalls)
+}
+
+// anyUnfrozen reports whether test holds for a state that cp has yet to freeze.
+func anyUnfrozen(s *Subtask, cp *checkpoint, test func(State) bool) bool {
 	return slices.ContainsFunc(s.keyed, func(st *step) bool {
-		return st.state.Full() && !slices.ContainsFunc(cp.snapshots, func(f frozen) bool { return f.operator == st.name })
+		return test(st.state) && !slices.ContainsFunc(cp.snapshots, func(f frozen) bool { return f.operator == st.name })
 	})
 }
 
@@ -75,7 +80,7 @@ func catchUp(s *Subtask, c *chain, i int) (done bool, err error) {
 	}
 	if !waits {
 		c.unsettled, cp.behind = true, true
-	} else if needsBarrier(s, cp) {
+	} else if anyUnfrozen(s, cp, State.Full) {
 		cp.partsAtLimit++
 	}
 	return !waits, nil

@@ -14,13 +14,14 @@ type filling struct{ mapState }
 func (filling) Filling() bool { return true }
 
 func withFillingState(o Options) *Subtask {
+	o.Now = time.Now
 	return &Subtask{opts: o, keyed: keyedSteps{{state: filling{}}}, reporter: newReporter(&o)}
 }
 
 // TestFillingStateAsksForABarrier once, and again only when that has come.
 func TestFillingStateAsksForABarrier(t *testing.T) {
 	reports := make(chan Report, 10)
-	s := withFillingState(Options{Now: time.Now, Attempt: 4, Index: 2, Report: func(_ context.Context, r Report) error {
+	s := withFillingState(Options{Attempt: 4, Index: 2, Report: func(_ context.Context, r Report) error {
 		if r.Urgent {
 			reports <- r
 		}

@@ -209,7 +209,8 @@ func explainSinkNotice(n Notice, cause notice.Cause) string {
 			"(in SQL, 'weir.emit').", n.Node, counted(n.Count, "write"))
 	case notice.UnsettledWritten:
 		return fmt.Sprintf("%s wrote %s that may show a part of a change, because they could not wait for a slow step. "+
-			"Later checkpoints correct them. Keep checkpoints aligned, and raise parallelism or state.cache.",
+			"Later checkpoints correct them. Keep checkpoints aligned, raise parallelism or state.cache, "+
+			"and give the topic a single input.",
 			n.Node, counted(n.Count, "row"))
 	}
 	return ""

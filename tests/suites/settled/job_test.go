@@ -32,7 +32,7 @@ const (
 const orders, noteBytes = 50, 64 << 10
 
 // The fan-out to manyOrders outlasts the way of a barrier through all chains.
-const manyOrders = 200
+const manyOrders = 300
 
 // never makes barriers pass between two parts of a fan-out.
 const never = -time.Second

@@ -267,7 +267,7 @@ func (dep *Deployment) addSubtask(ctx context.Context, i int) error {
 		InFlight: dep.env.Settings.Checkpoint.InFlight,
 		Report:   dep.acknowledge, ReportIdle: dep.deploy.ReportIdle, Logger: dep.env.Settings.Logger,
 		Tracer: dep.env.Settings.Tracer, Skipped: dep.isSkipped, ReplayEnds: dep.deploy.ReplayEnds,
-		Alignment: dep.deploy.Alignment, Restored: dep.restored.Restored(i), Paused: len(dep.deploy.InFlight) > 0,
+		Alignment: dep.alignment(), Restored: dep.restored.Restored(i), Paused: len(dep.deploy.InFlight) > 0,
 		Rereads: dep.restored.Rereads(i), StopPatience: settings.StopPatience(dep.env.Settings),
 		SettleTimeout:      min(task.DefaultSettleTimeout, dep.env.Settings.Timeouts.Transaction/10),
 		Synchronous:        dep.env.Settings.State.Synchronous,

@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"time"
 
 	"github.com/weirstream/weir/exchange"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/plans"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/task"
+	"github.com/weirstream/weir/topology"
 )
 
 // keepInFlight stores the in-flight records of a subtask for checkpoint n.
@@ -113,4 +115,17 @@ func (dep *Deployment) readInFlight(replay *task.Replay, h *record.InFlight, fil
 		}
 		return replay.AddOrSpill(h, h.Channels[number], there, dep.env.Settings.State.Dir)
 	})
+}
+
+// briefAlignment replaces unaligned barriers in a plan with netted outputs.
+const briefAlignment = 50 * time.Millisecond
+
+// alignment returns that of the subtasks. A barrier that is unaligned from the start is never settled, even
+// without any load, so each result of a netted output would need two checkpoints.
+func (dep *Deployment) alignment() task.Alignment {
+	isNetted := func(o topology.Output) bool { return o.Netted }
+	if dep.deploy.Alignment.Unaligned && slices.ContainsFunc(dep.plan.Outputs, isNetted) {
+		return task.Alignment{Timeout: briefAlignment}
+	}
+	return dep.deploy.Alignment
 }

@@ -13,18 +13,33 @@ import (
 // ErrorsPrefix begins the name of a destination for the held errors of a step; see package failing.
 const ErrorsPrefix = "errors of "
 
-// errorsName returns such a name. It has a digest of the step and of those before it, because an edit of
-// any of them may be the fix of an error. The digest leaves out what depends on the parallelism.
+// errorsName returns such a name. It has a digest of the step, and then one of the steps before it.
 func (p *Plan) errorsName(step int) string {
+	return p.errorsHead(step) + digestOf(p.upstreamOf(step)...)
+}
+
+func (p *Plan) errorsHead(step int) string {
+	return ErrorsPrefix + p.Steps[step].Name + " " + digestOf(&p.Steps[step])
+}
+
+func digestOf(steps ...*Step) string {
 	var texts []string
-	upstream := map[int]bool{step: true}
-	for i, s := range slices.Backward(p.Steps[:step+1]) {
-		upstream[i] = upstream[i] || p.feedsAny(s.Out, upstream)
-		if upstream[i] && s.Role != dag.RoleCombine {
-			texts = append(texts, s.Name, s.Does, s.Takes)
+	for _, s := range steps {
+		texts = append(texts, s.Name, s.Does, s.Takes)
+	}
+	return fmt.Sprintf("%016x", xxhash.Sum64String(strings.Join(texts, "\n")))
+}
+
+// upstreamOf returns the steps that lead to a step, except for combiners, which depend on the parallelism.
+func (p *Plan) upstreamOf(step int) (steps []*Step) {
+	leads := map[int]bool{step: true}
+	for i := step - 1; i >= 0; i-- {
+		leads[i] = p.feedsAny(p.Steps[i].Out, leads)
+		if leads[i] && p.Steps[i].Role != dag.RoleCombine {
+			steps = append(steps, &p.Steps[i])
 		}
 	}
-	return fmt.Sprintf("%s%s %016x", ErrorsPrefix, p.Steps[step].Name, xxhash.Sum64String(strings.Join(texts, "\n")))
+	return steps
 }
 
 // feedsAny reports whether one of the steps is the next behind targets.
@@ -34,12 +49,16 @@ func (p *Plan) feedsAny(targets []Target, steps map[int]bool) bool {
 	})
 }
 
-// errorsDestination is Destination for such a name. Every plan has it, so held errors prevent no edit.
-// The index of its target is -1 if an edit has made the errors obsolete.
+// errorsDestination is Destination for such a name, which every plan has. The index of its target is -1 if an
+// edit has changed the step, or recomputes its input with other steps. Such an edit may be the fix.
 func (p *Plan) errorsDestination(name string) Destination {
-	for i, s := range p.Steps {
-		if strings.HasPrefix(name, ErrorsPrefix+s.Name+" ") && name == p.errorsName(i) {
-			return Destination{Name: name, Target: Target{ToStep, i}, Chain: s.Chain, plan: p}
+	for i := range p.Steps {
+		if !strings.HasPrefix(name, p.errorsHead(i)) {
+			continue
+		}
+		recomputed := slices.ContainsFunc(p.upstreamOf(i), func(s *Step) bool { return s.Backfill != nil })
+		if !recomputed || name == p.errorsName(i) {
+			return Destination{Name: name, Target: Target{ToStep, i}, Chain: p.Steps[i].Chain, plan: p}
 		}
 	}
 	return Destination{Name: name, Target: Target{ToStep, -1}, plan: p}
