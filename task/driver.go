@@ -61,6 +61,9 @@ func (d Driver) AwaitsBarrier() bool {
 	return d.s.stats.clock != nil && d.s.stats.clock.AwaitsBarrier()
 }
 
+// HoldsErrors reports whether the error of a row waits for a checkpoint.
+func (d Driver) HoldsErrors() bool { return holdsErrors(d.s) }
+
 // Expire ends the alignment timeout of the barriers that the subtask has seen.
 func (d Driver) Expire() { d.s.commands.expire(d.s.seen) }
 

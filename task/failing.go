@@ -28,6 +28,15 @@ func holdOrReject(s *Subtask, i int, r *record.Record, cause error) error {
 	return nil
 }
 
+func holdsErrors(s *Subtask) bool {
+	for i := range s.steps {
+		if s.steps[i].failing.Len() > 0 {
+			return true
+		}
+	}
+	return false
+}
+
 func rejectOldest(s *Subtask, i int) error {
 	f := s.steps[i].failing.Take()
 	return s.reject(i, &f.Record, f.Cause)

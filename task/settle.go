@@ -33,11 +33,11 @@ func (st *step) catchesUpAtStop() bool {
 // settlesAllChains reports whether barrier b waits for due work even where no netted output follows.
 func settlesAllChains(s *Subtask, b record.Barrier) bool {
 	for i := range s.steps {
-		if st := &s.steps[i]; st.failing.Len() > 0 || b.Final && st.catchesUpAtStop() {
+		if b.Final && s.steps[i].catchesUpAtStop() {
 			return true
 		}
 	}
-	return b.Settle
+	return b.Settle || holdsErrors(s)
 }
 
 // awaitsDueWork reports whether the barrier that is passing c waits for a further part of due work.

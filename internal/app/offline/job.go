@@ -296,6 +296,11 @@ func (j *Job) Commit(ctx context.Context) error {
 // HasInFlight reports whether the last checkpoint has in-flight records.
 func (j *Job) HasInFlight() bool { return j.last != nil && len(j.last.inFlight) > 0 }
 
+// HoldsErrors reports whether the error of a row waits for a checkpoint.
+func (j *Job) HoldsErrors() bool {
+	return slices.ContainsFunc(j.attempt.subtasks, func(s *task.Subtask) bool { return task.Drive(s).HoldsErrors() })
+}
+
 // SettledPositions returns the positions of the last checkpoint, or nil if that is not settled.
 func (j *Job) SettledPositions() []record.Position {
 	if j.last == nil || j.last.behind {

@@ -160,9 +160,10 @@ func (r *run) send(ctx context.Context, inputs []input) error {
 	return r.job.Commit(ctx)
 }
 
-// disturb does what the mode demands after a record.
+// disturb does what the mode demands after a record. A row that fails gets a checkpoint in any mode, so that
+// the next record cannot hide its error.
 func (r *run) disturb(ctx context.Context) (err error) {
-	if r.mode == plain {
+	if r.mode == plain && !r.job.HoldsErrors() {
 		return nil
 	}
 	if err := r.job.Commit(ctx); err != nil {

@@ -221,12 +221,17 @@ func TestAggregateOfALargeGroup(t *testing.T) {
 func TestAggregateOfATableWithErrors(t *testing.T) {
 	job := start(t, aggregatePipeline("aggregate: {s: sum(x)}"), 1, nil)
 	aggregateSet(t, job, "a", 1)
-	aggregateSet(t, job, "b", 2)
-	aggregateSet(t, job, "b", "text")
-	aggregateSet(t, job, "b", int64(math.MaxInt64))
-	aggregateSet(t, job, "b", 4)
-	must(t, job.Commit(t.Context()))
+	values := []any{2, "text", int64(math.MaxInt64), 4}
+	for _, x := range values {
+		aggregateSet(t, job, "b", x)
+		must(t, job.Commit(t.Context()))
+	}
 	expect(t, "rows", output(t, job, "out"), rows{"all": {`{"s":1}`, `{"s":3}`, `{"s":1}`, "null", `{"s":5}`}})
+
+	for _, x := range values { // these rows do not stay
+		aggregateSet(t, job, "b", x)
+	}
+	must(t, job.Commit(t.Context()))
 	if dead := job.Output("dead"); len(dead) != 2 || string(dead[0].Value) != `{"x":"text"}` {
 		t.Errorf("the dead letters are %v, want the text and the overflow", dead)
 	}

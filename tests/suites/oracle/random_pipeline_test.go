@@ -453,7 +453,7 @@ func (p *randomPipeline) String() string {
 func (p *randomPipeline) expected(events []event) *reference { return p.expectedAround(events, nil) }
 
 func (p *randomPipeline) expectedAround(events []event, edit *pause) *reference {
-	m := &reference{streams: map[string][]item{}, dead: rows{}, late: rows{}, pause: edit}
+	m := &reference{streams: map[string][]item{}, dead: rows{}, late: rows{}, retracted: rows{}, pause: edit}
 	for _, n := range p.sources() {
 		m.operator = n.name
 		switch {

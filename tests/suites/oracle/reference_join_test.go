@@ -179,6 +179,9 @@ func (m *reference) tableJoin(changes []sided, j joining, key formula[any]) (out
 		return text, ok && current[0][primary] != nil
 	}
 	for _, c := range changes {
+		if _, ok := foreignKey(c.key); c.side == 0 && current[0][c.key] != nil && !ok {
+			m.retract(current[0][c.key])
+		}
 		current[c.side][c.key] = c.value
 		affected := []string{c.key}
 		if _, ok := foreignKey(c.key); c.side == 0 && c.value != nil && !ok {

@@ -198,6 +198,8 @@ func (m *reference) regrouped(changes []item, key formula[any]) (out []item) {
 		leaves.value, leaves.key, enters.old, enters.key = nil, "", nil, ""
 		if text, ok := keyOf(key, c, c.old); ok && c.old != nil {
 			leaves.key = text
+		} else if c.old != nil {
+			m.retract(c.old)
 		}
 		if text, ok := keyOf(key, c, c.value); c.value != nil && ok && text != "" {
 			enters.key = text
@@ -220,6 +222,9 @@ func (m *reference) groups(changes []item, s summary, counts func(c item, rows [
 		rows := current[c.key]
 		if i := slices.IndexFunc(rows, func(row object) bool { return reflect.DeepEqual(row, c.old) }); i >= 0 {
 			rows = slices.Delete(rows, i, i+1)
+		}
+		if c.old != nil && !s.accepts(c.old) {
+			m.retract(c.old)
 		}
 		if m.takes(s, c.value) {
 			rows = append(rows, c.value)

@@ -73,7 +73,9 @@ type reference struct {
 	// dead and late have the rejected records by operator. operator is the one being computed.
 	dead, late rows
 	operator   string
-	pause      *pause
+	// retracted has those of dead that a later change takes back. Each counts only if a checkpoint comes first.
+	retracted rows
+	pause     *pause
 }
 
 // identifying returns the fields of a rejected value that the test compares.
@@ -81,6 +83,9 @@ func identifying(value object) []any { return []any{value["g"], value["v"]} }
 
 func (m *reference) reject(value object) { m.dead.add(m.operator, identifying(value)) }
 func (m *reference) miss(value object)   { m.late.add(m.operator, identifying(value)) }
+
+// retract notes that a rejected row of a table is updated or deleted.
+func (m *reference) retract(row object) { m.retracted.add(m.operator, identifying(row)) }
 
 // read returns the merged inputs of an operator.
 func (m *reference) read(names ...string) (items []item) {
@@ -245,8 +250,11 @@ func (m *reference) eachRow(changes []item, f func(object) ([]object, bool)) (ou
 		if !ok {
 			m.reject(c.value)
 		}
-		c.old, _ = apply(c.old)
-		c.value = row
+		old, ok := apply(c.old)
+		if !ok {
+			m.retract(c.old)
+		}
+		c.old, c.value = old, row
 		if !reflect.DeepEqual(c.old, c.value) {
 			out = append(out, c)
 		}
@@ -256,7 +264,9 @@ func (m *reference) eachRow(changes []item, f func(object) ([]object, bool)) (ou
 
 // silently returns a copy of m whose rejections do not count.
 func (m *reference) silently() *reference {
-	return &reference{streams: m.streams, dead: rows{}, late: rows{}, operator: m.operator, pause: m.pause}
+	return &reference{
+		streams: m.streams, dead: rows{}, late: rows{}, retracted: rows{}, operator: m.operator, pause: m.pause,
+	}
 }
 
 // describeRecord returns the form in which the test compares a result.

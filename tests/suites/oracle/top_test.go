@@ -215,8 +215,8 @@ sinks:
 	small, large := map[string]any{"v": "a"}, map[string]any{"v": strings.Repeat("a", 20_000)}
 	for _, fields := range []map[string]any{small, large, small, nil} {
 		send(t, job, event{source: "a", key: "k", fields: fields})
+		must(t, job.Commit(t.Context()))
 	}
-	must(t, job.Commit(t.Context()))
 	list := `{"top":[{"v":"a"}]}`
 	expect(t, "lists", output(t, job, "out"), rows{"all": {list, "null", list, "null"}})
 	windowExpectReasons(t, job, "dead", "the limit for n: 1000 is 16777")
