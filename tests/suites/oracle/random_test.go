@@ -206,6 +206,14 @@ func occurrences(list []string, row string) int {
 	return len(slices.DeleteFunc(slices.Clone(list), func(other string) bool { return other != row }))
 }
 
+// isAmong reports whether rejections of the reference include a dead letter.
+func isAmong(t testing.TB, letter *record.Record, rejections rows) bool {
+	operator, _, _ := strings.Cut(headerOf(letter, "weir.operator"), ".")
+	row, err := json.Marshal(identifying(decodeValue(t, letter)))
+	must(t, err)
+	return slices.Contains(rejections[operator], string(row))
+}
+
 // rejectedBy returns the records of a dead-letter topic by the source or operator that rejected them.
 func rejectedBy(t testing.TB, job *offline.Job, topic string) rows {
 	rejected := rows{}

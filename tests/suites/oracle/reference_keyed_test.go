@@ -196,7 +196,7 @@ func (m *reference) regrouped(changes []item, key formula[any]) (out []item) {
 	for _, c := range changes {
 		leaves, enters := c, c
 		leaves.value, leaves.key, enters.old, enters.key = nil, "", nil, ""
-		if text, ok := keyOf(key, c, c.old); ok && c.old != nil {
+		if text, ok := keyOf(key, c, c.old); ok && c.old != nil && text != "" {
 			leaves.key = text
 		} else if c.old != nil {
 			m.retract(c.old)

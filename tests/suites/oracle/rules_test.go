@@ -86,8 +86,9 @@ func TestRandomPipelinesGiveTheSameBytesWithAndWithoutRules(t *testing.T) {
 				events = append(events, e)
 			}
 		}
+		retracted := p.expected(slices.Concat(first, events)).retracted
 		run := func(graphs ...*topology.Graph) rows {
-			return p.writtenBytes(runGraphsWithFaults(t, random, graphs, first, events))
+			return p.writtenBytes(t, runGraphsWithFaults(t, random, graphs, first, events), retracted)
 		}
 		want := run(off)
 		expect(t, "with rules", run(on), want)
@@ -96,10 +97,14 @@ func TestRandomPipelinesGiveTheSameBytesWithAndWithoutRules(t *testing.T) {
 }
 
 // writtenBytes returns the records by topic and key. Those whose order is not promised are sorted.
-func (p *randomPipeline) writtenBytes(job *offline.Job) rows {
+// It leaves out the dead letters of reference.retracted, which depend on the checkpoints.
+func (p *randomPipeline) writtenBytes(t *testing.T, job *offline.Job, retracted rows) rows {
 	all := rows{}
 	for _, n := range append([]*randomNode{{name: "dead"}, {name: "late"}}, p.nodes...) {
 		for _, r := range job.Output(n.topic()) {
+			if n.name == "dead" && isAmong(t, &r, retracted) {
+				continue
+			}
 			key := n.name + "/" + string(r.Key)
 			all[key] = append(all[key], fmt.Sprintf("%s %t %d %q", r.Value, r.Value == nil, r.Timestamp, r.Headers))
 			if !n.ordered || r.Key == nil {
