@@ -29,7 +29,7 @@ CREATE FUNCTION cleared(cents INT) RETURNS INT WITH ('url' = 'CLEARING');
 CREATE TABLE transfers (payer INT, payee INT, cents INT)
   WITH ('connector' = 'kafka', 'topic' = 'JOB-payments', 'format' = 'json');
 CREATE TABLE audit (id INT PRIMARY KEY, total BIGINT, legs BIGINT) WITH ('connector' = 'upsert-kafka',
-  'topic' = 'JOB-audit', 'key.format' = 'json', 'value.format' = 'json', 'weir.deliver.url' = 'WEBHOOK', 'weir.emit' = 'on_checkpoint');
+  'topic' = 'JOB-audit', 'key.format' = 'json', 'value.format' = 'json', 'weir.deliver.url' = 'WEBHOOK');
 CREATE VIEW legs AS SELECT payer AS account, -cents AS cents FROM transfers
   UNION ALL SELECT payee, cleared(cents) FROM transfers;
 CREATE VIEW balances AS SELECT account, SUM(cents) AS balance, COUNT(*) AS n FROM legs GROUP BY account;

@@ -19,7 +19,7 @@ const declarations = `SET 'pipeline.name' = 'job'; SET 'table.exec.state.ttl' = 
 CREATE TABLE orders (id INT PRIMARY KEY, currency INT, amount INT CLOCK) WITH (UPSERTS, 'topic' = 'orders' POLICY);
 CREATE TABLE rates (id INT PRIMARY KEY, currency INT, rate INT, note STRING CLOCK)
   WITH (UPSERTS, 'topic' = 'rates' POLICY);
-CREATE TABLE totals (id INT PRIMARY KEY, total BIGINT) WITH (UPSERTS, 'topic' = 'totals' EMIT);
+CREATE TABLE totals (id INT PRIMARY KEY, total BIGINT) WITH (UPSERTS, 'topic' = 'totals');
 `
 
 // The replacements of a script.
@@ -48,7 +48,7 @@ func compile(t *testing.T, statements string, replacements ...string) *topology.
 	t.Helper()
 	script := strings.NewReplacer(append(replacements,
 		"UPSERTS", "'connector' = 'upsert-kafka', 'key.format' = 'json', 'value.format' = 'json'",
-		"EMIT", ", 'weir.emit' = 'on_checkpoint'", "POLICY", "", "CLOCK", "",
+		"POLICY", "", "CLOCK", "",
 	)...).Replace(declarations + statements)
 	c, err := config.ParseWith("job.sql", []byte(script), nil)
 	must(t, err)

@@ -163,7 +163,7 @@ func TestResultsAppearUnderConstantOverload(t *testing.T) {
 func TestRowsBeyondTheLimitAreWrittenWithANotice(t *testing.T) {
 	const rows = manyOrders
 	j := start(t, offline.Options{SettleTimeout: never, Graph: compile(t, byForeignKey+`
-CREATE TABLE notes (id INT PRIMARY KEY, note STRING) WITH (UPSERTS, 'topic' = 'notes' EMIT);
+CREATE TABLE notes (id INT PRIMARY KEY, note STRING) WITH (UPSERTS, 'topic' = 'notes', 'weir.emit' = 'on_checkpoint');
 INSERT INTO notes SELECT id, note FROM priced;`)})
 	j.sendOrders(rows)
 	j.commit()

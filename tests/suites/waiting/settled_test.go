@@ -11,7 +11,7 @@ import (
 
 // Each record has two legs that cancel each other, and only one of them needs the function.
 const balancedLegs = `CREATE TABLE total (id INT PRIMARY KEY, legs BIGINT, total BIGINT) WITH ('topic' = 'answers',
-  'connector' = 'upsert-kafka', 'key.format' = 'json', 'value.format' = 'json', 'weir.emit' = 'on_checkpoint');
+  'connector' = 'upsert-kafka', 'key.format' = 'json', 'value.format' = 'json');
 INSERT INTO total SELECT 1, COUNT(*), SUM(y) FROM (SELECT twice(x) AS y FROM asks UNION ALL SELECT -2 * x FROM asks);`
 
 // awaitSettled waits for a committed checkpoint whose results reflect the given number of records. itself
