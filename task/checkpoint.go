@@ -96,7 +96,8 @@ func (s *Subtask) proceed(c *chain) (err error) {
 			return nil
 		}
 		if !c.caughtUp {
-			if c.caughtUp, err = catchUp(s, c, c.steps[c.step]); err != nil || !c.caughtUp {
+			c.caughtUp, err = catchUp(s, c, c.steps[c.step])
+			if err != nil || !c.caughtUp {
 				return err
 			}
 			continue
