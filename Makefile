@@ -65,15 +65,15 @@ LONGEST := ./sidecar ./internal/app/cli ./tests/suites/sim ./tests/suites/oracle
 TEST_TMPDIR ?= $(shell findmnt -nbo AVAIL,OPTIONS /dev/shm 2>/dev/null | \
 	awk '{ fits = $$1 > 6e9 && $$2 ~ /^rw/ && $$2 !~ /noexec/ } END { if (fits) print "/dev/shm" }')
 GO_TEST = $(if $(TEST_TMPDIR),TMPDIR='$(TEST_TMPDIR)') $(GO) test -toolexec=nice -p $(PACKAGES_AT_ONCE) -parallel $(AT_ONCE) -timeout 10m
-# Go links one program for the tests of each package, which costs more than most of them take to run.
-# So the quick form tests the internal packages only through the suites and the public packages.
-QUICK_PACKAGES = ./tests/suites/... $(shell $(GO) list ./... | grep -Ev '/(internal|tests)/')
+QUICK_PACKAGES = GO='$(GO)' tests/tools/quick-packages.sh
 .PHONY: test test-all
 # Most tests have a heap of a few megabytes, which the default would collect all the time.
 test test-all: export GOGC ?= 400
-test: ## a quick form of every suite that needs no server, and of the tests of the public packages
+test: ## a quick form of every suite that needs no server, and of the tests of public and changed packages
 	@echo 'Compiling and running the tests. The slowest packages come first, so the first result can take minutes.'
-	@$(GO_TEST) -short $(filter-out ./internal/%,$(LONGEST)) $(QUICK_PACKAGES)
+	@selected=$$($(QUICK_PACKAGES) selected) && $(GO_TEST) -short $(filter-out ./internal/%,$(LONGEST)) $$selected
+	@echo "Left out: the tests of $$($(QUICK_PACKAGES) omitted | grep -c .) unchanged internal packages, slow tests and most seeds; make test-all runs them."
+	@echo 'Tests that need a server are in make integration.'
 
 test-all: ## all tests that need nothing but Go, with all their seeds
 	$(GO_TEST) $(LONGEST) ./...
