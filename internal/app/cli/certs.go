@@ -18,7 +18,7 @@ func newCerts() *cobra.Command {
 		Short:   "Make certificates for the instances of a job",
 		Long:    "Creates certificates with which the instances of a job authenticate each other, for trials.",
 		Example: "  weir certs init certs --name weir-0 --name weir-1 --name weir-2",
-		Args:    arguments(cobra.NoArgs),
+		Args:    arguments(onlySubcommands),
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(newCertsInit())

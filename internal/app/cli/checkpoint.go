@@ -23,7 +23,7 @@ func newCheckpoint() *cobra.Command {
 Kafka needs the brokers. A manifest in the store is a checkpoint that was prepared; whether it was committed is
 written in the job's ledger topic.`,
 		Example: "  weir checkpoint list pipeline.yaml",
-		Args:    arguments(cobra.NoArgs),
+		Args:    arguments(onlySubcommands),
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(newCheckpointList(), newCheckpointInspect())

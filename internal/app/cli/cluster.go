@@ -19,7 +19,7 @@ func newCluster() *cobra.Command {
 		Long: `Shows the cluster of a job, removes an instance from it, or forces a new cluster after most instances are permanently
 lost. An instance that is only temporarily down needs none of these commands: it rejoins when it restarts.`,
 		Example: "  weir cluster status",
-		Args:    arguments(cobra.NoArgs),
+		Args:    arguments(onlySubcommands),
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(newClusterStatus(), newClusterRemove(), newClusterRecover())

@@ -22,7 +22,7 @@ func newDLQ() *cobra.Command {
 		Use:     "dlq",
 		Short:   "List and redrive the dead letters of a job",
 		Example: "  weir dlq list pipeline.yaml",
-		Args:    arguments(cobra.NoArgs),
+		Args:    arguments(onlySubcommands),
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(newDLQList(), newDLQRedrive())

@@ -31,18 +31,19 @@ administrator must decide how to continue, 4 stopped as asked, but without a las
 		Version:       p.build().String(),
 		SilenceUsage:  true,
 		SilenceErrors: true,
-		Args:          arguments(cobra.NoArgs),
+		Args:          arguments(onlySubcommands),
 		RunE:          func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	root.SetVersionTemplate("{{.Version}}\n")
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		return usageError{fmt.Errorf("%w; see %s --help", err, cmd.CommandPath())}
 	})
-	root.AddCommand(newValidate(), newConfig(), newPlan(sidecar.Partitions), newInit(), newDemo(),
-		newDev(), newPlayground(),
-		newTest(), newSQL(), newRun(), newStatus(), newRetire(),
-		newStop(), newHandover(), newCheckpoint(), newSavepoint(), newUpgrade(), newRollback(), newRebuild(),
-		newState(), newTopics(), newTxn(), newDLQ(), newTail(), newProduce(), newCluster(), newCerts(), newVersion())
+	addGroup(root, "Try", newDemo(), newDev(), newInit(), newPlayground(), newSQL(), newTest(), newValidate())
+	addGroup(root, "Run", newHandover(), newProduce(), newRun(), newStop(), newTopics())
+	addGroup(root, "Change", newPlan(sidecar.Partitions), newRebuild(), newRollback(), newSavepoint(), newUpgrade())
+	addGroup(root, "Inspect", newCheckpoint(), newConfig(), newState(), newStatus(), newTail())
+	addGroup(root, "Administer", newCerts(), newCluster(), newDLQ(), newRetire(), newTxn())
+	root.AddCommand(newVersion())
 	return root
 }
 

@@ -29,7 +29,7 @@ func newSavepoint() *cobra.Command {
 deleted, and depends on no back end, parallelism or number of instances: weir run --from-savepoint resumes from it with
 another of these, with a changed pipeline, or as a new job beside the old one.`,
 		Example: "  weir savepoint create pipeline.yaml before-the-change",
-		Args:    arguments(cobra.NoArgs),
+		Args:    arguments(onlySubcommands),
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(newSavepointCreate(), newSavepointList(), newSavepointInspect(), newSavepointDelete())

@@ -31,7 +31,7 @@ another checkpoint or a savepoint. A running job is not disturbed. The brokers t
 --checkpoint and --savepoint they are not needed.`,
 		Example: `  weir state get pipeline.yaml per_page /a
   weir state dump pipeline.yaml --operator per_page`,
-		Args: arguments(cobra.NoArgs),
+		Args: arguments(onlySubcommands),
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(newStateGet(), newStateDump())

@@ -24,7 +24,7 @@ func newTopics() *cobra.Command {
 		Use:     "topics",
 		Short:   "Create the topics of a pipeline",
 		Example: "  weir topics create pipeline.yaml",
-		Args:    arguments(cobra.NoArgs),
+		Args:    arguments(onlySubcommands),
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(newTopicsCreate())

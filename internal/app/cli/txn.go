@@ -22,7 +22,7 @@ func newTxn() *cobra.Command {
 with read_committed stop at the first record of an open transaction. A job resolves its transactions when it
 starts: these commands are for a job that will not start again, or whose name has changed (--job OLD-NAME).`,
 		Example: "  weir txn list pipeline.yaml",
-		Args:    arguments(cobra.NoArgs),
+		Args:    arguments(onlySubcommands),
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	cmd.AddCommand(newTxnList(), newTxnCommit(), newTxnAbort())
