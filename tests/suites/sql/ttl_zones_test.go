@@ -49,6 +49,8 @@ func TestAGroupStaysForATTLAfterItWasWritten(t *testing.T) {
 				j := startClocked(t, "job.sql", oneHourTTL+overAAndB(delayedColumns, query, true), 1, 1)
 				j.send("a", 0, 0, 2, fiveDaysAgo)
 				j.pass(time.Second)
+				must(t, j.Restart(j.Options()))
+				j.pass(time.Second)
 				j.Wait(c.wait)
 				j.pass(time.Second)
 				j.send("a", 0, 1, 1, fiveDaysAgo+c.watermark)
@@ -81,5 +83,27 @@ func TestColumnsThatTurnOutToBeAheadRestartNoGroup(t *testing.T) {
 			j.pass(quietLimit)
 		}
 		j.wantRows(0, true, rowKN(0, 6))
+	}
+}
+
+func TestAGroupOfAnExportOutlastsAWatermarkThatIsDaysFurther(t *testing.T) {
+	j := startClocked(t, "job.sql", oneHourTTL+overAAndB(delayedColumns, countsOfA, true), 1, 1)
+	for i, at := range []time.Duration{0, 72 * time.Hour, time.Minute} {
+		j.sendStamped("a", 0, i%2, 1, j.epoch(fiveDaysAgo+at), j.elapsed())
+		j.pass(time.Second)
+	}
+	j.wantRows(quietLimit, true, rowKN(0, 2), rowKN(1, 1))
+}
+
+// The columns of the batch reach eight hours into the future.
+func TestAResentBatchInLocalTimeHasNoNewFirstRows(t *testing.T) {
+	const rows = 288
+	j := startClocked(t, "job.sql", oneHourTTL+overAAndB(arrivalColumns, firstRowsOfA, false), 1, 1)
+	for range 2 {
+		for k := range rows {
+			j.sendStamped("a", 0, k, 1, j.epoch(time.Duration(5*k)*time.Minute-16*time.Hour), j.elapsed())
+		}
+		j.wantRows(quietLimit, false, rowsWithN(rows, 1)...)
+		j.Wait(10 * time.Minute)
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/internal/runtime/pace"
 )
 
@@ -113,7 +114,8 @@ func groupsStream(o *dag.OperatorNode) bool {
 func deduplicatesByBothTimes(o *dag.OperatorNode) bool {
 	traits := &o.Compiled.Traits
 	mixes := len(o.Lineage.Sources) > 1 && (o.Compiled.Arrival || !o.In.Timed)
-	return traits.DropsRepeats && traits.Pace.TTL > 0 && (!o.Pace.Fixed || mixes)
+	fixed := o.Pace.Fixed || o.Spec != nil && ordering.InEventTime(o.Spec.Args)
+	return traits.DropsRepeats && traits.Pace.TTL > 0 && (!fixed || mixes)
 }
 
 func (p *planner) operatorOf(st *physical.Step) *dag.OperatorNode {

@@ -101,7 +101,7 @@ type Operator struct {
 	skew     formerSkew
 	// bothTimes is true if Kafka timestamps count for a TTL. Only then are slowest and read in use.
 	bothTimes bool
-	slowest   slowest
+	slowest   queue.Times
 	read      readProgress
 	// now is the wall clock at the start of the batch, with a backlog or bothTimes.
 	now int64
@@ -155,7 +155,7 @@ func New(ctx *verb.Context, opts Options, h Handler) (*Operator, error) {
 	}
 	if err == nil {
 		o.restoreSkew()
-		o.restoreSlowest()
+		o.slowest = o.queue.Latest().Slowest
 	}
 	return o, err
 }

@@ -26,10 +26,17 @@ type readProgress struct {
 	backlogFrom int64
 	// older and newer cover the writes of the last TTL, because a group does not store when it was written.
 	older, newer writes
+	// started is true once they also cover the writes of earlier attempts.
+	started bool
 }
 
-// writes were at most lag after the times of their records. Their TTLs end by until on the wall clock.
-type writes struct{ lag, until int64 }
+// writes summarizes the records that have changed groups.
+type writes struct {
+	// lag and kafkaLag are the most by which they were behind the wall clock and their Kafka timestamps.
+	lag, kafkaLag int64
+	// until is when their TTLs have ended on the wall clock.
+	until int64
+}
 
 // unhandled returns the earliest Kafka timestamp of the records that are unread or wait.
 func (o *Operator) unhandled() int64 {
@@ -66,6 +73,12 @@ func (o *Operator) noteRead() {
 		r.upTo = max(r.upTo, current)
 	}
 
+	if t := o.watermark.Time; !r.started && t > unplaced && t <= record.MaxTime {
+		r.started = true
+		if o.now-t > sameTime { // no checkpoint tells when the restored groups were written
+			o.noteWrite(t-margin, t-margin)
+		}
+	}
 	if r.older.until <= r.upTo {
 		r.older, r.newer = r.newer, writes{}
 	}
@@ -78,25 +91,29 @@ func (o *Operator) disorder() int64 {
 }
 
 // noteWrite notes that a record which counts at t changes the state now.
-func (o *Operator) noteWrite(t int64) {
+func (o *Operator) noteWrite(t, written int64) {
 	if lag := o.now - t; lag > sameTime && o.ctx.Pace.Retains {
-		o.read.newer = writes{lag: max(o.read.newer.lag, lag), until: o.now + o.ctx.Pace.TTL}
+		w := &o.read.newer
+		*w = writes{lag: max(w.lag, lag), kafkaLag: max(w.kafkaLag, written-t), until: o.now + o.ctx.Pace.TTL}
 	}
 }
 
 // Removable returns the time up to which groups may leave, once the watermark has reached t.
 func (o *Operator) Removable(t int64) int64 {
-	if !o.bothTimes || t < record.MinTime || t > record.MaxTime {
+	ended := t > record.MaxTime || o.watermark.Time > record.MaxTime && o.backlog.isEmpty()
+	if !o.bothTimes || t < record.MinTime || ended {
 		return t
 	}
 
-	limit := min(t, o.watermarkAt(o.handled(), t))
+	handled := o.handled()
+	limit := min(t, o.watermarkAt(handled, t))
 	for _, w := range [...]writes{o.read.older, o.read.newer} {
 		if w.until > o.read.upTo {
-			limit = min(limit, o.read.upTo-w.lag+sameTime)
+			bound := min(t, handled-w.kafkaLag) - margin
+			limit = min(limit, max(o.read.upTo-w.lag+sameTime, bound))
 		}
 	}
-	return max(limit, t-margin)
+	return limit
 }
 
 // GroupEnd returns, in the call for a timer, when to check again on a group whose TTL ends at the given
@@ -112,7 +129,7 @@ func (c *Call) GroupEnd(end int64) int64 {
 
 	expected := min(c.Time+missing, c.op.now+c.op.ctx.Pace.TTL)
 	doubled := c.Time + max(c.Time-end, sameTime)
-	return min(max(expected, doubled), end+margin)
+	return max(expected, doubled)
 }
 
 // FirstCheck returns the time of the first timer for a row whose TTL begins at since. A backlog passes
@@ -154,6 +171,10 @@ func (c *Call) Stays(a Arrival, since, ttl int64) (next int64, stays bool) {
 	if o.hasBacklog() && handled > 0 {
 		missing = max(missing, min(until, o.now)-handled-sameTime)
 	}
+	if until-ttl <= o.now+sameTime { // a watermark in the future tells nothing about Kafka
+		missing = max(missing, until-o.now)
+	}
+	end = max(end, until)
 	next = min(c.Time+max(missing, c.Time-end, sameTime), end+margin)
 	return next, missing > 0 && next > c.Time
 }

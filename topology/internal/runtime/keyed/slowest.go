@@ -12,18 +12,10 @@ import (
 // So the operator remembers both times of the slowest partition's last record. They give the event time
 // of that partition at another Kafka timestamp, also while it is idle for up to a TTL.
 
-// slowest is the last record of the partition whose event times are furthest behind.
-type slowest struct {
-	queue.Times
-	at record.SourcePartition
-	// restored is true if at is unknown.
-	restored bool
-}
-
 // isLoadedWith reports whether next continues a history that a producer writes at once. Event times
 // then leap in all partitions, and the ordinary watermark tells how far.
-func (s *slowest) isLoadedWith(next queue.Times) bool {
-	later := next.Written - s.Written
+func isLoadedWith(last, next queue.Times) bool {
+	later := next.Written - last.Written
 	return later == 0 || later > 0 && later < sameTime && next.Lag() > sameTime
 }
 
@@ -55,16 +47,17 @@ func (c *Call) NoteUse() {
 	if !known {
 		return
 	}
-	o.noteWrite(c.Time)
 
-	next := slowest{
-		Times: queue.Times{Event: c.ownTime(), Written: min(written, o.now)},
-		at:    record.SourcePartition{Source: c.cause.Source, Partition: c.cause.Partition},
+	next := queue.Times{
+		Event: c.ownTime(), Written: min(written, o.now),
+		At: record.SourcePartition{Source: c.cause.Source, Partition: c.cause.Partition},
 	}
-	follows := next.at == s.at && !s.restored ||
-		s.isLoadedWith(next.Times) && (s.restored || c.Time <= o.watermark.Front.Settled)
+	o.noteWrite(c.Time, next.Written)
+
+	follows := next.At == s.At || isLoadedWith(*s, next) && c.Time <= o.watermark.Front.Settled
 	inFuture := next.Event > o.now+sameTime
-	if follows && !inFuture || next.Lag() >= s.Lag() || next.Written >= s.Written+o.ctx.Pace.TTL {
+	outdated := s.Written == 0 || o.handled() >= s.Written+o.ctx.Pace.TTL
+	if follows && !inFuture || next.Lag() >= s.Lag() || outdated {
 		*s = next
 	}
 }
@@ -74,24 +67,18 @@ func (c *Call) NoteUse() {
 func (o *Operator) watermarkAt(written, t int64) int64 {
 	s, at := &o.slowest, queue.Times{Event: t, Written: min(written, o.now)}
 	behind := s.Lag() - at.Lag()
-	if s.Written == 0 || behind <= sameTime || at.Written >= s.Written+o.ctx.Pace.TTL || s.isLoadedWith(at) {
+	if s.Written == 0 || behind <= sameTime || at.Written >= s.Written+o.ctx.Pace.TTL || isLoadedWith(*s, at) {
 		return record.EndOfTime
 	}
 	return t - min(behind, margin)
-}
-
-func (o *Operator) restoreSlowest() {
-	if stored := o.queue.Latest().Slowest; o.bothTimes && stored.Written > 0 {
-		o.slowest = slowest{Times: stored, restored: true}
-	}
 }
 
 // storeSlowest stores nothing while the two times agree.
 func (o *Operator) storeSlowest() {
 	var stored queue.Times
 	s, ended := &o.slowest, o.watermark.Time > record.MaxTime
-	if s.Lag() > sameTime && !ended && o.handled() < s.Written+o.ctx.Pace.TTL {
-		stored = s.Times
+	if o.bothTimes && s.Lag() > sameTime && !ended && o.handled() < s.Written+o.ctx.Pace.TTL {
+		stored = *s
 	}
 
 	o.queue.DropOthers(o.skew.millis, stored)

@@ -16,8 +16,11 @@ type Clock struct {
 	Slowest Times
 }
 
-// Times are the event time and the Kafka timestamp of a record.
-type Times struct{ Event, Written int64 }
+// Times are the event time and the Kafka timestamp of a record in a partition.
+type Times struct {
+	Event, Written int64
+	At             record.SourcePartition
+}
 
 // Lag returns how far the event time is behind.
 func (t Times) Lag() int64 { return t.Written - t.Event }

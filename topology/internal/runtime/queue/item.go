@@ -69,7 +69,7 @@ const (
 	summaryKey = 's'
 )
 
-// summary is stored as three uvarints, two more if it has a clock, a sixth for its skew, and two for its
+// summary is stored as three uvarints, two more if it has a clock, a sixth for its skew, and four for its
 // slowest record. A key group with neither items nor a clock has no summary.
 type summary struct {
 	// inbox is the number of leaves in the inbox, and bytes is the size of all stored items.
@@ -92,12 +92,17 @@ func (s summary) encode() []byte {
 	if slowest == (Times{}) {
 		return b
 	}
-	return binary.AppendUvarint(binary.AppendUvarint(b, uint64(slowest.Event)), uint64(slowest.Written))
+	for _, n := range [...]int64{slowest.Event, slowest.Written, int64(slowest.At.Source), int64(slowest.At.Partition)} {
+		b = binary.AppendUvarint(b, uint64(n))
+	}
+	return b
 }
 
 func decodeSummary(stored []byte) (s summary, err error) {
-	var estimate, renewed, skew, event, written uint64
-	for _, field := range []*uint64{&s.inbox, &s.bytes, &s.sequence, &estimate, &renewed, &skew, &event, &written} {
+	var estimate, renewed, skew, event, written, source, partition uint64
+	for _, field := range []*uint64{
+		&s.inbox, &s.bytes, &s.sequence, &estimate, &renewed, &skew, &event, &written, &source, &partition,
+	} {
 		if (field == &estimate || field == &skew || field == &event) && len(stored) == 0 {
 			break
 		}
@@ -112,6 +117,7 @@ func decodeSummary(stored []byte) (s summary, err error) {
 
 	s.clock = Clock{Estimate: int64(estimate), Renewed: int64(renewed), Skew: int64(skew)}
 	s.clock.Slowest = Times{Event: int64(event), Written: int64(written)}
+	s.clock.Slowest.At.Source, s.clock.Slowest.At.Partition = int32(source), int32(partition)
 	return s, nil
 }
 

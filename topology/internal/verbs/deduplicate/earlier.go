@@ -1,6 +1,8 @@
 package deduplicate
 
 import (
+	"cmp"
+
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
@@ -15,13 +17,13 @@ const earlierTable = "earlier"
 
 // repeatsEarlier reports whether next is a duplicate of a record that has passed before the last one.
 func (h *handler) repeatsEarlier(c *keyed.Call, last, next passage) (repeats bool, err error) {
-	if next.at > last.at && next.kafkaTime()-last.latest() >= h.within {
+	if next.at > last.at && next.kafkaTime()-cmp.Or(last.newest, last.kafkaTime()) >= h.within {
 		return false, nil
 	}
 
 	// The entries are in no order of Kafka timestamps. Without those, one entry decides.
 	var from []byte
-	if !last.arrival.Differs() && !next.arrival.Differs() {
+	if last.arrival.Timestamp == 0 && last.newest == 0 && next.arrival.Timestamp == 0 {
 		from = record.AppendTime(nil, next.at-h.within+1)
 	}
 	err = h.earlier.SelectKey(c.Group, c.Key, nil).Scan(from, func(e btree.Entry) (bool, error) {

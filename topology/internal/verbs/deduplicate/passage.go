@@ -2,20 +2,26 @@ package deduplicate
 
 import (
 	"cmp"
+	"encoding/binary"
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
 
 // passage has the times of a record. It is stored as record.AppendTime writes at, followed by arrival if
-// that differs. Plan version 1 stores no arrival.
+// that differs, and by newest as a uvarint if that is set. Plan version 1 stores neither.
 type passage struct {
 	at      int64
 	arrival keyed.Arrival
+	// newest is the greatest Kafka timestamp of the key's other passages if that is later, and otherwise 0.
+	newest int64
 }
 
 func (p passage) append(dst []byte) []byte {
 	dst = record.AppendTime(dst, p.at)
+	if p.newest > 0 {
+		return binary.AppendUvarint(p.arrival.Append(dst), uint64(p.newest))
+	}
 	if p.arrival.Differs() {
 		return p.arrival.Append(dst)
 	}
@@ -32,10 +38,11 @@ func readPassage(stored []byte) (passage, error) {
 	}
 
 	arrival, rest, ok := keyed.CutArrival(stored[timeSize:])
-	if !ok || len(rest) > 0 {
+	newest, size := binary.Uvarint(rest)
+	if !ok || size != len(rest) {
 		return passage{}, errCorrupt
 	}
-	return passage{at: at, arrival: arrival}, nil
+	return passage{at: at, arrival: arrival, newest: int64(newest)}, nil
 }
 
 func (p passage) kafkaTime() int64 { return cmp.Or(p.arrival.Timestamp, p.at) }
@@ -47,6 +54,9 @@ func (p passage) latest() int64 { return cmp.Or(p.arrival.Latest, p.kafkaTime())
 func (p passage) outlasting(earlier passage) passage {
 	if earlier.latest() > p.latest() {
 		p.arrival.Latest = earlier.latest()
+	}
+	if newest := cmp.Or(earlier.newest, earlier.kafkaTime()); newest > p.kafkaTime() {
+		p.newest = max(p.newest, newest)
 	}
 	return p
 }
