@@ -5,12 +5,13 @@ import (
 
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/netting"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // NetExceptions lists where a transaction of a sink with net changes can hold a part of an
-// update. aligned is false if the settings let a barrier overtake records. The result is nil if g has
-// no such sink. The kinds are input_partitions, unaligned, shared_topic, call and watermark.
-func NetExceptions(g *Graph, aligned bool) []Exception {
+// update. The result is nil if g has no such sink. The kinds are input_partitions, shared_topic, call
+// and watermark. The second argument, whether barriers are aligned, has no effect.
+func NetExceptions(g *Graph, _ bool) []Exception {
 	inner := g.inner()
 	var list exceptions
 	feeds, netted := map[string]bool{}, netting.Decide(inner)
@@ -26,8 +27,6 @@ func NetExceptions(g *Graph, aligned bool) []Exception {
 
 		list.addIf(true, "input_partitions", "sources",
 			"A checkpoint may have read one partition further than another, and may end inside a producer's transaction.")
-		list.addIf(!aligned || g.AlignmentTimeout(0) > 0, "unaligned", "checkpoint.alignment",
-			"A barrier may overtake some effects of a record, which then reach the next transaction.")
 		list.addIf(inner.HasOtherWriters(k), "shared_topic", "sinks."+k.Name,
 			"The topic has several inputs. If two of them change one key in a checkpoint, either may win.")
 	}
@@ -50,7 +49,9 @@ func (e *exceptions) delays(g *dag.Graph, feeds map[string]bool) {
 		}
 
 		path := "operators." + o.Name
-		e.addIf(o.Compiled.Async, "call", path, "A reply may reach a later transaction than the record's other effects.")
+		retries := o.Spec != nil && verb.Arg{Items: o.Spec.Args}.Get("retry").Given()
+		e.addIf(retries, "call", path,
+			"An event that waits for the retry of its key may reach a later transaction than the record's other effects.")
 		sorts := o.In.Timed && o.Keyed && !o.Compiled.Arrival && !o.Pace.Immediate
 		e.addIf(sorts || o.Out.Timed && o.Rows != nil && !o.Pace.ImmediateRows, "watermark", path, waits)
 	}

@@ -25,8 +25,7 @@ func plannedExceptions(c *config.Config) []topology.Exception {
 
 // plannedNetExceptions is plannedExceptions for the promise of net changes.
 func plannedNetExceptions(c *config.Config) []topology.Exception {
-	aligned := c.Checkpoint.Alignment != config.Unaligned && c.Checkpoint.AlignmentTimeout == 0
-	list := topology.NetExceptions(c.Graph, aligned)
+	list := topology.NetExceptions(c.Graph, true)
 	if len(list) > 0 && c.Checkpoint.Guarantee == "at_least_once" {
 		list = append(list, topology.Exception{
 			Kind: "at_least_once", Path: "checkpoint.guarantee",

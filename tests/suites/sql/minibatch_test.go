@@ -124,7 +124,7 @@ func TestExceptionsOfNetChanges(t *testing.T) {
 	}{
 		{"from: sums", false, ""},
 		{"from: s, emit: on_checkpoint", true, "input_partitions"},
-		{"from: [s, sums], emit: on_checkpoint", false, "input_partitions unaligned shared_topic watermark"},
+		{"from: [s, sums], emit: on_checkpoint", false, "input_partitions shared_topic watermark"},
 	} {
 		var kinds []string
 		for _, e := range topology.NetExceptions(load(t, "job.yaml", fmt.Sprintf(pipeline, c.sink)).Graph, c.aligned) {

@@ -59,8 +59,20 @@ var (
 			return best
 		},
 	}
+	// The divisor is zero only while a group has one of the two elements of a row.
+	ratioStep = modelStep{
+		"SELECT b AS a, SUM(e) AS b, SUM(c) / SUM(e) AS c FROM %[1]s CROSS JOIN UNNEST(ARRAY[0, 1]) AS w (e) GROUP BY b",
+		func(x, _ []triple) []triple {
+			groups := modelGroups(x, nil)
+			for i, g := range groups {
+				groups[i][2] = 2 * g[2] / g[1]
+			}
+			return groups
+		},
+	}
 
-	truthSteps = append([]modelStep{groupStep, legsStep, havingStep, antiStep, enrichStep, rankStep}, modelSteps...)
+	truthSteps = slices.Concat(
+		[]modelStep{groupStep, legsStep, havingStep, antiStep, enrichStep, rankStep, ratioStep}, modelSteps)
 )
 
 func modelLookup(x, y []triple) (pairs []triple) {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -74,6 +75,7 @@ func (r *truthRun) send(to *truthLog, row triple, deletes bool) {
 		rows, sent.Value = append(rows, row), []byte(row.object(allColumns))
 	}
 
+	r.t.Logf("%s/%d gets %s=%s", to.topic, to.partition, sent.Key, sent.Value)
 	to.prefixes = append(to.prefixes, rows)
 	_, err := r.Append(to.topic, sent)
 	must(r.t, err)
@@ -116,8 +118,10 @@ func (r *truthRun) results() (all []map[string][]string) {
 
 func (r *truthRun) commit() {
 	must(r.t, r.Commit(r.t.Context()))
-	must(r.t, r.Elapse(r.t.Context(), time.Minute)) // a TTL may wait for a quiet partition
-	must(r.t, r.Commit(r.t.Context()))
+	for range 2 { // a quiet partition becomes idle, and then follows the others
+		r.Wait(time.Minute)
+		must(r.t, r.Commit(r.t.Context()))
+	}
 }
 
 // endRound commits all input, checks the final rows, and returns the new records that were never true.
@@ -195,6 +199,34 @@ func TestEveryCommittedRecordWasTrueWhileKeysExpire(t *testing.T) {
 			r.SetClock(r.Now().Add(24 * time.Hour))
 		}
 	})
+}
+
+// One row of u joins more rows than a join emits at a time.
+func TestEveryCommittedRecordWasTrueBehindAFanOut(t *testing.T) {
+	testrun.Slow(t)
+	s := truthInput("s")
+	query := groupStep.over(enrichStep.over(s, truthInput("u")), s)
+
+	for seed := range testrun.Seeds(t, 20)/10 + 1 {
+		r := startTruthRun(t, rand.New(rand.NewPCG(seed, 4)), "0", "a", query)
+		orders, rates := r.logs[0], r.logs[len(r.logs)-1]
+		rows := slices.Repeat([]triple{{0, 0, 1}}, 5000)
+		for _, row := range rows {
+			_, err := r.Append(orders.topic, record.Record{Value: []byte(row.object(allColumns))})
+			must(t, err)
+		}
+		r.commit()
+		orders.prefixes, r.checked = [][]triple{rows}, len(r.Output("o"))
+
+		for rate := range 3 {
+			r.send(rates, triple{0, 0, 1 + rate}, false)
+			for range 3 {
+				r.disturb()
+				must(t, r.Checkpoint(t.Context()))
+			}
+		}
+		wantOnlyTrueRecords(t, r.endRound())
+	}
 }
 
 func restartWithEveryUpdate(t *testing.T, job *offline.Job) {
