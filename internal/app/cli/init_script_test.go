@@ -39,6 +39,8 @@ func TestTheScriptOfATopicCopiesItsRows(t *testing.T) {
 			{"name":"after","type":["null","Order"]},{"name":"source","type":"string"},{"name":"op","type":"string"}]}`
 		fields = `[{"field":"id","type":"int32"},{"field":"day","type":"int32","name":"io.debezium.time.Date"},
 			{"field":"n","type":"bytes","name":"org.apache.kafka.connect.data.Decimal","parameters":{"scale":"2"}}]`
+		microTime = `{"schema":{"type":"struct","fields":[{"field":"after","type":"struct","fields":[{"field":"t",
+			"type":"int64","name":"io.debezium.time.MicroTime"}]}]},"payload":{"op":"c","source":{},"after":`
 		encoded, decoded = `{"id":1,"day":1,"n":"AJY="}`, `{"id":1} {"id":1,"day":"1970-01-02","n":1.50}`
 		seven            = `{"id":7,"timestamp":""}`
 	)
@@ -67,6 +69,10 @@ func TestTheScriptOfATopicCopiesItsRows(t *testing.T) {
 		"flattened": {
 			[]string{`{"id":2}`, "null", `{"id":1}`, `{"id":1,"price":"1.50","ts":1767225600000001,"__deleted":"false"}`},
 			"'weir.encoding.decimal' = 'string'", `{"id":1,"price":1.50,"ts":"2026-01-01 00:00:00.000001",`,
+		},
+		"fine-key": {
+			[]string{`{"t":1}`, microTime + `{"t":1}}}`, `{"t":2}`, microTime + `{"t":2}}}`},
+			"t STRING", `{"t":"00:00:00.000001"} {"t":"00:00:00.000001"}`,
 		},
 		"avro": {
 			[]string{avro("avro-key", keySchema, "\x0e"), avro("avro-value", orderSchema, "\x0e\x00")},

@@ -39,7 +39,7 @@ func (s *seen) column() column {
 	case s.values == nil:
 		c.note = "always null in the sample"
 	case c.Type.Kind == types.Decimal:
-		c.note = roundsPlaces
+		c.note, c.losesDigits = roundsPlaces, true
 	case s.countsSince1970(time.Millisecond):
 		c.Type, c.note = types.Of(types.TimestampLTZ), "from epoch milliseconds"
 	case s.countsSince1970(time.Second):

@@ -24,9 +24,9 @@ func newColumn(name string, t types.Type) column {
 	case !hasColumnNames(t):
 		c.Type = types.Of(types.String)
 	case t == anyDecimal:
-		c.note = roundsPlaces
+		c.note, c.losesDigits = roundsPlaces, true
 	case t.Kind == types.Time, t.Kind == types.Millis:
-		c.note = "cut to milliseconds"
+		c.note, c.losesDigits = "cut to milliseconds", true
 	}
 	return c
 }

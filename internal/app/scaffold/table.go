@@ -38,6 +38,8 @@ type column struct {
 	types.Member
 	// note is a comment for the reader of the script, or empty.
 	note string
+	// losesDigits is true if the type may round or cut a value.
+	losesDigits bool
 	// needsUnit is true for a count since 1970 whose unit follows from the precision of the type.
 	needsUnit bool
 	// isDecimalText is true for a DECIMAL that Debezium writes as a string of digits.
@@ -90,6 +92,7 @@ func describeTable(
 	t.hasUpserts = t.isCompacted() || ofDebezium ||
 		slices.ContainsFunc(rows, func(r sampledRow) bool { return r.isDelete })
 	t.findKey(rows)
+	t.keepKeysApart()
 	return t, nil
 }
 

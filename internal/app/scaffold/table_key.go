@@ -65,7 +65,7 @@ func (t *Table) keyMembers(rows []sampledRow) (members []column, format string) 
 		if s.records < len(objects) || !isKeyName(s.name) || s.mayBeData(len(objects)) {
 			return nil, ""
 		}
-		members = append(members, newColumn(s.name, s.sqlType(0)))
+		members = append(members, s.keyColumn())
 	}
 	return members, connector.JSON
 }
@@ -141,5 +141,21 @@ func (t *Table) addKeyColumns(members []column, format string) {
 		m.Name = t.key.prefix + m.Name
 		t.key.columns = append(t.key.columns, m.Name)
 		t.columns = slices.Insert(t.columns, i, m)
+	}
+}
+
+func (s *seen) keyColumn() column {
+	c := newColumn(s.name, s.sqlType(0))
+	c.losesDigits = c.Type.Holds(types.Decimal)
+	return c
+}
+
+// keepKeysApart declares a column of the PRIMARY KEY as STRING if its type could merge different rows.
+func (t *Table) keepKeysApart() {
+	for i, c := range t.columns {
+		if c.losesDigits && t.hasPrimaryKey() && slices.Contains(t.key.columns, c.Name) {
+			t.columns[i] = newColumn(c.Name, types.Of(types.String))
+			t.columns[i].note = c.Type.Declared() + " could merge different keys"
+		}
 	}
 }

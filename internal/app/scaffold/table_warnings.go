@@ -19,7 +19,7 @@ func (t *Table) Warnings() (list []Warning) {
 		list = append(list, Warning{
 			"the events have no schema, so a date or a time can look like a BIGINT, and a decimal like a STRING",
 			"give such columns the types that they have in the database; a decimal in base64 also needs " +
-				"'weir.encoding.decimal' = 'precise'",
+				"'weir.encoding.decimal' = 'precise', and a time 'weir.encoding.time' with the time.precision.mode",
 		})
 	}
 	if w := t.UnfitWarning(); w != nil {
