@@ -22,6 +22,12 @@ func (l *lowering) columnTypes(s section, t *tabledef.Table) {
 		w := columnTypeWriter{s.at(c.Name.Pos), c.TimeDigits}
 		w.write(c.Name.Text, c.Type)
 	}
+	for _, c := range t.KeyColumns() {
+		if c.Type.IsInterval() && !t.Flattened && t.SourceKey("encoding.time") == "" {
+			l.report.Warnf(c.Name.Pos, "in the key, the microseconds of %s are read as they are; "+
+				"to convert them, set 'weir.encoding.time'", c.Name.Text)
+		}
+	}
 }
 
 // columnTypeWriter writes the entries of column_types for one column.

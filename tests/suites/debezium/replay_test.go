@@ -69,6 +69,7 @@ func replay(t *testing.T, d database, text []byte) {
 			name := m.String() + "/" + form
 			c := captured{d, m, form, r.Topics[name], r.Rows, lastRows(t, r.Topics[m.String()+"/flattened"])}
 			t.Run(name+"/as in the database", c.testDeclaredTypes)
+			t.Run(name+"/from weir init", c.testInit)
 			if m.time != "isostring" {
 				t.Run(name+"/as numbers", c.testNumbers)
 			}
@@ -148,6 +149,9 @@ func (c captured) wantRowsOfDatabase(t *testing.T, table string) {
 	for _, stored := range c.rows {
 		for _, col := range c.db.columns {
 			want := c.expected(stored, col)
+			if want == "9999-12-31 23:59:59.999999" && strings.Contains(table, col.name+" TIMESTAMP(3)") {
+				want = "9999-12-31 23:59:59.999000" // infinity is the last time of its type
+			}
 			if value := got[fmt.Sprint(stored["id"])][col.name]; value != want {
 				t.Errorf("row %s, column %s: got %.60v, want %.60v", stored["id"], col.name, value, want)
 			}
@@ -188,14 +192,19 @@ func declare(columns, options string) string {
 	return fmt.Sprintf("CREATE TABLE items (id INT PRIMARY KEY, %s) WITH ('topic' = 'items', %s);", columns, options)
 }
 
-// load returns a job that writes some expressions over the table items to the topic copied.
-func load(t *testing.T, table, selected string) offline.Options {
+// parse returns a job that writes some expressions over the table items to the topic copied.
+func parse(t *testing.T, table, selected string) *config.Config {
 	t.Helper()
 	c, err := config.Parse("job.sql", fmt.Appendf(nil, `SET 'pipeline.name' = 'shop'; %s
 		CREATE TABLE copied (PRIMARY KEY (id)) WITH ('topic' = 'copied', %s) AS SELECT id, %s FROM items`,
 		table, asUpserts, selected), nil)
 	check(t, err)
-	return offline.Options{Graph: c.Graph, Start: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)}
+	return c
+}
+
+func load(t *testing.T, table, selected string) offline.Options {
+	t.Helper()
+	return offline.Options{Graph: parse(t, table, selected).Graph, Start: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)}
 }
 
 func start(t *testing.T, o offline.Options) *offline.Job {
@@ -231,7 +240,7 @@ func copiedRows(t *testing.T, job *offline.Job) map[string]row {
 }
 
 func lastRows(t *testing.T, events []event) map[string]row {
-	parse := func(text string) (r row) {
+	decode := func(text string) (r row) {
 		d := json.NewDecoder(strings.NewReader(text))
 		d.UseNumber()
 		check(t, d.Decode(&r))
@@ -240,10 +249,10 @@ func lastRows(t *testing.T, events []event) map[string]row {
 
 	rows := map[string]row{}
 	for _, e := range events {
-		if id := fmt.Sprint(parse(e.Key)["id"]); e.Value == "" || e.Value == "null" {
+		if id := fmt.Sprint(decode(e.Key)["id"]); e.Value == "" || e.Value == "null" {
 			delete(rows, id)
 		} else {
-			rows[id] = parse(e.Value)
+			rows[id] = decode(e.Value)
 		}
 	}
 	return rows

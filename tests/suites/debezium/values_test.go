@@ -116,6 +116,10 @@ func TestTheFixInAnErrorGivesTheRightValue(t *testing.T) {
 			fix{typ: "STRING", selected: "TO_DATE(x, 'd/M/yyyy')"}, "2026-03-04",
 		},
 		{asUpserts, "DATE", `"4/3/26"`, "2026-03-04", fix{typ: "STRING", selected: "TO_DATE(x, 'M/d/yy')"}, "2026-04-03"},
+		{
+			asUpserts, "DATE", `"46085"`, "spreadsheet",
+			fix{typ: "STRING", selected: "TIMESTAMPADD(DAY, CAST(x AS INT), DATE '1899-12-30')"}, "2026-03-04",
+		},
 		{asUpserts, "DATE", "20260304", "2026-03-04", fix{typ: "STRING", selected: "TO_DATE(x, 'yyyyMMdd')"}, "2026-03-04"},
 		{
 			asUpserts, "TIMESTAMP", `"04.03.2026 08:30"`, "2026-03-04 08:00:00",
@@ -229,6 +233,15 @@ func TestANewEncodingWarnsOfTheStoredRows(t *testing.T) {
 		}
 		if strings.Contains(changes, "the stored rows keep their values") != warns {
 			t.Errorf("%s: got %s", typ, changes)
+		}
+	}
+}
+
+func TestAnIntervalInThePrimaryKeyNeedsTheOption(t *testing.T) {
+	for options, warns := range map[string]bool{"": true, adaptive: false} {
+		table := strings.Replace(declare("x INT", asEvents+options), "id INT", "id INTERVAL DAY", 1)
+		if got := fmt.Sprint(parse(t, table, "x").Warnings); strings.Contains(got, "weir.encoding.time") != warns {
+			t.Errorf("%s: the warnings are %s", table, got)
 		}
 	}
 }

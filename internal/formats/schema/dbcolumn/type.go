@@ -109,7 +109,7 @@ func (e Encoding) unit(t Type) int {
 }
 
 // InKey names the conversion that a column gets in the key of a row, or returns "" for none. State is
-// stored by key, so only an explicit setting converts a time. Checkpoints store the result.
+// stored by key, so only an explicit setting converts a key. Checkpoints store the result.
 func (e Encoding) InKey(t Type) string {
 	hasClock := t.Kind == Time || t.Kind == Timestamp
 	switch {
@@ -118,7 +118,7 @@ func (e Encoding) InKey(t Type) string {
 	case t.Kind == Bytes && (e.Binary == hexText || e.Binary == urlSafe):
 		return e.Binary
 	case e.Time == isoString && (t.Kind == Date || t.Kind == Time), e.Time == bySchema && t.Kind == Number,
-		t.Kind == Interval, t.Kind == Months:
+		e.Time != "" && (t.Kind == Interval || t.Kind == Months):
 		return string(t.Kind)
 	}
 	return ""

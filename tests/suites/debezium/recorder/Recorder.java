@@ -13,7 +13,7 @@ import java.sql.Statement;
 import java.util.Map;
 import java.util.Properties;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.EncodingInDoubt;
+import java.util.concurrent.TimeUnit;
 import org.apache.kafka.connect.data.Schema;
 import org.apache.kafka.connect.json.JsonConverter;
 import org.apache.kafka.connect.source.SourceRecord;
@@ -72,7 +72,7 @@ public class Recorder {
   }
 
   private void awaitMarks(int count) throws InterruptedException {
-    if (!marks.tryAcquire(count, 2, EncodingInDoubt.MINUTES)) {
+    if (!marks.tryAcquire(count, 2, TimeUnit.MINUTES)) {
       throw new IllegalStateException("an engine has not reached the last row of the table marks");
     }
   }

@@ -107,6 +107,9 @@ func (e *unreadableError) timeAdvice() string {
 			expected, asString, parse, "d"+parts[1]+"M"+rest, "M"+parts[1]+"d"+rest)
 	case compactDate.MatchString(e.text):
 		return expected + "; " + asString + "TO_DATE(x, 'yyyyMMdd')"
+	case notNumber == nil && len(whole) == len("46085"):
+		return expected + "; for the day of a spreadsheet, " + asString +
+			"TIMESTAMPADD(DAY, CAST(x AS INT), DATE '1899-12-30')"
 	case notNumber == nil, strings.HasSuffix(e.text, "Z"):
 		return expected + ", in the years 1 to 9999; " + ofDebezium
 	}
@@ -127,6 +130,8 @@ func (e *unreadableError) numberAdvice() string {
 			"a table from Debezium, set 'weir.encoding.time' = 'schema'"
 	case withSigns.MatchString(e.text):
 		return expected + "REPLACE to remove the other characters before a CAST"
+	case !e.to.IsInteger():
+		return expected + "TRY_CAST to get null for other values"
 	}
 	return ""
 }
