@@ -24,7 +24,8 @@ func (s *skipped) describe(f *feed, notices *notice.Registry) (lines []string) {
 		notice.VersionExpired: "rows are older than the TTL, and find no version of their table",
 		notice.DelayedJoined:  "records were behind the watermark, and may have missed a match in a join",
 
-		notice.EncodingInDoubt: "records have a value whose encoding is in doubt (declare it as in the database, " +
+		notice.EncodingInDoubt: "records have a value whose encoding is in doubt " +
+			"(declare its precision as in the database, " +
 			"and give the connector's modes in 'weir.encoding.time' and 'weir.encoding.decimal')",
 	}
 	if s.examples == nil {

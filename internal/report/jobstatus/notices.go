@@ -152,7 +152,8 @@ func explainInputNotice(n Notice, cause notice.Cause) string {
 			"milliseconds.", n.Node, records, n.Node)
 	case notice.EncodingInDoubt:
 		return fmt.Sprintf("%s read %s with a time or a decimal whose encoding is in doubt. Declare the column as in "+
-			"the database. Set encoding.time and encoding.decimal (in SQL, 'weir.encoding.time' and "+
+			"the database, with its precision, such as TIME(3) or TIMESTAMP(6). "+
+			"Set encoding.time and encoding.decimal (in SQL, 'weir.encoding.time' and "+
 			"'weir.encoding.decimal') to the connector's time.precision.mode and decimal.handling.mode.",
 			stepname.Owner(n.Node), records)
 	case notice.TimeReplaced:

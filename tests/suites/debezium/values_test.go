@@ -47,6 +47,8 @@ func TestValuesWithoutASchema(t *testing.T) {
 		{"TIMESTAMP", "", "253402300799000", "9999-12-31 23:59:59", true},
 		{"TIMESTAMP", adaptive, "1772359200123", "1970-01-21 12:19:19.200123", true},
 		{"TIMESTAMP", timeOption + "'connect'", "1772359200123", "2026-03-01 10:00:00.123", false},
+		{"TIMESTAMP", "", "64060588800000", "4000-01-01 00:00:00", true},
+		{"TIME", adaptive, "80338721", "00:01:20", true},
 		{"TIME(3)", "", "30600000", "08:30:00", false},
 		{"TIME", "", "30600000", "08:30:00", true},
 		{"TIME", "", "30600000000", "08:30:00", false},

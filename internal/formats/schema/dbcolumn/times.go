@@ -62,6 +62,9 @@ func (c *Converter) appendTime(dst, value []byte, t Type) ([]byte, error) {
 	if unit == millis || err != nil {
 		return append(dst, value...), err
 	}
+	if t.Digits == unstated && c.options.Encoding.Time == adaptive && n != 0 && t.holdsMillis(n) { // it may be a time(3)
+		c.Doubt = Doubt{c.column, n, unitNames[unit]}
+	}
 	return logical.AppendTime(dst, n, unit), nil
 }
 
@@ -111,7 +114,8 @@ func (c *Converter) unitOf(n int64, t Type) (int, error) {
 		c.Doubt = Doubt{c.column, n, unitNames[millis]}
 		return millis, nil
 	default:
-		return 0, fmt.Errorf("%d probably counts %s, but is also a time in a larger unit; set encoding.time "+
+		return 0, fmt.Errorf("%d probably counts %s, but is also a time in a larger unit; declare the precision "+
+			"that the column has in the database, such as TIME(3) or TIMESTAMP(6), and set encoding.time "+
 			"(in SQL, 'weir.encoding.time') to the connector's time.precision.mode, which by default is "+
 			"'adaptive_time_microseconds' for MySQL and otherwise 'adaptive'", n, unitNames[unit])
 	}
@@ -125,13 +129,14 @@ func (t Type) holdsMillis(n int64) bool {
 	return n >= firstMillis && n < endMillis
 }
 
-// isUsualInMillis includes the years 1 and 9999, which applications use for "always" and "never".
+// isUsualInMillis includes the years 1 and 9999 and the ends of any year, which stand for "always" or "never".
 func (t Type) isUsualInMillis(n int64) bool {
 	if t.Kind == Time {
 		return t.Digits <= millis
 	}
-	year := time.UnixMilli(n).UTC().Year()
-	return year >= 1000 && year <= 3000 || year == 1 || year == 9999
+	at := time.UnixMilli(n).UTC()
+	year, day := at.Year(), at.YearDay()
+	return year >= 1000 && year <= 3000 || year == 1 || year == 9999 || day == 1 || day >= 365
 }
 
 // appendCount appends the number from which a schema has made the text of a time. That text has one
