@@ -15,7 +15,8 @@ func otherConversions(p operatorPair, t *Transition) string {
 	for _, column := range slices.Sorted(maps.Keys(now)) {
 		if now[column].Replaces(before[column]) {
 			t.warn(column, verb.Kept, "new records are decoded as "+string(now[column])+
-				", and the stored rows keep their values; if those were misread, run weir rebuild")
+				", and the stored rows keep their values; those may be misread, now or once a query uses this column, "+
+				"until you run weir rebuild")
 		}
 	}
 	return ""
