@@ -118,10 +118,11 @@ func (r *truthRun) results() (all []map[string][]string) {
 
 func (r *truthRun) commit() {
 	must(r.t, r.Commit(r.t.Context()))
-	for range 2 { // a quiet partition becomes idle, and then follows the others
-		r.Wait(time.Minute)
-		must(r.t, r.Commit(r.t.Context()))
+	for range 12 { // each step that sorts measures its own quiet period
+		r.Wait(10 * time.Second)
+		must(r.t, r.Settle(r.t.Context()))
 	}
+	must(r.t, r.Commit(r.t.Context()))
 }
 
 // endRound commits all input, checks the final rows, and returns the new records that were never true.
