@@ -9,9 +9,19 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// The memory for the errors of one step. Beyond it, the oldest ones count at once. Errors that would stop the job
+// get more, because they cannot fill it at every checkpoint.
+const maxFailingBytes, maxFatalBytes = 8 << 20, 64 << 20
+
 // holdOrReject is reject, except that the error of a table's row waits for a settled barrier.
 func holdOrReject(s *Subtask, i int, r *record.Record, cause error) error {
 	st, planned := &s.steps[i], &s.opts.Plan.Steps[i]
+
+	limit := maxFailingBytes
+	if planned.RejectionFor(r.Source, cause).Policy == topology.Fail {
+		limit = maxFatalBytes
+		r = blamed(st.failing, planned, r)
+	}
 
 	// The policies for these depend on what is known only now: the route, the batch, or the type of the error.
 	urgent := s.chains[planned.Chain].scanning || planned.Partial || planned.FunctionError != nil
@@ -20,12 +30,26 @@ func holdOrReject(s *Subtask, i int, r *record.Record, cause error) error {
 		return s.reject(i, r, cause)
 	}
 
-	for st.failing.Full() {
+	for st.failing.Bytes() > limit {
 		if err := rejectOldest(s, i); err != nil {
-			return fmt.Errorf("too many rows fail to wait for the checkpoint, so this one may be an intermediate row: %w", err)
+			return fmt.Errorf("the failing rows exceed %d MiB in one subtask, so an error counts although its row may "+
+				"not stay; guard the expression, as with NULLIF: %w", limit>>20, err)
 		}
 	}
 	return nil
+}
+
+// blamed returns r with the position of the input record since which its row has been failing. The error tells
+// how to skip that record, and later updates of the row may be harmless.
+func blamed(rows *failing.Rows, planned *topology.Step, r *record.Record) *record.Record {
+	first := rows.Replaced(r)
+	if first == nil || planned.Rejection(first.Source).Policy != topology.Fail {
+		return r
+	}
+
+	moved := *r
+	moved.Source, moved.Partition, moved.Offset = first.Source, first.Partition, first.Offset
+	return &moved
 }
 
 func holdsErrors(s *Subtask) bool {

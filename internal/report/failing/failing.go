@@ -3,6 +3,7 @@
 package failing
 
 import (
+	"bytes"
 	"container/list"
 	"strings"
 
@@ -10,12 +11,8 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-const (
-	// maxBytes is the memory for the errors of one step in one subtask.
-	maxBytes = 8 << 20
-	// entryBytes is the memory of an error besides its record and its texts.
-	entryBytes = 512
-)
+// entryBytes is the memory of an error besides its record and its texts.
+const entryBytes = 512
 
 // ID identifies a row within a step. Equal rows may share an ID.
 type ID struct {
@@ -28,6 +25,14 @@ type ID struct {
 func (id *ID) append(dst []byte) []byte {
 	return append(sized.Append(sized.Append(dst, id.Key), id.Row), id.Other...)
 }
+
+// input locates an input record.
+type input struct {
+	source, partition int32
+	offset            int64
+}
+
+func inputOf(r *record.Record) input { return input{r.Source, r.Partition, r.Offset} }
 
 // Failure is a rejected record with its error.
 type Failure struct {
@@ -46,6 +51,9 @@ type Rows struct {
 	current ID
 	group   record.KeyGroup
 	active  bool
+	// replaced is the failure that Retract has cancelled last, for the input record replacedBy.
+	replaced   *Failure
+	replacedBy input
 
 	order list.List
 	byID  map[string][]*list.Element
@@ -68,12 +76,27 @@ func (f *Rows) End() {
 	}
 }
 
-// Retract cancels the error of a row that is updated or deleted, if it has one.
-func (f *Rows) Retract(id ID) {
+// Retract cancels the error of a row that the record by updates or deletes, if the row has one.
+func (f *Rows) Retract(by *record.Record, id ID) {
 	if f != nil && f.bytes > 0 {
-		f.id = id.append(f.id[:0])
-		f.remove(string(f.id))
+		f.retract(by, id)
 	}
+}
+
+func (f *Rows) retract(by *record.Record, id ID) {
+	f.id = id.append(f.id[:0])
+	if removed := f.remove(string(f.id)); removed != nil {
+		f.replaced, f.replacedBy = removed, inputOf(by)
+	}
+}
+
+// Replaced returns the rejected record of the failure that r has just cancelled for the same key, or nil. The
+// row has then been failing since that record.
+func (f *Rows) Replaced(r *record.Record) *record.Record {
+	if f.replaced == nil || f.replacedBy != inputOf(r) || !bytes.Equal(f.replaced.Record.Key, r.Key) {
+		return nil
+	}
+	return &f.replaced.Record
 }
 
 // Hold keeps a copy of a rejected record, and calls End. It reports false without a Begin.
@@ -111,30 +134,30 @@ func (f *Rows) add(id string, group record.KeyGroup, r *record.Record, cause err
 	f.bytes += size
 }
 
-// remove deletes the oldest failure with an ID.
-func (f *Rows) remove(id string) {
+// remove deletes and returns the oldest failure with an ID, or nil.
+func (f *Rows) remove(id string) *Failure {
 	same := f.byID[id]
 	if len(same) == 0 {
-		return
+		return nil
 	}
 
-	f.bytes -= f.order.Remove(same[0]).(*Failure).bytes
+	removed := f.order.Remove(same[0]).(*Failure)
+	f.bytes -= removed.bytes
 	if len(same) == 1 {
 		delete(f.byID, id)
 	} else {
 		f.byID[strings.Clone(id)] = same[1:]
 	}
+	return removed
 }
 
 // Len returns the number of failures.
 func (f *Rows) Len() int { return f.order.Len() }
 
-// Full reports whether the failures exceed their memory.
-func (f *Rows) Full() bool { return f.bytes > maxBytes }
+// Bytes returns the memory of the failures.
+func (f *Rows) Bytes() int { return f.bytes }
 
 // Take removes the oldest failure. There must be one.
 func (f *Rows) Take() *Failure {
-	oldest := f.order.Front().Value.(*Failure)
-	f.remove(oldest.id)
-	return oldest
+	return f.remove(f.order.Front().Value.(*Failure).id)
 }

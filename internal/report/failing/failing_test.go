@@ -28,8 +28,8 @@ func TestARetractionCancelsOneOfTwoEqualRows(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	restored.Retract(ID{Key: []byte("kr"), Row: []byte("ow")})
-	restored.Retract(id)
+	restored.Retract(new(record.Record), ID{Key: []byte("kr"), Row: []byte("ow")})
+	restored.Retract(new(record.Record), id)
 	if f := restored.Take(); f.Cause.Error() != "bad" || len(f.Record.Headers) > 0 || restored.bytes != 0 {
 		t.Errorf("took %+v, and %d bytes remain", f, restored.bytes)
 	}

@@ -102,3 +102,32 @@ func TestErrorsBeyondTheLimitCountAtOnce(t *testing.T) {
 		t.Errorf("%d dead letters, want %d", n, rows)
 	}
 }
+
+func TestAnErrorNamesTheRecordSinceWhichItsRowFails(t *testing.T) {
+	graph := compile(t, `INSERT INTO totals SELECT currency, COUNT(*) / SUM(amount) FROM orders GROUP BY currency`)
+	j := start(t, offline.Options{Graph: graph})
+	for id, amount := range []int{0, 1, -1, 0, 0} {
+		j.send("orders", id, fmt.Sprint(`"currency":1,"amount":`, amount))
+	}
+
+	var failed *task.RecordError
+	if err := j.Commit(t.Context()); !errors.As(err, &failed) || failed.Offset != 2 {
+		t.Errorf("got %v, want an error at offset 2", err)
+	}
+}
+
+func TestAllRowsOfALargeFanOutMayFailForAMoment(t *testing.T) {
+	testrun.Slow(t)
+	const rows = 20_000
+	graph := compile(t, byForeignKey+`INSERT INTO totals SELECT 1, SUM(6 / rate) FROM priced`)
+	j := start(t, offline.Options{Graph: graph})
+	j.sendOrders(rows)
+	for _, rate := range []string{"0", "2"} {
+		j.send("rates", 1, `"currency":1,"rate":`+rate)
+		must(t, j.Settle(t.Context()))
+	}
+	j.commit()
+	if j.lastTotal() != 3*rows {
+		t.Errorf("the totals are %v", j.totals())
+	}
+}

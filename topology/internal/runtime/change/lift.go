@@ -80,7 +80,7 @@ func (l *lifted) build(errs Errors, build func(step.Reject) (verb.Operator, erro
 		}
 
 		if !IsFinal(change.Value) {
-			errs.Failing.Retract(failing.ID{Key: change.Key, Row: before})
+			errs.Failing.Retract(change, failing.ID{Key: change.Key, Row: before})
 		}
 		return nil
 	})

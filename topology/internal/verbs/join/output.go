@@ -96,7 +96,7 @@ func (o *output) rejectPair(result *record.Record, pair [2]half, cause error) er
 func (o *output) tableRow(c *keyed.Call, result *record.Record, pair [2]half) ([]byte, error) {
 	if !o.FinalRows { // a new row can have the key of a final one, whose error must stay
 		id := failing.ID{Key: c.Key, Row: pair[verb.Left].Key}
-		o.ctx.Failing.Retract(id)
+		o.ctx.Failing.Retract(result, id)
 		o.ctx.Failing.Begin(c.Group, id)
 		defer o.ctx.Failing.End()
 	}

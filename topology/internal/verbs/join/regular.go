@@ -273,7 +273,7 @@ func (h *regularJoin) meet(c *keyed.Call) error {
 	}
 	was := h.matched(&h.cause, h.old.with(h.other.half))
 	if h.old.Value != nil {
-		h.ctx.Failing.Retract(resultID(c, &h.row, &h.other))
+		h.ctx.Failing.Retract(&h.cause, resultID(c, &h.row, &h.other))
 	}
 	h.beginResult(c, &h.row, &h.other)
 	is, err := h.matchesOrReject(&h.cause, h.row.with(h.other.half))

@@ -94,7 +94,7 @@ func (o *results) deletePair(c *keyed.Call, row, other *storedRow) {
 // emitAlone emits the result that a row has without the other side, or deletes the one that it had.
 func (o *results) emitAlone(c *keyed.Call, row *storedRow, had bool) (err error) {
 	if had {
-		o.ctx.Failing.Retract(resultID(c, row, nil))
+		o.ctx.Failing.Retract(&o.cause, resultID(c, row, nil))
 	}
 
 	var value []byte

@@ -111,7 +111,7 @@ func (s *sideStep) tableChange(b *record.Batch, r *record.Record) error {
 	// If the old key fails, a guard that has since been removed may have given the row a null key.
 	oldKey, _, _ := s.rowKey(b, r, before)
 	was := before != nil
-	s.ctx.Failing.Retract(failing.ID{Key: r.Key, Row: before})
+	s.ctx.Failing.Retract(r, failing.ID{Key: r.Key, Row: before})
 	newKey, is, err := s.rowKey(b, r, after)
 	if err != nil {
 		s.ctx.Failing.Begin(r.Group, failing.ID{Key: r.Key, Row: after})

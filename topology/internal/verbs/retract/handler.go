@@ -105,7 +105,7 @@ func (h *handler) change(c *keyed.Call, r *record.Record, before, after []byte) 
 		return err
 	}
 	if h.group.rows > 0 { // its result is replaced
-		h.ctx.Failing.Retract(failing.ID{Key: c.Key})
+		h.ctx.Failing.Retract(r, failing.ID{Key: c.Key})
 	}
 	if err := h.apply(c, r, before, -1); err != nil {
 		return err
@@ -166,7 +166,7 @@ func (h *handler) apply(c *keyed.Call, r *record.Record, value []byte, weight in
 		h.ctx.Failing.Begin(c.Group, failing.ID{Key: c.Key, Row: value})
 		return step.Refuse(h.ctx.Reject, r, err)
 	default:
-		h.ctx.Failing.Retract(failing.ID{Key: c.Key, Row: value})
+		h.ctx.Failing.Retract(r, failing.ID{Key: c.Key, Row: value})
 		return nil
 	}
 	g.rows += weight

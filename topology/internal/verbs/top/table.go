@@ -122,7 +122,7 @@ func (h *retracting) Record(c *keyed.Call, r *record.Record) error {
 
 	h.first = h.first[:0]
 	h.assigner.updated[0] = h.assigner.updated[0][:0]
-	h.ctx.Failing.Retract(failing.ID{Key: c.Key, Row: before})
+	h.ctx.Failing.Retract(r, failing.ID{Key: c.Key, Row: before})
 	if before != nil && h.readChanged(r, before) == nil {
 		h.assigner.updated[0] = append(h.assigner.updated[0], h.key...)
 		err = h.retract(c, before)
