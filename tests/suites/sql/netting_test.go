@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"reflect"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/weirstream/weir/internal/app/offline"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -135,6 +137,21 @@ func TestDefaultNetChangesDeleteAnExpiredRowWhoseKeyReturns(t *testing.T) {
 	r.send(r.logs[0], triple{0, 0, 50}, false) // the new sum is 51, and then 1
 	r.commit()
 	wantCompacted(t, r.Job, "o", nil)
+}
+
+func TestTheErrorOfAMergedRowBlamesNoInputRecord(t *testing.T) {
+	const query = "(SELECT b AS a, COUNT(*) AS b, 1 / MIN(e) AS c FROM s CROSS JOIN UNNEST(ARRAY[c]) AS w (e) GROUP BY b)"
+	job, err := offline.Start(load(t, "job.sql", fmt.Sprintf(truthScript, "0", "a", query)))
+	must(t, err)
+	for c := range 2 {
+		_, err := job.Append("s", record.Record{Value: []byte(triple{0, 0, c}.object(allColumns))})
+		must(t, err)
+	}
+
+	err = job.Commit(t.Context())
+	if cause, ok := errors.AsType[*task.RecordError](err); !ok || cause.Source != "" {
+		t.Errorf("got %v, want a record error without a source", err)
+	}
 }
 
 // The keys exceed the memory of the batch and of the sink.

@@ -20,11 +20,24 @@ func NewBatch(sources []string) verb.Operator {
 	return &batch{operator: &operator{opts: Options{Sources: sources}, held: newBuffer(neverSpills, nil, 0)}}
 }
 
+// hold is replace, but a row that stands for several input records names none of them. An error would
+// otherwise blame the last record, which may be valid.
+func (m *batch) hold(r *record.Record) error {
+	at, err := m.held.find(r.Key)
+	if err != nil {
+		return err
+	}
+	if at.value != nil {
+		r.Source, r.Partition, r.Offset = -1, -1, -1
+	}
+	return m.held.put(&at, m.encode(r, always))
+}
+
 // Process implements verb.Operator.
 func (m *batch) Process(b *record.Batch) error {
 	in := b.Records
 	for i := range in {
-		if err := m.replace(&in[i]); err != nil {
+		if err := m.hold(&in[i]); err != nil {
 			return err
 		}
 	}
