@@ -15,7 +15,7 @@ sources:
   json: {topic_pattern: "json-.*", format: json, start: latest, on_error: dead_letter, dead_letter: dead, required: ROW<n INT>}
   timed: {topic: timed, format: json, time: {disorder: 1s}, on_late: dead_letter, late_topic: late}
   keyed: {topic: keyed, format: json, table: true, key_type: ROW<n INT>, metadata: {written: timestamp}}
-  changes: {topic: changes, format: json, envelope: debezium, primary_key: n, decimals: {price: 2}}
+  changes: {topic: changes, format: json, envelope: debezium, column_types: {due: date}, encoding: {time: adaptive}, primary_key: n, decimals: {price: 2}}
   file: {file: rows.csv, key: n, settle: 1s}
   filled: {fill: {rows: '{"n": 1}'}}
 operators:
