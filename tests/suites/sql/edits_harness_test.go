@@ -51,10 +51,12 @@ type bankJob struct {
 	dropsState bool
 	// delay is how many milliseconds sendAt adds for the Kafka timestamp. 0 means kafkaDelay.
 	delay int64
+	// startTime is the wall clock at each start.
+	startTime time.Time
 }
 
 func newBank(t *testing.T, seed uint64) *bankJob {
-	return &bankJob{t: t, random: rand.New(rand.NewPCG(seed, 0))}
+	return &bankJob{t: t, random: rand.New(rand.NewPCG(seed, 0)), startTime: time.Unix(0, 0).Add(24 * time.Hour)}
 }
 
 func (b *bankJob) start(script string) {
@@ -67,7 +69,7 @@ func (b *bankJob) start(script string) {
 func (b *bankJob) options(script string) offline.Options {
 	o := load(b.t, "job.sql", script)
 	o.Subtasks, o.Groups, o.Random = 1+b.random.IntN(3), 6+b.random.IntN(3), b.random
-	o.Start = time.Unix(0, 0).Add(24 * time.Hour)
+	o.Start = b.startTime
 	o.DropState = b.dropsState
 	return o
 }

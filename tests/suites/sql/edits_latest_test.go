@@ -193,6 +193,9 @@ func checkLatestRows(t *testing.T, seed uint64, input string, delay int64) {
 	m.input, m.keys, m.job.delay = input, 12, delay
 	m.ttl = !m.readsStock() && m.job.random.IntN(2) == 0
 	m.eventTime = m.ttl || m.job.random.IntN(3) == 0
+	if m.ttl && input != "outer" { // in a backlog, no group would become final before the edits
+		m.job.delay, m.job.startTime = 1, time.Unix(35, 0)
+	}
 	m.job.start(m.script())
 
 	m.write(0, 20, true)

@@ -323,11 +323,12 @@ INSERT INTO o SELECT k / 10, SUM(n) FROM e GROUP BY k HAVING SUM(n) > 0;`
 // startSums returns a job of sumsByGroup, and a function that commits one event.
 func startSums(t *testing.T, script string) (*offline.Job, func(second int64, k, n int)) {
 	o := load(t, "job.sql", script)
-	o.Start = time.Unix(1000, 0)
+	o.Start = time.Unix(0, 0)
 	job, err := offline.Start(o)
 	must(t, err)
 
 	return job, func(second int64, k, n int) {
+		job.SetClock(time.Unix(second, 0))
 		value := fmt.Appendf(nil, `{"k":%d,"n":%d,"ts":%d}`, k, n, 1000*second)
 		_, err := job.Append("e", record.Record{Value: value, Timestamp: 1000 * second})
 		must(t, err)
