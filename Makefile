@@ -75,8 +75,14 @@ test: ## a quick form of every suite that needs no server, and of the tests of p
 	@echo "Left out: the tests of $$($(QUICK_PACKAGES) omitted | grep -c .) unchanged internal packages, slow tests and most seeds; make test-all runs them."
 	@echo 'Tests that need a server are in make integration.'
 
+# Most tests of the longest suite run one after another, so two processes share them. The first command only compiles.
+SQL_SUITE := ./tests/suites/sql
+SQL_HALF := '^Test[A-Q]'
 test-all: ## all tests that need nothing but Go, with all their seeds
-	$(GO_TEST) $(LONGEST) ./...
+	$(GO) list -export -test $(SQL_SUITE) >/dev/null
+	$(GO_TEST) -run $(SQL_HALF) $(SQL_SUITE) & half=$$!; $(GO_TEST) -skip $(SQL_HALF) $(SQL_SUITE); failed=$$?; \
+	$(GO_TEST) $(filter-out $(SQL_SUITE),$(LONGEST)) $$($(GO) list ./... | grep -v '$(SQL_SUITE:.%=%)$$') || failed=1; \
+	wait $$half && exit $$failed
 
 # The race detector needs cgo, but only in the test binaries. The tag keeps the zstd of Pebble that the shipped binary has.
 RACE_TEST = CGO_ENABLED=1 $(GO) test -race -trimpath -vet=off -tags pebblegozstd -ldflags=-s -p 3 -parallel 3
