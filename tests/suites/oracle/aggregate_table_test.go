@@ -221,6 +221,7 @@ func TestAggregateOfALargeGroup(t *testing.T) {
 func TestAggregateOfATableWithErrors(t *testing.T) {
 	job := start(t, aggregatePipeline("aggregate: {s: sum(x)}"), 1, nil)
 	aggregateSet(t, job, "a", 1)
+	must(t, job.Commit(t.Context()))
 	values := []any{2, "text", int64(math.MaxInt64), 4}
 	for _, x := range values {
 		aggregateSet(t, job, "b", x)

@@ -228,7 +228,7 @@ func TestChangesInFlightSurviveTheCopyOfATable(t *testing.T) {
 func oddRun(t *testing.T, seed uint64, versions ...string) (trace rows, size int) {
 	t.Helper()
 	random := rand.New(rand.NewPCG(seed, 0))
-	o := offline.Options{Graph: compile(t, versions[0]), Start: wallClock, AcceptNulls: true}
+	o := offline.Options{Graph: compile(t, versions[0]), Start: wallClock, AcceptNulls: true, EveryUpdate: true}
 	job, err := offline.Start(o)
 	must(t, err)
 

@@ -301,6 +301,7 @@ func TestARecomputedTableNeedsNoFlagUnderAnyKey(t *testing.T) {
 
 		job := tradingJob(t, before)
 		o := job.options(now)
+		o.EveryUpdate, o.Unaligned = true, true // a barrier that waits for the scan would find no places left
 		must(t, job.Restart(o))
 		must(t, job.Checkpoint(t.Context()))
 		if saves := job.savedPlaces() > 0; saves == unique {

@@ -13,14 +13,21 @@ import (
 func (p *planner) sinkChanges(k *dag.SinkNode, from string) *stream {
 	name := inputName(k, from)
 	s := p.read("sink."+name, from, false)
-	if p.awaitsMoves(k) || k.Encoding.NetChanges && s.shape.Table && !p.isNet(from) {
+	if k.AwaitsMoves || k.Encoding.NetChanges && s.shape.Table && !p.isNet(from) {
 		return p.net(name, k, s)
 	}
 	return s
 }
 
-// awaitsMoves is dag.SinkNode.AwaitsMoves, unless net changes hold those deletions anyway.
-func (p *planner) awaitsMoves(k *dag.SinkNode) bool { return k.AwaitsMoves && !p.netted.Nets(k) }
+// netByDefault adds the step for default net changes to the rows and tombstones of a sink. Without the
+// old rows, it also writes a row that ends as it began. The topic thus ends as it would with every
+// update, even if it has rows that the state does not know.
+func (p *planner) netByDefault(k *dag.SinkNode, s *stream) *stream {
+	if k.AwaitsMoves { // that step has the plain name, and keeps a row that only moves from being written
+		return p.net(k.Name+".last", k, s)
+	}
+	return p.net(k.Name, k, s)
+}
 
 // isNet reports whether a table changes each row at most once in a checkpoint, and so needs no buffer.
 func (p *planner) isNet(table string) bool {
@@ -37,7 +44,7 @@ func (p *planner) isNet(table string) bool {
 // net adds the step for net changes, or for dag.SinkNode.AwaitsMoves.
 func (p *planner) net(name string, k *dag.SinkNode, s *stream) *stream {
 	newStep, does := netchange.New, "hold the last change of each key until the checkpoint"
-	if p.awaitsMoves(k) {
+	if k.AwaitsMoves && s.shape.Table {
 		newStep, does = netchange.NewMoves, "hold the deletion of a row that moves until it returns"
 	}
 

@@ -34,10 +34,8 @@ func (p *planner) sinkStream(k *dag.SinkNode, from string, key *dag.KeyChange) *
 	if s.shape.Table {
 		s = p.unpack("sink."+name, s)
 	}
-	// Without the old rows, the step also writes a row that ends as it began. The topic thus ends as it
-	// would with every update, even if it has rows that the state does not know.
 	if p.netted.ByDefault[k.Name] {
-		s = p.net(name, k, s)
+		s = p.netByDefault(k, s)
 	}
 	if key != nil {
 		return p.rekey(name, key, s, v)
