@@ -101,7 +101,10 @@ func toTime(v row.Value, to types.Type) (row.Value, error) {
 		}
 		return at, nil
 	}
-	t, _, ok := timetext.Parse(timetext.WithISODate(string(v.Text())))
+	t, _, ok := timetext.Parse(string(v.Text()))
+	if !ok { // only this attempt allocates
+		t, _, ok = timetext.Parse(timetext.WithISODate(string(v.Text())))
+	}
 	if !ok {
 		return null, cannotRead(v, to)
 	}
