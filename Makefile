@@ -23,7 +23,7 @@ unexport $(filter WEIR__%,$(.VARIABLES))
 # These targets compile as "make build" does. So they test what ships, and every dependency is compiled only once.
 # "make lint" runs go vet, which would otherwise analyze all dependencies for each of them.
 DEPLOY_TESTS := compose-test kubernetes-test web-test monitoring-test release-test
-AS_SHIPPED := test test-all lint sdk flink-test bench-guard bench-rebuild bench-ttl integration-packages integration-compat integration-chaos integration-old chaos $(DEPLOY_TESTS)
+AS_SHIPPED := test test-all lint sdk flink-test bench-guard bench-rebuild bench-ttl bench-netting integration-packages integration-compat integration-chaos integration-old chaos $(DEPLOY_TESTS)
 $(AS_SHIPPED): export CGO_ENABLED := 0
 $(AS_SHIPPED): export GOFLAGS := $(GOFLAGS) -trimpath -vet=off
 
@@ -270,6 +270,11 @@ bench-rebuild: servers ## the longest pause and the CPU of weir rebuild on three
 bench-ttl: ## the CPU time of SQL jobs with a TTL against release fd4853a; ORDERS= sets the size, ONLY= selects jobs
 	tests/broker/kafka.sh fetch
 	$(GO) test -count=1 -timeout 2h -tags bench -v -run 'TestCPU/$(ONLY)' ./tests/bench/ttl
+
+.PHONY: bench-netting
+bench-netting: ## the latency and the memory of a sink with net changes
+	tests/broker/kafka.sh fetch
+	$(GO) test -count=1 -tags bench -v ./tests/bench/netting
 
 CHECKPOINTS ?= 10000
 .PHONY: soak
