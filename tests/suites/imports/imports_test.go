@@ -26,7 +26,7 @@ var direction = map[string][]string{
 	"topology": {
 		"record", "internal/testhook/planted", "internal/formats/schema", "internal/remote/service",
 		"internal/remote/postgres", "internal/remote/files", "internal/remote/custom", "internal/remote/destination",
-		"internal/remote/fill",
+		"internal/remote/fill", "internal/report/failing",
 	},
 	"barrier":    {"record", "internal/testhook/planted"},
 	"statestore": {"record", "internal/testhook/planted"},
@@ -37,7 +37,10 @@ var direction = map[string][]string{
 		"record", "barrier", "internal/broker/kafka", "internal/broker/wire", "internal/testhook/planted",
 		"internal/broker/topiclimits", "internal/broker/ledgertopic",
 	},
-	"task":      {"record", "barrier", "topology", "exchange", "internal/testhook/planted", "internal/remote/service"},
+	"task": {
+		"record", "barrier", "topology", "exchange", "internal/testhook/planted", "internal/remote/service",
+		"internal/report/failing",
+	},
 	"raftcoord": {"record", "barrier", "internal/remote/peer", "internal/broker/rendezvous"},
 	"config":    {"record", "topology", "internal/formats/schema"},
 	"admin":     {},
@@ -60,6 +63,7 @@ var leaves = map[string][]string{
 	"internal/formats/schema":     {"record"},
 	"internal/broker/ledgertopic": {"internal/broker/kafka"},
 	"internal/broker/topiclimits": {"record"},
+	"internal/report/failing":     {"record"},
 	"internal/report/observe":     {"task", "topology"},
 	"internal/tool/verify":        {},
 	"internal/tool/embedded":      {"internal/formats/schema"},

@@ -93,6 +93,10 @@ func closingJob(t *testing.T) (job *bankJob, edited string) {
 	j.reader.query = sumOfWindows("HOP(edited, ts, INTERVAL '1' SECOND, INTERVAL '10' MINUTE)")
 	job = newBank(t, 1)
 	job.start(j.script())
+
+	o := job.Options()
+	o.EveryUpdate = true // a barrier waits for the windows if their chain leads to net changes
+	must(t, job.Restart(o))
 	for k := range 300 {
 		job.sendAt("stock", k, 1, 1000)
 	}

@@ -66,6 +66,7 @@ func (p *planner) layOut() {
 	p.formerOutputs()
 	p.deadLetters()
 	p.markNettedOutputs()
+	p.reportErrorsOfHistories()
 	if p.graph.LacksSecrets {
 		for i := range p.plan.Steps {
 			p.plan.Steps[i].New = refuseWithoutSecrets
