@@ -169,6 +169,9 @@ func TestEveryCommittedRecordWasTrue(t *testing.T) {
 }
 
 // The times ascend, so a prefix in the order of time is also one of each partition.
+//
+// A tombstone only repeats the time of its partition. After a quiet period its change can be split, which
+// docs/start/guarantees.md lists as an exception. Seed 79 fails for that reason.
 func TestEveryCommittedRecordWasTrueInTheOrderOfTime(t *testing.T) {
 	const timed = "c BIGINT, ts TIMESTAMP_LTZ(3) METADATA FROM 'timestamp', WATERMARK FOR ts AS ts) WITH"
 	script := "SET 'weir.order' = 'time';" + strings.ReplaceAll(truthScript, "c BIGINT) WITH", timed)
