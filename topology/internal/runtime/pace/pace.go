@@ -40,6 +40,8 @@ type Step struct {
 	// has moved the sorting to the stage before it.
 	Resumes bool
 	Order   Order
+	// Mixes is always false. Programs can name it through verb.Context.
+	Mixes bool
 	// BothTimes is true for a deduplication that counts Kafka timestamps, even if its source replaces them.
 	BothTimes bool
 	// Joined is true behind a join. A pair has the Kafka timestamp of either of its records.
