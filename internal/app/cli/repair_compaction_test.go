@@ -24,7 +24,7 @@ func TestARollbackDeletesNewKeysFromATopicThatWasCompactedEarlier(t *testing.T) 
 		r.awaitTotals(fmt.Sprint("old=1 quiet=", n))
 	}
 	fake.Compact()
-	if r.resultsOf(r.job).written == 4 {
+	if len(r.resultsOf(r.job).records) == 4 {
 		t.Fatal("compaction has removed no record")
 	}
 

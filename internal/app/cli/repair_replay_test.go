@@ -74,7 +74,7 @@ func TestARebuildCountsARedrivenRecordOnce(t *testing.T) {
 
 	for _, option := range []string{"--from=between", "--in-job", "--in-job=false"} {
 		r.says("v1", []string{"rebuild", lenient, "--yes", option}, exitFine)
-		if after := r.resultsOf(r.job); after.written != before.written {
+		if after := r.resultsOf(r.job); after.writtenSince(before) > 0 {
 			t.Fatalf("a rebuild with %s has changed the totals to %v", option, after.totals)
 		}
 	}

@@ -237,14 +237,28 @@ func (r *repairRig) awaitCommit(file string, holds func(*checkpoint.Manifest) bo
 // results is the content of both outputs.
 type results struct {
 	totals map[string]string
-	// written is the number of records in totals.
-	written int
+	// records are those of totals.
+	records []kafkatest.Record
 	sales   []string
+}
+
+// writtenSince counts the new records of totals. It goes by offsets, because Kafka may have compacted the others.
+func (r results) writtenSince(before results) (written int) {
+	ends := map[int32]int64{}
+	for _, record := range before.records {
+		ends[record.Partition] = record.Offset + 1
+	}
+	for _, record := range r.records {
+		if record.Offset >= ends[record.Partition] {
+			written++
+		}
+	}
+	return written
 }
 
 func (r *repairRig) resultsOf(job string) results {
 	all := r.kafka.ReadCommitted(job + "-totals")
-	got := results{totals: map[string]string{}, written: len(all)}
+	got := results{totals: map[string]string{}, records: all}
 	for _, record := range all {
 		got.totals[string(record.Key)] = string(record.Value)
 	}
@@ -262,7 +276,7 @@ func (r *repairRig) await(what string, holds func(results) bool) (got results) {
 	r.kafka.Until(what, func(context.Context) error {
 		got = r.resultsOf(r.job)
 		if !holds(got) {
-			return fmt.Errorf("the outputs have %v", got)
+			return fmt.Errorf("the outputs have %v and %v", got.totals, got.sales)
 		}
 		return nil
 	})
@@ -287,7 +301,7 @@ func (r *repairRig) wantOnlyDifferences(before results) {
 	keys := maps.Clone(before.totals)
 	maps.Copy(keys, after.totals)
 	maps.DeleteFunc(keys, func(key, _ string) bool { return before.totals[key] == after.totals[key] })
-	if written := after.written - before.written; written != len(keys) {
+	if written := after.writtenSince(before); written != len(keys) {
 		r.t.Fatalf("%d records were written for %d rows that differ", written, len(keys))
 	}
 }

@@ -275,8 +275,8 @@ func TestACanceledRebuildLeavesNoTrace(t *testing.T) {
 	})
 	r.says("v1", []string{"rebuild", after, "--cancel"}, exitFine, "Roll the former pipeline out")
 	r.says("v1", []string{"savepoint", "create", after}, exitFailed, "is repairing its outputs")
-	if got := r.resultsOf(r.job); got.written != paused.written {
-		t.Fatalf("the replay has written %d rows", got.written-paused.written)
+	if written := r.resultsOf(r.job).writtenSince(paused); written > 0 {
+		t.Fatalf("the replay has written %d rows", written)
 	}
 
 	r.orderAtRandom(50)
