@@ -110,6 +110,7 @@ func (t *trial) checkView(ctx context.Context, c viewCheck, m mode) (failure str
 		return "", err
 	}
 	if out.failure != nil {
+		//nolint:nilerr // the error of the job is a failure of the test
 		return located(t.path, out.failedLine, "the view %s cannot be computed: %v", c.view, out.failure), nil
 	}
 

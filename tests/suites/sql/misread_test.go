@@ -10,16 +10,16 @@ import (
 )
 
 func TestAMisreadFieldGetsAWarning(t *testing.T) {
-	const typo = `field x.ammount; it reads as null, did you mean "amount"?`
+	const typo = `field x.amuont; it reads as null, did you mean "amount"?`
 	for _, c := range []struct{ typ, query, values, want string }{
 		{"TIMESTAMP(3)", "x AS y FROM a", "1772359200000 1772359200", "TO_TIMESTAMP_LTZ(x, 0)"},
 		{"TIMESTAMP_LTZ(6)", "1 AS y FROM a WHERE YEAR(x) > 0", "1772359200", "TO_TIMESTAMP_LTZ(x, 0)"},
 		{"ROW<t TIMESTAMP(3)>", "x.t FROM a", `{"t":1772359200}`, "TO_TIMESTAMP_LTZ(x.t, 0)"},
 		{"TIMESTAMP(3)", "x AS y FROM a", `0 1000 1772359200000 "1970-01-21"`, ""},
-		{"ROW<ammount INT>", "x.ammount FROM a", `{"amount":5}`, typo},
-		{"ROW<ammount INT>", "x AS y FROM a", `null {"amount":5}`, typo},
-		{"ARRAY<ROW<ammount INT, n INT>>", "ammount FROM a, UNNEST(x) AS u (ammount, n)", `[{"amount":5,"n":1}]`, typo},
-		{"ROW<ammount INT, n INT>", "x.n FROM a", `{"n":5}`, ""},
+		{"ROW<amuont INT>", "x.amuont FROM a", `{"amount":5}`, typo},
+		{"ROW<amuont INT>", "x AS y FROM a", `null {"amount":5}`, typo},
+		{"ARRAY<ROW<amuont INT, n INT>>", "amuont FROM a, UNNEST(x) AS u (amuont, n)", `[{"amount":5,"n":1}]`, typo},
+		{"ROW<amuont INT, n INT>", "x.n FROM a", `{"n":5}`, ""},
 		{"ROW<amount INT>", "x.amount FROM a", `{} {"amount":null}`, ""},
 	} {
 		o := load(t, "job.sql", fmt.Sprintf(`SET 'pipeline.name' = 'j';
