@@ -168,7 +168,7 @@ func TestAFirstTTLAlsoRemovesTheQuietKeys(t *testing.T) {
 		}
 	}
 	wantKeys(rankingsStored)
-	job.SetClock(rankingStart.Add(25 * time.Hour))
+	job.SetClock(rankingStart.Add(24*time.Hour + 30*time.Second)) // a job that lags would keep the keys for a TTL
 	appendRanked(t, job, rankingsExpired, rankingsEnd)
 	wantKeys(rankingsEnd - rankingsExpired)
 }
