@@ -81,8 +81,8 @@ SQL_HALF := '^Test[A-Q]'
 test-all: ## all tests that need nothing but Go, with all their seeds
 	$(GO) list -export -test $(SQL_SUITE) >/dev/null
 	$(GO_TEST) -run $(SQL_HALF) $(SQL_SUITE) & half=$$!; $(GO_TEST) -skip $(SQL_HALF) $(SQL_SUITE); failed=$$?; \
-	$(GO_TEST) $(filter-out $(SQL_SUITE),$(LONGEST)) $$($(GO) list ./... | grep -v '$(SQL_SUITE:.%=%)$$') || failed=1; \
-	wait $$half && exit $$failed
+	wait $$half || failed=1; \
+	$(GO_TEST) $(filter-out $(SQL_SUITE),$(LONGEST)) $$($(GO) list ./... | grep -v '$(SQL_SUITE:.%=%)$$') && exit $$failed
 
 # The race detector needs cgo, but only in the test binaries. The tag keeps the zstd of Pebble that the shipped binary has.
 RACE_TEST = CGO_ENABLED=1 $(GO) test -race -trimpath -vet=off -tags pebblegozstd -ldflags=-s -p 3 -parallel 3
