@@ -27,16 +27,18 @@ func TestARollbackDeletesNewKeysFromATopicThatWasCompactedEarlier(t *testing.T) 
 	if len(r.resultsOf(r.job).records) == 4 {
 		t.Fatal("compaction has removed no record")
 	}
+	r.order("old", 1) // kfake also removes markers, and those gaps must precede the last row of the savepoint
+	r.awaitTotals("old=2 quiet=3")
 
 	finish := r.roll("upgrade", bad)
 	r.run(bad)
 	finish()
 	r.order("quiet", 70)
 	r.order("wrong", 70)
-	r.awaitTotals("old=1 quiet=73 wrong=70")
+	r.awaitTotals("old=2 quiet=73 wrong=70")
 
 	finish = r.roll("rollback", good, "--yes")
 	r.run(good)
 	finish()
-	r.awaitTotals("old=1 quiet=3")
+	r.awaitTotals("old=2 quiet=3")
 }
