@@ -4,7 +4,7 @@
 #   tests/tools/install.sh helm kubectl
 #
 # With micromamba, a pinned version from conda-forge goes into the cache. Without micromamba, the
-# program must be on the PATH. Chromium, Prometheus and PgBouncer come from the PATH or from Debian.
+# program must be on the PATH. Chromium, Prometheus, PgBouncer and QEMU come from the PATH or from Debian.
 #
 # Environment: WEIR_CACHE is the directory of downloads (default: .cache in the project).
 set -euo pipefail
@@ -89,9 +89,12 @@ for program; do
 	initdb) from_conda "$program" postgresql 17.10 ;;
 	kube-apiserver | kube-controller-manager) from_conda "$program" kubernetes-server 1.34.3 ;;
 	kubectl) from_conda "$program" kubernetes-client 1.34.3 ;;
+	lychee) from_conda "$program" lychee 0.23.0 ;;
+	mdbook) from_conda "$program" mdbook 0.5.2 ;;
 	mysqld) from_conda "$program" mysql-server 9.6.0 ;;
 	pgbouncer) from_debian "$program" pgbouncer sbin ;;
 	prometheus | promtool) from_debian "$program" prometheus ;;
+	qemu-aarch64-static) from_debian "$program" qemu-user-static ;;
 	syft) from_conda "$program" syft 1.44.0 ;;
 	*) fail "unknown program $program: add it to tests/tools/install.sh" ;;
 	esac

@@ -12,6 +12,8 @@ func TestCookbook(t *testing.T) {
 	sh.env = append(sh.env, oldConsumer(t)...)
 	sh.env = append(sh.env, secondCluster(t))
 	sh.check(t, readPage(t, "docs/start/cookbook.md"))
+	sh.env = append(sh.env, "WEIR__STATE__DIR="+t.TempDir(), "WEIR__CHECKPOINT__STORE=file://"+t.TempDir())
+	sh.check(t, readPage(t, "docs/start/pipeline-recipes.md"))
 	sh.check(t, readPage(t, "examples/nexmark/README.md"))
 	sh.check(t, readPage(t, "docs/start/playground.md").onFreePort(t))
 }

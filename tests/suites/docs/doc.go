@@ -6,7 +6,6 @@
 //
 //	sh                 Each line is a command that must succeed. Its output is ignored.
 //	console            "$ " starts a command. The lines after it are its stdout and stderr.
-//	console both       As console, and then again with ".sql" for each ".yaml" in the commands.
 //	LANG title="NAME"  The block is saved as file NAME in the current directory.
 //	text diagram       The block is a drawing and is skipped. Only TestGuides allows it.
 //

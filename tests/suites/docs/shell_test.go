@@ -126,9 +126,6 @@ func TestWrongPagesAreReported(t *testing.T) {
 		{"wrong status", "~~~console\n$ true\n$ echo $?\n3\n~~~", "p.md:3: echo $?\nprinted:\n0"},
 		{"wrong output", "~~~console\n$ echo a\nb\n~~~", "p.md:2: echo a\nprinted:\na"},
 		{"failure", "~~~sh\ntrue\nfalse | cat\ntrue\n~~~", "p.md:3: false | cat\nfailed"},
-		{"both agree", "~~~console both\n$ echo a.yaml | cut -c1\na\n~~~", ""},
-		{"script differs", "~~~console both\n$ echo a.yaml\na.yaml\n~~~", "p.md:2: echo a.sql\nprinted:\na.sql"},
-		{"both without a file", "~~~console both\n$ true\n~~~", "p.md:1: no command of the block"},
 		{"unknown block", "~~~bash\nfalse\n~~~", "p.md:1: block cannot be run"},
 		{"no commands", "text", "p.md has no commands"},
 	} {

@@ -30,12 +30,6 @@ func (p page) steps() (steps []step, err error) {
 			steps = append(steps, step{line: b.line, command: save})
 		case b.info == "sh", b.info == "console" && len(b.body) > 0 && strings.HasPrefix(b.body[0], "$ "):
 			steps = append(steps, b.commands()...)
-		case b.info == bothInfo && len(b.body) > 0 && strings.HasPrefix(b.body[0], "$ "):
-			both := b.inBothLanguages()
-			if both == nil {
-				return nil, fmt.Errorf("%s:%d: no command of the block names a .yaml file", p.name, b.line)
-			}
-			steps = append(steps, both...)
 		case b.info == foregroundInfo && len(b.body) > 1:
 			steps = append(steps, b.foreground())
 		default:
