@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/topology"
-	"github.com/weirstream/weir/topology/verb"
 )
 
 const referenceHead = "# Configuration\n" + `
@@ -26,7 +25,7 @@ start from, ` + "`weir validate`" + ` checks it, ` + "`weir config`" + ` shows t
   for ` + "`${`" + ` itself.
 - Durations have a unit: ` + "`250ms`, `5s`, `1m30s`, `7d`, `2w`" + `. A day is 24 hours. Sizes may have one: ` +
 	"`900000`, `64KiB`, `256MiB`" + `.
-- A secret may be read from a file: ` + "`password_file`" + ` in place of ` + "`password`" + `.
+- A secret is never shown. Its key with the ending ` + "`_file`" + ` names a file that is read again when it changes.
 - Anchors, aliases and merge keys (` + "`<<: *defaults`" + `) work. Top-level keys that start with ` + "`x-`" +
 	` are ignored and can hold anchors.
 - YAML tags are refused, except the standard ones such as ` + "`!!str`" +
@@ -48,15 +47,7 @@ The key ` + "`sql`" +
 	` names a [SQL script](../build/sql.md) in place of the three sections, or beside them.
 A relative path starts at the pipeline file.
 
-Expressions are written in the language of [expr](https://expr-lang.org/docs/language-definition). They see the record as
-` + "`key`, `value`, `headers`, `timestamp`" + ` (milliseconds), ` + "`topic`, `partition` and `offset`" +
-	`, and the fields of its value by name: the
-fields of a JSON object, or those that a ` + "`map` or an `aggregate`" +
-	` upstream has made. A field that one of these names hides is
-reached as ` + "`value.NAME`" + `, and one whose name is not an identifier, such as ` + "`user-id` or `@timestamp`, " +
-	"as `value[\"NAME\"]`" + `. After an ` + "`aggregate`" + ` by a field, the key has the name of that
-field, until records get another key. A field that a record lacks is ` + "`nil`" +
-	`, and so is the value of a tombstone. A header without a value is the empty string.
+Each operator needs one verb. [Expressions](expressions.md) have their own page.
 `
 
 // Reference writes docs/reference/configuration.md.
@@ -74,25 +65,22 @@ func ReferenceWith(verbs *topology.Registry) string {
 	b.WriteString(clustersReference())
 
 	b.WriteString(pipelineHead)
-	fmt.Fprintf(&generated, propertiesHead, "Sources, operators and sinks")
-	tableOf := func(path string) *strings.Builder {
-		if isGenerated(path) {
-			return &generated
-		}
-		return &b
-	}
+	tables := keyTables{}
+	var generatedRows []keyRow
 	for _, s := range []struct{ section, title string }{
 		{"sources", "Sources"}, {"operators", "Operators"}, {"sinks", "Sinks"},
 	} {
-		fmt.Fprintf(&b, propertiesHead, s.title)
+		var rows []keyRow
 		for _, p := range sections(verbs)[s.section] {
-			writeProperty(tableOf, s.section+".NAME", p, s.section == "operators" && isVerb(verbs, p.Name))
+			rows = append(rows, keyRows(s.section+".NAME", p, s.section == "operators" && isVerb(verbs, p.Name))...)
 		}
+		chosen, others := splitGenerated(rows)
+		tables.write(&b, s.title, chosen)
+		generatedRows = append(generatedRows, others...)
 	}
+	tables.write(&generated, "Sources, operators and sinks", generatedRows)
 	return b.String() + generated.String()
 }
-
-const propertiesHead = "\n### %s\n\n| key | value | meaning |\n|---|---|---|\n"
 
 // writeSettings writes a table for each section. level begins its heading.
 func writeSettings(b *strings.Builder, level string, keys []Key) {
@@ -160,35 +148,10 @@ func words(list []string) string { return "`" + strings.Join(list, "`, `") + "`"
 func (k *Key) describe() string {
 	text := escape(k.Meaning)
 	if k.Secret {
-		text += fmt.Sprintf(" Secret: never shown; `%s` names a file that is read again when it changes.", k.FileTwin())
+		text += fmt.Sprintf(" Secret; also `%s`.", k.FileTwin())
 	}
 	if k.Flag != "" {
 		text += fmt.Sprintf(" Flag `--%s`.", k.Flag)
 	}
 	return text
-}
-
-// writeProperty writes the table rows of a key of the section at path, and of the keys below it.
-func writeProperty(tableOf func(path string) *strings.Builder, path string, p property, isVerb bool) {
-	need, values := "", formNames[p.Form]
-	switch {
-	case p.Required:
-		need = " (required)"
-	case isVerb:
-		need = " (one verb is required)"
-	}
-	if len(p.Enum) > 0 {
-		values = words(p.Enum)
-	}
-
-	own := join(path, p.Name)
-	fmt.Fprintf(tableOf(own), "| `%s`%s | %s | %s |\n", own, need, values, escape(p.Doc))
-	for _, key := range p.Keys {
-		writeProperty(tableOf, own, key, false)
-	}
-}
-
-var formNames = map[verb.Form]string{
-	verb.String: "string", verb.Strings: "string or list of strings", verb.Map: "map of strings",
-	verb.StringOrMap: "string or map of strings", verb.Section: "section",
 }

@@ -45,6 +45,22 @@ func TestTheKeysOfTheCompilerAreListedApart(t *testing.T) {
 	}
 }
 
+func TestTheReferenceListsEachKeyAndDescribesASharedOneOnce(t *testing.T) {
+	reference := Reference()
+	for section, properties := range sections(nil) {
+		for _, p := range properties {
+			for _, r := range keyRows(section+".NAME", p, false) {
+				if !strings.Contains(reference, r.label()) || !strings.Contains(reference, r.doc) {
+					t.Errorf("the reference lacks %s or its description", r.label())
+				}
+			}
+		}
+	}
+	if n := strings.Count(reference, "Subject name strategy"); n != 1 {
+		t.Errorf("schema.strategy is described %d times", n)
+	}
+}
+
 func TestEveryKeyIsDescribed(t *testing.T) {
 	for _, k := range Keys() {
 		if !strings.HasSuffix(k.Meaning, ".") {
