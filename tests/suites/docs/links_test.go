@@ -132,7 +132,7 @@ func TestCitedTestsExist(t *testing.T) {
 // TestMentionedPagesExist covers the pages that comments, messages and examples refer to.
 func TestMentionedPagesExist(t *testing.T) {
 	for name, text := range sources(t, ".go", ".yaml", ".yml", "Makefile") {
-		if strings.HasPrefix(name, "tests/suites/docs/") {
+		if strings.HasPrefix(name, "tests/suites/docs/") || name == "tests/cmd/site/book_test.go" { // made-up pages
 			continue
 		}
 		for _, mentioned := range mentionedPage.FindAllString(text, -1) {

@@ -8,7 +8,7 @@ import (
 )
 
 // writesToSink tells a job from an input file, a query or a test.
-var writesToSink = regexp.MustCompile(`(?m)^(sinks:|INSERT INTO|CREATE TABLE .* AS( |$))`)
+var writesToSink = regexp.MustCompile(`(?m)^(sinks:|INSERT INTO|CREATE TABLE \w+ WITH .* AS\b)`)
 
 // TestFirstJobsHaveNoWarnings validates the jobs that a new user is most likely to copy.
 func TestFirstJobsHaveNoWarnings(t *testing.T) {
