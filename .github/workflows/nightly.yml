@@ -34,3 +34,16 @@ jobs:
         with: {go-version: "1.26", check-latest: true}
       - run: make race-all
       - run: make test-all RAPID_SEED=0
+
+  packages:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+        with: {persist-credentials: false}
+      - uses: actions/setup-go@v5
+        with: {go-version: "1.26", check-latest: true}
+      - uses: mamba-org/setup-micromamba@v2
+        with: {init-shell: none}
+      # The installation of the deb needs root.
+      - run: sudo --preserve-env env "PATH=$PATH" make release-test

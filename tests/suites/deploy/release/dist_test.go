@@ -32,9 +32,10 @@ var demo = []string{"demo", "--duration", "3s", "--kill-every", "1500ms", "--rat
 
 func TestDist(t *testing.T) {
 	t.Parallel()
-	dist := build(t)
+	dist := build(t, runtime.GOARCH)
 	for name, test := range map[string]func(*testing.T, string){
 		"archive": testArchive, "checksums": testChecksums, "sbom": testSBOM, "deb": testDeb, "image": testImage,
+		"installation": testInstallation,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -52,14 +53,14 @@ func TestConfiguration(t *testing.T) {
 	run(t, "env", "--chdir", dir, tools.Path(t, "goreleaser"), "check", testrun.File(".goreleaser.yaml"))
 }
 
-// build runs make dist for this platform alone, and returns the directory of the results.
-func build(t *testing.T) string {
+// build runs make dist for one architecture, and returns the directory of the results.
+func build(t *testing.T, arch string) string {
 	var config map[string]any
 	must(t, yaml.Unmarshal(read(t, testrun.File(".goreleaser.yaml")), &config))
 	dist, file := filepath.Join(t.TempDir(), "dist"), filepath.Join(t.TempDir(), "goreleaser.yaml")
 	config["dist"] = dist
 	for _, b := range config["builds"].([]any) {
-		b.(map[string]any)["targets"] = []string{runtime.GOOS + "_" + runtime.GOARCH}
+		b.(map[string]any)["targets"] = []string{runtime.GOOS + "_" + arch}
 	}
 	text, err := yaml.Marshal(config)
 	must(t, err)
