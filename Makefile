@@ -23,7 +23,7 @@ unexport $(filter WEIR__%,$(.VARIABLES))
 # These targets compile as "make build" does. So they test what ships, and every dependency is compiled only once.
 # "make lint" runs go vet, which would otherwise analyze all dependencies for each of them.
 DEPLOY_TESTS := compose-test kubernetes-test web-test monitoring-test release-test
-AS_SHIPPED := test test-all lint sdk flink-test bench-guard bench-rebuild bench-ttl bench-netting integration-packages integration-compat integration-chaos integration-old chaos $(DEPLOY_TESTS)
+AS_SHIPPED := test test-all lint site sdk flink-test bench-guard bench-rebuild bench-ttl bench-netting integration-packages integration-compat integration-chaos integration-old chaos $(DEPLOY_TESTS)
 $(AS_SHIPPED): export CGO_ENABLED := 0
 $(AS_SHIPPED): export GOFLAGS := $(GOFLAGS) -trimpath -vet=off
 
@@ -183,8 +183,8 @@ flink-test: ## checks the rows in tests/suites/sql/testdata/flink on a real Flin
 	$(GO) test -count=1 -v -timeout 30m -tags flink -run '^TestFlink' ./tests/suites/sql $(if $(RECORD),-rewrite)
 
 .PHONY: deploy-test $(DEPLOY_TESTS)
-deploy-test: ## the next five targets, three at a time; they install their tools with micromamba and apt
-	$(MAKE) --no-print-directory --keep-going --jobs=3 --output-sync $(DEPLOY_TESTS)
+deploy-test: ## the next five targets, three at a time and without the build for arm64; they install their tools with micromamba and apt
+	$(MAKE) --no-print-directory --keep-going --jobs=3 --output-sync $(DEPLOY_TESTS) RELEASE_TEST_FLAGS=-skip=TestARM64
 
 DEPLOY_TEST = $(GO) test -count=1 -v -timeout 20m -parallel 4 -tags deploy
 compose-test: ## deploy/compose under kills and an upgrade, as local processes; COMPOSE_ENGINE=docker uses containers
@@ -199,8 +199,15 @@ web-test: ## the web page in Chromium, against running jobs; SCREENSHOTS=/ABSOLU
 monitoring-test: ## the alert rules and the dashboard, on a Prometheus that scrapes running jobs
 	$(DEPLOY_TEST) ./tests/suites/deploy/monitoring
 
-release-test: ## builds this platform's archive, deb and image, and runs the demo from them; checks the unit and the workflows
-	$(DEPLOY_TEST) ./tests/suites/deploy/release
+release-test: ## builds this platform's archive, deb and image, and runs the demo from them and from arm64 under QEMU; installs the deb in a scratch root
+	$(DEPLOY_TEST) $(RELEASE_TEST_FLAGS) ./tests/suites/deploy/release
+
+.PHONY: site
+site: ## the manual with search, in bin/site/; fails on a broken link; needs micromamba, or mdbook and lychee
+	mdbook=$$(tests/tools/install.sh mdbook) && book=$$(mktemp -d) && trap 'rm -rf "$$book"' EXIT && \
+	$(GO) run ./tests/cmd/site "$$book/src" && cp docs/book.toml "$$book" && "$$mdbook" build "$$book" --dest-dir '$(CURDIR)/bin/site'
+	lychee=$$(tests/tools/install.sh lychee) && "$$lychee" --offline --include-fragments --no-progress 'bin/site/**/*.html'
+	@echo 'Open bin/site/index.html in a browser.'
 
 # GORELEASER has options for goreleaser, and DIST must be the directory that its configuration names.
 DIST := dist
