@@ -83,6 +83,8 @@ def call(ctx, event):
 
 
 def deliver(event):
+    if isinstance(event.value, dict) and event.value["checkpoint"] != event.checkpoint:
+        raise RuntimeError("another checkpoint")
     if event.value == "reject":
         raise Reject("refused")
     if event.value == "retry":

@@ -58,6 +58,11 @@ class Event(Generic[E]):
         return self._fields.get("id")
 
     @property
+    def checkpoint(self) -> int | None:
+        """For a delivered record, a checkpoint that includes it. Pass it to a read of a View."""
+        return self._fields.get("checkpoint")
+
+    @property
     def tries(self) -> int:
         """How often RetryKey has postponed the event."""
         return int(self._fields.get("tries") or 0)
@@ -102,7 +107,20 @@ def parse(body: bytes, codec: Codec) -> tuple[int | None, bool, list[Entry]]:
             entries.append(_entry(fields, raw))
     except ValueError as error:
         raise CallError(400, f"keys[{len(entries)}]{error}") from None
+    _share_checkpoint(call)
     return now, call.get("retry") is True, entries
+
+
+def _share_checkpoint(call: dict[str, Any]) -> None:
+    """Copy the checkpoint of a checked call into the fields of its events."""
+    checkpoint = call.get("checkpoint")
+    if checkpoint is None:
+        return
+    if type(checkpoint) is not int:
+        raise CallError(400, "checkpoint must be an integer")
+    for entry in call["keys"]:
+        for fields in entry["events"]:
+            fields["checkpoint"] = checkpoint
 
 
 def _entry(fields: Any, raw: bool) -> Entry:

@@ -21,6 +21,8 @@ interface Common {
   readonly id: string | undefined;
   /** How often RetryKey has postponed the event. It is absent at the first try. */
   readonly tries?: number | undefined;
+  /** For a delivered record, a checkpoint that includes it. Pass it to a read of a View. */
+  readonly checkpoint?: number | undefined;
   /** The record's headers whose values are UTF-8. */
   readonly headers: Readonly<Record<string, string>>;
   /** The record's other headers. */
@@ -67,7 +69,16 @@ export function parse(call: unknown): Call {
   if (now !== undefined && !isInteger(now)) throw new CallError(400, "now must be an integer");
   const raw = call.raw === true;
   const entries = call.keys.map((fields, i) => parseEntry(fields, `keys[${i}]`, now, raw));
+  shareCheckpoint(call.checkpoint ?? undefined, entries);
   return { eventTime: now === undefined, retriesKeys: call.retry === true, entries };
+}
+
+function shareCheckpoint(checkpoint: unknown, entries: Entry[]): void {
+  if (checkpoint === undefined) return;
+  if (!isInteger(checkpoint)) throw new CallError(400, "checkpoint must be an integer");
+  for (const { events } of entries) {
+    for (const { event } of events) Object.assign(event, { checkpoint });
+  }
 }
 
 function parseEntry(fields: unknown, place: string, now: number | undefined, raw: boolean): Entry {

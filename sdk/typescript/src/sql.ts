@@ -30,21 +30,21 @@ export function needsDigits(conversion: Conversion): boolean {
   return Object.values(conversion).some(needsDigits);
 }
 
-/** Returns the function that applies a conversion. Null stays null. */
-export function converter(conversion: Conversion): Convert {
-  const convert = typeof conversion === "string" ? SCALARS.get(conversion) : nested(conversion);
+/** Returns the function that applies a conversion. Null stays null. rest gets the other members. */
+export function converter(conversion: Conversion, rest: Convert = withNumbers): Convert {
+  const convert = typeof conversion === "string" ? SCALARS.get(conversion) : nested(conversion, rest);
   if (!convert) {
     throw new TypeError(`${JSON.stringify(conversion)} is no conversion; use decimal, bytes or date`);
   }
   return (value) => (value === null ? null : convert(value));
 }
 
-function nested(conversion: readonly [Conversion] | Conversions): Convert {
-  const parts = new Map(Object.entries(conversion).map(([name, part]) => [name, converter(part)]));
+function nested(conversion: readonly [Conversion] | Conversions, rest: Convert): Convert {
+  const parts = new Map(Object.entries(conversion).map(([name, part]) => [name, converter(part, rest)]));
   const element = Array.isArray(conversion) ? parts.get("0") : undefined;
   return (value) => {
     if (!hasParts(value)) throw new TypeError("an argument is no ARRAY, MAP or ROW");
-    return mapParts(value, (part, name) => (element ?? parts.get(name) ?? withNumbers)(part));
+    return mapParts(value, (part, name) => (element ?? parts.get(name) ?? rest)(part));
   };
 }
 
@@ -63,6 +63,20 @@ function toDate(value: unknown): Date {
 function withNumbers(value: unknown): unknown {
   if (value instanceof Digits) return Number(value.text);
   return hasParts(value) ? mapParts(value, withNumbers) : value;
+}
+
+/** As withNumbers, but throws instead of dropping digits. */
+export function withExactNumbers(value: unknown): unknown {
+  if (!(value instanceof Digits)) return hasParts(value) ? mapParts(value, withExactNumbers) : value;
+  const number = Number(value.text);
+  if (significantDigits(String(number)) !== significantDigits(value.text)) {
+    throw new RangeError('a value has too many digits for a number; set convert: { COLUMN: "decimal" }');
+  }
+  return number;
+}
+
+function significantDigits(number: string): string {
+  return number.replace(/e.*|[-.]/gi, "").replace(/^0+|0+$/g, "");
 }
 
 /** Returns a result with base64 in place of its bytes. */

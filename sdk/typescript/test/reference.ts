@@ -77,6 +77,8 @@ function call(ctx: Context, event: Event): void {
 }
 
 function deliver(event: Event): void {
+  const expected = (event.value as { checkpoint?: number } | null)?.checkpoint;
+  if (expected !== event.checkpoint) throw new Error("another checkpoint");
   if (event.value === "reject") throw new Reject("refused");
   if (event.value === "retry") throw new Retry("the database is away");
   if (event.value === "throw") throw new Error("thrown");

@@ -1,0 +1,157 @@
+// The requests and the server-sent events of one view.
+
+import { type IncomingMessage, request as httpRequest } from "node:http";
+import { request as httpsRequest } from "node:https";
+
+import { decodeDigits } from "./json.js";
+
+/** Limits the characters of a reply, and of the events of one checkpoint. */
+const MAX_LENGTH = 256 << 20;
+/** How long an instance may be silent, beyond the wait that a request asks for. */
+const MAX_SILENCE_MS = 45_000;
+
+/** A refused read. reason is a word such as timeout. A read with status 503 can be repeated. */
+export class ViewError extends Error {
+  override name = "ViewError";
+
+  constructor(
+    readonly status: number,
+    readonly reason: string,
+    message: string,
+  ) {
+    super(message);
+  }
+}
+
+/** A connection that could not be made, or has ended too early. */
+class ConnectionError extends Error {
+  constructor(cause: unknown) {
+    super(`no connection to the job: ${String(cause)}`, { cause });
+  }
+}
+
+/** Reports whether another request may succeed. */
+export function isTemporary(error: unknown): boolean {
+  if (error instanceof ViewError) return error.status >= 502 || error.status === 429;
+  return error instanceof ConnectionError;
+}
+
+export type Query = [name: string, value: string][];
+
+/** A GET, or a POST if it has a body. */
+interface ViewRequest {
+  query: Query;
+  body?: string | undefined;
+  timeoutMs?: number | undefined;
+  signal?: AbortSignal | undefined;
+}
+
+interface ServerEvent {
+  name: string;
+  id: string;
+  data: unknown;
+}
+
+/** The route of a view. Requests use the global agents of Node.js, and follow no redirect. */
+export class Endpoint {
+  readonly #url: string;
+  readonly #headers: Record<string, string>;
+
+  constructor(url: string, view: string, token: string | undefined) {
+    if (!/^https?:\/\//.test(url)) {
+      throw new TypeError("the url is invalid, expected one such as http://127.0.0.1:8470");
+    }
+    this.#url = `${url.replace(/\/$/, "")}/api/v1/views/${encodeURIComponent(view)}`;
+    this.#headers = token ? { Authorization: `Bearer ${token}` } : {};
+  }
+
+  /** Returns a reply, as decodeDigits reads it. */
+  async call(request: ViewRequest): Promise<unknown> {
+    return decodeDigits(await textOf(await this.#open(request, "application/json")));
+  }
+
+  /** Yields each whole event, until an exception. */
+  async *events(request: ViewRequest): AsyncGenerator<ServerEvent> {
+    let [name, id, data, length] = ["", "", "", 0];
+    for await (const line of linesOf(await this.#open(request, "text/event-stream"))) {
+      const value = line.slice(line.indexOf(":") + 1).trim();
+      if (line.startsWith("event:")) name = value;
+      else if (line.startsWith("id:")) id = value;
+      else if (line.startsWith("data:")) data += value;
+      else if (data && !line.trim()) {
+        yield { name, id, data: decodeDigits(data) };
+        length = name === "changes" ? length + data.length : 0;
+        [name, id, data] = ["", "", ""];
+      }
+      checkLength(length + data.length);
+    }
+    throw new ConnectionError("the stream has ended");
+  }
+
+  async #open(request: ViewRequest, mediaType: string): Promise<IncomingMessage> {
+    const response = await this.#send(request, mediaType);
+    const status = response.statusCode ?? 0;
+    if (status === 200 && response.headers["content-type"]?.startsWith(mediaType)) return response;
+    throw refusal(status, await textOf(response));
+  }
+
+  #send({ query, body, timeoutMs = 0, signal }: ViewRequest, mediaType: string) {
+    const send = this.#url.startsWith("https") ? httpsRequest : httpRequest;
+    return new Promise<IncomingMessage>((resolve, reject) => {
+      const request = send(`${this.#url}?${new URLSearchParams(query).toString()}`, {
+        method: body ? "POST" : "GET",
+        headers: { ...this.#headers, Accept: mediaType, "Content-Type": "application/json" },
+        timeout: timeoutMs + MAX_SILENCE_MS,
+        signal,
+      });
+      request.on("response", resolve);
+      request.on("timeout", () => request.destroy(new Error("the instance is silent")));
+      request.on("error", (error) => reject(signal?.aborted ? error : new ConnectionError(error)));
+      request.end(body);
+    });
+  }
+}
+
+async function* chunksOf(response: IncomingMessage): AsyncGenerator<string> {
+  try {
+    yield* response.setEncoding("utf8") as AsyncIterable<string>;
+  } catch (error) {
+    throw new ConnectionError(error);
+  }
+}
+
+async function textOf(response: IncomingMessage): Promise<string> {
+  let text = "";
+  for await (const chunk of chunksOf(response)) {
+    text += chunk;
+    checkLength(text.length);
+  }
+  return text;
+}
+
+async function* linesOf(response: IncomingMessage): AsyncGenerator<string> {
+  let unfinished = "";
+  for await (const chunk of chunksOf(response)) {
+    const lines = chunk.split("\n");
+    lines[0] = unfinished + lines[0];
+    unfinished = lines.pop() ?? "";
+    checkLength(unfinished.length);
+    yield* lines;
+  }
+}
+
+function checkLength(length: number): void {
+  if (length > MAX_LENGTH) {
+    throw new RangeError("the rows of one checkpoint exceed 256 MiB; use a narrower filter");
+  }
+}
+
+function refusal(status: number, text: string): ViewError {
+  const unexpected = `unexpected response ${status}; is the url the http.listen of a job?`;
+  try {
+    const { reason, error } = JSON.parse(text) as { reason?: string; error?: string };
+    return new ViewError(status, reason ?? "", error ?? unexpected);
+  } catch {
+    return new ViewError(status, "", unexpected);
+  }
+}
