@@ -24,15 +24,20 @@ func (s *Server) authorize(r *http.Request, action string) *ChangeError {
 		return NewChangeError(NotAllowed, "%s is allowed only from 127.0.0.1 or ::1 to a loopback address: send the request "+
 			"on the instance's host, or set http.token on the instance for remote access", action)
 	}
-	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
+	token, sent := bearerToken(r)
 	switch {
-	case !strings.EqualFold(scheme, "Bearer"):
+	case !sent:
 		return NewChangeError(Unauthorized, "%s requires the instance's http.token: use --token-file or WEIR__HTTP__TOKEN, "+
 			"or send the header Authorization: Bearer TOKEN", action)
-	case !equalTokens(strings.TrimSpace(token), s.opts.TokenFile.Or(s.opts.Token)):
+	case !equalTokens(token, s.opts.TokenFile.Or(s.opts.Token)):
 		return NewChangeError(Unauthorized, "%s was refused: the token does not match the instance's http.token", action)
 	}
 	return nil
+}
+
+func bearerToken(r *http.Request) (token string, sent bool) {
+	scheme, token, _ := strings.Cut(r.Header.Get("Authorization"), " ")
+	return strings.TrimSpace(token), strings.EqualFold(scheme, "Bearer")
 }
 
 // equalTokens compares digests in constant time, so the duration reveals neither content nor length.

@@ -39,7 +39,7 @@ func TestAccess(t *testing.T) {
 	protected := []string{
 		"DELETE " + jobPath, "DELETE " + instancesPath + "weir-2", "GET " + statePath + "count/a", "GET " + profilePath,
 	}
-	protected = append(protected, "POST "+statePath+"count", "GET /api/v1/dead-letters")
+	protected = append(protected, "POST "+statePath+"count", "GET /api/v1/dead-letters", "GET "+viewsPath+"/orders")
 	open := []string{"GET /", "GET /healthz", "GET /readyz", "GET /metrics", "GET " + jobPath, "GET " + clusterPath}
 	for _, c := range []struct {
 		name, token, from, to, host, site, authorization string
@@ -83,7 +83,7 @@ func TestAccess(t *testing.T) {
 			stopped := false
 			h := (&Server{opts: Options{
 				Job: jobWith(healthy()), Group: fakeGroup{true}, State: anyState{}, Stop: func() { stopped = true }, Token: c.token,
-				Metrics: NewMetrics(), ReadyWithin: time.Hour, Logger: slog.New(slog.DiscardHandler),
+				Metrics: NewMetrics(), ReadyWithin: time.Hour, Logger: slog.New(slog.DiscardHandler), Views: anyViews{},
 			}}).handler()
 			for want, routes := range map[*int][]string{&c.want: protected, new(200): open} {
 				for _, route := range routes {

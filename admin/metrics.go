@@ -101,9 +101,12 @@ const (
 )
 
 // handler serves the metrics together with those rendered from the status of a job.
-func (m *Metrics) handler(j Job) http.Handler {
+func (m *Metrics) handler(j Job, views ViewServer) http.Handler {
 	rendered := prometheus.NewRegistry()
 	rendered.MustRegister(newCollector(j))
+	if views != nil {
+		rendered.MustRegister(viewCollector{views})
+	}
 	return promhttp.HandlerFor(prometheus.Gatherers{m.registry, rendered},
 		promhttp.HandlerOpts{MaxRequestsInFlight: scrapesAtOnce, Timeout: scrapeTimeout})
 }

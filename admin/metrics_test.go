@@ -200,6 +200,9 @@ This page is generated from package admin: `+"`go test ./admin -run TestMetricsR
 		}
 		fmt.Fprintf(&b, "| `%s` | %s | %s | %s |\n", s.name, kind, strings.Join(s.labels, ", "), s.help)
 	}
+	for _, s := range viewTable() {
+		fmt.Fprintf(&b, "| `%s` | %s | view | %s |\n", s.name, strings.ToLower(s.kind.ToDTO().String()), s.help)
+	}
 	fmt.Fprintf(&b, "| `%s` | counter | result | %s |\n", lookupMetric, lookupHelp)
 	fmt.Fprintf(&b, "| `%s` | histogram | phase | %s |\n\n## Values of the labels\n\n", phaseMetric, phaseHelp)
 	fmt.Fprintf(&b, "| label | values |\n|---|---|\n| phase | %s |\n| state | %s |\n| cause | %s |\n"+

@@ -46,6 +46,8 @@ type Options struct {
 	Group Group
 	// State shows keyed state; nil where there is none to show.
 	State StateReader
+	// Views serves the rows of views; nil leaves the routes out.
+	Views ViewServer
 	// Savepoints lists the job's savepoints; nil leaves the route out.
 	Savepoints SavepointLister
 	// DeadLetters shows the latest dead letters. If it is nil, the list is empty.
@@ -68,6 +70,9 @@ type Options struct {
 	Token string
 	// TokenFile, unless it is nil, overrides Token at each request.
 	TokenFile *secret.Text
+	// ReadToken, unless it is empty, allows only the routes of views. ReadTokenFile overrides it.
+	ReadToken     string
+	ReadTokenFile *secret.Text
 	// TLS, unless it is nil, makes the server serve HTTPS only.
 	TLS *tls.Config
 	// Logger may be nil.
@@ -106,8 +111,12 @@ func Listen(ctx context.Context, o Options) (*Server, error) {
 	l = netutil.LimitListener(l, maxConnections)
 	if o.TLS != nil {
 		l = tls.NewListener(l, o.TLS)
-	} else if o.Token != "" && !loopback.Is(l.Addr().String()) {
-		o.Logger.Warn("http.token crosses the network in clear text; "+
+	} else if o.Token+o.ReadToken != "" && !loopback.Is(l.Addr().String()) {
+		key := "http.token"
+		if o.Token == "" {
+			key = "http.read_token"
+		}
+		o.Logger.Warn(key+" crosses the network in clear text; "+
 			"set http.tls unless a proxy or service mesh encrypts the traffic",
 			"listen", l.Addr().String())
 	}
@@ -116,6 +125,9 @@ func Listen(ctx context.Context, o Options) (*Server, error) {
 		Handler: s.handler(), ReadHeaderTimeout: readHeaderTimeout, ReadTimeout: readTimeout, WriteTimeout: writeTimeout,
 		MaxHeaderBytes: maxHeaderBytes, ErrorLog: slog.NewLogLogger(o.Logger.Handler(), slog.LevelDebug),
 		IdleTimeout: idleTimeout, ConnState: s.connections.note, DisableGeneralOptionsHandler: true,
+	}
+	if o.Views != nil {
+		s.http.RegisterOnShutdown(o.Views.Interrupt)
 	}
 	return s, nil
 }
@@ -172,8 +184,8 @@ func (s *Server) handler() http.Handler {
 		mux.HandleFunc("GET "+savepointsPath, s.savepoints())
 	}
 	s.pageRoutes(mux)
-	mux.Handle("GET /metrics", s.opts.Metrics.handler(s.opts.Job))
-	return closeByDefault(mux)
+	mux.Handle("GET /metrics", s.opts.Metrics.handler(s.opts.Job, s.opts.Views))
+	return closeByDefault(s.withViews(mux))
 }
 
 // verdict answers 200, or 503 with the reason.

@@ -119,7 +119,7 @@ var leaves = map[string][]string{
 var homes = map[string][]string{
 	// verify reads on its own: what the job's reader gets wrong must show.
 	"github.com/IBM/sarama":         {"internal/broker/kafka", "consumer", "txsink", "internal/tool/verify", "tests"},
-	"github.com/cockroachdb/pebble": {"statestore", "tests"},
+	"github.com/cockroachdb/pebble": {"statestore", "sidecar/internal/views/index", "tests"},
 	"github.com/hashicorp/raft":     {"raftcoord"},
 	"github.com/hashicorp/raft-wal": {"raftcoord"},
 	"github.com/hashicorp/go-hclog": {"raftcoord"},

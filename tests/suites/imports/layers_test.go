@@ -13,7 +13,7 @@ import (
 // layers lists the groups of packages below some directories, the lowest first.
 var layers = map[string][]string{
 	"topology/internal/": {"eval", "runtime", "connect", "destinations", "verbs", "compile"},
-	"sidecar/internal/":  {"instance", "topics", "monitor", "deliver", "state", "run"},
+	"sidecar/internal/":  {"instance", "topics", "monitor", "deliver", "state", "views", "run"},
 	"internal/sql/": {
 		"types", "syntax", "connector", "function", "expr", "bind", "eventtime", "tabledef", "relation", "analysis",
 		"check", "lower", "outline",
@@ -33,7 +33,7 @@ func TestFaultsOfLayersAreFound(t *testing.T) {
 		"topology/internal/eval/typed/a.go":  source("typed", module+"topology/internal/verbs/top"),
 	})
 	want := []string{
-		"sidecar/internal/extra/a.go is in none of the layers instance, topics, monitor, deliver, state, run",
+		"sidecar/internal/extra/a.go is in none of the layers instance, topics, monitor, deliver, state, views, run",
 		"topology/internal/eval/typed/a.go imports topology/internal/verbs/top from a higher layer",
 	}
 	if !slices.Equal(got, want) {

@@ -1,0 +1,96 @@
+// Package commits follows the committed checkpoints of a job, and keeps what views need of them.
+package commits
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/internal/formats/digest"
+	"github.com/weirstream/weir/internal/formats/viewdef"
+	"github.com/weirstream/weir/record"
+)
+
+// Commit is a committed checkpoint. Any goroutine may read it.
+type Commit struct {
+	// Manifest lacks the state handles.
+	checkpoint.Manifest
+	// Epoch names the ledger. Checkpoints of one epoch never go back.
+	Epoch string
+	// recomputed are the sinks whose rows an edit is writing again.
+	recomputed []backfill.Sink
+	// confirmed is the last moment at which the job had nothing newer, in Unix milliseconds.
+	confirmed atomic.Int64
+}
+
+// newCommit takes the previous commit, which may be nil.
+func newCommit(m *checkpoint.Manifest, ledger string, previous *Commit) (*Commit, error) {
+	c := &Commit{Manifest: *m}
+	c.States = nil
+	c.Epoch = digest.Of(fmt.Append(nil, m.Job, c.topicID(ledger)))[:12]
+	c.confirm(m.Created)
+
+	var plan struct{ Backfill *backfill.Work }
+	if err := json.Unmarshal([]byte(m.Plan), &plan); err != nil {
+		return nil, fmt.Errorf("the plan of checkpoint %d: %w", m.Checkpoint, err)
+	}
+	switch {
+	case plan.Backfill != nil:
+		c.recomputed = plan.Backfill.Sinks
+	case previous != nil && len(m.InFlight) > 0 && m.LastSettled().Checkpoint == 0:
+		c.recomputed = previous.recomputed // the last rows may be in flight
+	}
+	return c, nil
+}
+
+func (c *Commit) confirm(at time.Time) { c.confirmed.Store(max(c.confirmed.Load(), at.UnixMilli())) }
+
+// Age returns the time since the checkpoint was last known to have all results of the job.
+func (c *Commit) Age() time.Duration { return max(time.Since(time.UnixMilli(c.confirmed.Load())), 0) }
+
+func (c *Commit) topicID(topic string) record.TopicID {
+	if i := slices.IndexFunc(c.Outputs, func(t checkpoint.Topic) bool { return t.Topic == topic }); i >= 0 {
+		return c.Outputs[i].ID
+	}
+	return record.TopicID{}
+}
+
+// Cut is the part of a view's topic that belongs to a checkpoint.
+type Cut struct {
+	*Commit
+	TopicID record.TopicID
+	// Ends is empty if the checkpoint does not know the topic.
+	Ends []int64
+	// Rekeyed is true if the topic can have several records for one row after compaction.
+	Rekeyed bool
+	// Replaying is true if a repair has stopped the results. Mixed is true if the job has replaced
+	// only some of the former rows.
+	Replaying, Mixed bool
+}
+
+// Cut returns the cut of a view.
+func (c *Commit) Cut(v *viewdef.View) Cut {
+	written := c.Written.Topic(v.Topic)
+	cut := Cut{Commit: c, TopicID: c.topicID(v.Topic), Ends: written.Ends, Rekeyed: written.Rekeyed > 0}
+	cut.Replaying = c.Repair.In(checkpoint.Replaying)
+
+	corrects := func(o checkpoint.Correction) bool { return o.Topic == v.Topic }
+	recomputes := func(s backfill.Sink) bool { return slices.Contains(v.Sinks, s.Name) }
+	correcting := c.Repair.In(checkpoint.Correcting) && !c.Repair.Done
+	cut.Mixed = correcting && slices.ContainsFunc(c.Repair.Corrected(), corrects) ||
+		slices.ContainsFunc(c.recomputed, recomputes)
+	return cut
+}
+
+// Position returns the sum of the ends. It orders the cuts of a topic, and equal positions have
+// equal rows.
+func (c *Cut) Position() (sum int64) {
+	for _, end := range c.Ends {
+		sum += end
+	}
+	return sum
+}

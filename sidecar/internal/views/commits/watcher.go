@@ -1,0 +1,155 @@
+package commits
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/base/sleep"
+)
+
+const (
+	// The pauses between two calls of each method of Job.
+	notifiedPoll = 20 * time.Millisecond
+	reportedPoll = 500 * time.Millisecond
+	ledgerPoll   = time.Second
+	// urgentPoll replaces ledgerPoll while a read waits. It is also the pause after a failure.
+	urgentPoll = 100 * time.Millisecond
+	// staleAfter is the age from which the instance may have lost its coordinator.
+	staleAfter     = 2 * time.Second
+	requestTimeout = 10 * time.Second
+)
+
+// ErrNone means that no checkpoint is known yet.
+var ErrNone = errors.New("this instance knows no committed checkpoint yet")
+
+// Job tells which checkpoints are committed. A stored manifest does not prove that. The methods
+// return the zero Ref if they know no commit, and one goroutine calls them.
+type Job interface {
+	// Notified returns the last commit that the coordinator has announced. It is cheap.
+	Notified() checkpoint.Ref
+	// Reported returns the commit in the job's status, and when the job last had nothing newer.
+	Reported() (checkpoint.Ref, time.Time)
+	// Ledger asks Kafka. The other methods are called only after it has succeeded once.
+	Ledger(context.Context) (checkpoint.Ref, error)
+	Manifest(context.Context, checkpoint.Ref) (*checkpoint.Manifest, error)
+}
+
+// State is what a Watcher knows at one moment.
+type State struct {
+	// Commit is nil before the first one. Err tells why there is no later one, or is nil.
+	Commit *Commit
+	Err    error
+	// Outdated is closed when there is another State.
+	Outdated chan struct{}
+}
+
+// Watcher follows the commits of a job. It skips those that are replaced before it sees them.
+type Watcher struct {
+	job     Job
+	ledger  string
+	state   atomic.Pointer[State]
+	waiters atomic.Int64
+	// Run owns the times of the last successful calls of Job.Ledger and Job.Reported.
+	ledgerAt, reportedAt time.Time
+}
+
+// NewWatcher takes the name of the ledger topic. It does no I/O.
+func NewWatcher(job Job, ledger string) *Watcher {
+	w := &Watcher{job: job, ledger: ledger}
+	w.state.Store(&State{Err: ErrNone, Outdated: make(chan struct{})})
+	return w
+}
+
+// State returns the current state. Any goroutine may call it.
+func (w *Watcher) State() *State { return w.state.Load() }
+
+// Hurry polls the ledger until its result is called. The notification of a worker can take a second.
+func (w *Watcher) Hurry() (stop func()) {
+	w.waiters.Add(1)
+	return func() { w.waiters.Add(-1) }
+}
+
+// Run polls until ctx ends.
+func (w *Watcher) Run(ctx context.Context) {
+	for ctx.Err() == nil {
+		pause := notifiedPoll
+		if err := w.poll(ctx); err != nil {
+			w.publish(w.State().Commit, err)
+			pause = urgentPoll
+		}
+		_ = sleep.For(ctx, pause) // the loop sees the end of ctx
+	}
+}
+
+func (w *Watcher) publish(c *Commit, err error) {
+	close(w.state.Swap(&State{Commit: c, Err: err, Outdated: make(chan struct{})}).Outdated)
+}
+
+// poll begins with the ledger, so that a restarted instance never serves an earlier checkpoint.
+func (w *Watcher) poll(ctx context.Context) error {
+	if w.ledgerAt.IsZero() {
+		return w.pollLedger(ctx)
+	}
+
+	err := w.advance(ctx, w.job.Notified())
+	if time.Since(w.reportedAt) >= reportedPoll {
+		err = errors.Join(err, w.pollStatus(ctx))
+	}
+	since, c := time.Since(w.ledgerAt), w.State().Commit
+	stale := c == nil || c.Age() > staleAfter
+	if stale && since >= ledgerPoll || (err != nil || w.waiters.Load() > 0) && since >= urgentPoll {
+		return w.pollLedger(ctx)
+	}
+	return err
+}
+
+func (w *Watcher) pollStatus(ctx context.Context) error {
+	w.reportedAt = time.Now()
+	ref, currentAt := w.job.Reported()
+	err := w.advance(ctx, ref)
+	if c := w.State().Commit; c != nil && c.Checkpoint == ref.Checkpoint {
+		c.confirm(currentAt)
+	}
+	return err
+}
+
+func (w *Watcher) pollLedger(ctx context.Context) error {
+	limited, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	ref, err := w.job.Ledger(limited)
+	if err != nil {
+		return err
+	}
+	if err := w.advance(ctx, ref); err != nil {
+		return err
+	}
+	w.ledgerAt = time.Now()
+	return nil
+}
+
+// advance publishes ref if it is later than the current commit.
+func (w *Watcher) advance(ctx context.Context, ref checkpoint.Ref) error {
+	current := w.State().Commit
+	if ref.Location == "" || current != nil && ref.Checkpoint <= current.Checkpoint {
+		return nil
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	m, err := w.job.Manifest(ctx, ref)
+	if err != nil {
+		return err
+	}
+	if m.Checkpoint != ref.Checkpoint { // a rebuild restores other manifests than the committed one
+		return fmt.Errorf("the manifest of checkpoint %d is not known yet", ref.Checkpoint)
+	}
+	next, err := newCommit(m, w.ledger, current)
+	if err == nil {
+		w.publish(next, nil)
+	}
+	return err
+}

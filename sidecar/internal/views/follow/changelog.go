@@ -1,0 +1,94 @@
+package follow
+
+import (
+	"slices"
+	"sort"
+	"sync"
+
+	"github.com/weirstream/weir/internal/base/fifo"
+)
+
+// changeOverhead is the memory of a Change beside its rows. A reader copies chunkBytes at a time.
+const changeOverhead, chunkBytes = 128, 256 << 10
+
+// Change replaces a row. One of the rows may be nil.
+type Change struct {
+	Old, New []byte
+	// position is that of the cut for which the record was read.
+	position int64
+}
+
+func (c *Change) bytes() int { return cap(c.Old) + cap(c.New) + changeOverhead }
+
+// changelog has the latest changes of a replica. They are not netted, so a client can also resume
+// from a checkpoint that this instance has skipped: it then gets some changes again.
+type changelog struct {
+	limit int
+	mu    struct {
+		sync.Mutex
+		changes fifo.Queue[Change]
+		bytes   int
+		// dropped counts the changes before the queue. All those after the position floor are in it.
+		dropped, floor int64
+	}
+}
+
+func newChangelog(position int64, limit int) *changelog {
+	l := &changelog{limit: limit}
+	l.mu.floor = position
+	return l
+}
+
+func (l *changelog) add(c Change) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.mu.changes.Push(c)
+	l.mu.bytes += c.bytes()
+	for l.mu.bytes > l.limit {
+		oldest, _ := l.mu.changes.Pop()
+		l.mu.bytes -= oldest.bytes()
+		l.mu.dropped++
+		l.mu.floor = oldest.position
+	}
+}
+
+// between returns the changes after the position from, up to and including the position to.
+func (l *changelog) between(from, to int64) *Changes {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	all := l.mu.changes.All()
+	after := func(position int64) int64 {
+		return l.mu.dropped + int64(sort.Search(len(all), func(i int) bool { return all[i].position > position }))
+	}
+	return &Changes{log: l, next: after(from), end: after(to), Expired: from > to || from < min(l.mu.floor, to)}
+}
+
+// Changes reads a part of a view's changes. It holds no memory of those that it has yet to return.
+type Changes struct {
+	// Expired is true once a change is missing.
+	Expired   bool
+	log       *changelog
+	next, end int64
+}
+
+// Next returns further changes in their order. It returns none at the end, or if they have expired.
+func (c *Changes) Next() []Change {
+	if c.Expired || c.next == c.end {
+		return nil
+	}
+
+	l := c.log
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if c.next < l.mu.dropped {
+		c.Expired = true
+		return nil
+	}
+	rest := l.mu.changes.All()[c.next-l.mu.dropped : c.end-l.mu.dropped]
+	n := 0
+	for bytes := 0; n < len(rest) && bytes < chunkBytes; n++ {
+		bytes += rest[n].bytes()
+	}
+	c.next += int64(n)
+	return slices.Clone(rest[:n])
+}

@@ -1,0 +1,202 @@
+package follow
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/weirstream/weir/internal/base/backoff"
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/report/seldom"
+	"github.com/weirstream/weir/sidecar/internal/views/commits"
+	"github.com/weirstream/weir/sidecar/internal/views/index"
+)
+
+// The pause after a failure grows to maxRetry, or to maxReload if the whole topic must be read again.
+const minRetry, maxRetry, maxReload = 100 * time.Millisecond, 5 * time.Second, 5 * time.Minute
+
+// waitingError is a reason for which only a later checkpoint can be served.
+type waitingError struct{ error }
+
+var (
+	errNoCut     = waitingError{errors.New("the job has not yet committed a checkpoint with this view")}
+	errMixed     = waitingError{errors.New("a repair or an edit is rewriting its rows")}
+	errCompacted = waitingError{errors.New("compaction has passed the last known checkpoint")}
+	errStopped   = errors.New("the instance is stopping")
+)
+
+// follower advances a view. The goroutine of View.Run owns it.
+type follower struct {
+	Options
+	view *View
+	// client and replica are nil until they are needed.
+	client  *scan.Client
+	replica *replica
+
+	retry, reload backoff.Delay
+	failures      seldom.Log
+}
+
+// Run follows the topic until ctx ends. It retries after every failure.
+func (v *View) Run(ctx context.Context, o Options) {
+	o.Logger = o.Logger.With("view", v.Schema.View.Name)
+	f := &follower{
+		Options: o, view: v,
+		retry: backoff.Delay{Min: minRetry, Max: maxRetry}, reload: backoff.Delay{Min: time.Second, Max: maxReload},
+	}
+	defer f.close()
+
+	for ctx.Err() == nil {
+		known := o.Commits.State()
+		err := f.advance(ctx, known)
+		switch {
+		case err == nil || ctx.Err() != nil:
+		case errors.As(err, new(waitingError)):
+			v.set(State{Version: v.State().Version, Err: err})
+		default:
+			f.fail(ctx, err)
+			continue
+		}
+
+		select {
+		case <-known.Outdated:
+		case <-time.After(maxRetry): // a read may have found the index broken
+		case <-ctx.Done():
+		}
+	}
+}
+
+func (f *follower) close() {
+	f.view.set(State{Err: errStopped})
+	f.discard()
+	if f.client != nil {
+		f.client.Close()
+	}
+}
+
+func (f *follower) discard() {
+	if f.replica != nil {
+		f.replica.index.Close()
+		f.replica = nil
+	}
+}
+
+// fail reports an error and pauses. The last version stays, unless its disk is at fault.
+func (f *follower) fail(ctx context.Context, err error) {
+	version, pause := f.view.State().Version, &f.retry
+	switch {
+	case errors.Is(err, index.ErrBroken):
+		f.discard()
+		version, pause = nil, &f.reload
+	case errors.Is(err, errSlowLoad):
+		f.discard()
+		pause = &f.reload
+	case errors.Is(err, errGap):
+		f.discard()
+	case scan.IsDenied(err):
+		err = fmt.Errorf("the job's Kafka user needs the Read ACL on topic %s: %w", f.view.Schema.View.Topic, err)
+	}
+	f.failures.Warn(f.Logger, "a view cannot follow its topic; retrying", "error", err)
+	f.view.set(State{Version: version, Err: err, Failed: true})
+	_ = pause.Sleep(ctx) // Run sees the end of ctx
+}
+
+// advance publishes the known commit or a later one.
+func (f *follower) advance(ctx context.Context, known *commits.State) error {
+	if f.replica != nil && f.replica.index.Err() != nil {
+		return f.replica.index.Err()
+	}
+	cut, err := f.cutOf(known)
+	if current := f.view.State().Version; err != nil || current != nil && current.Commit == cut.Commit {
+		return err
+	}
+	if err := f.prepare(ctx, cut); err != nil {
+		return err
+	}
+
+	r := f.replica
+	if err := r.read(ctx, cut); err != nil {
+		return err
+	}
+	if r.log == nil {
+		if cut, err = f.finishLoad(ctx, cut); err != nil {
+			return err
+		}
+	}
+	f.view.set(State{Version: &Version{Cut: cut, Rows: r.index.Snapshot(), Incomplete: r.incomplete(cut), log: r.log}})
+	f.retry.Reset()
+	if time.Since(r.began) > maxReload {
+		f.reload.Reset()
+	}
+	return nil
+}
+
+func (f *follower) cutOf(known *commits.State) (commits.Cut, error) {
+	if known.Commit == nil {
+		return commits.Cut{}, waitingError{known.Err}
+	}
+	cut := known.Commit.Cut(f.view.Schema.View)
+	switch {
+	case len(cut.Ends) == 0:
+		return cut, errNoCut
+	case cut.Mixed:
+		return cut, errMixed
+	}
+	return cut, nil
+}
+
+// prepare provides a replica that can reach the cut.
+func (f *follower) prepare(ctx context.Context, cut commits.Cut) (err error) {
+	if f.replica != nil && f.replica.precedes(cut) {
+		return nil
+	}
+	f.discard()
+
+	if f.client == nil {
+		limited, cancel := context.WithTimeout(ctx, scan.Patience)
+		defer cancel()
+		if f.client, err = scan.Open(limited, f.Kafka); err != nil {
+			return err
+		}
+	}
+	empty, err := f.NewIndex(f.view.Schema)
+	if err != nil {
+		return err
+	}
+	def := f.view.Schema.View
+	f.replica = &replica{
+		view: f.view, client: f.client, logger: f.Logger, index: empty, decoder: def.NewDecoder(),
+		topic: &scan.Topic{Name: def.Topic, ID: cut.TopicID}, next: make([]int64, len(cut.Ends)), began: time.Now(),
+	}
+	f.view.setLoaded(0)
+	f.view.set(State{Version: f.view.State().Version})
+	return nil
+}
+
+// finishLoad makes a new replica fit to be published, and returns the cut that it then has.
+func (f *follower) finishLoad(ctx context.Context, cut commits.Cut) (commits.Cut, error) {
+	r := f.replica
+	if !r.indexed {
+		if err := r.index.FinishLoad(ctx); err != nil {
+			return cut, err
+		}
+		r.indexed = true
+	}
+
+	// Loading can take minutes, and the other instances have gone on.
+	if latest, err := f.cutOf(f.Commits.State()); err == nil && r.precedes(latest) {
+		cut = latest
+	}
+	if err := r.read(ctx, cut); err != nil {
+		return cut, err
+	}
+	if err := r.checkGaps(ctx, cut); err != nil {
+		return cut, err
+	}
+
+	r.log = newChangelog(cut.Position(), f.ChangeBytes)
+	f.view.setLoaded(1)
+	f.Logger.Info("a view is loaded", "checkpoint", cut.Checkpoint, "took", time.Since(r.began).Round(time.Millisecond))
+	return cut, nil
+}

@@ -1,0 +1,104 @@
+package follow
+
+import (
+	"context"
+	"errors"
+	"strconv"
+	"time"
+
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/sidecar/internal/views/commits"
+)
+
+const (
+	// quickLoad is the duration up to which a load does not check the retention of tombstones.
+	quickLoad = time.Minute
+	// maxClockSkew is how far the coordinator's clock may be ahead.
+	maxClockSkew = 30 * time.Second
+)
+
+var (
+	errGap      = errors.New("Kafka has removed records before the view read them, so the view is loaded again")
+	errSlowLoad = errors.New("loading took longer than the topic keeps tombstones; raise its delete.retention.ms")
+)
+
+// gaps describes the records that Kafka had removed before a replica could read them.
+type gaps struct {
+	// trimmed is true if a partition did not begin at offset 0.
+	trimmed bool
+	// last is when the replica last passed a gap, or zero.
+	last time.Time
+	// stable has the last stable offsets at a moment after last, or is nil. Each record that has
+	// replaced a removed one is below them.
+	stable []scan.Span
+}
+
+func (r *replica) noteGaps(cursor *scan.Cursor, partitions int) error {
+	for p := range int32(partitions) {
+		found := cursor.Gaps(p)
+		if found.Compacted <= r.next[p] && !found.Trimmed {
+			continue
+		}
+		if r.log != nil {
+			return errGap
+		}
+		r.gaps = gaps{trimmed: r.gaps.trimmed || found.Trimmed, last: time.Now()}
+	}
+	return nil
+}
+
+// checkGaps returns nil if the replica has the rows of the cut although it has passed gaps.
+func (r *replica) checkGaps(ctx context.Context, cut commits.Cut) error {
+	if r.gaps.last.IsZero() {
+		return nil
+	}
+	if took := r.gaps.last.Sub(r.began); took > quickLoad && !r.keepsTombstones(ctx, took) {
+		return errSlowLoad
+	}
+	if cut.Created.Sub(r.gaps.last) > maxClockSkew { // no cut may ever pass the transactions of another producer
+		return nil
+	}
+	if r.gaps.stable == nil {
+		now, err := r.client.Describe(ctx, r.topic.Name)
+		if err != nil {
+			return err
+		}
+		r.gaps.stable = now.Spans
+	}
+
+	above := make([]scan.Span, min(len(cut.Ends), len(r.gaps.stable)))
+	for p := range above {
+		above[p] = scan.Span{From: cut.Ends[p], To: r.gaps.stable[p].To}
+	}
+	return r.checkNoTransaction(ctx, above)
+}
+
+// checkNoTransaction returns errCompacted if the spans have a committed transaction, or may have had one.
+func (r *replica) checkNoTransaction(ctx context.Context, spans []scan.Span) error {
+	cursor := r.client.Cursor(r.topic, spans)
+	err := cursor.Each(ctx, func(fetched *scan.Record) error {
+		if fetched.Attrs.IsTransactional() {
+			return errCompacted
+		}
+		return nil
+	})
+	for p := range int32(len(spans)) {
+		if err == nil && cursor.Gaps(p).Compacted > 0 {
+			return errCompacted
+		}
+	}
+	return err
+}
+
+// keepsTombstones assumes Kafka's default for a user without the DescribeConfigs ACL.
+func (r *replica) keepsTombstones(ctx context.Context, needed time.Duration) bool {
+	const key = "delete.retention.ms"
+	ctx, cancel := context.WithTimeout(ctx, scan.Patience)
+	defer cancel()
+	settings, _ := r.client.Cluster.TopicSettings(ctx, []string{r.topic.Name}, key)
+	millis, err := strconv.ParseInt(settings[r.topic.Name][key], 10, 64)
+	if err != nil {
+		return needed < 24*time.Hour
+	}
+	return millis < 0 || needed.Milliseconds() < millis
+}

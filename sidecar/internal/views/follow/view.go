@@ -1,0 +1,100 @@
+package follow
+
+import (
+	"log/slog"
+	"sync"
+
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/sidecar/internal/views/commits"
+	"github.com/weirstream/weir/sidecar/internal/views/index"
+	"github.com/weirstream/weir/sidecar/internal/views/query"
+)
+
+// Options are what the views of an instance share.
+type Options struct {
+	Kafka   kafka.Options
+	Commits *commits.Watcher
+	// NewIndex returns an empty index.
+	NewIndex func(*query.Schema) (*index.Index, error)
+	// ChangeBytes limits the memory of the latest changes of one view.
+	ChangeBytes int
+	Logger      *slog.Logger
+}
+
+// Version is a view at a committed checkpoint. It is immutable.
+type Version struct {
+	commits.Cut
+	Rows *index.Snapshot
+	// Incomplete tells why the rows may differ from the job's results, or is empty.
+	Incomplete string
+	log        *changelog
+}
+
+// Since returns the changes that lead from an earlier position to v. It does not need v.Rows.
+func (v *Version) Since(position int64) *Changes { return v.log.between(position, v.Position()) }
+
+// State describes a view at one moment.
+type State struct {
+	// Version is nil while the view cannot be read.
+	Version *Version
+	// Loaded is the share of the offsets that the latest load has read.
+	Loaded float64
+	// Err tells why the view does not advance, or is nil. Failed is true if that is a fault.
+	Err    error
+	Failed bool
+	// Outdated is closed when Version or Err is replaced.
+	Outdated chan struct{}
+}
+
+// View is the served copy of a topic. Any goroutine may use it.
+type View struct {
+	Schema *query.Schema
+	mu     struct {
+		sync.Mutex
+		state State
+	}
+}
+
+// NewView returns a view that has no rows until Run is called.
+func NewView(schema *query.Schema) *View {
+	v := &View{Schema: schema}
+	v.mu.state.Outdated = make(chan struct{})
+	return v
+}
+
+// State returns the current state, whose rows the caller must not read.
+func (v *View) State() State {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	return v.mu.state
+}
+
+// Acquire returns the current state. If it has a version, the caller must release its rows.
+func (v *View) Acquire() State {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if version := v.mu.state.Version; version != nil {
+		version.Rows.Retain()
+	}
+	return v.mu.state
+}
+
+// set replaces the state, apart from Loaded.
+func (v *View) set(next State) {
+	v.mu.Lock()
+	previous := v.mu.state
+	next.Loaded, next.Outdated = previous.Loaded, make(chan struct{})
+	v.mu.state = next
+	v.mu.Unlock()
+
+	close(previous.Outdated)
+	if previous.Version != nil && previous.Version != next.Version {
+		previous.Version.Rows.Release()
+	}
+}
+
+func (v *View) setLoaded(share float64) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.mu.state.Loaded = share
+}

@@ -1,0 +1,95 @@
+package index
+
+import (
+	"errors"
+	"fmt"
+	"path/filepath"
+	"sync/atomic"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+)
+
+const (
+	// An index leaves the job a tenth of the disk or maxReserve bytes, whichever is less.
+	reserveShare, maxReserve = 10, 1 << 30
+	// retryPause slows Pebble, which repeats a failed flush at once until it is closed.
+	retryPause = 50 * time.Millisecond
+)
+
+// ErrBroken marks the errors after which an index must be discarded.
+var ErrBroken = errors.New("the local index in state.dir has failed")
+
+// health keeps the first failure of a database. It is also the logger, whose default would exit.
+type health struct{ failure atomic.Pointer[error] }
+
+// check records err unless it is nil, and returns the first failure.
+func (h *health) check(err error) error {
+	if err != nil {
+		h.failure.CompareAndSwap(nil, new(fmt.Errorf("%w: %w", ErrBroken, err)))
+	}
+	if first := h.failure.Load(); first != nil {
+		return *first
+	}
+	return nil
+}
+
+func (h *health) fail(err error) { _ = h.check(err) }
+
+// Infof implements pebble.Logger.
+func (*health) Infof(string, ...any) {}
+
+// Errorf implements pebble.Logger. Errors that matter also reach the event listener.
+func (*health) Errorf(string, ...any) {}
+
+// Fatalf implements pebble.Logger.
+func (h *health) Fatalf(format string, args ...any) { h.fail(fmt.Errorf(format, args...)) }
+
+// files keeps SSTables on disk, and all other files in memory. Pebble survives a failed write of an
+// SSTable, but panics after some failures of its MANIFEST and its directory.
+type files struct {
+	vfs.FS
+	disk   vfs.FS
+	health *health
+}
+
+func isTable(name string) bool { return filepath.Ext(name) == ".sst" }
+
+func (f *files) of(name string) vfs.FS {
+	if isTable(name) {
+		return f.disk
+	}
+	return f.FS
+}
+
+// Create implements vfs.FS.
+func (f *files) Create(name string, category vfs.DiskWriteCategory) (vfs.File, error) {
+	if !isTable(name) {
+		return f.FS.Create(name, category)
+	}
+	if err := f.health.check(f.checkSpace(filepath.Dir(name))); err != nil {
+		time.Sleep(retryPause)
+		return nil, err
+	}
+	return f.disk.Create(name, category)
+}
+
+// checkSpace accepts a disk of unknown size.
+func (f *files) checkSpace(dir string) error {
+	usage, _ := f.disk.GetDiskUsage(dir)
+	if usage.AvailBytes < min(usage.TotalBytes/reserveShare, maxReserve) {
+		return fmt.Errorf("only %d MiB are free, which are left to the job; enlarge the disk", usage.AvailBytes>>20)
+	}
+	return nil
+}
+
+// Open implements vfs.FS.
+func (f *files) Open(name string, opts ...vfs.OpenOption) (vfs.File, error) {
+	return f.of(name).Open(name, opts...)
+}
+
+// Remove implements vfs.FS.
+func (f *files) Remove(name string) error { return f.of(name).Remove(name) }
+
+// Stat implements vfs.FS.
+func (f *files) Stat(name string) (vfs.FileInfo, error) { return f.of(name).Stat(name) }

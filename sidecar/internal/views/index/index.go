@@ -1,0 +1,134 @@
+// Package index stores the rows of a view and its secondary indexes in a temporary Pebble database.
+//
+// A row is stored under its encoded key. An entry of a secondary index consists of the encoded
+// columns and that key, and its value is the offset of the key. No database is ever reopened.
+package index
+
+import (
+	"cmp"
+	"errors"
+	"math"
+	"sync/atomic"
+
+	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/bloom"
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"github.com/weirstream/weir/sidecar/internal/views/query"
+)
+
+const (
+	minMemtable, maxMemtable = 512 << 10, 64 << 20
+	// An index has up to three memtables, which Pebble subtracts from the cache.
+	memtables     = 3
+	memtableShare = 8
+	tableBytes    = 8 << 20
+	maxOpenFiles  = 256
+)
+
+// Memory is what the indexes of an instance share.
+type Memory struct {
+	cache    *pebble.Cache
+	memtable int64
+}
+
+// NewMemory returns a block cache of the given size. The memtables of all views add three eighths.
+func NewMemory(bytes int64, views int) *Memory {
+	memtable := min(max(bytes/memtableShare/int64(views), minMemtable), maxMemtable)
+	return &Memory{pebble.NewCache(bytes + memtables*memtable*int64(views)), memtable}
+}
+
+// Close frees the memory once all of its indexes are closed.
+func (m *Memory) Close() { m.cache.Unref() }
+
+// Directory is an empty directory that Close removes.
+type Directory interface {
+	Dir() string
+	Close() error
+}
+
+// Options configure an index.
+type Options struct {
+	Schema *query.Schema
+	Memory *Memory
+	// Directory belongs to the index, even if Open fails.
+	Directory Directory
+	// Disk is nil for the file system of the operating system.
+	Disk vfs.FS
+}
+
+// Index is a copy of a view. One goroutine writes it, and others read its snapshots.
+type Index struct {
+	opts   Options
+	db     *pebble.DB
+	health health
+	// users counts the writer and the snapshots.
+	users atomic.Int64
+
+	// The writer owns the rest.
+	batch *pebble.Batch
+	// unpaced is the number of bytes that were written since the last call of await.
+	unpaced              int64
+	key, entry, oldEntry []byte
+}
+
+// Open returns an empty index.
+func Open(o Options) (*Index, error) {
+	x := &Index{opts: o}
+	db, err := pebble.Open(o.Directory.Dir(), x.pebbleOptions())
+	if err != nil {
+		return nil, x.health.check(errors.Join(err, o.Directory.Close()))
+	}
+	x.db, x.batch = db, db.NewBatch()
+	x.users.Store(1)
+	return x, nil
+}
+
+func (x *Index) pebbleOptions() *pebble.Options {
+	o := &pebble.Options{
+		FS:    &files{FS: vfs.NewMem(), disk: cmp.Or(x.opts.Disk, vfs.Default), health: &x.health},
+		Cache: x.opts.Memory.cache, MemTableSize: uint64(x.opts.Memory.memtable), MaxOpenFiles: maxOpenFiles,
+		DisableWAL: true, MaxManifestFileSize: 256 << 10, L0CompactionThreshold: 8,
+		// Pebble's own stall would never end on a failed disk; see await.
+		MemTableStopWritesThreshold: 1 << 20, L0StopWritesThreshold: math.MaxInt32,
+		Logger: &x.health,
+		EventListener: &pebble.EventListener{
+			BackgroundError: x.health.fail,
+			DataCorruption:  func(info pebble.DataCorruptionInfo) { x.health.fail(info.Details) },
+		},
+	}
+	for i := range o.Levels {
+		o.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
+		o.TargetFileSizes[i] = tableBytes
+	}
+	o.Levels[len(o.Levels)-1].FilterPolicy = pebble.NoFilterPolicy // its filters would fill the cache
+	return o
+}
+
+// Err returns an ErrBroken if a write, a read or a compaction has failed.
+func (x *Index) Err() error { return x.health.check(nil) }
+
+// Close ends the writing. The files are removed once all snapshots are released.
+func (x *Index) Close() { x.release() }
+
+func (x *Index) release() {
+	if x.users.Add(-1) > 0 {
+		return
+	}
+	x.health.fail(pebble.ErrClosed) // ends a compaction at its next file
+	_ = x.db.Close()                // the content is discarded
+	_ = x.opts.Directory.Close()    // the next start removes what stays
+}
+
+// get returns a copy of a row, or nil.
+func (x *Index) get(from pebble.Reader, key []byte) ([]byte, error) {
+	value, closer, err := from.Get(key)
+	switch {
+	case errors.Is(err, pebble.ErrNotFound):
+		return nil, x.Err()
+	case err != nil:
+		return nil, x.health.check(err)
+	}
+	defer closer.Close()
+	return append([]byte(nil), value...), x.Err()
+}

@@ -1,0 +1,134 @@
+package index
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/formats/viewdef"
+	"github.com/weirstream/weir/sidecar/internal/views/query"
+)
+
+const (
+	batchBytes = 64 << 10
+	// The writer waits while level 0 has more sublevels. Many make loading cheap and reads slow.
+	loadingSublevels, servingSublevels = 64, 12
+	stallPoll                          = 5 * time.Millisecond
+)
+
+// Load writes a change without reading the former row. FinishLoad must follow the last one.
+func (x *Index) Load(ctx context.Context, c viewdef.Change) error {
+	x.key = x.opts.Schema.AppendKey(x.key[:0], c.Key)
+	x.put(x.key, c.Row)
+	return x.commitIfFull(ctx)
+}
+
+// FinishLoad builds the secondary indexes in one pass over the rows.
+func (x *Index) FinishLoad(ctx context.Context) error {
+	if err := x.commit(ctx, loadingSublevels); err != nil {
+		return err
+	}
+	if len(x.opts.Schema.Indexes) > 0 {
+		if err := x.buildIndexes(ctx); err != nil {
+			return err
+		}
+	}
+	return x.await(ctx, servingSublevels)
+}
+
+func (x *Index) buildIndexes(ctx context.Context) error {
+	rows := query.Prefixed(x.opts.Schema.Key.Prefix)
+	err := x.each(x.db, rows, false, func(key, row []byte) (bool, error) {
+		x.moveEntries(key, nil, row)
+		return true, x.commitIfFull(ctx)
+	})
+	if err != nil {
+		return err
+	}
+	return x.commit(ctx, loadingSublevels)
+}
+
+// Apply writes a change after FinishLoad. It returns the former row, or nil.
+func (x *Index) Apply(ctx context.Context, c viewdef.Change) (old []byte, err error) {
+	x.key = x.opts.Schema.AppendKey(x.key[:0], c.Key)
+	old, err = x.get(x.db, x.key)
+	if err != nil || bytes.Equal(old, c.Row) {
+		return old, err
+	}
+	x.put(x.key, c.Row)
+	x.moveEntries(x.key, old, c.Row)
+	return old, x.commit(ctx, servingSublevels)
+}
+
+// moveEntries updates the secondary indexes. Either row may be nil.
+func (x *Index) moveEntries(key, old, row []byte) {
+	for _, order := range x.opts.Schema.Indexes {
+		x.oldEntry = appendEntry(x.oldEntry[:0], order, key, old)
+		x.entry = appendEntry(x.entry[:0], order, key, row)
+		if bytes.Equal(x.oldEntry, x.entry) {
+			continue
+		}
+		if old != nil {
+			x.put(x.oldEntry, nil)
+		}
+		if row != nil {
+			x.put(x.entry, binary.AppendUvarint(nil, uint64(len(x.entry)-len(key))))
+		}
+	}
+}
+
+func appendEntry(dst []byte, order *query.Order, key, row []byte) []byte {
+	if row == nil {
+		return dst
+	}
+	return append(order.Append(dst, row), key...)
+}
+
+// put deletes the key if value is nil. The next commit returns any error.
+func (x *Index) put(key, value []byte) {
+	if value == nil {
+		x.health.fail(x.batch.Delete(key, nil))
+	} else {
+		x.health.fail(x.batch.Set(key, value, nil))
+	}
+}
+
+func (x *Index) commitIfFull(ctx context.Context) error {
+	if x.batch.Len() < batchBytes {
+		return nil
+	}
+	return x.commit(ctx, loadingSublevels)
+}
+
+func (x *Index) commit(ctx context.Context, sublevels int32) error {
+	x.unpaced += int64(x.batch.Len())
+	if err := x.health.check(x.batch.Commit(pebble.NoSync)); err != nil {
+		return err
+	}
+	_ = x.batch.Close() // it is not used again
+	x.batch = x.db.NewBatch()
+	if x.unpaced < x.opts.Memory.memtable/8 {
+		return nil
+	}
+	return x.await(ctx, sublevels)
+}
+
+// await waits until flushes and compactions have caught up, or the index has failed.
+func (x *Index) await(ctx context.Context, sublevels int32) error {
+	x.unpaced = 0
+	for x.Err() == nil {
+		m := x.db.Metrics()
+		flushed := m.Flush.NumInProgress == 0 || m.MemTable.Count < memtables
+		if flushed && m.Levels[0].Sublevels <= sublevels {
+			return ctx.Err()
+		}
+		if err := sleep.For(ctx, stallPoll); err != nil {
+			return err
+		}
+	}
+	return x.Err()
+}

@@ -1,0 +1,83 @@
+package query
+
+import (
+	"math"
+	"slices"
+)
+
+// Plan tells which entries of an order can have the rows of a filter.
+type Plan struct {
+	Filter *Filter
+	Order  *Order
+	// Descending reverses the order.
+	Descending bool
+	ranges     []Range
+}
+
+// Plan chooses the order with the most leading columns that f sets equal, and then one whose next
+// column has a range. The key wins a tie, and so does an earlier index.
+func (f *Filter) Plan(descending bool) *Plan {
+	best := f.schema.Key
+	for _, index := range f.schema.Indexes {
+		if f.score(index) > f.score(best) {
+			best = index
+		}
+	}
+	return &Plan{Filter: f, Order: best, Descending: descending, ranges: f.rangesIn(best)}
+}
+
+func (f *Filter) score(o *Order) int {
+	for i, name := range o.Names {
+		switch c := f.conditionOf(name); {
+		case c == nil:
+			return 2 * i
+		case !c.equality:
+			return 2*i + 1
+		}
+	}
+	if o == f.schema.Key {
+		return math.MaxInt
+	}
+	return 2 * len(o.Names)
+}
+
+func (f *Filter) rangesIn(o *Order) []Range {
+	ranges := []Range{Prefixed(o.Prefix)}
+	for _, name := range o.Names {
+		c := f.conditionOf(name)
+		if c == nil || len(ranges)*len(c.ranges) > maxRanges {
+			break
+		}
+
+		var narrowed []Range
+		for _, outer := range ranges {
+			for _, r := range c.ranges {
+				narrowed = append(narrowed, Range{slices.Concat(outer.From, r.From), slices.Concat(outer.From, r.To)})
+			}
+		}
+		ranges = narrowed
+		if !c.equality {
+			break
+		}
+	}
+	return ranges
+}
+
+// Ranges returns the ranges to scan from the entry start on, in the order of the scan. An empty
+// start is the beginning.
+func (p *Plan) Ranges(start []byte) []Range {
+	rest := Prefixed(p.Order.Prefix)
+	switch {
+	case len(start) == 0:
+	case p.Descending:
+		rest.To = append(slices.Clip(start), 0)
+	default:
+		rest.From = start
+	}
+
+	ranges := intersect(p.ranges, []Range{rest})
+	if p.Descending {
+		slices.Reverse(ranges)
+	}
+	return ranges
+}

@@ -1,0 +1,160 @@
+// Package query turns the keys and filters of requests into ranges of a view's index. It does no I/O.
+package query
+
+import (
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/formats/viewdef"
+	"github.com/weirstream/weir/internal/report/nearest"
+	"github.com/weirstream/weir/sidecar/internal/views/sortkey"
+)
+
+// maxRanges limits the combinations of values that can each be a string or a number.
+const maxRanges = 256
+
+// Order is the key of a view or one of its indexes.
+type Order struct {
+	// Prefix begins each entry of the order.
+	Prefix []byte
+	// Names are those of the columns.
+	Names []string
+	kinds []viewdef.Kind
+}
+
+// Values returns the JSON of the order's columns in a row. A missing column is null.
+func (o *Order) Values(row []byte) [][]byte {
+	values := make([][]byte, len(o.Names))
+	_ = lazyjson.Fields(row, o.Names, values) // a decoder returns valid JSON
+	for i := range values {
+		if values[i] == nil {
+			values[i] = []byte("null")
+		}
+	}
+	return values
+}
+
+// Append appends the prefix and the encoded columns of a row.
+func (o *Order) Append(dst, row []byte) []byte {
+	dst = append(dst, o.Prefix...)
+	for i, value := range o.Values(row) {
+		dst = sortkey.Append(dst, o.kinds[i], value)
+	}
+	return dst
+}
+
+// Schema has the orders of a view. It is immutable.
+type Schema struct {
+	View    *viewdef.View
+	Key     *Order
+	Indexes []*Order
+}
+
+// NewSchema returns the schema of v.
+func NewSchema(v *viewdef.View) *Schema {
+	s := &Schema{View: v}
+	s.Key = s.newOrder(0, namesOf(v.Key))
+	for i, names := range v.Indexes {
+		s.Indexes = append(s.Indexes, s.newOrder(i+1, names))
+	}
+	return s
+}
+
+func (s *Schema) newOrder(number int, names []string) *Order {
+	o := &Order{Prefix: binary.AppendUvarint(nil, uint64(number)), Names: names}
+	for _, name := range names {
+		column, _ := s.column(name)
+		o.kinds = append(o.kinds, column.Kind)
+	}
+	return o
+}
+
+func namesOf(columns []viewdef.Column) (names []string) {
+	for _, c := range columns {
+		names = append(names, c.Name)
+	}
+	return names
+}
+
+// column returns a column without a type if none of that name is declared.
+func (s *Schema) column(name string) (c viewdef.Column, declared bool) {
+	i := slices.IndexFunc(s.View.Columns, func(c viewdef.Column) bool { return c.Name == name })
+	if i < 0 {
+		return viewdef.Column{Name: name}, false
+	}
+	return s.View.Columns[i], true
+}
+
+func (s *Schema) unknownColumn(name string) error {
+	names := namesOf(s.View.Columns)
+	return fmt.Errorf("view %s has no column %.80q; a filter is COLUMN=VALUE, or has .eq, .gt, .gte, .lt, .lte or "+
+		".prefix after one of %s%s", s.View.Name, name, strings.Join(names, ", "), nearest.Hint(name, names))
+}
+
+// AppendKey appends the key under which the row of a change is stored.
+func (s *Schema) AppendKey(dst []byte, values []json.RawMessage) []byte {
+	dst = append(dst, s.Key.Prefix...)
+	for i, value := range values {
+		dst = sortkey.Append(dst, s.Key.kinds[i], value)
+	}
+	return dst
+}
+
+// Key has the stored keys that the key of a request can mean. The first that has a row counts.
+type Key [][]byte
+
+// ParseKey reads one valid JSON value for each column of the key. A string may hold any type.
+func (s *Schema) ParseKey(values []json.RawMessage) (Key, error) {
+	if len(values) != len(s.Key.Names) {
+		return nil, fmt.Errorf("the key of view %s is (%s), but the number of values is %d; write a slash in a path's "+
+			"value as %%2F", s.View.Name, strings.Join(s.Key.Names, ", "), len(values))
+	}
+
+	keys := Key{s.Key.Prefix}
+	for i, value := range values {
+		meanings, err := parseJSON(s.View.Key[i], value)
+		if err != nil {
+			return nil, err
+		}
+		keys = product(keys, meanings)
+		if len(keys) > maxRanges {
+			return nil, fmt.Errorf("the key has more than %d meanings; send its numbers as JSON numbers", maxRanges)
+		}
+	}
+	return keys, nil
+}
+
+func parseJSON(c viewdef.Column, value []byte) ([][]byte, error) {
+	switch {
+	case value[0] == '"':
+		text, _ := lazyjson.Unquote(nil, value) // the value is valid JSON
+		return parseText(c, string(text))
+	case value[0] == 'n' || c.Kind == viewdef.Any:
+		return [][]byte{sortkey.Append(nil, c.Kind, value)}, nil
+	}
+	return parseText(c, string(value))
+}
+
+func parseText(c viewdef.Column, text string) ([][]byte, error) {
+	if meanings := sortkey.Parse(c.Kind, text); meanings != nil {
+		return meanings, nil
+	}
+	expected := map[viewdef.Kind]string{
+		viewdef.Number: "a number", viewdef.Bool: "true or false", viewdef.Timestamp: "a time such as 2026-01-31T08:00:00Z",
+	}
+	return nil, fmt.Errorf("column %s: expected %s, got %.80q", c.Name, expected[c.Kind], text)
+}
+
+// product returns each head with each tail.
+func product(heads, tails [][]byte) (all [][]byte) {
+	for _, head := range heads {
+		for _, tail := range tails {
+			all = append(all, slices.Concat(head, tail))
+		}
+	}
+	return all
+}

@@ -1,0 +1,131 @@
+package serve
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/weirstream/weir/tests/kafkatest"
+)
+
+func TestACutThatCompactionHasPassedIsNotServed(t *testing.T) {
+	j := newJob(t)
+	j.commit(row{ID: "a", N: 1})
+	passed := j.commit(row{ID: "b", N: 1})
+	j.commit(row{ID: "b", N: 2})
+	last := j.commit(row{ID: "c", N: 1})
+	j.kafka.Compact()
+
+	in := j.instance()
+	in.known.Store(passed)
+	in.eventually("/v/b?timeout=0", "compaction has passed")
+	wantRows(t, in.reach(last).Rows, row{ID: "a", N: 1}, row{ID: "b", N: 2}, row{ID: "c", N: 1})
+}
+
+func TestALaggingViewMissesNoTombstone(t *testing.T) {
+	j := newJob(t)
+	in := j.instance()
+	in.reach(j.commit(row{ID: "a", N: 1}, row{ID: "b", N: 1}))
+	c := newClient(t, "")
+	c.connect(in)
+	c.reach(j.last)
+
+	j.commit(row{ID: "b", N: deleted})
+	last := j.commit(row{ID: "c", N: 1})
+	j.kafka.Compact()
+	wantRows(t, in.reach(last).Rows, row{ID: "a", N: 1}, row{ID: "c", N: 1})
+	wantRows(t, c.reach(j.last), row{ID: "a", N: 1}, row{ID: "c", N: 1})
+	c.wantResets("start", "expired")
+}
+
+func TestADamagedTopicIsReported(t *testing.T) {
+	j := newJob(t)
+	j.commit(row{ID: "a", N: 1})
+	j.kafka.Produce(j.topic, kafkatest.Record{Key: []byte("xx"), Value: []byte("{")})
+	m := j.commit(row{ID: "b", N: 1})
+	m.Written.Topics[0].Rekeyed = 1
+	if err := j.kafka.DeleteRecords(j.topic, 1, 2); err != nil {
+		t.Fatal(err)
+	}
+
+	in := j.instance()
+	got := in.reach(m)
+	wantRows(t, got.Rows, row{ID: "b", N: 1})
+	for _, part := range []string{"deleted the start", "partitions of the keys", j.topic + "/0/0"} {
+		if !strings.Contains(got.Incomplete, part) || !strings.Contains(fmt.Sprint(in.Warnings()), part) {
+			t.Errorf("%q and %q must have %q", got.Incomplete, in.Warnings(), part)
+		}
+	}
+}
+
+func TestARecreatedTopicReplacesTheRows(t *testing.T) {
+	j := newJob(t)
+	in := j.instance()
+	in.reach(j.commit(row{ID: "a", N: 1}))
+	c := newClient(t, "")
+	c.connect(in)
+	c.reach(j.last)
+
+	j.kafka.Endpoint.DeleteTopic(j.topic)
+	j.kafka.CreateExactTopic(j.topic, 2)
+	j.txn = j.kafka.Transactional("again")
+	in.reach(j.commit(row{ID: "b", N: 1}))
+	wantRows(t, c.reach(j.last), row{ID: "b", N: 1})
+	c.wantResets("start", "changed")
+}
+
+func TestReadsGoOnWithoutTheTopic(t *testing.T) {
+	j := newJob(t)
+	in := j.instance()
+	in.reach(j.commit(row{ID: "a", N: 1}))
+
+	var allowed atomic.Bool
+	j.kafka.ControlKey(int16(kmsg.Fetch), func(r kmsg.Request) (kmsg.Response, error, bool) {
+		j.kafka.KeepControl()
+		denial := r.ResponseKind().(*kmsg.FetchResponse)
+		denial.ErrorCode = kerr.TopicAuthorizationFailed.Code
+		return denial, nil, !allowed.Load()
+	})
+	second := j.commit(row{ID: "a", N: 2})
+	in.known.Store(second)
+	in.eventually("", "needs the Read ACL on topic "+j.topic)
+	in.expect("/v/a", 200, `"n":1`)
+	allowed.Store(true)
+	wantRows(t, in.reach(second).Rows, row{ID: "a", N: 2})
+
+	third := j.commit(row{ID: "a", N: 3})
+	j.kafka.Cluster.Close()
+	in.known.Store(third)
+	in.expect("/v/a?min_checkpoint=3&timeout=100ms", 503, "is at checkpoint 2")
+	in.expect("/v/a", 200, `"n":2`)
+}
+
+// wideRows returns rows of 100 kB each.
+func wideRows(count, n int) (rows []row) {
+	for i := range count {
+		rows = append(rows, row{ID: fmt.Sprintf("%03d", i), N: n, Pad: strings.Repeat("x", 100_000)})
+	}
+	return rows
+}
+
+func TestAViewSurvivesTheLossOfItsDirectory(t *testing.T) {
+	j := newJob(t)
+	in := j.instance()
+	in.reach(j.commit())
+	if err := os.RemoveAll(in.dir); err != nil {
+		t.Fatal(err)
+	}
+	m := j.commit(wideRows(30, 1)...)
+	in.known.Store(m)
+	in.eventually("/v/a?timeout=0", "cannot be loaded")
+
+	if err := os.Mkdir(in.dir, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	wantRows(t, in.reach(m).Rows, wideRows(30, 1)...)
+}

@@ -1,0 +1,90 @@
+package serve
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/formats/viewdef"
+	"github.com/weirstream/weir/record"
+)
+
+// The name of a topic in another cluster has a colon too.
+var offsetForm = regexp.MustCompile(`^(.{1,512}):(\d{1,9}):(\d{1,18})$`)
+
+// inputOffset is a record whose effect a request waits for.
+type inputOffset struct {
+	text, topic       string
+	partition, offset int64
+	// inputs are those that may read the topic.
+	inputs []viewdef.Input
+}
+
+func (q *request) takeOffsets() error {
+	texts := q.parameters["after"]
+	q.parameters.Del("after")
+	if len(texts) > maxOffsets {
+		return refuse(tooLarge, "after: the limit is %d offsets; send only the last of each partition", maxOffsets)
+	}
+	for _, text := range texts {
+		o, err := parseOffset(text, q.view.Schema.View)
+		if err != nil {
+			return err
+		}
+		q.offsets = append(q.offsets, o)
+	}
+	return nil
+}
+
+func parseOffset(text string, v *viewdef.View) (o inputOffset, err error) {
+	parts := offsetForm.FindStringSubmatch(text)
+	if parts == nil {
+		return o, refuse(badRequest, "after: expected TOPIC:PARTITION:OFFSET, got %.80q", text)
+	}
+	o.text, o.topic = text, topicOf(parts[1], v.Inputs)
+	o.partition, _ = strconv.ParseInt(parts[2], 10, 64) // offsetForm limits the digits
+	o.offset, _ = strconv.ParseInt(parts[3], 10, 64)
+
+	var topics []string
+	for _, in := range v.Inputs {
+		topics = append(topics, in.Topic)
+		if in.Topic == o.topic || in.Topic == "" {
+			o.inputs = append(o.inputs, in)
+		}
+	}
+	if len(o.inputs) == 0 {
+		return o, refuse(badRequest, "after: %.80q is no input of view %s, which reads %s",
+			o.topic, v.Name, strings.Join(topics, ", "))
+	}
+	return o, nil
+}
+
+// topicOf takes the name of a topic, or else of a source.
+func topicOf(name string, inputs []viewdef.Input) string {
+	isTopic := slices.ContainsFunc(inputs, func(in viewdef.Input) bool { return in.Topic == name })
+	if i := slices.IndexFunc(inputs, func(in viewdef.Input) bool { return in.Source == name }); i >= 0 && !isTopic {
+		return cmp.Or(inputs[i].Topic, name)
+	}
+	return name
+}
+
+// passedBy reports whether each source that reads the record for the view is beyond it. delay is
+// the Input.Delay of any of them.
+func (o *inputOffset) passedBy(positions []record.Position) (passed bool, delay string) {
+	for _, in := range o.inputs {
+		i := slices.IndexFunc(positions, func(p record.Position) bool {
+			return int64(p.Partition) == o.partition && p.Topic == o.topic && subscription.SourceOf(p.Source) == in.Source
+		})
+		switch {
+		case i < 0 && in.Topic == "": // the pattern does not match
+		case i < 0 || positions[i].Offset <= o.offset:
+			return false, ""
+		default:
+			passed, delay = true, cmp.Or(delay, in.Delay)
+		}
+	}
+	return passed, delay
+}

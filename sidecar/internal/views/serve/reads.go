@@ -1,0 +1,159 @@
+package serve
+
+import (
+	"encoding/json"
+	"io"
+	"net/http"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/sidecar/internal/views/index"
+	"github.com/weirstream/weir/sidecar/internal/views/query"
+)
+
+// get answers the read of the key in a path.
+func (s *Server) get(w http.ResponseWriter, q *request, segments []string) error {
+	if err := q.checkNoFilter(); err != nil {
+		return err
+	}
+	values := make([]json.RawMessage, len(segments))
+	for i, segment := range segments {
+		values[i] = lazyjson.AppendQuoted(nil, []byte(segment))
+	}
+	key, err := q.view.Schema.ParseKey(values)
+	if err != nil {
+		return refuse(badRequest, "%v", err)
+	}
+
+	a, err := s.await(q)
+	if err != nil {
+		return err
+	}
+	defer a.Rows.Release()
+	row, err := a.Rows.Get(key)
+	if err != nil {
+		return err
+	}
+	body := appendValue(append(a.head(), `,"row":`...), row)
+	send(w, http.StatusOK, append(body, '}'))
+	return nil
+}
+
+// getMany answers the read of the keys in a body.
+func (s *Server) getMany(w http.ResponseWriter, q *request) error {
+	if err := q.checkNoFilter(); err != nil {
+		return err
+	}
+	keys, err := q.readKeys()
+	if err != nil {
+		return err
+	}
+	a, err := s.await(q)
+	if err != nil {
+		return err
+	}
+	defer a.Rows.Release()
+	if len(keys) > 1 {
+		if err := s.takeReplySlot(q.Context()); err != nil {
+			return err
+		}
+		defer s.replies.free()
+	}
+
+	rows, bytes := make([][]byte, len(keys)), 0
+	for i, key := range keys {
+		if bytes > maxReplyBytes {
+			return refuse(tooLarge, "the first %d rows exceed %d MiB; ask for fewer keys", i, maxReplyBytes>>20)
+		}
+		if rows[i], err = a.Rows.Get(key); err != nil {
+			return err
+		}
+		bytes += len(rows[i])
+	}
+	sendRows(w, a, rows, "")
+	return nil
+}
+
+func (q *request) readKeys() (keys []query.Key, err error) {
+	text, err := io.ReadAll(io.LimitReader(q.Body, maxBodyBytes+1))
+	if len(text) > maxBodyBytes {
+		return nil, refuse(tooLarge, "the body exceeds %d MiB; ask for fewer keys", maxBodyBytes>>20)
+	}
+	var body map[string]json.RawMessage
+	if err != nil || json.Unmarshal(text, &body) != nil || len(body) != 1 || !isArray(body["keys"]) {
+		return nil, refuse(badRequest, `expected a body such as {"keys":["a","b"]}, or {"keys":[["a",1]]} for two columns`)
+	}
+
+	err = lazyjson.Elements(body["keys"], func(element []byte) error {
+		if len(keys) == maxKeys {
+			return refuse(tooLarge, "the limit is %d keys; send several requests", maxKeys)
+		}
+		key, err := q.view.Schema.ParseKey(valuesOf(element))
+		if err != nil {
+			return refuse(badRequest, "keys[%d]: %v", len(keys), err)
+		}
+		keys = append(keys, key)
+		return nil
+	})
+	return keys, err
+}
+
+func isArray(value []byte) bool { return len(value) > 0 && value[0] == '[' }
+
+// valuesOf returns the elements of an array, or else the value itself.
+func valuesOf(key []byte) (values []json.RawMessage) {
+	if !isArray(key) {
+		return []json.RawMessage{key}
+	}
+	_ = json.Unmarshal(key, &values) // the body is valid JSON
+	return values
+}
+
+// list answers the read of one page.
+func (s *Server) list(w http.ResponseWriter, q *request) error {
+	limit, err := q.takeNumber("limit", defaultRows, 1, maxRows)
+	if err != nil {
+		return err
+	}
+	from, err := q.parseToken("page", q.take("page"))
+	if err != nil {
+		return err
+	}
+	plan, err := q.plan()
+	if err != nil {
+		return err
+	}
+	if from.Scope != "" && from.Scope != q.pageScope(plan) {
+		return refuse(badRequest, "page: the filters, the order or the view have changed; start with the first page")
+	}
+
+	a, err := s.await(q)
+	if err != nil {
+		return err
+	}
+	defer a.Rows.Release()
+	if err := s.takeReplySlot(q.Context()); err != nil {
+		return err
+	}
+	defer s.replies.free()
+	page, err := a.Rows.List(plan, from.Start, index.Limits{Rows: int(limit), Scanned: maxScanned, Bytes: maxReplyBytes})
+	if err != nil {
+		return err
+	}
+
+	next := ""
+	if page.Next != nil {
+		next = token{floor: a.floor(), Scope: q.pageScope(plan), Start: page.Next}.encode()
+	}
+	sendRows(w, a, page.Rows, next)
+	return nil
+}
+
+func (q *request) pageScope(plan *query.Plan) string {
+	return q.scope(plan.Order.Prefix, plan.Order.Names, plan.Descending)
+}
+
+func sendRows(w http.ResponseWriter, a answer, rows [][]byte, next string) {
+	body := appendArray(append(a.head(), `,"rows":`...), rows)
+	body = appendString(body, "next", next)
+	send(w, http.StatusOK, append(body, '}'))
+}

@@ -1,0 +1,134 @@
+package serve
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"strconv"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/sidecar/internal/views/follow"
+)
+
+// reason classifies a refusal for programs.
+type reason string
+
+const (
+	unknownView reason = "unknown_view"
+	badRequest  reason = "bad_request"
+	tooLarge    reason = "too_large"
+	unsupported reason = "unsupported"
+	loading     reason = "loading"
+	timedOut    reason = "timeout"
+	unavailable reason = "unavailable"
+	busy        reason = "busy"
+)
+
+const needsExactlyOnce = "views need checkpoint.guarantee exactly_once, and this job has at_least_once"
+
+func (r reason) status() int {
+	switch r {
+	case unknownView:
+		return http.StatusNotFound
+	case badRequest:
+		return http.StatusBadRequest
+	case tooLarge:
+		return http.StatusRequestEntityTooLarge
+	case unsupported:
+		return http.StatusNotImplemented
+	default:
+		return http.StatusServiceUnavailable
+	}
+}
+
+// refusalError is the body of a failed request.
+type refusalError struct {
+	Reason reason `json:"reason"`
+	Text   string `json:"error"`
+}
+
+// Error returns Text.
+func (e *refusalError) Error() string { return e.Text }
+
+func refuse(why reason, format string, args ...any) error {
+	return &refusalError{why, fmt.Sprintf(format, args...)}
+}
+
+func sendError(w http.ResponseWriter, err error) {
+	refusal, ok := errors.AsType[*refusalError](err)
+	if !ok {
+		refusal = &refusalError{unavailable, err.Error()}
+	}
+	if refusal.Reason.status() == http.StatusServiceUnavailable {
+		w.Header().Set("Retry-After", "1")
+	}
+	sendJSON(w, refusal.Reason.status(), refusal)
+}
+
+func sendJSON(w http.ResponseWriter, status int, body any) {
+	text, _ := json.Marshal(body) // strings and finite numbers
+	send(w, status, text)
+}
+
+func send(w http.ResponseWriter, status int, body []byte) {
+	body = append(body, '\n')
+	setContentType(w, "application/json")
+	w.Header().Set("Content-Length", strconv.Itoa(len(body)))
+	setDeadline(w, writeTimeout) // a wait may have used up the server's deadline
+	w.WriteHeader(status)
+	_, _ = w.Write(body) // the client has left
+}
+
+func setContentType(w http.ResponseWriter, kind string) {
+	w.Header().Set("Content-Type", kind)
+	w.Header().Set("Cache-Control", "no-store")
+	w.Header().Set("X-Content-Type-Options", "nosniff")
+}
+
+func setDeadline(w http.ResponseWriter, in time.Duration) {
+	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(in)) // the next write fails too
+}
+
+// answer is the version that a request reads.
+type answer struct {
+	*follow.Version
+	// incomplete also covers the records that the request has waited for.
+	incomplete string
+}
+
+// head returns an unclosed object with the members that all replies have.
+func (a answer) head() []byte {
+	b := append(make([]byte, 0, 512), `{"checkpoint":`...)
+	b = strconv.AppendInt(b, int64(a.Checkpoint), 10)
+	b = appendString(b, "epoch", a.Epoch)
+	b = strconv.AppendInt(append(b, `,"age_ms":`...), a.Age().Milliseconds(), 10)
+	return appendString(b, "incomplete", a.incomplete)
+}
+
+// appendString appends a further member, unless its value is empty.
+func appendString(b []byte, name, value string) []byte {
+	if value == "" {
+		return b
+	}
+	return lazyjson.AppendQuoted(append(b, `,"`+name+`":`...), []byte(value))
+}
+
+func appendValue(b, value []byte) []byte {
+	if value == nil {
+		return append(b, "null"...)
+	}
+	return append(b, value...)
+}
+
+func appendArray(b []byte, values [][]byte) []byte {
+	b = append(b, '[')
+	for i, value := range values {
+		if i > 0 {
+			b = append(b, ',')
+		}
+		b = appendValue(b, value)
+	}
+	return append(b, ']')
+}

@@ -1,0 +1,196 @@
+// Package serve answers the HTTP requests below /api/v1/views. Package admin has authorized them.
+//
+// The first read of a view starts its follower, unless the pipeline declares the view. The first
+// follower starts the watcher of commits. Nothing else has a goroutine, memory or a directory.
+package serve
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/formats/viewdef"
+	"github.com/weirstream/weir/internal/report/nearest"
+	"github.com/weirstream/weir/sidecar/internal/views/commits"
+	"github.com/weirstream/weir/sidecar/internal/views/follow"
+	"github.com/weirstream/weir/sidecar/internal/views/index"
+	"github.com/weirstream/weir/sidecar/internal/views/query"
+)
+
+const root = "/api/v1/views"
+
+// changeShare is Options.CacheBytes divided by the memory for the latest changes of all views.
+const changeShare = 4
+
+// Options configure a Server.
+type Options struct {
+	Views []viewdef.View
+	Job   commits.Job
+	Kafka kafka.Options
+	// Ledger is the name of the job's ledger topic.
+	Ledger                 string
+	ExactlyOnce, Clustered bool
+	CacheBytes             int64
+	NewDirectory           func() (index.Directory, error)
+	Logger                 *slog.Logger
+}
+
+// Server serves the views of a job. Any goroutine may use it.
+type Server struct {
+	opts    Options
+	views   []*view
+	byName  map[string]*view
+	commits *commits.Watcher
+	// running ends the followers, and serving ends streams and waits.
+	running, serving context.Context
+	stop, interrupt  context.CancelFunc
+	followers        sync.WaitGroup
+
+	streams, waits, replies, scans slots
+
+	mu struct {
+		sync.Mutex
+		// memory is nil until the first view starts.
+		memory *index.Memory
+	}
+}
+
+type view struct {
+	*follow.View
+	started                  atomic.Bool
+	reads, refusals, streams atomic.Int64
+}
+
+func (v *view) name() string { return v.Schema.View.Name }
+
+// New begins to load the declared views. Close must follow.
+func New(o Options) *Server {
+	s := &Server{
+		opts: o, byName: map[string]*view{}, commits: commits.NewWatcher(o.Job, o.Ledger),
+		streams: make(slots, maxStreams), waits: make(slots, maxWaits), replies: make(slots, maxReplies),
+		scans: make(slots, maxScans),
+	}
+	s.running, s.stop = context.WithCancel(context.Background())
+	s.serving, s.interrupt = context.WithCancel(s.running)
+	for _, def := range o.Views {
+		v := &view{View: follow.NewView(query.NewSchema(&def))}
+		s.views = append(s.views, v)
+		for _, name := range append([]string{def.Name}, def.Aliases...) {
+			s.byName[name] = v
+		}
+		if def.Declared && o.ExactlyOnce {
+			s.start(v)
+		}
+	}
+	return s
+}
+
+func (s *Server) start(v *view) {
+	if v.started.Swap(true) {
+		return
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.running.Err() != nil {
+		return
+	}
+	if s.mu.memory == nil {
+		s.mu.memory = index.NewMemory(s.opts.CacheBytes, len(s.opts.Views))
+		s.followers.Go(func() { s.commits.Run(s.running) })
+	}
+	o := s.followOptions(s.mu.memory)
+	s.followers.Go(func() { v.Run(s.running, o) })
+}
+
+func (s *Server) followOptions(memory *index.Memory) follow.Options {
+	return follow.Options{
+		Kafka: s.opts.Kafka, Commits: s.commits, Logger: s.opts.Logger,
+		ChangeBytes: int(s.opts.CacheBytes) / changeShare / len(s.opts.Views),
+		NewIndex: func(schema *query.Schema) (*index.Index, error) {
+			dir, err := s.opts.NewDirectory()
+			if err != nil {
+				return nil, fmt.Errorf("state.dir: %w", err)
+			}
+			return index.Open(index.Options{Schema: schema, Memory: memory, Directory: dir})
+		},
+	}
+}
+
+// Interrupt ends all streams and waits, now and later.
+func (s *Server) Interrupt() { s.interrupt() }
+
+// Close ends the followers. A request that still uses an index removes it afterward.
+func (s *Server) Close() {
+	s.mu.Lock()
+	s.stop()
+	memory := s.mu.memory
+	s.mu.memory = nil
+	s.mu.Unlock()
+
+	s.followers.Wait()
+	if memory != nil {
+		memory.Close()
+	}
+}
+
+// ServeHTTP implements http.Handler. It takes the path as it is, because a key may be empty or a dot.
+func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	path := strings.TrimPrefix(strings.TrimPrefix(r.URL.EscapedPath(), root), "/")
+	segments := strings.Split(path, "/")
+	for i := range segments {
+		segments[i], _ = url.PathUnescape(segments[i]) // EscapedPath is valid
+	}
+
+	v := s.byName[segments[0]]
+	switch takesKeys := path != "" && len(segments) == 1; {
+	case r.Method != http.MethodGet && (r.Method != http.MethodPost || !takesKeys):
+		sendError(w, refuse(badRequest, "views are read-only: use GET, or POST %s/VIEW for several keys", root))
+	case path == "":
+		sendJSON(w, http.StatusOK, s.describe())
+	case v == nil:
+		sendError(w, s.unknownView(segments[0]))
+	default:
+		v.reads.Add(1)
+		if err := s.read(w, r, v, segments[1:]); err != nil {
+			v.refusals.Add(1)
+			sendError(w, err)
+		}
+	}
+}
+
+func (s *Server) unknownView(name string) error {
+	names := slices.Sorted(maps.Keys(s.byName))
+	if len(names) == 0 {
+		return refuse(unknownView, "the job has no view, because it writes no table with a key")
+	}
+	return refuse(unknownView, "the job has no view %.80q; it has %s%s",
+		name, strings.Join(names, ", "), nearest.Hint(name, names))
+}
+
+// read has written nothing if it returns an error.
+func (s *Server) read(w http.ResponseWriter, r *http.Request, v *view, key []string) error {
+	if !s.opts.ExactlyOnce {
+		return refuse(unsupported, needsExactlyOnce)
+	}
+	q, err := parseRequest(r, v)
+	switch {
+	case err != nil:
+		return err
+	case r.Method == http.MethodPost:
+		return s.getMany(w, q)
+	case len(key) > 0:
+		return s.get(w, q, key)
+	case strings.Contains(r.Header.Get("Accept"), eventStream):
+		return s.follow(w, q)
+	}
+	return s.list(w, q)
+}

@@ -1,0 +1,47 @@
+package serve
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+
+	"github.com/weirstream/weir/internal/formats/digest"
+)
+
+// tokenVersion must rise if the meaning of a token or the encoding of package sortkey changes.
+const tokenVersion = 1
+
+// token lets a client continue a list or a stream on any instance.
+type token struct {
+	floor
+	// Scope is a digest of all that gives Start and Position their meaning.
+	Scope    string `json:"s"`
+	Start    []byte `json:"k,omitempty"`
+	Position int64  `json:"p,omitempty"`
+}
+
+func (a answer) floor() floor { return floor{a.Epoch, a.Checkpoint} }
+
+func (t token) encode() string {
+	text, _ := json.Marshal(t) // strings and integers
+	return base64.RawURLEncoding.EncodeToString(text)
+}
+
+// parseToken returns the zero token for an empty text. The request then waits for its checkpoint.
+func (q *request) parseToken(name, text string) (t token, err error) {
+	if text == "" {
+		return t, nil
+	}
+	content, err := base64.RawURLEncoding.DecodeString(text)
+	if err != nil || json.Unmarshal(content, &t) != nil || t.Scope == "" {
+		return t, refuse(badRequest, "%s: %.80q is no token of an earlier reply", name, text)
+	}
+	q.floors = append(q.floors, t.floor)
+	return t, nil
+}
+
+// scope returns a digest of the view's columns, the request's filters and the further facts.
+func (q *request) scope(facts ...any) string {
+	v := q.view.Schema.View
+	return digest.Of(fmt.Appendln(nil, tokenVersion, v.Topic, v.Key, v.Columns, q.parameters.Encode(), facts))[:16]
+}

@@ -1,0 +1,96 @@
+package serve
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/sidecar/internal/views/follow"
+)
+
+// await returns the first version that satisfies a request. The caller releases its rows.
+func (s *Server) await(q *request) (answer, error) {
+	s.start(q.view)
+	state := q.view.Acquire()
+	a, err := q.accept(state, q.timeout == 0)
+	if err == nil || q.timeout == 0 {
+		return a, err
+	}
+	if !s.waits.tryTake() {
+		return a, refuse(busy, "%v; %d reads are waiting already, which is the limit", err, maxWaits)
+	}
+	defer s.waits.free()
+	if s.opts.Clustered {
+		stop := s.commits.Hurry()
+		defer stop()
+	}
+
+	ctx, cancel := context.WithTimeout(q.Context(), q.timeout)
+	defer cancel()
+	for last := false; err != nil && !last; {
+		select {
+		case <-state.Outdated:
+		case <-ctx.Done():
+			last = true
+		case <-s.serving.Done():
+			return a, refuse(unavailable, "the instance is stopping; ask another one")
+		}
+		state = q.view.Acquire()
+		a, err = q.accept(state, last)
+	}
+	return a, err
+}
+
+// accept returns the answer of an acquired state, or releases the state and tells what it lacks.
+// last is true if the request cannot wait any longer.
+func (q *request) accept(state follow.State, last bool) (answer, error) {
+	name, v := q.view.name(), state.Version
+	switch {
+	case v != nil:
+	case state.Failed:
+		return answer{}, refuse(unavailable, "view %s cannot be loaded: %v", name, state.Err)
+	case state.Err != nil:
+		return answer{}, refuse(loading, "view %s is not ready: %v", name, state.Err)
+	default:
+		return answer{}, refuse(loading, "view %s is loading, and has read %d%% of its topic", name, int(100*state.Loaded))
+	}
+
+	lacks, incomplete := q.compare(v, last)
+	if lacks == "" {
+		return answer{v, incomplete}, nil
+	}
+	v.Rows.Release()
+	if state.Err != nil {
+		lacks += ": " + state.Err.Error()
+	}
+	return answer{}, refuse(timedOut, "view %s is at checkpoint %d, and has not reached %s", name, v.Checkpoint, lacks)
+}
+
+// compare returns what the request must still wait for, or else what the reply cannot promise.
+func (q *request) compare(v *follow.Version, last bool) (lacks, incomplete string) {
+	for _, f := range q.floors {
+		if v.Checkpoint < f.Checkpoint && (f.Epoch == "" || f.Epoch == v.Epoch) {
+			return fmt.Sprint("checkpoint ", f.Checkpoint), ""
+		}
+	}
+
+	var reasons []string
+	if v.Incomplete != "" {
+		reasons = append(reasons, v.Incomplete)
+	}
+	for _, o := range q.offsets {
+		read, delay := o.passedBy(v.Positions)
+		settled, _ := o.passedBy(v.LastSettled().Positions)
+		switch {
+		case !read, !settled && !last && (delay == "" || len(v.InFlight) > 0):
+			return "the record " + o.text, ""
+		case delay != "":
+			reasons = append(reasons, delay)
+		case !settled:
+			reasons = append(reasons, "the job has read the record, but has unfinished work, such as a retry or a backlog")
+		}
+	}
+	slices.Sort(reasons)
+	return "", strings.Join(slices.Compact(reasons), "; ")
+}

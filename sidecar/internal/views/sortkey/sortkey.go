@@ -1,0 +1,129 @@
+// Package sortkey encodes the values of columns so that their bytes sort as the values do.
+//
+// No encoding is a prefix of another, so those of several columns can be concatenated. Equal values
+// have one encoding, however they are spelled. Nothing decodes them, and none outlives a process.
+package sortkey
+
+import (
+	"bytes"
+	"encoding/binary"
+	"encoding/json"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/formats/timetext"
+	"github.com/weirstream/weir/internal/formats/viewdef"
+)
+
+// The first byte of an encoding is the type of the value.
+const (
+	tagNull byte = iota + 1
+	tagBool
+	tagNumber
+	tagTime
+	tagText
+	tagNested
+)
+
+// textEnd sorts before every byte of a text, in which a zero is followed by 0xff.
+const textEnd = "\x00\x01"
+
+// Append appends the encoding of a JSON value. An empty value is null. A value that does not fit
+// its kind sorts by its JSON type.
+func Append(dst []byte, kind viewdef.Kind, value []byte) []byte {
+	if len(value) == 0 || value[0] == 'n' {
+		return append(dst, tagNull)
+	}
+
+	switch value[0] {
+	case 't', 'f':
+		return append(dst, tagBool, value[0])
+	case '"':
+		var scratch [64]byte
+		text, _ := lazyjson.Unquote(scratch[:0], value) // the value is valid JSON
+		if key, ok := appendAs(dst, kind, text); ok {
+			return key
+		}
+		return appendText(dst, tagText, text)
+	}
+	if key, ok := appendNumber(dst, value); ok {
+		return key
+	}
+	return appendNested(dst, value)
+}
+
+// Parse returns the encodings that the text of a request can mean, or none if it does not fit the
+// kind. In a column without a type, 17 means a string and also a number, in that order.
+func Parse(kind viewdef.Kind, text string) [][]byte {
+	key, ok := appendAs(nil, kind, []byte(text))
+	if !ok {
+		return nil
+	}
+
+	keys := [][]byte{key}
+	if value := []byte(text); kind == viewdef.Any && json.Valid(value) && len(bytes.TrimSpace(value)) == len(value) {
+		if other := Append(nil, kind, value); other[0] != tagText && other[0] != tagNull {
+			keys = append(keys, other)
+		}
+	}
+	return keys
+}
+
+// appendAs reports whether text is a value of the kind.
+func appendAs(dst []byte, kind viewdef.Kind, text []byte) ([]byte, bool) {
+	switch kind {
+	case viewdef.Number:
+		return appendNumber(dst, text)
+	case viewdef.Bool:
+		if string(text) != "true" && string(text) != "false" {
+			return nil, false
+		}
+		return append(dst, tagBool, text[0]), true
+	case viewdef.Timestamp:
+		t, _, ok := timetext.Parse(string(text))
+		dst = appendInt(append(dst, tagTime), t.Unix())
+		return binary.BigEndian.AppendUint32(dst, uint32(t.Nanosecond())), ok
+	default:
+		return appendText(dst, tagText, text), true
+	}
+}
+
+func appendInt(dst []byte, n int64) []byte {
+	return binary.BigEndian.AppendUint64(dst, uint64(n)^1<<63)
+}
+
+func appendText(dst []byte, tag byte, text []byte) []byte {
+	dst = append(dst, tag)
+	for _, c := range text {
+		dst = append(dst, c)
+		if c == 0 {
+			dst = append(dst, 0xff)
+		}
+	}
+	return append(dst, textEnd...)
+}
+
+func appendNested(dst, value []byte) []byte {
+	var compact bytes.Buffer
+	_ = json.Compact(&compact, value) // the value is valid JSON
+	return appendText(dst, tagNested, compact.Bytes())
+}
+
+// TextPrefix returns the bytes that begin the encodings of all strings that begin with text.
+func TextPrefix(text string) []byte {
+	return bytes.TrimSuffix(appendText(nil, tagText, []byte(text)), []byte(textEnd))
+}
+
+// TypePrefix returns the bytes that begin the encodings of all values with the type of key.
+func TypePrefix(key []byte) []byte { return key[:1:1] }
+
+// After returns the least bytes above all that begin with prefix, which needs a byte below 0xff.
+func After(prefix []byte) []byte {
+	last := len(prefix) - 1
+	for prefix[last] == 0xff {
+		last--
+	}
+	after := slices.Clone(prefix[:last+1])
+	after[last]++
+	return after
+}
