@@ -94,7 +94,7 @@ type State struct {
 	Snapshot string `key:"snapshot" default:"async" enum:"async|sync" doc:"async continues processing while a checkpoint's state is written, and copies entries that change meanwhile; sync pauses until the state is written. The results are the same."`
 	Cache    Size   `key:"cache" default:"256MiB" min:"1MiB" doc:"Memory for this instance's state tables, beyond which pebble evicts entries to disk. Without a value here, the cache gets what a memory limit leaves; without a limit, it gets up to an eighth of the machine's memory and at most 2GiB. The default shown applies in Kubernetes without a limit, and where the memory is unknown. Each operator with state needs 1MiB per subtask."`
 
-	ReadCache Size `key:"read_cache" default:"64MiB" min:"8MiB" doc:"Memory for reads of state over HTTP, beside state.cache. It is used only from the first read until five minutes after the last. With a memory limit, Weir uses at most an eighth of that limit."`
+	ReadCache Size `key:"read_cache" default:"64MiB" min:"8MiB" doc:"Memory for reads of state over HTTP, beside state.cache. It is used only from the first read until five minutes after the last. With a memory limit, Weir uses at most an eighth of that limit. Loaded views have a second cache of this size, and buffers of five eighths of it."`
 }
 
 // Exchange limits the in-flight data between subtasks.

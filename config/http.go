@@ -17,12 +17,15 @@ import (
 
 // HTTP configures the server for probes, metrics and the API, and the commands that call it.
 type HTTP struct {
-	Listen string  `key:"listen" default:"127.0.0.1:8470" flag:"http-listen" doc:"Address of probes, metrics and the API, host:port; off disables the server."`
-	Token  string  `key:"token" secret:"true" doc:"Bearer token that every client must send to read keyed state or dead letters, take profiles, stop the job or remove an instance; 16 to 1024 ASCII characters without spaces. Without it these routes accept only requests from 127.0.0.1 or ::1 to a loopback address. Probes, metrics and status never need it."`
-	TLS    HTTPTLS `key:"tls"`
+	Listen    string  `key:"listen" default:"127.0.0.1:8470" flag:"http-listen" doc:"Address of probes, metrics and the API, host:port; off disables the server."`
+	Token     string  `key:"token" secret:"true" doc:"Bearer token that every client must send to read keyed state or dead letters, take profiles, stop the job or remove an instance; 16 to 1024 ASCII characters without spaces. Without it these routes accept only requests from 127.0.0.1 or ::1 to a loopback address. Probes, metrics and status never need it."`
+	ReadToken string  `key:"read_token" secret:"true" doc:"Bearer token that allows reading views from any address, and nothing else. It has the form of http.token, and must differ from it."`
+	TLS       HTTPTLS `key:"tls"`
 
 	// TokenFile follows token_file, and is nil without it.
 	TokenFile *secret.Text
+	// ReadTokenFile follows read_token_file, and is nil without it.
+	ReadTokenFile *secret.Text
 }
 
 // HTTPTLS secures the HTTP server. The server uses Cert and Key; clients use all but Key.
@@ -50,6 +53,11 @@ func (c *Config) validateHTTP(check checker) {
 	if c.origins["http.token"].Layer != "default" {
 		err := CheckToken(h.Token)
 		check(err == nil, "http.token", "%v", err)
+	}
+	if c.origins["http.read_token"].Layer != "default" {
+		err := CheckToken(h.ReadToken)
+		check(err == nil, "http.read_token", "%v", err)
+		check(err != nil || h.ReadToken != h.Token, "http.read_token", "must differ from http.token, which allows everything")
 	}
 	check(h.TLS.Cert != "" || h.TLS == HTTPTLS{}, "http.tls.cert",
 		"is missing, expected the server's certificate when other keys of http.tls are set")

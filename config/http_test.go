@@ -20,6 +20,8 @@ func TestHTTPSecuritySettings(t *testing.T) {
 	for _, c := range []struct{ section, want string }{
 		{"token: " + token, ""},
 		{"token_file: " + file(token+"\r\n"), ""},
+		{"read_token: s3cr3t", "http.read_token: must have 16 to 1024 characters"},
+		{"token: " + token + ", read_token: " + token, "http.read_token: must differ from http.token"},
 		{"token: s3cr3t", "http.token: must have 16 to 1024 characters"},
 		{"token: " + strings.Repeat(token, 100), "http.token: must have 16 to 1024 characters"},
 		{"token_file: " + file("\n"), "http.token: must have 16 to 1024 characters"},

@@ -17,7 +17,7 @@ import (
 // secretCheck returns the rule that the value of a secret key must meet after a rotation too, or nil.
 func secretCheck(key string) func(string) error {
 	switch key {
-	case "http.token":
+	case "http.token", "http.read_token":
 		return CheckToken
 	case "schema_registry.token":
 		return checkBearerToken

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -27,6 +28,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/reads"
 	"github.com/weirstream/weir/sidecar/internal/state/restore"
 	"github.com/weirstream/weir/sidecar/internal/topics/preflight"
+	"github.com/weirstream/weir/sidecar/internal/views/serve"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -49,6 +51,9 @@ type Job struct {
 	left *leftovers
 	// reads answers lookups of state. It is set once connect has succeeded.
 	reads *reads.Reader
+	// views is nil until Views is called.
+	views      atomic.Pointer[serve.Server]
+	startViews sync.Once
 	// credentials and trends are watched while Run runs.
 	credentials observe.Credentials
 	trends      *trend.Watcher
@@ -130,8 +135,11 @@ func (j *Job) connect(ctx context.Context) error {
 // waitsFor shows in the status why the start does not go on.
 func (j *Job) waitsFor(reason string) { j.status.SetState(j.status.State(), reason) }
 
-// Close closes the connections to Kafka and ends lookups of state, after Run.
+// Close closes the connections to Kafka and ends reads of state and views, after Run.
 func (j *Job) Close() {
+	if views := j.views.Load(); views != nil {
+		views.Close()
+	}
 	j.unclaim()
 	if j.reads != nil {
 		j.reads.Close()

@@ -68,6 +68,9 @@ func (j *Job) Own() admin.Status {
 	j.trends.Fill(&s)
 	s.Warnings = append(s.Warnings, j.rollback.Warnings()...)
 	s.Warnings = append(s.Warnings, j.status.Files.List()...)
+	if views := j.views.Load(); views != nil {
+		s.Warnings = append(s.Warnings, views.Warnings()...)
+	}
 	if t := j.settings.Tracer; t != nil {
 		s.Tracing = new(admin.Tracing)
 		s.Tracing.Exported, s.Tracing.Dropped = t.Counts()

@@ -179,6 +179,7 @@ func served(c *config.Config, job *sidecar.Job) admin.Options {
 	o := admin.Options{Job: job, State: job, Handover: job, Savepoints: job, Metrics: job.Metrics()}
 	o.DeadLetters = dlq.NewRecent(sidecar.Connection(c), c.Graph)
 	o.Sinks = sinkReader(c)
+	o.Views = job.Views()
 	o.Script = c.ScriptOutline()
 	if c.Cluster.Enabled {
 		o.Group = job
@@ -193,6 +194,7 @@ func listen(
 	ctx context.Context, c *config.Config, o admin.Options, logger *slog.Logger,
 ) (server *admin.Server, err error) {
 	o.Listen, o.Token, o.TokenFile, o.Logger = c.HTTP.Listen, c.HTTP.Token, c.HTTP.TokenFile, logger
+	o.ReadToken, o.ReadTokenFile = c.HTTP.ReadToken, c.HTTP.ReadTokenFile
 	o.ReadyWithin = max(admin.DefaultReadyWithin, readyIntervals*c.Checkpoint.Interval)
 	if c.HTTP.TLS.Cert != "" {
 		if o.TLS, err = certs.ServerConfig(c.HTTP.TLS.Cert, c.HTTP.TLS.Key, logger); err != nil {

@@ -106,7 +106,7 @@
 {{- $owned := list "WEIR__CHECKPOINT__STORE" }}
 {{- range include "weir.env" . | fromYamlArray }}{{ $owned = append $owned .name }}{{ end }}
 {{- $secrets := list }}
-{{- $settings := list "kafka.sasl.password" "kafka.sasl.aws.secret_key" "kafka.sasl.aws.session_token" "checkpoint.s3.secret_key" "http.token" "schema_registry.password" "schema_registry.token" "schema_registry.oauth.client_secret" }}
+{{- $settings := list "kafka.sasl.password" "kafka.sasl.aws.secret_key" "kafka.sasl.aws.session_token" "checkpoint.s3.secret_key" "http.token" "http.read_token" "schema_registry.password" "schema_registry.token" "schema_registry.oauth.client_secret" }}
 {{- range list "truststore_password" "keystore_password" "key_password" }}
   {{- $settings = concat $settings (list (print "kafka.tls." .) (print "schema_registry.tls." .)) }}
 {{- end }}

@@ -44,7 +44,7 @@ func (p *CommitPoller) Last() (checkpoint.Ref, error) {
 	if time.Since(p.polled) >= commitPollInterval {
 		ctx, cancel := context.WithTimeout(context.Background(), commitPollTimeout)
 		defer cancel()
-		if p.ref, p.err = p.query(ctx); p.err != nil {
+		if p.ref, p.err = p.Query(ctx); p.err != nil {
 			p.settings.Logger.Debug("cannot find the last committed checkpoint", "error", p.err)
 		}
 		p.polled = time.Now()
@@ -52,7 +52,8 @@ func (p *CommitPoller) Last() (checkpoint.Ref, error) {
 	return p.ref, p.err
 }
 
-func (p *CommitPoller) query(ctx context.Context) (checkpoint.Ref, error) {
+// Query returns the last committed checkpoint as of now.
+func (p *CommitPoller) Query(ctx context.Context) (checkpoint.Ref, error) {
 	if !p.settings.ExactlyOnce() {
 		return lastCommitted(ctx, p.settings, p.catalog)
 	}

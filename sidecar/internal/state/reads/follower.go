@@ -29,7 +29,8 @@ const (
 	memoryShare = 8
 )
 
-func cacheBytes(s *settings.Settings) int64 {
+// CacheBytes returns state.read_cache within the memory limit.
+func CacheBytes(s *settings.Settings) int64 {
 	bytes := cmp.Or(s.State.ReadCache, defaultCacheBytes)
 	if s.Memory > 0 {
 		return min(bytes, s.Memory/memoryShare)
@@ -50,7 +51,7 @@ type follower struct {
 
 // follow runs until the Reader is closed or idle.
 func (r *Reader) follow() {
-	f := &follower{Reader: r, cache: lookup.NewCache(r.ctx, r.catalog, cacheBytes(r.settings), r.settings.Logger)}
+	f := &follower{Reader: r, cache: lookup.NewCache(r.ctx, r.catalog, CacheBytes(r.settings), r.settings.Logger)}
 	for !r.retire() {
 		pause, began := pollInterval, time.Now()
 		if err := f.advance(); err != nil {

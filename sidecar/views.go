@@ -1,0 +1,73 @@
+package sidecar
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/statedir"
+	"github.com/weirstream/weir/sidecar/internal/state/ops"
+	"github.com/weirstream/weir/sidecar/internal/state/reads"
+	"github.com/weirstream/weir/sidecar/internal/views/commits"
+	"github.com/weirstream/weir/sidecar/internal/views/index"
+	"github.com/weirstream/weir/sidecar/internal/views/serve"
+	"github.com/weirstream/weir/topology"
+)
+
+// Views returns the server of the job's views. An instance loads no view before the first call,
+// which must precede Close.
+func (j *Job) Views() admin.ViewServer {
+	j.startViews.Do(func() {
+		s := j.settings
+		j.views.Store(serve.New(serve.Options{
+			Views: topology.ViewsOf(s.Graph), Job: &jobCommits{job: j}, Kafka: s.Kafka, Ledger: s.Ledger,
+			ExactlyOnce: s.ExactlyOnce(), Clustered: s.Cluster != nil, CacheBytes: reads.CacheBytes(s), Logger: s.Logger,
+			NewDirectory: func() (index.Directory, error) { return statedir.NewScratch(s) },
+		}))
+	})
+	return j.views.Load()
+}
+
+// jobCommits tells views what an instance knows of the job's commits.
+type jobCommits struct {
+	job *Job
+	// ledger is nil until the instance has connected.
+	ledger *ops.CommitPoller
+}
+
+// Notified implements commits.Job.
+func (c *jobCommits) Notified() checkpoint.Ref { return c.job.status.LastCommit() }
+
+// Reported implements commits.Job.
+func (c *jobCommits) Reported() (checkpoint.Ref, time.Time) {
+	last := c.job.Status().Checkpoints.Committed
+	if last == nil {
+		return checkpoint.Ref{}, time.Time{}
+	}
+	return checkpoint.Ref{Checkpoint: record.CheckpointID(last.ID), Location: last.Manifest}, last.IdleAt
+}
+
+// Ledger implements commits.Job.
+func (c *jobCommits) Ledger(ctx context.Context) (checkpoint.Ref, error) {
+	j := c.job
+	if !j.status.Connected() {
+		return checkpoint.Ref{}, commits.ErrNone
+	}
+	if c.ledger == nil {
+		c.ledger = ops.NewCommitPoller(j.settings, j.kafka, j.catalog)
+	}
+	ref, err := c.ledger.Query(ctx)
+	if errors.Is(err, failure.ErrNoCheckpoint) {
+		return checkpoint.Ref{}, nil
+	}
+	return ref, err
+}
+
+// Manifest implements commits.Job.
+func (c *jobCommits) Manifest(ctx context.Context, ref checkpoint.Ref) (*checkpoint.Manifest, error) {
+	return c.job.catalog.Read(ctx, ref.Location, "")
+}
