@@ -108,9 +108,18 @@ func (f *follower) advance(ctx context.Context, known *commits.State) error {
 		return f.replica.index.Err()
 	}
 	cut, err := f.cutOf(known)
-	if current := f.view.State().Version; err != nil || current != nil && current.Commit == cut.Commit {
+	switch current := f.view.State().Version; {
+	case err != nil:
 		return err
+	case current == nil || current.Commit != cut.Commit:
+		return f.publish(ctx, cut)
+	case known.Err != nil:
+		return waitingError{known.Err}
 	}
+	return nil
+}
+
+func (f *follower) publish(ctx context.Context, cut commits.Cut) (err error) {
 	if err := f.prepare(ctx, cut); err != nil {
 		return err
 	}

@@ -78,7 +78,8 @@ func (s *Snapshot) List(plan *query.Plan, start []byte, limits Limits) (page Pag
 	}
 
 	for _, r := range plan.Ranges(start) {
-		if err = s.index.each(s.db, r, plan.Descending, visit); err != nil || page.Next != nil {
+		err = s.index.each(s.db, r, plan.Descending, visit)
+		if err != nil || page.Next != nil {
 			break
 		}
 	}
