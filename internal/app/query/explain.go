@@ -1,12 +1,16 @@
 package query
 
 import (
+	"context"
 	"fmt"
+	"reflect"
 	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/sql/lower"
+	"github.com/weirstream/weir/topology"
 )
 
 var (
@@ -17,10 +21,14 @@ var (
 )
 
 // explain prints the pipeline file, with a variable in place of each value that may be a secret.
-func (s *session) explain() error {
+func (s *session) explain(ctx context.Context) error {
 	p, c, err := s.compile(nil)
 	if err != nil {
 		return err
+	}
+	moved, ofMoved := s.reordered(ctx, p, c)
+	if moved != nil {
+		p, c = moved, ofMoved
 	}
 	for path, value := range p.Given {
 		if !onlyVariable.MatchString(value.Value) && mayBeSecret(path, value.Value) {
@@ -35,6 +43,9 @@ func (s *session) explain() error {
 	if p.Until != "" {
 		text = fmt.Appendf(text, "# The input is bounded: run this file with --until %s\n", p.Until)
 	}
+	if moved != nil {
+		text = append(text, reorderedNote...)
+	}
 	if c.Graph != nil {
 		for _, note := range c.Graph.Explain().Rules {
 			text = fmt.Appendf(text, "# Rule %s\n", notInComments.ReplaceAllString(note.String(), " "))
@@ -45,6 +56,34 @@ func (s *session) explain() error {
 	}
 	_, err = s.Out.Write(text)
 	return err
+}
+
+const reorderedNote = "# Rule reorder_joins: the joins follow their equalities, as in a new job\n" +
+	"# For a job that has started in the written order, explain it with SET 'weir.optimizer.rules' = 'false'\n"
+
+// reordered returns the pipeline that a new job runs in place of the written one, or nil.
+func (s *session) reordered(
+	ctx context.Context, written *lower.Pipeline, ofWritten *config.Config,
+) (*lower.Pipeline, *config.Config) {
+	if ofWritten.Spec.NoRules {
+		return nil, nil
+	}
+	trial := *s
+	trial.Warn = func(string) {}
+	trial.script = lower.InPreferredOrder(s.text, *s.inputs.catalog(ctx), s.script)
+	if trial.script == nil {
+		return nil, nil
+	}
+
+	p, c, err := trial.compile(nil)
+	if err != nil || reflect.DeepEqual(p.Root, written.Root) {
+		return nil, nil
+	}
+	form := topology.ScriptForm{Written: ofWritten.Spec, Other: c.Spec}
+	if !form.KeepsTopics() || c.Graph == nil && ofWritten.Graph != nil {
+		return nil, nil
+	}
+	return p, c
 }
 
 // plainKeys are the keys of sources and sinks that hold no secret.

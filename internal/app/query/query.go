@@ -176,7 +176,7 @@ func (s *session) run(ctx context.Context) error {
 		return err
 	}
 	if s.script.Explain {
-		return s.explain()
+		return s.explain(ctx)
 	}
 	s.warnOfInserts()
 	return s.answer(ctx)

@@ -18,7 +18,6 @@ const maxFreeRanges = 3
 // those that differ from another only in unused views.
 func reordered(text syntax.Source, known catalog.Catalog, order check.JoinOrder, written *Pipeline) (all []*Pipeline) {
 	commas := slices.DeleteFunc(slices.Clone(order.Ranges), hasOn)
-	helps := slices.ContainsFunc(commas, func(r catalog.JoinRange) bool { return r.Helps })
 	for _, choice := range orderChoices(order.Ranges) {
 		known.Reordered = choice
 		var report syntax.Report
@@ -41,11 +40,32 @@ func reordered(text syntax.Source, known catalog.Catalog, order check.JoinOrder,
 			all = append(all, p)
 		}
 		if !movesOn && len(choice) == len(commas) {
-			shows := order.Shows || script.JoinOrder.Shows || slices.ContainsFunc(script.Inserts, showsKey)
-			p.Preferred = helps && !order.RulesOutEdits && !shows
+			p.Preferred = isPreferred(order, script)
 		}
 	}
 	return all
+}
+
+// isPreferred reports whether a new job takes a script whose comma joins have all left the written order.
+func isPreferred(written check.JoinOrder, moved *check.Script) bool {
+	helps := slices.ContainsFunc(written.Ranges, func(r catalog.JoinRange) bool { return r.Helps && !r.HasOn })
+	shows := written.Shows || moved.JoinOrder.Shows || slices.ContainsFunc(moved.Inserts, showsKey)
+	return helps && !written.RulesOutEdits && !shows
+}
+
+// InPreferredOrder checks a script that ends with EXPLAIN again, with its joins in the order that a new
+// job prefers. It returns nil if that is the written order.
+func InPreferredOrder(text syntax.Source, known catalog.Catalog, written *check.Script) *check.Script {
+	known.Reordered = slices.DeleteFunc(slices.Clone(written.JoinOrder.Ranges), hasOn)
+	if len(known.Reordered) == 0 {
+		return nil
+	}
+
+	moved := check.Check(text, &known, false, new(syntax.Report))
+	if moved == nil || !isPreferred(written.JoinOrder, moved) || slices.ContainsFunc(moved.Last, showsKey) {
+		return nil
+	}
+	return moved
 }
 
 func hasOn(r catalog.JoinRange) bool { return r.HasOn }
@@ -89,7 +109,7 @@ func orderGroups(ranges []catalog.JoinRange) [][]catalog.JoinRange {
 
 // showsKey reports whether the order of the joins affects the keys and partitions of an output.
 func showsKey(out *relation.Output) bool {
-	return out.Key == nil && !out.Target.Upsert && hasMovableKey(out.Relation)
+	return out.Key == nil && out.Target != nil && !out.Target.Upsert && hasMovableKey(out.Relation)
 }
 
 // hasMovableKey reports whether the records of r may have their keys from a relation.Join that is Movable.

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/app/query"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/topology"
 )
@@ -111,7 +112,31 @@ func TestJoinOrderStaysIfAResultCouldShowIt(t *testing.T) {
 		pairScript("SELECT /*+ STATE_TTL('y' = '1d') */ x.id p, y.id q FROM " + byPrimaryKeys),
 		pairScript("SELECT x.id p, y.id q FROM " + byPrimaryKeys + " AND y.n = w.n / w.k"),
 	} {
-		t.Run(fmt.Sprint(i), func(t *testing.T) { startRuleJob(t, script, offline.Options{}).wantReordered(false) })
+		t.Run(fmt.Sprint(i), func(t *testing.T) {
+			startRuleJob(t, script, offline.Options{}).wantReordered(false)
+			if strings.Contains(fileOfExplain(t, script), "reorder_joins") {
+				t.Error("EXPLAIN reorders the joins")
+			}
+		})
+	}
+}
+
+func fileOfExplain(t *testing.T, script string) string {
+	return ask(t, script+"; EXPLAIN", nil, query.Options{Warn: quiet})
+}
+
+func TestJoinOrderOfExplainIsThatOfTheJob(t *testing.T) {
+	for _, setting := range []string{"", rulesOff} {
+		script := setting + pairScript(unluckyOrder)
+		whole, job := startRuleJob(t, script, offline.Options{}), startRuleJob(t, script, offline.Options{})
+		whole.pairRounds(1, 0, 9)
+
+		job.pairRounds(1, 0, 5)
+		must(t, job.edit(load(t, "job.yaml", fileOfExplain(t, script)).Graph))
+		job.pairRounds(1, 5, 7)
+		must(t, job.edit(whole.Options().Graph))
+		job.pairRounds(1, 7, 9)
+		wantRuleRows(t, job.finish(), whole.finish())
 	}
 }
 
