@@ -103,9 +103,9 @@ func interruptedJoin(t *testing.T, script, was, is string) ruleJob {
 }
 
 func TestARevisionOfPairsSurvivesCrashes(t *testing.T) {
-	queries := pairQueries["compare_in_join"]
+	queries := slices.Concat(pairQueries["compare_in_join"], pairQueries["filter_in_join"])
 	reverse := strings.NewReplacer("= (", "< (", ">= (", "< (", "<=", ">", "n >", "n <", "n = y", "n < y").Replace
-	for seed := range testrun.Seeds(t, 10) {
+	for seed := range testrun.Seeds(t, 18) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
 			query := spellOut(random, queries[int(seed)%len(queries)])

@@ -29,6 +29,8 @@ func pairScript(query string) string {
 const (
 	pairBand = "[x.n BETWEEN y.n AND y.n + 2|x.n >= y.n AND x.m < y.m AND x.k <> y.k|x.d <= y.f AND y.d - 1 < x.f|" +
 		"(x.e = y.e OR x.n = y.d OR x.f = y.m)|(x.n = y.m AND x.k < y.k OR x.e = y.e)|x.n > y.m + 25]"
+	pairTables = "SELECT x.id p, y.id q FROM u x "
+	pairFilter = "[x.n > 18|y.n > 18|x.n > y.n|(x.n > 20 OR y.n IS NULL)]"
 	pairLookup = "SELECT x.id p, y.n q FROM s x JOIN u FOR SYSTEM_TIME AS OF x.pt y ON "
 	pairLatest = "SELECT id p, n q FROM s x WHERE n = (SELECT MAX(n) FROM s y WHERE y.k = x.k)"
 	pairAbove  = "SELECT id p, n q FROM s x WHERE n > (SELECT AVG(n) FROM u y WHERE y.k = x.k)"
@@ -46,6 +48,12 @@ var pairQueries = map[string][]string{
 	"key_lookup": {
 		"SELECT x.id p, y.id q FROM s x [|LEFT] JOIN u FOR SYSTEM_TIME AS OF x.pt y ON " +
 			"[x.e = y.e|LOWER(x.e) = y.e|y.d = x.n|x.f = y.m AND x.k = y.k|x.k = y.k AND x.n > y.n]",
+	},
+	"filter_in_join": {
+		pairTables + "JOIN u y ON x.k = y.k [|AND x.m < y.m] WHERE " + pairFilter + " [|AND y.m < 9] [|AND y.e LIKE 'e1%']",
+		pairTables + ", u y WHERE x.n = y.m AND x.n > 3 OR y.m = x.n AND " + pairFilter,
+		pairTables + ", u y WHERE x.k = y.k AND " + pairFilter + " AND " + pairBand,
+		pairTables + "JOIN u y ON x.k = y.k [|LEFT] JOIN u w ON x.m = w.[id|n] WHERE " + pairFilter,
 	},
 	"compare_in_join": {
 		"SELECT id p, n q FROM [s|u] x WHERE [|m > 3 AND] [n|d] [=|>=] " +

@@ -21,7 +21,7 @@ func TestRulesInExplain(t *testing.T) {
 	nexmark, err := os.ReadFile("../../../examples/nexmark/queries.sql")
 	must(t, err)
 
-	alsoShown := []string{"left_until", "right_until", "event_time"}
+	alsoShown := []string{"left_until", "right_until", "event_time", "filter_in_join"}
 	datadriven.RunTest(t, "testdata/optimizer/plans", func(t *testing.T, d *datadriven.TestData) (notes string) {
 		last := strings.LastIndex(d.Input, "\n") + 1
 		script := map[string]string{

@@ -72,7 +72,7 @@ func match(b *clause.Builder, j *relation.Join, at syntax.Pos, on []*expr.Expr, 
 	case m == nil && j.Kind == relation.Latest:
 		j.On, j.Broadcast = pairCondition(b.Binder, on), true
 	case m == nil:
-		byEqualities(b.Binder, j, at, on, where)
+		byEqualities(b, j, at, on, where)
 	case j.Between.Lower > j.Between.Upper:
 		b.Errorf(at, "no pair can meet the time bounds of the join; put the earlier bound first")
 		return false

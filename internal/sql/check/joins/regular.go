@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/check/clause"
 	"github.com/weirstream/weir/internal/sql/eventtime"
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/relation"
@@ -34,25 +35,64 @@ func keyEqualities(j *relation.Join, conditions []*expr.Expr) (all []relation.Co
 	return all
 }
 
+// equalitiesInOr returns the keyEqualities that each operand of an OR repeats. The search ends at a
+// condition that can fail, because a key would hide its errors.
+func equalitiesInOr(j *relation.Join, conditions []*expr.Expr) (all []relation.Comparison) {
+	for _, e := range conditions {
+		if e.CanFail() {
+			break
+		}
+		all = append(all, impliedEqualities(j, e)...)
+	}
+	return all
+}
+
+// impliedEqualities returns the keyEqualities that hold whenever e is true.
+func impliedEqualities(j *relation.Join, e *expr.Expr) []relation.Comparison {
+	if e.Calls("AND", "IS TRUE") {
+		return equalitiesInOr(j, expr.OperandsOfAnd(e))
+	}
+	if !e.Calls("OR") {
+		return keyEqualities(j, []*expr.Expr{e})
+	}
+
+	shared := impliedEqualities(j, e.Args[0])
+	for _, operand := range e.Args[1:] {
+		others := impliedEqualities(j, operand)
+		shared = slices.DeleteFunc(shared, func(c relation.Comparison) bool {
+			return !slices.ContainsFunc(others, func(other relation.Comparison) bool {
+				return c.Op == other.Op && expr.SameText(c.Left, other.Left) && expr.SameText(c.Right, other.Right)
+			})
+		})
+	}
+	return shared
+}
+
 // byEqualities makes j a regular join on its equalities. Without one, a table is broadcast, and
 // other rows meet in one subtask. An inner join uses WHERE only if ON has no equality, so that WHERE
 // may change.
-func byEqualities(b *bind.Binder, j *relation.Join, at syntax.Pos, on []*expr.Expr, where func() []*expr.Expr) {
+func byEqualities(b *clause.Builder, j *relation.Join, at syntax.Pos, on []*expr.Expr, where func() []*expr.Expr) {
 	j.Kind, j.Between, j.Equal = relation.Regular, eventtime.Span{}, keyEqualities(j, on)
 	if j.Equal == nil && j.Type == syntax.Inner {
 		j.Equal = keyEqualities(j, where())
+	}
+	if j.Equal == nil && b.RunsOnce { // a job keeps its keys, and gets an index instead
+		j.Equal = equalitiesInOr(j, on)
+		if j.Equal == nil && j.Type == syntax.Inner {
+			j.Equal = equalitiesInOr(j, where())
+		}
 	}
 	var m matching
 	for _, c := range j.Equal {
 		if c.Op == nullSafe { // a key with a null part matches nothing
 			common, _ := types.Common(c.Left.Type, c.Right.Type)
 			m.left, m.right = append(m.left, b.Apply(at, "IS NULL", c.Left)), append(m.right, b.Apply(at, "IS NULL", c.Right))
-			c.Left, c.Right = neverNull(b, c.Left, common), neverNull(b, c.Right, common)
+			c.Left, c.Right = neverNull(b.Binder, c.Left, common), neverNull(b.Binder, c.Right, common)
 		}
 		m.addKey(c)
 	}
 	j.Left.Key, j.Right.Key = b.Apply(at, "ROW", m.left...), b.Apply(at, "ROW", m.right...)
-	j.On = pairCondition(b, without(on, m.ensured))
+	j.On = pairCondition(b.Binder, without(on, m.ensured))
 	j.Broadcast = j.Equal == nil && j.Type != syntax.Full && !j.Right.Grows()
 }
 

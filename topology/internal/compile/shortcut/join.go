@@ -17,19 +17,29 @@ type storingJoin struct {
 	state *join.State
 	// copies has the results that are unchanged fields of a side.
 	copies map[string]dag.Field
+	// passesTables is true if the search for conditions also passes the joins of tables by their keys.
+	passesTables bool
 }
 
 // asJoin returns nil if o, which may be nil, is no join that stores the rows of a stream.
 func (g *graph) asJoin(o *dag.OperatorNode) *storingJoin {
+	if j := anyJoin(o); j != nil && j.state.StoresStreams() {
+		return j
+	}
+	return nil
+}
+
+// anyJoin returns nil if o, which may be nil, is no join.
+func anyJoin(o *dag.OperatorNode) *storingJoin {
 	if o == nil {
 		return nil
 	}
 
 	state, isJoin := o.Compiled.State.(*join.State)
-	if !isJoin || !state.StoresStreams() {
+	if !isJoin {
 		return nil
 	}
-	return &storingJoin{o, state, o.Copies()}
+	return &storingJoin{OperatorNode: o, state: state, copies: o.Copies()}
 }
 
 // on returns join.on, or nil.
@@ -107,7 +117,7 @@ func (g *graph) conditions(j *storingJoin) []condition {
 	if isMap(next) {
 		columns := columnsOf(next)
 		list.mayFail = list.mayFail || columns.canFail()
-		for _, c := range g.conditionsOfReader(next) {
+		for _, c := range g.conditionsOfReader(next, j.passesTables) {
 			list.add(c, func(field string) string { return j.origin(fieldOf(columns[field])) })
 		}
 	}
@@ -115,11 +125,12 @@ func (g *graph) conditions(j *storingJoin) []condition {
 }
 
 // conditionsOfReader returns the conditions on the rows of o, if only a join reads them.
-func (g *graph) conditionsOfReader(o *dag.OperatorNode) []condition {
-	j := g.asJoin(g.onlyReader(o))
-	if j == nil {
+func (g *graph) conditionsOfReader(o *dag.OperatorNode, passesTables bool) []condition {
+	j := anyJoin(g.onlyReader(o))
+	if j == nil || !j.state.StoresStreams() && !(passesTables && j.state.JoinsByRowKey()) {
 		return nil
 	}
+	j.passesTables = passesTables
 
 	side := slices.IndexFunc(j.Sides, func(s dag.SideNode) bool { return slices.Contains(s.From, o.Name) })
 	list := g.conditionsOn(j, side)

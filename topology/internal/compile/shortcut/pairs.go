@@ -30,7 +30,8 @@ func (g *graph) asScanningJoin(o *dag.OperatorNode) *scanningJoin {
 		return nil
 	}
 
-	j := &scanningJoin{storingJoin: &storingJoin{o, state, o.Copies()}}
+	j := &scanningJoin{storingJoin: anyJoin(o)}
+	j.passesTables = state.PairsTables()
 	if on := j.on(); on != nil {
 		if on.SQL() == nil || !on.SQL().Repeatable() {
 			return nil
@@ -124,8 +125,6 @@ func compareInJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
 	if j == nil || !j.state.TakesFilter() {
 		return nil
 	}
-	onArrival := !j.state.HasEventTime() || o.Compiled.Arrival || o.Pace.Immediate
-	followsEdits := j.state.Revisable() && onArrival && !o.Pace.Copied
 
 	for _, c := range j.later {
 		plan := j.filtering(c.Expr)
@@ -133,7 +132,7 @@ func compareInJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
 			continue
 		}
 
-		off := !followsEdits || c.afterError || offers != nil
+		off := !j.followsEdits() || c.afterError || offers != nil
 		offers = append(offers, j.offering(plan, skip.Rows{Pairs: c.Text}, off))
 		if j.inOn == nil && plan.Terms[0].OneSided && g.readsRightOnlyIn(j, c.Expr) {
 			crossings := *plan
@@ -144,7 +143,13 @@ func compareInJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
 	return offers
 }
 
-// filtering returns the plan that has a condition as its Filter, or nil if there is none.
+// followsEdits reports whether j can revise its pairs after an edit of the conditions that follow it.
+func (j *scanningJoin) followsEdits() bool {
+	onArrival := !j.state.HasEventTime() || j.Compiled.Arrival || j.Pace.Immediate
+	return j.state.Revisable() && onArrival && !j.Pace.Copied
+}
+
+// filtering returns the plan that has a comparison as its filter, or nil if there is none.
 func (j *scanningJoin) filtering(e *expr.Expr) *pairing.Plan {
 	f := newTermFinder(j.storingJoin)
 	c := f.comparison(e)
@@ -153,8 +158,7 @@ func (j *scanningJoin) filtering(e *expr.Expr) *pairing.Plan {
 	}
 
 	f.Pairs = expression.NewJoinScope(j.Sides[verb.Left].Shape, j.Sides[verb.Right].Shape)
-	f.Filter = compileIn(f.Pairs, e)
-	if f.Filter == nil {
+	if !f.addFilter(e) {
 		return nil
 	}
 	f.Terms = f.terms(append(slices.Clone(j.inOn), e))

@@ -28,6 +28,7 @@ var rules = []rule{
 	{name: "best_before_join", find: bestBeforeJoin},
 	{name: "key_lookup", find: keyLookup},
 	{name: "compare_in_join", find: compareInJoin},
+	{name: "filter_in_join", find: filterInJoin},
 	{name: "own_key", find: ownKey},
 	{name: "prune_table", ofSource: pruneTable},
 	{name: "prune_before_join", find: pruneBeforeJoin},

@@ -11,7 +11,7 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// maxTerms limits the alternatives of an OR that get an index each.
+// maxTerms limits the different alternatives of an OR that get an index each.
 const maxTerms = 8
 
 // termFinder derives a pairing.Plan from conditions.
@@ -111,7 +111,11 @@ func (f termFinder) alternatives(e *expr.Expr) (all []pairing.Term) {
 
 	for _, operand := range e.Args {
 		found := f.terms(operand.Conjuncts())
-		all = append(all, found...)
+		for _, term := range found {
+			if !slices.ContainsFunc(all, term.Equal) {
+				all = append(all, term)
+			}
+		}
 		if found == nil || len(all) > maxTerms {
 			return nil
 		}

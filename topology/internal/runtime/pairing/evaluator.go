@@ -33,7 +33,7 @@ func NewEvaluator(p *Plan) *Evaluator {
 	for side, scope := range p.Sides {
 		e.sides[side] = scope.Frame(nil)
 	}
-	if p.Filter != nil {
+	if p.Pairs != nil {
 		e.pairs = p.Pairs.Frame(nil)
 	}
 	return e
@@ -44,12 +44,37 @@ func (e *Evaluator) recordOf(side uint8, r Row) *record.Record {
 	return &e.rows[side]
 }
 
-// Passes is false if Filter, which must be set, drops a pair. The later step reports an error.
+// Passes is false if Filters or RowFilters drop a pair.
 func (e *Evaluator) Passes(left, right Row) bool {
+	if !e.admits(0, left) || !e.admits(1, right) {
+		return false
+	}
+	if e.Filters == nil {
+		return true
+	}
+
 	e.pairs.SetSides(e.recordOf(0, left), e.recordOf(1, right))
 	e.pairs.Load(&e.pair)
-	v, err := e.Filter.Eval(e.pairs)
-	return err != nil || v == row.OfBool(true)
+	return passesAll(e.Filters, e.pairs)
+}
+
+// admits is false if RowFilters drop all pairs of a row.
+func (e *Evaluator) admits(side uint8, r Row) bool {
+	if e.RowFilters[side] == nil {
+		return true
+	}
+	e.sides[side].Load(e.recordOf(side, r))
+	return passesAll(e.RowFilters[side], e.sides[side])
+}
+
+// passesAll counts an error as true, so that the later step reports it.
+func passesAll(filters []*expression.Program, frame *expression.Frame) bool {
+	for _, filter := range filters {
+		if v, err := filter.Eval(frame); err == nil && v != row.OfBool(true) {
+			return false
+		}
+	}
+	return true
 }
 
 // keyMark precedes each part of a key.
@@ -93,6 +118,10 @@ func (e *Evaluator) number(v row.Value) float64 {
 // spanOf returns the span of a row. If a bound fails, the span overlaps all others, so that the join
 // reports the same errors as without an index. A null bound overlaps only such spans.
 func (e *Evaluator) spanOf(t Term, side uint8, r Row) span {
+	if t.Low[side] == nil {
+		return span{}
+	}
+
 	frame := e.sides[side]
 	frame.Load(e.recordOf(side, r))
 
@@ -123,7 +152,7 @@ type Change struct {
 func (e *Evaluator) appendProbes(dst []span, t Term, c *Change) []span {
 	start := len(dst)
 	for _, version := range [2]Row{c.Old, c.New} {
-		if version.Value != nil {
+		if version.Value != nil && e.admits(c.Side, version) {
 			dst = append(dst, e.spanOf(t, c.Side, version))
 		}
 	}

@@ -22,8 +22,11 @@ func (e *Evaluator) NewIndex(side uint8) *Index {
 // Bytes estimates the memory of the rows.
 func (x *Index) Bytes() int { return x.bytes }
 
-// Add adds a row under an identity that x does not have.
+// Add adds a row under an identity that x does not have, unless Plan.RowFilters drop the row.
 func (x *Index) Add(id string, r Row) {
+	if !x.eval.admits(x.side, r) {
+		return
+	}
 	for i, term := range x.eval.Terms {
 		added := &node{span: x.eval.spanOf(term, x.side, r), id: id, priority: maphash.String(x.eval.seed, id)}
 		before, _, after := x.roots[i].split(added.low, id)

@@ -10,7 +10,7 @@ import "github.com/weirstream/weir/topology/expression"
 // Plan is what the optimizer knows about the pairs of one join. All subtasks share it. Each array has
 // the left side first.
 type Plan struct {
-	// Sides has the scopes of Terms and Key.
+	// Sides has the scopes of Terms, Key and RowFilters.
 	Sides [2]*expression.Scope
 	// Terms are alternatives: the spans of a match overlap in at least one. Nil permits any pair.
 	Terms []Term
@@ -20,19 +20,33 @@ type Plan struct {
 	Key [2][]*expression.Program
 	// KeepsOrder is true if left records must not be routed by Key, because their order matters.
 	KeepsOrder bool
-	// Filter, if not nil, is a later condition that the join applies like join.on. Its scope is Pairs.
-	Filter *expression.Program
-	Pairs  *expression.Scope
+	// Filters are later conditions that the join applies like join.on. Their scope is Pairs, which is
+	// nil in a plan without such conditions.
+	Filters []*expression.Program
+	Pairs   *expression.Scope
+	// RowFilters are further such conditions, which read only one side.
+	RowFilters [2][]*expression.Program
 	// OnlyCrossings is true if a change of a right row matters only to the pairs that it makes or ends.
-	// Filter is then the whole condition, and the only term.
+	// One filter is then the whole condition, and the only term.
 	OnlyCrossings bool
 }
 
-// Term has the expressions for the bounds of a span.
+// Term has the expressions for the bounds of a span. The zero Term gives all rows the same span, so its
+// index only lists the rows that pass the RowFilters.
 type Term struct {
 	Low, High [2]*expression.Program
 	// OneSided is true for a single inequality. Low and High are then the same, and Greater is the side
 	// that has the greater value in a match.
 	OneSided bool
 	Greater  int
+}
+
+// Equal reports whether two terms with bounds give each row the same span.
+func (t Term) Equal(other Term) bool {
+	for side := range t.Low {
+		if t.Low[side].SQL().Text != other.Low[side].SQL().Text || t.High[side].SQL().Text != other.High[side].SQL().Text {
+			return false
+		}
+	}
+	return t.OneSided == other.OneSided && t.Greater == other.Greater
 }

@@ -24,10 +24,10 @@ func (c *compiler) condition() {
 	}
 }
 
-// matches reports whether a pair has both sides, and meets join.on and pairing.Plan.Filter.
+// matches reports whether a pair has both sides, and meets join.on and the filters of pairing.Plan.
 func (o *output) matches(result *record.Record, pair [2]half) (bool, error) {
 	meets, err := o.meetsOn(result, pair)
-	if !meets || o.pairing.Filter == nil {
+	if !meets || o.pairing.Pairs == nil {
 		return meets, err
 	}
 

@@ -247,7 +247,8 @@ func (h *regularJoin) scan(
 	err = h.indexes.scan(c, pass, func(e btree.Entry) (bool, error) {
 		if read >= scanBytes || read > 0 && c.Full() {
 			done = false
-			c.Resume(append(binary.AppendUvarint(nil, h.row.matches|count&rewoundFlag), e.Key...))
+			matches := h.row.matches &^ rewoundFlag // a count that is not stored can fall below zero
+			c.Resume(append(binary.AppendUvarint(nil, matches|count&rewoundFlag), e.Key...))
 			return false, nil
 		}
 		read += len(e.Key) + len(e.Value)

@@ -11,7 +11,7 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// With pairing.Plan.Filter, a left join stores all its rows, and its table lacks some of their pairs.
+// With pairing.Plan.Filters, a join stores all its rows, and its table lacks some of their pairs.
 // After an edit of that filter, the join revises its results. A timer for each key emits the result or
 // the tombstone of every pair, and the stage Rows passes on those that differ. The former filter is not
 // needed for that. The timer precedes the records of its key, which rely on exact counts of matches.
@@ -120,12 +120,12 @@ func (h *regularJoin) reviseRow(c *keyed.Call, from []byte) (next []byte, err er
 		}
 
 		matches := h.matched(&h.cause, h.row.with(h.other.half))
-		if matches {
+		if matches && h.counts(verb.Left) {
 			h.row.matches++
 		}
 		return true, h.emitRevised(c, &h.other, matches)
 	})
-	if err == nil && next == nil {
+	if err == nil && next == nil && h.counts(verb.Left) {
 		err = h.emitRevised(c, nil, h.row.matches == 0)
 	}
 	if err != nil {

@@ -26,10 +26,18 @@ func (s *State) TakesKey() bool { return s.Kind == latest && s.Broadcast && !s.F
 // LooksUpOneRow reports whether a record meets only the current row of its join key.
 func (s *State) LooksUpOneRow() bool { return s.Kind == latest && !s.Broadcast }
 
-// TakesFilter reports whether the join can use pairing.Plan.Filter, together with its terms.
+// TakesFilter reports whether a left join can use pairing.Plan.Filters, together with its terms.
 func (s *State) TakesFilter() bool {
 	return s.Type == leftJoin && (s.Kind == foreignKey || s.Kind == regular && s.OfTable[verb.Right])
 }
+
+// PairsTables reports whether the results are only the matches of two tables, of which a row can have many.
+func (s *State) PairsTables() bool {
+	return s.Type == innerJoin && s.Kind == regular && s.OfTable == [2]bool{true, true}
+}
+
+// JoinsByRowKey reports whether each row of the left table follows the one right row with its join key.
+func (s *State) JoinsByRowKey() bool { return s.Kind == primaryKey || s.Kind == foreignKey }
 
 // StreamsPairs reports whether the results are only the matches, and no table stores them.
 func (s *State) StreamsPairs() bool { return s.Type == innerJoin && !s.makesTable() }

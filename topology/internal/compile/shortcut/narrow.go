@@ -1,0 +1,103 @@
+package shortcut
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/runtime/pairing"
+	"github.com/weirstream/weir/topology/internal/runtime/skip"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// filterInJoin lets an inner join of two tables test the conditions that follow it. The join stores all
+// rows, so it can form the other pairs after an edit.
+func filterInJoin(g *graph, o *dag.OperatorNode) []offer {
+	j := g.asScanningJoin(o)
+	if j == nil || !j.state.PairsTables() {
+		return nil
+	}
+	// A join that has the shortcut and can no longer follow edits needs the offer for its last revision.
+	off := !j.followsEdits()
+	if !off && (!g.readersFollow(o) || g.seesLatePairs(o)) {
+		return nil
+	}
+
+	f := newTermFinder(j.storingJoin)
+	f.Pairs = expression.NewJoinScope(j.Sides[verb.Left].Shape, j.Sides[verb.Right].Shape)
+	conditions := slices.Clone(j.inOn)
+	var texts []string
+	for _, c := range j.later {
+		if !c.afterError && !j.hasInKey(c.Expr) && f.addFilter(c.Expr) {
+			conditions = append(conditions, c.Expr)
+			texts = append(texts, c.Text)
+		}
+	}
+	if texts == nil {
+		return nil
+	}
+
+	f.Terms = f.terms(conditions)
+	if f.Terms == nil && len(f.Filters) < len(texts) {
+		f.Terms = []pairing.Term{{}}
+	}
+	slices.Sort(texts)
+	return []offer{j.offering(f.Plan, skip.Rows{Pairs: strings.Join(slices.Compact(texts), " AND ")}, off)}
+}
+
+// hasInKey reports whether e equates a part of the left key with the same part of the right key.
+func (j *scanningJoin) hasInKey(e *expr.Expr) bool {
+	if !e.Calls("=") || j.Sides[verb.Left].Key == nil || j.Sides[verb.Right].Key == nil {
+		return false
+	}
+
+	places := [2]int{-1, -1}
+	for side := range places {
+		parts, _ := keyParts(j.Sides[side].Key)
+		for _, operand := range e.Args {
+			if own := ofSide(operand, side); own != nil {
+				places[side] = slices.IndexFunc(parts, func(part *expr.Expr) bool { return expr.SameText(part, own) })
+			}
+		}
+	}
+	return places[verb.Left] >= 0 && places[verb.Left] == places[verb.Right]
+}
+
+// addFilter adds a condition to the plan, and reports whether it compiles there.
+func (f termFinder) addFilter(e *expr.Expr) bool {
+	for side, scope := range f.Sides {
+		if p := compileIn(scope, ofSide(e, side)); p != nil {
+			f.RowFilters[side] = append(f.RowFilters[side], p)
+			return true
+		}
+	}
+
+	p := compileIn(f.Pairs, e)
+	if p != nil {
+		f.Filters = append(f.Filters, p)
+	}
+	return p != nil
+}
+
+// seesLatePairs reports whether a reader could tell that a join has formed a pair only at an edit.
+// A service would get that pair as a change, and it would have another age among the rows of a key.
+func (g *graph) seesLatePairs(of *dag.OperatorNode) bool {
+	reached := map[string]bool{of.Name: true}
+	isReached := func(name string) bool { return reached[name] }
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		if !slices.ContainsFunc(inputs(o), isReached) {
+			continue
+		}
+
+		reached[o.Name] = true
+		if traits := &o.Compiled.Traits; traits.LatestWins && !traits.UniqueKey {
+			return true
+		}
+	}
+	return slices.ContainsFunc(g.Sinks, func(k dag.SinkNode) bool {
+		return k.Deliver != nil && slices.ContainsFunc(k.From, isReached)
+	})
+}
