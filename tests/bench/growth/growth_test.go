@@ -42,12 +42,16 @@ var shapes = []struct {
 	{"above AVG in a table", 1000, "SELECT id, n FROM u x WHERE n > (SELECT AVG(n) FROM u y WHERE y.k = x.k)"},
 	{"above the AVG of all", 500, "SELECT id, n FROM s x WHERE n > (SELECT AVG(n) FROM s y)"},
 	{"join by OR", 1000, "SELECT x.id, y.n FROM s x JOIN s y ON x.e = y.e OR x.n = y.id"},
+	{"key inside OR", 200, "SELECT x.id, y.n FROM u x, u y WHERE x.n = y.id AND y.n > 5 OR x.n = y.id AND x.k = 2"},
+	{"WHERE behind a join of tables", 500, `SELECT x.id, COUNT(*) FROM u x JOIN u y ON x.k = y.k
+		WHERE x.n < 5 AND y.n < 5 GROUP BY x.id`},
 	{"join by a range", 1000, "SELECT x.id, y.n FROM s x JOIN s y ON x.n BETWEEN y.id AND y.id + 2"},
 	{"NOT EXISTS with >", 1000, `SELECT id, n FROM s x
 		WHERE NOT EXISTS (SELECT 1 FROM s y WHERE y.k = x.k AND y.n > x.n)`},
 	{"NOT EXISTS in an interval", 2000, `SELECT id, n FROM s x
 		WHERE NOT EXISTS (SELECT 1 FROM s y WHERE y.k = x.k AND y.ts > x.ts AND y.ts < x.ts + INTERVAL '1' DAY)`},
 	{"PERCENTILE over a table", 2000, "SELECT k, PERCENTILE(n, 0.5) FROM u GROUP BY k"},
+	{"PERCENTILE over a stream", 500, "SELECT k, PERCENTILE(n, 0.5) FROM s GROUP BY k"},
 	{"calls of JSON_VALUE", 8, "SELECT id, CHAR_LENGTH(CONCAT(@calls)) FROM s"},
 	{"pattern H+ L", 200, `SELECT k, c FROM s MATCH_RECOGNIZE (PARTITION BY k ORDER BY ts MEASURES COUNT(H.id) AS c
 		AFTER MATCH SKIP PAST LAST ROW PATTERN (H+ L) WITHIN INTERVAL '1' DAY

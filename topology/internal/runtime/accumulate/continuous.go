@@ -13,7 +13,8 @@ import (
 
 // continuous implements percentile_cont. The slot has the number of values, and then the number of low
 // bits that each has lost (1 byte). The tail has a tally for each different value, in ascending order:
-// the value as a float (8 bytes) and its count (8 bytes).
+// the value as a float (8 bytes) and its count (8 bytes). Since plan version 2, zeroed tallies may
+// follow. They are room for new values, so that a long entry seldom has to move.
 //
 // Values lose the fewest bits that leave maxTallies, which gives the same tail in any order.
 type continuous struct {
@@ -26,6 +27,16 @@ func (f *continuous) runIn(ctx *verb.Context) { f.notices = ctx.Notices }
 
 // Without fractionBits, only the signs and exponents remain, and those are fewer than maxTallies.
 const floatSize, tallySize, maxTallies, fractionBits = 8, 16, 4096, 52
+
+// A tail that exceeds tallyBlock bytes grows in steps of that size.
+const tallyBlock = 32 * tallySize
+
+// withoutRoom returns the tallies of a tail that have a value.
+func withoutRoom(tail []byte) []byte {
+	return tail[:tallySize*sort.Search(len(tail)/tallySize, func(i int) bool { return countAt(tail, i*tallySize) == 0 })]
+}
+
+func countAt(tallies []byte, at int) int64 { return readInt(tallies[at+floatSize : at+tallySize]) }
 
 func tallied(tally []byte) float64 { return math.Float64frombits(binary.BigEndian.Uint64(tally)) }
 
@@ -66,9 +77,17 @@ func (f *continuous) add(c *cell, v row.Value, _ []byte, _ int64) error {
 
 	addInt(c.slot, 1)
 	x := shortened(v.Float(), c.slot[countSize])
-	at := tallySize * sort.Search(len(c.tail)/tallySize, func(i int) bool { return tallied(c.tail[i*tallySize:]) >= x })
-	if at < len(c.tail) && tallied(c.tail[at:]) == x {
+	end := len(withoutRoom(c.tail))
+	at := tallySize * sort.Search(end/tallySize, func(i int) bool { return tallied(c.tail[i*tallySize:]) >= x })
+	if at < end && tallied(c.tail[at:]) == x {
 		addInt(c.tail[at+floatSize:], 1)
+		return nil
+	}
+
+	if end < len(c.tail) {
+		copy(c.tail[at+tallySize:], c.tail[at:end])
+		binary.BigEndian.PutUint64(c.tail[at:], math.Float64bits(x))
+		putInt(c.tail[at+floatSize:], 1)
 		return nil
 	}
 
@@ -84,7 +103,7 @@ func (f *continuous) merge(c *cell, other cell) error {
 
 	addInt(c.slot, readInt(other.slot))
 	c.slot[countSize] = max(c.slot[countSize], other.slot[countSize])
-	f.buf = appendTallies(f.buf[:0], c.tail, other.tail, c.slot[countSize])
+	f.buf = appendTallies(f.buf[:0], withoutRoom(c.tail), withoutRoom(other.tail), c.slot[countSize])
 	return f.fit(c)
 }
 
@@ -102,6 +121,9 @@ func (f *continuous) fit(c *cell) error {
 		f.buf = appendTallies(f.buf[:0], f.buf, nil, *lost)
 	}
 
+	if used := len(f.buf) % tallyBlock; used > 0 && len(f.buf) > tallyBlock {
+		f.buf = append(f.buf, make([]byte, tallyBlock-used)...)
+	}
 	c.tail = f.buf
 	return nil
 }
@@ -113,12 +135,51 @@ func (f *continuous) result(c cell) (row.Value, error) {
 	}
 
 	search := NewInterpolation(f.fraction, n)
-	for tally := range slices.Chunk(c.tail, tallySize) {
-		if len(tally) == tallySize && !search.Next(tallied(tally), readInt(tally[floatSize:])) {
+	rest, skipped := skipTallies(withoutRoom(c.tail), n, search.Unneeded())
+	search.Skip(skipped)
+	for tally := range slices.Chunk(rest, tallySize) {
+		if !search.Next(tallied(tally), readInt(tally[floatSize:])) {
 			return search.Result, nil
 		}
 	}
 	return row.Value{}, errCorrupt
+}
+
+// skipTallies drops leading tallies that have at most limit of the n values, and counts those values.
+// It adds the counts from the nearer end.
+func skipTallies(tallies []byte, n, limit int64) (rest []byte, skipped int64) {
+	if n == int64(len(tallies)/tallySize) { // no value repeats
+		return tallies[limit*tallySize:], limit
+	}
+
+	if limit > n/2 {
+		skipped = n
+		for at := len(tallies) - strideSize; at >= 0; at -= strideSize {
+			skipped -= countOfStride(tallies[at:])
+			if skipped <= limit {
+				return tallies[at:], skipped
+			}
+		}
+		return tallies, 0
+	}
+
+	for ; len(tallies) >= strideSize; tallies = tallies[strideSize:] {
+		count := countOfStride(tallies)
+		if skipped+count > limit {
+			break
+		}
+		skipped += count
+	}
+	return tallies, skipped
+}
+
+const strideSize = 8 * tallySize
+
+// countOfStride adds the counts in the first strideSize bytes, with one check of the bounds.
+func countOfStride(tallies []byte) int64 {
+	t := tallies[:strideSize]
+	return countAt(t, 0) + countAt(t, tallySize) + countAt(t, 2*tallySize) + countAt(t, 3*tallySize) +
+		countAt(t, 4*tallySize) + countAt(t, 5*tallySize) + countAt(t, 6*tallySize) + countAt(t, 7*tallySize)
 }
 
 // Interpolation finds percentile_cont among values that it gets in ascending order.

@@ -30,3 +30,38 @@ func TestContinuousPercentileIsExactUpToItsLimit(t *testing.T) {
 		}
 	}
 }
+
+func TestARunningPercentileIsExactAndSeldomGrows(t *testing.T) {
+	const values = 600
+	for _, fraction := range []float64{0, 0.25, 0.5, 0.75, 1} {
+		for _, different := range []int{10, 300, 1 << 30} {
+			random := rand.New(rand.NewPCG(1, uint64(different)))
+			f, c := &continuous{fraction: fraction}, cell{slot: make([]byte, countSize+1)}
+			var sorted []float64
+			sizes := map[int]bool{}
+
+			for i := range values {
+				x := float64(random.IntN(different) - different/2)
+				if err := f.add(&c, row.OfFloat(x), nil, 1); err != nil {
+					t.Fatal(err)
+				}
+				c.tail = bytes.Clone(c.tail)
+				sizes[len(c.tail)] = true
+				if i%100 == 0 { // the releases have stored no room
+					c.tail = withoutRoom(c.tail)
+				}
+
+				at, _ := slices.BinarySearch(sorted, x)
+				sorted = slices.Insert(sorted, at, x)
+				place, share := math.Modf(fraction * float64(i))
+				want := (1-share)*sorted[int(place)] + share*sorted[min(int(place)+1, i)]
+				if got, err := f.result(c); err != nil || got.Float() != want {
+					t.Fatalf("fraction %v of %v: got %v and %v, want %v", fraction, sorted, got.Float(), err, want)
+				}
+			}
+			if len(sizes) > values/10 {
+				t.Errorf("the tail had %d sizes for %d values", len(sizes), values)
+			}
+		}
+	}
+}
