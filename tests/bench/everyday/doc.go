@@ -11,6 +11,6 @@
 // A file in scripts declares the table results and inserts into it. The files in tables declare the
 // inputs. $SOURCE, $APPEND and $UPSERT stand for the options that connect a table to the broker.
 //
-// A third of the scripts are set aside, to show whether an optimization helps SQL for which it was not
+// Ten of the scripts are set aside, to show whether an optimization helps SQL for which it was not
 // written. Time them only for a final figure, and do not study their plans. BENCH_PERF refuses them.
 package everyday

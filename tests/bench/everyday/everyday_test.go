@@ -71,7 +71,7 @@ func TestTheSameScriptsStayAside(t *testing.T) {
 	}
 
 	want := strings.Fields(`best-sellers cdc-debtors click-cleanup daily-funnel notifications reconciliation
-		sales-rollup sensor-jumps unique-clicks unpaid-orders user-sessions`)
+		sensor-jumps unique-clicks unpaid-orders user-sessions`)
 	if !slices.Equal(got, want) {
 		t.Errorf("these scripts are set aside: %v, want %v", got, want)
 	}

@@ -31,6 +31,9 @@ var studied = []string{
 	"card-spending", "card-testing",
 }
 
+// studiedLater lists the scripts that were set aside and then profiled. No open script takes their place.
+var studiedLater = []string{"sales-rollup"}
+
 var (
 	comment      = regexp.MustCompile(`(?m)^--.*\n`)
 	doubleColumn = regexp.MustCompile(`(\w+) DOUBLE\b`)
@@ -72,7 +75,7 @@ func setAside(all []*script) {
 		return bytes.Compare(first[:], second[:])
 	})
 	for _, s := range candidates[:len(all)/3] {
-		s.aside = true
+		s.aside = !slices.Contains(studiedLater, s.name)
 	}
 }
 
