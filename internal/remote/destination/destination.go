@@ -96,6 +96,9 @@ type Batch struct {
 	// Starts has the offsets at which Kafka transactions begin, in order. It is empty unless the
 	// destination applies them atomically.
 	Starts []int64
+	// Checkpoint is the one that has committed the last of Records, or a later one. It is 0 if that is
+	// unknown, as without transactions.
+	Checkpoint record.CheckpointID
 }
 
 // StartOf returns the index of the first record in the transaction of record i.

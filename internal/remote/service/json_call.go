@@ -14,6 +14,9 @@ import (
 func appendJSON(dst []byte, call *Call) []byte {
 	dst = strconv.AppendInt(append(dst, `{"version":`...), Version, 10)
 	dst = lazyjson.AppendQuoted(append(dst, `,"operator":`...), []byte(call.Operator))
+	if call.Checkpoint != 0 {
+		dst = strconv.AppendInt(append(dst, `,"checkpoint":`...), int64(call.Checkpoint), 10)
+	}
 	if call.Now != 0 {
 		dst = strconv.AppendInt(append(dst, `,"now":`...), call.Now, 10)
 	}

@@ -26,6 +26,8 @@ const (
 type Call struct {
 	// Operator is the name of the operator, or of the sink that delivers.
 	Operator string
+	// Checkpoint is destination.Batch.Checkpoint for a delivery. It is not sent if it is 0.
+	Checkpoint record.CheckpointID
 	// Now is the wall clock. It is 0, and not sent, if timers run on event time.
 	Now int64
 	// Raw is true if the values of the events are raw bytes instead of JSON.

@@ -64,7 +64,7 @@ func (d *decoder) decode(ctx context.Context, b destination.Batch) (destination.
 			return b, ctx.Err()
 		}
 	}
-	out := destination.Batch{Starts: b.Starts, Undecodable: map[int64]error{}}
+	out := destination.Batch{Starts: b.Starts, Checkpoint: b.Checkpoint, Undecodable: map[int64]error{}}
 	for i, size := 0, 0; i < len(b.Records) && size < maxDecodedBytes; i++ {
 		r, err := d.record(&b.Records[i])
 		if err != nil {

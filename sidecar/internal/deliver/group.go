@@ -46,6 +46,8 @@ type Group struct {
 		sync.Mutex
 		// snapshot is the latest checkpoint that has taken cursors, and final that of Stop or 0.
 		snapshot, final record.CheckpointID
+		// restored is the checkpoint before the first one of the attempt.
+		restored record.CheckpointID
 	}
 }
 
@@ -107,7 +109,25 @@ func (g *Group) targetOf(s *settings.Settings, catalog *checkpoint.Catalog, sink
 	if sink.Deliver != nil {
 		t.acknowledged = g.acknowledged
 	}
+	if s.ExactlyOnce() {
+		t.covering = g.covering
+	}
 	return t
+}
+
+// SetRestored tells g the checkpoint that its attempt continues from. It must precede Run.
+func (g *Group) SetRestored(n record.CheckpointID) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.mu.restored = n
+}
+
+// covering returns a checkpoint that has all committed results. The attempt commits a checkpoint only
+// after each subtask has called Snapshot for it, whereas the news of the commit can trail its records.
+func (g *Group) covering() record.CheckpointID {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return max(g.mu.restored, g.mu.snapshot)
 }
 
 func envOf(s *settings.Settings, catalog *checkpoint.Catalog, sink *topology.SinkNode) destination.Env {

@@ -101,6 +101,9 @@ func (p *partition) run(ctx, calls context.Context, lane *consumer.Lane) error {
 
 // deliver writes all of b. It fails only when ctx ends, or with destination.ErrMoved.
 func (p *partition) deliver(ctx, calls context.Context, b destination.Batch) error {
+	if p.reader.covering != nil {
+		b.Checkpoint = p.reader.covering()
+	}
 	for rest := b; ; {
 		taken, err := p.write(ctx, calls, rest)
 		rest.Records = rest.Records[taken:]

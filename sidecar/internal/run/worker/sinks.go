@@ -36,4 +36,5 @@ func (dep *Deployment) buildDeliveries() {
 		delivered = nil
 	}
 	dep.deliveries = deliver.NewGroup(&s, dep.env.Catalog, d.Cursors, delivered, d.Subtasks, dep.local)
+	dep.deliveries.SetRestored(d.Checkpoint)
 }

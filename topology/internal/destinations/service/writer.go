@@ -69,6 +69,7 @@ func (w *serviceWriter) Write(ctx, calls context.Context, b destination.Batch) (
 		return destination.Progress{}, err
 	}
 	call := w.to.newCall(b.Records[:min(len(b.Records), size, w.limit)])
+	call.Checkpoint = b.Checkpoint
 	n, begin := len(call.Entries), time.Now()
 	err = w.to.client.Post(calls, call)
 	suspect := w.caller.End(n, time.Since(begin), err)
