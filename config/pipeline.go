@@ -126,6 +126,7 @@ func sinkProperties(verbs *topology.Registry) []property {
 	for _, k := range verbs.DestinationKinds() {
 		list = append(list, k.Property)
 	}
+	list = append(list, topology.ViewProperty())
 	return slices.Concat(list, topology.EncodingProperties(), topology.RoutingProperties())
 }
 
@@ -313,6 +314,7 @@ func (d *document) sink(it verb.Arg) topology.SinkSpec {
 	s := topology.SinkSpec{
 		Name: it.Name, Topic: it.Get("topic").Text, From: texts(it.Get("from")), Key: it.Get("key").Text,
 		Format:   it.Get("format").Text,
+		View:     it.Get("view"),
 		Routing:  d.schemaKeys(it, topology.RoutingProperties()),
 		Encoding: d.schemaKeys(it, topology.EncodingProperties()),
 	}

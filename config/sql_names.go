@@ -11,7 +11,7 @@ func (s *script) names(spec topology.Spec) *scriptnames.Names {
 		return nil
 	}
 
-	names := &scriptnames.Names{Items: map[string]scriptnames.Item{}}
+	names := &scriptnames.Names{Items: map[string]scriptnames.Item{}, Tables: s.pipeline.Tables}
 	for _, sink := range spec.Sinks {
 		names.Items[sink.Name] = s.pipeline.Item(sink.Name)
 	}

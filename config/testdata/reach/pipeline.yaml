@@ -57,5 +57,5 @@ sinks:
   json: {from: wide, topic: to-json, format: json, key: n, omit: m, omit_key: true, timestamp: n, partitioner: crc32}
   headers: {from: rows, topic: to-headers, headers: {a: n}, headers_from: "{b: n}"}
   binary: {from: rows, topic: to-binary, headers_from: "{b: string(n)}", headers_from_base64: true}
-  net: {from: totals, topic: to-net, emit: on_checkpoint}
+  net: {from: totals, topic: to-net, emit: on_checkpoint, view: {aliases: netted}}
   routed: {from: rows, topic_from: '"n-" + string(n)', topics: n-1, topic_pattern: "n-.*"}

@@ -29,6 +29,7 @@ const rollbackPeriod = "259200000"
 // wanted returns the topics that g names and those of existing that it matches, each once and Missing.
 // upserts is Options.Upserts.
 func wanted(g *topology.Graph, existing, upserts []string) (topics []Topic) {
+	upserts = slices.Concat(upserts, sinksOfDeclaredViews(g))
 	outputs := g.Outputs(existing)
 	inputs := slices.DeleteFunc(g.Inputs(existing), func(name string) bool { return slices.Contains(outputs, name) })
 	for _, name := range slices.Concat(inputs, outputs) {
@@ -48,6 +49,15 @@ func wanted(g *topology.Graph, existing, upserts []string) (topics []Topic) {
 		topics = append(topics, t)
 	}
 	return topics
+}
+
+func sinksOfDeclaredViews(g *topology.Graph) (sinks []string) {
+	for _, v := range topology.ViewsOf(g) {
+		if v.Declared {
+			sinks = append(sinks, v.Sinks...)
+		}
+	}
+	return sinks
 }
 
 func outputRole(g *topology.Graph, topic string) string {

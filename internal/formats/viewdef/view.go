@@ -6,6 +6,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"slices"
 
 	"github.com/weirstream/weir/record"
 )
@@ -38,7 +39,7 @@ type View struct {
 type Input struct {
 	// Source is its name in the pipeline. Topic is empty if it reads a pattern.
 	Source, Topic string
-	// Delay tells why the effect of a record may come after the checkpoint that has read the record.
+	// Delay tells why the effect of a record may come after a settled checkpoint that has read it.
 	// It is empty if that never happens.
 	Delay string
 }
@@ -46,9 +47,22 @@ type Input struct {
 // Column is a member of the rows of a view.
 type Column struct {
 	Name string
-	// Type is the declared type, for people, such as DECIMAL(10, 2).
+	// Type is the type in SQL, such as DECIMAL(10,2). It is empty if it is unknown.
 	Type string
 	Kind Kind
+}
+
+// NamesOf returns the Name of each column.
+func NamesOf(columns []Column) (names []string) {
+	for _, c := range columns {
+		names = append(names, c.Name)
+	}
+	return names
+}
+
+// IndexOf returns the index of the column with a name, or -1.
+func IndexOf(columns []Column, name string) int {
+	return slices.IndexFunc(columns, func(c Column) bool { return c.Name == name })
 }
 
 // Kind tells how the values of a column are written in JSON and compared. Each may also be null.
@@ -82,5 +96,6 @@ var ErrMalformed = errors.New("the record is no row of the view")
 // Decoder reads the records of a view's topic.
 type Decoder interface {
 	// Decode may wait for the schema registry. Try again after an error other than ErrMalformed.
+	// If only the value is malformed, the result has its Key.
 	Decode(ctx context.Context, r *record.Record) (Change, error)
 }

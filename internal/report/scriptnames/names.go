@@ -14,6 +14,8 @@ import (
 type Names struct {
 	// Items has the sources, operators and sinks by name.
 	Items map[string]Item
+	// Tables has the tables with a PRIMARY KEY, by the names of their sinks.
+	Tables map[string]*Table
 	// former has the places of the stored operators.
 	former map[string]Place
 }
@@ -90,7 +92,7 @@ func (n *Names) WithFormer(places map[string]Place) *Names {
 	if n == nil {
 		return nil
 	}
-	return &Names{Items: n.Items, former: places}
+	return &Names{Items: n.Items, Tables: n.Tables, former: places}
 }
 
 // View returns the view or the table of a step.

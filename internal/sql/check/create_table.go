@@ -69,13 +69,26 @@ func expandAs(c *checker, def syntax.CreateTable) (*syntax.CreateTable, *syntax.
 		return nil, nil
 	}
 
-	start := progressOf(c)
-	r, _ := inEitherForm(c, func() *relation.Relation { return c.query(def.Name.Text, def.Query) })
-	if r == nil || start.hasNewErrors(c) {
+	r := tryQuery(c, def.Name.Text, def.Query)
+	if r == nil {
 		return nil, nil
 	}
-	start.restore(c)
+	return withColumnsOf(c, r, def)
+}
 
+// tryQuery checks a query that will be checked again, and keeps only its errors. It returns nil after one.
+func tryQuery(c *checker, name string, s *syntax.Select) *relation.Relation {
+	start := progressOf(c)
+	r, _ := inEitherForm(c, func() *relation.Relation { return c.query(name, s) })
+	if r == nil || start.hasNewErrors(c) {
+		return nil
+	}
+	start.restore(c)
+	return r
+}
+
+// withColumnsOf is expandAs for the result r of the query.
+func withColumnsOf(c *checker, r *relation.Relation, def syntax.CreateTable) (*syntax.CreateTable, *syntax.Insert) {
 	insert := &syntax.Insert{Table: def.Name, Query: def.Query}
 	declared := slices.Clone(def.Columns)
 	var selected []syntax.ColumnDef

@@ -15,6 +15,7 @@ type viewInputs struct {
 	of      map[*relation.Relation][]*relation.Relation
 	// dropped has the name of a dropped table or view, for itself and for each view that reads it.
 	dropped map[*relation.Relation]string
+	unread  []unreadView
 }
 
 func newViewInputs() viewInputs {

@@ -39,12 +39,17 @@ func (c *checker) result(s *syntax.Select, runs bool) *relation.Output {
 }
 
 func (c *checker) insert(s *syntax.Insert) *relation.Output {
-	earlier := len(c.Errors)
 	target := c.lookup(s.Table)
 	if target == nil {
 		return nil
 	}
+	return insertInto(c, target, s)
+}
+
+func insertInto(c *checker, target *relation.Relation, s *syntax.Insert) *relation.Output {
+	earlier := len(c.Errors)
 	r, t := c.query(target.Name, s.Query), target.Table
+	c.viewInputs.noteInserted()
 	switch {
 	case r == nil, c.Exhausted():
 		return nil
@@ -64,7 +69,11 @@ func (c *checker) insert(s *syntax.Insert) *relation.Output {
 	if len(c.Errors) > earlier {
 		return nil
 	}
-	return inserts.Check(c.Builder, s, t, r)
+	out := inserts.Check(c.Builder, s, t, r)
+	if out != nil {
+		out.Whole = wholeView(c, s.Query)
+	}
+	return out
 }
 
 // updatesNeed returns what t lacks to take changing rows.

@@ -23,8 +23,9 @@ type Script struct {
 	SuppliesValues bool
 	// DigitsMatter is true if a type depends on Catalog.InMillis.
 	DigitsMatter bool
-	// Inserts are the INSERT statements outside EXPLAIN.
+	// Inserts are the INSERT statements outside EXPLAIN, and the materialized views with a topic.
 	Inserts []*relation.Output
+	Indexes []Index
 	// Last has the outputs of the last SELECT or EXPLAIN, and LastPos its position.
 	Last    []*relation.Output
 	LastPos syntax.Pos
@@ -130,6 +131,7 @@ func Check(text syntax.Source, known *catalog.Catalog, final bool, report *synta
 	if !c.RunsOnce {
 		c.warnOfAgingRows(slices.Concat(c.script.Inserts, c.script.Last))
 	}
+	warnOfUnreadViews(&c)
 	c.script.Tables = c.tables.All
 	c.script.DigitsMatter = digits.Matter
 	c.script.named = c.visible
@@ -150,9 +152,10 @@ func (c *checker) statement(statement syntax.Statement) {
 		dropName(c, s)
 	case *syntax.View:
 		if c.isNew(s.Name, s.IfNotExists) {
-			declareView(c, s)
-			c.viewInputs.of[c.visible[len(c.visible)-1].relation] = c.viewInputs.current
+			createView(c, s)
 		}
+	case *syntax.Index:
+		createIndex(c, s)
 	case *syntax.Insert:
 		c.addInsert(s)
 	case *syntax.Select:

@@ -117,7 +117,7 @@ var tuning = []string{
 
 // derivedKeys are the keys of sources and sinks that the columns and the other options decide.
 var derivedKeys = []string{
-	"from", "key", "table", "fields", "format", "key_format", "key_type", "envelope", "omit", "column_types",
+	"from", "key", "table", "fields", "format", "key_format", "key_type", "envelope", "omit", "column_types", "view",
 }
 
 // Parse reads the options of a table.

@@ -92,6 +92,8 @@ func runsQuery(statement syntax.Statement) bool {
 		return true
 	case *syntax.CreateTable:
 		return s.Query != nil
+	case *syntax.View:
+		return s.Options != nil
 	}
 	return false
 }

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/internal/sql/analysis"
 	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/check/catalog"
@@ -56,6 +57,8 @@ type Pipeline struct {
 	InMillis *Pipeline
 	// Upserts names the sinks whose tables have a PRIMARY KEY.
 	Upserts []string
+	// Tables describes their tables.
+	Tables map[string]*scriptnames.Table
 	// DeclaredViews is the result of check.Script.Views.
 	DeclaredViews []string
 	// Probes has, with Options.Local, an entry for each aggregate without GROUP BY. Inputs come first.
@@ -104,6 +107,7 @@ type lowering struct {
 	expiry    *expiry
 	demand    demand
 	guards    *analysis.Guards
+	served    []*servedOutput
 }
 
 // stream is the output of some sources or operators.
@@ -151,6 +155,7 @@ func Lower(o Options, report *syntax.Report) *Pipeline {
 			l.writePipeline(t)
 		}
 	}
+	describeServed(&l)
 	if len(report.Errors) == 0 && (len(o.Script.Functions) > 0 || o.Script.SuppliesValues) {
 		hoistCalls(&l)
 	}
@@ -172,7 +177,8 @@ func Job(text syntax.Source, known *catalog.Catalog, report *syntax.Report) *Pip
 	case script == nil:
 		return nil
 	case script.Inserts == nil:
-		report.Errorf(script.LastPos, "a job needs INSERT INTO; weir sql runs SELECT, EXPLAIN and the connector print")
+		report.Errorf(script.LastPos, "a job needs INSERT INTO, or a MATERIALIZED VIEW with a topic; "+
+			"weir sql runs SELECT, EXPLAIN and the connector print")
 		return nil
 	case script.Last != nil:
 		report.Warnf(script.LastPos, "a job ignores SELECT, EXPLAIN and the connector print; weir sql runs them")

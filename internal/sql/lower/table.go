@@ -165,6 +165,7 @@ func (l *lowering) output(out *relation.Output) {
 	sink.setFrom(s.names)
 	if t.Upsert {
 		l.Upserts = append(l.Upserts, sink.key.Value)
+		l.served = append(l.served, &servedOutput{Output: out, sink: sink})
 	}
 	l.sinkOptions(sink, out)
 	writeMetadata(sink, out)

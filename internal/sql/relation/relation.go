@@ -184,6 +184,14 @@ type Output struct {
 	First *syntax.Order
 	// Metadata has the columns of Relation that set the timestamp or the headers of a record.
 	Metadata []syntax.ColumnDef
+	// Whole is set for an INSERT of all rows and columns of a view.
+	Whole *View
+}
+
+// View is a view of a script.
+type View struct {
+	Name string
+	Rows *Relation
 }
 
 // Result is the name of the output of a SELECT statement.

@@ -14,7 +14,7 @@ type Name struct {
 	Quoted bool
 }
 
-// Statement is a *CreateTable, a *Function, a *View, a *Drop, an *Insert, a *Select, an *Option
+// Statement is a *CreateTable, a *Function, a *View, an *Index, a *Drop, an *Insert, a *Select, an *Option
 // for SET, or an *Explain.
 type Statement interface{ statement() }
 
@@ -29,6 +29,8 @@ func (*Explain) statement()     {}
 type CreateTable struct {
 	// Alters is true for ALTER TABLE. The table then replaces the one that Like names.
 	Alters bool
+	// OfView is true for the table that the checker makes for a materialized view.
+	OfView bool
 
 	Name        Name
 	IfNotExists bool
@@ -76,6 +78,10 @@ type View struct {
 	IfNotExists bool
 	Columns     []Name
 	Query       *Select
+	// Only a Materialized view can have Options, and only one with Options a PrimaryKey.
+	Materialized bool
+	Options      []Option
+	PrimaryKey   []Name
 }
 
 // Insert is INSERT INTO.

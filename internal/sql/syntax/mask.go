@@ -82,6 +82,8 @@ func optionsByPos(statements []Statement) map[Pos]Option {
 			all = append(all, *s)
 		case *CreateTable:
 			all = append(all, s.Options...)
+		case *View:
+			all = append(all, s.Options...)
 		case *Function:
 			all = append(all, s.Options...)
 		}

@@ -40,19 +40,8 @@ func (p *parser) statement() []Statement {
 	p.refuse(unsupportedStatements)
 	p.restartSites()
 	switch at := p.pos(); {
-	case p.accept("CREATE TABLE", "CREATE TEMPORARY TABLE", "CREATE OR REPLACE TABLE"):
-		return []Statement{p.createTable()}
-	case p.accept("CREATE VIEW", "CREATE TEMPORARY VIEW", "CREATE MATERIALIZED VIEW", "CREATE OR REPLACE VIEW"):
-		return []Statement{p.createView()}
-	case p.accept("CREATE FUNCTION", "CREATE TEMPORARY FUNCTION", "CREATE TEMPORARY SYSTEM FUNCTION"):
-		return p.createFunction()
-	case p.accept("CREATE DATABASE IF NOT EXISTS", "CREATE DATABASE"):
-		p.database()
-		p.comment()
-		return nil
-	case p.accept("CREATE CATALOG IF NOT EXISTS", "CREATE CATALOG"):
-		p.createCatalog()
-		return nil
+	case p.is("CREATE"):
+		return p.create()
 	case p.accept("USE CATALOG"):
 		p.useCatalog()
 		return nil
@@ -69,8 +58,6 @@ func (p *parser) statement() []Statement {
 		return []Statement{&Show{at}}
 	case p.is("DROP"):
 		return p.drop()
-	case p.accept("CREATE"):
-		p.expected("TABLE, VIEW or FUNCTION")
 	case p.accept("SET"):
 		return []Statement{p.setting()}
 	case p.is("RESET"):
@@ -82,6 +69,29 @@ func (p *parser) statement() []Statement {
 		return []Statement{&Explain{Pos: at, Statements: p.runnable()}}
 	}
 	return p.runnable()
+}
+
+func (p *parser) create() []Statement {
+	switch {
+	case p.accept("CREATE TABLE", "CREATE TEMPORARY TABLE", "CREATE OR REPLACE TABLE"):
+		return []Statement{p.createTable()}
+	case p.accept("CREATE VIEW", "CREATE TEMPORARY VIEW", "CREATE OR REPLACE VIEW"):
+		return []Statement{p.createView()}
+	case p.accept("CREATE MATERIALIZED VIEW", "CREATE OR REPLACE MATERIALIZED VIEW"):
+		return []Statement{p.createMaterializedView()}
+	case p.accept("CREATE INDEX"):
+		return []Statement{p.createIndex()}
+	case p.accept("CREATE FUNCTION", "CREATE TEMPORARY FUNCTION", "CREATE TEMPORARY SYSTEM FUNCTION"):
+		return p.createFunction()
+	case p.accept("CREATE DATABASE IF NOT EXISTS", "CREATE DATABASE"):
+		p.database()
+		p.comment()
+	case p.accept("CREATE CATALOG IF NOT EXISTS", "CREATE CATALOG"):
+		p.createCatalog()
+	case p.accept("CREATE"):
+		p.expected("TABLE, VIEW, INDEX or FUNCTION")
+	}
+	return nil
 }
 
 func (p *parser) setting() *Option {
@@ -136,6 +146,9 @@ func (p *parser) insert() *Insert {
 func (p *parser) createView() *View {
 	v := &View{IfNotExists: p.accept("IF NOT EXISTS"), Name: p.tableName(), Columns: p.names()}
 	p.comment()
+	if p.is("WITH (") {
+		p.fail(p.pos(), "a plain view has no options; write CREATE MATERIALIZED VIEW")
+	}
 	p.expect("AS")
 	v.Query = p.query()
 	return v

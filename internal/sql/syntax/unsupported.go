@@ -27,6 +27,9 @@ var (
 	unsupportedStatements = []construct{
 		{"UPDATE|DELETE|MERGE|TRUNCATE|INSERT OVERWRITE|UPSERT", "", "use INSERT INTO a table with a PRIMARY KEY"},
 		{"ALTER VIEW|ALTER FUNCTION|ALTER DATABASE", "", "edit the CREATE statement, or use DROP and CREATE"},
+		{"CREATE UNIQUE INDEX", "", "remove UNIQUE; only the key of a view is unique"},
+		{"DROP INDEX|ALTER INDEX", "", "remove or edit the CREATE INDEX statement"},
+		{"REFRESH MATERIALIZED VIEW", "", "remove it, because the job keeps the view up to date"},
 		{"ANALYZE", "", "remove it, because no plan depends on statistics"},
 		{"LOAD MODULE|USE MODULES|CALL", "", "remove it, and declare your own code with CREATE FUNCTION"},
 		{"CREATE STREAM|CREATE SOURCE|CREATE SINK|CREATE MATERIALIZED TABLE", "", "use CREATE TABLE and INSERT INTO"},

@@ -96,6 +96,8 @@ func (s *Shell) execute(ctx context.Context, part query.Part) error {
 		return s.create(ctx, definition{syntax.DropTable, st.Name.Text, part}, st.IfNotExists)
 	case *syntax.View:
 		return s.create(ctx, definition{syntax.DropView, st.Name.Text, part}, st.IfNotExists)
+	case *syntax.Index:
+		return s.index(ctx, part, st.On)
 	case *syntax.Function:
 		return s.create(ctx, definition{syntax.DropFunction, strings.ToUpper(st.Name.Text), part}, false)
 	case *syntax.Option:
@@ -121,6 +123,16 @@ func (s *Shell) amend(ctx context.Context, part query.Part, table syntax.Name) e
 		return mistake(part, unknown)
 	}
 	return s.create(ctx, definition{syntax.DropTable, name, part}, false)
+}
+
+// index keeps a CREATE INDEX until its table or view is dropped.
+func (s *Shell) index(ctx context.Context, part query.Part, on syntax.Name) error {
+	for _, d := range s.definitions {
+		if d.removedBy == syntax.DropView && syntax.MatchNames(on, []string{d.name}) != nil {
+			return s.create(ctx, definition{syntax.DropView, d.name, part}, false)
+		}
+	}
+	return s.amend(ctx, part, on)
 }
 
 func (s *Shell) set(ctx context.Context, part query.Part, o *syntax.Option) error {

@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/rewrite"
 	"github.com/weirstream/weir/topology/internal/compile/shortcut"
+	"github.com/weirstream/weir/topology/internal/compile/views"
 	"github.com/weirstream/weir/topology/internal/compile/written"
 	"github.com/weirstream/weir/topology/internal/connect/schemas"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
@@ -50,6 +51,7 @@ func Compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*d
 	c.warnOfUnboundedState()
 	c.graph.Complete()
 	c.watermarkLoops()
+	c.faults = append(c.faults, views.Check(c.graph)...)
 	if len(c.faults) > 0 {
 		return nil, c.faults
 	}

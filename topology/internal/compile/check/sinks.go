@@ -25,6 +25,7 @@ func (c *compilation) sinks() {
 		node := dag.SinkNode{SinkView: dag.SinkView{Name: s.Name, Topic: s.Topic, From: slices.Clone(s.From)}}
 		node.Encoding = encode.Compile(c.schemas, s.Topic, s.Format, verb.Arg{Path: path, Items: s.Encoding})
 		node.Route = c.sinkTopics(path, s)
+		node.Served = s.View
 		f, known := c.format(path, s.Format)
 		for i, in := range c.eachInput(path, s.From) {
 			if in != nil && known {

@@ -224,6 +224,8 @@ type SinkNode struct {
 	Encodings map[string]*encode.Sink
 	// AwaitsMoves is true if the sink holds the deletion of a row that moves in a top.
 	AwaitsMoves bool
+	// Served is SinkSpec.View.
+	Served verb.Arg
 
 	// destination is nil unless the sink has a destination without a field in SinkView.
 	destination    kind.Compiled

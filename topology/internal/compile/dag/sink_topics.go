@@ -47,7 +47,7 @@ func (g *Graph) WritesRows(k *SinkNode) bool {
 		return false
 	}
 	hasStream := slices.ContainsFunc(k.Inputs, func(in SinkInput) bool { return !in.Shape.Table })
-	return slices.Contains(g.Upserts, k.Name) || target.Keyed || k.Encoding.NetChanges || !hasStream
+	return slices.Contains(g.Upserts, k.Name) || k.Served.Given() || target.Keyed || k.Encoding.NetChanges || !hasStream
 }
 
 // ForTopic returns s with one of its topics, and with the schemas of that topic.

@@ -117,6 +117,8 @@ type SinkSpec struct {
 	Encoding []verb.Arg
 	// Routing holds the keys of RoutingProperties, which replace Topic.
 	Routing []verb.Arg
+	// View holds the keys of ViewProperty.
+	View verb.Arg
 }
 
 // NamedText is an expression, or a type, under a name.

@@ -1,0 +1,89 @@
+package inserts
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/analysis"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+)
+
+// KeyColumns returns the ascending indexes of the columns that identify the rows of a query. Without
+// such columns, it returns the reason.
+func KeyColumns(r *relation.Relation) (columns []int, reason string) {
+	if r.Updating {
+		columns, reason = keyOfTable(r)
+	} else if columns = keyOfWindows(r); columns == nil {
+		reason = "its rows are a stream"
+	}
+	slices.Sort(columns)
+	return slices.Compact(columns), reason
+}
+
+func keyOfTable(r *relation.Relation) (columns []int, reason string) {
+	if len(r.Key) == 0 {
+		i := slices.IndexFunc(r.Columns, func(c relation.Column) bool { return c.FromKey != nil })
+		if i < 0 {
+			return nil, "it has one row and no constant column, such as 'all' AS id"
+		}
+		return []int{i}, ""
+	}
+
+	equal := analysis.EqualitiesOf(r)
+	for _, part := range r.Key {
+		isPart := func(e *expr.Expr) bool { return expr.SameText(e, part.FromKey) }
+		holds := func(c relation.Column) bool { return slices.ContainsFunc(equal.KeyPartsIn(r.Key, c), isPart) }
+		i := slices.IndexFunc(r.Columns, holds)
+		if i < 0 {
+			return nil, "no column has this part of its key: " + part.Name
+		}
+		columns = append(columns, i)
+	}
+	return columns, ""
+}
+
+// keyOfWindows returns the columns that copy the key and the bounds of a group by windows, or nil.
+func keyOfWindows(r *relation.Relation) (columns []int) {
+	if r.Query == nil {
+		return nil
+	}
+	if r.Query.Group != nil {
+		return keyOfGroup(r)
+	}
+
+	for _, i := range keyOfWindows(r.Query.Input) {
+		columns = append(columns, selecting(r, r.Query.Input.Columns[i].Read))
+	}
+	if slices.Contains(columns, -1) {
+		return nil
+	}
+	return columns
+}
+
+func keyOfGroup(r *relation.Relation) (columns []int) {
+	g := r.Query.Group
+	w := g.Window
+	if w == nil || w.Start == nil || g.Sets != nil {
+		return nil
+	}
+
+	from, to := expr.Stored(w.Start, expr.Field, "window_start"), expr.Stored(w.End, expr.Field, "window_end")
+	start, end, _ := w.FromInstants(from, to)
+	bound := selecting(r, start)
+	if bound < 0 || w.Cumulates() {
+		bound = selecting(r, end)
+	}
+	columns = append(columns, bound)
+	for i, part := range g.Key.Args {
+		columns = append(columns, selecting(r, expr.Stored(part, expr.Part, "KEY", expr.IntLiteral(i+1))))
+	}
+	if slices.Contains(columns, -1) {
+		return nil
+	}
+	return columns
+}
+
+// selecting returns the index of the first column of a query that has the value e, or -1.
+func selecting(r *relation.Relation, e *expr.Expr) int {
+	return slices.IndexFunc(r.Columns, func(c relation.Column) bool { return expr.SameText(c.Value, e) })
+}

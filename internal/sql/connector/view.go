@@ -1,0 +1,28 @@
+package connector
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// WithViewDefaults completes the options of a materialized view to those of an upsert topic in JSON.
+// It adds nothing to those of another connector.
+func WithViewDefaults(given []syntax.Option) []syntax.Option {
+	isOther := func(o syntax.Option) bool { return o.Key == "connector" && !strings.EqualFold(peek(o), "upsert-kafka") }
+	if slices.ContainsFunc(given, isOther) {
+		return given
+	}
+
+	all := slices.Clone(given)
+	add := func(value string, keys ...string) {
+		if !slices.ContainsFunc(given, func(o syntax.Option) bool { return slices.Contains(keys, o.Key) }) {
+			all = append(all, syntax.Option{Pos: given[0].Pos, Key: keys[0], Value: value})
+		}
+	}
+	add("upsert-kafka", "connector")
+	add(JSON, "key.format")
+	add(JSON, "value.format", "format")
+	return all
+}

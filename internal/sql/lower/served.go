@@ -1,0 +1,124 @@
+package lower
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/report/scriptnames"
+	"github.com/weirstream/weir/internal/sql/check"
+	"github.com/weirstream/weir/internal/sql/connector"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/tabledef"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// servedOutput is an INSERT into a table with a PRIMARY KEY, whose rows the job serves.
+type servedOutput struct {
+	*relation.Output
+	sink section
+	// alias is the view whose name also leads to the table, or nil.
+	alias *relation.View
+	// indexes has the entries of view.indexes.
+	indexes []string
+}
+
+// describeServed sets Pipeline.Tables. Only a sink whose table has an index or belongs to a materialized
+// view gets the section view, so other scripts have the same pipeline as in earlier releases.
+func describeServed(l *lowering) {
+	for _, out := range l.served {
+		out.alias = aliasOf(out, l.served)
+	}
+	for _, index := range l.Script.Indexes {
+		addIndex(l, index)
+	}
+
+	l.Tables = map[string]*scriptnames.Table{}
+	for _, out := range l.served {
+		t := describeTable(out.Target)
+		if out.alias != nil {
+			t.Alias = out.alias.Name
+		}
+		l.Tables[out.sink.key.Value] = t
+		if out.Target.Definition.OfView || out.indexes != nil {
+			out.writeSection()
+		}
+	}
+}
+
+// aliasOf returns the view that out inserts whole, unless its name is taken or the topic has other rows too.
+func aliasOf(out *servedOutput, all []*servedOutput) *relation.View {
+	view, t := out.Whole, out.Target
+	if view == nil {
+		return nil
+	}
+	for _, other := range all {
+		isTaken := other.Target.Name == view.Name || other.alias != nil && other.alias.Name == view.Name
+		sharesTopic := other.Target.Origin == t.Origin || t.Topic != "" && other.Target.Topic == t.Topic
+		if isTaken || other != out && sharesTopic {
+			return nil
+		}
+	}
+	return view
+}
+
+// serves reports whether a read under the name of a table or a view gets the rows of out.
+func (out *servedOutput) serves(r *relation.Relation) bool {
+	if r.Table != nil {
+		return r.Table.Origin == out.Target.Origin
+	}
+	return (out.alias != nil || out.Target.Definition.OfView) && out.Whole.Rows == r
+}
+
+func addIndex(l *lowering, index check.Index) {
+	i := slices.IndexFunc(l.served, func(out *servedOutput) bool { return out.serves(index.Rows) })
+	if i < 0 {
+		if l.Local == nil && slices.Equal(l.Outputs, l.Script.Inserts) {
+			l.report.Errorf(index.On.Pos, "the job does not serve %s; an index needs a MATERIALIZED VIEW with a topic, "+
+				"or a table with a PRIMARY KEY that an INSERT writes", index.On.Text)
+		}
+		return
+	}
+
+	out := l.served[i]
+	columns := describeTable(out.Target).Columns
+	for _, name := range index.Columns {
+		switch n := slices.IndexFunc(columns, func(c types.Member) bool { return c.Name == name }); {
+		case n < 0:
+			l.report.Errorf(index.On.Pos, "the table %s stores no column %s; create the index on that table, "+
+				"without computed and METADATA columns", out.Target.Name, name)
+		case columns[n].Type.IsNested():
+			l.report.Errorf(index.On.Pos, "%s is an ARRAY, a MAP or a ROW; select a part of it, and index that", name)
+		}
+	}
+	if entry := strings.Join(index.Columns, ", "); !slices.Contains(out.indexes, entry) {
+		out.indexes = append(out.indexes, entry)
+	}
+}
+
+func (out *servedOutput) writeSection() {
+	view := out.sink.sub("view")
+	view.setList("key", out.Target.KeyNames()...)
+	if out.indexes != nil {
+		view.setList("indexes", out.indexes...)
+	}
+	if out.alias != nil {
+		view.setList("aliases", out.alias.Name)
+	}
+}
+
+func describeTable(t *tabledef.Table) *scriptnames.Table {
+	described := &scriptnames.Table{Name: t.Name, BareKey: t.KeyFormat == connector.Raw, RawEncoding: t.RawEncoding()}
+	if t.Format == connector.Raw && len(t.Fields) == 1 {
+		described.RawColumn = t.Fields[0].Name.Text
+	}
+	for _, c := range t.Columns {
+		if tabledef.IsPhysical(c) {
+			described.Columns = append(described.Columns, types.Member{Name: c.Name.Text, Type: c.Type})
+		}
+	}
+	for _, i := range t.KeyIndexes {
+		c := t.Columns[i]
+		described.Key = append(described.Key, scriptnames.KeyColumn{Name: c.Name.Text, Member: t.NameInKey(i), Type: c.Type})
+	}
+	return described
+}

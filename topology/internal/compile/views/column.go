@@ -1,0 +1,51 @@
+package views
+
+import (
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/formats/viewdef"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+)
+
+// ofSQL returns a column of a SQL type. The zero type is unknown.
+func ofSQL(name string, t types.Type) viewdef.Column {
+	if !t.IsStorable() {
+		return viewdef.Column{Name: name}
+	}
+
+	c := viewdef.Column{Name: name, Type: t.Declared()}
+	switch {
+	case t.IsNumber(), t.IsInterval():
+		c.Kind = viewdef.Number
+	case t.Kind == types.Boolean:
+		c.Kind = viewdef.Bool
+	case t.IsTimestamp():
+		c.Kind = viewdef.Timestamp
+	case t.IsScalar():
+		c.Kind = viewdef.Text
+	}
+	return c
+}
+
+var sqlKinds = map[schema.Kind]types.Kind{
+	schema.Bool: types.Boolean, schema.Int: types.BigInt, schema.Float: types.Double, schema.String: types.String,
+	schema.UUID: types.String, schema.Bytes: types.Bytes, schema.Date: types.Date, schema.Time: types.Time,
+	schema.Timestamp: types.TimestampLTZ, schema.LocalTimestamp: types.Timestamp,
+}
+
+// ofStatic returns a column of a static type, which may be nil. It is named as in SQL, if SQL has it.
+func ofStatic(name string, t *scalar.Type) viewdef.Column {
+	switch {
+	case t == nil:
+		return viewdef.Column{Name: name}
+	case t.Kind != schema.Decimal:
+		inSQL := types.Of(sqlKinds[t.Kind])
+		if inSQL.IsTimestamp() {
+			inSQL.Precision = max(inSQL.Precision, t.Scale)
+		}
+		return ofSQL(name, inSQL)
+	case t.Precision == 0, t.Precision > types.MaxPrecision:
+		return viewdef.Column{Name: name, Kind: viewdef.Number}
+	}
+	return ofSQL(name, types.DecimalOf(t.Precision, t.Scale))
+}

@@ -1,0 +1,71 @@
+package views
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/viewdef"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+)
+
+// inputsOf returns the sources that feed some streams.
+func inputsOf(g *dag.Graph, streams []string) (inputs []viewdef.Input) {
+	// delays has an entry for each stream that leads to streams.
+	delays := map[string]string{}
+	for _, name := range streams {
+		delays[name] = ""
+	}
+	for i := range slices.Backward(g.Operators) {
+		o := &g.Operators[i]
+		if later, feeds := delays[o.Name]; feeds {
+			for _, name := range o.Inputs() {
+				delays[name] = cmp.Or(delays[name], later, delayIn(g, o))
+			}
+		}
+	}
+	addIntermediateTopics(g, delays)
+
+	for i := range g.Sources {
+		s := &g.Sources[i]
+		delay, feeds := delays[s.Name]
+		if s.Rows != nil && s.Time.IsEventTime() && !s.RowsOnArrival() {
+			delay = cmp.Or(delay, "the changes of "+s.Name+" wait for the watermark")
+		}
+		if feeds && s.File == nil {
+			inputs = append(inputs, viewdef.Input{Source: s.Name, Topic: s.Topic, Delay: delay})
+		}
+	}
+	return inputs
+}
+
+// delayIn tells why o may keep a record beyond a settled checkpoint, or returns "".
+func delayIn(g *dag.Graph, o *dag.OperatorNode) string {
+	name := o.Name
+	if g.Names != nil {
+		name = cmp.Or(g.Names.Items[name].View, name)
+	}
+
+	sortsRows := o.Rows != nil && o.Out.Timed && !o.Pace.ImmediateRows
+	callsCode := (o.Compiled.Retries || o.Compiled.Async) && !o.Compiled.Traits.FunctionErrors
+	switch {
+	case o.Closes(), o.FollowsTime(), sortsRows:
+		return "the results of " + name + " wait for the watermark"
+	case o.Keyed && callsCode:
+		return "the results of " + name + " may wait for a timer"
+	}
+	return ""
+}
+
+// addIntermediateTopics adds the streams that reach a source of delays through its topic.
+func addIntermediateTopics(g *dag.Graph, delays map[string]string) {
+	for _, s := range g.Sources {
+		if _, feeds := delays[s.Name]; !feeds {
+			continue
+		}
+		for name := range g.Feeding([]string{s.Name}) {
+			if name != s.Name {
+				delays[name] = cmp.Or(delays[name], "the results pass through the topic "+s.Topic)
+			}
+		}
+	}
+}

@@ -1,0 +1,212 @@
+package views
+
+import (
+	"maps"
+	"reflect"
+	"slices"
+	"strconv"
+
+	"github.com/weirstream/weir/internal/facts/unique"
+	"github.com/weirstream/weir/internal/formats/viewdef"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/keycover"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// key describes the keys of a sink in a pipeline file. The fields are those of viewrows.Layout.
+type key struct {
+	columns        []viewdef.Column
+	members, cells []string
+}
+
+// wholeKey returns a key that is one column. Without a type it is text, so that 7 and 7.0 stay apart.
+func wholeKey(c viewdef.Column) key {
+	if c.Kind == viewdef.Any {
+		c = ofSQL(c.Name, types.Of(types.String))
+	}
+	return key{columns: []viewdef.Column{c}}
+}
+
+func listKey(columns []viewdef.Column) key {
+	return key{columns: columns, members: viewdef.NamesOf(columns)}
+}
+
+func objectKey(columns []viewdef.Column) key {
+	k := listKey(columns)
+	k.cells = k.members
+	return k
+}
+
+// keyNames returns view.key, or else postgres.key.
+func keyNames(k *dag.SinkNode) []string {
+	names := texts(k.Served.Get("key"))
+	if names == nil && k.Postgres != nil {
+		for _, column := range k.Postgres.Key {
+			names = append(names, column.Name)
+		}
+	}
+	return names
+}
+
+// named gives the columns of k other names. The names of the members of an object may have any order.
+func (k key) named(names []string) key {
+	columns := make([]viewdef.Column, len(names))
+	for i, name := range names {
+		columns[i].Name = name
+	}
+
+	isOther := func(name string) bool { return !slices.Contains(k.cells, name) }
+	switch {
+	case names == nil:
+		return k
+	case len(names) != len(k.columns) && len(names) == 1:
+		return wholeKey(columns[0])
+	case len(names) != len(k.columns):
+		return objectKey(columns)
+	case !slices.ContainsFunc(names, isOther):
+		for i, name := range names {
+			columns[i] = k.columns[slices.Index(k.members, name)]
+		}
+		return key{columns, names, k.cells}
+	}
+	for i, c := range k.columns {
+		columns[i].Type, columns[i].Kind = c.Type, c.Kind
+	}
+	return key{columns, k.members, k.cells}
+}
+
+// inferKey returns the key that all streams of a sink have.
+func inferKey(g *dag.Graph, k *dag.SinkNode) key {
+	first := keyOfInput(g, k.From[0], &k.Inputs[0])
+	for i, from := range k.From {
+		if !reflect.DeepEqual(first, keyOfInput(g, from, &k.Inputs[i])) {
+			return wholeKey(viewdef.Column{Name: dag.RecordKey})
+		}
+	}
+	return first
+}
+
+func keyOfInput(g *dag.Graph, from string, in *dag.SinkInput) key {
+	source, static, layout := in.Shape.KeyedBy(), in.Shape.Types.Key, keycover.LayoutOf(g, from)
+	if in.Key != nil {
+		source, static, layout = in.Key.String(), in.Key.Program.StaticType(), unique.Key{}
+	}
+	source, _ = dag.CutKeyType(source)
+	root := unwrap(expression.Parse(source))
+	parts := g.Stream(from).Lineage.KeyPartsAfter(in.Key, in.Shape.Types)
+
+	if e := steps.SQL(source); e != nil && e.Calls("KEY_OBJECT") && len(e.Args) > 0 {
+		return ofKeyObject(e)
+	}
+	if k := ofObject(root); k.members != nil {
+		return k
+	}
+	if elements := elementsOf(root); elements != nil && len(elements) == len(parts) {
+		return ofList(in, elements, parts)
+	}
+	if len(layout.Parts) > 0 {
+		return ofLayout(layout)
+	}
+	return wholeKey(ofStatic(columnFor(in, root, dag.RecordKey), static))
+}
+
+func unwrap(n scalar.Node) scalar.Node {
+	if opaque, ok := n.(scalar.Opaque); ok {
+		return opaque.Syntax
+	}
+	return n
+}
+
+// elementsOf returns the elements of a list such as [a, b], and nil for any other node.
+func elementsOf(n scalar.Node) []scalar.Node {
+	if list, ok := n.(scalar.Call); ok && list.Fn == "list" && len(list.Args) > 0 {
+		return list.Args
+	}
+	return nil
+}
+
+func ofKeyObject(e *expr.Expr) key {
+	var columns []viewdef.Column
+	for i := 1; i < len(e.Args); i += 2 {
+		columns = append(columns, ofSQL(e.Args[i-1].Name, e.Args[i].Type))
+	}
+	return objectKey(columns)
+}
+
+// ofObject returns the zero key unless n is an object with constant names, which a key has sorted.
+func ofObject(n scalar.Node) key {
+	object, _ := n.(scalar.Call)
+	if object.Fn != "object" {
+		return key{}
+	}
+
+	var columns []viewdef.Column
+	for _, member := range object.Args {
+		pair, _ := member.(scalar.Call)
+		name, _ := pair.Args[0].(scalar.Const)
+		if name.Type != row.String {
+			return key{}
+		}
+		columns = append(columns, viewdef.Column{Name: name.Text})
+	}
+	k := listKey(columns)
+	k.cells = slices.Sorted(slices.Values(k.members))
+	return k
+}
+
+func ofList(in *dag.SinkInput, elements []scalar.Node, static []*scalar.Type) key {
+	var columns []viewdef.Column
+	for i, element := range elements {
+		name := columnFor(in, element, numbered(i))
+		if viewdef.IndexOf(columns, name) >= 0 {
+			name = numbered(i)
+		}
+		columns = append(columns, ofStatic(name, static[i]))
+	}
+	return listKey(columns)
+}
+
+// ofLayout describes the key of a source, or one that an operator composes.
+func ofLayout(layout unique.Key) key {
+	var columns []viewdef.Column
+	if _, isList := layout.Parts["1"]; isList {
+		for i := range len(layout.Parts) {
+			columns = append(columns, viewdef.Column{Name: numbered(i)})
+		}
+		return listKey(columns)
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(layout.Parts)) {
+		columns = append(columns, viewdef.Column{Name: name})
+	}
+	return objectKey(columns)
+}
+
+func numbered(part int) string { return dag.RecordKey + strconv.Itoa(part+1) }
+
+// columnFor returns the name of the field that a part of a key copies. It returns fallback for a computed
+// part, and if the rows have another value under that name.
+func columnFor(in *dag.SinkInput, part scalar.Node, fallback string) string {
+	field, _ := unwrap(part).(scalar.Column)
+	if field.Kind != scalar.Field || len(field.Path) != 1 {
+		return fallback
+	}
+
+	name, shape := field.Name(), &in.Shape
+	if in.Key != nil || shape.Format == format.Row && shape.Fields.Index(name) < 0 {
+		return name
+	}
+	inRow := unwrap(expression.Parse(dag.Meaning(shape, name)))
+	inKey := unwrap(expression.Parse(dag.Meaning(shape, dag.RecordKey)))
+	isSame := func(n scalar.Node) bool { return n != nil && reflect.DeepEqual(n, inRow) }
+	if isSame(inKey) || slices.ContainsFunc(elementsOf(inKey), isSame) {
+		return name
+	}
+	return fallback
+}

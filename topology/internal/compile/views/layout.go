@@ -1,0 +1,118 @@
+package views
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/fixedwidth"
+	"github.com/weirstream/weir/internal/formats/viewdef"
+	"github.com/weirstream/weir/internal/report/scriptnames"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/connect/viewrows"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+)
+
+func layoutOf(g *dag.Graph, k *dag.SinkNode) *viewrows.Layout {
+	l := &viewrows.Layout{ValueColumn: dag.WholeValue, ValueFormat: viewrows.JSON, CSV: k.CSV, Encoding: k.Encoding}
+	if t := g.Names.TableOf(k.Name); t != nil {
+		addTable(l, t)
+		return l
+	}
+
+	addFields(l, k)
+	switch f := k.Inputs[0].Format; {
+	case k.CSV != nil:
+		keepCells(l)
+	case f != format.JSON:
+		keepOneColumn(l, f)
+	}
+	addKey(l, inferKey(g, k).named(keyNames(k)))
+	return l
+}
+
+// addTable gives l the declared columns of a SQL table.
+func addTable(l *viewrows.Layout, t *scriptnames.Table) {
+	for _, c := range t.Columns {
+		l.Columns = append(l.Columns, ofSQL(c.Name, c.Type))
+		if c.Name != t.RawColumn {
+			continue
+		}
+		l.ValueColumn, l.ValueFormat = c.Name, cmp.Or(t.RawEncoding, viewrows.Text)
+		if c.Type.Kind == types.Bytes {
+			l.ValueFormat = viewrows.Bytes
+		}
+	}
+	for _, c := range t.Key {
+		l.Key = append(l.Key, ofSQL(c.Name, c.Type))
+		if !t.BareKey {
+			l.Members = append(l.Members, c.Member)
+		}
+	}
+	l.Cells = l.Members
+}
+
+// addFields gives l the fields of all streams of a sink.
+func addFields(l *viewrows.Layout, k *dag.SinkNode) {
+	for _, in := range k.Inputs {
+		shape := in.Omission.Written(in.Shape)
+		l.Open = l.Open || shape.Format != format.Row
+		for _, f := range scalar.OfColumns(shape.Fields.Columns, shape.Types.Value).Fields {
+			c := ofStatic(f.Name, f.Type)
+			if i := viewdef.IndexOf(l.Columns, c.Name); i < 0 {
+				l.Columns = append(l.Columns, c)
+			} else if l.Columns[i] != c {
+				l.Columns[i] = viewdef.Column{Name: c.Name}
+			}
+		}
+	}
+}
+
+// keepCells leaves l the columns of its CSV rows.
+func keepCells(l *viewrows.Layout) {
+	fields := l.Columns
+	l.Columns, l.Open = nil, false
+	for _, name := range l.CSV.Columns {
+		c := viewdef.Column{Name: name}
+		if i := viewdef.IndexOf(fields, name); i >= 0 {
+			c = fields[i]
+		}
+		l.Columns = append(l.Columns, c)
+	}
+}
+
+// keepOneColumn leaves l the column of a value that has a format without fields.
+func keepOneColumn(l *viewrows.Layout, f format.Format) {
+	c := ofSQL(dag.WholeValue, types.Of(types.String))
+	if !l.Open && len(l.Columns) == 1 {
+		c = l.Columns[0]
+	}
+
+	switch f {
+	case format.Int64:
+		c, l.ValueFormat = ofSQL(c.Name, types.Of(types.BigInt)), fixedwidth.Int64
+	case format.Raw:
+		c, l.ValueFormat = ofSQL(c.Name, types.Of(types.Bytes)), viewrows.Bytes
+	default:
+		l.ValueFormat = viewrows.Text
+	}
+	l.Columns, l.ValueColumn, l.Open = []viewdef.Column{c}, c.Name, false
+}
+
+// addKey puts the columns of a key first, unless the values have them too.
+func addKey(l *viewrows.Layout, k key) {
+	l.Key, l.Members, l.Cells = k.columns, k.members, k.cells
+	var added []viewdef.Column
+	for n, c := range l.Key {
+		switch i := viewdef.IndexOf(l.Columns, c.Name); {
+		case i < 0:
+			added = append(added, c)
+		case l.Columns[i].Kind == viewdef.Any:
+			l.Columns[i] = c
+		default:
+			l.Key[n] = l.Columns[i]
+		}
+	}
+	l.Columns = slices.Concat(added, l.Columns)
+}

@@ -1,0 +1,134 @@
+// Package viewrows reads the records that a sink has written back as the rows of a view. It reverses
+// package encode, and puts the columns of the key into each row.
+package viewrows
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/formats/schema/serde"
+	"github.com/weirstream/weir/internal/formats/viewdef"
+	"github.com/weirstream/weir/internal/report/redact"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/connect/csvtext"
+	"github.com/weirstream/weir/topology/internal/connect/encode"
+	"github.com/weirstream/weir/topology/internal/connect/schemas"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// Layout tells where the records of a topic have the columns of a view.
+type Layout struct {
+	// Key, Columns and Open are those of viewdef.View.
+	Key, Columns []viewdef.Column
+	Open         bool
+	// Members has the name of each column of Key in a key that is an object. A list has the columns
+	// in their order. Members is nil if the whole key is one column.
+	Members []string
+	// Cells has Members in the order of a CSV key.
+	Cells []string
+	// ValueColumn names the column of a value that is no object.
+	ValueColumn string
+	// ValueFormat is JSON, Text, Bytes or a format of package fixedwidth. CSV and a schema replace it.
+	ValueFormat string
+	CSV         *csvtext.Dialect
+	Encoding    *encode.Sink
+}
+
+// The formats of values, which are also formats of keys.
+const (
+	JSON  = "json"
+	Text  = ""
+	Bytes = schemas.BytesKey
+)
+
+type decoder struct {
+	*Layout
+	// keys and values are nil for a format without schemas.
+	keys, values *serde.Decoder
+	// lookedUp has an element after the registry has responded.
+	lookedUp chan struct{}
+	csv      *csvtext.Decoder
+	finder   *lazyjson.Finder
+	// found has the value of each column in the current record.
+	found [][]byte
+	// partOf has the index in Key of each column, or -1.
+	partOf []int
+}
+
+// NewDecoder implements viewdef.View.NewDecoder.
+func (l *Layout) NewDecoder() viewdef.Decoder {
+	d := &decoder{
+		Layout: l, lookedUp: make(chan struct{}, 1),
+		finder: lazyjson.NewFinder(viewdef.NamesOf(l.Columns)), found: make([][]byte, len(l.Columns)),
+	}
+	for _, c := range l.Columns {
+		d.partOf = append(d.partOf, viewdef.IndexOf(l.Key, c.Name))
+	}
+
+	keys, values := l.Encoding.Writers()
+	if keys != nil {
+		d.keys = keys.Reader().NewDecoder(nil, d.wake)
+	}
+	if values != nil {
+		d.values = values.Reader().NewDecoder(nil, d.wake)
+	}
+	if l.CSV != nil {
+		d.csv = newCellDecoder(*l.CSV)
+	}
+	return d
+}
+
+// newCellDecoder reads each cell as a string. A row from before a column was added may be short.
+func newCellDecoder(dialect csvtext.Dialect) *csvtext.Decoder {
+	var columns []row.Column
+	for _, name := range dialect.Columns {
+		columns = append(columns, row.Column{Name: name, Type: row.String})
+	}
+	d := csvtext.NewDecoder(dialect, columns)
+	d.AcceptsShortRows = true
+	return d
+}
+
+func (d *decoder) wake() {
+	select {
+	case d.lookedUp <- struct{}{}:
+	default:
+	}
+}
+
+// Decode implements viewdef.Decoder.
+func (d *decoder) Decode(ctx context.Context, r *record.Record) (c viewdef.Change, err error) {
+	if err := d.awaitSchemas(ctx, r); err != nil {
+		return c, err
+	}
+	if c.Key, err = d.key(r); err != nil {
+		return viewdef.Change{}, fmt.Errorf("%w: key: %w", viewdef.ErrMalformed, redact.Wrap(err))
+	}
+	if r.Value == nil {
+		return c, nil
+	}
+	if c.Row, err = d.row(r, c.Key); err != nil {
+		return c, fmt.Errorf("%w: value: %w", viewdef.ErrMalformed, redact.Wrap(err))
+	}
+	return c, nil
+}
+
+func (d *decoder) awaitSchemas(ctx context.Context, r *record.Record) error {
+	if !d.Encoding.HasSchema() {
+		return nil
+	}
+	if d.keys == nil && d.values == nil {
+		return schemas.ErrUnresolved
+	}
+
+	one := []record.Record{*r}
+	for d.keys != nil && !d.keys.Ready(one) || d.values != nil && !d.values.Ready(one) {
+		select {
+		case <-d.lookedUp:
+		case <-ctx.Done():
+			return fmt.Errorf("the schema registry has not returned the schema of a record: %w", ctx.Err())
+		}
+	}
+	return nil
+}

@@ -1,0 +1,135 @@
+package viewrows
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"unicode/utf8"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/formats/viewdef"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/connect/csvtext"
+)
+
+// key returns the value of each column of the key.
+func (d *decoder) key(r *record.Record) ([]json.RawMessage, error) {
+	whole, err := d.keyJSON(r)
+	if err != nil {
+		return nil, err
+	}
+	whole = bytes.Clone(whole)
+	if d.Members == nil {
+		return []json.RawMessage{d.onlyColumn(whole)}, nil
+	}
+
+	parts := d.split(whole)
+	if len(parts) != len(d.Key) {
+		return nil, fmt.Errorf("it lacks the columns %v", d.Members)
+	}
+	return parts, nil
+}
+
+func (d *decoder) keyJSON(r *record.Record) ([]byte, error) {
+	switch {
+	case r.Key == nil:
+		return []byte(null), nil
+	case d.keys != nil:
+		return d.schemaKey(r)
+	case d.Encoding.KeyFormat == csvtext.Name:
+		return d.csvKey(r.Key)
+	}
+	return toJSON(r.Key, d.Encoding.KeyFormat, d.kindOfKey())
+}
+
+func (d *decoder) kindOfKey() viewdef.Kind {
+	if d.Members == nil {
+		return d.Key[0].Kind
+	}
+	return viewdef.Any
+}
+
+// schemaKey undoes what a derived schema does to a key: it may be text, and in a record of one field.
+func (d *decoder) schemaKey(r *record.Record) ([]byte, error) {
+	key, err := d.keys.Decode(nil, r)
+	if err != nil {
+		return nil, err
+	}
+
+	var only []byte
+	members := 0
+	_ = lazyjson.Members(key, func(name, value []byte) error { // it fails for a key that is no object
+		members++
+		if !slices.Contains(d.Members, string(name)) {
+			only = value
+		}
+		return nil
+	})
+	if members == 1 && only != nil {
+		key = only
+	}
+	return ofString(key, d.kindOfKey()), nil
+}
+
+// csvKey returns an object if each member has a cell. Any other key is in one cell.
+func (d *decoder) csvKey(key []byte) ([]byte, error) {
+	if !utf8.Valid(key) {
+		return nil, errNotText
+	}
+	scanner := csvtext.Scanner{Text: key, Separator: ','}
+	cells, err := scanner.Row(nil)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(cells) == len(d.Cells):
+	case len(cells) == 1:
+		return ofCell(cells[0], d.kindOfKey()), nil
+	default:
+		return ofText(key, viewdef.Text), nil
+	}
+
+	object := []byte{'{'}
+	for i, name := range d.Cells {
+		kind := d.Key[slices.Index(d.Members, name)].Kind
+		object = append(csvtext.AppendName(object, name), ofCell(cells[i], kind)...)
+	}
+	return append(object, '}'), nil
+}
+
+func ofCell(c csvtext.Cell, kind viewdef.Kind) []byte {
+	if len(c.Text) == 0 && !c.Quoted {
+		return []byte(null)
+	}
+	return ofText(c.Text, kind)
+}
+
+// onlyColumn returns a whole key as its column. A key of an unknown type is text in every format.
+func (d *decoder) onlyColumn(key []byte) []byte {
+	if d.Key[0].Kind == viewdef.Text && key[0] != '"' && key[0] != 'n' {
+		return ofText(key, viewdef.Text)
+	}
+	return key
+}
+
+// split returns the elements or the Members of a valid key. A missing member shortens the result.
+func (d *decoder) split(key []byte) (parts []json.RawMessage) {
+	switch key[0] {
+	case '[':
+		_ = lazyjson.Elements(key, func(element []byte) error { // key is valid
+			parts = append(parts, element)
+			return nil
+		})
+	case '{':
+		members := make([][]byte, len(d.Members))
+		_ = lazyjson.Fields(key, d.Members, members) // key is valid
+		for _, member := range members {
+			if member != nil {
+				parts = append(parts, member)
+			}
+		}
+	default:
+		parts = append(parts, key)
+	}
+	return parts
+}

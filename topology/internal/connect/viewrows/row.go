@@ -1,0 +1,82 @@
+package viewrows
+
+import (
+	"bytes"
+	"encoding/json"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/formats/viewdef"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/connect/csvtext"
+)
+
+// row returns the row of a record with a value. A column that the record lacks is null.
+func (d *decoder) row(r *record.Record, key []json.RawMessage) ([]byte, error) {
+	object, err := d.object(r)
+	if err != nil {
+		return nil, err
+	}
+	if err := d.finder.Fields(object, d.found); err != nil {
+		return nil, err
+	}
+
+	row := append(make([]byte, 0, len(object)+len(r.Key)), '{')
+	for i, c := range d.Columns {
+		row = append(csvtext.AppendName(row, c.Name), d.column(i, key)...)
+	}
+	if d.Open {
+		row = d.appendOthers(row, object)
+	}
+	return append(row, '}'), nil
+}
+
+// appendOthers appends the members of a valid object that are not among the columns.
+func (d *decoder) appendOthers(row, object []byte) []byte {
+	_ = lazyjson.Members(object, func(name, value []byte) error { // object is valid
+		if viewdef.IndexOf(d.Columns, string(name)) < 0 {
+			row = append(csvtext.AppendName(row, string(name)), value...)
+		}
+		return nil
+	})
+	return row
+}
+
+// column returns the value of column i in the current record. The key decides its own columns, but a
+// timestamp keeps the notation that the value has.
+func (d *decoder) column(i int, key []json.RawMessage) []byte {
+	switch value, kind := d.found[i], d.Columns[i].Kind; {
+	case d.partOf[i] >= 0 && (value == nil || kind != viewdef.Timestamp):
+		return key[d.partOf[i]]
+	case value == nil:
+		return []byte(null)
+	case d.csv == nil:
+		return value
+	case kind == viewdef.Number: // the dialect may have a decimal comma
+		return ofString(bytes.Replace(value, []byte(","), []byte("."), 1), kind)
+	default:
+		return ofString(value, kind)
+	}
+}
+
+// object returns the value of r as a JSON object, which is valid until the next call.
+func (d *decoder) object(r *record.Record) (value []byte, err error) {
+	switch {
+	case d.csv != nil:
+		return d.csv.Decode(r.Value)
+	case d.values != nil:
+		if value, err = d.values.Decode(nil, r); err == nil {
+			value, err = oneLine(value)
+		}
+	case d.ValueFormat == JSON:
+		value, err = toJSON(r.Value, JSON, viewdef.Any)
+	default:
+		value, err = toJSON(r.Value, d.ValueFormat, d.Columns[viewdef.IndexOf(d.Columns, d.ValueColumn)].Kind)
+	}
+	if err != nil || d.ValueFormat == JSON && value[0] == '{' {
+		return value, err
+	}
+
+	object := csvtext.AppendName([]byte{'{'}, d.ValueColumn)
+	object = append(object, value...)
+	return append(object, '}'), nil
+}

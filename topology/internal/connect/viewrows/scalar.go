@@ -1,0 +1,62 @@
+package viewrows
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"unicode/utf8"
+
+	"github.com/weirstream/weir/internal/formats/fixedwidth"
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/formats/schema/logical"
+	"github.com/weirstream/weir/internal/formats/viewdef"
+)
+
+const null = "null"
+
+var errNotText = errors.New("it is not UTF-8 text")
+
+// toJSON returns data in a format without schemas as one line of JSON. The result may share its memory.
+func toJSON(data []byte, format string, kind viewdef.Kind) ([]byte, error) {
+	switch {
+	case format == Bytes:
+		return logical.AppendBytes(nil, data), nil
+	case fixedwidth.IsFormat(format):
+		return fixedwidth.Decode(nil, format, data)
+	case !utf8.Valid(data):
+		return nil, errNotText
+	case format == JSON:
+		return oneLine(data)
+	}
+	return ofText(data, kind), nil
+}
+
+// oneLine validates a JSON value, and removes the line breaks that a copied record may have.
+func oneLine(data []byte) ([]byte, error) {
+	value, err := lazyjson.Value(data)
+	if err != nil || bytes.IndexByte(value, '\n') < 0 && bytes.IndexByte(value, '\r') < 0 {
+		return value, err
+	}
+	var line bytes.Buffer
+	err = json.Compact(&line, value)
+	return line.Bytes(), err
+}
+
+// ofText returns the value that a text stands for in a column of the given kind.
+func ofText(text []byte, kind viewdef.Kind) []byte {
+	if kind != viewdef.Text && kind != viewdef.Timestamp {
+		if value, err := oneLine(text); err == nil && value[0] != '"' && value[0] != 'n' {
+			return value
+		}
+	}
+	return lazyjson.AppendQuoted(nil, text)
+}
+
+// ofString is ofText for a JSON string. It returns other JSON values as they are.
+func ofString(value []byte, kind viewdef.Kind) []byte {
+	if value[0] != '"' || kind == viewdef.Text {
+		return value
+	}
+	text, _ := lazyjson.Unquote(nil, value) // value is valid
+	return ofText(text, kind)
+}
