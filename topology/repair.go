@@ -46,7 +46,7 @@ func UseOf(g *Graph, topic string) (use TopicUse) {
 		}
 
 		declared := slices.Contains(inner.Upserts, k.Name)
-		appends = appends || !inner.WritesRows(k)
+		appends = appends || !inner.IsReadAsRows(k)
 		streams = append(streams, k.From...)
 		keys = append(keys, use.addSink(k)+describeNotations(k, declared))
 		_, use.Values = k.Encoding.Writers()

@@ -61,6 +61,7 @@ components:
       properties:
         version: {type: integer, const: 1}
         operator: {type: string, description: The name of the operator or the sink.}
+        checkpoint: {type: integer, description: "In a delivery, the min_checkpoint for a read that reflects it."}
         now: {$ref: "#/components/schemas/Time", description: Weir's wall clock. Present exactly if timers run on it.}
         raw: {type: boolean, description: The values of the events are raw bytes in base64.}
         retry: {type: boolean, description: The outcomes may have retry.}

@@ -127,6 +127,9 @@ func (g *Group) SetRestored(n record.CheckpointID) {
 func (g *Group) covering() record.CheckpointID {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	if g.mu.final != 0 { // that checkpoint waits for the calls, so no call may wait for it
+		return g.mu.final - 1
+	}
 	return max(g.mu.restored, g.mu.snapshot)
 }
 

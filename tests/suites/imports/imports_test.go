@@ -26,7 +26,7 @@ var direction = map[string][]string{
 	"topology": {
 		"record", "internal/testhook/planted", "internal/formats/schema", "internal/remote/service",
 		"internal/remote/postgres", "internal/remote/files", "internal/remote/custom", "internal/remote/destination",
-		"internal/remote/fill", "internal/report/failing",
+		"internal/remote/fill", "internal/report/failing", "internal/formats/viewdef",
 	},
 	"barrier":    {"record", "internal/testhook/planted"},
 	"statestore": {"record", "internal/testhook/planted"},
@@ -61,6 +61,7 @@ var leaves = map[string][]string{
 	"internal/broker/wire":        {"record"},
 	"internal/remote/service":     {"record"},
 	"internal/formats/schema":     {"record"},
+	"internal/formats/viewdef":    {"record"},
 	"internal/broker/ledgertopic": {"internal/broker/kafka"},
 	"internal/broker/topiclimits": {"record"},
 	"internal/report/failing":     {"record"},

@@ -39,6 +39,16 @@ func (s *SinkNode) SharesTopic(other *SinkNode) bool {
 
 // WritesRows reports whether each record of k replaces the previous one with its key.
 func (g *Graph) WritesRows(k *SinkNode) bool {
+	return writesRows(k, slices.Contains(g.Upserts, k.Name))
+}
+
+// IsReadAsRows is also true for a stream whose sink has the section view. That section must not change
+// what a running job writes, because other consumers may need each record.
+func (g *Graph) IsReadAsRows(k *SinkNode) bool {
+	return g.WritesRows(k) || writesRows(k, k.Served.Given())
+}
+
+func writesRows(k *SinkNode, declared bool) bool {
 	var target destination.Target
 	if _, compiled := DestinationOf(k); compiled != nil {
 		target = compiled.Describe()
@@ -47,7 +57,7 @@ func (g *Graph) WritesRows(k *SinkNode) bool {
 		return false
 	}
 	hasStream := slices.ContainsFunc(k.Inputs, func(in SinkInput) bool { return !in.Shape.Table })
-	return slices.Contains(g.Upserts, k.Name) || k.Served.Given() || target.Keyed || k.Encoding.NetChanges || !hasStream
+	return declared || target.Keyed || k.Encoding.NetChanges || !hasStream
 }
 
 // ForTopic returns s with one of its topics, and with the schemas of that topic.

@@ -191,8 +191,11 @@ func ofLayout(layout unique.Key) key {
 func numbered(part int) string { return dag.RecordKey + strconv.Itoa(part+1) }
 
 // columnFor returns the name of the field that a part of a key copies. It returns fallback for a computed
-// part, and if the rows have another value under that name.
+// part, and if the rows have another value under that name. An underscore keeps fallback apart from a field.
 func columnFor(in *dag.SinkInput, part scalar.Node, fallback string) string {
+	for in.Shape.Fields.Index(fallback) >= 0 {
+		fallback += "_"
+	}
 	field, _ := unwrap(part).(scalar.Column)
 	if field.Kind != scalar.Field || len(field.Path) != 1 {
 		return fallback

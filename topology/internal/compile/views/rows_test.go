@@ -169,6 +169,7 @@ func TestYAMLRows(t *testing.T) {
 		{"key: '[n, n + 1]', aggregate: {c: count()}", "view: {key: [a, b]}", `[7 8] {"a":7,"b":8,"c":1}`},
 		{"key: '{a: n, b: n + 1}', aggregate: {c: count()}", "view: {key: [b, a]}", `[8 7] {"b":8,"a":7,"c":1}`},
 		{"map: {p: price}", "format: csv, csv: {separator: ';', decimal: comma}", `["1"] {"key":"1","p":1.50}`},
+		{"map: {key: n}", "", `["1"] {"key_":"1","key":7}`},
 		{"map: n", "format: json", `["1"] {"key":"1","value":7}`},
 		{"map: {n: n, p: price}", "key: n", `[7] {"n":7,"p":1.50}`},
 		{"filter: 'true'", "view: {key: id}", `["1"] {"id":"1","shop":"a,\"b","n":7,"price":1.50,"tags":["x"]}`},

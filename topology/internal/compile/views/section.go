@@ -20,11 +20,13 @@ func Property() verb.Property {
 	return verb.Property{
 		Name: "view", Form: verb.Section,
 		Doc: "Declares that the last record of each key is a row, and loads those rows for HTTP reads at the start. " +
-			"It may be empty. Without it, the sink of a table is loaded at its first read.",
+			"weir topics create then makes a compacted topic, and a repair corrects its rows. " +
+			"The section may be empty. Without it, the sink of a table is loaded at its first read.",
 		Keys: []verb.Property{
 			{
 				Name: "key", Form: verb.Strings,
-				Doc: "Column name for each part of the key. The default is the field that the part comes from, or else key.",
+				Doc: "Column name for each part of the key. The default is the field that the part comes from, or else key. " +
+					"Such a column replaces a field of the same name. A key without a declared type is a string.",
 			},
 			{
 				Name: "indexes", Form: verb.Strings,

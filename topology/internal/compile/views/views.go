@@ -55,12 +55,12 @@ func obstacle(g *dag.Graph, k *dag.SinkNode) string {
 	switch {
 	case k.Route != nil:
 		return "a view has one topic; use topic in place of topic_from"
-	case k.Encoding == nil, len(k.Inputs) == 0, !g.WritesRows(k):
+	case k.Encoding == nil, len(k.Inputs) == 0, !g.IsReadAsRows(k):
 		return "a view needs a topic in which a record replaces the previous one with its key; " +
 			"do without omit_key, partitioner: round_robin and a destination that appends"
 	}
 	for i := range g.Sinks {
-		if other := &g.Sinks[i]; other.Writes(k.Topic) && !g.WritesRows(other) {
+		if other := &g.Sinks[i]; other.Writes(k.Topic) && !g.IsReadAsRows(other) {
 			return "the sink " + other.Name + " writes a stream to the same topic; give it another topic"
 		}
 	}
