@@ -11,6 +11,9 @@ import (
 
 const viewsPath = "/api/v1/views"
 
+// maxViewConnections keeps streams and waiting reads from taking the connections that probes need.
+const maxViewConnections = maxConnections - 32
+
 // ViewServer answers the authorized requests below /api/v1/views. Any goroutine may call it.
 type ViewServer interface {
 	http.Handler
@@ -39,7 +42,12 @@ func (s *Server) withViews(others http.Handler) http.Handler {
 			others.ServeHTTP(w, r)
 			return
 		}
-		if refusal := s.authorizeViews(r); refusal != nil {
+		refusal := s.authorizeViews(r)
+		if refusal == nil && s.connections.open.Load() > maxViewConnections {
+			w.Header().Set("Retry-After", "1")
+			refusal = &StateError{Busy, "the instance has too many connections; retry the request, or use a smaller pool"}
+		}
+		if refusal != nil {
 			text, _ := json.Marshal(refusal) // two strings
 			s.writeStatus(w, refusal.Reason.status(), "application/json", append(text, '\n'))
 			return

@@ -50,3 +50,16 @@ func TestTheReadTokenAllowsOnlyViews(t *testing.T) {
 		}
 	}
 }
+
+func TestViewsLeaveConnectionsToProbes(t *testing.T) {
+	s := &Server{opts: Options{Views: anyViews{}, ReadToken: testToken}}
+	for open, want := range map[int64]int{maxViewConnections: 200, maxViewConnections + 1: 503} {
+		s.connections.open.Store(open)
+		r, w := httptest.NewRequest(http.MethodGet, viewsPath, nil), httptest.NewRecorder()
+		r.Header.Set("Authorization", "Bearer "+testToken)
+		s.withViews(nil).ServeHTTP(w, r)
+		if w.Code != want {
+			t.Errorf("status %d with %d connections, want %d", w.Code, open, want)
+		}
+	}
+}

@@ -3,12 +3,14 @@ package sidecar
 import (
 	"context"
 	"errors"
+	"sync"
 	"time"
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/revision"
 	"github.com/weirstream/weir/sidecar/internal/instance/statedir"
 	"github.com/weirstream/weir/sidecar/internal/state/ops"
 	"github.com/weirstream/weir/sidecar/internal/state/reads"
@@ -26,6 +28,7 @@ func (j *Job) Views() admin.ViewServer {
 		j.views.Store(serve.New(serve.Options{
 			Views: topology.ViewsOf(s.Graph), Job: &jobCommits{job: j}, Kafka: s.Kafka, Ledger: s.Ledger,
 			ExactlyOnce: s.ExactlyOnce(), Clustered: s.Cluster != nil, CacheBytes: reads.CacheBytes(s), Logger: s.Logger,
+			Revisions:    sync.OnceValue(func() []string { return []string{j.revision, revision.Earlier(s)} }),
 			NewDirectory: func() (index.Directory, error) { return statedir.NewScratch(s) },
 		}))
 	})

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/base/backoff"
 	"github.com/weirstream/weir/internal/base/sleep"
 )
 
@@ -16,10 +17,11 @@ const (
 	notifiedPoll = 20 * time.Millisecond
 	reportedPoll = 500 * time.Millisecond
 	ledgerPoll   = time.Second
-	// urgentPoll replaces ledgerPoll while a read waits. It is also the pause after a failure.
+	// urgentPoll replaces ledgerPoll while a read waits.
 	urgentPoll = 100 * time.Millisecond
 	// staleAfter is the age from which the instance may have lost its coordinator.
 	staleAfter     = 2 * time.Second
+	maxRetry       = 2 * time.Second
 	requestTimeout = 10 * time.Second
 )
 
@@ -75,11 +77,14 @@ func (w *Watcher) Hurry() (stop func()) {
 
 // Run polls until ctx ends.
 func (w *Watcher) Run(ctx context.Context) {
+	retry := backoff.Delay{Min: notifiedPoll, Max: maxRetry}
 	for ctx.Err() == nil {
 		pause := notifiedPoll
 		if err := w.poll(ctx); err != nil {
 			w.publish(w.State().Commit, err)
-			pause = urgentPoll
+			pause = retry.Next()
+		} else {
+			retry.Reset()
 		}
 		_ = sleep.For(ctx, pause) // the loop sees the end of ctx
 	}
@@ -128,6 +133,9 @@ func (w *Watcher) pollLedger(ctx context.Context) error {
 		return err
 	}
 	w.ledgerAt = time.Now()
+	if s := w.State(); s.Commit != nil && s.Err != nil {
+		w.publish(s.Commit, nil)
+	}
 	return nil
 }
 

@@ -23,7 +23,7 @@ func (c *Change) bytes() int { return cap(c.Old) + cap(c.New) + changeOverhead }
 // changelog has the latest changes of a replica. They are not netted, so a client can also resume
 // from a checkpoint that this instance has skipped: it then gets some changes again.
 type changelog struct {
-	limit int
+	limit func() int
 	mu    struct {
 		sync.Mutex
 		changes fifo.Queue[Change]
@@ -33,7 +33,7 @@ type changelog struct {
 	}
 }
 
-func newChangelog(position int64, limit int) *changelog {
+func newChangelog(position int64, limit func() int) *changelog {
 	l := &changelog{limit: limit}
 	l.mu.floor = position
 	return l
@@ -44,7 +44,7 @@ func (l *changelog) add(c Change) {
 	defer l.mu.Unlock()
 	l.mu.changes.Push(c)
 	l.mu.bytes += c.bytes()
-	for l.mu.bytes > l.limit {
+	for l.mu.bytes > l.limit() {
 		oldest, _ := l.mu.changes.Pop()
 		l.mu.bytes -= oldest.bytes()
 		l.mu.dropped++

@@ -115,6 +115,8 @@ func (f *follower) advance(ctx context.Context, known *commits.State) error {
 		return f.publish(ctx, cut)
 	case known.Err != nil:
 		return waitingError{known.Err}
+	case f.view.State().Err != nil:
+		f.view.set(State{Version: current})
 	}
 	return nil
 }
@@ -133,7 +135,8 @@ func (f *follower) publish(ctx context.Context, cut commits.Cut) (err error) {
 			return err
 		}
 	}
-	f.view.set(State{Version: &Version{Cut: cut, Rows: r.index.Snapshot(), Incomplete: r.incomplete(cut), log: r.log}})
+	version := &Version{Cut: cut, Rows: r.index.Snapshot(), Incomplete: r.incomplete(cut, f.Revisions), log: r.log}
+	f.view.set(State{Version: version})
 	f.retry.Reset()
 	if time.Since(r.began) > maxReload {
 		f.reload.Reset()

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,6 +19,9 @@ import (
 
 // Above largeRead offsets, a replica fetches one partition at a time, which takes less memory.
 const largeRead = 50_000
+
+// registryTimeout is the time after which a view reports that it waits for a schema.
+const registryTimeout = 30 * time.Second
 
 // replica is an index with the offsets up to which it has a topic. A read that fails can be
 // repeated, also for a later cut.
@@ -90,11 +94,8 @@ func (r *replica) readSpans(ctx context.Context, spans []scan.Span, target int64
 		if err := r.noteGaps(cursor, len(spans)); err != nil {
 			return err
 		}
-		for _, fetched := range records {
-			if err := r.apply(ctx, fetched, target); err != nil {
-				return err
-			}
-			r.next[fetched.Partition] = fetched.Offset + 1
+		if err := r.applyAll(ctx, records, target); err != nil {
+			return err
 		}
 
 		for p, span := range spans {
@@ -107,15 +108,28 @@ func (r *replica) readSpans(ctx context.Context, spans []scan.Span, target int64
 	return nil
 }
 
-func (r *replica) apply(ctx context.Context, fetched *scan.Record, target int64) error {
-	change, err := r.decode(ctx, fetched)
-	switch {
-	case errors.Is(err, viewdef.ErrMalformed):
-		r.skip(fetched, err)
-		return nil
-	case err != nil:
-		return err
-	case !r.indexed:
+func (r *replica) applyAll(ctx context.Context, records []*scan.Record, target int64) error {
+	decoding, cancel := context.WithTimeout(ctx, registryTimeout)
+	defer cancel()
+	for _, fetched := range records {
+		change, err := r.decode(decoding, fetched)
+		if errors.Is(err, viewdef.ErrMalformed) {
+			r.skip(fetched, err)
+			change.Row, err = nil, nil // compaction removes the former row too
+		}
+		if err == nil && change.Key != nil {
+			err = r.apply(ctx, change, target)
+		}
+		if err != nil {
+			return err
+		}
+		r.next[fetched.Partition] = fetched.Offset + 1
+	}
+	return nil
+}
+
+func (r *replica) apply(ctx context.Context, change viewdef.Change, target int64) error {
+	if !r.indexed {
 		return r.index.Load(ctx, change)
 	}
 
@@ -147,7 +161,7 @@ func (r *replica) skip(fetched *scan.Record, cause error) {
 }
 
 // incomplete returns Version.Incomplete.
-func (r *replica) incomplete(cut commits.Cut) string {
+func (r *replica) incomplete(cut commits.Cut, revisions []string) string {
 	var reasons []string
 	if r.gaps.trimmed {
 		reasons = append(reasons, "Kafka has deleted the start of topic "+r.topic.Name+", so rows may be missing: "+
@@ -160,6 +174,10 @@ func (r *replica) incomplete(cut commits.Cut) string {
 	if r.malformed > 0 {
 		reasons = append(reasons, fmt.Sprintf("records that cannot be decoded are skipped (%d, the first at %s)",
 			r.malformed, r.firstMalformed))
+	}
+	if !slices.Contains(revisions, cut.Written.Revision) {
+		reasons = append(reasons, "the checkpoint is from another revision of the pipeline than this instance has, "+
+			"so columns may be missing")
 	}
 	if cut.Replaying {
 		reasons = append(reasons, "a repair is replaying the input, so the rows are not current")

@@ -16,8 +16,10 @@ type Options struct {
 	Commits *commits.Watcher
 	// NewIndex returns an empty index.
 	NewIndex func(*query.Schema) (*index.Index, error)
-	// ChangeBytes limits the memory of the latest changes of one view.
-	ChangeBytes int
+	// Revisions are those that a manifest of this instance's pipeline can have.
+	Revisions []string
+	// ChangeBytes returns the memory for the latest changes of one view.
+	ChangeBytes func() int
 	Logger      *slog.Logger
 }
 

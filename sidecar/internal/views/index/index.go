@@ -59,9 +59,10 @@ type Options struct {
 
 // Index is a copy of a view. One goroutine writes it, and others read its snapshots.
 type Index struct {
-	opts   Options
-	db     *pebble.DB
-	health health
+	opts        Options
+	db          *pebble.DB
+	health      health
+	compactions scheduler
 	// users counts the writer and the snapshots.
 	users atomic.Int64
 
@@ -88,7 +89,7 @@ func (x *Index) pebbleOptions() *pebble.Options {
 	o := &pebble.Options{
 		FS:    &files{FS: vfs.NewMem(), disk: cmp.Or(x.opts.Disk, vfs.Default), health: &x.health},
 		Cache: x.opts.Memory.cache, MemTableSize: uint64(x.opts.Memory.memtable), MaxOpenFiles: maxOpenFiles,
-		DisableWAL: true, MaxManifestFileSize: 256 << 10, L0CompactionThreshold: 8,
+		DisableWAL: true, MaxManifestFileSize: 256 << 10, L0CompactionThreshold: 16,
 		// Pebble's own stall would never end on a failed disk; see await.
 		MemTableStopWritesThreshold: 1 << 20, L0StopWritesThreshold: math.MaxInt32,
 		Logger: &x.health,
@@ -97,6 +98,7 @@ func (x *Index) pebbleOptions() *pebble.Options {
 			DataCorruption:  func(info pebble.DataCorruptionInfo) { x.health.fail(info.Details) },
 		},
 	}
+	o.Experimental.CompactionScheduler = &x.compactions
 	for i := range o.Levels {
 		o.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
 		o.TargetFileSizes[i] = tableBytes

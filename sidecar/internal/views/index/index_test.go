@@ -234,6 +234,20 @@ func TestAnIndexScansOnlyTheMatchingRows(t *testing.T) {
 	}
 }
 
+func TestALoadEndsWithFewSublevels(t *testing.T) {
+	x, _ := open(t, 1<<20, nil)
+	for range loadingSublevels + 2 {
+		check(t, x.Load(t.Context(), numbered(1)))
+		check(t, x.commit(t.Context(), loadingSublevels))
+		check(t, x.await(t.Context(), loadingSublevels))
+		check(t, x.db.Flush())
+	}
+	check(t, x.FinishLoad(t.Context()))
+	if m := x.db.Metrics(); m.Levels[0].Sublevels > servingSublevels || m.Compact.Count > 3 {
+		t.Errorf("%d sublevels after %d compactions", m.Levels[0].Sublevels, m.Compact.Count)
+	}
+}
+
 type nearlyFull struct{ vfs.FS }
 
 func (nearlyFull) GetDiskUsage(string) (vfs.DiskUsage, error) {

@@ -16,7 +16,7 @@ import (
 const (
 	batchBytes = 64 << 10
 	// The writer waits while level 0 has more sublevels. Many make loading cheap and reads slow.
-	loadingSublevels, servingSublevels = 64, 12
+	loadingSublevels, servingSublevels = 96, 20
 	stallPoll                          = 5 * time.Millisecond
 )
 
@@ -117,11 +117,14 @@ func (x *Index) commit(ctx context.Context, sublevels int32) error {
 	return x.await(ctx, sublevels)
 }
 
-// await waits until flushes and compactions have caught up, or the index has failed.
+// await waits until flushes and compactions have caught up, or the index has failed. During a load,
+// compactions begin only near the limit of sublevels.
 func (x *Index) await(ctx context.Context, sublevels int32) error {
 	x.unpaced = 0
 	for x.Err() == nil {
 		m := x.db.Metrics()
+		x.compactions.paused.Store(m.Levels[0].Sublevels < sublevels-servingSublevels)
+		x.compactions.grant()
 		flushed := m.Flush.NumInProgress == 0 || m.MemTable.Count < memtables
 		if flushed && m.Levels[0].Sublevels <= sublevels {
 			return ctx.Err()

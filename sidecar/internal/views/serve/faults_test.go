@@ -45,10 +45,11 @@ func TestALaggingViewMissesNoTombstone(t *testing.T) {
 
 func TestADamagedTopicIsReported(t *testing.T) {
 	j := newJob(t)
-	j.commit(row{ID: "a", N: 1})
+	j.commit(row{ID: "a", N: 1}, row{ID: "xx", N: 1})
 	j.kafka.Produce(j.topic, kafkatest.Record{Key: []byte("xx"), Value: []byte("{")})
 	m := j.commit(row{ID: "b", N: 1})
 	m.Written.Topics[0].Rekeyed = 1
+	m.Written.Revision = "former"
 	if err := j.kafka.DeleteRecords(j.topic, 1, 2); err != nil {
 		t.Fatal(err)
 	}
@@ -56,7 +57,7 @@ func TestADamagedTopicIsReported(t *testing.T) {
 	in := j.instance()
 	got := in.reach(m)
 	wantRows(t, got.Rows, row{ID: "b", N: 1})
-	for _, part := range []string{"deleted the start", "partitions of the keys", j.topic + "/0/0"} {
+	for _, part := range []string{"deleted the start", "partitions of the keys", j.topic + "/0/2", "another revision"} {
 		if !strings.Contains(got.Incomplete, part) || !strings.Contains(fmt.Sprint(in.Warnings()), part) {
 			t.Errorf("%q and %q must have %q", got.Incomplete, in.Warnings(), part)
 		}

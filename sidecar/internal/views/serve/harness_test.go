@@ -49,10 +49,10 @@ func (r row) record() kafkatest.Record {
 type decoder struct{}
 
 func (decoder) Decode(_ context.Context, r *record.Record) (viewdef.Change, error) {
-	if r.Value != nil && !json.Valid(r.Value) {
-		return viewdef.Change{}, viewdef.ErrMalformed
-	}
 	key, err := json.Marshal(string(r.Key))
+	if r.Value != nil && !json.Valid(r.Value) {
+		err = viewdef.ErrMalformed
+	}
 	return viewdef.Change{Key: []json.RawMessage{key}, Row: slices.Clone(r.Value)}, err
 }
 
@@ -125,7 +125,7 @@ func (j *job) instance() *instance {
 			NewDecoder: func() viewdef.Decoder { return decoder{} },
 		}},
 		Job: in, Kafka: kafka.Options{Brokers: j.kafka.Brokers()}, ExactlyOnce: true, CacheBytes: 1 << 20,
-		Logger: slog.New(slog.DiscardHandler),
+		Logger: slog.New(slog.DiscardHandler), Revisions: func() []string { return []string{""} },
 		NewDirectory: func() (index.Directory, error) {
 			dir, err := os.MkdirTemp(in.dir, "")
 			return directory(dir), err

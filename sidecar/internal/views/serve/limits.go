@@ -20,7 +20,7 @@ const (
 
 // The limits of an instance.
 const (
-	// Streams and waits leave some of the server's 256 connections to probes.
+	// Streams and waits leave some of the server's connections to other reads.
 	maxStreams, maxWaits = 64, 96
 	// maxReplies bounds the memory of replies with several rows. Another one waits for replyWait.
 	maxReplies = 16

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"net/http"
 	"net/http/httptest"
 	"os"
 	"strings"
@@ -68,10 +69,10 @@ func FuzzRequest(f *testing.F) {
 	f.Add("v", "page="+in.expect("/v?limit=1", 200, "").Next, "")
 	f.Add("v", "", `{"keys":[[{"a":1}],true,"\ud800"]}`)
 	f.Fuzz(func(t *testing.T, path, query, body string) {
-		r, w := httptest.NewRequest("GET", root, strings.NewReader(body)), httptest.NewRecorder()
+		r, w := httptest.NewRequest(http.MethodGet, root, strings.NewReader(body)), httptest.NewRecorder()
 		r.URL.Path, r.URL.RawQuery = root+"/"+path, "timeout=0&"+query
 		if body != "" {
-			r.Method = "POST"
+			r.Method = http.MethodPost
 		}
 		in.ServeHTTP(w, r)
 		if !json.Valid(w.Body.Bytes()) || strings.HasPrefix(w.Body.String(), `{"reason":"unavailable"`) {

@@ -35,6 +35,8 @@ type Options struct {
 	Views []viewdef.View
 	Job   commits.Job
 	Kafka kafka.Options
+	// Revisions returns that of follow.Options.
+	Revisions func() []string
 	// Ledger is the name of the job's ledger topic.
 	Ledger                 string
 	ExactlyOnce, Clustered bool
@@ -53,6 +55,8 @@ type Server struct {
 	running, serving context.Context
 	stop, interrupt  context.CancelFunc
 	followers        sync.WaitGroup
+	// started counts the views that have a follower.
+	started atomic.Int64
 
 	streams, waits, replies, scans slots
 
@@ -107,14 +111,15 @@ func (s *Server) start(v *view) {
 		s.mu.memory = index.NewMemory(s.opts.CacheBytes, len(s.opts.Views))
 		s.followers.Go(func() { s.commits.Run(s.running) })
 	}
+	s.started.Add(1)
 	o := s.followOptions(s.mu.memory)
 	s.followers.Go(func() { v.Run(s.running, o) })
 }
 
 func (s *Server) followOptions(memory *index.Memory) follow.Options {
 	return follow.Options{
-		Kafka: s.opts.Kafka, Commits: s.commits, Logger: s.opts.Logger,
-		ChangeBytes: int(s.opts.CacheBytes) / changeShare / len(s.opts.Views),
+		Kafka: s.opts.Kafka, Commits: s.commits, Revisions: s.opts.Revisions(), Logger: s.opts.Logger,
+		ChangeBytes: func() int { return int(s.opts.CacheBytes / changeShare / s.started.Load()) },
 		NewIndex: func(schema *query.Schema) (*index.Index, error) {
 			dir, err := s.opts.NewDirectory()
 			if err != nil {
