@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"net/url"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -277,6 +278,23 @@ func TestAFailingDiskNeitherHangsNorEndsTheProcess(t *testing.T) {
 		if !errors.Is(err, ErrBroken) {
 			t.Errorf("disk %d: got %v", n, err)
 		}
+	}
+}
+
+func TestADamagedFileBreaksTheIndex(t *testing.T) {
+	x, _ := open(t, 1<<20, nil)
+	check(t, x.Load(t.Context(), numbered(1)))
+	check(t, x.FinishLoad(t.Context()))
+	check(t, x.db.Flush())
+	tables, _ := filepath.Glob(filepath.Join(x.opts.Directory.Dir(), "*.sst"))
+	f, err := os.OpenFile(tables[0], os.O_WRONLY, 0)
+	check(t, err)
+	defer f.Close()
+	_, err = f.WriteString("damage")
+	check(t, err)
+
+	if old, err := x.Apply(t.Context(), numbered(1)); !errors.Is(err, ErrBroken) {
+		t.Errorf("got %s, %v", old, err)
 	}
 }
 
