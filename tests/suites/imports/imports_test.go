@@ -46,10 +46,13 @@ var direction = map[string][]string{
 	"admin":     {},
 	"sdk":       {},
 	"sidecar":   {everything},
-	".":         {"internal/app/cli", "internal/remote/custom", "internal/formats/typedjson", "record", "topology"},
-	"cmd":       {everything},
-	"examples":  {everything},
-	"tests":     {everything},
+	".": {
+		"internal/app/cli", "internal/remote/custom", "internal/remote/viewclient", "internal/formats/typedjson",
+		"record", "topology",
+	},
+	"cmd":      {everything},
+	"examples": {everything},
+	"tests":    {everything},
 }
 
 // leaves says the same of the packages under internal. One that is not listed imports nothing of
@@ -88,6 +91,7 @@ var leaves = map[string][]string{
 	"internal/app/query": {
 		"record", "topology", "config", "task", "internal/broker/scan", "internal/formats/schema",
 		"internal/app/offline", "internal/app/scaffold", "internal/app/tail", "internal/remote/fill",
+		"internal/remote/viewclient",
 	},
 	"internal/app/trialschema":    {"record", "topology", "config", "internal/tool/embedded", "internal/formats/schema"},
 	"internal/remote/destination": {"record", "internal/remote/files"},
@@ -96,6 +100,7 @@ var leaves = map[string][]string{
 		"record", "internal/formats/schema", "internal/remote/destination", "internal/remote/store/s3store",
 	},
 	"internal/remote/fill":       {"internal/remote/postgres"},
+	"internal/remote/viewclient": {"internal/formats/typedjson"},
 	"internal/remote/custom":     {"record"},
 	"internal/remote/store":      {"record", "internal/broker/kafka", "internal/broker/wire"},
 	"internal/remote/peer":       {"internal/report/seldom"},
@@ -145,7 +150,7 @@ var homes = map[string][]string{
 	// Commands that read and write outside a job need a whole client, which the record path is not.
 	"github.com/twmb/franz-go": {
 		"internal/tool/embedded", "internal/app/produce", "internal/broker/kafka", "internal/broker/scan",
-		"internal/app/dlq", "internal/broker/rendezvous", "sidecar/internal/topics/filling", "tests",
+		"internal/app/dlq", "internal/broker/rendezvous", "sidecar/internal/topics/filling", "examples", "tests",
 	},
 }
 

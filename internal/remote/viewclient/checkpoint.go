@@ -1,0 +1,58 @@
+package viewclient
+
+import (
+	"net/url"
+	"strconv"
+	"sync"
+	"time"
+)
+
+// AsOf tells which state of a view a reply shows.
+type AsOf struct {
+	Checkpoint uint64
+	// Age grows while the instance learns of no newer results, as during an outage.
+	Age time.Duration
+	// Incomplete tells why the reply may lack an effect or a row. It is usually empty.
+	Incomplete string
+}
+
+// stamp is the part of each reply that names its checkpoint.
+type stamp struct {
+	Checkpoint uint64
+	Epoch      string
+	AgeMillis  int64 `json:"age_ms"`
+	Incomplete string
+}
+
+func (s stamp) asOf() AsOf {
+	return AsOf{s.Checkpoint, time.Duration(s.AgeMillis) * time.Millisecond, s.Incomplete}
+}
+
+// latest remembers the highest checkpoint of a view's replies, so that no other instance answers
+// from an earlier one. The numbers start again in a new epoch.
+type latest struct {
+	mu   sync.Mutex // guards seen
+	seen stamp
+}
+
+func (l *latest) note(s stamp) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if s.Epoch != l.seen.Epoch || s.Checkpoint > l.seen.Checkpoint {
+		l.seen = s
+	}
+}
+
+// require makes query wait for the remembered checkpoint, or for wanted if that is higher.
+func (l *latest) require(query url.Values, wanted uint64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	switch {
+	case wanted > l.seen.Checkpoint:
+		query.Set("min_checkpoint", strconv.FormatUint(wanted, 10))
+		query.Del("epoch")
+	case l.seen.Checkpoint > 0:
+		query.Set("min_checkpoint", strconv.FormatUint(l.seen.Checkpoint, 10))
+		query.Set("epoch", l.seen.Epoch)
+	}
+}

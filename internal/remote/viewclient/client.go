@@ -1,0 +1,167 @@
+// Package viewclient reads the views of a running job over HTTP. Package weir exports View, and
+// weir sql uses Client. sdk/protocol/views.openapi.yaml describes the routes.
+package viewclient
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+)
+
+const (
+	// maxBytes limits the JSON of a reply, and of an Update.
+	maxBytes = 256 << 20
+	// maxErrorBytes limits the body of a refusal.
+	maxErrorBytes = 64 << 10
+	// maxSilence is how long an instance may be silent, beyond the wait that a request asks for.
+	maxSilence = 45 * time.Second
+)
+
+// Options tell how to reach a job. The zero value is the instance on this host.
+type Options struct {
+	// URL is the instance's http.listen as a URL. The default is http://127.0.0.1:8470.
+	URL string
+	// Token is the instance's http.read_token or http.token.
+	Token string
+	// HTTPClient replaces http.DefaultClient, for example to trust a private authority. It should
+	// have no Timeout, which would interrupt Follow.
+	HTTPClient *http.Client
+	// Logger gets a warning when Follow loses its connection. The default is slog.Default.
+	Logger *slog.Logger
+}
+
+// Error is a request that the instance has refused. A request with Status 503 can be repeated.
+type Error struct {
+	Status int `json:"-"`
+	// Reason is a stable word, such as unknown_view, loading or timeout. It is empty if the response
+	// is not from Weir.
+	Reason  string `json:"reason"`
+	Message string `json:"error"`
+}
+
+// Error implements error.
+func (e *Error) Error() string { return e.Message }
+
+// Client sends requests to the routes of a job's views.
+type Client struct {
+	base, token string
+	http        http.Client
+}
+
+// NewClient returns a client that follows no redirects, which could lead the token to another server.
+func NewClient(o Options) *Client {
+	address := strings.TrimSuffix(cmp.Or(o.URL, "http://127.0.0.1:8470"), "/")
+	c := &Client{base: address + "/api/v1/views", token: o.Token, http: *cmp.Or(o.HTTPClient, http.DefaultClient)}
+	c.http.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
+	return c
+}
+
+// Description has the names and the columns of a view.
+type Description struct {
+	Name    string
+	Aliases []string
+	Columns []Column
+}
+
+// Column is a column of a view. Type is in SQL, or empty if the job does not know it.
+type Column struct {
+	Name, Type string
+}
+
+// Describe lists the views of the job, and loads none.
+func (c *Client) Describe(ctx context.Context) ([]Description, error) {
+	var reply struct{ Views []Description }
+	err := c.call(ctx, request{}, &reply)
+	return reply.Views, err
+}
+
+// request is a GET, or a POST if it has a body.
+type request struct {
+	view  string
+	query url.Values
+	body  []byte
+	// wait is the timeout in query.
+	wait time.Duration
+}
+
+// call decodes the reply to r.
+func (c *Client) call(ctx context.Context, r request, reply any) error {
+	ctx, cancel := context.WithTimeout(ctx, r.wait+maxSilence)
+	defer cancel()
+	body, err := c.open(ctx, r, "application/json")
+	if err != nil {
+		return err
+	}
+	defer body.Close()
+
+	text, err := io.ReadAll(io.LimitReader(body, maxBytes))
+	if err == nil {
+		err = json.Unmarshal(text, reply)
+	}
+	if err != nil {
+		return fmt.Errorf("the job's reply cannot be read: %w", err)
+	}
+	return nil
+}
+
+// connectionError is a connection that could not be made, or has ended too early.
+type connectionError struct{ cause error }
+
+func (e connectionError) Error() string { return "no connection to the job: " + e.cause.Error() }
+func (e connectionError) Unwrap() error { return e.cause }
+
+// open returns the body of a successful response with the given media type.
+func (c *Client) open(ctx context.Context, r request, mediaType string) (io.ReadCloser, error) {
+	req, err := c.prepare(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	req.Header.Set("Accept", mediaType)
+	resp, err := c.http.Do(req)
+	if err != nil {
+		return nil, connectionError{err}
+	}
+	if resp.StatusCode == http.StatusOK && strings.HasPrefix(resp.Header.Get("Content-Type"), mediaType) {
+		return resp.Body, nil
+	}
+
+	defer resp.Body.Close()
+	refusal := &Error{Status: resp.StatusCode}
+	if json.NewDecoder(io.LimitReader(resp.Body, maxErrorBytes)).Decode(refusal) != nil || refusal.Message == "" {
+		refusal.Message = fmt.Sprintf("unexpected response %s from %s; is this the http.listen of a job that serves views?",
+			resp.Status, req.URL.Host)
+	}
+	return nil, refusal
+}
+
+func (c *Client) prepare(ctx context.Context, r request) (*http.Request, error) {
+	method, target := http.MethodGet, c.base
+	if r.body != nil {
+		method = http.MethodPost
+	}
+	if r.query != nil {
+		target += "/" + url.PathEscape(r.view) + "?" + r.query.Encode()
+	}
+	req, err := http.NewRequestWithContext(ctx, method, target, bytes.NewReader(r.body))
+	if err != nil || req.URL.Scheme != "http" && req.URL.Scheme != "https" {
+		return nil, errors.New("the URL of the job is invalid, expected one such as http://127.0.0.1:8470")
+	}
+
+	if r.body != nil {
+		req.Header.Set("Content-Type", "application/json")
+		req.Header["Idempotency-Key"] = nil // lets net/http repeat the read if an idle connection was closed
+	}
+	if c.token != "" {
+		req.Header.Set("Authorization", "Bearer "+c.token)
+	}
+	return req, nil
+}

@@ -1,0 +1,96 @@
+package viewclient
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/url"
+	"regexp"
+	"strconv"
+	"time"
+)
+
+// Where selects rows. A name is a column, alone or followed by .gt, .gte, .lt, .lte or .prefix.
+type Where map[string]any
+
+var hasComparison = regexp.MustCompile(`\.(eq|gte?|lte?|prefix)$`)
+
+func (w Where) parameters() (url.Values, error) {
+	query := url.Values{}
+	for name, value := range w {
+		encoded, err := json.Marshal(value)
+		if err != nil {
+			return nil, fmt.Errorf("the filter %s: %w", name, err)
+		}
+		text := string(encoded)
+		if text == "null" {
+			return nil, fmt.Errorf("the filter %s has no value; a filter cannot select NULL", name)
+		}
+		_ = json.Unmarshal(encoded, &text) // only a string loses its quotes
+
+		if !hasComparison.MatchString(name) {
+			name += ".eq" // the column may have the name of a parameter
+		}
+		query.Add(name, text)
+	}
+	return query, nil
+}
+
+// Query selects a page of rows.
+type Query struct {
+	Where Where
+	// Limit is the most rows of a page: 100 by default, and at most 1,000.
+	Limit      int
+	Descending bool
+	// Page is the Next of the previous page.
+	Page string
+}
+
+func (q Query) parameters() (url.Values, error) {
+	query, err := q.Where.parameters()
+	if err != nil {
+		return nil, err
+	}
+	if q.Limit != 0 {
+		query.Set("limit", strconv.Itoa(q.Limit))
+	}
+	if q.Descending {
+		query.Set("order", "desc")
+	}
+	if q.Page != "" {
+		query.Set("page", q.Page)
+	}
+	return query, nil
+}
+
+// Wait is a condition that a read waits for.
+type Wait struct {
+	after      string
+	checkpoint uint64
+	timeout    time.Duration
+}
+
+// AfterOffset waits for the effect of an input record.
+func AfterOffset(topic string, partition int32, offset int64) Wait {
+	return Wait{after: fmt.Sprintf("%s:%d:%d", topic, partition, offset)}
+}
+
+// MinCheckpoint waits for a checkpoint.
+func MinCheckpoint(id uint64) Wait { return Wait{checkpoint: id} }
+
+// WaitAtMost replaces the instance's timeout for the other conditions.
+func WaitAtMost(d time.Duration) Wait { return Wait{timeout: d} }
+
+// addWaits adds the offsets and the timeout to r, and returns the highest checkpoint.
+func (r *request) addWaits(waits []Wait) (checkpoint uint64) {
+	for _, w := range waits {
+		checkpoint = max(checkpoint, w.checkpoint)
+		if w.after != "" {
+			r.query.Add("after", w.after)
+		}
+		if w.timeout != 0 {
+			r.wait = w.timeout
+			r.query.Set("timeout", w.timeout.String())
+		}
+	}
+	return checkpoint
+}
