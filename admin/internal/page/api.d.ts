@@ -167,5 +167,12 @@ declare namespace Weir {
     value: Excerpt | null;
   }
 
+  interface ServedView { name: string; columns: { name: string }[] }
+
+  interface ViewPage { checkpoint: number; age_ms: number; next?: string; incomplete?: string }
+
+  /** A JSON value in which each scalar and each name is its source text. */
+  type Exact = string | Exact[] | { [name: string]: Exact };
+
   interface Access { allowed: boolean; reason?: string }
 }

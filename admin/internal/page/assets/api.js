@@ -62,3 +62,7 @@ export async function sinkRecords(token, sink) {
   const text = await request(`sinks/${encodeURIComponent(sink)}/records`, { token });
   return /** @type {{records: Weir.SinkRecord[]}} */ (parse(text)).records;
 }
+
+/** @param {string} token */
+export const views = async (token) =>
+  /** @type {{views: Weir.ServedView[]}} */ (parse(await request("views", { token }))).views;

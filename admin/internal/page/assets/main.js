@@ -12,6 +12,7 @@ import { showLetters } from "./letters.js";
 import { showLookup } from "./lookup.js";
 import { showPipeline } from "./pipeline.js";
 import { showResults } from "./results.js";
+import { showRows } from "./rows.js";
 import { showSavepoints } from "./savepoints.js";
 import { showScript } from "./script.js";
 import { showStorage } from "./storage.js";
@@ -19,7 +20,7 @@ import { showStorage } from "./storage.js";
 const pollMillis = 1000;
 const views = [
   showHeader, showFigures, showPipeline, showLag, showCheckpoints, showInstances, showErrors, showSavepoints,
-  showStorage, access.checkAccess, showLetters, showLookup, showResults, showScript,
+  showStorage, access.checkAccess, showLetters, showLookup, showResults, showRows, showScript,
 ];
 
 let paused = false;
