@@ -17,6 +17,7 @@ import (
 	"github.com/weirstream/weir/internal/app/query/display"
 	"github.com/weirstream/weir/internal/app/query/shell"
 	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/remote/viewclient"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/sidecar"
 )
@@ -33,7 +34,7 @@ func newSQL() *cobra.Command {
 	var c sqlCommand
 	cmd := &cobra.Command{
 		Use:   "sql [QUERY | -f FILE]",
-		Short: "Run a SQL query on files or topics",
+		Short: "Run a SQL query on files, topics or views",
 		Long: `Runs the last SELECT of a script in this process, or prints the pipeline file for its last EXPLAIN. A QUERY
 beside -f is added to the end of the file. The command writes nothing to the brokers; weir run runs INSERT statements.
 
@@ -43,6 +44,9 @@ the shell, such as SHOW TOPICS or SHOW CREATE TABLE orders.
 A query follows its topics until Ctrl-C, unless --final is given. A table without CREATE TABLE is the file
 or the topic of that name, with the columns of its schema or of a sample. docs/build/sql-shell.md has examples, and
 docs/build/sql.md describes the language.
+
+With --address, the views of a running job are tables too. A query reads each view whole, at one checkpoint.
+Without --brokers, it then prints only the final rows.
 
 Exit status: 0 success, 1 failed at run time, 2 wrong query or command line, 3 record error.`,
 		Example: `  weir sql "SELECT 0.1 + 0.2 AS total" --final`,
@@ -55,6 +59,8 @@ Exit status: 0 success, 1 failed at run time, 2 wrong query or command line, 3 r
 	f.BoolVar(&c.final, "final", false,
 		"read topics up to their current end, and print the rows that remain instead of the changes")
 	connectionFlags(cmd)
+	f.String("address", "", "http.listen of a job whose views the query reads: host:port, or an http or https URL")
+	clientFlags(cmd)
 	c.output = outputFlag(cmd, "table", "jsonl")
 	return cmd
 }
@@ -79,10 +85,14 @@ func (c *sqlCommand) run(cmd *cobra.Command, args []string) (err error) {
 	if o.Files, err = c.files(cmd.InOrStdin(), o.Warn); err != nil {
 		return usageError{err}
 	}
+	if o.Job, err = openSQLJob(cmd); err != nil {
+		return err
+	}
 	if o.Cluster, err = openSQLCluster(cmd); err != nil {
 		return err
 	}
 	defer o.Close()
+	o.Final = o.Final || o.Job != nil && o.Cluster == nil
 	err = runSQL(cmd, o)
 	if errors.As(err, new(query.InputError)) {
 		return usageError{err}
@@ -105,6 +115,18 @@ func runSQL(cmd *cobra.Command, o query.Options) error {
 		return shell.New(o).Pipe(ctx, o.Parts[0].Name, strings.NewReader(string(o.Parts[0].Text)))
 	}
 	return query.Run(ctx, o)
+}
+
+// openSQLJob returns nil without --address.
+func openSQLJob(cmd *cobra.Command) (*viewclient.Client, error) {
+	if !cmd.Flags().Changed("address") {
+		return nil, nil
+	}
+	t, err := targetFromEnvironment(cmd)
+	if err != nil {
+		return nil, err
+	}
+	return viewclient.NewClient(viewclient.Options{URL: t.URL(), HTTPClient: t.Client(0)}), nil
 }
 
 // openSQLCluster returns nil without --brokers.

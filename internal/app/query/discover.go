@@ -18,11 +18,12 @@ import (
 	"github.com/weirstream/weir/internal/sql/tabledef"
 )
 
-// inputs finds the files and the topics behind the tables of one run.
+// inputs finds the files, the views and the topics behind the tables of one run.
 type inputs struct {
 	*Options
 	// topics has each topic as the run first saw it, so that all passes end at the same offsets.
 	topics map[string]*topic
+	views  jobViews
 	// failure is the first error during the check that is no mistake in the script.
 	failure error
 	// inserted has the rows of each table in memory or with a path, by its position. They are nil while
@@ -41,13 +42,31 @@ func (in *inputs) catalog(ctx context.Context) *catalog.Catalog {
 		columns, err := in.columns(ctx, t)
 		return columns, in.note(err)
 	}
-	if in.Cluster != nil {
-		c.Topic = func(name string) error {
-			_, err := in.topic(ctx, name)
-			return in.note(err)
-		}
+	if in.Cluster != nil || in.Job != nil {
+		c.Topic = func(name string) error { return in.note(in.findUndeclared(ctx, name)) }
 	}
 	return c
+}
+
+// findUndeclared returns nil if a view of the job or a topic has the given name.
+func (in *inputs) findUndeclared(ctx context.Context, name string) error {
+	if in.views[name] != nil {
+		return nil
+	}
+	if in.Cluster == nil {
+		return in.views.unknown(name)
+	}
+	_, err := in.topic(ctx, name)
+	return err
+}
+
+// fileOf returns the input of a table that is read like a file, or nil.
+func (in *inputs) fileOf(ctx context.Context, t *tabledef.Table) (*Input, error) {
+	file, view := cmp.Or(in.Files[t.File], in.inserted[t.Pos]), in.views[t.File]
+	if file != nil || view == nil || t.Generator != nil {
+		return file, nil
+	}
+	return view.input(ctx)
 }
 
 func (in *inputs) note(err error) error {
@@ -102,6 +121,9 @@ func (in *inputs) columns(ctx context.Context, table *tabledef.Table) ([]syntax.
 		columns, err := file.columns(ctx, in.Final)
 		return in.sampled(columns, table.TimeColumn()), err
 	}
+	if view := in.views[table.File]; view != nil {
+		return in.viewColumns(ctx, view, table)
+	}
 	t, err := in.topicOf(ctx, table)
 	if err != nil {
 		return nil, err
@@ -121,13 +143,30 @@ func (in *inputs) columns(ctx context.Context, table *tabledef.Table) ([]syntax.
 	return in.sampled(t.columns, table.TimeColumn()), err
 }
 
+// viewColumns samples the rows only if the job does not know all types, as in a YAML pipeline.
+func (in *inputs) viewColumns(ctx context.Context, view *jobView, table *tabledef.Table) ([]syntax.ColumnDef, error) {
+	if columns := view.declaredColumns(); columns != nil {
+		return columns, nil
+	}
+	rows, err := view.input(ctx)
+	if err != nil {
+		return nil, err
+	}
+	columns, err := rows.columns(ctx, true)
+	return view.completed(in.sampled(columns, table.TimeColumn())), err
+}
+
 // open returns the reader of a source, and notes in f whether its records arrive over time. table is
 // nil for the single row of a query without FROM, and rows for a source without fill.
 func (in *inputs) open(ctx context.Context, rows *fill.Input, table *tabledef.Table, f *feed) (reader, error) {
 	if rows != nil {
 		return newFileReader(&Input{name: rows.String(), warn: in.Warn, filled: rows.Read(ctx)}, nil)
 	}
-	if file := cmp.Or(in.Files[table.File], in.inserted[table.Pos]); file != nil {
+	file, err := in.fileOf(ctx, table)
+	if err != nil {
+		return nil, err
+	}
+	if file != nil {
 		f.live = f.live || file.pipe != nil && !in.Final
 		r, err := newFileReader(file, fieldNames(table))
 		r.keyed = table.LineKey != nil

@@ -83,6 +83,7 @@ func (s *session) warnOfInserts() {
 // memory. It then warns if one of those tables has a topic.
 func InsertsInMemory(ctx context.Context, o Options) bool {
 	s, err := checked(ctx, o)
+	defer s.close()
 	if err != nil || s.script == nil || s.script.Last != nil || slices.ContainsFunc(s.script.Inserts, isSkipped) {
 		return false
 	}

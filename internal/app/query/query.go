@@ -1,5 +1,5 @@
-// Package query runs the last SELECT of a script in this process, on files, streams or topics. It
-// also prints EXPLAIN.
+// Package query runs the last SELECT of a script in this process, on files, streams, topics or the
+// views of a running job. It also prints EXPLAIN.
 //
 // One goroutine does the work: it fills a lane for each partition, lets an offline job process the
 // lanes, and prints the results. A lane is filled only while it has at most a chunk, so the memory
@@ -16,6 +16,7 @@ import (
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/app/query/display"
+	"github.com/weirstream/weir/internal/remote/viewclient"
 	"github.com/weirstream/weir/internal/sql/check"
 	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/sql/lower"
@@ -59,6 +60,8 @@ type Options struct {
 	Verbs *topology.Registry
 	// Cluster is nil without brokers.
 	Cluster *Cluster
+	// Job reads the views of a running job. It may be nil.
+	Job *viewclient.Client
 	// Final reads topics up to their current end, and prints the remaining rows. Otherwise the query
 	// follows its topics until the context ends, and prints the changes.
 	Final bool
@@ -101,6 +104,7 @@ const separator = "\n;\n"
 // Run runs a script. A mistake in it is a *config.InvalidError, and a record error is a *RecordError.
 func Run(ctx context.Context, o Options) error {
 	s, err := checked(ctx, o)
+	defer s.close()
 	if err == nil {
 		err = s.run(ctx)
 	}
@@ -113,6 +117,7 @@ func Run(ctx context.Context, o Options) error {
 // Describe checks a script, and returns the columns of its tables and views.
 func Describe(ctx context.Context, o Options) (map[string][]check.DescribedColumn, error) {
 	s, err := checked(ctx, o)
+	defer s.close()
 	if err == nil {
 		err = s.flush()
 	}
@@ -121,7 +126,7 @@ func Describe(ctx context.Context, o Options) (map[string][]check.DescribedColum
 	}
 
 	if s.inputs.asText && s.inputs.hasParsedText {
-		if typed := newSession(ctx, o, false); typed.script != nil {
+		if typed := newSession(ctx, o, s.inputs.views, false); typed.script != nil {
 			s = typed
 		}
 	}
@@ -130,15 +135,23 @@ func Describe(ctx context.Context, o Options) (map[string][]check.DescribedColum
 
 // checked returns a session whose report has the mistakes of the script. Sampled times and nested
 // values get their types only if the script needs them: a string also holds what the sample missed.
+// The session must be closed, also after an error.
 func checked(ctx context.Context, o Options) (*session, error) {
-	s := newSession(ctx, o, true)
+	views, err := findViews(ctx, o)
+	if err != nil {
+		return &session{}, err
+	}
+
+	s := newSession(ctx, o, views, true)
 	if s.inputs.failure == nil && s.inputs.hasParsedText && !s.compiles() {
-		if typed := newSession(ctx, o, false); typed.script != nil || s.script == nil {
+		if typed := newSession(ctx, o, views, false); typed.script != nil || s.script == nil {
 			s = typed
 		}
 	}
 	return s, s.inputs.failure
 }
+
+func (s *session) close() { s.inputs.views.close() }
 
 // compiles reports whether the script is valid.
 func (s *session) compiles() bool {
@@ -152,9 +165,10 @@ func (s *session) compiles() bool {
 	return err == nil
 }
 
-func newSession(ctx context.Context, o Options, asText bool) *session {
+func newSession(ctx context.Context, o Options, views jobViews, asText bool) *session {
 	s := &session{Options: o, text: o.Parts[0].Text, inputs: inputs{
 		Options: &o, topics: map[string]*topic{}, inserted: map[syntax.Pos]*Input{}, started: time.Now(), asText: asText,
+		views: views,
 	}}
 	for _, part := range o.Parts[1:] {
 		s.text += separator + part.Text

@@ -70,6 +70,8 @@ type Description struct {
 	Name    string
 	Aliases []string
 	Columns []Column
+	// Open is true if rows may have other columns too.
+	Open bool
 }
 
 // Column is a column of a view. Type is in SQL, or empty if the job does not know it.

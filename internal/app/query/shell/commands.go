@@ -68,16 +68,25 @@ const (
 	fileKind  = "file"
 	tableKind = "table"
 	viewKind  = "view"
+	jobKind   = "view of the job"
 )
+
+// isRemote reports whether the columns of a kind are looked up only for a statement that names it.
+func isRemote(kind string) bool { return kind == topicKind || kind == jobKind }
 
 var declaredKinds = map[syntax.Action]string{syntax.DropTable: tableKind, syntax.DropView: viewKind}
 
-// tables returns the kind of each name that a query can read. After an error it lacks the topics.
+// tables returns the kind of each name that a query can read. After an error it lacks the topics,
+// or the views of the job.
 func (s *Shell) tables(ctx context.Context) (map[string]string, error) {
 	topics, err := s.options.Cluster.Topics(ctx)
 	kinds := map[string]string{}
 	for _, name := range topics {
 		kinds[name] = topicKind
+	}
+	views, viewsErr := s.options.ViewNames(ctx)
+	for _, name := range views {
+		kinds[name] = jobKind
 	}
 	for name := range s.options.Files {
 		kinds[name] = fileKind
@@ -87,7 +96,7 @@ func (s *Shell) tables(ctx context.Context) (map[string]string, error) {
 			kinds[d.name] = kind
 		}
 	}
-	return kinds, err
+	return kinds, errors.Join(err, viewsErr)
 }
 
 // resolve returns the name that matches exactly, or else the only one that differs in case.
@@ -128,7 +137,7 @@ func (s *Shell) show(ctx context.Context, onlyViews bool) error {
 	}
 	var rows [][]string
 	for _, name := range slices.Sorted(maps.Keys(kinds)) {
-		if !onlyViews || kinds[name] == viewKind {
+		if !onlyViews || kinds[name] == viewKind || kinds[name] == jobKind {
 			rows = append(rows, []string{name, kinds[name]})
 		}
 	}
@@ -167,10 +176,10 @@ func (s *Shell) showFunctions(builtIn []string) error {
 	return s.print([]string{"name", "kind"}, rows)
 }
 
-// columns returns the columns of all definitions and files, and of name if that is a topic.
+// columns returns the columns of all definitions and files, and of name if that is remote.
 func (s *Shell) columns(ctx context.Context, name, kind string) (map[string][]check.DescribedColumn, error) {
 	last := query.Part{Name: name}
-	if kind == topicKind {
+	if isRemote(kind) {
 		last.Text = syntax.Source("CREATE TABLE " + syntax.QuoteName(name))
 	}
 	o := s.script(s.definitions, last)

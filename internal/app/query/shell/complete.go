@@ -62,12 +62,12 @@ func (c *completer) complete(
 }
 
 // columnNames returns the columns of the tables that a statement names. Before it names one, they
-// are the columns of all tables except the undeclared topics.
+// are the columns of all tables except the remote ones.
 func (c *completer) columnNames(ctx context.Context, s *Shell, statement []string) (names []string) {
 	tables := slices.DeleteFunc(statement, func(word string) bool { return c.kinds[word] == "" })
 	if len(tables) == 0 {
 		tables = slices.DeleteFunc(slices.Collect(maps.Keys(c.kinds)),
-			func(name string) bool { return c.kinds[name] == topicKind })
+			func(name string) bool { return isRemote(c.kinds[name]) })
 	}
 	for _, table := range tables {
 		if _, known := c.columns[table]; !known {
