@@ -1,0 +1,7 @@
+SET 'pipeline.name' = 'views';
+
+CREATE TABLE orders (id STRING, n BIGINT, total DECIMAL(30, 2), placed TIMESTAMP(6), item ROW<name STRING>)
+WITH ('connector' = 'kafka', 'topic' = 'orders', 'format' = 'json');
+
+CREATE MATERIALIZED VIEW latest (PRIMARY KEY (id)) WITH ('topic' = 'latest') AS SELECT * FROM orders;
+CREATE INDEX ON latest (n);
