@@ -29,6 +29,9 @@ import (
 // patience bounds each wait for a condition.
 const patience = time.Minute
 
+// emptyIcon keeps a browser from asking for /favicon.ico.
+const emptyIcon = "data:,"
+
 // browser is a Chromium with one page. It fails the test if the page logs an error or requests a URL
 // outside its own.
 type browser struct {
@@ -88,7 +91,8 @@ func (b *browser) observe(event any) {
 		}
 	case *network.EventRequestWillBeSent:
 		b.requests++
-		if url := e.Request.URL; !strings.HasPrefix(url, b.base) || strings.Contains(url, token) {
+		url := e.Request.URL
+		if !strings.HasPrefix(url, b.base) && url != emptyIcon || strings.Contains(url, token) {
 			b.problems = append(b.problems, "a request of "+url)
 		}
 	}

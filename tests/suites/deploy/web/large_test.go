@@ -62,10 +62,17 @@ func (j *largeJob) Savepoints(context.Context) ([]admin.Savepoint, error) {
 	return []admin.Savepoint{{Name: hostileShop, Checkpoint: 7, Created: j.started, Bytes: 2048, Scheduled: true}}, nil
 }
 
+// noViews is the admin.ViewServer of a job without views.
+type noViews struct{}
+
+func (noViews) ServeHTTP(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"views":[]}`) }
+func (noViews) Interrupt()                                       {}
+func (noViews) Stats() []admin.ViewStats                         { return nil }
+
 // behindPrefix serves a job through a proxy that strips a path prefix, and returns the page's URL.
 func behindPrefix(t *testing.T, job *largeJob) string {
 	server, err := admin.Listen(t.Context(), admin.Options{
-		Listen: "127.0.0.1:0", Job: job, Savepoints: job, Metrics: admin.NewMetrics(),
+		Listen: "127.0.0.1:0", Job: job, Savepoints: job, Views: noViews{}, Metrics: admin.NewMetrics(),
 	})
 	if err != nil {
 		t.Fatal(err)

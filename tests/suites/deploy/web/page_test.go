@@ -31,6 +31,7 @@ func TestPageOfARunningJob(t *testing.T) {
 	asksForToken(b)
 	keepsRecordsText(b)
 	showsResults(b)
+	showsViewUntilLocked(b)
 	b.inspect("healthy")
 
 	s.slowService.Store(true)

@@ -25,5 +25,5 @@ operators:
     dead_letter: orders-dead
   per_shop: {from: fraud_check, key: shop, window: {size: 1s}, aggregate: {revenue: sum(total)}}
 sinks:
-  revenue: {from: per_shop, topic: revenue}
+  revenue: {from: per_shop, topic: revenue, view: {}}
   declined: {from: fraud_check.declined, topic: declined}
