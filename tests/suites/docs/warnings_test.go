@@ -8,7 +8,7 @@ import (
 )
 
 // writesToSink tells a job from an input file, a query or a test.
-var writesToSink = regexp.MustCompile(`(?m)^(sinks:|INSERT INTO|CREATE TABLE \w+ WITH .* AS\b)`)
+var writesToSink = regexp.MustCompile(`(?m)^(sinks:|INSERT INTO|CREATE (TABLE|MATERIALIZED VIEW) \w+ WITH .* AS\b)`)
 
 // TestFirstJobsHaveNoWarnings validates the jobs that a new user is most likely to copy.
 func TestFirstJobsHaveNoWarnings(t *testing.T) {
@@ -17,7 +17,7 @@ func TestFirstJobsHaveNoWarnings(t *testing.T) {
 		"README.md", "docs/start/getting-started.md", "docs/start/cookbook.md", "docs/build/sql.md",
 		"docs/build/sql-user-functions.md", "docs/build/time.md", "docs/build/joins.md", "docs/build/over.md",
 		"docs/build/pipelines.md", "docs/build/totals-and-rankings.md", "docs/build/patterns.md", "docs/build/expiry.md",
-		"docs/build/verbs.md", "docs/build/csv.md", "docs/start/pipeline-recipes.md",
+		"docs/build/verbs.md", "docs/build/csv.md", "docs/start/pipeline-recipes.md", "docs/build/views.md",
 	}
 
 	for _, name := range pages {
