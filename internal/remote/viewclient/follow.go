@@ -2,6 +2,7 @@ package viewclient
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"iter"
 	"net/http"
@@ -78,7 +79,7 @@ func isTemporary(err error) bool {
 	if refusal, ok := errors.AsType[*Error](err); ok {
 		return refusal.Status >= http.StatusBadGateway || refusal.Status == http.StatusTooManyRequests
 	}
-	return errors.As(err, new(connectionError))
+	return errors.As(err, new(connectionError)) && !errors.As(err, new(*tls.CertificateVerificationError))
 }
 
 func (f *follower[R]) connect(ctx context.Context) error {

@@ -3,6 +3,7 @@ package viewclient
 import (
 	"bufio"
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"io"
@@ -122,6 +123,16 @@ func TestFollowEndsWithItsContext(t *testing.T) {
 		got = append(got, err)
 	}
 	equal(t, got, []error{context.Canceled})
+}
+
+func TestFollowEndsAtAnUntrustedCertificate(t *testing.T) {
+	server := httptest.NewTLSServer(http.NotFoundHandler())
+	defer server.Close()
+	var last error
+	for _, err := range NewView[row]("v", Options{URL: server.URL}).Follow(t.Context(), nil, "") {
+		last = err
+	}
+	equal(t, errors.As(last, new(*tls.CertificateVerificationError)), true)
 }
 
 func TestExportFailsWithoutACheckpoint(t *testing.T) {

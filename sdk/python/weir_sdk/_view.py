@@ -10,7 +10,7 @@ from typing import Any
 
 from ._json import encode_sql, to_bytes
 from ._reply import log
-from ._view_http import Endpoint, Query, ViewError
+from ._view_http import Endpoint, Query, ViewError, is_temporary
 
 Where = Mapping[str, object]
 """Selects rows. A name is a column, alone or followed by .gt, .gte, .lt, .lte or .prefix."""
@@ -152,7 +152,7 @@ class View:
                     resume, pause = update.resume, _MIN_PAUSE
                     yield update
             except (OSError, ViewError) as error:
-                if isinstance(error, ViewError) and error.status < 502 and error.status != 429:
+                if not is_temporary(error):
                     raise
                 log.warning("cannot follow the view %s; trying again: %s", self._name, error)
             time.sleep(pause)

@@ -28,6 +28,13 @@ class ViewError(Exception):
         self.reason = reason
 
 
+def is_temporary(error: OSError | ViewError) -> bool:
+    """Report whether another request may succeed."""
+    if isinstance(error, ViewError):
+        return error.status >= 502 or error.status == 429
+    return not isinstance(error, ssl.SSLCertVerificationError)
+
+
 class Endpoint:
     """The route of a view. Each request has its own connection, and follows no redirect."""
 
@@ -45,7 +52,10 @@ class Endpoint:
     def call(self, query: Query, body: bytes | None, wait: float) -> Any:
         """Return the reply to a GET, or to a POST if there is a body."""
         with self._open(query, body, wait, "application/json") as response:
-            return EXACT.decode(response.read(MAX_BYTES).decode())
+            text = response.read(MAX_BYTES)
+            if response.length:
+                raise ConnectionError("the job's reply is cut short")
+            return EXACT.decode(text.decode())
 
     def events(self, query: Query) -> Iterator[tuple[str, str, Any]]:
         """Yield the name, the ID and the data of each whole event, until an exception."""

@@ -2,6 +2,7 @@
 
 import { type IncomingMessage, request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
+import { TLSSocket } from "node:tls";
 
 import { decodeDigits } from "./json.js";
 
@@ -95,7 +96,8 @@ export class Endpoint {
     throw refusal(status, await textOf(response));
   }
 
-  #send({ query, body, timeoutMs = 0, signal }: ViewRequest, mediaType: string) {
+  #send(read: ViewRequest, mediaType: string): Promise<IncomingMessage> {
+    const { query, body, timeoutMs = 0, signal } = read;
     const send = this.#url.startsWith("https") ? httpsRequest : httpRequest;
     return new Promise<IncomingMessage>((resolve, reject) => {
       const request = send(`${this.#url}?${new URLSearchParams(query).toString()}`, {
@@ -104,9 +106,18 @@ export class Endpoint {
         timeout: timeoutMs + MAX_SILENCE_MS,
         signal,
       });
-      request.on("response", resolve);
+      let answered = false;
+      request.on("response", (response) => {
+        answered = true;
+        resolve(response);
+      });
       request.on("timeout", () => request.destroy(new Error("the instance is silent")));
-      request.on("error", (error) => reject(signal?.aborted ? error : new ConnectionError(error)));
+      request.on("error", (error: NodeJS.ErrnoException) => {
+        const closedWhileIdle = request.reusedSocket && !answered && error.code === "ECONNRESET";
+        const untrusted = request.socket instanceof TLSSocket && request.socket.authorizationError;
+        if (closedWhileIdle) resolve(this.#send(read, mediaType));
+        else reject(signal?.aborted || untrusted ? error : new ConnectionError(error));
+      });
       request.end(body);
     });
   }

@@ -7,6 +7,7 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { text } from "node:stream/consumers";
 import { test, type TestContext } from "node:test";
+import { setImmediate } from "node:timers/promises";
 
 import { View, ViewError, type ViewOptions } from "weir-sdk";
 
@@ -20,6 +21,7 @@ interface Exchange {
 
 const file = new URL("../../../protocol/view-exchanges.json", import.meta.url);
 const scripts = JSON.parse(readFileSync(file, "utf8")) as Record<"get" | "pages" | "follow", Exchange[]>;
+const HANGS_UP = 0;
 const BIG = 9007199254740993n;
 const WAIT = { after: { topic: "orders", partition: 2, offset: 1041 }, timeoutMs: 500 };
 
@@ -33,6 +35,7 @@ async function serve(t: TestContext, script: Exchange[], options: ViewOptions = 
       const { status, type, reply } = script[requests.length]!;
       const [path, query] = request.url!.split("?");
       requests.push([path, request.headers.authorization, sorted(query), body]);
+      if (status === HANGS_UP) return void request.socket.destroy();
       response.writeHead(status, { "Content-Type": type });
       for (const byte of Buffer.from(reply.join(""))) response.write(Buffer.of(byte));
       response.end();
@@ -68,6 +71,15 @@ await test("pages", async (t) => {
   assert.deepEqual((await pages.next()).value, { ...at(42), rows: [{ n: 5 }], next: undefined });
   assert.ok((await pages.next()).done);
   await assert.rejects(view.list({ customer: undefined as never }), /has no value/);
+});
+
+await test("a read is repeated if its idle connection was closed", async (t) => {
+  const [first, second] = scripts.pages as [Exchange, Exchange];
+  const view = await serve(t, [first, { ...second, status: HANGS_UP }, second]);
+  const pages = view.pages({ order: "a& b", "n.gte": 5 }, { limit: 2, descending: true });
+  await pages.next();
+  await setImmediate(); // the agent takes the connection back
+  assert.deepEqual((await pages.next()).value?.rows, [{ n: 5 }]);
 });
 
 await test("follow", async (t) => {
