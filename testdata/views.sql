@@ -1,4 +1,5 @@
 SET 'pipeline.name' = 'views';
+SET 'weir.order' = 'arrival';
 
 CREATE TABLE orders (id STRING, n BIGINT, total DECIMAL(30, 2), placed TIMESTAMP(6), item ROW<name STRING>)
 WITH ('connector' = 'kafka', 'topic' = 'orders', 'format' = 'json');

@@ -9,7 +9,9 @@ import (
 
 // guidesWithOwnTests need a database, an SDK or a Go module. See TestPostgresGuide, TestServices,
 // TestTheDocumentedVerb and TestTheDocumentedFunction.
-var guidesWithOwnTests = []string{"postgres.md", "python.md", "sql-user-functions.md", "extending.md", "go.md", "views.md"}
+var guidesWithOwnTests = []string{
+	"postgres.md", "python.md", "sql-user-functions.md", "extending.md", "go.md", "views.md",
+}
 
 // TestGuides runs each guide in an empty directory, so a guide must print every file that it uses,
 // or have a completion. Only blocks with the info string "text diagram" are left out.
