@@ -14,7 +14,6 @@ import (
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/keycover"
-	"github.com/weirstream/weir/topology/internal/compile/steps"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -101,11 +100,11 @@ func keyOfInput(g *dag.Graph, from string, in *dag.SinkInput) key {
 	root := unwrap(expression.Parse(source))
 	parts := g.Stream(from).Lineage.KeyPartsAfter(in.Key, in.Shape.Types)
 
-	if e := steps.SQL(source); e != nil && e.Calls("KEY_OBJECT") && len(e.Args) > 0 {
-		return ofKeyObject(e)
-	}
 	if k := ofObject(root); k.members != nil {
 		return k
+	}
+	if e := keycover.Outline(source); e != nil && e.Calls("KEY_OBJECT") && len(e.Args) > 0 {
+		return ofKeyObject(e)
 	}
 	if elements := elementsOf(root); elements != nil && len(elements) == len(parts) {
 		return ofList(in, elements, parts)
