@@ -81,7 +81,7 @@ func (f *File) check(ctx context.Context, t *test, crash bool, r *Result) error 
 	}
 	r.Failures = tr.failures(out)
 	if netted := topology.NettedByDefault(f.pipeline.graph); len(netted) > 0 && len(r.Failures) > 0 {
-		r.Failures[0] += printable("\n  only the last record of each key in a step goes to " + strings.Join(netted, ", "))
+		r.Failures[0] += "\n  only the last record of each key in a step goes to " + printable(strings.Join(netted, ", "))
 	}
 	if out.failure != nil && len(r.Failures) > 0 { // the views would repeat the error
 		return nil
