@@ -112,7 +112,7 @@ func (f termFinder) alternatives(e *expr.Expr) (all []pairing.Term) {
 	for _, operand := range e.Args {
 		found := f.terms(operand.Conjuncts())
 		for _, term := range found {
-			if !slices.ContainsFunc(all, term.Equal) {
+			if !slices.ContainsFunc(all, func(other pairing.Term) bool { return sameSpans(term, other) }) {
 				all = append(all, term)
 			}
 		}
@@ -121,6 +121,16 @@ func (f termFinder) alternatives(e *expr.Expr) (all []pairing.Term) {
 		}
 	}
 	return all
+}
+
+// sameSpans reports whether two terms with bounds give each row the same span.
+func sameSpans(a, b pairing.Term) bool {
+	for side := range a.Low {
+		if !same(a.Low[side].SQL(), b.Low[side].SQL()) || !same(a.High[side].SQL(), b.High[side].SQL()) {
+			return false
+		}
+	}
+	return a.OneSided == b.OneSided && a.Greater == b.Greater
 }
 
 func termsOfBounds(bounds [2]*sideComparison) []pairing.Term {

@@ -40,13 +40,3 @@ type Term struct {
 	OneSided bool
 	Greater  int
 }
-
-// Equal reports whether two terms with bounds give each row the same span.
-func (t Term) Equal(other Term) bool {
-	for side := range t.Low {
-		if t.Low[side].SQL().Text != other.Low[side].SQL().Text || t.High[side].SQL().Text != other.High[side].SQL().Text {
-			return false
-		}
-	}
-	return t.OneSided == other.OneSided && t.Greater == other.Greater
-}
