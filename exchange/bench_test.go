@@ -48,7 +48,7 @@ func transfer(left, right *side, batch []record.Record, bytes, times int) {
 		}
 	}()
 	for range times {
-		m := left.mesh.Take()
+		m := left.mesh.TakeFor(len(batch))
 		m.Records = append(m.Records, batch...)
 		m.Bytes = bytes
 		left.send(0, 0, 1, Message{Batch: m})

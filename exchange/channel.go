@@ -45,7 +45,10 @@ type Channel struct {
 	// records for other goroutines; see open.go.
 	open      Message
 	lingering atomic.Int64
-	mu        struct {
+	// lastFlushed is the number of records that the previous open batch had.
+	lastFlushed int
+
+	mu struct {
 		sync.Mutex
 		queue fifo.Queue[Message]
 		// sent is the number of records of the first batch that the link has already taken.

@@ -13,9 +13,13 @@ import "github.com/weirstream/weir/record"
 // call Linger or Flush before it next calls Full.
 func (c *Channel) Append(m *Mesh, r *record.Record) {
 	if c.open.Batch == nil {
-		c.open.Batch = m.Take()
+		c.open.Batch = m.TakeFor(c.lastFlushed)
 	}
-	c.open.Batch.Keep(r)
+	b := c.open.Batch
+	if len(b.Records) == cap(b.Records) {
+		m.spare.grow(b)
+	}
+	b.Keep(r)
 }
 
 // Linger flushes the open batch if that fills a frame or the channel. An open batch thus stays within
@@ -36,6 +40,7 @@ func (c *Channel) Linger() bool {
 // Flush sends the open batch, if there is one.
 func (c *Channel) Flush() {
 	if c.open.Batch != nil {
+		c.lastFlushed = len(c.open.Batch.Records)
 		c.push(c.open)
 		c.open = Message{}
 		c.lingering.Store(0)

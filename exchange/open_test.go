@@ -47,3 +47,26 @@ func TestOpenBatchCountsForTheLimit(t *testing.T) {
 		}
 	}
 }
+
+func TestAnOpenBatchIsAsLargeAsItsChannelNeeds(t *testing.T) {
+	m := NewMesh(MeshOptions{})
+	for _, records := range []int{1000, 3, 1 << 18, 40} {
+		c := NewChannel(1<<30, func() {}, func() {})
+		for i := range records {
+			c.Append(m, &record.Record{Offset: int64(i)})
+		}
+		c.Flush()
+
+		got, _ := c.Receive()
+		all := got.Batch.Records
+		if len(all) != records || cap(all) > 4*records {
+			t.Fatalf("%d of %d records have room for %d", len(all), records, cap(all))
+		}
+		for i := range all {
+			if all[i].Offset != int64(i) {
+				t.Fatalf("record %d has the offset %d", i, all[i].Offset)
+			}
+		}
+		m.Recycle(got.Batch)
+	}
+}

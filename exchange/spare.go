@@ -8,8 +8,8 @@ import (
 )
 
 // spares pools used batches by capacity. Class c holds batches with capacity for fewer than 1<<c
-// records. A channel accounts only for the records in a batch, so the batches of a link must have
-// little unused capacity.
+// records. A channel accounts only for the records in a batch, and the garbage collector scans all
+// its capacity. So a batch must have little unused capacity.
 type spares [20]sync.Pool
 
 //nolint:gosec // a capacity is not negative
@@ -20,22 +20,21 @@ func (s *spares) put(b *record.Batch) {
 	s[classOf(cap(b.Records))].Put(b)
 }
 
-// large returns an empty batch from the largest class that has one, or a new batch.
-func (s *spares) large() *record.Batch {
-	for c := len(s) - 1; c >= 0; c-- {
-		if b, ok := s[c].Get().(*record.Batch); ok {
+// sized returns an empty batch with capacity for more than n and at most about 4n records.
+func (s *spares) sized(n int) *record.Batch {
+	c := bits.Len(uint(n))
+	if c+1 < len(s) {
+		if b, ok := s[c+1].Get().(*record.Batch); ok {
 			return b
 		}
 	}
-	return new(record.Batch)
+	return &record.Batch{Records: make([]record.Record, 0, 1<<c)}
 }
 
-// sized returns an empty batch with capacity for between n and about 4n records. A frame has at
-// most a few thousand records, far below the last class.
-func (s *spares) sized(n int) *record.Batch {
-	c := classOf(n)
-	if b, ok := s[c+1].Get().(*record.Batch); ok {
-		return b
-	}
-	return &record.Batch{Records: make([]record.Record, 0, 1<<c)}
+// grow gives b room for more records. Unlike append, it leaves no garbage.
+func (s *spares) grow(b *record.Batch) {
+	other := s.sized(len(b.Records))
+	other.Records = append(other.Records, b.Records...)
+	b.Records, other.Records = other.Records, b.Records
+	s.put(other)
 }

@@ -62,7 +62,7 @@ func (s *Subtask) route(e int, b *record.Batch) error {
 	if d.direct() {
 		return s.deliver(d.to.index, d.targets, b)
 	}
-	waiting := s.opts.Mesh.Take()
+	waiting := s.opts.Mesh.TakeFor(len(b.Records))
 	waiting.KeepAll(b.Records)
 	d.local.Send(exchange.Message{Batch: waiting})
 	return nil
