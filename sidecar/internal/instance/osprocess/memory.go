@@ -51,11 +51,21 @@ const outsideHeap = 64 << 20
 const collectAt = 100
 
 // The heap may grow between collections by what the process allocates in collectEach, clamped to
-// [leastGarbage, mostGarbage] bytes. Weir's data has few pointers, so a collection costs about the
-// same for any size of state. Only the frequency matters.
+// [leastGarbage, mostGarbage] bytes. State has few pointers, so a collection costs about the same
+// for any size of it.
 const (
 	collectEach               = 250 * time.Millisecond
 	leastGarbage, mostGarbage = 16 << 20, 32 << 20
+)
+
+// Records between operators do have pointers, so many steps and subtasks make a collection expensive.
+// The heap may then grow by garbagePerScanned times what a collection scans. That holds only for a
+// busy process, which allocates so much within busySpan. It takes at most roomShare of the memory
+// that the limit leaves.
+const (
+	garbagePerScanned = 8
+	busySpan          = 4 * time.Second
+	roomShare         = 1.0 / 3
 )
 
 // leastGrowth is the lowest GC percentage. Without it, a 0.5 GB state with updates throughout is
@@ -67,18 +77,27 @@ type heap struct {
 	at time.Time
 	// live is the bytes in use. allocated is the total bytes ever allocated.
 	live, allocated uint64
+	// scanned is the bytes that can hold pointers. limit is the soft limit of the runtime.
+	scanned, limit uint64
 }
 
 func readHeap() heap {
-	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}}
+	samples := []metrics.Sample{
+		{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"},
+		{Name: "/gc/scan/total:bytes"}, {Name: "/gc/gomemlimit:bytes"},
+	}
 	metrics.Read(samples)
-	return heap{time.Now(), samples[0].Value.Uint64(), samples[1].Value.Uint64()}
+	value := func(i int) uint64 { return samples[i].Value.Uint64() }
+	return heap{at: time.Now(), live: value(0), allocated: value(1), scanned: value(2), limit: value(3)}
 }
 
 // growth returns the GC percentage for the next collection.
 func (h heap) growth(before heap) int {
 	rate := float64(h.allocated-before.allocated) / max(h.at.Sub(before.at), time.Millisecond).Seconds()
 	garbage := min(max(rate*collectEach.Seconds(), leastGarbage), mostGarbage)
+	room := float64(h.limit) - float64(h.live)
+	whileBusy := min(garbagePerScanned*float64(h.scanned), rate*busySpan.Seconds(), roomShare*room)
+	garbage = max(garbage, whileBusy)
 	return int(min(collectAt, max(leastGrowth, 100*garbage/float64(max(h.live, 1))+1)))
 }
 

@@ -64,9 +64,30 @@ func TestGarbageFollowsHowFastItComes(t *testing.T) {
 		percent            int
 	}{{40, 0, 41}, {40, 96, 61}, {40, 5000, 81}, {1, 0, collectAt}, {0, 0, collectAt}, {1000, 5000, leastGrowth}} {
 		before := heap{at: time.Unix(0, 0), allocated: 1 << 30}
-		now := heap{time.Unix(2, 0), c.liveMiB << 20, before.allocated + 2*c.perSecond<<20}
+		now := heap{at: time.Unix(2, 0), live: c.liveMiB << 20, allocated: before.allocated + 2*c.perSecond<<20}
 		if got := now.growth(before); got != c.percent {
 			t.Errorf("%+v: collected at %d %%", c, got)
+		}
+	}
+}
+
+func TestABusyHeapWithManyPointersIsCollectedLater(t *testing.T) {
+	for name, c := range map[string]struct {
+		scannedMiB, perSecond, limitMiB uint64
+		percent                         int
+	}{
+		"few pointers":     {2, 500, 4000, 17},
+		"many pointers":    {20, 500, 4000, 81},
+		"light traffic":    {20, 1, 4000, 9},
+		"little room":      {20, 500, 353, 26},
+		"beyond the limit": {20, 500, 150, 17},
+	} {
+		now := heap{
+			at: time.Unix(1, 0), live: 200 << 20, allocated: c.perSecond << 20,
+			scanned: c.scannedMiB << 20, limit: c.limitMiB << 20,
+		}
+		if got := now.growth(heap{at: time.Unix(0, 0)}); got != c.percent {
+			t.Errorf("%s: collected at %d %%, want %d", name, got, c.percent)
 		}
 	}
 }
