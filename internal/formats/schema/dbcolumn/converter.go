@@ -43,6 +43,7 @@ type Doubt struct {
 	Unit   string
 }
 
+// String says how the number is read.
 func (d Doubt) String() string {
 	return fmt.Sprintf("%s: %d is read as %s", d.Column, d.Number, d.Unit)
 }
