@@ -2,11 +2,11 @@
 // The benchmarks nexmark and everyday use it, and both take these variables:
 //
 //	EVENTS       the size of the input, 1000000 by default
-//	SYSTEMS      weir, flink-heap or flink-rocksdb, separated by commas. weir is the working tree,
-//	             weir@d4beb77 is a commit of the git history, and weir@/usr/bin/weir is a binary
+//	SYSTEMS      weir, flink-heap, flink-minibatch or flink-rocksdb, separated by commas. weir is
+//	             the working tree, weir@d4beb77 is a commit, and weir@/usr/bin/weir is a binary
 //	RUNS         how often each system runs each query, 1 by default; the median run counts
 //	INTERVAL_MS  the time between checkpoints, 5000 by default
-//	PARALLELISM  the subtasks of each instance, 1 (the default) to 4
+//	PARALLELISM  the subtasks of each instance, 1 by default
 //	INSTANCES    the instances of Weir, 1 by default; Flink runs as many subtasks in one JVM
 //	CORES        the cores of each system: 1 (the default), or 2, of which one is the broker's
 //	MEMORY_MIB   memory.limit for Weir; a run that exceeds it fails

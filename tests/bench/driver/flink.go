@@ -24,13 +24,18 @@ const (
 	FlinkRocksDB = "flink-rocksdb"
 )
 
+// FlinkMiniBatch is FlinkHeap with mini-batches, which net changes as Weir does by default.
+const FlinkMiniBatch = "flink-minibatch"
+
+var flinks = []string{FlinkHeap, FlinkRocksDB, FlinkMiniBatch}
+
 // Flink runs all its jobs in one JVM, which it starts for the first one. The JIT
 // compiler runs on the broker's core, and its time is not counted. Neither is planning a query.
 type Flink struct {
 	// owner is the test with which the JVM ends.
-	owner   *testing.T
-	rig     *Rig
-	rocksDB bool
+	owner *testing.T
+	rig   *Rig
+	name  string
 
 	pid       int
 	compilers []string
@@ -52,7 +57,7 @@ const javaBuild = "bin/java"
 func newFlink(t *testing.T, r *Rig, name string) *Flink {
 	run(t, "mvn", "-q", "-B", "-f", testrun.File("tests/bench/peers/java/pom.xml"), "-pl", "sql",
 		"package", "-Dbuild="+testrun.File(javaBuild))
-	return &Flink{owner: t, rig: r, rocksDB: name == FlinkRocksDB}
+	return &Flink{owner: t, rig: r, name: name}
 }
 
 // Cold reports whether the next job starts a JVM. A job that fails ends its JVM.
@@ -140,7 +145,12 @@ func (f *Flink) settings(dir string) map[string]string {
 
 		"table.local-time-zone": "UTC",
 	}
-	if f.rocksDB {
+	if f.name == FlinkMiniBatch {
+		s["table.exec.mini-batch.enabled"] = "true"
+		s["table.exec.mini-batch.allow-latency"] = fmt.Sprint(interval, "ms")
+		s["table.exec.mini-batch.size"] = "5000"
+	}
+	if f.name == FlinkRocksDB {
 		s["state.backend.type"], s["state.backend.rocksdb.use-bloom-filter"], s["taskmanager.memory.managed.size"] =
 			"rocksdb", "true", "512m"
 	}

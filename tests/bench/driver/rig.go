@@ -25,7 +25,7 @@ type System interface {
 
 // Program is the text of a job.
 type Program struct {
-	// Statements are a SQL script without its semicolons. The last one is the INSERT.
+	// Statements are a SQL script without its semicolons. The last one has all INSERTs.
 	Statements []string
 	// Pipeline is a pipeline file, which Weir runs if there are no statements.
 	Pipeline string
@@ -38,8 +38,15 @@ type Workload struct {
 	Name string
 	// Events is the number by which the CPU time is divided.
 	Events int
-	// Program returns a job that has name as its consumer group and as the topic of its results.
+	// Program returns a job that has name as its consumer group.
 	Program func(name string) Program
+	Outputs []Output
+}
+
+// Output is a topic of results.
+type Output struct {
+	// Suffix follows the name of the job in the name of the topic.
+	Suffix string
 	// Check gets the committed keys and values. After an error, it is called again a checkpoint later.
 	Check func(output iter.Seq2[[]byte, []byte]) error
 }
@@ -71,11 +78,11 @@ func (r *Rig) Systems(t *testing.T, names []string, weirKinds ...string) map[str
 		switch {
 		case slices.Contains(weirKinds, KindOf(name)):
 			systems[name] = newWeir(t, r, name)
-		case name == FlinkHeap || name == FlinkRocksDB:
+		case slices.Contains(flinks, name):
 			systems[name] = newFlink(t, r, name)
 		default:
-			t.Fatalf("SYSTEMS: unknown system %q; use %s, %s or one of %v, which may end in @COMMIT or @/PATH",
-				name, FlinkHeap, FlinkRocksDB, weirKinds)
+			t.Fatalf("SYSTEMS: unknown system %q; use one of %v, or one of %v, which may end in @COMMIT or @/PATH",
+				name, flinks, weirKinds)
 		}
 	}
 
@@ -103,7 +110,9 @@ func (r *Rig) Measure(t *testing.T, s System, w Workload) (got Result) {
 	// Results of the last watermark may take another checkpoint or two.
 	for tries := 0; ; tries++ {
 		j.awaitRest()
-		r.kafka.Settled(name)
+		for _, o := range w.Outputs {
+			r.kafka.Settled(name + o.Suffix)
+		}
 		got = Result{Micros: j.used() * 1e6 / float64(w.Events), PeakMB: j.sum(proc.PeakMB), BusySeconds: busy().Seconds()}
 		err := r.verify(t, w, name)
 		if err == nil {
@@ -115,18 +124,26 @@ func (r *Rig) Measure(t *testing.T, s System, w Workload) (got Result) {
 	}
 }
 
-// verify checks a result topic. It may use both cores, because the job is at rest.
-func (r *Rig) verify(t *testing.T, w Workload, topic string) error {
+// verify checks the result topics of a job. It may use both cores, because the job is at rest.
+func (r *Rig) verify(t *testing.T, w Workload, name string) error {
 	must(t, proc.Pin(t.Context(), os.Getpid(), proc.AllCores))
 	defer func() { must(t, proc.Pin(t.Context(), os.Getpid(), proc.BrokerCore)) }()
-	return w.Check(func(yield func(key, value []byte) bool) { r.read(t, topic, yield) })
+	for _, o := range w.Outputs {
+		topic := name + o.Suffix
+		if err := o.Check(func(yield func(key, value []byte) bool) { r.read(t, topic, yield) }); err != nil {
+			return fmt.Errorf("%s: %w", topic, err)
+		}
+	}
+	return nil
 }
 
 func (r *Rig) start(t *testing.T, s System, w Workload) (j job, name string) {
 	r.runs++
 	name = fmt.Sprintf("%s-run%d", w.Name, r.runs)
-	r.kafka.CreateExactTopic(name, Partitions)
-	t.Cleanup(func() { r.kafka.DeleteTopic(name) })
+	for _, o := range w.Outputs {
+		r.kafka.CreateExactTopic(name+o.Suffix, Partitions)
+		t.Cleanup(func() { r.kafka.DeleteTopic(name + o.Suffix) })
+	}
 	return s.start(t, w.Program(name), name), name
 }
 

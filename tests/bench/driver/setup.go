@@ -36,8 +36,8 @@ func ReadSetup(t *testing.T) Setup {
 		parallelism: testrun.Number(t, "PARALLELISM", 1), cores: testrun.Number(t, "CORES", 1),
 		instances: testrun.Number(t, "INSTANCES", 1), memoryMiB: testrun.Number(t, "MEMORY_MIB", 0),
 	}
-	if subtasks := s.parallelism * s.instances; subtasks < 1 || subtasks > Partitions {
-		t.Fatalf("PARALLELISM times INSTANCES: use 1 to %d, which is the number of partitions", Partitions)
+	if s.parallelism < 1 || s.instances < 1 {
+		t.Fatal("PARALLELISM and INSTANCES: use 1 or more")
 	}
 	if s.cores < 1 || s.cores > 2 {
 		t.Fatal("CORES: use 1 or 2")

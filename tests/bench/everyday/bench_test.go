@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -50,7 +51,7 @@ func chosenScripts(t *testing.T) (chosen []*script) {
 		isOther := func(s *script) bool { return word != s.name && word != s.group() && word != "all" }
 		matches := slices.DeleteFunc(slices.Clone(all), isOther)
 		if len(matches) == 0 {
-			t.Fatalf("SCRIPTS: unknown script %q; use open, aside, all, or a name in tests/bench/everyday/scripts", word)
+			t.Fatalf("SCRIPTS: unknown script %q; use open, aside, long, long-aside, all, or the name of a script", word)
 		}
 		chosen = append(chosen, matches...)
 	}
@@ -88,9 +89,8 @@ func (r *rig) compareRows(t *testing.T, scripts []*script, systems []string) {
 type comparison struct {
 	rig    *rig
 	script *script
-	// want holds the rows of the first run, and reference names its system.
-	want      nexmark.Rows
-	digest    string
+	// want holds the rows of each output in the first run, and reference names its system.
+	want      []nexmark.Rows
 	reference string
 }
 
@@ -102,41 +102,58 @@ func (c *comparison) workload() driver.Workload {
 	for _, input := range s.inputs {
 		w.Events += r.input.size(input)
 	}
+	for _, o := range s.outputs {
+		w.Outputs = append(w.Outputs, driver.Output{Suffix: o.suffix()})
+	}
 	return w
 }
 
 // warmUp lets the JVM compile the formats and operators that the script uses. A new JVM gets more time.
 func (c *comparison) warmUp(t *testing.T, system string) {
-	limit := time.Duration(testrun.Number(t, "WARM_SECONDS", 3)) * time.Second
+	limit := time.Duration(testrun.Number(t, "WARM_SECONDS", 15)) * time.Second
 	flink, ok := c.rig.systems[system].(*driver.Flink)
 	if !ok || limit == 0 {
 		return
 	}
 
 	if flink.Cold() {
-		c.rig.WarmUp(t, flink, c.workload(), 10*limit)
+		c.rig.WarmUp(t, flink, c.workload(), 2*limit)
 	}
 	c.rig.WarmUp(t, flink, c.workload(), limit)
 }
 
 func (c *comparison) measure(t *testing.T, system string) driver.Result {
 	w := c.workload()
-	w.Check = func(output iter.Seq2[[]byte, []byte]) error { return c.check(system, c.script.finalRows(t, output)) }
+	got := make([]nexmark.Rows, len(w.Outputs))
+	for i, o := range c.script.outputs {
+		w.Outputs[i].Check = func(records iter.Seq2[[]byte, []byte]) error {
+			got[i] = o.finalRows(t, records)
+			return c.check(i, got[i])
+		}
+	}
 	result := c.rig.Measure(t, c.rig.systems[system], w)
-	result.Rows = c.digest
+	if c.want == nil {
+		c.want, c.reference = got, system
+	}
+
+	var digests []string
+	for _, rows := range got {
+		digests = append(digests, digest(rows))
+	}
+	result.Rows = strings.Join(digests, ", ")
 	t.Log(result.Rows)
 	return result
 }
 
-func (c *comparison) check(system string, got nexmark.Rows) error {
+// check compares the rows of the output with the given index.
+func (c *comparison) check(index int, got nexmark.Rows) error {
 	if len(got) == 0 {
 		return errors.New("the script gives no rows")
 	}
 	if c.want == nil {
-		c.want, c.reference = got, system
-		c.digest = digest(got)
+		return nil
 	}
-	if err := c.want.Diff(got); err != nil {
+	if err := c.want[index].Diff(got); err != nil {
 		return fmt.Errorf("compared with %s, %w", c.reference, err)
 	}
 	return nil

@@ -2,15 +2,17 @@
 // settings. `make bench-everyday` runs it, and docs/operate/performance.md has the method.
 // It takes the variables of tests/bench/driver, and these:
 //
-//	SCRIPTS       names of scripts, separated by commas. open (the default) stands for those that
-//	              are not set aside, aside for the others, and all for both
+//	SCRIPTS       names of scripts, separated by commas. open (the default) stands for the short
+//	              ones that are not set aside, and aside for the others. long and long-aside do
+//	              the same for the long ones. all selects every script
 //	SYSTEMS       flink-heap,weir by default. Each system must give the rows of the first one
-//	WARM_SECONDS  how long Flink runs each script before the run that counts, 3 by default
+//	WARM_SECONDS  how long Flink runs each script before the run that counts, 15 by default
 //	ROWS_ONLY     1 compares the rows, and neither shows nor stores a figure
 //
-// A file in scripts declares the table results and inserts into it. The files in tables declare the
-// inputs. $SOURCE, $APPEND and $UPSERT stand for the options that connect a table to the broker.
+// A file in scripts declares the table results and inserts into it. A file in long has stacked
+// views and several tables of results. The files in tables declare the inputs.
+// $SOURCE, $APPEND and $UPSERT stand for the options that connect a table to the broker.
 //
-// Ten of the scripts are set aside, to show whether an optimization helps SQL for which it was not
+// Some scripts are set aside, to show whether an optimization helps SQL for which it was not
 // written. Time them only for a final figure, and do not study their plans. BENCH_PERF refuses them.
 package everyday

@@ -27,6 +27,10 @@ func (d draw) customers() int { return d.events / 12 }
 
 func (d draw) products() int { return d.events / 60 }
 
+func (d draw) suppliers() int { return d.events / 75 }
+
+func supplierID(n int) string { return fmt.Sprintf("sup_%06d", n) }
+
 func customerID(n int) string { return fmt.Sprintf("cus_%08d", n) }
 
 func sku(n int) string { return fmt.Sprintf("SKU-%c-%06d", 'A'+rune(n%12), n) }
@@ -210,12 +214,16 @@ func invoice(d draw) (string, any) {
 	}
 }
 
-// customer inserts all rows, and then changes a fifth of them. So does product.
-func customer(d draw) (string, any) {
-	n := d.index
-	if n >= d.customers() {
-		n = d.IntN(d.customers())
+// rowOf returns each row of a table in turn, and afterwards random ones.
+func (d draw) rowOf(rows int) int {
+	if d.index < rows {
+		return d.index
 	}
+	return d.IntN(rows)
+}
+
+func customer(d draw) (string, any) {
+	n := d.rowOf(d.customers())
 	return keyOf("customer_id", customerID(n)), object{
 		"customer_id", customerID(n), "name", d.about("customer", n).person(), "email", email(n),
 		"country", d.oneOf(countries...), "tier", d.oneOf("basic", "silver", "gold"), "updated_at", sqlTime(d.at),
@@ -223,12 +231,38 @@ func customer(d draw) (string, any) {
 }
 
 func product(d draw) (string, any) {
-	n := d.index
-	if n >= d.products() {
-		n = d.IntN(d.products())
-	}
+	n := d.rowOf(d.products())
 	return keyOf("sku", sku(n)), object{
 		"sku", sku(n), "title", d.about("product", n).title(), "category", d.oneOf("home", "sports", "office", "toys"),
 		"cost", string(money(100 + d.skewed(9000))),
+	}
+}
+
+func contract(d draw) (string, any) {
+	id := customerID(d.rowOf(d.customers()))
+	return keyOf("customer_id", id), object{
+		"customer_id", id, "manager", d.person(), "discount_percent", d.skewed(20),
+		"credit_limit", string(money(10_000 * (1 + d.IntN(30)))), "terms", d.oneOf("net30", "net60", "prepaid"),
+	}
+}
+
+// listing changes the stock of each product twice on average. A tenth of the rows name another supplier.
+func listing(d draw) (string, any) {
+	n := d.rowOf(d.products())
+	source := d.about("listing", n)
+	if d.percent(10) {
+		source = d
+	}
+	return keyOf("sku", sku(n)), object{
+		"sku", sku(n), "supplier_id", supplierID(source.skewed(d.suppliers())),
+		"warehouse", fmt.Sprint("WH-", source.skewed(40)), "stock", d.IntN(400), "active", d.percent(95),
+	}
+}
+
+func supplier(d draw) (string, any) {
+	s := d.about("supplier", d.rowOf(d.suppliers()))
+	return keyOf("supplier_id", supplierID(s.index)), object{
+		"supplier_id", supplierID(s.index), "name", s.person() + " Ltd", "country", s.oneOf(countries...),
+		"commission_percent", 5 + d.IntN(15), "standing", d.oneOf("good", "good", "watched", "blocked"),
 	}
 }

@@ -23,7 +23,7 @@ func TestEveryScriptGivesRows(t *testing.T) {
 
 	for _, s := range readScripts(t) {
 		t.Run(s.name, func(t *testing.T) {
-			job := startOffline(t, s.statements("127.0.0.1:1", in.registry, "results"))
+			job := startOffline(t, s.statements("127.0.0.1:1", in.registry, "job"))
 			for _, name := range s.topicNames() {
 				for _, r := range records[name] {
 					_, err := job.Append(name, r)
@@ -32,8 +32,13 @@ func TestEveryScriptGivesRows(t *testing.T) {
 			}
 			must(t, job.Finish(t.Context()))
 
-			if len(s.finalRows(t, keysAndValues(job.Output("results")))) == 0 {
-				t.Error("the script gives no rows")
+			if len(s.outputs) == 0 {
+				t.Error("the script has no table of results")
+			}
+			for _, o := range s.outputs {
+				if len(o.finalRows(t, keysAndValues(job.Output("job"+o.suffix())))) == 0 {
+					t.Errorf("%s gets no rows", o.name)
+				}
 			}
 		})
 	}
@@ -61,19 +66,17 @@ func keysAndValues(records []record.Record) iter.Seq2[[]byte, []byte] {
 	}
 }
 
-// A new or renamed script must not move another one between the groups unnoticed.
+// A renamed script must not move between the groups unnoticed.
 func TestTheSameScriptsStayAside(t *testing.T) {
 	var got []string
 	for _, s := range readScripts(t) {
-		if s.group() == "aside" {
+		if s.group() == "aside" || s.group() == "long-aside" {
 			got = append(got, s.name)
 		}
 	}
 
-	want := strings.Fields(`best-sellers cdc-debtors click-cleanup daily-funnel notifications reconciliation
-		sensor-jumps unique-clicks unpaid-orders user-sessions`)
-	if !slices.Equal(got, want) {
-		t.Errorf("these scripts are set aside: %v, want %v", got, want)
+	if !slices.Equal(got, aside) {
+		t.Errorf("these scripts are set aside: %v, want %v", got, aside)
 	}
 }
 
@@ -103,7 +106,7 @@ func TestWhichOutputsAreEqual(t *testing.T) {
 		{a: `{"n":1} {"n":2}`, b: `{"n":2} {"n":1}`, updates: true},
 		{a: `{"n":1} -`, b: ``, updates: true, equal: true},
 	} {
-		s := script{updates: c.updates, doubles: []string{"double"}}
+		o := output{updates: c.updates, doubles: []string{"double"}}
 		digestOf := func(output string) string {
 			var records []record.Record
 			for value := range bytes.FieldsSeq([]byte(output)) {
@@ -112,7 +115,7 @@ func TestWhichOutputsAreEqual(t *testing.T) {
 				}
 				records = append(records, record.Record{Value: value})
 			}
-			return digest(s.finalRows(t, keysAndValues(records)))
+			return digest(o.finalRows(t, keysAndValues(records)))
 		}
 		if equal := digestOf(c.a) == digestOf(c.b); equal != c.equal {
 			t.Errorf("%+v: equal is %v", c, equal)

@@ -52,6 +52,9 @@ var topics = []topic{
 	{"invoices", kgo.Lz4Compression(), 1, invoice, asDebezium},
 	{"customers", kgo.Lz4Compression(), 10, customer, asDebezium},
 	{"products", kgo.SnappyCompression(), 50, product, asDebezium},
+	{"contracts", kgo.Lz4Compression(), 10, contract, asDebezium},
+	{"listings", kgo.Lz4Compression(), 20, listing, asDebezium},
+	{"suppliers", kgo.SnappyCompression(), 50, supplier, asDebezium},
 }
 
 // step is the time between two events.

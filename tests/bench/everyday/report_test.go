@@ -26,6 +26,8 @@ func tables(all *driver.Results, scripts []*script) string {
 			if isCompared(weir, other) {
 				text.WriteString(table(all, "Open scripts", groups["open"], weir, other))
 				text.WriteString(table(all, "Scripts that are set aside", groups["aside"], weir, other))
+				text.WriteString(table(all, "Long scripts", groups["long"], weir, other))
+				text.WriteString(table(all, "Long scripts that are set aside", groups["long-aside"], weir, other))
 			}
 		}
 	}

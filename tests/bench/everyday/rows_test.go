@@ -23,15 +23,15 @@ import (
 const doubleDigits = 12
 
 // finalRows returns the rows that the keys and values of a result topic leave.
-func (s *script) finalRows(t *testing.T, output iter.Seq2[[]byte, []byte]) nexmark.Rows {
-	values := s.finalValues(output)
+func (o output) finalRows(t *testing.T, records iter.Seq2[[]byte, []byte]) nexmark.Rows {
+	values := o.finalValues(records)
 	texts := make([]string, len(values))
 	const workers = 2
 	var group errgroup.Group
 	for worker := range workers {
 		group.Go(func() (err error) {
 			for i := worker; i < len(values) && err == nil; i += workers {
-				texts[i], err = s.row(values[i])
+				texts[i], err = o.row(values[i])
 			}
 			return err
 		})
@@ -45,11 +45,11 @@ func (s *script) finalRows(t *testing.T, output iter.Seq2[[]byte, []byte]) nexma
 	return rows
 }
 
-func (s *script) finalValues(output iter.Seq2[[]byte, []byte]) (values [][]byte) {
+func (o output) finalValues(records iter.Seq2[[]byte, []byte]) (values [][]byte) {
 	last := map[string][]byte{}
-	for key, value := range output {
+	for key, value := range records {
 		switch {
-		case !s.updates:
+		case !o.updates:
 			values = append(values, bytes.Clone(value))
 		case value == nil:
 			delete(last, string(key))
@@ -61,7 +61,7 @@ func (s *script) finalValues(output iter.Seq2[[]byte, []byte]) (values [][]byte)
 }
 
 // row returns a JSON object with its members sorted, and with one spelling for each number.
-func (s *script) row(value []byte) (string, error) {
+func (o output) row(value []byte) (string, error) {
 	decoder := json.NewDecoder(bytes.NewReader(value))
 	decoder.UseNumber()
 	var columns map[string]any
@@ -69,7 +69,7 @@ func (s *script) row(value []byte) (string, error) {
 		return "", err
 	}
 
-	for _, name := range s.doubles {
+	for _, name := range o.doubles {
 		if number, ok := columns[name].(json.Number); ok {
 			double, err := number.Float64()
 			if err != nil {

@@ -1,8 +1,6 @@
 package everyday
 
 import (
-	"bytes"
-	"crypto/sha256"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,49 +10,62 @@ import (
 	"testing"
 )
 
-// script is a file of the directory scripts.
+// script is a file of the directory scripts or long.
 type script struct {
 	name string
 	// text has the input tables and then the file, without comments.
-	text   string
-	inputs []topic
+	text        string
+	inputs      []topic
+	outputs     []output
+	long, aside bool
+}
+
+// output is a table that a script inserts into.
+type output struct {
+	name string
 	// updates is true if only the last result of each key counts.
 	updates bool
-	// doubles are the columns of the result that have the type DOUBLE.
+	// doubles are the columns that have the type DOUBLE.
 	doubles []string
-	aside   bool
 }
 
-// studied lists the scripts of kinds that Weir is known to be optimized for. None of them is set aside.
-var studied = []string{
-	"order-lines", "top-pages", "latest-shipments", "cdc-revenue", "order-payments", "currency-conversion",
-	"card-spending", "card-testing",
-}
+// suffix follows the name of the job in the name of the table's topic.
+func (o output) suffix() string { return "-" + o.name }
 
-// studiedLater lists the scripts that were set aside and then profiled. No open script takes their place.
-var studiedLater = []string{"sales-rollup"}
+// aside lists the scripts that nobody profiles. They were drawn by the lowest SHA-256 of their names,
+// among those that Weir was not optimized for. Remove a script from the list before you study it.
+var aside = strings.Fields(`best-sellers cdc-debtors click-cleanup daily-funnel notifications reconciliation
+	sensor-jumps unique-clicks unpaid-orders user-sessions billing-index credit-control payment-risk`)
 
 var (
-	comment      = regexp.MustCompile(`(?m)^--.*\n`)
-	doubleColumn = regexp.MustCompile(`(\w+) DOUBLE\b`)
+	comment       = regexp.MustCompile(`(?m)^--.*\n`)
+	doubleColumn  = regexp.MustCompile(`(\w+) DOUBLE\b`)
+	outputTable   = regexp.MustCompile(`CREATE TABLE (\w+) ([^;]*)\$(APPEND|UPSERT)`)
+	statementText = regexp.MustCompile(`(?s)\s*(EXECUTE STATEMENT SET .*END|.*?);\n`)
 )
 
-// readScripts returns all scripts in the order of their names.
+// readScripts returns the short scripts and then the long ones, each in the order of their names.
 func readScripts(t *testing.T) (all []*script) {
-	files, err := filepath.Glob("scripts/*.sql")
-	must(t, err)
-	for _, file := range files {
-		all = append(all, readScript(t, file))
+	for _, dir := range []string{"scripts", "long"} {
+		files, err := filepath.Glob(dir + "/*.sql")
+		must(t, err)
+		for _, file := range files {
+			all = append(all, readScript(t, file))
+		}
 	}
-	setAside(all)
 	return all
 }
 
 func readScript(t *testing.T, file string) *script {
 	query := comment.ReplaceAllString(readFile(t, file), "")
-	s := &script{name: strings.TrimSuffix(filepath.Base(file), ".sql"), updates: strings.Contains(query, "$UPSERT")}
-	for _, column := range doubleColumn.FindAllStringSubmatch(query, -1) {
-		s.doubles = append(s.doubles, column[1])
+	name := strings.TrimSuffix(filepath.Base(file), ".sql")
+	s := &script{name: name, long: filepath.Dir(file) == "long", aside: slices.Contains(aside, name)}
+	for _, table := range outputTable.FindAllStringSubmatch(query, -1) {
+		o := output{name: table[1], updates: table[3] == "UPSERT"}
+		for _, column := range doubleColumn.FindAllStringSubmatch(table[2], -1) {
+			o.doubles = append(o.doubles, column[1])
+		}
+		s.outputs = append(s.outputs, o)
 	}
 
 	for _, input := range topics {
@@ -67,21 +78,14 @@ func readScript(t *testing.T, file string) *script {
 	return s
 }
 
-// setAside marks a third of the scripts: those whose names have the lowest SHA-256, except the studied ones.
-func setAside(all []*script) {
-	candidates := slices.DeleteFunc(slices.Clone(all), func(s *script) bool { return slices.Contains(studied, s.name) })
-	slices.SortFunc(candidates, func(a, b *script) int {
-		first, second := sha256.Sum256([]byte(a.name)), sha256.Sum256([]byte(b.name))
-		return bytes.Compare(first[:], second[:])
-	})
-	for _, s := range candidates[:len(all)/3] {
-		s.aside = !slices.Contains(studiedLater, s.name)
-	}
-}
-
 // group returns the word for which SCRIPTS selects s and its like.
 func (s *script) group() string {
-	if s.aside {
+	switch {
+	case s.long && s.aside:
+		return "long-aside"
+	case s.long:
+		return "long"
+	case s.aside:
 		return "aside"
 	}
 	return "open"
@@ -94,25 +98,33 @@ func (s *script) topicNames() (names []string) {
 	return names
 }
 
-// statements returns the job that both systems run. name is its consumer group and its result topic.
-func (s *script) statements(broker, registry, name string) []string {
+// statements returns the job that both systems run. name is its consumer group, and begins the names
+// of its result topics.
+func (s *script) statements(broker, registry, name string) (all []string) {
 	servers := fmt.Sprintf("'properties.bootstrap.servers' = '%s'", broker)
-	// Flink needs these options for exactly-once. They are Weir's defaults.
-	sink := fmt.Sprintf(`%s, 'topic' = '%s', 'value.format' = 'json', 'sink.delivery-guarantee' = 'exactly-once',
-  'sink.transactional-id-prefix' = '%[2]s', 'properties.transaction.timeout.ms' = '300000'`, servers, name)
-
 	text := strings.NewReplacer(
 		"$SOURCE", fmt.Sprintf("%s, 'properties.group.id' = '%s'", servers, name),
-		"$APPEND", "'connector' = 'kafka', "+sink,
-		"$UPSERT", "'connector' = 'upsert-kafka', 'key.format' = 'json', "+sink,
 		"$REGISTRY", registry,
 	).Replace(s.text)
+	for _, o := range s.outputs {
+		text = o.connect(text, servers, name+o.suffix())
+	}
 
-	var all []string
-	for statement := range strings.SplitSeq(strings.TrimSuffix(text, ";\n"), ";\n") {
-		all = append(all, strings.TrimSpace(statement))
+	for _, statement := range statementText.FindAllStringSubmatch(text, -1) {
+		all = append(all, statement[1])
 	}
 	return all
+}
+
+// connect fills in the options of o, which must be the first table in text that lacks them.
+func (o output) connect(text, servers, topic string) string {
+	// Flink needs these options for exactly-once. They are Weir's defaults.
+	sink := fmt.Sprintf(`%s, 'topic' = '%s', 'value.format' = 'json', 'sink.delivery-guarantee' = 'exactly-once',
+  'sink.transactional-id-prefix' = '%[2]s', 'properties.transaction.timeout.ms' = '300000'`, servers, topic)
+	if o.updates {
+		return strings.Replace(text, "$UPSERT", "'connector' = 'upsert-kafka', 'key.format' = 'json', "+sink, 1)
+	}
+	return strings.Replace(text, "$APPEND", "'connector' = 'kafka', "+sink, 1)
 }
 
 func readFile(t *testing.T, name string) string {

@@ -86,7 +86,7 @@ func (r *rig) workload(
 		w.Program = func(name string) driver.Program { return r.flinkScript(t, form, name).program() }
 	}
 
-	w.Check = func(output iter.Seq2[[]byte, []byte]) error {
+	check := func(output iter.Seq2[[]byte, []byte]) error {
 		result := form.NewResult()
 		for key, value := range output {
 			result.Add(key, value)
@@ -95,6 +95,7 @@ func (r *rig) workload(
 		must(t, err)
 		return want.Diff(got)
 	}
+	w.Outputs = []driver.Output{{Check: check}}
 	return w
 }
 
