@@ -7,7 +7,7 @@
 #                               the input lines "crash" and "start" stop and start it, and print the port again
 #   postgres.sh pgbouncer FILE  run PgBouncer with a configuration until standard input ends
 #
-# The user postgres needs no password, and all others do.
+# The user postgres needs no password, and all others do. WEIR_POSTGRES_BUFFERS sets shared_buffers.
 # PostgreSQL is Debian's if that is installed, and otherwise comes from tests/tools/install.sh.
 set -euo pipefail
 
@@ -55,7 +55,7 @@ serve() {
 
 start() {
 	"${as_owner[@]}" "$bin/pg_ctl" -D data -l log --wait start -o "-p $port -c listen_addresses=127.0.0.1 \
-		-c unix_socket_directories= -c wal_level=logical -c fsync=off -c shared_buffers=16MB" >/dev/null </dev/null
+		-c unix_socket_directories= -c wal_level=logical -c fsync=off -c shared_buffers=${WEIR_POSTGRES_BUFFERS:-16MB}" >/dev/null </dev/null
 }
 
 follow_commands() {
