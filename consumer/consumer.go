@@ -67,7 +67,9 @@ type partition struct {
 	next     int64
 	epoch    int32
 	maxBytes int32
-	filter   wire.CommittedFilter
+	// largestBatch is the size of the largest record batch since the last call of fitLimits.
+	largestBatch int
+	filter       wire.CommittedFilter
 	// rest is fetched data that stays compressed until the lane has capacity.
 	rest []byte
 	// served is when a fetch last returned data for the partition, and asked is when it was last

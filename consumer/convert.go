@@ -83,6 +83,7 @@ func (p *partition) split(all []byte, d *wire.Decompressor) (f *fetched, err err
 		if *b, data, err = wire.Next(data); err != nil {
 			break
 		}
+		p.largestBatch = max(p.largestBatch, len(before)-len(data))
 		// A batch that failed to decode before is not deferred, or its error would never be
 		// reported.
 		waits := f.bytes > 0 || p.undecodable == 0

@@ -220,6 +220,7 @@ func (f *fetcher) fetch(ctx context.Context, parts []*partition, maxWait time.Du
 			return err
 		}
 	}
+	f.fitLimits(parts)
 	f.leave(left)
 	if pause {
 		return sleep.For(ctx, retryPause)
@@ -230,6 +231,29 @@ func (f *fetcher) fetch(ctx context.Context, parts []*partition, maxWait time.Du
 		linger = min(linger, f.consumer.opts.PausedWait)
 	}
 	return sleep.For(ctx, linger)
+}
+
+// batchSlack is the inverse of the share by which the full batches of a producer may differ in size.
+const batchSlack = 16
+
+// fitLimits raises the next limit of all partitions of a topic that has returned a record batch above
+// FetchBytes. A broker exceeds the limit only for the first partition of a response, so each such
+// batch would take a round trip.
+func (f *fetcher) fitLimits(parts []*partition) {
+	largest := map[string]int{}
+	for _, p := range parts {
+		if p.largestBatch > int(f.consumer.opts.FetchBytes) {
+			largest[p.topic] = max(largest[p.topic], p.largestBatch)
+		}
+		p.largestBatch = 0
+	}
+
+	for _, p := range parts {
+		size := int64(largest[p.topic])
+		if size <= p.lane.limit {
+			p.maxBytes = max(p.maxBytes, int32(min(size+size/batchSlack, maxFetchBytes/2)))
+		}
+	}
 }
 
 // room returns the byte limit of one response: the free capacity of the lanes, but at least the

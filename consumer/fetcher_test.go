@@ -160,3 +160,42 @@ func TestOnlyAPartitionAtItsEndLingersLong(t *testing.T) {
 		}
 	}
 }
+
+// The broker of this test returns a batch above the limit only for the first partition, as Kafka does.
+func TestLargeBatchesShareAResponse(t *testing.T) {
+	const partitions, batches, records, fetchBytes = 12, 4, 100, 300
+	f := newFetcher(&Consumer{opts: Options{FetchBytes: fetchBytes}}, "")
+	for range partitions {
+		p := newPartition()
+		p.lane.limit, p.maxBytes = 1<<20, fetchBytes
+		f.mu.held = append(f.mu.held, p)
+	}
+	respond := func(records int) (served int) {
+		parts, _ := f.wanted()
+		for i, p := range parts {
+			batch := encode(t, p.next, records)
+			if i > 0 && len(batch) > int(p.maxBytes) {
+				continue
+			}
+			if _, err := f.take(t.Context(), p, &wire.Fetched{Records: batch}); err != nil {
+				t.Fatal(err)
+			}
+			served++
+		}
+		f.fitLimits(parts)
+		return served
+	}
+
+	if served := respond(records); served != 1 {
+		t.Fatalf("the first response has %d batches, so they do not exceed the limit", served)
+	}
+	for n := range batches {
+		if served := respond(records + n); served != partitions {
+			t.Errorf("a later response has %d batches, want %d", served, partitions)
+		}
+	}
+	respond(1)
+	if got := f.mu.held[0].maxBytes; got != fetchBytes {
+		t.Errorf("the limit is %d after small batches, want %d", got, fetchBytes)
+	}
+}
