@@ -76,15 +76,21 @@ func (b plainBackend) listManifests(ctx context.Context, job string) ([]string, 
 
 // removalsAtOnce bounds the parallel removals. Each checkpoint frees files of every subtask, and
 // each removal from a remote store takes a round trip.
-const removalsAtOnce = 8
+const removalsAtOnce, bucketRemovalsAtOnce = 8, 32
 
 func (b plainBackend) removeAll(ctx context.Context, names []string) (int, error) {
+	return removeEach(ctx, names, removalsAtOnce, b.Remove)
+}
+
+func removeEach(
+	ctx context.Context, names []string, atOnce int, remove func(context.Context, string) error,
+) (int, error) {
 	var removed atomic.Int64
 	group, ctx := errgroup.WithContext(ctx)
-	group.SetLimit(removalsAtOnce)
+	group.SetLimit(atOnce)
 	for _, name := range names {
 		group.Go(func() error {
-			if err := b.Remove(ctx, name); err != nil {
+			if err := remove(ctx, name); err != nil {
 				return fmt.Errorf("removing %s: %w", name, err)
 			}
 			removed.Add(1)
@@ -153,4 +159,25 @@ func (b bucketBackend) openBlob(ctx context.Context, blob record.Blob) (File, er
 
 func (b bucketBackend) listManifests(ctx context.Context, job string) ([]string, error) {
 	return s3store.ListPrefixed(ctx, b.bucket, job, checkpointPrefix)
+}
+
+// purge is backend.removeAll for files that a running job has replaced. A versioned bucket keeps no
+// version of them, and so no delete marker.
+func purge(ctx context.Context, s Store, names ...string) (int, error) {
+	bucket, ok := s.(*S3)
+	if !ok {
+		return backendOf(s).removeAll(ctx, names)
+	}
+	return removeEach(ctx, names, bucketRemovalsAtOnce, func(ctx context.Context, name string) error {
+		return s3store.Purge(ctx, bucket, name)
+	})
+}
+
+// VersionRefusal returns the error with which a versioned bucket refuses to delete versions, or nil.
+// Collect then leaves a delete marker for each file.
+func (c *Catalog) VersionRefusal() error {
+	if bucket, ok := c.store.(*S3); ok {
+		return s3store.VersionRefusal(bucket)
+	}
+	return nil
 }

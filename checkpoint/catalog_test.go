@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -362,17 +363,20 @@ func TestLastAttempt(t *testing.T) {
 // opened counts how often each file of a store is opened.
 type opened struct {
 	checkpoint.Store
+	mu    sync.Mutex
 	times map[string]int
 }
 
 func (o *opened) Open(ctx context.Context, name string) (io.ReadCloser, error) {
+	o.mu.Lock()
 	o.times[name]++
+	o.mu.Unlock()
 	return o.Store.Open(ctx, name)
 }
 
 func TestCollectReadsAManifestOnce(t *testing.T) {
 	store := newDir(t, t.TempDir())
-	counted := &opened{store, map[string]int{}}
+	counted := &opened{Store: store, times: map[string]int{}}
 	c, collector := newCatalog(t, store), newCatalog(t, counted)
 	j := newJob(c, 1, t.TempDir())
 	for n := record.CheckpointID(1); n <= 6; n++ {
@@ -400,7 +404,7 @@ func TestCollectDoesNotReadWhatItWrote(t *testing.T) {
 	var done [2]checkpoint.Collected
 	for i, own := range []bool{true, false} {
 		store := newDir(t, t.TempDir())
-		counted := &opened{store, map[string]int{}}
+		counted := &opened{Store: store, times: map[string]int{}}
 		collector, want := newCatalog(t, counted), 0
 		writer := collector
 		if !own {

@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/weirstream/weir/internal/testhook/failpoint"
@@ -104,8 +106,8 @@ func (c *Catalog) CollectOrphans(ctx context.Context, run, last string, alone fu
 		return err
 	}
 	k := &collection{catalog: c, attempt: attempt, needed: map[string]bool{}}
-	for _, ref := range c.refs(names) {
-		files, err := k.filesOf(ctx, ref.Location)
+	for ref, listed := range k.fileLists(ctx, c.refs(names)) {
+		files, err := listed.files, listed.err
 		if corrupt := (*CorruptError)(nil); err != nil && (ref.Location == last || !errors.As(err, &corrupt)) {
 			return err
 		}
@@ -190,7 +192,7 @@ type collection struct {
 	attempt record.Attempt
 	pins    pins            // the pins of the current readers
 	saved   []string        // the automatic savepoints that need their checkpoints
-	remove  []Ref           // manifests to remove, oldest first
+	remove  []string        // locations of the manifests to remove, oldest first
 	needed  map[string]bool // files that a manifest which stays refers to
 	freed   map[string]bool // files that a removed manifest refers to
 	before  filesByManifest // the cache of the previous collection; read-only
@@ -208,7 +210,7 @@ func (k *collection) choose(ctx context.Context, refs []Ref, r Retention) error 
 		return fmt.Errorf("nothing is collected: the manifest of committed checkpoint %d is not listed", r.Committed)
 	}
 	kept, last := 0, record.CheckpointID(0)
-	for _, ref := range refs { // newest first
+	for ref, listed := range k.fileLists(ctx, refs) { // newest first
 		newer := CompareRuns(ref.Run, r.Run) > 0
 		if newer {
 			k.done.Newer = ref.Run
@@ -216,9 +218,9 @@ func (k *collection) choose(ctx context.Context, refs []Ref, r Retention) error 
 		old := !newer && ref.Checkpoint <= r.Committed && kept >= r.Keep && ref.Checkpoint != last &&
 			!k.isHeld(ref) && ref.Location != r.Former
 		if old {
-			k.remove = append(k.remove, ref)
+			k.remove = append(k.remove, ref.Location)
 		}
-		files, err := k.filesOf(ctx, ref.Location)
+		files, err := listed.files, listed.err
 		// A newer version of Weir may have run the job for a while.
 		if corrupt := (*CorruptError)(nil); errors.As(err, &corrupt) || old && errors.Is(err, ErrVersion) {
 			continue
@@ -245,20 +247,51 @@ func (k *collection) isHeld(ref Ref) bool {
 	return k.pins.manifests[ref.Location] || len(k.saved) > 0 && slices.Contains(k.saved, AutomaticName(ref))
 }
 
-// filesOf returns the names of the files that a manifest refers to. It reads only a manifest that
-// another catalog has written, and only once.
-func (k *collection) filesOf(ctx context.Context, location string) ([]string, error) {
-	if files, ok := k.written[location]; ok {
-		return files, nil
+// fileList is the names of the files that a manifest refers to, or the error of reading it.
+type fileList struct {
+	files []string
+	err   error
+}
+
+// readsAtOnce bounds the manifests that are read in parallel. Reading them one by one would be no
+// faster than the job writes them, so a collector that is behind would never catch up.
+const readsAtOnce = 8
+
+// fileLists yields the files of each manifest, in order. It reads only the manifests that are not cached.
+func (k *collection) fileLists(ctx context.Context, refs []Ref) iter.Seq2[Ref, fileList] {
+	return func(yield func(Ref, fileList) bool) {
+		for chunk := range slices.Chunk(refs, readsAtOnce) {
+			for i, listed := range k.readTogether(ctx, chunk) {
+				if !yield(chunk[i], listed) {
+					return
+				}
+			}
+		}
 	}
-	if files, ok := k.before[location]; ok {
-		return files, nil
+}
+
+func (k *collection) readTogether(ctx context.Context, refs []Ref) []fileList {
+	lists := make([]fileList, len(refs))
+	var reading sync.WaitGroup
+	for i, ref := range refs {
+		if files, ok := k.written[ref.Location]; ok {
+			lists[i].files = files
+		} else if files, ok := k.before[ref.Location]; ok {
+			lists[i].files = files
+		} else {
+			reading.Go(func() { lists[i] = k.readFileList(ctx, ref) })
+		}
 	}
-	m, err := k.catalog.Read(ctx, location, "")
+	reading.Wait()
+	return lists
+}
+
+func (k *collection) readFileList(ctx context.Context, ref Ref) fileList {
+	m, err := k.catalog.Read(ctx, ref.Location, "")
 	if err != nil {
-		return nil, err
+		return fileList{err: err}
 	}
-	return fileNames(m), nil
+	return fileList{files: fileNames(m)}
 }
 
 func fileNames(m *Manifest) []string {
@@ -276,14 +309,9 @@ func mark(set map[string]bool, files []string) {
 	}
 }
 
-func (k *collection) removeManifests(ctx context.Context) error {
-	for _, ref := range k.remove {
-		if err := k.catalog.store.Remove(ctx, ref.Location); err != nil {
-			return fmt.Errorf("removing checkpoint %d: %w", ref.Checkpoint, err)
-		}
-		k.done.Manifests++
-	}
-	return nil
+func (k *collection) removeManifests(ctx context.Context) (err error) {
+	k.done.Manifests, err = purge(ctx, k.catalog.store, k.remove...)
+	return err
 }
 
 // removePins removes expired pins. It runs after the other removals because it may fail: a pin can
@@ -312,7 +340,7 @@ func (k *collection) removeBlobs(ctx context.Context, names []string) (err error
 		unused = append(unused, name)
 	}
 
-	k.done.Blobs, err = backendOf(k.catalog.store).removeAll(ctx, unused)
+	k.done.Blobs, err = purge(ctx, k.catalog.store, unused...)
 	return err
 }
 

@@ -36,6 +36,9 @@ type checkpoints struct {
 	done    sync.WaitGroup
 	cancel  context.CancelFunc
 	staying seldom.Log
+	lagging seldom.Log
+	// markersLogged is true once the collecting goroutine has warned of delete markers.
+	markersLogged bool
 	// pruned is true once the collecting goroutine has deleted the old automatic savepoints.
 	pruned bool
 	// size is that of the state files in the last manifest.
@@ -137,6 +140,10 @@ func (c *checkpoints) Committed(n record.CheckpointID, manifest record.Blob) {
 		a.status.NoteDrain(a.Number, "the former outputs have their last records")
 		a.drain()
 	}
+	c.attempt.cleanup.Backlog.Committed(n)
+	if warning := c.attempt.cleanup.Backlog.Warning(); warning != "" {
+		c.lagging.Warn(c.attempt.settings.Logger, "old checkpoints are deleted too slowly", "detail", warning)
+	}
 	select {
 	case <-c.latest: // superseded
 	default:
@@ -167,7 +174,10 @@ func (c *checkpoints) collect(ctx context.Context) {
 			}
 		case <-due:
 		}
+		began := time.Now()
 		c.collectUpTo(ctx, newest)
+		c.attempt.cleanup.Backlog.Collected(newest, began)
+		c.warnOfMarkers()
 		collected, at, due = newest, time.Now(), nil
 	}
 }
@@ -195,6 +205,18 @@ func (c *checkpoints) collectUpTo(ctx context.Context, n record.CheckpointID) {
 	}
 }
 
+// warnOfMarkers logs once in an attempt, because a lifecycle rule may already remove the markers.
+func (c *checkpoints) warnOfMarkers() {
+	refusal := c.attempt.catalog.VersionRefusal()
+	if refusal == nil || c.markersLogged {
+		return
+	}
+	c.markersLogged = true
+	c.attempt.settings.Logger.Warn("the versioned bucket keeps a delete marker for each old checkpoint file, "+
+		"which slows listings and restarts; allow s3:DeleteObjectVersion, "+
+		"or expire noncurrent versions and delete markers with a lifecycle rule", "error", refusal)
+}
+
 // pruneAutomatic succeeds once in an attempt, because only the start of one adds such a savepoint.
 func (c *checkpoints) pruneAutomatic(ctx context.Context) {
 	if c.pruned {
@@ -220,6 +242,7 @@ func (a *attempt) noteCollected(at time.Time, err error) {
 func (c *checkpoints) close() {
 	c.cancel()
 	c.done.Wait()
+	c.attempt.cleanup.Backlog.Reset()
 }
 
 // deleteClaimed deletes a claimed savepoint once a checkpoint that no longer needs it is committed.

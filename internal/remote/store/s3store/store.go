@@ -78,6 +78,7 @@ type S3 struct {
 	wire       *wire
 	// unconditional says that the server does not know If-None-Match; see createUnguarded.
 	unconditional atomic.Bool
+	versions      versions
 	// role is a pointer, which keeps S3 comparable.
 	*role
 }

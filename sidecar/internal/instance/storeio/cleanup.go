@@ -14,6 +14,9 @@ import (
 // Cleanup remembers which removals from the checkpoint store are failing. The job goes on without
 // them, but the store grows. The zero value is ready to use, and any goroutine may use it.
 type Cleanup struct {
+	// Backlog covers the removals that succeed too slowly.
+	Backlog Backlog
+
 	mu      sync.Mutex
 	failing map[string]failingRemoval
 }
@@ -51,6 +54,10 @@ func (c *Cleanup) Reset() {
 
 // Fill adds the removal that has been failing longest to s.Store, and a warning for each.
 func (c *Cleanup) Fill(s *jobstatus.Status) {
+	if warning := c.Backlog.Warning(); warning != "" {
+		s.Warnings = append(s.Warnings, warning)
+	}
+
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, what := range slices.Sorted(maps.Keys(c.failing)) {
