@@ -43,7 +43,8 @@ func newBackend(o Options, config lsm.Config, cache *memtable.Cache) backend {
 		return chain.New(chain.Config{
 			Window: o.Pace.window,
 			Config: config, Prefix: prefix, DeltaBytes: o.DeltaBytes, BackgroundFlushBytes: o.backgroundFlush,
-			Ahead: o.Ahead, AlwaysBase: o.bases, TailBytes: o.TailBytes,
+			Ahead: o.Ahead, AlwaysBase: o.bases, TailBytes: o.TailBytes, Compress: o.Compress,
+			AlwaysReclaim: o.alwaysReclaim,
 		}, cache)
 	}
 }

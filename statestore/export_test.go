@@ -82,3 +82,18 @@ func (s *Store) Flushes() bool {
 	_, _, f := s.backend.(*chain.Backend).Background()
 	return f != nil
 }
+
+// WithReclaims begins a reclaim whenever none is running.
+func WithReclaims(o Options) Options {
+	o.alwaysReclaim = true
+	return o
+}
+
+// AwaitCompaction waits for the compaction of a reclaim, and reports whether there has been one.
+func (s *Store) AwaitCompaction() bool {
+	done := s.backend.(*chain.Backend).Compaction()
+	if done != nil {
+		<-done
+	}
+	return done != nil
+}

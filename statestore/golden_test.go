@@ -38,7 +38,7 @@ func goldenEntries() map[string]string {
 // in each form that there is.
 func TestCheckpointsOfEachVersion(t *testing.T) {
 	if *writeGolden {
-		writeCheckpoints(t, "testdata/checkpoints-v5")
+		writeCheckpoints(t, "testdata/checkpoints-v5-compressed")
 	}
 	folders, err := filepath.Glob("testdata/checkpoints-v*")
 	if err != nil || len(folders) == 0 {
@@ -163,6 +163,7 @@ func (w *goldenWriter) checkpoint(name string, subtasks int, o statestore.Option
 	w.states = nil
 	for i := range subtasks {
 		o.Dir, o.Groups, o.Operator, o.Run, o.Subtask = filepath.Join(w.TempDir(), "state"), goldenGroups, "count", run, i
+		o.Compress = true
 		owned := func(g record.KeyGroup) bool { return int(g)%subtasks == i }
 		s, err := statestore.Open(w.Context(), o, from, w.catalog, owned)
 		if err != nil {

@@ -19,3 +19,12 @@ func NewJournal(first record.CheckpointID, put journal.PutFunc) *Journal {
 
 // FileBytes returns the size of the files of a handle. A journal file counts with the handle's part.
 func FileBytes(h record.StateHandle) int64 { return layout.FileBytes(h) }
+
+// DeltaBytes returns the part of FileBytes that is in deltas, which may be compressed.
+func DeltaBytes(h record.StateHandle) int64 {
+	if layout.CheckHandle(h) != nil {
+		return 0
+	}
+	_, deltas := layout.SplitHandle(h)
+	return layout.FileBytes(deltas)
+}

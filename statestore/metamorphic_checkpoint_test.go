@@ -224,7 +224,12 @@ func (p *play) choose() {
 	p.options = statestore.WithBackgroundFlush(p.options, one[int64](h, 0, 1, 1, 1))
 	p.options.Pace = one(h, nil, statestore.NewPace(0, 100)) // its window stays the smallest
 	p.options.TailBytes = one(h, 0, 2000, 50_000, 1<<20, 8<<20)
-	if h.IntN(3) == 0 {
+	p.options.Compress = h.IntN(2) == 0
+	if p.reclaims {
+		p.options = statestore.WithReclaims(p.options)
+		p.options.Backend = statestore.Pebble
+		p.options.DeltaBytes = int64(p.keys * p.size / 20)
+	} else if h.IntN(3) == 0 {
 		p.options = statestore.WithBases(p.options)
 	}
 	if h.IntN(2) == 0 {

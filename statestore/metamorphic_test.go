@@ -51,6 +51,8 @@ type play struct {
 	disk   *shaky
 	// behind is closed when background uploads of bases may continue.
 	behind chan struct{}
+	// reclaims selects only stores that flush large changes and reclaim all the time.
+	reclaims bool
 }
 
 func newPlay(t *testing.T, seed, choice uint64) *play {
@@ -297,4 +299,26 @@ func (p *play) compareChanged() {
 		p.Fatalf("%d keys have changed before checkpoint %d, want %d", len(got), p.n+1, len(p.changed))
 	}
 	clear(p.changed)
+}
+
+// TestMetamorphicReclaims has enough small checkpoints between restarts to reach each phase of a reclaim.
+func TestMetamorphicReclaims(t *testing.T) {
+	first, rounds := testrun.Number(t, "SEED", 1), testrun.Number(t, "ROUNDS", testrun.Seeds(t, 3))
+	for seed := first; seed < first+rounds; seed++ {
+		t.Run(fmt.Sprintf("SEED=%d", seed), func(t *testing.T) {
+			p := newPlay(t, seed, 0)
+			p.reclaims = true
+			p.goBack(p.scenes[0])
+			for range 4 {
+				p.work(2 * p.keys)
+				for range 1 + p.what.IntN(30) {
+					p.barrier()
+					p.work(p.what.IntN(12))
+				}
+				p.goBack(p.scenes[len(p.scenes)-1])
+				p.compare()
+			}
+			p.end()
+		})
+	}
 }

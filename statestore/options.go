@@ -54,6 +54,8 @@ type Options struct {
 	// TailBytes is, with Pebble, the size up to which small changes are left to a Journal instead of
 	// being uploaded. Unless it is 0, every result of Persist must go through Journal.Append.
 	TailBytes int
+	// Compress makes Pebble compress its deltas. No release before plan version 2 can read them.
+	Compress bool
 	// Groups is the number of key groups of the job.
 	Groups int
 	// Subtask is the number of the subtask in the job, Operator the name of the operator.
@@ -79,6 +81,8 @@ type Options struct {
 
 	fs    vfs.FS // under Pebble; tests put faults there
 	bases bool   // makes a base where there would be ingested SSTables, for tests
+	// alwaysReclaim reclaims space whether or not there is dead data, for tests.
+	alwaysReclaim bool
 	// layers is lsm.MaxSSTables, or less for tests.
 	layers int
 	// backgroundFlush is backgroundFlushBytes, or less for tests.

@@ -18,8 +18,8 @@ func IsFolder(dir string) bool { return storedir.IsStore(dir) }
 func RemoveFolder(dir string) error { return storedir.Remove(dir) }
 
 // Pool is a Fetcher for stores that are opened together on one disk. It downloads a file once
-// however many stores need it, and not at all if any store has a local copy. Any goroutine may
-// call its methods.
+// however many stores need it, and not at all if any store has a local copy. Its method
+// Prefetch starts the downloads of all stores. Any goroutine may call its methods.
 type Pool = storedir.Pool
 
 // NewPool creates a pool in dir, an empty directory on the disk of the stores. Call it before any

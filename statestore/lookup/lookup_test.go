@@ -183,6 +183,8 @@ func TestCheckpointsAgainstAMap(t *testing.T) {
 	}{
 		"deltas":             {statestore.Options{}, 6, 1000, 8 << 20, ".delta"},
 		"concatenated":       {statestore.Options{}, 90, 4, 8 << 20, "-merged.delta"},
+		"compressed":         {statestore.Options{Compress: true}, 90, 4, 8 << 20, "-merged.delta"},
+		"few frames fit":     {statestore.Options{Compress: true}, 3, 300, 100 << 10, ".delta"},
 		"journal":            {statestore.Options{TailBytes: 64 << 10}, 90, 4, 8 << 20, ".journal"},
 		"uncached journal":   {statestore.Options{TailBytes: 1 << 20}, 6, 20, 0, ".journal"},
 		"SSTables":           {statestore.Options{CacheBytes: 1 << 20, DeltaBytes: 500 << 10}, 8, 1000, 8 << 20, ".layer"},

@@ -38,6 +38,8 @@ type pageList struct {
 
 type page struct {
 	span
+	// framed is true if the span is a frame of a compressed file.
+	framed bool
 	// All entries are of the key groups from low to high.
 	low, high record.KeyGroup
 	// index is nil if there was no room for it.
@@ -56,13 +58,13 @@ func (f *snapshotFile) open(ctx context.Context) (io.ReadCloser, error) {
 }
 
 // eachPage reads the pages in order. A part of a tail is one page.
-func (f *snapshotFile) eachPage(ctx context.Context, visit func(offset int64, data snapfile.Page) error) error {
+func (f *snapshotFile) eachPage(ctx context.Context, visit func(snapfile.Place, snapfile.Page) error) error {
 	if f.tail.size > 0 {
-		data, err := f.readChecked(ctx, f.tail)
+		data, err := f.readChecked(ctx, &page{span: f.tail})
 		if err != nil {
 			return err
 		}
-		return visit(f.tail.offset, data)
+		return visit(snapfile.Place{Offset: f.tail.offset, Size: f.tail.size}, data)
 	}
 	in, err := f.open(ctx)
 	if err != nil {
@@ -75,8 +77,8 @@ func (f *snapshotFile) eachPage(ctx context.Context, visit func(offset int64, da
 func (f *snapshotFile) readPages(ctx context.Context) (*pageList, error) {
 	list := &pageList{seed: maphash.MakeSeed()}
 	var entries []located
-	err := f.eachPage(ctx, func(offset int64, data snapfile.Page) (err error) {
-		p := page{span: span{offset, int64(len(data))}, low: math.MaxUint16}
+	err := f.eachPage(ctx, func(at snapfile.Place, data snapfile.Page) (err error) {
+		p := page{span: span{at.Offset, at.Size}, framed: at.Framed, low: math.MaxUint16}
 		if entries, err = f.locate(entries[:0], list.seed, &p, data); err != nil {
 			return err
 		}
@@ -207,6 +209,9 @@ func visitEntry(
 
 // read returns the content of a page, from the cache if it is there.
 func (f *snapshotFile) read(ctx context.Context, p *page) (snapfile.Page, error) {
+	if f.blob.Name == "" && p.framed {
+		return snapfile.CheckFrame(f.inline[p.offset : p.offset+p.size])
+	}
 	if f.blob.Name == "" {
 		return f.inline[p.offset : p.offset+p.size], nil
 	}
@@ -216,7 +221,7 @@ func (f *snapshotFile) read(ctx context.Context, p *page) (snapfile.Page, error)
 	if err := context.Cause(ctx); err != nil {
 		return nil, err
 	}
-	checked, err := f.readChecked(ctx, p.span)
+	checked, err := f.readChecked(ctx, p)
 	if err == nil {
 		f.cache.ranges.put(f.blob.Name, p.span, checked)
 	}
@@ -224,13 +229,16 @@ func (f *snapshotFile) read(ctx context.Context, p *page) (snapfile.Page, error)
 }
 
 // readChecked reads a page without the cache, and verifies it.
-func (f *snapshotFile) readChecked(ctx context.Context, s span) (snapfile.Page, error) {
+func (f *snapshotFile) readChecked(ctx context.Context, p *page) (snapfile.Page, error) {
 	if f.blob.Name == "" {
-		return snapfile.CheckPage(f.inline[s.offset : s.offset+s.size])
+		return snapfile.CheckPage(f.inline[p.offset : p.offset+p.size])
 	}
-	data, err := readRange(ctx, f.cache.files, f.blob, s)
+	data, err := readRange(ctx, f.cache.files, f.blob, p.span)
 	if err != nil {
 		return nil, err
+	}
+	if p.framed {
+		return snapfile.CheckFrame(data)
 	}
 	return snapfile.CheckPage(data)
 }

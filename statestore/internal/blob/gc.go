@@ -49,11 +49,13 @@ type LiveValues struct {
 // PickForGC selects the files whose live values the next SSTable will rewrite, and opens a reader
 // on each. maxFiles is the number of files above which small ones are selected. The caller rewrites
 // all live values, closes the result, and calls DropCollected once lookups find the new values.
-func (v *Files) PickForGC(db Database, maxFiles int) (s LiveValues, err error) {
+//
+// The size of the newest file limits the work. With catchUp, the size of the largest file does.
+func (v *Files) PickForGC(db Database, maxFiles int, catchUp bool) (s LiveValues, err error) {
 	if err := v.estimateSome(db); err != nil {
 		return s, err
 	}
-	v.collected = v.pick(maxFiles)
+	v.collected = v.pick(maxFiles, catchUp)
 	for _, f := range v.collected {
 		r, err := v.newLiveReader(db, f)
 		if err == nil {
@@ -91,7 +93,7 @@ func (v *Files) sorted(order func(a, b *File) int) []*File {
 // pick selects the files to collect: those with the smallest live share while all files take too
 // much space, or else the smallest files if there are more than most. It limits the work, to at
 // least one file, so that no checkpoint takes much longer than the others.
-func (v *Files) pick(most int) (chosen []*File) {
+func (v *Files) pick(most int, catchUp bool) (chosen []*File) {
 	files, least := v.sorted(func(a, b *File) int { return cmp.Compare(a.live, b.live) }), 1
 	tooMuch := 0.0
 	for _, f := range files {
@@ -106,8 +108,11 @@ func (v *Files) pick(most int) (chosen []*File) {
 		files, least = v.sorted(func(a, b *File) int { return cmp.Compare(a.size, b.size) }), 2
 		tooMuch = math.Inf(1)
 	}
-	newest := v.newest().size
-	left, room := float64(newest)*rewrittenShare, readAtOnce*newest
+	unit := v.newest().size
+	if catchUp {
+		unit = slices.MaxFunc(files, func(a, b *File) int { return cmp.Compare(a.size, b.size) }).size
+	}
+	left, room := float64(unit)*rewrittenShare, readAtOnce*unit
 	for i, f := range files[:min(len(files), collectedAtOnce)] {
 		left -= float64(f.size) * f.live
 		room -= f.size

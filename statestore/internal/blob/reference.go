@@ -52,3 +52,9 @@ func ParseReference(entry []byte) (r Reference, ok bool) {
 	r.Stamp = entry
 	return r, r.File > 0 && (len(entry) == 0 || len(entry) == layout.StampSize)
 }
+
+// RecordBytes returns the size that the value of a database entry has in a blob file, or 0.
+func RecordBytes(entry []byte) int64 {
+	r, _ := ParseReference(entry)
+	return int64(r.size)
+}

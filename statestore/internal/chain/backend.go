@@ -28,6 +28,8 @@ type Config struct {
 	DeltaBytes int64
 	// TailBytes limits the tail. With 0, all changes go into files.
 	TailBytes int
+	// Compress selects the compressed format for deltas.
+	Compress bool
 	// BackgroundFlushBytes is the size from which a flush may run in the background; 0 means never.
 	BackgroundFlushBytes int64
 	// Window, if not nil, returns the bytes that a snapshot can upload in good time.
@@ -36,6 +38,8 @@ type Config struct {
 	Ahead Uploader
 	// AlwaysBase makes a base wherever there would be ingested SSTables. It is for tests.
 	AlwaysBase bool
+	// AlwaysReclaim begins a reclaim whenever none is running. It is for tests.
+	AlwaysReclaim bool
 }
 
 // PersistFunc stores one snapshot and returns the format and files of its handle. Snapshots must be
@@ -50,6 +54,8 @@ type Backend struct {
 	flusher *lsm.Flusher
 	uploads uploads
 	planner planner
+	// live is Frozen.LiveBytes of the last snapshot. It belongs to the owner goroutine.
+	live int64
 
 	// hasBase is true if the chain holds all that the databases have: it has a base, or nothing
 	// was restored. complete is true if the chain also holds what memory has besides. It is false
@@ -61,11 +67,12 @@ type Backend struct {
 	newCopy atomic.Int64
 
 	// The remaining fields belong to the goroutine that persists snapshots.
-	chain chain // the files of the last checkpoint
-	tail  tail
-	next  *nextBase // nil if none is being uploaded
-	merge *merge    // nil if none is running
-	flush *flush    // nil if none is running or waits to be installed
+	chain   chain // the files of the last checkpoint
+	tail    tail
+	next    *nextBase // nil if none is being uploaded
+	merge   *merge    // nil if none is running
+	flush   *flush    // nil if none is running or waits to be installed
+	reclaim reclaim
 	// priced is the size of the ingested SSTables at which the cost of a base was last computed.
 	priced int64
 	// ready is the directory of a Pebble checkpoint that is complete and not yet uploaded.
@@ -79,6 +86,10 @@ type snapshot struct {
 	n      record.CheckpointID
 	frozen *memtable.Frozen
 	kind   kind
+	// unflushed estimates the size of the live entries that the databases do not have.
+	unflushed int64
+	// reviewed is true once the snapshot has advanced the reclaim.
+	reviewed bool
 	// held is the view for the flush that follows a snapshot of kind flushedLater.
 	held *memtable.Frozen
 	// written is true once its delta or SSTables are on disk, flushed once lookups find its
@@ -131,6 +142,8 @@ func (b *Backend) Freeze(n record.CheckpointID) (*memtable.Frozen, PersistFunc) 
 		b.flushing.Store(true)
 	}
 	s.frozen = b.cache.Freeze(s.kind.scope())
+	b.live = s.frozen.LiveBytes()
+	s.unflushed = min(b.planner.sinceFlush, b.live)
 	return s.frozen, func(ctx context.Context, up Uploader) (record.StateHandle, error) {
 		if err := b.persist(ctx, s, up); err != nil {
 			return record.StateHandle{}, err
@@ -154,6 +167,7 @@ func (b *Backend) usage() usage {
 		bytes: b.cache.Bytes(), limit: b.cache.Limit(), dirty: b.cache.DirtyBytes(),
 		hasBase: b.hasBase.Load(), complete: b.complete.Load(), flushing: b.flushing.Load(),
 		garbage: b.cache.Bytes() >= smallState/2 && b.cache.MostlyGarbage(),
+		live:    b.live + b.cache.DirtyBytes(), reclaiming: b.reclaim.needsFlush.Load(),
 	}
 	if b.config.Window != nil {
 		u.window = b.config.Window()
@@ -181,6 +195,9 @@ func (b *Backend) persist(ctx context.Context, s *snapshot, up Uploader) error {
 	}
 	if err := b.installMerge(ctx, s); err != nil {
 		return fmt.Errorf("switching to the merged deltas: %w", err)
+	}
+	if err := b.review(ctx, s); err != nil {
+		return fmt.Errorf("removing dead state: %w", err)
 	}
 	switch {
 	case planted.Is(planted.StaleBase) && s.kind != delta && len(b.chain.files)+len(b.tail.blocks) > 0:
@@ -288,5 +305,8 @@ func (b *Backend) HasDatabase() bool { return b.dbs.HasDatabase() }
 
 // Close cancels the background jobs and closes the databases.
 func (b *Backend) Close() error {
+	if b.reclaim.phase == compacting {
+		b.reclaim.compaction.cancel()
+	}
 	return errors.Join(b.cancelFlush(), b.cancelNextBase(), b.cancelMerge(), b.dbs.Close())
 }

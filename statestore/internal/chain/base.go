@@ -73,15 +73,20 @@ func (b *Backend) persistBase(ctx context.Context, s *snapshot, up Uploader) err
 
 // considerNextBase begins the next base if the ingested SSTables are many, or large compared with
 // what the base would upload. It computes that cost only after they have grown by an eighth.
+// A reclaim also ends with a base.
 func (b *Backend) considerNextBase(ctx context.Context, s *snapshot, up Uploader) error {
 	count, size := b.chain.ingestedAfter(0)
-	many := count >= b.config.SSTableLimit*b.dbs.Len() // a checkpoint has one or a few per database
-	if b.next != nil || !many && (size == 0 || size < b.priced+b.priced/8) {
+	due := count >= b.config.SSTableLimit*b.dbs.Len() // a checkpoint has one or a few per database
+	if b.next == nil && b.reclaim.phase == rebasing {
+		b.reclaim.phase = surveying
+		due = true
+	}
+	if b.next != nil || !due && (size == 0 || size < b.priced+b.priced/8) {
 		return nil
 	}
 	b.priced = size
 	cost, err := b.uploads.missingBytes(b.dbs)
-	if err != nil || !many && size < ingestedPerBase*cost {
+	if err != nil || !due && size < ingestedPerBase*cost {
 		return err
 	}
 	if err := b.flusher.PrepareCheckpoint(ctx, s.frozen); err != nil {

@@ -75,3 +75,13 @@ func (c *chain) singleDeltas() chain {
 		return !layout.IsDelta(file) || strings.HasSuffix(file, layout.MergedSuffix)
 	}, c.dir)
 }
+
+// databaseBytes returns the size of the SSTables and blob files.
+func (c *chain) databaseBytes() (size int64) {
+	for i, file := range c.files {
+		if layout.Immutable(file) && !layout.IsDelta(file) {
+			size += c.blobs[i].Size
+		}
+	}
+	return size
+}

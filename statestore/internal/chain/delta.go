@@ -5,14 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore/internal/diskio"
 	"github.com/weirstream/weir/statestore/internal/layout"
-	"github.com/weirstream/weir/statestore/internal/lsm"
 	"github.com/weirstream/weir/statestore/internal/snapfile"
 	"github.com/weirstream/weir/statestore/internal/storedir"
 )
@@ -95,9 +93,7 @@ func (b *Backend) writeDelta(path string, s *snapshot, fill func(*snapfile.Write
 	if err := errors.Join(b.dbs.CheckSpace(), os.MkdirAll(b.chain.dir, 0o755)); err != nil {
 		return err
 	}
-	if err := writeSnapshotFile(b.dbs, path, b.out, func(w io.Writer) error {
-		return b.delta.WriteFile(w, b.config.Groups, fill)
-	}); err != nil {
+	if err := b.writeSnapshotFile(path, &b.delta, b.out, fill); err != nil {
 		return err
 	}
 	s.written = true
@@ -106,13 +102,19 @@ func (b *Backend) writeDelta(path string, s *snapshot, fill func(*snapfile.Write
 }
 
 // writeSnapshotFile creates a file of the store and writes it through the buffer out.
-func writeSnapshotFile(dbs *lsm.Set, path string, out *bufio.Writer, write func(io.Writer) error) error {
-	f, err := dbs.Create(path)
+func (b *Backend) writeSnapshotFile(
+	path string, w *snapfile.Writer, out *bufio.Writer, fill func(*snapfile.Writer) error,
+) error {
+	write := w.WriteFile
+	if b.config.Compress {
+		write = w.WriteCompressed
+	}
+	f, err := b.dbs.Create(path)
 	if err != nil {
 		return err
 	}
 	out.Reset(f)
-	if err = write(out); err == nil {
+	if err = write(out, b.config.Groups, fill); err == nil {
 		err = out.Flush()
 	}
 	return errors.Join(err, f.Close())

@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"context"
 	"errors"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,7 +12,6 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore/internal/diskio"
 	"github.com/weirstream/weir/statestore/internal/layout"
-	"github.com/weirstream/weir/statestore/internal/lsm"
 	"github.com/weirstream/weir/statestore/internal/snapfile"
 )
 
@@ -41,7 +39,7 @@ func (b *Backend) beginMerge(n record.CheckpointID, up Uploader) {
 	m := &merge{path: filepath.Join(b.chain.dir, file), deltas: deltas.files}
 	b.merge = m
 	m.start(func(ctx context.Context) (chain, error) {
-		if err := concatenate(b.dbs, m.path, deltas, b.config.Groups); err != nil {
+		if err := b.concatenate(m.path, deltas); err != nil {
 			return chain{}, err
 		}
 		stored, err := up.Upload(ctx, b.config.Prefix+file, m.path)
@@ -50,21 +48,19 @@ func (b *Backend) beginMerge(n record.CheckpointID, up Uploader) {
 }
 
 // concatenate writes the entries of deltas into one snapshot file at path.
-func concatenate(dbs *lsm.Set, path string, deltas chain, groups int) error {
-	if err := dbs.CheckSpace(); err != nil {
+func (b *Backend) concatenate(path string, deltas chain) error {
+	if err := b.dbs.CheckSpace(); err != nil {
 		return err
 	}
 	fill := func(w *snapfile.Writer) error {
 		for _, file := range deltas.files {
-			if err := copyDelta(w, filepath.Join(deltas.dir, file), groups); err != nil {
+			if err := copyDelta(w, filepath.Join(deltas.dir, file), b.config.Groups); err != nil {
 				return err
 			}
 		}
 		return nil
 	}
-	return writeSnapshotFile(dbs, path, bufio.NewWriterSize(nil, 64<<10), func(w io.Writer) error {
-		return new(snapfile.Writer).WriteFile(w, groups, fill)
-	})
+	return b.writeSnapshotFile(path, new(snapfile.Writer), bufio.NewWriterSize(nil, 64<<10), fill)
 }
 
 func copyDelta(to *snapfile.Writer, path string, groups int) error {

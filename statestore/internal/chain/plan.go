@@ -60,6 +60,10 @@ type planner struct {
 	// backgroundFrom is the size from which a flush may run in the background; 0 means never.
 	backgroundFrom int64
 	growth
+	// compacted estimates the size of the compacted delta in the chain, if there is one. age counts
+	// the snapshots since the last flush or delta compaction, also those without changes.
+	compacted int64
+	age       int
 }
 
 // growth is what has been frozen as deltas.
@@ -77,6 +81,10 @@ type usage struct {
 	bytes, limit, dirty int64
 	// hasBase, complete and flushing are those of the Backend.
 	hasBase, complete, flushing bool
+	// live estimates the size of the entries in memory that are neither replaced nor deleted.
+	live int64
+	// reclaiming is true if the removal of dead data needs a flush.
+	reclaiming bool
 	// garbage is true if memory is mostly tombstones.
 	garbage bool
 	// saving estimates the bytes that SSTables would save. It is 0 unless wantsSaving is true.
@@ -85,14 +93,36 @@ type usage struct {
 	window int64
 }
 
-// next returns the kind of the next snapshot. A flush lets memory evict entries and spares a
+// next returns the kind of the next snapshot.
+func (p *planner) next(u usage) kind {
+	k := p.choose(u)
+	if k == delta && u.reclaiming && !u.flushing {
+		p.growth = growth{}
+		k = flushedLater
+	}
+
+	p.age++
+	if k != delta {
+		p.age = 0
+		p.compacted = min(p.sinceFlush, u.live)
+	}
+	return k
+}
+
+// mostlyDead reports whether deltas of the given size, with the compacted one, are mostly dead data.
+// It waits for maxDeltas checkpoints, because keys that change all the time would always make it true.
+func (p *planner) mostlyDead(size int64, u usage) bool {
+	return p.age >= maxDeltas && worthReclaiming(p.compacted+size, u.live)
+}
+
+// choose returns the kind that the sizes call for. A flush lets memory evict entries and spares a
 // restore the deltas, but costs ten times as much per entry as a delta. So while memory has room,
 // and the unflushed entries are fewer than a restore may have to read, the deltas are compacted
 // instead, once they are as large as the compacted file would be.
-func (p *planner) next(u usage) kind {
+func (p *planner) choose(u usage) kind {
 	sinceFlush, sinceCompaction := p.sinceFlush+u.dirty, p.bytes+u.dirty
 	unflushed := min(sinceFlush, u.bytes) // an upper bound
-	due := p.compactionDue(sinceCompaction, unflushed)
+	due := p.compactionDue(sinceCompaction, unflushed) || p.mostlyDead(sinceCompaction, u)
 	flush := p.pressed(u, sinceFlush) || due && unflushed >= p.deltaBytes || u.garbage && unflushed >= smallState/2 ||
 		savedShare*u.saving > sinceCompaction
 	switch {

@@ -205,14 +205,19 @@ func (r *restorer) readDeltas(ctx context.Context, whole bool, apply snapfile.Vi
 		if !whole {
 			dir = filepath.Join(r.config.Dir, fmt.Sprintf("deltas-%d", i))
 		}
-		if err := r.reader.ReadFiles(ctx, deltas, dir, apply); err != nil {
+		var uncompressed int64
+		count := func(e snapfile.Entry) error {
+			uncompressed += int64(len(e.Key) + len(e.Value))
+			return apply(e)
+		}
+		if err := r.reader.ReadFiles(ctx, deltas, dir, count); err != nil {
 			return handlescan.Failed(err, h)
 		}
 		blocks, err := r.reader.ReadTail(ctx, h, apply)
 		if err != nil {
 			return handlescan.Failed(err, h)
 		}
-		r.deltas.bytes += layout.FileBytes(deltas) + int64(len(blocks))
+		r.deltas.bytes += max(layout.FileBytes(deltas), uncompressed) + int64(len(blocks))
 		r.deltas.deltas += len(deltas.Paths) + min(len(blocks), 1)
 		if whole {
 			r.tail = tail{blocks: blocks}

@@ -98,6 +98,7 @@ func (f *Flusher) Write(
 	b := &Batch{frozen: frozen, checkpoint: n, dir: dir}
 	err := f.write(ctx, b)
 	if err == nil {
+		f.advanceCleaning()
 		return b, nil
 	}
 	for i, d := range f.set.dbs {
@@ -127,7 +128,7 @@ func (f *Flusher) write(ctx context.Context, b *Batch) error {
 		b.add(database, deletions, moves, nil)
 	}
 	for i, d := range f.set.dbs {
-		if b.frozen.Covers(f.set.servedBy(d)) || len(f.set.dbs) == 1 {
+		if b.frozen.Covers(f.set.servedBy(d)) || len(f.set.dbs) == 1 || f.Cleaning() {
 			if err := f.writeChanges(ctx, b, i); err != nil {
 				return err
 			}
@@ -139,7 +140,7 @@ func (f *Flusher) write(ctx context.Context, b *Batch) error {
 // writeChanges writes the SSTables with the changes to one database.
 func (f *Flusher) writeChanges(ctx context.Context, b *Batch, database int) error {
 	d := f.set.dbs[database]
-	live, err := d.pickForGC(blob.FilesPerSSTable * f.set.config.SSTableLimit)
+	live, err := f.pickForGC(d)
 	if err != nil {
 		return err
 	}
@@ -158,15 +159,6 @@ func (f *Flusher) writeChanges(ctx context.Context, b *Batch, database int) erro
 	}
 	d.tallies = w.tallies
 	return d.blobs.LinkTo(filepath.Join(b.dir, layout.DatabaseDir(database)))
-}
-
-// pickForGC selects the blob files whose live values the next SSTable will rewrite.
-func (d *DB) pickForGC(maxFiles int) (blob.LiveValues, error) {
-	if d.settling() { // each value would cost a slow lookup, and the checkpoint a minute
-		d.blobs.SkipGC()
-		return blob.LiveValues{}, nil
-	}
-	return d.blobs.PickForGC(d.db, maxFiles)
 }
 
 // Ingest makes the entries of a batch visible to lookups, and lets memory evict them. The files of

@@ -33,6 +33,7 @@ type ingesting interface {
 	multiget.Database
 	Ingest(ctx context.Context, paths []string) error
 	Excise(ctx context.Context, span pebble.KeyRange) error
+	Compact(ctx context.Context, start, end []byte, parallelize bool) error
 	Checkpoint(dir string, options ...pebble.CheckpointOption) error
 }
 

@@ -24,6 +24,7 @@ type Flusher struct {
 	ingested func(SSTable)
 	tries    int // numbers the temporary files
 	expiry   expiryCursor
+	cleaning cleaning
 }
 
 // NewFlusher returns a Flusher for set. It calls ingested when Pebble ingests an SSTable that

@@ -59,6 +59,8 @@ type Cache struct {
 	generation uint32
 	bytes      int // of all shards
 	dirtyBytes int // of the current generation
+	// deletions counts the calls of Table.Delete that have left a tombstone since the last flush.
+	deletions int
 	// walked is the generation of the newest snapshot that also reads entries of older generations.
 	walked       uint32
 	hits, misses int64

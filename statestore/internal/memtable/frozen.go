@@ -34,18 +34,21 @@ type Frozen struct {
 	groups     layout.GroupSet
 	// dirtyLimit is Config.DirtyBytes, which only the owner may read.
 	dirtyLimit int64
+	// liveBytes and tombstones are the results of the methods with those names.
+	liveBytes, tombstones int
 }
 
 // frozenShard is what a snapshot reads of one shard. Its slices are those of the moment of
 // freezing. Whatever the owner adds later lies beyond their length or in copies.
 type frozenShard struct {
-	table  uint32
-	group  record.KeyGroup
-	chunks [][]byte
-	next   int         // the end of the used part of the last chunk
-	refs   []uint32    // entries that the generation changed
-	freed  []freeEntry // entries that were replaced
-	index  []uint64    // all entries; set for Everything only
+	table   uint32
+	group   record.KeyGroup
+	chunks  [][]byte
+	next    int         // the end of the used part of the last chunk
+	refs    []uint32    // entries that the generation changed
+	freed   []freeEntry // entries that were replaced
+	index   []uint64    // all entries; set for Everything only
+	hasCold bool        // as in shard
 }
 
 // Freeze ends the current generation and returns a view of it. Its cost depends on the number of
@@ -67,11 +70,16 @@ func (c *Cache) Freeze(scope Scope) *Frozen {
 				continue
 			}
 			f.groups.Add(group, c.config.Groups)
+			f.count(sh)
 			if p, ok := sh.freeze(c.generation, scope, flushed); ok {
 				p.table, p.group = t.id, record.KeyGroup(group)
 				f.shards = append(f.shards, p)
 			}
 		}
+	}
+	f.tombstones = min(f.tombstones, c.deletions) // the others are flushed
+	if scope == Flush {
+		c.deletions = 0
 	}
 	c.generation++
 	c.dirtyBytes = 0
@@ -79,13 +87,29 @@ func (c *Cache) Freeze(scope Scope) *Frozen {
 	return f
 }
 
+func (f *Frozen) count(sh *shard) {
+	f.liveBytes += max(sh.arena.used()-sh.garbage, 0)
+	if sh.hasCold {
+		f.tombstones += sh.used - sh.live
+	}
+}
+
+// LiveBytes estimates the size of all entries in memory that are neither replaced nor deleted.
+func (f *Frozen) LiveBytes() int64 { return int64(f.liveBytes) }
+
+// Tombstones returns at most how many keys of the cold tier are deleted only in memory.
+func (f *Frozen) Tombstones() int64 { return int64(f.tombstones) }
+
+// Thresholds returns ExpiredBefore for all tables, by ID. The caller must not change the slice.
+func (f *Frozen) Thresholds() []int64 { return f.expired }
+
 // Scope returns the argument of Freeze.
 func (f *Frozen) Scope() Scope { return f.scope }
 
 // freeze captures the shard and starts a new dirty list. It reports whether the snapshot needs the
 // shard.
 func (s *shard) freeze(generation uint32, scope Scope, flushed uint32) (p frozenShard, needed bool) {
-	p = frozenShard{chunks: s.arena.chunks, next: s.arena.next, refs: s.dirty, freed: s.freed.list}
+	p = frozenShard{chunks: s.arena.chunks, next: s.arena.next, refs: s.dirty, freed: s.freed.list, hasCold: s.hasCold}
 	needed = len(s.dirty) > 0
 	if needed {
 		s.changed = generation

@@ -118,6 +118,7 @@ func (t *Table) Delete(group record.KeyGroup, key []byte) error {
 	}
 	e := s.arena.entry(uint32(s.index[place]))
 	e.bury()
+	t.cache.deletions++
 	s.live--
 	s.garbage += e.size()
 	s.buried += entrySize(len(key), 0)

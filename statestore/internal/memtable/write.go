@@ -14,12 +14,12 @@ func (f *Frozen) WriteAll(w *snapfile.Writer) error { return f.write(w, f.writeA
 func (f *Frozen) WriteChanges(w *snapfile.Writer) error { return f.write(w, writeChanges) }
 
 // WriteUnflushed adds the entries that the cold tier does not have to w, in memory order. The scope
-// must be Unflushed.
+// must be Unflushed. A tombstone is left out if the cold tier has no key of its shard.
 func (f *Frozen) WriteUnflushed(w *snapfile.Writer) error {
 	flushed := f.cache.flushed.Load()
 	return f.write(w, func(w *snapfile.Writer, p frozenShard) (err error) {
 		p.walk(func(_ uint32, e entry) {
-			if err == nil && e.generation() > flushed {
+			if err == nil && e.generation() > flushed && (p.hasCold || !e.tombstone()) {
 				err = w.Add(e.key(), e.value(), e.tombstone())
 			}
 		})

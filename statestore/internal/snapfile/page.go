@@ -11,18 +11,32 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
-// Page is a run of whole blocks of a snapshot file, as stored. It never has the file's last block.
+// Page is a run of whole blocks of a snapshot file, uncompressed. It never has the file's last block.
 // Only this package makes one, so its checksums and block lengths are valid. Two pages in a row are
 // a page too.
 type Page []byte
 
-// ReadPages divides a snapshot file into pages, and calls visit with each and its offset in the
-// file. A page ends with the block that brings it to size bytes. visit may keep the page.
-func ReadPages(r io.Reader, groups, size int, visit func(offset int64, p Page) error) error {
-	in, err := readHeader(r, groups)
+// Place is the range of a file that holds a page.
+type Place struct {
+	Offset, Size int64
+	// Framed is true if the range is a frame of a compressed file.
+	Framed bool
+}
+
+// endsFile reports whether a payload is that of the last block, which has an empty table name.
+func endsFile(payload []byte) bool { return len(payload) > 0 && payload[0] == 0 }
+
+// ReadPages divides a snapshot file into pages, and calls visit with each and its place in the file.
+// A page is a frame, or else ends with the block that brings it to size bytes. visit may keep the page.
+func ReadPages(r io.Reader, groups, size int, visit func(Place, Page) error) error {
+	in, framed, err := checkHeader(r, groups)
 	if err != nil {
 		return err
 	}
+	if framed {
+		return (&frameReader{in: in}).readPages(visit)
+	}
+
 	var block bytes.Buffer
 	var page Page
 	for offset := int64(fileHeader); ; {
@@ -34,12 +48,12 @@ func ReadPages(r io.Reader, groups, size int, visit func(offset int64, p Page) e
 		if err := readBlock(in, &block); err != nil {
 			return err
 		}
-		last := block.Len() > 0 && block.Bytes()[0] == 0 // an empty table name
+		last := endsFile(block.Bytes())
 		if !last {
 			page = append(append(page, header[:]...), block.Bytes()...)
 		}
 		if len(page) >= size || last && len(page) > 0 {
-			if err := visit(offset, bytes.Clone(page)); err != nil {
+			if err := visit(Place{Offset: offset, Size: int64(len(page))}, bytes.Clone(page)); err != nil {
 				return err
 			}
 			offset, page = offset+int64(len(page)), page[:0]

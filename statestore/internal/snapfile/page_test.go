@@ -26,9 +26,9 @@ func FuzzPages(f *testing.F) {
 			want = append(want, fmt.Sprintf("%q %d %q %q %t", e.Table, e.Group, e.Key, e.Value, e.Deleted))
 			return nil
 		})
-		_ = ReadPages(bytes.NewReader(stored), groups, 16, func(offset int64, p Page) (err error) {
-			if again, err := CheckPage(stored[offset:][:len(p)]); err != nil || !bytes.Equal(again, p) {
-				t.Errorf("the page at %d differs from the file: %v", offset, err)
+		_ = ReadPages(bytes.NewReader(stored), groups, 16, func(at Place, p Page) (err error) {
+			if again, err := CheckPage(stored[at.Offset:][:at.Size]); err != nil || !bytes.Equal(again, p) {
+				t.Errorf("the page at %d differs from the file: %v", at.Offset, err)
 			}
 			got, err = appendEntries(got, p, groups)
 			return err

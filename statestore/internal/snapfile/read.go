@@ -66,23 +66,33 @@ func ReadFile(path string, groups int, visit Visitor) error {
 	return errors.Join(err, f.Close())
 }
 
-// readHeader reads and checks the file header.
+// readHeader reads the header of a file of either version, and returns a reader of its blocks.
 func readHeader(r io.Reader, groups int) (*bufio.Reader, error) {
-	in := bufio.NewReaderSize(r, 64<<10)
+	in, framed, err := checkHeader(r, groups)
+	if framed {
+		in = bufio.NewReader(&frameReader{in: in})
+	}
+	return in, err
+}
+
+// checkHeader reads and checks the file header, and reports whether frames follow it.
+func checkHeader(r io.Reader, groups int) (in *bufio.Reader, framed bool, _ error) {
+	in = bufio.NewReaderSize(r, 64<<10)
 	header := make([]byte, fileHeader)
 	if _, err := io.ReadFull(in, header); err != nil {
-		return nil, layout.AsTruncated(err)
+		return nil, false, layout.AsTruncated(err)
 	}
 	if string(header[:8]) != magic {
-		return nil, fmt.Errorf("not a state snapshot file: %w", layout.ErrCorrupt)
+		return nil, false, fmt.Errorf("not a state snapshot file: %w", layout.ErrCorrupt)
 	}
-	if v := binary.BigEndian.Uint32(header[8:]); v != Version {
-		return nil, fmt.Errorf("snapshot file version %d: %w", v, layout.ErrFormat)
+	v := binary.BigEndian.Uint32(header[8:])
+	if v != Version && v != CompressedVersion {
+		return nil, false, fmt.Errorf("snapshot file version %d: %w", v, layout.ErrFormat)
 	}
 	if g := binary.BigEndian.Uint32(header[12:]); g != uint32(groups) {
-		return nil, layout.KeyGroupMismatch(int64(g), groups)
+		return nil, false, layout.KeyGroupMismatch(int64(g), groups)
 	}
-	return in, nil
+	return in, v == CompressedVersion, nil
 }
 
 func readBlock(in io.Reader, block *bytes.Buffer) error {

@@ -37,7 +37,11 @@ type Writer struct {
 // reuses its buffer from the previous file.
 func (d *Writer) Start(w io.Writer, groups int) error {
 	*d = Writer{w: w, block: d.block[:0]}
-	header := binary.BigEndian.AppendUint32([]byte(magic), Version)
+	return writeHeader(w, Version, groups)
+}
+
+func writeHeader(w io.Writer, version uint32, groups int) error {
+	header := binary.BigEndian.AppendUint32([]byte(magic), version)
 	_, err := w.Write(binary.BigEndian.AppendUint32(header, uint32(groups)))
 	return err
 }

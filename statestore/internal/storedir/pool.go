@@ -17,7 +17,9 @@ type Pool struct {
 	dir   string
 	// copies are the files of local copies that are linked here, by digest.
 	copies map[string]bool
-	mu     struct {
+	// unlisted are the files of local copies whose digest is unknown, as after a reboot.
+	unlisted map[namedSize]bool
+	mu       struct {
 		sync.Mutex
 		downloads map[string]*pooled // by digest
 	}
@@ -33,7 +35,7 @@ type pooled struct {
 // Call it before any store is opened. stores lists the directories of both the new and the former
 // stores. The caller removes dir once all stores are open.
 func NewPool(dir string, stores []string, needed []record.StateHandle, fetch Fetcher) *Pool {
-	p := &Pool{fetch: fetch, dir: dir, copies: map[string]bool{}}
+	p := &Pool{fetch: fetch, dir: dir, copies: map[string]bool{}, unlisted: map[namedSize]bool{}}
 	p.mu.downloads = map[string]*pooled{}
 	digests := map[string]bool{}
 	for _, h := range needed {
@@ -42,7 +44,9 @@ func NewPool(dir string, stores []string, needed []record.StateHandle, fetch Fet
 		}
 	}
 	for _, store := range stores {
-		for digest, path := range localFilesIn(store, true).listed {
+		local := localFilesIn(store, true)
+		p.noteUnlisted(local)
+		for digest, path := range local.listed {
 			if digests[digest] && !p.copies[digest] {
 				p.copies[digest] = os.Link(path, p.path("copy-", digest)) == nil
 			}
@@ -63,29 +67,34 @@ func (p *Pool) Link(ctx context.Context, blob record.Blob, path string) (bool, e
 
 // Download implements Fetcher.
 func (p *Pool) Download(ctx context.Context, blob record.Blob, path string) error {
-	at := p.path("", blob.Digest)
-	p.mu.Lock()
-	d, waits := p.mu.downloads[blob.Digest]
-	if !waits {
-		d = &pooled{done: make(chan struct{})}
-		p.mu.downloads[blob.Digest] = d
-	}
-	p.mu.Unlock()
-	if !waits {
-		d.err = p.fetch.Download(ctx, blob, at)
-		close(d.done)
-	}
+	d, first := p.downloadOnce(ctx, blob)
 	select {
 	case <-d.done:
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	if !waits && d.err != nil {
+	if first && d.err != nil {
 		return d.err
 	}
 	// Another store's download may have failed for its own reasons, such as a canceled context.
-	if d.err != nil || os.Link(at, path) != nil {
+	if d.err != nil || os.Link(p.path("", blob.Digest), path) != nil {
 		return p.fetch.Download(ctx, blob, path)
 	}
 	return nil
+}
+
+// downloadOnce downloads a file into the pool if this is the first call for that file.
+func (p *Pool) downloadOnce(ctx context.Context, blob record.Blob) (d *pooled, first bool) {
+	p.mu.Lock()
+	d, begun := p.mu.downloads[blob.Digest]
+	if !begun {
+		d = &pooled{done: make(chan struct{})}
+		p.mu.downloads[blob.Digest] = d
+	}
+	p.mu.Unlock()
+	if !begun {
+		d.err = p.fetch.Download(ctx, blob, p.path("", blob.Digest))
+		close(d.done)
+	}
+	return d, !begun
 }

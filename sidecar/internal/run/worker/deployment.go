@@ -240,6 +240,9 @@ func (dep *Deployment) addSubtasks(ctx context.Context) error {
 	if err := dep.states.findLocalFiles(); err != nil {
 		return err
 	}
+	stop := dep.states.prefetch(ctx, dep.local)
+	defer stop()
+
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(runtime.GOMAXPROCS(0))
 	for _, i := range dep.local {

@@ -64,6 +64,21 @@ func (s *states) findLocalFiles() (err error) {
 	return nil
 }
 
+// prefetch starts to download the state of the given subtasks. Call stop once their stores are open.
+func (s *states) prefetch(ctx context.Context, subtasks []int) (stop func()) {
+	if s.pool == nil {
+		return func() {}
+	}
+	planned := map[string]bool{}
+	for i := range s.plan.Steps {
+		planned[s.plan.Steps[i].Name] = true
+	}
+	handles := slices.DeleteFunc(slices.Clone(s.restore), func(h record.StateHandle) bool { return !planned[h.Operator] })
+	return s.pool.Prefetch(ctx, handles, func(g record.KeyGroup) bool {
+		return slices.Contains(subtasks, int(s.plan.Owners[g]))
+	})
+}
+
 // dirs returns the directories of the current and former stores of all subtasks, except those in
 // scratch directories. The lease on state.dir keeps other processes out.
 func (s *states) dirs() []string {
@@ -149,6 +164,7 @@ func (s *states) openStore(
 		CacheBytes: s.cacheOf(name), Groups: s.plan.Groups, Subtask: subtask, Operator: name,
 		Run: s.run, Log: s.settings.Logger, Shared: s.shared, Budget: s.budgetOf(subtask), Ahead: s.files,
 		Pace: s.pace, TailBytes: s.tailBytes,
+		Compress: s.settings.Checkpoint.Store.Kafka == nil, // a store in Kafka compresses all files
 	}
 	fetch := statestore.Fetcher(s.files)
 	if s.pool != nil {

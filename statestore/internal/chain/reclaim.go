@@ -1,0 +1,161 @@
+package chain
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+
+	"github.com/weirstream/weir/statestore/internal/lsm"
+	"github.com/weirstream/weir/statestore/internal/memtable"
+)
+
+// Flushes delete expired entries, collect blob files and lead to bases. A store with few changes does
+// not flush, so it would keep the dead data of a burst. Such a store measures its live data instead,
+// and begins a reclaim if most of its files are dead.
+//
+// A reclaim only schedules ordinary flushes, a compaction and a base, all in the background. So a wrong
+// estimate costs work but no data, and a restart may forget a reclaim in any phase.
+
+// phase is the progress of a reclaim.
+type phase uint8
+
+const (
+	// surveying means that no reclaim is running.
+	surveying phase = iota
+	// cleaning flushes until the expired entries are deleted and the blob files collected.
+	cleaning
+	// compacting waits for Pebble to drop the deleted entries.
+	compacting
+	// rebasing waits for one more flush, after which considerNextBase begins a base.
+	rebasing
+)
+
+const (
+	// surveyEvery is the number of checkpoints without a flush before each step of a survey.
+	surveyEvery = 64
+	// maxPenalty limits the checkpoints that are added after a reclaim that has freed little.
+	maxPenalty = 64 * surveyEvery
+	// minDead is the least dead data that is worth any work, in bytes.
+	minDead = 1 << 20
+)
+
+// worthReclaiming reports whether over half of the stored bytes are dead.
+func worthReclaiming(stored, live int64) bool { return stored-live > max(live, minDead) }
+
+// reclaim belongs to the goroutine that persists snapshots. The owner goroutine reads needsFlush.
+type reclaim struct {
+	phase      phase
+	needsFlush atomic.Bool
+	compaction job
+	// quiet counts the checkpoints since the last flush or step. A penalty makes it negative.
+	quiet, penalty int
+	// before is the size of the databases' files before the last reclaim, or 0 once that is judged.
+	before int64
+
+	// survey is nil before the first step. surveyed is the size of the files at its start, and flushed
+	// is true if there has been a flush since.
+	survey   *lsm.Survey
+	surveyed int64
+	flushed  bool
+}
+
+// review advances the reclaim once for each snapshot, before that snapshot writes anything. A failure
+// ends the reclaim. It fails the snapshot only if the store has become unusable.
+func (b *Backend) review(ctx context.Context, s *snapshot) error {
+	if s.reviewed || !b.dbs.HasDatabase() || b.config.AlwaysBase {
+		return nil
+	}
+	s.reviewed = true
+
+	r := &b.reclaim
+	r.needsFlush.Store(false)
+	if s.kind.scope() == memtable.Flush {
+		r.quiet = min(r.quiet, 0)
+		r.flushed = true
+		return nil
+	}
+	if b.flush != nil || b.next != nil {
+		return nil
+	}
+
+	if err := b.advanceReclaim(ctx, s); err != nil {
+		r.phase = surveying
+		r.survey = nil
+		if ctx.Err() == nil {
+			b.config.Log.Warn("could not remove dead state from the checkpoint; it will be retried", "error", err)
+		}
+		return b.config.Err()
+	}
+	r.needsFlush.Store(r.phase == cleaning || r.phase == rebasing)
+	return nil
+}
+
+func (b *Backend) advanceReclaim(ctx context.Context, s *snapshot) error {
+	r := &b.reclaim
+	switch {
+	case r.phase == surveying && (r.stepDue(&b.chain) || b.config.AlwaysReclaim):
+		return b.considerReclaim(ctx, s)
+	case r.phase == cleaning && !b.flusher.Cleaning():
+		if err := b.flusher.IngestPending(ctx); err != nil {
+			return err
+		}
+		r.phase = compacting
+		r.compaction.start(func(ctx context.Context) (chain, error) { return chain{}, b.dbs.Compact(ctx) })
+	case r.phase == compacting:
+		if ended, _ := r.compaction.ended(ctx, false); ended { // only waiting can fail
+			r.phase = rebasing
+			return r.compaction.err
+		}
+	}
+	return nil
+}
+
+// stepDue counts a checkpoint, and reports whether the survey should take a step. Each reclaim in a
+// row that has freed less than a quarter doubles the wait for the next one.
+func (r *reclaim) stepDue(c *chain) bool {
+	if r.before > 0 {
+		r.penalty = min(2*r.penalty+surveyEvery, maxPenalty)
+		if c.databaseBytes() < r.before/4*3 {
+			r.penalty = 0
+		}
+		r.quiet = -r.penalty
+		r.before = 0
+	}
+
+	r.quiet++
+	if r.quiet < surveyEvery {
+		return false
+	}
+	r.quiet = 0
+	return c.databaseBytes() > minDead
+}
+
+// considerReclaim takes a step of the survey, and begins a reclaim if the result calls for one. A
+// complete survey is repeated only after a flush, or after a TTL has advanced.
+func (b *Backend) considerReclaim(ctx context.Context, s *snapshot) error {
+	r := &b.reclaim
+	stored, thresholds := b.chain.databaseBytes(), s.frozen.Thresholds()
+	if r.survey == nil || r.survey.Done() && (r.flushed || !slices.Equal(r.survey.Thresholds, thresholds)) {
+		if err := b.flusher.IngestPending(ctx); err != nil {
+			return err
+		}
+		r.survey = &lsm.Survey{Thresholds: thresholds}
+		r.surveyed = stored
+		r.flushed = false
+	}
+	if err := r.survey.Step(ctx, b.dbs); err != nil || !r.survey.Done() {
+		return err
+	}
+
+	live := r.survey.LiveBytes(s.frozen.Tombstones())
+	if worthReclaiming(min(stored, r.surveyed)+s.unflushed, live+s.unflushed) || b.config.AlwaysReclaim {
+		r.phase = cleaning
+		r.before = stored
+		b.flusher.BeginCleaning()
+	}
+	return nil
+}
+
+// Compaction returns a channel that is closed when the last compaction of a reclaim has ended, or nil
+// if there was none. No snapshot may be being persisted.
+func (b *Backend) Compaction() <-chan struct{} { return b.reclaim.compaction.done }

@@ -1,0 +1,69 @@
+package lsm
+
+import (
+	"context"
+	"math"
+
+	"github.com/weirstream/weir/statestore/internal/blob"
+	"github.com/weirstream/weir/statestore/internal/layout"
+)
+
+// cleaning is a series of flushes that removes dead data. The first flushes take TTL cleanup once
+// through all tables. The others collect blob files, which until then would copy expired values.
+type cleaning struct {
+	expiring bool
+	// collections is the number of flushes that are left for blob files.
+	collections int
+}
+
+// BeginCleaning makes the next calls of Write remove the dead data, each a limited part.
+func (f *Flusher) BeginCleaning() {
+	f.expiry = expiryCursor{}
+	f.cleaning = cleaning{expiring: true}
+}
+
+// Cleaning reports whether the work of BeginCleaning needs more calls of Write.
+func (f *Flusher) Cleaning() bool { return f.cleaning != cleaning{} }
+
+// advanceCleaning counts a successful Write.
+func (f *Flusher) advanceCleaning() {
+	switch {
+	case f.cleaning.collections > 0:
+		f.cleaning.collections--
+	case f.cleaning.expiring && f.expiry == expiryCursor{}:
+		files := len(f.set.BlobFiles())
+		f.cleaning = cleaning{collections: (files + 1) / 2} // a flush takes two files that are a third live
+	}
+}
+
+// pickForGC selects the blob files whose live values the next SSTable of d will rewrite.
+func (f *Flusher) pickForGC(d *DB) (blob.LiveValues, error) {
+	// While d is settling, each value would cost a slow lookup, and the checkpoint a minute.
+	if d.settling() || f.cleaning.expiring {
+		d.blobs.SkipGC()
+		return blob.LiveValues{}, nil
+	}
+	return d.blobs.PickForGC(d.db, blob.FilesPerSSTable*f.set.config.SSTableLimit, f.Cleaning())
+}
+
+// IngestPending makes all databases ingest their pending SSTables.
+func (f *Flusher) IngestPending(ctx context.Context) error {
+	for _, d := range f.set.dbs {
+		if err := f.ingestPending(ctx, d); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Compact makes Pebble merge all levels of each database, which drops deleted and replaced entries.
+// Any goroutine may call it. It must have returned before Close.
+func (s *Set) Compact(ctx context.Context) error {
+	end := layout.AppendPrefix(nil, math.MaxInt32, 0)
+	for _, d := range s.dbs {
+		if err := d.db.Compact(ctx, aboutKey(aboutFormat), end, false); err != nil {
+			return err
+		}
+	}
+	return nil
+}

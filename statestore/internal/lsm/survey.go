@@ -1,0 +1,90 @@
+package lsm
+
+import (
+	"bytes"
+	"context"
+	"errors"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/blob"
+	"github.com/weirstream/weir/statestore/internal/layout"
+)
+
+// One step of a survey examines stepBytes of state. An entry counts as at least leastEntry bytes, so a
+// step has at most 65,536 entries.
+const stepBytes, leastEntry = 32 << 20, 512
+
+var errStepEnds = errors.New("the step of the survey is complete")
+
+// Survey measures the live entries of a Set, in steps. It does not see pending SSTables.
+type Survey struct {
+	// Thresholds has the stamp below which entries have expired, by table ID.
+	Thresholds []int64
+
+	// The next step begins at the key from in the key group at.
+	at   expiryCursor
+	from []byte
+	// left is the budget of the current step.
+	left           int64
+	entries, bytes int64
+}
+
+// Done reports whether all entries are counted.
+func (v *Survey) Done() bool { return v.at.table == len(v.Thresholds) }
+
+// LiveBytes returns the size of the live entries without the compression of SSTables. It leaves out
+// the given number of entries of the mean size.
+func (v *Survey) LiveBytes(deleted int64) int64 {
+	if deleted >= v.entries {
+		return 0
+	}
+	return v.bytes - v.bytes/v.entries*deleted
+}
+
+// Step counts some more entries, unless the survey is done. No flush may be running.
+func (v *Survey) Step(ctx context.Context, s *Set) error {
+	for v.left = stepBytes; !v.Done(); {
+		err := v.countGroup(s)
+		if errors.Is(err, errStepEnds) {
+			return nil
+		}
+		if err := errors.Join(err, ctx.Err()); err != nil {
+			return err
+		}
+
+		v.from = nil
+		v.at.group++
+		if v.at.group == s.config.Groups {
+			v.at = expiryCursor{table: v.at.table + 1}
+		}
+	}
+	return nil
+}
+
+func (v *Survey) countGroup(s *Set) error {
+	table, group := uint32(v.at.table), record.KeyGroup(v.at.group)
+	d := s.at(group)
+	if !d.groups.Has(group) {
+		return nil
+	}
+
+	lower := append(layout.AppendPrefix(nil, table, group), v.from...)
+	return d.scan(lower, layout.UpperBound(table, group), func(key, entry []byte) (err error) {
+		if v.left <= 0 {
+			v.from = bytes.Clone(key[layout.PrefixSize:])
+			return errStepEnds
+		}
+		size := int64(len(key)+len(entry)) + blob.RecordBytes(entry)
+		v.left -= max(size, leastEntry)
+
+		expired := false
+		if before := v.Thresholds[table]; before != 0 {
+			expired, _, err = d.blobs.Expired(key, entry, before)
+		}
+		if !expired {
+			v.entries++
+			v.bytes += size
+		}
+		return err
+	})
+}

@@ -1,0 +1,231 @@
+package snapfile
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"slices"
+	"sync"
+
+	"github.com/klauspost/compress/s2"
+	"github.com/klauspost/compress/zstd"
+
+	"github.com/weirstream/weir/statestore/internal/layout"
+)
+
+// CompressedVersion is the version of a file whose blocks are in frames.
+const CompressedVersion = 3
+
+// The first byte of a frame's payload names its codec.
+const (
+	plainFrame = iota
+	zstdFrame
+	s2Frame
+)
+
+const (
+	// frameTarget is the size of the blocks at which a frame ends.
+	frameTarget = 64 << 10
+	// maxCompressed limits the blocks of a compressed frame. Only a very large entry exceeds it.
+	maxCompressed = 8 << 20
+	// zstdBytes is how much of a file is compressed with zstd. The rest gets S2, which saves less
+	// but is several times as fast. A store with that many changes is short of CPU.
+	zstdBytes = 4 << 20
+)
+
+// frameWriter groups the blocks of one file into frames. Each call of Write has one whole block.
+type frameWriter struct {
+	w             io.Writer
+	zstd          *zstd.Encoder
+	blocks, frame []byte
+	// written is the size of the blocks in the earlier frames.
+	written int
+}
+
+// frameWriters lets the stores of a process share the memory of the encoders.
+var frameWriters = sync.Pool{New: func() any {
+	encoder, _ := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), // the options are valid
+		zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(2*frameTarget), zstd.WithEncoderCRC(false))
+	return &frameWriter{zstd: encoder}
+}}
+
+// WriteCompressed is WriteFile for a file of CompressedVersion.
+func (d *Writer) WriteCompressed(w io.Writer, groups int, fill func(*Writer) error) error {
+	if err := writeHeader(w, CompressedVersion, groups); err != nil {
+		return err
+	}
+	frames := frameWriters.Get().(*frameWriter)
+	*frames = frameWriter{w: w, zstd: frames.zstd, blocks: frames.blocks[:0], frame: frames.frame}
+	*d = Writer{w: frames, block: d.block[:0]}
+	defer func() {
+		d.w = nil
+		frameWriters.Put(frames)
+	}()
+
+	if err := fill(d); err != nil {
+		return err
+	}
+	if err := d.Finish(); err != nil {
+		return err
+	}
+	return frames.flush()
+}
+
+func (f *frameWriter) Write(block []byte) (int, error) {
+	if len(block) >= frameTarget { // not worth a copy
+		return len(block), errors.Join(f.flush(), f.writeFrame(block))
+	}
+	f.blocks = append(f.blocks, block...)
+	if len(f.blocks) < frameTarget {
+		return len(block), nil
+	}
+	return len(block), f.flush()
+}
+
+func (f *frameWriter) flush() error {
+	blocks := f.blocks
+	if len(blocks) == 0 {
+		return nil
+	}
+	f.blocks = blocks[:0]
+	return f.writeFrame(blocks)
+}
+
+func (f *frameWriter) writeFrame(blocks []byte) error {
+	codec, data, err := f.compress(blocks)
+	if err != nil {
+		return err
+	}
+	if len(data) >= len(blocks) {
+		codec, data = plainFrame, blocks
+	}
+	f.written += len(blocks)
+
+	sum := crc32.Update(crc32.Checksum([]byte{codec}, castagnoli), castagnoli, data)
+	head := binary.BigEndian.AppendUint32(nil, uint32(1+len(data)))
+	head = binary.BigEndian.AppendUint32(head, sum)
+	if _, err := f.w.Write(append(head, codec)); err != nil {
+		return err
+	}
+	_, err = f.w.Write(data)
+	return err
+}
+
+func (f *frameWriter) compress(blocks []byte) (codec byte, data []byte, err error) {
+	if len(blocks) > maxCompressed {
+		return plainFrame, blocks, nil
+	}
+	f.frame = slices.Grow(f.frame[:0], s2.MaxEncodedLen(len(blocks)))
+	if f.written >= zstdBytes {
+		return s2Frame, s2.Encode(f.frame[:cap(f.frame)], blocks), nil
+	}
+
+	out := bytes.NewBuffer(f.frame)
+	f.zstd.ResetContentSize(out, int64(len(blocks)))
+	_, err = f.zstd.Write(blocks)
+	err = errors.Join(err, f.zstd.Close())
+	return zstdFrame, out.Bytes(), err
+}
+
+// frameReader reads the blocks in the frames of a file.
+type frameReader struct {
+	in      *bufio.Reader
+	zstd    *zstd.Decoder // has no goroutine, so it needs no Close
+	payload bytes.Buffer
+	// blocks is the content of the last frame, and unread the part that Read has not returned.
+	blocks, unread []byte
+}
+
+func (f *frameReader) Read(p []byte) (int, error) {
+	for len(f.unread) == 0 {
+		if _, err := f.in.Peek(1); err != nil {
+			return 0, err
+		}
+		if err := f.next(); err != nil {
+			return 0, err
+		}
+		f.unread = f.blocks
+	}
+	n := copy(p, f.unread)
+	f.unread = f.unread[n:]
+	return n, nil
+}
+
+// next reads a frame into f.blocks.
+func (f *frameReader) next() (err error) {
+	if err := readBlock(f.in, &f.payload); err != nil {
+		return err
+	}
+	if f.blocks, err = f.decompress(f.blocks[:0], f.payload.Bytes()); err != nil {
+		return fmt.Errorf("malformed frame in a snapshot file: %w: %w", err, layout.ErrCorrupt)
+	}
+	return nil
+}
+
+func (f *frameReader) decompress(dst, payload []byte) (_ []byte, err error) {
+	if len(payload) == 0 {
+		return nil, errors.New("no codec")
+	}
+	data := payload[1:]
+	switch payload[0] {
+	case plainFrame:
+		return append(dst, data...), nil
+	case s2Frame:
+		if size, err := s2.DecodedLen(data); err != nil || size > maxCompressed {
+			return nil, errors.New("invalid length")
+		}
+		return s2.Decode(dst, data)
+	case zstdFrame:
+		if f.zstd == nil {
+			f.zstd, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(maxCompressed))
+		}
+		if err != nil {
+			return nil, err
+		}
+		return f.zstd.DecodeAll(data, dst)
+	}
+	return nil, fmt.Errorf("unknown codec %d", payload[0])
+}
+
+// nextPage returns the blocks of the next frame, and reports whether that frame ends the file. The
+// page is valid until the next call.
+func (f *frameReader) nextPage() (p Page, last bool, err error) {
+	if err := f.next(); err != nil {
+		return nil, false, err
+	}
+	if p, err = CheckPage(f.blocks); err != nil {
+		return nil, false, err
+	}
+	for start := 0; start < len(p); start = p.blockEnd(start) {
+		if endsFile(p[start+blockHeader : p.blockEnd(start)]) {
+			return p[:start], true, nil
+		}
+	}
+	return p, false, nil
+}
+
+// readPages is ReadPages after the header of a compressed file.
+func (f *frameReader) readPages(visit func(Place, Page) error) error {
+	for offset := int64(fileHeader); ; {
+		page, last, err := f.nextPage()
+		at := Place{Offset: offset, Size: int64(blockHeader + f.payload.Len()), Framed: true}
+		if err == nil && len(page) > 0 {
+			err = visit(at, bytes.Clone(page))
+		}
+		if err != nil || last {
+			return err
+		}
+		offset += at.Size
+	}
+}
+
+// CheckFrame is CheckPage for the bytes of a Place that is Framed.
+func CheckFrame(b []byte) (Page, error) {
+	f := frameReader{in: bufio.NewReader(bytes.NewReader(b))}
+	page, _, err := f.nextPage()
+	return page, err
+}

@@ -1,0 +1,113 @@
+package storedir
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+	"golang.org/x/sync/semaphore"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/layout"
+)
+
+// Prefetch downloads up to prefetchSlots small files at once. A file takes a slot for each slotBytes,
+// up to maxSlots, because its download may buffer that much.
+const prefetchSlots, slotBytes, maxSlots = 32, 512 << 10, 4
+
+// namedSize identifies a local file well enough to leave it out of a prefetch.
+type namedSize struct {
+	name string
+	size int64
+}
+
+func (p *Pool) noteUnlisted(local localFiles) {
+	for name, paths := range local.named {
+		for _, path := range paths {
+			if info, err := os.Stat(path); err == nil {
+				p.unlisted[namedSize{name, info.Size()}] = true
+			}
+		}
+	}
+}
+
+// Prefetch starts to download the files of handles that the owned key groups need and the disk lacks.
+// A subtask opens its stores one by one, and would wait for several round trips in each. A failure
+// ends the prefetch, and the store that needs the file tries again. stop waits for all goroutines.
+func (p *Pool) Prefetch(
+	ctx context.Context, handles []record.StateHandle, owned func(record.KeyGroup) bool,
+) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	files := p.lacking(handles, owned)
+	var running sync.WaitGroup
+	running.Go(func() { p.prefetchAll(ctx, files) })
+	return func() {
+		cancel()
+		running.Wait()
+	}
+}
+
+func (p *Pool) prefetchAll(ctx context.Context, files []record.Blob) {
+	group, failed := errgroup.WithContext(ctx)
+	free := semaphore.NewWeighted(prefetchSlots)
+	for _, blob := range files {
+		slots := min(1+max(blob.Size, 0)/slotBytes, maxSlots)
+		if free.Acquire(failed, slots) != nil {
+			break
+		}
+		group.Go(func() error {
+			defer free.Release(slots)
+			return p.prefetch(ctx, blob)
+		})
+	}
+	_ = group.Wait()
+}
+
+func (p *Pool) prefetch(ctx context.Context, blob record.Blob) error {
+	if linked, err := p.fetch.Link(ctx, blob, p.path("link-", blob.Digest)); linked || err != nil {
+		return err
+	}
+	if d, first := p.downloadOnce(ctx, blob); first {
+		return d.err
+	}
+	return nil
+}
+
+// lacking returns the needed files that no local copy has, each once.
+func (p *Pool) lacking(handles []record.StateHandle, owned func(record.KeyGroup) bool) (files []record.Blob) {
+	seen := map[string]bool{}
+	for _, part := range partsOf(handles) {
+		if !slices.ContainsFunc(part.KeyGroups, owned) {
+			continue
+		}
+		for i, blob := range part.Blobs {
+			local := p.copies[blob.Digest] || p.unlisted[namedSize{filepath.Base(part.Paths[i]), blob.Size}]
+			if !local && !seen[blob.Digest] {
+				seen[blob.Digest] = true
+				files = append(files, blob)
+			}
+		}
+	}
+	return files
+}
+
+// partsOf divides each valid handle into its databases and its changes. A restore needs all files of a
+// part or none.
+func partsOf(handles []record.StateHandle) (parts []record.StateHandle) {
+	for _, h := range handles {
+		if layout.CheckHandle(h) != nil {
+			continue
+		}
+		base, changes := layout.SplitHandle(h)
+		for _, e := range layout.ExtentsOf(h) {
+			changes.Paths = append(changes.Paths, e.Path())
+			changes.Blobs = append(changes.Blobs, e.File)
+		}
+		parts = append(parts, layout.DatabasesOf(base)...)
+		parts = append(parts, changes)
+	}
+	return parts
+}
