@@ -64,10 +64,10 @@ func (t *Tree) Locate(at *Place, key []byte) error {
 
 // PutAt is Put for the key of a place.
 func (t *Tree) PutAt(at *Place, value []byte) error {
-	p, free := &at.leaf, pageBytes-len(at.key)-len(value)
+	p, free := &at.leaf, scatteredBytes(at.key, value)-len(at.key)-len(value)
 	splits := len(p.bytes)-(at.to-at.from) > free && p.payload(p.start, at.from)+p.payload(at.to, len(p.bytes)) > free
 	if splits || p.bytes == nil {
-		return t.put([]Entry{{at.key, value}})
+		return t.putOne(Entry{at.key, value})
 	}
 	t.buf = sized.Append(sized.Append(t.buf[:0], at.key), value)
 	return t.splice(p, at.from, at.to, t.buf)
