@@ -43,7 +43,7 @@ func newBackend(o Options, config lsm.Config, cache *memtable.Cache) backend {
 		return chain.New(chain.Config{
 			Window: o.Pace.window,
 			Config: config, Prefix: prefix, DeltaBytes: o.DeltaBytes, BackgroundFlushBytes: o.backgroundFlush,
-			Ahead: o.Ahead, AlwaysBase: o.bases, TailBytes: o.TailBytes, Compress: o.Compress,
+			Ahead: o.Ahead, AlwaysBase: o.bases, TailBytes: o.TailBytes, Compression: o.Compression,
 			AlwaysReclaim: o.alwaysReclaim,
 		}, cache)
 	}

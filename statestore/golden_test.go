@@ -163,7 +163,7 @@ func (w *goldenWriter) checkpoint(name string, subtasks int, o statestore.Option
 	w.states = nil
 	for i := range subtasks {
 		o.Dir, o.Groups, o.Operator, o.Run, o.Subtask = filepath.Join(w.TempDir(), "state"), goldenGroups, "count", run, i
-		o.Compress = true
+		o.Compression = statestore.NewCompression(1)
 		owned := func(g record.KeyGroup) bool { return int(g)%subtasks == i }
 		s, err := statestore.Open(w.Context(), o, from, w.catalog, owned)
 		if err != nil {

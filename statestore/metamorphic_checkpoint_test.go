@@ -224,7 +224,7 @@ func (p *play) choose() {
 	p.options = statestore.WithBackgroundFlush(p.options, one[int64](h, 0, 1, 1, 1))
 	p.options.Pace = one(h, nil, statestore.NewPace(0, 100)) // its window stays the smallest
 	p.options.TailBytes = one(h, 0, 2000, 50_000, 1<<20, 8<<20)
-	p.options.Compress = h.IntN(2) == 0
+	p.options.Compression = one(h, statestore.NewCompression(1), nil)
 	if p.reclaims {
 		p.options = statestore.WithReclaims(p.options)
 		p.options.Backend = statestore.Pebble

@@ -54,8 +54,8 @@ type Options struct {
 	// TailBytes is, with Pebble, the size up to which small changes are left to a Journal instead of
 	// being uploaded. Unless it is 0, every result of Persist must go through Journal.Append.
 	TailBytes int
-	// Compress makes Pebble compress its deltas. No release before plan version 2 can read them.
-	Compress bool
+	// Compression, if not nil, compresses the deltas. No release before plan version 2 can read them.
+	Compression *Compression
 	// Groups is the number of key groups of the job.
 	Groups int
 	// Subtask is the number of the subtask in the job, Operator the name of the operator.

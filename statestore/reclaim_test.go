@@ -65,7 +65,7 @@ func TestABurstLeavesTheCheckpointUnderLightTraffic(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			o, files := onDisk(t), new(storetest.Files)
-			o.CacheBytes, o.Compress = c.cache, true
+			o.CacheBytes, o.Compression = c.cache, statestore.NewCompression(1)
 			s := open(t, o, files)
 			defer func() { s.close(t) }()
 			h := s.burst(t, c.size)

@@ -3,6 +3,7 @@ package statestore
 import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore/internal/lsm"
+	"github.com/weirstream/weir/statestore/internal/snapfile"
 	"github.com/weirstream/weir/statestore/internal/storedir"
 )
 
@@ -35,6 +36,13 @@ type FileCache = storedir.Cache
 
 // NewFileCache returns a cache in dir, an empty directory on the disk of the stores.
 func NewFileCache(dir string) *FileCache { return storedir.NewCache(dir) }
+
+// Compression limits the bytes of deltas that the stores of one process compress, and so the CPU that
+// this takes. Any goroutine may use it.
+type Compression = snapfile.Allowance
+
+// NewCompression returns the limit for a process that keeps the given number of cores busy.
+func NewCompression(cores int) *Compression { return snapfile.NewAllowance(cores) }
 
 // MaxOpenFiles is about how many files one store holds open at most, however many databases it has.
 const MaxOpenFiles = lsm.MaxOpenFiles

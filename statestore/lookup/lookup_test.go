@@ -175,6 +175,7 @@ func compareScan(ctx context.Context, s *lookup.State, model map[place]string, p
 // TestCheckpointsAgainstAMap reads each checkpoint and its predecessor at the same time.
 func TestCheckpointsAgainstAMap(t *testing.T) {
 	const blocks = 4 << 20 // of Pebble
+	compressed := statestore.Options{Compression: statestore.NewCompression(1)}
 	for name, c := range map[string]struct {
 		options              statestore.Options
 		checkpoints, changes int
@@ -183,8 +184,8 @@ func TestCheckpointsAgainstAMap(t *testing.T) {
 	}{
 		"deltas":             {statestore.Options{}, 6, 1000, 8 << 20, ".delta"},
 		"concatenated":       {statestore.Options{}, 90, 4, 8 << 20, "-merged.delta"},
-		"compressed":         {statestore.Options{Compress: true}, 90, 4, 8 << 20, "-merged.delta"},
-		"few frames fit":     {statestore.Options{Compress: true}, 3, 300, 100 << 10, ".delta"},
+		"compressed":         {compressed, 90, 4, 8 << 20, "-merged.delta"},
+		"few frames fit":     {compressed, 3, 300, 100 << 10, ".delta"},
 		"journal":            {statestore.Options{TailBytes: 64 << 10}, 90, 4, 8 << 20, ".journal"},
 		"uncached journal":   {statestore.Options{TailBytes: 1 << 20}, 6, 20, 0, ".journal"},
 		"SSTables":           {statestore.Options{CacheBytes: 1 << 20, DeltaBytes: 500 << 10}, 8, 1000, 8 << 20, ".layer"},

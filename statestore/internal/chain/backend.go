@@ -28,8 +28,8 @@ type Config struct {
 	DeltaBytes int64
 	// TailBytes limits the tail. With 0, all changes go into files.
 	TailBytes int
-	// Compress selects the compressed format for deltas.
-	Compress bool
+	// Compression, if not nil, selects the compressed format for deltas.
+	Compression *snapfile.Allowance
 	// BackgroundFlushBytes is the size from which a flush may run in the background; 0 means never.
 	BackgroundFlushBytes int64
 	// Window, if not nil, returns the bytes that a snapshot can upload in good time.

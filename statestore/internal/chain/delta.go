@@ -105,16 +105,17 @@ func (b *Backend) writeDelta(path string, s *snapshot, fill func(*snapfile.Write
 func (b *Backend) writeSnapshotFile(
 	path string, w *snapfile.Writer, out *bufio.Writer, fill func(*snapfile.Writer) error,
 ) error {
-	write := w.WriteFile
-	if b.config.Compress {
-		write = w.WriteCompressed
-	}
 	f, err := b.dbs.Create(path)
 	if err != nil {
 		return err
 	}
 	out.Reset(f)
-	if err = write(out, b.config.Groups, fill); err == nil {
+	if b.config.Compression != nil {
+		err = w.WriteCompressed(out, b.config.Groups, b.config.Compression, fill)
+	} else {
+		err = w.WriteFile(out, b.config.Groups, fill)
+	}
+	if err == nil {
 		err = out.Flush()
 	}
 	return errors.Join(err, f.Close())

@@ -8,10 +8,8 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
-	"slices"
 	"sync"
 
-	"github.com/klauspost/compress/s2"
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/weirstream/weir/statestore/internal/layout"
@@ -24,7 +22,6 @@ const CompressedVersion = 3
 const (
 	plainFrame = iota
 	zstdFrame
-	s2Frame
 )
 
 const (
@@ -32,18 +29,15 @@ const (
 	frameTarget = 64 << 10
 	// maxCompressed limits the blocks of a compressed frame. Only a very large entry exceeds it.
 	maxCompressed = 8 << 20
-	// zstdBytes is how much of a file is compressed with zstd. The rest gets S2, which saves less
-	// but is several times as fast. A store with that many changes is short of CPU.
-	zstdBytes = 4 << 20
 )
 
 // frameWriter groups the blocks of one file into frames. Each call of Write has one whole block.
 type frameWriter struct {
-	w             io.Writer
-	zstd          *zstd.Encoder
-	blocks, frame []byte
-	// written is the size of the blocks in the earlier frames.
-	written int
+	w          io.Writer
+	zstd       *zstd.Encoder
+	allowance  *Allowance
+	blocks     []byte
+	compressed bytes.Buffer
 }
 
 // frameWriters lets the stores of a process share the memory of the encoders.
@@ -54,12 +48,13 @@ var frameWriters = sync.Pool{New: func() any {
 }}
 
 // WriteCompressed is WriteFile for a file of CompressedVersion.
-func (d *Writer) WriteCompressed(w io.Writer, groups int, fill func(*Writer) error) error {
+func (d *Writer) WriteCompressed(w io.Writer, groups int, allowance *Allowance, fill func(*Writer) error) error {
 	if err := writeHeader(w, CompressedVersion, groups); err != nil {
 		return err
 	}
 	frames := frameWriters.Get().(*frameWriter)
-	*frames = frameWriter{w: w, zstd: frames.zstd, blocks: frames.blocks[:0], frame: frames.frame}
+	frames.w, frames.allowance = w, allowance
+	frames.blocks = frames.blocks[:0]
 	*d = Writer{w: frames, block: d.block[:0]}
 	defer func() {
 		d.w = nil
@@ -103,7 +98,6 @@ func (f *frameWriter) writeFrame(blocks []byte) error {
 	if len(data) >= len(blocks) {
 		codec, data = plainFrame, blocks
 	}
-	f.written += len(blocks)
 
 	sum := crc32.Update(crc32.Checksum([]byte{codec}, castagnoli), castagnoli, data)
 	head := binary.BigEndian.AppendUint32(nil, uint32(1+len(data)))
@@ -116,19 +110,14 @@ func (f *frameWriter) writeFrame(blocks []byte) error {
 }
 
 func (f *frameWriter) compress(blocks []byte) (codec byte, data []byte, err error) {
-	if len(blocks) > maxCompressed {
+	if len(blocks) > maxCompressed || !f.allowance.take(len(blocks)) {
 		return plainFrame, blocks, nil
 	}
-	f.frame = slices.Grow(f.frame[:0], s2.MaxEncodedLen(len(blocks)))
-	if f.written >= zstdBytes {
-		return s2Frame, s2.Encode(f.frame[:cap(f.frame)], blocks), nil
-	}
-
-	out := bytes.NewBuffer(f.frame)
-	f.zstd.ResetContentSize(out, int64(len(blocks)))
+	f.compressed.Reset()
+	f.zstd.ResetContentSize(&f.compressed, int64(len(blocks)))
 	_, err = f.zstd.Write(blocks)
 	err = errors.Join(err, f.zstd.Close())
-	return zstdFrame, out.Bytes(), err
+	return zstdFrame, f.compressed.Bytes(), err
 }
 
 // frameReader reads the blocks in the frames of a file.
@@ -174,11 +163,6 @@ func (f *frameReader) decompress(dst, payload []byte) (_ []byte, err error) {
 	switch payload[0] {
 	case plainFrame:
 		return append(dst, data...), nil
-	case s2Frame:
-		if size, err := s2.DecodedLen(data); err != nil || size > maxCompressed {
-			return nil, errors.New("invalid length")
-		}
-		return s2.Decode(dst, data)
 	case zstdFrame:
 		if f.zstd == nil {
 			f.zstd, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(maxCompressed))

@@ -6,12 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"io"
 	"math/rand/v2"
 	"slices"
 	"testing"
-
-	"github.com/klauspost/compress/s2"
+	"testing/synctest"
+	"time"
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore/internal/layout"
@@ -41,7 +40,8 @@ func rows(n, last int) func(*Writer) error {
 func bothVersions(t testing.TB, fill func(*Writer) error) (plain, compressed []byte) {
 	var a, b bytes.Buffer
 	var w Writer
-	if err := errors.Join(w.WriteCompressed(&b, frameGroups, fill), w.WriteFile(&a, frameGroups, fill)); err != nil {
+	err := w.WriteCompressed(&b, frameGroups, NewAllowance(1), fill)
+	if err := errors.Join(err, w.WriteFile(&a, frameGroups, fill)); err != nil {
 		t.Fatal(err)
 	}
 	return a.Bytes(), b.Bytes()
@@ -49,7 +49,7 @@ func bothVersions(t testing.TB, fill func(*Writer) error) (plain, compressed []b
 
 func TestFramesHoldTheBlocksOfAPlainFile(t *testing.T) {
 	codecs := map[byte]bool{}
-	for _, size := range [][2]int{{0, 0}, {5000, 0}, {100_000, frameTarget}, {10, maxCompressed}} {
+	for _, size := range [][2]int{{0, 0}, {5000, 0}, {10_000, frameTarget}, {10, maxCompressed}} {
 		plain, compressed := bothVersions(t, rows(size[0], size[1]))
 		if size[0] >= 5000 && len(compressed) > len(plain)/3 {
 			t.Errorf("%v: %d bytes became %d", size, len(plain), len(compressed))
@@ -73,7 +73,7 @@ func TestFramesHoldTheBlocksOfAPlainFile(t *testing.T) {
 			t.Errorf("%v: the pages lack %d bytes: %v", size, len(rest), err)
 		}
 	}
-	if len(codecs) != 3 {
+	if len(codecs) != 2 {
 		t.Errorf("only the codecs %v were used", codecs)
 	}
 }
@@ -97,8 +97,6 @@ func FuzzFrames(f *testing.F) {
 	plain, file := bothVersions(f, rows(10, 0))
 	f.Add(file[fileHeader+blockHeader:])
 	f.Add(append([]byte{plainFrame}, plain[fileHeader:]...))
-	f.Add(append([]byte{s2Frame}, s2.Encode(nil, plain[fileHeader:])...))
-	f.Add([]byte{s2Frame, 0xff, 0xff, 0xff, 0xff, 7})
 	f.Fuzz(func(t *testing.T, payload []byte) {
 		frame := binary.BigEndian.AppendUint32(nil, uint32(len(payload)))
 		frame = append(binary.BigEndian.AppendUint32(frame, crc32.Checksum(payload, castagnoli)), payload...)
@@ -110,19 +108,26 @@ func FuzzFrames(f *testing.F) {
 	})
 }
 
-func BenchmarkWriteCompressed(b *testing.B) {
-	for _, n := range []int{50_000, 1_000_000} {
-		b.Run(fmt.Sprint(n, " rows"), func(b *testing.B) {
-			fill := rows(n, 0)
-			plain, compressed := bothVersions(b, fill)
-			b.SetBytes(int64(len(plain)))
-			var w Writer
-			for b.Loop() {
-				if err := w.WriteCompressed(io.Discard, frameGroups, fill); err != nil {
-					b.Fatal(err)
-				}
+func TestCompressionKeepsToItsAllowance(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		allowance := NewAllowance(1)
+		compresses := func() bool {
+			var file bytes.Buffer
+			if err := new(Writer).WriteCompressed(&file, frameGroups, allowance, rows(0, coreRate/4*3)); err != nil {
+				t.Fatal(err)
 			}
-			b.ReportMetric(float64(len(plain))/float64(len(compressed)), "ratio")
-		})
-	}
+			return file.Len() < coreRate/4
+		}
+		if !allowance.take(firstAllowance) || compresses() {
+			t.Error("the first allowance is wrong")
+		}
+		time.Sleep(time.Second)
+		if first, second := compresses(), compresses(); !first || second {
+			t.Errorf("after a second, two files are compressed: %v and %v; want only the first", first, second)
+		}
+		time.Sleep(time.Hour)
+		if !allowance.take(maxAllowance) || compresses() {
+			t.Error("the allowance of an idle hour is wrong")
+		}
+	})
 }

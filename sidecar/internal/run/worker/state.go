@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -41,10 +42,11 @@ type states struct {
 	pool    *statestore.Pool
 	scratch *statedir.Scratch
 	// shared is what the stores have in common.
-	shared *statestore.Shared
-	pace   *statestore.Pace
-	mu     sync.Mutex
-	open   []*operatorState
+	shared      *statestore.Shared
+	compression *statestore.Compression
+	pace        *statestore.Pace
+	mu          sync.Mutex
+	open        []*operatorState
 	// budgets has the cache that the stores of each subtask share. mu guards open and budgets.
 	budgets map[int]*statestore.Budget
 	// cleanup removes old files, once.
@@ -163,8 +165,7 @@ func (s *states) openStore(
 		Backend: s.settings.State.Backend, Dir: s.dir(name, subtask),
 		CacheBytes: s.cacheOf(name), Groups: s.plan.Groups, Subtask: subtask, Operator: name,
 		Run: s.run, Log: s.settings.Logger, Shared: s.shared, Budget: s.budgetOf(subtask), Ahead: s.files,
-		Pace: s.pace, TailBytes: s.tailBytes,
-		Compress: s.settings.Checkpoint.Store.Kafka == nil, // a store in Kafka compresses all files
+		Pace: s.pace, TailBytes: s.tailBytes, Compression: s.compression,
 	}
 	fetch := statestore.Fetcher(s.files)
 	if s.pool != nil {
@@ -255,7 +256,12 @@ func (s *states) storesOnDisk() int {
 }
 
 // makeShared makes what the stores have in common.
-func (s *states) makeShared() { s.shared = statestore.NewShared(s.settings.State.Cache/8, s.stores()) }
+func (s *states) makeShared() {
+	s.shared = statestore.NewShared(s.settings.State.Cache/8, s.stores())
+	if s.settings.Checkpoint.Store.Kafka == nil { // a store in Kafka compresses all files
+		s.compression = statestore.NewCompression(min(s.local, runtime.GOMAXPROCS(0)))
+	}
+}
 
 // committed lets the stores drop what they keep for checkpoints before n.
 func (s *states) committed(n record.CheckpointID) {
