@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/statestore/storetest"
@@ -106,6 +108,28 @@ func TestABurstLeavesTheCheckpointUnderLightTraffic(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// tightDisk has room for snapshots, but not for a second copy of the live state.
+type tightDisk struct{ vfs.FS }
+
+func (tightDisk) GetDiskUsage(string) (vfs.DiskUsage, error) {
+	return vfs.DiskUsage{AvailBytes: statestore.Reserve + burstBytes/20}, nil
+}
+
+func TestAReclaimDoesNotFillTheDisk(t *testing.T) {
+	files := new(storetest.Files)
+	s := open(t, statestore.WithFS(onDisk(t), tightDisk{vfs.Default}), files)
+	defer s.close(t)
+	s.burst(t, 1024)
+	s.table.Expire(2)
+	before := files.Uploads()
+	for range 128 {
+		s.settled(t)
+	}
+	if uploads := files.Uploads() - before; uploads > 0 {
+		t.Errorf("%d files were written", uploads)
 	}
 }
 

@@ -31,7 +31,8 @@ const (
 )
 
 const (
-	// surveyEvery is the number of checkpoints without a flush before each step of a survey.
+	// surveyEvery is the number of checkpoints without a flush before each step of a survey. A survey
+	// that finds mostly expired data takes a step at each checkpoint.
 	surveyEvery = 64
 	// maxPenalty limits the checkpoints that are added after a reclaim that has freed little.
 	maxPenalty = 64 * surveyEvery
@@ -51,6 +52,8 @@ type reclaim struct {
 	quiet, penalty int
 	// before is the size of the databases' files before the last reclaim, or 0 once that is judged.
 	before int64
+	// space is the free disk space that the reclaim needs. The old files stay until its base is committed.
+	space int64
 
 	// survey is nil before the first step. surveyed is the size of the files at its start, and flushed
 	// is true if there has been a flush since.
@@ -99,6 +102,9 @@ func (b *Backend) advanceReclaim(ctx context.Context, s *snapshot) error {
 		if err := b.flusher.IngestPending(ctx); err != nil {
 			return err
 		}
+		if err := b.dbs.CheckSpaceFor(r.space); err != nil {
+			return err
+		}
 		r.phase = compacting
 		r.compaction.start(func(ctx context.Context) (chain, error) { return chain{}, b.dbs.Compact(ctx) })
 	case r.phase == compacting:
@@ -123,7 +129,8 @@ func (r *reclaim) stepDue(c *chain) bool {
 	}
 
 	r.quiet++
-	if r.quiet < surveyEvery {
+	promising := r.survey != nil && !r.survey.Done() && r.survey.MostlyExpired()
+	if r.quiet < surveyEvery && !promising {
 		return false
 	}
 	r.quiet = 0
@@ -148,11 +155,16 @@ func (b *Backend) considerReclaim(ctx context.Context, s *snapshot) error {
 	}
 
 	live := r.survey.LiveBytes(s.frozen.Tombstones())
-	if worthReclaiming(min(stored, r.surveyed)+s.unflushed, live+s.unflushed) || b.config.AlwaysReclaim {
-		r.phase = cleaning
-		r.before = stored
-		b.flusher.BeginCleaning()
+	if !worthReclaiming(min(stored, r.surveyed)+s.unflushed, live+s.unflushed) && !b.config.AlwaysReclaim {
+		return nil
 	}
+	r.before = stored // a failure counts as a reclaim that has freed nothing
+	r.space = 2 * (live + s.unflushed)
+	if err := b.dbs.CheckSpaceFor(r.space); err != nil {
+		return err
+	}
+	r.phase = cleaning
+	b.flusher.BeginCleaning()
 	return nil
 }
 

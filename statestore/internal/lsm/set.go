@@ -282,15 +282,18 @@ func (s *Set) Create(path string) (vfs.File, error) {
 }
 
 // CheckSpace returns ErrNoSpace if the disk has less than Reserve bytes free.
-func (s *Set) CheckSpace() error {
+func (s *Set) CheckSpace() error { return s.CheckSpaceFor(0) }
+
+// CheckSpaceFor is CheckSpace for work that needs size bytes besides the reserve.
+func (s *Set) CheckSpaceFor(size int64) error {
 	usage, err := s.config.FS.GetDiskUsage(s.config.Dir)
 	if err != nil {
 		// The path tells callers that state.dir has failed, and not the checkpoint store.
 		return &fs.PathError{Op: "checking free disk space of", Path: s.config.Dir, Err: err}
 	}
-	if usage.AvailBytes < Reserve {
+	if needed := Reserve + uint64(size); usage.AvailBytes < needed {
 		return fmt.Errorf("%d MiB are free in %s, but a snapshot requires %d MiB: %w",
-			usage.AvailBytes>>20, s.config.Dir, Reserve>>20, ErrNoSpace)
+			usage.AvailBytes>>20, s.config.Dir, needed>>20, ErrNoSpace)
 	}
 	return nil
 }

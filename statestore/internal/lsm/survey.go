@@ -25,12 +25,16 @@ type Survey struct {
 	at   expiryCursor
 	from []byte
 	// left is the budget of the current step.
-	left           int64
-	entries, bytes int64
+	left int64
+	// entries and bytes count the live entries, and expired is the size of the others.
+	entries, bytes, expired int64
 }
 
 // Done reports whether all entries are counted.
 func (v *Survey) Done() bool { return v.at.table == len(v.Thresholds) }
+
+// MostlyExpired reports whether most of the data so far has expired.
+func (v *Survey) MostlyExpired() bool { return v.expired > v.bytes }
 
 // LiveBytes returns the size of the live entries without the compression of SSTables. It leaves out
 // the given number of entries of the mean size.
@@ -81,7 +85,9 @@ func (v *Survey) countGroup(s *Set) error {
 		if before := v.Thresholds[table]; before != 0 {
 			expired, _, err = d.blobs.Expired(key, entry, before)
 		}
-		if !expired {
+		if expired {
+			v.expired += size
+		} else {
 			v.entries++
 			v.bytes += size
 		}

@@ -65,7 +65,7 @@ func Purge(ctx context.Context, s *S3, name string) error {
 func (s *S3) removeVersion(ctx context.Context, name string) (gone bool, _ error) {
 	info, err := s.stat(ctx, name)
 	if err != nil {
-		return false, err
+		return errors.Is(err, contract.ErrNotFound), err
 	}
 	err = s.repeat(ctx, "remove the version of", name, func() error {
 		return s.core.RemoveObject(ctx, s.options.Bucket, s.key(name), minio.RemoveObjectOptions{VersionID: info.VersionID})
@@ -75,8 +75,5 @@ func (s *S3) removeVersion(ctx context.Context, name string) (gone bool, _ error
 	}
 
 	_, err = s.stat(ctx, name)
-	if errors.Is(err, contract.ErrNotFound) {
-		return true, nil
-	}
-	return false, err
+	return errors.Is(err, contract.ErrNotFound), err
 }
