@@ -173,8 +173,8 @@ func purge(ctx context.Context, s Store, names ...string) (int, error) {
 	})
 }
 
-// VersionRefusal returns the error with which a versioned bucket refuses to delete versions, or nil.
-// Collect then leaves a delete marker for each file.
+// VersionRefusal returns the error with which a versioned bucket refuses to delete versions, or
+// nil. Collect then leaves a delete marker for each file.
 func (c *Catalog) VersionRefusal() error {
 	if bucket, ok := c.store.(*S3); ok {
 		return s3store.VersionRefusal(bucket)

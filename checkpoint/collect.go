@@ -257,7 +257,8 @@ type fileList struct {
 // faster than the job writes them, so a collector that is behind would never catch up.
 const readsAtOnce = 8
 
-// fileLists yields the files of each manifest, in order. It reads only the manifests that are not cached.
+// fileLists yields the files of each manifest, in order. It reads only the manifests that are not
+// cached.
 func (k *collection) fileLists(ctx context.Context, refs []Ref) iter.Seq2[Ref, fileList] {
 	return func(yield func(Ref, fileList) bool) {
 		for chunk := range slices.Chunk(refs, readsAtOnce) {

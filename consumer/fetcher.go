@@ -233,12 +233,13 @@ func (f *fetcher) fetch(ctx context.Context, parts []*partition, maxWait time.Du
 	return sleep.For(ctx, linger)
 }
 
-// batchSlack is the inverse of the share by which the full batches of a producer may differ in size.
+// batchSlack is the inverse of the share by which the full batches of a producer may differ in
+// size.
 const batchSlack = 16
 
-// fitLimits raises the next limit of all partitions of a topic that has returned a record batch above
-// FetchBytes. A broker exceeds the limit only for the first partition of a response, so each such
-// batch would take a round trip.
+// fitLimits raises the next limit of all partitions of a topic that has returned a record batch
+// above FetchBytes. A broker exceeds the limit only for the first partition of a response, so each
+// such batch would take a round trip.
 func (f *fetcher) fitLimits(parts []*partition) {
 	largest := map[string]int{}
 	for _, p := range parts {

@@ -161,7 +161,8 @@ func TestOnlyAPartitionAtItsEndLingersLong(t *testing.T) {
 	}
 }
 
-// The broker of this test returns a batch above the limit only for the first partition, as Kafka does.
+// The broker of this test returns a batch above the limit only for the first partition, as Kafka
+// does.
 func TestLargeBatchesShareAResponse(t *testing.T) {
 	const partitions, batches, records, fetchBytes = 12, 4, 100, 300
 	f := newFetcher(&Consumer{opts: Options{FetchBytes: fetchBytes}}, "")

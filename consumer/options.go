@@ -48,7 +48,8 @@ type Options struct {
 	NewProducer func(subtask int, offset int64)
 	// Prefetch bounds the memory of the batches that wait in one lane, in bytes. One fetch may go beyond it.
 	Prefetch int
-	// FetchBytes is what one fetch asks of a partition, unless the record batches of its topic are larger.
+	// FetchBytes is what one fetch asks of a partition, unless the record batches of its topic are
+	// larger.
 	FetchBytes int32
 	// MaxWait is how long a broker may wait for data before it answers a fetch. The default grows to
 	// 250ms while the barrier of ExpectBarrier is long overdue.

@@ -301,7 +301,8 @@ func (p *play) compareChanged() {
 	clear(p.changed)
 }
 
-// TestMetamorphicReclaims has enough small checkpoints between restarts to reach each phase of a reclaim.
+// TestMetamorphicReclaims has enough small checkpoints between restarts to reach each phase of a
+// reclaim.
 func TestMetamorphicReclaims(t *testing.T) {
 	first, rounds := testrun.Number(t, "SEED", 1), testrun.Number(t, "ROUNDS", testrun.Seeds(t, 3))
 	for seed := first; seed < first+rounds; seed++ {

@@ -37,8 +37,8 @@ type FileCache = storedir.Cache
 // NewFileCache returns a cache in dir, an empty directory on the disk of the stores.
 func NewFileCache(dir string) *FileCache { return storedir.NewCache(dir) }
 
-// Compression limits the bytes of deltas that the stores of one process compress, and so the CPU that
-// this takes. Any goroutine may use it.
+// Compression limits the bytes of deltas that the stores of one process compress, and so the CPU
+// that this takes. Any goroutine may use it.
 type Compression = snapfile.Allowance
 
 // NewCompression returns the limit for a process that keeps the given number of cores busy.

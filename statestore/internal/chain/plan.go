@@ -109,8 +109,9 @@ func (p *planner) next(u usage) kind {
 	return k
 }
 
-// mostlyDead reports whether deltas of the given size, with the compacted one, are mostly dead data.
-// It waits for maxDeltas checkpoints, because keys that change all the time would always make it true.
+// mostlyDead reports whether deltas of the given size, with the compacted one, are mostly dead
+// data. It waits for maxDeltas checkpoints, because keys that change all the time would always make
+// it true.
 func (p *planner) mostlyDead(size int64, u usage) bool {
 	return p.age >= maxDeltas && worthReclaiming(p.compacted+size, u.live)
 }

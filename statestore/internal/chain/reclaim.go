@@ -9,12 +9,12 @@ import (
 	"github.com/weirstream/weir/statestore/internal/memtable"
 )
 
-// Flushes delete expired entries, collect blob files and lead to bases. A store with few changes does
-// not flush, so it would keep the dead data of a burst. Such a store measures its live data instead,
-// and begins a reclaim if most of its files are dead.
+// Flushes delete expired entries, collect blob files and lead to bases. A store with few changes
+// does not flush, so it would keep the dead data of a burst. Such a store measures its live data
+// instead, and begins a reclaim if most of its files are dead.
 //
-// A reclaim only schedules ordinary flushes, a compaction and a base, all in the background. So a wrong
-// estimate costs work but no data, and a restart may forget a reclaim in any phase.
+// A reclaim only schedules ordinary flushes, a compaction and a base, all in the background. So a
+// wrong estimate costs work but no data, and a restart may forget a reclaim in any phase.
 
 // phase is the progress of a reclaim.
 type phase uint8
@@ -52,7 +52,8 @@ type reclaim struct {
 	quiet, penalty int
 	// before is the size of the databases' files before the last reclaim, or 0 once that is judged.
 	before int64
-	// space is the free disk space that the reclaim needs. The old files stay until its base is committed.
+	// space is the free disk space that the reclaim needs. The old files stay until its base is
+	// committed.
 	space int64
 
 	// survey is nil before the first step. surveyed is the size of the files at its start, and flushed
@@ -62,8 +63,8 @@ type reclaim struct {
 	flushed  bool
 }
 
-// review advances the reclaim once for each snapshot, before that snapshot writes anything. A failure
-// ends the reclaim. It fails the snapshot only if the store has become unusable.
+// review advances the reclaim once for each snapshot, before that snapshot writes anything. A
+// failure ends the reclaim. It fails the snapshot only if the store has become unusable.
 func (b *Backend) review(ctx context.Context, s *snapshot) error {
 	if s.reviewed || !b.dbs.HasDatabase() || b.config.AlwaysBase {
 		return nil
@@ -168,6 +169,6 @@ func (b *Backend) considerReclaim(ctx context.Context, s *snapshot) error {
 	return nil
 }
 
-// Compaction returns a channel that is closed when the last compaction of a reclaim has ended, or nil
-// if there was none. No snapshot may be being persisted.
+// Compaction returns a channel that is closed when the last compaction of a reclaim has ended, or
+// nil if there was none. No snapshot may be being persisted.
 func (b *Backend) Compaction() <-chan struct{} { return b.reclaim.compaction.done }

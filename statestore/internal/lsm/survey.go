@@ -10,8 +10,8 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
-// One step of a survey examines stepBytes of state. An entry counts as at least leastEntry bytes, so a
-// step has at most 65,536 entries.
+// One step of a survey examines stepBytes of state. An entry counts as at least leastEntry bytes,
+// so a step has at most 65,536 entries.
 const stepBytes, leastEntry = 32 << 20, 512
 
 var errStepEnds = errors.New("the step of the survey is complete")

@@ -5,12 +5,12 @@ import (
 	"time"
 )
 
-// Compressing an entry can cost as much CPU as processing its record. An Allowance therefore begins with
-// firstAllowance bytes, and gains coreRate bytes for each second and core, up to maxAllowance.
+// Compressing an entry can cost as much CPU as processing its record. An Allowance therefore begins
+// with firstAllowance bytes, and gains coreRate bytes for each second and core, up to maxAllowance.
 const firstAllowance, coreRate, maxAllowance = 32 << 20, 2 << 20, 128 << 20
 
-// Allowance is a token bucket for the bytes that are compressed. Frames beyond it are stored as they
-// are. Any goroutine may use it.
+// Allowance is a token bucket for the bytes that are compressed. Frames beyond it are stored as
+// they are. Any goroutine may use it.
 type Allowance struct {
 	perSecond float64
 	mu        struct {

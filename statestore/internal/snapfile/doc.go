@@ -12,7 +12,7 @@
 // The last block has an empty table name followed by the number of entries in the file. Numbers
 // inside a payload are unsigned varints. All others are big endian.
 //
-// In version 3, which only deltas have, frames follow the header. A frame has the length and checksum
-// of a block. Its payload is a codec (1 byte) and a run of whole blocks, compressed together. A
-// lookup can therefore read one frame alone.
+// In version 3, which only deltas have, frames follow the header. A frame has the length and
+// checksum of a block. Its payload is a codec (1 byte) and a run of whole blocks, compressed
+// together. A lookup can therefore read one frame alone.
 package snapfile

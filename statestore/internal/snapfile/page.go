@@ -11,9 +11,9 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
-// Page is a run of whole blocks of a snapshot file, uncompressed. It never has the file's last block.
-// Only this package makes one, so its checksums and block lengths are valid. Two pages in a row are
-// a page too.
+// Page is a run of whole blocks of a snapshot file, uncompressed. It never has the file's last
+// block. Only this package makes one, so its checksums and block lengths are valid. Two pages in a
+// row are a page too.
 type Page []byte
 
 // Place is the range of a file that holds a page.
@@ -26,8 +26,9 @@ type Place struct {
 // endsFile reports whether a payload is that of the last block, which has an empty table name.
 func endsFile(payload []byte) bool { return len(payload) > 0 && payload[0] == 0 }
 
-// ReadPages divides a snapshot file into pages, and calls visit with each and its place in the file.
-// A page is a frame, or else ends with the block that brings it to size bytes. visit may keep the page.
+// ReadPages divides a snapshot file into pages, and calls visit with each and its place in the
+// file. A page is a frame, or else ends with the block that brings it to size bytes. visit may keep
+// the page.
 func ReadPages(r io.Reader, groups, size int, visit func(Place, Page) error) error {
 	in, framed, err := checkHeader(r, groups)
 	if err != nil {

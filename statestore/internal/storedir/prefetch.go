@@ -14,8 +14,8 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
-// Prefetch downloads up to prefetchSlots small files at once. A file takes a slot for each slotBytes,
-// up to maxSlots, because its download may buffer that much.
+// Prefetch downloads up to prefetchSlots small files at once. A file takes a slot for each
+// slotBytes, up to maxSlots, because its download may buffer that much.
 const prefetchSlots, slotBytes, maxSlots = 32, 512 << 10, 4
 
 // namedSize identifies a local file well enough to leave it out of a prefetch.
@@ -34,9 +34,10 @@ func (p *Pool) noteUnlisted(local localFiles) {
 	}
 }
 
-// Prefetch starts to download the files of handles that the owned key groups need and the disk lacks.
-// A subtask opens its stores one by one, and would wait for several round trips in each. A failure
-// ends the prefetch, and the store that needs the file tries again. stop waits for all goroutines.
+// Prefetch starts to download the files of handles that the owned key groups need and the disk
+// lacks. A subtask opens its stores one by one, and would wait for several round trips in each. A
+// failure ends the prefetch, and the store that needs the file tries again. stop waits for all
+// goroutines.
 func (p *Pool) Prefetch(
 	ctx context.Context, handles []record.StateHandle, owned func(record.KeyGroup) bool,
 ) (stop func()) {
@@ -94,8 +95,8 @@ func (p *Pool) lacking(handles []record.StateHandle, owned func(record.KeyGroup)
 	return files
 }
 
-// partsOf divides each valid handle into its databases and its changes. A restore needs all files of a
-// part or none.
+// partsOf divides each valid handle into its databases and its changes. A restore needs all files
+// of a part or none.
 func partsOf(handles []record.StateHandle) (parts []record.StateHandle) {
 	for _, h := range handles {
 		if layout.CheckHandle(h) != nil {

@@ -32,7 +32,8 @@ func (v *versions) note(id string) {
 	}
 }
 
-// VersionRefusal returns the error with which the server has lately refused to delete a version, or nil.
+// VersionRefusal returns the error with which the server has lately refused to delete a version, or
+// nil.
 func VersionRefusal(s *S3) error {
 	if r := s.versions.refused.Load(); r != nil && time.Since(r.at) < refusalLasts {
 		return r.cause
@@ -41,7 +42,8 @@ func VersionRefusal(s *S3) error {
 }
 
 // Purge is Remove, but deletes the object's version in a versioned bucket. Remove leaves a delete
-// marker there, which every later listing has to pass. Purge falls back to Remove if the server refuses.
+// marker there, which every later listing has to pass. Purge falls back to Remove if the server
+// refuses.
 func Purge(ctx context.Context, s *S3, name string) error {
 	if !s.versions.enabled.Load() || VersionRefusal(s) != nil || !s.validName(name) {
 		return s.Remove(ctx, name)
@@ -60,8 +62,8 @@ func Purge(ctx context.Context, s *S3, name string) error {
 	return nil
 }
 
-// removeVersion deletes the current version of an object, and reports whether the name is free then.
-// An object that was written twice has an earlier version, which takes its place.
+// removeVersion deletes the current version of an object, and reports whether the name is free
+// then. An object that was written twice has an earlier version, which takes its place.
 func (s *S3) removeVersion(ctx context.Context, name string) (gone bool, _ error) {
 	info, err := s.stat(ctx, name)
 	if err != nil {

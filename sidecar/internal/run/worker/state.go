@@ -66,7 +66,8 @@ func (s *states) findLocalFiles() (err error) {
 	return nil
 }
 
-// prefetch starts to download the state of the given subtasks. Call stop once their stores are open.
+// prefetch starts to download the state of the given subtasks. Call stop once their stores are
+// open.
 func (s *states) prefetch(ctx context.Context, subtasks []int) (stop func()) {
 	if s.pool == nil {
 		return func() {}

@@ -90,8 +90,9 @@ func Leaf(stored []byte) ([]Entry, error) {
 // pageBytes is the size above which a node is split. A checkpoint stores a changed node whole.
 const pageBytes = 4 << 10
 
-// scatteredBytes replaces pageBytes for a leaf in which a single entry is put. Such changes are spread
-// over the tree, so each costs a checkpoint a whole leaf. The leaf has room for eight such entries.
+// scatteredBytes replaces pageBytes for a leaf in which a single entry is put. Such changes are
+// spread over the tree, so each costs a checkpoint a whole leaf. The leaf has room for eight such
+// entries.
 func scatteredBytes(key, value []byte) int {
 	return min(max(8*(len(key)+len(value)), pageBytes/4), pageBytes)
 }
