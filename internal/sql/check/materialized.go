@@ -38,7 +38,9 @@ func writeView(c *checker, v *syntax.View) {
 
 	start := progressOf(c)
 	def, insert := withColumnsOf(c, rows, syntax.CreateTable{Name: name, Query: whole})
-	def.Options, def.PrimaryKey, def.OfView = connector.WithViewDefaults(v.Options), keyOfView(c, v, rows), true
+	def.OfView = true
+	def.Options = connector.WithViewDefaults(v.Options, c.Report)
+	def.PrimaryKey = keyOfView(c, v, rows)
 	if start.hasNewErrors(c) {
 		return
 	}

@@ -9,10 +9,14 @@ import (
 
 // WithViewDefaults completes the options of a materialized view to those of an upsert topic in JSON.
 // It adds nothing to those of another connector.
-func WithViewDefaults(given []syntax.Option) []syntax.Option {
+func WithViewDefaults(given []syntax.Option, report *syntax.Report) []syntax.Option {
 	isOther := func(o syntax.Option) bool { return o.Key == "connector" && !strings.EqualFold(peek(o), "upsert-kafka") }
 	if slices.ContainsFunc(given, isOther) {
 		return given
+	}
+
+	if !slices.ContainsFunc(given, func(o syntax.Option) bool { return o.Key == "topic" }) {
+		report.Errorf(given[0].Pos, "the view needs the option 'topic'; check its spelling, or add 'topic' = 'NAME'")
 	}
 
 	all := slices.Clone(given)

@@ -27,6 +27,7 @@ type servedOutput struct {
 func describeServed(l *lowering) {
 	for _, out := range l.served {
 		out.alias = aliasOf(out, l.served)
+		requireOwnTopic(l, out.Target)
 	}
 	for _, index := range l.Script.Indexes {
 		addIndex(l, index)
@@ -42,6 +43,15 @@ func describeServed(l *lowering) {
 		if out.Target.Definition.OfView || out.indexes != nil {
 			out.writeSection()
 		}
+	}
+}
+
+// requireOwnTopic reports a materialized view that would also serve the rows of another statement.
+func requireOwnTopic(l *lowering, t *tabledef.Table) {
+	shares := func(o *relation.Output) bool { return o.Target != nil && o.Target != t && o.Target.Topic == t.Topic }
+	if i := slices.IndexFunc(l.Outputs, shares); i >= 0 && t.Definition.OfView && t.Topic != "" {
+		l.report.Errorf(t.Pos, "the job writes %s to the same topic as %s; give the view a topic of its own",
+			l.Outputs[i].Target.Name, t.Name)
 	}
 }
 

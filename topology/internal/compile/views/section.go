@@ -26,7 +26,8 @@ func Property() verb.Property {
 			{
 				Name: "key", Form: verb.Strings,
 				Doc: "Column name for each part of the key. The default is the field that the part comes from, or else key. " +
-					"Such a column replaces a field of the same name. A key without a declared type is a string.",
+					"Such a column replaces a field of the same name. " +
+					"A key is a string unless it has a type, as a field has that its source lists in fields.",
 			},
 			{
 				Name: "indexes", Form: verb.Strings,

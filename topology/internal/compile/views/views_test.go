@@ -119,6 +119,8 @@ func TestMistakes(t *testing.T) {
 		{tables + "CREATE VIEW v WITH ('topic' = 'v') AS " + counts, "write CREATE MATERIALIZED VIEW"},
 		{tables + "CREATE MATERIALIZED VIEW v (PRIMARY KEY (c)) AS " + counts, "needs WITH ('topic'"},
 		{tables + "CREATE MATERIALIZED VIEW v WITH ('connector' = 'print') AS " + counts, "'upsert-kafka' or 'jdbc'"},
+		{tables + "CREATE MATERIALIZED VIEW v WITH ('topc' = 'v') AS " + counts, "needs the option 'topic'"},
+		{tables + "CREATE MATERIALIZED VIEW w WITH ('topic' = 'v') AS " + counts + served + counts, "a topic of its own"},
 		{tables + plain, "a MATERIALIZED VIEW with a topic"},
 		{yamlView(mapped, "view: {indexes: m}"), `sinks.v.view.indexes[0]: the view has no column "m"`},
 		{yamlView(mapped, "view: {indexes: 'n,'}"), "an empty or a repeated name"},
