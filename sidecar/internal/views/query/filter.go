@@ -94,7 +94,7 @@ func (s *Schema) cutOperator(parameter string) (name, operator string) {
 }
 
 func parseCondition(column viewdef.Column, operator, text string) (condition, error) {
-	c := condition{kind: column.Kind, equality: operator == "eq"}
+	c := condition{kind: sortkey.KindOf(column), equality: operator == "eq"}
 	if operator == "prefix" {
 		if column.Kind != viewdef.Text && column.Kind != viewdef.Any {
 			return c, fmt.Errorf("column %s is no string, so it has no .prefix; use .gte and .lt", column.Name)

@@ -68,7 +68,7 @@ func (s *Schema) newOrder(number int, names []string) *Order {
 	o := &Order{Prefix: binary.AppendUvarint(nil, uint64(number)), Names: names}
 	for _, name := range names {
 		column, _ := s.column(name)
-		o.kinds = append(o.kinds, column.Kind)
+		o.kinds = append(o.kinds, sortkey.KindOf(column))
 	}
 	return o
 }
@@ -135,18 +135,21 @@ func parseJSON(c viewdef.Column, value []byte) ([][]byte, error) {
 		return parseText(c, string(text))
 	case value[0] == 'n' || c.Kind == viewdef.Any:
 		return [][]byte{sortkey.Append(nil, c.Kind, value)}, nil
+	case value[0] == '{' || value[0] == '[':
+		return nil, fmt.Errorf("column %s: expected a plain value, got %.80s", c.Name, value)
 	}
 	return parseText(c, string(value))
 }
 
 func parseText(c viewdef.Column, text string) ([][]byte, error) {
-	if meanings := sortkey.Parse(c.Kind, text); meanings != nil {
+	if meanings := sortkey.Parse(sortkey.KindOf(c), text); meanings != nil {
 		return meanings, nil
 	}
 	expected := map[viewdef.Kind]string{
 		viewdef.Number: "a number", viewdef.Bool: "true or false", viewdef.Timestamp: "a time such as 2026-01-31T08:00:00Z",
+		sortkey.Date: "a date such as 2026-01-31", sortkey.TimeOfDay: "a time of day such as 08:00:00",
 	}
-	return nil, fmt.Errorf("column %s: expected %s, got %.80q", c.Name, expected[c.Kind], text)
+	return nil, fmt.Errorf("column %s: expected %s, got %.80q", c.Name, expected[sortkey.KindOf(c)], text)
 }
 
 // product returns each head with each tail.

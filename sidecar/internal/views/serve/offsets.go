@@ -88,3 +88,12 @@ func (o *inputOffset) passedBy(positions []record.Position) (passed bool, delay 
 	}
 	return passed, delay
 }
+
+// describe names the record. An unknown partition is no error, because it may just have been added.
+func (o *inputOffset) describe(positions []record.Position) string {
+	same := func(p record.Position) bool { return p.Topic == o.topic && int64(p.Partition) == o.partition }
+	if !slices.ContainsFunc(positions, same) {
+		return "the record " + o.text + ", whose partition the job does not know"
+	}
+	return "the record " + o.text
+}

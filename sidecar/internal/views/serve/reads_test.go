@@ -51,6 +51,7 @@ func TestRequests(t *testing.T) {
 		{"/v?page=" + next, 400, "first page"},
 		{"/v?after=orders:1", 400, "TOPIC:PARTITION:OFFSET"},
 		{"/v?after=other:0:1", 400, "reads orders, clicks"},
+		{`/v {"keys":[{"id":"a"}]}`, 400, "expected a plain value"},
 		{`/v {"key":[]}`, 400, "expected a body"},
 		{`/v {"keys":["a",[]]}`, 400, "keys[1]"},
 		{`/v {"keys":[1` + strings.Repeat(",1", maxKeys) + `]}`, 413, "1000 keys"},
@@ -98,7 +99,7 @@ func TestAReadWaitsForASettledCheckpoint(t *testing.T) {
 	first := j.commit(row{ID: "a", N: 1})
 	in.reach(first)
 	in.expect("/v/a?after=orders:0:1&timeout=0", 503, "the record orders:0:1")
-	in.expect("/v/a?after=orders:1:0&timeout=0", 503, "the record orders:1:0")
+	in.expect("/v/a?after=orders:1:0&timeout=0", 503, "orders:1:0, whose partition the job does not know")
 	in.expect("/v/a?after=clicks:0:0", 200, `"incomplete":"a window"`)
 
 	unsettled := j.commit()

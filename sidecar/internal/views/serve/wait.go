@@ -84,7 +84,7 @@ func (q *request) compare(v *follow.Version, last bool) (lacks, incomplete strin
 		settled, _ := o.passedBy(v.LastSettled().Positions)
 		switch {
 		case !read, !settled && !last && (delay == "" || len(v.InFlight) > 0):
-			return "the record " + o.text, ""
+			return o.describe(v.Positions), ""
 		case delay != "":
 			reasons = append(reasons, delay)
 		case !settled:

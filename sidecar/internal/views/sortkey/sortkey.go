@@ -9,6 +9,8 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"slices"
+	"strings"
+	"time"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/timetext"
@@ -27,6 +29,23 @@ const (
 
 // textEnd sorts before every byte of a text, in which a zero is followed by 0xff.
 const textEnd = "\x00\x01"
+
+// Date and TimeOfDay refine viewdef.Text. Their values are checked, and sort as text in one notation.
+const (
+	Date viewdef.Kind = 0x80 + iota
+	TimeOfDay
+)
+
+// KindOf returns the kind by which a column is encoded.
+func KindOf(c viewdef.Column) viewdef.Kind {
+	switch name, _, _ := strings.Cut(strings.TrimSuffix(c.Type, " NOT NULL"), "("); name {
+	case "DATE":
+		return Date
+	case "TIME":
+		return TimeOfDay
+	}
+	return c.Kind
+}
 
 // Append appends the encoding of a JSON value. An empty value is null. A value that does not fit
 // its kind sorts by its JSON type.
@@ -83,6 +102,12 @@ func appendAs(dst []byte, kind viewdef.Kind, text []byte) ([]byte, bool) {
 		t, _, ok := timetext.Parse(string(text))
 		dst = appendInt(append(dst, tagTime), t.Unix())
 		return binary.BigEndian.AppendUint32(dst, uint32(t.Nanosecond())), ok
+	case Date:
+		_, err := time.Parse(time.DateOnly, string(text))
+		return appendText(dst, tagText, text), err == nil
+	case TimeOfDay:
+		t, err := time.Parse(time.TimeOnly, string(text))
+		return appendText(dst, tagText, t.AppendFormat(nil, "15:04:05.000000000")), err == nil
 	default:
 		return appendText(dst, tagText, text), true
 	}

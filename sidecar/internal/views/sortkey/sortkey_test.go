@@ -29,12 +29,24 @@ func TestValuesKeepTheirOrder(t *testing.T) {
 			{`"0001-01-01 00:00:00"`}, {`"2026-01-31 08:00:00"`, `"2026-01-31T09:00:00.000+01:00"`},
 			{`"2026-01-31T08:00:00.000000001Z"`}, {`"9999-12-31"`},
 		},
+		TimeOfDay:    {{`"08:00:00"`, `"08:00:00.000"`}, {`"08:00:00.5"`}, {`"10:00:00"`}},
 		viewdef.Bool: {{"false", `"false"`}, {"true"}},
 		viewdef.Any:  {{"true"}, {"9"}, {"10"}, {`"10"`}, {`"a"`, `"\u0061"`}, {`"a\u0000"`}, {"[1,2]", "[1, 2]"}},
 	} {
 		for i, equal := range ascending {
 			for j, others := range ascending {
 				wantOrder(t, kind, equal[0], others[len(others)-1], cmp.Compare(i, j))
+			}
+		}
+	}
+}
+
+func TestDatesAndTimesOfRequestsAreChecked(t *testing.T) {
+	for declared, valid := range map[string]string{"DATE": "2026-02-03", "TIME(3)": "08:00:00"} {
+		kind := KindOf(viewdef.Column{Type: declared, Kind: viewdef.Text})
+		for _, text := range []string{valid, "2026-2-3", "2026-02-03T00:00:00Z", "8", "banana"} {
+			if accepted := Parse(kind, text) != nil; accepted != (text == valid) {
+				t.Errorf("%s accepts %q: %t", declared, text, accepted)
 			}
 		}
 	}
