@@ -173,12 +173,13 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func (s *Server) unknownView(name string) error {
+	const remedy = "to add one, give a MATERIALIZED VIEW a topic, or a sink the section view"
 	names := slices.Sorted(maps.Keys(s.byName))
 	if len(names) == 0 {
-		return refuse(unknownView, "the job has no view, because it writes no table with a key")
+		return refuse(unknownView, "the job has no view, because it writes no table with a key; "+remedy)
 	}
-	return refuse(unknownView, "the job has no view %.80q; it has %s%s",
-		name, strings.Join(names, ", "), nearest.Hint(name, names))
+	return refuse(unknownView, "the job has no view %.80q; %s; it has %s%s",
+		name, remedy, strings.Join(names, ", "), nearest.Hint(name, names))
 }
 
 // read has written nothing if it returns an error.
