@@ -47,6 +47,7 @@ func TestABackfillOfASinkWithEffects(t *testing.T) {
 		},
 		"a computed table": {countedRows, summedRows, deliveredSink, "delivers every row", true},
 		"a moved sink":     {kept, kept, "to_out: {from: out, topic: fork}", "rename the sink", false},
+		"a moved view":     {kept, kept, "to_out: {from: out, topic: fork, view: {}}", "", true},
 		"a renamed sink":   {kept, kept, "forked: {from: out, topic: fork}", "", true},
 		"upserts":          {kept, changed, database, "", true},
 	} {

@@ -20,6 +20,8 @@ type sinkInput struct {
 	replaces, shared bool
 	// delivered is true if a service receives the topic.
 	delivered bool
+	// served is true if the topic is a declared view, which is wrong without all its rows.
+	served bool
 	// inherits is true if the scan of the table also has the former keys of the topic.
 	inherits bool
 }
@@ -36,6 +38,7 @@ func (p *backfillPlanner) sink(k *blueprint.SinkBlueprint, stream string) error 
 	writers := p.writers(k.Name)
 	in.replaces, in.shared = p.hasTable(writtenTo(p.before, k.Topic), stream), len(writers) > 1 || len(k.From) > 1
 	in.delivered = slices.ContainsFunc(writers, func(s *dag.SinkNode) bool { return s.Deliver != nil })
+	in.served = slices.ContainsFunc(writers, func(s *dag.SinkNode) bool { return s.Served.Given() })
 	in.inherits = p.needsFormerKeys(in) && p.inherit(in)
 	if err := p.checkTombstones(in); err != nil {
 		return err
@@ -86,7 +89,7 @@ func (p *backfillPlanner) whyOnlyChanges(in sinkInput) (cause, remedy string) {
 		return "the topic " + in.Topic + " has several inputs", "to write all rows, use a topic for each input"
 	case in.delivered && p.tables[in.table] == keptTable && !p.halfWritten(in.Topic):
 		return "a service receives the topic " + in.Topic, "to deliver all rows, rebuild the table"
-	case !in.replaces && !in.inherits && p.onlyMoved(in):
+	case !in.replaces && !in.inherits && !in.served && p.onlyMoved(in):
 		return "only its topic has changed", "to write all rows to " + in.Topic + ", rename the sink in the same deployment"
 	}
 	return "", ""
