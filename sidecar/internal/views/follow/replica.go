@@ -162,14 +162,15 @@ func (r *replica) skip(fetched *scan.Record, cause error) {
 
 // incomplete returns Version.Incomplete.
 func (r *replica) incomplete(cut commits.Cut, revisions []string) string {
+	const remedy = "give the view a new topic with cleanup.policy=compact, and deploy that edit with weir rebuild, " +
+		"or the topic starts empty"
 	var reasons []string
 	if r.gaps.trimmed {
-		reasons = append(reasons, "Kafka has deleted the start of topic "+r.topic.Name+", so rows may be missing: "+
-			"write the view to a new topic with cleanup.policy=compact")
+		reasons = append(reasons, "Kafka has deleted the start of topic "+r.topic.Name+", so rows may be missing: "+remedy)
 	}
 	if cut.Rekeyed {
 		reasons = append(reasons, "the format or the partitions of the keys in topic "+r.topic.Name+" have changed, "+
-			"so rows may be outdated or missing: write the view to a new topic")
+			"so rows may be outdated or missing: "+remedy)
 	}
 	if r.malformed > 0 {
 		reasons = append(reasons, fmt.Sprintf("records that cannot be decoded are skipped (%d, the first at %s)",
