@@ -102,9 +102,10 @@ func appendAs(dst []byte, kind viewdef.Kind, text []byte) ([]byte, bool) {
 		t, _, ok := timetext.Parse(string(text))
 		dst = appendInt(append(dst, tagTime), t.Unix())
 		return binary.BigEndian.AppendUint32(dst, uint32(t.Nanosecond())), ok
-	case Date:
-		_, err := time.Parse(time.DateOnly, string(text))
-		return appendText(dst, tagText, text), err == nil
+	case Date: // JavaScript and Go write a date as its midnight
+		t, _, ok := timetext.Parse(string(text))
+		midnight := t.Hour()+t.Minute()+t.Second()+t.Nanosecond() == 0
+		return appendText(dst, tagText, t.AppendFormat(nil, time.DateOnly)), ok && midnight
 	case TimeOfDay:
 		t, err := time.Parse(time.TimeOnly, string(text))
 		return appendText(dst, tagText, t.AppendFormat(nil, "15:04:05.000000000")), err == nil

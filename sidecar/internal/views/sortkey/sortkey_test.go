@@ -30,6 +30,7 @@ func TestValuesKeepTheirOrder(t *testing.T) {
 			{`"2026-01-31T08:00:00.000000001Z"`}, {`"9999-12-31"`},
 		},
 		TimeOfDay:    {{`"08:00:00"`, `"08:00:00.000"`}, {`"08:00:00.5"`}, {`"10:00:00"`}},
+		Date:         {{`"2026-01-31"`, `"2026-01-31T00:00:00.000Z"`}, {`"2026-02-01"`, `"2026-02-01T00:00:00+01:00"`}},
 		viewdef.Bool: {{"false", `"false"`}, {"true"}},
 		viewdef.Any:  {{"true"}, {"9"}, {"10"}, {`"10"`}, {`"a"`, `"\u0061"`}, {`"a\u0000"`}, {"[1,2]", "[1, 2]"}},
 	} {
@@ -44,7 +45,7 @@ func TestValuesKeepTheirOrder(t *testing.T) {
 func TestDatesAndTimesOfRequestsAreChecked(t *testing.T) {
 	for declared, valid := range map[string]string{"DATE": "2026-02-03", "TIME(3)": "08:00:00"} {
 		kind := KindOf(viewdef.Column{Type: declared, Kind: viewdef.Text})
-		for _, text := range []string{valid, "2026-2-3", "2026-02-03T00:00:00Z", "8", "banana"} {
+		for _, text := range []string{valid, "2026-2-3", "2026-02-03T08:00:00Z", "8", "banana"} {
 			if accepted := Parse(kind, text) != nil; accepted != (text == valid) {
 				t.Errorf("%s accepts %q: %t", declared, text, accepted)
 			}
