@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/admin/internal/page"
 	"github.com/weirstream/weir/internal/report/jobstatus"
+	"github.com/weirstream/weir/internal/report/scriptnames"
 )
 
 // recordsTimeout is shorter than the time to write the answer.
@@ -32,6 +33,8 @@ type DeadLetter struct {
 	// Key and Value are nil if the record has none.
 	Key   *Excerpt `json:"key"`
 	Value *Excerpt `json:"value"`
+	// Location is where the record has failed in a SQL script.
+	Location scriptnames.Location `json:"location,omitzero"`
 }
 
 // Excerpt is the beginning of a key or a value.

@@ -19,6 +19,8 @@ func operatorSeries() []series {
 		}
 	}
 	return []series{
+		{name: "weir_operator_info", labels: []string{"operator", "view"}, read: emitViews,
+			help: "1 for each step of a SQL job, with its view or table. Join other metrics with it on operator."},
 		{name: "weir_operator_records_in_total", counter: true, labels: labels,
 			help: "Records that a step of the plan has received.",
 			read: all.sum(func(o Operator) int64 { return o.RecordsIn })},
@@ -38,6 +40,14 @@ func operatorSeries() []series {
 					emitWatermark(emit, o.Watermark, o.Operator)
 				}
 			}},
+	}
+}
+
+func emitViews(s *Status, emit emit) {
+	for _, o := range s.Operators {
+		if o.Location.View != "" {
+			emit(1, o.Operator, o.Location.View)
+		}
 	}
 }
 

@@ -4,6 +4,8 @@ import (
 	"math"
 	"strings"
 	"testing"
+
+	"github.com/weirstream/weir/internal/report/scriptnames"
 )
 
 // timedJob reads two partitions of orders. Partition 1 is behind.
@@ -58,5 +60,15 @@ func TestMetricsOfNotices(t *testing.T) {
 		if strings.Contains(body, "\n"+line) != want {
 			t.Errorf("%s: want present = %v", line, want)
 		}
+	}
+}
+
+func TestAMetricMapsStepsToViews(t *testing.T) {
+	s := timedJob()
+	s.Operators = append(s.Operators, Operator{Operator: "sums-group", Location: scriptnames.Location{View: "sums"}})
+	body := scrape(t, &Server{opts: Options{Job: jobWith(s), Metrics: NewMetrics()}})
+	const want = `weir_operator_info{operator="sums-group",view="sums"} 1`
+	if !strings.Contains(body, want) || strings.Count(body, "weir_operator_info{") != 1 {
+		t.Errorf("want only %s in\n%s", want, body)
 	}
 }

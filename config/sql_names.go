@@ -11,15 +11,15 @@ func (s *script) names(spec topology.Spec) *scriptnames.Names {
 		return nil
 	}
 
-	names := &scriptnames.Names{Items: map[string]scriptnames.Item{}, Tables: s.pipeline.Tables}
+	names := &scriptnames.Names{Items: map[string]scriptnames.Item{}, Tables: s.pipeline.Tables, File: s.name}
 	for _, sink := range spec.Sinks {
-		names.Items[sink.Name] = s.pipeline.Item(sink.Name)
+		names.Items[sink.Name] = s.pipeline.Item(sink.Name, s.linesBefore)
 	}
 	for _, source := range spec.Sources {
-		names.Items[source.Name] = s.pipeline.Item(source.Name)
+		names.Items[source.Name] = s.pipeline.Item(source.Name, s.linesBefore)
 	}
 	for _, o := range spec.Operators {
-		names.Items[o.Name] = s.pipeline.Item(o.Name)
+		names.Items[o.Name] = s.pipeline.Item(o.Name, s.linesBefore)
 	}
 	return names
 }

@@ -89,7 +89,7 @@ func (s *Subtask) refused(chain, output int, r *record.Record, cause *record.Ref
 		return s.writeFitted(output, *r, cause)
 	}
 	sink, rejection := s.opts.Plan.Outputs[output].Rejection(chain, r.Source)
-	countError(s.stats.Notices.Of(sink), rejection.Policy, r, cause)
+	countError(s.stats.Notices.Of(sink), rejection.Policy, rejectedRecord{s.opts.Plan, sink, r, cause})
 	return s.applyPolicy(chain, sink, rejection, r, cause)
 }
 

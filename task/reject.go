@@ -2,6 +2,7 @@ package task
 
 import (
 	"errors"
+	"fmt"
 
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/formats/deadletter"
@@ -19,43 +20,56 @@ func (s *Subtask) reject(i int, r *record.Record, cause error) error {
 	rejection, counter, count := st.RejectionFor(r.Source, cause), &s.stats.Steps[i].Rejected, countError
 	if errors.As(cause, new(deadletter.LateError)) {
 		rejection, counter, count = st.Late(r.Source), &s.stats.Steps[i].Late, countLate
-	} else {
-		cause = topology.PlannedNames(s.opts.Plan).Failure(st.Name, cause)
 	}
+	rejected := rejectedRecord{s.opts.Plan, st.Name, r, cause}
 	if rejection.LeftToCopy {
-		countRejected(s.steps[i].notices, notice.FailedInCopy, r, cause)
+		countRejected(s.steps[i].notices, notice.FailedInCopy, rejected)
 		return nil
 	}
 
 	counter.Add(1)
-	count(s.steps[i].notices, rejection.Policy, r, cause)
+	count(s.steps[i].notices, rejection.Policy, rejected)
 	if st.Partial && rejection.Policy == topology.DeadLetter {
 		r = s.gate.behind(r.Source).Complete(r)
 	}
 	return s.applyPolicy(st.Chain, st.Name, rejection, r, cause)
 }
 
-func countLate(to *notice.Counters, policy topology.Policy, r *record.Record, cause error) {
+// rejectedRecord is a record with the error of a step or a sink.
+type rejectedRecord struct {
+	plan *topology.Plan
+	step string
+	*record.Record
+	cause error
+}
+
+func countLate(to *notice.Counters, policy topology.Policy, r rejectedRecord) {
 	if policy == topology.Drop {
 		to.Add(notice.LateDropped, 1)
 	}
-	countRejected(to, notice.Late, r, cause)
+	countRejected(to, notice.Late, r)
 }
 
 // countError counts nothing for the policy fail, whose error ends the job.
-func countError(to *notice.Counters, policy topology.Policy, r *record.Record, cause error) {
+func countError(to *notice.Counters, policy topology.Policy, r rejectedRecord) {
 	switch policy {
 	case topology.Drop:
-		countRejected(to, notice.Dropped, r, cause)
+		countRejected(to, notice.Dropped, r)
 	case topology.DeadLetter:
-		countRejected(to, notice.DeadLetter, r, cause)
+		countRejected(to, notice.DeadLetter, r)
 	}
 }
 
-func countRejected(to *notice.Counters, as notice.Cause, r *record.Record, cause error) {
-	if to.Count(as) {
-		to.Keep(as, notice.Example{Source: r.Source, Partition: r.Partition, Offset: r.Offset, Text: cause.Error()})
+func countRejected(to *notice.Counters, as notice.Cause, r rejectedRecord) {
+	if !to.Count(as) {
+		return
 	}
+
+	names := topology.PlannedNames(r.plan)
+	to.Keep(as, notice.Example{
+		Source: r.Source, Partition: r.Partition, Offset: r.Offset,
+		Text: names.Explain(r.step, r.cause).Error(), Location: names.Locate(r.step, r.cause),
+	})
 }
 
 // applyPolicy carries out on_error for a record that the operator or sink called name has rejected.
@@ -79,19 +93,22 @@ func (s *Subtask) applyPolicy(
 	}
 
 	err := recordError(s.opts.Plan, name, r, cause)
-	err.Overridden, err.Place = rejection.Overridden, s.opts.Plan.Place(name)
+	err.Overridden = rejection.Overridden
 	err.FailingSources = rejection.FailingSources
 	return err
 }
 
 // recordError ends the job at a record, and names the input record that it came from.
 func recordError(plan *topology.Plan, name string, r *record.Record, cause error) *RecordError {
-	if r.Source < 0 {
-		return &RecordError{Operator: name, Cause: cause}
+	names := topology.PlannedNames(plan)
+	e := &RecordError{Operator: name, Cause: names.Explain(name, cause), Location: names.Locate(name, cause)}
+	if e.Location.Line > 0 {
+		e.Place = fmt.Sprintf("%s:%d", names.File, e.Location.Line)
 	}
-	src := &plan.Sources[r.Source]
-	return &RecordError{
-		Operator: name, Source: subscription.SourceOf(src.Name), Topic: src.Topic, Partition: r.Partition,
-		Offset: r.Offset, Cause: cause,
+	if r.Source >= 0 {
+		src := &plan.Sources[r.Source]
+		e.Source, e.Topic = subscription.SourceOf(src.Name), src.Topic
+		e.Partition, e.Offset = r.Partition, r.Offset
 	}
+	return e
 }

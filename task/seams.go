@@ -13,7 +13,9 @@ import (
 	"github.com/weirstream/weir/internal/formats/deadletter"
 	"github.com/weirstream/weir/internal/remote/tracing"
 	"github.com/weirstream/weir/internal/report/clip"
+	"github.com/weirstream/weir/internal/report/columnerror"
 	"github.com/weirstream/weir/internal/report/redact"
+	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -106,15 +108,21 @@ type RecordError struct {
 	Cause         error
 	// Overridden is true if an operator sets on_error to fail, and the source does not.
 	Overridden bool
-	// Place is the line of the operator in a SQL script, as in job.sql:12, or empty.
+	// Place is the line of the error in a SQL script, as in job.sql:12, or empty.
 	Place string
 	// FailingSources lists the sources whose on_error is fail, for a record that several made.
 	FailingSources string
+	// Location has the view, the column and the line of the error. It is zero outside a SQL script.
+	Location scriptnames.Location
 }
 
 // Error names the record, what is wrong with it, and what may be done.
 func (e *RecordError) Error() string {
-	return e.text(clip.Middle(fmt.Sprint(e.Cause), topology.MaxErrorBytes))
+	column, cause := columnerror.Split(e.Cause)
+	if column != e.Location.Column { // otherwise the text begins with that column
+		cause = e.Cause
+	}
+	return e.text(clip.Middle(fmt.Sprint(cause), topology.MaxErrorBytes))
 }
 
 // Redacted is Error without the cause, which may quote the record.
@@ -145,10 +153,22 @@ func (e *RecordError) text(cause string) string {
 	case e.Place != "":
 		fix = "fix the query, or set 'weir.on_error' in CREATE TABLE to 'dead_letter' or 'drop'" + e.whichSources()
 	}
-	if e.Place != "" {
-		where = e.Place + ": " + where
+	return fmt.Sprintf("%s%s cannot be processed: %s; %s; the next start comes to this record again",
+		e.heading(), where, cause, fix)
+}
+
+// heading returns a text such as "job.sql:12: totals, column share: ", or "" outside a script.
+func (e *RecordError) heading() string {
+	switch at := e.Location; {
+	case e.Place == "":
+		return ""
+	case at.View == "":
+		return e.Place + ": "
+	case at.Column == "":
+		return e.Place + ": " + at.View + ": "
+	default:
+		return e.Place + ": " + at.View + ", column " + at.Column + ": "
 	}
-	return fmt.Sprintf("%s cannot be processed: %s; %s; the next start comes to this record again", where, cause, fix)
 }
 
 // whichSources continues the advice to set on_error. It is empty for a record of one source.

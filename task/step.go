@@ -1,6 +1,7 @@
 package task
 
 import (
+	"errors"
 	"fmt"
 	"runtime/debug"
 	"slices"
@@ -63,10 +64,23 @@ func (st *step) call(f func(topology.Operator) error) (err error) {
 	st.probe.enter(st.index)
 	st.rest.disturbed = true
 	if err = f(st.operator); err != nil {
-		err = fmt.Errorf("%w %s: %w", ErrOperator, st.name, redact.Wrap(err))
+		err = st.operatorError(err)
 	}
 	return err
 }
+
+// operatorError marks err as an ErrOperator. It names the step, unless err has a location already.
+func (st *step) operatorError(err error) error {
+	if bad, ok := errors.AsType[*RecordError](err); ok && bad.Location.View != "" {
+		return locatedError{redact.Wrap(err)}
+	}
+	return fmt.Errorf("%w %s: %w", ErrOperator, st.name, redact.Wrap(err))
+}
+
+// locatedError is an ErrOperator with only the text of its cause.
+type locatedError struct{ error }
+
+func (e locatedError) Unwrap() []error { return []error{ErrOperator, e.error} }
 
 // stateError names the operator in an error of its state.
 func (st *step) stateError(err error) error {

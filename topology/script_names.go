@@ -3,6 +3,7 @@ package topology
 import (
 	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/topology/internal/compile/migrate"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
 
 // ScriptNames returns Spec.Names of the spec of g, which may be nil. It is for Weir's commands.
@@ -14,12 +15,7 @@ func ScriptNames(g *Graph) *scriptnames.Names {
 }
 
 // PlannedNames is ScriptNames for the graph of a plan.
-func PlannedNames(p *Plan) *scriptnames.Names {
-	if rules := p.inner().KeyRules(); rules != nil {
-		return rules.Graph.Names
-	}
-	return nil
-}
+func PlannedNames(p *Plan) *scriptnames.Names { return physical.NamesOf(p.inner()) }
 
 // ComparedNames is ScriptNames with the operators that a result of Compare removes.
 func ComparedNames(g *Graph, list []Transition) *scriptnames.Names {
@@ -29,8 +25,14 @@ func ComparedNames(g *Graph, list []Transition) *scriptnames.Names {
 // DroppedWith returns the other operators for which --drop-state covers the losses of t.
 func DroppedWith(t *Transition) []string { return migrate.DroppedWith(t) }
 
+// AdviseDrops completes the warnings in a result of Compare that --drop-state avoids. dropName returns
+// the value of that flag for a step. It is for Weir's commands.
+func AdviseDrops(list []Transition, dropName func(step string) string) {
+	migrate.AdviseDrops(list, dropName)
+}
+
 // Formulas returns a function that gives the SQL for a generated field of a stored step, and returns
 // other names as they are. It is for Weir's commands.
 func Formulas(b *Blueprint, step string) func(field string) string {
-	return migrate.WordingOf(b, step).Message
+	return migrate.WordingOf(b, step).Formula
 }

@@ -1,11 +1,8 @@
 package view
 
 import (
-	"bytes"
-	"regexp"
 	"slices"
 
-	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/topology"
@@ -45,34 +42,13 @@ func (v *View) keyedOriginal(operator string) string {
 	return operator
 }
 
-// generatedMember matches the name of a JSON member that the compiler has made from a hash.
-var generatedMember = regexp.MustCompile(`[{,]("(\w*\$[0-9a-f]{12}[\w$]*)":)`)
-
-// withFormulas renames the generated members in JSON. A member keeps its name if the new one is taken.
-func withFormulas(text []byte, formula func(field string) string) []byte {
-	seen := map[string]bool{}
-	for _, match := range generatedMember.FindAllSubmatch(text, -1) {
-		member, field := match[1], string(match[2])
-		if seen[field] {
-			continue
-		}
-
-		seen[field] = true
-		renamed := append(lazyjson.AppendQuoted(nil, []byte(formula(field))), ':')
-		if !bytes.Contains(text, renamed) {
-			text = bytes.ReplaceAll(text, member, renamed)
-		}
-	}
-	return text
-}
-
 // showingFormulas returns visit for rows of an operator whose generated fields get their SQL as names.
 func (v *View) showingFormulas(operator string, visit func(int, *Row) error) func(int, *Row) error {
-	formula := topology.Formulas(v.blueprint, operator)
+	formulas := memberNames(topology.Formulas(v.blueprint, operator))
 	return func(i int, row *Row) error {
 		if row != nil {
-			row.Value = withFormulas(row.Value, formula)
-			row.result = withFormulas(row.result, formula)
+			row.Value = formulas.appendValue(nil, row.Value)
+			row.result = formulas.appendValue(nil, row.result)
 		}
 		return visit(i, row)
 	}

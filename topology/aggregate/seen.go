@@ -2,10 +2,10 @@ package aggregate
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/report/columnerror"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/internal/runtime/expiry"
@@ -124,7 +124,7 @@ func (f *fold) addValue(fields []int, group record.KeyGroup, key, entry []byte) 
 	v := f.args[first.column]
 	f.scratch.key, err = f.arguments.AppendDistinct(verb.AppendKey(f.scratch.key[:0], key, nil), first.column, v)
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", f.layout.Fields[first.column].Name, err)
+		return nil, columnerror.Wrap(f.layout.Fields[first.column].Name, err)
 	}
 
 	stored, found, err := first.store.Upsert(group, f.scratch.key, f.header.useSize+first.size)

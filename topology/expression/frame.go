@@ -7,6 +7,7 @@ import (
 	"github.com/expr-lang/expr/vm"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/report/columnerror"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/eval/sqleval"
@@ -169,7 +170,7 @@ func (f *Frame) decode(i int, want row.Type) (row.Value, error) {
 		v, err = v.As(want)
 	}
 	if err != nil {
-		return row.Value{}, fmt.Errorf("field %s: %w", f.scope.members[i], err)
+		return row.Value{}, columnerror.WrapRead(f.scope.members[i], err)
 	}
 	f.decoded = decodedMember{i, want, v}
 	return v, nil

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/report/columnerror"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -146,7 +147,7 @@ func (e *Encoder) faultyObject(value []byte) ([]byte, error) {
 		case e.lenient:
 			e.buf = append(e.buf, nonFinite(v.Float())...)
 		default:
-			return nil, fmt.Errorf("%s: %w", e.shape.Fields.Columns[i].Name, err)
+			return nil, columnerror.Wrap(e.shape.Fields.Columns[i].Name, err)
 		}
 	}
 	e.buf = append(e.buf, '}')

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"math"
 
+	"github.com/weirstream/weir/internal/report/columnerror"
 	"github.com/weirstream/weir/topology/internal/eval/rowlayout"
 )
 
@@ -136,14 +137,5 @@ func (s *Schema) CheckFinite(row []byte) error {
 	return nil
 }
 
-// ColumnError says which column could not be written.
-type ColumnError struct {
-	Column string
-	Cause  error
-}
-
-// Error implements error.
-func (e *ColumnError) Error() string { return e.Column + ": " + e.Cause.Error() }
-
-// Unwrap returns the cause.
-func (e *ColumnError) Unwrap() error { return e.Cause }
+// ColumnError says which column could not be written. It has the fields Column and Cause.
+type ColumnError = columnerror.Error

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/internal/report/columnerror"
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
@@ -167,7 +168,7 @@ func (p *Project) evaluate(computed bool) (err error) {
 			p.row[i], err = e.Eval(p.Frame)
 		}
 		if err != nil {
-			return fmt.Errorf("%s: %w", p.Schema.Columns[i].Name, err)
+			return columnerror.Wrap(p.Schema.Columns[i].Name, err)
 		}
 	}
 	return nil

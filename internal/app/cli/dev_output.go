@@ -154,8 +154,12 @@ func writeDeadLetters(w io.Writer, spec topology.Spec, o dev.Options, results ma
 			if !dead[topic] {
 				kind = "late record"
 			}
-			fmt.Fprintf(w, "%s: %s: %s (operator %s, topic %s)\n",
-				kind, cmp.Or(d.Place, "no single input record"), oneLine(d.Reason), oneLine(d.Operator), topic)
+			where := "operator " + d.Operator
+			if d.Location.View != "" {
+				where = d.Location.View + ", " + d.Location.WithinView()
+			}
+			fmt.Fprintf(w, "%s: %s: %s (%s, topic %s)\n",
+				kind, cmp.Or(d.Place, "no single input record"), oneLine(d.Reason), oneLine(where), topic)
 		}
 	}
 }

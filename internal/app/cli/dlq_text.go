@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"io"
 	"maps"
@@ -49,7 +50,7 @@ func writeListing(w io.Writer, l *dlq.Listing) error {
 
 func writeCause(b *strings.Builder, c *dlq.Cause) {
 	line := func(format string, args ...any) { b.WriteString(printable.Text(fmt.Sprintf(format, args...)) + "\n") }
-	line("%s  %s: %s", c.ID, c.Operator, c.Error)
+	line("%s  %s: %s", c.ID, cmp.Or(c.Location.String(), c.Operator), c.Error)
 	counts := fmt.Sprintf("%d in %s, %d redriven", c.Count, strings.Join(c.Topics, ", "), c.Redriven)
 	if c.NoOrigin > 0 {
 		counts += fmt.Sprintf(", %d without an input record", c.NoOrigin)

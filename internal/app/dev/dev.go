@@ -10,7 +10,9 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/app/trialschema"
+	"github.com/weirstream/weir/internal/formats/deadletter"
 	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/internal/tool/embedded"
 	"github.com/weirstream/weir/task"
 )
@@ -80,6 +82,8 @@ type DeadLetter struct {
 	// empty if no single input record is the cause.
 	Place            string
 	Operator, Reason string
+	// Location is zero outside a SQL script.
+	Location scriptnames.Location
 }
 
 // Explain reads the headers of a dead letter. It reports false if r has no weir.error header.
@@ -93,7 +97,7 @@ func (o Options) Explain(r embedded.Record) (DeadLetter, bool) {
 			if at := headers["weir.offset"]; place == "" && at != "" && at[0] != '-' {
 				place = headers["weir.topic"] + "/" + headers["weir.partition"] + "/" + at
 			}
-			return DeadLetter{place, headers["weir.operator"], string(h.Value)}, true
+			return DeadLetter{place, headers["weir.operator"], string(h.Value), deadletter.LocationOf(headers)}, true
 		}
 	}
 	return DeadLetter{}, false

@@ -29,11 +29,11 @@ func TestExplainUsesOnlyTheHeadersOfThisJob(t *testing.T) {
 	old := []string{
 		"weir.error", "old", "weir.operator", "a", "weir.topic", "in", "weir.partition", "1", "weir.offset", "1",
 	}
-	if got, ok := o.Explain(letter(old...)); !ok || got != (DeadLetter{"f:6", "a", "old"}) {
+	if got, ok := o.Explain(letter(old...)); !ok || got != (DeadLetter{Place: "f:6", Operator: "a", Reason: "old"}) {
 		t.Errorf("got %+v, %v", got, ok)
 	}
 	if got, ok := o.Explain(letter(append(old, "weir.error", "new", "weir.operator", "b")...)); !ok ||
-		got != (DeadLetter{"", "b", "new"}) {
+		got != (DeadLetter{Operator: "b", Reason: "new"}) {
 		t.Errorf("a replayed dead letter: got %+v, %v", got, ok)
 	}
 	if got, ok := o.Explain(letter("h", "v")); ok {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/report/clip"
+	"github.com/weirstream/weir/internal/report/scriptnames"
 )
 
 // Cause is the dead letters of one step whose errors differ only in numbers and quoted values.
@@ -18,6 +19,8 @@ type Cause struct {
 	// ID depends only on Operator and Error.
 	ID       string `json:"id"`
 	Operator string `json:"operator"`
+	// Location is that of the last dead letter that has one. An edit of the script can move the line.
+	Location scriptnames.Location `json:"location,omitzero"`
 	// Error has "…" for each quoted value, and # for each word with a digit.
 	Error  string   `json:"error"`
 	Topics []string `json:"topics"`
@@ -97,6 +100,9 @@ func (all causes) add(l *letter, redriven bool) {
 	}
 	if !slices.Contains(c.Topics, l.at.Topic) {
 		c.Topics = append(c.Topics, l.at.Topic)
+	}
+	if c.ID != otherCauses {
+		c.Location = cmp.Or(l.location, c.Location)
 	}
 	c.Count++
 	if redriven {

@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/internal/broker/scan"
 	"github.com/weirstream/weir/internal/formats/deadletter"
 	"github.com/weirstream/weir/internal/report/clip"
+	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -45,6 +46,7 @@ type letter struct {
 	// job is empty in the dead letters of releases that wrote no topic ID either.
 	job, step, message string
 	reason             deadletter.Reason
+	location           scriptnames.Location
 	// own are the headers that the record had before it failed.
 	own []scan.Header
 	// timestamp is the one that the record had when it failed.
@@ -67,30 +69,32 @@ func parseLetter(t *scan.Topic, r *scan.Record) (letter, bool) {
 			l.read(about)
 			return l, true
 		}
-		if name, ours := strings.CutPrefix(h.Key, "weir."); ours {
-			about[name] = clip.Middle(string(h.Value), maxNameBytes)
+		if strings.HasPrefix(h.Key, "weir.") {
+			about[h.Key] = clip.Middle(string(h.Value), maxNameBytes)
 		}
 	}
 	return l, false
 }
 
 func (l *letter) read(about map[string]string) {
-	l.job, l.step = about["job"], about["operator"]
-	l.reason = deadletter.Reason(about["reason"])
+	l.job, l.step = about["weir.job"], about["weir.operator"]
+	l.location = deadletter.LocationOf(about)
+	l.reason = deadletter.Reason(about["weir.reason"])
 	if l.reason == "" {
 		l.reason = deadletter.LegacyReason(l.message)
 	}
-	l.altered = about["truncated"]+about["truncated_key"]+about["dropped_headers"]+about["generated_key"] != ""
-	if ms, err := strconv.ParseInt(about["timestamp"], 10, 64); err == nil {
+	l.altered = about["weir.truncated"]+about["weir.truncated_key"]+
+		about["weir.dropped_headers"]+about["weir.generated_key"] != ""
+	if ms, err := strconv.ParseInt(about["weir.timestamp"], 10, 64); err == nil {
 		l.timestamp = time.UnixMilli(ms)
 	}
-	partition, badPartition := strconv.ParseInt(about["partition"], 10, 32)
-	offset, badOffset := strconv.ParseInt(about["offset"], 10, 64)
+	partition, badPartition := strconv.ParseInt(about["weir.partition"], 10, 32)
+	offset, badOffset := strconv.ParseInt(about["weir.offset"], 10, 64)
 	if badPartition != nil || badOffset != nil || partition < 0 || offset < 0 {
 		return
 	}
-	origin := Position{Topic: about["topic"], Partition: int32(partition), Offset: offset}
-	if id, given := about["topic_id"]; !given || origin.TopicID.UnmarshalText([]byte(id)) == nil {
+	origin := Position{Topic: about["weir.topic"], Partition: int32(partition), Offset: offset}
+	if id, given := about["weir.topic_id"]; !given || origin.TopicID.UnmarshalText([]byte(id)) == nil {
 		l.origin = origin
 	}
 }

@@ -44,7 +44,7 @@ func (r *Recent) Latest(ctx context.Context) ([]admin.DeadLetter, error) {
 func (l *letter) summary() admin.DeadLetter {
 	d := admin.DeadLetter{
 		Position: l.at.String(), Timestamp: recent.Timestamp(l.timestamp), Operator: l.step, Error: l.message,
-		Key: recent.Excerpt(l.record.Key), Value: recent.Excerpt(l.record.Value),
+		Key: recent.Excerpt(l.record.Key), Value: recent.Excerpt(l.record.Value), Location: l.location,
 	}
 	if l.origin.Topic != "" {
 		d.Origin = l.origin.String()

@@ -1,5 +1,5 @@
-// Package deadletter defines the reason code that a job writes into a dead letter, and that a redrive
-// reads.
+// Package deadletter defines the reason code and the location that a job writes into a dead letter,
+// and that weir dlq reads.
 package deadletter
 
 import "errors"

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/base/sized"
+	"github.com/weirstream/weir/internal/report/columnerror"
 	"github.com/weirstream/weir/record"
 )
 
@@ -106,7 +107,9 @@ func (f *Rows) Hold(r *record.Record, cause error) bool {
 	}
 
 	f.id = f.current.append(f.id[:0])
-	f.add(string(f.id), f.group, r, &copiedError{strings.Clone(cause.Error()), cause})
+	column, cause := columnerror.Split(cause)
+	copied := &copiedError{strings.Clone(cause.Error()), cause}
+	f.add(string(f.id), f.group, r, columnerror.Join(column, copied))
 	f.End()
 	return true
 }

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/weirstream/weir/internal/base/sized"
+	"github.com/weirstream/weir/internal/report/columnerror"
 	"github.com/weirstream/weir/record"
 )
 
@@ -13,14 +15,14 @@ func TestARetractionCancelsOneOfTwoEqualRows(t *testing.T) {
 	id := ID{Key: []byte("k"), Row: []byte("row")}
 	for range 2 {
 		rows.Begin(3, id)
-		rows.Hold(&record.Record{Value: id.Row}, errors.New("bad"))
+		rows.Hold(&record.Record{Value: id.Row}, columnerror.Wrap("n", errors.New("bad")))
 	}
 	if rows.Hold(new(record.Record), errors.New("of no row")) {
 		t.Error("an error is held without Begin")
 	}
 
 	stored := rows.Stored()
-	const header = "\xffweir internal\x00failed\x06\x01k\x03rowbad"
+	const header = "\xffweir internal\x00failed\x06\x01k\x03row\x01nbad"
 	if r := stored[0]; r.Group != 3 || string(r.Headers[0].Value) != header {
 		t.Errorf("the stored form has changed: group %d, header %q", r.Group, r.Headers[0].Value)
 	}
@@ -30,13 +32,15 @@ func TestARetractionCancelsOneOfTwoEqualRows(t *testing.T) {
 
 	restored.Retract(new(record.Record), ID{Key: []byte("kr"), Row: []byte("ow")})
 	restored.Retract(new(record.Record), id)
-	if f := restored.Take(); f.Cause.Error() != "bad" || len(f.Record.Headers) > 0 || restored.bytes != 0 {
+	f := restored.Take()
+	column, cause := columnerror.Split(f.Cause)
+	if column != "n" || cause.Error() != "bad" || len(f.Record.Headers) > 0 || restored.bytes != 0 {
 		t.Errorf("took %+v, and %d bytes remain", f, restored.bytes)
 	}
 }
 
 func FuzzRestore(f *testing.F) {
-	f.Add([]byte("\x02idcause"))
+	f.Add([]byte("\x02id\x01ncause"))
 	f.Add([]byte("\x09id"))
 	f.Fuzz(func(t *testing.T, content []byte) {
 		var rows Rows
@@ -44,7 +48,9 @@ func FuzzRestore(f *testing.F) {
 		if rows.Restore(records) != nil {
 			return
 		}
-		if id, cause, ok := parse(&rows.Stored()[0]); !ok || !bytes.HasSuffix(content, append(id, cause...)) {
+		id, cause, ok := parse(&rows.Stored()[0])
+		column, text, _ := sized.Cut(cause)
+		if !ok || !bytes.Contains(content, id) || !bytes.HasSuffix(content, append(column, text...)) {
 			t.Errorf("%q became %q and %q", content, id, cause)
 		}
 	})

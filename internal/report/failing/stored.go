@@ -6,18 +6,22 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/base/sized"
+	"github.com/weirstream/weir/internal/report/columnerror"
 	"github.com/weirstream/weir/record"
 )
 
 // A stored failure is its record, with the key group of its ID and a last header. The value of that
-// header is storedMark, the ID after its length, and the text of the error.
+// header is storedMark, the ID and the failing column after their lengths, and the text of the error.
 const storedMark = record.InternalPrefix + "failed"
 
 // Stored returns the failures as records for a checkpoint.
 func (f *Rows) Stored() (records []record.Record) {
 	for e := f.order.Front(); e != nil; e = e.Next() {
 		failure := e.Value.(*Failure)
-		header := append(sized.Append([]byte(storedMark), []byte(failure.id)), failure.Cause.Error()...)
+		column, cause := columnerror.Split(failure.Cause)
+		header := sized.Append([]byte(storedMark), []byte(failure.id))
+		header = sized.Append(header, []byte(column))
+		header = append(header, cause.Error()...)
 
 		r := failure.Record
 		r.Group = failure.group
@@ -51,14 +55,15 @@ func parse(r *record.Record) (id, cause []byte, ok bool) {
 func (f *Rows) Restore(records []record.Record) error {
 	for _, r := range records {
 		id, cause, ok := parse(&r)
-		if !ok {
+		column, text, hasColumn := sized.Cut(cause)
+		if !ok || !hasColumn {
 			return errors.New("the stored error of a row is corrupt")
 		}
 
 		group := r.Group
 		r.Group = record.NoGroup
 		r.Headers = r.Headers[:len(r.Headers)-1]
-		f.add(string(id), group, &r, errors.New(string(cause)))
+		f.add(string(id), group, &r, columnerror.Join(string(column), errors.New(string(text))))
 	}
 	return nil
 }

@@ -60,9 +60,9 @@ func greatest(s *Status, value func(Load) float64) Load {
 
 func bottleneck(s *Status, id, advice, format string, args ...any) *Diagnosis {
 	n := nodeOf(s, id)
-	name := n.Name
+	name := StepName(s, n.Name)
 	if n.Kind == SinkNode || n.Kind == SourceNode {
-		name = string(n.Kind) + " " + name
+		name = string(n.Kind) + " " + n.Name
 	}
 	return &Diagnosis{
 		Level: Degraded, Node: id, Advice: advice, Text: "The bottleneck is " + name + ": " + fmt.Sprintf(format, args...),

@@ -123,7 +123,7 @@ func hasNoSubtasks(s *Status, instance string) bool {
 func describeOutages(s *Status, service Service) string {
 	o := slices.MaxFunc(service.Outages, func(a, b Outage) int { return cmp.Compare(a.Seconds, b.Seconds) })
 	return fmt.Sprintf("The service of %s has been unavailable to %s %v: %s",
-		service.Operator, affected(s, service.Outages), rounded(o.Seconds), quoted(o.Error))
+		StepName(s, service.Operator), affected(s, service.Outages), rounded(o.Seconds), quoted(o.Error))
 }
 
 // affected names the instances with an outage, and leads up to the duration of the longest one.

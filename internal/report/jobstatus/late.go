@@ -28,7 +28,8 @@ func (s *Status) lateShareText(o Operator, late int64) string {
 	if late == 1 {
 		verb = "was"
 	}
-	return fmt.Sprintf("%d of %s %s late for %s", late, counted(max(s.received(o), late), "record"), verb, o.Operator)
+	return fmt.Sprintf("%d of %s %s late for %s",
+		late, counted(max(s.received(o), late), "record"), verb, StepName(s, o.Operator))
 }
 
 func (s *Status) explainLate(n Notice) string {

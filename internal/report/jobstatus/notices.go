@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/internal/report/scriptnames"
 )
 
 // Notice counts the records of a source, a step or a sink that were late, dropped, unmatched or cut,
@@ -18,6 +19,8 @@ type Notice struct {
 	Count int64  `json:"count"`
 	// MaxSeconds is how far a record was behind at most, or how fast a clock was.
 	MaxSeconds float64 `json:"max_seconds,omitempty"`
+	// Location is where one of the records has failed in a SQL script.
+	Location scriptnames.Location `json:"location,omitzero"`
 	// Text explains the count and names the remedy. It is absent while the count needs no attention.
 	// Warning is false for what a correct pipeline also does. The server fills in both.
 	Text    string `json:"text,omitempty"`
@@ -36,6 +39,7 @@ func (s *Status) AddNotice(part Notice) {
 	}
 	n := &s.Notices[i]
 	n.Count, n.MaxSeconds = n.Count+part.Count, max(n.MaxSeconds, part.MaxSeconds)
+	n.Location = cmp.Or(n.Location, part.Location)
 }
 
 // notice returns a zero Notice for a cause that has not occurred.
@@ -71,9 +75,10 @@ func (s *Status) explainNotice(n Notice, cause notice.Cause, ended bool) string 
 	if cause.IsDelay() {
 		return s.explainDelay(n, cause)
 	}
+	subject := noticeSubject(s, n)
 	records := counted(n.Count, "record")
 	if text := sqlNotices[cause]; text != "" && s.isSQL() {
-		return fmt.Sprintf(text, n.Node, records)
+		return fmt.Sprintf(text, subject, records)
 	}
 	switch cause {
 	case notice.Late:
@@ -81,75 +86,75 @@ func (s *Status) explainNotice(n Notice, cause notice.Cause, ended bool) string 
 	case notice.DelayedDropped:
 		return fmt.Sprintf("%s dropped %s that came out of order by deduplicate.within or more. "+
 			"Such a record may not be a duplicate. "+
-			"Give the source a time whose disorder and idle cover the delay.", n.Node, records)
+			"Give the source a time whose disorder and idle cover the delay.", subject, records)
 	case notice.DelayedJoined:
 		return fmt.Sprintf("%s took %s behind the watermark. Such a record misses the matches whose intervals have closed. "+
-			"Cover the delay with %s.", n.Node, records, s.worded("time.disorder", "the WATERMARK"))
+			"Cover the delay with %s.", subject, records, s.worded("time.disorder", "the WATERMARK"))
 	case notice.DelayedPassed:
 		return fmt.Sprintf(
 			"%s passed %s that came out of order by deduplicate.within or more. Such a record may be a duplicate "+
 				"whose key has expired. Raise deduplicate.within, or cover the delay with time.disorder and time.idle.",
-			n.Node, records)
+			subject, records)
 	case notice.LeftBeforeMatch:
 		return s.explainNoMatch(n, ended)
 	case notice.Dropped:
-		return fmt.Sprintf("%s dropped %s with an error. Set on_error to dead_letter to keep such records.", n.Node, records)
+		return fmt.Sprintf("%s dropped %s with an error. Set on_error to dead_letter to keep such records.", subject, records)
 	case notice.DeadLetter:
-		return fmt.Sprintf("%s sent %s with an error to the dead-letter topic.", n.Node, records)
+		return fmt.Sprintf("%s sent %s with an error to the dead-letter topic.", subject, records)
 	case notice.Unmatched:
 		return fmt.Sprintf("%s dropped %s without a match. A left join keeps those of the left side, and a full join "+
-			"those of both (join.type).", n.Node, records)
+			"those of both (join.type).", subject, records)
 	case notice.UnmatchedKept:
-		return fmt.Sprintf("%s emitted %s without a match, with null for the other side.", n.Node, records)
+		return fmt.Sprintf("%s emitted %s without a match, with null for the other side.", subject, records)
 	case notice.CollectCut:
 		return fmt.Sprintf("%s left %s out of full lists of collect. A list holds up to 2 MiB, so shorten or "+
 			"filter its values. In a pipeline file, collect(x, 1000) also raises the default of 100 values.",
-			n.Node, counted(n.Count, "value"))
+			subject, counted(n.Count, "value"))
 	case notice.PercentileRounded:
 		return fmt.Sprintf("%s approximates the percentiles of %s with more than 4,096 different values. "+
-			"Round the argument to choose the precision.", n.Node, counted(n.Count, "group"))
+			"Round the argument to choose the precision.", subject, counted(n.Count, "group"))
 	case notice.TopCut:
-		return fmt.Sprintf("%s left %s out of its lists, which are limited by top.n.", n.Node, counted(n.Count, "row"))
+		return fmt.Sprintf("%s left %s out of its lists, which are limited by top.n.", subject, counted(n.Count, "row"))
 	case notice.MatchCut:
 		return fmt.Sprintf("%s discarded the partial matches that began with %s, because their key had reached match.limit "+
-			"or 4MiB. Results may be missing. Raise the limit, or shorten within.", n.Node, records)
+			"or 4MiB. Results may be missing. Raise the limit, or shorten within.", subject, records)
 	case notice.WindowCut:
 		return fmt.Sprintf("%s received %s for windows that were open at the start of a source. It skips those "+
 			"windows, because they would be partial. To write them, set %s before they close.",
-			n.Node, records, s.partialWindows())
+			subject, records, s.partialWindows())
 	case notice.WindowSkipped:
 		return fmt.Sprintf("%s did not write %s of windows that were open at the start of a source, and would be "+
 			"partial. To get them whole, set a start before those windows, and "+runRebuild+
-			" To write partial rows, set %s.", n.Node, counted(n.Count, "row"), s.partialWindows())
+			" To write partial rows, set %s.", subject, counted(n.Count, "row"), s.partialWindows())
 	case notice.WindowPartial:
 		return fmt.Sprintf("%s wrote %s of windows that may be partial: their other records were deleted, "+
 			"skipped, read before the operator was added, or lie after --until. Do not rely on those rows.",
-			n.Node, counted(n.Count, "row"))
+			subject, counted(n.Count, "row"))
 	}
-	return explainInputNotice(n, cause)
+	return explainInputNotice(n, cause, subject)
 }
 
 // explainInputNotice explains the notices about the times, keys and types of the input.
-func explainInputNotice(n Notice, cause notice.Cause) string {
+func explainInputNotice(n Notice, cause notice.Cause, subject string) string {
 	records := counted(n.Count, "record")
 	switch cause {
 	case notice.LateChange:
 		return fmt.Sprintf("%s left %s of a table out of windows that had closed. To keep windows open for longer, raise "+
 			"window_rows.wait (in SQL, SET 'weir.window_rows.wait'). To follow every change, group by a period "+
-			"without a window.", n.Node, counted(n.Count, "change"))
+			"without a window.", subject, counted(n.Count, "change"))
 	case notice.LateRemoval:
 		return fmt.Sprintf("%s saw %s replaced or deleted after a window had closed. The results of such a window "+
 			"still count the old row. To keep windows open for longer, raise window_rows.wait (in SQL, SET "+
 			"'weir.window_rows.wait'). If old deletes are replayed with new timestamps, set time.deletes: partition.",
-			n.Node, counted(n.Count, "row"))
+			subject, counted(n.Count, "row"))
 	case notice.FailedInCopy:
 		return fmt.Sprintf("%s left out %s that it could not process. The step runs twice, and only its other copy "+
-			"writes dead letters and warns of drops.", n.Node, records)
+			"writes dead letters and warns of drops.", subject, records)
 	case notice.Epoch:
 		return fmt.Sprintf("%s read %s with an event time in 1970, probably seconds read as milliseconds. "+
 			"Set sources.%s.unit to the "+
 			"unit of time.from, such as s. Without time.from, the producer must write Kafka timestamps in "+
-			"milliseconds.", n.Node, records, n.Node)
+			"milliseconds.", subject, records, n.Node)
 	case notice.EncodingInDoubt:
 		return fmt.Sprintf("%s read %s with a time or a decimal whose encoding is in doubt. Declare the column as in "+
 			"the database, with its precision, such as TIME(3) or TIMESTAMP(6). "+
@@ -158,61 +163,61 @@ func explainInputNotice(n Notice, cause notice.Cause) string {
 			stepname.Owner(n.Node), records)
 	case notice.TimeReplaced:
 		return fmt.Sprintf("%s read %s with a missing, invalid or far future time. TTLs count such a record "+
-			"at the latest time of its partition. Correct the producer, or the expression of the time.", n.Node, records)
+			"at the latest time of its partition. Correct the producer, or the expression of the time.", subject, records)
 	case notice.FutureTime:
 		return fmt.Sprintf("%s read %s with a time in the future, among records with the right time. Such a record "+
-			"raises no watermark. Correct the clock of its producer.", n.Node, records)
+			"raises no watermark. Correct the clock of its producer.", subject, records)
 	case notice.ClockSkew:
 		return fmt.Sprintf("%s took %s from sources whose clocks disagree. It sorts no backlog, and keeps rows "+
 			"beyond their TTL. Rows may have expired early before it found that out. Check the time zone of each "+
-			"WATERMARK column or time.from, and the delay of its producer.", n.Node, records)
+			"WATERMARK column or time.from, and the delay of its producer.", subject, records)
 	case notice.HistoryMixed:
 		return fmt.Sprintf("%s took %s while its sources were more than a TTL apart, because one of them gets old "+
 			"records. Records that far apart do not meet. If they should, raise the TTL, or give all these "+
-			"tables a WATERMARK on the same clock.", n.Node, records)
+			"tables a WATERMARK on the same clock.", subject, records)
 	case notice.VersionExpired:
 		return fmt.Sprintf("%s found no version of its table for %s with a time before join.history. "+
-			"Matches may be missing. Raise join.history, or in SQL the TTL.", n.Node, counted(n.Count, "row"))
+			"Matches may be missing. Raise join.history, or in SQL the TTL.", subject, counted(n.Count, "row"))
 	case notice.NullKeyPart:
 		return fmt.Sprintf("%s received %s with a null part in the key, or an empty key. "+
 			"deduplicate takes nulls as equal, so it may drop unrelated records. "+
-			"Check the names of the fields in key, or route such records around the operator.", n.Node, records)
+			"Check the names of the fields in key, or route such records around the operator.", subject, records)
 	case notice.FieldNulled:
 		return fmt.Sprintf("%s read %s with a field that does not fit its type, and made that field null. Check the "+
 			"types of the fields, and the producer.", stepname.Owner(n.Node), records)
 	case notice.RankedAsText:
 		return fmt.Sprintf(`%s ranks numbers as text, so "9" is greater than "10". Keys and quoted numbers are strings; `+
-			"convert them in top.by, min or max with int() or decimal(), or write key: NAME as int.", n.Node)
+			"convert them in top.by, min or max with int() or decimal(), or write key: NAME as int.", subject)
 	case notice.KafkaKeyKept:
-		return n.Node + " stores rows under Kafka keys that are not their PRIMARY KEY, because the job began " +
+		return subject + " stores rows under Kafka keys that are not their PRIMARY KEY, because the job began " +
 			"that way. Rows with the same Kafka key are merged, and sinks may get wrong keys. To correct that, " +
 			runRebuild + " If the results are right, give the table 'weir.primary_key' = ''."
 	case notice.KeyShared:
 		return fmt.Sprintf("%s found %s with several rows, and passed on only the latest row of each. To keep all rows, "+
-			"add the columns that tell them apart to the key of the sink.", n.Node, counted(n.Count, "key"))
+			"add the columns that tell them apart to the key of the sink.", subject, counted(n.Count, "key"))
 	case notice.DeleteDropped:
 		return fmt.Sprintf("%s dropped %s, whose rows stay in PostgreSQL. A tombstone has no fields; "+
-			"remove the sink's key, or compute it from the record's key.", n.Node, counted(n.Count, "tombstone"))
+			"remove the sink's key, or compute it from the record's key.", subject, counted(n.Count, "tombstone"))
 	case notice.KeyMoved:
 		return fmt.Sprintf("%s read %s whose key is also in another partition, as happens after partitions are added. "+
 			"The later Kafka timestamp wins, but a deleted row can come back. If the topic has tombstones, set sources.%s.time "+
-			"to {disorder: 5s}, and "+runRebuild, n.Node, records, stepname.Owner(n.Node))
+			"to {disorder: 5s}, and "+runRebuild, subject, records, stepname.Owner(n.Node))
 	}
-	return explainSinkNotice(n, cause)
+	return explainSinkNotice(n, cause, subject)
 }
 
 // explainSinkNotice explains the notices about checkpoints that are not settled.
-func explainSinkNotice(n Notice, cause notice.Cause) string {
+func explainSinkNotice(n Notice, cause notice.Cause, subject string) string {
 	switch cause {
 	case notice.UnsettledHeld:
 		return fmt.Sprintf("%s put off %s to a later checkpoint, because a service or a large join had not finished a "+
 			"change. The input pauses until it has. Make that step faster, or give the sink emit: every_update "+
-			"(in SQL, 'weir.emit').", n.Node, counted(n.Count, "write"))
+			"(in SQL, 'weir.emit').", subject, counted(n.Count, "write"))
 	case notice.UnsettledWritten:
 		return fmt.Sprintf("%s wrote %s that may show a part of a change, because they could not wait for a slow step. "+
 			"Later checkpoints correct them. Keep checkpoints aligned, raise parallelism or state.cache, "+
 			"and give the topic a single input.",
-			n.Node, counted(n.Count, "row"))
+			subject, counted(n.Count, "row"))
 	}
 	return ""
 }
@@ -249,7 +254,7 @@ func (s *Status) explainNoMatch(left Notice, ended bool) string {
 	advice := s.worded("Keys match by their text, so look for quotes, other types or a missing key_format.",
 		"Check the columns in ON, and the 'key.format' of the tables.")
 	return fmt.Sprintf("%s has had no match among %s and %s. %s A join by time also needs event times that fit.",
-		left.Node, counted(left.Count, "left record"), counted(right, "right record"), advice)
+		StepName(s, left.Node), counted(left.Count, "left record"), counted(right, "right record"), advice)
 }
 
 // awaitsTable reports whether a table that feeds a step is loading.

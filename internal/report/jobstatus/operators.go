@@ -3,6 +3,8 @@ package jobstatus
 import (
 	"cmp"
 	"slices"
+
+	"github.com/weirstream/weir/internal/report/scriptnames"
 )
 
 // Operator is one step of the plan, over all its subtasks. Steps that belong to an operator or a
@@ -13,6 +15,8 @@ type Operator struct {
 	RecordsOut int64  `json:"records_out"`
 	// Place is where a SQL script defines the operator, as in job.sql:12.
 	Place string `json:"place,omitempty"`
+	// Location has the view and the line of such an operator.
+	Location scriptnames.Location `json:"location,omitzero"`
 	// Late counts the records that went to on_late.
 	Late int64 `json:"late,omitempty"`
 	// BufferedBytes is the size of the records and timers that wait in the operator.

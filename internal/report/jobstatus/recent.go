@@ -101,12 +101,17 @@ func (c RecordCount) isLoss() bool {
 	return c.Cause == causeRejected || c.Cause == causeRemoved
 }
 
-func (c RecordCount) lossText() string {
+func (c RecordCount) lossText(s *Status) string {
 	if c.Cause == causeRemoved {
 		return fmt.Sprintf("Kafka has removed records of %s before sink %s read them",
 			counted(c.Count, "partition"), c.Node)
 	}
-	return fmt.Sprintf(cmp.Or(dropFormats[c.Cause], "%s dropped %s"), c.Node, counted(c.Count, "record"))
+
+	subject := c.Node // a sink, unless the cause is that of a notice
+	if cause, known := notice.Parse(c.Cause); known {
+		subject = noticeSubject(s, cmp.Or(s.notice(c.Node, cause), Notice{Node: c.Node}))
+	}
+	return fmt.Sprintf(cmp.Or(dropFormats[c.Cause], "%s dropped %s"), subject, counted(c.Count, "record"))
 }
 
 // dropFormats words the losses. Each format takes the node and the number of records.
@@ -132,7 +137,7 @@ func droppedRecords(s *Status) *Diagnosis {
 	most := slices.MaxFunc(drops, func(a, b RecordCount) int {
 		return cmp.Or(cmp.Compare(a.Count, b.Count), cmp.Compare(a.Cause, b.Cause), cmp.Compare(a.Node, b.Node))
 	})
-	text := most.lossText()
+	text := most.lossText(s)
 	if most.AgeSeconds >= 1 {
 		text += fmt.Sprintf(", most recently %v ago", rounded(most.AgeSeconds))
 	}

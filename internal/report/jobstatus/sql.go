@@ -1,12 +1,15 @@
 package jobstatus
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
 
 	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/internal/report/scriptnames"
 )
 
 // This file has the advice for a job from a SQL script, whose author knows no keys of sources and
@@ -15,6 +18,32 @@ import (
 // isSQL reports whether a script defines the job.
 func (s *Status) isSQL() bool {
 	return slices.ContainsFunc(s.Operators, func(o Operator) bool { return o.Place != "" })
+}
+
+// StepName returns the words for a step or an operator in a message: its view and its line, or else
+// its own name.
+func StepName(s *Status, step string) string { return cmp.Or(LocationOf(s, step).String(), step) }
+
+// LocationOf returns the view and the line of a step or an operator. They are zero outside a script.
+func LocationOf(s *Status, step string) scriptnames.Location {
+	for _, o := range s.Operators {
+		if stepname.Owner(o.Operator) == stepname.Owner(step) {
+			return o.Location
+		}
+	}
+	return scriptnames.Location{}
+}
+
+// noticeSubject is StepName with the column of an error. The records of one notice may have failed in
+// different columns.
+func noticeSubject(s *Status, n Notice) string {
+	switch at := n.Location; {
+	case at.View == "":
+		return StepName(s, n.Node)
+	case at.Column != "" && n.Count > 1:
+		return at.View + " (for example " + at.WithinView() + ")"
+	}
+	return n.Location.String()
 }
 
 // worded returns the text for a pipeline file, or that for a script.

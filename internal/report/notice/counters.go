@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/weirstream/weir/internal/report/clip"
+	"github.com/weirstream/weir/internal/report/scriptnames"
 )
 
 // maxExampleBytes limits Example.Text.
@@ -20,6 +21,8 @@ type Example struct {
 	Offset            int64
 	// Text may quote the record.
 	Text string
+	// Location is that of an error in a SQL script. It quotes no record.
+	Location scriptnames.Location
 }
 
 // NoSource is Example.Source for an example without an input record.
@@ -39,6 +42,13 @@ type counter struct {
 	example     atomic.Pointer[Example]
 	// fresh is true from Keep until the example is logged.
 	fresh atomic.Bool
+}
+
+func (c *counter) location() scriptnames.Location {
+	if e := c.example.Load(); e != nil {
+		return e.Location
+	}
+	return scriptnames.Location{}
 }
 
 // Exhaustive reports whether an operator should do extra work for ordinary records to make its counts
@@ -104,6 +114,8 @@ type Reading struct {
 	Cause Cause
 	// Most is the greatest value of Counters.Measure.
 	Count, Most int64
+	// Location is that of the stored example.
+	Location scriptnames.Location
 }
 
 // Read returns the counters that are not zero, ordered by node and cause.
@@ -117,7 +129,7 @@ func (r *Registry) Read() (all []Reading) {
 		for cause := range causes {
 			c := &counters.of[cause]
 			if n := c.count.Load(); n > 0 {
-				all = append(all, Reading{Node: node, Cause: cause, Count: n, Most: c.most.Load()})
+				all = append(all, Reading{Node: node, Cause: cause, Count: n, Most: c.most.Load(), Location: c.location()})
 			}
 		}
 	}

@@ -19,6 +19,7 @@ func fillNotices(s *jobstatus.Status, subtasks []*task.Stats) {
 		for _, r := range stats.Notices.Read() {
 			s.AddNotice(jobstatus.Notice{
 				Node: r.Node, Cause: r.Cause.String(), Count: r.Count, MaxSeconds: float64(r.Most) / 1000,
+				Location: r.Location,
 			})
 		}
 	}

@@ -1,30 +1,44 @@
 package scriptnames
 
-import "regexp"
+import (
+	"regexp"
 
-// hashedField matches a generated field at the start of an error. The rest of the error may quote a record.
-var hashedField = regexp.MustCompile(`^\w+\$[0-9a-f]{12}(\$\w+)*`)
+	"github.com/weirstream/weir/internal/report/columnerror"
+)
 
-// Failure wraps the error of a step for one record, so that it names a column and not a generated field.
-func (n *Names) Failure(step string, cause error) error {
-	if n == nil {
-		return cause
+// hashedField matches the name of a field that the compiler has made from a hash.
+var hashedField = regexp.MustCompile(`^\w+\$[0-9a-f]{12}(\$\w+)*$`)
+
+// Failure returns the error of a step for the header weir.error. A column replaces a field that is
+// named by a hash. Other fields keep their names, because the IDs of weir dlq list depend on them.
+func (n *Names) Failure(step string, err error) error {
+	field, cause := columnerror.Split(err)
+	if n == nil || !hashedField.MatchString(field) {
+		return err
 	}
-	return &columnError{names: n, step: step, cause: cause}
+	return columnerror.Wrap(n.Column(step, field), cause)
 }
 
-// columnError builds its text on demand, because most dropped records are only counted.
-type columnError struct {
-	names *Names
-	step  string
-	cause error
+// Explain returns the error of a step for a message. A column replaces any generated field.
+func (n *Names) Explain(step string, err error) error {
+	field, cause := columnerror.Split(err)
+	if origin, known := n.Of(step).Fields[field]; known {
+		return columnerror.Join(origin.Column, cause)
+	}
+	return n.Failure(step, err)
 }
 
-// Error implements error.
-func (e *columnError) Error() string {
-	column := func(field string) string { return e.names.Column(e.step, field) }
-	return hashedField.ReplaceAllStringFunc(e.cause.Error(), column)
+// Refusal is an error that carries the stored step whose records keep an edit from starting.
+type Refusal interface {
+	error
+	// Step returns the name of that step.
+	Step() string
+	// Worded returns the same error with other words for the step.
+	Worded(StepWords) error
 }
 
-// Unwrap returns the cause.
-func (e *columnError) Unwrap() error { return e.cause }
+// StepWords are the words for a step in a Refusal. The step's own name stands in for an empty one.
+type StepWords struct {
+	// Subject names the step in a sentence, and DropName as the value of --drop-state.
+	Subject, DropName string
+}

@@ -16,6 +16,8 @@ type Names struct {
 	Items map[string]Item
 	// Tables has the tables with a PRIMARY KEY, by the names of their sinks.
 	Tables map[string]*Table
+	// File is the name of the script, or that of the pipeline file that contains it.
+	File string
 	// former has the places of the stored operators.
 	former map[string]Place
 }
@@ -37,10 +39,22 @@ type Item struct {
 	Key, RowKey []KeyColumn
 	// OneKey is true if the key of the item's own state has no columns.
 	OneKey bool
-	// Columns has the SQL for each field whose name is generated.
-	Columns map[string]string
+	// Columns has the SQL for each field whose name is generated. InputColumns is the same for the
+	// fields of a join that the item reads.
+	Columns, InputColumns map[string]string
 	// Broadcast is true for a join that has no key, because each subtask has a copy of its table.
 	Broadcast bool
+	// Line is the line of the item in Names.File. It is 0 for an item that the script does not define.
+	Line int
+	// Fields has the origin of each field that the item computes.
+	Fields map[string]Origin
+}
+
+// Origin is the part of a script that a field comes from.
+type Origin struct {
+	// Column is empty for a value without a name, such as an aggregate that only HAVING reads.
+	Column string
+	Line   int
 }
 
 // KeyColumn is one part of a key.
@@ -92,7 +106,7 @@ func (n *Names) WithFormer(places map[string]Place) *Names {
 	if n == nil {
 		return nil
 	}
-	return &Names{Items: n.Items, Tables: n.Tables, former: places}
+	return &Names{Items: n.Items, Tables: n.Tables, File: n.File, former: places}
 }
 
 // View returns the view or the table of a step.
@@ -148,39 +162,6 @@ func (n *Names) Subject(step string) string {
 		return "operator " + step
 	}
 	return n.Step(step)
-}
-
-// mention matches a flag with its value, a quoted text, a path, an option of a verb, or a word that
-// may be the name of a step.
-var mention = regexp.MustCompile(`--\S+|"[^"]*"|\B'[^']*'\B|[\w.-]*/\S+|` + optionPattern() +
-	`|\w[\w-]*(\.(rows|order|merge|sequence|sorted)\b)*`)
-
-// Reword replaces the names of steps, options and generated fields in a message about a step. The
-// values of flags stay, and so do the options of an operator from a pipeline file.
-func (n *Names) Reword(step, message string) string {
-	if n == nil {
-		return message
-	}
-
-	return mention.ReplaceAllStringFunc(message, func(word string) string {
-		words, isOption := options[word]
-		if isOption && n.Of(step).Clause != "" {
-			return words
-		}
-		if isOption || strings.Contains(word, "/") {
-			return word
-		}
-
-		if _, ok := n.find(word); ok {
-			return n.Step(word)
-		}
-		for _, item := range n.Items {
-			if column, ok := item.Columns[word]; ok {
-				return column
-			}
-		}
-		return word
-	})
 }
 
 var plainWord = regexp.MustCompile(`^\w[\w.-]*$`)

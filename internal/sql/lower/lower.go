@@ -73,6 +73,8 @@ type Pipeline struct {
 	relations map[string]*relation.Relation
 	// views has scriptnames.Item.View of each source, operator and sink.
 	views map[string]string
+	// lineStarts has the position of each line of the script.
+	lineStarts []syntax.Pos
 }
 
 // Source is a source of a Pipeline.
@@ -121,7 +123,7 @@ type stream struct {
 func Lower(o Options, report *syntax.Report) *Pipeline {
 	p := &Pipeline{
 		Lines: map[string]int{}, Document: newDocument(report), DeclaredViews: o.Script.Views(),
-		relations: map[string]*relation.Relation{}, views: map[string]string{},
+		relations: map[string]*relation.Relation{}, views: map[string]string{}, lineStarts: lineStarts(o.Text),
 	}
 	l := lowering{
 		Options: o, Pipeline: p, root: section{doc: &p.Document, value: p.Root}, built: map[*relation.Relation]stream{},

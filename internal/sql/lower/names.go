@@ -12,14 +12,26 @@ import (
 )
 
 // Item describes a source, an operator or a sink in the words of the script. One of a pipeline file is its
-// own view.
-func (p *Pipeline) Item(name string) scriptnames.Item {
+// own view. linesBefore is the number of lines that precede the script in its file.
+func (p *Pipeline) Item(name string, linesBefore int) scriptnames.Item {
+	item := p.itemWithoutLines(name)
+	if line, inScript := p.Lines[name]; inScript {
+		item.Line = linesBefore + line
+		item.Fields = p.origins(name, linesBefore)
+	}
+	return item
+}
+
+func (p *Pipeline) itemWithoutLines(name string) scriptnames.Item {
 	r, view := p.relations[name], cmp.Or(p.views[name], name)
 	if r == nil {
 		return scriptnames.Item{View: view}
 	}
 
 	item := scriptnames.Item{View: view, Clause: clauseOf(r), RowKey: rowKey(r), Columns: generatedColumns(r)}
+	if r.Query != nil && r.Query.Input.Join != nil {
+		item.InputColumns = generatedColumns(r.Query.Input)
+	}
 	item.Broadcast = r.Join != nil && r.Join.Broadcast
 	if key := p.expressions["operators."+name+".key"]; key != nil {
 		item.Key = keyColumns(key, r)
@@ -148,15 +160,24 @@ func generatedColumns(r *relation.Relation) map[string]string {
 
 	if r.Query != nil && r.Query.Group != nil {
 		for _, a := range r.Query.Group.Aggregates {
-			isRead := func(e *expr.Expr) bool { return e.Op == expr.Field && e.Name == a.Field }
-			reads := func(c relation.Column) bool { return c.Value.Contains(isRead) }
 			named := func(c relation.Column) bool { return c.Name == a.Field }
-			if i := slices.IndexFunc(r.Columns, reads); i >= 0 && !slices.ContainsFunc(r.Columns, named) {
-				columns[a.Field] = r.Columns[i].Name
+			if reader := firstReader(r, a.Field); reader != "" && !slices.ContainsFunc(r.Columns, named) {
+				columns[a.Field] = reader
 			}
 		}
 	}
 	return columns
+}
+
+// firstReader returns the first column of r that reads a field, or "".
+func firstReader(r *relation.Relation, field string) string {
+	isRead := func(e *expr.Expr) bool { return e.Op == expr.Field && e.Name == field }
+	for _, c := range r.Columns {
+		if c.Value != nil && c.Value.Contains(isRead) {
+			return c.Name
+		}
+	}
+	return ""
 }
 
 // addCarried adds the fields of one side of a join, with and without the prefix of that side.

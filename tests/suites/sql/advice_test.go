@@ -28,7 +28,7 @@ func TestAdviceUsesTheWordsOfSQL(t *testing.T) {
 	must(t, job.Finish(t.Context()))
 	got := fmt.Sprint(observe.Summary(job.Plan(), []*task.Stats{job.Stats(0)}, true))
 	for _, want := range []string{
-		"late for seconds-group", "WATERMARK of e, subtract INTERVAL '4' SECOND", "'weir.on_error'", "TO_TIMESTAMP_LTZ",
+		"late for seconds (line ", "WATERMARK of e, subtract INTERVAL '4' SECOND", "'weir.on_error'", "TO_TIMESTAMP_LTZ",
 	} {
 		if !strings.Contains(got, want) || regexp.MustCompile(`sources\.|time\.| on_|%!`).MatchString(got) {
 			t.Errorf("expected %s and no key of a pipeline file in %s", want, got)
@@ -37,9 +37,9 @@ func TestAdviceUsesTheWordsOfSQL(t *testing.T) {
 }
 
 func TestRecordErrorsHaveNoGeneratedNames(t *testing.T) {
-	for want, query := range map[string]string{
-		"n":   `SELECT SUM(10 / n) + 1 FROM TUMBLE(e, ts, INTERVAL '1' SECOND) GROUP BY window_start, window_end`,
-		"sum": `SELECT 1 + SUM(10 / n) OVER (ORDER BY ts) FROM e`,
+	for _, query := range []string{
+		`SELECT SUM(10 / n) + 1 FROM TUMBLE(e, ts, INTERVAL '1' SECOND) GROUP BY window_start, window_end`,
+		`SELECT 1 + SUM(10 / n) OVER (ORDER BY ts) FROM e`,
 	} {
 		job, err := offline.Start(load(t, "job.sql", totals+`CREATE TABLE e (n INT, ts TIMESTAMP(3), WATERMARK FOR ts AS ts)
 			WITH ('connector' = 'kafka', 'topic' = 'e', 'format' = 'json');
@@ -47,8 +47,9 @@ func TestRecordErrorsHaveNoGeneratedNames(t *testing.T) {
 		must(t, err)
 		_, err = job.Append("e", record.Record{Value: []byte(`{"n":0,"ts":"1970-01-01 00:00:01"}`)})
 		must(t, err)
-		if got := fmt.Sprint(job.Finish(t.Context())); !strings.Contains(got, ": "+want+": division by zero") {
-			t.Errorf("expected the name %s in %s", want, got)
+		const want = ": copies, column n: the record at offset 0 of e-0 cannot be processed: division by zero"
+		if got := fmt.Sprint(job.Finish(t.Context())); !strings.Contains(got, want) {
+			t.Errorf("expected %q in %s", want, got)
 		}
 	}
 }

@@ -68,7 +68,7 @@ INSERT INTO result SELECT shop, `
 	const total, running = "total, 0 FROM totals", "0, SUM(n) OVER (PARTITION BY shop ORDER BY pt)"
 
 	for name, c := range map[string]struct{ before, now, want string }{
-		"join":       {total, "total, total / c FROM totals JOIN counts USING (shop)", "those of totals-group"},
+		"join":       {total, "total, total / c FROM totals JOIN counts USING (shop)", "those of the GROUP BY of totals"},
 		"new source": {total, "total, total / c FROM totals JOIN stocked USING (shop)", ""},
 		"own query":  {total, total + "; INSERT INTO result SELECT shop, c, 0 FROM counts", ""},
 		"partition": {

@@ -161,9 +161,9 @@ func gravity(c topology.Change) int {
 
 func inScript(c topology.Change, names *scriptnames.Names) string {
 	if part := names.Part(c.Operator, cmp.Or(c.Column, c.Field)); part != "" {
-		return part + ": " + names.Reword(c.Operator, c.Reason)
+		return part + ": " + c.Reason
 	}
-	return names.Reword(c.Operator, c.Reason)
+	return c.Reason
 }
 
 // ChangeWarnings prints a paragraph for each of the changes that is a warning. names may be nil.
@@ -171,7 +171,7 @@ func ChangeWarnings(w io.Writer, changes []topology.Change, names *scriptnames.N
 	for _, c := range changes {
 		if c.Warning {
 			label := NewScreen(w).Paint(Yellow, "WARNING")
-			fmt.Fprintf(w, "\n%s %s: %s\n", label, names.View(c.Operator), names.Reword(c.Operator, c.Reason))
+			fmt.Fprintf(w, "\n%s %s: %s\n", label, names.View(c.Operator), c.Reason)
 		}
 	}
 }

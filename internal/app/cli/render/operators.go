@@ -25,7 +25,9 @@ func waitLines(sc Screen, s jobstatus.Status) (lines []string) {
 		if operators[*o.Wait] == nil {
 			waits = append(waits, *o.Wait)
 		}
-		operators[*o.Wait] = append(operators[*o.Wait], o.Operator)
+		if name := jobstatus.StepName(&s, o.Operator); !slices.Contains(operators[*o.Wait], name) {
+			operators[*o.Wait] = append(operators[*o.Wait], name)
+		}
 	}
 	for _, w := range waits {
 		text := w.Text
@@ -49,6 +51,20 @@ func noticeLines(sc Screen, s jobstatus.Status) (lines []string) {
 		}
 	}
 	return lines
+}
+
+// withViews adds a last column to a table whose rows begin with a step, if the job has a script.
+func withViews(s jobstatus.Status, rows [][]string) [][]string {
+	inScript := func(o jobstatus.Operator) bool { return o.Location.View != "" }
+	if !slices.ContainsFunc(s.Operators, inScript) {
+		return rows
+	}
+
+	wider := [][]string{append(rows[0], "VIEW OR TABLE")}
+	for _, row := range rows[1:] {
+		wider = append(wider, append(row, cmp.Or(jobstatus.LocationOf(&s, row[0]).String(), "-")))
+	}
+	return wider
 }
 
 // operatorRows lists the steps of the plan. The columns about time appear only if a step has them.

@@ -22,7 +22,7 @@ func outageLines(sc Screen, s jobstatus.Status) (lines []string) {
 				where = " at " + o.Instance
 			}
 			lines = append(lines, fmt.Sprintf("%s: %s%s for %s: %s",
-				service.Operator, state, where, seconds(o.Seconds).Round(time.Second), o.Error))
+				jobstatus.StepName(&s, service.Operator), state, where, seconds(o.Seconds).Round(time.Second), o.Error))
 		}
 	}
 	return lines
@@ -34,7 +34,7 @@ func allRetries(s jobstatus.Status) map[string]int64 {
 	maps.Copy(all, s.Retries)
 	for _, c := range s.Services {
 		if c.Retries > 0 {
-			all["service of "+c.Operator] = c.Retries
+			all["service of "+jobstatus.StepName(&s, c.Operator)] += c.Retries
 		}
 	}
 	return all

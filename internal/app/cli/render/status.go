@@ -45,8 +45,9 @@ func Status(w io.Writer, sc Screen, s jobstatus.Status, before *jobstatus.Status
 	throttles(line, s)
 	line("restarts", "%s", countsText(s.Restarts))
 	problems(line, sc, s)
-	err := tables(&b, memberRows(s), sourceRows(s, before), clockRows(s), operatorRows(s), serviceRows(s),
-		outputRows(s, before), deliveryRows(s), stateRows(s), diskRows(s.Disks), channelRows(s))
+	err := tables(&b, memberRows(s), sourceRows(s, before), clockRows(s),
+		withViews(s, operatorRows(s)), withViews(s, serviceRows(s)), outputRows(s, before), deliveryRows(s),
+		withViews(s, stateRows(s)), diskRows(s.Disks), channelRows(s))
 	if err == nil {
 		_, err = io.WriteString(w, b.String())
 	}
@@ -61,7 +62,7 @@ func backlog(line func(name, format string, args ...any), s jobstatus.Status) {
 	for _, o := range s.Operators {
 		if o.WaitingForTTL > 0 {
 			line("waiting", "%s in %s until all partitions have reached their time, because a TTL depends on the order",
-				humanize.Comma(o.WaitingForTTL), o.Operator)
+				humanize.Comma(o.WaitingForTTL), jobstatus.StepName(&s, o.Operator))
 		}
 	}
 }

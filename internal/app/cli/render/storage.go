@@ -32,8 +32,13 @@ func stateTotals(s jobstatus.Status) (totals []jobstatus.OperatorState) {
 	return totals
 }
 
-// storedRows lists the operators that have stored state.
+// storedRows lists the operators that have stored state. The steps of one line of a script share a row.
 func storedRows(s jobstatus.Status) [][]string {
+	s.States = slices.Clone(s.States)
+	for i := range s.States {
+		s.States[i].Operator = jobstatus.StepName(&s, s.States[i].Operator)
+	}
+
 	rows := [][]string{{"STATE OF", "STORED", "GROWTH"}}
 	for _, o := range stateTotals(s) {
 		if o.StoredBytes > 0 {

@@ -86,7 +86,7 @@ func (e *StateLossError) inScript(c topology.Change) string {
 	if c.Field != "" {
 		subject = "column " + e.names.Column(c.Operator, cmp.Or(c.Column, c.Field)) + " in " + subject
 	}
-	return fmt.Sprintf("%s: %s, %s", subject, c.Fate, e.names.Reword(c.Operator, c.Reason))
+	return fmt.Sprintf("%s: %s, %s", subject, c.Fate, c.Reason)
 }
 
 func appendNew(list []string, element string) []string {

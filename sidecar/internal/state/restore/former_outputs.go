@@ -10,6 +10,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
@@ -69,7 +70,27 @@ func wrapFormer(err error, topic, step string) error {
 	if !failure.NeedsIntervention(err) && !kafka.Permanent(err) {
 		return fmt.Errorf("records wait for the former output %s: %w", topic, err)
 	}
-	return fmt.Errorf("records wait for the former output %s: %w; to drop them, pass --drop-state=%s", topic, err, step)
+	return unwritableError{topic: topic, step: step, dropName: step, cause: err}
+}
+
+// unwritableError is a scriptnames.Refusal for the records that a former output cannot take.
+type unwritableError struct {
+	topic, step, dropName string
+	cause                 error
+}
+
+func (e unwritableError) Error() string {
+	return fmt.Sprintf("records wait for the former output %s: %v; to drop them, pass --drop-state=%s",
+		e.topic, e.cause, e.dropName)
+}
+
+func (e unwritableError) Unwrap() error { return e.cause }
+
+func (e unwritableError) Step() string { return e.step }
+
+func (e unwritableError) Worded(words scriptnames.StepWords) error {
+	e.dropName = words.DropName
+	return e
 }
 
 // addFormerOutputs lets the attempt write the rows in list, or discards them with a warning.

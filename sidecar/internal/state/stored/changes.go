@@ -40,7 +40,7 @@ func Transitions(s *settings.Settings, from State) ([]topology.Transition, error
 		list = compare(s, from, before)
 	}
 	explainDrops(s, before, list)
-	adviseDropsByView(s, list)
+	topology.AdviseDrops(list, func(step string) string { return soleDropName(s, list, step) })
 	return list, nil
 }
 

@@ -10,7 +10,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/report/redact"
-	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/topology"
 )
@@ -92,23 +92,31 @@ func TestTheFlagForWaitingUpsertsNamesTheirTable(t *testing.T) {
 func TestAFlagKeepsItsStepIfTheViewWouldDropMore(t *testing.T) {
 	const second = "; INSERT INTO shops SELECT amount, COUNT(*) FROM orders GROUP BY amount"
 	s, _, list := edited(t, sortedUpserts+second, "COUNT(*)", "MAX(shop)")
-	const flag = "--drop-state=shops-keyed-upsert-sorted.order"
-	if got := dropByView(s, list, flag); got != flag {
+	const step = "shops-keyed-upsert-sorted.order"
+	if got := soleDropName(s, list, step); got != step {
 		t.Errorf("got %s", got)
 	}
 }
 
-func TestARewordedRefusalKeepsItsTypeAndHidesRecords(t *testing.T) {
+// stepError is a refusal whose text is its step.
+type stepError string
+
+func (e stepError) Error() string { return string(e) }
+func (e stepError) Step() string  { return string(e) }
+
+func (stepError) Worded(w scriptnames.StepWords) error {
+	return stepError(w.Subject + ", --drop-state=" + w.DropName)
+}
+
+func TestOnlyTheStepOfARefusalGetsOtherWords(t *testing.T) {
 	s, _, list := edited(t, sortedUpserts, "shops", "others")
 	const step = "shops-keyed-upsert-sorted.order"
-	cause := &failure.StateValueError{Cause: redact.Wrap(errors.New("private"))}
-	err := InScript(s, list, fmt.Errorf("%s has %[1]s/file, --drop-state=%[1]s: %w", step, cause))
-
-	const want = "shops has " + step + "/file, --drop-state=shops: "
-	if !errors.Is(err, cause) || !strings.HasPrefix(err.Error(), want+"private") {
+	if err := InScript(s, list, redact.Wrap(stepError(step))); err.Error() != "shops, --drop-state=shops" {
 		t.Errorf("got %v", err)
 	}
-	if got := redact.Error(err); !strings.HasPrefix(got, want+redact.Mark) {
-		t.Errorf("the redacted text is %s", got)
+
+	quoting := redact.Wrap(errors.New("the value is " + step))
+	if err := InScript(s, list, quoting); err.Error() != quoting.Error() || redact.Error(err) != redact.Mark {
+		t.Errorf("an error that quotes a record became %v", err)
 	}
 }

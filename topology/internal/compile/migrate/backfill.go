@@ -41,10 +41,10 @@ func reconcileTables(before, now *blueprint.Blueprint, list []Transition) obstac
 		return nil
 	}
 
-	spreadEmptiness(list, blocked.tiedSteps(now))
+	spreadEmptiness(namesOf(before, now), list, blocked.tiedSteps(now))
 	rest, further := bestBackfill(before, now, list)
 	if further != nil {
-		spreadEmptiness(list, now.Operators)
+		spreadEmptiness(namesOf(before, now), list, now.Operators)
 		rest, further = planBackfill(before, now, list, false) // only the sinks of the remaining tables are left
 	}
 	if further == nil {
@@ -141,7 +141,7 @@ func (p *backfillPlanner) operator(o *dag.OperatorNode) error {
 	readsOnlyKept := len(stored) > 0 && recomputed == ""
 	switch {
 	case !o.Keyed && recomputed != "" && (o.Unpacks || !o.PassesTable()):
-		return fmt.Errorf("%s reads the changes of %s as a stream", o.Name, recomputed)
+		return fmt.Errorf("%s reads the changes of %s as a stream", p.name(o.Name), p.name(recomputed))
 	case !o.Keyed || intact:
 	case readsOnlyKept && windowsTable(o):
 		p.refillWindows(o)
@@ -202,7 +202,7 @@ func (p *backfillPlanner) scan(stream string) string {
 func (p *backfillPlanner) scanAll(streams []string) string {
 	var names []string
 	for _, stream := range streams {
-		names = dag.AppendNew(names, p.scan(stream))
+		names = dag.AppendNew(names, p.name(p.scan(stream)))
 	}
 	return "its state is computed from the stored rows of " + strings.Join(names, " and ")
 }

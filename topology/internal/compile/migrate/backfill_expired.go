@@ -66,19 +66,19 @@ func (p *backfillPlanner) computeOrLose(o *dag.OperatorNode, stored []string) er
 
 	table := stepname.Owner(tableOf(p.now, stored[i]))
 	if p.refresh && p.continues(o) {
-		return fmt.Errorf("%s no longer has its expired rows", table)
+		return fmt.Errorf("%s no longer has its expired rows", p.name(table))
 	}
 	if err := p.compute(o, stored); err != nil {
 		return err
 	}
 	t := transitionTo(p.list, o.Name)
 	if was := p.before.Operator(t.From); was == nil || !was.HasState() {
-		t.add("", Computed, false, "it does not get the rows of %s that have expired", table)
+		t.add("", Computed, false, "it does not get the rows of %s that have expired", p.name(table))
 		t.Changes[len(t.Changes)-1].Warning = true
 		return nil
 	}
 	t.add("", verb.Incompatible, true,
-		"it would lose the rows of %s that have expired, because they are no longer stored", table)
+		"it would lose the rows of %s that have expired, because they are no longer stored", p.name(table))
 	if t.computedAs == tableMaker { // tombstones would delete the final results from sinks
 		rows := transitionTo(p.list, p.storeOf(o).Name+stepname.Rows)
 		rows.migrate = dropEntries

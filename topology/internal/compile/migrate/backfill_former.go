@@ -55,7 +55,7 @@ func (p *backfillPlanner) inherit(in sinkInput) bool {
 	})
 	p.work.Version = backfill.SecondVersion
 	if p.followsExpiry(p.before, streams[0]) {
-		p.warn(in, "the topic %s may keep rows of %s that have expired", in.Topic, streams[0])
+		p.warn(in, "the topic %s may keep rows of %s that have expired", in.Topic, p.name(streams[0]))
 	}
 	return true
 }
@@ -115,7 +115,7 @@ func (p *backfillPlanner) warnOfFormerKeys(in sinkInput) {
 			return tableOf(p.now, stream) != "" && p.sameTable(former, stream)
 		})
 		if table != "" && stays && !stillWrites {
-			p.warn(in, keepsFormerKeys, in.Topic, former)
+			p.warn(in, keepsFormerKeys, in.Topic, p.name(former))
 		}
 	}
 }

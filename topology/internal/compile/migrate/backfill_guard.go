@@ -22,7 +22,8 @@ func (p *backfillPlanner) guard(in sinkInput) backfill.Guard {
 	}
 
 	p.warn(in, "PostgreSQL may keep rows that %s no longer has, because a former key gets a tombstone only if the new "+
-		`keys are known to have its form, such as 7 or {"id":7}; to avoid that, write to a new topic and table`, in.stream)
+		`keys are known to have its form, such as 7 or {"id":7}; to avoid that, write to a new topic and table`,
+		p.name(in.stream))
 	parts := blueprint.GraphOf(p.now).Stream(in.stream).Lineage.KeyParts
 	if len(writers[i].Postgres.Key) > 1 {
 		return backfill.Guard{On: true, Example: exampleList(parts)}

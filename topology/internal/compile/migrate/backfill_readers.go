@@ -67,20 +67,21 @@ func (p *backfillPlanner) compute(o *dag.OperatorNode, stored []string) error {
 	case lookup:
 		return p.computeLookup(o, p.scanAll(stored))
 	default:
-		return fmt.Errorf("%s may need the history of %s, and only the current rows are stored", o.Name, stored[0])
+		return fmt.Errorf("%s may need the history of %s, and only the current rows are stored",
+			p.name(o.Name), p.name(stored[0]))
 	}
 }
 
 // computeTable empties the state of o. Its stage Rows keeps the keys, for the tombstones of sinks.
 func (p *backfillPlanner) computeTable(o *dag.OperatorNode, reason string) error {
 	if o.Unpacks {
-		return fmt.Errorf("%s passes its results on as a stream", o.Name)
+		return fmt.Errorf("%s passes its results on as a stream", p.name(o.Name))
 	}
 	verbs := blueprint.VerbsOf(p.now)
 	for _, t := range p.parts(o) {
 		was := p.before.Operator(t.From)
 		if was != nil && was.HasState() && p.kindOf(p.before, makerOf(verbs, p.before, t.From)) != tableMaker {
-			return fmt.Errorf("the stored state of %s was not made from tables alone", t.From)
+			return fmt.Errorf("the stored state of %s was not made from tables alone", p.name(t.From))
 		}
 		var cause string
 		if t.Empty && !t.overruled {
@@ -116,7 +117,7 @@ func (p *backfillPlanner) computeLookup(o *dag.OperatorNode, reason string) erro
 		s := &blueprint.GraphOf(p.now).Sources[i]
 		if s.Awaited && blueprint.Loading(p.before, s.Name) && looksUp(p.now, is, s.Name) &&
 			(!wasLookup || !looksUp(p.before, was, s.Name)) {
-			return fmt.Errorf("%s has not read its initial rows yet; let the old pipeline finish that", s.Name)
+			return fmt.Errorf("%s has not read its initial rows yet; let the old pipeline finish that", p.name(s.Name))
 		}
 	}
 	switch {

@@ -34,14 +34,14 @@ func (p *backfillPlanner) refillWindows(o *dag.OperatorNode) {
 	if !hadWindows {
 		t.computedAs = tableWindow
 		t.warn("", verb.New, fmt.Sprintf("it gets a stored row of %s only when that row changes, so its first windows "+
-			"are incomplete", stepname.Owner(tableOf(p.now, o.From[0]))))
+			"are incomplete", p.name(stepname.Owner(tableOf(p.now, o.From[0])))))
 		return
 	}
 
 	var closing error
 	lack := p.lackOfWindows(o, stored)
 	if lack == "" {
-		closing = prematureError{o.Name, "a window was closing", "leaves that window incomplete"}
+		closing = prematureError{step: o.Name, moment: "a window was closing", loss: "leaves that window incomplete"}
 	}
 
 	*t = Transition{

@@ -122,7 +122,7 @@ func refuseWaiting(step string, side int, e verb.Entry) error {
 	waits := false
 	err := keyed.Pending(e, func(_ int64, r *record.Record) { waits = waits || r != nil && int(r.Side) == side })
 	if waits {
-		return prematureError{moment: "records were waiting in the join " + step}
+		return prematureError{step: step}
 	}
 	return err
 }

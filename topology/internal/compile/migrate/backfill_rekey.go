@@ -67,7 +67,7 @@ func (p *backfillPlanner) reenterStream(o *dag.OperatorNode, t *Transition) *ree
 		again.obstacle = misread
 	} else if columns := again.columns[verb.Left]; columns != nil {
 		if i := slices.IndexFunc(columns.Added, o.NeededColumns(verb.Left).Has); i >= 0 {
-			again.obstacle = lacks(columns.Added[i])
+			again.obstacle = lacks(namesOf(p.before, p.now).Terms(o.Name).Column(columns.Added[i]))
 		}
 	}
 	return again

@@ -56,7 +56,7 @@ func (p *backfillPlanner) sink(k *blueprint.SinkBlueprint, stream string) error 
 			"to avoid that, let it end first", k.Topic)
 	}
 	if cause, remedy := p.whyOnlyChanges(in); cause != "" {
-		p.warn(in, "%s, so a row of %s is written only when it changes; %s", cause, stream, remedy)
+		p.warn(in, "%s, so a row of %s is written only when it changes; %s", cause, p.name(stream), remedy)
 	} else {
 		p.fill(in)
 	}
@@ -74,10 +74,10 @@ func (p *backfillPlanner) checkTombstones(in sinkInput) error {
 	case p.tables[in.table] != recomputedTable:
 	case p.misreadsFormerKeys(in) && !in.inherits && (in.replaces || p.mixesKeys(in)):
 		return fmt.Errorf("the key of the sink %s cannot be computed from the former keys of %s; "+
-			"use weir rebuild or write to a new topic", in.Name, stepname.Owner(in.table))
+			"use weir rebuild or write to a new topic", p.name(in.Name), p.name(stepname.Owner(in.table)))
 	case in.replaces && in.shared:
 		return fmt.Errorf("a tombstone of %s could delete a row that another input has written to the topic %s",
-			in.stream, in.Topic)
+			p.name(in.stream), in.Topic)
 	}
 	return nil
 }
@@ -107,7 +107,7 @@ func (p *backfillPlanner) fill(in sinkInput) {
 	case in.replaces && p.losesElements(in, within):
 		p.warn(in,
 			"the rows of %s come from other lists now, and the topic %s keeps the keys that only the former rows had; "+
-				rebuildOrMove, in.stream, in.Topic)
+				rebuildOrMove, p.name(in.stream), in.Topic)
 	case in.replaces || in.inherits:
 		sink.Tombstones, sink.Within = true, within
 		sink.Guard = p.guard(in)
@@ -116,18 +116,18 @@ func (p *backfillPlanner) fill(in sinkInput) {
 	p.work.Sinks = append(p.work.Sinks, sink)
 	t := transitionTo(p.list, in.table)
 	t.Changes = append(t.Changes, Change{
-		Operator: in.Name, Fate: Computed, Reason: fmt.Sprintf(reason, in.Topic, p.scan(in.stream)),
+		Operator: in.Name, Fate: Computed, Reason: fmt.Sprintf(reason, in.Topic, p.name(p.scan(in.stream))),
 	})
 	former := writtenTo(p.before, in.Topic)
 	if !in.replaces && !in.inherits && len(former) > 0 && !in.shared {
-		p.warn(in, keepsFormerKeys, in.Topic, former[0])
+		p.warn(in, keepsFormerKeys, in.Topic, p.name(former[0]))
 	}
 	if p.lacksExpired(in.stream) {
-		p.warn(in, "the rows of %s that have expired are not written", in.stream)
+		p.warn(in, "the rows of %s that have expired are not written", p.name(in.stream))
 	}
 	if in.delivered {
 		p.warn(in, "the job delivers every row of %s with a new id; to avoid that, "+
-			"remove deliver until the recomputation has ended", in.stream)
+			"remove deliver until the recomputation has ended", p.name(in.stream))
 	}
 }
 
@@ -137,7 +137,7 @@ func (p *backfillPlanner) warnOfMovedRows(in sinkInput) {
 	wrote := func(was blueprint.SinkBlueprint) bool { return was.Routed || was.Name == in.Name }
 	if in.Routed && slices.ContainsFunc(p.before.Sinks, wrote) {
 		p.warn(in, "if this change gives a row of %s another topic, its former topic gets no tombstone; "+
-			"to avoid that, write to new topics", in.stream)
+			"to avoid that, write to new topics", p.name(in.stream))
 	}
 }
 

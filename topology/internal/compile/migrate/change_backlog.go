@@ -86,7 +86,7 @@ func (r *backlogRules) findBypassed() {
 			continue
 		}
 		for _, name := range slices.Concat(wiring.crossed(reader)) {
-			r.bypassed[name] = reader.name + " would miss or repeat them"
+			r.bypassed[name] = r.name(reader.name) + " would miss or repeat them"
 		}
 	}
 }
@@ -104,7 +104,7 @@ func (r *backlogRules) orderStage(t *Transition) {
 	case !t.Empty:
 		t.waiting = r.judge(t, t)
 		if nulls := t.Nulls(); len(nulls) > 0 && !r.before.Operator(t.From).Copied {
-			t.waiting = &waitingRecords{step: t.source(), obstacle: lacks(nulls[0].Field)}
+			t.waiting = &waitingRecords{step: t.source(), obstacle: lacks(r.pairOf(t).terms().Column(nulls[0].Field))}
 			t.Changes = slices.DeleteFunc(t.Changes, func(c Change) bool { return c.Nulls })
 		}
 	case len(losses) > 0 && !r.before.Operator(t.From).Copied:
@@ -166,7 +166,8 @@ func (r *backlogRules) matchColumns(w *waitingRecords, from, to *Transition, sto
 	} else if showsNoStoredRow(r.now, is) { // its migration converts the records
 		_, w.obstacle = r.fit(was, is, stored, input)
 		if to.inputs != nil && len(to.inputs[0].Partial) > 0 {
-			w.obstacle = "their values of " + to.inputs[0].Partial[0] + " may not fit the new type"
+			w.obstacle = "their values of " + r.pairOf(to).terms().Column(to.inputs[0].Partial[0]) +
+				" may not fit the new type"
 		}
 	}
 }
@@ -211,7 +212,7 @@ func (r *backlogRules) fit(
 	read := readFromStored(r.now, is, verb.Left)
 	for _, name := range slices.Concat(columns.Added, stored.Unread) {
 		if read.Has(name) && !slices.Contains(input.Unread, name) {
-			return nil, lacks(name)
+			return nil, lacks(namesOf(r.before, r.now).Terms(is.Name).Column(name))
 		}
 	}
 	undecoded := read

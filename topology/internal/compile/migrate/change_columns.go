@@ -90,7 +90,8 @@ func (s *stateChange) matchColumns(renamed map[string]string) {
 		s.checks = s.checks || len(in.Checked) > 0
 		note := func(text string, names []string) {
 			if len(names) > 0 {
-				c.Notes = append(c.Notes, fmt.Sprintf(text, strings.Join(qualified(inputs, side, names), ", ")))
+				columns := qualified(inputs, side, renameAll(names, s.terms().Column))
+				c.Notes = append(c.Notes, fmt.Sprintf(text, strings.Join(columns, ", ")))
 			}
 		}
 		added := without(in.Added, in.Removed)
@@ -136,7 +137,7 @@ func (c *comparison) inexactRetractions(p operatorPair, t *Transition) string {
 		retyped := side < len(t.inputs) && p.seesNewTypes(side, t.inputs[side])
 		table := transitionTo(c.list, name)
 		if retyped || table.renamesColumns() || table.inputs != nil && seesReshaping(g, t.To, side, table.inputs[0]) {
-			return fmt.Sprintf("its state is computed from fields of %s that have changed", name)
+			return fmt.Sprintf("its state is computed from fields of %s that have changed", p.name(name))
 		}
 	}
 	return ""

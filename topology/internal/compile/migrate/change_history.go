@@ -56,7 +56,7 @@ func continuesFrom(s *dag.SourceNode, p record.Position) bool {
 // lateFate says what becomes of a late record of s.
 func lateFate(g *dag.Graph, s *dag.SourceNode) string {
 	if o := g.LateFor(s.Name); o != nil && s.OnLate != nil {
-		return fmt.Sprintf("for %s (on_late: %s)", o.Name, s.OnLate.Policy)
+		return fmt.Sprintf("for %s (on_late: %s)", g.Names.Step(o.Name), s.OnLate.Policy)
 	}
 	return "and be processed as they arrive"
 }

@@ -35,7 +35,7 @@ func (c *comparison) reopenedTime() objection {
 		for _, name := range feeders(p.now, p.is, stored) {
 			if !slices.Contains(were, stored[name]) {
 				return fmt.Sprintf("it now reads %s, whose watermark may be behind or ahead of its own; "+
-					"read the topic with a new source", name)
+					"read the topic with a new source", c.name(name))
 			}
 		}
 		return ""

@@ -26,7 +26,7 @@ func warnOfMixedPeriods(before, now *blueprint.Blueprint, list []Transition) {
 		if older := olderAccumulators(now, list, t.To); older != "" {
 			t.warn("", verb.New, fmt.Sprintf("it covers only the records from now on, and its results are "+
 				"combined with those of %s, which also cover earlier records; "+
-				"for complete values, reprocess the input with weir rebuild", older))
+				"for complete values, reprocess the input with weir rebuild", namesOf(before, now).Step(older)))
 		}
 	}
 }

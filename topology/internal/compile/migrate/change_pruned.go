@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
@@ -16,7 +17,7 @@ func prunedRecords(p operatorPair, t *Transition) string {
 		return ""
 	}
 	was, is := withShortcutFields(*p.was, *p.is, p.now)
-	if need := prunedNeed(was, amongStoredColumns(*is, t.inputs)); need != "" {
+	if need := describeNeed(was, amongStoredColumns(*is, t.inputs), p.terms()); need != "" {
 		return fmt.Sprintf("optimizer.prune_state has removed the unread fields of its stored records, and it now needs %s; "+
 			"undo that change to keep the state", need)
 	}
@@ -66,6 +67,11 @@ func amongStoredColumns(is blueprint.OperatorBlueprint, inputs []*keyed.Reshapin
 
 // prunedNeed describes what is needs and the records of was may lack. It returns "" for nothing.
 func prunedNeed(was, is *blueprint.OperatorBlueprint) string {
+	return describeNeed(was, is, scriptnames.Terms{})
+}
+
+// describeNeed is prunedNeed with the given words for the fields.
+func describeNeed(was, is *blueprint.OperatorBlueprint, terms scriptnames.Terms) string {
 	var missing []string
 	for i, kept := range was.Kept {
 		if kept == nil {
@@ -77,7 +83,7 @@ func prunedNeed(was, is *blueprint.OperatorBlueprint) string {
 		}
 		for _, name := range is.Kept[i] {
 			if !slices.Contains(kept, name) {
-				missing = append(missing, name)
+				missing = append(missing, terms.Column(name))
 			}
 		}
 	}

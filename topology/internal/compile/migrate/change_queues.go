@@ -113,7 +113,7 @@ func (r *backlogRules) handOver(t, heir *Transition) {
 		return
 	}
 	t.Changes = nil
-	t.add("", verb.Dropped, false, "%s takes over any records that wait in it", heir.To)
+	t.add("", verb.Dropped, false, "%s takes over any records that wait in it", r.name(heir.To))
 }
 
 // LosesQueue reports whether t gives up a removed stage Order, which stores only waiting records.

@@ -94,15 +94,26 @@ func (r *backlogRules) forwardWithoutSink(t *Transition, topic string) {
 
 	if continues {
 		t.giveUp("its waiting records are encoded for the topic %s, so the destination of %s would lack them; "+
-			"to keep them, write both topics until those records have left", topic, heirs[0].Name)
+			"to keep them, write both topics until those records have left", topic, r.name(heirs[0].Name))
 		t.wasQueue = true
 		return
 	}
 	r.forwardTo(t, topic)
 	t.add("", verb.Migrated, false, "its waiting records go to the former topic %s, but not on to a database or "+
-		"another destination; if another job continues with the same records, pass --drop-state=%s, or both write them",
-		topic, t.From)
+		"another destination", topic)
 	t.Changes[1].Warning = true
+	t.forwarded.losesSink = true
+}
+
+// AdviseDrops adds the flag --drop-state to each warning of records for a former topic. dropName
+// returns the value of the flag for a step, which depends on the stored entries.
+func AdviseDrops(list []Transition, dropName func(step string) string) {
+	for _, t := range list {
+		if t.forwarded != nil && t.forwarded.losesSink {
+			t.Changes[1].Reason += "; if another job continues with the same records, pass --drop-state=" +
+				dropName(t.forwarded.step) + ", or both write them"
+		}
+	}
 }
 
 // sameDestination returns the sinks that may deliver to the place that a stored stage sorts for. Only the place of a

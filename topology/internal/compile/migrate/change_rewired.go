@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/released"
@@ -73,11 +74,13 @@ type rewiring struct {
 	// current maps the stored name of each continuing operator to its new name. stored is the inverse.
 	current, stored map[string]string
 	waiting         map[string]ordering.Waiting
+	names           *scriptnames.Names
 }
 
 // newRewiring returns a rewiring in which no record waits yet.
 func newRewiring(before, now *blueprint.Blueprint, transitions []Transition) *rewiring {
 	r := &rewiring{current: map[string]string{}, stored: map[string]string{}, waiting: map[string]ordering.Waiting{}}
+	r.names = namesOf(before, now)
 	for _, t := range continuing(transitions) {
 		was, is := stepname.Owner(t.From), stepname.Owner(t.To)
 		r.current[was], r.stored[is] = is, was
@@ -219,5 +222,5 @@ func (r *rewiring) remedy(holders []string) string {
 
 // list names stored operators as the new pipeline does.
 func (r *rewiring) list(names []string) string {
-	return strings.Join(renameAll(names, func(name string) string { return r.current[name] }), " and ")
+	return strings.Join(renameAll(names, func(name string) string { return r.names.Step(r.current[name]) }), " and ")
 }

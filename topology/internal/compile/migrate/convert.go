@@ -2,11 +2,13 @@ package migrate
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
 
+	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
@@ -88,7 +90,17 @@ func (e RegroupError) Error() string {
 func (RegroupError) OperatorDecides() bool { return true }
 
 // prematureError means that an edit needs a later checkpoint of the old pipeline.
-type prematureError struct{ operator, moment, loss string }
+type prematureError struct {
+	step string
+	// moment tells what was going on at the checkpoint. If it is empty, records were waiting in step,
+	// and obstacle may tell why they cannot continue.
+	moment, obstacle string
+	// loss is the effect of --drop-state. It is empty if that flag is no remedy.
+	loss string
+	// cause is the error of a waiting record, or nil.
+	cause error
+	words scriptnames.StepWords
+}
 
 // needsStop is the note of a transition that can fail with a prematureError.
 const needsStop = "stop the job gracefully before this change"
@@ -96,11 +108,31 @@ const needsStop = "stop the job gracefully before this change"
 // Error implements error.
 func (e prematureError) Error() string {
 	const remedy = "run the old pipeline until it has caught up, stop it gracefully, and deploy again"
-	text := "the checkpoint was taken while " + e.moment + "; " + remedy
-	if e.loss == "" {
-		return text
+	moment := cmp.Or(e.moment, "records were waiting in "+cmp.Or(e.words.Subject, e.step))
+	if e.obstacle != "" {
+		moment += ", and " + e.obstacle
 	}
-	return fmt.Sprintf("%s; or pass --drop-state=%s, which %s", text, e.operator, e.loss)
+
+	text := "the checkpoint was taken while " + moment + "; " + remedy
+	if e.loss != "" {
+		text += fmt.Sprintf("; or pass --drop-state=%s, which %s", cmp.Or(e.words.DropName, e.step), e.loss)
+	}
+	if e.cause != nil {
+		text += "; the error of that record is: " + e.cause.Error()
+	}
+	return text
+}
+
+// Unwrap returns the cause.
+func (e prematureError) Unwrap() error { return e.cause }
+
+// Step implements scriptnames.Refusal.
+func (e prematureError) Step() string { return e.step }
+
+// Worded implements scriptnames.Refusal.
+func (e prematureError) Worded(words scriptnames.StepWords) error {
+	e.words = words
+	return e
 }
 
 // OperatorDecides marks an error that a restart would repeat.

@@ -1,6 +1,9 @@
 package migrate
 
 import (
+	"cmp"
+
+	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
@@ -36,12 +39,24 @@ const earlierEdit = "they are from before an earlier edit"
 
 // backlogError means that an edit needs a checkpoint in which no record waits for a TTL. A graceful
 // stop alone does not give one.
-type backlogError struct{ step, obstacle string }
+type backlogError struct {
+	step, obstacle string
+	words          scriptnames.StepWords
+}
 
 // Error implements error.
 func (e backlogError) Error() string {
-	return "records are waiting in " + e.step + " because of a TTL, and " + e.obstacle +
+	return "records are waiting in " + cmp.Or(e.words.Subject, e.step) + " because of a TTL, and " + e.obstacle +
 		"; let the job catch up with the old pipeline, stop it again, and then deploy this change"
+}
+
+// Step implements scriptnames.Refusal.
+func (e backlogError) Step() string { return e.step }
+
+// Worded implements scriptnames.Refusal.
+func (e backlogError) Worded(words scriptnames.StepWords) error {
+	e.words = words
+	return e
 }
 
 // OperatorDecides marks an error that a restart would repeat.
@@ -77,7 +92,7 @@ func (w *waitingRecords) rewrite(r *record.Record) ([]byte, error) {
 	if w.accumulators != nil || w.refusesMarked {
 		skipped := accumulate.CutSkipped(r)
 		if skipped != nil && (w.refusesMarked || !skipped.HasAll(w.edited)) {
-			return nil, backlogError{w.step, earlierEdit}
+			return nil, backlogError{step: w.step, obstacle: earlierEdit}
 		}
 		if skipped != nil || w.precede {
 			r.Headers = append(r.Headers, skipped.HeaderAfter(w.accumulators))
@@ -88,7 +103,7 @@ func (w *waitingRecords) rewrite(r *record.Record) ([]byte, error) {
 	}
 	value, err := w.columns.Records(w.changes)(r)
 	if err != nil {
-		return nil, backlogError{w.step, "a value does not fit its new type"}
+		return nil, backlogError{step: w.step, obstacle: "a value does not fit its new type"}
 	}
 	return value, nil
 }
@@ -116,7 +131,7 @@ func (w *waitingRecords) refuse(e verb.Entry) error {
 		waits = waits || r != nil && (!w.onlyCarried || keyed.IsCarried(r))
 	})
 	if waits {
-		return backlogError{w.step, w.obstacle}
+		return backlogError{step: w.step, obstacle: w.obstacle}
 	}
 	return err
 }

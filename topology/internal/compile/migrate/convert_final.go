@@ -90,7 +90,7 @@ func (f *finalRows) spareWaiting(e verb.Entry, spared keySet, isFinal func(*reco
 	})
 
 	if waits && f.strict {
-		return prematureError{f.operator, "rows were expiring", "may lose their last changes"}
+		return prematureError{step: f.operator, moment: "rows were expiring", loss: "may lose their last changes"}
 	}
 	return err
 }

@@ -39,6 +39,7 @@ func (c *comparison) word(t *Transition) {
 	}
 
 	words := steps.NewWording(slices.Concat(stepsUpTo(c.now, t.Name()), stepsUpTo(c.stored, t.From)))
+	words.Terms = namesOf(c.before, c.now).Terms(t.Name())
 	for i := range t.Changes {
 		change := &t.Changes[i]
 		change.Reason = words.Message(strings.ReplaceAll(change.Reason, tiedToName, ""))

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/steps"
@@ -74,7 +75,8 @@ func (p operatorPair) changedKeyColumns() string {
 			former := was.Step.Column(c.Name)
 			quoted := strings.Contains(p.is.KeyMeans, c.Text) && strings.Contains(p.was.KeyMeans, former.Text)
 			if quoted && former.Text != "" && c.Text != "" && !former.Same(c) {
-				changes = dag.AppendNew(changes, fmt.Sprintf("%s was %s and is now %s", c.Name, former.Text, c.Text))
+				column := namesOf(p.before, p.now).Terms(is.Name).Column(c.Name)
+				changes = dag.AppendNew(changes, fmt.Sprintf("%s was %s and is now %s", column, former.Text, c.Text))
 			}
 		}
 		return true
@@ -98,7 +100,7 @@ func (p operatorPair) changedArguments(stored map[string]string) string {
 		}
 	}
 
-	if rest := changedArgs(were, are); rest != "" {
+	if rest := changedArgs(were, are, p.terms()); rest != "" {
 		changes = slices.Insert(changes, 0, rest)
 	}
 	return strings.Join(changes, "; ")
@@ -109,7 +111,7 @@ func (p operatorPair) changedArgument(path, was, is string) string {
 	stored, current := p.was.Step.Inputs, p.is.Step.Inputs
 	switch side := slices.Index(inputArgs[:], path); {
 	case side >= 0 && side < min(len(stored), len(current)):
-		return stored[side].ChangedColumns(current[side])
+		return stored[side].ChangedColumns(current[side], p.terms())
 	case path == dag.TableArg:
 		return p.changedTableSteps()
 	case path == rankOrderArg:
@@ -157,7 +159,7 @@ func notAmong(formulas, others []steps.Value) string {
 }
 
 // changedArgs describes the differences between two sets of arguments. It returns "" for none.
-func changedArgs(was, is map[string]string) string {
+func changedArgs(was, is map[string]string, terms scriptnames.Terms) string {
 	show := func(values map[string]string, path string) string {
 		if text, ok := values[path]; ok {
 			return `"` + text + `"`
@@ -170,15 +172,15 @@ func changedArgs(was, is map[string]string) string {
 	var changes []string
 	for _, path := range dag.SortedKeys(all) {
 		if before, now := show(was, path), show(is, path); before != now {
-			changes = append(changes, fmt.Sprintf("%s was %s and is now %s", path, before, now))
+			changes = append(changes, fmt.Sprintf("%s was %s and is now %s", terms.Option(path), before, now))
 		}
 	}
 	return strings.Join(changes, ", ")
 }
 
 // changedState names the members in which two descriptions of state differ.
-func changedState(stored, state verb.State) string {
-	return "its state has another layout: " + changedArgs(membersOf(stored), membersOf(state))
+func changedState(stored, state verb.State, terms scriptnames.Terms) string {
+	return "its state has another layout: " + changedArgs(membersOf(stored), membersOf(state), terms)
 }
 
 // membersOf returns the values in the JSON of a state, by their paths.

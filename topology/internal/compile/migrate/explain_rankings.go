@@ -23,13 +23,13 @@ func (p operatorPair) changedRankOrder(was, is string) string {
 	both := words.Message(was + separator + is) // one message keeps the types that tell the two apart
 	was, is, _ = strings.Cut(both, separator)
 	if was == is {
-		return "a column of " + rankOrderArg + " is stored in another way, " +
+		return "a column of " + p.terms().Option(rankOrderArg) + " is stored in another way, " +
 			"because it has joined or left the selected columns, or has another type"
 	}
 
 	were := map[string]string{rankOrderArg: offsetTerm.ReplaceAllString(was, "")}
 	are := map[string]string{rankOrderArg: offsetTerm.ReplaceAllString(is, "")}
-	return changedArgs(were, are)
+	return changedArgs(were, are, p.terms())
 }
 
 // adviseFormerColumns names the changed columns of each refused ranking over a stream in a script.
@@ -47,7 +47,7 @@ func (c *comparison) adviseFormerColumns() {
 		}
 
 		stored := rankedColumns(p.was)
-		changed := stored.ChangedColumns(rankedColumns(p.is))
+		changed := stored.ChangedColumns(rankedColumns(p.is), p.terms())
 		if changed == "" {
 			continue
 		}

@@ -2,7 +2,6 @@ package migrate
 
 import (
 	"cmp"
-	"fmt"
 	"time"
 
 	"github.com/weirstream/weir/internal/base/sized"
@@ -30,6 +29,8 @@ type forwarding struct {
 	topic string
 	// upserts is FormerRows.Upserts.
 	upserts bool
+	// losesSink is true if the second change of the step warns that the topic has no sink any more.
+	losesSink bool
 	// former is nil unless the pipeline no longer writes that topic.
 	former *FormerRows
 	// unwrap and columns may be nil. They make a stored record an input of its target.
@@ -161,10 +162,10 @@ func (f *forwarding) makeInput(r *record.Record) (err error) {
 
 // reject returns the refusal for a record that would stop the job.
 func (f *forwarding) reject(_ *record.Record, cause error) error {
-	return fmt.Errorf("%w; the error of that record is: %w",
-		f.refusal("the new pipeline cannot process one of them"), redact.Wrap(cause))
+	const obstacle = "the new pipeline cannot process one of them"
+	return prematureError{step: f.step, obstacle: obstacle, cause: redact.Wrap(cause)}
 }
 
 func (f *forwarding) refusal(obstacle string) error {
-	return prematureError{moment: "records were waiting in " + f.step + ", and " + obstacle}
+	return prematureError{step: f.step, obstacle: obstacle}
 }

@@ -79,7 +79,7 @@ func compareOperator(p operatorPair, keys keyComparison) Transition {
 
 // compareState compares two operators that both have state.
 func (t *Transition) compareState(c *stateChange, keys keyComparison) {
-	was, is := c.was, c.is
+	was := c.was
 	switch {
 	case c.Refusal != "":
 		t.Empty = true
@@ -95,7 +95,7 @@ func (t *Transition) compareState(c *stateChange, keys keyComparison) {
 		t.continues, t.keyForm, t.tables, t.migrate = true, was.KeyForm, c.state.Tables(), c.Migrate
 		t.inputs, t.resort, t.checks = c.inputs, c.resort, c.checks
 		t.mayRefuse = c.MayRefuse
-		t.describeContinued(was, is, keys, c.Comparison)
+		t.describeContinued(c, keys)
 		from, _ := c.stored.(*aggregate.Layout)
 		to, _ := c.state.(*aggregate.Layout)
 		if c.Migrate != nil && from != nil && to != nil {
@@ -107,11 +107,12 @@ func (t *Transition) compareState(c *stateChange, keys keyComparison) {
 
 // describeContinued adds the changes of an operator that continues with its state. The change of
 // the operator itself comes first.
-func (t *Transition) describeContinued(was, is *blueprint.OperatorBlueprint, keys keyComparison, c verb.Comparison) {
+func (t *Transition) describeContinued(c *stateChange, keys keyComparison) {
+	was, is := c.was, c.is
 	fate := verb.Kept
 	var reasons []string
 	if was.Name != is.Name {
-		reasons = append(reasons, "it was renamed from "+was.Name)
+		reasons = append(reasons, "it was renamed from "+c.name(was.Name))
 	}
 	if keys.differ {
 		reasons = append(reasons, fmt.Sprintf("%s is declared to give the same keys as %s",

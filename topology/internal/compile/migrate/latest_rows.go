@@ -42,7 +42,7 @@ func (p *backfillPlanner) keepOrder(o *dag.OperatorNode) {
 	}
 
 	if !stored || !p.sameOrigins(p.before.Operator(t.From).From[0], o.From[0]) {
-		t.warn("", Computed, "if several rows of "+stepname.Owner(tableOf(p.now, o.From[0]))+
+		t.warn("", Computed, "if several rows of "+p.name(stepname.Owner(tableOf(p.now, o.From[0])))+
 			" share a key, an older one may win, because the job has not stored their order")
 	}
 }

@@ -90,7 +90,7 @@ func (c *comparison) addOmittedTable(owner *Transition, table *blueprint.Operato
 
 	t := transitionTo(c.list, table.Name)
 	*t = Transition{From: stored.Name, To: t.To, continues: true, keyForm: stored.KeyForm, tables: state.Tables()}
-	t.add("", verb.Migrated, false, "it gets the rows of all keys of %s that have not expired", owner.To)
+	t.add("", verb.Migrated, false, "it gets the rows of all keys of %s that have not expired", c.name(owner.To))
 
 	hasFormulas := withFormulas(c.now, is) != nil // a formula can fail, and can read any accumulator
 	t.mayRefuse = hasFormulas

@@ -42,7 +42,7 @@ func noteRankings(before, now *blueprint.Blueprint, conversion *rankings.Convers
 		case rankings.Borrows(now, t.To) && !scans && !t.outlivesTop:
 			t.ranked.borrower = t.From
 		default:
-			t.note("it gets its own copy of the rows in " + stepname.Owner(t.From))
+			t.note("it gets its own copy of the rows in " + namesOf(before, now).Step(stepname.Owner(t.From)))
 		}
 		was, is := topOf(before.Operator(t.From)), topOf(now.Operator(t.To))
 		if was != nil && is != nil && is.NeedsTimers(was) {
@@ -64,7 +64,7 @@ func (c *comparison) droppedLists(p operatorPair, t *Transition) string {
 		return ""
 	}
 	if ranker.RanksSeveral() || ranksSeveral(c.before, p.was.Name) {
-		return "its state is made from " + owner.Name + ", which starts empty"
+		return "its state is made from " + p.name(owner.Name) + ", which starts empty"
 	}
 	t.outlivesTop = true
 	return ""

@@ -47,6 +47,7 @@ func (c *comparison) addRemovals() {
 func removal(
 	before, now *blueprint.Blueprint, list []Transition, o *blueprint.OperatorBlueprint, replacement string,
 ) Transition {
+	names := namesOf(before, now)
 	t := Transition{From: o.Name, Empty: true, wasQueue: o.StateKind == stage.Order}
 	switch _, err := blueprint.StateOf(blueprint.VerbsOf(now), o); {
 	case err != nil:
@@ -54,13 +55,15 @@ func removal(
 	case !o.HasState():
 		t.add("", verb.Dropped, false, "it was removed from the pipeline and had no state")
 	case sequenceIsObsolete(o, before, now):
-		t.add("", verb.Dropped, false, "no reader needs the stored order of the rows of %s", stepname.Owner(o.Name))
+		t.add("", verb.Dropped, false, "no reader needs the stored order of the rows of %s",
+			names.Step(stepname.Owner(o.Name)))
 	case redundant(before, now, list, o):
 		t.add("", verb.Dropped, false, "it was removed from the pipeline, and its state follows from state that is kept")
 	case stepname.Owner(o.Name) != o.Name:
-		t.add("", verb.Dropped, true, "%s no longer has this step, whose task was to %s", stepname.Owner(o.Name), o.Does)
+		t.add("", verb.Dropped, true, "%s no longer has this step, whose task was to %s",
+			names.Step(stepname.Owner(o.Name)), o.Does)
 	case replacement != "":
-		t.add("", verb.Dropped, true, "the state of %s replaces it under this name", replacement)
+		t.add("", verb.Dropped, true, "the state of %s replaces it under this name", names.Step(replacement))
 	case blueprint.SettingsOf(now).FollowRenames:
 		t.add("", verb.Dropped, true, "it was removed from the pipeline; if it was renamed, "+
 			"deploy the new name first and the other changes afterwards")

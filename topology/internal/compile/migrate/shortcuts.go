@@ -66,10 +66,10 @@ func continueShortcuts(before, now *blueprint.Blueprint, list []Transition) {
 		switch {
 		case was == nil || was.SameAs == "" || t.To == "":
 		case kept.RunsAs(owner) != owner:
-			t.note("it shares the state of " + kept.RunsAs(owner))
+			t.note("it shares the state of " + namesOf(before, now).Step(kept.RunsAs(owner)))
 		case t.continues:
 			t.storedAs, t.shared = was.SameAs, true
-			t.note("it gets its own copy of the state of " + was.SameAs)
+			t.note("it gets its own copy of the state of " + namesOf(before, now).Step(was.SameAs))
 		default:
 			t.storedAs = was.SameAs
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
@@ -68,7 +69,7 @@ func (c *comparison) otherCopy(p operatorPair, t *Transition) string {
 		how := copyingOf(p.before, p.now, &c.list[i])
 		if how == sameCopying && moves || how == becomesCopy && !was.OnlySorted || how == losesCopy && was.OnlySorted {
 			return fmt.Sprintf("it has read %s in another order, so it would miss or repeat the changes that wait there",
-				stepname.Owner(input))
+				p.name(stepname.Owner(input)))
 		}
 	}
 	return ""
@@ -100,7 +101,7 @@ func withSortedCopies(before, now *blueprint.Blueprint, list []Transition) (all 
 		all = append(all, t)
 
 		if is := now.Operator(t.To); is != nil && is.Copied && is.HasState() {
-			all = append(all, t.ofSortedCopy())
+			all = append(all, t.ofSortedCopy(namesOf(before, now)))
 		}
 	}
 	return all
@@ -108,7 +109,7 @@ func withSortedCopies(before, now *blueprint.Blueprint, list []Transition) (all 
 
 // ofSortedCopy returns the transition of the sorted copy. Losses and forms are those of the original,
 // which reports them.
-func (t *Transition) ofSortedCopy() Transition {
+func (t *Transition) ofSortedCopy(names *scriptnames.Names) Transition {
 	c := Transition{
 		From: t.From, To: t.To + stepname.Sorted, Empty: t.Empty, Migration: t.Migration,
 		tables: t.tables, migrate: t.migrate, resort: t.resort, marking: t.marking, computedAs: t.computedAs,
@@ -116,13 +117,13 @@ func (t *Transition) ofSortedCopy() Transition {
 	}
 
 	if c.shared && t.continues {
-		c.add("", verb.New, false, "it starts with a copy of the state of %s, and sorts by time", t.From)
+		c.add("", verb.New, false, "it starts with a copy of the state of %s, and sorts by time", names.Step(t.From))
 		return c
 	}
 	if !c.shared && c.From != "" {
 		c.From += stepname.Sorted
 	}
-	c.add("", t.Changes[0].Fate, false, "it is the sorted copy of %s", t.To)
+	c.add("", t.Changes[0].Fate, false, "it is the sorted copy of %s", names.Step(t.To))
 	c.Changes[0].Collateral = t.Changes[0].Collateral
 	return c
 }

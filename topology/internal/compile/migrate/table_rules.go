@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
@@ -15,7 +16,7 @@ func (c *comparison) otherTable(p operatorPair, _ *Transition) string {
 	were, are := p.was.Mirrors, p.is.Mirrors
 	for side := range min(len(were), len(are)) {
 		if table := transitionTo(c.list, are[side]); table.continues && table.From != were[side] {
-			return fmt.Sprintf("its state is made from %s, and it now reads %s", were[side], table.To)
+			return fmt.Sprintf("its state is made from %s, and it now reads %s", p.name(were[side]), p.name(table.To))
 		}
 	}
 	return ""
@@ -28,7 +29,7 @@ func transitionTo(list []Transition, name string) *Transition {
 
 // keepTablesWhole gives up each table or reader that would lack rows.
 func keepTablesWhole(before, now *blueprint.Blueprint, list []Transition) {
-	spreadEmptiness(list, now.Operators)
+	spreadEmptiness(namesOf(before, now), list, now.Operators)
 	refuseIncompleteTables(before, now, list)
 	explainMissingRows(before, now, list)
 }
@@ -36,7 +37,7 @@ func keepTablesWhole(before, now *blueprint.Blueprint, list []Transition) {
 // spreadEmptiness gives up the state on one side of a table if the other side starts empty. A reader
 // that starts empty would take back rows that it never had, and one that continues while the table
 // starts empty would keep rows that nobody takes back.
-func spreadEmptiness(list []Transition, readers []blueprint.OperatorBlueprint) {
+func spreadEmptiness(names *scriptnames.Names, list []Transition, readers []blueprint.OperatorBlueprint) {
 	find := func(name string) *Transition { return transitionTo(list, name) }
 	for changed := true; changed; {
 		changed = false
@@ -46,11 +47,11 @@ func spreadEmptiness(list []Transition, readers []blueprint.OperatorBlueprint) {
 				case reader.computedAs != notRecomputable, reader.outlivesTop:
 					continue
 				case reader.continues && !table.continues:
-					reader.giveUp("its state is made from %s, which starts empty", name)
+					reader.giveUp("its state is made from %s, which starts empty", names.Step(name))
 				case table.continues && !reader.continues && o.Name == name+stepname.Rows:
 					table.giveUp("its stored results cannot continue")
 				case table.continues && !reader.continues:
-					table.giveUp("%s starts empty and would miss the stored rows", o.Name)
+					table.giveUp("%s starts empty and would miss the stored rows", names.Step(o.Name))
 				default:
 					continue
 				}
@@ -65,7 +66,8 @@ func refuseIncompleteTables(before, now *blueprint.Blueprint, list []Transition)
 	for _, t := range list {
 		name := t.To + stepname.Rows
 		if t.continues && now.Operator(name) != nil && transitionTo(list, name).From == "" {
-			transitionTo(list, name).giveUp("%s continues with its state, so the table would lack its earlier results", t.To)
+			transitionTo(list, name).giveUp("%s continues with its state, so the table would lack its earlier results",
+				namesOf(before, now).Step(t.To))
 		}
 	}
 	for _, s := range now.Sources {

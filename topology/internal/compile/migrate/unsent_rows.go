@@ -30,7 +30,7 @@ func (t *Transition) refuseUnsentRows(stored Walk) error {
 	return stored(StoredAs(t), func(e verb.Entry) error {
 		unsent, err := keyed.HasTimer(e, stage.ResendTag)
 		if unsent {
-			return backlogError{t.From, "the previous edit has yet to write them"}
+			return backlogError{step: t.From, obstacle: "the previous edit has yet to write them"}
 		}
 		return err
 	})

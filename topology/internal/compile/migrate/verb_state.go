@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/planversion"
@@ -67,7 +68,7 @@ func compareStates(p operatorPair) *stateChange {
 // blueprints list among those that must stay the same.
 type argumentComparer interface {
 	// CompareArgument reports whether the argument at path may change, and with which effect.
-	CompareArgument(path, was, is string) (verb.Comparison, bool)
+	CompareArgument(path, was, is string, terms scriptnames.Terms) (verb.Comparison, bool)
 }
 
 func (s *stateChange) compareArgs() {
@@ -76,7 +77,7 @@ func (s *stateChange) compareArgs() {
 		if !compares || s.args[path] == s.is.StateArgs[path] {
 			continue
 		}
-		if c, ok := comparer.CompareArgument(path, s.args[path], s.is.StateArgs[path]); ok {
+		if c, ok := comparer.CompareArgument(path, s.args[path], s.is.StateArgs[path], s.terms()); ok {
 			s.acceptArg(path)
 			s.include(c)
 		}
@@ -97,6 +98,20 @@ type valueChecker interface {
 	CompareTypes(stored verb.State, mayCheck bool) (c verb.Comparison, checks bool)
 }
 
+// wordedComparer is a verb.Comparer whose reasons name options or fields that a script does not have.
+type wordedComparer interface {
+	// CompareIn is Compare with the given words for those.
+	CompareIn(terms scriptnames.Terms, stored verb.State) verb.Comparison
+}
+
+// ask returns the verb's own comparison with the stored state.
+func (s *stateChange) ask(comparer verb.Comparer) verb.Comparison {
+	if worded, ok := comparer.(wordedComparer); ok {
+		return worded.CompareIn(s.terms(), s.stored)
+	}
+	return comparer.Compare(s.stored)
+}
+
 // compareRest judges the differences that were not accepted so far.
 func (s *stateChange) compareRest() (c verb.Comparison) {
 	comparer, compares := s.state.(verb.Comparer)
@@ -104,7 +119,7 @@ func (s *stateChange) compareRest() (c verb.Comparison) {
 	switch changed := s.changedArguments(s.args); {
 	case changed != "" && compares:
 		c.Refusal = changed
-		if own := comparer.Compare(s.stored).Refusal; !strings.Contains(changed, own) {
+		if own := s.ask(comparer).Refusal; !strings.Contains(changed, own) {
 			c.Refusal = own + "; " + changed
 		}
 	case changed != "":
@@ -113,9 +128,9 @@ func (s *stateChange) compareRest() (c verb.Comparison) {
 		c, mayFail = checker.CompareTypes(s.stored, s.converts)
 		s.checks = s.checks || mayFail
 	case compares:
-		c = comparer.Compare(s.stored)
+		c = s.ask(comparer)
 	case !reflect.DeepEqual(s.stored, s.state):
-		c.Refusal = changedState(s.stored, s.state)
+		c.Refusal = changedState(s.stored, s.state, s.terms())
 	}
 	if i := slices.IndexFunc(c.Fields, needsMigration); i >= 0 && c.Migrate == nil && c.Refusal == "" {
 		c.Refusal = fmt.Sprintf("%s: %s, and the verb has no migration for that", c.Fields[i].Field, c.Fields[i].Reason)

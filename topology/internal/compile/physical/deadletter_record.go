@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/formats/deadletter"
 	"github.com/weirstream/weir/internal/report/clip"
+	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/record"
 )
 
@@ -46,7 +47,8 @@ func (p *Plan) DeadLetter(name string, r *record.Record, cause error) record.Rec
 	for _, h := range record.PublicHeaders(r.Headers) {
 		dead.Headers = append(dead.Headers, record.Header{Key: slices.Clone(h.Key), Value: slices.Clone(h.Value)})
 	}
-	about := [][2]string{{errorHeader, clip.Middle(cause.Error(), MaxErrorBytes)}, {"weir.operator", name}}
+	text := NamesOf(p).Failure(name, cause).Error()
+	about := [][2]string{{errorHeader, clip.Middle(text, MaxErrorBytes)}, {"weir.operator", name}}
 	if r.Source >= 0 && int(r.Source) < len(p.Sources) {
 		source := p.Sources[r.Source]
 		about = append(about, [2]string{"weir.source", subscription.SourceOf(source.Name)},
@@ -57,10 +59,19 @@ func (p *Plan) DeadLetter(name string, r *record.Record, cause error) record.Rec
 		}
 	}
 	about = append(about, [2]string{"weir.reason", string(deadletter.ReasonOf(cause))})
+	about = append(about, deadletter.LocationHeaders(NamesOf(p).Locate(name, cause))...)
 	for _, h := range about {
 		dead.Headers = append(dead.Headers, record.Header{Key: []byte(h[0]), Value: []byte(h[1])})
 	}
 	return dead
+}
+
+// NamesOf returns the names of the script of p, or nil without a script.
+func NamesOf(p *Plan) *scriptnames.Names {
+	if p.keyRules == nil {
+		return nil
+	}
+	return p.keyRules.Graph.Names
 }
 
 // FitDeadLetter changes a dead letter that its topic has refused, and marks the change in a header.

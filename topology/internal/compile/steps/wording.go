@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/topology/expression"
 )
@@ -14,6 +15,8 @@ import (
 // Wording shows the expressions in a message as the author of a script would write them. No decision
 // depends on its results.
 type Wording struct {
+	// Terms names the fields that a join carries.
+	Terms scriptnames.Terms
 	// generated has the formula of each column that the compiler has named, such as sum$9dac62ce8162.
 	generated map[string]string
 }
@@ -51,6 +54,14 @@ const maxNesting = 3
 // Message returns text without sql("...") and without generated names.
 func (w Wording) Message(text string) string { return w.expand(hashedName, text) }
 
+// Formula returns the SQL for a field that is named by a hash. Other names stay.
+func (w Wording) Formula(field string) string {
+	if _, isGenerated := w.generated[field]; !isGenerated {
+		return field
+	}
+	return w.Message(field)
+}
+
 // Unnamed replaces the columns without an alias in text. Two plans may use such a name for different
 // formulas, so w must be that of one plan.
 func (w Wording) Unnamed(text string) string {
@@ -61,24 +72,24 @@ func (w Wording) Unnamed(text string) string {
 }
 
 func (w Wording) expand(names *regexp.Regexp, text string) string {
-	text = unwrap(text)
+	text = w.unwrap(text)
 	for range maxNesting {
 		text = names.ReplaceAllStringFunc(text, func(name string) string {
-			return unwrap(cmp.Or(w.generated[name], name))
+			return w.unwrap(cmp.Or(w.generated[name], name))
 		})
 	}
 	return text
 }
 
 // unwrap replaces each sql("...") by its SQL. Fields keep their types if only those tell two apart.
-func unwrap(text string) string {
+func (w Wording) unwrap(text string) string {
 	shown, sources := map[string]string{}, map[string]string{}
 	ambiguous := map[string]bool{}
 	for _, match := range wrappedSQL.FindAllStringSubmatch(text, -1) {
 		source := unquote(match[1])
 		plain := source
 		if e := expression.TypedSQL(source); e != nil {
-			source, plain = e.Text, plainSQL(e)
+			source, plain = e.Text, w.plainSQL(e)
 		}
 		ambiguous[plain] = ambiguous[plain] || cmp.Or(sources[plain], source) != source
 		shown[match[0]], sources[plain] = plain, source
@@ -100,11 +111,11 @@ func unquote(literal string) string {
 
 // plainSQL prints e without the types of its fields and without outer parentheses. It prints the row
 // of a key as a list.
-func plainSQL(e *expr.Expr) string {
+func (w Wording) plainSQL(e *expr.Expr) string {
 	if e.Calls("ROW", "IS TRUE") && len(e.Args) == 1 {
-		return plainSQL(e.Args[0])
+		return w.plainSQL(e.Args[0])
 	}
-	text := untyped(e).Text
+	text := w.untyped(e).Text
 	if e.Calls("ROW") {
 		return strings.TrimPrefix(text, e.Name)
 	}
@@ -114,18 +125,29 @@ func plainSQL(e *expr.Expr) string {
 	return text
 }
 
-func untyped(e *expr.Expr) *expr.Expr {
+func (w Wording) untyped(e *expr.Expr) *expr.Expr {
 	switch {
 	case e.Op == expr.Field:
-		return &expr.Expr{Op: e.Op, Text: strings.TrimSuffix(e.Name, "$")}
+		return &expr.Expr{Op: e.Op, Text: w.fieldName(e.Name)}
 	case e.Op == expr.Part && e.Name == "KEY" && len(e.Args) == 1:
 		return &expr.Expr{Op: expr.Field, Text: "key column " + e.Args[0].Name}
 	case e.Op == expr.Cast && e.Type.IsInteger() && e.Args[0].Type.IsInteger() && e.Type.Kind > e.Args[0].Type.Kind:
-		return untyped(e.Args[0])
+		return w.untyped(e.Args[0])
 	}
 	var args []*expr.Expr
 	for _, arg := range e.Args {
-		args = append(args, untyped(arg))
+		args = append(args, w.untyped(arg))
 	}
 	return expr.New(e.Op, e.Name, e.Type, args...)
+}
+
+// fieldName returns the name for a field in an expression. It leaves a hashed name to expand.
+func (w Wording) fieldName(field string) string {
+	if hashedName.MatchString(field) {
+		return field
+	}
+	if side, carried, ok := strings.Cut(field, "."); ok {
+		return side + "." + w.fieldName(carried)
+	}
+	return strings.TrimSuffix(w.Terms.Column(field), "$")
 }

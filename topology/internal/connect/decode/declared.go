@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/formats/schema/logical"
 	"github.com/weirstream/weir/internal/formats/timetext"
+	"github.com/weirstream/weir/internal/report/columnerror"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/connect/schemas"
@@ -69,7 +70,7 @@ func (o *Operator) convertDeclared(b *record.Batch, object []byte) ([]byte, erro
 			return nil
 		}
 		if o.field, err = appendDeclared(o.field[:0], value, t); err != nil {
-			return fmt.Errorf("field %s: %w", name, err)
+			return columnerror.WrapRead(name, err)
 		}
 		if string(o.field) != string(value) {
 			at := cap(object) - cap(value) // value is a view into object

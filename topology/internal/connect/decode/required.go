@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/report/columnerror"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/internal/connect/schemas"
 	"github.com/weirstream/weir/topology/internal/eval/sqleval"
@@ -85,7 +86,7 @@ func (p *presence) check(value []byte) error {
 			return fmt.Errorf("the required field %s is missing", p.names[i])
 		}
 		if err := p.members[i].check(member); err != nil {
-			return fmt.Errorf("%s: %w", p.names[i], err)
+			return columnerror.Wrap(p.names[i], err)
 		}
 	}
 	return nil

@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema/dbcolumn"
 	"github.com/weirstream/weir/internal/formats/schema/envelope"
+	"github.com/weirstream/weir/internal/report/columnerror"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/rowkey"
@@ -85,9 +86,9 @@ func (k *rowKeys) oldKey(b *record.Batch, e *envelope.Event, newKey []byte) ([]b
 	case i >= 0 && (tombstone || k.bare):
 		return nil, 0, nil
 	case i >= 0 && listed:
-		return nil, 0, fmt.Errorf("column %s: %w", k.columns[i], errNullOldKey)
+		return nil, 0, fmt.Errorf("column %w", columnerror.Wrap(k.columns[i], errNullOldKey))
 	case i >= 0:
-		return nil, 0, fmt.Errorf("column %s: %w", k.columns[i], rowkey.ErrNoOldKey)
+		return nil, 0, fmt.Errorf("column %w", columnerror.Wrap(k.columns[i], rowkey.ErrNoOldKey))
 	}
 
 	key, err := k.build(b)
@@ -128,7 +129,7 @@ func (k *rowKeys) build(b *record.Batch) (_ []byte, err error) {
 			continue
 		}
 		if k.values[i], err = k.converter.Key(name, k.values[i]); err != nil {
-			return nil, fmt.Errorf("PRIMARY KEY: column %s: %w", name, err)
+			return nil, fmt.Errorf("PRIMARY KEY: column %w", columnerror.Wrap(name, err))
 		}
 	}
 

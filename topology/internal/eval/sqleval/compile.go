@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strconv"
 
+	"github.com/weirstream/weir/internal/report/columnerror"
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/types"
@@ -180,9 +181,8 @@ func then(arg Eval, f func(row.Value) (row.Value, error)) Eval {
 
 // read converts an input to its type.
 func read(e *expr.Expr, input Eval) Eval {
-	what, l := "field "+e.Name, layoutOf(e.Type)
+	l := layoutOf(e.Type)
 	if e.Op == expr.Part {
-		what = e.Text
 		if e.Name == "VALUE" && e.Type.Kind == types.Bytes {
 			return then(input, func(v row.Value) (row.Value, error) { return ofBytes(v.Text()) })
 		}
@@ -201,8 +201,16 @@ func read(e *expr.Expr, input Eval) Eval {
 			return null, err
 		}
 		if v, err = l.convert(v); err != nil {
-			return null, fmt.Errorf("%s: %w", what, err)
+			return null, readError(e, err)
 		}
 		return v, nil
 	}
+}
+
+// readError names the input e in the error of its conversion.
+func readError(e *expr.Expr, cause error) error {
+	if e.Op == expr.Part {
+		return fmt.Errorf("%s: %w", e.Text, cause)
+	}
+	return columnerror.WrapRead(e.Name, cause)
 }

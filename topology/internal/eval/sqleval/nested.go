@@ -3,11 +3,11 @@ package sqleval
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"maps"
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/report/columnerror"
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/row"
@@ -106,7 +106,7 @@ func (r fieldReader) visit(object []byte, f func(i int, text []byte) error) erro
 	}
 	for i, text := range r.texts {
 		if err := f(i, text); err != nil {
-			return fmt.Errorf("%s: %w", r.names[i], err)
+			return columnerror.Wrap(r.names[i], err)
 		}
 	}
 	return nil

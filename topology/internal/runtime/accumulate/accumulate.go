@@ -17,6 +17,7 @@ import (
 
 	"github.com/weirstream/weir/internal/base/headroom"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/report/columnerror"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -338,7 +339,7 @@ func (a *Accumulators) ResultsOf(acc []byte, fields []int, dst []row.Value) (err
 	}
 	for _, i := range fields {
 		if dst[i], err = a.fields[i].result(a.cells[i]); err != nil {
-			return fmt.Errorf("%s: %w", a.fields[i].name, err)
+			return columnerror.Wrap(a.fields[i].name, err)
 		}
 	}
 	return nil

@@ -2,9 +2,9 @@ package accumulate
 
 import (
 	"bytes"
-	"fmt"
 	"math"
 
+	"github.com/weirstream/weir/internal/report/columnerror"
 	"github.com/weirstream/weir/topology/row"
 )
 
@@ -64,7 +64,7 @@ func (a *Accumulators) try(acc []byte, column int, v row.Value) error {
 		return err
 	}
 	if _, err := f.result(trial); err != nil {
-		return fmt.Errorf("%s: %w", f.name, err)
+		return columnerror.Wrap(f.name, err)
 	}
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
+	"github.com/weirstream/weir/internal/report/columnerror"
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
@@ -96,7 +97,7 @@ func (a *Arguments) accept(i int, v row.Value, err error) error {
 		err = a.checkText(i, v)
 	}
 	if err != nil {
-		return fmt.Errorf("%s: %w", c.Name, err)
+		return columnerror.Wrap(c.Name, err)
 	}
 	if c.Function.FoldsDistinct() {
 		v = representative(v, c.Argument.Type())

@@ -1,9 +1,9 @@
 package accumulate
 
 import (
-	"fmt"
 	"strings"
 
+	"github.com/weirstream/weir/internal/report/columnerror"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/eval/fastpath"
@@ -90,7 +90,7 @@ func (e *Evaluator) Row(values []row.Value, leading int) ([]row.Value, error) {
 	for i := range e.results {
 		v, err := e.field(i, values[:leading], values[leading:])
 		if err != nil {
-			return nil, fmt.Errorf("%s: %w", e.results[i].name, err)
+			return nil, columnerror.Wrap(e.results[i].name, err)
 		}
 		e.row = append(e.row, v)
 	}

@@ -2,7 +2,8 @@ package accumulate
 
 import (
 	"encoding/binary"
-	"fmt"
+
+	"github.com/weirstream/weir/internal/report/columnerror"
 )
 
 // Project appends an accumulator of a that continues acc, which is an accumulator of from. sources
@@ -22,7 +23,7 @@ func (a *Accumulators) Project(dst []byte, from *Accumulators, acc []byte, sourc
 		if source := &from.fields[sources[i]]; source.argument != f.argument {
 			var err error
 			if c, err = retype(c, source, &f); err != nil {
-				return nil, fmt.Errorf("%s: %w", f.name, err)
+				return nil, columnerror.Wrap(f.name, err)
 			}
 		}
 		copy(dst[start+f.start:], c.slot)

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/row"
 )
@@ -47,13 +48,13 @@ func (v Values) String() string {
 }
 
 // Mismatch tells why the stored values v do not fit an input.
-func (v Values) Mismatch(input Values) string {
-	return cmp.Or(v.ChangedColumns(input), "it stores "+v.String()+", and its input now has "+input.String())
+func (v Values) Mismatch(input Values, terms scriptnames.Terms) string {
+	return cmp.Or(v.ChangedColumns(input, terms), "it stores "+v.String()+", and its input now has "+input.String())
 }
 
 // ChangedColumns describes the columns that an input has gained, lost or retyped since v was stored.
 // It returns "" if there are none, or if either has no columns.
-func (v Values) ChangedColumns(input Values) string {
+func (v Values) ChangedColumns(input Values, terms scriptnames.Terms) string {
 	if len(v.Columns) == 0 || len(input.Columns) == 0 {
 		return ""
 	}
@@ -61,14 +62,14 @@ func (v Values) ChangedColumns(input Values) string {
 	var changes []string
 	for _, c := range input.Columns {
 		if stored := v.typeName(c[0]); stored == "" {
-			changes = append(changes, c[0]+" is new")
+			changes = append(changes, terms.Column(c[0])+" is new")
 		} else if stored != c[1] {
-			changes = append(changes, c[0]+" was "+stored+" and is now "+c[1])
+			changes = append(changes, terms.Column(c[0])+" was "+stored+" and is now "+c[1])
 		}
 	}
 	for _, c := range v.Columns {
 		if input.typeName(c[0]) == "" {
-			changes = append(changes, c[0]+" is gone")
+			changes = append(changes, terms.Column(c[0])+" is gone")
 		}
 	}
 

@@ -4,6 +4,7 @@
 package stage
 
 import (
+	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
@@ -100,12 +101,17 @@ func (s *State) Tables() []verb.TableSpec {
 
 // Compare implements verb.Comparer.
 func (s *State) Compare(stored verb.State) verb.Comparison {
+	return s.CompareIn(scriptnames.Terms{}, stored)
+}
+
+// CompareIn is Compare with the words of a script.
+func (s *State) CompareIn(terms scriptnames.Terms, stored verb.State) verb.Comparison {
 	was, ok := stored.(*State)
 	switch {
 	case !ok || was.Form != s.Form:
 		return verb.Comparison{Refusal: verb.UnknownFormat}
 	case was.Values.String() != s.Values.String():
-		return verb.Comparison{Refusal: was.Values.Mismatch(s.Values)}
+		return verb.Comparison{Refusal: was.Values.Mismatch(s.Values, terms)}
 	case (was.Encoded == "") != (s.Encoded == ""):
 		return verb.Comparison{Refusal: "only one of the two pipelines encodes its records before they wait"}
 	case was.Changes != s.Changes:

@@ -114,7 +114,8 @@ func (c *compiler) checkType() {
 }
 
 // compareTTL describes a change of join.ttl. A stored row keeps its timer, or stays without one.
-func (s *State) compareTTL(was *State) (c verb.Comparison) {
+// option is the word for join.ttl.
+func (s *State) compareTTL(was *State, option string) (c verb.Comparison) {
 	if was.Forgets() && !s.Forgets() { // only the TTL tells a later change that the table is incomplete
 		c.Refusal = "it has no TTL any more, but its table lacks the rows that have expired; " +
 			"to keep all further rows, use a long TTL such as 36500d"
@@ -125,12 +126,12 @@ func (s *State) compareTTL(was *State) (c verb.Comparison) {
 		case before == now:
 		case before == 0:
 			c.Warnings = append(c.Warnings,
-				fmt.Sprintf("the %s side has gained a join.ttl, but the rows that are already stored may stay", name))
+				fmt.Sprintf("the %s side has gained a %s, but the rows that are already stored may stay", name, option))
 		case now != 0 && now < before:
 			c.Notes = append(c.Notes,
-				fmt.Sprintf("the %s join.ttl is shorter; stored rows may stay until the old one ends", name))
+				fmt.Sprintf("the %s %s is shorter; stored rows may stay until the old one ends", name, option))
 		default:
-			c.Notes = append(c.Notes, fmt.Sprintf("the %s join.ttl is longer; rows that have expired do not return", name))
+			c.Notes = append(c.Notes, fmt.Sprintf("the %s %s is longer; rows that have expired do not return", name, option))
 		}
 	}
 	return c

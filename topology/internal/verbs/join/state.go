@@ -3,8 +3,10 @@ package join
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
+	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/eventtime"
@@ -175,6 +177,11 @@ func (s *State) ownTables() []verb.TableSpec {
 
 // Compare implements verb.Comparer.
 func (s *State) Compare(stored verb.State) verb.Comparison {
+	return s.CompareIn(scriptnames.Terms{}, stored)
+}
+
+// CompareIn is Compare with the words of a script.
+func (s *State) CompareIn(terms scriptnames.Terms, stored verb.State) verb.Comparison {
 	var c verb.Comparison
 	switch was, ok := stored.(*State); {
 	case !ok || was.Form != s.Form && was.Kind == s.Kind:
@@ -184,7 +191,7 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 	case was.File != s.File:
 		c.Refusal = "its table has changed between a topic and a file"
 	case was.Broadcast != s.Broadcast:
-		c.Refusal = "join.broadcast has changed"
+		c.Refusal = terms.Option("join.broadcast") + " has changed"
 	case was.OfTable != s.OfTable:
 		c.Refusal = "one of its inputs has changed between a stream and a table"
 	case was.Ordered != s.Ordered && s.Kind == regular:
@@ -192,7 +199,7 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 	case was.Ordered != s.Ordered:
 		c.Refusal = "one of its tables has gained or lost event time"
 	default:
-		c = s.compareArguments(was)
+		c = s.compareArguments(was, terms)
 		c.Warnings = append(c.Warnings, s.untilWarnings(was)...)
 	}
 	if was, ok := stored.(*State); ok && was.Rest > 0 && s.Rest == 0 && c.Refusal == "" {
@@ -202,31 +209,44 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 }
 
 // compareArguments is Compare for two joins of the same kind.
-func (s *State) compareArguments(was *State) (c verb.Comparison) {
+func (s *State) compareArguments(was *State, terms scriptnames.Terms) (c verb.Comparison) {
 	switch refusal := s.DeadlineRefusal(was.DeadlineState, was.expires()); {
 	case refusal != "":
 		c.Refusal = refusal
 	case s.Preload && !was.Preload:
 		c.Refusal = "join.preload is new, and applies only to the first start of the table's source"
 	case was.Type != s.Type && s.Kind != latest && s.Kind != asOf:
-		c.Refusal = fmt.Sprintf("join.type was %s and is now %s", was.Type, s.Type)
+		c.Refusal = fmt.Sprintf("%s was %s and is now %s", terms.Option("join.type"), was.Type, s.Type)
 	case was.Select != s.Select && !s.keepsResults(was):
-		c.Refusal = fmt.Sprintf("join.select was {%s} and is now {%s}, "+
-			"and the stored rows of its table would not change", was.Select, s.Select)
+		c.Refusal = outdatedRows(terms.Option("join.select"), was.selection(terms), s.selection(terms))
 	case was.On != s.On:
-		c.Refusal = fmt.Sprintf("join.on was {%s} and is now {%s}, and the stored rows of its table would not change",
-			was.On, s.On)
+		c.Refusal = outdatedRows(terms.Option("join.on"), was.On, s.On)
 	case was.Time != s.Time:
-		c.Refusal = fmt.Sprintf("join.time was {%s} and is now {%s}, and the stored rows of its table would not change",
-			was.Time, s.Time)
+		c.Refusal = outdatedRows(terms.Option("join.time"), was.Time, s.Time)
 	case was.FinalRows && !s.FinalRows:
 		c.Refusal = "its rows no longer become final, but it lacks those that did"
 	case was.TTL != s.TTL || was.FinalTTL != s.FinalTTL:
-		return s.compareTTL(was)
+		return s.compareTTL(was, terms.Option("join.ttl"))
 	case was.Lower != s.Lower || was.Upper != s.Upper:
-		return s.compareBetween(was)
+		return s.compareBetween(was, terms)
 	}
 	return c
+}
+
+// selection returns Select for a message. A script only copies fields, so their columns tell all.
+func (s *State) selection(terms scriptnames.Terms) string {
+	entries := strings.Split(s.Select, ", ")
+	for i, entry := range entries {
+		if field, _, _ := strings.Cut(entry, ": "); terms.Column(field) != field {
+			entries[i] = terms.Column(field)
+		}
+	}
+	return strings.Join(entries, ", ")
+}
+
+// outdatedRows is the refusal for a changed option that the stored results depend on.
+func outdatedRows(option, was, is string) string {
+	return fmt.Sprintf("%s was {%s} and is now {%s}, and the stored rows of its table would not change", option, was, is)
 }
 
 // keepsResults reports whether the stored results continue with another join.select, which may add,
@@ -242,15 +262,15 @@ func (s *State) keepsResults(was *State) bool {
 
 // compareBetween describes a change of join.between. The stored bytes stay valid: a waiting record
 // keeps its timer, which intervalJoin.Timer postpones if the interval has grown.
-func (s *State) compareBetween(was *State) (c verb.Comparison) {
-	c.Notes = []string{fmt.Sprintf("join.between was %s and is now %s, "+
+func (s *State) compareBetween(was *State, terms scriptnames.Terms) (c verb.Comparison) {
+	c.Notes = []string{fmt.Sprintf("%s was %s and is now %s, "+
 		"for each pair whose later record is still to be processed",
-		was.between(), s.between())}
+		terms.Option("join.between"), was.between(), s.between())}
 	if s.Type != innerJoin && (s.Lower > was.Lower || s.Upper < was.Upper) {
 		c.Notes = append(c.Notes, "a waiting record without a match is not emitted before the end of its old interval")
 	}
 	if s.Lower < was.Lower || s.Upper > was.Upper {
-		c.Warnings = []string{"the pairs that only the new join.between allows are incomplete: " +
+		c.Warnings = []string{"the pairs that only the new " + terms.Option("join.between") + " allows are incomplete: " +
 			"records whose old interval has ended are gone, and waiting records are not matched with each other again"}
 	}
 	return c

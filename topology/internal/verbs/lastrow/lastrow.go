@@ -2,6 +2,7 @@
 package lastrow
 
 import (
+	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/args"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
@@ -75,7 +76,7 @@ func (s *State) Waiting() ordering.Waiting { return ordering.Always.If(s.Timed) 
 func (*State) Recomputable() bool { return true }
 
 // CompareArgument accepts that the key is declared to be unique, or no longer is.
-func (*State) CompareArgument(path, _, _ string) (verb.Comparison, bool) {
+func (*State) CompareArgument(path, _, _ string, _ scriptnames.Terms) (verb.Comparison, bool) {
 	return verb.Comparison{}, path == Name
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/weirstream/weir/internal/report/columnerror"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
@@ -103,7 +104,7 @@ func (e *evaluator) read(r *boundReference) (err error) {
 	}
 	v, err := r.program.Eval(e.ctx.Frame)
 	if err != nil {
-		return fmt.Errorf("%s: %w", r.Name, err)
+		return columnerror.Wrap(r.Name, err)
 	}
 	r.element, err = r.codec.schema.Append(r.element[:0], []row.Value{v})
 	return err
@@ -194,7 +195,7 @@ func (e *evaluator) fits(s *patternStep, cells [][]byte) (bool, error) {
 		err = fmt.Errorf("the condition is of type %s, want bool", v.Kind())
 	}
 	if err != nil {
-		return false, fmt.Errorf("%s: %w", f.name, err)
+		return false, columnerror.Wrap(f.name, err)
 	}
 	f.fits, f.turn = v.Bool(), e.turn
 	return f.fits, nil
@@ -208,7 +209,7 @@ func (e *evaluator) appendResult(dst []byte, cells [][]byte) (_ []byte, err erro
 		var v row.Value
 		if f := &e.fields[i]; !f.lacks(cells) {
 			if v, err = e.eval(f, cells, ""); err != nil {
-				return nil, fmt.Errorf("%s: %w", f.name, err)
+				return nil, columnerror.Wrap(f.name, err)
 			}
 		}
 		e.columns = append(e.columns, v)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/weirstream/weir/internal/report/columnerror"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
@@ -71,7 +72,7 @@ func (e *evaluator) evaluate(r *record.Record) error {
 			err = requireFinite(e.arguments[i]) // the row of another record would fail otherwise
 		}
 		if err != nil {
-			return fmt.Errorf("%s: %w", c.Name, err)
+			return columnerror.Wrap(c.Name, err)
 		}
 	}
 	return e.readOwn()
@@ -88,7 +89,7 @@ func requireFinite(v row.Value) error {
 func (e *evaluator) readOwn() (err error) {
 	for i, r := range e.reads {
 		if e.own[i], err = e.eval(r.program, r.program.Type()); err != nil {
-			return fmt.Errorf("%s: %w", r.name, err)
+			return columnerror.Wrap(r.name, err)
 		}
 	}
 	return nil
@@ -106,7 +107,7 @@ func (e *evaluator) eval(p *expression.Program, t row.Type) (row.Value, error) {
 func (e *evaluator) emit(c *keyed.Call, results []row.Value) (err error) {
 	for i := range e.fields {
 		if e.values[i], err = e.field(i, results); err != nil {
-			return fmt.Errorf("%s: %w", e.fields[i].name, err)
+			return columnerror.Wrap(e.fields[i].name, err)
 		}
 	}
 	if e.encoded, err = e.ctx.Output.Append(e.encoded[:0], e.values); err == nil {

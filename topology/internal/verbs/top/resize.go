@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/topology/internal/runtime/window"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -14,13 +15,14 @@ import (
 // CompareArgument reports whether the state continues when the argument at path changes, and how.
 // Only n may change, and only over a stream: a table would keep the stored lists of its quiet keys.
 // A reader of top.output: changes or rows would keep the former positions.
-func (s *State) CompareArgument(path, was, is string) (c verb.Comparison, ok bool) {
+func (s *State) CompareArgument(path, was, is string, terms scriptnames.Terms) (c verb.Comparison, ok bool) {
 	before, badBefore := strconv.Atoi(was)
 	now, badNow := strconv.Atoi(is)
 	if path != name+".n" || s.Table || s.Changes || s.Rows || badBefore != nil || badNow != nil {
 		return c, false
 	}
-	c.Notes = []string{fmt.Sprintf("top.n was %d and is now %d, from the next result of each key on", before, now)}
+	c.Notes = []string{fmt.Sprintf("%s was %d and is now %d, from the next result of each key on",
+		terms.Option(path), before, now)}
 	if now <= before {
 		return c, true
 	}

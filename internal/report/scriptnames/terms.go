@@ -1,11 +1,6 @@
 package scriptnames
 
-import (
-	"maps"
-	"regexp"
-	"slices"
-	"strings"
-)
+import "cmp"
 
 // options has the words of a script for the options of verbs that the verdict on an edit can name.
 // An entry has no article if the messages supply one.
@@ -32,11 +27,26 @@ var options = map[string]string{
 	"window.zone":    "the time zone of the window",
 }
 
-// optionPattern returns a regular expression for the keys of options.
-func optionPattern() string {
-	var paths []string
-	for _, path := range slices.Sorted(maps.Keys(options)) {
-		paths = append(paths, regexp.QuoteMeta(path)+`\b`)
+// Terms gives a message about one step the words of the script. The zero Terms changes no name.
+type Terms struct {
+	names *Names
+	step  string
+}
+
+// Terms returns the terms for a step.
+func (n *Names) Terms(step string) Terms { return Terms{n, step} }
+
+// Option returns the words for an option of a verb, such as top.by. An operator from a pipeline file
+// keeps the names of its options.
+func (t Terms) Option(path string) string {
+	if t.names.Of(t.step).Clause == "" {
+		return path
 	}
-	return strings.Join(paths, "|")
+	return cmp.Or(options[path], path)
+}
+
+// Column returns the column for a generated field of the step or of its inputs. Other names stay.
+func (t Terms) Column(field string) string {
+	item := t.names.Of(t.step)
+	return cmp.Or(item.Columns[field], item.InputColumns[field], field)
 }
