@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/report/redact"
 )
 
@@ -82,7 +83,8 @@ func (s *Server) awaitHandover(w http.ResponseWriter, r *http.Request) {
 		own := s.opts.Job.Own()
 		s.answer(w, HandedOver{Job: own.Job, Instance: own.Instance, Outcome: outcome}, nil)
 	case ctx.Err() != nil && errors.Is(err, ctx.Err()):
-		s.answer(w, nil, NewChangeError(NotReady, "no handover was completed within %v; weir handover starts one", wait))
+		s.answer(w, nil, NewChangeError(NotReady, "no handover was completed within %v; weir handover starts one",
+			duration.Format(wait)))
 	case s.maySeeRecords(r):
 		s.answer(w, nil, NewChangeError(Undrained, "%v", err))
 	default:

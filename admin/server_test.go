@@ -137,7 +137,7 @@ func TestHealthAndReadiness(t *testing.T) {
 			s.Peers, s.Members = &Peers{}, []Member{{Instance: s.Instance, Role: RoleSpare, LeftOut: "restart it"}}
 		}), 200, 200, "ok, but this instance is excluded: restart it"},
 		{"input about to go", with(func(s *Status) { s.Inputs[0].Level = InputUrgent }), 200, 200,
-			"ok, but input of in-0 from offset 0 on leaves Kafka before it is processed, in 1m0s or more: " +
+			"ok, but input of in-0 from offset 0 on leaves Kafka before it is processed, in 1m or more: " +
 				"keep the topic longer"},
 		{"the same, standing still", with(func(s *Status) {
 			s.Checkpoints.Committed, s.Inputs[0].Level = committed(2*time.Hour), InputUrgent

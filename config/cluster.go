@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/base/loopback"
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/remote/secret"
 )
 
@@ -222,10 +223,10 @@ func (c *Config) zeroExpect() string {
 func (c *Cluster) validateTimes(check checker) {
 	check(c.LeaseTimeout <= c.HeartbeatTimeout, "cluster.lease_timeout",
 		"%s is more than cluster.heartbeat_timeout, expected at most %s",
-		c.LeaseTimeout, c.HeartbeatTimeout)
+		duration.Format(c.LeaseTimeout), duration.Format(c.HeartbeatTimeout))
 	check(c.ElectionTimeout >= c.HeartbeatTimeout, "cluster.election_timeout",
 		"%s is less than cluster.heartbeat_timeout, expected at least %s",
-		c.ElectionTimeout, c.HeartbeatTimeout)
+		duration.Format(c.ElectionTimeout), duration.Format(c.HeartbeatTimeout))
 }
 
 func (c *Cluster) validateSecurity(l *layers, check checker) {

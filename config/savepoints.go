@@ -1,6 +1,10 @@
 package config
 
-import "time"
+import (
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/duration"
+)
 
 // Savepoints configures scheduled savepoints.
 type Savepoints struct {
@@ -28,9 +32,9 @@ func (c *Config) validateSavepoints(check checker) {
 	check(given("every") || !given("keep") && !given("max_age") && !given("store"), "savepoints.every",
 		"is missing, expected the time between two savepoints, such as 1h, or 0 for none")
 	check(s.Every == 0 || s.Every >= time.Second, "savepoints.every",
-		"%s is too small, expected at least 1s, or 0 for none", s.Every)
+		"%s is too small, expected at least 1s, or 0 for none", duration.Format(s.Every))
 	check(s.MaxAge == 0 || s.MaxAge >= s.Every, "savepoints.max_age",
-		"%s is less than savepoints.every, expected at least %s", s.MaxAge, s.Every)
+		"%s is less than savepoints.every, expected at least %s", duration.Format(s.MaxAge), duration.Format(s.Every))
 	if s.Store == "" {
 		return
 	}

@@ -11,7 +11,7 @@ func TestSavepointMistakes(t *testing.T) {
 		`{keep: 24}`:                       "savepoints.every: is missing",
 		`{every: 10ms}`:                    "savepoints.every: 10ms is too small",
 		`{every: 1h, keep: 0}`:             "savepoints.keep: 0 is too small",
-		`{every: 1d, max_age: 1h}`:         "savepoints.max_age: 1h0m0s is less than savepoints.every",
+		`{every: 1d, max_age: 1h}`:         "savepoints.max_age: 1h is less than savepoints.every",
 		`{every: 1h, store: /backups}`:     `savepoints.store: "/backups" is no store`,
 		`{every: 1h, store: "s3://Bad/x"}`: `savepoints.store: "Bad" is no name of a bucket`,
 		"{every: 1h, store: \"s3://backups\"}\ncheckpoint: {s3: {endpoint: host}}": "checkpoint.s3.endpoint",

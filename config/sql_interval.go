@@ -3,6 +3,7 @@ package config
 import (
 	"time"
 
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
@@ -22,7 +23,7 @@ func (d *document) shortenScriptInterval(c *Config) {
 
 	at, _ := d.script.pipeline.Locate(key)
 	warning := syntax.Errorf(at, "the job takes a checkpoint each minute, because this interval needs a "+
-		"kafka.transaction_timeout of %s", c.Checkpoint.leastTimeout())
+		"kafka.transaction_timeout of %s", duration.Format(c.Checkpoint.leastTimeout()))
 	d.script.warnings = append(d.script.warnings, d.script.fault(*warning))
 
 	c.Checkpoint.Interval = time.Minute

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -40,11 +41,12 @@ func (c *Config) validate(l *layers) {
 		check(c.Kafka.TransactionTimeout >= least, "kafka.transaction_timeout",
 			"%s is too short for a checkpoint interval of %s: with %d transactional ids "+
 				"a transaction stays open for that many intervals; expected at least %s",
-			c.Kafka.TransactionTimeout, c.Checkpoint.Interval, c.Checkpoint.TransactionalID, least)
+			duration.Format(c.Kafka.TransactionTimeout), duration.Format(c.Checkpoint.Interval), c.Checkpoint.TransactionalID,
+			duration.Format(least))
 		c.validateOutage(check)
 	}
 	check(c.Restart.Max >= c.Restart.Min, "restart.max_pause", "%s is less than restart.min_pause, expected at least %s",
-		c.Restart.Max, c.Restart.Min)
+		duration.Format(c.Restart.Max), duration.Format(c.Restart.Min))
 	c.validatePlaces(check)
 	fitted := c.Within(c.Memory.Limit)
 	fitted.validateCache(check)
@@ -68,7 +70,7 @@ func (c *Config) validateOutage(check checker) {
 	check(c.Kafka.TransactionTimeout >= slow.leastTimeout(), "kafka.transaction_timeout",
 		"%s is too short for barriers that wait %s for a service; "+
 			"expected at least %s, or a shorter checkpoint.alignment_timeout",
-		c.Kafka.TransactionTimeout, slow.Interval, slow.leastTimeout())
+		duration.Format(c.Kafka.TransactionTimeout), duration.Format(slow.Interval), duration.Format(slow.leastTimeout()))
 }
 
 // leastTimeout returns the shortest transaction timeout that covers a commit and a recovery. A

@@ -131,7 +131,7 @@ func (k *Key) span() string {
 func (k *Key) show(n int64) string {
 	switch k.Type {
 	case Duration:
-		return time.Duration(n).String()
+		return duration.Format(time.Duration(n))
 	case Bytes:
 		return Size(n).String()
 	}

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/record"
 )
 
@@ -148,7 +149,7 @@ func (c *Consumer) unheard(at *site, err error) error {
 	case at.unheardSince.IsZero():
 		at.unheardSince = time.Now()
 	case time.Since(at.unheardSince) > limit:
-		return fmt.Errorf("no broker has answered for %v: %w", limit, err)
+		return fmt.Errorf("no broker has answered for %v: %w", duration.Format(limit), err)
 	}
 	return nil
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/base/reuse"
+	"github.com/weirstream/weir/internal/formats/duration"
 )
 
 const (
@@ -195,7 +196,7 @@ func (f *frames) wait() error {
 		f.heard.Store(true)
 	}
 	if errors.Is(err, os.ErrDeadlineExceeded) {
-		return fmt.Errorf("%w for %v", ErrSilent, f.silence)
+		return fmt.Errorf("%w for %v", ErrSilent, duration.Format(f.silence))
 	}
 	if errors.Is(err, io.EOF) {
 		return errClosed

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/weirstream/weir/internal/formats/duration"
 )
 
 // applicant is a server that asks the leader to be, or to stay, in the cluster.
@@ -71,7 +73,7 @@ func (e electorate) admit(a applicant) ([]change, error) {
 		case moved && lost == 0:
 			return nil, refused("instance id %q is in use at %s: give each instance an id of its own, "+
 				"or stop that one and wait %v",
-				instanceOf(a.ID), hostPortOf(s.Address), e.lostAfter)
+				instanceOf(a.ID), hostPortOf(s.Address), duration.Format(e.lostAfter))
 		case lost == 0:
 			// The address may be derived from the instance ID, so both servers can advertise the
 			// same one. If the old server is gone, its heartbeats will soon fail.

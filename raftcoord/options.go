@@ -8,6 +8,7 @@ import (
 	"net"
 	"time"
 
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/remote/peer"
 )
 
@@ -81,7 +82,8 @@ func (o Options) validate() error {
 	fault(o.Expect < 0 || !o.ephemeral() && o.DNS == "" && o.Expect > len(o.Peers),
 		"%d instances are expected of %d peers", o.Expect, len(o.Peers))
 	fault(o.MaxVoters < 1, "at most %d voters: must be at least 1", o.MaxVoters)
-	fault(o.Lease > o.Heartbeat, "lease of %v: must be at most the heartbeat timeout, %v", o.Lease, o.Heartbeat)
+	fault(o.Lease > o.Heartbeat, "lease of %v: must be at most the heartbeat timeout, %v",
+		duration.Format(o.Lease), duration.Format(o.Heartbeat))
 	for _, address := range append([]string{o.DNS}, o.Peers...) {
 		if address != "" {
 			_, _, err := net.SplitHostPort(address)

@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/weirstream/weir/internal/formats/duration"
 )
 
 // checkQuorum returns ErrRejoin if this server should give up a cluster that has lost its majority.
@@ -17,7 +19,8 @@ import (
 func (d *discovery) checkQuorum(ctx context.Context, r roster, leaderless, lonely bool) error {
 	lost := d.bound() && leaderless && r.lacksQuorum(d.servers())
 	if d.noQuorum.exceeds(lost, d.opts.ReformAfter) {
-		return fmt.Errorf("%w: the consumer group has lacked a majority of the voters for %v", ErrRejoin, d.opts.ReformAfter)
+		return fmt.Errorf("%w: the consumer group has lacked a majority of the voters for %v",
+			ErrRejoin, duration.Format(d.opts.ReformAfter))
 	}
 	if lost && lonely && d.knowsVoters(r) && d.votersReplaced(ctx, r) {
 		return fmt.Errorf("%w: half of the voters or more are gone, and new instances have replaced them", ErrRejoin)

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/remote/peer"
 )
 
@@ -202,7 +203,8 @@ func (n *Node) watchDisk(ctx context.Context) {
 	var overdue repeated
 	for sleep.For(ctx, n.opts.DiskTimeout/4) == nil {
 		if hung := n.store.oldest(time.Now()); overdue.again(hung > n.opts.DiskTimeout) {
-			n.fail(fmt.Errorf("%w: a write to %s has not returned for %v", ErrDisk, n.opts.Dir, hung.Round(time.Millisecond)))
+			n.fail(fmt.Errorf("%w: a write to %s has not returned for %v",
+				ErrDisk, n.opts.Dir, duration.Format(hung.Round(time.Millisecond))))
 			return
 		}
 	}

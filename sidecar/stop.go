@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/record"
 )
 
@@ -111,9 +112,11 @@ func (j *Job) unfinished(err error) error {
 	stop := &StopError{Cause: err}
 	if l := j.left; l != nil {
 		stop.Checkpoint, stop.Open = l.checkpoint, l.open
-		stop.Cause = fmt.Errorf("%s was not committed within shutdown_timeout (%v)", l.waiting, j.settings.Timeouts.Shutdown)
+		stop.Cause = fmt.Errorf("%s was not committed within shutdown_timeout (%v)",
+			l.waiting, duration.Format(j.settings.Timeouts.Shutdown))
 	} else if errors.Is(err, errStopTimeout) {
-		stop.Cause = fmt.Errorf("the recovery did not finish within shutdown_timeout (%v)", j.settings.Timeouts.Shutdown)
+		stop.Cause = fmt.Errorf("the recovery did not finish within shutdown_timeout (%v)",
+			duration.Format(j.settings.Timeouts.Shutdown))
 	}
 	return stop
 }
@@ -155,7 +158,7 @@ func (a *attempt) leave(ctx context.Context) *leftovers {
 	if err := a.txns.AbortOpen(ctx); err != nil {
 		l.open = fmt.Sprintf("its open transactions could not be aborted, "+
 			"so readers with read_committed wait for the next start, or %v "+
-			"at most (%v)", a.settings.Timeouts.Transaction, err)
+			"at most (%v)", duration.Format(a.settings.Timeouts.Transaction), err)
 	}
 	return l
 }

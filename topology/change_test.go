@@ -179,11 +179,11 @@ func TestCompareTellsOfLifetimes(t *testing.T) {
 		fate    Fate
 		says    string
 	}{
-		{nil, ttl("24h", ""), Migrated, "keys now have a TTL of 24h0m0s of event time"},
-		{ttl("24h", ""), nil, Migrated, "keys no longer expire; the TTL was 24h0m0s of event time"},
+		{nil, ttl("24h", ""), Migrated, "keys now have a TTL of 1d of event time"},
+		{ttl("24h", ""), nil, Migrated, "keys no longer expire; the TTL was 1d of event time"},
 		{
 			ttl("24h", ""), ttl("1h", "processing"), Migrated,
-			"the TTL was 24h0m0s of event time and is now 1h0m0s of processing time",
+			"the TTL was 1d of event time and is now 1h of processing time",
 		},
 		{ttl("24h", ""), ttl("1440m", "event"), Kept, "its state is restored"},
 	} {

@@ -22,7 +22,7 @@ func TestPreflightOnKafka(t *testing.T) {
 			Outputs: []string{out}, Ledger: out + "-ledger", TransactionTimeout: 48 * time.Hour, Transactional: true,
 		})
 		for _, want := range []string{
-			"transaction.max.timeout.ms is 900000 (15m0s)", "kafka.transaction_timeout is 48h0m0s",
+			"transaction.max.timeout.ms is 900000 (15m)", "kafka.transaction_timeout is 2d",
 		} {
 			if err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%q is not told in: %v", want, err)

@@ -17,6 +17,7 @@ import (
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/topiclimits"
 	"github.com/weirstream/weir/internal/broker/wire"
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/report/seldom"
 	"github.com/weirstream/weir/record"
 )
@@ -329,7 +330,7 @@ func (w *Writer) refusing() error {
 			since >= w.opts.RefusedFor {
 			_, _, err := w.cluster.Leader(p.tp.Topic, p.tp.Partition)
 			return fmt.Errorf("partition %v has taken no results for %v: %w",
-				p.tp, since.Round(time.Second), cmp.Or(p.refusal, err, errNoAnswer))
+				p.tp, duration.Format(since.Round(time.Second)), cmp.Or(p.refusal, err, errNoAnswer))
 		}
 	}
 	return nil

@@ -16,6 +16,7 @@ import (
 
 	"github.com/weirstream/weir/exchange"
 	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/formats/duration"
 )
 
 const (
@@ -179,7 +180,7 @@ func (c *Conn) explain(ctx context.Context, err error) error {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	case errors.Is(err, os.ErrDeadlineExceeded):
-		return fmt.Errorf("%w for %v", ErrSilent, c.silence)
+		return fmt.Errorf("%w for %v", ErrSilent, duration.Format(c.silence))
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, io.ErrClosedPipe),
 		errors.Is(err, syscall.EPIPE), errors.Is(err, syscall.ECONNRESET): // whichever call meets it first
 		return errClosed

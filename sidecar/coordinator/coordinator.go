@@ -13,6 +13,7 @@ import (
 
 	"github.com/weirstream/weir/barrier"
 	"github.com/weirstream/weir/internal/base/backoff"
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/task"
 )
@@ -233,7 +234,7 @@ func (c *Coordinator) explain(cause error) error {
 	p := c.open[slices.Min(slices.Collect(maps.Keys(c.open)))]
 	since := time.Since(p.since).Round(100 * time.Millisecond)
 	if p.phase != "barrier" {
-		return fmt.Errorf("%w: its phase %s has lasted for %v", cause, p.phase, since)
+		return fmt.Errorf("%w: its phase %s has lasted for %v", cause, p.phase, duration.Format(since))
 	}
 	var missing []int
 	for i := range c.opts.Core.Subtasks {
@@ -254,7 +255,8 @@ type WaitingError struct {
 
 // Error names the subtasks.
 func (e *WaitingError) Error() string {
-	return fmt.Sprintf("%v: subtasks %v have not acknowledged its barrier for %v", e.Cause, e.Subtasks, e.For)
+	return fmt.Sprintf("%v: subtasks %v have not acknowledged its barrier for %v",
+		e.Cause, e.Subtasks, duration.Format(e.For))
 }
 
 // Unwrap returns the cause.

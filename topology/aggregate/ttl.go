@@ -40,7 +40,7 @@ const (
 const ClockSteps = expiry.Steps
 
 // String describes the TTL for messages.
-func (l *Lifetime) String() string { return fmt.Sprintf("%v of %s time", l.TTL, l.By) }
+func (l *Lifetime) String() string { return fmt.Sprintf("%v of %s time", duration.Format(l.TTL), l.By) }
 
 // counts reports whether l, which may be nil, counts the given kind of time.
 func (l *Lifetime) counts(kind TimeKind) bool { return l != nil && l.By == kind }

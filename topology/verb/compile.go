@@ -99,7 +99,8 @@ func (c *Compiler) Int(a Arg, least, most int64) int64 {
 func (c *Compiler) Duration(a Arg, least time.Duration) time.Duration {
 	d, err := duration.Parse(a.Text)
 	if err != nil || d < least {
-		c.Errorf(a, "%q is not a duration of at least %v, expected one such as 90s, 24h or 7d", a.Text, least)
+		c.Errorf(a, "%q is not a duration of at least %v, expected one such as 90s, 24h or 7d",
+			a.Text, duration.Format(least))
 		return least
 	}
 	return d

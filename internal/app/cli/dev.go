@@ -165,7 +165,7 @@ func (f devFlags) run(cmd *cobra.Command, local *config.Local, schemas *trialsch
 
 func (f devFlags) loadPipeline(verbs *topology.Registry) (*config.Local, error) {
 	if f.advance < 0 {
-		return nil, fmt.Errorf("--advance is %v, expected a duration of at least 0s", f.advance)
+		return nil, fmt.Errorf("--advance is %v, expected a duration of at least 0s", duration.Format(f.advance))
 	}
 	if f.file == "" {
 		return nil, errors.New("which pipeline file? see weir dev --help")

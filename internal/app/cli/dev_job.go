@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/app/dev"
 	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/report/observe"
 	"github.com/weirstream/weir/internal/tool/embedded"
 	"github.com/weirstream/weir/sidecar"
@@ -35,7 +36,7 @@ func runOnFiles(ctx context.Context, c *config.Config, o dev.Options, within tim
 	}
 	stopTracing := s.Tracer.Start()
 	defer stopTracing()
-	tooSlow := fmt.Errorf("the inputs were not read within %v, --within allows more", within)
+	tooSlow := fmt.Errorf("the inputs were not read within %v, --within allows more", duration.Format(within))
 	ctx, cancel := context.WithTimeoutCause(ctx, within, tooSlow)
 	defer cancel()
 	result, err := dev.Run(ctx, o, offline.Options{

@@ -79,7 +79,7 @@ func TestDevEndsWithASummary(t *testing.T) {
 		status, _, errOut := weir(t, "dev", pipeline, "--input", "in="+input)
 		if status != want || !strings.HasPrefix(errOut, "summary:\n  warning: 1 of 2 records was late for last") ||
 			!strings.Contains(errOut, "example: "+input+":2: the record is late") ||
-			!strings.Contains(errOut, "Set sources.in.time.disorder to 10m0s") {
+			!strings.Contains(errOut, "Set sources.in.time.disorder to 10m") {
 			t.Errorf("on_late %s: status %d\n%s", onLate, status, errOut)
 		}
 	}

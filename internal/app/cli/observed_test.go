@@ -45,7 +45,7 @@ func TestTracesAndBackupsOfARunningJob(t *testing.T) {
 	})
 	address, _ := r.address()
 	for want, args := range map[string][]string{
-		"savepoints every 1h0m0s to " + dir + ", newest " + name: {"status", "--address", address},
+		"savepoints every 1h to " + dir + ", newest " + name: {"status", "--address", address},
 		" scheduled":        {"savepoint", "list", file},
 		`"scheduled": true`: {"savepoint", "list", file, "-o", "json"},
 		"whole: ":           {"savepoint", "inspect", file, name},

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/topology"
 )
@@ -104,13 +105,26 @@ func writePlan(w io.Writer, d topology.Description, c *config.Config, output str
 			FileTables   []plannedFileTable   `json:"file_tables,omitempty"`
 		}{d, e, exceptions, net, transient, tables, others, plannedFileTables(c.Graph)})
 	case "mermaid":
-		_, err := io.WriteString(w, d.Mermaid()+tablesMermaid(d, tables)+destinationsMermaid(d, others))
+		_, err := io.WriteString(w, shownPlan(d).Mermaid()+tablesMermaid(d, tables)+destinationsMermaid(d, others))
 		return err
 	}
 	connectors := fileTablesText(plannedFileTables(c.Graph)) + tablesText(tables) + destinationsText(others)
 	promises := exceptionsText(exceptions) + netText(net) + transientText(transient)
-	_, err := io.WriteString(w, d.Text()+connectors+"\n"+e.Text()+promises)
+	_, err := io.WriteString(w, shownPlan(d).Text()+connectors+"\n"+e.Text()+promises)
 	return err
+}
+
+// shownPlan returns a copy of d for people, with short durations.
+func shownPlan(d topology.Description) topology.Description {
+	d.Chains = slices.Clone(d.Chains)
+	for i := range d.Chains {
+		steps := slices.Clone(d.Chains[i].Steps)
+		for j := range steps {
+			steps[j].Does = duration.Shorten(steps[j].Does)
+		}
+		d.Chains[i].Steps = steps
+	}
+	return d
 }
 
 // exceptionsText is empty for a pipeline with neither event time nor tables.

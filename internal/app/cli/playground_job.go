@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"time"
@@ -59,7 +58,7 @@ func startLiveJob(
 }
 
 func (j *liveJob) start(ctx context.Context, c *config.Config, o dev.Options) error {
-	settings, err := trialSettings(ctx, c, o, slog.New(slog.NewTextHandler(j.log, nil)))
+	settings, err := trialSettings(ctx, c, o, newLogger(config.Log{Level: "info"}, j.log))
 	if err != nil {
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/sidecar/upgrade"
 )
 
@@ -22,7 +23,7 @@ func (c *rebuildCommand) checkRequestOnly() error {
 
 func (c *rebuildCommand) awaitPause(ctx context.Context, r *upgrade.Rebuild) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, c.timeout,
-		fmt.Errorf("the job has not paused after --timeout %v", c.timeout))
+		fmt.Errorf("the job has not paused after --timeout %v", duration.Format(c.timeout)))
 	defer cancel()
 	return r.AwaitPause(ctx, c.showProgress)
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/app/dlq"
 	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/tool/certs"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/topology"
@@ -106,6 +107,7 @@ func newLogger(c config.Log, w io.Writer) *slog.Logger {
 	if c.Format == "json" {
 		return slog.New(slog.NewJSONHandler(w, o))
 	}
+	o.ReplaceAttr = duration.FormatAttr
 	return slog.New(slog.NewTextHandler(w, o))
 }
 

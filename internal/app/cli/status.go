@@ -70,7 +70,8 @@ what to do. They answer why a window does not close.`,
 
 func (o *statusOptions) run(ctx context.Context, w io.Writer) error {
 	if o.interval < minWatch {
-		return usageError{fmt.Errorf("--interval %v is too short, expected at least %v", o.interval, minWatch)}
+		return usageError{fmt.Errorf("--interval %v is too short, expected at least %v",
+			duration.Format(o.interval), minWatch)}
 	}
 	client := o.target.Client(statusTimeout)
 	v := &statusView{w: w, screen: render.NewScreen(w), json: o.json, watch: o.watch, verbose: o.verbose}

@@ -78,13 +78,13 @@ func TestStatusForAPerson(t *testing.T) {
 	}
 	for _, want := range []string{
 		"job page-views, exactly_once, instance weir-0, weir v0.1.0",
-		"state running, attempt 2, up 1h30m0s",
+		"state running, attempt 2, up 1h30m",
 		"checkpoint 41 committed 800ms ago, 1 of at most 3 in progress",
 		"42 in barrier for 20ms, acknowledged by 1 of 2 subtasks",
-		"transactions 1 open, the oldest for 2s of at most 5m0s",
+		"transactions 1 open, the oldest for 2s of at most 5m",
 		"retries NOT_ENOUGH_REPLICAS (19) × 12, REQUEST_TIMED_OUT (7) × 1; 3s ago: no leader",
 		"restarts kafka × 1",
-		"failure 1m0s ago, attempt 1, kafka: broker gone",
+		"failure 1m ago, attempt 1, kafka: broker gone",
 		"SOURCE TOPIC PARTITIONS RECORDS BYTES LAG",
 		"views in 2 1,500 2.0 KiB 7",
 		"OUTPUT TOPIC RECORDS BYTES",
@@ -128,7 +128,7 @@ func TestStatusOfAJobOfSeveralInstances(t *testing.T) {
 		"42 in barrier for 20ms, acknowledged by 1 of 2 subtasks, waiting for weir-1",
 		"INSTANCE ROLE ADDRESS SUBTASK IDS PARTITIONS KEY GROUPS RECORDS REVISION VERSION",
 		"revision 9a0c",
-		"attempt 2 began 1m0s ago: rebalance, because an instance joined",
+		"attempt 2 began 1m ago: rebalance, because an instance joined",
 		"waiting 1,200 fetched and not processed, in addition to the lag",
 		"weir-0 coordinator a:1 0 1 64 1,000 9a0c 1.0",
 		"weir-1 worker b:1 1 1 64 500 ? ?",
@@ -152,8 +152,8 @@ func TestStatusTellsOfInputThatLeavesKafka(t *testing.T) {
 	s.Inputs = []jobstatus.InputRisk{near, urgent, gone, safe}
 	_, got, _ := weir(t, "status", "--address", answering(t, s))
 	for _, want := range []string{
-		"input views leaves Kafka in 2h0m0s or more: the job is at 120 of in-3, which begins at 100",
-		"input views leaves Kafka in 2h0m0s or more: the job is at 120 of in-3, which begins at 100; " +
+		"input views leaves Kafka in 2h or more: the job is at 120 of in-3, which begins at 100",
+		"input views leaves Kafka in 2h or more: the job is at 120 of in-3, which begins at 100; " +
 			"keep the topic longer at once",
 		"input views has a gap: savepoint v1 is at 120 of in-3, which begins at 130; a restore of it stops at the gap",
 	} {
@@ -278,7 +278,7 @@ func TestStatusOfAStartNamesNoAttempt(t *testing.T) {
 	s := aStatus()
 	s.State, s.Attempt, s.Reason = jobstatus.Recovering, 0, ""
 	if _, got, _ := weir(t, "status", "--address", answering(t, s)); !strings.Contains(squeezed(got),
-		"state recovering, up 1h30m0s") {
+		"state recovering, up 1h30m") {
 		t.Errorf("an attempt without a number:\n%s", got)
 	}
 }

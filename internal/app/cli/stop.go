@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/sidecar"
 )
 
@@ -223,7 +224,7 @@ func stopJob(ctx context.Context, c *config.Config, at *target, save bool) error
 	}
 	within := c.ShutdownTimeout + stopGrace
 	ctx, cancel := context.WithTimeoutCause(ctx, within,
-		fmt.Errorf("the job has not ended within %v; weir status shows what it waits for", within))
+		fmt.Errorf("the job has not ended within %v; weir status shows what it waits for", duration.Format(within)))
 	defer cancel()
 	tick := time.NewTicker(stopPoll)
 	defer tick.Stop()

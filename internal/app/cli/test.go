@@ -15,6 +15,7 @@ import (
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/app/cli/render"
 	"github.com/weirstream/weir/internal/app/pipelinetest"
+	"github.com/weirstream/weir/internal/formats/duration"
 )
 
 // testFlags is the command line of weir test.
@@ -118,7 +119,7 @@ func writeTestResults(w io.Writer, results []pipelinetest.Result, verbose bool) 
 		case len(r.Failures) > 0:
 			fmt.Fprintf(w, "FAIL %s: %s\n%s\n\n", r.File, r.Name, strings.Join(r.Failures, "\n"))
 		case verbose || r.Note != "":
-			fmt.Fprintf(w, "ok   %s: %s (%v)\n", r.File, r.Name, r.Elapsed.Round(time.Millisecond))
+			fmt.Fprintf(w, "ok   %s: %s (%v)\n", r.File, r.Name, duration.Format(r.Elapsed.Round(time.Millisecond)))
 		}
 		if r.Note != "" {
 			fmt.Fprintln(w, "     note:", r.Note)

@@ -89,7 +89,7 @@ func TestARunningJobLogsLateRecordsWithTheirCause(t *testing.T) {
 		return explained && strings.Contains(r.logged(), "cause=disorder topic="+r.job+"-in partition=0 offset=1")
 	})
 	if log := r.logged(); !strings.Contains(log, "was late for count, and on_late dropped 1") ||
-		!strings.Contains(log, "Set sources.in.time.disorder to 10m0s") {
+		!strings.Contains(log, "Set sources.in.time.disorder to 10m") {
 		t.Errorf("the log lacks the late record or the remedy:\n%s", log)
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/app/cli/render"
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/sidecar"
 )
 
@@ -44,7 +45,7 @@ type txnCommand struct {
 // txnTimeout bounds a command after it is connected. The markers of a transaction take seconds where a broker is away.
 const txnTimeout = 2 * time.Minute
 
-var errTxnTimeout = errors.New("the brokers did not complete the transactions within " + txnTimeout.String())
+var errTxnTimeout = errors.New("the brokers did not complete the transactions within " + duration.Format(txnTimeout))
 
 // bind gives a command its flags and do as its work.
 func (t *txnCommand) bind(cmd *cobra.Command, do func(context.Context) error) *cobra.Command {
@@ -222,7 +223,8 @@ func (t *txnCommand) unattended(ctx context.Context) (*sidecar.TransactionList, 
 // watch looks for a while whether an instance of the job begins a transaction.
 func (t *txnCommand) watch(ctx context.Context, open bool) (string, error) {
 	if open && render.NewScreen(t.errOut).Terminal {
-		_, _ = fmt.Fprintf(t.errOut, "watching for %v whether an instance of the job is active …\n", t.txns.Watch())
+		_, _ = fmt.Fprintf(t.errOut, "watching for %v whether an instance of the job is active …\n",
+			duration.Format(t.txns.Watch()))
 	}
 	return t.txns.Moves(ctx)
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/weirstream/weir/internal/app/cli/render"
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/report/spans"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar"
@@ -152,10 +153,10 @@ func (x *txnLine) row() []string {
 	row := []string{x.TransactionalID, x.State, "-", "-", "-", "-", "-", ranges(x.parts)}
 	if x.TimeoutSeconds > 0 {
 		row[2], row[3] = strconv.FormatInt(x.ProducerID, 10), strconv.Itoa(int(x.Epoch))
-		row[5] = seconds(x.TimeoutSeconds).String()
+		row[5] = duration.Format(seconds(x.TimeoutSeconds))
 	}
 	if !x.Started.IsZero() {
-		row[4] = seconds(x.AgeSeconds).Round(100 * time.Millisecond).String()
+		row[4] = duration.Format(seconds(x.AgeSeconds).Round(100 * time.Millisecond))
 	}
 	if x.Prepared > 0 {
 		row[6] = fmt.Sprintf("%d prepared", x.Prepared)

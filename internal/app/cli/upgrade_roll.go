@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/sidecar/upgrade"
@@ -68,7 +69,7 @@ func (r *rollCommand) addFlags() {
 	clientFlags(r.cmd)
 	f.StringSliceVar(&r.addresses, "address", nil,
 		"addresses of instances, or of a load balancer before them (default http.listen)")
-	f.DurationVar(&r.timeout, "timeout", 15*time.Minute, "time allowed for COMMAND and the roll")
+	f.Var(duration.NewFlag(&r.timeout, 15*time.Minute), "timeout", "time allowed for COMMAND and the roll")
 	f.IntVar(&r.job.Instances, "instances", 0,
 		"number of instances after the roll (default as before, at most cluster.expect)")
 	f.BoolVar(&r.dryRun, "dry-run", false, "show what would happen, and change nothing")
@@ -87,7 +88,7 @@ func (r *rollCommand) parse(args []string) ([]string, error) {
 	case len(args) > 1:
 		return nil, errors.New("expected one pipeline file; put -- before the command that starts the roll")
 	case r.timeout <= 0:
-		return nil, fmt.Errorf("--timeout %v: must be positive", r.timeout)
+		return nil, fmt.Errorf("--timeout %v: must be positive", duration.Format(r.timeout))
 	case r.job.Instances < 0:
 		return nil, fmt.Errorf("--instances %d: must be positive", r.job.Instances)
 	case len(r.roll) > 0:
@@ -162,7 +163,7 @@ func (r *rollCommand) watch(
 	ctx context.Context, prompt string, await func(context.Context, upgrade.Progress) error,
 ) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, r.timeout,
-		fmt.Errorf("the roll is not complete after --timeout %v", r.timeout))
+		fmt.Errorf("the roll is not complete after --timeout %v", duration.Format(r.timeout)))
 	defer cancel()
 	if len(r.roll) == 0 {
 		fmt.Fprint(r.text, prompt)

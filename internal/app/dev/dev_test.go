@@ -108,7 +108,7 @@ func TestTheSuggestedDisorderCoversTheEndOfALongFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := fmt.Sprint(result.Summary); !strings.Contains(got, "disorder to 10m0s instead of 1s to cover 99.9%") {
+	if got := fmt.Sprint(result.Summary); !strings.Contains(got, "disorder to 10m instead of 1s to cover 99.9%") {
 		t.Error(got)
 	}
 }

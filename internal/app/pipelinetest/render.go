@@ -12,6 +12,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/report/clip"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
@@ -72,9 +73,9 @@ func timeNode(ms int64, relative bool, start int64) *yaml.Node {
 	offset := ms - start
 	switch near := max(offset, -offset) < maxWait.Milliseconds(); {
 	case relative && near && offset >= 0:
-		return plainNode("+" + (time.Duration(offset) * time.Millisecond).String())
+		return plainNode("+" + duration.Format(time.Duration(offset)*time.Millisecond))
 	case relative && near:
-		return plainNode((time.Duration(offset) * time.Millisecond).String())
+		return plainNode(duration.Format(time.Duration(offset) * time.Millisecond))
 	case ms < 0 || ms > record.MaxTime:
 		return plainNode(strconv.FormatInt(ms, 10))
 	}

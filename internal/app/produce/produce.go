@@ -18,6 +18,7 @@ import (
 
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/tool/embedded"
 )
 
@@ -138,7 +139,7 @@ type writer struct {
 // send returns the indexes of the records that were not acknowledged, and the first cause.
 func (w writer) send(ctx context.Context, chunk []*kgo.Record) (failed []int, err error) {
 	sending, cancel := context.WithTimeoutCause(context.WithoutCancel(ctx), scan.Patience,
-		fmt.Errorf("the brokers did not acknowledge the records within %v", scan.Patience))
+		fmt.Errorf("the brokers did not acknowledge the records within %v", duration.Format(scan.Patience)))
 	defer cancel()
 	stopGrace := context.AfterFunc(ctx, func() { time.AfterFunc(grace, cancel) })
 	defer stopGrace()

@@ -5,6 +5,8 @@ import (
 	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/weirstream/weir/internal/formats/duration"
 )
 
 // RefusedError means that the brokers do not let this process into the group, and that a retry
@@ -39,7 +41,7 @@ func (g *Group) refusal(err error) error {
 	case errors.Is(err, kerr.InvalidSessionTimeout):
 		reason = fmt.Sprintf(
 			"INVALID_SESSION_TIMEOUT (26); cluster.group_timeout is %v, expected a value between the brokers' "+
-				"group.min.session.timeout.ms and group.max.session.timeout.ms", g.opts.Session)
+				"group.min.session.timeout.ms and group.max.session.timeout.ms", duration.Format(g.opts.Session))
 	default:
 		return nil
 	}

@@ -6,6 +6,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/record"
 )
 
@@ -180,5 +181,5 @@ func (l *Limits) Expired(timestamp int64) string {
 	return fmt.Sprintf("results for topic %s are older than its retention (%v) when they are written, "+
 		"so the brokers may delete them at once: "+
 		"a result has the timestamp of its input record; raise retention.ms of the topic, "+
-		"or set its message.timestamp.type to LogAppendTime", l.topic, keep)
+		"or set its message.timestamp.type to LogAppendTime", l.topic, duration.Format(keep))
 }

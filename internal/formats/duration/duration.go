@@ -1,5 +1,5 @@
 // Package duration parses the durations of pipeline files, variables and flags: Go's syntax, with
-// days and weeks added.
+// days and weeks added. It also formats durations for messages.
 package duration
 
 import (
@@ -74,8 +74,8 @@ func (f *Flag) Set(text string) error {
 	return err
 }
 
-// String returns the value in Go's syntax.
-func (f *Flag) String() string { return time.Duration(*f).String() }
+// String returns the value as Format does.
+func (f *Flag) String() string { return Format(time.Duration(*f)) }
 
 // Type returns the placeholder for help texts.
 func (*Flag) Type() string { return "duration" }

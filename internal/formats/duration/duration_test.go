@@ -63,7 +63,7 @@ func TestFlagKeepsItsValueOnError(t *testing.T) {
 	if err := f.Set("soon"); err == nil || d != time.Minute {
 		t.Errorf("value %v, error %v", d, err)
 	}
-	if err := f.Set("1d"); err != nil || f.String() != "24h0m0s" {
+	if err := f.Set("1d"); err != nil || f.String() != "1d" {
 		t.Errorf("value %v, error %v", d, err)
 	}
 }

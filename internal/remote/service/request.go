@@ -11,6 +11,8 @@ import (
 	"net/url"
 	"sync"
 	"sync/atomic"
+
+	"github.com/weirstream/weir/internal/formats/duration"
 )
 
 // maxKeptBytes is the size of the largest buffer that is kept for another call.
@@ -119,7 +121,7 @@ func (r *request) classify(ctx context.Context, p *progress, err error) *Error {
 	case p.connected.Load():
 		return r.broken(ctx, err)
 	case ctx.Err() != nil:
-		return &Error{Kind: NotNow, Cause: fmt.Errorf("cannot connect within %s", r.client.endpoint.Timeout)}
+		return &Error{Kind: NotNow, Cause: fmt.Errorf("cannot connect within %s", duration.Format(r.client.endpoint.Timeout))}
 	}
 	return r.failure(NotNow, "cannot connect", err)
 }
@@ -132,7 +134,7 @@ func (r *request) broken(ctx context.Context, err error) *Error {
 	case ctx.Err() != nil:
 		return &Error{
 			Kind: Failed, TimedOut: true,
-			Cause: fmt.Errorf("no complete reply within the timeout of %s", r.client.endpoint.Timeout),
+			Cause: fmt.Errorf("no complete reply within the timeout of %s", duration.Format(r.client.endpoint.Timeout)),
 		}
 	}
 	return r.failure(Failed, "the connection broke during the call", err)

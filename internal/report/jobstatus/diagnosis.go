@@ -10,6 +10,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/internal/report/clip"
 )
@@ -194,15 +195,15 @@ func overdueCheckpoint(s *Status) *Diagnosis {
 }
 
 // rounded converts seconds to a duration with about two digits.
-func rounded(seconds float64) time.Duration {
+func rounded(seconds float64) string {
 	d := time.Duration(seconds * float64(time.Second))
 	switch {
 	case d >= 10*time.Second:
-		return d.Round(time.Second)
+		return duration.Format(d.Round(time.Second))
 	case d >= time.Second:
-		return d.Round(100 * time.Millisecond)
+		return duration.Format(d.Round(100 * time.Millisecond))
 	}
-	return d.Round(time.Millisecond)
+	return duration.Format(d.Round(time.Millisecond))
 }
 
 func percent(share float64) string { return fmt.Sprintf("%.0f%%", math.Round(100*share)) }

@@ -1,6 +1,10 @@
 package jobstatus
 
-import "fmt"
+import (
+	"fmt"
+
+	"github.com/weirstream/weir/internal/formats/duration"
+)
 
 // InputLevel is the risk that Kafka's retention deletes input that is still needed.
 type InputLevel string
@@ -57,7 +61,7 @@ func RetentionWarning(s *Status, joined string) string {
 	}
 	left := ""
 	if r.LeftSeconds != nil {
-		left = fmt.Sprintf(", in %v or more", seconds(*r.LeftSeconds))
+		left = fmt.Sprintf(", in %v or more", duration.Format(seconds(*r.LeftSeconds)))
 	}
 	return fmt.Sprintf("%sinput of %s-%d from offset %d on leaves Kafka before it is processed%s: %s",
 		joined, r.Topic, r.Partition, r.Position, left, longer)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/internal/report/notice"
 )
@@ -86,19 +87,20 @@ func (s *Status) delayText(c *SourceClock, n Notice, cause notice.Cause) string 
 	var reason, remedy string
 	switch cause {
 	case notice.Disorder:
-		reason, remedy = fmt.Sprintf("out of order, by up to %v", most), s.disorderRemedy(c, n.MaxSeconds)
+		reason, remedy = fmt.Sprintf("out of order, by up to %v", duration.Format(most)), s.disorderRemedy(c, n.MaxSeconds)
 	case notice.FastClock:
-		reason = fmt.Sprintf("behind a record from a fast clock, whose event time was up to %v in the future", most)
+		reason = fmt.Sprintf("behind a record from a fast clock, whose event time was up to %v in the future",
+			duration.Format(most))
 		remedy = fmt.Sprintf("Correct that clock, or set %s to %v, which sends such a record to %s before it "+
 			"moves the watermark.",
-			keys.ahead, exactly(max(c.Time.DisorderSeconds, 1)), s.worded("on_error", "'weir.on_error'"))
+			keys.ahead, duration.Format(exactly(max(c.Time.DisorderSeconds, 1))), s.worded("on_error", "'weir.on_error'"))
 	case notice.Idleness:
 		reason = "after idleness had raised the watermark"
 		if most > 0 {
-			reason += fmt.Sprintf(", up to %v behind it", most)
+			reason += fmt.Sprintf(", up to %v behind it", duration.Format(most))
 		}
 		remedy = fmt.Sprintf("To wait longer for a quiet partition, raise %s from %v, or set it to %s.",
-			keys.idle, exactly(c.Time.IdleSeconds), keys.never)
+			keys.idle, duration.Format(exactly(c.Time.IdleSeconds)), keys.never)
 		if c.Time.FollowClock {
 			remedy += " With " + s.worded("follow: data", "'weir.time.follow' = 'data'") +
 				", an outage of all producers makes no record late."
@@ -131,7 +133,7 @@ func (s *Status) disorderRemedy(c *SourceClock, mostSeconds float64) string {
 		return watermarkRemedy(c, enough, share)
 	}
 	return fmt.Sprintf("Set %s.disorder to %v instead of %v to cover %s the records of %s; results then wait that long.",
-		c.timeKey(), exactly(enough), exactly(c.Time.DisorderSeconds), share, c.Source)
+		c.timeKey(), duration.Format(exactly(enough)), duration.Format(exactly(c.Time.DisorderSeconds)), share, c.Source)
 }
 
 // lateAdvice returns SourceClock.Advice. A stream has advice only if it feeds an operator with late

@@ -3,6 +3,8 @@ package jobstatus
 import (
 	"fmt"
 	"time"
+
+	"github.com/weirstream/weir/internal/formats/duration"
 )
 
 // Alive returns an error if the process should be replaced. A job that is restarting is alive.
@@ -30,7 +32,8 @@ func (s *Status) Ready(within time.Duration) error {
 	}
 	c := s.Checkpoints.Committed
 	if age := seconds(c.AgeSeconds); age > within {
-		return fmt.Errorf("the last commit, of checkpoint %d, is %v old, more than %v%s", c.ID, age, within, s.because())
+		return fmt.Errorf("the last commit, of checkpoint %d, is %v old, more than %v%s",
+			c.ID, duration.Format(age), duration.Format(within), s.because())
 	}
 	return nil
 }
@@ -71,7 +74,8 @@ func (s *Status) because() string {
 	if p := s.Checkpoints.InProgress; s.Reason == "" && s.State == Running && len(p) > 0 {
 		return fmt.Sprintf("; checkpoint %d has been in phase %s for %v, acknowledged by %d of %d subtasks%s",
 			p[0].ID, p[0].Phase,
-			s.Time.Sub(p[0].Since).Round(time.Millisecond), len(p[0].Acknowledged), len(s.Subtasks), s.retriedSince(p[0].Since))
+			duration.Format(s.Time.Sub(p[0].Since).Round(time.Millisecond)), len(p[0].Acknowledged),
+			len(s.Subtasks), s.retriedSince(p[0].Since))
 	}
 	if s.Reason == "" && len(s.Failures) == 0 {
 		return ""

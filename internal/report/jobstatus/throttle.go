@@ -3,6 +3,8 @@ package jobstatus
 import (
 	"fmt"
 	"time"
+
+	"github.com/weirstream/weir/internal/formats/duration"
 )
 
 // Throttle sums up the waits that the brokers' quotas have imposed on one kind of request.
@@ -21,9 +23,9 @@ type Throttle struct {
 
 // Text describes the throttle in one line, as of now.
 func (t Throttle) Text(now time.Time) string {
-	state := fmt.Sprintf("last %v ago", now.Sub(t.Until).Round(time.Second))
+	state := fmt.Sprintf("last %v ago", duration.Format(now.Sub(t.Until).Round(time.Second)))
 	if t.Until.After(now) {
-		state = fmt.Sprintf("waiting %v more", t.Until.Sub(now).Round(time.Second))
+		state = fmt.Sprintf("waiting %v more", duration.Format(t.Until.Sub(now).Round(time.Second)))
 	}
 	return fmt.Sprintf("%s requests, by quota %s on %s: %.1fs in total, %s",
 		t.Request, t.Quota, t.Broker, t.Seconds, state)

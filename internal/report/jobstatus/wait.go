@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/weirstream/weir/internal/formats/duration"
 )
 
 // Wait tells why the watermark of an operator is not further, and so why its windows stay open.
@@ -193,29 +195,31 @@ func (s *Status) explainCaughtUp(p sourcedPartition, holds string) *Wait {
 			"or set %s to a duration such as 10s.", holds, keys.idle)
 	case empty && !p.Idle:
 		return p.wait(WaitNoRecord,
-			"%s: it has had no record. It stops holding the watermark back once it has been idle for %v.", holds, idle)
+			"%s: it has had no record. It stops holding the watermark back once it has been idle for %v.",
+			holds, duration.Format(idle))
 	case idle == 0:
 		return p.wait(WaitData,
 			"%s, its greatest event time minus the disorder of %v. Only a newer record in this partition moves it, "+
 				"because idle is never; if the partition can be quiet, set %s to a duration such as 10s.",
-			holds, disorder, keys.idle)
+			holds, duration.Format(disorder), keys.idle)
 	case !p.Idle && p.Watermark.Time != nil && p.Watermark.Time.After(p.Greatest.Time.Add(-disorder)):
 		return p.wait(WaitData, "%s: idleness or its start has raised it, and its greatest event time is only %s. "+
 			"It moves on with a newer record, or once the partition is idle.", holds, p.Greatest)
 	case !p.Idle:
 		return p.wait(WaitData, "%s: its greatest event time is %s, and the disorder is %v. "+
 			"A window closes once the watermark reaches its end.",
-			holds, p.Greatest, disorder)
+			holds, p.Greatest, duration.Format(disorder))
 	case t.FollowClock:
 		return p.wait(WaitIdle, "%s: it is idle, so it follows the wall clock at a distance of %v (idle plus "+
-			"disorder).", holds, idle+disorder)
+			"disorder).", holds, duration.Format(idle+disorder))
 	}
 	if slowest, active := s.firstPartition(func(other sourcedPartition) bool {
 		return s.meet(p, other) && !other.Idle
 	}); active {
 		return p.wait(WaitIdle, "%s: it is idle, so it follows the slowest active partition, which is %s. "+
 			"A record there counts once it has "+
-			"been in Kafka for %v (idle). With %s, it follows the wall clock instead.", holds, slowest, idle, keys.followClock)
+			"been in Kafka for %v (idle). With %s, it follows the wall clock instead.",
+			holds, slowest, duration.Format(idle), keys.followClock)
 	}
 	return p.wait(WaitQuiet, "%s: the whole topic is quiet, and follow is data, so only new records move the watermark. "+
 		"Write a newer record, or set %s to clock; records that lag the wall clock are then late after a quiet spell.",

@@ -145,7 +145,7 @@ func TestTheRemedyForALateRecordFitsItsCause(t *testing.T) {
 			j.event("s", 0, at)
 		}
 		j.pass(time.Second)
-		j.expect(false, "late=2 fast_clock=2", "30m0s in the future", "sources.s.time.ahead to 5s",
+		j.expect(false, "late=2 fast_clock=2", "30m in the future", "sources.s.time.ahead to 5s",
 			"[topic s partition 0 offset 1]")
 		must(t, j.Restart(j.Options()))
 		j.event("s", 0, time.Second)

@@ -13,6 +13,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/weirstream/weir/internal/formats/duration"
 )
 
 // DefaultRole is the default for Options.Role.
@@ -87,7 +89,7 @@ func (o Options) Validate() error {
 	check(isName(o.Role) && net.ParseIP(o.Role) == nil, "%q is no role, expected a name of DNS such as %s",
 		o.Role, DefaultRole)
 	check(o.Life >= time.Hour && o.Life <= MaxLife, "certificates cannot be made for %s, expected 1h to %s",
-		o.Life, MaxLife)
+		duration.Format(o.Life), duration.Format(MaxLife))
 	if len(faults) > 0 {
 		return fmt.Errorf("%w: %s", ErrOptions, strings.Join(faults, "; "))
 	}

@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"github.com/weirstream/weir/internal/formats/duration"
 )
 
 // Instance is a process that can be started repeatedly. It has its own process group, so Ctrl-C at
@@ -115,7 +117,8 @@ func (i *Instance) Stop(within time.Duration) error {
 		i.exited = nil
 		return nil
 	case <-time.After(within):
-		return errors.Join(fmt.Errorf("the instance did not stop within %v:\n%s", within, i.LastLines()), i.Kill())
+		return errors.Join(fmt.Errorf("the instance did not stop within %v:\n%s",
+			duration.Format(within), i.LastLines()), i.Kill())
 	}
 }
 

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/IBM/sarama"
+
+	"github.com/weirstream/weir/internal/formats/duration"
 )
 
 // Topics names what to read. An empty name leaves a branch out.
@@ -157,7 +159,8 @@ func (c *Checker) Drain(ctx context.Context) (Verdict, error) {
 		complete := c.verifier.Outstanding() <= 0
 		if err := c.Poll(ctx); err != nil {
 			return c.Verdict(), fmt.Errorf("not drained after %v, %d effects outstanding, a transaction open for %v: %w",
-				time.Since(start).Round(time.Second), c.verifier.Outstanding(), c.output.OpenFor().Round(time.Second), err)
+				duration.Format(time.Since(start).Round(time.Second)), c.verifier.Outstanding(),
+				duration.Format(c.output.OpenFor().Round(time.Second)), err)
 		}
 		if complete && c.input.Drained() && c.output.Drained() && len(c.waiting) == 0 && c.verifier.Outstanding() <= 0 {
 			return c.Verdict(), nil

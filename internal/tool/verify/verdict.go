@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"github.com/weirstream/weir/internal/formats/duration"
 )
 
 // Verdict counts what was found.
@@ -70,7 +72,8 @@ func (v Verdict) String() string {
 			fmt.Fprintf(&b, ", %d %s", f.n, f.what)
 		}
 	}
-	fmt.Fprintf(&b, "; %d transactions, the longest open for %v", v.Transactions, v.LongestOpen.Round(time.Millisecond))
+	fmt.Fprintf(&b, "; %d transactions, the longest open for %v",
+		v.Transactions, duration.Format(v.LongestOpen.Round(time.Millisecond)))
 	for _, e := range v.Examples {
 		b.WriteString("\n  " + e)
 	}

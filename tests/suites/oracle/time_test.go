@@ -200,7 +200,7 @@ func TestMistakeOneFutureTimestampClosesEverything(t *testing.T) {
 	send(t, job, at(0, 100), at(0, future), at(0, 100))
 	wait(t, job, 0)
 	expectKeys(t, job, "out")
-	expectDeadLetter(t, job, "the event time 2030-01-01T01:00:01Z is more than 1h0m0s after the record's Kafka timestamp")
+	expectDeadLetter(t, job, "the event time 2030-01-01T01:00:01Z is more than 1h after the record's Kafka timestamp")
 }
 
 func TestMistakeAKafkaTimestampOfMinusOneIsATime(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"github.com/IBM/sarama"
 
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/formats/duration"
 )
 
 // checkBrokers checks every broker, because any of them may become a coordinator or a leader. It
@@ -111,7 +112,7 @@ func (p *checker) checkBrokerSettings(broker string, s kafka.Settings, found *fi
 	longest, err := strconv.ParseInt(s[maxTimeoutSetting], 10, 64)
 	if want := p.opts.TransactionTimeout; err == nil && longest < want.Milliseconds() {
 		found.add(broker, true, "%s is %d (%v), kafka.transaction_timeout is %v; raise the first or lower the second",
-			maxTimeoutSetting, longest, time.Duration(longest)*time.Millisecond, want)
+			maxTimeoutSetting, longest, duration.Format(time.Duration(longest)*time.Millisecond), duration.Format(want))
 	}
 	if s[uncleanSetting] == "true" {
 		found.add(broker, false, "%s is true: a replica that has missed committed results may become leader; "+

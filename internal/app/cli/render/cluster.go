@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/formats/duration"
 )
 
 // Cluster writes the state of a cluster as human-readable text.
@@ -123,5 +124,5 @@ func answersText(c admin.Cluster, s admin.ClusterServer) string {
 		return "yes"
 	}
 	lost := time.Duration(*s.LostSeconds * float64(time.Second))
-	return "not for " + lost.Round(100*time.Millisecond).String()
+	return "not for " + duration.Format(lost.Round(100*time.Millisecond))
 }

@@ -4,15 +4,16 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
 // scheduleText describes the scheduled savepoints.
 func scheduleText(sc Screen, p *jobstatus.SavepointSchedule) string {
 	seconds := func(s float64) time.Duration { return time.Duration(s * float64(time.Second)).Round(time.Second) }
-	text := fmt.Sprintf("every %v to %s", seconds(p.IntervalSeconds), p.Store)
+	text := fmt.Sprintf("every %v to %s", duration.Format(seconds(p.IntervalSeconds)), p.Store)
 	if p.Newest != "" {
-		text += fmt.Sprintf(", newest %s, %v old", p.Newest, seconds(p.AgeSeconds))
+		text += fmt.Sprintf(", newest %s, %v old", p.Newest, duration.Format(seconds(p.AgeSeconds)))
 	} else if p.Active {
 		text += ", none yet"
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
@@ -47,7 +48,7 @@ func serviceRows(s jobstatus.Status) [][]string {
 		batch, latency := "-", "-"
 		if calls := float64(c.Calls); calls > 0 {
 			batch = fmt.Sprintf("%.1f", float64(c.Events)/calls)
-			latency = seconds(c.Latency.SumSeconds / calls).Round(10 * time.Microsecond).String()
+			latency = duration.Format(seconds(c.Latency.SumSeconds / calls).Round(10 * time.Microsecond))
 		}
 		failures := map[jobstatus.CallFailure]int64{}
 		for kind, n := range c.Failures {

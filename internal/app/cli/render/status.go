@@ -13,6 +13,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
@@ -135,7 +136,8 @@ func inputText(sc Screen, r jobstatus.InputRisk) string {
 	}
 	left := ""
 	if r.LeftSeconds != nil {
-		left = fmt.Sprintf(" in %v or more", time.Duration(*r.LeftSeconds*float64(time.Second)).Round(time.Second))
+		left = fmt.Sprintf(" in %v or more",
+			duration.Format(time.Duration(*r.LeftSeconds*float64(time.Second)).Round(time.Second)))
 	}
 	if r.Level == jobstatus.InputUrgent && r.Savepoint == "" {
 		return fmt.Sprintf("%s %s%s: %s; keep the topic longer at once", r.Source, sc.Paint(Red, "leaves Kafka"), left, where)
@@ -223,11 +225,11 @@ func age(s jobstatus.Status, t time.Time) string {
 	d := max(0, s.Time.Sub(t))
 	switch {
 	case d < time.Second:
-		return d.Round(time.Millisecond).String()
+		return duration.Format(d.Round(time.Millisecond))
 	case d < time.Minute:
-		return d.Round(100 * time.Millisecond).String()
+		return duration.Format(d.Round(100 * time.Millisecond))
 	default:
-		return d.Round(time.Second).String()
+		return duration.Format(d.Round(time.Second))
 	}
 }
 
@@ -237,7 +239,7 @@ func transactionsText(s jobstatus.Status) string {
 	}
 	oldest := slices.MinFunc(s.Transactions, func(a, b jobstatus.Transaction) int { return a.Since.Compare(b.Since) })
 	return fmt.Sprintf("%d open, the oldest for %s of at most %v", len(s.Transactions), age(s, oldest.Since),
-		time.Duration(s.TransactionTimeoutSeconds*float64(time.Second)))
+		duration.Format(time.Duration(s.TransactionTimeoutSeconds*float64(time.Second))))
 }
 
 func storeText(s jobstatus.Status) string {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/dustin/go-humanize"
 
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
@@ -69,9 +70,9 @@ func growthText(o jobstatus.OperatorState) string {
 	case period == 0:
 		return "-"
 	case o.GrowthBytes < 0:
-		return "-" + Size(-o.GrowthBytes) + " in " + period.String()
+		return "-" + Size(-o.GrowthBytes) + " in " + duration.Format(period)
 	default:
-		return "+" + Size(o.GrowthBytes) + " in " + period.String()
+		return "+" + Size(o.GrowthBytes) + " in " + duration.Format(period)
 	}
 }
 

@@ -36,7 +36,7 @@ func TestAHealthyJobLooksHealthy(t *testing.T) {
 	const want = `orders is healthy.
 
 job           orders, exactly_once, instance weir-0, weir v1
-state         running, attempt 2, up 2h0m0s
+state         running, attempt 2, up 2h
 checkpoint    41 committed 1s ago
 
 SOURCE   TOPIC    PARTITIONS   RECORDS   BYTES   LAG
@@ -98,7 +98,7 @@ func TestTheSummaryHasStoredStateAndTheFullestDisk(t *testing.T) {
 
 	const want = `
 STATE OF   STORED   GROWTH
-totals     30 MiB   -2.0 MiB in 10m0s
+totals     30 MiB   -2.0 MiB in 10m
 
 DISK OF     INSTANCE   SPACE
 state.dir   weir-1     30 GiB of 50 GiB free

@@ -10,6 +10,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/remote/postgres/pgdial"
 	"github.com/weirstream/weir/internal/report/redact"
 )
@@ -68,7 +69,7 @@ func (e timeoutError) Error() string {
 	if e.limit == 0 {
 		return "the server has canceled the query; " + advice
 	}
-	return fmt.Sprintf("no result within the timeout of %v; if the server is up, %s", e.limit, advice)
+	return fmt.Sprintf("no result within the timeout of %v; if the server is up, %s", duration.Format(e.limit), advice)
 }
 
 func (timeoutError) Unwrap() error { return context.DeadlineExceeded }

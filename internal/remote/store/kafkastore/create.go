@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/weirstream/weir/internal/formats/digest"
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/remote/store/contract"
 	"github.com/weirstream/weir/record"
 )
@@ -80,7 +81,8 @@ func (s *Store) create(ctx context.Context, name string, content io.ReaderAt, si
 	}
 
 	if used && age(began) > maxUploadTime {
-		slow := temporaryf("the upload of %s took more than %s, so its chunks may have been swept", name, maxUploadTime)
+		slow := temporaryf("the upload of %s took more than %s, so its chunks may have been swept",
+			name, duration.Format(maxUploadTime))
 		return record.Blob{}, errors.Join(slow, s.withdraw(ctx, e))
 	}
 	return e.Blob, nil

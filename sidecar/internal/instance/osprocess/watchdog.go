@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"github.com/weirstream/weir/internal/formats/duration"
 )
 
 // hangsAfter is how long the goroutines of an attempt may take to exit after it ends.
@@ -17,7 +19,7 @@ type HangError struct{}
 func (*HangError) Error() string {
 	return fmt.Sprintf(
 		"the last attempt ended %v ago, and a part of it hangs: a disk, a mount or a volume does not respond. "+
-			"This process cannot continue and exits; nothing is lost", hangsAfter)
+			"This process cannot continue and exits; nothing is lost", duration.Format(hangsAfter))
 }
 
 // Watchdog delivers a *HangError when work does not return after its context has ended.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/formats/duration"
 )
 
 // lineGap is the least time between two lines of progress.
@@ -42,5 +43,5 @@ func (m *meter) describe(r *checkpoint.Repair, now time.Time) string {
 
 	left := time.Duration(float64(now.Sub(m.began)) * float64(r.Remaining) / float64(read))
 	return fmt.Sprintf("%d%% of %d input offsets, about %v left", 100*read/m.offsets, m.offsets,
-		max(left.Round(time.Second), time.Second))
+		duration.Format(max(left.Round(time.Second), time.Second)))
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/raftcoord"
 )
 
@@ -119,7 +120,8 @@ func without(servers []raftcoord.Server, instance string) ([]raftcoord.Server, e
 		return nil, admin.NewChangeError(admin.NoQuorum, "without %s there would be %d voters with a quorum of %d, "+
 			"and only %d reachable: %s has not responded for %v. "+
 			"Bring that instance back, or remove it first",
-			instance, after.Voters, after.Quorum, after.Answering, silent.Instance, silent.Lost.Round(time.Second))
+			instance, after.Voters, after.Quorum, after.Answering, silent.Instance,
+			duration.Format(silent.Lost.Round(time.Second)))
 	}
 	return left, nil
 }

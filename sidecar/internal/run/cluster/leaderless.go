@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/report/seldom"
 )
@@ -54,7 +55,7 @@ func (h *leaderless) look(c *Node, leader string) {
 		reason = fmt.Sprintf("no instance coordinates the job: %d of the voters %s must be running. "+
 			"If they are gone, the remaining instances "+
 			"form a new cluster once replacements have started, or after cluster.reform_after (%v)",
-			len(voters)/2+1, strings.Join(voters, ", "), c.settings.ReformAfter)
+			len(voters)/2+1, strings.Join(voters, ", "), duration.Format(c.settings.ReformAfter))
 	}
 	if !c.opts.Shutdown.Requested() {
 		c.opts.Status.SetState(jobstatus.Recovering, reason)

@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
@@ -70,7 +71,8 @@ func (j *Job) historyRisks(ctx context.Context, from *checkpoint.Savepoint) (ris
 		s := &j.Sources[i]
 		if s.Start != StartOf(s.Start) {
 			risks = append(risks, Risk{Kind: EarlierStart, Text: fmt.Sprintf(
-				"source %s has the start %s, but the replay reads all of topic %s", s.Name, s.Start, s.Topic)})
+				"source %s has the start %s, but the replay reads all of topic %s",
+				s.Name, duration.Shorten(s.Start.String()), s.Topic)})
 		}
 		if needsEachRecord(s) && j.cleanupPolicy(ctx, s.Topic) == "" {
 			text := "topic " + s.Topic + " may be compacted; that check needs the ACL DescribeConfigs"

@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/internal/broker/scan"
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/formats/cutoff"
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
 	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
 	"github.com/weirstream/weir/sidecar/internal/topics/unread"
@@ -46,7 +47,7 @@ func (a *attempt) warnOfPartialState() {
 		if operators := graph.WithoutCutoff(s.Name); len(operators) > 0 {
 			a.Settings.Logger.Warn("operators with state lack any records before the start of a source, so their "+
 				"results may be partial; to include those records, run weir rebuild with an earlier start",
-				"source", s.Name, "start", s.Start.String(), "operators", operators)
+				"source", s.Name, "start", duration.Shorten(s.Start.String()), "operators", operators)
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/txsink"
@@ -71,7 +72,7 @@ func refuse(format string, args ...any) error { return &RefusedError{fmt.Sprintf
 // stepTimeout limits the survey, the checks and the removal of each item.
 const stepTimeout = 10 * time.Minute
 
-var errStepTimeout = errors.New("no result within " + stepTimeout.String())
+var errStepTimeout = errors.New("no result within " + duration.Format(stepTimeout))
 
 func step(ctx context.Context, do func(context.Context) error) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, stepTimeout, errStepTimeout)

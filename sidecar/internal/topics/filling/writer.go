@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/remote/fill"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 )
@@ -63,7 +64,7 @@ func takeOver(ctx context.Context, s *settings.Settings, topic string, timeout t
 // commit writes all rows in one transaction, and returns their count.
 func (w *writer) commit(ctx context.Context, rows *fill.Input) (count int, err error) {
 	tooSlow := fmt.Errorf("the rows were not written within %v, the limit of one transaction; "+
-		"split the input, or raise kafka.transaction_timeout", w.timeout)
+		"split the input, or raise kafka.transaction_timeout", duration.Format(w.timeout))
 	ctx, cancel := context.WithTimeoutCause(ctx, w.timeout, finalError{tooSlow})
 	defer cancel()
 

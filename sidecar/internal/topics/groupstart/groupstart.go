@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/topology"
@@ -121,7 +122,8 @@ func (r *Reader) withoutOffsets(ctx context.Context, s *Source, others []string)
 
 // PositionsSince returns the positions of the first records of s from a time on.
 func (r *Reader) PositionsSince(ctx context.Context, s *Source, since time.Time) ([]record.Position, error) {
-	r.Logger.Info("starting at a relative time", "source", s.Name, "start", s.Start.String(), "time", since)
+	r.Logger.Info("starting at a relative time",
+		"source", s.Name, "start", duration.Shorten(s.Start.String()), "time", since)
 	return r.PositionsFrom(ctx, s, max(since.UnixMilli(), 0))
 }
 

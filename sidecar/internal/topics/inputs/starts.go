@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -66,7 +67,7 @@ func (s Starts) Ignored(g *topology.Graph, positions []record.Position) (changes
 		reason := fmt.Sprintf("the start of source %s (%s) has no effect, because the source continues from its "+
 			"stored offsets; to read from that start, run the pipeline as a job with a new name, "+
 			"or keep the state and use --seek",
-			name, cmp.Or(now[name], topology.Start{}.String()))
+			name, duration.Shorten(cmp.Or(now[name], topology.Start{}.String())))
 		changes = append(changes, topology.Change{Operator: name, Fate: topology.Kept, Warning: true, Reason: reason})
 	}
 	return changes

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/written"
 	"github.com/weirstream/weir/topology/internal/connect/csvtext"
@@ -52,7 +53,7 @@ func (c *compilation) fileSource(path string, s written.SourceSpec) bool {
 	file.Settle = c.duration(schemas.Get(keys, "settle"), defaultSettle, 0)
 	if file.Settle > maxSettle {
 		c.fault(path+".settle", "%v is too long, expected at most 1m; let a slow writer rename the finished file",
-			file.Settle)
+			duration.Format(file.Settle))
 	}
 	c.graph.AddSource(dag.SourceNode{SourceView: dag.SourceView{Name: s.Name, Shape: shape, File: file}})
 	c.streams[s.Name] = nil

@@ -58,7 +58,7 @@ func (c *compilation) duration(a verb.Arg, otherwise, least time.Duration) time.
 	d, err := duration.Parse(a.Text)
 	if err != nil || d < least || d%time.Millisecond != 0 {
 		c.fault(a.Path, "%q is not a duration of whole milliseconds from %v on, expected one such as 500ms, 5s or 1h",
-			a.Text, least)
+			a.Text, duration.Format(least))
 	}
 	return d
 }

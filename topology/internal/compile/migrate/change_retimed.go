@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 )
 
@@ -25,7 +26,7 @@ func otherEventTime(p operatorPair, t *Transition) string {
 	was, is := eventTimeOf(p.before, t.From), eventTimeOf(p.now, t.To)
 	if was != is {
 		return fmt.Sprintf("its event time was %s and is now %s, so records could fall into a time that it has closed",
-			was, is)
+			duration.Shorten(was), duration.Shorten(is))
 	}
 	return ""
 }

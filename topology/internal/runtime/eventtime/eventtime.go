@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/formats/timetext"
 	"github.com/weirstream/weir/internal/report/clip"
 	"github.com/weirstream/weir/internal/report/notice"
@@ -143,7 +144,7 @@ func (a *Assigner) checkAhead(t int64, r *record.Record) error {
 	}
 	return fmt.Errorf("the event time %s is more than %v after %s, %s; "+
 		"check its unit, or raise time.ahead ('weir.time.ahead' in SQL)",
-		Format(t), a.Ahead, name, Format(base))
+		Format(t), duration.Format(a.Ahead), name, Format(base))
 }
 
 // Format returns a time in RFC 3339.

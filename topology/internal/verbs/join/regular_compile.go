@@ -59,7 +59,7 @@ func (j *join) outlastChanges() (warnings []string) {
 		effect := "at any time, so the join keeps them until they are deleted"
 		j.TTL[side] = final.Milliseconds()
 		if final > 0 {
-			effect = fmt.Sprintf("for %v, so the join keeps them that long", final)
+			effect = fmt.Sprintf("for %v, so the join keeps them that long", duration.Format(final))
 		}
 		warnings = append(warnings, fmt.Sprintf("the TTL of the %s side has no effect: its rows can change %s", name, effect))
 	}

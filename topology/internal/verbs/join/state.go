@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
@@ -277,7 +278,8 @@ func (s *State) compareBetween(was *State, terms scriptnames.Terms) (c verb.Comp
 }
 
 func (s *State) between() string {
-	return fmt.Sprintf("[%v, %v]", time.Duration(s.Lower)*time.Millisecond, time.Duration(s.Upper)*time.Millisecond)
+	return fmt.Sprintf("[%v, %v]",
+		duration.Format(time.Duration(s.Lower)*time.Millisecond), duration.Format(time.Duration(s.Upper)*time.Millisecond))
 }
 
 type renderFunc = func(verb.Entry, verb.GroupValues) (verb.Rendered, error)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/row"
@@ -32,14 +33,19 @@ type Call struct {
 }
 
 // String returns the call as in a pipeline file. Checkpoints store it as a meaning.
-func (c Call) String() string {
+func (c Call) String() string { return c.spelled(time.Duration.String) }
+
+// inMessage is String for a message.
+func (c Call) inMessage() string { return c.spelled(duration.Format) }
+
+func (c Call) spelled(spell func(time.Duration) string) string {
 	switch text := c.Field.String(); {
 	case c.Default != "":
 		return fmt.Sprintf("%s(%s, %d, %s)", c.Function, c.Argument, c.Offset, c.Default)
 	case c.Offset > 1:
 		return fmt.Sprintf("%s(%s, %d)", c.Function, c.Argument, c.Offset)
 	case c.Range && c.Size > 0:
-		return fmt.Sprintf("%s.range(%q)", text, time.Duration(c.Size-1)*time.Millisecond)
+		return fmt.Sprintf("%s.range(%q)", text, spell(time.Duration(c.Size-1)*time.Millisecond))
 	case c.Range:
 		return text + ".range()"
 	case c.Size > 0:

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
@@ -49,7 +50,8 @@ func (s *State) Compare(stored verb.State) (c verb.Comparison) {
 		sources[i] = is.source(was.Calls)
 		moved = moved || sources[i] != i
 		if sources[i] < 0 {
-			c.Fields = append(c.Fields, verb.FieldChange{Field: is.Name, Fate: verb.New, Reason: is.String() + " starts empty"})
+			reason := is.inMessage() + " starts empty"
+			c.Fields = append(c.Fields, verb.FieldChange{Field: is.Name, Fate: verb.New, Reason: reason})
 			c.Warnings = append(c.Warnings, is.incomplete())
 		} else if is.Size > was.Calls[sources[i]].Size {
 			c.Warnings = append(c.Warnings, is.incomplete())
@@ -89,7 +91,7 @@ func (c Call) incomplete() string {
 	case c.Function == lead:
 		return c.Name + " may be null in the rows that are waiting already"
 	case c.Range && c.Size > 0:
-		return fmt.Sprintf("%s is incomplete for up to %v", c.Name, time.Duration(c.Size-1)*time.Millisecond)
+		return fmt.Sprintf("%s is incomplete for up to %v", c.Name, duration.Format(time.Duration(c.Size-1)*time.Millisecond))
 	case c.Size > 0 || c.Offset > 0:
 		return fmt.Sprintf("%s is incomplete for up to %d further records of each key", c.Name, max(c.Size-1, c.Offset))
 	}
@@ -100,10 +102,10 @@ func (c Call) incomplete() string {
 func (c Call) lost(calls []Call) string {
 	for _, is := range calls {
 		if is.SameCall(c.Field) && is.Type != c.Type {
-			return fmt.Sprintf("the argument of %s was of type %s and is now of type %s", c, c.Type, is.Type)
+			return fmt.Sprintf("the argument of %s was of type %s and is now of type %s", c.inMessage(), c.Type, is.Type)
 		}
 	}
-	return fmt.Sprintf("no field has the call %s any more", c)
+	return fmt.Sprintf("no field has the call %s any more", c.inMessage())
 }
 
 // migration rearranges the stored calls. sources has the stored index of each new call, or -1.

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/runtime/eventtime"
@@ -101,7 +102,7 @@ func (o *operator) timeOf(r *record.Record) (int64, error) {
 	t, err := eventtime.Parse(v, "ms")
 	if err == nil && t > r.Timestamp+o.later {
 		return 0, fmt.Errorf("%s is more than %v after the event time %s; raise retime.later",
-			eventtime.Format(t), time.Duration(o.later)*time.Millisecond, eventtime.Format(r.Timestamp))
+			eventtime.Format(t), duration.Format(time.Duration(o.later)*time.Millisecond), eventtime.Format(r.Timestamp))
 	}
 	return t, err
 }

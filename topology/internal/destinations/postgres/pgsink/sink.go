@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/remote/destination"
 	"github.com/weirstream/weir/internal/remote/postgres"
 	"github.com/weirstream/weir/internal/report/seldom"
@@ -84,7 +85,8 @@ func (s *Sink) use(ctx, requests context.Context, f func(context.Context, *conn)
 	case err == nil:
 		return nil
 	case errors.Is(err, context.DeadlineExceeded):
-		err = fmt.Errorf("PostgreSQL has not responded within postgres.timeout, %v: %w", s.target.Timeout, err)
+		err = fmt.Errorf("PostgreSQL has not responded within postgres.timeout, %v: %w",
+			duration.Format(s.target.Timeout), err)
 	case c.pg.IsClosed():
 		err = fmt.Errorf("the connection to PostgreSQL is lost: %w", err)
 	}
