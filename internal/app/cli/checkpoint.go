@@ -22,7 +22,7 @@ func newCheckpoint() *cobra.Command {
 		Long: `Inspects the checkpoint store that the pipeline file names. The job need not run, and only a store in
 Kafka needs the brokers. A manifest in the store is a checkpoint that was prepared; whether it was committed is
 written in the job's ledger topic.`,
-		Example: "  weir checkpoint list pipeline.yaml",
+		Example: "  weir checkpoint list job.sql",
 		Args:    arguments(onlySubcommands),
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
@@ -60,12 +60,12 @@ func newCheckpointList() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "list FILE",
 		Short: "List the checkpoints in the store, newest first",
-		Example: `  weir checkpoint list pipeline.yaml
-  weir checkpoint list pipeline.yaml --output json`,
+		Example: `  weir checkpoint list job.sql
+  weir checkpoint list job.sql --output json`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 	}
 	fileFlag(cmd)
-	config.AddFlags(cmd.Flags())
+	settingFlags(cmd.Flags())
 	var output *string
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		c, _, err := loadNamed(cmd, args)
@@ -101,12 +101,12 @@ func newCheckpointInspect() *cobra.Command {
 		Long: `Shows the manifest of a checkpoint, the newest if none is given, reads every file that it refers to and compares
 sizes and BLAKE3 digests. Where several attempts have tried the same checkpoint, all are shown. The exit status is 1 if
 something is missing or damaged, and 3 if the job has no checkpoint yet. weir checkpoint list has the numbers.`,
-		Example: `  weir checkpoint inspect pipeline.yaml
-  weir checkpoint inspect pipeline.yaml 41 --output json`,
+		Example: `  weir checkpoint inspect job.sql
+  weir checkpoint inspect job.sql 41 --output json`,
 		Args: arguments(cobra.MaximumNArgs(2)),
 	}
 	fileFlag(cmd)
-	config.AddFlags(cmd.Flags())
+	settingFlags(cmd.Flags())
 	var output *string
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		named := min(len(args), 1) // the first argument is the file, unless --file names it

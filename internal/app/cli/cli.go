@@ -42,7 +42,7 @@ func Run(ctx context.Context, p Program, args []string, out, errOut io.Writer) i
 	root.SetArgs(args)
 	root.SetOut(out)
 	root.SetErr(errOut)
-	wrapFlags(root, columnsOf(out))
+	root.SetHelpFunc(func(cmd *cobra.Command, _ []string) { fmt.Fprint(out, helpText(cmd, helpWidth(out))) })
 	err := root.ExecuteContext(ctx)
 	if err == nil {
 		return exitFine

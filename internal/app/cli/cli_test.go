@@ -121,7 +121,7 @@ func TestWrongUsage(t *testing.T) {
 
 func TestHelpHasExamples(t *testing.T) {
 	for _, c := range newRoot(Program{}).Commands() {
-		if c.Name() == "help" || c.Name() == "completion" {
+		if c.Name() == "help" || c.Name() == "completion" || c.IsAdditionalHelpTopicCommand() {
 			continue
 		}
 		if !strings.Contains(c.Example, "weir "+c.Name()) {

@@ -34,7 +34,7 @@ func newClusterStatus() *cobra.Command {
 is that of --address, else http.listen of the pipeline file or WEIR__HTTP__LISTEN, else the default. The exit status is 0
 if the instance responds. weir status shows what the instances are processing.`,
 		Example: `  weir cluster status
-  weir cluster status pipeline.yaml --output json
+  weir cluster status job.sql --output json
   weir cluster status --address 127.0.0.1:8470`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 	}
@@ -71,7 +71,7 @@ Send the command to the leader; any other instance replies with the leader's nam
 command on its host with a loopback address. The exit status is 3 if too few reachable voters would remain.`,
 		Example: `  weir cluster status
   weir cluster remove weir-2
-  weir cluster remove pipeline.yaml weir-2 --output json`,
+  weir cluster remove job.sql weir-2 --output json`,
 		Args: arguments(cobra.RangeArgs(1, 2)),
 	}
 	addressFlags(cmd)

@@ -26,12 +26,12 @@ Run it on the machine of one instance that has survived and does not run, with i
 No result is lost or duplicated, whichever instance you choose, because Kafka records which checkpoint is
 committed. The other instances are no longer members. Those that come back are refused until their cluster.dir is empty. It asks
 before it acts; without a terminal it needs --yes.`,
-		Example: `  weir cluster recover pipeline.yaml
-  weir cluster recover pipeline.yaml --yes`,
+		Example: `  weir cluster recover job.sql
+  weir cluster recover job.sql --yes`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 	}
 	fileFlag(cmd)
-	config.AddFlags(cmd.Flags())
+	settingFlags(cmd.Flags())
 	yes := cmd.Flags().BoolP("yes", "y", false, "do not ask")
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		c, file, err := loadNamed(cmd, args)

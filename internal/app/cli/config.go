@@ -19,12 +19,12 @@ func newConfig() *cobra.Command {
 		Short: "Show the effective settings and where each comes from",
 		Long: `Shows every setting with its value and where it comes from: a flag, the environment (WEIR__KAFKA__BROKERS for
 kafka.brokers), the file with the line, or the default. Secrets show as stars.`,
-		Example: `  weir init pipeline.yaml
-  WEIR__CHECKPOINT__INTERVAL=250ms weir config pipeline.yaml`,
+		Example: `  weir init job.sql
+  WEIR__CHECKPOINT__INTERVAL=250ms weir config job.sql`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 	}
 	fileFlag(cmd)
-	config.AddFlags(cmd.Flags())
+	settingFlags(cmd.Flags())
 	var output *string
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		c, _, err := loadNamed(cmd, args)
@@ -86,7 +86,7 @@ func loadNamed(cmd *cobra.Command, args []string) (c *config.Config, file string
 
 // fileFlag adds the flag that names the pipeline file, for namedFile.
 func fileFlag(cmd *cobra.Command) {
-	cmd.Flags().StringP("file", "f", "", "pipeline file, instead of the argument")
+	cmd.Flags().StringP("file", "f", "", "SQL script or pipeline file, instead of the argument")
 }
 
 // namedFile is the pipeline file that the argument, or else the flag --file, names.

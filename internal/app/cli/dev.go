@@ -52,7 +52,7 @@ pretty-printed, and a .json file may hold an array of them. For a source with to
 SOURCE/TOPIC=PATH for each topic.
 
 --records reads whole records, one JSON object each, and also the output of kcat -J:
-  {"key":"k","value":{"a":1},"timestamp":"2026-01-31T00:00:00Z","headers":{"h":"v"},"partition":0}
+  {"key":"k", "value":{"a":1}, "timestamp":"2026-01-31T00:00:00Z", "headers":{"h":"v"}, "partition":0}
 Only value is required. A string stands for its content, and "value":null is a tombstone.
 
 With a schema or a key_format, values are JSON and keys are text, in inputs and in results. A schema
@@ -60,8 +60,9 @@ comes from schema.file, from --schema, or from the configured registry, which is
 
 The PATH - is standard input. Files are UTF-8 or UTF-16.
 The limits are 1GiB and 10 million lines per file, and 16MiB per record.`,
-		Example: `  weir dev examples/page-views/pipeline.yaml --input views=examples/page-views/views.jsonl`,
-		Args:    arguments(cobra.MaximumNArgs(1)),
+		Example: `  weir init job.sql
+  weir dev job.sql --input views=views.jsonl`,
+		Args: arguments(cobra.MaximumNArgs(1)),
 	}
 	var o devFlags
 	f := cmd.Flags()

@@ -21,7 +21,7 @@ func newDLQ() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "dlq",
 		Short:   "List and redrive the dead letters of a job",
-		Example: "  weir dlq list pipeline.yaml",
+		Example: "  weir dlq list job.sql",
 		Args:    arguments(onlySubcommands),
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
@@ -46,7 +46,7 @@ func (d *dlqCommand) bind(
 	cmd.Args = arguments(cobra.MaximumNArgs(1))
 	cmd.Flags().StringSliceVar(&d.topics, "topic", nil, "only these dead-letter or late topics of the pipeline")
 	fileFlag(cmd)
-	config.AddFlags(cmd.Flags())
+	settingFlags(cmd.Flags())
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		if d.conf, _, err = loadNamed(cmd, args); err != nil {
 			return err
@@ -105,8 +105,8 @@ func newDLQList() *cobra.Command {
 		Short: "Group the dead letters of a job by cause",
 		Long: `Reads the committed records of the pipeline's dead-letter and late topics, and groups them by cause: the operator,
 and the error without its numbers and quoted values. weir dlq redrive --cause takes the ID of a cause.`,
-		Example: `  weir dlq list pipeline.yaml
-  weir dlq list pipeline.yaml --topic page-views-dead --output json`,
+		Example: `  weir dlq list job.sql
+  weir dlq list job.sql --topic page-views-dead --output json`,
 	}
 	return d.bind(cmd, func() error { return nil }, func(ctx context.Context, q *dlq.Queue) error {
 		listing, err := q.List(ctx)
@@ -144,10 +144,10 @@ The exit status is 1 if some selected dead letters could not be redriven.
 
 With --sink, the command moves the records in postgres.rejects to the table of that sink instead. It leaves out a
 record if a newer one has its key. If the topic cannot tell that any more, the record needs --accept overwrites.`,
-		Example: `  weir dlq redrive pipeline.yaml --dry-run
-  weir dlq redrive pipeline.yaml --cause 3f9a1c07e2
-  weir dlq redrive pipeline.yaml --to page-views-retry
-  weir dlq redrive pipeline.yaml --sink totals`,
+		Example: `  weir dlq redrive job.sql --dry-run
+  weir dlq redrive job.sql --cause 3f9a1c07e2
+  weir dlq redrive job.sql --to page-views-retry
+  weir dlq redrive job.sql --sink totals`,
 	}
 	cmd.Flags().StringSliceVar(&o.Causes, "cause", nil,
 		"only the dead letters with these causes, by their IDs in weir dlq list")

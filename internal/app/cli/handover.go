@@ -26,7 +26,7 @@ at SIGTERM. A handover cannot be undone: restart the process to rejoin the job.
 
 Use the command as the preStop hook of a sidecar, so that the service still answers during the checkpoint. Without FILE it reads
 the address, token and TLS settings from the WEIR__HTTP__ variables. Its exit status is 4 if the checkpoint was not committed.`,
-		Example: `  weir handover pipeline.yaml
+		Example: `  weir handover job.sql
   weir handover --address 127.0.0.1:8470`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 	}

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"os"
@@ -8,10 +9,10 @@ import (
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
-)
 
-// maxTypos is the edit distance up to which a command is suggested.
-const maxTypos = 2
+	"github.com/weirstream/weir/internal/app/cli/render"
+	"github.com/weirstream/weir/internal/report/nearest"
+)
 
 // addGroup adds commands that the help lists under a title.
 func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
@@ -28,27 +29,73 @@ func onlySubcommands(cmd *cobra.Command, args []string) error {
 	if err == nil {
 		return nil
 	}
-	cmd.SuggestionsMinimumDistance = maxTypos
-	if similar := cmd.SuggestionsFor(args[0]); len(similar) > 0 {
-		return fmt.Errorf("%w (did you mean %s?)", err, strings.Join(similar, " or "))
+
+	var names []string
+	for _, sub := range cmd.Commands() {
+		if sub.IsAvailableCommand() {
+			names = append(names, sub.Name())
+		}
+	}
+	if similar := nearest.Match(args[0], names); similar != "" {
+		return fmt.Errorf("%w (did you mean %s?)", err, similar)
 	}
 	return err
 }
 
-// wrapFlags makes the help wrap the descriptions of flags at a width. 0 means no limit.
-func wrapFlags(root *cobra.Command, width int) {
-	if width > 0 {
-		wrapped := fmt.Sprint(".FlagUsagesWrapped ", width)
-		root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), ".FlagUsages", wrapped))
+// The limits of the width of the help. Output that is no terminal gets the greater one.
+const minHelpWidth, maxHelpWidth = 60, 100
+
+func helpWidth(w io.Writer) int {
+	if f, isFile := w.(*os.File); isFile {
+		if width, _, _ := term.GetSize(int(f.Fd())); width > 0 {
+			return min(max(width, minHelpWidth), maxHelpWidth)
+		}
 	}
+	return maxHelpWidth
 }
 
-// columnsOf returns the width of a terminal, and 0 for another writer.
-func columnsOf(w io.Writer) int {
-	f, isFile := w.(*os.File)
-	if !isFile {
-		return 0
+// helpText returns the help of a command, in lines of at most width characters.
+func helpText(cmd *cobra.Command, width int) string {
+	text := render.Paragraphs(cmp.Or(cmd.Long, cmd.Short), width)
+	section := func(title, body string) {
+		if body != "" {
+			text += "\n" + title + "\n" + body
+		}
 	}
-	width, _, _ := term.GetSize(int(f.Fd()))
-	return max(width, 0)
+	if cmd.IsAdditionalHelpTopicCommand() {
+		return text
+	}
+
+	usage := cmd.UseLine()
+	if cmd.HasAvailableSubCommands() {
+		usage = cmd.CommandPath() + " COMMAND"
+	}
+	section("Usage:", render.Columns("  "+usage, width))
+	section("Aliases:", render.Columns("  "+strings.Join(cmd.Aliases, ", "), width))
+	section("Examples:", render.Commands(cmd.Example, width))
+
+	ungrouped := "Commands:"
+	for _, group := range cmd.Groups() {
+		section(group.Title, render.Columns(subcommandList(cmd, group.ID), width))
+		ungrouped = "Other:"
+	}
+	section(ungrouped, render.Columns(subcommandList(cmd, ""), width))
+
+	own, shared := splitFlags(cmd)
+	section("Flags:", render.Columns(own.FlagUsages(), width))
+	section("Shared flags (see weir help flags):", render.Columns("  "+strings.Join(shared, ", "), width))
+	if cmd.HasAvailableSubCommands() {
+		text += "\n" + render.Paragraphs(usage+" --help describes a command.", width)
+	}
+	return text
+}
+
+// subcommandList returns a line for each subcommand in a group.
+func subcommandList(cmd *cobra.Command, group string) (list string) {
+	for _, sub := range cmd.Commands() {
+		if sub.GroupID == group && (sub.IsAvailableCommand() || sub.Name() == "help") {
+			list += fmt.Sprintf("  %-*s  %s\n", sub.NamePadding(), sub.Name(), sub.Short)
+		}
+	}
+	return list
 }

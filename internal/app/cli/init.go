@@ -50,9 +50,9 @@ A service in Go needs only the standard library.
 
 With --from-topic, the job reads that topic and has the fields of its schema, or those of its last 1,000
 JSON records. No value of a record and no credential is written to the file.`,
-		Example: `  weir init pipeline.yaml
-  weir validate pipeline.yaml
-  weir init job.sql
+		Example: `  weir init job.sql
+  weir validate job.sql
+  weir init pipeline.yaml
   weir init --lang python shop
   weir init orders.sql --from-topic orders --brokers localhost:9092`,
 		Args: arguments(cobra.MaximumNArgs(1)),

@@ -34,13 +34,13 @@ lost, or because a source or topic has another name.
 
 --against OLD_FILE compares with the checkpoint that a job of that file would have. It needs neither brokers nor the
 checkpoint store, and lists what it has to assume.`,
-		Example: `  weir init pipeline.yaml
-  weir plan pipeline.yaml --partitions page-views=8,page-view-counts=4,page-views-dead=1 --output mermaid
-  weir plan pipeline.yaml --against savepoint:before-the-change`,
+		Example: `  weir init job.sql
+  weir plan job.sql --partitions page-views=8,page-view-counts=4,page-views-dead=1 --output mermaid
+  weir plan job.sql --against savepoint:before-the-change`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 	}
 	fileFlag(cmd)
-	config.AddFlags(cmd.Flags())
+	settingFlags(cmd.Flags())
 	given := cmd.Flags().StringSlice("partitions", nil, "partition counts, TOPIC=COUNT, instead of asking the brokers")
 	against := cmd.Flags().String("against", "",
 		"compare with checkpoint, the last one committed, savepoint:NAME, or an older pipeline file")

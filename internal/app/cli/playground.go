@@ -48,9 +48,9 @@ the schema of each source.
 
 The brokers, the registry and the checkpoint store that the file or the environment names are never used.
 Without a file, only an empty broker and an empty registry start.`,
-		Example: `  weir init pipeline.yaml
-  weir playground pipeline.yaml
-  weir playground pipeline.yaml --input views=views.jsonl --port 19092`,
+		Example: `  weir init job.sql
+  weir playground job.sql
+  weir playground job.sql --input views=views.jsonl --port 19092`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 		RunE: p.run,
 	}

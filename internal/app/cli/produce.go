@@ -52,7 +52,7 @@ The whole input is read and checked before the first record is written. The limi
 
 A key selects the same partition as in Kafka's Java client. Records without a key go round-robin.
 Write Avro, Protobuf and JSON Schema values as JSON.`,
-		Example: `  weir produce pipeline.yaml views --input views.jsonl
+		Example: `  weir produce job.sql views --input views.jsonl
   echo '{"key":"ann","value":{"plan":"pro"}}' | weir produce users --records - --brokers localhost:9092`,
 		Args: arguments(cobra.RangeArgs(1, 2)),
 		RunE: p.run,

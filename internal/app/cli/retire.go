@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/app/cli/render"
 	"github.com/weirstream/weir/internal/app/dlq"
 	"github.com/weirstream/weir/sidecar"
@@ -31,8 +30,8 @@ always stay.
 
 The command exits with status 3, and removes nothing, if the job is running or a permission is missing. After an
 interruption, run it again.`,
-		Example: `  weir retire pipeline.yaml --dry-run
-  weir retire pipeline.yaml --outputs --savepoints`,
+		Example: `  weir retire job.sql --dry-run
+  weir retire job.sql --outputs --savepoints`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 		RunE: c.run,
 	}
@@ -43,7 +42,7 @@ interruption, run it again.`,
 	f.BoolVar(&c.options.Savepoints, "savepoints", false, "also remove the savepoints")
 	f.BoolVar(&c.dryRun, "dry-run", false, "only list")
 	f.BoolVar(&c.yes, "yes", false, "do not ask for confirmation")
-	config.AddFlags(f)
+	settingFlags(f)
 	c.output = outputFlag(cmd, "text", "json")
 	return cmd
 }

@@ -34,9 +34,9 @@ restores the savepoint. It then writes the rows of each upsert topic that differ
 
 A request takes effect once. It expires after an hour, or after --timeout if that is longer. After an interruption, run the
 same command again.`,
-		Example: `  weir rollback old.yaml --dry-run
-  weir rollback old.yaml --address orders:8470 --yes -- kubectl apply -f orders-old.yaml
-  weir rollback old.yaml --cancel`,
+		Example: `  weir rollback old.sql --dry-run
+  weir rollback old.sql --address orders:8470 --yes -- kubectl apply -f orders-old.yaml
+  weir rollback old.sql --cancel`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&c.savepoint, "savepoint", "", "savepoint of an earlier change from FILE (default the newest)")

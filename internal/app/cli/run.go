@@ -39,8 +39,8 @@ status 0. If it is stopped earlier, the status is 4 and the same command continu
 
 State and checkpoints are below /var/lib/weir by default. If you cannot write there, set checkpoint.store.
 With --checkpoint-store kafka://TOPIC, the job needs only Kafka.`,
-		Example: `  weir init pipeline.yaml
-  weir run pipeline.yaml --brokers localhost:9092`,
+		Example: `  weir init job.sql
+  weir run job.sql --brokers localhost:9092`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 	}
 	fileFlag(cmd)
@@ -49,7 +49,7 @@ With --checkpoint-store kafka://TOPIC, the job needs only Kafka.`,
 	acceptLoss := cmd.Flags().StringSlice("accept-loss", nil,
 		"continue although the job reported data loss in these sources or topics")
 	state, until := stateFlags(cmd), untilFlag(cmd)
-	config.AddFlags(cmd.Flags())
+	settingFlags(cmd.Flags())
 	requireSecrets(cmd)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		c, file, err := loadNamed(cmd, args)

@@ -28,7 +28,7 @@ func newSavepoint() *cobra.Command {
 		Long: `A savepoint is the state of a job at one committed checkpoint, with its positions in the input. It is kept until it is
 deleted, and depends on no back end, parallelism or number of instances: weir run --from-savepoint resumes from it with
 another of these, with a changed pipeline, or as a new job beside the old one.`,
-		Example: "  weir savepoint create pipeline.yaml before-the-change",
+		Example: "  weir savepoint create job.sql before-the-change",
 		Args:    arguments(onlySubcommands),
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
@@ -65,7 +65,7 @@ type savepointCommand struct {
 func (s *savepointCommand) bind(cmd *cobra.Command, do func(context.Context) error) *cobra.Command {
 	s.cmd = cmd
 	fileFlag(cmd)
-	config.AddFlags(cmd.Flags())
+	settingFlags(cmd.Flags())
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		if s.file, s.names, err = fileAndNames(cmd, args); err != nil {
 			return err
@@ -97,8 +97,8 @@ func newSavepointCreate() *cobra.Command {
 		Long: `Makes a savepoint of the last committed checkpoint, whether the job runs or not; a running job is not disturbed. The
 brokers tell which checkpoint that is. The command temporarily needs as much space in state.dir as the state takes.
 The default name is the current time.`,
-		Example: `  weir savepoint create pipeline.yaml
-  weir savepoint create pipeline.yaml before-the-change --output json`,
+		Example: `  weir savepoint create job.sql
+  weir savepoint create job.sql before-the-change --output json`,
 		Args: arguments(cobra.MaximumNArgs(2)),
 	}
 	return s.bind(cmd, func(ctx context.Context) error {
@@ -149,7 +149,7 @@ func newSavepointList() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "list FILE",
 		Short:   "List the savepoints of a job, newest first",
-		Example: "  weir savepoint list pipeline.yaml",
+		Example: "  weir savepoint list job.sql",
 		Args:    arguments(cobra.MaximumNArgs(1)),
 	}
 	return s.bind(cmd, func(ctx context.Context) error {
@@ -189,7 +189,7 @@ func newSavepointInspect() *cobra.Command {
 		Short: "Show a savepoint and verify all its files",
 		Long: `Shows a savepoint, reads all its files and compares sizes and BLAKE3 digests. NAME may be JOB/NAME for another job, or
 the path of a directory that it was copied to. The exit status is 1 if something is missing or damaged.`,
-		Example: "  weir savepoint inspect pipeline.yaml before-the-change",
+		Example: "  weir savepoint inspect job.sql before-the-change",
 		Args:    arguments(cobra.RangeArgs(1, 2)),
 	}
 	return s.bind(cmd, func(ctx context.Context) error {
@@ -223,7 +223,7 @@ func newSavepointDelete() *cobra.Command {
 		Short: "Delete savepoints",
 		Long: `Deletes savepoints. The exit status is 3 for the savepoint of a pending rollback, and without --force for that of the
 newest upgrade, edit or rebuild.`,
-		Example: "  weir savepoint delete pipeline.yaml before-the-change",
+		Example: "  weir savepoint delete job.sql before-the-change",
 		Args:    arguments(cobra.MinimumNArgs(1)),
 	}
 	cmd.Flags().BoolVar(&s.force, "force", false, "also delete the savepoint of the newest upgrade, edit or rebuild")

@@ -21,7 +21,7 @@ func newSavepointCopy() *cobra.Command {
 		Long: `Copies a savepoint to STORE, which is file:///PATH, s3://BUCKET/PREFIX or kafka://TOPIC, and verifies it.
 A job with that store then finds the savepoint under the same name. The sections kafka and checkpoint.s3 of FILE say how
 STORE is reached. The command temporarily needs space for the largest file in state.dir.`,
-		Example: "  weir savepoint copy pipeline.yaml moving kafka://page-views-weir-checkpoints",
+		Example: "  weir savepoint copy job.sql moving kafka://page-views-weir-checkpoints",
 		Args:    arguments(cobra.RangeArgs(2, 3)),
 	}
 	return s.bind(cmd, s.copyToStore)

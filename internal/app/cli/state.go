@@ -15,7 +15,6 @@ import (
 	"github.com/dustin/go-humanize"
 	"github.com/spf13/cobra"
 
-	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/app/cli/render"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar"
@@ -29,8 +28,8 @@ func newState() *cobra.Command {
 		Long: `Shows what keyed operators keep, as lines of JSON: of the last committed checkpoint, whether the job runs or not, or of
 another checkpoint or a savepoint. A running job is not disturbed. The brokers tell which checkpoint is the last committed one; for
 --checkpoint and --savepoint they are not needed.`,
-		Example: `  weir state get pipeline.yaml per_page /a
-  weir state dump pipeline.yaml --operator per_page`,
+		Example: `  weir state get job.sql per_page /a
+  weir state dump job.sql --operator per_page`,
 		Args: arguments(onlySubcommands),
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
@@ -51,7 +50,7 @@ type stateCommand struct {
 func (s *stateCommand) bind(cmd *cobra.Command, look func(context.Context, *view.View) error) *cobra.Command {
 	s.cmd = cmd
 	fileFlag(cmd)
-	config.AddFlags(cmd.Flags())
+	settingFlags(cmd.Flags())
 	number := cmd.Flags().Int64("checkpoint", 0, "number of a checkpoint, instead of the last committed one")
 	cmd.Flags().StringVar(&s.of.Savepoint, "savepoint", "",
 		"a savepoint instead: its name, JOB/NAME, or the path of its directory")
@@ -143,8 +142,8 @@ KEY is then the value of the key's column, or an object such as '{"shop":7,"day"
 
 OPERATOR may also be a table source, or a stage such as totals.order, which holds the records that wait for the watermark.
 A key with more than 16 MiB of windows, join sides, buffered records or timers needs weir state dump.`,
-		Example: `  weir state get pipeline.yaml per_page /a
-  weir state get pipeline.yaml per_page /a /b --savepoint before-the-change`,
+		Example: `  weir state get job.sql per_page /a
+  weir state get job.sql per_page /a /b --savepoint before-the-change`,
 		Args: arguments(cobra.MinimumNArgs(2)),
 	}
 	binary := cmd.Flags().
@@ -192,8 +191,8 @@ func newStateDump() *cobra.Command {
 		Long: `Shows what operators keep, with a line of JSON for each key, as weir state get does. Each window,
 buffered record and timer has a line of its own. The lines come in no particular order.
 The state of one subtask at a time is put together in state.dir, or in the directory for temporary files; that of a savepoint needs no space.`,
-		Example: `  weir state dump pipeline.yaml > state.jsonl
-  weir state dump pipeline.yaml --operator per_page --savepoint before-the-change`,
+		Example: `  weir state dump job.sql > state.jsonl
+  weir state dump job.sql --operator per_page --savepoint before-the-change`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 	}
 	operators := cmd.Flags().StringSlice("operator", nil, "only these operators, views or tables, with their stages")

@@ -46,7 +46,7 @@ values for it, as count_distinct does.
 With event time or tables, the lines that begin with "watermark" tell which partition each operator waits for, why, and
 what to do. They answer why a window does not close.`,
 		Example: `  weir status
-  weir status pipeline.yaml --watch
+  weir status job.sql --watch
   weir status --address 127.0.0.1:8470 --output json`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 	}

@@ -36,13 +36,13 @@ creates a savepoint from the last checkpoint.
 
 The command calls the job's HTTP API. If the job has no http.token, run the command on its host with a loopback address. To
 stop a job with several instances, or one that a supervisor restarts, stop each process and run weir savepoint create.`,
-		Example: `  weir stop pipeline.yaml
-  weir stop pipeline.yaml --savepoint before-the-change
-  weir stop pipeline.yaml --savepoint moving --copy-to file:///backup`,
+		Example: `  weir stop job.sql
+  weir stop job.sql --savepoint before-the-change
+  weir stop job.sql --savepoint moving --copy-to file:///backup`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 	}
 	fileFlag(cmd)
-	config.AddFlags(cmd.Flags())
+	settingFlags(cmd.Flags())
 	clientFlags(cmd)
 
 	s, f := &stopCommand{savepointCommand: savepointCommand{cmd: cmd}}, cmd.Flags()

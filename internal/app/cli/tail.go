@@ -48,8 +48,8 @@ any topic, and the file gives the connection and the formats. Without a file, NA
 
 Avro, Protobuf and JSON Schema are recognized by their schema ID and shown as JSON. weir dev --records reads the
 output of --output json.`,
-		Example: `  weir tail pipeline.yaml counts --keys
-  weir tail pipeline.yaml views --from 1h --output json > sample.jsonl
+		Example: `  weir tail job.sql counts --keys
+  weir tail job.sql views --from 1h --output json > sample.jsonl
   weir tail page-views --brokers localhost:9092 --follow`,
 		Args: arguments(cobra.RangeArgs(1, 2)),
 		RunE: t.run,

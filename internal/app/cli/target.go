@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/config"
@@ -31,19 +32,20 @@ type target struct {
 
 // clientFlags adds the flags that newTarget reads.
 func clientFlags(cmd *cobra.Command) {
-	f := cmd.Flags()
+	f := pflag.NewFlagSet("", pflag.ContinueOnError)
 	f.String("token-file", "", "file with the instance's http.token; used in place of the pipeline file's token, "+
 		tokenVariable+" and "+tokenFileVariable)
 	f.String("ca-file", "",
 		"PEM file with the authorities that sign the instance's certificate; implies https and overrides http.tls.ca")
 	f.String("tls-server-name", "",
 		"name to expect in the instance's certificate; implies https and overrides http.tls.server_name")
+	addShared(cmd.Flags(), f)
 }
 
 // addressFlags adds the flags that findTarget reads.
 func addressFlags(cmd *cobra.Command) {
 	fileFlag(cmd)
-	config.AddFlags(cmd.Flags())
+	settingFlags(cmd.Flags())
 	cmd.Flags().String("address", admin.DefaultListen, "http.listen of the instance: host:port, or an http or https URL")
 	clientFlags(cmd)
 }

@@ -32,12 +32,12 @@ func newTest() *cobra.Command {
 		Long: `Runs the tests in files named *_test.yaml or *_test.yml. Directories are searched recursively, and the default is
 the current one. Tests need no broker, secrets or checkpoint store, and their clock is virtual.
 
-  pipeline: pipeline.yaml
+  pipeline: job.sql
   tests:
     - name: counts a view
       inputs:
         views:
-          - {key: ann, value: {page: /a}, timestamp: +5s}
+          - {key: ann, value: {page: /a, status: 200}, timestamp: +5s}
       expect:
         counts:
           - {key: /a, value: {views: 1}}
@@ -47,7 +47,7 @@ of SQL views, and the key variables at the top of the file sets environment vari
 docs/build/testing.md describes the format.
 
 Exit status: 0 all tests passed, 1 a test failed, 2 a file is invalid or no test was found.`,
-		Example: `  weir init pipeline.yaml
+		Example: `  weir init job.sql
   weir test --crash`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {

@@ -12,7 +12,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/app/cli/render"
 	"github.com/weirstream/weir/internal/app/provision"
 	"github.com/weirstream/weir/internal/broker/kafka"
@@ -23,7 +22,7 @@ func newTopics() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "topics",
 		Short:   "Create the topics of a pipeline",
-		Example: "  weir topics create pipeline.yaml",
+		Example: "  weir topics create job.sql",
 		Args:    arguments(onlySubcommands),
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
@@ -51,14 +50,14 @@ min.compaction.lag.ms, which is the time within which weir rollback can correct 
 The topic of a checkpoint store in Kafka gets eight partitions and its own settings; of --config, only
 min.insync.replicas applies to it. The same holds for the job's ledger, which has one partition. Without
 --replication-factor or min.insync.replicas, the job creates its ledger itself.`,
-		Example: `  weir topics create pipeline.yaml --dry-run
-  weir topics create pipeline.yaml --partitions 12 --replication-factor 3 --config min.insync.replicas=2`,
+		Example: `  weir topics create job.sql --dry-run
+  weir topics create job.sql --partitions 12 --replication-factor 3 --config min.insync.replicas=2`,
 		Args: arguments(cobra.MaximumNArgs(1)),
 		RunE: t.run,
 	}
 	fileFlag(cmd)
 	f := cmd.Flags()
-	config.AddFlags(f)
+	settingFlags(f)
 	f.BoolVar(&t.dryRun, "dry-run", false, "list the topics and create none")
 	f.Int32Var(&t.options.Partitions, "partitions", 0,
 		"partitions of each new topic (default: as many as the largest input)")

@@ -22,7 +22,7 @@ func newTxn() *cobra.Command {
 		Long: `Shows the transactions of a job as the brokers know them, and ends them when no instance is left to do so. Readers
 with read_committed stop at the first record of an open transaction. A job resolves its transactions when it
 starts: these commands are for a job that will not start again, or whose name has changed (--job OLD-NAME).`,
-		Example: "  weir txn list pipeline.yaml",
+		Example: "  weir txn list job.sql",
 		Args:    arguments(onlySubcommands),
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
@@ -51,7 +51,7 @@ var errTxnTimeout = errors.New("the brokers did not complete the transactions wi
 func (t *txnCommand) bind(cmd *cobra.Command, do func(context.Context) error) *cobra.Command {
 	cmd.Args = arguments(cobra.MaximumNArgs(1))
 	fileFlag(cmd)
-	config.AddFlags(cmd.Flags())
+	settingFlags(cmd.Flags())
 	cmd.RunE = func(cmd *cobra.Command, args []string) (err error) {
 		if t.conf, t.file, err = loadNamed(cmd, args); err != nil {
 			return err
@@ -88,9 +88,9 @@ func newTxnList() *cobra.Command {
 		Long: `Lists the transactional ids of a job: state, producer, age and partitions of the open transaction, and the checkpoint
 that weir txn commit would complete with it. Nothing is changed. Ids that an earlier run used beyond
 checkpoint.transactional_ids are listed as well.`,
-		Example: `  weir init pipeline.yaml
-  weir txn list pipeline.yaml
-  weir txn list pipeline.yaml --brokers localhost:9092 --output json`,
+		Example: `  weir init job.sql
+  weir txn list job.sql
+  weir txn list job.sql --brokers localhost:9092 --output json`,
 	}
 	return t.bind(cmd, func(ctx context.Context) error {
 		list, err := t.txns.List(ctx)
@@ -111,8 +111,8 @@ started again later; it resumes from its last committed checkpoint.
 
 It refuses, with exit status 3, while an instance of the job seems to run, and when a prepared checkpoint could be
 committed instead; --yes aborts them anyway. An instance that runs is fenced then: it restarts, with new transactions.`,
-		Example: `  weir txn abort pipeline.yaml
-  weir txn abort pipeline.yaml --job old-name`,
+		Example: `  weir txn abort job.sql
+  weir txn abort job.sql --job old-name`,
 	}
 	cmd.Flags().BoolVarP(&t.yes, "yes", "y", false,
 		"also where an instance seems to run or a checkpoint could be committed")
@@ -130,9 +130,9 @@ have no state to resume from.
 
 It refuses, with exit status 3, while an instance of the job seems to run, and when transactions are open of which none has a
 complete checkpoint. Where none is open there is nothing to do. --yes commits although an instance seems to run, which is fenced then.`,
-		Example: `  weir init pipeline.yaml
-  weir txn list pipeline.yaml
-  weir txn commit pipeline.yaml`,
+		Example: `  weir init job.sql
+  weir txn list job.sql
+  weir txn commit job.sql`,
 	}
 	cmd.Flags().BoolVarP(&t.yes, "yes", "y", false, "also where an instance seems to run")
 	return t.bind(cmd, t.commit)

@@ -28,8 +28,8 @@ restart instances itself. The exit status is 3, and nothing is changed, if the j
 
 If FILE is the pipeline that the job runs, the upgrade is to the version of this binary. After an interruption, run the same
 command again: it keeps the first savepoint.`,
-		Example: `  weir upgrade new.yaml
-  weir upgrade new.yaml --address orders:8470 -- kubectl apply -f orders.yaml`,
+		Example: `  weir upgrade new.sql
+  weir upgrade new.sql --address orders:8470 -- kubectl apply -f orders.yaml`,
 	}
 	cmd.Flags().StringVar(&c.version, "to-version", "",
 		"version of Weir that every instance must have, as weir version prints it")

@@ -65,7 +65,7 @@ func (r *rollCommand) bind(cmd *cobra.Command, do func(context.Context) (any, er
 func (r *rollCommand) addFlags() {
 	f := r.cmd.Flags()
 	fileFlag(r.cmd)
-	config.AddFlags(f)
+	settingFlags(f)
 	clientFlags(r.cmd)
 	f.StringSliceVar(&r.addresses, "address", nil,
 		"addresses of instances, or of a load balancer before them (default http.listen)")

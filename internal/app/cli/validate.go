@@ -19,12 +19,12 @@ func newValidate() *cobra.Command {
 		Long: `Checks pipeline files: keys, values, names, expressions and their types. All errors are reported at once, one
 per line, with their positions. Warnings about likely mistakes go to standard error and do not change the exit
 status. Kafka is not contacted. The schema registry is, unless --offline is given, and nothing is registered.`,
-		Example: `  weir init pipeline.yaml
-  weir validate pipeline.yaml`,
+		Example: `  weir init job.sql
+  weir validate job.sql`,
 	}
 	named := cmd.Flags().StringArrayP("file", "f", nil, "pipeline file, instead of an argument")
 	offline := cmd.Flags().Bool("offline", false, "load no schemas and no table files, and so check no types against them")
-	config.AddFlags(cmd.Flags())
+	settingFlags(cmd.Flags())
 	requireSecrets(cmd)
 	var output *string
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

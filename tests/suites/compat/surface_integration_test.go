@@ -41,12 +41,28 @@ func (r *release) observe(t *testing.T, version *tree) surface {
 // flagLine matches a flag in the help text: shorthand, name and type of the value.
 var flagLine = regexp.MustCompile(`(?m)^  (?:(-\w), |    )(--[\w-]+)( \S+)?`)
 
+// withSharedFlags replaces the names of the shared flags in a help text by their lines in weir help flags.
+func withSharedFlags(t *testing.T, version *tree, help string) string {
+	own, names, found := strings.Cut(help, "\nShared flags")
+	if !found {
+		return help
+	}
+
+	shared := strings.Fields(strings.ReplaceAll(names, ",", ""))
+	for _, m := range flagLine.FindAllStringSubmatch(string(version.run(t, "help", "flags")), -1) {
+		if slices.Contains(shared, m[2]) {
+			own += m[0] + "\n"
+		}
+	}
+	return own
+}
+
 // addCommand adds a command with its flags and subcommands.
 func (s surface) addCommand(t *testing.T, version *tree, path ...string) {
 	name := strings.Join(slices.Concat([]string{"weir"}, path), " ")
 	s.add("command %s", name)
 	_, flags, _ := strings.Cut(string(version.run(t, slices.Concat(path, []string{"--help"})...)), "Flags:\n")
-	for _, m := range flagLine.FindAllStringSubmatch(flags, -1) {
+	for _, m := range flagLine.FindAllStringSubmatch(withSharedFlags(t, version, flags), -1) {
 		shorthand, flag, value := m[1], m[2], ""
 		if m[3] != "" {
 			value = " VALUE"

@@ -1,0 +1,51 @@
+package cli
+
+import (
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/weirstream/weir/config"
+)
+
+// sharedMark is the annotation of a flag that weir help flags describes. A command's help only names it.
+const sharedMark = "shared"
+
+func addShared(to, shared *pflag.FlagSet) {
+	shared.VisitAll(func(f *pflag.Flag) {
+		f.Annotations = map[string][]string{sharedMark: nil}
+		to.AddFlag(f)
+	})
+}
+
+// settingFlags adds the flags that override the settings of a job.
+func settingFlags(to *pflag.FlagSet) {
+	settings := pflag.NewFlagSet("", pflag.ContinueOnError)
+	config.AddFlags(settings)
+	addShared(to, settings)
+}
+
+// splitFlags returns a command's own flags, and the names of its shared ones.
+func splitFlags(cmd *cobra.Command) (own *pflag.FlagSet, shared []string) {
+	own = pflag.NewFlagSet("", pflag.ContinueOnError)
+	cmd.Flags().VisitAll(func(f *pflag.Flag) {
+		if _, isShared := f.Annotations[sharedMark]; isShared && !f.Hidden {
+			shared = append(shared, "--"+f.Name)
+		} else {
+			own.AddFlag(f)
+		}
+	})
+	return own, shared
+}
+
+// newFlagsTopic returns the page of weir help flags.
+func newFlagsTopic() *cobra.Command {
+	var settings, client cobra.Command
+	settingFlags(settings.Flags())
+	clientFlags(&client)
+	return &cobra.Command{
+		Use:   "flags",
+		Short: "The flags that several commands share",
+		Long: "These flags override the settings of a job's file and of the environment:\n" + settings.Flags().FlagUsages() +
+			"\nThese flags are for the commands that call a running instance:\n" + client.Flags().FlagUsages(),
+	}
+}
