@@ -162,6 +162,7 @@ declare namespace Weir {
     origin?: string;
     timestamp?: string;
     operator: string;
+    location?: { view: string; column?: string; line: number };
     error: string;
     key: Excerpt | null;
     value: Excerpt | null;

@@ -4,13 +4,16 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"text/tabwriter"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/formats/duration"
 )
 
 func newConfig() *cobra.Command {
@@ -37,7 +40,7 @@ kafka.brokers), the file with the line, or the default. Secrets show as stars.`,
 		var table strings.Builder
 		table.WriteString("KEY\tVALUE\tORIGIN\n")
 		for _, s := range c.Settings() {
-			fmt.Fprintf(&table, "%s\t%s\t%s\n", s.Key, s.Value, s.Origin)
+			fmt.Fprintf(&table, "%s\t%s\t%s\n", s.Key, shownValue(s), s.Origin)
 		}
 		w := tabwriter.NewWriter(cmd.OutOrStdout(), 0, 0, 2, ' ', 0)
 		_, err = io.WriteString(w, table.String())
@@ -45,6 +48,15 @@ kafka.brokers), the file with the line, or the default. Secrets show as stars.`,
 	}
 	output = outputFlag(cmd, "text", "json")
 	return cmd
+}
+
+// shownValue returns the value of a setting for people. The JSON output has durations in Go's form.
+func shownValue(s config.Setting) string {
+	isDuration := func(k config.Key) bool { return k.Path == s.Key && k.Type == config.Duration }
+	if d, err := time.ParseDuration(s.Value); err == nil && slices.ContainsFunc(config.Keys(), isDuration) {
+		return duration.Format(d)
+	}
+	return s.Value
 }
 
 // needsSecrets is the annotation of the commands for which load reads the secrets of expressions.

@@ -219,6 +219,9 @@ func (f *flow) notChosen(topic string, failed map[topology.Target]bool) (closed 
 	return closed
 }
 
+// subject returns the words for a step or an operator in a message.
+func (f *flow) subject(step string) string { return topology.ScriptNames(f.graph).Step(step) }
+
 // dropper returns a source or an operator that a record of topic has passed on its way to the named
 // step, and that drops a repeated record. It returns "" if there is none.
 func (f *flow) dropper(topic, step string) string {
@@ -230,7 +233,7 @@ func (f *flow) dropper(topic, step string) string {
 		behind := f.newWalk(nil, nil)
 		behind.send(f.plan.Steps[i].Out, 1, false)
 		if slices.ContainsFunc(failed, func(n topology.Target) bool { return behind.copies[n] > 0 }) {
-			return f.plan.Steps[i].Owner.Name
+			return f.subject(f.plan.Steps[i].Owner.Name)
 		}
 	}
 	return ""
@@ -263,7 +266,7 @@ func (f *flow) table(topic string) string {
 	for i := range f.plan.Steps {
 		s := &f.plan.Steps[i]
 		if s.Role == topology.RoleRows && w.copies[topology.Target{Kind: topology.ToStep, Index: i}] > 0 {
-			return s.Owner.Name
+			return f.subject(s.Owner.Name)
 		}
 	}
 	return ""

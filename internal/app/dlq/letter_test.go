@@ -75,3 +75,21 @@ func TestProgressFormat(t *testing.T) {
 		t.Errorf("a later version: %v", err)
 	}
 }
+
+func TestAMovedLineIsTheSameCause(t *testing.T) {
+	all := causes{}
+	for _, line := range []string{"", "7", "9"} { // the releases have written no location
+		r := scan.Record{Headers: []scan.Header{
+			{Key: "weir.error", Value: []byte("bad")}, {Key: "weir.operator", Value: []byte("v-select")},
+		}}
+		if line != "" {
+			r.Headers = append(r.Headers, scan.Header{Key: "weir.view", Value: []byte("v")},
+				scan.Header{Key: "weir.column", Value: []byte("n")}, scan.Header{Key: "weir.line", Value: []byte(line)})
+		}
+		l, _ := parseLetter(new(scan.Topic), &r)
+		all.add(&l, false)
+	}
+	if list := all.sorted(); len(list) != 1 || list[0].Location.String() != "v (column n, line 9)" {
+		t.Errorf("got %d causes, the first of which is %+v", len(list), list[0])
+	}
+}

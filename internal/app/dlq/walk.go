@@ -77,9 +77,10 @@ func (w *walk) pass(t topology.Target, n int) {
 	case topology.ToStep:
 		step, traits := &w.plan.Steps[t.Index], w.traits[t.Index]
 		if traits.remembers && step.Async {
-			w.note("the service of " + step.Name + " may already have processed the record, and would get it with a new ID")
+			w.note("the service of " + w.subject(step.Name) +
+				" may already have processed the record, and would get it with a new ID")
 		} else if traits.remembers {
-			w.note(step.Name + " may already have the record in its state")
+			w.note(w.subject(step.Name) + " may already have the record in its state")
 		}
 		w.send(step.Out, n, w.changed[t] || !traits.preserves)
 	}

@@ -10,6 +10,8 @@ import (
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/app/offline"
 	"github.com/weirstream/weir/internal/app/query/display"
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/internal/sql/lower"
 	"github.com/weirstream/weir/internal/sql/relation"
 	"github.com/weirstream/weir/internal/sql/syntax"
@@ -254,7 +256,9 @@ func (e *execution) recordError(failed *task.RecordError) error {
 	if at == 0 {
 		at, _ = e.pipeline.Locate("sources." + failed.Operator)
 	}
-	message, tail := failed.Cause.Error(), ""
+	owner := stepname.Owner(failed.Operator)
+	names := scriptnames.Names{Items: map[string]scriptnames.Item{owner: e.pipeline.Item(owner, 0)}}
+	message, tail := names.Explain(owner, failed.Cause).Error(), ""
 	for _, s := range e.feed.sources {
 		if s.Name != failed.Topic || s.Table == nil {
 			continue

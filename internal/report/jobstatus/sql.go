@@ -27,7 +27,7 @@ func StepName(s *Status, step string) string { return cmp.Or(LocationOf(s, step)
 // LocationOf returns the view and the line of a step or an operator. They are zero outside a script.
 func LocationOf(s *Status, step string) scriptnames.Location {
 	for _, o := range s.Operators {
-		if stepname.Owner(o.Operator) == stepname.Owner(step) {
+		if o.Operator == step || o.Operator == stepname.Owner(step) {
 			return o.Location
 		}
 	}

@@ -26,7 +26,7 @@ func FillOperators(
 			o := jobstatus.Operator{
 				Operator: plan.Steps[i].Name, RecordsIn: step.RecordsIn.Load(), RecordsOut: step.RecordsOut.Load(),
 				Late: step.Late.Load(), BufferedBytes: step.Buffered.Load(), Place: plan.Place(plan.Steps[i].Name),
-				Location: topology.PlannedNames(plan).Locate(plan.Steps[i].Name, nil),
+				Location: topology.PlannedNames(plan).Locate(plan.Steps[i].Owner.Name, nil),
 			}
 			if plan.Steps[i].Timed && len(feeding[i]) > 0 {
 				o.Watermark, o.Sources = jobstatus.WatermarkOf(step.Watermark.Load()), feeding[i]

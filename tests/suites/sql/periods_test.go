@@ -73,7 +73,7 @@ INSERT INTO result SELECT shop, `
 		"own query":  {total, total + "; INSERT INTO result SELECT shop, c, 0 FROM counts", ""},
 		"partition": {
 			running + " FROM orders", running + " / COUNT(*) OVER (ORDER BY pt) FROM orders",
-			"those of result-arrivals-shop",
+			"those of the OVER of result",
 		},
 	} {
 		t.Run(name, func(t *testing.T) { expectPlanWarning(t, "job.sql", views+c.before, views+c.now, c.want) })

@@ -42,10 +42,19 @@ async function load(again) {
   due = performance.now() + pauseMillis;
 }
 
+/**
+ * Returns the view, the column and the line of a script, or else the step.
+ * @param {Weir.DeadLetter} letter
+ */
+function failedAt({ location: at, operator }) {
+  if (!at) return operator;
+  return at.column ? `${at.view} (column ${at.column}, line ${at.line})` : `${at.view} (line ${at.line})`;
+}
+
 /** @param {Weir.DeadLetter[]} letters */
 function showList(letters) {
   const rows = letters.map((l) => [
-    place(l.timestamp, l.origin ?? l.position), l.operator, l.error, excerpt(l.key), excerpt(l.value),
+    place(l.timestamp, l.origin ?? l.position), failedAt(l), l.error, excerpt(l.key), excerpt(l.value),
   ]);
   show("letters", rows.length > 0 ? table(["Record", "Step", "Error|data", "Key|data", "Value|data"], rows) : note("No committed dead letters."));
 }

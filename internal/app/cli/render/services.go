@@ -23,7 +23,8 @@ func outageLines(sc Screen, s jobstatus.Status) (lines []string) {
 				where = " at " + o.Instance
 			}
 			lines = append(lines, fmt.Sprintf("%s: %s%s for %s: %s",
-				jobstatus.StepName(&s, service.Operator), state, where, seconds(o.Seconds).Round(time.Second), o.Error))
+				jobstatus.StepName(&s, service.Operator), state, where,
+				duration.Format(seconds(o.Seconds).Round(time.Second)), o.Error))
 		}
 	}
 	return lines

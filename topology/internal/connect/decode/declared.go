@@ -70,7 +70,7 @@ func (o *Operator) convertDeclared(b *record.Batch, object []byte) ([]byte, erro
 			return nil
 		}
 		if o.field, err = appendDeclared(o.field[:0], value, t); err != nil {
-			return columnerror.WrapRead(name, err)
+			return columnerror.WrapRead(string(name), err)
 		}
 		if string(o.field) != string(value) {
 			at := cap(object) - cap(value) // value is a view into object
