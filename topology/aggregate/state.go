@@ -101,9 +101,9 @@ func lifetimeChange(was, is *Lifetime) string {
 	case was == nil && is == nil, was != nil && is != nil && *was == *is:
 		return ""
 	case was == nil:
-		return fmt.Sprintf("keys now have a TTL of %s, which starts again for all stored keys", is)
+		return fmt.Sprintf("keys now have a TTL of %s, which starts again for all stored keys", is.inMessage())
 	case is == nil:
-		return fmt.Sprintf("keys no longer expire; the TTL was %s", was)
+		return fmt.Sprintf("keys no longer expire; the TTL was %s", was.inMessage())
 	}
-	return fmt.Sprintf("the TTL was %s and is now %s, also for stored keys", was, is)
+	return fmt.Sprintf("the TTL was %s and is now %s, also for stored keys", was.inMessage(), is.inMessage())
 }

@@ -40,7 +40,12 @@ const (
 const ClockSteps = expiry.Steps
 
 // String describes the TTL for messages.
-func (l *Lifetime) String() string { return fmt.Sprintf("%v of %s time", duration.Format(l.TTL), l.By) }
+func (l *Lifetime) String() string { return fmt.Sprintf("%v of %s time", l.TTL, l.By) }
+
+// inMessage is String with a short duration.
+func (l *Lifetime) inMessage() string {
+	return fmt.Sprintf("%s of %s time", duration.Format(l.TTL), l.By)
+}
 
 // counts reports whether l, which may be nil, counts the given kind of time.
 func (l *Lifetime) counts(kind TimeKind) bool { return l != nil && l.By == kind }

@@ -137,5 +137,5 @@ func (s *Schema) CheckFinite(row []byte) error {
 	return nil
 }
 
-// ColumnError says which column could not be written. It has the fields Column and Cause.
+// ColumnError says which column could not be computed or written. Its fields are Column and Cause.
 type ColumnError = columnerror.Error
