@@ -104,6 +104,7 @@ func recordError(plan *topology.Plan, name string, r *record.Record, cause error
 	e := &RecordError{Operator: name, Cause: names.Explain(name, cause), Location: names.Locate(name, cause)}
 	if e.Location.Line > 0 {
 		e.Place = fmt.Sprintf("%s:%d", names.File, e.Location.Line)
+		e.ofStep = &RecordError{Place: plan.Place(name), Cause: names.Failure(name, cause)}
 	}
 	if r.Source >= 0 {
 		src := &plan.Sources[r.Source]

@@ -114,6 +114,19 @@ type RecordError struct {
 	FailingSources string
 	// Location has the view, the column and the line of the error. It is zero outside a SQL script.
 	Location scriptnames.Location
+
+	// ofStep has the Place and the Cause for InSteps. It is nil without a Location.
+	ofStep *RecordError
+}
+
+// InSteps returns the error with the name of its step, and without the Location. The releases have
+// printed that text, and the key fails of a test may quote it.
+func (e *RecordError) InSteps() string {
+	plain := *e
+	if e.ofStep != nil {
+		plain.Place, plain.Cause, plain.Location = e.ofStep.Place, e.ofStep.Cause, scriptnames.Location{}
+	}
+	return fmt.Sprintf("%v %s: %v", ErrOperator, e.Operator, &plain)
 }
 
 // Error names the record, what is wrong with it, and what may be done.

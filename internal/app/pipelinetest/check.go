@@ -120,7 +120,7 @@ func (t *trial) checkFailure(out *outcome) string {
 		return located(t.path, t.failsLine, "the job did not fail, expected an error with %q", t.fails)
 	case out.failure != nil && t.fails == "":
 		return located(t.path, out.failedLine, "the job failed: %v", out.failure)
-	case out.failure != nil && !strings.Contains(out.failure.Error(), t.fails):
+	case out.failure != nil && !mentions(out.failure, t.fails):
 		return located(t.path, t.failsLine, "the job's error does not contain %q: %v", t.fails, out.failure)
 	}
 	return ""

@@ -3,6 +3,7 @@ package pipelinetest
 import (
 	"context"
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/weirstream/weir/internal/app/offline"
@@ -93,6 +94,12 @@ func (t *trial) execute(ctx context.Context, m mode) (*outcome, error) {
 		}
 	}
 	return out, context.Cause(ctx)
+}
+
+// mentions reports whether a failure has a text, in the words of the script or in those of its steps.
+func mentions(failure error, text string) bool {
+	bad, isOfRecord := errors.AsType[*task.RecordError](failure)
+	return strings.Contains(failure.Error(), text) || isOfRecord && strings.Contains(bad.InSteps(), text)
 }
 
 // lineOf returns the line of the record that caused a failure, or else that of the current step.

@@ -77,8 +77,13 @@ func TestARecordErrorNamesTheViewTheColumnAndTheLine(t *testing.T) {
 
 		_, err = runStacked(t, "", c.customer, c.order)
 		wantScriptWords(t, fmt.Sprint(err), "job.sql:"+c.line+": "+inError+": the record at offset 0")
-		if !errors.Is(err, task.ErrOperator) {
-			t.Errorf("%v is no ErrOperator", err)
+		bad, ok := errors.AsType[*task.RecordError](err)
+		if !ok || !errors.Is(err, task.ErrOperator) {
+			t.Fatalf("%v has lost its type", err)
+		}
+		released := "^operator " + c.step + `: job.sql:\d+: the record .* cannot be processed: ` + c.text + ";"
+		if !regexp.MustCompile(released).MatchString(bad.InSteps()) {
+			t.Errorf("%s does not match %s", bad.InSteps(), released)
 		}
 	}
 }
