@@ -22,8 +22,8 @@ func (w Where) parameters() (url.Values, error) {
 			return nil, fmt.Errorf("the filter %s: %w", name, err)
 		}
 		text := string(encoded)
-		if text == "null" {
-			return nil, fmt.Errorf("the filter %s has no value; a filter cannot select NULL", name)
+		if text == "null" || text[0] == '[' || text[0] == '{' {
+			return nil, fmt.Errorf("the filter %s needs a single value, and cannot select NULL or a list", name)
 		}
 		_ = json.Unmarshal(encoded, &text) // only a string loses its quotes
 

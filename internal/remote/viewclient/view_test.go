@@ -101,6 +101,14 @@ func TestPages(t *testing.T) {
 	equal(t, got, []Page[row]{{at(41), []*row{}, "p2"}, {at(42), []*row{{"n": json.Number("5")}}, ""}})
 }
 
+func TestAFilterNeedsASingleValue(t *testing.T) {
+	for _, value := range []any{nil, []string{"ann", "bob"}} {
+		if _, err := serve(t).List(t.Context(), Query{Where: Where{"customer": value}}); err == nil {
+			t.Errorf("%v is accepted", value)
+		}
+	}
+}
+
 func TestFollow(t *testing.T) {
 	var got []any
 	for update, err := range scripted(t, "follow").Follow(t.Context(), Where{"paid": true}, "") {

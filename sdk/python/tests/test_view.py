@@ -57,6 +57,7 @@ class TestView(unittest.TestCase):
             pages, [Page(41, 300, None, [], "p2"), Page(42, 300, None, [{"n": 5}], None)]
         )
         self.assertRaises(ValueError, view.list, {"customer": None})
+        self.assertRaises(ValueError, view.list, {"customer": ["ann", "bob"]})
 
     def test_follow(self) -> None:
         updates = self.scripted("follow").follow({"paid": True})

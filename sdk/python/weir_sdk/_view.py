@@ -219,8 +219,8 @@ def _offsets(after: After) -> Query:
 def _filters(where: Where | None) -> Query:
     query = []
     for name, value in (where or {}).items():
-        if value is None:
-            raise ValueError(f"the filter {name} has no value; a filter cannot select NULL")
+        if value is None or isinstance(value, list | tuple | set | dict):
+            raise ValueError(f"the filter {name} needs a single value, and no None or list")
         text = encode_sql(value)
         # With .eq, a column may have the name of a parameter.
         parameter = name if name.endswith(_COMPARISONS) else f"{name}.eq"

@@ -148,10 +148,10 @@ function waits({ after = [], timeoutMs }: ReadOptions): Query {
 
 function filters(where: Where): Query {
   return Object.entries(where).map(([name, value]) => {
-    if (value === null || value === undefined) {
-      throw new TypeError(`the filter ${name} has no value; a filter cannot select NULL`);
+    const json = encode(withBase64(value ?? null));
+    if (/^(null|\[|\{)/.test(json)) {
+      throw new TypeError(`the filter ${name} needs a single value, and no null or array`);
     }
-    const json = encode(withBase64(value));
     const text = json.startsWith('"') ? (JSON.parse(json) as string) : json;
     // With .eq, a column may have the name of a parameter.
     return [COMPARISON.test(name) ? name : `${name}.eq`, text];

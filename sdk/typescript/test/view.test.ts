@@ -70,7 +70,8 @@ await test("pages", async (t) => {
   assert.deepEqual((await pages.next()).value, { ...at(41), rows: [], next: "p2" });
   assert.deepEqual((await pages.next()).value, { ...at(42), rows: [{ n: 5 }], next: undefined });
   assert.ok((await pages.next()).done);
-  await assert.rejects(view.list({ customer: undefined as never }), /has no value/);
+  await assert.rejects(view.list({ customer: undefined as never }), /a single value/);
+  await assert.rejects(view.list({ customer: ["ann", "bob"] as never }), /a single value/);
 });
 
 await test("a read is repeated if its idle connection was closed", async (t) => {
