@@ -161,23 +161,13 @@ func (b bucketBackend) listManifests(ctx context.Context, job string) ([]string,
 	return s3store.ListPrefixed(ctx, b.bucket, job, checkpointPrefix)
 }
 
-// purge is backend.removeAll for files that a running job has replaced. A versioned bucket keeps no
-// version of them, and so no delete marker.
-func purge(ctx context.Context, s Store, names ...string) (int, error) {
-	bucket, ok := s.(*S3)
-	if !ok {
-		return backendOf(s).removeAll(ctx, names)
-	}
-	return removeEach(ctx, names, bucketRemovalsAtOnce, func(ctx context.Context, name string) error {
-		return s3store.Purge(ctx, bucket, name)
-	})
+func (b bucketBackend) removeAll(ctx context.Context, names []string) (int, error) {
+	return removeEach(ctx, names, bucketRemovalsAtOnce, b.Remove)
 }
 
-// VersionRefusal returns the error with which a versioned bucket refuses to delete versions, or
-// nil. Collect then leaves a delete marker for each file.
-func (c *Catalog) VersionRefusal() error {
-	if bucket, ok := c.store.(*S3); ok {
-		return s3store.VersionRefusal(bucket)
-	}
-	return nil
+// Versioned reports whether a write has shown that the store is a versioned bucket. Each removal
+// leaves a delete marker there, which the server has to pass in all later listings.
+func (c *Catalog) Versioned() bool {
+	bucket, ok := c.store.(*S3)
+	return ok && s3store.Versioned(bucket)
 }

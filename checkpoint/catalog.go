@@ -250,8 +250,7 @@ func (c *Catalog) Put(ctx context.Context, name string, content []byte) (record.
 
 // Discard removes a file that Upload has stored and no manifest refers to, nor ever will.
 func (c *Catalog) Discard(ctx context.Context, blob record.Blob) error {
-	_, err := purge(ctx, c.store, blob.Name)
-	return err
+	return c.store.Remove(ctx, blob.Name)
 }
 
 // Content returns a file that a manifest refers to, after checking size and digest (CorruptError).

@@ -311,7 +311,7 @@ func mark(set map[string]bool, files []string) {
 }
 
 func (k *collection) removeManifests(ctx context.Context) (err error) {
-	k.done.Manifests, err = purge(ctx, k.catalog.store, k.remove...)
+	k.done.Manifests, err = backendOf(k.catalog.store).removeAll(ctx, k.remove)
 	return err
 }
 
@@ -341,7 +341,7 @@ func (k *collection) removeBlobs(ctx context.Context, names []string) (err error
 		unused = append(unused, name)
 	}
 
-	k.done.Blobs, err = purge(ctx, k.catalog.store, unused...)
+	k.done.Blobs, err = backendOf(k.catalog.store).removeAll(ctx, unused)
 	return err
 }
 

@@ -4,7 +4,6 @@ import (
 	"context"
 	"io"
 	"net/http"
-	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -54,54 +53,21 @@ func TestCollectCatchesUpWithABacklog(t *testing.T) {
 	})
 }
 
-func TestCollectLeavesNoDeleteMarkers(t *testing.T) {
-	const checkpoints, removals = 6, 8
-	for name, c := range map[string]struct {
-		version          string
-		denied, twice    bool
-		plain, byVersion int64
-	}{
-		"no versioning":         {plain: removals},
-		"versioning":            {version: "v1", byVersion: removals},
-		"no permission":         {version: "v1", denied: true, plain: removals},
-		"objects written twice": {version: "v2", twice: true, plain: removals, byVersion: removals},
-	} {
-		t.Run(name, func(t *testing.T) {
-			var plain, byVersion, heads atomic.Int64
-			server := newS3Server(t)
-			server.fault = func(w http.ResponseWriter, r *http.Request) bool {
-				w.Header().Set("X-Amz-Version-Id", c.version)
-				switch {
-				case r.Method == http.MethodHead:
-					heads.Add(1)
-				case r.Method != http.MethodDelete:
-				case !r.URL.Query().Has("versionId"):
-					plain.Add(1)
-				case c.denied || r.URL.Query().Get("versionId") != c.version:
-					refuse(w, http.StatusForbidden, "AccessDenied")
-					return true
-				case c.twice:
-					byVersion.Add(1)
-					w.WriteHeader(http.StatusNoContent)
-					return true
-				default:
-					byVersion.Add(1)
-				}
-				return false
+func TestCollectKeepsTheVersionsOfABucket(t *testing.T) {
+	for version, want := range map[string]bool{"": false, "null": false, "v1": true} {
+		server := newS3Server(t)
+		server.fault = func(w http.ResponseWriter, r *http.Request) bool {
+			w.Header().Set("X-Amz-Version-Id", version)
+			if r.URL.Query().Has("versionId") {
+				t.Errorf("%s %s names a version", r.Method, r.URL)
 			}
+			return false
+		}
 
-			catalog := newCatalog(t, server.open(t, server.options()))
-			writeAndCollect(t, catalog, catalog, checkpoints)
-			listed(t, catalog, checkpoints)
-			if plain.Load() != c.plain || byVersion.Load() != c.byVersion {
-				t.Errorf("%d plain deletes and %d by version, want %d and %d", plain.Load(), byVersion.Load(), c.plain, c.byVersion)
-			}
-			if c.version == "" && heads.Load() > 0 || c.denied && heads.Load() >= checkpoints {
-				t.Errorf("%d requests asked for a version in vain", heads.Load())
-			}
-			if err := catalog.VersionRefusal(); (err != nil) != c.denied {
-				t.Errorf("the refusal is %v", err)
-			}
-		})
+		catalog := newCatalog(t, server.open(t, server.options()))
+		writeAndCollect(t, catalog, catalog, 6)
+		if catalog.Versioned() != want {
+			t.Errorf("with the version ID %q, Versioned is %v", version, !want)
+		}
 	}
 }

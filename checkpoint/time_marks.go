@@ -61,7 +61,7 @@ func (c *Catalog) UpdateTimeMarks(ctx context.Context, update func([]TimeMark) [
 		return err
 	}
 	for _, text := range texts {
-		if _, err := purge(ctx, c.store, notes.name(text)); err != nil {
+		if err := notes.Remove(ctx, text); err != nil {
 			return err
 		}
 	}

@@ -37,8 +37,8 @@ type checkpoints struct {
 	cancel  context.CancelFunc
 	staying seldom.Log
 	lagging seldom.Log
-	// markersLogged is true once the collecting goroutine has warned of delete markers.
-	markersLogged bool
+	// listed is when the collecting goroutine last began to list a versioned bucket.
+	listed time.Time
 	// pruned is true once the collecting goroutine has deleted the old automatic savepoints.
 	pruned bool
 	// size is that of the state files in the last manifest.
@@ -177,7 +177,6 @@ func (c *checkpoints) collect(ctx context.Context) {
 		began := time.Now()
 		c.collectUpTo(ctx, newest)
 		c.attempt.cleanup.Backlog.Collected(newest, began)
-		c.warnOfMarkers()
 		collected, at, due = newest, time.Now(), nil
 	}
 }
@@ -189,6 +188,9 @@ func (c *checkpoints) collectUpTo(ctx context.Context, n record.CheckpointID) {
 	c.attempt.deleteClaimed(ctx)
 	c.pruneAutomatic(ctx)
 	s, now := c.attempt.settings, time.Now()
+	if !c.mayList(now) {
+		return
+	}
 	found, err := c.attempt.catalog.Collect(ctx, checkpoint.Retention{
 		Keep: s.Checkpoint.Keep, Committed: n, Run: c.attempt.Run, Former: c.attempt.Repair.Former().Name,
 	}, now)
@@ -205,16 +207,27 @@ func (c *checkpoints) collectUpTo(ctx context.Context, n record.CheckpointID) {
 	}
 }
 
-// warnOfMarkers logs once in an attempt, because a lifecycle rule may already remove the markers.
-func (c *checkpoints) warnOfMarkers() {
-	refusal := c.attempt.catalog.VersionRefusal()
-	if refusal == nil || c.markersLogged {
-		return
+// versionedPause is the time between two collections in a versioned bucket. A listing is expensive
+// there, and a deletion frees no space at once.
+const versionedPause = 30 * time.Second
+
+// mayList reports whether a collection may list the store now, and if so records that.
+func (c *checkpoints) mayList(now time.Time) bool {
+	s := c.attempt.settings
+	if !c.attempt.catalog.Versioned() {
+		return true
 	}
-	c.markersLogged = true
-	c.attempt.settings.Logger.Warn("the versioned bucket keeps a delete marker for each old checkpoint file, "+
-		"which slows listings and restarts; allow s3:DeleteObjectVersion, "+
-		"or expire noncurrent versions and delete markers with a lifecycle rule", "error", refusal)
+	if c.listed.IsZero() {
+		s.Logger.Warn("the checkpoint store is a versioned bucket, whose delete markers slow listings and restarts; " +
+			"make sure that a lifecycle rule has NoncurrentVersionExpiration and ExpiredObjectDeleteMarker")
+	}
+
+	fenced := s.ExactlyOnce() || s.Cluster != nil // otherwise only a listing reveals another instance
+	if fenced && now.Sub(c.listed) < versionedPause {
+		return false
+	}
+	c.listed = now
+	return true
 }
 
 // pruneAutomatic succeeds once in an attempt, because only the start of one adds such a savepoint.

@@ -136,7 +136,11 @@ func (s *S3) createUnguarded(ctx context.Context, u *upload) error {
 
 // same says whether the object under a name has the content of blob: ErrExists if not, errAbsent if there is none.
 func (s *S3) same(ctx context.Context, blob record.Blob) error {
-	info, err := s.stat(ctx, blob.Name)
+	var info minio.ObjectInfo
+	err := s.repeat(ctx, "look at", blob.Name, func() (err error) {
+		info, err = s.core.StatObject(ctx, s.options.Bucket, s.key(blob.Name), minio.StatObjectOptions{})
+		return err
+	})
 	switch written := info.UserMetadata[digestKey]; {
 	case errors.Is(err, contract.ErrNotFound):
 		return fmt.Errorf("%s: %w", blob.Name, errAbsent)
@@ -148,14 +152,6 @@ func (s *S3) same(ctx context.Context, blob record.Blob) error {
 		return nil
 	}
 	return s.sameContent(ctx, blob)
-}
-
-func (s *S3) stat(ctx context.Context, name string) (info minio.ObjectInfo, err error) {
-	err = s.repeat(ctx, "look at", name, func() (err error) {
-		info, err = s.core.StatObject(ctx, s.options.Bucket, s.key(name), minio.StatObjectOptions{})
-		return err
-	})
-	return info, err
 }
 
 // sameContent reads an object that has no digest: other tools may have copied the store.
@@ -187,7 +183,9 @@ func (s *S3) put(ctx context.Context, u *upload, guard bool) error {
 	return s.repeat(ctx, "write", u.name, func() error {
 		info, err := s.core.PutObject(ctx, s.options.Bucket, s.key(u.name), u.content(u.parts[0]), u.blob.Size,
 			"", u.parts[0].sha256, o)
-		s.versions.note(info.VersionID)
+		if info.VersionID != "" && info.VersionID != "null" {
+			s.versioned.Store(true)
+		}
 		return err
 	})
 }

@@ -78,7 +78,8 @@ type S3 struct {
 	wire       *wire
 	// unconditional says that the server does not know If-None-Match; see createUnguarded.
 	unconditional atomic.Bool
-	versions      versions
+	// versioned is true once a write has returned a version ID.
+	versioned atomic.Bool
 	// role is a pointer, which keeps S3 comparable.
 	*role
 }
@@ -120,6 +121,9 @@ func NewS3(o S3Options) (*S3, error) {
 
 // Close closes idle connections. The store can be used further.
 func (s *S3) Close() { s.wire.next.CloseIdleConnections() }
+
+// Versioned reports whether a write has shown that the bucket keeps versions.
+func Versioned(s *S3) bool { return s.versioned.Load() }
 
 func (s *S3) key(name string) string { return s.prefix + name }
 
