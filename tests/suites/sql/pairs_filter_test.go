@@ -35,14 +35,16 @@ func TestFilterInJoinFollowsEdits(t *testing.T) {
 	const from = " FROM u x JOIN u y ON x.k = y.k WHERE x.n > 15 AND y.m < 9"
 	reversed := [2]string{"x.n >", "x.n <"}
 	for _, statement := range []string{"x.id, y.id, x.n + y.m" + from, "x.k, 0, SUM(x.n + y.m)" + from + " GROUP BY x.k"} {
+		insert := "INSERT INTO counted SELECT " + statement
 		for name, edits := range map[string][][2]string{
 			"reversed":      {reversed, {"x.n < 15 AND y.m < 9", "TRUE"}},
 			"other column":  {{"x.n >", "x.d >"}},
 			"TTL":           {{"'0'", "'1 d'"}, reversed},
+			"both at once":  {{insert, byKafkaTime + strings.Replace(insert, reversed[0], reversed[1], 1)}},
 			"order of time": {{"SET", byKafkaTime + "SET"}, reversed},
 		} {
 			t.Run(name, func(t *testing.T) {
-				script := pairStatements("INSERT INTO counted SELECT " + statement)
+				script := pairStatements(insert)
 				want := rowsThroughEdits(t, rulesOff+script, edits)
 				wantRuleRows(t, rowsThroughEdits(t, script, edits), want)
 			})
@@ -72,6 +74,26 @@ func rowsThroughEdits(t *testing.T, script string, edits [][2]string) (rows []st
 	}
 	slices.Sort(rows)
 	return append(slices.Compact(rows), job.finish()...)
+}
+
+// The checkpoint also has a percentile with room for further values.
+func TestFilterInJoinContinuesFromACheckpoint(t *testing.T) {
+	script := pairScript(pairTables + "JOIN u y ON x.k = y.k WHERE y.m < 3 AND x.n > 20 " +
+		"UNION ALL SELECT -1, CAST(PERCENTILE(id, 0.5) AS INT) FROM s")
+	whole, restored := startRuleJob(t, script, offline.Options{}), startRuleJob(t, script, offline.Options{})
+	whole.pairRounds(1, 0, 8)
+	restored.pairRounds(1, 0, 8)
+
+	// Without the rules, a join keeps only a shortcut whose stored text still matches.
+	o := restored.Options()
+	o.Graph = load(t, "job.sql", rulesOff+script).Graph
+	must(t, restored.Restore(storedCheckpoint(t, "testdata/pairs-2.json", whole.Job), o))
+	if got := restored.Shortcuts(); len(got) != 1 {
+		t.Errorf("the job continues with %q, want one shortcut", got)
+	}
+	whole.pairRounds(1, 8, 12)
+	restored.pairRounds(1, 8, 12)
+	wantRuleRows(t, restored.finish(), whole.finish())
 }
 
 func TestFilterInJoinKeepsErrors(t *testing.T) {
