@@ -39,18 +39,24 @@ type cluster struct {
 }
 
 func newCluster(t *testing.T, script string, broker ...kafkatest.Option) *cluster {
+	c := newClusterWithoutDatabase(t, script, broker...)
+	c.db = postgrestest.Start(t).Database
+	c.db.Query("CREATE TABLE totals (c int PRIMARY KEY, total int)")
+	t.Setenv("DATABASE_URL", c.db.URL())
+	return c
+}
+
+func newClusterWithoutDatabase(t *testing.T, script string, broker ...kafkatest.Option) *cluster {
 	c := &cluster{
 		t: t, script: script, binary: programs.BuildWeir(t), dir: t.TempDir(), peaks: map[string]int{},
-		kafka: kafkatest.Start(t, broker...).Endpoint, db: postgrestest.Start(t).Database,
+		kafka: kafkatest.Start(t, broker...).Endpoint,
 	}
 	c.job = c.kafka.CreateTopic("orders", partitions)
 	c.kafka.CreateExactTopic(c.job+"-sales", 1)
 	c.kafka.CreateExactTopic(c.job+"-totals", partitions, "cleanup.policy=compact")
-	c.db.Query("CREATE TABLE totals (c int PRIMARY KEY, total int)")
 	for range c.members {
 		c.peers, c.addresses = append(c.peers, ports.Free(t)), append(c.addresses, ports.Free(t))
 	}
-	t.Setenv("DATABASE_URL", c.db.URL())
 	t.Setenv("GOGC", "") // the processes tune their collectors
 	return c
 }
