@@ -82,3 +82,40 @@ func TestAFailingCleanupShowsUntilItWorks(t *testing.T) {
 	}
 	b.stop()
 }
+
+func TestAVersionedBucketIsListedSeldom(t *testing.T) {
+	t.Parallel()
+	var bucket guardedBucket
+	var manifests, listings atomic.Int64
+	bucket.mayDelete.Store(true)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("X-Amz-Version-Id", "1")
+		_, below, listed := strings.Cut(r.URL.Query().Get("prefix"), "/")
+		switch {
+		case r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, "/manifest.json"):
+			manifests.Add(1)
+		case listed && below == "" && r.URL.Query().Has("list-type") && manifests.Load() > 0:
+			listings.Add(1)
+		}
+		bucket.ServeHTTP(w, r)
+	}))
+	defer server.Close()
+	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
+	b.settings.Checkpoint.Store = checkpoint.Location{S3: &checkpoint.S3Options{
+		Bucket: "bucket", Endpoint: server.URL, Region: "test-1", Silence: time.Minute,
+		Credentials: checkpoint.S3Credentials{AccessKey: "key", SecretKey: "secret"},
+	}}
+
+	began := time.Now()
+	b.start()
+	b.e.Until("30 checkpoints and a collection", func(context.Context) error {
+		if manifests.Load() < 30 || listings.Load() == 0 {
+			return fmt.Errorf("%d checkpoints and %d listings", manifests.Load(), listings.Load())
+		}
+		return nil
+	})
+	b.stop()
+	if most := 1 + int64(time.Since(began)/(30*time.Second)); listings.Load() > most {
+		t.Errorf("the job was listed %d times, want at most %d", listings.Load(), most)
+	}
+}
