@@ -162,8 +162,7 @@ func (r *replica) skip(fetched *scan.Record, cause error) {
 
 // incomplete returns Version.Incomplete.
 func (r *replica) incomplete(cut commits.Cut, revisions []string) string {
-	const remedy = "give the view a new topic with cleanup.policy=compact, and deploy that edit with weir rebuild, " +
-		"or the topic starts empty"
+	const remedy = "give the view a new topic with cleanup.policy=compact, and check with weir plan that it is filled"
 	var reasons []string
 	if r.gaps.trimmed {
 		reasons = append(reasons, "Kafka has deleted the start of topic "+r.topic.Name+", so rows may be missing: "+remedy)
