@@ -35,6 +35,10 @@ func findViews(ctx context.Context, o Options) (jobViews, error) {
 		return nil, nil
 	}
 	described, err := o.Job.Describe(ctx)
+	if hasReason(err, "unauthorized") {
+		return nil, errors.New("the token for --address is missing or wrong; " +
+			"give the job's http.read_token or http.token with --token-file or in WEIR__HTTP__TOKEN")
+	}
 	if err != nil {
 		return nil, fmt.Errorf("listing the views at --address: %w", err)
 	}
@@ -47,6 +51,11 @@ func findViews(ctx context.Context, o Options) (jobViews, error) {
 		}
 	}
 	return views, nil
+}
+
+func hasReason(err error, reason string) bool {
+	refusal, ok := errors.AsType[*viewclient.Error](err)
+	return ok && refusal.Reason == reason
 }
 
 func (views jobViews) unknown(name string) error {
@@ -149,7 +158,7 @@ func (v *jobView) input(ctx context.Context) (_ *Input, err error) {
 func (v *jobView) download(ctx context.Context) (viewclient.AsOf, error) {
 	for {
 		asOf, err := v.client.Export(ctx, v.Name, v.file)
-		if refusal, ok := errors.AsType[*viewclient.Error](err); !ok || refusal.Reason != "loading" {
+		if !hasReason(err, "loading") {
 			return asOf, err
 		}
 		v.warn(err.Error())

@@ -47,3 +47,11 @@ func TestViewsOfAJob(t *testing.T) {
 		wantFinal(t, changingJob(t), script, want)
 	}
 }
+
+func TestARefusedTokenNamesTheFlag(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		http.Error(w, `{"reason":"unauthorized","error":"send a header"}`, http.StatusUnauthorized)
+	}))
+	defer server.Close()
+	wantFinal(t, Options{Job: viewclient.NewClient(viewclient.Options{URL: server.URL})}, "SELECT 1", "--token-file")
+}
