@@ -174,7 +174,7 @@ func TestFlow(t *testing.T) {
 			var failures []failure
 			for step := range strings.FieldsSeq(c.failed) {
 				l := letter{message: c.message}
-				l.read(map[string]string{"operator": step, "reason": c.reason})
+				l.read(map[string]string{"weir.operator": step, "weir.reason": c.reason})
 				failures = append(failures, failureOf(&l))
 			}
 			if got := f.processed("in", failures); !strings.Contains(got, c.effect) || (got == "") != (c.effect == "") {
