@@ -111,7 +111,7 @@ func (p operatorPair) changedArgument(path, was, is string) string {
 	stored, current := p.was.Step.Inputs, p.is.Step.Inputs
 	switch side := slices.Index(inputArgs[:], path); {
 	case side >= 0 && side < min(len(stored), len(current)):
-		return stored[side].ChangedColumns(current[side], p.terms())
+		return stored[side].ChangedColumnsIn(current[side], p.terms())
 	case path == dag.TableArg:
 		return p.changedTableSteps()
 	case path == rankOrderArg:

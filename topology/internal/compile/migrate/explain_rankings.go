@@ -47,7 +47,7 @@ func (c *comparison) adviseFormerColumns() {
 		}
 
 		stored := rankedColumns(p.was)
-		changed := stored.ChangedColumns(rankedColumns(p.is), p.terms())
+		changed := stored.ChangedColumnsIn(rankedColumns(p.is), p.terms())
 		if changed == "" {
 			continue
 		}

@@ -48,13 +48,21 @@ func (v Values) String() string {
 }
 
 // Mismatch tells why the stored values v do not fit an input.
-func (v Values) Mismatch(input Values, terms scriptnames.Terms) string {
-	return cmp.Or(v.ChangedColumns(input, terms), "it stores "+v.String()+", and its input now has "+input.String())
+func (v Values) Mismatch(input Values) string { return v.MismatchIn(input, scriptnames.Terms{}) }
+
+// MismatchIn is Mismatch in the words of a script.
+func (v Values) MismatchIn(input Values, terms scriptnames.Terms) string {
+	return cmp.Or(v.ChangedColumnsIn(input, terms), "it stores "+v.String()+", and its input now has "+input.String())
 }
 
 // ChangedColumns describes the columns that an input has gained, lost or retyped since v was stored.
 // It returns "" if there are none, or if either has no columns.
-func (v Values) ChangedColumns(input Values, terms scriptnames.Terms) string {
+func (v Values) ChangedColumns(input Values) string {
+	return v.ChangedColumnsIn(input, scriptnames.Terms{})
+}
+
+// ChangedColumnsIn is ChangedColumns in the words of a script.
+func (v Values) ChangedColumnsIn(input Values, terms scriptnames.Terms) string {
 	if len(v.Columns) == 0 || len(input.Columns) == 0 {
 		return ""
 	}

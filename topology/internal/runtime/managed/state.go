@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
-	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/eventtime"
 	"github.com/weirstream/weir/topology/internal/runtime/expiry"
@@ -139,7 +138,7 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 		return verb.Comparison{Refusal: "its timers ran on the wall clock and would now run on event time"}
 	case was.StoresRecords() && s.StoresRecords() && was.Buffered.String() != s.Buffered.String():
 		return verb.Comparison{
-			Refusal: was.Buffered.Mismatch(s.Buffered, scriptnames.Terms{}),
+			Refusal: was.Buffered.Mismatch(s.Buffered),
 		}
 	}
 

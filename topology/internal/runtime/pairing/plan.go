@@ -24,6 +24,8 @@ type Plan struct {
 	// nil in a plan without such conditions.
 	Filters []*expression.Program
 	Pairs   *expression.Scope
+	// Filter remains so that released programs compile. Weir sets and reads only Filters.
+	Filter *expression.Program
 	// RowFilters are further such conditions, which read only one side.
 	RowFilters [2][]*expression.Program
 	// OnlyCrossings is true if a change of a right row matters only to the pairs that it makes or ends.

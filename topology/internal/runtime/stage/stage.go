@@ -111,7 +111,7 @@ func (s *State) CompareIn(terms scriptnames.Terms, stored verb.State) verb.Compa
 	case !ok || was.Form != s.Form:
 		return verb.Comparison{Refusal: verb.UnknownFormat}
 	case was.Values.String() != s.Values.String():
-		return verb.Comparison{Refusal: was.Values.Mismatch(s.Values, terms)}
+		return verb.Comparison{Refusal: was.Values.MismatchIn(s.Values, terms)}
 	case (was.Encoded == "") != (s.Encoded == ""):
 		return verb.Comparison{Refusal: "only one of the two pipelines encodes its records before they wait"}
 	case was.Changes != s.Changes:

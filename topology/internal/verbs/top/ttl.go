@@ -3,7 +3,6 @@ package top
 import (
 	"reflect"
 
-	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
@@ -45,7 +44,7 @@ func (s *State) difference(was *State) string {
 	case was.Timed != s.Timed:
 		return "its input has gained or lost event time"
 	case was.Input.String() != s.Input.String():
-		return was.Input.Mismatch(s.Input, scriptnames.Terms{})
+		return was.Input.Mismatch(s.Input)
 	case was.FinalRows && !s.FinalRows:
 		return "the rows of its input no longer become final"
 	case was.Latest != s.Latest:
