@@ -2,7 +2,7 @@ package topology
 
 import (
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
-	"github.com/weirstream/weir/topology/internal/compile/planversion"
+	"github.com/weirstream/weir/topology/internal/compile/released"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -24,10 +24,10 @@ var ErrVersion = blueprint.ErrVersion
 
 // PlanVersion is the version of the blueprints that this binary stores. It converts those of earlier
 // versions, and a binary with an earlier version refuses this one.
-const PlanVersion = planversion.Current
+const PlanVersion = blueprint.Version
 
 // PlanVersionOf returns the version in which a blueprint was stored.
-func PlanVersionOf(text []byte) (int, error) { return planversion.Of(text) }
+func PlanVersionOf(text []byte) (int, error) { return released.VersionOf(text) }
 
 // KeyForm describes how the keys of an operator are encoded. They are usually text: strings as they
 // are, and other values as JSON. The zero value assumes that encoding.
@@ -47,7 +47,7 @@ func (g *Graph) Blueprint() *Blueprint {
 // ParseBlueprint parses the result of Text from this or an earlier version. It rejects unknown
 // content with ErrVersion, because partly understood state could be lost silently.
 func ParseBlueprint(text []byte) (*Blueprint, error) {
-	return blueprint.ParseBlueprint(text)
+	return released.Parse(text)
 }
 
 // KeyForm returns the key encoding of a stored operator. The result is the zero value if the

@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/migrate"
+	"github.com/weirstream/weir/topology/internal/compile/migration"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -33,7 +34,7 @@ type Transition = migrate.Transition
 type Converter = migrate.Converter
 
 // MigrationError means that a stored value cannot be migrated.
-type MigrationError = migrate.MigrationError
+type MigrationError = migration.Error
 
 // StoredWatermarks returns the watermark of each source with event time in a checkpoint, which is the
 // lowest of its topics and partitions.

@@ -3,7 +3,7 @@ package topology
 import (
 	"errors"
 
-	"github.com/weirstream/weir/topology/internal/compile/planversion"
+	"github.com/weirstream/weir/topology/internal/compile/released"
 )
 
 // The first four releases cut a TIMESTAMP(6) to milliseconds. Their state cannot be converted: a stored
@@ -24,27 +24,16 @@ func MillisNotes(g *Graph) []Change {
 
 // CheckDigits refuses a result of GraphFor that cannot keep the milliseconds of a stored plan.
 func CheckDigits(g *Graph, stored []byte) error {
-	if g.compiled == nil || !g.compiled.DigitsMatter || !keepsMillis(stored) {
+	if g.compiled == nil || !g.compiled.DigitsMatter || !released.KeepsMillis(stored) {
 		return nil
 	}
 	return errors.New("the job has stored and written its timestamps with three digits of a second, and the " +
 		"changes that the program makes to the script rule that form out; declare them as TIMESTAMP(3), or run weir rebuild")
 }
 
-// keepsMillis reports whether the job of a stored plan cuts its timestamps.
-func keepsMillis(stored []byte) bool {
-	before, err := ParseBlueprint(stored)
-	if err != nil {
-		return false // the job is new, or its restore reports the error
-	}
-
-	version, _ := planversion.Of(stored) // ParseBlueprint has read it
-	return version == 0 || before.InMillis
-}
-
 // withDigitsOf returns the form of g that has the timestamps of a stored plan.
 func withDigitsOf(g *Graph, stored []byte) *Graph {
-	if HasMillisForm(g) && keepsMillis(stored) {
+	if HasMillisForm(g) && released.KeepsMillis(stored) {
 		return inMillis(g)
 	}
 	return g

@@ -1,7 +1,7 @@
 package topology
 
 import (
-	"github.com/weirstream/weir/topology/internal/compile/rankings"
+	"github.com/weirstream/weir/topology/internal/compile/released"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -19,7 +19,7 @@ type Unpacker interface {
 // UnpackerOf returns the Unpacker of a step in a checkpoint with the given number of key groups, and the
 // operator that has the lists. It returns nil if the entries of the step need none.
 func UnpackerOf(stored *Blueprint, step string, groups int) (_ Unpacker, operator string, err error) {
-	unpacker, operator, err := rankings.Unpacker(stored, step, groups)
+	unpacker, operator, err := released.Unpacker(stored, step, groups)
 	if unpacker == nil {
 		return nil, "", err
 	}

@@ -37,7 +37,7 @@ var originTests = []struct {
 		[]string{
 			// These read the syntax of each language.
 			"topology/expression/", "config/pipeline.go", "topology/internal/verbs/match/formula.go", compiler + "keycover/",
-			compiler + "steps/", compiler + "released/", compiler + "rankings/", compiler + "provenance/",
+			compiler + "steps/", compiler + "released/", compiler + "provenance/",
 			// A pipeline file can put a filter before a join itself, which a WHERE cannot.
 			compiler + "shortcut/",
 			// PostgreSQL treats null as sql("...") does, in any pipeline. In the other language, nil != 1 is true.

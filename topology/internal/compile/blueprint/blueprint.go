@@ -17,7 +17,6 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/aggregate"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/planversion"
 	"github.com/weirstream/weir/topology/internal/compile/steps"
 	"github.com/weirstream/weir/topology/internal/compile/written"
 	"github.com/weirstream/weir/topology/internal/connect/schemas"
@@ -117,7 +116,7 @@ type OperatorBlueprint struct {
 	Previously string `json:"previously,omitempty"`
 	// KeyForm is CanonicalKeyForm or 0. Plan.Blueprint sets it where the form matters.
 	KeyForm int `json:"key_form,omitempty"`
-	// StateForm is 0, unless the entries of a converted plan still need planversion.Entries.
+	// StateForm is 0, unless the entries of a converted plan still need released.EntriesOf.
 	StateForm int `json:"state_form,omitempty"`
 	// ExactSums is not used, because all sums of floats are exact.
 	ExactSums bool `json:"exact_sums,omitempty"`
@@ -307,6 +306,9 @@ func declaredTimes(g *dag.Graph) (times map[string]string) {
 	return times
 }
 
+// Version is the plan version that Text writes. Package released has the table of all versions.
+const Version = 2
+
 // document is the form in which a Blueprint is stored.
 type document struct {
 	Version int `json:"plan_version"`
@@ -325,13 +327,7 @@ type document struct {
 	Conversions  conversions                  `json:"conversions,omitempty"`
 }
 
-// decode reads a stored plan of any version up to the current one.
 func decode(text []byte) (*Blueprint, error) {
-	text, err := planversion.Convert(text)
-	if err != nil {
-		return nil, err
-	}
-
 	s := document{Blueprint: new(Blueprint)}
 	d := json.NewDecoder(bytes.NewReader(text))
 	d.DisallowUnknownFields()
@@ -350,7 +346,7 @@ func decode(text []byte) (*Blueprint, error) {
 // Text returns the stored form of the blueprint, which is JSON.
 func (b *Blueprint) Text() string {
 	stored := document{
-		planversion.Current, b, b.clocks, b.kafkaTimes, b.Cutoffs, b.lacking, b.repeatable, b.decodedKeys, stepsOf(b),
+		Version, b, b.clocks, b.kafkaTimes, b.Cutoffs, b.lacking, b.repeatable, b.decodedKeys, stepsOf(b),
 		b.views, b.upsertTopics, b.seeks, b.conversions,
 	}
 	text, _ := json.Marshal(stored) // these types always marshal
@@ -361,9 +357,9 @@ func (b *Blueprint) Text() string {
 // does not know.
 var ErrVersion = errors.New("use the version of Weir that wrote it")
 
-// ParseBlueprint parses the result of Text, from this version or an earlier one. It returns
+// ParseCurrent parses a plan of the current version; released.Parse takes any version. It returns
 // ErrVersion for anything unknown, because partly understood state would be lost silently.
-func ParseBlueprint(text []byte) (*Blueprint, error) {
+func ParseCurrent(text []byte) (*Blueprint, error) {
 	b, err := decode(text)
 	if err != nil {
 		return nil, fmt.Errorf("stored job graph: %w: %w", err, ErrVersion)
@@ -377,9 +373,6 @@ func ParseBlueprint(text []byte) (*Blueprint, error) {
 	for _, o := range b.Operators {
 		if o.KeyForm != 0 && o.KeyForm != CanonicalKeyForm {
 			return nil, fmt.Errorf("operator %s has the unknown key form %d: %w", o.Name, o.KeyForm, ErrVersion)
-		}
-		if o.StateForm != 0 && o.StateForm != planversion.UnpackedPanes {
-			return nil, fmt.Errorf("operator %s has the unknown state form %d: %w", o.Name, o.StateForm, ErrVersion)
 		}
 		if slices.ContainsFunc(o.Skips, func(r skip.Rows) bool { return r.Version != skip.Version }) {
 			return nil, fmt.Errorf("operator %s has skipped rows by an unknown version of a rule: %w", o.Name, ErrVersion)

@@ -145,7 +145,6 @@ type Transition struct {
 	shortcuts []string
 	storedAs  string
 	ranked    ranked
-	repeats   *addedRepeats
 	omitted   omittedTables
 	// timers is set if the operator must visit each stored key at the start.
 	timers *keyTimers

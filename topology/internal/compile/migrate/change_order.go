@@ -225,7 +225,7 @@ func waitsBehind(verbs *dag.Registry, b *blueprint.Blueprint, operator string) b
 // RemovedArrivalSteps returns the stages Order of before that pass records on as they arrive, and that now
 // lacks. Such a stage has entries only in a backlog, or just after it has stopped sorting.
 func RemovedArrivalSteps(before, now *blueprint.Blueprint) (names []string) {
-	before, now = released.Convert(before, now)
+	before, now = released.WithSteps(before, now)
 	for _, o := range before.Operators {
 		if o.StateKind == stage.Order && o.Step.Arrival && now.Operator(o.Name) == nil {
 			names = append(names, o.Name)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migration"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/internal/runtime/skip"
@@ -78,7 +79,7 @@ func (t *Transition) revise(join reviser) {
 		if rest == nil {
 			return join.RewindRecords()
 		}
-		return chain(join.RewindRecords(), rest(stored, now))
+		return migration.Chain(join.RewindRecords(), rest(stored, now))
 	}
 	t.reviser, t.Changes[0].Fate = join, verb.Migrated
 	t.note("it compares its stored rows again")

@@ -33,10 +33,10 @@ func Rewired(
 	g *dag.Graph, before *blueprint.Blueprint, transitions []Transition, hasEntries func(operator string) bool,
 ) (changes []Change) {
 	before = asCompared(before, transitions)
-	before, now := released.Convert(before, blueprint.Of(g))
+	before, now := released.WithSteps(before, blueprint.Of(g))
 	r := newRewiring(before, now, transitions)
 	for _, t := range continuing(transitions) {
-		if was := stepname.Owner(t.From); slices.ContainsFunc(t.ranked.conversion.Holders(t.From), hasEntries) {
+		if was := stepname.Owner(t.From); slices.ContainsFunc(t.ranked.conversion.QueueHolders(t.From), hasEntries) {
 			r.waiting[was] = max(r.waiting[was], waitingIn(g.Verbs, before, t.From))
 		}
 	}

@@ -2,7 +2,6 @@ package migrate
 
 import (
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
-	"github.com/weirstream/weir/topology/internal/compile/rankings"
 	"github.com/weirstream/weir/topology/internal/compile/released"
 )
 
@@ -29,20 +28,19 @@ type comparison struct {
 // sameKeys reports whether the user has declared that an operator's new key expression yields the
 // same keys.
 func Compare(before, now *blueprint.Blueprint, sameKeys func(operator string) bool) []Transition {
-	before, conversion := rankings.Convert(before, now)
-	before, now = released.Convert(before, now)
-	before, repeats := withRepeats(before, now)
+	conversion := released.Convert(before, now, sameStepsUpTo)
 
-	c := comparison{before: before, now: now, sameKeys: sameKeys}
+	c := comparison{before: conversion.Before, now: conversion.Now, sameKeys: sameKeys}
 	c.match()
 	c.judge()
 	c.recompute()
-	noteRankings(c.withOmittedTables(before), now, conversion, c.list)
+	noteRankings(c.withOmittedTables(conversion.Before), conversion.Now, conversion, c.list)
 	c.explain()
-
-	for i := range c.list {
-		c.list[i].repeats = repeats
-	}
 	c.noteOmittedTables()
 	return c.list
+}
+
+// sameStepsUpTo implements released.SameSteps.
+func sameStepsUpTo(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) bool {
+	return operatorPair{before, now, was, is}.sameSteps()
 }

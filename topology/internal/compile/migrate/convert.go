@@ -10,6 +10,7 @@ import (
 
 	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/compile/migration"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/internal/runtime/tables"
@@ -37,8 +38,7 @@ type Converter struct {
 // key groups stays the same.
 func (t *Transition) Rewrites() bool {
 	return t.migrate != nil || t.marking != stage.KeepMarks || t.shared || t.waiting != nil || t.inherited != nil ||
-		t.ranked.rewrites(t.From) || t.repeats.resultsOf(t.From) != nil || t.omitted[t.From] != nil || t.timers != nil ||
-		t.needsRowsSent
+		t.ranked.rewrites(t.From) || t.omitted[t.From] != nil || t.timers != nil || t.needsRowsSent
 }
 
 // Converter returns the converter from state with from key groups to state with to key groups.
@@ -66,17 +66,8 @@ func (t *Transition) Converter(from, to int, stored, now time.Time) *Converter {
 // UseScratch makes c keep its temporary files in dir, and not in the system's directory for those.
 func (c *Converter) UseScratch(dir string) {
 	c.scratch = dir
-	offerScratch(c.migration, dir)
+	migration.OfferScratch(c.migration, dir)
 }
-
-// MigrationError means that a stored value cannot be migrated.
-type MigrationError struct{ Cause error }
-
-// Error returns the text of the cause.
-func (e *MigrationError) Error() string { return e.Cause.Error() }
-
-// Unwrap returns the cause.
-func (e *MigrationError) Unwrap() error { return e.Cause }
 
 // RegroupError means that the key group of an entry cannot be determined.
 type RegroupError struct{ cause error }
@@ -156,7 +147,7 @@ func (c *Converter) marking(emit func(verb.Entry) error) func(verb.Entry) error 
 }
 
 func (c *Converter) convert(e verb.Entry, emit func(verb.Entry) error) error {
-	return apply(c.migration, e, func(e verb.Entry) error { return c.regroup(e, emit) })
+	return migration.Apply(c.migration, e, func(e verb.Entry) error { return c.regroup(e, emit) })
 }
 
 // regroup emits a migrated entry for the new key groups.
@@ -201,7 +192,7 @@ func (c *Converter) Finish(emit func(verb.Entry) error) error {
 }
 
 func (c *Converter) finish(emit func(verb.Entry) error) error {
-	if err := finish(c.migration, func(e verb.Entry) error { return c.regroup(e, emit) }); err != nil {
+	if err := migration.Finish(c.migration, func(e verb.Entry) error { return c.regroup(e, emit) }); err != nil {
 		return err
 	}
 	for _, table := range slices.Sorted(maps.Keys(c.regroupers)) {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/compile/migration"
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/verb"
@@ -81,7 +82,7 @@ func (w *waitingRecords) before(m verb.Migration) verb.Migration {
 	if m.Value == nil {
 		m.Value = func(e verb.Entry) ([]byte, bool, error) { return e.Value, true, nil }
 	}
-	return chain(keyed.Rewrite(w.rewrite).Migration(nil), m)
+	return migration.Chain(keyed.Rewrite(w.rewrite).Migration(nil), m)
 }
 
 func (w *waitingRecords) rewrites() bool {

@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/compile/migration"
 	"github.com/weirstream/weir/topology/internal/runtime/change"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/latest"
@@ -98,7 +99,7 @@ func (f *finalRows) spareWaiting(e verb.Entry, spared keySet, isFinal func(*reco
 func (f *finalRows) carry(final latest.Final, c *Converter, emit func(verb.Entry) error) error {
 	converted, result, err := f.carrier.CarryFinal(f.columns, final.Stored)
 	if err != nil {
-		return &MigrationError{err}
+		return &migration.Error{Cause: err}
 	}
 
 	group := record.GroupOf(final.Key, c.to)

@@ -32,7 +32,7 @@ func ConvertAll(t *Transition, c *Converter, walk Walk, emit func(verb.Entry) er
 		return err
 	}
 
-	walk = t.repeats.completing(t.ranked.reading(t.omitted.reading(walk, c), c))
+	walk = t.ranked.reading(t.omitted.reading(walk, c), c)
 	if !t.Empty && t.From != "" {
 		if err := convertOwn(t, c, walk, emit); err != nil {
 			return err

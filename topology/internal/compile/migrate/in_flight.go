@@ -6,7 +6,6 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
-	"github.com/weirstream/weir/topology/internal/compile/rankings"
 	"github.com/weirstream/weir/topology/internal/compile/released"
 )
 
@@ -17,11 +16,9 @@ func MatchInFlight(p *physical.Plan, before *blueprint.Blueprint) func(stored st
 	if p.KeyRules() == nil {
 		return func(stored string) (string, bool) { return stored, false }
 	}
-	now := blueprint.Of(p.KeyRules().Graph)
-	before, _ = rankings.Convert(before, now)
-	before, now = released.Convert(before, now)
-	rebased, repeats := withRepeats(before, now)
-	c := comparison{before: rebased, now: now}
+	conversion := released.Convert(before, blueprint.Of(p.KeyRules().Graph), sameStepsUpTo)
+	before, now := conversion.WithoutRepeats, conversion.Now
+	c := comparison{before: conversion.Before, now: now}
 	c.match()
 
 	return func(stored string) (string, bool) {
@@ -33,9 +30,7 @@ func MatchInFlight(p *physical.Plan, before *blueprint.Blueprint) func(stored st
 		if _, ok := p.Destination(name); !ok {
 			name = withMatchedKey(name, before, c.stored)
 		}
-		if repeats != nil {
-			name = repeats.destination(name)
-		}
+		name = conversion.DestinationWithRepeats(name)
 		if _, ok := p.Destination(name); !ok {
 			name = retimedDestination(p, before, now, name)
 		}

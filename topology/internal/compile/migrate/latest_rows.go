@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migration"
 	"github.com/weirstream/weir/topology/internal/runtime/latest"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
@@ -131,6 +132,6 @@ func (t *Transition) migrateFirst(value func(verb.Entry) ([]byte, bool, error)) 
 		if rest == nil {
 			return first
 		}
-		return chain(first, rest(stored, now))
+		return migration.Chain(first, rest(stored, now))
 	}
 }

@@ -5,7 +5,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
-	"github.com/weirstream/weir/topology/internal/compile/rankings"
+	"github.com/weirstream/weir/topology/internal/compile/borrowed"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
@@ -152,7 +152,7 @@ func (c *comparison) noteOmittedTables() {
 		}
 	}
 	for i := range c.list {
-		if t := &c.list[i]; !rankings.Borrows(c.now, t.To) || t.marking != stage.KeepMarks {
+		if t := &c.list[i]; !borrowed.IsTable(c.now, t.To) || t.marking != stage.KeepMarks {
 			t.omitted = c.omitted
 		}
 	}

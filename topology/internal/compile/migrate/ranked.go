@@ -6,8 +6,9 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/borrowed"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/rankings"
+	"github.com/weirstream/weir/topology/internal/compile/released"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
@@ -17,7 +18,7 @@ import (
 type ranked struct {
 	// before is the stored plan after conversion, which may be nil.
 	before     *blueprint.Blueprint
-	conversion *rankings.Conversion
+	conversion released.Conversion
 	// borrower is the stored step if it is a table that goes on borrowing its rows, and starts no scan.
 	// Any other borrowed table is read from its top.
 	borrower string
@@ -26,7 +27,7 @@ type ranked struct {
 }
 
 // noteRankings completes the transitions of a comparison.
-func noteRankings(before, now *blueprint.Blueprint, conversion *rankings.Conversion, list []Transition) {
+func noteRankings(before, now *blueprint.Blueprint, conversion released.Conversion, list []Transition) {
 	for i := range list {
 		t := &list[i]
 		t.ranked = ranked{before: before, conversion: conversion}
@@ -34,12 +35,12 @@ func noteRankings(before, now *blueprint.Blueprint, conversion *rankings.Convers
 			continue
 		}
 
-		if conversion.Rewrites(t.From) {
-			t.note("its rows are converted from the layout of an earlier release")
+		if note := conversion.Note(t.From); note != "" {
+			t.note(note)
 		}
 		switch scans := t.marking == stage.MarkRows || t.marking == stage.MarkKeys; {
-		case !rankings.Borrows(before, t.From):
-		case rankings.Borrows(now, t.To) && !scans && !t.outlivesTop:
+		case !borrowed.IsTable(before, t.From):
+		case borrowed.IsTable(now, t.To) && !scans && !t.outlivesTop:
 			t.ranked.borrower = t.From
 		default:
 			t.note("it gets its own copy of the rows in " + namesOf(before, now).Step(stepname.Owner(t.From)))
@@ -108,7 +109,7 @@ func topOf(o *blueprint.OperatorBlueprint) rowRanker {
 
 // asCompared returns a stored plan with the steps that the result of Compare names.
 func asCompared(before *blueprint.Blueprint, list []Transition) *blueprint.Blueprint {
-	hasOtherSteps := func(t Transition) bool { return t.ranked.conversion != nil || len(t.omitted) > 0 }
+	hasOtherSteps := func(t Transition) bool { return t.ranked.conversion.ReplacesSteps() || len(t.omitted) > 0 }
 	if !slices.ContainsFunc(list, hasOtherSteps) {
 		return before
 	}
@@ -126,7 +127,7 @@ func asRankedIn(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 		stored, current := topOf(was), topOf(is)
 
 		keepsLists := stored != nil && current != nil && current.StartsSlots(stored)
-		keepsRows := was != nil && rankings.Borrows(now, is.Name) && !rankings.Borrows(before, is.Name)
+		keepsRows := was != nil && borrowed.IsTable(now, is.Name) && !borrowed.IsTable(before, is.Name)
 		if keepsLists || keepsRows {
 			is.StateSpec, is.Mirrors = was.StateSpec, was.Mirrors
 		}
@@ -143,7 +144,7 @@ func InFlightToRankings(list []Transition, destinations []string) []string {
 }
 
 func (r *ranked) copies(step string) bool {
-	return r.before != nil && step != r.borrower && rankings.Borrows(r.before, step)
+	return r.before != nil && step != r.borrower && borrowed.IsTable(r.before, step)
 }
 
 func (r *ranked) rewrites(step string) bool {
@@ -167,7 +168,7 @@ func (r *ranked) reading(walk Walk, c *Converter) Walk {
 	return func(step string, visit func(verb.Entry) error) error {
 		entries := r.conversion.Entries(step, stored, c.from)
 		if r.copies(step) {
-			lent := rankings.Unpacked(r.before, step, r.conversion.Entries(stepname.Owner(step), stored, c.from), c.from)
+			lent := borrowed.Rows(r.before, step, r.conversion.Entries(stepname.Owner(step), stored, c.from), c.from)
 			if ranksSeveral(r.before, step) {
 				return lent(visit)
 			}

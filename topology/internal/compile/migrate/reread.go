@@ -45,7 +45,7 @@ var (
 // NewRereading returns the rules for a plan that continues from before.
 func NewRereading(p *physical.Plan, before *blueprint.Blueprint, list []Transition) *Rereading {
 	before = asCompared(before, list)
-	before, edited := released.Convert(before, blueprint.Of(p.KeyRules().Graph))
+	before, edited := released.WithSteps(before, blueprint.Of(p.KeyRules().Graph))
 	return &Rereading{plan: p, before: before, edited: edited, list: list, known: map[waitingAt][]string{}}
 }
 

@@ -137,7 +137,7 @@ func (t *Transition) holders(step string) []string {
 	if table := t.omitted[step]; table != nil {
 		return table.owner.holders(table.owner.source())
 	}
-	return t.ranked.holders(t.repeats.holder(step))
+	return t.ranked.holders(step)
 }
 
 // source returns the stored step whose entries t converts.

@@ -12,7 +12,8 @@ import (
 	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/planversion"
+	"github.com/weirstream/weir/topology/internal/compile/migration"
+	"github.com/weirstream/weir/topology/internal/compile/released"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -50,7 +51,7 @@ func compareStates(p operatorPair) *stateChange {
 	case was.StateVerb() != is.StateVerb():
 		s.Refusal = fmt.Sprintf("its state belongs to the verb %s, and its verb is now %s", was.StateVerb(), is.StateVerb())
 	default:
-		s.include(planversion.Entries(was.StateForm))
+		s.include(released.EntriesOf(was))
 		s.endFinalRows()
 		s.matchEventTime(p.before, p.now)
 		if p.queuesOnlyBacklog() {
@@ -146,7 +147,9 @@ func (s *stateChange) include(c verb.Comparison) {
 	if first := s.Migrate; first == nil {
 		s.Migrate = c.Migrate
 	} else if c.Migrate != nil {
-		s.Migrate = func(stored, now time.Time) verb.Migration { return chain(first(stored, now), c.Migrate(stored, now)) }
+		s.Migrate = func(stored, now time.Time) verb.Migration {
+			return migration.Chain(first(stored, now), c.Migrate(stored, now))
+		}
 	}
 }
 

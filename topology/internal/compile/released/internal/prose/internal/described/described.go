@@ -1,5 +1,5 @@
 // Package described reads the prose in which the releases up to d4beb77 have stored their plans, such
-// as "filter total > 0". Only package released may import it.
+// as "filter total > 0".
 //
 // It is frozen: it must keep reading what each release has written, so it spells out their words and does
 // not ask the verbs. An unknown text gives the cautious result.

@@ -1,14 +1,10 @@
 package rankings
 
 import (
-	"cmp"
-	"encoding/json"
-	"fmt"
-
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/borrowed"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
-	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/internal/verbs/top"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -37,18 +33,11 @@ func (c *Conversion) unpackKeptTables() {
 
 		for _, step := range []string{table.KeptBy, table.Name} {
 			c.sources[step] = source{[]string{table.KeptBy}, func(stored []keyed.Entries, groups int) keyed.Entries {
-				return Unpacked(c.stored, step, stored[0], groups)
+				return unpacked(c.stored, step, stored[0], groups)
 			}}
 		}
 		table.KeptBy, table.RowKeys = "", ""
 	}
-}
-
-// Borrows reports whether a step of b is a table whose rows are in its top.
-func Borrows(b *blueprint.Blueprint, step string) bool {
-	var state stage.State
-	o := b.Operator(step)
-	return o != nil && o.StateKind == stage.Rows && json.Unmarshal(o.StateSpec, &state) == nil && state.Borrowed
 }
 
 // Unpacker returns what makes the entries of a step from the packed lists of the top called holder, in
@@ -57,16 +46,14 @@ func Unpacker(b *blueprint.Blueprint, step string, groups int) (_ *top.Unpacker,
 	kept, holder := keptTable(b, step), stepname.Owner(step)
 	if kept != nil {
 		holder = kept.KeptBy
-	} else if !Borrows(b, step) {
+	} else if !borrowed.IsTable(b, step) {
 		return nil, "", nil
 	}
 
-	stored, err := blueprint.StateOf(blueprint.VerbsOf(b), cmp.Or(b.Operator(holder), new(blueprint.OperatorBlueprint)))
-	switch state, isTop := stored.(*top.State); {
+	state, err := borrowed.TopState(b, holder, step)
+	switch {
 	case err != nil:
 		return nil, "", err
-	case !isTop || len(state.Input.Columns) == 0:
-		return nil, "", fmt.Errorf("%s has the rows of %s in an unknown form: %w", holder, step, blueprint.ErrVersion)
 	case kept == nil:
 		return state.UnpackRows(groups), holder, nil
 	case step == holder:
@@ -76,8 +63,8 @@ func Unpacker(b *blueprint.Blueprint, step string, groups int) (_ *top.Unpacker,
 	}
 }
 
-// Unpacked returns the entries of a step with an Unpacker, given those of its top.
-func Unpacked(b *blueprint.Blueprint, step string, lists keyed.Entries, groups int) keyed.Entries {
+// unpacked returns the entries of a step with an Unpacker, given those of its top.
+func unpacked(b *blueprint.Blueprint, step string, lists keyed.Entries, groups int) keyed.Entries {
 	unpacker, _, err := Unpacker(b, step, groups)
 	if err != nil {
 		return func(func(verb.Entry) error) error { return err }

@@ -1,4 +1,5 @@
-package planversion
+// Package panes converts the hopping windows of plan version 0 that have stored their panes without packs.
+package panes
 
 import (
 	"bufio"
@@ -14,15 +15,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// UnpackedPanes is the member state_form of a converted hopping window whose keys have no packs yet.
-const UnpackedPanes = 1
+// Unpacked is the member state_form of a converted hopping window whose keys have no packs yet.
+const Unpacked = 1
 
-// Entries returns the conversion that the entries of an operator with the given state_form still
-// need. It precedes the migrations for an edit. It is the zero value if the entries stay as they are.
-func Entries(stateForm int) verb.Comparison {
-	if stateForm != UnpackedPanes {
-		return verb.Comparison{}
-	}
+// Pack returns the conversion of the entries of such a window.
+func Pack() verb.Comparison {
 	return verb.Comparison{
 		Notes: []string{"its windows are converted from the layout of an earlier release"},
 		Migrate: func(_, _ time.Time) verb.Migration {

@@ -11,7 +11,7 @@ import (
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/released"
+	"github.com/weirstream/weir/topology/internal/compile/released/internal/prose"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/packed"
 	"github.com/weirstream/weir/topology/verb"
@@ -128,7 +128,7 @@ var callField = regexp.MustCompile(`\binto: (\w+_[0-9a-f]{12})`)
 // adoptKeys gives the steps behind the rankings the meanings of their keys in the new pipeline, if the same
 // steps compute those keys. The stored meanings quote the former steps.
 func (c *Conversion) adoptKeys(rankings []string) {
-	stored, current := released.Convert(c.plan, c.now)
+	stored, current := prose.WithSteps(c.plan, c.now)
 	known := map[[2]string]bool{}
 	var same func(was, is string) bool
 	same = func(was, is string) bool {

@@ -1,10 +1,13 @@
-package planversion
+package released
 
 import (
 	"bytes"
+	"errors"
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 )
 
 func golden(t testing.TB, name string) []byte {
@@ -15,10 +18,16 @@ func golden(t testing.TB, name string) []byte {
 	return text
 }
 
+func TestTheTableEndsWithTheCurrentVersion(t *testing.T) {
+	if last := len(versions) - 1; last != blueprint.Version {
+		t.Errorf("the table ends with version %d, and plans are stored with version %d", last, blueprint.Version)
+	}
+}
+
 func TestEarlierVersionsBecomeVersion2(t *testing.T) {
 	want := bytes.ReplaceAll(golden(t, "plan-2.json"), []byte("\n"), nil)
 	for _, name := range []string{"plan-0.json", "plan-1.json"} {
-		if got, err := Convert(golden(t, name)); err != nil || !bytes.Equal(got, want) {
+		if got, err := inCurrentVersion(golden(t, name)); err != nil || !bytes.Equal(got, want) {
 			t.Errorf("%s: got %s, %v\nwant %s", name, got, err, want)
 		}
 	}
@@ -29,8 +38,10 @@ func TestUnknownContentIsRefused(t *testing.T) {
 		`{"plan_version":99}`:                         "plan version 99",
 		`{"plan_version":-1}`:                         "plan version -1",
 		`{"operators":[{"name":"o","state_form":3}]}`: "operator o: unknown state form 3",
+
+		`{"plan_version":2,"operators":[{"name":"o","state_form":2}]}`: "operator o has the unknown state form 2",
 	} {
-		if _, err := Convert([]byte(text)); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := Parse([]byte(text)); !errors.Is(err, blueprint.ErrVersion) || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: got %v, want %q", text, err, want)
 		}
 	}
@@ -41,11 +52,11 @@ func FuzzASecondConversionChangesNothing(f *testing.F) {
 	f.Add([]byte(`{"operators":[null,{"name":"(added fields)"}]}`))
 	f.Add([]byte(`null`))
 	f.Fuzz(func(t *testing.T, text []byte) {
-		once, err := Convert(text)
+		once, err := inCurrentVersion(text)
 		if err != nil {
 			return
 		}
-		if twice, err := Convert(once); err != nil || !bytes.Equal(once, twice) {
+		if twice, err := inCurrentVersion(once); err != nil || !bytes.Equal(once, twice) {
 			t.Errorf("%s becomes %s, %v", once, twice, err)
 		}
 	})

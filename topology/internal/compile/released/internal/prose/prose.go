@@ -1,6 +1,6 @@
-// Package released converts the plans of the releases up to d4beb77, which describe their operators in
+// Package prose converts the plans of the releases up to d4beb77, which describe their operators in
 // prose, into typed steps.
-package released
+package prose
 
 import (
 	"cmp"
@@ -9,18 +9,18 @@ import (
 
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/described"
+	"github.com/weirstream/weir/topology/internal/compile/released/internal/prose/internal/described"
 	"github.com/weirstream/weir/topology/internal/compile/steps"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/verbs/flatmap"
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Convert returns both plans with a step for each operator.
+// WithSteps returns both plans with a step for each operator.
 //
 // The prose lacks types and some keys, so its steps cannot be compared with compiled ones. If one plan
 // needs the conversion, the other therefore goes through it too. An unchanged step is then equal in both.
-func Convert(before, now *blueprint.Blueprint) (_, _ *blueprint.Blueprint) {
+func WithSteps(before, now *blueprint.Blueprint) (_, _ *blueprint.Blueprint) {
 	lacksStep := func(o blueprint.OperatorBlueprint) bool { return o.Step == nil || o.Step.Partial }
 	if !slices.ContainsFunc(before.Operators, lacksStep) && !slices.ContainsFunc(now.Operators, lacksStep) {
 		return before, now

@@ -1,4 +1,4 @@
-package migrate
+package repeats
 
 import (
 	"slices"
@@ -7,7 +7,9 @@ import (
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migration"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/verb"
@@ -24,7 +26,7 @@ type storedResults struct {
 }
 
 // resultsOf returns nil unless step has the rows of a repeat, or of a call behind one.
-func (r *addedRepeats) resultsOf(step string) *storedResults {
+func (r *Added) resultsOf(step string) *storedResults {
 	name, hasRows := strings.CutSuffix(step, stepname.Rows)
 	if r == nil || !hasRows {
 		return nil
@@ -48,27 +50,30 @@ func (r *addedRepeats) resultsOf(step string) *storedResults {
 	return s
 }
 
-// holder returns the stored step from whose entries those of step are made.
-func (r *addedRepeats) holder(step string) string {
+// Holder returns the stored step from whose entries those of step are made.
+func (r *Added) Holder(step string) string {
 	if s := r.resultsOf(step); s != nil {
 		return s.holder.Name + stepname.Rows
 	}
 	return step
 }
 
-// completing returns a Walk over the entries that the steps would have stored with the repeats.
-func (r *addedRepeats) completing(walk Walk) Walk {
-	return func(step string, visit func(verb.Entry) error) error {
-		s := r.resultsOf(step)
-		if s == nil {
-			return walk(step, visit)
-		}
+// Rewrites reports whether the entries of a step differ from those of its Holder.
+func (r *Added) Rewrites(step string) bool { return r.resultsOf(step) != nil }
 
+// Entries returns the entries that a step would have stored with the repeats, given those of its Holder.
+func (r *Added) Entries(step string, held keyed.Entries) keyed.Entries {
+	s := r.resultsOf(step)
+	if s == nil {
+		return held
+	}
+
+	return func(visit func(verb.Entry) error) error {
 		m := s.migration()
-		if err := walk(r.holder(step), func(e verb.Entry) error { return apply(m, e, visit) }); err != nil {
+		if err := held(func(e verb.Entry) error { return migration.Apply(m, e, visit) }); err != nil {
 			return err
 		}
-		return finish(m, visit)
+		return migration.Finish(m, visit)
 	}
 }
 
@@ -109,9 +114,13 @@ func (s *storedResults) conditionOf(filter *dag.OperatorNode) func(*record.Recor
 	}
 }
 
-// destination returns the name under which the in-flight records for a call get the results of the
+// Destination returns the name under which the in-flight records for a call get the results of the
 // repeats before it. Any other name stays as it is.
-func (r *addedRepeats) destination(stored string) string {
+func (r *Added) Destination(stored string) string {
+	if r == nil {
+		return stored
+	}
+
 	var lacking []string
 	for _, o := range slices.Backward(callsUpTo(r.graph, physical.StepOf(stored))) {
 		if slices.Contains(r.operators, o.Name) {

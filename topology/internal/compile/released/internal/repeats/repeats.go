@@ -1,4 +1,7 @@
-package migrate
+// Package repeats converts the plans in which the releases up to d4beb77 made one call for
+// SELECT token(), token(). The second call is now an operator of its own, called a repeat. A checkpoint
+// without it is read as if the repeat had always run, and had always got the result of the first call.
+package repeats
 
 import (
 	"bytes"
@@ -9,25 +12,24 @@ import (
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/released"
+	"github.com/weirstream/weir/topology/internal/compile/released/internal/prose"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 )
 
-// The releases up to d4beb77 made one call for SELECT token(), token(). The second call is now an
-// operator of its own, called a repeat. A checkpoint without it is read as if the repeat had always
-// run, and had always got the result of the first call.
-
-// addedRepeats describes the repeats that a checkpoint lacks. A nil value stands for none.
-type addedRepeats struct {
+// Added describes the repeats that a checkpoint lacks. A nil value stands for none.
+type Added struct {
 	graph     *dag.Graph
 	operators []string
 	// first has the field of the first call, by the field of each repeat.
 	first map[string]string
 }
 
-// withRepeats returns stored with the repeats of now whose readers have read the first result so far.
-func withRepeats(stored, now *blueprint.Blueprint) (*blueprint.Blueprint, *addedRepeats) {
+// SameSteps reports whether equal steps lead from the sources to was in before, and to is in now.
+type SameSteps = func(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) bool
+
+// Add returns stored with the repeats of now whose readers have read the first result so far.
+func Add(stored, now *blueprint.Blueprint, sameSteps SameSteps) (*blueprint.Blueprint, *Added) {
 	g := blueprint.GraphOf(now)
 	if g == nil || g.Edited || stored.Backfill != nil {
 		return stored, nil
@@ -43,12 +45,12 @@ func withRepeats(stored, now *blueprint.Blueprint) (*blueprint.Blueprint, *added
 		return stored, nil
 	}
 	rebased := r.insert(stored, now, affected)
-	r.matchReaders(rebased, now)
+	r.matchReaders(rebased, now, sameSteps)
 	return rebased, r
 }
 
-func findRepeats(stored *blueprint.Blueprint, g *dag.Graph) *addedRepeats {
-	r := &addedRepeats{graph: g, first: map[string]string{}}
+func findRepeats(stored *blueprint.Blueprint, g *dag.Graph) *Added {
+	r := &Added{graph: g, first: map[string]string{}}
 	for i := range g.Operators {
 		o := &g.Operators[i]
 		first, repeated := stepname.FirstResult(resultField(o))
@@ -86,7 +88,7 @@ func callsUpTo(g *dag.Graph, name string) (chain []*dag.OperatorNode) {
 // affectedSteps returns the operators that read a repeat, and the calls before them. It reports whether
 // all of them are stored as they would be with one call. A reader with other state than the results of a
 // call may hold records that lack the field of a repeat.
-func (r *addedRepeats) affectedSteps(stored, now *blueprint.Blueprint) (names []string, shared bool) {
+func (r *Added) affectedSteps(stored, now *blueprint.Blueprint) (names []string, shared bool) {
 	for i := range r.graph.Operators {
 		reader := &r.graph.Operators[i]
 		if !r.reads(reader) && !slices.Contains(r.operators, reader.Name) {
@@ -108,7 +110,7 @@ func (r *addedRepeats) affectedSteps(stored, now *blueprint.Blueprint) (names []
 	})
 }
 
-func (r *addedRepeats) reads(o *dag.OperatorNode) bool {
+func (r *Added) reads(o *dag.OperatorNode) bool {
 	isRepeat := func(field string) bool { return r.first[field] != "" }
 	return slices.ContainsFunc(o.Expressions, func(e dag.VerbExpression) bool {
 		return slices.ContainsFunc(e.Program.Names(), isRepeat)
@@ -116,17 +118,18 @@ func (r *addedRepeats) reads(o *dag.OperatorNode) bool {
 }
 
 // formerInputs returns the streams that o would read without the repeats.
-func (r *addedRepeats) formerInputs(o *blueprint.OperatorBlueprint) []string {
-	return renameAll(o.From, func(name string) string {
+func (r *Added) formerInputs(o *blueprint.OperatorBlueprint) (streams []string) {
+	for _, name := range o.From {
 		for slices.Contains(r.operators, name) {
 			name = r.graph.Operator(name).From[0]
 		}
-		return name
-	})
+		streams = append(streams, name)
+	}
+	return streams
 }
 
 // insert returns stored with the repeats, and with the new descriptions of the operators behind them.
-func (r *addedRepeats) insert(stored, now *blueprint.Blueprint, affected []string) *blueprint.Blueprint {
+func (r *Added) insert(stored, now *blueprint.Blueprint, affected []string) *blueprint.Blueprint {
 	rebased := blueprint.Clone(stored)
 	for _, is := range slices.Backward(now.Operators) {
 		owner := stepname.Owner(is.Name)
@@ -143,7 +146,7 @@ func (r *addedRepeats) insert(stored, now *blueprint.Blueprint, affected []strin
 }
 
 // addColumns gives a stored step the description of the state of is, if only the repeats tell them apart.
-func (r *addedRepeats) addColumns(was, is *blueprint.OperatorBlueprint) {
+func (r *Added) addColumns(was, is *blueprint.OperatorBlueprint) {
 	o := r.graph.Operator(stepname.Owner(is.Name))
 	shape := &o.In
 	if is.Name == o.Name+stepname.Rows {
@@ -160,28 +163,32 @@ func (r *addedRepeats) addColumns(was, is *blueprint.OperatorBlueprint) {
 	was.StateSpec = bytes.ReplaceAll(was.StateSpec, had, has)
 }
 
-func (r *addedRepeats) withoutRepeats(v keyed.Values) keyed.Values {
+func (r *Added) withoutRepeats(v keyed.Values) keyed.Values {
 	v.Columns = slices.DeleteFunc(slices.Clone(v.Columns), func(c [2]string) bool { return r.first[c[0]] != "" })
 	return v
 }
 
 // matchReaders lets the steps further downstream refer to the tables and the fields of the repeats.
-func (r *addedRepeats) matchReaders(rebased, now *blueprint.Blueprint) {
-	for _, p := range pairsOf(rebased, now) {
-		if p.was == nil {
+func (r *Added) matchReaders(rebased, now *blueprint.Blueprint, sameSteps SameSteps) {
+	holds := func(stored, table string) bool { return stored == r.Holder(table) }
+	for i := range now.Operators {
+		is := &now.Operators[i]
+		was := blueprint.Predecessor(rebased, is.Name, is.Previously)
+		if was == nil {
 			continue
 		}
-		if slices.Equal(p.was.Mirrors, renameAll(p.is.Mirrors, r.holder)) {
-			p.was.Mirrors = p.is.Mirrors
+
+		if slices.EqualFunc(was.Mirrors, is.Mirrors, holds) {
+			was.Mirrors = is.Mirrors
 		}
-		if p.was.Key == p.is.Key && p.sameSteps() && released.SameWords(p.was, p.is, r.first) {
-			p.was.KeyMeans = p.is.KeyMeans
+		if was.Key == is.Key && sameSteps(rebased, now, was, is) && prose.SameWords(was, is, r.first) {
+			was.KeyMeans = is.KeyMeans
 		}
 	}
 }
 
 // fitsRows reports whether the rows that need a conversion are stored with all columns but the repeats.
-func (r *addedRepeats) fitsRows(stored *blueprint.Blueprint) bool {
+func (r *Added) fitsRows(stored *blueprint.Blueprint) bool {
 	for i := range r.graph.Operators {
 		s := r.resultsOf(r.graph.Operators[i].Name + stepname.Rows)
 		if s == nil {

@@ -1,4 +1,4 @@
-package planversion
+package document
 
 import (
 	"bytes"
@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/weirstream/weir/topology/internal/compile/released/internal/panes"
 	"github.com/weirstream/weir/topology/internal/runtime/window"
 )
 
@@ -17,9 +18,9 @@ var disguised = map[string]string{
 	"(added fields)":         "added_fields",
 }
 
-// toVersion1 converts a plan of the releases up to d4beb77.
-func toVersion1(plan object) error {
-	var stored, operators []object
+// ToVersion1 converts a plan of the releases up to d4beb77.
+func ToVersion1(plan Object) error {
+	var stored, operators []Object
 	if err := plan.get("operators", &stored); err != nil {
 		return err
 	}
@@ -40,7 +41,7 @@ func toVersion1(plan object) error {
 		delete(o, "exact_sums") // the entries tell
 		operators = append(operators, o)
 	}
-	plan.set("operators", operators)
+	plan.Set("operators", operators)
 	return nil
 }
 
@@ -49,7 +50,7 @@ func toVersion1(plan object) error {
 //
 // The entries of a join in form 1 are those of form 2 with empty logs, so they stay as they are.
 // A running aggregate gets the description of its stored form, which aggregate.Layout.Compare converts.
-func describeSecondForm(o object) error {
+func describeSecondForm(o Object) error {
 	var kind string
 	var form int
 	if err := errors.Join(o.get("state_kind", &kind), o.get("state_form", &form)); err != nil {
@@ -80,7 +81,7 @@ func describeSecondForm(o object) error {
 	o["state_spec"] = inSecondForm(o["state_spec"])
 	delete(o, "state_form")
 	if form == 0 && spec.Window.Merges() {
-		o.set("state_form", UnpackedPanes)
+		o.Set("state_form", panes.Unpacked)
 	}
 	return nil
 }

@@ -1,10 +1,11 @@
-package blueprint
+package released
 
 import (
 	"os"
 	"testing"
 
 	"github.com/weirstream/weir/internal/formats/cutoff"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 )
 
 func TestStoredCutoffsAreReadAndWrittenAgain(t *testing.T) {
@@ -16,13 +17,14 @@ func TestStoredCutoffsAreReadAndWrittenAgain(t *testing.T) {
 	want.Skipped = 1767247200000
 
 	for range 2 {
-		b, err := ParseBlueprint(text)
+		b, err := Parse(text)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := b.Cutoffs["daily"]; got == nil || *got != want || len(b.Operators) > 0 || len(b.lacking) != 1 {
+		lacking := blueprint.LackingOf(b)
+		if got := b.Cutoffs["daily"]; got == nil || *got != want || len(b.Operators) > 0 || len(lacking) != 1 {
 			t.Fatalf("%s gives the cutoff %+v, the operators %v and the added fields %v",
-				text, got, b.Operators, b.lacking)
+				text, got, b.Operators, lacking)
 		}
 		text = []byte(b.Text())
 	}

@@ -1,4 +1,4 @@
-package released
+package prose
 
 import (
 	"strings"
@@ -18,7 +18,7 @@ func behind(does, key, means string) (first, aggregate *steps.Step) {
 	if name == "over" || name == "join" {
 		b.Operators[0].StateKind = name
 	}
-	b, _ = Convert(b, b)
+	b, _ = WithSteps(b, b)
 	return b.Operators[0].Step, b.Operators[1].Step
 }
 

@@ -1,0 +1,46 @@
+// Package borrowed reads a table whose rows are stored only in the packed lists of its top.
+package borrowed
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/internal/verbs/top"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// IsTable reports whether a step of b is a table whose rows are in its top.
+func IsTable(b *blueprint.Blueprint, step string) bool {
+	var state stage.State
+	o := b.Operator(step)
+	return o != nil && o.StateKind == stage.Rows && json.Unmarshal(o.StateSpec, &state) == nil && state.Borrowed
+}
+
+// Rows returns the entries of such a table. lists are the entries of its top, in a checkpoint with the
+// given number of key groups.
+func Rows(b *blueprint.Blueprint, table string, lists keyed.Entries, groups int) keyed.Entries {
+	state, err := TopState(b, stepname.Owner(table), table)
+	if err != nil {
+		return func(func(verb.Entry) error) error { return err }
+	}
+	return state.UnpackRows(groups).Entries(lists)
+}
+
+// TopState returns the state of the top called holder, which has the rows of step.
+func TopState(b *blueprint.Blueprint, holder, step string) (*top.State, error) {
+	stored, err := blueprint.StateOf(blueprint.VerbsOf(b), cmp.Or(b.Operator(holder), new(blueprint.OperatorBlueprint)))
+	if err != nil {
+		return nil, err
+	}
+
+	state, isTop := stored.(*top.State)
+	if !isTop || len(state.Input.Columns) == 0 {
+		return nil, fmt.Errorf("%s has the rows of %s in an unknown form: %w", holder, step, blueprint.ErrVersion)
+	}
+	return state, nil
+}

@@ -1,0 +1,58 @@
+package released
+
+import (
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/released/internal/prose"
+	"github.com/weirstream/weir/topology/internal/compile/released/internal/rankings"
+	"github.com/weirstream/weir/topology/internal/compile/released/internal/repeats"
+)
+
+// Conversion has two plans that can be compared, and tells where a checkpoint has the entries and the
+// in-flight records of the stored one. The methods of the zero value change nothing.
+type Conversion struct {
+	// Before is the converted stored plan, and Now is the new one. Each operator has a typed step.
+	Before, Now *blueprint.Blueprint
+	// WithoutRepeats is Before without the repeated calls that the checkpoint lacks. The results of
+	// Destination quote its keys.
+	WithoutRepeats *blueprint.Blueprint
+
+	sameSteps SameSteps
+	// rankings and repeats are nil if the stored plan needs no such conversion.
+	rankings *rankings.Conversion
+	repeats  *repeats.Added
+}
+
+// SameSteps reports whether equal steps lead from the sources to was in before, and to is in now.
+type SameSteps = repeats.SameSteps
+
+// Convert prepares a stored plan for the comparison with now. It changes neither argument.
+func Convert(stored, now *blueprint.Blueprint, sameSteps SameSteps) Conversion {
+	c := Conversion{Before: stored, Now: now, sameSteps: sameSteps}
+	for _, v := range versions {
+		for _, convert := range v.steps {
+			convert(&c)
+		}
+	}
+	return c
+}
+
+func convertRankings(c *Conversion) { c.Before, c.rankings = rankings.Convert(c.Before, c.Now) }
+
+func deriveStepsFromProse(c *Conversion) { c.Before, c.Now = WithSteps(c.Before, c.Now) }
+
+func addRepeatedCalls(c *Conversion) {
+	c.WithoutRepeats = c.Before
+	c.Before, c.repeats = repeats.Add(c.Before, c.Now, c.sameSteps)
+}
+
+// ReplacesSteps reports whether Before has other steps in place of stored ones.
+func (c Conversion) ReplacesSteps() bool { return c.rankings != nil }
+
+// WithSteps is the part of Convert that gives each operator of both plans a typed step. It neither adds
+// nor replaces an operator.
+func WithSteps(stored, now *blueprint.Blueprint) (_, _ *blueprint.Blueprint) {
+	return prose.WithSteps(stored, now)
+}
+
+// Unabridged reports whether a release has stored the meaning of a key in full, of which is has a digest.
+func Unabridged(was, is *blueprint.OperatorBlueprint) bool { return prose.Unabridged(was, is) }

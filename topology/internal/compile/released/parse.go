@@ -1,0 +1,77 @@
+package released
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/released/internal/document"
+)
+
+// Parse reads a stored plan of any version up to the current one. It returns blueprint.ErrVersion for
+// anything unknown.
+func Parse(text []byte) (*blueprint.Blueprint, error) {
+	current, err := inCurrentVersion(text)
+	if err != nil {
+		return nil, fmt.Errorf("stored job graph: %w: %w", err, blueprint.ErrVersion)
+	}
+	b, err := blueprint.ParseCurrent(current)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, o := range b.Operators {
+		if o.StateForm != 0 && EntriesOf(&o).Migrate == nil {
+			return nil, fmt.Errorf("operator %s has the unknown state form %d: %w", o.Name, o.StateForm, blueprint.ErrVersion)
+		}
+	}
+	return b, nil
+}
+
+// VersionOf returns the version of a stored plan.
+func VersionOf(text []byte) (int, error) {
+	var plan struct {
+		Version int `json:"plan_version"`
+	}
+	err := json.Unmarshal(text, &plan)
+	return plan.Version, err
+}
+
+// KeepsMillis reports whether the job of a stored plan cuts its timestamps to milliseconds.
+func KeepsMillis(text []byte) bool {
+	b, err := Parse(text)
+	if err != nil {
+		return false // the job is new, or its restore reports the error
+	}
+
+	stored, _ := VersionOf(text) // Parse has checked it
+	return versions[stored].keepsMillis || b.InMillis
+}
+
+// inCurrentVersion returns the JSON of a stored plan in the current version.
+func inCurrentVersion(text []byte) ([]byte, error) {
+	stored, err := VersionOf(text)
+	switch {
+	case err != nil:
+		return nil, err
+	case stored < 0 || stored > blueprint.Version:
+		return nil, fmt.Errorf("it has plan version %d, and this binary reads versions 0 to %d", stored, blueprint.Version)
+	case stored == blueprint.Version:
+		return text, nil
+	}
+
+	plan, err := document.Parse(text)
+	if err != nil || plan == nil {
+		return text, err
+	}
+	for _, v := range versions[stored:] {
+		if v.document == nil {
+			continue
+		}
+		if err := v.document(plan); err != nil {
+			return nil, err
+		}
+	}
+	plan.Set("plan_version", blueprint.Version)
+	return json.Marshal(plan)
+}

@@ -1,0 +1,60 @@
+package released
+
+import (
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/released/internal/rankings"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/verbs/top"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Holders returns the steps of the checkpoint from whose entries those of a step of Before are made. The
+// main one comes first.
+func (c Conversion) Holders(step string) []string { return c.rankings.Holders(c.repeats.Holder(step)) }
+
+// QueueHolders is Holders for waiting records. A repeated call copies only the rows of its holder.
+func (c Conversion) QueueHolders(step string) []string { return c.rankings.Holders(step) }
+
+// Rewrites reports whether the entries of a step differ from the stored ones.
+func (c Conversion) Rewrites(step string) bool {
+	return c.rankings.Rewrites(step) || c.repeats.Rewrites(step)
+}
+
+// Note returns what weir plan says about the conversion of a step, or "".
+func (c Conversion) Note(step string) string {
+	if !c.rankings.Rewrites(step) {
+		return ""
+	}
+	return "its rows are converted from the layout of an earlier release"
+}
+
+// Entries returns the entries of a step of Before. stored returns those of a step of the checkpoint,
+// which has the given number of key groups.
+func (c Conversion) Entries(step string, stored func(step string) keyed.Entries, groups int) keyed.Entries {
+	held := c.rankings.Entries(c.repeats.Holder(step), stored, groups)
+	return c.repeats.Entries(step, held)
+}
+
+// Destination returns the name that a stored destination of in-flight records has in WithoutRepeats.
+func (c Conversion) Destination(stored string) string { return c.rankings.Destination(stored) }
+
+// DestinationWithRepeats returns the name under which the records for a result of Destination also get
+// the results of the repeated calls that they lack.
+func (c Conversion) DestinationWithRepeats(name string) string { return c.repeats.Destination(name) }
+
+// EntriesOf returns the migration that the entries of a stored operator need before those for an edit.
+// It returns the zero value if they need none.
+func EntriesOf(o *blueprint.OperatorBlueprint) verb.Comparison {
+	for _, v := range versions {
+		if convert := v.entries[o.StateForm]; convert != nil {
+			return convert()
+		}
+	}
+	return verb.Comparison{}
+}
+
+// Unpacker returns what makes the entries of a step from the packed lists of the top called holder. b is
+// a result of Parse, of any version. Unpacker returns nil for a step with its own entries.
+func Unpacker(b *blueprint.Blueprint, step string, groups int) (_ *top.Unpacker, holder string, err error) {
+	return rankings.Unpacker(b, step, groups)
+}

@@ -1,0 +1,55 @@
+// Package released converts the plans that earlier releases have stored, and the entries and in-flight
+// records that belong to them. The table versions lists the conversions. Their code is in internal
+// packages, so the rest of the compiler can reach it only through this one.
+//
+// Parse reads a stored plan of any version. Convert then gives that plan the steps that this binary
+// would have compiled, so that any remaining difference from the new pipeline is an edit.
+//
+// The version is part of a pipeline's revision, so binaries with different versions never run
+// subtasks of the same attempt.
+package released
+
+import (
+	"github.com/weirstream/weir/topology/internal/compile/released/internal/document"
+	"github.com/weirstream/weir/topology/internal/compile/released/internal/panes"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// version has the conversions from one plan version to the next.
+type version struct {
+	// document rewrites the JSON of a plan. It is nil if the next version only adds members.
+	document func(plan document.Object) error
+	// steps are the conversions that need the new pipeline, in their order. Each recognizes its steps
+	// and ignores the stored version, because a job keeps such steps for as long as it runs the file
+	// that the EXPLAIN of a release has written.
+	steps []func(*Conversion)
+	// entries has the conversion for each value that document gives to the state_form of an operator.
+	entries map[int]func() verb.Comparison
+	// keepsMillis is true if every job has cut its timestamps to milliseconds. Nothing can restore the
+	// digits, so such a job continues with a graph that cuts them too.
+	keepsMillis bool
+}
+
+// versions has an element for each plan version. A released element never changes its meaning.
+//
+// An operator converts its own entries if that takes its private encoding. The comments name those files.
+var versions = [...]version{
+	// Releases 3763dbf, 049076b, 23b9540 and d4beb77. Their plans have no version, and describe the
+	// operators only in prose.
+	//
+	//   - aggregate/former.go converts the running aggregates of forms 1 and 2.
+	0: {
+		document:    document.ToVersion1,
+		steps:       []func(*Conversion){convertRankings, deriveStepsFromProse, addRepeatedCalls},
+		entries:     map[int]func() verb.Comparison{panes.Unpacked: panes.Pack},
+		keepsMillis: true,
+	},
+
+	// Release fd4853a. Its plans have typed steps.
+	//
+	//   - runtime/keyed/former_skew.go extends the TTL of rows that lack their time of arrival.
+	1: {},
+
+	// The current version. A record can have its Kafka timestamp beside its event time.
+	2: {},
+}
