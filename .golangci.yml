@@ -2,10 +2,10 @@
 version: "2"
 
 run:
-  # `make lint` has a second run for the files that these tags exclude.
-  build-tags: [integration, sdk, deploy, bench, flink, failpoints, planted]
+  # These tags only add tests, so lint reuses the packages that the tests have compiled.
+  # `make lint` has a second run for the tags that change the program.
+  build-tags: [integration, sdk, deploy, bench, flink]
   relative-path-mode: gomod # the second run reads a copy of this file
-  timeout: 60m # .ci/run gives it the lowest priority
 
 linters:
   default: none

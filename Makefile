@@ -107,12 +107,13 @@ race: ## the race detector on the packages in which goroutines share data; needs
 race-all: ## the race detector on all tests of those packages
 	$(RACE_TEST) -timeout 60m ./sidecar ./statestore ./tests/suites/oracle ./tests/suites/sim ./checkpoint $(RACE_PACKAGES)
 
-# The tags in .golangci.yml exclude some files, such as internal/testhook/failpoint/off.go. A second run covers their packages.
-OTHER_VARIANTS = $(shell grep -rlE --include='*.go' --exclude-dir='.?*' '^//go:build.*(!failpoints|!planted|purego)' . | xargs -n1 dirname | sort -u)
+# The tags in .golangci.yml exclude some files, such as internal/testhook/failpoint/on.go. A second run covers their packages.
+OTHER_VARIANTS = $(shell grep -rlE --include='*.go' --exclude-dir='.?*' '^//go:build.*(failpoints|planted|purego)' . | xargs -n1 dirname | sort -u)
 .PHONY: lint
+lint: export GOGC ?= 400
 lint: $(LINT) ## golangci-lint, installed into .cache at the first run
 	$(LINT) run --allow-parallel-runners
-	sed -e 's/build-tags: .*/build-tags: [purego]/' -e '/warn-unused/d' .golangci.yml >$(CACHE)/golangci-variants.yml
+	sed -e 's/build-tags: .*/build-tags: [failpoints, planted, purego]/' -e '/warn-unused/d' .golangci.yml >$(CACHE)/golangci-variants.yml
 	$(LINT) run --allow-parallel-runners --config $(CACHE)/golangci-variants.yml $(OTHER_VARIANTS)
 
 $(LINT):
@@ -130,7 +131,7 @@ sdk: ## the Python and TypeScript SDKs: linters, tests, installation, examples; 
 INTEGRATION_TESTS = $(shell grep -rhoE --include='*_integration_test.go' '^func Test[A-Za-z0-9]+' . | sed 's/^func //' | sort -u | paste -sd '|')
 INTEGRATION_PACKAGES = $(shell grep -rl --include='*_integration_test.go' '^//go:build integration' . | xargs -n1 dirname | sort -u)
 # go test starts packages in the order given. These come first, so that the run does not end with one of them alone.
-SLOWEST := ./txsink ./tests/suites/planted ./sidecar ./tests/suites/docs ./consumer
+SLOWEST := ./txsink ./tests/suites/planted ./sidecar ./tests/suites/docs ./tests/suites/rebuild ./consumer
 
 # Only the tests that need Kafka or another server: the others of their packages are part of "make test-all". Three run at a time, packages first and
 # then those of tests/suites/chaos with a broker in common: each of them waits for most of its time, and fills two cores only where it has three brokers.
