@@ -64,7 +64,7 @@ func TestViews(t *testing.T) {
 		measure(t, w, rows)
 		w.check(t)
 	})
-	t.Run("postgres", func(t *testing.T) { measure(t, startPostgres(t, rows), rows) })
+	t.Run("postgresql", func(t *testing.T) { measure(t, startPostgres(t, rows), rows) })
 }
 
 // measure gives the server one core, and the clients the other.

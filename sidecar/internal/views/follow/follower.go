@@ -16,6 +16,10 @@ import (
 // The pause after a failure grows to maxRetry, or to maxReload if the whole topic must be read again.
 const minRetry, maxRetry, maxReload = 100 * time.Millisecond, 5 * time.Second, 5 * time.Minute
 
+// applyCost is about how many records can be loaded in the time that one takes to be applied to a
+// large index, which needs a read of the former row.
+const applyCost = 5
+
 // waitingError is a reason for which only a later checkpoint can be served.
 type waitingError struct{ error }
 
@@ -158,9 +162,18 @@ func (f *follower) cutOf(known *commits.State) (commits.Cut, error) {
 	return cut, nil
 }
 
+// readsOn reports whether the replica can reach the cut, and a new one would not do so sooner.
+// A backlog that may fit the changelog is always applied, so that streams go on.
+func (f *follower) readsOn(cut commits.Cut) bool {
+	r := f.replica
+	backlog := cut.Position() - r.position()
+	farBehind := r.indexed && backlog*applyCost > cut.Position() && backlog*changeOverhead > int64(f.ChangeBytes())
+	return r.precedes(cut) && !farBehind
+}
+
 // prepare provides a replica that can reach the cut.
 func (f *follower) prepare(ctx context.Context, cut commits.Cut) (err error) {
-	if f.replica != nil && f.replica.precedes(cut) {
+	if f.replica != nil && f.readsOn(cut) {
 		return nil
 	}
 	f.discard()
@@ -187,20 +200,19 @@ func (f *follower) prepare(ctx context.Context, cut commits.Cut) (err error) {
 }
 
 // finishLoad makes a new replica fit to be published, and returns the cut that it then has.
-func (f *follower) finishLoad(ctx context.Context, cut commits.Cut) (commits.Cut, error) {
+func (f *follower) finishLoad(ctx context.Context, cut commits.Cut) (_ commits.Cut, err error) {
 	r := f.replica
 	if !r.indexed {
+		if cut, err = f.readLatest(ctx, cut); err != nil {
+			return cut, err
+		}
 		if err := r.index.FinishLoad(ctx); err != nil {
 			return cut, err
 		}
 		r.indexed = true
 	}
 
-	// Loading can take minutes, and the other instances have gone on.
-	if latest, err := f.cutOf(f.Commits.State()); err == nil && r.precedes(latest) {
-		cut = latest
-	}
-	if err := r.read(ctx, cut); err != nil {
+	if cut, err = f.readLatest(ctx, cut); err != nil {
 		return cut, err
 	}
 	if err := r.checkGaps(ctx, cut); err != nil {
@@ -211,4 +223,13 @@ func (f *follower) finishLoad(ctx context.Context, cut commits.Cut) (commits.Cut
 	f.view.setLoaded(1)
 	f.Logger.Info("a view is loaded", "checkpoint", cut.Checkpoint, "took", time.Since(r.began).Round(time.Millisecond))
 	return cut, nil
+}
+
+// readLatest reads on to the latest commit, and returns its cut. Each phase of a load can take
+// minutes, in which the job and the other instances go on.
+func (f *follower) readLatest(ctx context.Context, cut commits.Cut) (commits.Cut, error) {
+	if latest, err := f.cutOf(f.Commits.State()); err == nil && f.readsOn(latest) {
+		cut = latest
+	}
+	return cut, f.replica.read(ctx, cut)
 }

@@ -43,6 +43,22 @@ func TestALaggingViewMissesNoTombstone(t *testing.T) {
 	c.wantResets("start", "expired")
 }
 
+func TestAViewFarBehindIsLoadedAgain(t *testing.T) {
+	j := newJob(t)
+	in := j.instance()
+	in.reach(j.commit(row{ID: "a", N: 1}, row{ID: "b", N: 1}))
+	for _, step := range []struct{ changes, loads int }{{100, 1}, {10_000, 2}, {2200, 2}} {
+		backlog := []row{{ID: "b", N: deleted}}
+		for n := range step.changes {
+			backlog = append(backlog, row{ID: "c", N: n + 1})
+		}
+		wantRows(t, in.reach(j.commit(backlog...)).Rows, row{ID: "a", N: 1}, row{ID: "c", N: step.changes})
+		if got := int(in.loads.Load()); got != step.loads {
+			t.Fatalf("after %d changes: %d loads, want %d", step.changes, got, step.loads)
+		}
+	}
+}
+
 func TestADamagedTopicIsReported(t *testing.T) {
 	j := newJob(t)
 	j.commit(row{ID: "a", N: 1}, row{ID: "xx", N: 1})

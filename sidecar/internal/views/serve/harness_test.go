@@ -106,6 +106,7 @@ type instance struct {
 	dir   string
 	known atomic.Pointer[checkpoint.Manifest]
 	idle  atomic.Bool
+	loads atomic.Int32
 }
 
 type directory string
@@ -127,6 +128,7 @@ func (j *job) instance() *instance {
 		Job: in, Kafka: kafka.Options{Brokers: j.kafka.Brokers()}, ExactlyOnce: true, CacheBytes: 1 << 20,
 		Logger: slog.New(slog.DiscardHandler), Revisions: func() []string { return []string{""} },
 		NewDirectory: func() (index.Directory, error) {
+			in.loads.Add(1)
 			dir, err := os.MkdirTemp(in.dir, "")
 			return directory(dir), err
 		},
