@@ -29,6 +29,8 @@ const (
 	// usable is the usable part of a memory limit, in quarters. The rest is headroom for the
 	// garbage collector.
 	usable = 3
+	// readShare is the memory limit divided by the largest state.read_cache that takes effect.
+	readShare = 8
 )
 
 // memoryUse is one part of the memory that an instance may take.
@@ -107,7 +109,21 @@ func (c *Config) CacheWithin(limit Size) Size {
 	case limit == 0:
 		return max(c.State.Cache, c.leastCache())
 	}
-	return max(c.leftForCache(limit), c.leastCache())
+	return max(c.leftForCache(limit)-c.viewCache(limit), c.leastCache())
+}
+
+// viewCache is the cache of the views that are loaded at startup. With their buffers, they take as
+// much memory as a state cache of that size.
+func (c *Config) viewCache(limit Size) Size {
+	if c.Graph == nil {
+		return 0
+	}
+	for _, view := range topology.ViewsOf(c.Graph) {
+		if view.Declared {
+			return min(c.State.ReadCache, limit/readShare)
+		}
+	}
+	return 0
 }
 
 // leftForCache is negative if the buffers alone exceed the limit.

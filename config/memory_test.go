@@ -1,6 +1,9 @@
 package config
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 const counting = `version: 1
 job: small
@@ -28,5 +31,15 @@ func TestCacheWithinALimit(t *testing.T) {
 	}
 	if got := parse(t, counting+"state: {cache: 77MiB}\n").CacheWithin(8 << 30); got != 77<<20 {
 		t.Errorf("a cache of 77MiB is %s", got)
+	}
+}
+
+func TestTheStateCacheLeavesRoomForDeclaredViews(t *testing.T) {
+	plain := parse(t, counting)
+	served := parse(t, strings.Replace(counting, "topic: b", "topic: b, view: {key: [id]}", 1))
+	for limit, want := range map[Size]Size{0: 0, 384 << 20: 48 << 20, 8 << 30: 64 << 20} {
+		if got := plain.CacheWithin(limit) - served.CacheWithin(limit); got != want {
+			t.Errorf("within %s the view gets %s, want %s", limit, got, want)
+		}
 	}
 }
