@@ -6,11 +6,14 @@ import (
 	"github.com/weirstream/weir/internal/formats/backfill"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/compile/migrate"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/convert"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inflight"
 	"github.com/weirstream/weir/topology/verb"
 )
 
 // Computed is the fate of a reader that gets all stored rows of its tables in a backfill.
-const Computed = migrate.Computed
+const Computed = decision.Computed
 
 // Backfill lists the readers that a job computes from its stored tables.
 type Backfill = backfill.Work
@@ -20,7 +23,9 @@ func BackfillOf(transitions []Transition) *Backfill { return migrate.BackfillOf(
 
 // Restores reports whether the operator of t starts with entries. holds tells whether a stored step
 // has any.
-func Restores(t *Transition, holds func(step string) bool) bool { return migrate.Restores(t, holds) }
+func Restores(t *Transition, holds func(step string) bool) bool {
+	return convert.Restores(migrate.Decision(t), holds)
+}
 
 // ConvertAll emits all entries with which the operator of t starts, including the keys that a backfill
 // takes over from other steps. c is a new Converter of t. walk passes the entries of a stored step to
@@ -28,7 +33,7 @@ func Restores(t *Transition, holds func(step string) bool) bool { return migrate
 func ConvertAll(
 	t *Transition, c *Converter, walk func(step string, visit func(verb.Entry) error) error, emit func(verb.Entry) error,
 ) error {
-	return migrate.ConvertAll(t, c, walk, emit)
+	return convert.All(migrate.Decision(t), c, walk, emit)
 }
 
 // SetBackfill makes the plan run a backfill, unless work is nil. It must be called before any step
@@ -39,13 +44,12 @@ func (p *Plan) SetBackfill(work *Backfill) error { return p.inner().SetBackfill(
 // destination whose records it can neither replace nor use gets a name that no plan has. The
 // destinations also follow the steps that gain or lose a sorted copy.
 func BackfillInFlight(transitions []Transition, files []record.InFlight) []record.InFlight {
+	list := migrate.Decisions(transitions)
 	files = slices.Clone(files)
 	for i := range files {
 		files[i].Channels = slices.Clone(files[i].Channels)
 		for n, c := range files[i].Channels {
-			converted := migrate.InFlightToRankings(transitions, c.Into)
-			remaining := migrate.BackfillInFlight(transitions, migrate.InFlightToSharers(transitions, converted))
-			files[i].Channels[n].Into = migrate.InFlightToCopies(transitions, remaining)
+			files[i].Channels[n].Into = inflight.Redirect(list, c.Into)
 		}
 	}
 	return files

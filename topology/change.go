@@ -6,6 +6,13 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/migrate"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/convert"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/explain"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inflight"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/setup"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/waiting"
 	"github.com/weirstream/weir/topology/internal/compile/migration"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -24,14 +31,14 @@ const (
 )
 
 // Change describes the effect of a pipeline change on an operator, or on one field of its state.
-type Change = migrate.Change
+type Change = decision.Change
 
 // Transition describes how the state of one operator carries over to a changed pipeline.
 type Transition = migrate.Transition
 
 // Converter turns the stored state of one operator into the state of the current pipeline. It
 // migrates values, and moves entries to another number of key groups. One goroutine uses it.
-type Converter = migrate.Converter
+type Converter = convert.Converter
 
 // MigrationError means that a stored value cannot be migrated.
 type MigrationError = migration.Error
@@ -39,12 +46,12 @@ type MigrationError = migration.Error
 // StoredWatermarks returns the watermark of each source with event time in a checkpoint, which is the
 // lowest of its topics and partitions.
 func StoredWatermarks(positions []record.Position) map[string]int64 {
-	return migrate.StoredWatermarks(positions)
+	return setup.StoredWatermarks(positions)
 }
 
 // AfterKafkaTime stands in StartingWatermarks for a source that gains event time while operators have
 // stored its Kafka timestamps. Its clock continues from those.
-const AfterKafkaTime = migrate.AfterKafkaTime
+const AfterKafkaTime = setup.AfterKafkaTime
 
 // StartingWatermarks returns the watermark at which each source of b must start that has none in the
 // stored positions. Such a source may feed an operator that continues with its state, and that
@@ -52,7 +59,7 @@ const AfterKafkaTime = migrate.AfterKafkaTime
 // that feeds only new operators is left out: it starts as in a new job. One that loses its event time
 // before a TTL starts at record.NoTime. The result is never nil.
 func StartingWatermarks(b *Blueprint, transitions []Transition, positions []record.Position) map[string]int64 {
-	return migrate.StartingWatermarks(b, transitions, positions)
+	return setup.StartingWatermarks(b, migrate.Decisions(transitions), positions)
 }
 
 // Compare returns a Transition for each operator of now, followed by those for removed operators.
@@ -70,7 +77,7 @@ func Compare(before, now *Blueprint, sameKeys func(operator string) bool) []Tran
 func (g *Graph) LateHistory(
 	before *Blueprint, transitions []Transition, positions []record.Position,
 ) (changes []Change) {
-	return migrate.LateHistory(g.inner(), before, transitions, positions)
+	return explain.LateHistory(g.inner(), before, migrate.Decisions(transitions), positions)
 }
 
 // Rewired returns a warning for each sink and each continuing operator that will miss or repeat the
@@ -79,26 +86,26 @@ func (g *Graph) LateHistory(
 func (g *Graph) Rewired(
 	before *Blueprint, transitions []Transition, hasEntries func(operator string) bool,
 ) (changes []Change) {
-	return migrate.Rewired(g.inner(), before, transitions, hasEntries)
+	return waiting.Rewired(g.inner(), before, migrate.Decisions(transitions), hasEntries)
 }
 
 // MatchInFlight returns a function for the destinations that the pipeline before has stored. That
 // function returns the name in p, which differs if the key of the step is spelled in another way, and
 // whether p would misread the records.
 func (p *Plan) MatchInFlight(before *Blueprint) func(stored string) (name string, misreads bool) {
-	return migrate.MatchInFlight(p.inner(), before)
+	return inflight.Match(p.inner(), before)
 }
 
 // KeepKeyForms makes each operator that continues with stored state compute its keys as that state
 // has them. It must be called before any step is built.
 func (p *Plan) KeepKeyForms(transitions []Transition) {
-	migrate.KeepKeyForms(p.inner().KeyRules(), transitions)
+	setup.KeepKeyForms(p.inner().KeyRules(), migrate.Decisions(transitions))
 }
 
 // KeepLacking makes the blueprint of p remember the unread fields that stored rows lack. holds reports
 // whether a stored step may have entries.
 func (p *Plan) KeepLacking(transitions []Transition, holds func(step string) bool) {
-	p.inner().SetLacking(migrate.LackingAfter(transitions, holds))
+	p.inner().SetLacking(setup.LackingAfter(migrate.Decisions(transitions), holds))
 }
 
 // CopyLacking gives p the result of KeepLacking on another plan of the same pipeline.
@@ -107,16 +114,16 @@ func (p *Plan) CopyLacking(from *Plan) { p.inner().SetLacking(blueprint.LackingO
 // KeyFormNotes returns a change for each operator that continues with key form 0 where that form
 // may matter. No state is lost by them.
 func (g *Graph) KeyFormNotes(transitions []Transition) []Change {
-	return migrate.KeyFormNotes(g.inner(), transitions)
+	return explain.KeyFormNotes(g.inner(), migrate.Decisions(transitions))
 }
 
 // RemovedArrivalSteps returns the steps NAME.order of before that let no record wait, and that now lacks.
 func RemovedArrivalSteps(before, now *Blueprint) []string {
-	return migrate.RemovedArrivalSteps(before, now)
+	return waiting.RemovedArrivalSteps(before, now)
 }
 
 // LosesQueue reports whether t gives up a removed step that stores only waiting records.
-func LosesQueue(t *Transition) bool { return migrate.LosesQueue(t) }
+func LosesQueue(t *Transition) bool { return waiting.LosesQueue(migrate.Decision(t)) }
 
 // Forwards reports whether the waiting records of t become in-flight records; see [Plan.Forward].
 func Forwards(t *Transition) bool { return migrate.Forwards(t) }
@@ -126,15 +133,15 @@ func Forwards(t *Transition) bool { return migrate.Forwards(t) }
 // dir is for a temporary file, and may be "".
 // rejected counts the records that went to on_error. Call [Plan.ChooseFeatures] before.
 func (p *Plan) Forward(
-	t *Transition, now time.Time, dir string, walk migrate.Walk, inFlight migrate.InFlightWalk,
+	t *Transition, now time.Time, dir string, walk convert.Walk, inFlight inflight.Walk,
 	emit func(Target, []record.Record) error,
 ) (rejected int, _ error) {
-	return migrate.Forward(p.inner(), t, now, dir, walk, inFlight, emit)
+	return inflight.Forward(p.inner(), migrate.Decision(t), now, dir, walk, inFlight, emit)
 }
 
 // FormerRows are the records that wait in one step for a topic which the pipeline no longer writes. The type
 // is for Weir's own packages.
-type FormerRows = migrate.FormerRows
+type FormerRows = action.FormerRows
 
 // FormerRows returns all such steps in list. Before Forward, discard each or pass its topic to SetFormerOutputs.
 func (p *Plan) FormerRows(list []Transition) []*FormerRows {

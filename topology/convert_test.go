@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology/internal/compile/migrate"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/convert"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -78,7 +78,7 @@ func TestEntriesWithoutAKeyGroupAreRefused(t *testing.T) {
 		{Table: "undeclared", Group: group, Key: key},
 	} {
 		err := distinctConverter(t, 4).Convert(e, func(verb.Entry) error { return errors.New("emitted") })
-		if !errors.As(err, new(migrate.RegroupError)) {
+		if !errors.As(err, new(convert.RegroupError)) {
 			t.Errorf("%+v: %v", e, err)
 		}
 	}

@@ -3,16 +3,17 @@ package topology
 import (
 	"github.com/weirstream/weir/internal/formats/cutoff"
 	"github.com/weirstream/weir/topology/internal/compile/migrate"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/setup"
 )
 
 // Cutoffs returns where the input of each operator with windows is incomplete. transitions is the
 // result of Compare, or nil for a new job. ofSource is called once for each source that feeds such an
 // operator without stored state.
 func (g *Graph) Cutoffs(transitions []Transition, ofSource func(name string) cutoff.Cutoff) cutoff.ByOperator {
-	return migrate.Cutoffs(g.inner(), transitions, ofSource)
+	return setup.Cutoffs(g.inner(), migrate.Decisions(transitions), ofSource)
 }
 
 // WithoutCutoff returns the operators with state and without windows that a source feeds.
 func (g *Graph) WithoutCutoff(source string) []string {
-	return migrate.WithoutCutoff(g.inner(), source)
+	return setup.WithoutCutoff(g.inner(), source)
 }

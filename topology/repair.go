@@ -7,7 +7,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/compile/migrate"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/sinkkeys"
 	"github.com/weirstream/weir/topology/internal/compile/steps"
 	"github.com/weirstream/weir/topology/internal/runtime/pace"
 	"github.com/weirstream/weir/topology/internal/runtime/window"
@@ -97,7 +97,7 @@ func describeNotations(k *dag.SinkNode, declared bool) (text string) {
 		if in.Key != nil {
 			key = in.Key.String()
 		}
-		text += " " + string(migrate.NotationOf(key))
+		text += " " + string(sinkkeys.NotationOf(key))
 	}
 	return text
 }

@@ -3,15 +3,16 @@ package topology
 import (
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/migrate"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inflight"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
 
 // FormerPrefix turns the name of a destination into one that no plan has.
-const FormerPrefix = migrate.FormerPrefix
+const FormerPrefix = inflight.FormerPrefix
 
 // Rereading decides whether input records can replace the in-flight records that an edit has left
 // without a destination.
-type Rereading = migrate.Rereading
+type Rereading = inflight.Rereading
 
 // Rereading returns those rules for the checkpoint of before. It returns nil if that pipeline called no
 // service, or if an earlier plan version has stored it.
@@ -19,7 +20,7 @@ func (p *Plan) Rereading(before *Blueprint, transitions []Transition) *Rereading
 	if !blueprint.AllowsRereads(before) {
 		return nil
 	}
-	return migrate.NewRereading(p.inner(), before, transitions)
+	return inflight.NewRereading(p.inner(), before, migrate.Decisions(transitions))
 }
 
 // IsReread reports whether the destinations of a channel come from Rereading.Addresses.

@@ -3,6 +3,8 @@ package topology
 import (
 	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/topology/internal/compile/migrate"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/explain"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
 
@@ -19,20 +21,20 @@ func PlannedNames(p *Plan) *scriptnames.Names { return physical.NamesOf(p.inner(
 
 // ComparedNames is ScriptNames with the operators that a result of Compare removes.
 func ComparedNames(g *Graph, list []Transition) *scriptnames.Names {
-	return ScriptNames(g).WithFormer(migrate.StoredViews(list))
+	return ScriptNames(g).WithFormer(explain.StoredViews(migrate.Decisions(list)))
 }
 
 // DroppedWith returns the other operators for which --drop-state covers the losses of t.
-func DroppedWith(t *Transition) []string { return migrate.DroppedWith(t) }
+func DroppedWith(t *Transition) []string { return migrate.Decision(t).DroppedWith }
 
 // AdviseDrops completes the warnings in a result of Compare that --drop-state avoids. dropName returns
 // the value of that flag for a step. It is for Weir's commands.
 func AdviseDrops(list []Transition, dropName func(step string) string) {
-	migrate.AdviseDrops(list, dropName)
+	explain.AdviseDrops(migrate.Decisions(list), dropName)
 }
 
 // Formulas returns a function that gives the SQL for a generated field of a stored step, and returns
 // other names as they are. It is for Weir's commands.
 func Formulas(b *Blueprint, step string) func(field string) string {
-	return migrate.WordingOf(b, step).Formula
+	return inspect.WordingOf(b, step).Formula
 }

@@ -1,6 +1,10 @@
 package topology
 
-import "github.com/weirstream/weir/topology/internal/compile/migrate"
+import (
+	"github.com/weirstream/weir/topology/internal/compile/migrate"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/convert"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/setup"
+)
 
 // StateFeature is a way to store state that is chosen when an attempt starts. An operator keeps the
 // features of its stored state. A plan has none until it gets them, which must precede building any step.
@@ -27,17 +31,17 @@ const (
 // stateFeatures is in the order in which a plan gets the features.
 var stateFeatures = []struct {
 	name StateFeature
-	migrate.Feature
+	setup.Feature
 }{
-	{FeatureKafkaKeys, migrate.KafkaKeys()},
-	{FeatureShortcuts, migrate.Shortcuts()},
+	{FeatureKafkaKeys, setup.KafkaKeys()},
+	{FeatureShortcuts, setup.Shortcuts()},
 }
 
 // ChooseFeatures gives each operator the features of its stored state. An operator that starts empty
 // gets those for which mayStart is true. The call may replace the steps of p.
 func (p *Plan) ChooseFeatures(transitions []Transition, mayStart func(StateFeature) bool) {
 	for _, f := range stateFeatures {
-		f.Choose(p.inner(), transitions, mayStart(f.name))
+		f.Choose(p.inner(), migrate.Decisions(transitions), mayStart(f.name))
 	}
 }
 
@@ -70,7 +74,7 @@ func (p *Plan) SetFeatures(features map[StateFeature][]string) {
 // ContinuedFeatures returns the features of the stored state with which operators continue.
 func ContinuedFeatures(transitions []Transition) (features []StateFeature) {
 	for _, f := range stateFeatures {
-		if f.Continues(transitions) {
+		if f.Continues(migrate.Decisions(transitions)) {
 			features = append(features, f.name)
 		}
 	}
@@ -79,10 +83,10 @@ func ContinuedFeatures(transitions []Transition) (features []StateFeature) {
 
 // StoredAs returns the step under whose name a checkpoint has the entries of t. That is t.From, unless
 // the operator has shared the state of another and now needs its own.
-func StoredAs(t *Transition) string { return migrate.StoredAs(t) }
+func StoredAs(t *Transition) string { return convert.StoredAs(migrate.Decision(t)) }
 
 // HasEntries reports whether a checkpoint has entries for the stored step of t. After a conversion, those
 // may be in several steps. holds tells whether one has any.
 func HasEntries(t *Transition, holds func(step string) bool) bool {
-	return migrate.HasEntries(t, holds)
+	return convert.HasEntries(migrate.Decision(t), holds)
 }

@@ -1,10 +1,13 @@
 package topology
 
-import "github.com/weirstream/weir/topology/internal/compile/migrate"
+import (
+	"github.com/weirstream/weir/topology/internal/compile/migrate"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/setup"
+)
 
 // ChooseStateForms is [Plan.ChooseFeatures] for [FeatureKafkaKeys] alone.
 func (p *Plan) ChooseStateForms(transitions []Transition, mayStart bool) {
-	migrate.KafkaKeys().Choose(p.inner(), transitions, mayStart)
+	setup.KafkaKeys().Choose(p.inner(), migrate.Decisions(transitions), mayStart)
 }
 
 // SecondForms returns nil.

@@ -13,7 +13,7 @@ var verbKnowledge = regexp.MustCompile(
 	`/topology/internal/verbs/\w+"|\.(Verb|StateKind|Does) [!=]= "\w+|strings\.(Has|Cut|Contains|Index)\w*\(\w+\.Does`)
 
 func TestTheCompilerKnowsNoVerb(t *testing.T) {
-	for _, phase := range []string{"dag", "check", "rewrite", "lower", "physical", "blueprint", "migrate"} {
+	for _, phase := range []string{"dag", "check", "rewrite", "lower", "physical", "blueprint", "migrate", "migrate/*"} {
 		files, err := filepath.Glob("../../../topology/internal/compile/" + phase + "/*.go")
 		if err != nil || len(files) == 0 {
 			t.Fatalf("package %s has no files: %v", phase, err)

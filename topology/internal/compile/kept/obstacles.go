@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/migrate"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/setup"
 )
 
 // Obstacle returns a kept topic whose query cannot continue from the state of before, and the
@@ -96,8 +97,8 @@ func (q *query) sharedKeyForm(list []migrate.Transition) string {
 	own, _ := q.Split(list)
 	own = slices.DeleteFunc(own, func(t migrate.Transition) bool { return !q.is[stepname.Owner(t.To)] })
 	during, after := dag.KeyRules{Graph: blueprint.GraphOf(q.now)}, dag.KeyRules{Graph: blueprint.GraphOf(q.now)}
-	migrate.KeepKeyForms(&during, nil)
-	migrate.KeepKeyForms(&after, own)
+	setup.KeepKeyForms(&during, nil)
+	setup.KeepKeyForms(&after, migrate.Decisions(own))
 
 	for _, name := range during.Canonical {
 		if !q.Keeps(name) && !slices.Contains(after.Canonical, name) {

@@ -1,0 +1,107 @@
+package action
+
+import (
+	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/sinkkeys"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// These actions prepare a backfill, in which the job scans stored tables to compute their readers.
+
+// Backfill makes the job run Work. Each table that Work scans has this action.
+type Backfill struct{ Work *backfill.Work }
+
+func (Backfill) effects() effects { return none }
+
+// MarkRows marks the stored rows of a table for the scan, or removes the marks of an earlier scan.
+type MarkRows struct{ Marking stage.Marking }
+
+func (MarkRows) effects() effects { return rewrites }
+
+// Recompute makes the step a reader of a backfill that starts.
+type Recompute struct{ As ReaderKind }
+
+func (Recompute) effects() effects { return none }
+
+// ReaderKind classifies the operators that a backfill can compute.
+type ReaderKind uint8
+
+// The kinds of readers.
+const (
+	NotRecomputable ReaderKind = iota
+	// TableMaker reads only tables, and its results are a table.
+	TableMaker
+	// Lookup joins a stream with a table. It holds the stream back while the table is loading.
+	Lookup
+	// TableWindow has the rows of a table in their open windows.
+	TableWindow
+)
+
+// InheritKeys adds the keys of a stored table to the scan of this one, which writes a tombstone for
+// each key without a row. A step has one such action for each topic.
+type InheritKeys struct {
+	Name, Topic string
+	// FormerSink has written the topic, and Sink writes it now.
+	FormerSink, Sink string
+	// Keys translates the keys of the table, and Retired those that it lists as retired.
+	Keys, Retired sinkkeys.Translation
+}
+
+func (InheritKeys) effects() effects { return none }
+
+// KeepFinalRows takes the final rows of a step of package latest through a backfill, whose scan
+// lacks them. A key with only a final row ends, and the sinks keep that row. Any other key starts
+// again with its final row. The step and the table of its results share one such action.
+type KeepFinalRows struct {
+	// Operator is the name in the pipeline. Step and Results are the stored step and its stage Rows.
+	Operator, Step, Results string
+	Carrier                 FinalCarrier
+	// Columns is nil if the rows cannot be converted.
+	Columns *keyed.Reshaping
+	// Unfinished is true if an earlier backfill may not have given a key its other rows yet.
+	Unfinished bool
+	// Strict refuses a final change that waits. Aged is true if the clock changes.
+	Strict, Aged bool
+}
+
+func (*KeepFinalRows) effects() effects { return none }
+
+// FinalCarrier is the verb.State of a step of package latest.
+type FinalCarrier interface {
+	// CarryFinal converts a stored final row, and returns the result that it gives.
+	CarryFinal(in *keyed.Reshaping, stored []byte) (converted, result []byte, err error)
+}
+
+// KeepPlaces takes the order of the rows that share a key through a backfill.
+type KeepPlaces struct {
+	// Aged is true if the clock changes.
+	Aged bool
+}
+
+func (*KeepPlaces) effects() effects { return none }
+
+// KeepStream takes the stream of a join through a backfill.
+type KeepStream struct {
+	Join Rejoiner
+	Side int
+}
+
+func (*KeepStream) effects() effects { return none }
+
+// Rejoiner is the verb.State of a join that can match the stored rows of a stream with a scanned
+// table.
+type Rejoiner interface {
+	// RejoinedSide returns the side of the stream, and whether stored has all its rows.
+	RejoinedSide(stored verb.State) (side int, ok bool)
+	// KeepStream is the verb.Migration.Value that drops all but those rows.
+	KeepStream(e verb.Entry) (value []byte, keep bool, err error)
+	// WakeUnmatched sets the timers that emit the results of rows without a match. It gets each entry.
+	WakeUnmatched(e verb.Entry, timers keyed.TimerWriter) error
+}
+
+// KeepHeldRecords lets a computed lookup keep the records of its stream under their keys.
+type KeepHeldRecords struct{}
+
+func (KeepHeldRecords) effects() effects { return none }

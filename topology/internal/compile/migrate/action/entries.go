@@ -1,0 +1,123 @@
+package action
+
+import (
+	"time"
+
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/compile/migration"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// These actions concern the stored entries of a step. Package convert carries them out.
+
+// Continue takes over the stored state, whose keys have the form KeyForm.
+type Continue struct{ KeyForm int }
+
+func (Continue) effects() effects { return none }
+
+// Regroup moves the entries if the number of key groups changes. Tables are those of the new step.
+type Regroup struct{ Tables []verb.TableSpec }
+
+func (Regroup) effects() effects { return none }
+
+// Migrate passes each entry through a migration.
+type Migrate struct {
+	// Start is verb.Comparison.Migrate.
+	Start func(stored, now time.Time) verb.Migration
+	// OnlyForm is true for an unchanged aggregate that an earlier release has stored.
+	OnlyForm bool
+}
+
+func (Migrate) effects() effects { return rewrites }
+
+// After returns m with another migration in front. m may be the zero value.
+func (m Migrate) After(first func() verb.Migration) Migrate {
+	start := func(stored, now time.Time) verb.Migration {
+		if m.Start == nil {
+			return first()
+		}
+		return migration.Chain(first(), m.Start(stored, now))
+	}
+	return Migrate{Start: start, OnlyForm: m.OnlyForm}
+}
+
+// DropEntries returns the migration that keeps no entry. Other actions can still read the entries.
+func DropEntries() Migrate {
+	drop := func(verb.Entry) ([]byte, bool, error) { return nil, false, nil }
+	return Migrate{Start: func(_, _ time.Time) verb.Migration { return verb.Migration{Value: drop} }}
+}
+
+// Reshape gives the stored rows of each input their new columns, as a part of Migrate.
+type Reshape struct{ Inputs []*keyed.Reshaping }
+
+func (Reshape) effects() effects { return none }
+
+// Resort gives the records that wait for the watermark other sort keys.
+type Resort struct{ Keys keyed.Resort }
+
+func (Resort) effects() effects { return none }
+
+// CheckValues refuses the edit for a stored value that does not fit. --drop-state avoids the check.
+type CheckValues struct{}
+
+func (CheckValues) effects() effects { return mayRefuse }
+
+// TryFirst runs the conversion before the edit is accepted, because the verb may refuse an entry.
+type TryFirst struct{}
+
+func (TryFirst) effects() effects { return mayRefuse }
+
+// ReadFrom takes the entries of Step, whose state the step has shared so far.
+type ReadFrom struct{ Step string }
+
+func (ReadFrom) effects() effects { return none }
+
+// CopyEntries writes the entries again, because another step continues with the stored files.
+type CopyEntries struct{}
+
+func (CopyEntries) effects() effects { return rewrites }
+
+// KeepBorrowing lets the stored table Step go on reading its rows from the lists of its top. Any
+// other borrowed table gets a copy of them.
+type KeepBorrowing struct{ Step string }
+
+func (KeepBorrowing) effects() effects { return none }
+
+// OutliveTop keeps the rows of a table although its top-1 starts empty.
+type OutliveTop struct{}
+
+func (OutliveTop) effects() effects { return none }
+
+// AddListTimers gives the lists that a top has stored as Was the timers that Is needs.
+type AddListTimers struct{ Was, Is inspect.RowRanker }
+
+func (AddListTimers) effects() effects { return rewrites }
+
+// WakeKeys gives each key in a stored table a timer that fires at the start.
+type WakeKeys struct{ Table, Tag string }
+
+func (WakeKeys) effects() effects { return rewrites }
+
+// RevisePairs makes a join form its pairs again from the rows that it has stored.
+type RevisePairs struct{ Join Reviser }
+
+func (RevisePairs) effects() effects { return none }
+
+// Reviser is the verb.State of a join that can form its pairs again from the rows that it has
+// stored.
+type Reviser interface {
+	// Recomputable reports whether a backfill could compute the join instead.
+	Recomputable() bool
+	// Revisable reports whether those rows suffice.
+	Revisable() bool
+	// RewindRecords returns the migration that prepares the stored queue.
+	RewindRecords() verb.Migration
+	// WakeToRevise sets the timers that do the work. It gets each entry.
+	WakeToRevise(e verb.Entry, timers keyed.TimerWriter) error
+}
+
+// RefuseUnsentRows refuses the edit if the previous edit has yet to write some rows.
+type RefuseUnsentRows struct{}
+
+func (RefuseUnsentRows) effects() effects { return rewrites | mayRefuse }

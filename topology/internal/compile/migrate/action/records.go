@@ -1,0 +1,88 @@
+package action
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// These actions concern records that are in flight, or will be. Package inflight carries them out.
+
+// RefuseInFlight leaves the in-flight records of a computed reader without a destination, because
+// the scan may not cover them.
+type RefuseInFlight struct{}
+
+func (RefuseInFlight) effects() effects { return none }
+
+// FollowSortedCopy sends in-flight records where the state goes, when a step gains or loses its
+// sorted copy.
+type FollowSortedCopy struct{ How diff.Copying }
+
+func (FollowSortedCopy) effects() effects { return none }
+
+// Reenter passes the records of a lookup into it again, and they get their new keys on the way.
+type Reenter struct {
+	Join inspect.Rekeyer
+	// Columns has the conversion of the rows of each side, or nil.
+	Columns [2]*keyed.Reshaping
+	// Obstacle, if set, is the reason why no record of the stream can continue.
+	Obstacle string
+	// Scattered is true if the stream was routed by the lookup key. Only offsets then tell its order.
+	Scattered bool
+	// WithTable is false if a scan replaces the rows of the table.
+	WithTable bool
+}
+
+func (*Reenter) effects() effects { return forwards }
+
+// TakesInFlight reports whether the in-flight records of the lookup are included. e may be nil.
+func (e *Reenter) TakesInFlight() bool { return e != nil && e.Obstacle == "" }
+
+// Forward writes the finished results that wait in the stored Step to Topic.
+type Forward struct {
+	Step, Topic string
+	// Upserts is true if the stored script has declared a primary key for the topic.
+	Upserts bool
+	// LosesSink is true if the second change of the step warns that the topic has no sink any more.
+	LosesSink bool
+	// Former is the result of ToFormerTopic, or nil.
+	Former *FormerRows
+}
+
+func (*Forward) effects() effects { return forwards }
+
+// ToFormerTopic notes that the plan no longer writes the topic. owner is the list that has f.
+func (f *Forward) ToFormerTopic(owner *List) *FormerRows {
+	f.Former = &FormerRows{Step: f.Step, Topic: f.Topic, Upserts: f.Upserts, owner: owner}
+	return f.Former
+}
+
+// FormerRows are the records that wait in one step for a topic which the pipeline no longer writes.
+type FormerRows struct {
+	Step, Topic string
+	// Upserts is true if the stored script has declared a primary key for the topic.
+	Upserts bool
+	// Later, unless it is nil, visits the upserts that the topic has got since the state was stored,
+	// in their order. Each replaces the rows of its key whose timestamps are at most upTo. No row has
+	// one below oldest.
+	Later func(oldest int64, visit func(r *record.Record, upTo int64) error) error
+	// Replaced counts the rows that Forward has left out because of those upserts.
+	Replaced int
+
+	owner *List
+}
+
+// Count returns the number of rows.
+func (f *FormerRows) Count(walk func(step string, visit func(verb.Entry) error) error) (n int, err error) {
+	err = walk(f.Step, func(e verb.Entry) error {
+		found, err := keyed.QueuedIn(e, nil)
+		n += len(found)
+		return err
+	})
+	return n, err
+}
+
+// Discard gives the rows up.
+func (f *FormerRows) Discard() { *f.owner = f.owner.Without(new(Forward)) }

@@ -1,0 +1,80 @@
+package action
+
+import "github.com/weirstream/weir/topology/internal/runtime/keyed"
+
+// WaitingRecords takes the records of a blueprint.Backlog through an edit.
+type WaitingRecords struct {
+	// Step is the stored step that has them.
+	Step string
+	// Obstacle, if set, is the reason why no record can continue.
+	Obstacle string
+	// OnlyCarried limits the obstacle to the records that an earlier edit has carried.
+	OnlyCarried bool
+	// Columns is nil if the values stay as they are. Changes is that of the Backlog.
+	Columns *keyed.Reshaping
+	Changes bool
+	// Moves is true if the records need a new queue, because the restore drops theirs.
+	Moves bool
+	// Carried is true if their source gets another clock.
+	Carried bool
+	// Accumulators is accumulate.Fields.Match for an aggregate that has changed. Precede is true if
+	// its new accumulators skip all records, and not only those that an earlier edit has marked.
+	Accumulators []int
+	Precede      bool
+	// RefusesMarked is true if no record with such a mark can continue.
+	RefusesMarked bool
+	// Edited has the stored accumulators that get another call. A marked record may lack its argument.
+	Edited []int
+}
+
+// mayRefuse reports whether a record can make the restore fail. w may be nil.
+func (w *WaitingRecords) mayRefuse() bool {
+	return w != nil && (w.Obstacle != "" || w.checksMarks() || w.Columns != nil && len(w.Columns.Checked) > 0)
+}
+
+func (w *WaitingRecords) checksMarks() bool { return w.RefusesMarked || w.Edited != nil }
+
+// IsCarried reports whether the records continue with another clock. w may be nil.
+func (w *WaitingRecords) IsCarried() bool { return w != nil && w.Carried && w.Obstacle == "" }
+
+// IsSkipped reports whether the records continue, and new accumulators skip them. w may be nil.
+func (w *WaitingRecords) IsSkipped() bool { return w != nil && w.Precede && w.Obstacle == "" }
+
+// Rewrites reports whether each record must be converted or checked.
+func (w *WaitingRecords) Rewrites() bool {
+	return w.Columns != nil || w.Accumulators != nil || w.checksMarks()
+}
+
+func (w *WaitingRecords) ownEffects() effects {
+	if w.mayRefuse() {
+		return rewrites | mayRefuse
+	}
+	return rewrites
+}
+
+// ConvertWaiting converts or checks the records that wait in the step itself.
+type ConvertWaiting struct{ Records *WaitingRecords }
+
+func (a ConvertWaiting) effects() effects { return a.Records.ownEffects() }
+
+// InheritWaiting takes over or checks further records, such as those of a removed stage. A step can
+// have several such actions.
+type InheritWaiting struct{ Records *WaitingRecords }
+
+func (a InheritWaiting) effects() effects { return a.Records.ownEffects() }
+
+// DropQueue marks a stage Order that is removed or has lost its topic. Its loss needs no consent if
+// no record waits in it.
+type DropQueue struct{}
+
+func (DropQueue) effects() effects { return none }
+
+// Common reasons why waiting records cannot continue.
+const (
+	Misread     = "the new pipeline could misread them"
+	LacksTTL    = "the new pipeline lacks that TTL"
+	EarlierEdit = "they are from before an earlier edit"
+)
+
+// Lacks returns the reason against waiting records without a field.
+func Lacks(field string) string { return "they lack the field " + field }

@@ -1,0 +1,101 @@
+package convert
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Walk passes the entries of a stored step to visit, in the order of their tables' names, key
+// groups and keys. Two walks may be open at a time.
+type Walk = func(step string, visit func(verb.Entry) error) error
+
+// All emits all entries with which the operator of t starts. c is a new Converter of t.
+func All(t *decision.Transition, c *Converter, walk Walk, emit func(verb.Entry) error) error {
+	if err := refuseUnsentRows(t, walk); err != nil {
+		return err
+	}
+
+	walk = asCompared(t, c, walk)
+	if !t.Empty && t.From != "" {
+		if err := convertOwn(t, c, walk, emit); err != nil {
+			return err
+		}
+	}
+
+	for _, table := range action.All[action.InheritKeys](t.Actions) {
+		translate := translator(table)
+		list := func(former []byte) error {
+			key := translate(former)
+			if key == nil {
+				return nil
+			}
+			return c.marker.List(record.GroupOf(key, c.to), key, emit)
+		}
+		if err := walk(table.Name, func(e verb.Entry) error { return stage.WrittenKeys(e, list) }); err != nil {
+			return err
+		}
+	}
+	return c.Finish(emit)
+}
+
+// convertOwn converts the entries that the operator of t has stored itself.
+func convertOwn(t *decision.Transition, c *Converter, walk Walk, emit func(verb.Entry) error) error {
+	for _, records := range slices.Insert(t.Inherited(), 0, t.Waiting()) {
+		if err := convertWaiting(records, c, walk, emit); err != nil {
+			return err
+		}
+	}
+	for _, a := range t.Actions {
+		if err := addEntries(a, t.Source(), c, walk, emit); err != nil {
+			return err
+		}
+	}
+
+	spared, err := keepFinalRows(action.Get[*action.KeepFinalRows](t.Actions), c, walk, emit)
+	if err != nil {
+		return err
+	}
+
+	return walk(t.Source(), func(e verb.Entry) error {
+		if spared.has(e.Key) {
+			return nil
+		}
+		return c.Convert(e, emit)
+	})
+}
+
+// addEntries emits the further entries that an action derives from those of a stored step.
+func addEntries(a action.Action, step string, c *Converter, walk Walk, emit func(verb.Entry) error) error {
+	switch a := a.(type) {
+	case *action.KeepPlaces:
+		return keepPlaces(a, step, c, walk, emit)
+	case action.RevisePairs:
+		return wakeToRevise(a, step, c, walk, emit)
+	case action.WakeKeys:
+		return wakeKeys(a, step, c, walk, emit)
+	case *action.KeepStream:
+		return keepStream(a, step, c, walk, emit)
+	}
+	return nil
+}
+
+// translator returns the function that gives the key to list for a key of f, or nil for none.
+func translator(f action.InheritKeys) func(key []byte) []byte {
+	ordinary, retired := f.Keys.Start(f.Sink), f.Retired.Start(f.Sink)
+	return func(listed []byte) []byte {
+		sink, key, isRetired := backfill.CutRetired(listed)
+		switch {
+		case !isRetired:
+			return ordinary(listed)
+		case sink == f.FormerSink:
+			return retired(key)
+		}
+		return nil
+	}
+}

@@ -1,0 +1,99 @@
+package convert
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/borrowed"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Rewrites reports whether the stored entries of t must pass through a Converter even if the number
+// of key groups stays the same.
+func Rewrites(t *decision.Transition) bool {
+	return t.Actions.Rewrites() || copiesBorrowed(t, t.From) || t.Checkpoint.Conversion.Rewrites(t.From) ||
+		t.Checkpoint.Omitted[t.From] != nil
+}
+
+// Restores reports whether the step starts with entries. holds tells whether a stored step has any.
+func Restores(t *decision.Transition, holds func(step string) bool) bool {
+	has := func(step string) bool { return slices.ContainsFunc(holders(t, step), holds) }
+	waits := func(w *action.WaitingRecords) bool { return w != nil && has(w.Step) }
+	hasKeys := func(f action.InheritKeys) bool { return has(f.Name) }
+
+	own := !t.Empty && t.From != "" && HasEntries(t, holds) || waits(t.Waiting())
+	return own || slices.ContainsFunc(t.Inherited(), waits) ||
+		slices.ContainsFunc(action.All[action.InheritKeys](t.Actions), hasKeys)
+}
+
+// HasEntries reports whether the checkpoint has entries for the stored step of t.
+func HasEntries(t *decision.Transition, holds func(step string) bool) bool {
+	return slices.ContainsFunc(holders(t, t.Source()), holds)
+}
+
+// StoredAs returns the step under whose name the checkpoint has the entries of t.
+func StoredAs(t *decision.Transition) string { return holders(t, t.Source())[0] }
+
+// holders returns the steps of the checkpoint that have the entries of a stored step, the main one
+// first.
+func holders(t *decision.Transition, step string) []string {
+	if table := t.Checkpoint.Omitted[step]; table != nil {
+		return holders(&table.Owner, table.Owner.Source())
+	}
+
+	conversion := t.Checkpoint.Conversion
+	if copiesBorrowed(t, step) {
+		return slices.Concat(conversion.Holders(stepname.Owner(step)), conversion.Holders(step))
+	}
+	return conversion.Holders(step)
+}
+
+// copiesBorrowed reports whether t reads the rows of a stored table from the lists of its top.
+func copiesBorrowed(t *decision.Transition, step string) bool {
+	plan := t.Checkpoint.Plan
+	return plan != nil && step != action.Get[action.KeepBorrowing](t.Actions).Step && borrowed.IsTable(plan, step)
+}
+
+// asCompared returns a Walk over the steps of t.Checkpoint.Plan. files has those of the checkpoint.
+func asCompared(t *decision.Transition, c *Converter, files Walk) Walk {
+	plan, conversion := t.Checkpoint.Plan, t.Checkpoint.Conversion
+	walk := withOmitted(t.Checkpoint.Omitted, c, files)
+	stored := func(step string) keyed.Entries {
+		return func(visit func(verb.Entry) error) error { return walk(step, visit) }
+	}
+
+	return func(step string, visit func(verb.Entry) error) error {
+		entries := conversion.Entries(step, stored, c.from)
+		if copiesBorrowed(t, step) {
+			lent := borrowed.Rows(plan, step, conversion.Entries(stepname.Owner(step), stored, c.from), c.from)
+			if inspect.RanksSeveral(plan, step) {
+				return lent(visit)
+			}
+			entries = stage.WithOwnRows(lent, entries)
+		} else if top := action.Get[action.AddListTimers](t.Actions); top.Is != nil {
+			entries = top.Is.WithTimers(top.Was, entries, c.from, c.taken)
+		}
+		return entries(visit)
+	}
+}
+
+// withOmitted returns a Walk that also has the omitted tables. It makes them from the converted
+// entries of their operators.
+func withOmitted(all decision.OmittedTables, c *Converter, walk Walk) Walk {
+	return func(step string, visit func(verb.Entry) error) error {
+		table := all[step]
+		if table == nil {
+			return walk(step, visit)
+		}
+
+		converter := New(&table.Owner, c.from, c.from, c.taken, c.taken)
+		converter.UseScratch(c.scratch)
+		entries := func(emit func(verb.Entry) error) error { return All(&table.Owner, converter, walk, emit) }
+		return stage.SettledRows(table.State.CurrentRows(entries, table.Results, c.from))(visit)
+	}
+}

@@ -1,0 +1,159 @@
+package convert
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migration"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/internal/runtime/tables"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Converter turns the stored state of one operator into the state of the current pipeline. It
+// migrates values, and moves entries to another number of key groups. One goroutine uses it.
+type Converter struct {
+	from, to  int
+	taken     time.Time
+	tables    []verb.TableSpec
+	migration verb.Migration
+	// shared holds the values that Finish gives to every key group.
+	shared verb.GroupValues
+	// regroupers holds the Regrouper of each table with verb.MixedKeys that has had an entry.
+	regroupers map[string]verb.Regrouper
+	// marker prepares the converted entries of a table for a backfill. It may be nil.
+	marker *stage.Marker
+	// scratch is the argument of UseScratch.
+	scratch string
+}
+
+// New returns the converter from state with from key groups to state with to key groups.
+// stored is when the state was stored.
+func New(t *decision.Transition, from, to int, stored, now time.Time) *Converter {
+	c := &Converter{
+		from: from, to: to, taken: stored, tables: action.Get[action.Regroup](t.Actions).Tables,
+		shared: verb.GroupValues{}, regroupers: map[string]verb.Regrouper{},
+	}
+	if start := action.Get[action.Migrate](t.Actions).Start; start != nil {
+		c.migration = start(stored, now)
+		maps.Copy(c.shared, c.migration.Initial)
+	}
+	c.migration = withWaitingRecords(t.Waiting(), c.migration)
+	carries := t.Waiting().IsCarried() || slices.ContainsFunc(t.Inherited(), (*action.WaitingRecords).IsCarried)
+	if resort := action.Get[action.Resort](t.Actions).Keys; carries || resort != nil {
+		c.regroupers[keyed.QueueTable().Name] = keyed.Requeuing{Carries: carries, Resort: resort}.Regrouper(to)
+	}
+	if t.Marking() != stage.KeepMarks {
+		c.marker = stage.NewMarker(t.Marking())
+	}
+	return c
+}
+
+// UseScratch makes c keep its temporary files in dir, and not in the system's directory for those.
+func (c *Converter) UseScratch(dir string) {
+	c.scratch = dir
+	migration.OfferScratch(c.migration, dir)
+}
+
+// Convert calls emit for each entry that e becomes. Entries must arrive in the order of their
+// tables' names, key groups and keys. A value that cannot be migrated gives a *MigrationError.
+func (c *Converter) Convert(e verb.Entry, emit func(verb.Entry) error) error {
+	return c.convert(e, c.marking(emit))
+}
+
+// marking returns emit with the marker in front.
+func (c *Converter) marking(emit func(verb.Entry) error) func(verb.Entry) error {
+	if c.marker == nil {
+		return emit
+	}
+	return func(e verb.Entry) error { return c.marker.Add(e, emit) }
+}
+
+func (c *Converter) convert(e verb.Entry, emit func(verb.Entry) error) error {
+	return migration.Apply(c.migration, e, func(e verb.Entry) error { return c.regroup(e, emit) })
+}
+
+// regroup emits a migrated entry for the new key groups.
+func (c *Converter) regroup(e verb.Entry, emit func(verb.Entry) error) error {
+	if regrouper := c.regroupers[e.Table]; regrouper != nil {
+		return regrouper.Add(e, emit)
+	}
+	if c.from == c.to {
+		return emit(e)
+	}
+	table := tables.Find(c.tables, e.Table)
+	if table == nil {
+		return RegroupError{fmt.Errorf("the operator does not have the stored table %s", e.Table)}
+	}
+	key, err := table.RecordKey(e.Group, e.Key, c.from)
+	switch {
+	case err != nil:
+		return RegroupError{err}
+	case table.Keys == verb.MixedKeys:
+		c.regroupers[e.Table] = table.Regroup(c.to)
+		return c.regroupers[e.Table].Add(e, emit)
+	case table.Keys != verb.GroupKey:
+		e.Group = record.GroupOf(key, c.to)
+		return emit(e)
+	case c.to%c.from == 0: // the keys of a group spread over the groups that equal it modulo from
+		return c.repeat(e, c.from, emit)
+	}
+	value := bytes.Clone(e.Value)
+	if before, ok := c.shared[e.Table]; ok {
+		value = table.Merge(before, value)
+	}
+	c.shared[e.Table] = value
+	return nil
+}
+
+// Finish emits the entries that every key group gets. Call it after the last Convert.
+func (c *Converter) Finish(emit func(verb.Entry) error) error {
+	if err := c.finish(c.marking(emit)); err != nil || c.marker == nil {
+		return err
+	}
+	return c.marker.Finish(emit)
+}
+
+func (c *Converter) finish(emit func(verb.Entry) error) error {
+	if err := migration.Finish(c.migration, func(e verb.Entry) error { return c.regroup(e, emit) }); err != nil {
+		return err
+	}
+	for _, table := range slices.Sorted(maps.Keys(c.regroupers)) {
+		if err := c.regroupers[table].Finish(emit); err != nil {
+			return err
+		}
+	}
+	for _, table := range slices.Sorted(maps.Keys(c.shared)) {
+		if err := c.repeat(verb.Entry{Table: table, Value: c.shared[table]}, 1, emit); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// repeat emits e for its key group and for every stride-th one after it.
+func (c *Converter) repeat(e verb.Entry, stride int, emit func(verb.Entry) error) error {
+	for g := int(e.Group); g < c.to; g += stride {
+		e.Group = record.KeyGroup(g) //nolint:gosec // there are at most 65536
+		if err := emit(e); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// mergeIntoQueue returns emit for the entries of a further queue. One Regrouper merges its items
+// with the timers and the records that the step has of its own.
+func (c *Converter) mergeIntoQueue(emit func(verb.Entry) error) func(verb.Entry) error {
+	if table := keyed.QueueTable(); c.regroupers[table.Name] == nil {
+		c.regroupers[table.Name] = table.Regroup(c.to)
+	}
+	return func(e verb.Entry) error { return c.regroup(e, emit) }
+}

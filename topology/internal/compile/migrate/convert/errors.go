@@ -1,0 +1,93 @@
+package convert
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/weirstream/weir/internal/report/scriptnames"
+)
+
+// RegroupError means that the key group of an entry cannot be determined.
+type RegroupError struct{ cause error }
+
+// Error implements error.
+func (e RegroupError) Error() string {
+	return "the state cannot move to another number of key groups: " + e.cause.Error()
+}
+
+// OperatorDecides marks an error that a restart would repeat.
+func (RegroupError) OperatorDecides() bool { return true }
+
+// PrematureError means that an edit needs a later checkpoint of the old pipeline.
+type PrematureError struct {
+	Operator string
+	// Moment tells what was going on at the checkpoint. If it is empty, records were waiting in
+	// Operator, and Obstacle may tell why they cannot continue.
+	Moment, Obstacle string
+	// Loss is the effect of --drop-state. It is empty if that flag is no remedy.
+	Loss string
+	// Cause is the error of a waiting record, or nil.
+	Cause error
+	words scriptnames.StepWords
+}
+
+// Error implements error.
+func (e PrematureError) Error() string {
+	const remedy = "run the old pipeline until it has caught up, stop it gracefully, and deploy again"
+	moment := cmp.Or(e.Moment, "records were waiting in "+cmp.Or(e.words.Subject, e.Operator))
+	if e.Obstacle != "" {
+		moment += ", and " + e.Obstacle
+	}
+
+	text := "the checkpoint was taken while " + moment + "; " + remedy
+	if e.Loss != "" {
+		text += fmt.Sprintf("; or pass --drop-state=%s, which %s", cmp.Or(e.words.DropName, e.Operator), e.Loss)
+	}
+	if e.Cause != nil {
+		text += "; the error of that record is: " + e.Cause.Error()
+	}
+	return text
+}
+
+// Unwrap returns the cause.
+func (e PrematureError) Unwrap() error { return e.Cause }
+
+// Step implements scriptnames.Refusal.
+func (e PrematureError) Step() string { return e.Operator }
+
+// Worded implements scriptnames.Refusal.
+func (e PrematureError) Worded(words scriptnames.StepWords) error {
+	e.words = words
+	return e
+}
+
+// OperatorDecides marks an error that a restart would repeat.
+func (PrematureError) OperatorDecides() bool { return true }
+
+// NeedsGracefulStop marks a refusal that the last checkpoint of a graceful stop avoids.
+func (PrematureError) NeedsGracefulStop() {}
+
+// backlogError means that an edit needs a checkpoint in which no record waits for a TTL. A graceful
+// stop alone does not give one.
+type backlogError struct {
+	step, obstacle string
+	words          scriptnames.StepWords
+}
+
+// Error implements error.
+func (e backlogError) Error() string {
+	return "records are waiting in " + cmp.Or(e.words.Subject, e.step) + " because of a TTL, and " + e.obstacle +
+		"; let the job catch up with the old pipeline, stop it again, and then deploy this change"
+}
+
+// Step implements scriptnames.Refusal.
+func (e backlogError) Step() string { return e.step }
+
+// Worded implements scriptnames.Refusal.
+func (e backlogError) Worded(words scriptnames.StepWords) error {
+	e.words = words
+	return e
+}
+
+// OperatorDecides marks an error that a restart would repeat.
+func (backlogError) OperatorDecides() bool { return true }

@@ -1,0 +1,98 @@
+package convert
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migration"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/latest"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// keySet has the digests of keys.
+type keySet map[[16]byte]bool
+
+// maxFinalKeys limits a keySet to about 600 MB.
+const maxFinalKeys = 16 << 20
+
+func digestOf(key []byte) (digest [16]byte) {
+	latest.AppendDigest(digest[:0], key)
+	return digest
+}
+
+func (s keySet) has(key []byte) bool { return len(s) > 0 && s[digestOf(key)] }
+
+// keepFinalRows emits the final rows for the step or for its results. It returns the keys that must
+// get no tombstones. f may be nil.
+func keepFinalRows(f *action.KeepFinalRows, c *Converter, walk Walk, emit func(verb.Entry) error) (keySet, error) {
+	spared := keySet{}
+	if f == nil {
+		return spared, nil
+	}
+
+	err := walk(f.Step, func(e verb.Entry) error {
+		final, found, err := latest.FinalIn(e)
+		switch {
+		case err != nil:
+			return err
+		case len(spared) > maxFinalKeys:
+			return PrematureError{Moment: "over 16 million keys had final rows"}
+		case !found:
+			return spareWaiting(f, e, spared, func(r *record.Record) bool { return change.IsFinal(r.Value) })
+		}
+
+		if final.Alone || f.Columns != nil {
+			spared[digestOf(final.Key)] = true
+		}
+		if f.Columns == nil || final.Alone && !f.Unfinished {
+			return nil
+		}
+		return carry(f, final, c, emit)
+	})
+	if err != nil || c.marker == nil {
+		return spared, err
+	}
+
+	return spared, walk(f.Results, func(e verb.Entry) error {
+		return spareWaiting(f, e, spared, func(r *record.Record) bool { return r.Side == stage.Forget })
+	})
+}
+
+// spareWaiting adds the keys whose final changes wait in a stored entry to spared.
+func spareWaiting(f *action.KeepFinalRows, e verb.Entry, spared keySet, isFinal func(*record.Record) bool) error {
+	waits := false
+	err := keyed.Pending(e, func(_ int64, r *record.Record) {
+		if r != nil && isFinal(r) {
+			waits = true
+			spared[digestOf(r.Key)] = true
+		}
+	})
+
+	if waits && f.Strict {
+		return PrematureError{Operator: f.Operator, Moment: "rows were expiring", Loss: "may lose their last changes"}
+	}
+	return err
+}
+
+func carry(f *action.KeepFinalRows, final latest.Final, c *Converter, emit func(verb.Entry) error) error {
+	converted, result, err := f.Carrier.CarryFinal(f.Columns, final.Stored)
+	if err != nil {
+		return &migration.Error{Cause: err}
+	}
+
+	group := record.GroupOf(final.Key, c.to)
+	if c.marker != nil {
+		return c.marker.Seed(group, final.Key, result, emit)
+	}
+
+	final.Stored = converted
+	if f.Aged {
+		final.Version = final.Version.Aged()
+	}
+
+	e := final.Entry()
+	e.Group = group
+	return emit(e)
+}

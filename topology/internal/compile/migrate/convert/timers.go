@@ -1,0 +1,61 @@
+package convert
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// wakeKeys emits the timers for the keys of a stored step.
+func wakeKeys(k action.WakeKeys, step string, c *Converter, walk Walk, emit func(verb.Entry) error) error {
+
+	timers := keyed.NewTimerWriter(c.to, c.mergeIntoQueue(emit))
+	err := walk(step, func(e verb.Entry) error {
+		if e.Table != k.Table {
+			return nil
+		}
+		return timers.Set(e.Key, []byte(k.Tag))
+	})
+	if err != nil {
+		return err
+	}
+	return timers.Finish()
+}
+
+// wakeToRevise adds the timers of a revision to the queue of a stored join.
+func wakeToRevise(a action.RevisePairs, step string, c *Converter, walk Walk, emit func(verb.Entry) error) error {
+
+	timers := keyed.NewTimerWriter(c.to, c.mergeIntoQueue(emit))
+	if err := walk(step, func(e verb.Entry) error { return a.Join.WakeToRevise(e, timers) }); err != nil {
+		return err
+	}
+	return timers.Finish()
+}
+
+// keepStream emits the timers of a stored join. It fails if a record of the stream waits in the
+// join, because the restore drops the queue.
+func keepStream(k *action.KeepStream, step string, c *Converter, walk Walk, emit func(verb.Entry) error) error {
+
+	timers := keyed.NewTimerWriter(c.to, emit)
+	err := walk(step, func(e verb.Entry) error {
+		if err := refuseWaiting(step, k.Side, e); err != nil {
+			return err
+		}
+		return k.Join.WakeUnmatched(e, timers)
+	})
+	if err != nil {
+		return err
+	}
+	return timers.Finish()
+}
+
+// refuseWaiting returns an error if a stored entry of a join has a waiting record of the side.
+func refuseWaiting(step string, side int, e verb.Entry) error {
+	waits := false
+	err := keyed.Pending(e, func(_ int64, r *record.Record) { waits = waits || r != nil && int(r.Side) == side })
+	if waits {
+		return PrematureError{Operator: step}
+	}
+	return err
+}

@@ -1,0 +1,92 @@
+package convert
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migration"
+	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// withWaitingRecords returns m with the conversion of the records that stay in their queue. w may
+// be nil.
+func withWaitingRecords(w *action.WaitingRecords, m verb.Migration) verb.Migration {
+	if w == nil || !w.Rewrites() || w.Moves {
+		return m
+	}
+	if m.Value == nil {
+		m.Value = func(e verb.Entry) ([]byte, bool, error) { return e.Value, true, nil }
+	}
+	return migration.Chain(rewriterOf(w).Migration(nil), m)
+}
+
+func rewriterOf(w *action.WaitingRecords) keyed.Rewrite {
+	return func(r *record.Record) ([]byte, error) { return rewrite(w, r) }
+}
+
+func rewrite(w *action.WaitingRecords, r *record.Record) ([]byte, error) {
+	if w.Accumulators != nil || w.RefusesMarked {
+		skipped := accumulate.CutSkipped(r)
+		if skipped != nil && (w.RefusesMarked || !skipped.HasAll(w.Edited)) {
+			return nil, backlogError{step: w.Step, obstacle: action.EarlierEdit}
+		}
+		if skipped != nil || w.Precede {
+			r.Headers = append(r.Headers, skipped.HeaderAfter(w.Accumulators))
+		}
+	}
+	if w.Columns == nil {
+		return r.Value, nil
+	}
+	value, err := w.Columns.Records(w.Changes)(r)
+	if err != nil {
+		return nil, backlogError{step: w.Step, obstacle: "a value does not fit its new type"}
+	}
+	return value, nil
+}
+
+// convertWaiting fails for a record that meets the obstacle, and emits the queue of those that
+// move. w may be nil.
+func convertWaiting(w *action.WaitingRecords, c *Converter, walk Walk, emit func(verb.Entry) error) error {
+	switch {
+	case w != nil && w.Obstacle != "":
+		return walk(w.Step, func(e verb.Entry) error { return refuseEntry(w, e) })
+	case w == nil || !w.Moves:
+		return nil
+	}
+
+	merge := c.mergeIntoQueue(emit)
+	queue := rewriterOf(w).Extractor(c.to)
+	if err := walk(w.Step, func(e verb.Entry) error { return queue.Add(e, merge) }); err != nil {
+		return err
+	}
+	return queue.Finish(merge)
+}
+
+func refuseEntry(w *action.WaitingRecords, e verb.Entry) error {
+	waits := false
+	err := keyed.Pending(e, func(_ int64, r *record.Record) {
+		waits = waits || r != nil && (!w.OnlyCarried || keyed.IsCarried(r))
+	})
+	if waits {
+		return backlogError{step: w.Step, obstacle: w.Obstacle}
+	}
+	return err
+}
+
+// refuseUnsentRows fails if t would lose a row that the previous edit has yet to write. stored has
+// the entries before any conversion.
+func refuseUnsentRows(t *decision.Transition, stored Walk) error {
+	if !action.Has[action.RefuseUnsentRows](t.Actions) {
+		return nil
+	}
+	return stored(StoredAs(t), func(e verb.Entry) error {
+		unsent, err := keyed.HasTimer(e, stage.ResendTag)
+		if unsent {
+			return backlogError{step: t.From, obstacle: "the previous edit has yet to write them"}
+		}
+		return err
+	})
+}

@@ -1,0 +1,42 @@
+package decision
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Change says what becomes of an operator, or of one field of its state.
+type Change struct {
+	Operator string    `json:"operator"`
+	Field    string    `json:"field,omitempty"`
+	Fate     verb.Fate `json:"fate"`
+	Reason   string    `json:"reason"`
+	// Loses is true if the change discards state.
+	Loses bool `json:"loses_state"`
+	// Warning is true if records will be late, missed or repeated, although the job starts. A warning
+	// with a Field is about the stored entries of the operator.
+	Warning bool `json:"warning,omitempty"`
+	// Nulls is true if the pipeline reads Field from stored rows that lack it. The start then needs
+	// --accept-nulls.
+	Nulls bool `json:"reads_nulls,omitempty"`
+	// Collateral is true if the operator could continue, and would lose its state only together with a
+	// table that another reader cannot continue with.
+	Collateral bool `json:"collateral,omitempty"`
+	// Unchanged is true if the step is as it was, and Reason has no remark.
+	Unchanged bool `json:"unchanged,omitempty"`
+	// Stateless is true if the step neither has nor had state.
+	Stateless bool `json:"stateless,omitempty"`
+	// Column is the expression that Field stands for, if the compiler has generated that name.
+	Column string `json:"column,omitempty"`
+}
+
+// String formats the change for messages.
+func (c Change) String() string {
+	name := c.Operator
+	if c.Field != "" {
+		name += "." + cmp.Or(c.Column, c.Field)
+	}
+	return fmt.Sprintf("%s: %s, %s", name, c.Fate, c.Reason)
+}

@@ -1,0 +1,39 @@
+package decision
+
+import (
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/released"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+)
+
+// Checkpoint describes the stored steps as the comparison has seen them. Some of those steps have
+// no files of their own, so package convert makes their entries from those of other steps.
+type Checkpoint struct {
+	// Plan is the stored plan after Conversion, with the omitted tables. It may be nil.
+	Plan *blueprint.Blueprint
+	// Conversion reads the steps of an earlier release.
+	Conversion released.Conversion
+	Omitted    OmittedTables
+}
+
+// OmittedTable is a table that a checkpoint has only through its operator.
+type OmittedTable struct {
+	// Owner is the transition of that operator. State and Results describe it after the edit.
+	Owner   Transition
+	State   stage.RowHolder
+	Results keyed.Values
+}
+
+// OmittedTables has such tables by their names in the stored plan.
+type OmittedTables map[string]*OmittedTable
+
+// AsCompared returns a stored plan with the steps that the transitions name.
+func (l List) AsCompared(before *blueprint.Blueprint) *blueprint.Blueprint {
+	for _, t := range l {
+		if t.Checkpoint.Conversion.ReplacesSteps() || len(t.Checkpoint.Omitted) > 0 {
+			return l[0].Checkpoint.Plan
+		}
+	}
+	return before
+}

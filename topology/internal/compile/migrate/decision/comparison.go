@@ -1,0 +1,65 @@
+package decision
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+)
+
+// Comparison has two plans, and the decisions so far. It passes from phase to phase.
+type Comparison struct {
+	// Before is the stored plan. It has the words of Now wherever both mean the same.
+	Before, Now *blueprint.Blueprint
+	// Stored is Before with the former arguments of the accumulators whose columns were renamed.
+	Stored *blueprint.Blueprint
+	// RespelledKeys is true if a key of Now is a stored key in another spelling.
+	RespelledKeys bool
+	// Pairs has an element for each step of Now. List has their transitions in the same order,
+	// until package recompute adds those of sorted copies and of removed steps.
+	Pairs []diff.Pair
+	List  List
+	// Omitted has the tables that package recompute has added to Before.
+	Omitted OmittedTables
+}
+
+// Name returns the user's words for a step, an operator or a stream.
+func (c *Comparison) Name(step string) string { return diff.NamesOf(c.Before, c.Now).Step(step) }
+
+// List has the transitions of all steps.
+type List []Transition
+
+// To returns the transition of a step that the new plan has.
+func (l List) To(step string) *Transition {
+	return &l[slices.IndexFunc(l, func(t Transition) bool { return t.To == step })]
+}
+
+// Continued returns the transition of a step that takes over stored state, or nil.
+func (l List) Continued(step string) *Transition {
+	if i := slices.IndexFunc(l, func(t Transition) bool { return t.To == step && t.Continues() }); i >= 0 {
+		return &l[i]
+	}
+	return nil
+}
+
+// Continuing returns the transitions of all steps that take over stored state.
+func (l List) Continuing() (found []*Transition) {
+	for i := range l {
+		if l[i].Continues() {
+			found = append(found, &l[i])
+		}
+	}
+	return found
+}
+
+// Backfill returns the backfill that the transitions require, or nil.
+func (l List) Backfill() *backfill.Work {
+	for i := range l {
+		if work := action.Get[action.Backfill](l[i].Actions).Work; work != nil {
+			return work
+		}
+	}
+	return nil
+}

@@ -1,0 +1,74 @@
+package decision
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Rule is the name of a condition that an edit must meet for stored state to continue whole.
+type Rule string
+
+// Computed is the fate of a reader that gets all stored rows of its tables in a backfill.
+const Computed verb.Fate = "computed"
+
+// NeedsStop is the note of a step whose restore can fail unless the job has stopped gracefully.
+const NeedsStop = "stop the job gracefully before this change"
+
+// Report adds a change that loses nothing.
+func (t *Transition) Report(fate verb.Fate, reason string, args ...any) {
+	t.Changes = append(t.Changes, Change{Operator: t.Name(), Fate: fate, Reason: fmt.Sprintf(reason, args...)})
+}
+
+// Note adds a remark to the change of the operator itself.
+func (t *Transition) Note(remark string) {
+	t.Changes[0].Reason += "; " + remark
+	t.History.Remarked = true
+}
+
+// Warn adds a warning about one field, or about the step if field is "".
+func (t *Transition) Warn(field string, fate verb.Fate, reason string) {
+	t.Changes = append(t.Changes, Change{Operator: t.To, Field: field, Fate: fate, Reason: reason, Warning: true})
+}
+
+// Break notes that the edit breaks a rule, and adds the changes that follow from that.
+func (t *Transition) Break(rule Rule, changes ...Change) {
+	t.History.Broken = append(slices.Clip(t.History.Broken), rule)
+	t.Changes = append(t.Changes, changes...)
+}
+
+// Lose adds a loss of state, for which the edit is refused without --drop-state. The actions stay.
+func (t *Transition) Lose(rule Rule, fate verb.Fate, reason string, args ...any) {
+	t.Break(rule, Change{Operator: t.Name(), Fate: fate, Reason: fmt.Sprintf(reason, args...), Loses: true})
+}
+
+// GiveUp replaces all decisions about the step by the loss of its whole state.
+func (t *Transition) GiveUp(rule Rule, reason string, args ...any) {
+	t.StartEmpty()
+	t.History.GivenUp = true
+	t.Lose(rule, verb.Incompatible, reason, args...)
+}
+
+// Losses returns the changes that discard state.
+func (t *Transition) Losses() []Change {
+	return slices.DeleteFunc(slices.Clone(t.Changes), func(c Change) bool { return !c.Loses })
+}
+
+// Nulls returns the changes by which the pipeline reads null from stored rows.
+func (t *Transition) Nulls() []Change {
+	return slices.DeleteFunc(slices.Clone(t.Changes), func(c Change) bool { return !c.Nulls })
+}
+
+// EmptyFields returns the fields of the step that have no value for its stored keys.
+func (t *Transition) EmptyFields() (fields []string) {
+	for _, c := range t.Changes {
+		if c.Field != "" && !c.Warning && (c.Fate == verb.New || c.Fate == verb.Incompatible) {
+			fields = append(fields, c.Field)
+		}
+	}
+	for _, in := range t.Inputs() {
+		fields = append(fields, in.Added...)
+	}
+	return fields
+}

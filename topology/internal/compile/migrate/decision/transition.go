@@ -1,0 +1,106 @@
+package decision
+
+import (
+	"cmp"
+
+	"github.com/weirstream/weir/topology/aggregate"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+)
+
+// Transition is what becomes of one step. Each phase of a comparison adds to it or replaces it.
+type Transition struct {
+	// These fields are public; see migrate.Transition. Changes[0] is about the step as a whole.
+	From, To          string
+	Changes           []Change
+	Migration         func() *aggregate.Migration
+	Empty, KeyChanged bool
+	Resuming          []string
+	Remedy            string
+
+	// Actions tells the restore what to do, and Checkpoint where to find the stored entries.
+	Actions    action.List
+	Checkpoint Checkpoint
+	// DroppedWith has the other names for which --drop-state covers the losses of the step.
+	DroppedWith []string
+	// History is for later phases of the same comparison.
+	History History
+}
+
+// History tells how a Transition came about.
+type History struct {
+	// Broken lists the rules that the edit breaks, even if a later phase has avoided the loss.
+	Broken []Rule
+	// Remarked is true if the reason of a step that continues tells more than that.
+	Remarked bool
+	// GivenUp is true after Transition.GiveUp.
+	GivenUp bool
+	// ApartFromPairs is the verdict on a join that only its stored pairing keeps from continuing,
+	// or on a broadcast lookup that only its unfinished recomputation does.
+	ApartFromPairs *Transition
+}
+
+// Name returns the step's current name, or its stored name if it was removed.
+func (t *Transition) Name() string { return cmp.Or(t.To, t.From) }
+
+// Do adds actions. Each replaces any earlier action of its type.
+func (t *Transition) Do(actions ...action.Action) {
+	for _, a := range actions {
+		t.Actions = t.Actions.With(a)
+	}
+}
+
+// DoAlso adds an action of a type that a step can have several times.
+func (t *Transition) DoAlso(a action.Action) { t.Actions = t.Actions.Plus(a) }
+
+// Replace withdraws all changes and actions, and starts again with the given actions.
+func (t *Transition) Replace(actions ...action.Action) {
+	*t = Transition{From: t.From, To: t.To, Actions: actions, History: History{Broken: t.History.Broken}}
+}
+
+// StartEmpty is Replace for a step that keeps none of its entries.
+func (t *Transition) StartEmpty(actions ...action.Action) {
+	t.Replace(actions...)
+	t.Empty = true
+}
+
+// Continues reports whether the step takes over stored state.
+func (t *Transition) Continues() bool { return action.Has[action.Continue](t.Actions) }
+
+// KeyForm returns the form of the stored keys of a step that continues.
+func (t *Transition) KeyForm() int { return action.Get[action.Continue](t.Actions).KeyForm }
+
+// Inputs returns the conversion of the stored rows of each input, or nil if they need none.
+func (t *Transition) Inputs() []*keyed.Reshaping { return action.Get[action.Reshape](t.Actions).Inputs }
+
+// RenamesColumns reports whether a column of a table gets the stored values of another one.
+func (t *Transition) RenamesColumns() bool {
+	return t.Inputs() != nil && len(t.Inputs()[0].Renamed) > 0
+}
+
+// ComputedAs returns the role of the step in a backfill that starts.
+func (t *Transition) ComputedAs() action.ReaderKind {
+	return action.Get[action.Recompute](t.Actions).As
+}
+
+// Marking returns how the stored rows of a table are marked for a scan.
+func (t *Transition) Marking() stage.Marking { return action.Get[action.MarkRows](t.Actions).Marking }
+
+// Waiting returns the conversion of the records that wait in the step itself, or nil.
+func (t *Transition) Waiting() *action.WaitingRecords {
+	return action.Get[action.ConvertWaiting](t.Actions).Records
+}
+
+// Inherited returns the conversions of all further waiting records.
+func (t *Transition) Inherited() (all []*action.WaitingRecords) {
+	for _, a := range action.All[action.InheritWaiting](t.Actions) {
+		all = append(all, a.Records)
+	}
+	return all
+}
+
+// Source returns the stored step whose entries t converts.
+func (t *Transition) Source() string {
+	return cmp.Or(action.Get[action.ReadFrom](t.Actions).Step, t.From)
+}

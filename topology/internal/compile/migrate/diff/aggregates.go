@@ -1,0 +1,131 @@
+package diff
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/compile/provenance"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+)
+
+// Aggregates reports whether both steps have accumulators.
+func (p Pair) Aggregates() bool {
+	return blueprint.Accumulators(p.Was) != nil && blueprint.Accumulators(p.Is) != nil
+}
+
+// SameRecords reports whether both operators get the same records of the sources.
+func (p Pair) SameRecords() bool {
+	was, is := provenance.Selection(p.Before, p.Was.From), provenance.Selection(p.Now, p.Is.From)
+	return is.Continues(was) || p.SameSteps()
+}
+
+// SameValue reports whether an expression of each operator is known to give the same values.
+func (p Pair) SameValue(was, is string) bool {
+	stored := provenance.Value(p.Before, p.Was.From, p.Argument(p.Was, was))
+	return was == "" && is == "" || provenance.Value(p.Now, p.Is.From, p.Argument(p.Is, is)).Continues(stored)
+}
+
+// Argument returns the tree of an accumulator of o. A stored one may have the spelling of the new
+// step.
+func (p Pair) Argument(o *blueprint.OperatorBlueprint, text string) steps.Tree {
+	parts := slices.Concat(o.Step.Parts, p.Is.Step.Parts)
+	if i := slices.IndexFunc(parts, func(v steps.Value) bool { return v.Text == text }); i >= 0 {
+		return parts[i].Tree
+	}
+	return steps.Parse(text).Tree
+}
+
+// SameKeyValues is SameValue for the keys of the operators.
+func (p Pair) SameKeyValues() bool {
+	return provenance.KeyValue(p.Now, p.Is).Continues(provenance.KeyValue(p.Before, p.Was))
+}
+
+// resultOwners returns the aggregates whose results two stages Rows store. It reports false for any
+// other steps.
+func resultOwners(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) (Pair, bool) {
+	if was == nil || is.StateKind != stage.Rows {
+		return Pair{}, false
+	}
+
+	p := NewPair(before, now, before.Operator(stepname.Owner(was.Name)), now.Operator(stepname.Owner(is.Name)))
+	return p, p.Aggregates()
+}
+
+// RenamedResults returns the stored name of each column of a stage Rows whose accumulator is
+// renamed.
+func RenamedResults(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) map[string]string {
+	p, ok := resultOwners(before, now, was, is)
+	if !ok {
+		return renamedRanked(before, now, was, is)
+	}
+
+	renamed := map[string]string{}
+	stored, current := blueprint.Accumulators(p.Was), blueprint.Accumulators(p.Is)
+	for i, source := range current.Match(stored) {
+		if source >= 0 && stored[source].Name != current[i].Name {
+			renamed[current[i].Name] = stored[source].Name
+		}
+	}
+	return renamed
+}
+
+// SameResults reports whether each column of a stage Rows is either new, or the result of an
+// accumulator that continues with the same call.
+func SameResults(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) bool {
+	p, ok := resultOwners(before, now, was, is)
+	if !ok {
+		return false
+	}
+
+	stored, current := blueprint.Accumulators(p.Was), blueprint.Accumulators(p.Is)
+	inFormula := func(f accumulate.Field) bool { return f.UsedBy != "" }
+	if len(p.Was.Step.Columns) != len(stored) || len(p.Is.Step.Columns) != len(current) ||
+		slices.ContainsFunc(slices.Concat(stored, current), inFormula) {
+		return false
+	}
+
+	for i, source := range current.Match(stored) {
+		if source >= 0 && !stored[source].SameCall(current[i]) {
+			return false
+		}
+	}
+	return true
+}
+
+// A top with the last row of each key emits a stored row again only for an edit. With top.latest or
+// a TTL, it accepts the edits of the aggregate that it has replaced.
+
+// ReadsLastRows reports whether the only input of the step is the table of such a top.
+func (p Pair) ReadsLastRows() bool {
+	return len(p.Is.From) == 1 && len(p.Is.Mirrors) == 1 &&
+		inspect.EditsAsAggregate(p.Now.Operator(stepname.Owner(p.Is.Mirrors[0])))
+}
+
+// renamedRanked returns the stored name of each column that the map before such a top has renamed.
+// was and is may also be the table of the top.
+func renamedRanked(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) map[string]string {
+	was, is = before.Operator(stepname.Owner(was.Name)), now.Operator(stepname.Owner(is.Name))
+	if !inspect.EditsAsAggregate(was) || !inspect.EditsAsAggregate(is) || len(was.From) != 1 || len(is.From) != 1 {
+		return nil
+	}
+	did, does := before.Operator(was.From[0]), now.Operator(is.From[0])
+	if did == nil || does == nil || did.Step.Kind != steps.Map || does.Step.Kind != steps.Map {
+		return nil
+	}
+
+	renamed := map[string]string{}
+	for _, old := range did.Step.Columns {
+		replaces := func(c steps.Value) bool {
+			return !does.Step.Column(old.Name).Given() && !did.Step.Column(c.Name).Given() &&
+				provenance.Value(now, does.From, c.Tree).Continues(provenance.Value(before, did.From, old.Tree))
+		}
+		if i := slices.IndexFunc(does.Step.Columns, replaces); i >= 0 {
+			renamed[does.Step.Columns[i].Name] = old.Name
+		}
+	}
+	return renamed
+}

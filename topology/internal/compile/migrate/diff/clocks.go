@@ -1,0 +1,63 @@
+package diff
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+)
+
+// StaysOnKafkaTime reports whether the step gets Kafka timestamps in both pipelines, so that its
+// clock does not jump when it stops sorting.
+func (p Pair) StaysOnKafkaTime() bool {
+	g := blueprint.GraphOf(p.Now)
+	hadOther := func(source string) bool {
+		had, known := blueprint.HadEventTime(p.Before, source)
+		return (had || !known) && !blueprint.SortsByKafkaTime(p.Before, source)
+	}
+	hasOther := func(source string) bool {
+		s := g.Source(source)
+		return s == nil || s.Extraction.Program != nil
+	}
+
+	return g != nil && !slices.ContainsFunc(inspect.SourcesOf(p.Before, p.Was.Name), hadOther) &&
+		!slices.ContainsFunc(inspect.SourcesOf(p.Now, p.Is.Name), hasOther)
+}
+
+// JumpsToKafkaTime reports whether Kafka timestamps replace the times of a source that had event
+// time.
+func JumpsToKafkaTime(before, now *blueprint.Blueprint, source string) bool {
+	g := blueprint.GraphOf(now)
+	if g == nil || blueprint.SortsByKafkaTime(before, source) {
+		return false
+	}
+	s := g.Source(source)
+	return s != nil && !s.Time.IsEventTime()
+}
+
+// ChangedTimeForm returns a time of a step that its source now reads in another form, or "".
+func ChangedTimeForm(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) string {
+	for _, field := range slices.Concat(was.Times, is.Times) {
+		source := stepname.Owner(field)
+		if before.Times[field] != now.Times[field] && before.Source(source) != nil && now.Source(source) != nil {
+			return field
+		}
+	}
+	return ""
+}
+
+// EndsTTL reports whether the edit removes the TTL of an aggregate or a top that can continue
+// without.
+func (p Pair) EndsTTL() bool {
+	return inspect.HasTTL(p.Now, p.Was) && inspect.RowHolderOf(p.Now, p.Is) != nil && !inspect.KeysExpire(p.Is)
+}
+
+// EndsFinalRows reports whether the step is the table of an operator that loses its TTL, and only
+// sinks have kept its expired rows. A reader with state would lose them in its next backfill.
+func (p Pair) EndsFinalRows() bool {
+	keepsExpired := func(o blueprint.OperatorBlueprint) bool { return slices.Contains(o.Mirrors, p.Was.Name) }
+	return p.Was.StateKind == stage.Rows && !p.Was.Copied && p.Owners().EndsTTL() &&
+		!slices.ContainsFunc(p.Before.Operators, keepsExpired)
+}

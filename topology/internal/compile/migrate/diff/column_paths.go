@@ -1,0 +1,103 @@
+package diff
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/facts/needed"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+)
+
+// ColumnPaths compares how two versions of a pipeline compute single columns. A map that gains a
+// field has changed as a whole, but its other fields still mean the same.
+type ColumnPaths struct {
+	// whole compares whole records, from the stored pipeline to the new one.
+	whole *Paths
+	// known holds the results of SameStream, by its arguments.
+	known map[[3]string]bool
+}
+
+// NewColumnPaths returns the comparison of single columns along the paths of whole.
+func NewColumnPaths(whole *Paths) *ColumnPaths {
+	return &ColumnPaths{whole: whole, known: map[[3]string]bool{}}
+}
+
+// NoColumn stands for the selection of the records, which matters even if no column is read.
+const NoColumn = ""
+
+// SameWhereRead reports whether each column that the step current reads from the rows of the step
+// stored is either computed as before, or added by reshapings, which may be nil.
+func (c *ColumnPaths) SameWhereRead(stored, current string, reshapings []*keyed.Reshaping) bool {
+	was, is := c.whole.From.Operator(stored), c.whole.To.Operator(current)
+	state, _ := blueprint.StateOf(blueprint.VerbsOf(c.whole.To), is) // the operator would not continue after an error
+	inputs, were, are := inspect.StoredInputs(is, state), blueprint.Sides(was), blueprint.Sides(is)
+	for side, values := range inputs {
+		use, read := needed.Columns{}, inspect.ReadFromStored(c.whole.To, is, side)
+		if len(values.Columns) == 0 || blueprint.GraphOf(c.whole.To) == nil {
+			use = needed.All()
+		}
+		for _, column := range values.Columns {
+			added := reshapings != nil && slices.Contains(reshapings[side].Added, column[0])
+			if !added && read.Has(column[0]) {
+				use = use.With(column[0])
+			}
+		}
+		if !c.SameInputs(were[side], are[side], use) {
+			return false
+		}
+	}
+	return inputs != nil
+}
+
+// SameInputs is Paths.SameInputs for the columns in use.
+func (c *ColumnPaths) SameInputs(a, b []string, use needed.Columns) bool {
+	if same := c.whole.SameInputs(a, b); same || use.Names() == nil {
+		return same
+	}
+	return !slices.ContainsFunc(use.With(NoColumn).Names(), func(name string) bool {
+		were, are := writersOf(name, c.whole.From, a), writersOf(name, c.whole.To, b)
+		return !EachMatches(were, are, func(a, b string) bool { return c.SameStream(a, b, name) })
+	})
+}
+
+// writersOf replaces each stream that only passes a column on by its inputs.
+func writersOf(column string, b *blueprint.Blueprint, streams []string) []string {
+	return blueprint.Skipping(b, streams, func(o *blueprint.OperatorBlueprint) bool {
+		return o.Step.PassesOn(column) || inspect.SortsFor(b, o) != nil
+	})
+}
+
+// SameStream reports whether the stored stream a and the new stream b compute the column name
+// alike.
+func (c *ColumnPaths) SameStream(a, b, name string) bool {
+	x, y := c.whole.From.Operator(a), c.whole.To.Operator(b)
+	if x == nil || y == nil {
+		return c.whole.sameStream(a, b)
+	}
+	same, ok := c.known[[3]string{a, b, name}]
+	if !ok {
+		same = c.sameOperator(x, y, name)
+		c.known[[3]string{a, b, name}] = same
+	}
+	return same
+}
+
+func (c *ColumnPaths) sameOperator(x, y *blueprint.OperatorBlueprint, name string) bool {
+	was, is := x.Step, y.Step
+	if !was.SameOptions(is) || !was.Column(name).Same(is.Column(name)) || x.Key != y.Key {
+		return false
+	}
+	if c.whole.endsAt(x) {
+		return true
+	}
+	o, were := blueprint.GraphOf(c.whole.To).Operator(y.Name), blueprint.Sides(x)
+	for side, are := range o.InputsBySide() {
+		use := o.ReadColumns(side, func(field string) bool { return field != name && is.Column(field).Given() })
+		use = use.Union(o.PassedColumns(needed.Columns{}.With(name)))
+		if !c.SameInputs(were[side], are, use) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,154 @@
+package diff
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/compile/provenance"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+	"github.com/weirstream/weir/topology/internal/eval/sqleval"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// When the precision of a timestamp changes, the stored records of a stream get the new type. The
+// rows of a table do so only if nothing reads that column, because readers must take back exactly
+// what they got.
+
+// DigitEdits returns the conversions of the timestamps in the records of one side of a stream.
+func (p Pair) DigitEdits(side int, now keyed.Values) keyed.Edits {
+	edits := keyed.Edits{Renamed: formerTimes(p), Casts: map[string]keyed.Cast{}}
+	was := provenance.Input{Pipeline: p.Before, Streams: blueprint.Sides(p.Was)[side]}
+	is := provenance.Input{Pipeline: p.Now, Streams: blueprint.Sides(p.Is)[side]}
+	for _, column := range now.Columns {
+		name := column[0]
+		stored := cmp.Or(edits.Renamed[name], name)
+		if cast, ok := digitCast(was.Definition(stored), is.Definition(name)); ok {
+			edits.Casts[name] = cast
+		}
+	}
+	return edits
+}
+
+// digitCast reports whether two expressions are timestamps with other digits, and returns the
+// conversion.
+func digitCast(was, is steps.Tree) (_ keyed.Cast, ok bool) {
+	if was.Type == is.Type {
+		return keyed.Cast{}, false
+	}
+
+	from, to := was.SQLType(), is.SQLType()
+	return keyed.Cast{
+		Apply:   func(v row.Value) (row.Value, error) { return sqleval.WithDigits(v, from, to) },
+		MayFail: !to.Fine, // it lacks the year 0
+	}, from.Kind == to.Kind && (from.Fine || to.Fine)
+}
+
+// StoredDigitEdits is DigitEdits for the state of a step, whose rows may be retracted.
+func (p Pair) StoredDigitEdits(side int, stored, now keyed.Values) keyed.Edits {
+	if blueprint.GraphOf(p.Now) == nil || inspect.SortsResults(p.Is) {
+		return keyed.Edits{Renamed: map[string]string{}}
+	}
+
+	edits := p.DigitEdits(side, now)
+	if len(edits.Casts) == 0 || p.storesStream(side) {
+		return edits
+	}
+	for _, column := range now.Columns {
+		if slices.Contains(stored.Columns, column) || inspect.ReadFromStored(p.Now, p.Is, side).Has(column[0]) {
+			delete(edits.Casts, column[0])
+		}
+	}
+	return edits
+}
+
+// formerTimes returns keyed.Edits.Renamed for a first row. It has its time in a column whose
+// generated name depends on the precision.
+func formerTimes(p Pair) map[string]string {
+	names := map[string]string{}
+	was, is := candidatesOf(p.Before, p.Was), candidatesOf(p.Now, p.Is)
+	if was == nil || is == nil {
+		return names
+	}
+	for _, c := range is.Step.Columns {
+		if former := is.Step.FormerTime(was.Step, c.Name); former != "" {
+			names[c.Name] = former
+		}
+	}
+	return names
+}
+
+// candidatesOf returns the operator that makes the input of a deduplication. It returns nil for
+// other steps.
+func candidatesOf(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *blueprint.OperatorBlueprint {
+	if o.Step.Kind != steps.Deduplicate || len(o.From) != 1 {
+		return nil
+	}
+	return b.Operator(o.From[0])
+}
+
+// PrunedTimes returns the unread timestamps that in converts and that pruning has made null. They
+// count as added, because a time with three digits is never pruned, so the new plan would not show
+// that they lack.
+func (p Pair) PrunedTimes(side int, in *keyed.Reshaping) (columns []string) {
+	was, _ := WithShortcutFields(*p.Was, *p.Is, p.Now)
+	if side >= len(was.Kept) || was.Kept[side] == nil {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(in.Casts)) {
+		if !slices.Contains(was.Kept[side], in.StoredName(name)) && !inspect.ReadFromStored(p.Now, p.Is, side).Has(name) {
+			columns = append(columns, name)
+		}
+	}
+	return columns
+}
+
+// storesStream reports whether nothing retracts the stored records of one side, or their results.
+func (p Pair) storesStream(side int) bool {
+	sorts := p.Is.StateKind == stage.Order
+	if stage.IsKind(p.Is.StateKind) && !sorts {
+		return false
+	}
+	o := blueprint.GraphOf(p.Now).Operator(stepname.Owner(p.Is.Name))
+	return o != nil && !o.VerbInput(side).Table && (sorts || !o.Out.Table)
+}
+
+// CastsStreams reports whether inputs convert timestamps, and leave none with its former precision.
+func (p Pair) CastsStreams(inputs []*keyed.Reshaping) (casts bool) {
+	for side, in := range inputs {
+		if len(p.DigitEdits(side, in.To).Casts) == 0 {
+			continue
+		}
+		if len(in.Casts) == 0 || !p.storesStream(side) {
+			return false
+		}
+		casts = true
+	}
+	return casts
+}
+
+// WithoutDigits returns the pair in copies of both plans that have no precisions. Converted records
+// are judged in these copies, by the same rules as any other records.
+func (p Pair) WithoutDigits() Pair {
+	before, now := planWithoutDigits(p.Before), planWithoutDigits(p.Now)
+	for name, former := range formerTimes(p) {
+		step := candidatesOf(before, p.Was).Step
+		column := step.Column(former)
+		column.Name = name
+		step.Columns = append(step.Columns, column)
+	}
+	return NewPair(before, now, before.Operator(p.Was.Name), now.Operator(p.Is.Name))
+}
+
+func planWithoutDigits(b *blueprint.Blueprint) *blueprint.Blueprint {
+	b = blueprint.Clone(b)
+	for i, o := range b.Operators {
+		b.Operators[i].Step = o.Step.WithoutDigits()
+	}
+	return b
+}

@@ -1,0 +1,82 @@
+package diff
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+)
+
+// KeyComparison tells whether an operator computes the keys that its stored state has.
+type KeyComparison struct {
+	// Differ is true if the keys are computed in another way.
+	Differ bool
+	// Reformatted explains why the same computation gives other keys. It is empty if it does not.
+	Reformatted string
+}
+
+// CompareKeys compares the keys of is, an operator of now, with those of was, which may be nil.
+func CompareKeys(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) KeyComparison {
+	if was == nil {
+		return KeyComparison{}
+	}
+	k := KeyComparison{Reformatted: reformatted(before, now, is)}
+	if k.Reformatted == "" && unlistedColumnsChanged(before, now, was, is) {
+		k.Reformatted = "the steps that compute the columns of value[...] have changed"
+	}
+	switch {
+	case was.Key != is.Key:
+		k.Differ = true
+	case was.KeyMeans != "" && was.KeyMeans != is.KeyMeans:
+		k.Differ = !addsInput(before, now, was, is) && !addsInput(now, before, is, was)
+	}
+	return k
+}
+
+// addsInput reports whether the operator b of large has the inputs of the operator a of small, with
+// their keys, and a further one.
+//
+// KeyMeans lists the keys of the inputs with dag.OrElse between them, which is also an operator of
+// expressions. The list is therefore evidence only if the graph shows that an input was added and
+// that no other has changed.
+func addsInput(small, large *blueprint.Blueprint, a, b *blueprint.OperatorBlueprint) bool {
+	return GainsInput(small, large, a, b) && dag.AmongMeanings(a.KeyMeans, b.KeyMeans)
+}
+
+// GainsInput is addsInput without regard to keys.
+func GainsInput(small, large *blueprint.Blueprint, a, b *blueprint.OperatorBlueprint) bool {
+	forward, back := Paths{From: small, To: large}, Paths{From: large, To: small}
+	return forward.SameInputs(a.From, b.From) && !back.SameInputs(b.From, a.From)
+}
+
+// unlistedColumnsChanged reports whether the key of is may read changed columns that KeyMeans
+// omits. Only the steps upstream tell what such columns held.
+func unlistedColumnsChanged(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) bool {
+	if !dag.Mentions(is.KeyMeans, blueprint.ColumnPickers(now)) {
+		return false
+	}
+	a, b := before.Operator(stepname.Owner(was.Name)), now.Operator(stepname.Owner(is.Name))
+	contents := Paths{From: before, To: now, SkipSelections: true}
+	return a != nil && b != nil && !contents.SameInputs(a.From, b.From)
+}
+
+// reformatted names a source whose new format changes the keys of o, because the same bytes are now
+// another value. It returns "" if there is none.
+func reformatted(before, now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) string {
+	bytes := func(f string) bool { return f == format.Raw.String() || f == format.String.String() }
+	for _, was := range before.Sources {
+		is := now.Source(was.Name)
+		if is == nil || was.Format == is.Format || bytes(was.Format) && bytes(is.Format) ||
+			!blueprint.Reaches(now, is.Name, o.From) {
+			continue
+		}
+		// Bytes have no fields, so value[0:2] depends on the format too.
+		if dag.ReadsValue(cmp.Or(o.KeyMeans, o.Key), bytes(was.Format) || bytes(is.Format)) {
+			return fmt.Sprintf("the format of %s was %s and is now %s", is.Name, was.Format, is.Format)
+		}
+	}
+	return ""
+}

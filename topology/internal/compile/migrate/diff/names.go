@@ -1,0 +1,24 @@
+package diff
+
+import (
+	"github.com/weirstream/weir/internal/report/scriptnames"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+)
+
+// A reason names steps, options and fields through these functions, so that a SQL job gets the
+// words of its script.
+
+// NamesOf returns the names of the steps of both plans. They are nil without a script.
+func NamesOf(before, now *blueprint.Blueprint) *scriptnames.Names {
+	g := blueprint.GraphOf(now)
+	if g == nil {
+		return nil
+	}
+	return g.Names.WithFormer(blueprint.ViewsOf(before))
+}
+
+// Name returns the words for a step, an operator or a stream.
+func (p Pair) Name(step string) string { return NamesOf(p.Before, p.Now).Step(step) }
+
+// Terms returns the words for the options and the fields of the current step.
+func (p Pair) Terms() scriptnames.Terms { return NamesOf(p.Before, p.Now).Terms(p.Is.Name) }

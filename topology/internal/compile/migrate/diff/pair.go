@@ -1,0 +1,47 @@
+package diff
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+)
+
+// Pair is a step of the new pipeline, and the stored step that it continues. Was may be nil.
+type Pair struct {
+	Before, Now *blueprint.Blueprint
+	Was, Is     *blueprint.OperatorBlueprint
+}
+
+// NewPair returns the pair of was, a step of before, and is, a step of now.
+func NewPair(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) Pair {
+	return Pair{Before: before, Now: now, Was: was, Is: is}
+}
+
+// PairsOf returns a pair for each step of now.
+func PairsOf(before, now *blueprint.Blueprint) (pairs []Pair) {
+	for i := range now.Operators {
+		is := &now.Operators[i]
+		pairs = append(pairs, NewPair(before, now, blueprint.Predecessor(before, is.Name, is.Previously), is))
+	}
+	return pairs
+}
+
+// Owners returns the operators that the two steps belong to. They are nil for the stages of a
+// source.
+func (p Pair) Owners() Pair {
+	p.Was, p.Is = p.Before.Operator(stepname.Owner(p.Was.Name)), p.Now.Operator(stepname.Owner(p.Is.Name))
+	return p
+}
+
+// SameStep reports whether two operators do the same, whatever their names and inputs.
+func SameStep(a, b *blueprint.OperatorBlueprint) bool { return a.Step.Same(b.Step) }
+
+// SameSteps reports whether the same steps lead to both operators.
+func (p Pair) SameSteps() bool {
+	forward, back := Paths{From: p.Before, To: p.Now}, Paths{From: p.Now, To: p.Before}
+	were, are := blueprint.Sides(p.Was), blueprint.Sides(p.Is)
+	return slices.EqualFunc(were[:], are[:], func(a, b []string) bool {
+		return forward.SameInputs(a, b) && back.SameInputs(b, a)
+	})
+}

@@ -1,0 +1,107 @@
+package diff
+
+import (
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Paths compares the paths that records take through two versions of a pipeline. Two operators are
+// equal if their steps are, whatever their names, their option order and the order of their
+// fields.
+type Paths struct {
+	// Each path of From must also exist in To.
+	From, To *blueprint.Blueprint
+	// StopAtAggregates ends a path at an aggregate, whose results are no longer the same records.
+	StopAtAggregates bool
+	// SkipSelections makes SameInputs ignore the operators that pass or drop records without changing
+	// them.
+	SkipSelections bool
+	// known holds the results so far, by pair of names. The number of paths can be exponential.
+	known map[[2]string]bool
+}
+
+func (p *Paths) remember(a, b string, compute func() bool) bool {
+	same, ok := p.known[[2]string{a, b}]
+	if !ok {
+		if p.known == nil {
+			p.known = map[[2]string]bool{}
+		}
+		same = compute()
+		p.known[[2]string{a, b}] = same
+	}
+	return same
+}
+
+// SameInputs reports whether each path from a source to one of the streams a also leads to one of
+// b.
+func (p *Paths) SameInputs(a, b []string) bool {
+	if p.SkipSelections {
+		a, b = inspect.BeforeSelections(p.From, a), inspect.BeforeSelections(p.To, b)
+	}
+	return EachMatches(inspect.BeforeSorting(p.From, a), inspect.BeforeSorting(p.To, b), p.sameStream)
+}
+
+// SameOperator reports whether a and b have the same options and columns.
+func (p *Paths) SameOperator(a, b *blueprint.OperatorBlueprint) bool {
+	if p.SkipSelections {
+		return a.Step.SameOptions(b.Step, verb.RoleSelection) && a.Step.SameColumns(b.Step)
+	}
+	return a.Step.SameOptions(b.Step) && a.Step.SameColumns(b.Step)
+}
+
+func (p *Paths) sameStream(a, b string) bool {
+	x, y := p.From.Operator(a), p.To.Operator(b)
+	if x == nil || y == nil {
+		x, y := p.From.Source(a), p.To.Source(b)
+		return x != nil && y != nil && a == b && x.Format == y.Format
+	}
+	return p.remember(a, b, func() bool {
+		xLeft, xRight := inspect.JoinSides(x)
+		yLeft, yRight := inspect.JoinSides(y)
+		return p.SameOperator(x, y) && (p.endsAt(x) || p.SameInputs(xLeft, yLeft) && p.SameInputs(xRight, yRight))
+	})
+}
+
+// SameReaders reports whether each path from the stream a to a sink also leaves the stream b.
+func (p *Paths) SameReaders(a, b string) bool {
+	return p.remember(a, b, func() bool {
+		operators, sinks := inspect.Readers(p.From, a)
+		otherOperators, otherSinks := inspect.Readers(p.To, b)
+		return EachMatches(operators, otherOperators, p.SameReader) &&
+			EachMatches(sinks, otherSinks, func(x, y *blueprint.SinkBlueprint) bool {
+				return x.Topic == y.Topic && x.Format == y.Format
+			})
+	})
+}
+
+// SameReader is SameReaders for the paths that begin with the operators a and b.
+func (p *Paths) SameReader(a, b *blueprint.OperatorBlueprint) bool {
+	return p.SameOperator(a, b) && a.Key == b.Key && (p.endsAt(a) || p.SameReaders(a.Name, b.Name))
+}
+
+func (p *Paths) endsAt(o *blueprint.OperatorBlueprint) bool {
+	return p.StopAtAggregates && (blueprint.Aggregates(o) || inspect.EditsAsAggregate(o))
+}
+
+// BothSidesChanged reports whether a is a join, and the paths to both of its sides differ from
+// those of b.
+func (p *Paths) BothSidesChanged(a, b *blueprint.OperatorBlueprint) bool {
+	aLeft, aRight := inspect.JoinSides(a)
+	bLeft, bRight := inspect.JoinSides(b)
+	return aRight != nil && bRight != nil && !p.SameInputs(aLeft, bLeft) && !p.SameInputs(aRight, bRight)
+}
+
+// ReadAsBefore reports whether each path that the stored records of a take is also one of those of
+// b.
+func (p *Paths) ReadAsBefore(a, b *blueprint.OperatorBlueprint) bool {
+	switch a.StateKind {
+	case stage.Rows, stage.Merge:
+		return p.SameReaders(stepname.Owner(a.Name), stepname.Owner(b.Name))
+	case stage.Order:
+		a, b = p.From.Operator(stepname.Owner(a.Name)), p.To.Operator(stepname.Owner(b.Name))
+	}
+	return a != nil && b != nil && p.SameReader(a, b)
+}

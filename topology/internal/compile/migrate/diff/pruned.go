@@ -1,0 +1,82 @@
+package diff
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/internal/report/scriptnames"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/runtime/skip"
+)
+
+// WithShortcutFields returns a stored step and its successor in now. If a shortcut has pruned the
+// stored step, Kept of both has the fields of that shortcut.
+func WithShortcutFields(
+	was, is blueprint.OperatorBlueprint, now *blueprint.Blueprint,
+) (stored, successor *blueprint.OperatorBlueprint) {
+	stored, successor = &was, &is
+	if was.Pruned == nil {
+		return stored, successor
+	}
+
+	stored.Kept = was.Pruned
+	if s := inspect.OfferedShortcuts(now).Pruning(is.Name); s != nil {
+		successor.Kept = s.Fields
+	} else if is.Pruned != nil {
+		successor.Kept = is.Pruned
+	}
+	return stored, successor
+}
+
+// PrunedNeed describes what is needs and the records of was may lack. It returns "" for nothing.
+func PrunedNeed(was, is *blueprint.OperatorBlueprint) string {
+	return DescribeNeed(was, is, scriptnames.Terms{})
+}
+
+// DescribeNeed is PrunedNeed with the given words for the fields.
+func DescribeNeed(was, is *blueprint.OperatorBlueprint, terms scriptnames.Terms) string {
+	var missing []string
+	for i, kept := range was.Kept {
+		if kept == nil {
+			continue
+		}
+		if i >= len(is.Kept) || is.Kept[i] == nil {
+			return "whole records, as it does if it uses all their fields, " +
+				"with a topic for dead letters or late records, or without that setting"
+		}
+		for _, name := range is.Kept[i] {
+			if !slices.Contains(kept, name) {
+				missing = append(missing, terms.Column(name))
+			}
+		}
+	}
+	return strings.Join(missing, ", ")
+}
+
+// PrunedInFlight reports whether the in-flight records for an operator may lack a column that is
+// now needed. They may have been pruned for that operator or for one upstream.
+func PrunedInFlight(before, now *blueprint.Blueprint, operator string) bool {
+	return slices.ContainsFunc(before.Operators, func(was blueprint.OperatorBlueprint) bool {
+		if was.Kept == nil && was.Pruned == nil || !blueprint.Reaches(before, stepname.Owner(was.Name), []string{operator}) {
+			return false
+		}
+		return !slices.ContainsFunc(now.Operators, func(is blueprint.OperatorBlueprint) bool {
+			continues := is.Name == was.Name || is.Previously == was.Name
+			return continues && PrunedNeed(WithShortcutFields(was, is, now)) == ""
+		})
+	})
+}
+
+// NeededSkips returns the rows that was has skipped and that is may need.
+func NeededSkips(now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) (needed []*skip.Rows) {
+	for _, rows := range was.Skips {
+		same := func(s *dag.Shortcut) bool { return s.Operator == is.Name && s.Skips.Equal(rows) }
+		if !slices.ContainsFunc(inspect.OfferedShortcuts(now), same) && !slices.ContainsFunc(is.Skips, rows.Equal) {
+			needed = append(needed, &rows)
+		}
+	}
+	return needed
+}

@@ -1,0 +1,39 @@
+package diff
+
+import (
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/runtime/ordering"
+)
+
+// A step with event time describes its input even if it takes records on arrival. Its queue then
+// has records only in a backlog, or just after an edit has ended its sorting. Package waiting
+// judges those.
+
+// queuer is a verb.State that has input records nowhere but in its queue.
+type queuer interface {
+	OnlyQueuesRecords()
+}
+
+// QueuesOnlyBacklog reports whether the stored step is a queuer that takes records on arrival.
+func (p Pair) QueuesOnlyBacklog() bool {
+	if p.Was == nil || !p.Was.Step.Arrival || p.Was.Copied || len(p.Was.Step.Inputs) != 1 {
+		return false
+	}
+	state, _ := blueprint.StateOf(blueprint.VerbsOf(p.Now), p.Was) // Compare reports the error
+	_, queues := state.(queuer)
+	return queues && blueprint.GraphOf(p.Now) != nil
+}
+
+// Sorts reports whether records wait for the watermark in a step of b, or in its sorted copy.
+func (p Pair) Sorts(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
+	return o.Copied || !o.Step.Arrival && inspect.WaitingIn(blueprint.VerbsOf(p.Now), b, o.Name) != ordering.Never
+}
+
+// RedirectsResults reports whether a stage sorts only for a sink, and that sink has both another
+// topic and another encoding.
+func (p Pair) RedirectsResults() bool {
+	return inspect.SortsResults(p.Was) && inspect.SortsResults(p.Is) &&
+		inspect.EncodingOf(p.Was) != inspect.EncodingOf(p.Is) &&
+		inspect.TopicOfResults(p.Before, p.Was.Name) != inspect.TopicOfResults(p.Now, p.Is.Name)
+}

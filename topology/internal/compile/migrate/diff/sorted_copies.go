@@ -1,0 +1,33 @@
+package diff
+
+import (
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+)
+
+// Copying tells how a change of the pipeline affects the sorted copy of a step.
+type Copying uint8
+
+// The effects on a sorted copy.
+const (
+	// SameCopying means that both pipelines have a copy, or neither has.
+	SameCopying Copying = iota
+	// GainsCopy gives the stored state to the step and to its new copy.
+	GainsCopy
+	// LosesCopy keeps only the state of the original, and BecomesCopy only that of the copy.
+	LosesCopy
+	BecomesCopy
+)
+
+// CopyingOf compares the step stored of before with the step current of now.
+func CopyingOf(before, now *blueprint.Blueprint, stored, current string) Copying {
+	switch was, is := before.Operator(stored), now.Operator(current); {
+	case was == nil || is == nil || was.Copied == is.Copied:
+		return SameCopying
+	case is.Copied:
+		return GainsCopy
+	case inspect.OnlySorted(now, is):
+		return BecomesCopy
+	}
+	return LosesCopy
+}

@@ -1,0 +1,60 @@
+package explain
+
+import (
+	"fmt"
+
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/compile/provenance"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// warnOfChangedInputs warns of each accumulator that continues although the steps before it now
+// give it other records or other values. before must be as it was stored.
+func warnOfChangedInputs(before, now *blueprint.Blueprint, list decision.List) {
+	for _, t := range list.Continuing() {
+		p := diff.NewPair(before, now, before.Operator(t.From), now.Operator(t.To))
+		if !combinesRecords(p.Is) || p.SameSteps() {
+			continue
+		}
+
+		was := provenance.Input{Pipeline: before, Streams: p.Was.From}
+		is := provenance.Input{Pipeline: now, Streams: p.Is.From}
+		otherRecords := is.HasOtherRecords(was)
+		if !p.Aggregates() && (otherRecords || hasOtherArguments(p, was, is)) {
+			t.Warn("", verb.Kept, "the steps before it have changed, and its results also include what the former "+
+				"steps gave it; to avoid that, reprocess the input with weir rebuild")
+		}
+
+		for _, f := range blueprint.Accumulators(p.Is) {
+			stored := blueprint.Accumulators(p.Was)
+			i := stored.Index(f.Name)
+			if i < 0 {
+				continue
+			}
+
+			if otherRecords || stored[i].SameCall(f) && is.HasOtherValues(was, p.Argument(p.Is, f.Argument)) {
+				t.Warn(f.Name, verb.Kept, fmt.Sprintf("the steps before it have changed, and %s also includes what "+
+					"the former steps gave it; to avoid that, reprocess the input with weir rebuild", f.Name))
+			}
+		}
+	}
+}
+
+// combinesRecords reports whether one result of o can depend on records of different periods.
+func combinesRecords(o *blueprint.OperatorBlueprint) bool {
+	return inspect.Accumulates(o) || o.StateVerb() == inspect.TopKind && len(o.Mirrors) == 0
+}
+
+// hasOtherArguments reports whether an unchanged formula seems to get other values from is than
+// from was.
+func hasOtherArguments(p diff.Pair, was, is provenance.Input) bool {
+	for _, c := range p.Is.Step.Columns {
+		if c.Same(p.Was.Step.Column(c.Name)) && is.HasOtherValues(was, c.Tree) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,54 @@
+package explain
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/match"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/recompute"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Changes adds warnings and remedies, and words each change for the user. blocked is the result of
+// recompute.Plan. The remedies go from the most specific to the most general.
+func Changes(c *decision.Comparison, blocked recompute.Obstacles) {
+	warnOfMixedPeriods(c.Before, c.Now, c.List)
+	warnOfChangedInputs(c.Stored, c.Now, c.List)
+	warnOfOtherTimestamps(c.Before, c.Now, c.List)
+	warnOfBacklogs(c.Before, c.List)
+
+	adviseFormerColumns(c)
+	adviseLongTTL(c.Before, c.Now, c.List)
+	adviseEventTime(c.Before, c.Now, c.List)
+	adviseOwnInput(c.Now, c.List, blocked)
+
+	for i := range c.List {
+		word(c, &c.List[i])
+		c.List[i].DroppedWith = releasedNames(c, &c.List[i])
+	}
+}
+
+func word(c *decision.Comparison, t *decision.Transition) {
+	was, is := c.Stored.Operator(t.From), c.Now.Operator(t.To)
+	own := &t.Changes[0]
+	own.Stateless = (was == nil || !was.HasState()) && (is == nil || !is.HasState())
+	own.Unchanged = own.Fate == verb.Kept && !t.History.Remarked && was != nil && is != nil && diff.SameStep(was, is) &&
+		(is.HasState() || was.Step.Keys[verb.Left].Same(is.Step.Keys[verb.Left]))
+	if own.Unchanged && len(t.Changes) == 1 {
+		return
+	}
+
+	words := steps.NewWording(slices.Concat(inspect.StepsUpTo(c.Now, t.Name()), inspect.StepsUpTo(c.Stored, t.From)))
+	words.Terms = diff.NamesOf(c.Before, c.Now).Terms(t.Name())
+	for i := range t.Changes {
+		change := &t.Changes[i]
+		change.Reason = words.Message(strings.ReplaceAll(change.Reason, match.TiedToName, ""))
+		if column := words.Message(change.Field); column != change.Field {
+			change.Column = column
+		}
+	}
+}

@@ -1,0 +1,35 @@
+package explain
+
+import (
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/internal/report/scriptnames"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+)
+
+// StoredViews returns the views of the stored operators, for a result of Compare.
+func StoredViews(list decision.List) map[string]scriptnames.Place {
+	if len(list) == 0 || list[0].Checkpoint.Plan == nil {
+		return nil
+	}
+	return blueprint.ViewsOf(list[0].Checkpoint.Plan)
+}
+
+// releasedNames returns the name that the releases up to d4beb77 had for a last row by time with a
+// TTL.
+func releasedNames(c *decision.Comparison, t *decision.Transition) []string {
+	top := c.Now.Operator(stepname.Owner(t.To))
+	if !t.Empty || inspect.TopOf(top) == nil {
+		return nil
+	}
+
+	view, generated := strings.CutSuffix(top.Name, "-top")
+	former := view + "-last"
+	if generated && inspect.EditsAsAggregate(top) && c.Now.Operator(former) == nil && c.Before.Operator(former) == nil {
+		return []string{former}
+	}
+	return nil
+}

@@ -1,0 +1,24 @@
+package explain
+
+import (
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// KeyFormNotes returns a change for each operator that continues with key form 0 where that form
+// may matter. No state is lost by them.
+func KeyFormNotes(g *dag.Graph, transitions decision.List) []decision.Change {
+	var notes []decision.Change
+	for _, t := range transitions {
+		if o := g.Operator(t.To); t.Continues() && t.KeyForm() != blueprint.CanonicalKeyForm && len(g.KeySources(o)) > 0 {
+			notes = append(notes, decision.Change{
+				Operator: t.To, Fate: verb.Kept,
+				Reason: "its keys stay in key form 0, in which objects are compared by their text " +
+					"and numbers with a point are rounded to floats",
+			})
+		}
+	}
+	return notes
+}

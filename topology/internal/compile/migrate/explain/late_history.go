@@ -1,0 +1,65 @@
+package explain
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/setup"
+	"github.com/weirstream/weir/topology/internal/runtime/eventtime"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// LateHistory returns a change for each source whose earlier records will be late, because the
+// source or one of its topics is new and starts with a watermark. before and positions are those of
+// the checkpoint, and transitions is the result of Compare. No state is lost by these changes.
+func LateHistory(
+	g *dag.Graph, before *blueprint.Blueprint, transitions decision.List, positions []record.Position,
+) (changes []decision.Change) {
+	before = transitions.AsCompared(before)
+	starting := setup.StartingWatermarks(blueprint.Of(g), transitions, positions)
+	stored := setup.StoredWatermarks(positions)
+	for i := range g.Sources {
+		s := &g.Sources[i]
+		watermark, added := starting[s.Name]
+		reached, timed := stored[s.Name]
+		subject, skip := "it starts at the watermark of the operators that it feeds", ""
+		switch was := before.Source(s.Name); {
+		case !s.Time.IsEventTime() || s.Rows != nil: // the changes of a table are never late
+			continue
+		case watermark == setup.AfterKafkaTime:
+			continue
+		case added && slices.ContainsFunc(positions, func(p record.Position) bool { return continuesFrom(s, p) }):
+			// It has offsets, so start does not apply.
+		case added && !s.Start.Latest && s.Extraction.Program != nil: // start goes by Kafka timestamps, which may be later
+			skip = "; to skip all that the topic has now, set start: latest"
+		case added && !s.Start.Latest && s.Start.At.UnixMilli() < watermark:
+			skip = "; to skip them, set start: " + eventtime.Format(watermark)
+		case timed && reached != record.NoTime && was != nil && (s.Topic != was.Topic || s.TopicPattern != was.TopicPattern):
+			watermark, subject = reached, "each topic that is new to it starts at its watermark"
+		default:
+			continue
+		}
+		changes = append(changes, decision.Change{Operator: s.Name, Fate: verb.New, Warning: true, Reason: fmt.Sprintf(
+			"%s, so records before %s will be late %s; to process them in order, read them with a source and operators "+
+				"of their own, or reprocess the input with weir rebuild%s",
+			subject, eventtime.Format(watermark), lateFate(g, s), skip)})
+	}
+	return changes
+}
+
+func continuesFrom(s *dag.SourceNode, p record.Position) bool {
+	return subscription.SourceOf(p.Source) == s.Name && s.Reads(p.Topic)
+}
+
+// lateFate says what becomes of a late record of s.
+func lateFate(g *dag.Graph, s *dag.SourceNode) string {
+	if o := g.LateFor(s.Name); o != nil && s.OnLate != nil {
+		return fmt.Sprintf("for %s (on_late: %s)", g.Names.Step(o.Name), s.OnLate.Policy)
+	}
+	return "and be processed as they arrive"
+}

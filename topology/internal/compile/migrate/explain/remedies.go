@@ -1,0 +1,139 @@
+package explain
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/recompute"
+)
+
+// adviseLongTTL sets Transition.Remedy for the state that a job loses because a TTL is gone. The
+// author of a script knows its tables, and not the names of its steps.
+func adviseLongTTL(before, now *blueprint.Blueprint, list decision.List) {
+	if blueprint.GraphOf(now) == nil {
+		return
+	}
+
+	for _, cause := range list {
+		topic := topicWithoutTTL(before, now, &cause)
+		if topic == "" {
+			continue
+		}
+
+		for i := range list {
+			t := &list[i]
+			if len(t.Losses()) > 0 && blueprint.Reaches(before, cause.From, []string{stepname.Owner(t.Name())}) {
+				t.Remedy = "keep the state with the TTL '36500 d' for the query that writes to " + topic +
+					", in SET 'table.exec.state.ttl' or in its STATE_TTL hint (in a pipeline file, ttl: 36500d)"
+			}
+		}
+	}
+}
+
+// topicWithoutTTL returns a topic that the stored operator of t has written with a TTL, and that is
+// now written without that TTL. It returns "" if there is none.
+func topicWithoutTTL(before, now *blueprint.Blueprint, t *decision.Transition) string {
+	if !inspect.HasTTL(now, before.Operator(t.From)) || inspect.HasTTL(now, now.Operator(t.To)) {
+		return ""
+	}
+
+	for _, sink := range now.Sinks {
+		replaces := func(o blueprint.OperatorBlueprint) bool {
+			return before.Operator(o.Name) == nil && inspect.HasTTL(now, &o) && blueprint.Reaches(now, o.Name, sink.From)
+		}
+		wrote := blueprint.Reaches(before, t.From, inspect.WrittenTo(before, sink.Topic))
+		if wrote && !slices.ContainsFunc(now.Operators, replaces) {
+			return sink.Topic
+		}
+	}
+	return ""
+}
+
+// With compiler.follow_renames, the names of operators need not be the user's. These remedies name
+// only sources and sinks, which are the tables of a script.
+
+// adviseEventTime sets Transition.Remedy for the state that is lost with the event time of a
+// source.
+func adviseEventTime(before, now *blueprint.Blueprint, list decision.List) {
+	if blueprint.GraphOf(now) == nil || !blueprint.SettingsOf(now).FollowRenames {
+		return
+	}
+
+	for i := range list {
+		t := &list[i]
+		owner := stepname.Owner(t.Name())
+		if t.From == "" || len(t.Losses()) == 0 || t.History.GivenUp || inspect.CarriesEventTimes(now, []string{owner}) {
+			continue
+		}
+
+		state, _ := blueprint.StateOf(blueprint.VerbsOf(now), before.Operator(t.From)) // Compare reports the error
+		if stored, ok := state.(dag.TimeNeutral); ok && stored.HasEventTime() {
+			t.Remedy = cmp.Or(t.Remedy, "keep the event time of the tables: keep their WATERMARK, and "+
+				"SET 'weir.event_time' = 'declared' (in a pipeline file, keep time)")
+		}
+	}
+}
+
+// adviseOwnInput sets Transition.Remedy for the tables that must be read again, unless another
+// remedy avoids that.
+func adviseOwnInput(now *blueprint.Blueprint, list decision.List, blocked recompute.Obstacles) {
+	advised := slices.ContainsFunc(list, func(t decision.Transition) bool { return t.Remedy != "" })
+	if advised || !blueprint.SettingsOf(now).FollowRenames {
+		return
+	}
+
+	var resuming, causes []string
+	for _, o := range blocked {
+		causes = append(causes, o.Stream)
+	}
+	for _, t := range list {
+		if len(t.Resuming) == 0 || t.Changes[0].Collateral {
+			continue
+		}
+
+		resuming = append(resuming, t.Resuming...)
+		if !slices.ContainsFunc(blocked, func(o recompute.Obstacle) bool { return o.Follows(now, t.To) }) {
+			causes = append(causes, stepname.Owner(t.To))
+		}
+	}
+
+	for i := range list {
+		if len(list[i].Resuming) > 0 && len(resuming) > 0 {
+			list[i].Remedy = ownInput(now, resuming, sinksBehind(now, causes))
+		}
+	}
+}
+
+func sinksBehind(b *blueprint.Blueprint, streams []string) (names []string) {
+	for _, sink := range b.Sinks {
+		if slices.ContainsFunc(streams, func(name string) bool { return blueprint.Reaches(b, name, sink.From) }) {
+			names = append(names, sink.Name)
+		}
+	}
+	return names
+}
+
+// ownInput words the remedy. resuming is as in Transition.
+func ownInput(now *blueprint.Blueprint, resuming, sinks []string) string {
+	var sources []string
+	for _, s := range now.Sources {
+		if slices.Contains(resuming, s.Name) {
+			sources = append(sources, s.Name)
+		}
+	}
+
+	targets := strings.Join(sinks, " and ")
+	remedy := "read the input of " + targets + " again: copy the declaration of " + strings.Join(sources, " and ") +
+		" and of each view in between under a new name, and use the copies only for " + targets
+	if slices.ContainsFunc(resuming, func(name string) bool { return now.Source(name) == nil }) {
+		remedy += ", which you rename too"
+	}
+	remedy += "; rows that the new query lacks stay in its topic, so prefer a new topic"
+	return remedy + "; if that removes state, weir plan then prints the --drop-state for it"
+}

@@ -1,0 +1,59 @@
+package explain
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// The warnings of warnOfOtherTimestamps, each for a list of topics.
+const (
+	gainsEventTime = "it gains event time, which replaces the Kafka timestamps of the results for %s"
+	losesEventTime = "it loses event time, so the results for %s now have the Kafka timestamps of their input"
+	hidesEventTime = "its event time no longer replaces the Kafka timestamps of the results for %s"
+)
+
+// warnOfOtherTimestamps warns of each source that gets other visible timestamps while it goes on
+// feeding a topic. In a script, an edit of one query can do that to the others.
+func warnOfOtherTimestamps(before, now *blueprint.Blueprint, list decision.List) {
+	g := blueprint.GraphOf(now)
+	if g == nil || len(list) == 0 {
+		return
+	}
+
+	last := &list[len(list)-1] // a source has no transition of its own
+	for i := range g.Sources {
+		s := &g.Sources[i]
+		was, known := blueprint.ShowedEventTime(before, s.Name)
+		if !known || was == s.ShowsEventTime() {
+			continue
+		}
+
+		warning := gainsEventTime
+		if s.KeepsTimestamps {
+			warning = hidesEventTime
+		} else if was {
+			warning = losesEventTime
+		}
+		if topics := stillFed(before, now, s.Name); topics != nil {
+			reason := fmt.Sprintf(warning, strings.Join(topics, ", "))
+			last.Changes = append(last.Changes,
+				decision.Change{Operator: s.Name, Fate: verb.Kept, Warning: true, Reason: reason})
+		}
+	}
+}
+
+// stillFed returns the topics that a source feeds in both pipelines.
+func stillFed(before, now *blueprint.Blueprint, source string) (topics []string) {
+	for _, k := range now.Sinks {
+		if blueprint.Reaches(now, source, k.From) && blueprint.Reaches(before, source, inspect.WrittenTo(before, k.Topic)) {
+			topics = dag.AppendNew(topics, k.Topic)
+		}
+	}
+	return topics
+}

@@ -1,0 +1,165 @@
+package inflight
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/weirstream/weir/internal/base/sized"
+	"github.com/weirstream/weir/internal/base/spill"
+	"github.com/weirstream/weir/internal/report/redact"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/convert"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// A waiting record has no place in the new state if its step is removed without an heir, or gets
+// another key. The restore forwards such a record: it enters an operator of the new pipeline, gets
+// its key there, and becomes an in-flight record.
+
+// A batch of such records ends at either of these limits.
+const forwardedRecords, forwardedBytes = 1000, 1 << 20
+
+// forwarding describes the records of one stored step.
+type forwarding struct {
+	// step has the records.
+	step string
+	// unwrap and columns may be nil. They make a stored record an input of its target.
+	unwrap  func(*record.Record) error
+	columns *keyed.Reshaping
+	// obstacle, if set, is the reason why no record can continue.
+	obstacle string
+}
+
+// Forward calls emit with the in-flight records that the waiting records of t become, oldest first.
+// They are valid during that call. p must have its features. dir is for a temporary file.
+// rejected counts the records that went to on_error.
+func Forward(
+	p *physical.Plan, t *decision.Transition, now time.Time, dir string, walk convert.Walk, inFlight Walk,
+	emit func(physical.Target, []record.Record) error,
+) (rejected int, _ error) {
+	if action.Has[*action.Reenter](t.Actions) {
+		return reenter(p, t, now, dir, walk, inFlight, emit)
+	}
+	results := action.Get[*action.Forward](t.Actions)
+	f, sources := forwarding{step: results.Step}, physical.SourceNames(p)
+	entrances := f.prepare(p, results.Topic)
+
+	waiting := spill.NewSorter(dir)
+	if err := walk(f.step, func(e verb.Entry) error { return f.collect(waiting, e, sources) }); err != nil {
+		return 0, err
+	}
+
+	waiting, err := withoutReplaced(results.Former, waiting, dir, sources)
+	if err != nil {
+		return 0, err
+	}
+
+	passage := physical.NewPassage(p, now, f.reject, emit)
+	err = f.drain(waiting, sources, func(batch []record.Record) error { return passage.Pass(entrances, batch) })
+	return passage.Rejected, err
+}
+
+// prepare completes f for a plan. It returns the targets of the records, which count only without
+// an obstacle.
+func (f *forwarding) prepare(p *physical.Plan, topic string) []physical.Target {
+	groups := cmp.Or(p.FormerOutputs()[topic], p.Groups) // the key groups need not fit a former output
+	f.unwrap = func(r *record.Record) error { return stage.UnwrapEncoded(r, groups) }
+	d, ok := p.Destination(physical.TopicPrefix + topic)
+	if !ok {
+		f.obstacle = "the new pipeline does not write " + topic
+	}
+	return []physical.Target{d.Target}
+}
+
+// collect adds the records of a stored entry to waiting.
+func (f *forwarding) collect(waiting *spill.Sorter, e verb.Entry, sources []string) error {
+	found, err := keyed.QueuedIn(e, sources)
+	for _, q := range found {
+		if f.obstacle != "" {
+			return f.refusal(f.obstacle)
+		}
+
+		if err := waiting.Add(spill.Item{Key: q.Place, Value: spilledRecord(&q.Record, sources)}); err != nil {
+			return err
+		}
+	}
+	return err
+}
+
+// spilledRecord returns the value of an item for drain.
+func spilledRecord(r *record.Record, sources []string) []byte {
+	var origin []byte
+	if r.Stamp != nil {
+		origin = []byte(r.Stamp.Origin)
+	}
+	return keyed.AppendRecord(sized.Append(sized.Append(nil, r.Key), origin), r, sources)
+}
+
+// readCollected decodes the result of spilledRecord.
+func readCollected(value []byte, sources []string) (record.Record, error) {
+	key, rest, _ := sized.Cut(value)
+	origin, stored, _ := sized.Cut(rest)
+	r, err := keyed.ReadRecord(stored, sources)
+	r.Key = key
+	if len(origin) > 0 {
+		r.Stamp = &record.Stamp{Due: r.Due(), Origin: string(origin)}
+	}
+	return r, err
+}
+
+// drain passes on the collected records in batches.
+func (f *forwarding) drain(waiting *spill.Sorter, sources []string, pass func([]record.Record) error) error {
+	var batch []record.Record
+	size := 0
+	err := waiting.Drain(func(item spill.Item) error {
+		r, err := readCollected(item.Value, sources)
+		if err != nil {
+			return err
+		}
+		if err := f.makeInput(&r); err != nil {
+			return err
+		}
+
+		batch, size = append(batch, r), size+len(item.Value)
+		if len(batch) < forwardedRecords && size < forwardedBytes {
+			return nil
+		}
+		full := batch
+		batch, size = nil, 0
+		return pass(full)
+	})
+	if err != nil || batch == nil {
+		return err
+	}
+	return pass(batch)
+}
+
+// makeInput turns a stored record into an input of the operator.
+func (f *forwarding) makeInput(r *record.Record) (err error) {
+	if f.unwrap != nil {
+		if err := f.unwrap(r); err != nil {
+			return err
+		}
+	}
+	if f.columns != nil && f.columns.Changes() && r.Value != nil {
+		if r.Value, err = f.columns.Row(r.Value); err != nil {
+			return f.reject(r, err)
+		}
+	}
+	return nil
+}
+
+// reject returns the refusal for a record that would stop the job.
+func (f *forwarding) reject(_ *record.Record, cause error) error {
+	const obstacle = "the new pipeline cannot process one of them"
+	return convert.PrematureError{Operator: f.step, Obstacle: obstacle, Cause: redact.Wrap(cause)}
+}
+
+func (f *forwarding) refusal(obstacle string) error {
+	return convert.PrematureError{Operator: f.step, Obstacle: obstacle}
+}

@@ -1,0 +1,84 @@
+package inflight
+
+import (
+	"bytes"
+	"encoding/binary"
+	"math"
+
+	"github.com/weirstream/weir/internal/base/sized"
+	"github.com/weirstream/weir/internal/base/spill"
+	"github.com/weirstream/weir/internal/formats/digest"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+)
+
+// The records of a key are compared in this order.
+const laterRecord, waitingRow byte = 0, 1
+
+// withoutReplaced drains waiting, and returns the rows that no later record of their key replaces.
+// If the last such record is one of the rows, another run from the same state has stopped there,
+// and the rows after it stay. f may be nil.
+func withoutReplaced(f *action.FormerRows, waiting *spill.Sorter, dir string, sources []string) (*spill.Sorter, error) {
+	if f == nil || f.Later == nil {
+		return waiting, nil
+	}
+	byKey, err := sortByKey(f, waiting, dir, sources)
+	if err != nil {
+		return nil, err
+	}
+
+	kept := spill.NewSorter(dir)
+	var laterKey, laterContent []byte
+	var upTo int64
+	return kept, byKey.Drain(func(item spill.Item) error {
+		key, place, _ := sized.Cut(item.Key)
+		at, n := binary.Varint(item.Value)
+		content, collected, _ := sized.Cut(item.Value[n:])
+		switch {
+		case place[0] == laterRecord && laterContent != nil && bytes.Equal(key, laterKey):
+			laterContent, upTo = content, max(upTo, at)
+			return nil
+		case place[0] == laterRecord:
+			laterKey, laterContent, upTo = key, content, at
+			return nil
+		case laterContent == nil || !bytes.Equal(key, laterKey) || at > upTo:
+			laterContent = nil
+			return kept.Add(spill.Item{Key: place, Value: collected})
+		case bytes.Equal(content, laterContent):
+			laterContent = nil
+		}
+		f.Replaced++
+		return nil
+	})
+}
+
+// sortByKey sorts the later records and the waiting rows by their keys in the topic.
+func sortByKey(f *action.FormerRows, waiting *spill.Sorter, dir string, sources []string) (*spill.Sorter, error) {
+	byKey := spill.NewSorter(dir)
+	var added uint64
+	add := func(kind byte, r *record.Record, at int64, collected []byte) error {
+		added++
+		key := binary.BigEndian.AppendUint64(append(sized.Append(nil, r.Key), kind), added)
+		content := binary.AppendVarint([]byte(digest.Of(r.Value)), r.Timestamp)
+		value := sized.Append(binary.AppendVarint(nil, at), content)
+		return byKey.Add(spill.Item{Key: key, Value: append(value, collected...)})
+	}
+
+	oldest := int64(math.MaxInt64)
+	err := waiting.Drain(func(item spill.Item) error {
+		r, err := readCollected(item.Value, sources)
+		if err != nil {
+			return err
+		}
+		if err := stage.UnwrapEncoded(&r, 1); err != nil {
+			return err
+		}
+		oldest = min(oldest, r.Timestamp)
+		return add(waitingRow, &r, r.Timestamp, item.Value)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return byKey, f.Later(oldest, func(r *record.Record, upTo int64) error { return add(laterRecord, r, upTo, nil) })
+}

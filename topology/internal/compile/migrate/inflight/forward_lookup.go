@@ -1,0 +1,189 @@
+package inflight
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/internal/base/spill"
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/convert"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Walk visits the stored in-flight records of the channels that wanted selects. Their sources are
+// those of the plan. received is false for a record that its sender has stored.
+type Walk = func(wanted func(record.Channel) bool, visit func(r record.Record, received bool) error) error
+
+// The first byte of the age of a record tells where it was stored. Older records sort first.
+const (
+	inState byte = iota
+	atReceiver
+	atSender
+)
+
+// rowAgeSize is the size of the age of a row of the table: that byte and a number.
+const rowAgeSize = 1 + 8
+
+// reentering collects the records of one stored lookup.
+type reentering struct {
+	*action.Reenter
+	// stream describes the left side.
+	stream  forwarding
+	sources []string
+	sorted  [2]*spill.Sorter
+	// overtaken counts the in-flight records so far.
+	overtaken uint64
+}
+
+// reenter is Forward for a lookup. The table precedes the stream.
+func reenter(
+	p *physical.Plan, t *decision.Transition, now time.Time, dir string, walk convert.Walk, inFlight Walk,
+	emit func(physical.Target, []record.Record) error,
+) (rejected int, _ error) {
+	e := reentering{
+		Reenter: action.Get[*action.Reenter](t.Actions), stream: forwarding{step: t.From}, sources: physical.SourceNames(p),
+		sorted: [2]*spill.Sorter{spill.NewSorter(dir), spill.NewSorter(dir)},
+	}
+	if err := walk(t.From, e.addEntry); err != nil || !e.TakesInFlight() {
+		return 0, err
+	}
+	if err := inFlight(e.wants, e.addInFlight); err != nil {
+		return 0, err
+	}
+	rows, err := lastOfEachPlace(e.sorted[verb.Right], dir)
+	if err != nil {
+		return 0, err
+	}
+
+	passage := physical.NewPassage(p, now, e.stream.reject, emit)
+	steps := sideSteps(p, t.To)
+	table := forwarding{step: t.From}
+	err = table.drain(rows, e.sources, func(b []record.Record) error { return passage.Pass(steps[len(steps)-1:], b) })
+	if err != nil {
+		return 0, err
+	}
+
+	e.stream.unwrap, e.stream.columns = e.Join.Unwrap, e.Columns[verb.Left]
+	held := e.sorted[verb.Left]
+	err = e.stream.drain(held, e.sources, func(b []record.Record) error { return passage.Pass(steps[:1], b) })
+	return passage.Rejected, err
+}
+
+// sideSteps returns the steps of the inputs of a join or of its sorted copy, from left to right.
+func sideSteps(p *physical.Plan, join string) (steps []physical.Target) {
+	owner := dag.Owner{Kind: dag.OperatorOwner, Name: stepname.Owner(join)}
+	i := slices.IndexFunc(p.Steps, func(s physical.Step) bool { return s.Name == join && s.Owner == owner })
+	for i--; i >= 0 && p.Steps[i].Owner == owner && p.Steps[i].Role != dag.RoleVerb; i-- {
+		if p.Steps[i].Role == dag.RoleSide {
+			steps = slices.Insert(steps, 0, physical.Target{Kind: physical.ToStep, Index: i})
+		}
+	}
+	return steps
+}
+
+func (e *reentering) wants(c record.Channel) bool {
+	return slices.ContainsFunc(c.Into, func(name string) bool { return namesKeyedStep(name, e.stream.step) })
+}
+
+// addEntry adds the held records and the rows in a stored entry.
+func (e *reentering) addEntry(entry verb.Entry) error {
+	held, err := keyed.QueuedIn(entry, e.sources)
+	for _, q := range held {
+		if origin := q.HeldOrigin(); origin != "" {
+			q.Stamp = &record.Stamp{Due: q.Due(), Origin: origin}
+		}
+		if err := e.addRecord(q.Record, append([]byte{inState}, q.Place...)); err != nil {
+			return err
+		}
+	}
+	if err != nil || !e.WithTable {
+		return err
+	}
+
+	rows, err := e.Join.StoredRows(entry)
+	for _, r := range rows {
+		r.Source, r.Partition = physical.NoSource, -1
+		if err := e.addRow(r, make([]byte, rowAgeSize)); err != nil {
+			return err
+		}
+	}
+	return err
+}
+
+func (e *reentering) addInFlight(r record.Record, received bool) error {
+	e.overtaken++
+	age := binary.BigEndian.AppendUint64([]byte{atSender}, e.overtaken)
+	if received {
+		age[0] = atReceiver
+	}
+
+	switch {
+	case r.Side == verb.Left:
+		return e.addRecord(r, age)
+	case e.WithTable:
+		return e.addRow(r, age)
+	}
+	return nil
+}
+
+// addRecord adds a record of the stream.
+func (e *reentering) addRecord(r record.Record, age []byte) error {
+	if e.Obstacle != "" {
+		return e.stream.refusal(e.Obstacle)
+	}
+
+	var key []byte
+	if e.Scattered {
+		for _, part := range [...]int64{int64(r.Source), int64(r.Partition), r.Offset} {
+			key = binary.BigEndian.AppendUint64(key, uint64(part))
+		}
+	}
+	return e.sorted[verb.Left].Add(spill.Item{Key: append(key, age...), Value: spilledRecord(&r, e.sources)})
+}
+
+// addRow adds a change of the table, as the insertion of its row. The item of a removal has no
+// value.
+func (e *reentering) addRow(r record.Record, age []byte) error {
+	place, err := e.Join.UnwrapRow(&r, !e.Scattered)
+	if place == nil {
+		return err
+	}
+
+	item := spill.Item{Key: append(place, age...)}
+	if r.Value != nil {
+		table := forwarding{step: e.stream.step, columns: e.Columns[verb.Right]}
+		if err := table.makeInput(&r); err != nil {
+			return err
+		}
+		r.Value = change.Append(nil, nil, r.Value)
+		item.Value = spilledRecord(&r, e.sources)
+	}
+	return e.sorted[verb.Right].Add(item)
+}
+
+// lastOfEachPlace returns the rows that remain after all items of addRow.
+func lastOfEachPlace(changes *spill.Sorter, dir string) (*spill.Sorter, error) {
+	rows := spill.NewSorter(dir)
+	var last spill.Item
+	next := func(item spill.Item) (err error) {
+		item.Key = item.Key[:max(len(item.Key)-rowAgeSize, 0)]
+		if len(last.Value) > 0 && !bytes.Equal(last.Key, item.Key) {
+			err = rows.Add(spill.Item{Key: bytes.Clone(last.Key), Value: bytes.Clone(last.Value)})
+		}
+		last = item
+		return err
+	}
+	if err := changes.Drain(next); err != nil {
+		return nil, err
+	}
+	return rows, next(spill.Item{})
+}

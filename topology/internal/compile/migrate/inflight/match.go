@@ -1,0 +1,128 @@
+package inflight
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/match"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Match returns a function for the destinations that the pipeline before has stored. That
+// function returns the name in p, which differs if the key of the step is spelled in another way,
+// and whether p would misread the records.
+func Match(p *physical.Plan, before *blueprint.Blueprint) func(stored string) (name string, misreads bool) {
+	if p.KeyRules() == nil {
+		return func(stored string) (string, bool) { return stored, false }
+	}
+	conversion := match.Released(before, blueprint.Of(p.KeyRules().Graph))
+	before, now := conversion.WithoutRepeats, conversion.Now
+	c := match.Plans(conversion.Before, now)
+
+	return func(stored string) (string, bool) {
+		if strings.HasPrefix(stored, physical.ErrorsPrefix) {
+			return stored, false
+		}
+
+		name, rows := physical.CutFormerRows(stored)
+		if _, ok := p.Destination(name); !ok {
+			name = withMatchedKey(name, before, c.Stored)
+		}
+		name = conversion.DestinationWithRepeats(name)
+		if _, ok := p.Destination(name); !ok {
+			name = retimedDestination(p, before, now, name)
+		}
+		d, ok := p.Destination(name)
+		return name + rows, ok && misreadsInFlight(p, c.Stored, now, d)
+	}
+}
+
+// withMatchedKey gives a destination of before the key that its step has in matched.
+func withMatchedKey(name string, before, matched *blueprint.Blueprint) string {
+	keyed := func(o *blueprint.OperatorBlueprint) string {
+		return physical.StepPrefix + o.Name + " by " + dag.KeyPhrase(o.Key, o.KeyMeans)
+	}
+	for _, was := range before.Operators {
+		if is := matched.Operator(was.Name); is != nil && strings.Contains(name, keyed(&was)) {
+			return strings.Replace(name, keyed(&was), keyed(is), 1)
+		}
+	}
+	return name
+}
+
+// retimedDestination returns the name under which in-flight records reach a step that has gained or
+// lost event time. It returns stored if the step would sort or expire them by another clock, or
+// needs a column that they lack.
+func retimedDestination(p *physical.Plan, before, now *blueprint.Blueprint, stored string) string {
+	d, ok := p.Destination(physical.RetimedPrefix + stored)
+	if !ok {
+		return stored
+	}
+
+	g, owner := blueprint.GraphOf(now), p.Steps[d.Target.Index].Owner
+	if o := g.Operator(owner.Name); physical.AddedColumns(&d) != nil &&
+		(o == nil || slices.ContainsFunc(physical.AddedColumns(&d), o.NeededColumns(verb.Left).Has)) {
+		return stored
+	}
+
+	if !physical.GainsEventTime(&d) && misdatesTTL(before, now, owner.Name) {
+		return stored
+	}
+
+	stream := g.Stream(owner.Name)
+	sorts := owner.Kind != dag.SinkOwner && (stream.Pace.Fixed || stream.Demand.Order)
+	if sorts && physical.GainsEventTime(&d) &&
+		!slices.ContainsFunc(inspect.SourcesOf(now, owner.Name), func(s string) bool {
+			return inspect.ContinuesFromKafkaTime(now, s)
+		}) {
+		return stored
+	}
+	return d.Name
+}
+
+// misdatesTTL reports whether in-flight records with event times would reach a TTL through an
+// operator that now gets Kafka timestamps.
+func misdatesTTL(before, now *blueprint.Blueprint, operator string) bool {
+	jumps := func(source string) bool { return diff.JumpsToKafkaTime(before, now, source) }
+	restarts := func(o blueprint.OperatorBlueprint) bool {
+		return inspect.CanRestartTTL(now, &o) && blueprint.Reaches(now, operator, []string{o.Name})
+	}
+	return slices.ContainsFunc(now.Operators, restarts) && slices.ContainsFunc(inspect.SourcesOf(now, operator), jumps)
+}
+
+// misreadsInFlight reports whether the pipeline of p would misread in-flight records that the
+// pipeline before has left for the step of d.
+func misreadsInFlight(
+	p *physical.Plan, before, now *blueprint.Blueprint, d physical.Destination,
+) bool {
+	if d.Target.Kind != physical.ToStep {
+		return false
+	}
+	was := before.Operator(stepname.Owner(p.Steps[d.Target.Index].Name))
+	if was == nil {
+		return false
+	}
+	order := diff.NewPair(before, now, before.Operator(was.Name+stepname.Order), now.Operator(was.Name+stepname.Order))
+	if inspect.SortsResults(order.Was) && p.Steps[d.Target.Index].Role != dag.RoleEncode {
+		return !inspect.SortsResults(order.Is) || order.RedirectsResults()
+	}
+	if diff.PrunedInFlight(before, now, was.Name) {
+		return true
+	}
+	is := now.Operator(was.Name)
+	if is == nil {
+		return false
+	}
+	if inspect.FollowsSorter(before, was) && !inspect.FollowsSorter(now, is) {
+		return true // the records of that queue would overtake them
+	}
+	inputs := &diff.Paths{From: before, To: now, StopAtAggregates: true}
+	readers := &diff.Paths{From: now, To: before, StopAtAggregates: true}
+	return !inputs.SameInputs(was.From, is.From) && !readers.SameReader(is, was)
+}

@@ -1,0 +1,104 @@
+package inflight
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+)
+
+// Redirect returns the stored destinations of in-flight records after the actions of list. A
+// destination whose records can be neither replaced nor used gets a name that no plan has.
+func Redirect(list decision.List, destinations []string) []string {
+	destinations = afterConversion(list, destinations)
+	destinations = withSharers(list, destinations)
+	destinations = afterBackfill(list, destinations)
+	return withSortedCopies(list, destinations)
+}
+
+// afterConversion returns the stored destinations of in-flight records after the conversion of
+// rankings.
+func afterConversion(list decision.List, destinations []string) []string {
+	if len(list) == 0 {
+		return destinations
+	}
+	return diff.RenameAll(destinations, list[0].Checkpoint.Conversion.Destination)
+}
+
+// withSharers returns the stored destinations of in-flight records, and adds the operators that
+// have shared one of them and now run on their own.
+func withSharers(list decision.List, destinations []string) []string {
+	all := slices.Clone(destinations)
+	for _, name := range destinations {
+		partials, described, _ := strings.Cut(name, physical.StepPrefix)
+		for _, t := range list {
+			shared := action.Get[action.ReadFrom](t.Actions).Step
+			if takes, found := strings.CutPrefix(described, shared+" "); found && shared != "" {
+				all = append(all, partials+physical.StepPrefix+t.From+" "+takes)
+			}
+		}
+	}
+	return all
+}
+
+// afterBackfill returns the stored destinations of in-flight records after the start of a
+// backfill. It leaves out the operators that read only tables, because the scan covers those
+// records. It renames a lookup, so that the plan has no place for its records: they mix the stream
+// with outdated rows. It does the same for a reader whose records the scan may lack.
+// It leaves out a lookup whose records Forward takes over.
+func afterBackfill(list decision.List, destinations []string) (remaining []string) {
+	for _, name := range destinations {
+		i := slices.IndexFunc(list, func(t decision.Transition) bool {
+			return (t.ComputedAs() != action.NotRecomputable || action.Has[*action.Reenter](t.Actions)) &&
+				namesKeyedStep(name, t.From)
+		})
+		switch {
+		case i < 0:
+			remaining = append(remaining, name)
+		case action.Get[*action.Reenter](list[i].Actions).TakesInFlight():
+		case list[i].ComputedAs() == action.Lookup || action.Has[action.RefuseInFlight](list[i].Actions):
+			remaining = append(remaining, FormerPrefix+name)
+		}
+	}
+	return remaining
+}
+
+func namesKeyedStep(destination, step string) bool {
+	return strings.HasPrefix(destination, physical.StepPrefix+step+" by ")
+}
+
+// withSortedCopies returns the stored destinations of in-flight records after steps have
+// gained or lost their sorted copies. The records go where the state goes.
+func withSortedCopies(list decision.List, destinations []string) (now []string) {
+	for _, name := range destinations {
+		described, isStep := strings.CutPrefix(name, physical.StepPrefix)
+		step, _, _ := strings.Cut(described, " ")
+		original, isCopy := strings.CutSuffix(step, stepname.Sorted)
+		renamed := func(to string) string { return physical.StepPrefix + to + described[len(step):] }
+
+		switch how := copyingOfOwner(list, step); {
+		case !isStep || how == diff.SameCopying, how == diff.LosesCopy && !isCopy:
+			now = append(now, name)
+		case how == diff.GainsCopy:
+			now = append(now, name, renamed(step+stepname.Sorted))
+		case how == diff.BecomesCopy && isCopy:
+			now = append(now, renamed(original))
+		}
+	}
+	return now
+}
+
+// copyingOfOwner returns what becomes of the sorted copy of the operator of a stored step.
+func copyingOfOwner(list decision.List, step string) diff.Copying {
+	for _, t := range list {
+		how := action.Get[action.FollowSortedCopy](t.Actions).How
+		if how != diff.SameCopying && stepname.Owner(t.From) == stepname.Owner(step) {
+			return how
+		}
+	}
+	return diff.SameCopying
+}

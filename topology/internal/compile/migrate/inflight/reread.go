@@ -1,0 +1,200 @@
+package inflight
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/internal/compile/released"
+)
+
+// FormerPrefix turns the name of a destination into one that no plan has.
+const FormerPrefix = "the former "
+
+// Rereading decides whether input records can replace the in-flight records that were made from
+// them. An in-flight record must be all that its input record has caused on one path. The input
+// record then takes the corresponding paths of the edited pipeline, and no others.
+type Rereading struct {
+	plan   *physical.Plan
+	before *blueprint.Blueprint
+	edited *blueprint.Blueprint
+	list   decision.List
+	known  map[waitingAt][]string
+}
+
+// waitingAt names the records of one source of the plan for one stored destination.
+type waitingAt struct {
+	destination string
+	source      int32
+}
+
+var (
+	errComputed = errors.New("they stand for no single input record")
+	errShared   = errors.New("other readers have had their input records, and would get them again")
+	errFilters  = errors.New("the filters of several readers, or their columns, have changed, " +
+		"so a record could fall between them")
+)
+
+// NewRereading returns the rules for a plan that continues from before.
+func NewRereading(p *physical.Plan, before *blueprint.Blueprint, list decision.List) *Rereading {
+	before = list.AsCompared(before)
+	before, edited := released.WithSteps(before, blueprint.Of(p.KeyRules().Graph))
+	return &Rereading{plan: p, before: before, edited: edited, list: list, known: map[waitingAt][]string{}}
+}
+
+// Precedes reports whether the records for one stored destination were on their way to another.
+func (r *Rereading) Precedes(destination, other string) bool {
+	first, found := r.nodeOf(destination)
+	second, foundOther := r.nodeOf(other)
+	return found && foundOther && slices.Contains(flow{Blueprint: r.before}.reach(among(nil), first), second)
+}
+
+// Addresses returns the destinations for the input record of an in-flight record, whose source
+// refers to the plan. The error tells why the input record cannot replace it.
+func (r *Rereading) Addresses(destination string, waiting *record.Record) (addresses []string, err error) {
+	if waiting.Source < 0 {
+		return nil, errComputed
+	}
+	if r.isBelowFloor(waiting) {
+		return nil, errEarlierEdit
+	}
+
+	at := waitingAt{destination, waiting.Source}
+	if r.known[at] == nil {
+		r.known[at], err = r.address(at)
+	}
+	return r.known[at], err
+}
+
+// nodeOf returns the stored operator or sink that the records for a destination have yet to enter.
+func (r *Rereading) nodeOf(destination string) (n dag.Owner, found bool) {
+	rest, isStep := strings.CutPrefix(strings.TrimPrefix(destination, FormerPrefix), physical.StepPrefix)
+	step, _, _ := strings.Cut(rest, " ")
+	owner := stepname.Owner(step)
+	isOperator := r.before.Operator(owner) != nil
+
+	switch {
+	case !isStep:
+		return n, false
+	case step == owner:
+		return operatorNode(owner), isOperator
+	case step == owner+stepname.Order:
+		return operatorNode(owner), isOperator && !r.before.Operator(owner).Copied
+	}
+	ofSink := strings.HasSuffix(step, stepname.Encode) || !isOperator && r.before.Source(owner) == nil
+	return dag.Owner{Kind: dag.SinkOwner, Name: owner}, ofSink && flow{Blueprint: r.before}.sink(owner) != nil
+}
+
+func (r *Rereading) address(at waitingAt) ([]string, error) {
+	n, found := r.nodeOf(at.destination)
+	if !found {
+		return nil, errComputed
+	}
+
+	graph, source := r.plan.KeyRules().Graph, subscription.SourceOf(r.plan.Sources[at.source].Name)
+	if !blueprint.Rereadable(r.before, graph, source) {
+		return nil, fmt.Errorf("%s is a table, or its event time has changed", source)
+	}
+
+	was, is := flow{r.before, source}, flow{r.edited, source}
+	if err := checkPath(was, n); err != nil {
+		return nil, err
+	}
+	if !slices.ContainsFunc(was.around(n), was.stores) {
+		return []string{physical.EveryReader}, nil
+	}
+
+	addresses, err := r.addressBranch(was, is, n)
+	if err != nil {
+		return nil, err
+	}
+	if _, ok := r.plan.RereadRoute(int(at.source), addresses); !ok {
+		return nil, errShared
+	}
+	return addresses, nil
+}
+
+// checkPath returns an error unless one path leads to n, and a record may take that path again.
+func checkPath(f flow, n dag.Owner) error {
+	for {
+		switch inputs := f.inputsOf(n); {
+		case len(inputs) != 1:
+			return fmt.Errorf("%s reaches %s on several paths", f.source, n.Name)
+		case inputs[0] == f.source:
+			return nil
+		case !blueprint.Repeatable(f.Blueprint, inputs[0]):
+			return fmt.Errorf("they have passed %s, which has state or may make several results of one record", inputs[0])
+		default:
+			n = operatorNode(inputs[0])
+		}
+	}
+}
+
+// addressBranch is address for a source with further readers. It prefers the nodes that store,
+// because an edit may rename or remove the nodes before those.
+func (r *Rereading) addressBranch(was, is flow, n dag.Owner) (addresses []string, err error) {
+	stored := was.firstStores(n)
+	cut, err := r.successors(was, is, stored)
+	if err != nil {
+		return nil, err
+	}
+
+	if slices.ContainsFunc(stored, among(was.around(n))) || slices.ContainsFunc(cut, is.sharesTopic) {
+		if isSink(n) || is.Operator(n.Name) == nil || !slices.Equal(is.firstStores(n), cut) {
+			return nil, errShared
+		}
+		stored, cut = []dag.Owner{n}, []dag.Owner{n}
+	}
+
+	wasToward, wasBeside := was.sides(stored)
+	toward, beside := is.sides(cut)
+	if slices.ContainsFunc(toward, is.stores) || slices.ContainsFunc(wasBeside, was.sharesState) {
+		return nil, errShared
+	}
+	if !r.sameSelections(was.selections(wasToward), is.selections(toward)) &&
+		!r.sameSelections(was.selections(wasBeside), is.selections(beside)) {
+		return nil, errFilters
+	}
+
+	for _, reader := range cut {
+		addresses = append(addresses, physical.ReaderAddress(reader))
+	}
+	return addresses, nil
+}
+
+// sameSelections reports whether stored filters and edited ones have the same conditions, on
+// columns that are computed in the same way.
+func (r *Rereading) sameSelections(were, are []string) bool {
+	columns := diff.NewColumnPaths(&diff.Paths{From: r.before, To: r.edited, StopAtAggregates: true})
+	continues := func(was, is string) bool { return columns.SameStream(was, is, diff.NoColumn) }
+	existed := func(is, was string) bool { return continues(was, is) }
+	return len(were) == len(are) && diff.EachMatches(were, are, continues) && diff.EachMatches(are, were, existed)
+}
+
+// successors returns the nodes of the edited pipeline that continue stored ones.
+func (r *Rereading) successors(was, is flow, stored []dag.Owner) (nodes []dag.Owner, _ error) {
+	for _, n := range stored {
+		next := n
+		if i := slices.IndexFunc(r.list, func(t decision.Transition) bool { return t.From == n.Name }); i >= 0 && !isSink(n) {
+			next.Name = r.list[i].To
+		}
+
+		if !slices.Contains(is.around(), next) || isSink(n) && was.sink(n.Name).Topic != is.sink(n.Name).Topic {
+			return nil, fmt.Errorf("their reader %s is gone", n.Name)
+		}
+		if was.sharesState(n) {
+			return nil, errShared
+		}
+		nodes = append(nodes, next)
+	}
+	return nodes, nil
+}

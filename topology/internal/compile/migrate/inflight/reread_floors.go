@@ -1,0 +1,67 @@
+package inflight
+
+import (
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+)
+
+// Records that still fit can wait through several edits. An edit that removes an UNNEST, or changes
+// filters, hides from the next edit why those records must not be read again. Floors keep that
+// fact.
+
+var errEarlierEdit = errors.New("an earlier edit has changed their path or their topic while they waited")
+
+// KeepFloors gives the plan the stored floors, and raises them to positions where this edit hides
+// an obstacle. kept has the destinations whose records stay in flight. skips is true if the start
+// may continue on a log that was replaced, where the offsets of those records name other ones.
+func (r *Rereading) KeepFloors(kept []string, positions []record.Position, skips bool) {
+	if len(kept) == 0 {
+		return
+	}
+
+	floors := blueprint.Floors{}
+	for source, offsets := range blueprint.FloorsOf(r.before) {
+		floors[source] = maps.Clone(offsets)
+	}
+
+	later := NewRereading(r.plan, r.edited, nil)
+	for i := range r.plan.Sources {
+		hidesObstacle := func(destination string) bool {
+			at := waitingAt{destination, int32(i)}
+			return !r.allows(at) && later.allows(at)
+		}
+		source := &r.plan.Sources[i]
+		hadOtherTopic := func(p record.Position) bool { return p.Source == source.Name && p.Topic != source.Topic }
+		if skips || slices.ContainsFunc(positions, hadOtherTopic) || slices.ContainsFunc(kept, hidesObstacle) {
+			raiseFloors(floors, source.Name, positions)
+		}
+	}
+	if len(floors) > 0 {
+		r.plan.SetFloors(floors)
+	}
+}
+
+func (r *Rereading) allows(at waitingAt) bool {
+	_, obstacle := r.address(at)
+	return obstacle == nil
+}
+
+func raiseFloors(floors blueprint.Floors, source string, positions []record.Position) {
+	if floors[source] == nil {
+		floors[source] = map[int32]int64{}
+	}
+	for _, p := range positions {
+		if p.Source == source {
+			floors[source][p.Partition] = max(floors[source][p.Partition], p.Offset)
+		}
+	}
+}
+
+func (r *Rereading) isBelowFloor(waiting *record.Record) bool {
+	floor, found := blueprint.FloorsOf(r.before)[r.plan.Sources[waiting.Source].Name][waiting.Partition]
+	return found && waiting.Offset < floor
+}

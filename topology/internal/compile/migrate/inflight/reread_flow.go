@@ -1,0 +1,113 @@
+package inflight
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+)
+
+// flow is the part of a pipeline that the records of one source pass. Its nodes are operators and
+// sinks.
+type flow struct {
+	*blueprint.Blueprint
+	source string
+}
+
+func operatorNode(name string) dag.Owner { return dag.Owner{Kind: dag.OperatorOwner, Name: name} }
+
+func isSink(n dag.Owner) bool { return n.Kind == dag.SinkOwner }
+
+func among(nodes []dag.Owner) func(dag.Owner) bool {
+	return func(n dag.Owner) bool { return slices.Contains(nodes, n) }
+}
+
+func (f flow) sink(name string) *blueprint.SinkBlueprint {
+	if i := slices.IndexFunc(f.Sinks, func(s blueprint.SinkBlueprint) bool { return s.Name == name }); i >= 0 {
+		return &f.Sinks[i]
+	}
+	return nil
+}
+
+// stores reports whether a record has a lasting effect in a node.
+func (f flow) stores(n dag.Owner) bool { return isSink(n) || f.Operator(n.Name).HasState() }
+
+func (f flow) readersOf(stream string) (nodes []dag.Owner) {
+	operators, sinks := inspect.Readers(f.Blueprint, stream)
+	for _, o := range operators {
+		nodes = append(nodes, operatorNode(o.Name))
+	}
+	for _, s := range sinks {
+		nodes = append(nodes, dag.Owner{Kind: dag.SinkOwner, Name: s.Name})
+	}
+	return nodes
+}
+
+// reach returns nodes and all that follow them. A path ends at a node for which ends is true.
+func (f flow) reach(ends func(dag.Owner) bool, nodes ...dag.Owner) []dag.Owner {
+	for i := 0; i < len(nodes); i++ {
+		if n := nodes[i]; !isSink(n) && !ends(n) {
+			nodes = append(nodes, slices.DeleteFunc(f.readersOf(n.Name), among(nodes))...)
+		}
+	}
+	return nodes
+}
+
+// firstStores returns the first node that stores on each path from n.
+func (f flow) firstStores(n dag.Owner) []dag.Owner {
+	return slices.DeleteFunc(f.reach(f.stores, n), func(n dag.Owner) bool { return !f.stores(n) })
+}
+
+// around returns the nodes that records reach without entering one of cut.
+func (f flow) around(cut ...dag.Owner) []dag.Owner {
+	return slices.DeleteFunc(f.reach(among(cut), f.readersOf(f.source)...), among(cut))
+}
+
+// sides divides around into the nodes on a path to cut, and those on a path to a sink that avoids
+// cut. A node before a fork is in both lists.
+func (f flow) sides(cut []dag.Owner) (toward, beside []dag.Owner) {
+	for _, n := range f.around(cut...) {
+		reached := f.reach(among(cut), n)
+		if slices.ContainsFunc(reached, among(cut)) {
+			toward = append(toward, n)
+		}
+		if slices.ContainsFunc(slices.DeleteFunc(reached, among(cut)), isSink) {
+			beside = append(beside, n)
+		}
+	}
+	return toward, beside
+}
+
+// selections returns the names of the nodes that select records.
+func (f flow) selections(nodes []dag.Owner) (names []string) {
+	for _, n := range nodes {
+		if !isSink(n) && inspect.OnlySelects(f.Blueprint, f.Operator(n.Name)) {
+			names = append(names, n.Name)
+		}
+	}
+	return names
+}
+
+// inputsOf returns the streams through which the records reach a node.
+func (f flow) inputsOf(n dag.Owner) []string {
+	var all []string
+	if isSink(n) {
+		all = f.sink(n.Name).From
+	} else {
+		all = f.Operator(n.Name).From
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(stream string) bool {
+		return !blueprint.Reaches(f.Blueprint, f.source, []string{stream})
+	})
+}
+
+// sharesTopic reports whether n is one of several sinks of a topic. A plan has one output for them.
+func (f flow) sharesTopic(n dag.Owner) bool {
+	return isSink(n) && slices.ContainsFunc(f.Sinks, func(s blueprint.SinkBlueprint) bool {
+		return s.Name != n.Name && s.Topic == f.sink(n.Name).Topic
+	})
+}
+
+// sharesState reports whether the steps of another operator do the work of n.
+func (f flow) sharesState(n dag.Owner) bool { return !isSink(n) && f.Operator(n.Name).SameAs != "" }

@@ -1,0 +1,56 @@
+package inflight
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+)
+
+// Replacement returns the destination that takes the place of a removed operator without state, or
+// "". That is the only reader of the same unchanged stream, so the records need not be read again.
+// stored has all destinations of the checkpoint.
+func (r *Rereading) Replacement(destination string, stored []string) string {
+	n, found := r.nodeOf(destination)
+	if !found || isSink(n) || r.edited.Operator(n.Name) != nil {
+		return ""
+	}
+
+	next := r.nextReader(r.before.Operator(n.Name))
+	hasOlderRecords := func(other string) bool {
+		at, found := r.nodeOf(other)
+		return found && at == operatorNode(next)
+	}
+	if next == "" || slices.ContainsFunc(stored, hasOlderRecords) {
+		return ""
+	}
+
+	renamed := strings.Replace(destination, physical.StepPrefix+n.Name, physical.StepPrefix+next, 1)
+	if _, fits := r.plan.Destination(renamed); !fits {
+		return ""
+	}
+	return renamed
+}
+
+// nextReader returns the operator that gets exactly the records that was has got, or "".
+func (r *Rereading) nextReader(was *blueprint.OperatorBlueprint) string {
+	inputs := &diff.Paths{From: r.before, To: r.edited, StopAtAggregates: true}
+	if len(was.From) != 1 || was.HasState() || !inputs.SameInputs(was.From, was.From) ||
+		diff.PrunedInFlight(r.before, r.edited, was.Name) {
+		return ""
+	}
+
+	were := flow{Blueprint: r.before}.readersOf(was.From[0])
+	are := flow{Blueprint: r.edited}.readersOf(was.From[0])
+	if len(were) != 1 || len(are) != 1 || isSink(are[0]) {
+		return ""
+	}
+
+	is := r.plan.KeyRules().Graph.Operator(are[0].Name)
+	if len(is.Inputs()) != 1 || is.Key != nil || is.Keyed || is.Branch || is.In.Table {
+		return ""
+	}
+	return is.Name
+}

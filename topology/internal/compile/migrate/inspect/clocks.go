@@ -1,0 +1,89 @@
+package inspect
+
+import (
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// HasTTL reports whether the state of o describes a TTL. o may be nil.
+func HasTTL(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
+	if o == nil {
+		return false
+	}
+
+	state, _ := blueprint.StateOf(blueprint.VerbsOf(now), o) // Compare reports the error
+	expiring, ok := state.(interface{ HasTTL() bool })
+	return ok && expiring.HasTTL()
+}
+
+// KeysExpire reports whether o is an aggregate over a stream or a top whose keys expire.
+func KeysExpire(o *blueprint.OperatorBlueprint) bool {
+	ranking := TopOf(o)
+	return o.State != nil && o.State.Life != nil || ranking != nil && ranking.HasTTL()
+}
+
+// TTLRestarter is a verb.State whose TTL can start again for all stored keys.
+type TTLRestarter interface {
+	// RestartTTL returns a migration after which each key counts as used at the given time or later.
+	// Its Value is nil if there is no TTL, or if the results depend on the stored times in another
+	// way.
+	RestartTTL(at time.Time) verb.Migration
+}
+
+// CanRestartTTL reports whether the TTL of the stored keys of o can start again.
+func CanRestartTTL(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
+	state, _ := blueprint.StateOf(blueprint.VerbsOf(now), o) // Compare reports the error
+	r, ok := state.(TTLRestarter)
+	return ok && r.RestartTTL(time.Time{}).Value != nil && (HasTTL(now, o) || ComparesTimes(now, o))
+}
+
+// ComparesTimes reports whether the results of o go wrong if the clock of its input jumps back.
+func ComparesTimes(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
+	state, _ := blueprint.StateOf(blueprint.VerbsOf(now), o) // Compare reports the error
+	measuring, ok := state.(interface{ MeasuresTime() bool })
+	return o.Step.ForgetsRepeats() || ok && measuring.MeasuresTime()
+}
+
+// ContinuesFromKafkaTime reports whether the event time of a source can continue from its Kafka
+// timestamps. That delays records, so the source must not serve a step for which they can be late.
+func ContinuesFromKafkaTime(now *blueprint.Blueprint, source string) bool {
+	g := blueprint.GraphOf(now)
+	if g == nil {
+		return false
+	}
+
+	s := g.Source(source)
+	return s != nil && s.Time != nil && s.Time.KeepsInvalid && g.LateFor(source) == nil
+}
+
+// CarriesEventTimes reports whether the timestamps of streams are event times. That is also so
+// behind a join on arrival, whose results have no order of time.
+func CarriesEventTimes(now *blueprint.Blueprint, streams []string) bool {
+	g := blueprint.GraphOf(now)
+	if g == nil {
+		return false
+	}
+
+	untimed := func(o *blueprint.OperatorBlueprint) bool { return !g.Operator(o.Name).Out.Timed }
+	return !slices.ContainsFunc(blueprint.Skipping(now, streams, untimed), func(name string) bool {
+		source := g.Source(name)
+		return source != nil && !source.Time.IsEventTime()
+	})
+}
+
+// closer is a verb.State of an operator that may treat a span of time as complete, such as a
+// window.
+type closer interface {
+	// Closes reports whether a record that is due before the operator's watermark gives wrong results.
+	Closes() bool
+}
+
+// ClosesTime reports whether o treats the time before its watermark as complete, as a window does.
+func ClosesTime(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
+	state, _ := blueprint.StateOf(blueprint.VerbsOf(now), o) // Compare reports the error
+	c, ok := state.(closer)
+	return ok && c.Closes()
+}

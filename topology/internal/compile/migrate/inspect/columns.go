@@ -1,0 +1,51 @@
+package inspect
+
+import (
+	"github.com/weirstream/weir/internal/facts/needed"
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/check"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// InputArgs are the entries of OperatorBlueprint.StateArgs that describe the inputs, by side.
+var InputArgs = [...]string{dag.InputArg, dag.SecondInputArg}
+
+// StoredInputs describes the values of each input that o stores. It returns nil if they are
+// unknown.
+func StoredInputs(o *blueprint.OperatorBlueprint, state verb.State) []keyed.Values {
+	if s, ok := state.(*stage.State); ok {
+		return []keyed.Values{s.Values}
+	}
+	return o.Step.Inputs
+}
+
+// DescribesInput reports whether the other rules count on records in the state of a step.
+func DescribesInput(o *blueprint.OperatorBlueprint) bool {
+	_, described := o.StateArgs[dag.InputArg]
+	return described || o.StateKind == stage.Order
+}
+
+// ReadFromStored returns the columns that can affect a result, of the rows that an operator or a
+// stage of now has stored for one side. Without a graph, all can.
+func ReadFromStored(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint, side int) needed.Columns {
+	switch g, owner := blueprint.GraphOf(now), stepname.Owner(o.Name); {
+	case g == nil:
+		return needed.All()
+	case o.StateKind == stage.Rows || o.StateKind == stage.Merge:
+		return g.Stream(owner).Demand.Columns
+	default:
+		return check.TracedColumns(g, g.Operator(owner), side)
+	}
+}
+
+// ColumnNames returns the names of the columns in values.
+func ColumnNames(values keyed.Values) (names []string) {
+	for _, column := range values.Columns {
+		names = append(names, column[0])
+	}
+	return names
+}

@@ -1,0 +1,87 @@
+package inspect
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/aggregate"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/runtime/ordering"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+)
+
+// waiter is a verb.State that tells whether records wait in it.
+type waiter interface {
+	Waiting() ordering.Waiting
+}
+
+// WaitingIn tells whether records may wait in an operator or a stage of b.
+func WaitingIn(r *dag.Registry, b *blueprint.Blueprint, name string) ordering.Waiting {
+	o, owner := b.Operator(name), b.Operator(stepname.Owner(name))
+	state, _ := blueprint.StateOf(r, o) // the operator would not continue after an error
+	w, ok := state.(waiter)
+	switch {
+	case !ok || owner == nil: // no path leads around the stage of a source
+		return ordering.Never
+	case o.Step.Immediate:
+		return ordering.Never
+	case w.Waiting() != ordering.UnlessArrival:
+		return w.Waiting()
+	case o.Step.Arrival:
+		return ordering.Never
+	case o.StateKind == stage.Order && !blueprint.Aggregates(owner): // an added verb may lack the option
+		return ordering.Always
+	}
+	return ordering.UnlessArrival
+}
+
+// WaitsBehind reports whether results of an operator of b may wait for the watermark in any step.
+func WaitsBehind(verbs *dag.Registry, b *blueprint.Blueprint, operator string) bool {
+	return slices.ContainsFunc(b.Operators, func(o blueprint.OperatorBlueprint) bool {
+		waits := o.Copied || WaitingIn(verbs, b, o.Name) != ordering.Never && !o.Step.Arrival
+		return waits && blueprint.Reaches(b, operator, o.From)
+	})
+}
+
+// IsArrivalStage reports whether o is a stage Order that takes records on arrival. o may be nil.
+func IsArrivalStage(o *blueprint.OperatorBlueprint) bool {
+	return o != nil && o.StateKind == stage.Order && o.Step.Arrival && !o.Copied
+}
+
+// DrainsAtOnce reports whether a step is an aggregate in which no record waits for a TTL.
+func DrainsAtOnce(o *blueprint.OperatorBlueprint) bool {
+	return o.State != nil && (o.State.Life == nil || o.State.Life.By != aggregate.EventTime)
+}
+
+// OrderStateOf returns the state of a stage Order, or the zero value. o may be nil.
+func OrderStateOf(o *blueprint.OperatorBlueprint) *stage.State {
+	if o != nil && o.StateKind == stage.Order {
+		return StageStateOf(o)
+	}
+	return new(stage.State)
+}
+
+// StageStateOf returns a copy of the state of a stage, or the zero value.
+func StageStateOf(o *blueprint.OperatorBlueprint) *stage.State {
+	state, _ := blueprint.StateOf(nil, o) // Compare reports the error
+	if s, ok := state.(*stage.State); ok {
+		return s
+	}
+	return new(stage.State)
+}
+
+// EncodingOf returns the encoding of the finished results in a stage Order, or "". o may be nil.
+func EncodingOf(o *blueprint.OperatorBlueprint) string { return OrderStateOf(o).Encoded }
+
+// SortsResults reports whether o is a stage that sorts only for a sink, and so holds finished
+// results.
+func SortsResults(o *blueprint.OperatorBlueprint) bool { return EncodingOf(o) != "" }
+
+// TopicOfResults returns the topic of a stage that sorts only for a sink.
+func TopicOfResults(b *blueprint.Blueprint, step string) string {
+	if _, sinks := Readers(b, stepname.Owner(step)); len(sinks) == 1 {
+		return sinks[0].Topic
+	}
+	return ""
+}

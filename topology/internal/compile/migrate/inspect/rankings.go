@@ -1,0 +1,65 @@
+package inspect
+
+import (
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// TopKind is the kind of state of the verb top.
+const TopKind = "top"
+
+// RowRanker is the verb.State of a top.
+type RowRanker interface {
+	verb.State
+	dag.TimeNeutral
+	// EmitsRows reports whether the top has output: rows.
+	EmitsRows() bool
+	RanksSeveral() bool
+	HasTTL() bool
+	// EditsAsAggregate reports whether the top never emits a stored row again, and has replaced an
+	// aggregate.
+	EditsAsAggregate() bool
+	// StartsSlots reports whether rows that had their positions as keys now keep them as slots, and
+	// nothing else has changed.
+	StartsSlots(was verb.State) bool
+	// NeedsTimers reports whether the entries that were stored as was continue only through
+	// WithTimers.
+	NeedsTimers(was verb.State) bool
+	WithTimers(was verb.State, stored keyed.Entries, groups int, taken time.Time) keyed.Entries
+}
+
+// TopOf returns the state of o if that has top.output: rows, and otherwise nil. o may be nil.
+func TopOf(o *blueprint.OperatorBlueprint) RowRanker {
+	if o == nil || o.StateKind != TopKind {
+		return nil
+	}
+	state, _ := blueprint.StateOf(nil, o) // Compare reports the error
+	if ranker, ok := state.(RowRanker); ok && ranker.EmitsRows() {
+		return ranker
+	}
+	return nil
+}
+
+// RanksSeveral reports whether a step belongs to a top with more than one row in a list.
+func RanksSeveral(b *blueprint.Blueprint, step string) bool {
+	ranker := TopOf(b.Operator(stepname.Owner(step)))
+	return ranker != nil && ranker.RanksSeveral()
+}
+
+// EditsAsAggregate reports whether o is a top with the last row of each key, and with top.latest or
+// a TTL. It accepts the edits of the aggregate that it has replaced.
+func EditsAsAggregate(o *blueprint.OperatorBlueprint) bool {
+	s := TopOf(o)
+	return s != nil && s.EditsAsAggregate()
+}
+
+// ShowsNoStoredRow reports whether o EditsAsAggregate and has no table. In such a top, only a
+// backlog can wait.
+func ShowsNoStoredRow(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
+	return EditsAsAggregate(o) && !TopOf(o).HasEventTime() && b.Operator(o.Name+stepname.Rows) == nil
+}

@@ -1,0 +1,61 @@
+package inspect
+
+import (
+	"cmp"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/aggregate"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+)
+
+// ownsState reports whether o is an operator that has state or stores its results.
+func ownsState(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
+	return stepname.Owner(o.Name) == o.Name && (o.HasState() || b.Operator(o.Name+stepname.Rows) != nil)
+}
+
+// OwnsEntries is ownsState, and is also true for an operator that only sorts.
+func OwnsEntries(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
+	return ownsState(b, o) || SortsFor(b, o) != nil
+}
+
+// OverKind is the kind of state of the verb over, which adds its results to those of its input.
+const OverKind = "over"
+
+// Accumulates reports whether o is an aggregate or an over.
+func Accumulates(o *blueprint.OperatorBlueprint) bool {
+	return blueprint.Aggregates(o) || o.StateKind == OverKind
+}
+
+// recordStorer is a verb.State that tells whether it contains input records. Any other state may,
+// unless its verb sets verb.Compiled.OnlyExpressions.
+type recordStorer interface {
+	StoresRecords() bool
+}
+
+// StoresRecords reports whether the state of o may contain input records.
+func StoresRecords(r *dag.Registry, o *blueprint.OperatorBlueprint) bool {
+	if state, err := blueprint.StateOf(r, o); err == nil {
+		if s, ok := state.(recordStorer); ok {
+			return s.StoresRecords()
+		}
+	}
+	_, readsValues := o.StateArgs[dag.InputArg]
+	return readsValues || stage.IsKind(o.StateKind) && o.StateKind != stage.Sequence
+}
+
+// OfferedShortcuts returns the shortcuts of the graph of b.
+func OfferedShortcuts(b *blueprint.Blueprint) dag.Shortcuts {
+	return cmp.Or(blueprint.GraphOf(b), &dag.Graph{}).Shortcuts
+}
+
+// WithoutForm returns the part of a layout that a conversion keeps. l may be nil.
+func WithoutForm(l *aggregate.Layout) *aggregate.Layout {
+	if l == nil {
+		return nil
+	}
+	plain := *l
+	plain.Form, plain.Shared = 0, false
+	return &plain
+}

@@ -1,0 +1,136 @@
+package inspect
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// SourcesOf returns the sources whose records reach an operator.
+func SourcesOf(b *blueprint.Blueprint, operator string) []string {
+	return blueprint.Skipping(b, []string{operator}, func(*blueprint.OperatorBlueprint) bool { return true })
+}
+
+// Readers returns the operators and the sinks that read a stream. It omits the stages.
+func Readers(b *blueprint.Blueprint, stream string) (
+	operators []*blueprint.OperatorBlueprint, sinks []*blueprint.SinkBlueprint,
+) {
+	for i := range b.Operators {
+		if o := &b.Operators[i]; slices.Contains(o.From, stream) && !stage.IsKind(o.StateKind) {
+			operators = append(operators, o)
+		}
+	}
+	for i := range b.Sinks {
+		if slices.Contains(b.Sinks[i].From, stream) {
+			sinks = append(sinks, &b.Sinks[i])
+		}
+	}
+	return operators, sinks
+}
+
+// JoinSides returns the inputs of o by side. right is nil unless o is a join.
+func JoinSides(o *blueprint.OperatorBlueprint) (left, right []string) {
+	sides := blueprint.Sides(o)
+	return sides[verb.Left], sides[verb.Right]
+}
+
+// WrittenTo returns the streams that sinks write to a topic.
+func WrittenTo(b *blueprint.Blueprint, topic string) (streams []string) {
+	for _, s := range b.Sinks {
+		if s.Topic == topic {
+			streams = append(streams, s.From...)
+		}
+	}
+	return streams
+}
+
+// SinksOfSameTopic returns the sink with the given name, and the others that may write one of its
+// topics.
+func SinksOfSameTopic(b *blueprint.Blueprint, name string) (list []*dag.SinkNode) {
+	sinks := blueprint.GraphOf(b).Sinks
+	own := &sinks[slices.IndexFunc(sinks, func(s dag.SinkNode) bool { return s.Name == name })]
+	for i := range sinks {
+		if own.SharesTopic(&sinks[i]) {
+			list = append(list, &sinks[i])
+		}
+	}
+	return list
+}
+
+// OnlySelects reports whether o, or the operator whose branch it is, changes no record.
+func OnlySelects(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
+	owner := b.Operator(stepname.Owner(o.Name))
+	return owner != nil && owner.Step.OnlySelects()
+}
+
+// BeforeSelections replaces each stream that only selects records by the streams that it selects
+// from.
+func BeforeSelections(b *blueprint.Blueprint, streams []string) []string {
+	return blueprint.Skipping(b, streams, func(o *blueprint.OperatorBlueprint) bool { return OnlySelects(b, o) })
+}
+
+// SortsFor returns the only reader of o, if o does nothing but sort records by the key of that
+// reader.
+func SortsFor(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *blueprint.OperatorBlueprint {
+	if !o.Step.PassesAll() || b.Operator(o.Name+stepname.Order) == nil {
+		return nil
+	}
+
+	operators, sinks := Readers(b, o.Name)
+	if len(operators) != 1 || len(sinks) > 0 {
+		return nil
+	}
+	if reader := operators[0]; len(reader.From) == 1 && sortsByKeyOf(b, o, reader) {
+		return reader
+	}
+	return nil
+}
+
+// sortsByKeyOf reports whether the stage Order of sorter has the keys of reader.
+func sortsByKeyOf(b *blueprint.Blueprint, sorter, reader *blueprint.OperatorBlueprint) bool {
+	if sorter.Step.Partial { // a released plan has only the texts of keys
+		order := b.Operator(sorter.Name + stepname.Order)
+		return order.Key == reader.Key && order.KeyMeans == reader.KeyMeans
+	}
+	key := sorter.Step.Keys[verb.Left]
+	return key.Given() && !key.Tree.ReadsKey() && key.Same(reader.Step.Keys[verb.Left])
+}
+
+// BeforeSorting replaces each stream that only sorts by its inputs.
+func BeforeSorting(b *blueprint.Blueprint, streams []string) []string {
+	return blueprint.Skipping(b, streams, func(o *blueprint.OperatorBlueprint) bool { return SortsFor(b, o) != nil })
+}
+
+// FollowsSorter reports whether the input of o is an operator that only sorts for it.
+func FollowsSorter(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
+	return slices.ContainsFunc(o.From, func(name string) bool {
+		input := b.Operator(name)
+		return input != nil && SortsFor(b, input) != nil && !input.Step.Arrival
+	})
+}
+
+// CopiedInputs returns the nearest steps with state before an operator, if they have sorted copies.
+func CopiedInputs(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) (steps []string) {
+	stateless := func(o *blueprint.OperatorBlueprint) bool { return !ownsState(b, o) }
+	for _, name := range blueprint.Skipping(b, o.From, stateless) {
+		if b.Operator(name+stepname.Rows) != nil {
+			name += stepname.Rows
+		}
+		if step := b.Operator(name); step != nil && step.Copied {
+			steps = append(steps, name)
+		}
+	}
+	return steps
+}
+
+// OnlySorted is step.OnlySorted, also in a pipeline without copies.
+func OnlySorted(b *blueprint.Blueprint, step *blueprint.OperatorBlueprint) bool {
+	if g := blueprint.GraphOf(b); g != nil {
+		return g.OnlySorted(stepname.Owner(step.Name))
+	}
+	return step.OnlySorted
+}

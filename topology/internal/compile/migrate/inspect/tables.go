@@ -1,0 +1,88 @@
+package inspect
+
+import (
+	"cmp"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// TableOf returns the stage that stores the rows of a stream, or "" if the stream is no table.
+func TableOf(now *blueprint.Blueprint, stream string) string {
+	if o := blueprint.GraphOf(now).Operator(stream); o != nil && !o.Out.Table {
+		return ""
+	}
+	table, _ := TablePath(now, stream)
+	return table
+}
+
+// TablePath returns the nearest stage Rows before a stream, and the stateless operators in between.
+func TablePath(b *blueprint.Blueprint, stream string) (table string, steps []*blueprint.OperatorBlueprint) {
+	for b.Operator(stream+stepname.Rows) == nil {
+		o := b.Operator(stream)
+		if o == nil || o.HasState() || len(o.From) != 1 {
+			return "", nil
+		}
+		stream, steps = o.From[0], append(steps, o)
+	}
+	return stream + stepname.Rows, steps
+}
+
+// Expansions counts the operators with flat_map between a stream and its stored table.
+func Expansions(b *blueprint.Blueprint, stream string) (n int) {
+	_, path := TablePath(b, stream)
+	for _, o := range path {
+		if o.Step.Kind == steps.FlatMap {
+			n++
+		}
+	}
+	return n
+}
+
+// RowHolderOf returns the state of o if that can stand in for a table, and otherwise nil. o may be
+// nil.
+func RowHolderOf(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) stage.RowHolder {
+	if o == nil {
+		return nil
+	}
+	state, _ := blueprint.StateOf(blueprint.VerbsOf(now), o) // Compare reports the error
+	if complete := WithFormulas(now, o); complete != nil {
+		state = complete
+	}
+	if holder, ok := state.(stage.RowHolder); ok && holder.KeysTable() != "" {
+		return holder
+	}
+	return nil
+}
+
+// WithFormulas returns verb.Compiled.WithFormulas of a step of now, or nil.
+func WithFormulas(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) verb.State {
+	g := blueprint.GraphOf(now)
+	if g == nil || g.Operator(o.Name) == nil {
+		return nil
+	}
+	return g.Operator(o.Name).Compiled.WithFormulas
+}
+
+// Rekeyer is the verb.State of a join; see package join for its methods.
+type Rekeyer interface {
+	TakesKey() bool
+	Unwrap(*record.Record) error
+	StoredRows(verb.Entry) ([]record.Record, error)
+	UnwrapRow(r *record.Record, inLanes bool) (place []byte, _ error)
+}
+
+// RekeyerOf returns nil unless an operator of now is a broadcast lookup of a topic.
+func RekeyerOf(now *blueprint.Blueprint, name string) Rekeyer {
+	if o := cmp.Or(blueprint.GraphOf(now), &dag.Graph{}).Operator(name); o != nil {
+		if join, ok := o.Compiled.State.(Rekeyer); ok && join.TakesKey() {
+			return join
+		}
+	}
+	return nil
+}

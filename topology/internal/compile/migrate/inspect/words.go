@@ -1,0 +1,33 @@
+package inspect
+
+import (
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+)
+
+// WordingOf returns the wording for the fields of a step of b.
+func WordingOf(b *blueprint.Blueprint, step string) steps.Wording {
+	return steps.NewWording(StepsUpTo(b, step))
+}
+
+// StepsUpTo returns the operator of a step, and then those before it.
+func StepsUpTo(b *blueprint.Blueprint, step string) (list []*steps.Step) {
+	blueprint.Skipping(b, []string{stepname.Owner(step)}, func(o *blueprint.OperatorBlueprint) bool {
+		list = append(list, o.Step)
+		return true
+	})
+	return list
+}
+
+// ReplacedWhen says when o no longer has the records that it has stored so far.
+func ReplacedWhen(o *blueprint.OperatorBlueprint) string {
+	switch o.StateKind {
+	case stage.Order:
+		return "the watermark has passed those records"
+	case stage.Rows:
+		return "each key has a new row"
+	}
+	return "those records have left its state"
+}

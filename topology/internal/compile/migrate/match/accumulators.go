@@ -1,0 +1,96 @@
+package match
+
+import (
+	"encoding/json"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
+)
+
+// matchAccumulators returns a copy of before in which each aggregate over a stream has the key and
+// the arguments of its successor, wherever those give the same values.
+func matchAccumulators(before, now *blueprint.Blueprint) *blueprint.Blueprint {
+	reworded := *before
+	reworded.Operators = slices.Clone(before.Operators)
+
+	for i := range now.Operators {
+		is := &now.Operators[i]
+		p := diff.NewPair(before, now, blueprint.Predecessor(before, is.Name, is.Previously), is)
+		if inspect.EditsAsAggregate(p.Was) && inspect.EditsAsAggregate(p.Is) && p.SameKeyValues() {
+			rewordKeys(p, &reworded)
+		}
+		if !p.Aggregates() || diff.SameStep(p.Was, is) && p.Was.Key == is.Key && p.SameSteps() {
+			continue
+		}
+
+		if fields := rewordedFields(p); !slices.Equal(fields, blueprint.Accumulators(p.Was)) {
+			setArguments(reworded.Operator(p.Was.Name), fields)
+		}
+		if p.SameKeyValues() {
+			rewordKeys(p, &reworded)
+		}
+	}
+	return &reworded
+}
+
+// setArguments gives a copied operator the arguments of an edited result of blueprint.Accumulators.
+func setArguments(o *blueprint.OperatorBlueprint, fields accumulate.Fields) {
+	if o.State != nil {
+		layout := *o.State
+		layout.Fields = slices.Clone(layout.Fields)
+		for i, f := range fields {
+			layout.Fields[i].Argument = f.Argument
+		}
+		o.State = &layout
+		return
+	}
+
+	// blueprint.Accumulators has read this text, and nothing in it can fail to be written.
+	var spec map[string]json.RawMessage
+	_ = json.Unmarshal(o.StateSpec, &spec)
+	spec["fields"], _ = json.Marshal(fields)
+	o.StateSpec, _ = json.Marshal(spec)
+}
+
+// rewordKeys gives the stored operator and its stages the key of the new one.
+func rewordKeys(p diff.Pair, stored *blueprint.Blueprint) {
+	for i := range stored.Operators {
+		if o := &stored.Operators[i]; stepname.Owner(o.Name) == p.Was.Name {
+			o.Key, o.KeyMeans = p.Is.Key, p.Is.KeyMeans
+		}
+	}
+}
+
+// TiedToName ends the argument of a stored field that no field with another name may continue.
+const TiedToName = " tied to its name"
+
+func rewordedFields(p diff.Pair) accumulate.Fields {
+	stored, current := blueprint.Accumulators(p.Was), blueprint.Accumulators(p.Is)
+	resets := slices.Contains(p.Before.Dropping, p.Is.Name)
+	followsValues := !resets && p.SameRecords()
+	followsTexts := !resets && p.SameSteps()
+
+	for i, was := range stored {
+		continues := func(is accumulate.Field) bool {
+			return is.Function == was.Function && is.Parameter == was.Parameter &&
+				(followsValues || is.Name == was.Name) && p.SameValue(was.Argument, is.Argument)
+		}
+		stays := func(is accumulate.Field) bool {
+			return was.SameCall(is) && (is.Name == was.Name || is.UsedBy != "" || was.UsedBy != "")
+		}
+
+		switch own, other := current.Index(was.Name), slices.IndexFunc(current, continues); {
+		case own >= 0 && continues(current[own]):
+			stored[i].Argument = current[own].Argument
+		case other >= 0:
+			stored[i].Argument = current[other].Argument
+		case !followsTexts && slices.ContainsFunc(current, was.SameCall) && !slices.ContainsFunc(current, stays):
+			stored[i].Argument += TiedToName
+		}
+	}
+	return stored
+}

@@ -1,0 +1,94 @@
+package match
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/check"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/compile/provenance"
+	"github.com/weirstream/weir/topology/internal/compile/released"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// keyMatcher compares keys and event times in terms of the columns of the sources.
+type keyMatcher struct{ stored, current *provenance.Lineage }
+
+func newKeyMatcher(before, now *blueprint.Blueprint) keyMatcher {
+	return keyMatcher{provenance.NewLineage(before, nil), provenance.NewLineage(now, unreadAdditions(before, now))}
+}
+
+// match gives a stored step the description of the new key, as far as both are the same. It reports
+// whether that changes the description.
+//
+// The key must name the same fields. Stored records could otherwise lack the field, or have another
+// value in it. matchAccumulators follows renamed fields where no such record exists.
+func (m keyMatcher) match(p diff.Pair) bool {
+	was, is := p.Was, p.Is
+	if was.Key == is.Key && was.KeyMeans == is.KeyMeans {
+		return false
+	}
+	if inspect.SortsResults(was) && inspect.SortsResults(is) { // no stored entry has to be found by its key
+		was.Key, was.KeyMeans = is.Key, is.KeyMeans
+		return true
+	}
+	if was.Key != is.Key && !provenance.KeyExpression(p.Before, was).Equal(provenance.KeyExpression(p.Now, is)) {
+		return false
+	}
+
+	byArguments := keyMatcher{m.stored.ByArguments(), m.current.ByArguments()}
+	same := m.sameIdentity(p) || byArguments.sameIdentity(p) || released.Unabridged(was, is) && p.SameSteps()
+	if same {
+		was.Key, was.KeyMeans = is.Key, is.KeyMeans
+	}
+	return same
+}
+
+// sameIdentity reports whether both steps have one key, apart from an added or a removed input.
+func (m keyMatcher) sameIdentity(p diff.Pair) bool {
+	stored, current := m.stored.Key(p.Was), m.current.Key(p.Is)
+	return stored.Equal(current) ||
+		stored.Within(current) && diff.GainsInput(p.Before, p.Now, p.Was, p.Is) ||
+		current.Within(stored) && diff.GainsInput(p.Now, p.Before, p.Is, p.Was)
+}
+
+// matchEventTime gives each stored step that sets the same event time as is the description of is.
+func (m keyMatcher) matchEventTime(stored *blueprint.Blueprint, is *blueprint.OperatorBlueprint) {
+	if is.Retimes == "" {
+		return
+	}
+	for i := range stored.Operators {
+		was := &stored.Operators[i]
+		corresponds := was.Name == is.Name || stored.Operator(is.Name) == nil
+		if corresponds && was.Retimes != "" && m.stored.EventTime(was).Equal(m.current.EventTime(is)) {
+			was.Retimes = is.Retimes
+		}
+	}
+}
+
+// unreadAdditions returns the columns that the rows of each top have gained, and that nothing
+// reads.
+func unreadAdditions(before, now *blueprint.Blueprint) map[string][]string {
+	g, added := cmp.Or(blueprint.GraphOf(now), new(dag.Graph)), map[string][]string{}
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		was := blueprint.Predecessor(before, o.Name, o.Previously)
+		if was == nil || o.Compiled.Traits.Results != verb.Rankings {
+			continue
+		}
+
+		read := check.TracedColumns(g, o, verb.Left)
+		for _, input := range was.Step.Inputs {
+			for _, c := range o.In.Fields.Columns {
+				had := slices.ContainsFunc(input.Columns, func(stored [2]string) bool { return stored[0] == c.Name })
+				if !had && !read.Has(c.Name) {
+					added[o.Name] = append(added[o.Name], c.Name)
+				}
+			}
+		}
+	}
+	return added
+}

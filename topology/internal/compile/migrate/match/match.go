@@ -1,0 +1,178 @@
+package match
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/compile/released"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Released converts a plan that an earlier release may have stored, so that Plans can read it.
+func Released(stored, now *blueprint.Blueprint) released.Conversion {
+	sameSteps := func(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) bool {
+		return diff.NewPair(before, now, was, is).SameSteps()
+	}
+	return released.Convert(stored, now, sameSteps)
+}
+
+// Plans finds the stored step, key and expressions that correspond to each new one. Verbs compare
+// the descriptions of their state by equality, so each stored part that matches gets the new
+// description.
+func Plans(before, now *blueprint.Blueprint) *decision.Comparison {
+	c := &decision.Comparison{Now: blueprint.Clone(withFormerNames(before, now)), Stored: blueprint.Clone(before)}
+	keys := newKeyMatcher(before, c.Now)
+	for _, p := range diff.PairsOf(c.Stored, c.Now) {
+		keys.matchEventTime(c.Stored, p.Is)
+		if p.Was == nil || !p.Was.HasState() || !p.Is.HasState() {
+			continue
+		}
+		c.RespelledKeys = keys.match(p) || c.RespelledKeys
+		matchArguments(p)
+		matchQuotes(p)
+	}
+	matchSinkKeys(c.Stored, c.Now)
+
+	c.Before = matchAccumulators(c.Stored, c.Now)
+	c.Pairs = diff.PairsOf(c.Before, c.Now)
+	return c
+}
+
+// matchArguments matches the arguments that the state depends on.
+func matchArguments(p diff.Pair) {
+	p.Was.StateArgs = maps.Clone(p.Was.StateArgs)
+	for path := range p.Was.StateArgs {
+		text, given := p.Is.StateArgs[path]
+		option := p.Is.Step.Option(path)
+		same := option.Values != nil && option.Same(p.Was.Step.Option(path))
+		if given && (same || path == dag.TableArg && sameTableSteps(p)) {
+			p.Was.StateArgs[path] = text
+		}
+	}
+}
+
+// sameTableSteps reports whether the same steps lie between each input and its stored table.
+func sameTableSteps(p diff.Pair) bool {
+	unseen := slices.Clone(p.Is.Mirrors)
+	same := slices.EqualFunc(p.Was.From, p.Is.From, func(was, is string) bool {
+		former, did := inspect.TablePath(p.Before, was)
+		table, does := inspect.TablePath(p.Now, is)
+		if !slices.Contains(p.Is.Mirrors, table) {
+			return !slices.Contains(p.Was.Mirrors, former)
+		}
+		unseen = slices.DeleteFunc(unseen, func(name string) bool { return name == table })
+		return slices.Contains(p.Was.Mirrors, former) && slices.EqualFunc(did, does, diff.SameStep)
+	})
+	return same && len(unseen) == 0 && len(p.Was.Mirrors) == len(p.Is.Mirrors)
+}
+
+// matchQuotes matches the expressions in the description of the state.
+func matchQuotes(p diff.Pair) {
+	if p.Was.StateVerb() != p.Is.StateVerb() || p.Was.State == nil && bytes.Equal(p.Was.StateSpec, p.Is.StateSpec) {
+		return
+	}
+	stored, state := quoterOf(p, p.Was), quoterOf(p, p.Is)
+	if stored == nil || state == nil {
+		if differsOnlyInQuotes(p) {
+			p.Was.StateSpec = p.Is.StateSpec
+		}
+		return
+	}
+
+	// Each expression gets the first spelling that the new state has for it.
+	var spellings []steps.Value
+	firstSpelling := func(v steps.Value) string {
+		if i := slices.IndexFunc(spellings, v.Means); i >= 0 {
+			return spellings[i].Text
+		}
+		spellings = append(spellings, v)
+		return v.Text
+	}
+	chosen := map[string]string{}
+	state.Requote(func(text string) string {
+		chosen[text] = firstSpelling(p.Is.Step.Quoted(text))
+		return chosen[text]
+	})
+	stored.Requote(func(text string) string { return cmp.Or(chosen[text], firstSpelling(p.Was.Step.Quoted(text))) })
+
+	sameColumns := slices.EqualFunc(p.Was.Step.Columns, p.Is.Step.Columns, steps.Value.Same)
+	if lister, ok := stored.(columnLister); ok && sameColumns {
+		lister.ListColumnsAs(state)
+	}
+	blueprint.SetState(p.Was, stored)
+	blueprint.SetState(p.Is, state)
+}
+
+// quoter is a verb.State whose description quotes expressions.
+type quoter interface {
+	verb.State
+	// Requote replaces the text of each expression.
+	Requote(replace func(text string) string)
+}
+
+// columnLister is a quoter that also has a text which lists the formulas of its columns.
+type columnLister interface {
+	// ListColumnsAs takes that text from a state of the same verb.
+	ListColumnsAs(other verb.State)
+}
+
+// quoterOf returns a copy of the state of o, or nil unless that is a quoter.
+func quoterOf(p diff.Pair, o *blueprint.OperatorBlueprint) quoter {
+	if o.State != nil {
+		layout := *o.State
+		layout.Fields = slices.Clone(layout.Fields)
+		return &layout
+	}
+	state, _ := blueprint.StateOf(blueprint.VerbsOf(p.Now), o) // Compare reports the error
+	q, _ := state.(quoter)
+	return q
+}
+
+// differsOnlyInQuotes reports whether an added verb is unchanged, and describes its state as before
+// except for the spelling of its expressions.
+func differsOnlyInQuotes(p diff.Pair) bool {
+	if p.Is.Step.Kind != steps.Added || !diff.SameStep(p.Was, p.Is) {
+		return false
+	}
+	quoted := func(v steps.Value) string {
+		text, _ := json.Marshal(v.Text) // a string always marshals
+		return string(text)
+	}
+	var spellings []string
+	for i, option := range p.Was.Step.Options {
+		for j, v := range option.Values {
+			spellings = append(spellings, quoted(p.Is.Step.Options[i].Values[j]), quoted(v))
+		}
+	}
+	sameName := func(a, b verb.TableSpec) bool { return a.Name == b.Name }
+	stored, errWas := blueprint.StateOf(blueprint.VerbsOf(p.Now), p.Was)
+	state, errIs := blueprint.StateOf(blueprint.VerbsOf(p.Now), p.Is)
+	return errWas == nil && errIs == nil && slices.EqualFunc(stored.Tables(), state.Tables(), sameName) &&
+		strings.NewReplacer(spellings...).Replace(string(p.Is.StateSpec)) == string(p.Was.StateSpec)
+}
+
+// matchSinkKeys matches the keys of the sinks that write tables.
+func matchSinkKeys(stored, now *blueprint.Blueprint) {
+	for i, was := range stored.Sinks {
+		for _, is := range now.Sinks {
+			related := was.Name == is.Name || was.Topic == is.Topic
+			if related && expression.SameSyntax(is.TableKey)(was.TableKey) {
+				stored.Sinks[i].TableKey = is.TableKey
+				if was.Name == is.Name {
+					break
+				}
+			}
+		}
+	}
+}

@@ -1,0 +1,89 @@
+package match
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
+)
+
+// withFormerNames returns a copy of now in which an operator has Previously if it takes the place
+// of exactly one removed operator, and no other could. Without compiler.follow_renames, the name of
+// an operator is the identity of its state.
+func withFormerNames(before, now *blueprint.Blueprint) *blueprint.Blueprint {
+	if !blueprint.SettingsOf(now).FollowRenames {
+		return now
+	}
+
+	var pairs []diff.Pair
+	for _, was := range removedOwners(before, now) {
+		for i := range now.Operators {
+			is := &now.Operators[i]
+			p := diff.NewPair(before, now, was, is)
+			if inspect.OwnsEntries(now, is) && blueprint.Predecessor(before, is.Name, is.Previously) == nil && samePlace(p) {
+				pairs = append(pairs, p)
+			}
+		}
+	}
+
+	named := *now
+	named.Operators = slices.Clone(now.Operators)
+	for _, p := range pairs {
+		if slices.ContainsFunc(pairs, func(q diff.Pair) bool { return (q.Was == p.Was) != (q.Is == p.Is) }) {
+			continue
+		}
+		for i := range named.Operators {
+			if o := &named.Operators[i]; stepname.Owner(o.Name) == p.Is.Name {
+				o.Previously = p.Was.Name + strings.TrimPrefix(o.Name, p.Is.Name)
+			}
+		}
+	}
+	return &named
+}
+
+// removedOwners returns the stored operators whose state no operator claims, and which the user has
+// not asked to drop.
+func removedOwners(before, now *blueprint.Blueprint) (removed []*blueprint.OperatorBlueprint) {
+	for i := range before.Operators {
+		was := &before.Operators[i]
+		claims := func(is blueprint.OperatorBlueprint) bool { return is.Name == was.Name || is.Previously == was.Name }
+		if inspect.OwnsEntries(before, was) && !slices.ContainsFunc(now.Operators, claims) &&
+			!slices.Contains(before.Dropping, was.Name) {
+			removed = append(removed, was)
+		}
+	}
+	return removed
+}
+
+// samePlace reports whether both operators do the same with the same records, for the same topic.
+func samePlace(p diff.Pair) bool {
+	sharesTopic := func(k blueprint.SinkBlueprint) bool {
+		return blueprint.Reaches(p.Now, p.Is.Name, k.From) &&
+			blueprint.Reaches(p.Before, p.Was.Name, inspect.WrittenTo(p.Before, k.Topic))
+	}
+	if p.Was.StateVerb() != p.Is.StateVerb() || !slices.ContainsFunc(p.Now.Sinks, sharesTopic) {
+		return false
+	}
+
+	p.Was, p.Is = new(*p.Was), new(*p.Is)
+	newKeyMatcher(p.Before, p.Now).match(p)
+	matchQuotes(p)
+	sameKey := p.Was.Key == p.Is.Key && p.Was.KeyMeans == p.Is.KeyMeans
+	if !p.Aggregates() {
+		return sameKey && (&diff.Paths{From: p.Before, To: p.Now}).SameOperator(p.Was, p.Is) && p.SameSteps()
+	}
+	return (sameKey || p.SameKeyValues()) && p.SameRecords() && keepsAccumulators(p)
+}
+
+// keepsAccumulators reports whether the new aggregate computes all that the stored one has.
+func keepsAccumulators(p diff.Pair) bool {
+	sameSteps := p.SameSteps()
+	stored, current := blueprint.Accumulators(p.Was), blueprint.Accumulators(p.Is)
+	return diff.EachMatches(stored, current, func(was, is accumulate.Field) bool {
+		return sameSteps && was.SameCall(is) || was.Function == is.Function && p.SameValue(was.Argument, is.Argument)
+	})
+}

@@ -1,0 +1,46 @@
+package recompute
+
+import (
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/borrowed"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/compile/released"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+)
+
+// LocateEntries tells each transition how to read the checkpoint. conversion has made the plans of
+// c. Only the wording of the transitions may change afterwards.
+func LocateEntries(c *decision.Comparison, conversion released.Conversion) {
+	noteRankings(withOmittedTables(c, conversion.Before), conversion.Now, conversion, c.List)
+	noteOmittedTables(c)
+}
+
+// noteRankings adds the actions for the tops and for the tables that borrow their rows.
+func noteRankings(before, now *blueprint.Blueprint, conversion released.Conversion, list decision.List) {
+	for i := range list {
+		t := &list[i]
+		t.Checkpoint = decision.Checkpoint{Plan: before, Conversion: conversion}
+		if t.Empty || t.From == "" {
+			continue
+		}
+
+		if note := conversion.Note(t.From); note != "" {
+			t.Note(note)
+		}
+		switch scans := t.Marking() == stage.MarkRows || t.Marking() == stage.MarkKeys; {
+		case !borrowed.IsTable(before, t.From):
+		case borrowed.IsTable(now, t.To) && !scans && !action.Has[action.OutliveTop](t.Actions):
+			t.Do(action.KeepBorrowing{Step: t.From})
+		default:
+			t.Note("it gets its own copy of the rows in " + diff.NamesOf(before, now).Step(stepname.Owner(t.From)))
+		}
+		was, is := inspect.TopOf(before.Operator(t.From)), inspect.TopOf(now.Operator(t.To))
+		if was != nil && is != nil && is.NeedsTimers(was) {
+			t.Do(action.AddListTimers{Was: was, Is: is})
+		}
+	}
+}

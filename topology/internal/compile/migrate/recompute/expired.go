@@ -1,0 +1,94 @@
+package recompute
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// A reader whose state includes expired rows cannot be computed again, because no table has them.
+const recomputedStateNeedsNoExpiredRows decision.Rule = "RecomputedStateNeedsNoExpiredRows"
+
+// forgetter is a verb.State that tells whether rows leave its stored table while readers keep them.
+type forgetter interface {
+	Forgets() bool
+}
+
+// lacksExpired reports whether a scan of a stream misses rows that its readers have received.
+func (p *planner) lacksExpired(stream string) bool {
+	table := inspect.TableOf(p.now, stream)
+	rows := p.list.To(table).From
+
+	// Some tables have final rows although their description does not say so.
+	o := blueprint.GraphOf(p.now).Operator(stepname.Owner(table))
+	if rows != "" && o != nil && o.Compiled.MakesFinal && o.Rows != nil && !o.Rows.State.Final {
+		return true
+	}
+	return p.forgets(p.before.Operator(rows)) || p.forgets(p.before.Operator(stepname.Owner(rows)))
+}
+
+// followsExpiry reports whether rows expire from a stream of b, or from a table that it is made of.
+func (p *planner) followsExpiry(b *blueprint.Blueprint, stream string) bool {
+	return slices.ContainsFunc(b.Operators, func(o blueprint.OperatorBlueprint) bool {
+		return blueprint.Reaches(b, stepname.Owner(o.Name), []string{stream}) && p.forgets(&o)
+	})
+}
+
+// forgets reports whether the state of an operator or a stage says that rows leave it. o may be
+// nil.
+func (p *planner) forgets(o *blueprint.OperatorBlueprint) bool {
+	if o == nil {
+		return false
+	}
+	state, _ := blueprint.StateOf(blueprint.VerbsOf(p.now), o) // the table would not continue after an error
+	f, ok := state.(forgetter)
+	return ok && f.Forgets()
+}
+
+// dropsExpired reports whether o is a lookup that has been told of each expired row of a stream,
+// and so lacks that row too. A regular join may have forgotten its pairs without a final change.
+func (p *planner) dropsExpired(o *dag.OperatorNode, stream string) bool {
+	table, stored := p.storedState(p.list.To(inspect.TableOf(p.now, stream)).From).(*stage.State)
+	return stored && !table.Pairs && p.kindOf(p.now, o.Name) == action.Lookup
+}
+
+// computeOrLose is compute, and reports a loss if the state of o has rows that the scan lacks.
+func (p *planner) computeOrLose(o *dag.OperatorNode, stored []string) error {
+	i := slices.IndexFunc(stored, p.lacksExpired)
+	if i < 0 || p.dropsExpired(o, stored[i]) {
+		return p.compute(o, stored)
+	}
+	if p.needsNoExpiredRows(o) {
+		return p.computeOpenRows(o)
+	}
+
+	table := stepname.Owner(inspect.TableOf(p.now, stored[i]))
+	if p.refresh && p.continues(o) {
+		return fmt.Errorf("%s no longer has its expired rows", p.name(table))
+	}
+	if err := p.compute(o, stored); err != nil {
+		return err
+	}
+	t := p.list.To(o.Name)
+	if was := p.before.Operator(t.From); was == nil || !was.HasState() {
+		t.Report(decision.Computed, "it does not get the rows of %s that have expired", p.name(table))
+		t.Changes[len(t.Changes)-1].Warning = true
+		return nil
+	}
+	t.Lose(recomputedStateNeedsNoExpiredRows, verb.Incompatible,
+		"it would lose the rows of %s that have expired, because they are no longer stored", p.name(table))
+	if t.ComputedAs() == action.TableMaker { // tombstones would delete the final results from sinks
+		rows := p.list.To(p.storeOf(o).Name + stepname.Rows)
+		rows.Do(action.DropEntries())
+		rows.Note("its former keys get no tombstones")
+	}
+	return nil
+}

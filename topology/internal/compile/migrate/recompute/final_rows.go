@@ -1,0 +1,138 @@
+package recompute
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/ordering"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Some readers pass single rows on, and combine none. The results of their expired rows are in the
+// sinks, and stay there. The rows that can still change determine the rest of their state.
+
+// needsNoExpiredRows reports whether o is such a reader, and was one of the same table.
+func (p *planner) needsNoExpiredRows(o *dag.OperatorNode) bool {
+	table := inspect.TableOf(p.now, o.From[0])
+	if table == "" || p.tables[table] != keptTable && !action.Has[action.RefuseInFlight](p.list.To(table).Actions) {
+		return false
+	}
+
+	unfit := func(t *decision.Transition) bool {
+		stored := p.before.Operator(t.From)
+		return stored == nil || stored.Copied || p.now.Operator(t.To).Copied
+	}
+	if slices.ContainsFunc(p.parts(o), unfit) {
+		return false
+	}
+
+	was := p.before.Operator(p.list.To(o.Name).From)
+	if !p.sameTable(was.From[0], o.From[0]) {
+		return false
+	}
+	if p.keptLatest(o) {
+		return was.Key == p.now.Operator(o.Name).Key
+	}
+
+	_, stores := o.Compiled.State.(*stage.TableState)
+	_, stored := p.storedState(was.Name).(*stage.TableState)
+	return stores && stored && !p.waited(o)
+}
+
+// waited reports whether changes may wait in the stored state of o. Such a change may be the last
+// one of a row that the table no longer has.
+func (p *planner) waited(o *dag.OperatorNode) bool {
+	return slices.ContainsFunc(p.parts(o), func(t *decision.Transition) bool {
+		return inspect.WaitingIn(blueprint.VerbsOf(p.now), p.before, t.From) != ordering.Never
+	})
+}
+
+// computeOpenRows computes such a reader from the rows that have not expired.
+func (p *planner) computeOpenRows(o *dag.OperatorNode) error {
+	if err := p.compute(o, o.From); err != nil {
+		return err
+	}
+
+	for _, t := range p.parts(o) {
+		t.Do(action.RefuseInFlight{})
+	}
+	if carrier, ok := o.Compiled.State.(action.FinalCarrier); ok {
+		p.carryFinalRows(o, carrier)
+	}
+	return nil
+}
+
+// carryFinalRows lets o keep the final rows that share their keys with rows which can still change.
+func (p *planner) carryFinalRows(o *dag.OperatorNode, carrier action.FinalCarrier) {
+	t, rows := p.list.To(o.Name), p.list.To(o.Name+stepname.Rows)
+	f := &action.KeepFinalRows{
+		Operator: o.Name, Step: t.From, Results: rows.From, Carrier: carrier, Columns: p.finalColumns(o),
+		Unfinished: p.before.Backfill.Computes(t.From),
+	}
+	t.Empty = false
+	t.Do(action.Regroup{Tables: o.Tables}, action.DropEntries(), f)
+	rows.Do(f)
+
+	if f.Columns == nil && !o.Compiled.Traits.UniqueKey {
+		t.Lose(recomputedStateNeedsNoExpiredRows, verb.Incompatible,
+			"it would forget the expired rows that share a key with other rows, because they do not fit the new columns")
+	}
+
+	switch {
+	case !p.waited(o):
+	case p.wasSorted(o.From[0]) && !slices.Contains(p.before.Unconverted, t.From):
+		f.Strict = true
+		t.Do(action.CheckValues{})
+		t.Note(decision.NeedsStop)
+	default:
+		t.Lose(recomputedStateNeedsNoExpiredRows, verb.Incompatible,
+			"it would lose the changes of expired rows that wait for the watermark")
+	}
+}
+
+// finalColumns returns the conversion of the final rows of o. It returns nil if a value could end
+// up in another column, or be lost with its name.
+func (p *planner) finalColumns(o *dag.OperatorNode) *keyed.Reshaping {
+	was, is := p.before.Operator(p.list.To(o.Name).From), p.now.Operator(o.Name)
+	were, are := was.Step.Inputs, is.Step.Inputs
+	if len(were) != 1 || len(are) != 1 {
+		return nil
+	}
+
+	in, ok := keyed.NewReshaping(were[0], are[0])
+	if !ok || len(in.Checked) > 0 || len(in.Added) > 0 && len(in.Removed) > 0 {
+		return nil
+	}
+	if len(in.Added)+len(in.Removed) == 0 {
+		return in
+	}
+
+	// SQL names a column by its position, so a further column can take the name of another.
+	did, does := lastProjection(p.before, was), lastProjection(p.now, is)
+	for _, c := range did.Columns {
+		if now := does.Column(c.Name); now.Given() && !now.Same(c) {
+			return nil
+		}
+	}
+	return in
+}
+
+// lastProjection returns the last step that computes columns between a table and o, or an empty
+// one.
+func lastProjection(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *steps.Step {
+	_, path := inspect.TablePath(b, o.From[0])
+	for _, earlier := range path {
+		if earlier.Step.Columns != nil {
+			return earlier.Step
+		}
+	}
+	return new(steps.Step)
+}

@@ -1,0 +1,89 @@
+package recompute
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/runtime/skip"
+)
+
+// streamToKeep returns nil unless o is a join whose stream can continue and is completely stored.
+func (p *planner) streamToKeep(o *dag.OperatorNode) *action.KeepStream {
+	join, ok := o.Compiled.State.(action.Rejoiner)
+	if !ok || o.Unpacks || o.Compiled.MakesFinal {
+		return nil
+	}
+
+	from := p.list.To(o.Name).From
+	side, ok := join.RejoinedSide(p.storedState(from))
+	if !ok {
+		return nil
+	}
+
+	was, is := p.before.Operator(from), p.now.Operator(o.Name)
+	expired := p.followsExpiry(p.before, from) || p.followsExpiry(p.now, o.Name)
+	if expired || was.Copied || is.Copied || p.lacksPruned(was, is, side) {
+		return nil
+	}
+	if p.storesAlike(was, is, side) {
+		return &action.KeepStream{Join: join, Side: side}
+	}
+	return nil
+}
+
+// storesAlike reports whether two joins get the same rows on one side, and store them under the
+// same keys.
+func (p *planner) storesAlike(was, is *blueprint.OperatorBlueprint, side int) bool {
+	were, are := blueprint.Sides(was)[side], blueprint.Sides(is)[side]
+	if inspect.CopiedInputs(p.before, &blueprint.OperatorBlueprint{From: were}) != nil {
+		return false
+	}
+
+	keys := diff.CompareKeys(p.before, p.now, was, is)
+	if keys.Differ || keys.Reformatted != "" || diff.ChangedTimeForm(p.before, p.now, was, is) != "" {
+		return false
+	}
+
+	inputs := &diff.Paths{From: p.before, To: p.now, StopAtAggregates: true}
+	return was.StateArgs[inspect.InputArgs[side]] == is.StateArgs[inspect.InputArgs[side]] && inputs.SameInputs(were, are)
+}
+
+// lacksPruned reports whether a join needs skipped rows, or pruned columns of one side.
+func (p *planner) lacksPruned(was, is *blueprint.OperatorBlueprint, side int) bool {
+	stored, successor := diff.WithShortcutFields(*was, *is, p.now)
+	stored.Kept = slices.Clone(stored.Kept)
+	if other := 1 - side; other < len(stored.Kept) {
+		stored.Kept[other] = nil
+	}
+	return diff.PrunedNeed(stored, successor) != "" ||
+		slices.ContainsFunc(diff.NeededSkips(p.now, was, is), (*skip.Rows).OfInput)
+}
+
+// rejoin computes the results of o from its stored stream and the scan of its table.
+func (p *planner) rejoin(o *dag.OperatorNode, stream *action.KeepStream, reason string) {
+	for _, t := range p.parts(o) {
+		t.StartEmpty(action.Recompute{As: action.TableMaker})
+		t.Report(decision.Computed, "%s, and from the records that it has stored", reason)
+	}
+
+	t := p.list.To(o.Name)
+	t.Empty = false
+	t.Do(
+		action.Continue{KeyForm: p.before.Operator(t.From).KeyForm},
+		action.Regroup{Tables: o.Tables},
+		action.ResumeClocks{Sources: inspect.SourcesOf(p.before, t.From)},
+		action.RefuseInFlight{},
+		stream,
+	)
+	migrateFirst(t, stream.Join.KeepStream)
+	t.Note(decision.NeedsStop)
+
+	p.work.Version = backfill.SecondVersion
+	p.replaceResults(o)
+}

@@ -1,0 +1,136 @@
+package recompute
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/runtime/latest"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Of the rows that share a key, the latest wins. These rules keep that order through an edit.
+
+// keptLatest reports whether o keeps the latest row of each key, and has done so before.
+func (p *planner) keptLatest(o *dag.OperatorNode) bool {
+	was, is := p.before.Operator(p.list.To(o.Name).From), p.now.Operator(o.Name)
+	return o.Compiled.Traits.LatestWins && was != nil && was.StateKind == is.StateKind &&
+		was.Step.SameResults(is.Step)
+}
+
+// mayShareKeys reports whether the results of o depend on the order of its rows.
+func mayShareKeys(o *dag.OperatorNode) bool {
+	return o.Compiled.Traits.LatestWins && !o.Compiled.Traits.UniqueKey && o.Key != nil
+}
+
+// keepOrder lets the rows of a computed reader keep their places. It warns if the job lacks their
+// order.
+func (p *planner) keepOrder(o *dag.OperatorNode) {
+	if !mayShareKeys(o) {
+		return
+	}
+
+	t := p.list.To(o.Name)
+	stored := p.keptLatest(o) && !p.before.InFlight // the scan replaces changes that o has not seen
+	if stored {
+		t.Empty = false
+		t.Do(action.Regroup{Tables: o.Tables}, action.DropEntries(), new(action.KeepPlaces))
+		p.work.Version = backfill.SecondVersion
+	}
+
+	if !stored || !p.sameOrigins(p.before.Operator(t.From).From[0], o.From[0]) {
+		t.Warn("", decision.Computed, "if several rows of "+p.name(stepname.Owner(inspect.TableOf(p.now, o.From[0])))+
+			" share a key, an older one may win, because the job has not stored their order")
+	}
+}
+
+// sameOrigins reports whether a key means the same row in a stored stream and in a current one.
+func (p *planner) sameOrigins(was, is string) bool {
+	table := inspect.TableOf(p.now, is)
+	if table == "" || !p.sameTable(was, is) {
+		return false
+	}
+	if p.tables[table] != recomputedTable {
+		return p.tables[table] == keptTable
+	}
+
+	verbs, former := blueprint.VerbsOf(p.now), p.list.To(table).From
+	did, does := p.before.Operator(makerOf(verbs, p.before, former)), p.now.Operator(makerOf(verbs, p.now, table))
+	were, are := did.From, does.From
+	stream := action.Get[*action.KeepStream](p.list.To(does.Name).Actions)
+	if stream != nil { // its rows keep their identities
+		were, are = blueprint.Sides(did)[1-stream.Side], blueprint.Sides(does)[1-stream.Side]
+	}
+	return p.sameKeyLayout(p.before.Operator(former), p.now.Operator(table)) && did.KeyMeans == does.KeyMeans &&
+		slices.EqualFunc(were, are, p.sameOrigins)
+}
+
+// ageRows makes the stored rows older than all new ones where a source gets another clock, because
+// the times of two clocks cannot be compared.
+func ageRows(before, now *blueprint.Blueprint, list decision.List) {
+	g := blueprint.GraphOf(now)
+	if g == nil {
+		return
+	}
+
+	for i := range list {
+		t := &list[i]
+		owner := stepname.Owner(t.To)
+		restored := t.Continues() || t.ComputedAs() != action.NotRecomputable
+		if !restored || !changesClock(before, now, owner) {
+			continue
+		}
+
+		if rows := g.RowsOf(owner); t.To == owner+stepname.Rows && rows != nil && rows.Dates != nil {
+			migrateFirst(t, stage.AgeDates)
+		}
+		if o := g.Operator(t.To); o != nil && o.Compiled.Traits.LatestWins {
+			ageLatest(t)
+			warnOfDatedPairs(t, o)
+		}
+	}
+}
+
+func ageLatest(t *decision.Transition) {
+	migrateFirst(t, latest.Age)
+	t.Note("its stored rows count as older than all new ones")
+	if places := action.Get[*action.KeepPlaces](t.Actions); places != nil {
+		places.Aged = true
+	}
+	if finals := action.Get[*action.KeepFinalRows](t.Actions); finals != nil {
+		finals.Aged = true
+	}
+}
+
+// warnOfDatedPairs warns of the times that a join has stored with the records of a stream.
+func warnOfDatedPairs(t *decision.Transition, o *dag.OperatorNode) {
+	if mayShareKeys(o) && o.Key.Tagging.Dating != nil {
+		t.Warn("", verb.Kept, "the records that its join has stored keep their former timestamps; if one finds "+
+			"a new partner and several rows share a key, an older row may win")
+	}
+}
+
+// changesClock reports whether the visible timestamps of a stream come from another clock. The loss
+// of an event time counts too, because the waiting records are then carried, and their versions
+// age.
+func changesClock(before, now *blueprint.Blueprint, stream string) bool {
+	return slices.ContainsFunc(blueprint.GraphOf(now).Sources, func(s dag.SourceNode) bool {
+		had, known := blueprint.ShowedEventTime(before, s.Name)
+		changes := known && had != s.ShowsEventTime() || blueprint.ChangesEventTime(before, now, s.Name)
+		timed, _ := blueprint.HadEventTime(before, s.Name)
+		loses := timed && !s.Time.IsEventTime()
+		return (changes || loses) && blueprint.Reaches(now, s.Name, []string{stream})
+	})
+}
+
+// migrateFirst puts a verb.Migration.Value before the migration of t.
+func migrateFirst(t *decision.Transition, value func(verb.Entry) ([]byte, bool, error)) {
+	first := func() verb.Migration { return verb.Migration{Value: value} }
+	t.Do(action.Get[action.Migrate](t.Actions).After(first))
+}

@@ -1,0 +1,75 @@
+package recompute
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/runtime/skip"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// If an edit changes the keys under which a lookup stores its table, the records of its stream
+// enter it again. A scan provides the table, unless rows expire from it. The lookup's own rows then
+// enter again too.
+
+// needsOwnRows reports whether o is a lookup that only gets another key, and may have rows that a
+// scan of its table would miss.
+func (p *planner) needsOwnRows(o *dag.OperatorNode, table string) bool {
+	t := p.list.To(o.Name)
+	if t.History.ApartFromPairs == nil || inspect.RekeyerOf(p.now, o.Name) == nil || p.before.Backfill.Computes(t.From) {
+		return false
+	}
+	return p.lacksExpired(table) || p.followsExpiry(p.now, table)
+}
+
+// losesOnlyHeld reports whether t is a broadcast lookup that can start empty without consent if it
+// holds no record.
+func (p *planner) losesOnlyHeld(t *decision.Transition) bool {
+	return inspect.RekeyerOf(p.now, t.To) != nil && !p.followsExpiry(p.before, t.From) &&
+		!slices.Contains(p.before.Dropping, t.To)
+}
+
+// rekey lets a lookup that needs its own rows continue as a broadcast would.
+func (p *planner) rekey(o *dag.OperatorNode) {
+	t := p.list.To(o.Name)
+	again := p.newReentry(o, t)
+	again.WithTable = true
+
+	broken := t.History.Broken
+	*t = *t.History.ApartFromPairs
+	t.History.Broken = broken
+	t.Do(action.DropEntries(), again)
+	t.Changes = slices.Clone(t.Changes)
+	t.Changes[0].Fate = verb.Migrated
+	t.Note("its stored rows get their new lookup keys")
+}
+
+// reenterStream describes the records that a computed lookup holds under keys which its table will
+// not get.
+func (p *planner) reenterStream(o *dag.OperatorNode, t *decision.Transition) *action.Reenter {
+	again := p.newReentry(o, t)
+	if again.Join == nil || p.lacksPruned(p.before.Operator(t.From), p.now.Operator(t.To), verb.Left) {
+		again.Obstacle = action.Misread
+	} else if columns := again.Columns[verb.Left]; columns != nil {
+		if i := slices.IndexFunc(columns.Added, o.NeededColumns(verb.Left).Has); i >= 0 {
+			again.Obstacle = action.Lacks(diff.NamesOf(p.before, p.now).Terms(o.Name).Column(columns.Added[i]))
+		}
+	}
+	return again
+}
+
+func (p *planner) newReentry(o *dag.OperatorNode, t *decision.Transition) *action.Reenter {
+	again := new(action.Reenter)
+	again.Join, _ = o.Compiled.State.(inspect.Rekeyer)
+	again.Scattered = slices.ContainsFunc(p.before.Operator(t.From).Skips, scatters)
+	if verdict := t.History.ApartFromPairs; verdict != nil {
+		copy(again.Columns[:], verdict.Inputs())
+	}
+	return again
+}
+
+func scatters(rows skip.Rows) bool { return rows.Copies != nil && !rows.InLanes }

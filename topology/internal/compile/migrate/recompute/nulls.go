@@ -1,0 +1,121 @@
+package recompute
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// A pipeline that reads a column which stored rows lack starts only with --accept-nulls.
+const storedRowsHaveTheColumnsInUse decision.Rule = "StoredRowsHaveTheColumnsInUse"
+
+// announceNulls adds a change for each column that stored rows lack and the pipeline reads. It
+// notes the unread ones for setup.LackingAfter.
+func announceNulls(before, now *blueprint.Blueprint, list decision.List) {
+	for i := range list {
+		t := &list[i]
+		is, earlier := now.Operator(t.To), blueprint.LackingOf(before)[t.From]
+		p := diff.NewPair(before, now, before.Operator(t.From), is)
+		mayLack := !t.Empty && (t.Inputs() != nil || earlier != nil) && !p.QueuesOnlyBacklog()
+		if mayLack && inspect.StoresRecords(blueprint.VerbsOf(now), is) && !inspect.ShowsNoStoredRow(now, is) {
+			announceNullsOf(t, now, earlier)
+		}
+		noteHiddenNulls(t, before, now)
+	}
+}
+
+// announceNullsOf handles one step. earlier has the columns that earlier changes have added.
+func announceNullsOf(t *decision.Transition, now *blueprint.Blueprint, earlier []string) {
+	is := now.Operator(t.To)
+	state, _ := blueprint.StateOf(blueprint.VerbsOf(now), is) // the step would start empty after an error
+	inputs := inspect.StoredInputs(is, state)
+	announce := func(field, reason string) {
+		t.Break(storedRowsHaveTheColumnsInUse, decision.Change{
+			Operator: t.To, Field: field, Fate: verb.New, Nulls: true, Reason: reason + inspect.ReplacedWhen(is),
+		})
+	}
+	for side, values := range inputs {
+		read := inspect.ReadFromStored(now, is, side)
+		for _, column := range values.Columns {
+			name, field := column[0], column[0]
+			if len(inputs) > 1 {
+				field = dag.SideNames[side] + "." + name
+			}
+			stored := field
+			if t.RenamesColumns() {
+				stored = t.Inputs()[side].StoredName(name)
+			}
+
+			switch added := t.Inputs() != nil && t.Inputs()[side].Lacks(name); {
+			case !added && !slices.Contains(earlier, stored):
+			case !read.Has(name):
+				t.Do(action.RememberNulls{Columns: append(action.Get[action.RememberNulls](t.Actions).Columns, field)})
+			case added:
+				announce(field, "the stored rows lack this field, so the pipeline reads null from them until ")
+			default:
+				announce(field, "an earlier change added this field or changed its type; if older rows remain, "+
+					"the pipeline reads null from them until ")
+			}
+		}
+	}
+}
+
+// An edit may put nulls into the rows of a top without consent, if the top shows no stored row. A
+// later edit can make a table of those rows. The plan therefore lists the columns under the name of
+// that table.
+
+// noteHiddenNulls makes the plan remember such columns.
+func noteHiddenNulls(t *decision.Transition, before, now *blueprint.Blueprint) {
+	is := now.Operator(t.To)
+	if !t.Continues() || inspect.TopOf(is) == nil || now.Operator(t.To+stepname.Rows) != nil {
+		return
+	}
+
+	hidden := earlierNulls(t, before, is)
+	if t.Inputs() != nil && inspect.ShowsNoStoredRow(now, is) {
+		in := t.Inputs()[verb.Left]
+		hidden = append(hidden, diff.Without(slices.Concat(in.Added, in.Partial), hidden)...)
+	}
+	if hidden != nil {
+		t.Do(action.RememberHiddenNulls{Columns: hidden})
+	}
+}
+
+// earlierNulls returns the columns that the stored plan lists for the table of a top, by their new
+// names.
+func earlierNulls(
+	t *decision.Transition, before *blueprint.Blueprint, is *blueprint.OperatorBlueprint,
+) (columns []string) {
+	if inspect.TopOf(is) == nil || len(is.Step.Inputs) == 0 {
+		return nil
+	}
+
+	listed := blueprint.LackingOf(before)[t.From+stepname.Rows]
+	for _, name := range inspect.ColumnNames(is.Step.Inputs[verb.Left]) {
+		stored := name
+		if t.RenamesColumns() {
+			stored = t.Inputs()[verb.Left].StoredName(name)
+		}
+		if slices.Contains(listed, stored) {
+			columns = append(columns, name)
+		}
+	}
+	return columns
+}
+
+// renameHiddenNulls gives those columns their new names in the stored plan, because the omitted
+// table of owner is made from converted rows.
+func renameHiddenNulls(c *decision.Comparison, owner *decision.Transition) {
+	lacking := blueprint.Lacking{}
+	maps.Copy(lacking, blueprint.LackingOf(c.Before))
+	lacking[owner.From+stepname.Rows] = earlierNulls(owner, c.Before, c.Now.Operator(owner.To))
+	blueprint.SetLacking(c.Before, lacking)
+}

@@ -1,0 +1,70 @@
+package recompute
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+)
+
+// Obstacle is an operator, or the input of a sink, that a backfill cannot compute.
+type Obstacle struct {
+	Stream string
+	cause  error
+}
+
+// Obstacles lists all that keeps a backfill from computing its readers.
+type Obstacles []Obstacle
+
+// Follows reports whether the results of a step reach the obstacle.
+func (o Obstacle) Follows(now *blueprint.Blueprint, step string) bool {
+	return blueprint.Reaches(now, stepname.Owner(step), []string{o.Stream})
+}
+
+// concerns reports whether a step lies on a path through the obstacle.
+func (o Obstacle) concerns(now *blueprint.Blueprint, step string) bool {
+	return o.Follows(now, step) || blueprint.Reaches(now, o.Stream, []string{stepname.Owner(step)})
+}
+
+// tiedSteps returns the steps whose state can only continue together with that of an obstacle.
+func (all Obstacles) tiedSteps(now *blueprint.Blueprint) []blueprint.OperatorBlueprint {
+	tied := map[string]bool{}
+	for _, o := range all {
+		tied[o.Stream] = true
+		if table, _ := inspect.TablePath(now, o.Stream); table != "" {
+			tied[table] = true
+		}
+	}
+
+	for found := 0; found < len(tied); {
+		found = len(tied)
+		for _, o := range now.Operators {
+			for _, table := range o.Mirrors {
+				if tied[o.Name] || tied[table] {
+					tied[o.Name], tied[table] = true, true
+				}
+			}
+		}
+	}
+
+	isFree := func(o blueprint.OperatorBlueprint) bool { return !tied[o.Name] }
+	return slices.DeleteFunc(slices.Clone(now.Operators), isFree)
+}
+
+// explain notes each cause at the first loss that it concerns, and sets Change.Collateral. planned
+// is the result of planBackfill that has met the obstacles.
+func (all Obstacles) explain(now *blueprint.Blueprint, list, planned decision.List) {
+	for _, o := range all {
+		i := slices.IndexFunc(list, func(t decision.Transition) bool { return t.Changes[0].Loses && o.concerns(now, t.To) })
+		if i >= 0 {
+			list[i].Note("the readers cannot be computed from the stored rows, because " + o.cause.Error())
+		}
+	}
+
+	for i, t := range list {
+		concerned := slices.ContainsFunc(all, func(o Obstacle) bool { return o.concerns(now, t.To) })
+		t.Changes[0].Collateral = t.Changes[0].Loses && !concerned && len(planned[i].Losses()) == 0
+	}
+}

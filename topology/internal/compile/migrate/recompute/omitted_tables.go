@@ -1,0 +1,114 @@
+package recompute
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/borrowed"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// An aggregate or a top with a TTL has no stage Rows unless a reader needs its old rows. If an edit
+// adds that stage, the checkpoint is read as if it had the table. The restore makes the rows from
+// the entries of the operator, and the rules of a backfill apply as they do without a TTL.
+
+// addOmittedTables adds the omitted tables that the pipeline needs to the stored plan.
+func addOmittedTables(c *decision.Comparison) {
+	c.Omitted = decision.OmittedTables{}
+	for _, owner := range c.List.Continuing() {
+		was, table := c.Before.Operator(owner.From), c.Now.Operator(owner.To+stepname.Rows)
+		isNew := table != nil && c.List.To(table.Name).From == ""
+		if isNew && inspect.KeysExpire(was) && !was.Copied && inspect.RowHolderOf(c.Now, c.Now.Operator(owner.To)) != nil {
+			addOmittedTable(c, owner, table)
+		}
+	}
+	c.Pairs = diff.PairsOf(c.Before, c.Now)
+}
+
+func addOmittedTable(c *decision.Comparison, owner *decision.Transition, table *blueprint.OperatorBlueprint) {
+	state := inspect.StageStateOf(table)
+	state.Final, state.Borrowed = true, false // it lacks the expired rows
+
+	stored := *table
+	stored.Name, stored.From = owner.From+stepname.Rows, []string{owner.From}
+	stored.Previously, stored.Mirrors, stored.Copied = "", nil, false
+	blueprint.SetState(&stored, state)
+	blueprint.InsertBeforeReaders(c.Before, stored)
+	assumeSinkKeys(c, stored.Name)
+	renameHiddenNulls(c, owner)
+
+	is := c.Now.Operator(owner.To)
+	holder := inspect.RowHolderOf(c.Now, is)
+	c.Omitted[stored.Name] = &decision.OmittedTable{State: holder, Results: state.Values}
+	if is.State != nil && is.State.Final { // only a timer removes an expired row from the table
+		owner.Do(action.WakeKeys{Table: holder.KeysTable()})
+	}
+
+	t := c.List.To(table.Name)
+	t.From = stored.Name
+	t.Replace(action.Continue{KeyForm: stored.KeyForm}, action.Regroup{Tables: state.Tables()})
+	t.Report(verb.Migrated, "it gets the rows of all keys of %s that have not expired", c.Name(owner.To))
+
+	hasFormulas := inspect.WithFormulas(c.Now, is) != nil // a formula can fail, and can read any accumulator
+	if hasFormulas {
+		t.Do(action.TryFirst{})
+	}
+	for _, field := range owner.EmptyFields() {
+		if hasFormulas || is.State != nil && inspect.ReadFromStored(c.Now, table, verb.Left).Has(field) {
+			t.Break(storedRowsHaveTheColumnsInUse, decision.Change{
+				Operator: t.To, Field: field, Fate: verb.New, Nulls: true,
+				Reason: "the stored keys lack this field, so their rows have its result for no records",
+			})
+		}
+	}
+}
+
+// assumeSinkKeys gives the stored sinks of an omitted table the keys that their topics have now. A
+// plan describes the key of a sink only behind a table.
+func assumeSinkKeys(c *decision.Comparison, table string) {
+	ofTable := func(stream string) bool {
+		found, _ := inspect.TablePath(c.Before, stream)
+		return found == table
+	}
+	for i := range c.Before.Sinks {
+		was := &c.Before.Sinks[i]
+		for _, is := range c.Now.Sinks {
+			if is.Topic == was.Topic && slices.ContainsFunc(was.From, ofTable) {
+				was.TableKey = is.TableKey
+			}
+		}
+	}
+}
+
+// withOmittedTables returns a copy of the stored plan with the steps that addOmittedTables has
+// added.
+func withOmittedTables(c *decision.Comparison, stored *blueprint.Blueprint) *blueprint.Blueprint {
+	plan := blueprint.Clone(stored)
+	for _, o := range c.Before.Operators {
+		if c.Omitted[o.Name] != nil {
+			blueprint.InsertBeforeReaders(plan, o)
+		}
+	}
+	return plan
+}
+
+// noteOmittedTables lets the finished transitions read the omitted tables. A table that borrows its
+// rows needs a copy only for a scan.
+func noteOmittedTables(c *decision.Comparison) {
+	for _, t := range c.List {
+		if table := c.Omitted[t.From+stepname.Rows]; table != nil && t.Continues() {
+			table.Owner = t
+		}
+	}
+	for i := range c.List {
+		if t := &c.List[i]; !borrowed.IsTable(c.Now, t.To) || t.Marking() != stage.KeepMarks {
+			t.Checkpoint.Omitted = c.Omitted
+		}
+	}
+}

@@ -1,0 +1,215 @@
+package recompute
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+)
+
+// reconcileTables makes the state of each reader agree with its tables. If a backfill cannot
+// compute a new or changed reader, its tables start empty with it. The result has those readers.
+func reconcileTables(before, now *blueprint.Blueprint, list decision.List) Obstacles {
+	if resumeBackfill(before, now, list) {
+		return nil
+	}
+	abandonBackfill(before, now, list)
+
+	planned, blocked := bestBackfill(before, now, list)
+	if blocked == nil {
+		copy(list, planned)
+		keepTablesWhole(before, now, list)
+		return nil
+	}
+
+	spreadEmptiness(diff.NamesOf(before, now), list, blocked.tiedSteps(now))
+	rest, further := bestBackfill(before, now, list)
+	if further != nil {
+		spreadEmptiness(diff.NamesOf(before, now), list, now.Operators)
+		rest, further = planBackfill(before, now, list, false) // only the sinks of the remaining tables are left
+	}
+	if further == nil {
+		copy(list, rest)
+	}
+
+	keepTablesWhole(before, now, list)
+	blocked.explain(now, list, planned)
+	return blocked
+}
+
+// bestBackfill is planBackfill with a refresh, unless that meets an obstacle.
+func bestBackfill(before, now *blueprint.Blueprint, list decision.List) (decision.List, Obstacles) {
+	if planned, blocked := planBackfill(before, now, list, true); blocked == nil {
+		return planned, nil
+	}
+	return planBackfill(before, now, list, false)
+}
+
+// tableFate is what a backfill can expect of a table.
+type tableFate uint8
+
+const (
+	// emptyTable starts empty, so its readers get all rows as changes.
+	emptyTable tableFate = iota
+	keptTable
+	// recomputedTable is the result of a computed reader. All its readers are computed too.
+	recomputedTable
+)
+
+// planner decides on a backfill. It visits each operator after its inputs.
+type planner struct {
+	before, now *blueprint.Blueprint
+	list        decision.List
+	work        *backfill.Work
+	// tables has the fate of each stage Rows so far.
+	tables map[string]tableFate
+	// refresh also computes the readers whose state could continue, but whose stored results would
+	// stay outdated until their rows change.
+	refresh bool
+}
+
+// planBackfill returns a copy of list in which new and changed readers are computed from the stored
+// tables. That copy is valid only without obstacles.
+func planBackfill(before, now *blueprint.Blueprint, list decision.List, refresh bool) (decision.List, Obstacles) {
+	if blueprint.GraphOf(now) == nil {
+		return list, nil
+	}
+	p := planner{
+		before: before, now: now, list: slices.Clone(list), refresh: refresh,
+		work: &backfill.Work{Version: backfill.Version}, tables: map[string]tableFate{},
+	}
+	for i, t := range list {
+		p.list[i].Changes = slices.Clone(t.Changes)
+		if t.Continues() && now.Operator(t.To).StateKind == stage.Rows {
+			p.tables[t.To] = keptTable
+		}
+	}
+
+	var blocked Obstacles
+	for i := range blueprint.GraphOf(now).Operators {
+		o := &blueprint.GraphOf(now).Operators[i]
+		if err := p.operator(o); err != nil {
+			blocked = append(blocked, Obstacle{o.Name, err})
+		}
+	}
+	for _, sink := range now.Sinks {
+		for _, from := range sink.From {
+			if err := p.sink(&sink, from); err != nil {
+				blocked = append(blocked, Obstacle{from, err})
+			}
+		}
+	}
+	return p.list, blocked
+}
+
+func (p *planner) operator(o *dag.OperatorNode) error {
+	var stored []string
+	intact, recomputed := p.continues(o) && !p.outdated(o), ""
+	for _, input := range o.Inputs() {
+		table := inspect.TableOf(p.now, input)
+		if table == "" {
+			continue
+		}
+		intact = intact && p.tables[table] == keptTable
+		if p.tables[table] != emptyTable {
+			stored = append(stored, input)
+		}
+		if p.tables[table] == recomputedTable {
+			recomputed = input
+		}
+	}
+
+	readsOnlyKept := len(stored) > 0 && recomputed == ""
+	switch {
+	case !o.Keyed && recomputed != "" && (o.Unpacks || !o.PassesTable()):
+		return fmt.Errorf("%s reads the changes of %s as a stream", p.name(o.Name), p.name(recomputed))
+	case !o.Keyed || intact:
+	case readsOnlyKept && windowsTable(o):
+		p.refillWindows(o)
+	case readsOnlyKept && p.needsOwnRows(o, stored[0]):
+		p.rekey(o)
+	case len(stored) > 0:
+		return p.computeOrLose(o, stored)
+	case o.Compiled.MakesTable:
+		p.tables[o.Name+stepname.Rows] = emptyTable
+	}
+	return nil
+}
+
+// parts returns the transitions of o and of the stages that store what it has made of its tables.
+func (p *planner) parts(o *dag.OperatorNode) (parts []*decision.Transition) {
+	rows := ""
+	if store := p.storeOf(o); store != o {
+		rows = store.Name + stepname.Rows
+	}
+
+	for i := range p.list {
+		if t := &p.list[i]; t.To == o.Name || t.To == rows || slices.Contains(p.now.Operator(t.To).Mirrors, o.Name) {
+			parts = append(parts, t)
+		}
+	}
+	return parts
+}
+
+func (p *planner) continues(o *dag.OperatorNode) bool {
+	return o.Keyed && !slices.ContainsFunc(p.parts(o), func(t *decision.Transition) bool { return !t.Continues() })
+}
+
+// outdated reports whether the results of o, which continues, are to be refreshed.
+func (p *planner) outdated(o *dag.OperatorNode) bool {
+	was := p.before.Operator(p.list.To(o.Name).From)
+	return p.refresh && p.kindOf(p.now, o.Name) == action.TableMaker &&
+		!was.Step.SameResults(p.now.Operator(o.Name).Step)
+}
+
+// scan adds the table of a stream to the backfill, and returns the name that users know it by.
+func (p *planner) scan(stream string) string {
+	table, steps := inspect.TablePath(p.now, stream)
+	t := p.list.To(table)
+	t.Do(action.Backfill{Work: p.work})
+	p.work.Tables = dag.AppendNew(p.work.Tables, table)
+	if p.tables[table] == keptTable {
+		t.Do(action.MarkRows{Marking: stage.MarkRows})
+	}
+	for _, o := range steps {
+		unfinished := p.before.Backfill != nil && slices.Contains(p.before.Backfill.Changed, o.Name)
+		if unfinished || !p.sameRows(o.Name, o.Name) {
+			p.work.Changed = dag.AppendNew(p.work.Changed, o.Name)
+		}
+	}
+	return stepname.Owner(table)
+}
+
+// scanAll is scan for several streams. It returns the reason for the fate of their reader.
+func (p *planner) scanAll(streams []string) string {
+	var names []string
+	for _, stream := range streams {
+		names = dag.AppendNew(names, p.name(p.scan(stream)))
+	}
+	return "its state is computed from the stored rows of " + strings.Join(names, " and ")
+}
+
+// sameTable reports whether a stored stream and a current one come from the same table.
+func (p *planner) sameTable(was, is string) bool {
+	former, _ := inspect.TablePath(p.before, was)
+	return former != "" && former == p.list.To(inspect.TableOf(p.now, is)).From
+}
+
+// sameRows reports whether they also have the same rows.
+func (p *planner) sameRows(was, is string) bool {
+	_, did := inspect.TablePath(p.before, was)
+	table, does := inspect.TablePath(p.now, is)
+	return p.tables[table] == keptTable && p.sameTable(was, is) && slices.EqualFunc(did, does, diff.SameStep) &&
+		!p.list.To(table).RenamesColumns()
+}
+
+func (p *planner) name(step string) string { return diff.NamesOf(p.before, p.now).Step(step) }

@@ -1,0 +1,83 @@
+package recompute
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+)
+
+// A top with output: changes emits a stream. If its only reader stores that stream by position, the
+// two operators together make a table of a table, and a backfill computes them as one.
+
+// positioner is a verb.State that tells whether its results are the positions of a table's ranking.
+type positioner interface {
+	Positions() (column string, ok bool)
+}
+
+// positionStore returns the operator that stores the positions which the named one emits, or "".
+func positionStore(verbs *dag.Registry, b *blueprint.Blueprint, name string) string {
+	state, _ := blueprint.StateOf(verbs, b.Operator(name)) // an unknown state has no positions
+	ranking, ok := state.(positioner)
+	if !ok {
+		return ""
+	}
+
+	column, ok := ranking.Positions()
+	operators, sinks := inspect.Readers(b, name)
+	if !ok || len(operators) != 1 || len(sinks) > 0 || b.Operator(name+stepname.Rows) != nil {
+		return ""
+	}
+
+	store := operators[0]
+	if len(store.From) > 1 || store.Step.Kind != steps.Map || b.Operator(store.Name+stepname.Rows) == nil {
+		return ""
+	}
+	if g := blueprint.GraphOf(b); g != nil && !keyedByPosition(g.Operator(store.Name), column) {
+		return ""
+	}
+	return store.Name
+}
+
+func keyedByPosition(store *dag.OperatorNode, column string) bool {
+	if store.Key == nil {
+		return false
+	}
+
+	names := store.Key.Program.Names()
+	isOther := func(name string) bool { return name != column && name != dag.RecordKey && name != store.In.Key.Name }
+	return slices.Contains(names, column) && !slices.ContainsFunc(names, isOther)
+}
+
+// makerOf returns the operator whose results a step of b stores, or else the owner of the step.
+func makerOf(verbs *dag.Registry, b *blueprint.Blueprint, step string) string {
+	owner := stepname.Owner(step)
+	o := b.Operator(owner)
+	if o != nil && !o.HasState() && len(o.From) == 1 && b.Operator(o.From[0]) != nil &&
+		positionStore(verbs, b, o.From[0]) == owner {
+		return o.From[0]
+	}
+	return owner
+}
+
+// storeOf returns the operator whose stage Rows has the results of o.
+func (p *planner) storeOf(o *dag.OperatorNode) *dag.OperatorNode {
+	if store := positionStore(blueprint.VerbsOf(p.now), p.now, o.Name); store != "" {
+		return blueprint.GraphOf(p.now).Operator(store)
+	}
+	return o
+}
+
+// computeStore makes the store of o a reader of the backfill too, and returns it.
+func (p *planner) computeStore(o *dag.OperatorNode) *dag.OperatorNode {
+	store := p.storeOf(o)
+	if store != o {
+		p.work.Readers = append(p.work.Readers, store.Name)
+		p.work.Version = backfill.SecondVersion
+	}
+	return store
+}

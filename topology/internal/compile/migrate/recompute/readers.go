@@ -1,0 +1,178 @@
+package recompute
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// A scan replaces the table of a lookup, but not the records of its stream that the lookup holds.
+const recomputedLookupKeepsItsStream decision.Rule = "RecomputedLookupKeepsItsStream"
+
+// recomputer is a verb.State that tells whether the current rows of its tables determine it.
+type recomputer interface {
+	Recomputable() bool
+}
+
+// kindOf classifies the operator of b that is called name.
+func (p *planner) kindOf(b *blueprint.Blueprint, name string) action.ReaderKind {
+	o := b.Operator(name)
+	if o == nil {
+		return action.NotRecomputable
+	}
+	if positionStore(blueprint.VerbsOf(p.now), b, name) != "" {
+		return action.TableMaker
+	}
+
+	state, err := blueprint.StateOf(blueprint.VerbsOf(p.now), o)
+	if r, ok := state.(recomputer); err != nil || !ok || !r.Recomputable() {
+		return action.NotRecomputable
+	}
+	if rows := b.Operator(name + stepname.Rows); rows != nil && len(rows.Mirrors) > 0 {
+		return action.TableMaker
+	}
+	return action.Lookup
+}
+
+// compute makes o a reader of the backfill. stored are those of its inputs that have stored rows.
+func (p *planner) compute(o *dag.OperatorNode, stored []string) error {
+	if err := p.computeBypassed(stored); err != nil {
+		return err
+	}
+	p.work.Readers = append(p.work.Readers, o.Name)
+	if stream := p.streamToKeep(o); stream != nil {
+		p.rejoin(o, stream, p.scanAll(stored))
+		return nil
+	}
+
+	switch p.kindOf(p.now, o.Name) {
+	case action.TableMaker:
+		return p.computeTable(o, p.scanAll(stored))
+	case action.Lookup:
+		return p.computeLookup(o, p.scanAll(stored))
+	default:
+		return fmt.Errorf("%s may need the history of %s, and only the current rows are stored",
+			p.name(o.Name), p.name(stored[0]))
+	}
+}
+
+// computeTable empties the state of o. Its stage Rows keeps the keys, for the tombstones of sinks.
+func (p *planner) computeTable(o *dag.OperatorNode, reason string) error {
+	if o.Unpacks {
+		return fmt.Errorf("%s passes its results on as a stream", p.name(o.Name))
+	}
+	verbs := blueprint.VerbsOf(p.now)
+	for _, t := range p.parts(o) {
+		was := p.before.Operator(t.From)
+		if was != nil && was.HasState() && p.kindOf(p.before, makerOf(verbs, p.before, t.From)) != action.TableMaker {
+			return fmt.Errorf("the stored state of %s was not made from tables alone", p.name(t.From))
+		}
+		var cause string
+		if t.Empty && !t.History.GivenUp {
+			cause = "; " + t.Changes[0].Reason
+		}
+		t.StartEmpty(action.Recompute{As: action.TableMaker})
+		t.Report(decision.Computed, "%s%s", reason, cause)
+	}
+
+	p.replaceResults(o)
+	p.keepOrder(o)
+	return nil
+}
+
+// replaceResults makes the table of the results of o a recomputed one.
+func (p *planner) replaceResults(o *dag.OperatorNode) {
+	store := p.computeStore(o)
+	rows := p.list.To(store.Name + stepname.Rows)
+	rows.Empty = false
+	rows.Do(action.MarkRows{Marking: stage.MarkKeys}, action.Regroup{Tables: store.Rows.State.Tables()})
+	rows.Changes[0].Reason = "its rows are replaced, and passed on once they are complete"
+	p.tables[rows.To] = recomputedTable
+	p.scan(store.Name)
+}
+
+// computeLookup empties the copy of the table that o has. The records that it holds are kept if its
+// stream is unchanged, and are a loss otherwise. For a broadcast, the restore checks that there are
+// none.
+func (p *planner) computeLookup(o *dag.OperatorNode, reason string) error {
+	t := p.list.To(o.Name)
+	was, is := p.before.Operator(t.From), p.now.Operator(t.To)
+	wasLookup := p.kindOf(p.before, t.From) == action.Lookup
+	for i := range blueprint.GraphOf(p.now).Sources {
+		// The lookup preloads the rest of such a source, which would overtake the changes read so far.
+		s := &blueprint.GraphOf(p.now).Sources[i]
+		if s.Awaited && blueprint.Loading(p.before, s.Name) && looksUp(p.now, is, s.Name) &&
+			(!wasLookup || !looksUp(p.before, was, s.Name)) {
+			return fmt.Errorf("%s has not read its initial rows yet; let the old pipeline finish that", p.name(s.Name))
+		}
+	}
+	regroup := action.Regroup{Tables: o.Tables}
+	switch {
+	case was == nil || !was.HasState():
+		t.Changes = nil
+	case wasLookup && t.History.ApartFromPairs == nil && diff.NeededSkips(p.now, was, is) == nil &&
+		p.sameStreamSide(was, is):
+		t.Replace(regroup, action.Migrate{Start: keepHeldRecords}, action.KeepHeldRecords{})
+	case wasLookup && (t.History.ApartFromPairs != nil || p.sameStreamSide(was, is)):
+		t.Replace(regroup, action.DropEntries(), p.reenterStream(o, t))
+	case wasLookup && p.losesOnlyHeld(t):
+		t.Replace(regroup, action.DropEntries(), &action.Reenter{Obstacle: action.Misread})
+	case t.Continues():
+		t.GiveUp(recomputedLookupKeepsItsStream,
+			"both its stream and its table have changed, and it may hold records of the stream")
+	}
+	t.Do(action.Recompute{As: action.Lookup})
+	t.Report(decision.Computed, "%s, and its stream waits for that", reason)
+	return nil
+}
+
+func looksUp(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint, source string) bool {
+	_, right := inspect.JoinSides(o)
+	return blueprint.Reaches(b, source, right)
+}
+
+// sameStreamSide reports whether two lookups store the records of their streams alike.
+func (p *planner) sameStreamSide(was, is *blueprint.OperatorBlueprint) bool {
+	wasLeft, _ := inspect.JoinSides(was)
+	left, _ := inspect.JoinSides(is)
+	inputs := &diff.Paths{From: p.before, To: p.now, StopAtAggregates: true}
+	if len(was.Kept) > 0 && diff.PrunedNeed(&blueprint.OperatorBlueprint{Kept: was.Kept[:1]}, is) != "" {
+		return false // the held records lack a field, and the scan replaces only the table
+	}
+	return was.Key == is.Key && was.StateArgs[dag.InputArg] == is.StateArgs[dag.InputArg] &&
+		inputs.SameInputs(wasLeft, left)
+}
+
+func keepHeldRecords(_, _ time.Time) verb.Migration {
+	queue := keyed.QueueTable().Name
+	return verb.Migration{Value: func(e verb.Entry) ([]byte, bool, error) { return e.Value, e.Table == queue, nil }}
+}
+
+// An operator with dag.Shortcut.RowsOf has an empty table. Whenever an edit needs its rows, a
+// backfill computes the operator from the table of the source.
+
+// computeBypassed computes the bypassed operators among some streams, whose reader needs a scan.
+func (p *planner) computeBypassed(streams []string) error {
+	for _, stream := range streams {
+		o := blueprint.GraphOf(p.now).Operator(stream)
+		if o == nil || p.tables[stream+stepname.Rows] != keptTable {
+			continue
+		}
+		if was := p.before.Operator(p.list.To(stream).From); was != nil && was.Bypassed {
+			if err := p.compute(o, o.From); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,58 @@
+package recompute
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+)
+
+// Plan decides where each step gets its entries from: its own state, the stored rows of its tables,
+// or another step. It adds the transitions of removed steps and of sorted copies. The result has
+// the readers that no backfill can compute.
+func Plan(c *decision.Comparison) Obstacles {
+	// The backfill needs all stored tables, and replaces the actions of the steps that it computes.
+	addOmittedTables(c)
+	noteStoredSources(c.Before, c.Now, c.List)
+	blocked := reconcileTables(c.Before, c.Now, c.List)
+
+	// These passes need to know which steps keep their entries.
+	ageRows(c.Before, c.Now, c.List)
+	announceNulls(c.Before, c.Now, c.List)
+	addRemovals(c)
+
+	// Whether two steps can have the same entries depends on all actions so far.
+	continueShortcuts(c.Before, c.Now, c.List)
+	c.List = withSortedCopies(c.Before, c.Now, c.List)
+	return blocked
+}
+
+// noteStoredSources adds the actions for the clocks of the sources, and for the cutoffs.
+func noteStoredSources(before, now *blueprint.Blueprint, list decision.List) {
+	for _, t := range list.Continuing() {
+		clocks := action.ResumeClocks{Sources: inspect.SourcesOf(before, t.From)}
+		if is := now.Operator(t.To); inspect.HasTTL(now, is) || inspect.ComparesTimes(now, is) {
+			jumps := func(source string) bool { return !inspect.ContinuesFromKafkaTime(now, source) }
+			clocks.FromKafkaTime = slices.DeleteFunc(slices.Clone(clocks.Sources), jumps)
+		}
+		t.Do(clocks)
+		if stored := before.Cutoffs[t.From]; stored != nil {
+			t.Do(action.KeepCutoff{Cutoff: stored})
+		}
+	}
+
+	for i := range list { // a new step sorts by the clocks of its sources too
+		if is := now.Operator(list[i].To); is != nil && (inspect.HasTTL(now, is) || inspect.ComparesTimes(now, is)) {
+			lost := slices.DeleteFunc(inspect.SourcesOf(now, is.Name), func(s string) bool {
+				had, _ := blueprint.HadEventTime(before, s)
+				return !had || !diff.JumpsToKafkaTime(before, now, s)
+			})
+			if len(lost) > 0 {
+				list[i].Do(action.ResetClocks{Sources: lost})
+			}
+		}
+	}
+}

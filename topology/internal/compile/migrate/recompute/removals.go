@@ -1,0 +1,144 @@
+package recompute
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// A step with state can be removed only if that state is obsolete, or follows from state that
+// stays.
+const removedStateIsRedundant decision.Rule = "RemovedStateIsRedundant"
+
+// addRemovals adds a transition for each stored step that no step continues.
+func addRemovals(c *decision.Comparison) {
+	taken, replaced := map[string]bool{}, map[string]string{}
+	for _, p := range c.Pairs {
+		if other := c.Before.Operator(p.Is.Name); other != nil && other != p.Was { // another operator had the name
+			taken[other.Name] = taken[other.Name] || !other.HasState()
+			replaced[other.Name] = p.Was.Name
+		}
+		if p.Was != nil {
+			taken[p.Was.Name] = true
+		}
+	}
+	for i := range c.Before.Operators {
+		if o := &c.Before.Operators[i]; !taken[o.Name] {
+			c.List = append(c.List, removal(c.Before, c.Now, c.List, o, replaced[o.Name]))
+		}
+	}
+}
+
+// removal says what becomes of a stored step that no step continues. replacement is the stored
+// operator that takes its name, or "".
+func removal(
+	before, now *blueprint.Blueprint, list decision.List, o *blueprint.OperatorBlueprint, replacement string,
+) decision.Transition {
+	names := diff.NamesOf(before, now)
+	t := decision.Transition{From: o.Name, Empty: true}
+	if o.StateKind == stage.Order {
+		t.Do(action.DropQueue{})
+	}
+	lose := func(reason string, args ...any) { t.Lose(removedStateIsRedundant, verb.Dropped, reason, args...) }
+
+	switch _, err := blueprint.StateOf(blueprint.VerbsOf(now), o); {
+	case err != nil:
+		lose("%v", err)
+	case !o.HasState():
+		t.Report(verb.Dropped, "it was removed from the pipeline and had no state")
+	case sequenceIsObsolete(o, before, now):
+		t.Report(verb.Dropped, "no reader needs the stored order of the rows of %s",
+			names.Step(stepname.Owner(o.Name)))
+	case redundant(before, now, list, o):
+		t.Report(verb.Dropped, "it was removed from the pipeline, and its state follows from state that is kept")
+	case stepname.Owner(o.Name) != o.Name:
+		lose("%s no longer has this step, whose task was to %s",
+			names.Step(stepname.Owner(o.Name)), o.Does)
+	case replacement != "":
+		lose("the state of %s replaces it under this name", names.Step(replacement))
+	case blueprint.SettingsOf(now).FollowRenames:
+		lose("it was removed from the pipeline; if it was renamed, " +
+			"deploy the new name first and the other changes afterwards")
+	default:
+		lose("it was removed from the pipeline; if it was renamed, "+
+			"add previously: %s to the new operator to keep the state", o.Name)
+	}
+	return t
+}
+
+// sequenceIsObsolete reports whether a stored step is a stage Sequence that can go. The stage
+// stores only times, which keep a new row of a key behind the rows that still wait downstream.
+func sequenceIsObsolete(stored *blueprint.OperatorBlueprint, before, now *blueprint.Blueprint) bool {
+	g := blueprint.GraphOf(now)
+	if g == nil || stored.StateKind != stage.Sequence {
+		return false
+	}
+
+	owner := g.Operator(stepname.Owner(stored.Name))
+	if owner == nil {
+		return false
+	}
+
+	if owner.Rows == nil { // a removed table passes no row on
+		isTable := func(o blueprint.OperatorBlueprint) bool { return o.Name == owner.Name+stepname.Rows }
+		before = blueprint.Clone(before)
+		before.Operators = slices.DeleteFunc(before.Operators, isTable)
+	}
+
+	onlyInOriginal := !stored.Copied && before.Operator(owner.Name).Copied
+	return !owner.Out.Timed || onlyInOriginal && g.OnlySorted(owner.Name) ||
+		!inspect.WaitsBehind(g.Verbs, before, owner.Name)
+}
+
+// redundant reports whether the state of a removed step follows from state that continues.
+func redundant(before, now *blueprint.Blueprint, list decision.List, step *blueprint.OperatorBlueprint) bool {
+	p := planner{before: before, now: now, list: list}
+	return blueprint.GraphOf(now) != nil && p.derived(step.Name)
+}
+
+// derived reports whether a stored step has only what a backfill can compute again from the tables
+// that continue. Removing it then loses nothing.
+func (p *planner) derived(step string) bool {
+	verbs := blueprint.VerbsOf(p.now)
+	computed := func(o *blueprint.OperatorBlueprint) bool {
+		return p.kindOf(p.before, makerOf(verbs, p.before, o.Name)) == action.TableMaker
+	}
+	if !computed(p.before.Operator(step)) || p.leavesKeys(step) || p.followsExpiry(p.before, stepname.Owner(step)) {
+		return false
+	}
+
+	origins := blueprint.Skipping(p.before, []string{stepname.Owner(step)}, func(o *blueprint.OperatorBlueprint) bool {
+		return computed(o) || p.before.Operator(o.Name+stepname.Rows) == nil
+	})
+	return !slices.ContainsFunc(origins, func(origin string) bool {
+		table := origin + stepname.Rows
+		return !slices.ContainsFunc(p.list, func(t decision.Transition) bool { return t.From == table && t.Continues() })
+	})
+}
+
+// leavesKeys reports whether a removed table has keys in a topic that the pipeline still writes,
+// and no scan takes them over.
+func (p *planner) leavesKeys(step string) bool {
+	if p.before.Operator(step).StateKind != stage.Rows {
+		return false
+	}
+
+	fromStep := func(stream string) bool {
+		table, _ := inspect.TablePath(p.before, stream)
+		return table == step
+	}
+	return slices.ContainsFunc(p.now.Sinks, func(k blueprint.SinkBlueprint) bool {
+		inherits := func(t decision.Transition) bool {
+			ofTopic := func(f action.InheritKeys) bool { return f.Topic == k.Topic }
+			return slices.ContainsFunc(action.All[action.InheritKeys](t.Actions), ofTopic)
+		}
+		return slices.ContainsFunc(inspect.WrittenTo(p.before, k.Topic), fromStep) && !slices.ContainsFunc(p.list, inherits)
+	})
+}

@@ -1,0 +1,82 @@
+package recompute
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/setup"
+)
+
+// A blueprint describes each operator as if it had no shortcut, so all other rules judge it that
+// way.
+
+// continueShortcuts notes the stored shortcuts that go on. An operator that can no longer share the
+// state of another gets a copy of it.
+func continueShortcuts(before, now *blueprint.Blueprint, list decision.List) {
+	var kept dag.Shortcuts
+	for _, s := range inspect.OfferedShortcuts(now) {
+		t := cmp.Or(list.Continued(s.Operator), setup.HoldingLookup(list, s))
+		if t == nil || setup.PairsAnew(list, s) {
+			continue
+		}
+
+		shares := s.SameAs != "" && kept.Allow(s) && staysShared(before, list, s)
+		if shares || hasOmitted(before.Operator(t.From), s) {
+			kept = append(kept, s)
+			t.DoAlso(action.KeepShortcut{ID: s.ID()})
+		}
+	}
+
+	for i := range list {
+		t := &list[i]
+		was, owner := before.Operator(t.From), stepname.Owner(t.To)
+
+		switch {
+		case was == nil || was.SameAs == "" || t.To == "":
+		case kept.RunsAs(owner) != owner:
+			t.Note("it shares the state of " + diff.NamesOf(before, now).Step(kept.RunsAs(owner)))
+		case t.Continues():
+			t.Do(action.ReadFrom{Step: was.SameAs}, action.CopyEntries{})
+			t.Note("it gets its own copy of the state of " + diff.NamesOf(before, now).Step(was.SameAs))
+		default:
+			t.Do(action.ReadFrom{Step: was.SameAs})
+		}
+	}
+}
+
+// hasOmitted reports whether a stored step lacks the rows or the fields that s omits.
+func hasOmitted(was *blueprint.OperatorBlueprint, s *dag.Shortcut) bool {
+	return s.Fields != nil && was.Pruned != nil || s.RowsOf != "" && was.Bypassed ||
+		slices.ContainsFunc(was.Skips, s.Skips.Equal)
+}
+
+// staysShared reports whether all steps of both operators of s continue with the same stored
+// entries.
+func staysShared(before *blueprint.Blueprint, list decision.List, s *dag.Shortcut) bool {
+	return !slices.ContainsFunc(list, func(t decision.Transition) bool {
+		if stepname.Owner(t.To) != s.Operator {
+			return false
+		}
+
+		other := list.Continued(s.SameAs + strings.TrimPrefix(t.To, s.Operator))
+		return !t.Continues() || other == nil || before.Operator(t.From).SameAs != other.From ||
+			rewritesForEdit(&t) || rewritesForEdit(other)
+	})
+}
+
+// rewritesForEdit is Rewrites without the conversion from an earlier form, which is the same for
+// all operators that share the entries.
+func rewritesForEdit(t *decision.Transition) bool {
+	if m := action.Get[action.Migrate](t.Actions); m.OnlyForm {
+		return t.Actions.Without(m).Rewrites()
+	}
+	return t.Actions.Rewrites()
+}

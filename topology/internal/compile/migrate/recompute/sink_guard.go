@@ -1,0 +1,96 @@
+package recompute
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/sinkkeys"
+)
+
+// guard returns the guard for the tombstones of a sink, and warns of it. A sink with its own key
+// needs none, because it computes the keys of rows and tombstones alike.
+func (p *planner) guard(in sinkInput) backfill.Guard {
+	writers := inspect.SinksOfSameTopic(p.now, in.Name)
+	i := slices.IndexFunc(writers, func(s *dag.SinkNode) bool { return s.Postgres != nil })
+	if i < 0 || in.TableKey != "" || !p.mayChangeNotation(in) {
+		return backfill.Guard{}
+	}
+
+	p.warn(in, "PostgreSQL may keep rows that %s no longer has, because a former key gets a tombstone only if the new "+
+		`keys are known to have its form, such as 7 or {"id":7}; to avoid that, write to a new topic and table`,
+		p.name(in.stream))
+	parts := blueprint.GraphOf(p.now).Stream(in.stream).Lineage.KeyParts
+	if len(writers[i].Postgres.Key) > 1 {
+		return backfill.Guard{On: true, Example: exampleList(parts)}
+	}
+	if exampleValue(writers[i].Inputs[0].Shape.Types.Key) != "" {
+		return backfill.Guard{On: true, Example: "0"} // a string alone has no quotes
+	}
+	return backfill.Guard{On: true}
+}
+
+// mayChangeNotation reports whether the scan may list keys that were made in another way than those
+// of its rows.
+func (p *planner) mayChangeNotation(in sinkInput) bool {
+	return slices.ContainsFunc(p.before.Sinks, func(k blueprint.SinkBlueprint) bool {
+		return k.Topic == in.Topic && slices.ContainsFunc(k.From, func(stream string) bool {
+			if unfinished := p.before.Backfill.Sink(k.Name, stream); unfinished != nil && unfinished.Guard.On {
+				return true
+			}
+			if k.TableKey != "" && in.inherits { // the scan lists the keys as the topic has them
+				return !sinkkeys.SameTypedColumns(k.TableKey, p.now.Operator(in.table).Key)
+			}
+			table, _ := inspect.TablePath(p.before, stream)
+			return table != "" && !p.sameNotation(table, in.table)
+		})
+	})
+}
+
+// sameNotation reports whether a stored table and a current one are sure to write their keys alike.
+func (p *planner) sameNotation(stored, current string) bool {
+	was, is := p.before.Operator(stored), p.now.Operator(current)
+	unchanged := diff.CompareKeys(p.before, p.now, was, is) == diff.KeyComparison{}
+	return unchanged && firstSource(p.before, stored) == firstSource(p.now, current) ||
+		sinkkeys.SameTypedColumns(was.Key, is.Key)
+}
+
+// firstSource follows the first input of each step, which is the left one of a join.
+func firstSource(b *blueprint.Blueprint, stream string) string {
+	for o := b.Operator(stream); o != nil && len(o.From) > 0; o = b.Operator(stream) {
+		stream = o.From[0]
+	}
+	return stream
+}
+
+// exampleList returns a JSON list with values of the given types, or "" if one is unknown.
+func exampleList(parts []*schema.Type) string {
+	var values []string
+	for _, t := range parts {
+		values = append(values, exampleValue(t))
+	}
+	if values == nil || slices.Contains(values, "") {
+		return ""
+	}
+	return "[" + strings.Join(values, ",") + "]"
+}
+
+// exampleValue returns a JSON value in the notation of a scalar type, and "" for any other.
+func exampleValue(t *schema.Type) string {
+	if t == nil {
+		return ""
+	}
+	switch t.Kind {
+	case schema.Bool, schema.Int, schema.Float, schema.Decimal:
+		return "0"
+	case schema.String, schema.Bytes, schema.UUID, schema.Timestamp, schema.LocalTimestamp, schema.Date, schema.Time:
+		return `""`
+	default:
+		return ""
+	}
+}

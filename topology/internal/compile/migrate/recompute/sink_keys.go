@@ -1,0 +1,151 @@
+package recompute
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/keycover"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/sinkkeys"
+)
+
+// A topic has at most the keys of the table that has written it. If an edit gives the topic another
+// table, or gives that table other keys, the restore adds the former keys to the scan of the new
+// table. The scan then writes a tombstone for each one without a row. Rows and tombstones of one
+// key come from one subtask, so they cannot overtake each other.
+
+// inherit adds the former keys of a topic to the scan of its table, and reports whether it can.
+func (p *planner) inherit(in sinkInput) bool {
+	streams := inspect.WrittenTo(p.before, in.Topic)
+	if len(streams) != 1 || in.shared || in.Routed || in.delivered || p.mixesKeys(in) {
+		return false
+	}
+	if p.followsExpiry(p.now, in.stream) { // a key without a row may have a final result in the topic
+		return false
+	}
+
+	table, _ := inspect.TablePath(p.before, streams[0])
+	if table == "" || inspect.Expansions(p.before, streams[0])+inspect.Expansions(p.now, in.stream) > 0 {
+		return false
+	}
+
+	i := slices.IndexFunc(p.before.Sinks, func(k blueprint.SinkBlueprint) bool { return k.Topic == in.Topic })
+	keys, ok := p.translateFormer(table, p.before.Sinks[i].TableKey, in)
+	if !ok {
+		return false
+	}
+
+	retired, ok := p.translateRetired(p.before.Sinks[i].TableKey, in)
+	if !ok {
+		return false
+	}
+
+	t := p.list.To(in.table)
+	t.DoAlso(action.InheritKeys{
+		Name: table, Topic: in.Topic, FormerSink: p.before.Sinks[i].Name, Sink: in.Name, Keys: keys, Retired: retired,
+	})
+	p.work.Version = backfill.SecondVersion
+	if p.followsExpiry(p.before, streams[0]) {
+		p.warn(in, "the topic %s may keep rows of %s that have expired", in.Topic, p.name(streams[0]))
+	}
+	return true
+}
+
+// translateFormer returns the translation of the keys of a stored table, which a sink has written
+// with the key expression was.
+func (p *planner) translateFormer(table, was string, in sinkInput) (sinkkeys.Translation, bool) {
+	layout, only := keycover.LayoutOf(blueprint.GraphOf(p.now), in.stream), p.onlyKey(in.table)
+	formerMaker, maker := p.before.Operator(stepname.Owner(table)), p.now.Operator(stepname.Owner(in.table))
+	keys, ok := sinkkeys.Translate(was, in.TableKey, layout, only)
+	switch {
+	case was == in.TableKey && p.sinksKeepAnyKey(in.table):
+		return sinkkeys.Translation{}, true
+	case !ok && in.TableKey == "" && maker != nil:
+		return sinkkeys.TranslateToTopicKeys(was, maker.Key)
+	case !ok && was == "" && formerMaker != nil:
+		return sinkkeys.TranslateFromTopicKeys(formerMaker.Key, in.TableKey, layout, only)
+	}
+	return keys, ok
+}
+
+// sinksKeepAnyKey reports whether each sink of a table has a key such as "shop-" + key. The
+// tombstone of a former key can then delete no other row.
+func (p *planner) sinksKeepAnyKey(table string) bool {
+	ofTable := func(stream string) bool { return inspect.TableOf(p.now, stream) == table }
+	return !slices.ContainsFunc(p.now.Sinks, func(k blueprint.SinkBlueprint) bool {
+		return slices.ContainsFunc(k.From, ofTable) && !keycover.KeepsAnyKey(k.TableKey)
+	})
+}
+
+// needsFormerKeys reports whether a topic may have keys that the stored rows of its table do not
+// show.
+func (p *planner) needsFormerKeys(in sinkInput) bool {
+	return !in.replaces || p.listsFormerKeys(in.Topic) || p.changesKey(in) || p.misreadsFormerKeys(in)
+}
+
+// listsFormerKeys reports whether an unfinished backfill may still have former keys of a topic.
+func (p *planner) listsFormerKeys(topic string) bool {
+	return p.halfWritten(topic) && p.before.Backfill.Version == backfill.SecondVersion
+}
+
+// mixesKeys reports whether one sink of a table computes its keys and another does not. The former
+// keys of the second may have any form, which the first could misread.
+func (p *planner) mixesKeys(in sinkInput) bool {
+	ofTable := func(stream string) bool { return inspect.TableOf(p.now, stream) == in.table }
+	return slices.ContainsFunc(p.now.Sinks, func(k blueprint.SinkBlueprint) bool {
+		return (k.TableKey == "") != (in.TableKey == "") && slices.ContainsFunc(k.From, ofTable)
+	})
+}
+
+// warnOfFormerKeys warns a sink that moves from a table which the job keeps to one that starts
+// empty. Such a table has no scan. If the former table is removed, that is reported as a loss.
+func (p *planner) warnOfFormerKeys(in sinkInput) {
+	for _, former := range inspect.WrittenTo(p.before, in.Topic) {
+		table, _ := inspect.TablePath(p.before, former)
+		stays := slices.ContainsFunc(p.list, func(t decision.Transition) bool { return t.From == table && !t.Empty })
+		stillWrites := slices.ContainsFunc(inspect.WrittenTo(p.now, in.Topic), func(stream string) bool {
+			return inspect.TableOf(p.now, stream) != "" && p.sameTable(former, stream)
+		})
+		if table != "" && stays && !stillWrites {
+			p.warn(in, keepsFormerKeys, in.Topic, p.name(former))
+		}
+	}
+}
+
+const keepsFormerKeys = "the topic %s keeps the keys that only its former input %s had; " + rebuildOrMove
+
+const rebuildOrMove = "to avoid that, use weir rebuild or write to a new topic"
+
+// onlyKey returns the key expression of a table with at most one row, or "" for other tables.
+func (p *planner) onlyKey(table string) string {
+	o := blueprint.GraphOf(p.now).Operator(stepname.Owner(table))
+	if o == nil || o.Key == nil || o.Compiled.TwoInputs != nil || o.Compiled.KeyMeans != "" {
+		return ""
+	}
+	if key := keycover.AsSQL(o.Key.Program.Source()); key != nil && key.Constant() {
+		return o.Key.Program.Source()
+	}
+	return ""
+}
+
+// translateRetired returns the translation of the keys that an unfinished backfill has retired for
+// the key expression was. The new table may have rows for them.
+func (p *planner) translateRetired(was string, in sinkInput) (sinkkeys.Translation, bool) {
+	key := keycover.AsSQL(was)
+	if key == nil || in.TableKey == "" || !p.listsFormerKeys(in.Topic) {
+		return sinkkeys.Translation{}, true
+	}
+	names, values := sinkkeys.Columns(key)
+	if !slices.ContainsFunc(values, (*expr.Expr).Constant) {
+		return sinkkeys.Translation{}, true
+	}
+
+	layout := keycover.LayoutOf(blueprint.GraphOf(p.now), in.stream)
+	before := keycover.AsSQL(sinkkeys.AsExpression(sinkkeys.TopicKey(names, values)))
+	return sinkkeys.Solve(before, keycover.AsSQL(in.TableKey), "key", layout, p.onlyKey(in.table))
+}

@@ -1,0 +1,236 @@
+package recompute
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// sinkInput is a table that a sink writes.
+type sinkInput struct {
+	*blueprint.SinkBlueprint
+	// stream is the input of the sink, and table is the stage that stores its rows.
+	stream, table string
+	// replaces is true if the topic has rows of the same table, and shared if it has another input.
+	replaces, shared bool
+	// delivered is true if a service receives the topic.
+	delivered bool
+	// served is true if the topic is a declared view, which is wrong without all its rows.
+	served bool
+	// inherits is true if the scan of the table also has the former keys of the topic.
+	inherits bool
+}
+
+// sink adds an input of a sink to the backfill, unless its topic has the right rows already.
+func (p *planner) sink(k *blueprint.SinkBlueprint, stream string) error {
+	in := sinkInput{SinkBlueprint: k, stream: stream, table: inspect.TableOf(p.now, stream)}
+	if in.table != "" && p.tables[in.table] == emptyTable {
+		p.warnOfFormerKeys(in)
+	}
+	if p.tables[in.table] == emptyTable || p.written(k, stream) {
+		return nil
+	}
+	writers := inspect.SinksOfSameTopic(p.now, k.Name)
+	in.replaces, in.shared = p.hasTable(inspect.WrittenTo(p.before, k.Topic), stream), len(writers) > 1 || len(k.From) > 1
+	in.delivered = slices.ContainsFunc(writers, func(s *dag.SinkNode) bool { return s.Deliver != nil })
+	in.served = slices.ContainsFunc(writers, func(s *dag.SinkNode) bool { return s.Served.Given() })
+	in.inherits = p.needsFormerKeys(in) && p.inherit(in)
+	if err := p.checkTombstones(in); err != nil {
+		return err
+	}
+	if p.misreadsFormerKeys(in) {
+		p.list.To(in.table).Do(action.DropEntries())
+	}
+
+	p.warnOfMovedRows(in)
+	if p.changesKey(in) && !in.inherits {
+		p.warn(in, "the key has changed, and the topic %s keeps the rows with the former keys; "+rebuildOrMove, k.Topic)
+	}
+	if in.replaces && !in.inherits && p.listsFormerKeys(in.Topic) {
+		p.warn(in, "the topic %s may keep keys that the unfinished recomputation would have deleted; "+
+			"to avoid that, let it end first", k.Topic)
+	}
+	if cause, remedy := p.whyOnlyChanges(in); cause != "" {
+		p.warn(in, "%s, so a row of %s is written only when it changes; %s", cause, p.name(stream), remedy)
+	} else {
+		p.fill(in)
+	}
+	return nil
+}
+
+// hasTable reports whether one of the stored streams comes from the same table as a current one.
+func (p *planner) hasTable(stored []string, stream string) bool {
+	return slices.ContainsFunc(stored, func(was string) bool { return p.sameTable(was, stream) })
+}
+
+// checkTombstones returns an error if a tombstone of a recomputed table could delete a valid row.
+func (p *planner) checkTombstones(in sinkInput) error {
+	switch {
+	case p.tables[in.table] != recomputedTable:
+	case p.misreadsFormerKeys(in) && !in.inherits && (in.replaces || p.mixesKeys(in)):
+		return fmt.Errorf("the key of the sink %s cannot be computed from the former keys of %s; "+
+			"use weir rebuild or write to a new topic", p.name(in.Name), p.name(stepname.Owner(in.table)))
+	case in.replaces && in.shared:
+		return fmt.Errorf("a tombstone of %s could delete a row that another input has written to the topic %s",
+			p.name(in.stream), in.Topic)
+	}
+	return nil
+}
+
+// whyOnlyChanges tells why a sink must not get the stored rows. Both results are empty if it gets
+// them.
+func (p *planner) whyOnlyChanges(in sinkInput) (cause, remedy string) {
+	switch {
+	case in.replaces && in.shared:
+		return "the topic " + in.Topic + " has several inputs", "to write all rows, use a topic for each input"
+	case in.delivered && p.tables[in.table] == keptTable && !p.halfWritten(in.Topic):
+		return "a service receives the topic " + in.Topic, "to deliver all rows, rebuild the table"
+	case !in.replaces && !in.inherits && !in.served && p.onlyMoved(in):
+		return "only its topic has changed", "to write all rows to " + in.Topic + ", rename the sink in the same deployment"
+	}
+	return "", ""
+}
+
+// fill gives all rows of a stream to a sink.
+func (p *planner) fill(in sinkInput) {
+	sink, reason := backfill.Sink{Name: in.Name, From: in.stream}, "the topic %s is filled from the rows of %s"
+	within := ""
+	if !in.inherits {
+		within = p.lastUnchanged(in.Topic, in.stream)
+	}
+
+	switch {
+	case in.replaces && p.losesElements(in, within):
+		p.warn(in,
+			"the rows of %s come from other lists now, and the topic %s keeps the keys that only the former rows had; "+
+				rebuildOrMove, p.name(in.stream), in.Topic)
+	case in.replaces || in.inherits:
+		sink.Tombstones, sink.Within = true, within
+		sink.Guard = p.guard(in)
+		reason = "the topic %s is rewritten from the rows of %s, with a tombstone for each key without a result"
+	}
+	p.work.Sinks = append(p.work.Sinks, sink)
+	t := p.list.To(in.table)
+	t.Changes = append(t.Changes, decision.Change{
+		Operator: in.Name, Fate: decision.Computed, Reason: fmt.Sprintf(reason, in.Topic, p.name(p.scan(in.stream))),
+	})
+	former := inspect.WrittenTo(p.before, in.Topic)
+	if !in.replaces && !in.inherits && len(former) > 0 && !in.shared {
+		p.warn(in, keepsFormerKeys, in.Topic, p.name(former[0]))
+	}
+	if p.lacksExpired(in.stream) {
+		p.warn(in, "the rows of %s that have expired are not written", p.name(in.stream))
+	}
+	if in.delivered {
+		p.warn(in, "the job delivers every row of %s with a new id; to avoid that, "+
+			"remove deliver until the recomputation has ended", p.name(in.stream))
+	}
+}
+
+// warnOfMovedRows warns a sink with topic_from, which finds the former topic of a row with the
+// current pipeline.
+func (p *planner) warnOfMovedRows(in sinkInput) {
+	wrote := func(was blueprint.SinkBlueprint) bool { return was.Routed || was.Name == in.Name }
+	if in.Routed && slices.ContainsFunc(p.before.Sinks, wrote) {
+		p.warn(in, "if this change gives a row of %s another topic, its former topic gets no tombstone; "+
+			"to avoid that, write to new topics", p.name(in.stream))
+	}
+}
+
+// warn adds a warning about an input of a sink.
+func (p *planner) warn(in sinkInput, reason string, args ...any) {
+	t := p.list.To(in.table)
+	t.Changes = append(t.Changes, decision.Change{
+		Operator: in.Name, Fate: verb.Kept, Warning: true, Reason: fmt.Sprintf(reason, args...),
+	})
+}
+
+// written reports whether the stored pipeline has written all rows of a stream to the topic of a
+// sink, under the same keys.
+func (p *planner) written(sink *blueprint.SinkBlueprint, stream string) bool {
+	for _, k := range p.before.Sinks {
+		for _, was := range k.From {
+			if k.Topic == sink.Topic && k.TableKey == sink.TableKey && p.before.Backfill.Sink(k.Name, was) == nil &&
+				p.sameRows(was, stream) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// onlyMoved reports whether a sink has written all rows of a stream to its former topic. It then
+// gets only later changes, so that a job from a savepoint writes the same records as the original.
+func (p *planner) onlyMoved(in sinkInput) bool {
+	return slices.ContainsFunc(p.before.Sinks, func(was blueprint.SinkBlueprint) bool {
+		return was.Name == in.Name && was.TableKey == in.TableKey && p.written(&was, in.stream)
+	})
+}
+
+// changesKey reports whether the topic of a sink has rows of the same table under other keys.
+func (p *planner) changesKey(in sinkInput) bool {
+	return slices.ContainsFunc(p.before.Sinks, func(was blueprint.SinkBlueprint) bool {
+		return was.Topic == in.Topic && was.TableKey != in.TableKey && p.hasTable(was.From, in.stream)
+	})
+}
+
+// misreadsFormerKeys reports whether a sink computes its key from that of a table whose key has
+// changed. The tombstone of a former key could then delete a new row.
+func (p *planner) misreadsFormerKeys(in sinkInput) bool {
+	was := p.before.Operator(p.list.To(in.table).From)
+	if was == nil || p.tables[in.table] != recomputedTable || p.sameKeyLayout(was, p.now.Operator(in.table)) {
+		return false
+	}
+	return slices.ContainsFunc(blueprint.GraphOf(p.now).Sinks, func(s dag.SinkNode) bool {
+		return s.Name == in.Name && s.Inputs[0].Key != nil
+	})
+}
+
+// sameKeyLayout reports whether the keys of two stages Rows have the same parts.
+func (p *planner) sameKeyLayout(was, is *blueprint.OperatorBlueprint) bool {
+	did, does := p.before.Operator(stepname.Owner(was.Name)), p.now.Operator(stepname.Owner(is.Name))
+	return was.Key == is.Key && did.Key == does.Key
+}
+
+// halfWritten reports whether an unfinished backfill writes to a topic.
+func (p *planner) halfWritten(topic string) bool {
+	return slices.ContainsFunc(p.before.Sinks, func(k blueprint.SinkBlueprint) bool {
+		scanned := func(from string) bool { return p.before.Backfill.Sink(k.Name, from) != nil }
+		return k.Topic == topic && slices.ContainsFunc(k.From, scanned)
+	})
+}
+
+// lastUnchanged returns backfill.Sink.Within for a stream that is written to a topic.
+func (p *planner) lastUnchanged(topic, stream string) string {
+	if p.halfWritten(topic) { // it may still have the rows of a pipeline before the stored one
+		return ""
+	}
+	_, steps := inspect.TablePath(p.now, stream)
+	for _, o := range steps {
+		bypasses := func(former string) bool {
+			_, did := inspect.TablePath(p.before, former)
+			return !slices.ContainsFunc(did, func(was *blueprint.OperatorBlueprint) bool { return p.sameRows(was.Name, o.Name) })
+		}
+		if !slices.ContainsFunc(inspect.WrittenTo(p.before, topic), bypasses) {
+			return o.Name
+		}
+	}
+	return ""
+}
+
+// losesElements reports whether the topic of a sink may have keys that a scan cannot find, because
+// flat_map made them of lists that have changed. within is backfill.Sink.Within.
+func (p *planner) losesElements(in sinkInput, within string) bool {
+	unchanged := inspect.Expansions(p.now, within)
+	expanded := func(former string) bool { return inspect.Expansions(p.before, former) > unchanged }
+	return inspect.Expansions(p.now, in.stream) > unchanged ||
+		slices.ContainsFunc(inspect.WrittenTo(p.before, in.Topic), expanded)
+}

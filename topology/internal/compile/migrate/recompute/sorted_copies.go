@@ -1,0 +1,67 @@
+package recompute
+
+import (
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/internal/report/scriptnames"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// A step and its sorted copy have one description, so all rules judge them together. The sorted
+// copy is behind its original by the changes that wait in it. Each reader must therefore go on with
+// the state of the one that it has read so far.
+
+// withSortedCopies returns list with a transition for each sorted copy that has state.
+func withSortedCopies(before, now *blueprint.Blueprint, list decision.List) (all decision.List) {
+	for _, t := range list {
+		how := diff.CopyingOf(before, now, t.From, t.To)
+		if how != diff.SameCopying {
+			t.Do(action.FollowSortedCopy{How: how})
+		}
+
+		// A recomputed table keeps only the keys that its sinks have, which are those of the original.
+		keepsRecords := t.Continues() || action.Has[*action.Reenter](t.Actions)
+		if how == diff.BecomesCopy && keepsRecords && t.Marking() != stage.MarkKeys {
+			t.From += stepname.Sorted
+		}
+		all = append(all, t)
+
+		if is := now.Operator(t.To); is != nil && is.Copied && is.HasState() {
+			all = append(all, ofSortedCopy(&t, diff.NamesOf(before, now)))
+		}
+	}
+	return all
+}
+
+// ofSortedCopy returns the transition of the sorted copy. Losses and forms are those of the
+// original, which reports them.
+func ofSortedCopy(t *decision.Transition, names *scriptnames.Names) decision.Transition {
+	c := decision.Transition{From: t.From, To: t.To + stepname.Sorted, Empty: t.Empty, Migration: t.Migration}
+	for _, a := range t.Actions {
+		switch a.(type) {
+		case action.Regroup, action.Migrate, action.Resort, action.MarkRows, action.Recompute,
+			*action.KeepPlaces, action.RevisePairs, *action.Reenter, action.WakeKeys:
+			c.Do(a)
+		}
+	}
+
+	isNew := action.Get[action.FollowSortedCopy](t.Actions).How == diff.GainsCopy
+	if isNew {
+		c.Do(action.CopyEntries{})
+	}
+
+	if isNew && t.Continues() {
+		c.Report(verb.New, "it starts with a copy of the state of %s, and sorts by time", names.Step(t.From))
+		return c
+	}
+	if !isNew && c.From != "" {
+		c.From += stepname.Sorted
+	}
+	c.Report(t.Changes[0].Fate, "it is the sorted copy of %s", names.Step(t.To))
+	c.Changes[0].Collateral = t.Changes[0].Collateral
+	return c
+}

@@ -1,0 +1,101 @@
+package recompute
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/borrowed"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+)
+
+// State that a backfill has half computed continues only in the same pipeline.
+const backfillEndsBeforeTheNextEdit decision.Rule = "BackfillEndsBeforeTheNextEdit"
+
+// resumeBackfill continues the backfill of before, and reports whether it does. That requires an
+// unchanged pipeline.
+func resumeBackfill(before, now *blueprint.Blueprint, list decision.List) bool {
+	work := before.Backfill
+	if work == nil || blueprint.GraphOf(now) == nil ||
+		pipelineText(before) != pipelineText(asRankedIn(before, now)) ||
+		slices.ContainsFunc(diff.PairsOf(before, now), func(p diff.Pair) bool { return !diff.SameStep(p.Was, p.Is) }) {
+		return false
+	}
+	// A blueprint does not show table: false on the way to a sink.
+	isStream := func(s backfill.Sink) bool { return inspect.TableOf(now, s.From) == "" }
+	differs := func(t decision.Transition) bool { return t.Empty || t.From != t.To }
+	if slices.ContainsFunc(work.Sinks, isStream) || slices.ContainsFunc(list, differs) {
+		return false
+	}
+	for i := range list {
+		if t := &list[i]; work.Computes(t.To) || slices.Contains(work.Tables, t.To) {
+			t.Do(action.Backfill{Work: work})
+			t.Note("its unfinished recomputation continues")
+		}
+	}
+	return true
+}
+
+// pipelineText is the text of b without its steps, and without what a running job adds to it.
+func pipelineText(b *blueprint.Blueprint) string {
+	plain := blueprint.Blueprint{Sources: b.Sources, Operators: slices.Clone(b.Operators), Sinks: b.Sinks, Times: b.Times}
+	for i := range plain.Operators {
+		plain.Operators[i].KeyForm, plain.Operators[i].StateForm = 0, 0
+		plain.Operators[i].Does, plain.Operators[i].Step = "", nil
+		plain.Operators[i].State = inspect.WithoutForm(plain.Operators[i].State)
+		plain.Operators[i].PrimaryKey, plain.Operators[i].Pruned = nil, nil
+		plain.Operators[i].SameAs, plain.Operators[i].Skips = "", nil
+		plain.Operators[i].Bypassed = false
+	}
+	return plain.Text()
+}
+
+// abandonBackfill gives up the state that the backfill of before has half computed. A new backfill
+// may then compute it again.
+func abandonBackfill(before, now *blueprint.Blueprint, list decision.List) {
+	work := before.Backfill
+	for i := range list {
+		switch t := &list[i]; {
+		case work == nil || !t.Continues():
+		case halfComputed(before, t.From):
+			verdict := *t
+			t.GiveUp(backfillEndsBeforeTheNextEdit, "its recomputation is unfinished")
+			if inspect.RekeyerOf(now, t.To) != nil {
+				t.History.ApartFromPairs = &verdict
+			}
+		case slices.Contains(work.Tables, t.From):
+			t.Do(action.MarkRows{Marking: stage.ClearMarks})
+		}
+	}
+}
+
+// halfComputed reports whether the backfill of before computes the state of a step.
+func halfComputed(before *blueprint.Blueprint, step string) bool {
+	work, owner := before.Backfill, stepname.Owner(step)
+	storesPositions := work.Computes(owner) && !before.Operator(owner).HasState()
+	return storesPositions || work.Computes(step) || slices.ContainsFunc(before.Operator(step).Mirrors, work.Computes)
+}
+
+// asRankedIn returns now with the stored layout of each ranking that takes its entries as they are.
+// A top may start to use slots, and its table may start to borrow.
+func asRankedIn(before, now *blueprint.Blueprint) *blueprint.Blueprint {
+	plan := *now
+	plan.Operators = slices.Clone(now.Operators)
+	for i := range plan.Operators {
+		is := &plan.Operators[i]
+		was := before.Operator(is.Name)
+		stored, current := inspect.TopOf(was), inspect.TopOf(is)
+
+		keepsLists := stored != nil && current != nil && current.StartsSlots(stored)
+		keepsRows := was != nil && borrowed.IsTable(now, is.Name) && !borrowed.IsTable(before, is.Name)
+		if keepsLists || keepsRows {
+			is.StateSpec, is.Mirrors = was.StateSpec, was.Mirrors
+		}
+	}
+	return &plan
+}

@@ -1,0 +1,95 @@
+package recompute
+
+import (
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/internal/report/scriptnames"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+)
+
+// Without a backfill, a table and its readers either all keep their state or all start empty.
+const tableAndReadersStartTogether decision.Rule = "TableAndReadersStartTogether"
+
+// A new table needs its input from the beginning.
+const newTableGetsAllRows decision.Rule = "NewTableGetsAllRows"
+
+// keepTablesWhole gives up each table or reader that would lack rows.
+func keepTablesWhole(before, now *blueprint.Blueprint, list decision.List) {
+	spreadEmptiness(diff.NamesOf(before, now), list, now.Operators)
+	refuseIncompleteTables(before, now, list)
+	explainMissingRows(before, now, list)
+}
+
+// spreadEmptiness gives up the state on one side of a table if the other side starts empty. A
+// reader that starts empty would take back rows that it never had, and one that continues while the
+// table starts empty would keep rows that nobody takes back.
+func spreadEmptiness(names *scriptnames.Names, list decision.List, readers []blueprint.OperatorBlueprint) {
+	for changed := true; changed; {
+		changed = false
+		for _, o := range readers {
+			for _, name := range o.Mirrors {
+				switch reader, table := list.To(o.Name), list.To(name); {
+				case reader.ComputedAs() != action.NotRecomputable, action.Has[action.OutliveTop](reader.Actions):
+					continue
+				case reader.Continues() && !table.Continues():
+					reader.GiveUp(tableAndReadersStartTogether, "its state is made from %s, which starts empty", names.Step(name))
+				case table.Continues() && !reader.Continues() && o.Name == name+stepname.Rows:
+					table.GiveUp(tableAndReadersStartTogether, "its stored results cannot continue")
+				case table.Continues() && !reader.Continues():
+					table.GiveUp(tableAndReadersStartTogether, "%s starts empty and would miss the stored rows", names.Step(o.Name))
+				default:
+					continue
+				}
+				changed = true
+			}
+		}
+	}
+}
+
+// refuseIncompleteTables reports a table that starts empty behind a source or an operator that
+// continues.
+func refuseIncompleteTables(before, now *blueprint.Blueprint, list decision.List) {
+	for _, t := range list {
+		name := t.To + stepname.Rows
+		if t.Continues() && now.Operator(name) != nil && list.To(name).From == "" {
+			list.To(name).GiveUp(newTableGetsAllRows,
+				"%s continues with its state, so the table would lack its earlier results",
+				diff.NamesOf(before, now).Step(t.To))
+		}
+	}
+	for _, s := range now.Sources {
+		if name := s.Name + stepname.Rows; blueprint.Resumes(before, s.Name) && now.Operator(name) != nil &&
+			before.Operator(name) == nil {
+			list.To(name).GiveUp(newTableGetsAllRows,
+				"the source continues from its offsets, so the table would lack the earlier rows")
+		}
+	}
+}
+
+// explainMissingRows sets Transition.Resuming of each table that loses its rows permanently.
+func explainMissingRows(before, now *blueprint.Blueprint, list decision.List) {
+	for i := range list {
+		t := &list[i]
+		table := now.Operator(t.To)
+		if !t.Empty || table.StateKind != stage.Rows {
+			continue
+		}
+		for _, s := range now.Sources {
+			if blueprint.Resumes(before, s.Name) && blueprint.Reaches(now, s.Name, table.From) {
+				t.Resuming = append(t.Resuming, s.Name)
+			}
+		}
+		for _, other := range list {
+			// Such an operator would count the records twice, or drop them as duplicates or as late.
+			if other.Continues() && blueprint.Reaches(now, other.To, table.From) {
+				t.Resuming = append(t.Resuming, other.To)
+			}
+		}
+		if len(t.Resuming) > 0 {
+			t.Note("its input is not read again, so without its state the table lacks each row until that row changes")
+		}
+	}
+}

@@ -1,0 +1,16 @@
+package rules
+
+import (
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+)
+
+// BypassedOperatorStaysBypassed refuses an operator that has stored nothing, and must now run. A
+// backfill can then compute it from the table of its source.
+func (OnStep) BypassedOperatorStaysBypassed(p diff.Pair, _ *decision.Transition) string {
+	if p.Was.Bypassed && !p.Is.Bypassed && !inspect.OfferedShortcuts(p.Now).Bypass(p.Is.Name) {
+		return "it has not stored its rows, because they had the primary key of their source, and it now needs them"
+	}
+	return ""
+}

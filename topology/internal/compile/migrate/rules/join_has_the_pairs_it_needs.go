@@ -1,0 +1,66 @@
+package rules
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/runtime/skip"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// A join that has skipped pairs either does not need them, or can form them from its stored rows.
+const joinHasThePairsItNeeds decision.Rule = "JoinHasThePairsItNeeds"
+
+// judgePairings applies that rule. It runs last, so that History.ApartFromPairs has passed all
+// other rules.
+func judgePairings(c *decision.Comparison) {
+	for i, p := range c.Pairs {
+		verdict := c.List[i]
+		if !verdict.Continues() {
+			continue
+		}
+
+		needed := diff.NeededSkips(p.Now, p.Was, p.Is)
+		if join := joinToRevise(p, needed != nil); join != nil {
+			revise(&c.List[i], join)
+		} else if needed != nil {
+			c.List[i].GiveUp(joinHasThePairsItNeeds, lacksSkipped, needed[0])
+			c.List[i].History.ApartFromPairs = &verdict
+		}
+	}
+}
+
+// joinToRevise returns nil unless p is a join that is to revise its pairs. A join that loses that
+// ability uses it a last time, and so completes its pairs for any later edit.
+func joinToRevise(p diff.Pair, lacksPairs bool) action.Reviser {
+	if !slices.ContainsFunc(p.Was.Skips, func(rows skip.Rows) bool { return rows.Pairs != "" }) {
+		return nil
+	}
+
+	_, could := reviserOf(p, p.Before, p.Was)
+	switch join, can := reviserOf(p, p.Now, p.Is); {
+	case !could, p.Is.Copied && lacksPairs, can && !lacksPairs:
+		return nil
+	case lacksPairs && p.Sorts(p.Now, p.Is) && join.Recomputable(): // a window takes new rows only from a backfill
+		return nil
+	default:
+		return join
+	}
+}
+
+// reviserOf also reports whether an edit of b can revise the pairs of o. It cannot if o sorts by
+// time, because older results may then wait behind it.
+func reviserOf(p diff.Pair, b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) (action.Reviser, bool) {
+	state, _ := blueprint.StateOf(blueprint.VerbsOf(p.Now), o) // it continues, so it is valid
+	join, ok := state.(action.Reviser)
+	return join, ok && join.Revisable() && !p.Sorts(b, o)
+}
+
+func revise(t *decision.Transition, join action.Reviser) {
+	t.Do(action.Get[action.Migrate](t.Actions).After(join.RewindRecords), action.RevisePairs{Join: join})
+	t.Changes[0].Fate = verb.Migrated
+	t.Note("it compares its stored rows again")
+}

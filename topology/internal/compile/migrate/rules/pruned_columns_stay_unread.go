@@ -1,0 +1,46 @@
+package rules
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+)
+
+// PrunedColumnsStayUnread refuses stored records that may lack a column which the pipeline needs.
+func (OnStep) PrunedColumnsStayUnread(p diff.Pair, t *decision.Transition) string {
+	if p.QueuesOnlyBacklog() {
+		return ""
+	}
+	was, is := diff.WithShortcutFields(*p.Was, *p.Is, p.Now)
+	if need := diff.DescribeNeed(was, amongStoredColumns(*is, t.Inputs()), p.Terms()); need != "" {
+		return fmt.Sprintf("optimizer.prune_state has removed the unread fields of its stored records, and it now needs %s; "+
+			"undo that change to keep the state", need)
+	}
+	return ""
+}
+
+// amongStoredColumns limits Kept to the columns that converted rows take from the stored rows.
+// Pruning has lost nothing of an added column, and a removed column is not needed.
+func amongStoredColumns(is blueprint.OperatorBlueprint, inputs []*keyed.Reshaping) *blueprint.OperatorBlueprint {
+	kept := make([][]string, max(len(is.Kept), len(inputs)))
+	copy(kept, is.Kept)
+	for side, in := range inputs {
+		if !in.Changes() {
+			continue
+		}
+		names := []string{}
+		for _, column := range in.To.Columns {
+			name := column[0]
+			if (kept[side] == nil || slices.Contains(kept[side], name)) && !slices.Contains(in.Added, name) {
+				names = append(names, in.StoredName(name))
+			}
+		}
+		kept[side] = names
+	}
+	is.Kept = kept
+	return &is
+}

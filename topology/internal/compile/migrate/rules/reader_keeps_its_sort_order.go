@@ -1,0 +1,36 @@
+package rules
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+)
+
+// ReaderKeepsItsSortOrder refuses the state of a step that has read either an original or its
+// sorted copy, and would now get the changes of the other. A backfill may then compute it again.
+func (r OnInputs) ReaderKeepsItsSortOrder(p diff.Pair, t *decision.Transition) string {
+	was, is := p.Before.Operator(stepname.Owner(t.From)), p.Now.Operator(stepname.Owner(t.To))
+	if was == nil || is == nil || was.Copied {
+		return ""
+	}
+
+	moves := is.Copied || was.OnlySorted != inspect.OnlySorted(p.Now, is)
+	for _, input := range inspect.CopiedInputs(p.Before, was) {
+		i := slices.IndexFunc(r.list, func(other decision.Transition) bool { return other.From == input })
+		if i < 0 {
+			continue
+		}
+
+		how := diff.CopyingOf(p.Before, p.Now, input, r.list[i].To)
+		if how == diff.SameCopying && moves || how == diff.BecomesCopy && !was.OnlySorted ||
+			how == diff.LosesCopy && was.OnlySorted {
+			return fmt.Sprintf("it has read %s in another order, so it would miss or repeat the changes that wait there",
+				p.Name(stepname.Owner(input)))
+		}
+	}
+	return ""
+}

@@ -1,0 +1,75 @@
+package rules
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/facts/needed"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// ReaderRetractsWhatItGot refuses a table's reader if a converted row would give another result
+// than the stored row gave. The reader could not take that earlier result back.
+func (r OnInputs) ReaderRetractsWhatItGot(p diff.Pair, t *decision.Transition) string {
+	if stage.IsKind(p.Is.StateKind) {
+		return ""
+	}
+	g := blueprint.GraphOf(p.Now)
+	for n, name := range p.Is.Mirrors {
+		side := min(len(p.Is.From)-len(p.Is.Mirrors)+n, verb.Right) // the tables are the last inputs
+		if hasStreamOnTheRight(g, t.To) {
+			side = verb.Left
+		}
+		retyped := side < len(t.Inputs()) && seesNewTypes(p, side, t.Inputs()[side])
+		table := r.list.To(name)
+		if retyped || table.RenamesColumns() || table.Inputs() != nil && seesReshaping(g, t.To, side, table.Inputs()[0]) {
+			return fmt.Sprintf("its state is computed from fields of %s that have changed", p.Name(name))
+		}
+	}
+	return ""
+}
+
+// seesNewTypes reports whether the state of a table's reader may depend on a column that in
+// retypes.
+func seesNewTypes(p diff.Pair, side int, in *keyed.Reshaping) bool {
+	if p.ReadsLastRows() {
+		return slices.ContainsFunc(in.Retyped, inspect.ReadFromStored(p.Now, p.Is, side).Has)
+	}
+	return len(in.Retyped) > 0
+}
+
+func hasStreamOnTheRight(g *dag.Graph, reader string) bool {
+	if g == nil {
+		return false
+	}
+	sides := g.Operator(reader).Sides
+	return sides != nil && !sides[verb.Right].Shape.Table
+}
+
+// seesReshaping reports whether the state of a reader depends on a difference that in makes to the
+// stored table on one of its sides. That includes the steps between the table and the reader.
+func seesReshaping(g *dag.Graph, reader string, side int, in *keyed.Reshaping) bool {
+	if g == nil {
+		return true
+	}
+	sees := func(use needed.Columns) bool {
+		return use.Names() == nil || slices.ContainsFunc(slices.Concat(in.Added, in.Removed, in.Retyped), use.Has)
+	}
+	o := g.Operator(reader)
+	if o.Merger() != nil { // it stores whole rows, and has no sides
+		return true
+	}
+	looksUp := o.Sides != nil && !o.Compiled.MakesTable // a lookup stores rows, and retracts nothing
+	seen := !looksUp && sees(o.ReadColumns(side, nil))
+	for o = g.Operator(o.InputsBySide()[side][0]); o != nil && o.Rows == nil; o = g.Operator(o.From[0]) {
+		seen = seen && o.KeepsFields() || sees(o.ReadColumns(verb.Left, nil))
+	}
+	return seen
+}

@@ -1,0 +1,32 @@
+package rules
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/setup"
+)
+
+// SharedKeysHaveOneForm refuses state in key form 1 that a respelled key would put under the rules
+// of form 0. The form matters for value.shop even if shop is declared as a string, and operators
+// that share such an expression must all have one form.
+func (r OnInputs) SharedKeysHaveOneForm(p diff.Pair, t *decision.Transition) string {
+	g := blueprint.GraphOf(p.Now)
+	if !r.respelledKeys || g == nil || t.KeyForm() != blueprint.CanonicalKeyForm {
+		return ""
+	}
+	if o := g.Operator(t.To); o == nil || len(g.KeySources(o)) == 0 {
+		return ""
+	}
+
+	forms := dag.KeyRules{Graph: g}
+	setup.KeepKeyForms(&forms, r.initial)
+	if slices.Contains(forms.Canonical, t.To) {
+		return ""
+	}
+	return "its state has key form 1, and it now shares a key expression with an operator of key form 0; " +
+		"write the key as before"
+}

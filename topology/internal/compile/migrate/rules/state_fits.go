@@ -1,0 +1,117 @@
+package rules
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/verbstate"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// The rules of the first verdict on a step.
+const (
+	// A step that has stored state still has state.
+	statefulStepStaysStateful decision.Rule = "StatefulStepStaysStateful"
+	// The verb can read or migrate the state; see package verbstate.
+	verbAcceptsStoredState decision.Rule = "VerbAcceptsStoredState"
+	// The verb keeps each stored field, and has a value for each field that it reads.
+	storedFieldsContinue decision.Rule = "StoredFieldsContinue"
+	// The key is computed as before, or is declared to give the same keys.
+	keyStaysTheSame decision.Rule = "KeyStaysTheSame"
+	// An unchanged key expression gets the same values, which another format can prevent.
+	keyReadsTheSameValues decision.Rule = "KeyReadsTheSameValues"
+)
+
+// firstVerdict compares the state and the key of a step with the stored ones.
+func firstVerdict(p diff.Pair, declaredSameKeys bool) decision.Transition {
+	was, is := p.Was, p.Is
+	t := decision.Transition{To: is.Name}
+	if was != nil {
+		t.From = was.Name
+	}
+
+	switch {
+	case was == nil && !is.HasState():
+		t.Report(verb.New, "it has no state")
+	case was == nil:
+		t.Report(verb.New, "it starts with empty state")
+	case !was.HasState() && !is.HasState():
+		t.Report(verb.Kept, "it has no state")
+	case !was.HasState():
+		t.Report(verb.New, "it had no state and starts with empty state")
+	case !is.HasState():
+		t.Empty = true
+		if _, err := blueprint.StateOf(blueprint.VerbsOf(p.Now), was); err != nil {
+			t.Lose(statefulStepStaysStateful, verb.Dropped, "%v", err)
+			break
+		}
+		t.Lose(statefulStepStaysStateful, verb.Dropped, "it had state keyed by %s and is now stateless", was.Key)
+	default:
+		compareState(p, &t, declaredSameKeys)
+	}
+	return t
+}
+
+// compareState compares two steps that both have state.
+func compareState(p diff.Pair, t *decision.Transition, declaredSameKeys bool) {
+	keys := diff.CompareKeys(p.Before, p.Now, p.Was, p.Is)
+	switch c := verbstate.Compare(p); {
+	case c.Refusal != "":
+		t.Empty = true
+		t.Lose(verbAcceptsStoredState, verb.Incompatible, "%s", c.Refusal)
+	case keys.Differ && !declaredSameKeys:
+		t.Empty, t.KeyChanged = true, true
+		t.Lose(keyStaysTheSame, verb.Incompatible, "%s", changedKey(p))
+	case keys.Reformatted != "" && !declaredSameKeys:
+		t.Empty, t.KeyChanged = true, true
+		t.Lose(keyReadsTheSameValues, verb.Incompatible, "its state is keyed by %s, and %s, which changes the keys",
+			dag.KeyPhrase(p.Was.Key, p.Was.KeyMeans), keys.Reformatted)
+	default:
+		t.Actions, t.Migration = c.Actions(), c.AggregateMigration()
+		describeContinued(t, c, keys)
+	}
+}
+
+// describeContinued adds the changes of a step that continues with its state.
+func describeContinued(t *decision.Transition, c *verbstate.Result, keys diff.KeyComparison) {
+	was, is := c.Was, c.Is
+	fate := verb.Kept
+	var reasons []string
+	if was.Name != is.Name {
+		reasons = append(reasons, "it was renamed from "+c.Name(was.Name))
+	}
+	if keys.Differ {
+		reasons = append(reasons, fmt.Sprintf("%s is declared to give the same keys as %s",
+			dag.KeyPhrase(is.Key, is.KeyMeans), dag.KeyPhrase(was.Key, was.KeyMeans)))
+	}
+	if c.Migrate != nil {
+		fate, reasons = verb.Migrated, append(reasons, "the state of each key is migrated")
+	}
+
+	t.History.Remarked = len(reasons)+len(c.Notes) > 0
+	t.Report(fate, "%s", cmp.Or(strings.Join(append(reasons, c.Notes...), "; "), "its state is restored"))
+	for _, f := range c.Fields {
+		describeField(t, f)
+	}
+	for _, warning := range c.Warnings {
+		t.Warn("", fate, warning)
+	}
+}
+
+func describeField(t *decision.Transition, f verb.FieldChange) {
+	loses := f.Fate == verb.Dropped || f.Fate == verb.Incompatible
+	t.Changes = append(t.Changes, decision.Change{
+		Operator: t.To, Field: f.Field, Fate: f.Fate, Reason: f.Reason, Loses: loses, Nulls: f.Nulls,
+	})
+	if loses || f.Nulls {
+		t.Break(storedFieldsContinue)
+	}
+	if f.Warning != "" {
+		t.Warn(f.Field, f.Fate, f.Warning)
+	}
+}

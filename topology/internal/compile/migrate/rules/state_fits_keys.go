@@ -1,0 +1,77 @@
+package rules
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+)
+
+// changedKey describes two keys. It adds where their fields come from if only that tells them
+// apart.
+func changedKey(p diff.Pair) string {
+	if owners := p.Owners(); p.Is != owners.Is && inspect.TopOf(owners.Was) != nil && inspect.TopOf(owners.Is) != nil &&
+		owners.Was.KeyMeans != owners.Is.KeyMeans {
+		return changedKey(owners) // the keys of ranked rows begin with that of their list
+	}
+
+	stored, current := keyWithFormulas(p.Before, p.Was), keyWithFormulas(p.Now, p.Is)
+	if key := keyInScript(p); stored == current && key != "" {
+		if columns := changedKeyColumns(p); columns != "" {
+			return fmt.Sprintf("its state is keyed by %s, but %s", key, columns)
+		}
+		return fmt.Sprintf("its key is now %s, and its stored keys were computed in another way", key)
+	}
+	if stored == current && !dag.IsName(stored) {
+		if columns := changedKeyColumns(p); columns != "" {
+			return fmt.Sprintf("its state is keyed by %s, but %s", stored, columns)
+		}
+	}
+	if stored == current || dag.IsName(stored) || dag.IsName(current) {
+		stored, current = dag.KeyPhrase(stored, p.Was.KeyMeans), dag.KeyPhrase(current, p.Is.KeyMeans)
+	}
+	return fmt.Sprintf("its state is keyed by %s, but the key is now %s", stored, current)
+}
+
+// keyWithFormulas returns the key of o with the formula of each column that has no alias.
+func keyWithFormulas(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) string {
+	return steps.NewWording(inspect.StepsUpTo(b, o.Name)).Unnamed(o.Key)
+}
+
+// keyInScript returns the columns of the current key as a script names them, or "".
+func keyInScript(p diff.Pair) string {
+	g := blueprint.GraphOf(p.Now)
+	if g == nil {
+		return ""
+	}
+
+	var names []string
+	for _, c := range g.Names.Key(p.Is.Name) {
+		names = append(names, c.Name)
+	}
+	return strings.Join(names, ", ")
+}
+
+// changedKeyColumns describes the changed columns that the meaning of the key quotes, or returns
+// "".
+func changedKeyColumns(p diff.Pair) string {
+	var changes []string
+	blueprint.Skipping(p.Now, p.Is.From, func(is *blueprint.OperatorBlueprint) bool {
+		was := cmp.Or(blueprint.Predecessor(p.Before, is.Name, is.Previously), is)
+		for _, c := range is.Step.Columns {
+			former := was.Step.Column(c.Name)
+			quoted := strings.Contains(p.Is.KeyMeans, c.Text) && strings.Contains(p.Was.KeyMeans, former.Text)
+			if quoted && former.Text != "" && c.Text != "" && !former.Same(c) {
+				column := diff.NamesOf(p.Before, p.Now).Terms(is.Name).Column(c.Name)
+				changes = dag.AppendNew(changes, fmt.Sprintf("%s was %s and is now %s", column, former.Text, c.Text))
+			}
+		}
+		return true
+	})
+	return strings.Join(changes, ", ")
+}

@@ -1,0 +1,26 @@
+package rules
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// StoredColumnsKeepTheirDecoding warns of each column that a source now decodes in another way than
+// it did for its stored rows. It refuses nothing, because the usual edit only names the encoding
+// that those rows had anyway.
+func (OnStep) StoredColumnsKeepTheirDecoding(p diff.Pair, t *decision.Transition) string {
+	before, now := blueprint.ConversionsOf(p.Before, p.Was.Name), blueprint.ConversionsOf(p.Now, p.Is.Name)
+	for _, column := range slices.Sorted(maps.Keys(now)) {
+		if now[column].Replaces(before[column]) {
+			t.Warn(column, verb.Kept, "new records are decoded as "+string(now[column])+
+				", and the stored rows keep their values; those may be misread, now or once a query uses this column, "+
+				"until you run weir rebuild")
+		}
+	}
+	return ""
+}

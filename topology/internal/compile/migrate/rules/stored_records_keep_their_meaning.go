@@ -1,0 +1,64 @@
+package rules
+
+import (
+	"fmt"
+
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+)
+
+// Some state consists of whole records: those that wait for the watermark or for a match, and the
+// rows of a list or a table. The old pipeline has computed them, and the new one reads them. If
+// only the steps before the state have changed, they give the results of the old pipeline. If only
+// the steps that read them have changed, they give those of the new one. If both have changed, they
+// give the results of neither: a record may lack a field, or have it in another unit.
+
+// StoredRecordsKeepTheirMeaning refuses stored records that the pipeline would misread, and notes
+// any other change before an operator that continues.
+func (r OnInputs) StoredRecordsKeepTheirMeaning(p diff.Pair, t *decision.Transition) string {
+	if !p.CastsStreams(t.Inputs()) {
+		return r.paths.judge(p, t)
+	}
+	p = p.WithoutDigits()
+	return newRecordPaths(p.Before, p.Now).judge(p, t)
+}
+
+// recordPaths compares the paths to and from stored records. It caches its results for all steps.
+type recordPaths struct {
+	inputs, contents, readers *diff.Paths
+	columns                   *diff.ColumnPaths
+}
+
+func newRecordPaths(before, now *blueprint.Blueprint) recordPaths {
+	inputs := &diff.Paths{From: before, To: now, StopAtAggregates: true}
+	return recordPaths{
+		inputs:   inputs,
+		contents: &diff.Paths{From: before, To: now, StopAtAggregates: true, SkipSelections: true},
+		readers:  &diff.Paths{From: now, To: before, StopAtAggregates: true},
+		columns:  diff.NewColumnPaths(inputs),
+	}
+}
+
+func (r recordPaths) judge(p diff.Pair, t *decision.Transition) string {
+	was, is := p.Was, p.Is
+	switch {
+	case r.inputs.SameInputs(was.From, is.From):
+	case !inspect.StoresRecords(blueprint.VerbsOf(p.Now), was), inspect.SortsResults(was), p.QueuesOnlyBacklog():
+		t.Note("the steps before it have changed, which applies only to new records")
+	case r.columns.SameWhereRead(t.From, t.To, t.Inputs()), diff.SameResults(p.Before, p.Now, was, is):
+	case r.contents.BothSidesChanged(was, is):
+		return "the steps before both of its sides have changed, so it would match old records with new ones; " +
+			"dropping the state loses the stored records; to keep them, change one side at a time, " +
+			"with a copy of any step that both sides share"
+	case r.readers.ReadAsBefore(is, was):
+		t.Note("the steps before it have changed, and the records that it has stored keep their old fields and values")
+	default:
+		return fmt.Sprintf(
+			"it has stored records, and both the steps that compute them and the steps that read them have changed, "+
+				"so they may lack a field or mean something else; dropping the state loses them; to keep them, "+
+				"change the steps before it first, and the rest once %s", inspect.ReplacedWhen(is))
+	}
+	return ""
+}

@@ -1,0 +1,48 @@
+package rules
+
+import (
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// StoredRowsKeepTheirPrimaryKey makes the restore check the keys of each table whose source has
+// gained, lost or changed its primary_key. Only the stored rows tell whether their Kafka keys had
+// those columns.
+//
+// With compiler.keep_kafka_keys, a table that gains primary_key keeps its Kafka keys, because the
+// operators behind it and the output topics have those keys too.
+func (OnStep) StoredRowsKeepTheirPrimaryKey(p diff.Pair, t *decision.Transition) string {
+	graph := blueprint.GraphOf(p.Now)
+	if graph == nil {
+		return ""
+	}
+
+	source := graph.Source(stepname.Owner(t.To))
+	stored := p.Was.PrimaryKey
+	if source == nil || slices.Equal(stored, source.Decoding.PrimaryKey()) {
+		return ""
+	}
+	if stored == nil && blueprint.SettingsOf(p.Now).KeepKafkaKeys {
+		t.Do(action.KeepKafkaKeys{})
+		t.Note("its rows keep their Kafka keys")
+		return ""
+	}
+	if slices.Contains(p.Before.Unconverted, t.From) {
+		return "its primary_key has changed, so the stored rows may have other keys"
+	}
+
+	t.Note("the start checks that the stored rows keep their keys")
+	checkKeys := func(_, _ time.Time) verb.Migration { // the JSON of a source has no other migration
+		return stage.CheckKeys(source.Name, source.Decoding.PrimaryKey())
+	}
+	t.Do(action.Migrate{Start: checkKeys}, action.CheckValues{})
+	return ""
+}

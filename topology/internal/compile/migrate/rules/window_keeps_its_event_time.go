@@ -1,0 +1,49 @@
+package rules
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/duration"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+)
+
+// WindowKeepsItsEventTime refuses the state of a window or a join if a retime before it has
+// changed. The watermark is not stored, so a longer wait would set it back and reopen closed
+// windows.
+func (OnInputs) WindowKeepsItsEventTime(p diff.Pair, t *decision.Transition) string {
+	retimes := func(o blueprint.OperatorBlueprint) bool { return o.Retimes != "" }
+	if !slices.ContainsFunc(p.Before.Operators, retimes) && !slices.ContainsFunc(p.Now.Operators, retimes) {
+		return ""
+	}
+
+	if !inspect.ClosesTime(p.Now, p.Is) {
+		return ""
+	}
+
+	was, is := eventTimeOf(p.Before, t.From), eventTimeOf(p.Now, t.To)
+	if was != is {
+		return fmt.Sprintf("its event time was %s and is now %s, so records could fall into a time that it has closed",
+			duration.Shorten(was), duration.Shorten(is))
+	}
+	return ""
+}
+
+// eventTimeOf describes all changes of the event time before an operator.
+func eventTimeOf(b *blueprint.Blueprint, operator string) string {
+	var changes []string
+	blueprint.Skipping(b, []string{operator}, func(o *blueprint.OperatorBlueprint) bool {
+		if o.Retimes != "" {
+			changes = append(changes, o.Retimes)
+		}
+		return true
+	})
+
+	slices.Sort(changes)
+	return cmp.Or(strings.Join(changes, ", "), "that of its input")
+}

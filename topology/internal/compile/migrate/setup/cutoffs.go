@@ -1,0 +1,118 @@
+package setup
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/cutoff"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+)
+
+// windowed is implemented by the state of a verb that can have windows.
+type windowed interface{ HasWindows() bool }
+
+// Cutoffs returns the cutoffs of the operators with windows. One that continues with its state
+// keeps the stored cutoff. ofSource is called once for each source that feeds any other.
+func Cutoffs(g *dag.Graph, transitions decision.List, ofSource func(name string) cutoff.Cutoff) cutoff.ByOperator {
+	stored := cutoff.ByOperator{}
+	for _, t := range transitions {
+		if t.Continues() || t.ComputedAs() == action.TableWindow && action.Has[action.Migrate](t.Actions) {
+			stored[t.To] = action.Get[action.KeepCutoff](t.Actions).Cutoff
+		}
+	}
+
+	all := cutoff.ByOperator{}
+	streams := streamCutoffs{graph: g, ofSource: ofSource, known: map[string]cutoff.Cutoff{}}
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		if !hasWindows(o) {
+			continue
+		}
+
+		c, continues := stored[o.Name]
+		if !continues {
+			c = new(streams.into(o))
+		}
+		if c == nil || *c == cutoff.None() {
+			continue
+		}
+
+		if writesPartialWindows(g, o) {
+			c = new(c.WithoutSkipping())
+		}
+		all[o.Name] = c
+	}
+	return all
+}
+
+func hasWindows(o *dag.OperatorNode) bool {
+	w, ok := o.Compiled.State.(windowed)
+	return ok && w.HasWindows()
+}
+
+// writesPartialWindows reports whether any source of o has time.partial_windows: write.
+func writesPartialWindows(g *dag.Graph, o *dag.OperatorNode) bool {
+	return slices.ContainsFunc(g.Merged(o.Inputs()).Sources, func(name string) bool {
+		return g.Source(name).PartialWindows
+	})
+}
+
+// WithoutCutoff returns the operators that keep state about the records of a source, and have no
+// windows by which to tell an incomplete result.
+func WithoutCutoff(g *dag.Graph, source string) (names []string) {
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		if o.Keyed && !hasWindows(o) && slices.Contains(g.Merged(o.Inputs()).Sources, source) {
+			names = append(names, o.Name)
+		}
+	}
+	return names
+}
+
+// streamCutoffs follows the cutoffs of the sources through a graph.
+type streamCutoffs struct {
+	graph    *dag.Graph
+	ofSource func(name string) cutoff.Cutoff
+	known    map[string]cutoff.Cutoff
+}
+
+// into returns the cutoff of the input of o. The table that a stream is joined with does not count:
+// the times of its rows are not those of the results.
+func (s *streamCutoffs) into(o *dag.OperatorNode) cutoff.Cutoff {
+	c := cutoff.None()
+	for _, name := range o.Inputs() {
+		if o.In.Table || !s.isTable(name) {
+			c = c.Merge(s.of(name))
+		}
+	}
+	return c
+}
+
+func (s *streamCutoffs) isTable(name string) bool {
+	if o := s.graph.Operator(name); o != nil {
+		return o.Out.Table
+	}
+	return s.graph.Source(name).Shape.Table
+}
+
+// of returns the cutoff of the results of a source or an operator.
+func (s *streamCutoffs) of(name string) cutoff.Cutoff {
+	c, known := s.known[name]
+	if known {
+		return c
+	}
+
+	if o := s.graph.Operator(name); o == nil {
+		c = s.ofSource(name)
+	} else if delayer, ok := o.Compiled.State.(cutoff.Delayer); ok {
+		c = s.into(o).Through(delayer)
+	} else if move := o.Compiled.Retimes; move != nil {
+		c = s.into(o).Moved(move.Earlier.Milliseconds(), move.Later.Milliseconds())
+	} else {
+		c = s.into(o)
+	}
+
+	s.known[name] = c
+	return c
+}

@@ -1,0 +1,60 @@
+package setup
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+)
+
+// Feature implements a topology.StateFeature.
+type Feature struct {
+	// Continues reports whether the restored state has the feature.
+	Continues func(decision.List) bool
+	// Choose gives the feature to the operators that have stored it, and with mayStart to the empty
+	// ones.
+	Choose func(p *physical.Plan, transitions decision.List, mayStart bool)
+	// Uses names the results of Choose.
+	Uses func(*physical.Plan) []string
+	// Set applies the Uses of another plan.
+	Set func(p *physical.Plan, uses []string)
+}
+
+// KafkaKeys returns the feature whose uses are the steps that keep rows under their Kafka keys.
+func KafkaKeys() Feature {
+	return Feature{
+		Continues: func(list decision.List) bool { return withKafkaKeys(list) != nil },
+		Choose:    func(p *physical.Plan, list decision.List, _ bool) { p.Forms().KafkaKeys = withKafkaKeys(list) },
+		Uses:      func(p *physical.Plan) []string { return slices.Clone(p.Forms().KafkaKeys) },
+		Set:       func(p *physical.Plan, steps []string) { p.Forms().KafkaKeys = slices.Clone(steps) },
+	}
+}
+
+func withKafkaKeys(transitions decision.List) (steps []string) {
+	for _, t := range transitions.Continuing() {
+		if action.Has[action.KeepKafkaKeys](t.Actions) {
+			steps = append(steps, t.To)
+		}
+	}
+	return steps
+}
+
+// Shortcuts returns the feature whose uses are the IDs of shortcuts.
+func Shortcuts() Feature {
+	return Feature{Continues: continuesShortcut, Choose: chooseShortcuts, Uses: shortcutIDs, Set: setShortcuts}
+}
+
+func shortcutIDs(p *physical.Plan) (ids []string) {
+	for _, s := range p.Shortcuts() {
+		ids = append(ids, s.ID())
+	}
+	return ids
+}
+
+func setShortcuts(p *physical.Plan, ids []string) {
+	offered := slices.Clone(p.KeyRules().Graph.Shortcuts)
+	unused := func(s *dag.Shortcut) bool { return !slices.Contains(ids, s.ID()) }
+	p.TakeShortcuts(slices.DeleteFunc(offered, unused))
+}

@@ -1,0 +1,32 @@
+package setup
+
+import (
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/convert"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+)
+
+// LackingAfter returns what the checkpoints after the result of Compare must remember. holds
+// reports whether a stored step may have entries. Old rows can move on to an empty step, so the
+// columns are forgotten only when all steps that lack one are empty.
+func LackingAfter(list decision.List, holds func(step string) bool) blueprint.Lacking {
+	lacking, held := blueprint.Lacking{}, false
+	for i := range list {
+		t := &list[i]
+		byStep := map[string][]string{
+			t.To:                 action.Get[action.RememberNulls](t.Actions).Columns,
+			t.To + stepname.Rows: action.Get[action.RememberHiddenNulls](t.Actions).Columns,
+		}
+		for step, columns := range byStep {
+			if columns != nil {
+				lacking[step], held = columns, held || holds(convert.StoredAs(t))
+			}
+		}
+	}
+	if !held {
+		return nil
+	}
+	return lacking
+}

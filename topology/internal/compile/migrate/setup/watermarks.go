@@ -1,0 +1,71 @@
+package setup
+
+import (
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+)
+
+// StoredWatermarks returns the watermark of each source with event time in a checkpoint, which is
+// the lowest of its topics and partitions.
+func StoredWatermarks(positions []record.Position) map[string]int64 {
+	lowest := map[string]int64{}
+	for _, p := range positions {
+		name := subscription.SourceOf(p.Source)
+		if low, known := lowest[name]; p.Clock.Timed && (!known || p.Clock.Watermark < low) {
+			lowest[name] = p.Clock.Watermark
+		}
+	}
+	return lowest
+}
+
+// AfterKafkaTime stands in StartingWatermarks for a source that gains event time while operators
+// have stored its Kafka timestamps. Its clock continues from those.
+const AfterKafkaTime = record.EndOfTime - 1
+
+// StartingWatermarks returns the watermark at which each source of b must start that has none in
+// the stored positions. Such a source may feed an operator that continues with its state, and that
+// operator may have closed windows up to the watermark of any source that fed it before. A source
+// that feeds only new operators is left out: it starts as in a new job. One that loses its event
+// time before a TTL starts at record.NoTime. The result is never nil.
+func StartingWatermarks(
+	b *blueprint.Blueprint, transitions decision.List, positions []record.Position,
+) map[string]int64 {
+	stored, starting := StoredWatermarks(positions), map[string]int64{}
+	for _, t := range transitions {
+		reached := record.NoTime
+		for _, name := range action.Get[action.ResumeClocks](t.Actions).Sources {
+			if watermark, timed := stored[name]; timed {
+				reached = max(reached, watermark)
+			}
+		}
+		if !t.Continues() || reached == record.NoTime {
+			continue
+		}
+		for _, name := range inspect.SourcesOf(b, t.To) {
+			_, resumes := stored[name]
+			if other, known := starting[name]; !resumes && (!known || other < reached) {
+				starting[name] = reached
+			}
+		}
+	}
+	addChangedClocks(starting, stored, transitions)
+	return starting
+}
+
+// addChangedClocks adds the sources that gain or lose event time to starting.
+func addChangedClocks(starting, stored map[string]int64, transitions decision.List) {
+	for _, t := range transitions {
+		for _, name := range action.Get[action.ResetClocks](t.Actions).Sources {
+			starting[name] = record.NoTime
+		}
+		for _, name := range action.Get[action.ResumeClocks](t.Actions).FromKafkaTime {
+			if _, resumes := stored[name]; t.Continues() && !resumes {
+				starting[name] = AfterKafkaTime
+			}
+		}
+	}
+}

@@ -1,0 +1,78 @@
+package sinkkeys
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/topology/internal/compile/keycover"
+)
+
+// If a column of a sink's key is a constant, no row can have a former key with another value there.
+// The scan lists such a key as retired, and writes its tombstone without the key expression.
+
+// Columns returns the values in the key of a sink, and their quoted names. A raw key has no name.
+func Columns(key *expr.Expr) (names []string, values []*expr.Expr) {
+	if key.Op != expr.Call || key.Name != "KEY_OBJECT" || len(key.Args)%2 != 0 {
+		return nil, []*expr.Expr{key}
+	}
+
+	for pair := range slices.Chunk(key.Args, 2) {
+		names = append(names, pair[0].Text)
+		values = append(values, pair[1])
+	}
+	return names, values
+}
+
+// matchKeyColumns is matchKeyParts for whole keys. A former key is retired if it meets one of the
+// conditions in differs.
+func matchKeyColumns(was, is *expr.Expr) (parts []keyPart, differs []string, ok bool) {
+	formerNames, formerValues := Columns(was)
+	names, values := Columns(is)
+	if !slices.Equal(formerNames, names) || len(formerValues) != len(values) {
+		parts, ok = matchKeyParts(was, is)
+		return parts, nil, ok
+	}
+
+	for i, value := range values {
+		former := formerValues[i]
+		inner, matches := matchKeyParts(former, value)
+		switch {
+		case matches:
+			parts = append(parts, inner...)
+		case value.Constant() && value.Type == former.Type:
+			differs = append(differs, fmt.Sprintf("(%s IS DISTINCT FROM %s)", former.Text, value.Text))
+		default:
+			return nil, nil, false
+		}
+	}
+	return parts, differs, true
+}
+
+// TopicKey returns the expression that reads a key with the given columns and writes it again.
+func TopicKey(names []string, values []*expr.Expr) string {
+	if names == nil {
+		return "KEY()::" + values[0].Type.String()
+	}
+
+	var members []string
+	for i, name := range names {
+		members = append(members, name, fmt.Sprintf("KEY(%s)::%s", name, values[i].Type))
+	}
+	return "KEY_OBJECT(" + strings.Join(members, ", ") + ")"
+}
+
+// SameTypedColumns reports whether two key expressions give objects with the same names and known
+// types.
+func SameTypedColumns(was, is string) bool {
+	before, now := keycover.AsSQL(was), keycover.AsSQL(is)
+	if before == nil || now == nil {
+		return false
+	}
+
+	formerNames, formerValues := Columns(before)
+	names, values := Columns(now)
+	alike := func(a, b *expr.Expr) bool { return a.Type == b.Type || a.Type.IsInteger() && b.Type.IsInteger() }
+	return names != nil && slices.Equal(formerNames, names) && slices.EqualFunc(formerValues, values, alike)
+}

@@ -1,0 +1,40 @@
+package sinkkeys
+
+import (
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/keycover"
+	"github.com/weirstream/weir/topology/internal/eval/scalar"
+)
+
+// Notation is how a key gives its columns. It lets a repair tell before its replay that the keys
+// change from 7 to {"id":7}. Package notation compares the keys themselves.
+type Notation string
+
+const (
+	byName     Notation = "by name"
+	byPosition Notation = "by position"
+	// asReceived is that of a key that the pipeline does not compute.
+	asReceived Notation = "as received"
+)
+
+// NotationOf returns the notation of the keys that an expression gives.
+func NotationOf(key string) Notation {
+	if outline := keycover.Outline(key); outline != nil {
+		if names, _ := Columns(outline); names != nil {
+			return byName
+		}
+	}
+
+	switch n := expression.Parse(key).(type) {
+	case scalar.Column:
+		if n.Kind == scalar.Attribute && n.Name() == dag.RecordKey {
+			return asReceived
+		}
+	case scalar.Call:
+		if n.Fn == "object" { // not every object has an outline
+			return byName
+		}
+	}
+	return byPosition
+}

@@ -1,0 +1,227 @@
+package sinkkeys
+
+import (
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/weirstream/weir/internal/facts/unique"
+	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/types"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/keycover"
+	"github.com/weirstream/weir/topology/internal/compile/provenance"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// Translation turns a key of a sink's former table into the key of its new table that has the same
+// key in the topic. The zero value leaves keys as they are.
+type Translation struct {
+	scope   *expression.Scope
+	program *expression.Program
+	// retires tells whether the new table cannot have a key, and written then gives that key as the
+	// topic has it. Both are nil if each key has a translation.
+	retires, written *Translation
+}
+
+// Translate solves the new key expression of a sink for the key of its table, which has the given
+// layout. If was is f(KEY('id')) and is is f(KEY(1)), the result is ROW(KEY('id')). only is the
+// result of onlyKey.
+func Translate(was, is string, layout unique.Key, only string) (Translation, bool) {
+	if was == "" && is == "" {
+		return Translation{}, true
+	}
+
+	if !keycover.EscapeAlike(was, is) {
+		return Translation{}, false
+	}
+	return Solve(keycover.AsSQL(was), keycover.AsSQL(is), was, layout, only)
+}
+
+// Solve is Translate for checked expressions. inTopic gives the bytes that before has written.
+func Solve(before, now *expr.Expr, inTopic string, layout unique.Key, only string) (Translation, bool) {
+	if before == nil || now == nil {
+		return Translation{}, false
+	}
+	parts, differs, ok := matchKeyColumns(before, now)
+	if !ok {
+		return Translation{}, false
+	}
+	text, ok := composeKey(parts, layout, 0)
+	switch {
+	case len(parts) == 0:
+		text, ok = only, only != ""
+	case text == before.Text:
+		text = inTopic
+	default:
+		text = AsExpression(text)
+	}
+	if !ok {
+		return Translation{}, false
+	}
+
+	keys, ok := translateBy(text)
+	if !ok || len(differs) == 0 {
+		return keys, ok
+	}
+	retires, decides := translateBy(AsExpression(strings.Join(differs, " OR ")))
+	written, writes := translateBy(inTopic)
+	keys.retires, keys.written = &retires, &written
+	return keys, decides && writes
+}
+
+// TranslateToTopicKeys is Translate for a sink that writes the keys of its table as they are. is
+// computes those keys, and must give the columns that was has given.
+func TranslateToTopicKeys(was, is string) (Translation, bool) {
+	before, now := keycover.AsSQL(was), keycover.Outline(is)
+	if before == nil || now == nil || before.Op != now.Op || before.Name != now.Name {
+		return Translation{}, false
+	}
+
+	formerNames, formerValues := Columns(before)
+	names, values := Columns(now)
+	sameType := func(a, b *expr.Expr) bool { return a.Type == b.Type }
+	if !slices.Equal(formerNames, names) || !slices.EqualFunc(formerValues, values, sameType) {
+		return Translation{}, false
+	}
+	return translateBy(was)
+}
+
+// TranslateFromTopicKeys is Translate for a sink that has written the keys of its table as they
+// were. was has computed those keys.
+func TranslateFromTopicKeys(was, is string, layout unique.Key, only string) (Translation, bool) {
+	written := keycover.Outline(was)
+	if written == nil || !keycover.EscapeAlike(was, is) {
+		return Translation{}, false
+	}
+
+	before := keycover.AsSQL(AsExpression(TopicKey(Columns(written))))
+	if before == nil || before.Op != written.Op || before.Name != written.Name {
+		return Translation{}, false
+	}
+	return Solve(before, keycover.AsSQL(is), "key", layout, only)
+}
+
+// translateBy returns the translation that evaluates an expression.
+func translateBy(text string) (Translation, bool) {
+	scope := expression.NewScope(format.Shape{Format: format.JSON})
+	program, err := scope.Compile(text)
+	return Translation{scope: scope, program: program}, err == nil
+}
+
+// AsExpression returns the pipeline expression that evaluates a SQL text.
+func AsExpression(sql string) string { return "sql(" + strconv.Quote(sql) + ")" }
+
+// keyPart is a call of KEY on the new table, and its value in terms of the former key.
+type keyPart struct{ read, value *expr.Expr }
+
+// matchKeyParts reports whether was equals is, with some expression in place of each call of KEY.
+func matchKeyParts(was, is *expr.Expr) (parts []keyPart, ok bool) {
+	if read := provenance.Unwidened(is); read.Op == expr.Part && read.Name == "KEY" {
+		value := provenance.Unwidened(was)
+		fits := provenance.Holds(read.Type, value.Type) || read.Type.IsInteger() && value.Type.IsInteger()
+		return []keyPart{{read, value}}, fits
+	}
+	if was.Op != is.Op || was.Name != is.Name || len(was.Args) != len(is.Args) ||
+		was.Type != is.Type && !is.Type.IsNested() {
+		return nil, false
+	}
+
+	for i := range is.Args {
+		inner, ok := matchKeyParts(was.Args[i], is.Args[i])
+		if !ok {
+			return nil, false
+		}
+		parts = append(parts, inner...)
+	}
+	return parts, true
+}
+
+// composeKey returns the expression for the part of a key to which the first depth arguments of the
+// calls of KEY lead. Each of its columns must be read exactly once.
+func composeKey(parts []keyPart, layout unique.Key, depth int) (text string, ok bool) {
+	if len(parts) == 1 && len(parts[0].read.Args) == depth {
+		return parts[0].value.Text, hasOneForm(parts[0].read.Type, layout, depth)
+	}
+	isWhole := func(p keyPart) bool { return len(p.read.Args) == depth }
+	if len(parts) == 0 || len(layout.Parts) == 0 || slices.ContainsFunc(parts, isWhole) {
+		return "", false
+	}
+
+	named := parts[0].read.Args[depth].Type.Kind == types.String
+	var arguments []string
+	for i, name := range slices.Sorted(maps.Keys(layout.Parts)) {
+		if !named {
+			name = strconv.Itoa(i + 1)
+		}
+		own := slices.DeleteFunc(slices.Clone(parts), func(p keyPart) bool { return p.read.Args[depth].Name != name })
+		value, ok := composeKey(own, layout.Parts[name], depth+1)
+		if !ok {
+			return "", false
+		}
+
+		if named {
+			arguments = append(arguments, own[0].read.Args[depth].Text)
+		}
+		arguments = append(arguments, value)
+	}
+
+	if named {
+		return "NAMED_ROW(" + strings.Join(arguments, ", ") + ")", true
+	}
+	return "ROW(" + strings.Join(arguments, ", ") + ")", true
+}
+
+// hasOneForm reports whether a value that is read from a key determines its bytes in that key.
+// Otherwise a translated key could miss its row, and its tombstone would delete that row.
+func hasOneForm(read types.Type, layout unique.Key, depth int) bool {
+	if layout.Type.Kind != types.Invalid {
+		return layout.Type == read && !read.IsNested()
+	}
+	if read.Kind == types.String {
+		return depth == 0 || layout.IsColumn
+	}
+	return read.IsInteger() && layout.IsColumn
+}
+
+// Start returns the function that translates a key. Its result is valid until the next call. It is
+// nil for a key that the sink could not have written.
+func (k Translation) Start(sink string) func(key []byte) []byte {
+	translate := k.evaluator()
+	if k.retires == nil {
+		return translate
+	}
+
+	retires, written := k.retires.evaluator(), k.written.evaluator()
+	return func(key []byte) []byte {
+		if string(retires(key)) != "true" {
+			return translate(key)
+		}
+		if key = written(key); key == nil {
+			return nil
+		}
+		return backfill.AppendRetired(nil, sink, key)
+	}
+}
+
+// evaluator returns the function that applies the program to a key. It gives nil after an error.
+func (k Translation) evaluator() func(key []byte) []byte {
+	if k.program == nil {
+		return func(key []byte) []byte { return key }
+	}
+
+	rekey := step.Rekey{Frame: k.scope.Frame(nil), Key: k.program}
+	var memory record.Batch
+	return func(key []byte) []byte {
+		memory.Reset()
+		r := record.Record{Key: key, Value: []byte("{}")}
+		if _, err := rekey.Apply(&memory, &r); err != nil {
+			return nil
+		}
+		return r.Key
+	}
+}

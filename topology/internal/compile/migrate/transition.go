@@ -1,0 +1,110 @@
+package migrate
+
+import (
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/topology/aggregate"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/convert"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+)
+
+// Transition is what becomes of one operator. It is the public form of decision.Transition, so each
+// release must keep its exported fields and methods.
+type Transition struct {
+	// From is the operator's name in the checkpoint, or "" for a new operator. To is its name in
+	// the pipeline, or "" for a removed one.
+	From, To string
+	// Changes has an entry for the operator, and one for each field that is not kept unchanged.
+	Changes []decision.Change
+	// Migration migrates the state of an aggregate, and is nil if that stays as it is. Converter
+	// does the same for every verb.
+	Migration func() *aggregate.Migration
+	// Empty is true if none of the state can continue, and KeyChanged if the key is the reason.
+	Empty, KeyChanged bool
+	// Resuming is set for a table that starts empty although its input is not read again. It names the
+	// sources and the operators before the table that continue. Under new names, they rebuild the
+	// table.
+	Resuming []string
+	// Remedy, if set, says how to avoid the losses of this operator.
+	Remedy string
+
+	actions     action.List
+	checkpoint  decision.Checkpoint
+	droppedWith []string
+}
+
+func publish(t *decision.Transition) Transition {
+	return Transition{
+		From: t.From, To: t.To, Changes: t.Changes, Migration: t.Migration,
+		Empty: t.Empty, KeyChanged: t.KeyChanged, Resuming: t.Resuming, Remedy: t.Remedy,
+		actions: t.Actions, checkpoint: t.Checkpoint, droppedWith: t.DroppedWith,
+	}
+}
+
+// Decision returns a copy of t for the packages that carry out its actions. Both share the elements
+// of Changes.
+func Decision(t *Transition) *decision.Transition {
+	return &decision.Transition{
+		From: t.From, To: t.To, Changes: t.Changes, Migration: t.Migration,
+		Empty: t.Empty, KeyChanged: t.KeyChanged, Resuming: t.Resuming, Remedy: t.Remedy,
+		Actions: t.actions, Checkpoint: t.checkpoint, DroppedWith: t.droppedWith,
+	}
+}
+
+// Decisions is Decision for a list.
+func Decisions(list []Transition) decision.List {
+	all := make(decision.List, len(list))
+	for i := range list {
+		all[i] = *Decision(&list[i])
+	}
+	return all
+}
+
+// Name returns the operator's current name, or its stored name if it was removed.
+func (t *Transition) Name() string { return Decision(t).Name() }
+
+// Losses returns the changes that discard state.
+func (t *Transition) Losses() []decision.Change { return Decision(t).Losses() }
+
+// Nulls returns the changes by which the pipeline reads null from stored rows.
+func (t *Transition) Nulls() []decision.Change { return Decision(t).Nulls() }
+
+// ChecksValues reports whether a value in a stored row or an open window may not fit its new type.
+func (t *Transition) ChecksValues() bool { return action.Has[action.CheckValues](t.actions) }
+
+// MayRefuse reports whether only the stored entries can tell if the conversion succeeds.
+func (t *Transition) MayRefuse() bool { return t.actions.MayRefuse() }
+
+// Rewrites reports whether the stored entries must pass through a Converter even if the number of
+// key groups stays the same.
+func (t *Transition) Rewrites() bool { return convert.Rewrites(Decision(t)) }
+
+// Converter returns the converter from state with from key groups to state with to key groups.
+// stored is when the state was stored.
+func (t *Transition) Converter(from, to int, stored, now time.Time) *convert.Converter {
+	return convert.New(Decision(t), from, to, stored, now)
+}
+
+// Forwards reports whether the restore must call inflight.Forward for t.
+func Forwards(t *Transition) bool { return t.actions.Forwards() }
+
+// BackfillOf returns the backfill that the result of Compare requires, or nil.
+func BackfillOf(list []Transition) *backfill.Work { return Decisions(list).Backfill() }
+
+// FormerRowsIn returns the records of each step that wait for a topic which p no longer writes.
+// inflight.Forward fails for them, unless they are discarded or p gets the topic as a former
+// output.
+func FormerRowsIn(p *physical.Plan, list []Transition) (found []*action.FormerRows) {
+	for i := range list {
+		f := action.Get[*action.Forward](list[i].actions)
+		writes := func(o physical.Output) bool { return o.Topic == f.Topic }
+		if f != nil && !slices.ContainsFunc(p.Outputs, writes) {
+			found = append(found, f.ToFormerTopic(&list[i].actions))
+		}
+	}
+	return found
+}

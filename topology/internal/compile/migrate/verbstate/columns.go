@@ -1,0 +1,106 @@
+package verbstate
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/internal/facts/needed"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// reshapings returns the conversion of each input. It returns nil if no input needs one, or if one
+// cannot be converted.
+func (s *Result) reshapings(renamed map[string]string) (inputs []*keyed.Reshaping) {
+	before, now := inspect.StoredInputs(s.Was, s.stored), inspect.StoredInputs(s.Is, s.state)
+	if len(before) != len(now) {
+		return nil
+	}
+	for side := range now {
+		edits := s.StoredDigitEdits(side, before[side], now[side])
+		maps.Copy(edits.Renamed, renamed)
+		edits.Unread = unreadColumns(s.Pair, side, now[side])
+		edits.Lenient = inspect.EditsAsAggregate(s.Owners().Is) || s.ReadsLastRows()
+		in, ok := edits.Reshaping(before[side], now[side])
+		if !ok {
+			return nil
+		}
+		in.Added = append(in.Added, s.PrunedTimes(side, in)...)
+		inputs = append(inputs, in)
+	}
+	if !slices.ContainsFunc(inputs, (*keyed.Reshaping).Changes) {
+		return nil
+	}
+	return inputs
+}
+
+// unreadColumns returns the columns of one side whose stored values can affect no result.
+func unreadColumns(p diff.Pair, side int, now keyed.Values) []string {
+	if len(now.Columns) == 0 {
+		return nil
+	}
+
+	var read needed.Columns
+	if !inspect.ShowsNoStoredRow(p.Before, p.Was) || !inspect.ShowsNoStoredRow(p.Now, p.Is) {
+		read = inspect.ReadFromStored(p.Now, p.Is, side)
+	}
+	return slices.DeleteFunc(inspect.ColumnNames(now), read.Has)
+}
+
+// matchColumns gives the stored rows the columns that the inputs have now, if the state can do
+// that. renamed has the stored names of columns, by their new names.
+func (s *Result) matchColumns(renamed map[string]string) {
+	st, isStage := s.state.(*stage.State)
+	if isStage && !st.Pairs && !st.Borrowed && len(s.Is.Mirrors) > 0 { // its rows must be computed again
+		return
+	}
+	r, ok := s.stored.(keyed.Reshaper)
+	inputs := s.reshapings(renamed)
+	if !ok || inputs == nil {
+		return
+	}
+	reshaped := r.Reshaped(inputs)
+	if reshaped == nil {
+		return
+	}
+	s.stored, s.inputs = reshaped, inputs
+	c := verb.Comparison{
+		Notes:   []string{"its stored rows get the new fields of its input, which are matched by name"},
+		Migrate: func(_, _ time.Time) verb.Migration { return r.Reshape(inputs) },
+	}
+	for side, in := range inputs {
+		s.acceptArg(inspect.InputArgs[side])
+		s.checks = s.checks || len(in.Checked) > 0
+		note := func(text string, names []string) {
+			if len(names) > 0 {
+				columns := qualified(inputs, side, diff.RenameAll(names, s.Terms().Column))
+				c.Notes = append(c.Notes, fmt.Sprintf(text, strings.Join(columns, ", ")))
+			}
+		}
+		added := diff.Without(in.Added, in.Removed)
+		note("they get null for %s", added)
+		note("they get null for %s, whose old values are unused and do not fit the new type", diff.Without(in.Added, added))
+		note("they get the new name of %s", in.Renamed)
+		note("they lose %s", diff.Without(in.Removed, in.Added))
+		note("they get the new type of %s", in.Retyped)
+		note("a value of %s that does not fit becomes null", in.Partial)
+		note("the restore fails if a value of %s does not fit", in.Checked)
+	}
+	s.include(c)
+	s.matchTieOrder()
+}
+
+// qualified returns the names of columns as an expression of the operator has them.
+func qualified(inputs []*keyed.Reshaping, side int, names []string) []string {
+	if len(inputs) == 1 {
+		return names
+	}
+	return diff.RenameAll(names, func(name string) string { return dag.SideNames[side] + "." + name })
+}

@@ -1,0 +1,203 @@
+package verbstate
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/internal/report/scriptnames"
+	"github.com/weirstream/weir/topology/aggregate"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/compile/migration"
+	"github.com/weirstream/weir/topology/internal/compile/released"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Result is the comparison of the states of two operators.
+type Result struct {
+	verb.Comparison
+	diff.Pair
+	// state is that of is.
+	state verb.State
+	// stored and args describe the state of was, after the changes that were accepted so far.
+	stored verb.State
+	args   map[string]string
+	// inputs has the conversion of the stored rows of each input, or is nil if they need none.
+	inputs []*keyed.Reshaping
+	// resort is set if the records that wait for the watermark need other sort keys.
+	resort keyed.Resort
+	// converts is false for a step of Blueprint.Unconverted. checks is Transition.ChecksValues.
+	converts, checks bool
+}
+
+// Compare tells what becomes of the state of was. Every difference is a refusal unless the verb
+// accepts it.
+func Compare(p diff.Pair) *Result {
+	r, was, is := blueprint.VerbsOf(p.Now), p.Was, p.Is
+	converts := !slices.Contains(p.Before.Unconverted, was.Name)
+
+	stored, err := blueprint.StateOf(r, was)
+	state, isErr := blueprint.StateOf(r, is)
+	s := &Result{Pair: p, state: state, stored: stored, args: maps.Clone(was.StateArgs), converts: converts}
+	err = cmp.Or(err, isErr)
+	switch {
+	case err != nil:
+		s.Refusal = err.Error()
+	case was.StateVerb() != is.StateVerb():
+		s.Refusal = fmt.Sprintf("its state belongs to the verb %s, and its verb is now %s", was.StateVerb(), is.StateVerb())
+	default:
+		s.include(released.EntriesOf(was))
+		s.endFinalRows()
+		s.matchEventTime(p.Before, p.Now)
+		if p.QueuesOnlyBacklog() {
+			s.acceptArg(dag.InputArg)
+		} else if converts {
+			s.matchColumns(diff.RenamedResults(p.Before, p.Now, was, is))
+		}
+		s.compareArgs()
+		s.include(s.compareRest())
+	}
+	return s
+}
+
+// Actions returns what the restore does for a step whose comparison has no refusal.
+func (s *Result) Actions() action.List {
+	actions := action.List{action.Continue{KeyForm: s.Was.KeyForm}, action.Regroup{Tables: s.state.Tables()}}
+	if s.Migrate != nil {
+		actions = append(actions, action.Migrate{Start: s.Migrate, OnlyForm: s.onlyFormDiffers()})
+	}
+	if s.inputs != nil {
+		actions = append(actions, action.Reshape{Inputs: s.inputs})
+	}
+	if s.resort != nil {
+		actions = append(actions, action.Resort{Keys: s.resort})
+	}
+	if s.checks {
+		actions = append(actions, action.CheckValues{})
+	}
+	if s.MayRefuse {
+		actions = append(actions, action.TryFirst{})
+	}
+	return actions
+}
+
+// AggregateMigration returns nil unless the step is an aggregate whose state is migrated.
+func (s *Result) AggregateMigration() func() *aggregate.Migration {
+	from, to, ok := s.layouts()
+	if !ok || s.Migrate == nil {
+		return nil
+	}
+	return func() *aggregate.Migration { return aggregate.NewMigration(from, to) }
+}
+
+func (s *Result) onlyFormDiffers() bool {
+	from, to, ok := s.layouts()
+	return ok && from.Form != to.Form && reflect.DeepEqual(inspect.WithoutForm(s.Was.State), inspect.WithoutForm(to))
+}
+
+func (s *Result) layouts() (from, to *aggregate.Layout, ok bool) {
+	from, _ = s.stored.(*aggregate.Layout)
+	to, _ = s.state.(*aggregate.Layout)
+	return from, to, from != nil && to != nil
+}
+
+// argumentComparer is a verb.State that can continue after a change of an argument which released
+// blueprints list among those that must stay the same.
+type argumentComparer interface {
+	// CompareArgument reports whether the argument at path may change, and with which effect.
+	CompareArgument(path, was, is string, terms scriptnames.Terms) (verb.Comparison, bool)
+}
+
+func (s *Result) compareArgs() {
+	comparer, compares := s.state.(argumentComparer)
+	for _, path := range dag.SortedKeys(s.args) {
+		if !compares || s.args[path] == s.Is.StateArgs[path] {
+			continue
+		}
+		if c, ok := comparer.CompareArgument(path, s.args[path], s.Is.StateArgs[path], s.Terms()); ok {
+			s.acceptArg(path)
+			s.include(c)
+		}
+	}
+}
+
+// acceptArg makes an argument count as unchanged.
+func (s *Result) acceptArg(path string) {
+	if _, ok := s.args[path]; ok {
+		s.args[path] = s.Is.StateArgs[path]
+	}
+}
+
+// valueChecker is a verb.Comparer whose migration can fail because a value does not fit its new
+// type.
+type valueChecker interface {
+	// CompareTypes is Compare, and also reports whether the migration can fail. If mayCheck is false,
+	// the fields that could fail are incompatible.
+	CompareTypes(stored verb.State, mayCheck bool) (c verb.Comparison, checks bool)
+}
+
+// wordedComparer is a verb.Comparer whose reasons name options or fields that a script does not
+// have.
+type wordedComparer interface {
+	// CompareIn is Compare with the given words for those.
+	CompareIn(terms scriptnames.Terms, stored verb.State) verb.Comparison
+}
+
+// ask returns the verb's own comparison with the stored state.
+func (s *Result) ask(comparer verb.Comparer) verb.Comparison {
+	if worded, ok := comparer.(wordedComparer); ok {
+		return worded.CompareIn(s.Terms(), s.stored)
+	}
+	return comparer.Compare(s.stored)
+}
+
+// compareRest judges the differences that were not accepted so far.
+func (s *Result) compareRest() (c verb.Comparison) {
+	comparer, compares := s.state.(verb.Comparer)
+	checker, mayFail := s.state.(valueChecker)
+	switch changed := changedArguments(s.Pair, s.args); {
+	case changed != "" && compares:
+		c.Refusal = changed
+		if own := s.ask(comparer).Refusal; !strings.Contains(changed, own) {
+			c.Refusal = own + "; " + changed
+		}
+	case changed != "":
+		c.Refusal = changed
+	case mayFail:
+		c, mayFail = checker.CompareTypes(s.stored, s.converts)
+		s.checks = s.checks || mayFail
+	case compares:
+		c = s.ask(comparer)
+	case !reflect.DeepEqual(s.stored, s.state):
+		c.Refusal = changedState(s.stored, s.state, s.Terms())
+	}
+	if i := slices.IndexFunc(c.Fields, needsMigration); i >= 0 && c.Migrate == nil && c.Refusal == "" {
+		c.Refusal = fmt.Sprintf("%s: %s, and the verb has no migration for that", c.Fields[i].Field, c.Fields[i].Reason)
+	}
+	return c
+}
+
+// include adds a change that applies after those so far.
+func (s *Result) include(c verb.Comparison) {
+	s.Refusal, s.Fields = cmp.Or(s.Refusal, c.Refusal), append(s.Fields, c.Fields...)
+	s.Notes, s.Warnings = append(s.Notes, c.Notes...), append(s.Warnings, c.Warnings...)
+	s.MayRefuse = s.MayRefuse || c.MayRefuse
+	if first := s.Migrate; first == nil {
+		s.Migrate = c.Migrate
+	} else if c.Migrate != nil {
+		s.Migrate = func(stored, now time.Time) verb.Migration {
+			return migration.Chain(first(stored, now), c.Migrate(stored, now))
+		}
+	}
+}
+
+func needsMigration(f verb.FieldChange) bool { return f.Fate != verb.Kept && f.Fate != verb.New }

@@ -1,0 +1,158 @@
+package verbstate
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/report/scriptnames"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// changedArguments describes how the arguments that the state depends on differ from stored ones.
+// It returns "" if they do not.
+func changedArguments(p diff.Pair, stored map[string]string) string {
+	were, are := maps.Clone(stored), maps.Clone(p.Is.StateArgs)
+	var changes []string
+	for _, path := range dag.SortedKeys(are) {
+		if were[path] == are[path] {
+			continue
+		}
+		if text := changedArgument(p, path, were[path], are[path]); text != "" {
+			changes = append(changes, text)
+			delete(were, path)
+			delete(are, path)
+		}
+	}
+
+	if rest := changedArgs(were, are, p.Terms()); rest != "" {
+		changes = slices.Insert(changes, 0, rest)
+	}
+	return strings.Join(changes, "; ")
+}
+
+// changedArgument describes the change of one argument. It returns "" if the two texts do that
+// best.
+func changedArgument(p diff.Pair, path, was, is string) string {
+	stored, current := p.Was.Step.Inputs, p.Is.Step.Inputs
+	switch side := slices.Index(inspect.InputArgs[:], path); {
+	case side >= 0 && side < min(len(stored), len(current)):
+		return stored[side].ChangedColumnsIn(current[side], p.Terms())
+	case path == dag.TableArg:
+		return changedTableSteps(p)
+	case path == rankOrderArg:
+		return changedRankOrder(p, was, is)
+	}
+	return ""
+}
+
+// changedTableSteps describes the changed formulas between a reader and its tables, or returns "".
+func changedTableSteps(p diff.Pair) string {
+	did, does := tableFormulas(p.Before, p.Was), tableFormulas(p.Now, p.Is)
+	removed, added := notAmong(did, does), notAmong(does, did)
+	switch {
+	case removed+added == "":
+		return ""
+	case removed == "":
+		return "the steps before it now also have " + added
+	case added == "":
+		return "the steps before it no longer have " + removed
+	}
+	return "the steps before it now have " + added + " in place of " + removed
+}
+
+// tableFormulas returns the columns and the conditions between o and its stored tables.
+func tableFormulas(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) (formulas []steps.Value) {
+	for _, input := range o.From {
+		_, path := inspect.TablePath(b, input)
+		for _, earlier := range slices.Backward(path) {
+			formulas = append(formulas, earlier.Step.Columns...)
+			formulas = append(formulas, earlier.Step.Own())
+		}
+	}
+	return formulas
+}
+
+// notAmong lists the texts of the formulas that others lack.
+func notAmong(formulas, others []steps.Value) string {
+	var texts []string
+	for _, v := range formulas {
+		if v.Text != "" && !slices.ContainsFunc(others, v.Means) {
+			texts = dag.AppendNew(texts, v.Text)
+		}
+	}
+	return strings.Join(texts, " and ")
+}
+
+// changedArgs describes the differences between two sets of arguments. It returns "" for none.
+func changedArgs(was, is map[string]string, terms scriptnames.Terms) string {
+	show := func(values map[string]string, path string) string {
+		if text, ok := values[path]; ok {
+			return `"` + text + `"`
+		}
+		return "absent"
+	}
+	all := map[string]string{}
+	maps.Copy(all, was)
+	maps.Copy(all, is)
+	var changes []string
+	for _, path := range dag.SortedKeys(all) {
+		if before, now := show(was, path), show(is, path); before != now {
+			changes = append(changes, fmt.Sprintf("%s was %s and is now %s", terms.Option(path), before, now))
+		}
+	}
+	return strings.Join(changes, ", ")
+}
+
+// changedState names the members in which two descriptions of state differ.
+func changedState(stored, state verb.State, terms scriptnames.Terms) string {
+	return "its state has another layout: " + changedArgs(membersOf(stored), membersOf(state), terms)
+}
+
+// membersOf returns the values in the JSON of a state, by their paths.
+func membersOf(state verb.State) map[string]string {
+	members := map[string]string{}
+	var add func(path string, text json.RawMessage)
+	add = func(path string, text json.RawMessage) {
+		var object map[string]json.RawMessage
+		if json.Unmarshal(text, &object) != nil {
+			members[path] = strings.ReplaceAll(string(text), `"`, "")
+		}
+		for name, member := range object {
+			add(strings.TrimPrefix(path+"."+name, "."), member)
+		}
+	}
+	text, _ := json.Marshal(state) // it was read from JSON
+	add("", text)
+	return members
+}
+
+const rankOrderArg = "top.by"
+
+// offsetTerm matches the tie-breaker that the compiler appends to an ORDER BY.
+var offsetTerm = regexp.MustCompile(`, METADATA\('offset'\)::BIGINT( desc)?$`)
+
+// changedRankOrder describes two orders of a ranking in the words of the script. It returns "" if
+// only the tie-breaker differs.
+func changedRankOrder(p diff.Pair, was, is string) string {
+	const separator = "\x00"
+	words := steps.NewWording(slices.Concat(inspect.StepsUpTo(p.Now, p.Is.Name), inspect.StepsUpTo(p.Before, p.Was.Name)))
+	both := words.Message(was + separator + is) // one message keeps the types that tell the two apart
+	was, is, _ = strings.Cut(both, separator)
+	if was == is {
+		return "a column of " + p.Terms().Option(rankOrderArg) + " is stored in another way, " +
+			"because it has joined or left the selected columns, or has another type"
+	}
+
+	were := map[string]string{rankOrderArg: offsetTerm.ReplaceAllString(was, "")}
+	are := map[string]string{rankOrderArg: offsetTerm.ReplaceAllString(is, "")}
+	return changedArgs(were, are, p.Terms())
+}

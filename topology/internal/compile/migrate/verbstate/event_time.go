@@ -1,0 +1,113 @@
+package verbstate
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+)
+
+// A step gains or loses event time with its source, or with the order of a join before it. Its
+// entries mean the same either way. Without event time, it releases the records that have waited in
+// it.
+
+// matchEventTime accepts that the input has gained or lost event time, if the entries stay valid.
+func (s *Result) matchEventTime(before, now *blueprint.Blueprint) {
+	s.markFormerClock()
+	restarted := s.restartTTL()
+	stored, wasNeutral := s.stored.(dag.TimeNeutral)
+	state, isNeutral := s.state.(dag.TimeNeutral)
+	if !wasNeutral || !isNeutral || stored.HasEventTime() == state.HasEventTime() {
+		return
+	}
+
+	expires := inspect.HasTTL(now, s.Was) && !s.EndsTTL() && !s.endsJoinTTL()
+	losesTimes := stored.HasEventTime() && !inspect.CarriesEventTimes(now, s.Is.From)
+	sameClock := losesTimes && (restarted || s.StaysOnKafkaTime() || keepsClocks(s.Pair))
+	if losesTimes && s.needsEventTimes(expires, sameClock) {
+		return
+	}
+	continuous := sameClock || state.HasEventTime() && continuesClocks(before, now, s.Is.Name)
+	if !continuous && inspect.ComparesTimes(now, s.Is) {
+		return
+	}
+
+	adapted := stored.WithEventTime(state.HasEventTime())
+	if adapted == nil {
+		return
+	}
+	s.stored = adapted
+	if expires && state.HasEventTime() {
+		s.Notes = append(s.Notes, "its TTL now counts event time, from the timestamps that its keys have stored")
+	}
+	s.matchDescribedInput()
+}
+
+// matchDescribedInput allows for verbs that describe their input only with event time, because only
+// then can they buffer it.
+func (s *Result) matchDescribedInput() {
+	_, wasDescribed := s.args[dag.InputArg]
+	switch input, isDescribed := s.Is.StateArgs[dag.InputArg]; {
+	case !isDescribed:
+		delete(s.args, dag.InputArg)
+	case s.args == nil:
+		s.args = map[string]string{dag.InputArg: input}
+	case !wasDescribed:
+		s.args[dag.InputArg] = input
+	}
+}
+
+// needsEventTimes reports whether the entries are unusable once the input carries no event times.
+// Kafka timestamps may be far ahead of the stored times, and would end each TTL at once.
+func (s *Result) needsEventTimes(expires, sameClock bool) bool {
+	usesTimes := expires || !ignoresClock(s.Pair)
+	mayWait := expires || !s.Was.Step.Arrival
+	return usesTimes && !sameClock || mayWait && !readsWaitingRecords(s.Pair)
+}
+
+// ignoresClock reports whether only a TTL would compare the stored times of a step with new ones.
+// The table of an operator's results follows that operator.
+func ignoresClock(p diff.Pair) bool {
+	o := p.Was
+	if o.Step.Arrival || o.Step.OnlySelects() {
+		return true
+	}
+	if owner := p.Before.Operator(stepname.Owner(o.Name)); owner != nil && o.StateKind == stage.Rows {
+		o = owner
+	}
+
+	state, _ := blueprint.StateOf(blueprint.VerbsOf(p.Now), o) // Compare reports the error
+	timeless, ok := state.(interface{ IgnoresClock() bool })
+	return ok && timeless.IgnoresClock()
+}
+
+// readsWaitingRecords reports whether the records that wait in the step fit its new input. Nothing
+// converts them for a verb that no longer describes that input.
+func readsWaitingRecords(p diff.Pair) bool {
+	if !inspect.DescribesInput(p.Was) || inspect.DescribesInput(p.Is) || p.QueuesOnlyBacklog() {
+		return true
+	}
+	o := blueprint.GraphOf(p.Now).Operator(p.Is.Name)
+	if o == nil || len(p.Was.Step.Inputs) != 1 {
+		return false
+	}
+
+	columns, ok := keyed.NewReshaping(p.Was.Step.Inputs[0], keyed.ValuesOf(&o.In))
+	return ok && !columns.Changes()
+}
+
+// continuesClocks reports whether no source of an operator jumps from Kafka timestamps to event
+// time.
+func continuesClocks(before, now *blueprint.Blueprint, operator string) bool {
+	g := blueprint.GraphOf(now)
+	return g != nil && !slices.ContainsFunc(inspect.SourcesOf(now, operator), func(name string) bool {
+		had, _ := blueprint.HadEventTime(before, name)
+		s := g.Source(name)
+		return s != nil && s.Time != nil && !had && !inspect.ContinuesFromKafkaTime(now, name)
+	})
+}

@@ -1,0 +1,53 @@
+package verbstate
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/row"
+)
+
+// Event time counts milliseconds, so a time with more digits is also the first entry of then_by.
+// That entry comes, goes or changes with the precision, and so must the sort keys of the waiting
+// records.
+
+// resorter is the verb.State of a verb with then_by.
+type resorter interface {
+	// Resort drops the first entry of each sort key if had is true, and puts column first unless that
+	// is "".
+	Resort(had bool, schema row.Schema, column string) keyed.Resort
+}
+
+// matchTieOrder accepts a then_by that differs only in such an entry, whose column s.inputs
+// converts.
+func (s *Result) matchTieOrder() {
+	state, sorts := s.state.(resorter)
+	if !sorts {
+		return
+	}
+
+	in, path := s.inputs[0], s.Is.Step.TiePath()
+	for name := range in.Casts {
+		former, were := cutFineTime(s.Was.Step, in.StoredName(name))
+		column, are := cutFineTime(s.Is.Step, name)
+		if former == "" && column == "" || !slices.EqualFunc(were, are, steps.Value.Same) {
+			continue
+		}
+
+		s.resort = state.Resort(former != "", in.To.Writer().Schema(), column)
+		delete(s.args, path)
+		if text, given := s.Is.StateArgs[path]; given {
+			s.args[path] = text
+		}
+	}
+}
+
+// cutFineTime is steps.Step.Ties, but cuts off only the given column.
+func cutFineTime(s *steps.Step, column string) (cut string, rest []steps.Value) {
+	cut, rest = s.Ties()
+	if cut != column {
+		return "", s.Option(s.TiePath()).Values
+	}
+	return cut, rest
+}

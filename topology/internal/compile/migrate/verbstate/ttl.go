@@ -1,0 +1,110 @@
+package verbstate
+
+import (
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// When a source loses its event time, its Kafka timestamps may be far ahead of the stored times,
+// and would end each TTL at once. The TTL of the stored keys therefore starts again at the time of
+// the checkpoint. Their timers stay, because a timer that finds a later use sets itself again.
+
+// restartTTL adds that migration if the step needs it. It reports whether the TTL is then safe from
+// the former clock, which it is not if sorted records still have those times.
+func (s *Result) restartTTL() bool {
+	stored, ok := s.stored.(inspect.TTLRestarter)
+	if !ok || !inspect.CanRestartTTL(s.Now, s.Was) || !inspect.CanRestartTTL(s.Now, s.Is) || !losesClock(s.Pair) {
+		return false
+	}
+
+	s.include(verb.Comparison{
+		Migrate:  func(taken, _ time.Time) verb.Migration { return stored.RestartTTL(taken) },
+		Warnings: []string{"its TTL now counts Kafka timestamps, and starts again for all stored keys"},
+	})
+	return !slices.ContainsFunc(s.Before.Operators, func(o blueprint.OperatorBlueprint) bool {
+		precedes := blueprint.Reaches(s.Before, stepname.Owner(o.Name), []string{s.Was.Name})
+		return precedes && s.Sorts(s.Before, &o) && !survivesQueueOf(s.Pair, &o)
+	})
+}
+
+// markFormerClock makes the stored rows of a join count as earlier than all new ones, if a source
+// jumps to event time. That time may be more than a TTL behind, and the rows would then not meet.
+func (s *Result) markFormerClock() {
+	stored, isJoin := s.stored.(interface {
+		inspect.TTLRestarter
+		RedatesWaitingRecords()
+	})
+	g := blueprint.GraphOf(s.Now)
+	if !isJoin || g == nil || !inspect.CanRestartTTL(s.Now, s.Was) {
+		return
+	}
+
+	jumps := func(name string) bool {
+		had, known := blueprint.HadEventTime(s.Before, name)
+		source := g.Source(name)
+		dated := source != nil && source.Time.IsEventTime() && source.Extraction.Program != nil
+		return known && !had && dated && !inspect.ContinuesFromKafkaTime(s.Now, name)
+	}
+	if slices.ContainsFunc(inspect.SourcesOf(s.Before, s.Was.Name), jumps) {
+		s.include(verb.Comparison{
+			Migrate: func(_, _ time.Time) verb.Migration { return stored.RestartTTL(time.Time{}) },
+			Notes:   []string{"its stored rows also meet new rows whose event time is more than a TTL earlier"},
+		})
+	}
+}
+
+// survivesQueueOf reports whether the records that wait in a stored step cannot end the TTL of p
+// early. The changes of a table cannot, because a key over a table stays until its rows are final.
+func survivesQueueOf(p diff.Pair, o *blueprint.OperatorBlueprint) bool {
+	state, _ := blueprint.StateOf(blueprint.VerbsOf(p.Now), o) // Compare reports the error
+	if _, redates := state.(interface{ RedatesWaitingRecords() }); redates && inspect.HasTTL(p.Now, o) {
+		return !o.Copied
+	}
+
+	isOwnTable := o.Name == p.Was.Name+stepname.Rows
+	ofTable := o.StateKind == stage.Rows || len(o.Mirrors) > 0
+	return !o.Copied && (isOwnTable || ofTable && len(p.Was.Mirrors) > 0)
+}
+
+// losesClock reports whether Kafka timestamps replace the event times of a source of the step.
+func losesClock(p diff.Pair) bool {
+	return slices.ContainsFunc(inspect.SourcesOf(p.Before, p.Was.Name), func(source string) bool {
+		had, _ := blueprint.HadEventTime(p.Before, source)
+		return had && diff.JumpsToKafkaTime(p.Before, p.Now, source)
+	})
+}
+
+// keepsClocks reports whether each source of the step has its times from a field in both pipelines,
+// or from Kafka in both. A join with one source of each kind can stop sorting without a jump of
+// either clock.
+func keepsClocks(p diff.Pair) bool {
+	g := blueprint.GraphOf(p.Now)
+	sources := slices.Concat(inspect.SourcesOf(p.Before, p.Was.Name), inspect.SourcesOf(p.Now, p.Is.Name))
+	return g != nil && !slices.ContainsFunc(sources, func(name string) bool {
+		had, known := blueprint.HadEventTime(p.Before, name)
+		wasDated, s := had && !blueprint.SortsByKafkaTime(p.Before, name), g.Source(name)
+		return !known || s == nil || wasDated != (s.Extraction.Program != nil)
+	})
+}
+
+// endsJoinTTL reports whether the edit removes the TTL of a join, which then compares no stored
+// time. The join itself refuses that if its results are a table.
+func (s *Result) endsJoinTTL() bool {
+	_, isJoin := s.state.(interface{ RedatesWaitingRecords() })
+	return isJoin && !inspect.HasTTL(s.Now, s.Is) && readsWaitingRecords(s.Pair)
+}
+
+// endFinalRows accepts that the rows of a table whose operator loses its TTL no longer become
+// final.
+func (s *Result) endFinalRows() {
+	if stored, ok := s.stored.(*stage.State); ok && s.EndsFinalRows() {
+		stored.Final = false
+	}
+}

@@ -1,0 +1,128 @@
+package waiting
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/compile/provenance"
+	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Records that wait for an aggregate over a stream may not fit its new accumulators. They then
+// count as records from before the edit, which only the accumulators that continue take; see
+// accumulate.Skipped.
+
+// matchFields completes w for the step of to, and lifts the obstacle of fit where that rule
+// applies.
+func (r *planner) matchFields(w *action.WaitingRecords, to *decision.Transition, stored, input blueprint.Backlog) {
+	was, is := r.before.Operator(stepname.Owner(to.From)), r.now.Operator(stepname.Owner(to.To))
+	if was.State == nil || is.State == nil {
+		return
+	}
+
+	if _, stays := backlogOf(r.now, to.To); !stays && !inspect.DrainsAtOnce(r.now.Operator(to.To)) {
+		w.RefusesMarked = true // no later edit would renew the marks
+		return
+	}
+
+	were, are := blueprint.Accumulators(was), blueprint.Accumulators(is)
+	sources := are.Match(were)
+	if !slices.Equal(were, are) {
+		w.Accumulators = sources
+		for i, field := range are {
+			if source := sources[i]; source < 0 {
+				w.RefusesMarked = w.RefusesMarked || r.mayFailIfEmpty(is.Name, field)
+			} else if !were[source].SameCall(field) {
+				w.Edited = append(w.Edited, source)
+			}
+		}
+	}
+
+	columns, converts := reshapeBacklog(diff.NewPair(r.before, r.now, was, is), stored, input)
+	if w.Obstacle == "" || !converts || !r.allowsSkipping(was, is, sources) {
+		return
+	}
+	if columns.Changes() {
+		if r.graph.Operator(is.Name).NeededColumns(verb.Left).Names() == nil { // a call takes whole rows
+			return
+		}
+		w.Columns = columns
+	}
+	w.Obstacle, w.Accumulators, w.Precede = "", sources, true
+}
+
+// allowsSkipping reports whether each accumulator that continues reads a stored record as it did
+// before, and whether the others may be empty in a row.
+func (r *planner) allowsSkipping(was, is *blueprint.OperatorBlueprint, sources []int) bool {
+	were := blueprint.Accumulators(r.stored.Operator(was.Name))
+	for i, field := range blueprint.Accumulators(is) {
+		if sources[i] < 0 && r.mayFailIfEmpty(is.Name, field) {
+			return false
+		}
+		if sources[i] >= 0 && !were[sources[i]].SameCall(field) {
+			return false
+		}
+	}
+	return true
+}
+
+// mayFailIfEmpty reports whether an expression may fail for the result of an accumulator without
+// records.
+func (r *planner) mayFailIfEmpty(aggregate string, field accumulate.Field) bool {
+	if field.UsedBy != "" {
+		return true
+	}
+
+	fields := provenance.EmptyFields{field.Name: provenance.BecomesNull}
+	f, _ := accumulate.Parse(field.Function)
+	if f == accumulate.Count || f == accumulate.CountDistinct || f == accumulate.ApproxDistinct {
+		fields[field.Name] = provenance.BecomesDefault
+	}
+
+	for _, o := range r.graph.Operators {
+		if !blueprint.Reaches(r.now, aggregate, o.Inputs()) {
+			continue
+		}
+		for _, e := range o.Expressions {
+			result := fields.Of(e.Program)
+			if result == provenance.Failing {
+				return true
+			}
+			if result == provenance.BecomesNull && o.Keyed { // it may count the nulls
+				result = provenance.BecomesDefault
+			}
+			fields[e.Arg.Name] = max(fields[e.Arg.Name], result)
+		}
+	}
+	return false
+}
+
+// refillStage moves the records of a stage Order into a new queue of that stage, if they fit its
+// owner or can count as records from before the edit. It reports whether it does.
+func (r *planner) refillStage(t *decision.Transition) bool {
+	stored, isBacklog := backlogOf(r.before, t.From)
+	w := cmp.Or(r.judge(t, t), &action.WaitingRecords{Step: t.Source()})
+	if w.Obstacle != "" || !isBacklog {
+		return false
+	}
+
+	owners := r.pairOf(t).Owners()
+	input := blueprint.DescribeInput(r.now, r.graph.Operator(owners.Is.Name))
+	w.Moves = true
+	w.Columns, w.Obstacle = r.fit(owners.Was, owners.Is, stored, input)
+	r.matchFields(w, t, stored, input)
+	if w.Obstacle != "" {
+		return false
+	}
+
+	r.noteLacking(w, t, t)
+	keepOnlyRecords(t, w, "any records that wait in it are converted")
+	return true
+}

@@ -1,0 +1,101 @@
+package waiting
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/compile/released"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// backlogOf is blueprint.BacklogIn, and also describes the records in the stage before such a step.
+// Unread includes the columns that earlier edits have left null or outdated.
+func backlogOf(b *blueprint.Blueprint, step string) (blueprint.Backlog, bool) {
+	backlog, found := blueprint.BacklogIn(b, step)
+	if !found && inspect.IsArrivalStage(b.Operator(step)) {
+		backlog, found = blueprint.BacklogIn(b, stepname.Owner(step))
+	}
+	backlog.Unread = slices.Concat(backlog.Unread, blueprint.LackingOf(b)[step])
+	return backlog, found
+}
+
+func (r *planner) pairOf(t *decision.Transition) diff.Pair {
+	return diff.NewPair(r.before, r.now, r.before.Operator(t.From), r.now.Operator(t.To))
+}
+
+// judgesStage reports whether the rules apply to a stage Order that sorts nothing.
+func (r *planner) judgesStage(t *decision.Transition) bool {
+	_, precedesBacklog := backlogOf(r.before, t.From)
+	return inspect.IsArrivalStage(r.before.Operator(t.From)) && (precedesBacklog || misfits(t))
+}
+
+func misfits(t *decision.Transition) bool { return len(t.Losses())+len(t.Nulls()) > 0 }
+
+// leftovers is judge for a step with QueuesOnlyBacklog in which no record waits for a TTL.
+func (r *planner) leftovers(t *decision.Transition) *action.WaitingRecords {
+	p := r.pairOf(t)
+	stored := blueprint.Backlog{Values: p.Was.Step.Inputs[0], Unread: blueprint.LackingOf(r.before)[t.From]}
+	input := blueprint.DescribeInput(r.now, r.graph.Operator(stepname.Owner(t.To)))
+
+	w := &action.WaitingRecords{Step: t.Source()}
+	w.Columns, w.Obstacle = r.fit(p.Was, p.Is, stored, input)
+	r.noteLacking(w, t, t)
+	if w.Obstacle == "" && !w.Rewrites() {
+		return nil
+	}
+	return w
+}
+
+// noteLacking adds the unread columns that are null or outdated in the records of w to those for
+// setup.LackingAfter.
+func (r *planner) noteLacking(w *action.WaitingRecords, from, to *decision.Transition) {
+	if w.Obstacle != "" {
+		return
+	}
+	o := r.graph.Operator(stepname.Owner(to.To))
+	is := r.now.Operator(o.Name)
+	columns := cmp.Or(w.Columns, new(keyed.Reshaping))
+	if to.Inputs() != nil && inspect.ShowsNoStoredRow(r.now, is) {
+		columns = to.Inputs()[0]
+	}
+
+	earlier, read := blueprint.LackingOf(r.before)[from.From], inspect.ReadFromStored(r.now, is, verb.Left)
+	owners := r.pairOf(to).Owners()
+	onlyBacklog := !o.In.Table && o.Sides == nil && r.storesOnlyBacklog(to)
+	for _, c := range o.In.Fields.Columns {
+		isNull := columns.Lacks(c.Name) || slices.Contains(earlier, columns.StoredName(c.Name))
+		if !read.Has(c.Name) && (isNull || onlyBacklog && redefines(owners, columns, c.Name)) {
+			lacking := action.Get[action.RememberNulls](to.Actions).Columns
+			to.Do(action.RememberNulls{Columns: dag.AppendNew(lacking, c.Name)})
+		}
+	}
+}
+
+// storesOnlyBacklog reports whether the new step of t reads no stored records but those of a
+// backlog.
+func (r *planner) storesOnlyBacklog(t *decision.Transition) bool {
+	is := r.now.Operator(t.To)
+	return !inspect.StoresRecords(r.graph.Verbs, is) || inspect.IsArrivalStage(is) ||
+		inspect.ShowsNoStoredRow(r.now, is) || diff.NewPair(r.now, r.now, is, is).QueuesOnlyBacklog()
+}
+
+// RemovedArrivalSteps returns the stages Order of before that pass records on as they arrive, and
+// that now lacks. Such a stage has entries only in a backlog, or just after it has stopped sorting.
+func RemovedArrivalSteps(before, now *blueprint.Blueprint) (names []string) {
+	before, now = released.WithSteps(before, now)
+	for _, o := range before.Operators {
+		if o.StateKind == stage.Order && o.Step.Arrival && now.Operator(o.Name) == nil {
+			names = append(names, o.Name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,101 @@
+package waiting
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/runtime/pace"
+)
+
+// getsOtherClock reports whether the stored records of a step and the input of o have different
+// clocks.
+func (r *planner) getsOtherClock(
+	was *blueprint.OperatorBlueprint, o *dag.OperatorNode, stored, input blueprint.Backlog,
+) bool {
+	return slices.ContainsFunc(inspect.SourcesOf(r.before, was.Name), func(source string) bool {
+		return slices.Contains(stored.Dated, source) != slices.Contains(input.Dated, source) &&
+			blueprint.Reaches(r.now, source, o.Inputs()) && !r.continuesKafkaTime(source)
+	})
+}
+
+// canCarry reports whether o and its readers can take the records of a backlog before all others;
+// see keyed.Carrier. No reader may need their event times, or still await earlier results of the
+// stored step.
+func (r *planner) canCarry(was *blueprint.OperatorBlueprint, o *dag.OperatorNode) bool {
+	owner := stepname.Owner(was.Name)
+	if r.followsUnsortedJoin(o) || r.hasOrderedReader(o.Name) && inspect.WaitsBehind(r.graph.Verbs, r.before, owner) {
+		return false
+	}
+
+	return !slices.ContainsFunc(r.graph.Operators, func(reader dag.OperatorNode) bool {
+		awaits := r.before.InFlight && reader.Keyed && reader.Name != o.Name
+		return (r.needsTimes(&reader) || awaits) && blueprint.Reaches(r.now, o.Name, []string{reader.Name})
+	})
+}
+
+// guardNewReaders makes the restore look for records that an earlier edit has carried, in the steps
+// before each new or changed operator that needs their times.
+func (r *planner) guardNewReaders() {
+	var readers []string
+	for _, t := range r.list {
+		o, was := r.graph.Operator(t.To), r.before.Operator(t.From)
+		if o != nil && r.needsTimes(o) && (was == nil || t.Empty && o.Keyed || !diff.SameStep(was, r.now.Operator(t.To))) {
+			readers = append(readers, t.To)
+		}
+	}
+
+	for _, t := range r.list.Continuing() {
+		if !blueprint.Reaches(r.now, stepname.Owner(t.To), readers) || !r.mayHaveCarried(t.From) {
+			continue
+		}
+		for _, w := range slices.Concat(t.Inherited(), []*action.WaitingRecords{{Step: t.Source()}}) {
+			refusal := &action.WaitingRecords{Step: w.Step, Obstacle: action.EarlierEdit, OnlyCarried: true}
+			t.DoAlso(action.InheritWaiting{Records: refusal})
+		}
+	}
+}
+
+// mayHaveCarried reports whether a TTL can have made records wait for a stored step. No release
+// carries any.
+func (r *planner) mayHaveCarried(step string) bool {
+	owner := stepname.Owner(step)
+	return slices.ContainsFunc(r.before.Operators, func(o blueprint.OperatorBlueprint) bool {
+		related := blueprint.Reaches(r.before, o.Name, []string{owner}) || blueprint.Reaches(r.before, owner, o.From)
+		return related && !o.Step.Partial && inspect.CanRestartTTL(r.now, &o)
+	})
+}
+
+// needsTimes reports whether the results of o depend on the times of its records, other than by a
+// TTL.
+func (r *planner) needsTimes(o *dag.OperatorNode) bool {
+	is := r.now.Operator(o.Name)
+	if inspect.ComparesTimes(r.now, is) {
+		return is.Step.ForgetsRepeats() || waitsForWatermark(o) || !inspect.CanRestartTTL(r.now, is)
+	}
+	return o.Closes() || is.Retimes != "" || o.Keyed && !o.Compiled.Traits.Pace.Flexible
+}
+
+// followsUnsortedJoin reports whether o reads the pairs of a join that stores a backlog on arrival.
+// A pair has the later time of its rows, which is unknown if those have different clocks.
+func (r *planner) followsUnsortedJoin(o *dag.OperatorNode) bool {
+	return slices.ContainsFunc(r.graph.Operators, func(join dag.OperatorNode) bool {
+		return join.Compiled.Traits.Pace.Order == pace.Any && blueprint.Reaches(r.now, join.Name, o.Inputs())
+	})
+}
+
+// continuesKafkaTime reports whether a source gains event time, and counts its Kafka timestamps
+// until the two agree; see setup.AfterKafkaTime. Its waiting records then have the same clock as
+// its new ones.
+func (r *planner) continuesKafkaTime(source string) bool {
+	had, known := blueprint.HadEventTime(r.before, source)
+	needs := func(t decision.Transition) bool {
+		return t.Continues() && slices.Contains(action.Get[action.ResumeClocks](t.Actions).FromKafkaTime, source)
+	}
+	return known && !had && slices.ContainsFunc(r.list, needs)
+}

@@ -1,0 +1,76 @@
+package waiting
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/facts/needed"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/compile/provenance"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// reshapeBacklog is keyed.NewReshaping for the records that wait for an operator.
+func reshapeBacklog(p diff.Pair, stored, input blueprint.Backlog) (*keyed.Reshaping, bool) {
+	if stored.Changes {
+		return p.StoredDigitEdits(verb.Left, stored.Values, input.Values).Reshaping(stored.Values, input.Values)
+	}
+
+	edits := p.DigitEdits(verb.Left, input.Values)
+	read := inspect.ReadFromStored(p.Now, p.Is, verb.Left)
+	were, are := inspect.ColumnNames(stored.Values), inspect.ColumnNames(input.Values)
+	edits.Unread = slices.DeleteFunc(slices.Clone(are), read.Has)
+	if inspect.ShowsNoStoredRow(p.Now, p.Is) { // its own migration decides on the names
+		return edits.Reshaping(stored.Values, input.Values)
+	}
+
+	gone := diff.Without(were, slices.Concat(are, stored.Unread))
+	for _, name := range diff.Without(are, slices.Concat(were, edits.Unread)) {
+		if i := slices.IndexFunc(gone, func(former string) bool { return continuesColumn(p, former, name) }); i >= 0 {
+			edits.Renamed[name] = gone[i]
+			gone = slices.Delete(gone, i, i+1)
+		}
+	}
+	return edits.Reshaping(stored.Values, input.Values)
+}
+
+// continuesRecords reports whether the new pipeline would have selected the stored records, and
+// given them the same values in the columns that it reads.
+func continuesRecords(p diff.Pair, columns *keyed.Reshaping, read needed.Columns) bool {
+	names := inspect.ColumnNames(columns.To)
+	differs := func(name string) bool { return read.Has(name) && !continuesColumn(p, columns.StoredName(name), name) }
+	return names != nil && !slices.ContainsFunc(names, differs) &&
+		provenance.Selection(p.Now, p.Is.From).Continues(provenance.Selection(p.Before, p.Was.From))
+}
+
+// continuesColumn reports whether a column of the new input has the values of one of the stored
+// input.
+func continuesColumn(p diff.Pair, stored, name string) bool {
+	return inputColumn(p.Now, p.Is, name).Continues(inputColumn(p.Before, p.Was, stored))
+}
+
+// redefines reports whether the new pipeline may give a column other values than the converted
+// records have.
+func redefines(p diff.Pair, columns *keyed.Reshaping, name string) bool {
+	if continuesColumn(p, columns.StoredName(name), name) {
+		return false
+	}
+	if _, isCast := columns.Casts[name]; isCast {
+		p = p.WithoutDigits()
+	}
+	inputs := diff.NewColumnPaths(&diff.Paths{From: p.Before, To: p.Now, StopAtAggregates: true})
+	return !inputs.SameInputs(p.Was.From, p.Is.From, needed.Columns{}.With(name))
+}
+
+// inputColumn returns what a column of the input of o is computed from. It returns nil without a
+// SQL type.
+func inputColumn(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint, name string) *provenance.Term {
+	definition := provenance.Input{Pipeline: b, Streams: o.From}.Definition(name)
+	if definition.Type == "" {
+		return nil
+	}
+	return provenance.Value(b, o.From, steps.Tree{Op: steps.Field, Name: name, Type: definition.Type})
+}

@@ -1,0 +1,106 @@
+package waiting
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// When an edit removes a stage Order, its records move to the queue of the step that they were
+// waiting for. That step is the heir. It handles them in their order, before any newer record of
+// their key.
+
+// heirOf returns the heir of a stored step, or nil.
+func (r *planner) heirOf(t *decision.Transition) *decision.Transition {
+	was := r.before.Operator(t.From)
+	if t.To != "" || was == nil || was.StateKind != stage.Order {
+		return nil
+	}
+
+	owner := r.before.Operator(stepname.Owner(was.Name))
+	switch _, err := blueprint.StateOf(nil, was); {
+	case err != nil, owner == nil:
+		return nil
+	case r.sorted(was.Name):
+		return r.successor(owner.Name)
+	case was.Copied, was.Step.Arrival: // see RemovedArrivalSteps
+		return nil
+	case owner.State != nil:
+		return r.successor(owner.Name)
+	}
+	return r.heirBehind(owner)
+}
+
+// heirBehind is heirOf for the stage of an operator without state.
+func (r *planner) heirBehind(sorter *blueprint.OperatorBlueprint) *decision.Transition {
+	reader := inspect.SortsFor(r.before, sorter)
+	if reader == nil || reader.KeyForm != blueprint.CanonicalKeyForm {
+		return nil
+	}
+
+	heir := r.successor(reader.Name)
+	hasQueue := reader.Step.Kind == steps.Over || reader.Step.Kind == steps.Match
+	if heir == nil || !hasQueue {
+		return nil
+	}
+	if o := r.graph.Operator(heir.To); o.In.Timed && !o.Compiled.Arrival {
+		return nil
+	}
+	return heir
+}
+
+// successor returns the transition that continues with the state of a stored step, or nil.
+func (r *planner) successor(step string) *decision.Transition {
+	if i := slices.IndexFunc(r.list, func(t decision.Transition) bool { return t.Continues() && t.From == step }); i >= 0 {
+		return &r.list[i]
+	}
+	return nil
+}
+
+// handOver gives the records of a removed stage to its heir. A stage that sorts nearly always has
+// records, so an obstacle leaves its removal a loss. For a backlog, the restore looks for records.
+func (r *planner) handOver(t, heir *decision.Transition) {
+	records := r.judge(t, heir)
+	if records.Obstacle != "" && !r.sorted(t.From) {
+		t.Note("its records cannot move on, because " + records.Obstacle)
+		return
+	}
+
+	heir.DoAlso(action.InheritWaiting{Records: records})
+	if r.before.Operator(t.From).Copied { // the loss also stands for that of the sorted copy
+		return
+	}
+	t.Changes = nil
+	t.Report(verb.Dropped, "%s takes over any records that wait in it", r.name(heir.To))
+}
+
+// LosesQueue reports whether t gives up a removed stage Order, which stores only waiting records.
+func LosesQueue(t *decision.Transition) bool {
+	return action.Has[action.DropQueue](t.Actions) && len(t.Losses()) > 0
+}
+
+// sortedRecords describes the records in a stage that sorts. input describes those that reach its
+// heir.
+func (r *planner) sortedRecords(
+	order, heir *blueprint.OperatorBlueprint, input blueprint.Backlog,
+) (stored blueprint.Backlog) {
+	state, _ := blueprint.StateOf(nil, order) // heirOf has checked it
+	if s, ok := state.(*stage.State); ok {
+		stored.Values, stored.Changes = s.Values, s.Changes
+	}
+
+	stored.Unread = blueprint.LackingOf(r.before)[order.Name]
+	stored.Dated = inspect.SourcesOf(r.before, order.Name)
+	if inspect.CarriesEventTimes(r.now, heir.From) || diff.NewPair(r.before, r.now, order, heir).StaysOnKafkaTime() {
+		stored.Dated = input.Dated
+	}
+	return stored
+}

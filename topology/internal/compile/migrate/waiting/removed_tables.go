@@ -1,0 +1,134 @@
+package waiting
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+	"github.com/weirstream/weir/topology/internal/runtime/ordering"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// An aggregate or a top with a TTL loses its stage Rows when no reader needs old rows any more, as
+// after the removal of HAVING. The operator still has the rows. If its readers have changed, it
+// emits them all again.
+
+// dropResultTables accepts the removal of such stages.
+func (r *planner) dropResultTables() {
+	for i := range r.list {
+		t := &r.list[i]
+		if t.To != "" || len(t.Losses()) == 0 || r.before.Operator(t.From).StateKind != stage.Rows {
+			continue
+		}
+		owner := r.successor(stepname.Owner(t.From))
+		if owner != nil && inspect.KeysExpire(r.now.Operator(owner.To)) && r.before.Backfill == nil {
+			r.dropResultTable(t, owner)
+		}
+	}
+}
+
+func (r *planner) dropResultTable(t, owner *decision.Transition) {
+	was := r.before.Operator(t.From)
+	mayWait := inspect.WaitingIn(r.graph.Verbs, r.before, t.From) != ordering.Never
+	if mayWait && was.Copied {
+		return
+	}
+	unchanged := (&diff.Paths{From: r.now, To: r.before}).SameReaders(owner.To, owner.From)
+	if !unchanged && !r.resendRows(owner) {
+		return
+	}
+
+	t.Changes = nil
+	t.Report(verb.Dropped, "it was removed from the pipeline, and its state follows from state that is kept")
+	if mayWait { // results arrive in order, so they seldom do
+		check := &action.WaitingRecords{Step: cmp.Or(was.SameAs, was.Name), Obstacle: "the new pipeline lacks that step"}
+		owner.DoAlso(action.InheritWaiting{Records: check})
+		t.Note("the start checks that no row waits in it")
+	}
+}
+
+// resendRows makes an operator emit all its rows at the start. It reports false, and does nothing,
+// if that would not replace each row in its topics.
+func (r *planner) resendRows(owner *decision.Transition) bool {
+	is := r.now.Operator(owner.To)
+	holder := inspect.RowHolderOf(r.now, is)
+	lacksValues := owner.EmptyFields() != nil || readsHiddenNulls(owner, r.now)
+	if holder == nil || inspect.DrainsAtOnce(is) || lacksValues || !r.onlyMapsFollow(is.Name) {
+		return false
+	}
+	sinks := slices.DeleteFunc(slices.Clone(r.graph.Sinks), func(k dag.SinkNode) bool {
+		return !blueprint.Reaches(r.now, is.Name, k.From)
+	})
+	if slices.ContainsFunc(sinks, func(k dag.SinkNode) bool { return !r.keepsKeys(&k, owner.From) }) {
+		return false
+	}
+
+	for _, k := range sinks {
+		if k.Deliver != nil || len(k.From) > 1 || len(inspect.SinksOfSameTopic(r.now, k.Name)) > 1 {
+			owner.Warn("", verb.Kept, "the topic "+k.Topic+" has a service or several inputs, "+
+				"so a row is written only when it changes; to write all rows, use weir rebuild")
+			return true
+		}
+	}
+	owner.Do(action.WakeKeys{Table: holder.KeysTable(), Tag: stage.ResendTag})
+	owner.Note("it writes the rows of all keys that have not expired again")
+	return true
+}
+
+// onlyMapsFollow reports whether each result of an operator reaches its sinks, under its own key.
+func (r *planner) onlyMapsFollow(operator string) bool {
+	return !slices.ContainsFunc(r.now.Operators, func(o blueprint.OperatorBlueprint) bool {
+		keepsRows := o.Step.Kind == steps.Map && !o.Step.Keys[verb.Left].Given()
+		return !keepsRows && blueprint.Reaches(r.now, operator, o.From)
+	})
+}
+
+// keepsKeys reports whether the topic of k is new, or has the rows of a stored operator under the
+// keys that k gives them.
+func (r *planner) keepsKeys(k *dag.SinkNode, operator string) bool {
+	sameKey := func(stored string) bool { return stored == "" }
+	if key := k.Inputs[0].Key; key != nil {
+		sameKey = expression.SameSyntax(key.Program.Source())
+	}
+	hasOtherKeys := func(stream string) bool {
+		table, _ := inspect.TablePath(r.before, stream)
+		return table != operator+stepname.Rows || inspect.Expansions(r.before, stream) > 0
+	}
+
+	return k.Route == nil && !slices.ContainsFunc(r.before.Sinks, func(was blueprint.SinkBlueprint) bool {
+		return was.Topic == k.Topic && (!sameKey(was.TableKey) || slices.ContainsFunc(was.From, hasOtherKeys))
+	})
+}
+
+// readsHiddenNulls reports whether a result would depend on a column that is null in the stored
+// rows of a top, if the top emitted those rows.
+func readsHiddenNulls(t *decision.Transition, now *blueprint.Blueprint) bool {
+	hidden := action.Get[action.RememberHiddenNulls](t.Actions).Columns
+	return slices.ContainsFunc(hidden, inspect.ReadFromStored(now, now.Operator(t.To), verb.Left).Has)
+}
+
+// A job can stop before it has written all rows that resendRows has scheduled. The next edit must
+// not drop those timers. It must not add a table either, because the rows of a new table count as
+// written.
+
+// guardUnsentRows makes the restore of such an edit look for the timers.
+func guardUnsentRows(c *decision.Comparison) {
+	for _, t := range c.List.Continuing() {
+		was, is := c.Before.Operator(t.From), c.Now.Operator(t.To)
+		if was == nil || is == nil || !inspect.KeysExpire(was) || inspect.DrainsAtOnce(was) {
+			continue
+		}
+		if c.Omitted[t.From+stepname.Rows] != nil || !inspect.KeysExpire(is) || inspect.DrainsAtOnce(is) {
+			t.Do(action.RefuseUnsentRows{})
+		}
+	}
+}

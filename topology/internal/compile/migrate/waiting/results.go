@@ -1,0 +1,106 @@
+package waiting
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// A stage that sorts only for a sink holds finished records; see stage.State.Encoded. They are
+// results of the old pipeline, and need only their topic.
+
+// Results that are encoded for a topic must still reach that topic, and the destination behind it.
+const waitingResultsReachTheirDestination decision.Rule = "WaitingResultsReachTheirDestination"
+
+// forwardResults saves the records of each such stage that does not continue with its topic.
+func (r *planner) forwardResults() {
+	for i := range r.list {
+		if t := &r.list[i]; inspect.SortsResults(r.before.Operator(t.From)) {
+			r.forwardResultsOf(t)
+		}
+	}
+}
+
+func (r *planner) forwardResultsOf(t *decision.Transition) {
+	p := diff.NewPair(r.before, r.now, r.before.Operator(t.From), r.now.Operator(t.To))
+	topic, sorter := inspect.TopicOfResults(r.before, t.From), stepname.Owner(t.From)
+	dropped := slices.Contains(r.before.Dropping, t.From) || slices.Contains(r.before.Dropping, sorter)
+
+	switch {
+	case t.Continues() && inspect.TopicOfResults(r.now, t.To) == topic, !t.Continues() && dropped:
+	case inspect.WrittenTo(r.now, topic) != nil:
+		r.forwardTo(t, topic)
+	case t.Continues() && !p.RedirectsResults():
+		t.Note("any records that wait for the topic " + topic + " go to the new topic")
+	case dropped:
+		t.GiveUp(waitingResultsReachTheirDestination,
+			"its waiting records are encoded for the topic %s, which the pipeline no longer writes", topic)
+	default:
+		r.forwardWithoutSink(t, topic)
+	}
+}
+
+// forwardWithoutSink saves the records for a topic that the pipeline has lost. Nothing delivers
+// from there, so a destination that continues with a new topic takes them over.
+func (r *planner) forwardWithoutSink(t *decision.Transition, topic string) {
+	heirs := r.sameDestination(t.From)
+	continues := len(heirs) > 0
+	if !continues {
+		heirs = r.graph.ReadingBack()
+	}
+	for _, k := range heirs {
+		if inspect.WrittenTo(r.before, k.Topic) == nil && r.continuesDelivery(t.From, k) {
+			r.forwardTo(t, k.Topic)
+			t.Note("they go to the new topic " + k.Topic)
+			return
+		}
+	}
+
+	if continues {
+		t.GiveUp(waitingResultsReachTheirDestination,
+			"its waiting records are encoded for the topic %s, so the destination of %s would lack them; "+
+				"to keep them, write both topics until those records have left", topic, r.name(heirs[0].Name))
+		t.Do(action.DropQueue{})
+		return
+	}
+	r.forwardTo(t, topic)
+	t.Report(verb.Migrated, "its waiting records go to the former topic %s, but not on to a database or "+
+		"another destination", topic)
+	t.Changes[1].Warning = true
+	action.Get[*action.Forward](t.Actions).LosesSink = true
+}
+
+// sameDestination returns the sinks that may deliver to the place that a stored stage sorts for.
+// Only the place of a PostgreSQL sink has a name, so another sink must also have a new topic.
+func (r *planner) sameDestination(step string) []*dag.SinkNode {
+	was := inspect.OrderStateOf(r.before.Operator(step)).Destination
+	return slices.DeleteFunc(r.graph.ReadingBack(), func(k *dag.SinkNode) bool {
+		place, table := dag.DescribeDestination(k)
+		return place != was || table == "" && inspect.WrittenTo(r.before, k.Topic) != nil
+	})
+}
+
+// continuesDelivery reports whether k writes the table of a stored stage, or sorts the same rows in
+// the same encoding.
+func (r *planner) continuesDelivery(step string, k *dag.SinkNode) bool {
+	was, is := r.before.Operator(step), r.now.Operator(k.From[0]+stepname.Order)
+	if _, table := dag.DescribeDestination(k); table != "" && table == inspect.OrderStateOf(was).DeliveredTable {
+		return true
+	}
+
+	inputs := &diff.Paths{From: r.before, To: r.now, StopAtAggregates: true}
+	return inspect.EncodingOf(was) == inspect.EncodingOf(is) &&
+		inputs.SameInputs(r.before.Operator(stepname.Owner(step)).From, r.now.Operator(k.From[0]).From)
+}
+
+func (r *planner) forwardTo(t *decision.Transition, topic string) {
+	t.StartEmpty(&action.Forward{Step: t.From, Topic: topic, Upserts: blueprint.DeclaresUpserts(r.before, topic)})
+	t.Report(verb.Migrated, "any waiting records are written first, as the old pipeline has made them")
+}

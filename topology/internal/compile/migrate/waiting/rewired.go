@@ -1,0 +1,195 @@
+package waiting
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/internal/report/scriptnames"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/compile/released"
+	"github.com/weirstream/weir/topology/internal/runtime/ordering"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// A record that waits in an operator has reached the readers beside that operator, but not the
+// readers after it. A reader that trades a path through the operator for a path around it therefore
+// misses the record. After the opposite trade it gets the record twice. A reader that only gains or
+// only loses a path gets what the old or the new pipeline would give it.
+
+// Rewired returns a warning for each sink and each continuing operator that will miss or repeat the
+// records that wait in another operator. before is the blueprint of the checkpoint, transitions is
+// the result of Compare, and hasEntries reports whether a stored operator has entries.
+func Rewired(
+	g *dag.Graph, before *blueprint.Blueprint, transitions decision.List, hasEntries func(operator string) bool,
+) (changes []decision.Change) {
+	before = transitions.AsCompared(before)
+	before, now := released.WithSteps(before, blueprint.Of(g))
+	r := newRewiring(before, now, transitions)
+	for _, t := range transitions.Continuing() {
+		if was := stepname.Owner(t.From); slices.ContainsFunc(t.Checkpoint.Conversion.QueueHolders(t.From), hasEntries) {
+			r.waiting[was] = max(r.waiting[was], inspect.WaitingIn(g.Verbs, before, t.From))
+		}
+	}
+	for _, reader := range r.readers(before, now) {
+		if reason := r.warning(reader); reason != "" {
+			changes = append(changes, decision.Change{Operator: reader.name, Fate: verb.Kept, Reason: reason, Warning: true})
+		}
+	}
+	return changes
+}
+
+// rewiring compares the wiring of two pipelines. Both use the names of the checkpoint.
+type rewiring struct {
+	before, now wiring
+	// current maps the stored name of each continuing operator to its new name. stored is the inverse.
+	current, stored map[string]string
+	waiting         map[string]ordering.Waiting
+	names           *scriptnames.Names
+}
+
+// newRewiring returns a rewiring in which no record waits yet.
+func newRewiring(before, now *blueprint.Blueprint, transitions decision.List) *rewiring {
+	r := &rewiring{current: map[string]string{}, stored: map[string]string{}, waiting: map[string]ordering.Waiting{}}
+	r.names = diff.NamesOf(before, now)
+	for _, t := range transitions.Continuing() {
+		was, is := stepname.Owner(t.From), stepname.Owner(t.To)
+		r.current[was], r.stored[is] = is, was
+	}
+	r.before, r.now = wiringOf(before, func(name string) string { return name }), wiringOf(now, r.storedName)
+	return r
+}
+
+func (r *rewiring) readers(before, now *blueprint.Blueprint) []streamReader {
+	all := slices.Concat(r.operatorReaders(before, now), sinkReaders(before, now))
+	for i := range all {
+		all[i].now = diff.RenameAll(all[i].now, r.storedName)
+	}
+	return all
+}
+
+func (r *rewiring) storedName(name string) string {
+	if was, ok := r.stored[name]; ok {
+		return was
+	}
+	if _, taken := r.current[name]; taken { // the operator that had this name was renamed
+		return "new " + name
+	}
+	return name
+}
+
+// streamReader is an output topic or one input of an operator, with its streams in both pipelines.
+type streamReader struct {
+	name, subject string
+	before, now   []string
+}
+
+func (r *rewiring) operatorReaders(before, now *blueprint.Blueprint) (readers []streamReader) {
+	for i := range now.Operators {
+		is := &now.Operators[i]
+		if was := before.Operator(r.stored[is.Name]); was != nil {
+			wasLeft, wasRight := inspect.JoinSides(was)
+			left, right := inspect.JoinSides(is)
+			readers = append(readers, streamReader{is.Name, "this operator", wasLeft, left},
+				streamReader{is.Name, "the right side of this join", wasRight, right})
+		}
+	}
+	return readers
+}
+
+// sinkReaders returns a reader for each output topic, because a sink may be renamed or split
+// freely.
+func sinkReaders(before, now *blueprint.Blueprint) (readers []streamReader) {
+	seen := map[string]bool{}
+	for _, s := range now.Sinks {
+		if !seen[s.Topic] {
+			readers = append(readers, streamReader{
+				s.Name, "the topic " + s.Topic, inspect.WrittenTo(before, s.Topic), inspect.WrittenTo(now, s.Topic),
+			})
+		}
+		seen[s.Topic] = true
+	}
+	return readers
+}
+
+// moved reports whether the nearest continuing operators before a reader have changed. If they have
+// not, any warning belongs to one of those operators.
+func (r *rewiring) moved(reader streamReader) bool {
+	stops := slices.Collect(maps.Keys(r.current))
+	was, is := r.before.pathCounts(reader.before, stops...), r.now.pathCounts(reader.now, stops...)
+	return slices.ContainsFunc(stops, func(name string) bool { return was[name] != is[name] })
+}
+
+// crossed returns the operators whose waiting records a reader misses, and those whose records it
+// repeats.
+func (r *rewiring) crossed(reader streamReader) (missed, repeated []string) {
+	was, is := r.before.pathCounts(reader.before), r.now.pathCounts(reader.now)
+	equal := func(a, b [2]string) bool { return a == b }
+	for _, name := range r.before.operators {
+		if r.waiting[name] == ordering.Never || was[name] == is[name] {
+			continue
+		}
+		origins := r.before.pathCounts(r.before.inputs[name])
+		had, has := r.before.bypass(origins, name, reader.before), r.now.bypass(origins, name, reader.now)
+		switch {
+		case r.sameShare(name, origins, was, is):
+		case is[name] < was[name] && !diff.EachMatches(has, had, equal):
+			missed = append(missed, name)
+		case is[name] > was[name] && !diff.EachMatches(had, has, equal):
+			repeated = append(repeated, name)
+		}
+	}
+	return missed, repeated
+}
+
+// sameShare reports whether the same share of the paths from each source among origins passes an
+// operator. That is so if a route splits all of a reader's input. was and is are its path counts.
+func (r *rewiring) sameShare(operator string, origins, was, is map[string]float64) bool {
+	for name := range origins {
+		if isSource := r.before.inputs[name] == nil; isSource && was[operator]*is[name] != is[operator]*was[name] {
+			return false
+		}
+	}
+	return true
+}
+
+// warning returns what happens to a reader and how to avoid it, or "" if its records stay complete.
+func (r *rewiring) warning(reader streamReader) string {
+	if !r.moved(reader) {
+		return ""
+	}
+	var effect string
+	missed, repeated := r.crossed(reader)
+	switch {
+	case missed == nil && repeated == nil:
+		return ""
+	case repeated == nil:
+		effect = fmt.Sprintf("will miss the records that wait in %s, because its input now bypasses them", r.list(missed))
+	case missed == nil:
+		effect = fmt.Sprintf("will repeat the records that wait in %s, because its old input has delivered them",
+			r.list(repeated))
+	default:
+		effect = fmt.Sprintf("will miss any records that wait only in %s, and repeat any that wait only in %s",
+			r.list(missed), r.list(repeated))
+	}
+	return fmt.Sprintf("%s %s; to avoid that, %s", reader.subject, effect, r.remedy(slices.Concat(missed, repeated)))
+}
+
+func (r *rewiring) remedy(holders []string) string {
+	if slices.ContainsFunc(holders, func(name string) bool { return r.waiting[name] == ordering.Always }) {
+		return "keep the old wiring, or reprocess the input with weir rebuild"
+	}
+	return "first run the old wiring with order: arrival on " + r.list(holders) +
+		" until the waiting records are out and committed"
+}
+
+// list names stored operators as the new pipeline does.
+func (r *rewiring) list(names []string) string {
+	return strings.Join(diff.RenameAll(names, func(name string) string { return r.names.Step(r.current[name]) }), " and ")
+}

@@ -1,0 +1,248 @@
+package waiting
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/ordering"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// planner decides what becomes of waiting records. It needs a plan with a graph.
+type planner struct {
+	before, now *blueprint.Blueprint
+	graph       *dag.Graph
+	list        decision.List
+	// stored is before with the former arguments of its accumulators.
+	stored *blueprint.Blueprint
+	// bypassed has the reason against the records of a stored operator that a reader would miss or
+	// repeat.
+	bypassed map[string]string
+}
+
+// Plan adds the actions for the records that wait in stored steps. It needs the final verdict on
+// the state of each step.
+func Plan(c *decision.Comparison) {
+	r := planner{before: c.Before, now: c.Now, graph: blueprint.GraphOf(c.Now), list: c.List, stored: c.Stored}
+	if r.graph != nil {
+		r.convertQueues()
+		r.forwardResults()
+		r.dropResultTables()
+		r.guardNewReaders()
+	}
+	guardUnsentRows(c)
+}
+
+// convertOwnRecords makes the restore apply w to the records that wait in t. w may be nil.
+func convertOwnRecords(t *decision.Transition, w *action.WaitingRecords) {
+	if w != nil {
+		t.Do(action.ConvertWaiting{Records: w})
+	}
+}
+
+// keepOnlyRecords withdraws the loss of a stage Order, whose records w converts or checks.
+func keepOnlyRecords(t *decision.Transition, w *action.WaitingRecords, reason string) {
+	t.Empty, t.Changes = false, nil
+	t.Do(action.DropEntries(), action.ConvertWaiting{Records: w})
+	t.Report(verb.Kept, "%s", reason)
+}
+
+func (r *planner) convertQueues() {
+	affected := func(t decision.Transition) bool { return r.sorted(t.From) || r.heirOf(&t) != nil }
+	if slices.ContainsFunc(r.list, affected) {
+		r.findBypassed()
+	}
+
+	for i := range r.list {
+		switch t := &r.list[i]; {
+		case r.heirOf(t) != nil:
+			r.handOver(t, r.heirOf(t))
+		case r.judgesStage(t):
+			r.orderStage(t)
+		case !r.sorted(t.From):
+			if !t.Empty && r.pairOf(t).QueuesOnlyBacklog() {
+				convertOwnRecords(t, r.leftovers(t))
+			}
+		case r.before.Operator(t.From).StateKind == stage.Order:
+			r.orderStage(t)
+		case action.Has[*action.KeepFinalRows](t.Actions):
+			convertOwnRecords(t, &action.WaitingRecords{Step: t.Source(), Obstacle: "its table may no longer have their rows"})
+		case !t.Empty: // the scan of a backfill replaces the changes that wait in a computed reader
+			convertOwnRecords(t, r.judge(t, t))
+		}
+	}
+}
+
+func (r *planner) sorted(step string) bool {
+	_, found := blueprint.BacklogIn(r.before, step)
+	return found
+}
+
+func (r *planner) findBypassed() {
+	wiring := newRewiring(r.before, r.now, r.list)
+	for _, t := range r.list {
+		if owner := stepname.Owner(t.From); r.sorted(t.From) && wiring.current[owner] != "" {
+			wiring.waiting[owner] = ordering.Always
+		}
+		if heir := r.heirOf(&t); heir != nil {
+			wiring.waiting[heir.From] = ordering.Always
+		}
+	}
+
+	r.bypassed = map[string]string{}
+	for _, reader := range wiring.readers(r.before, r.now) {
+		if !wiring.moved(reader) {
+			continue
+		}
+		for _, name := range slices.Concat(wiring.crossed(reader)) {
+			r.bypassed[name] = r.name(reader.name) + " would miss or repeat them"
+		}
+	}
+}
+
+// orderStage handles a stage that both pipelines have, and that stores nothing but a backlog.
+func (r *planner) orderStage(t *decision.Transition) {
+	if t.To == "" || r.successor(stepname.Owner(t.From)) == nil {
+		return
+	}
+	if misfits(t) && !r.before.Operator(t.From).Copied && r.refillStage(t) {
+		return
+	}
+
+	switch losses := t.Losses(); {
+	case !t.Empty:
+		convertOwnRecords(t, r.judge(t, t))
+		if nulls := t.Nulls(); len(nulls) > 0 && !r.before.Operator(t.From).Copied {
+			column := r.pairOf(t).Terms().Column(nulls[0].Field)
+			convertOwnRecords(t, &action.WaitingRecords{Step: t.Source(), Obstacle: action.Lacks(column)})
+			t.Changes = slices.DeleteFunc(t.Changes, func(c decision.Change) bool { return c.Nulls })
+		}
+	case len(losses) > 0 && !r.before.Operator(t.From).Copied:
+		refusal := &action.WaitingRecords{Step: t.Source(), Obstacle: action.Misread}
+		keepOnlyRecords(t, refusal, "the start checks that no record of a backlog waits in it")
+	}
+}
+
+// judge returns how the records of one stored step reach a step of the pipeline. It returns nil if
+// they need nothing beyond the migration of that step.
+func (r *planner) judge(from, to *decision.Transition) *action.WaitingRecords {
+	was, is := r.before.Operator(from.From), r.now.Operator(to.To)
+	o := r.graph.Operator(stepname.Owner(to.To))
+	input := blueprint.DescribeInput(r.now, o)
+	stored, isBacklog := backlogOf(r.before, from.From)
+	if !isBacklog {
+		stored = r.sortedRecords(was, is, input)
+	}
+	drains := inspect.DrainsAtOnce(is)
+
+	w := &action.WaitingRecords{Step: from.Source(), Changes: stored.Changes, Moves: from != to || drains}
+	if was.SameAs != "" && from.To == "" {
+		w.Step = was.SameAs
+	}
+	r.matchColumns(w, from, to, stored, input)
+	if isBacklog {
+		r.matchFields(w, to, stored, input)
+	}
+
+	w.Carried = r.usesTimes(o) && r.getsOtherClock(was, o, stored, input)
+	switch {
+	case w.Carried && !(isBacklog && r.canCarry(was, o)):
+		w.Obstacle = "their times are those of another clock"
+	case isBacklog && !drains && r.pairOf(to).EndsTTL():
+		w.Obstacle = action.LacksTTL
+	case drains && o.Out.Timed && r.hasOrderedReader(o.Name):
+		w.Obstacle = "the watermark could overtake their results"
+	}
+
+	w.Obstacle = cmp.Or(w.Obstacle, r.bypassed[stepname.Owner(to.From)])
+	r.noteLacking(w, from, to)
+	if w.Obstacle == "" && !w.Rewrites() && !w.Moves && !w.Carried {
+		return nil
+	}
+	return w
+}
+
+// matchColumns sets the conversion of the waiting records, or the obstacle to it.
+func (r *planner) matchColumns(
+	w *action.WaitingRecords, from, to *decision.Transition, stored, input blueprint.Backlog,
+) {
+	was, is := r.before.Operator(from.From), r.now.Operator(to.To)
+	judged := from == to && inspect.DescribesInput(was) && inspect.DescribesInput(is) &&
+		!r.pairOf(from).QueuesOnlyBacklog()
+	if stored.Values.Format != "" && !judged {
+		w.Columns, w.Obstacle = r.fit(r.before.Operator(stepname.Owner(to.From)), is, stored, input)
+	} else if inspect.ShowsNoStoredRow(r.now, is) { // its migration converts the records
+		_, w.Obstacle = r.fit(was, is, stored, input)
+		if to.Inputs() != nil && len(to.Inputs()[0].Partial) > 0 {
+			w.Obstacle = "their values of " + r.pairOf(to).Terms().Column(to.Inputs()[0].Partial[0]) +
+				" may not fit the new type"
+		}
+	}
+}
+
+func (r *planner) usesTimes(o *dag.OperatorNode) bool {
+	return r.graph.TTLOf(o) > 0 || o.Demand.Sorted || o.In.Timed
+}
+
+// hasOrderedReader reports whether the results of an operator wait for the watermark in another
+// one.
+func (r *planner) hasOrderedReader(operator string) bool {
+	return slices.ContainsFunc(r.graph.Operators, func(o dag.OperatorNode) bool {
+		return (waitsForWatermark(&o) || o.Closes()) && blueprint.Reaches(r.now, operator, o.Inputs())
+	})
+}
+
+func waitsForWatermark(o *dag.OperatorNode) bool {
+	return o.Keyed && o.In.Timed && !o.Compiled.Arrival && !o.Pace.Immediate
+}
+
+// fit returns the conversion of the stored records of an operator, which is nil if they need none,
+// or the reason why there is no such conversion.
+func (r *planner) fit(
+	was, is *blueprint.OperatorBlueprint, stored, input blueprint.Backlog,
+) (_ *keyed.Reshaping, obstacle string) {
+	p := diff.NewPair(r.before, r.now, was, is)
+	columns, ok := reshapeBacklog(p, stored, input)
+	if !ok {
+		return nil, "they have " + stored.Values.String() + " in place of " + input.Values.String()
+	}
+
+	read := inspect.ReadFromStored(r.now, is, verb.Left)
+	for _, name := range slices.Concat(columns.Added, stored.Unread) {
+		if read.Has(name) && !slices.Contains(input.Unread, name) {
+			return nil, action.Lacks(diff.NamesOf(r.before, r.now).Terms(is.Name).Column(name))
+		}
+	}
+	undecoded := read
+	for _, name := range stored.Decoded {
+		undecoded = undecoded.Without(name)
+	}
+	if stored.Decoded != nil && !undecoded.IsEmpty() || diff.PrunedInFlight(r.before, r.now, was.Name) {
+		return nil, "they may lack a field that the old pipeline did not read"
+	}
+
+	continues := !stored.Changes && continuesRecords(p, columns, read)
+	if len(columns.Casts) > 0 && !stored.Changes {
+		p = p.WithoutDigits()
+	}
+	inputs := diff.NewColumnPaths(&diff.Paths{From: p.Before, To: p.Now, StopAtAggregates: true})
+	readers := &diff.Paths{From: p.Now, To: p.Before, StopAtAggregates: true}
+	switch {
+	case !continues && !inputs.SameInputs(was.From, is.From, read) && !readers.SameReader(p.Is, p.Was):
+		return nil, action.Misread
+	case columns.Changes():
+		return columns, ""
+	}
+	return nil, ""
+}
+
+func (r *planner) name(step string) string { return diff.NamesOf(r.before, r.now).Step(step) }

@@ -1,0 +1,66 @@
+package waiting
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+)
+
+// wiring tells which streams the operators of a pipeline read. It has no stages.
+type wiring struct {
+	// operators lists each operator after its inputs.
+	operators []string
+	inputs    map[string][]string
+}
+
+// wiringOf returns the wiring of b, with rename applied to every name.
+func wiringOf(b *blueprint.Blueprint, rename func(string) string) wiring {
+	w := wiring{inputs: map[string][]string{}}
+	for i := range b.Operators {
+		if o := &b.Operators[i]; !stage.IsKind(o.StateKind) {
+			name := rename(o.Name)
+			w.operators, w.inputs[name] = append(w.operators, name), diff.RenameAll(o.From, rename)
+		}
+	}
+	return w
+}
+
+// pathCounts returns the number of paths from each source and operator to a reader of streams. A
+// path may start at one of stops, but not pass it. The counts can exceed the range of an integer.
+func (w wiring) pathCounts(streams []string, stops ...string) map[string]float64 {
+	counts := map[string]float64{}
+	for _, name := range streams {
+		counts[name]++
+	}
+	for _, name := range slices.Backward(w.operators) {
+		if counts[name] > 0 && !slices.Contains(stops, name) {
+			for _, input := range w.inputs[name] {
+				counts[input] += counts[name]
+			}
+		}
+	}
+	return counts
+}
+
+// bypass returns the edges on which records get from origins to a reader of streams without passing
+// the operator avoid. An edge is a stream and its operator, or "" for the reader.
+func (w wiring) bypass(origins map[string]float64, avoid string, streams []string) (edges [][2]string) {
+	reached := map[string]bool{}
+	connect := func(inputs []string, to string) {
+		for _, from := range inputs {
+			if from != avoid && (reached[from] || origins[from] > 0) {
+				reached[to], edges = true, append(edges, [2]string{from, to})
+			}
+		}
+	}
+	upstream := w.pathCounts(streams, avoid)
+	for _, name := range w.operators {
+		if name != avoid && upstream[name] > 0 {
+			connect(w.inputs[name], name)
+		}
+	}
+	connect(streams, "")
+	return edges
+}
