@@ -33,6 +33,8 @@ type Tree struct {
 	merged     []Entry
 	buf, bound []byte
 	roots      tables.Keys
+	// leafBytes is that of the current call of putDecoded.
+	leafBytes int
 }
 
 const root = 0
@@ -198,7 +200,7 @@ func (t *Tree) Put(entries ...Entry) error {
 		return nil
 	}
 	if len(entries) > 1 {
-		return t.put(entries)
+		return t.putDecoded(entries, pageBytes)
 	}
 
 	var at Place
@@ -208,10 +210,13 @@ func (t *Tree) Put(entries ...Entry) error {
 	return t.PutAt(&at, entries[0].Value)
 }
 
-// put is Put with decoded nodes.
-func (t *Tree) put(entries []Entry) error {
+func (t *Tree) putOne(e Entry) error { return t.putDecoded([]Entry{e}, scatteredBytes(e.Key, e.Value)) }
+
+// putDecoded is Put with decoded nodes. It splits the leaves above leafBytes.
+func (t *Tree) putDecoded(entries []Entry, leafBytes int) error {
+	t.leafBytes = leafBytes
 	all, inner, changed, err := t.insert(0, root, entries)
-	for err == nil && changed && split(all, inner) < len(all) {
+	for err == nil && changed && split(all, inner, t.leafBytes) < len(all) {
 		all, err = t.spread(t.take(), inner, all)
 		inner = true
 	}
@@ -273,7 +278,7 @@ func (t *Tree) merge(stored, added []Entry) []Entry {
 // spread stores entries in the node id and in as many new ones as they need. It returns a link to each.
 func (t *Tree) spread(id uint64, inner bool, entries []Entry) (links []Entry, err error) {
 	for ; ; id = t.take() {
-		n := split(entries, inner)
+		n := split(entries, inner, t.leafBytes)
 		if err := t.store(id, inner, entries[:n]); err != nil {
 			return nil, err
 		}

@@ -64,10 +64,29 @@ func (t *Tree) Locate(at *Place, key []byte) error {
 
 // PutAt is Put for the key of a place.
 func (t *Tree) PutAt(at *Place, value []byte) error {
-	p, free := &at.leaf, pageBytes-len(at.key)-len(value)
+	return t.putAt(at, value, scatteredBytes(at.key, value))
+}
+
+// PutNext is Put for a tree whose keys mostly ascend. Its changes share a leaf, so the leaves keep
+// their full size.
+func (t *Tree) PutNext(entries ...Entry) error {
+	if len(entries) != 1 {
+		return t.Put(entries...)
+	}
+
+	e := entries[0]
+	var at Place
+	if err := t.Locate(&at, e.Key); err != nil {
+		return err
+	}
+	return t.putAt(&at, e.Value, pageBytes)
+}
+
+func (t *Tree) putAt(at *Place, value []byte, leafBytes int) error {
+	p, free := &at.leaf, leafBytes-len(at.key)-len(value)
 	splits := len(p.bytes)-(at.to-at.from) > free && p.payload(p.start, at.from)+p.payload(at.to, len(p.bytes)) > free
 	if splits || p.bytes == nil {
-		return t.put([]Entry{{at.key, value}})
+		return t.putDecoded([]Entry{{at.key, value}}, leafBytes)
 	}
 	t.buf = sized.Append(sized.Append(t.buf[:0], at.key), value)
 	return t.splice(p, at.from, at.to, t.buf)

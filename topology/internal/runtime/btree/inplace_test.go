@@ -41,7 +41,7 @@ func TestChangesInPlaceStoreTheSameBytesAsDecodedOnes(t *testing.T) {
 			var err error
 			if from, to := key(n), key(n+random.IntN(8)-1); random.IntN(5) > 0 {
 				e := Entry{from, bytes.Repeat([]byte{byte(step)}, random.IntN(sizes[1]))}
-				err, model[string(from)] = errors.Join(decoded.put([]Entry{e}), tree.Put(e)), string(e.Value)
+				err, model[string(from)] = errors.Join(decoded.putOne(e), tree.Put(e)), string(e.Value)
 			} else {
 				if step%97 == 0 {
 					to = nil
@@ -105,7 +105,7 @@ func TestPlacesAndMovesAgreeWithDecodedNodes(t *testing.T) {
 		}
 
 		if step%4 > 0 {
-			err, model[string(e.Key)] = errors.Join(err, decoded.put([]Entry{e}), tree.PutAt(&at, e.Value)), string(e.Value)
+			err, model[string(e.Key)] = errors.Join(err, decoded.putOne(e), tree.PutAt(&at, e.Value)), string(e.Value)
 		} else {
 			_, removeErr := decoded.remove(0, root, e.Key, append(e.Key, 0))
 			err = errors.Join(err, removeErr, tree.DeleteAt(&at))

@@ -90,13 +90,24 @@ func Leaf(stored []byte) ([]Entry, error) {
 // pageBytes is the size above which a node is split. A checkpoint stores a changed node whole.
 const pageBytes = 4 << 10
 
+// scatteredBytes replaces pageBytes for a leaf in which a single entry is put. Such changes are
+// spread over the tree, so each costs a checkpoint a whole leaf. The leaf has room for eight such
+// entries.
+func scatteredBytes(key, value []byte) int {
+	return min(max(8*(len(key)+len(value)), pageBytes/4), pageBytes)
+}
+
 // split returns the number of entries that go into the first of the nodes that hold entries. An
-// inner node keeps at least two, so that the tree stays shallow with long keys.
-func split(entries []Entry, inner bool) int {
+// inner node keeps at least two, so that the tree stays shallow with long keys. limit is the size
+// of a leaf.
+func split(entries []Entry, inner bool, limit int) int {
+	if inner {
+		limit = pageBytes
+	}
 	total := 0
 	for _, e := range entries {
 		total += len(e.Key) + len(e.Value)
-		if total > 2*pageBytes {
+		if total > 2*limit {
 			break
 		}
 	}
@@ -104,13 +115,13 @@ func split(entries []Entry, inner bool) int {
 	if inner {
 		least = 2
 	}
-	if total <= pageBytes || len(entries) < 2*least {
+	if total <= limit || len(entries) < 2*least {
 		return len(entries)
 	}
 	size := 0
 	for i, e := range entries[:len(entries)-least] {
 		size += len(e.Key) + len(e.Value)
-		if size > min(total/2, pageBytes) && i >= least {
+		if size > min(total/2, limit) && i >= least {
 			return i
 		}
 	}

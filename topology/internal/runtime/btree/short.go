@@ -9,7 +9,7 @@ import (
 )
 
 // shortBytes is the size up to which Short keeps a tree in one leaf. A leaf of any size is valid, and
-// Put splits one that exceeds pageBytes.
+// Put splits one that is too large.
 const shortBytes = 4 * pageBytes
 
 // Short inserts an entry into a tree that is a single leaf, with one read and one write of the table.

@@ -281,7 +281,7 @@ func (q *Queue) flush(from int64) error {
 			heads[first.Group] = Item{Time: first.Time, Group: first.Group, sort: first.sort}
 		}
 		entries = q.gather(entries[:0], items)
-		return q.treeOf(first.Group).Put(entries...)
+		return q.treeOf(first.Group).PutNext(entries...)
 	})
 	if err != nil {
 		return err

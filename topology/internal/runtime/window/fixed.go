@@ -172,7 +172,7 @@ func (h *fixed) putSealed(c *keyed.Call, p *Pane, cell []byte) error {
 		return err
 	}
 	h.buf = appendSealedKey(h.buf[:0], p)
-	return h.sealed.SelectKey(c.Group, c.Key, nil).Put(btree.Entry{Key: h.buf, Value: cell})
+	return h.sealed.SelectKey(c.Group, c.Key, nil).PutNext(btree.Entry{Key: h.buf, Value: cell})
 }
 
 func (h *fixed) setWindowTimer(c *keyed.Call, window int64) error {

@@ -12,7 +12,7 @@ import (
 )
 
 // Programs read the panes that "weir state" lists, so a pane looks the same inside and outside a pack.
-// The functions in this file turn packs into cells and trees. They hold one pack in memory at a time.
+// The functions in this file turn packs into cells and trees.
 
 // shownCells is TableSpec.Shown for cellsTable. It merges the open panes of the packs into the table.
 func shownCells(stored verb.Scan, visit func(verb.Entry) error) error {
@@ -60,40 +60,27 @@ func compareEntries(a, b verb.Entry) int {
 }
 
 // shownSealed is TableSpec.Shown for sealedTable, in which a pack precedes the tree of its key. The
-// sealed panes of the pack join a tree of one leaf, and follow a larger tree as a further leaf.
+// sealed panes of the pack join that tree.
 func shownSealed(stored verb.Scan, visit func(verb.Entry) error) error {
-	var root verb.Entry // of the key of the last pack
-	var panes []btree.Entry
-	flush := func() error {
-		if len(panes) == 0 {
-			return nil
-		}
-		slices.SortFunc(panes, func(a, b btree.Entry) int { return bytes.Compare(a.Key, b.Key) })
-		root.Value, panes = btree.AppendLeaf(nil, panes), nil
-		return visit(root)
+	return btree.ShowLeaves(func(add func(verb.Entry) error) error {
+		return stored(sealedTable, func(e verb.Entry) error { return addAsNode(e, add) })
+	}, visit)
+}
+
+// addAsNode passes on an entry of sealedTable. A pack becomes a leaf with the key of the root.
+func addAsNode(e verb.Entry, add func(verb.Entry) error) error {
+	if !isPack(e.Key) {
+		return add(e)
 	}
-	err := stored(sealedTable, func(e verb.Entry) (err error) {
-		switch {
-		case isPack(e.Key):
-			if err := flush(); err != nil {
-				return err
-			}
-			root = verb.Entry{Table: sealedTable, Group: e.Group, Key: append(slices.Clone(e.Key), 0)}
-			if _, panes, err = unpack(e); err == nil {
-				return nil
-			}
-		case bytes.Equal(e.Key, root.Key):
-			if leaf, err := btree.Leaf(e.Value); err == nil {
-				panes = append(panes, leaf...)
-				return nil
-			}
-		}
-		return visit(e) // a further node, or a corrupt entry, which Render reports
-	})
-	if err != nil {
-		return err
+	_, panes, err := unpack(e)
+	switch {
+	case err != nil:
+		return add(e) // Render reports it
+	case len(panes) == 0:
+		return nil
 	}
-	return flush()
+	e.Key, e.Value = append(slices.Clone(e.Key), 0), btree.AppendLeaf(nil, panes)
+	return add(e)
 }
 
 // unpack returns copies of the panes of a pack: the open ones as sorted entries of cellsTable, and the

@@ -147,7 +147,7 @@ func (s *State) ownTables() []verb.TableSpec {
 		right = append(right, verb.TableSpec{Name: finalTable, Hidden: true},
 			verb.TableSpec{Name: deferredTable, Keys: verb.CompositeKeys, Hidden: true})
 	}
-	stored := []verb.TableSpec{{Name: storedTable, Keys: verb.CompositeKeys, Render: renderTree(s.appendStored)}}
+	stored := []verb.TableSpec{treeTable(storedTable, s.appendStored)}
 	if s.Rest > 0 {
 		stored = append(stored, verb.TableSpec{Name: staleTable, Keys: verb.CompositeKeys, Hidden: true})
 	}
@@ -158,20 +158,18 @@ func (s *State) ownTables() []verb.TableSpec {
 	case regular:
 		return stored
 	case interval:
-		return []verb.TableSpec{
-			{Name: waitingTable, Keys: verb.CompositeKeys, Unchecked: true, Render: renderTree(s.appendWaiting)},
-			{Name: countsTable, Hidden: true, Unchecked: true},
-		}
+		records := treeTable(waitingTable, s.appendWaiting)
+		records.Unchecked = true
+		return []verb.TableSpec{records, {Name: countsTable, Hidden: true, Unchecked: true}}
 	case rowsAsOf:
 		return []verb.TableSpec{
-			{Name: versionsTable, Keys: verb.CompositeKeys, Render: renderTree(s.appendVersion)},
+			treeTable(versionsTable, s.appendVersion),
 			{Name: lookupsTable, Keys: verb.CompositeKeys, Hidden: true},
 		}
 	case primaryKey:
 		return append([]verb.TableSpec{{Name: leftTable, Render: s.renderRow(verb.Left)}}, right...)
 	case foreignKey:
-		referrers := verb.TableSpec{Name: referrersTable, Keys: verb.CompositeKeys, Render: renderTree(s.appendReferrer)}
-		return append([]verb.TableSpec{referrers}, right...)
+		return append([]verb.TableSpec{treeTable(referrersTable, s.appendReferrer)}, right...)
 	}
 	return right
 }
@@ -289,6 +287,10 @@ func (s *State) renderRow(side int) renderFunc {
 		text, err := s.Values[side].AppendJSON(nil, present(e.Value))
 		return verb.Rendered{JSON: text}, err
 	}
+}
+
+func treeTable(name string, appendEntry func([]byte, btree.Entry) ([]byte, error)) verb.TableSpec {
+	return verb.TableSpec{Name: name, Keys: verb.CompositeKeys, Render: renderTree(appendEntry), Shown: btree.Shown(name)}
 }
 
 // renderTree shows a leaf of a tree as a list of its entries, and omits the other nodes.

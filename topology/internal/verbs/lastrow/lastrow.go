@@ -4,6 +4,7 @@ package lastrow
 import (
 	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/args"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/latest"
@@ -65,7 +66,7 @@ type State struct {
 func (s *State) Tables() []verb.TableSpec {
 	return append([]verb.TableSpec{
 		keyed.QueueTable(keyed.Input{Values: s.Input, Changes: true}),
-		{Name: latest.Table, Keys: verb.CompositeKeys, Unchecked: true, Render: s.render},
+		{Name: latest.Table, Keys: verb.CompositeKeys, Unchecked: true, Render: s.render, Shown: btree.Shown(latest.Table)},
 	}, latest.SavedTables()...)
 }
 

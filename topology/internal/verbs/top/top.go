@@ -143,7 +143,7 @@ func (s *State) Sorting() (sorts, inStep bool) {
 
 // Tables implements verb.State.
 func (s *State) Tables() []verb.TableSpec {
-	rows := verb.TableSpec{Name: rowsTable, Keys: verb.CompositeKeys, Unchecked: true,
+	rows := verb.TableSpec{Name: rowsTable, Keys: verb.CompositeKeys, Unchecked: true, Shown: btree.Shown(rowsTable),
 		Render: func(e verb.Entry, _ verb.GroupValues) (verb.Rendered, error) {
 			if s.Table && inRejectedTree(e.Key) {
 				return verb.Rendered{}, nil

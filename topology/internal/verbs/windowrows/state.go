@@ -55,7 +55,7 @@ func (s *State) LastResult(t int64) int64 {
 func (s *State) Tables() []verb.TableSpec {
 	return []verb.TableSpec{
 		keyed.QueueTable(keyed.Input{Values: s.Input, Changes: true}),
-		{Name: rowsTable, Keys: verb.CompositeKeys, Unchecked: true, Render: s.render},
+		{Name: rowsTable, Keys: verb.CompositeKeys, Unchecked: true, Render: s.render, Shown: btree.Shown(rowsTable)},
 		{Name: sessionsTable, Keys: verb.CompositeKeys, Hidden: true},
 		{Name: progressTable, Keys: verb.GroupKey, Merge: later, Hidden: true},
 	}

@@ -1,0 +1,102 @@
+package btree
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+
+	"github.com/weirstream/weir/topology/verb"
+)
+
+const (
+	// shownBytes is the size at which a shown leaf ends. No stored leaf of several entries is larger.
+	shownBytes = shortBytes
+	// sortedBytes limits the entries that are sorted together. A larger tree is shown in several runs.
+	sortedBytes = 16 << 20
+)
+
+// Shown returns verb.TableSpec.Shown for a table of trees and logs; see ShowLeaves.
+func Shown(table string) func(verb.Scan, func(verb.Entry) error) error {
+	return func(stored verb.Scan, visit func(verb.Entry) error) error {
+		return ShowLeaves(func(add func(verb.Entry) error) error { return stored(table, add) }, visit)
+	}
+}
+
+// ShowLeaves visits the entries of each tree in ascending order, as leaves that do not depend on
+// where the stored ones were split. Each has the key of the root. nodes scans a table with
+// verb.CompositeKeys. A value that is no node is visited unchanged, so that its reader reports it.
+func ShowLeaves(nodes func(add func(verb.Entry) error) error, visit func(verb.Entry) error) error {
+	m := leafMerger{visit: visit}
+	if err := nodes(m.add); err != nil {
+		return err
+	}
+	return m.flush()
+}
+
+// leafMerger collects the entries of one tree at a time.
+type leafMerger struct {
+	visit func(verb.Entry) error
+	// tree has the prefix of the current tree as its key.
+	tree    verb.Entry
+	entries []Entry
+	size    int
+}
+
+func (m *leafMerger) add(e verb.Entry) error {
+	entries, err := Leaf(e.Value)
+	_, suffix, _ := verb.SplitKey(e.Key)
+	if err != nil || len(suffix) == 0 {
+		return m.visit(e)
+	}
+
+	prefix := m.prefixOf(e.Key, len(suffix))
+	if !bytes.Equal(prefix, m.tree.Key) || m.size >= sortedBytes {
+		if err := m.flush(); err != nil {
+			return err
+		}
+		m.tree = verb.Entry{Table: e.Table, Group: e.Group, Key: bytes.Clone(prefix)}
+	}
+	m.entries = append(m.entries, entries...)
+	m.size += len(e.Value)
+	return nil
+}
+
+// prefixOf returns the key of a node without its number, which is within the last suffixSize bytes.
+// The end of a name can look like the start of a number. The root, which comes first, settles that.
+func (m *leafMerger) prefixOf(key []byte, suffixSize int) []byte {
+	end := len(key) - 1
+	if key[end] == root {
+		return key[:end]
+	}
+	if number, found := bytes.CutPrefix(key, m.tree.Key); found {
+		if _, n := binary.Uvarint(number); n == len(number) {
+			return m.tree.Key
+		}
+	}
+
+	const continues = 0x80
+	for end > len(key)-suffixSize && key[end-1] >= continues {
+		end--
+	}
+	return key[:end]
+}
+
+func (m *leafMerger) flush() error {
+	rest := m.entries
+	m.entries, m.size = nil, 0
+	slices.SortStableFunc(rest, func(a, b Entry) int { return bytes.Compare(a.Key, b.Key) })
+
+	leaf := m.tree
+	leaf.Key = append(slices.Clip(leaf.Key), root)
+	for len(rest) > 0 {
+		n := 0
+		for size := 0; n < len(rest) && size < shownBytes; n++ {
+			size += len(rest[n].Key) + len(rest[n].Value)
+		}
+		leaf.Value, rest = AppendLeaf(nil, rest[:n]), rest[n:]
+		if err := m.visit(leaf); err != nil {
+			return err
+		}
+	}
+	return nil
+}
