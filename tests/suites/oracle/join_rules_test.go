@@ -180,7 +180,8 @@ sinks:
 		"pairs waiting":     `[{"time":"1970-01-01T00:00:00Z","matched":false,"left":{"on":"k","t":0}}]`,
 		"both referrers":    `[{"key":"k","left":{"on":"k","t":1}}]`,
 		"both right":        `{"on":"k","t":1}`,
-		"both.merge owners": `{"open_moves":0,"rows":[{"t":1}]}`,
+		"both.merge owners": `{"open_moves":0,"rows":[]}`,
+		"both.rows rows":    `{"t":1}`,
 	} {
 		if got := strings.Join(shown[table], " "); got != want {
 			t.Errorf("%s is shown as %s, want %s", table, got, want)

@@ -142,6 +142,9 @@ func rekeyResults(node *dag.OperatorNode) {
 		Suffix: stepname.Merge, Role: dag.RoleMerge, Does: "merge the results of the old and the new foreign key of each row",
 		State: stage.NewState(stage.Merge, &in), In: in, Build: stage.NewMerge,
 	}
+	if left.Final {
+		node.Merge.Build = stage.NewFinalMerge
+	}
 }
 
 // withoutPreloading tells how a table is no longer preloaded.

@@ -2,10 +2,7 @@ package stage
 
 import (
 	"bytes"
-	"encoding/binary"
 	"errors"
-	"fmt"
-	"slices"
 
 	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/record"
@@ -19,6 +16,10 @@ import (
 // foreign key changes, the updates of the old and the new owner race. The updates of one owner keep
 // their order. The stage Merge keeps the last result of each owner that has not ended, and counts the
 // moves of which it has seen only one half. It emits when no move is open and at most one owner is left.
+//
+// The stage Rows follows and stores that result, so Merge then keeps only its owner. If left rows can
+// become final, Merge keeps the result too: the final result of an earlier row with the same key may
+// still arrive, and the current one must then be emitted again.
 
 const mergeTable = "owners"
 
@@ -36,9 +37,12 @@ type Update struct {
 	Final bool
 	// Row is the joined row, and nil if there is none.
 	Row []byte
+	// emitted, in place of a Row, marks a stored owner whose result is in the stage Rows. Plan
+	// version 1 lacks it.
+	emitted bool
 }
 
-const endsFlag, movedFlag, rowFlag, finalFlag = 1, 2, 4, 8
+const endsFlag, movedFlag, rowFlag, finalFlag, emittedFlag = 1, 2, 4, 8, 16
 
 // Append appends a byte of flags, the owner with its length, and the row.
 func (u *Update) Append(dst []byte) []byte {
@@ -51,6 +55,9 @@ func (u *Update) Append(dst []byte) []byte {
 	}
 	if u.Final {
 		flags |= finalFlag
+	}
+	if u.emitted {
+		flags |= emittedFlag
 	}
 	if u.Row != nil {
 		flags |= rowFlag
@@ -69,6 +76,7 @@ func readUpdate(b []byte) (Update, error) {
 		return Update{}, errCorruptUpdate
 	}
 	u := Update{Owner: owner, Ends: b[0]&endsFlag != 0, Moved: b[0]&movedFlag != 0, Final: b[0]&finalFlag != 0}
+	u.emitted = b[0]&emittedFlag != 0
 	if b[0]&rowFlag != 0 {
 		u.Row = rest
 	}
@@ -80,132 +88,28 @@ func updatedRow(value []byte) ([]byte, error) {
 	return u.Row, err
 }
 
-// owners is the state of a primary key. It is stored as openMoves (varint), followed by the last
-// update of each owner with its length.
-type owners struct {
-	// openMoves is the number of ends by a move minus the number of first updates after a move.
-	openMoves int64
-	live      []Update
-	// replaced are the owners whose final row has given way to a new one. They are stored with Ends, and
-	// their updates are ignored until they end.
-	replaced []Update
-	// field is scratch memory.
-	field []byte
-}
-
-func (o *owners) append(dst []byte) []byte {
-	dst = binary.AppendVarint(dst, o.openMoves)
-	for _, owner := range append(o.live, o.replaced...) {
-		o.field = owner.Append(o.field[:0])
-		dst = sized.Append(dst, o.field)
-	}
-	return dst
-}
-
-func (o *owners) read(stored []byte) error {
-	o.openMoves, o.live, o.replaced = 0, o.live[:0], o.replaced[:0]
-	if len(stored) == 0 {
-		return nil
-	}
-	var n int
-	o.openMoves, n = binary.Varint(stored)
-	if n <= 0 {
-		return errCorruptUpdate
-	}
-	for rest := stored[n:]; len(rest) > 0; {
-		var field []byte
-		field, rest, _ = sized.Cut(rest) // readUpdate refuses the empty field of a failure
-		u, err := readUpdate(field)
-		if err != nil {
-			return err
-		}
-		if u.Ends {
-			o.replaced = append(o.replaced, u)
-		} else {
-			o.live = append(o.live, u)
-		}
-	}
-	return nil
-}
-
-// apply applies an update, and returns the results that are final by it.
-func (o *owners) apply(u Update) (final [][]byte) {
-	sameOwner := func(other Update) bool { return bytes.Equal(other.Owner, u.Owner) }
-	if slices.ContainsFunc(o.replaced, sameOwner) {
-		if u.Ends {
-			o.replaced = slices.DeleteFunc(o.replaced, sameOwner)
-		}
-		return nil
-	}
-
-	if i := slices.IndexFunc(o.live, sameOwner); i >= 0 {
-		if u.Final {
-			u.Row = o.live[i].Row
-		}
-		u.Final = u.Final || o.live[i].Final
-		o.live = slices.Delete(o.live, i, i+1)
-	}
-
-	switch {
-	case u.Moved && u.Ends:
-		o.openMoves++
-	case u.Moved:
-		o.openMoves--
-	}
-	if !u.Ends {
-		o.live = append(o.live, Update{Owner: u.Owner, Row: u.Row, Final: u.Final})
-	} else if u.Final {
-		final = append(final, u.Row)
-	}
-	return o.replaceFinal(final)
-}
-
-// replaceFinal ends the final rows beside which the key has a new one, and appends their results.
-func (o *owners) replaceFinal(results [][]byte) [][]byte {
-	for o.openMoves == 0 && len(o.live) > 1 {
-		i := slices.IndexFunc(o.live, func(u Update) bool { return u.Final })
-		if i < 0 {
-			break
-		}
-		results = append(results, o.live[i].Row)
-		o.replaced = append(o.replaced, Update{Owner: o.live[i].Owner, Ends: true})
-		o.live = slices.Delete(o.live, i, i+1)
-	}
-	return results
-}
-
-func (s *State) renderOwners(e verb.Entry, _ verb.GroupValues) (_ verb.Rendered, err error) {
-	var o owners
-	if err := o.read(e.Value); err != nil {
-		return verb.Rendered{}, err
-	}
-	text := fmt.Appendf(nil, `{"open_moves":%d,"rows":[`, o.openMoves)
-	for i, u := range o.live {
-		if i > 0 {
-			text = append(text, ',')
-		}
-		if text, err = s.Values.AppendJSON(text, u.Row); err != nil {
-			return verb.Rendered{}, err
-		}
-	}
-	return verb.Rendered{JSON: append(text, "]}"...)}, nil
-}
-
 // merge is the handler of the stage Merge.
 type merge struct {
 	table  verb.Table
 	group  func(*record.Record) record.KeyGroup
 	owners owners
 	buf    []byte
+	// final is true if left rows can become final.
+	final bool
 }
 
 // NewMerge returns the operator of the stage Merge.
-func NewMerge(ctx *verb.Context) (verb.Operator, error) {
+func NewMerge(ctx *verb.Context) (verb.Operator, error) { return newMerge(ctx, false) }
+
+// NewFinalMerge is NewMerge for a join whose left rows can become final.
+func NewFinalMerge(ctx *verb.Context) (verb.Operator, error) { return newMerge(ctx, true) }
+
+func newMerge(ctx *verb.Context, final bool) (verb.Operator, error) {
 	table, err := ctx.Table(mergeTable)
 	if err != nil {
 		return nil, err
 	}
-	return keyed.New(ctx, keyed.Options{Ordered: ctx.Timed}, &merge{table: table, group: ctx.Group})
+	return keyed.New(ctx, keyed.Options{Ordered: ctx.Timed}, &merge{table: table, group: ctx.Group, final: final})
 }
 
 // Record implements keyed.Handler.
@@ -222,26 +126,33 @@ func (h *merge) Record(c *keyed.Call, r *record.Record) error {
 	if err := o.read(stored); err != nil {
 		return err
 	}
-	for _, row := range o.apply(u) {
-		if row != nil {
-			row = format.Copy(c.Batch, row)
-		}
-		c.Pass(row)
+	o.apply(u)
+	for _, result := range o.takeFinal() {
+		passResult(c, result)
 		c.EmitFinal()
 	}
+	if result, settled := o.takeCurrent(h.final); settled {
+		passResult(c, result)
+	}
 
-	switch {
-	case o.openMoves != 0 || len(o.live) > 1:
-	case len(o.live) == 0 && len(o.replaced) == 0:
-		c.Pass(nil)
+	if o.isEmpty() {
 		return h.table.Delete(c.Group, c.Key)
-	case len(o.live) == 0, o.live[0].Row == nil:
-		c.Pass(nil)
-	default:
-		c.Pass(format.Copy(c.Batch, o.live[0].Row))
 	}
 	h.buf = o.append(h.buf[:0])
+	if bytes.Equal(h.buf, stored) {
+		return nil
+	}
 	return h.table.Put(c.Group, c.Key, h.buf)
+}
+
+func passResult(c *keyed.Call, u Update) {
+	switch {
+	case u.emitted:
+	case u.Row == nil:
+		c.Pass(nil)
+	default:
+		c.Pass(format.Copy(c.Batch, u.Row))
+	}
 }
 
 // Timer implements keyed.Handler.

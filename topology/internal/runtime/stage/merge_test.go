@@ -2,6 +2,9 @@ package stage
 
 import (
 	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
@@ -20,7 +23,99 @@ func TestStoredOwnersCanBeRead(t *testing.T) {
 	}
 }
 
+// mergedKey follows one key through the stages Merge and Rows.
+type mergedKey struct {
+	stored []byte
+	row    string
+	final  []string
+}
+
+func (k *mergedKey) apply(t *testing.T, u Update, final bool) {
+	var o owners
+	if err := o.read(k.stored); err != nil {
+		t.Fatal(err)
+	}
+	o.apply(u)
+	for _, result := range o.takeFinal() {
+		if !result.emitted {
+			k.row = string(result.Row)
+		}
+		k.final, k.row = append(k.final, k.row), ""
+	}
+	if result, settled := o.takeCurrent(final); settled && !result.emitted {
+		k.row = string(result.Row)
+	}
+	k.stored = o.append(nil)
+}
+
+// waitingOwners has the owner a without its result, and the final result 8.
+const waitingOwners = "\x00\x03\x10\x01a\x03\x0d\x008"
+
+func TestStoredFormOfOwners(t *testing.T) {
+	var k mergedKey
+	k.apply(t, Update{Owner: []byte("a"), Row: []byte("7")}, false)
+	k.apply(t, Update{Owner: []byte("b"), Row: []byte("8")}, true)
+	k.apply(t, Update{Owner: []byte("b"), Final: true, Ends: true}, true)
+	if string(k.stored) != waitingOwners {
+		t.Errorf("got %q, want %q", k.stored, waitingOwners)
+	}
+}
+
+// randomChanges returns the updates of each owner for the changes of a row that begins as "first"
+// at owner 0. want has the results that they must leave.
+func randomChanges(random *rand.Rand, final bool) (sent [3][]Update, want mergedKey) {
+	owner := 0
+	want.row = "first"
+	send := func(u Update) {
+		u.Owner = []byte{byte(owner)}
+		sent[owner] = append(sent[owner], u)
+	}
+	for i := range 1 + random.IntN(4) {
+		next, moved := random.IntN(len(sent)), false
+		switch kind := random.IntN(3); {
+		case kind == 0 && final:
+			send(Update{Final: true})
+			send(Update{Final: true, Ends: true})
+			want.final = append(want.final, want.row)
+		case kind == 1:
+			send(Update{Ends: true})
+		case next != owner:
+			moved = true
+			send(Update{Ends: true, Moved: true})
+		}
+		owner, want.row = next, fmt.Sprint("row ", i)
+		send(Update{Row: []byte(want.row), Moved: moved})
+	}
+	return sent, want
+}
+
+// The first result may be stored, as in plan version 1. Rows may become final only after it.
+func TestRacingOwnersLoseNoResult(t *testing.T) {
+	for seed := range uint64(20_000) {
+		random, final := rand.New(rand.NewPCG(seed, 0)), seed%2 == 0
+		sent, want := randomChanges(random, final)
+
+		var got mergedKey
+		got.apply(t, Update{Owner: []byte{0}, Row: []byte("first")}, seed%3 == 0)
+		for len(sent[0])+len(sent[1])+len(sent[2]) > 0 {
+			if owner := random.IntN(len(sent)); len(sent[owner]) > 0 {
+				got.apply(t, sent[owner][0], final)
+				sent[owner] = sent[owner][1:]
+			}
+		}
+
+		slices.Sort(got.final)
+		if got.row != want.row || !slices.Equal(got.final, want.final) {
+			t.Fatalf("seed %d: got %q, want %q", seed, got, want)
+		}
+		if !final && len(got.stored) != len("\x00\x03\x10\x01a") {
+			t.Fatalf("seed %d: %q has more than the owner", seed, got.stored)
+		}
+	}
+}
+
 func FuzzRenderOwners(f *testing.F) {
+	f.Add([]byte(waitingOwners))
 	f.Add([]byte(storedOwners))
 	f.Fuzz(func(t *testing.T, stored []byte) {
 		if got, err := mergeState.renderOwners(verb.Entry{Value: stored}, nil); err == nil && !json.Valid(got.JSON) {

@@ -47,8 +47,10 @@ func ReshapeUpdates(in *keyed.Reshaping) keyed.Rewrite {
 func reshapeOwners(in *keyed.Reshaping, stored []byte) ([]byte, error) {
 	var o owners
 	err := o.read(stored)
-	for i := 0; i < len(o.live) && err == nil; i++ {
-		o.live[i].Row, err = in.Row(o.live[i].Row)
+	for _, list := range [][]Update{o.live, o.final} {
+		for i := 0; i < len(list) && err == nil; i++ {
+			list[i].Row, err = in.Row(list[i].Row)
+		}
 	}
 	return o.append(nil), err
 }

@@ -1,0 +1,164 @@
+package stage
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/base/sized"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// owners is the state of a primary key. It is stored as openMoves (varint), followed by the last
+// update of each owner with its length.
+type owners struct {
+	// openMoves is the number of ends by a move minus the number of first updates after a move.
+	openMoves int64
+	live      []Update
+	// replaced are the owners whose final row has given way to a new one. They are stored with Ends, and
+	// their updates are ignored until they end.
+	replaced []Update
+	// final has the results that wait for takeFinal. They are stored with Ends and Final.
+	final []Update
+	// field is scratch memory.
+	field []byte
+}
+
+func (o *owners) append(dst []byte) []byte {
+	dst = binary.AppendVarint(dst, o.openMoves)
+	for _, owner := range append(append(o.live, o.replaced...), o.final...) {
+		o.field = owner.Append(o.field[:0])
+		dst = sized.Append(dst, o.field)
+	}
+	return dst
+}
+
+func (o *owners) read(stored []byte) error {
+	o.openMoves, o.live, o.replaced, o.final = 0, o.live[:0], o.replaced[:0], o.final[:0]
+	if len(stored) == 0 {
+		return nil
+	}
+	var n int
+	o.openMoves, n = binary.Varint(stored)
+	if n <= 0 {
+		return errCorruptUpdate
+	}
+	for rest := stored[n:]; len(rest) > 0; {
+		var field []byte
+		field, rest, _ = sized.Cut(rest) // readUpdate refuses the empty field of a failure
+		u, err := readUpdate(field)
+		if err != nil {
+			return err
+		}
+		switch {
+		case u.Ends && u.Final:
+			o.final = append(o.final, u)
+		case u.Ends:
+			o.replaced = append(o.replaced, u)
+		default:
+			o.live = append(o.live, u)
+		}
+	}
+	return nil
+}
+
+func (o *owners) isEmpty() bool { return o.openMoves == 0 && len(o.live)+len(o.replaced) == 0 }
+
+func (o *owners) apply(u Update) {
+	sameOwner := func(other Update) bool { return bytes.Equal(other.Owner, u.Owner) }
+	if slices.ContainsFunc(o.replaced, sameOwner) {
+		if u.Ends {
+			o.replaced = slices.DeleteFunc(o.replaced, sameOwner)
+		}
+		return
+	}
+
+	if i := slices.IndexFunc(o.live, sameOwner); i >= 0 {
+		if u.Final {
+			u.Row, u.emitted = o.live[i].Row, o.live[i].emitted
+		}
+		u.Final = u.Final || o.live[i].Final
+		o.live = slices.Delete(o.live, i, i+1)
+	}
+
+	switch {
+	case u.Moved && u.Ends:
+		o.openMoves++
+	case u.Moved:
+		o.openMoves--
+	}
+	if !u.Ends {
+		o.live = append(o.live, Update{Owner: u.Owner, Row: u.Row, Final: u.Final, emitted: u.emitted})
+	} else if u.Final {
+		o.addFinal(u)
+	}
+	o.replaceFinal()
+}
+
+// replaceFinal ends the final rows beside which the key has a new one.
+func (o *owners) replaceFinal() {
+	for o.openMoves == 0 && len(o.live) > 1 {
+		i := slices.IndexFunc(o.live, func(u Update) bool { return u.Final })
+		if i < 0 {
+			break
+		}
+		o.addFinal(o.live[i])
+		o.replaced = append(o.replaced, Update{Owner: o.live[i].Owner, Ends: true})
+		o.live = slices.Delete(o.live, i, i+1)
+	}
+}
+
+// addFinal adds a final result. One that was emitted comes first, before another can replace it.
+func (o *owners) addFinal(u Update) {
+	at := len(o.final)
+	if u.emitted {
+		at = 0
+	}
+	o.final = slices.Insert(o.final, at, Update{Ends: true, Final: true, Row: u.Row, emitted: u.emitted})
+}
+
+func isEmitted(u Update) bool { return u.emitted }
+
+// takeFinal removes and returns the final results, unless they would replace the only copy of a
+// result. That result dates from before the edit that made rows final. Its row is thus the older
+// one, and its owner's next update is in flight.
+func (o *owners) takeFinal() []Update {
+	if len(o.final) == 0 || slices.ContainsFunc(o.live, isEmitted) {
+		return nil
+	}
+	results := o.final
+	o.final = o.final[:0]
+	return results
+}
+
+// takeCurrent returns the result of the key, unless owners still race. The caller must emit it.
+func (o *owners) takeCurrent(keepRow bool) (result Update, settled bool) {
+	if o.openMoves != 0 || len(o.live) > 1 {
+		return result, false
+	}
+	if len(o.live) == 1 {
+		result = o.live[0]
+		if !keepRow {
+			o.live[0].Row, o.live[0].emitted = nil, true
+		}
+	}
+	return result, true
+}
+
+func (s *State) renderOwners(e verb.Entry, _ verb.GroupValues) (_ verb.Rendered, err error) {
+	var o owners
+	if err := o.read(e.Value); err != nil {
+		return verb.Rendered{}, err
+	}
+	text := fmt.Appendf(nil, `{"open_moves":%d,"rows":[`, o.openMoves)
+	for i, u := range slices.DeleteFunc(append(o.live, o.final...), isEmitted) {
+		if i > 0 {
+			text = append(text, ',')
+		}
+		if text, err = s.Values.AppendJSON(text, u.Row); err != nil {
+			return verb.Rendered{}, err
+		}
+	}
+	return verb.Rendered{JSON: append(text, "]}"...)}, nil
+}
