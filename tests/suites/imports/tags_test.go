@@ -15,9 +15,8 @@ import (
 	"github.com/weirstream/weir/internal/testhook/testrun"
 )
 
-// unlistedTags are not in .golangci.yml. The Go tool sets most of them, and make lint has a second
-// run with purego.
-var unlistedTags = []string{"amd64", "arm64", "darwin", "linux", "unix", "race", "purego"}
+// unlistedTags are set by the Go tool.
+var unlistedTags = []string{"amd64", "arm64", "darwin", "linux", "unix", "race"}
 
 // The linter silently skips a file whose tag it lacks, and accepts a tag that no file has.
 func TestTheLinterHasEveryBuildTag(t *testing.T) {
@@ -59,8 +58,18 @@ func TestTheLinterHasEveryBuildTag(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, want :=
-		slices.Sorted(slices.Values(settings.Run.Tags)), slices.Sorted(maps.Keys(used)); !slices.Equal(got, want) {
-		t.Errorf(".golangci.yml has the build tags %v, and the code has %v", got, want)
+	got := slices.Concat(settings.Run.Tags, tagsOfSecondRun(t, root))
+	slices.Sort(got)
+	if want := slices.Sorted(maps.Keys(used)); !slices.Equal(got, want) {
+		t.Errorf(".golangci.yml and make lint have the build tags %v, and the code has %v", got, want)
 	}
+}
+
+func tagsOfSecondRun(t *testing.T, root fs.FS) []string {
+	text, err := fs.ReadFile(root, "Makefile")
+	m := regexp.MustCompile(`build-tags: \[(.*?)\]`).FindSubmatch(text)
+	if m == nil {
+		t.Fatalf("the Makefile has no build tags for lint: %v", err)
+	}
+	return strings.Split(string(m[1]), ", ")
 }
