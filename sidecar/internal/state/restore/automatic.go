@@ -5,6 +5,9 @@ import (
 	"fmt"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/instance/status"
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 )
 
@@ -12,17 +15,24 @@ import (
 // The checkpoints of such a job do not name their revision.
 const revisionNote = "revision"
 
+// automaticSavepoint keeps the checkpoint to which weir rollback returns.
+type automaticSavepoint struct {
+	settings *settings.Settings
+	catalog  *checkpoint.Catalog
+	status   *status.Tracker
+	// last is the checkpoint that the attempt follows, or nil.
+	last *checkpoint.Manifest
+	// beforeReplay is the manifest from before the rebuild that the last checkpoint replays, or zero.
+	beforeReplay record.Blob
+	// restored is nil if the attempt starts without state.
+	restored stored.State
+	// rebuilds is true if the attempt begins a rebuild.
+	rebuilds bool
+}
+
 // keepBeforeChange keeps the last checkpoint as an automatic savepoint if the attempt begins a
-// rebuild or applies an edit. It copies no state. It must follow every check that can refuse the
-// attempt, so that a refused edit displaces no older savepoint.
-func (a *attempt) keepBeforeChange(ctx context.Context) error {
-	if a.point.Bound != nil {
-		return nil
-	}
-	own, err := a.ownRevision()
-	if err != nil {
-		return err
-	}
+// rebuild or applies an edit. It copies no state. own is the revision of the attempt.
+func (a automaticSavepoint) keepBeforeChange(ctx context.Context, own string) error {
 	was, err := a.lastRevision(ctx)
 	if err != nil {
 		return err
@@ -35,7 +45,7 @@ func (a *attempt) keepBeforeChange(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("keeping a savepoint from before the change: %w", err)
 	}
-	if was != own && !a.Settings.ExactlyOnce() {
+	if was != own && !a.settings.ExactlyOnce() {
 		a.noteRevision(ctx, own)
 	}
 	return nil
@@ -43,40 +53,40 @@ func (a *attempt) keepBeforeChange(ctx context.Context) error {
 
 // lastRevision returns the revision of the checkpoint that the attempt follows, or "" if it
 // is unknown.
-func (a *attempt) lastRevision(ctx context.Context) (string, error) {
-	switch last := a.repair.last; {
+func (a automaticSavepoint) lastRevision(ctx context.Context) (string, error) {
+	switch last := a.last; {
 	case last == nil:
 		return "", nil
 	case last.Written != nil:
 		return last.Written.Revision, nil
 	}
-	return a.Catalog.Notes(revisionNote).Get(ctx, revisionNote)
+	return a.catalog.Notes(revisionNote).Get(ctx, revisionNote)
 }
 
 // noteRevision leaves the work to the next attempt after an error.
-func (a *attempt) noteRevision(ctx context.Context, own string) {
-	notes := a.Catalog.Notes(revisionNote)
+func (a automaticSavepoint) noteRevision(ctx context.Context, own string) {
+	notes := a.catalog.Notes(revisionNote)
 	err := notes.Remove(ctx, revisionNote)
 	if err == nil {
 		err = notes.Create(ctx, revisionNote, own)
 	}
 	if err != nil {
-		a.Settings.Logger.Warn("cannot note the revision in the checkpoint store, so the next edit may keep no savepoint",
+		a.settings.Logger.Warn("cannot note the revision in the checkpoint store, so the next edit may keep no savepoint",
 			"error", err)
 	}
 }
 
 // needsSavepoint reports whether the attempt makes a change that has no way back yet.
-func (a *attempt) needsSavepoint(ctx context.Context, was, own string) (bool, error) {
-	if a.repair.rebuilds {
+func (a automaticSavepoint) needsSavepoint(ctx context.Context, was, own string) (bool, error) {
+	if a.rebuilds {
 		return true, nil
 	}
-	from, continues := a.entries.State.(stored.Checkpoint)
-	if !continues || was == "" || was == own || stored.IsOutdated(from) { // keepWayBack covers a conversion
+	from, continues := a.restored.(stored.Checkpoint)
+	if !continues || was == "" || was == own || stored.IsOutdated(from) { // wayBack covers a conversion
 		return false, nil
 	}
 
-	u, saved, err := a.newestUpgrade(ctx)
+	u, saved, err := newestUpgrade(ctx, a.catalog)
 	if err != nil || saved == nil {
 		return err == nil, err
 	}
@@ -87,39 +97,32 @@ func (a *attempt) needsSavepoint(ctx context.Context, was, own string) (bool, er
 }
 
 // changedSince reports whether the job has an automatic savepoint that is newer than saved.
-func (a *attempt) changedSince(ctx context.Context, saved *checkpoint.Saved) (bool, error) {
-	names, err := a.Catalog.AutomaticNames(ctx)
+func (a automaticSavepoint) changedSince(ctx context.Context, saved *checkpoint.Saved) (bool, error) {
+	names, err := a.catalog.AutomaticNames(ctx)
 	if err != nil || len(names) == 0 {
 		return false, err
 	}
-	newest, _ := a.Catalog.Automatic(ctx, names[0]) // in doubt, another savepoint does no harm
+	newest, _ := a.catalog.Automatic(ctx, names[0]) // in doubt, another savepoint does no harm
 	return newest == nil || newest.Checkpoint > saved.Checkpoint, nil
 }
 
-func (a *attempt) keepAutomatic(ctx context.Context, revision string) (err error) {
-	m := a.repair.last
+func (a automaticSavepoint) keepAutomatic(ctx context.Context, revision string) (err error) {
+	m := a.last
 	if m.Repair.In(checkpoint.Replaying, checkpoint.Correcting) {
-		a.Status.Warn("the job keeps no savepoint for this change, because a repair is under way")
+		a.status.Warn("the job keeps no savepoint for this change, because a repair is under way")
 		return nil
 	}
 	if a.beforeReplay.Name != "" { // m has the number of the abandoned replay
-		m, err = a.Catalog.Read(ctx, a.beforeReplay.Name, a.beforeReplay.Digest)
+		m, err = a.catalog.Read(ctx, a.beforeReplay.Name, a.beforeReplay.Digest)
 		if err != nil {
 			return err
 		}
 	}
 
-	name, err := a.Catalog.KeepAutomatic(ctx, m, revision)
+	name, err := a.catalog.KeepAutomatic(ctx, m, revision)
 	if err == nil {
-		a.Settings.Logger.Info("keeping a savepoint from before the change; weir rollback returns to it",
+		a.settings.Logger.Info("keeping a savepoint from before the change; weir rollback returns to it",
 			"savepoint", name, "of_revision", revision)
 	}
 	return err
-}
-
-// isAutomatic reports whether a checkpoint is kept as an automatic savepoint, or whether
-// that is unknown.
-func (a *attempt) isAutomatic(ctx context.Context, ref checkpoint.Ref) bool {
-	kept, err := a.Catalog.Automatic(ctx, checkpoint.AutomaticName(ref))
-	return kept != nil || err != nil
 }

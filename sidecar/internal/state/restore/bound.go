@@ -5,37 +5,43 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/instance/status"
 	"github.com/weirstream/weir/sidecar/internal/topics/bounded"
 	"github.com/weirstream/weir/topology"
 )
 
-// keepBound takes the bound of the job's last checkpoint m, which is nil for a new job.
-func (a *attempt) keepBound(m *checkpoint.Manifest) error {
-	if m == nil {
-		return nil
-	}
-	a.point.Bound = m.Bound
-	return bounded.Check(a.Settings, m.Bound)
+// boundFinder finds the offsets at which a job with --until ends.
+type boundFinder struct {
+	settings *settings.Settings
+	kafka    *kafka.Cluster
+	status   *status.Tracker
+	sources  []topology.Source
+	starts   []record.Position
 }
 
-// placeBound sets Point.Ends, and Point.Bound if the job is new.
-func (a *attempt) placeBound(ctx context.Context) (err error) {
-	s, at := a.Settings, &a.point
+// find returns the job's bound and its offsets for each source. bound is nil if the job is new.
+func (f boundFinder) find(
+	ctx context.Context, bound *checkpoint.Bound,
+) (_ *checkpoint.Bound, ends map[string][]int64, err error) {
+	s := f.settings
 	if s.Until == "" {
-		return nil
+		return bound, nil, nil
 	}
-	if at.Bound == nil {
-		a.Status.SetState(a.Status.State(), "finding the offsets of --until "+s.Until+
+	if bound == nil {
+		f.status.SetState(f.status.State(), "finding the offsets of --until "+s.Until+
 			"; an open transaction in the input can delay this, see weir txn list")
-		if at.Bound, err = bounded.Find(ctx, s, a.plan.Sources, at.StartPositions()); err != nil {
-			return err
+		if bound, err = bounded.Find(ctx, s, f.sources, f.starts); err != nil {
+			return nil, nil, err
 		}
-		s.Logger.Info("the bounded run begins", "until", s.Until, "offsets", at.Bound.Offsets)
+		s.Logger.Info("the bounded run begins", "until", s.Until, "offsets", bound.Offsets)
 	}
-	at.Ends, err = bounded.Ends(ctx, a.Kafka, at.Bound, a.plan.Sources)
+	ends, err = bounded.Ends(ctx, f.kafka, bound, f.sources)
 	// The windows could close before the records of a partition that the plan lacks are read.
-	if slices.ContainsFunc(a.plan.Sources, func(s topology.Source) bool { return len(at.Ends[s.Name]) > len(s.Owner) }) {
-		return errStaleLayout
+	if slices.ContainsFunc(f.sources, func(s topology.Source) bool { return len(ends[s.Name]) > len(s.Owner) }) {
+		return nil, nil, errStaleLayout
 	}
-	return err
+	return bound, ends, err
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/instance/status"
+	"github.com/weirstream/weir/sidecar/internal/topics/seek"
 )
 
 // trialPauseFactor is the pause between two trial conversions, as a multiple of the time that one
@@ -35,60 +36,26 @@ type trial struct {
 func (c *Checker) Check(
 	ctx context.Context, s settings.Settings, brokers *kafka.Cluster, catalog *checkpoint.Catalog,
 ) error {
-	a, err := quietResolver(s, brokers, catalog).dryAttempt(ctx)
-	if err != nil || a.entries.State == nil {
+	p, err := quietResolver(s, brokers, catalog).dryAttempt(ctx)
+	if err != nil || p.at.entries.State == nil {
 		return err
 	}
-	if err := a.checkFormerOutputs(ctx); err != nil {
+	if err := p.formerFinder().check(ctx, p.at.Plan.FormerRows(p.at.Transitions)); err != nil {
 		return err
 	}
-	return c.checkEntries(ctx, a)
-}
-
-// quietResolver returns a resolver that neither logs nor waits for a missing topic.
-func quietResolver(s settings.Settings, brokers *kafka.Cluster, catalog *checkpoint.Catalog) *Resolver {
-	s.Logger, s.Timeouts.Missing = slog.New(slog.DiscardHandler), 0
-	return &Resolver{Options: Options{
-		Settings: &s, Kafka: brokers, Catalog: catalog, Status: status.NewTracker(s.Logger),
-	}}
-}
-
-// layOutDry returns an attempt that writes nothing.
-func (r *Resolver) layOutDry(ctx context.Context) (*attempt, error) {
-	l, err := r.LayOut(ctx)
-	return &attempt{
-		Resolver: r, partitions: l.Partitions, widths: l.Widths, outputs: l.Outputs, plan: l.Plan, dryRun: true,
-	}, err
-}
-
-// dryAttempt chooses the base of an attempt, and reads no entries.
-func (r *Resolver) dryAttempt(ctx context.Context) (*attempt, error) {
-	ctx, cancel := progress.WithTimeout(ctx, r.Settings.Timeouts.Start, failure.ErrStartTimeout)
-	defer cancel()
-	a, err := r.layOutDry(ctx)
-	if err != nil {
-		return nil, err
-	}
-	m, manifest, err := a.newest(ctx, 0, func(*checkpoint.Manifest) bool { return true })
-	if err != nil {
-		return nil, err
-	}
-	if err := a.chooseBase(ctx, m, manifest); err != nil || len(a.point.Base.Positions) == 0 {
-		return a, err
-	}
-	return a, a.applySeeks(ctx)
+	return c.checkEntries(ctx, p.at)
 }
 
 // checkEntries has no timeout, because its time depends on the size of the state.
-func (c *Checker) checkEntries(ctx context.Context, a *attempt) error {
+func (c *Checker) checkEntries(ctx context.Context, at *draft) error {
 	began := time.Now()
 	if last := c.last.Load(); last != nil && began.Before(last.expires) &&
-		bytes.Equal(last.blueprint, a.entries.Blueprint()) {
+		bytes.Equal(last.blueprint, at.entries.Blueprint()) {
 		return last.refusal
 	}
 
-	next := &trial{blueprint: a.entries.Blueprint()}
-	for _, obstacle := range a.entries.Try(ctx, a.continuing, a.point.Transitions) {
+	next := &trial{blueprint: at.entries.Blueprint()}
+	for _, obstacle := range at.entries.Try(ctx, at.continuing, at.Transitions) {
 		if obstacle.Refused {
 			next.refusal = obstacle.Err
 			break
@@ -100,4 +67,52 @@ func (c *Checker) checkEntries(ctx context.Context, a *attempt) error {
 	next.expires = time.Now().Add(trialPauseFactor * time.Since(began))
 	c.last.Store(next)
 	return next.refusal
+}
+
+// CheckSeeks returns the error with which a coordinator would now refuse a value of --seek. It may
+// run beside the job. It leaves all other errors, and the wait for a group, to the coordinator.
+func CheckSeeks(ctx context.Context, s settings.Settings, brokers *kafka.Cluster, catalog *checkpoint.Catalog) error {
+	if len(s.Restore.Seek) == 0 {
+		return nil
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, adviceTimeout)
+	defer cancel()
+	if _, err := quietResolver(s, brokers, catalog).dryAttempt(ctx); seek.IsRefusal(err) {
+		return err
+	}
+	return nil
+}
+
+// quietResolver returns a resolver that neither logs nor waits for a missing topic.
+func quietResolver(s settings.Settings, brokers *kafka.Cluster, catalog *checkpoint.Catalog) *Resolver {
+	s.Logger, s.Timeouts.Missing = slog.New(slog.DiscardHandler), 0
+	return &Resolver{Options: Options{
+		Settings: &s, Kafka: brokers, Catalog: catalog, Status: status.NewTracker(s.Logger),
+	}}
+}
+
+// layOutDry returns phases that write nothing.
+func (r *Resolver) layOutDry(ctx context.Context) (*phases, error) {
+	l, err := r.LayOut(ctx)
+	return &phases{Resolver: r, layout: l, dryRun: true}, err
+}
+
+// dryAttempt chooses the base of an attempt, and reads no entries. It takes the newest checkpoint
+// for committed, because recovery would fence the job.
+func (r *Resolver) dryAttempt(ctx context.Context) (*phases, error) {
+	ctx, cancel := progress.WithTimeout(ctx, r.Settings.Timeouts.Start, failure.ErrStartTimeout)
+	defer cancel()
+	p, err := r.layOutDry(ctx)
+	if err != nil {
+		return nil, err
+	}
+	p.recovered.committed, p.recovered.manifest, err = r.manifests().newest(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := runPhases(ctx, p.readRequests, p.restoreBase); err != nil || len(p.at.Base.Positions) == 0 {
+		return p, err
+	}
+	return p, p.applySeeks(ctx)
 }

@@ -37,12 +37,16 @@ func withoutChanges(last *checkpoint.Manifest) *ops.Comparison {
 func compareAfter(
 	ctx context.Context, s settings.Settings, catalog *checkpoint.Catalog, committed *checkpoint.Manifest,
 ) (*ops.Comparison, error) {
-	a := &attempt{Resolver: quietResolver(s, nil, catalog), dryRun: true}
-	last, err := a.readOrders(ctx, committed)
+	quiet := quietResolver(s, nil, catalog)
+	reader := requestReader{settings: quiet.Settings, catalog: catalog, ownRevision: quiet.ownRevision}
+	orders, err := reader.readOrders(ctx, committed)
 	if err != nil {
 		return nil, err
 	}
-	a.repair.last = last
+	last, err := reader.checkpointToFollow(ctx, orders, committed)
+	if err != nil {
+		return nil, err
+	}
 
 	saved, err := stored.RollbackSavepoint(ctx, &s, catalog, last)
 	switch {
@@ -50,12 +54,12 @@ func compareAfter(
 		return nil, err
 	case saved != nil:
 		return ops.CompareRollback(ctx, &s, saved, last)
-	case a.repair.orders.Rebuilds(): // weir rebuild has checked this pipeline
+	case orders.Rebuilds(): // weir rebuild has checked this pipeline
 		c := withoutChanges(last)
-		c.Rebuild = a.repair.orders.Request.ID
-		return c, a.refusePostponed()
+		c.Rebuild = orders.Request.ID
+		return c, refusePostponed(&s, orders.Request, last)
 	}
-	if err := a.refuseCanceled(ctx); err != nil {
+	if err := refuseCanceled(ctx, catalog, orders, last.Written); err != nil {
 		return nil, err
 	}
 	return ops.CompareLast(ctx, s, catalog, last)
@@ -63,9 +67,8 @@ func compareAfter(
 
 // refusePostponed fails if a rebuild needs the pause at a handover, which a single instance
 // never has.
-func (a *attempt) refusePostponed() error {
-	last := a.repair.last
-	if a.Settings.Cluster != nil || !a.repair.orders.Request.AtHandover || last.Repair != nil || last.Written == nil {
+func refusePostponed(s *settings.Settings, request *checkpoint.Rebuild, last *checkpoint.Manifest) error {
+	if s.Cluster != nil || !request.AtHandover || last.Repair != nil || last.Written == nil {
 		return nil
 	}
 	holdsAppends := func(t checkpoint.WrittenTopic) bool { return t.Waits && len(t.Ends) == 0 }

@@ -4,39 +4,44 @@ import (
 	"context"
 	"time"
 
+	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/consumer"
 	"github.com/weirstream/weir/internal/broker/scan"
 	"github.com/weirstream/weir/internal/broker/subscription"
 	"github.com/weirstream/weir/internal/formats/cutoff"
 	"github.com/weirstream/weir/internal/formats/duration"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
 	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
 	"github.com/weirstream/weir/sidecar/internal/topics/unread"
+	"github.com/weirstream/weir/topology"
 )
 
-// newWindowSources returns the sources that feed an operator with windows and without stored state.
-func (a *attempt) newWindowSources() map[string]bool {
-	sources := map[string]bool{}
-	a.graph().Cutoffs(a.point.Transitions, func(source string) cutoff.Cutoff {
-		sources[source] = true
-		return cutoff.None()
-	})
-	return sources
+// cutoffFinder finds the windows whose input is incomplete.
+type cutoffFinder struct {
+	settings *settings.Settings
+	plan     *topology.Plan
+	// scope is that of the rebuild that the attempt begins, or nil.
+	scope *checkpoint.Scope
+	// positions are those of the base. starts also has those of new sources.
+	positions, starts []record.Position
+	// ends is nil in a job without --until.
+	ends map[string][]int64
 }
 
-// placeCutoffs sets Point.Cutoffs.
-func (a *attempt) placeCutoffs(ctx context.Context) error {
-	a.point.Cutoffs = a.graph().Cutoffs(a.point.Transitions, func(source string) cutoff.Cutoff {
-		return a.cutoffOf(ctx, source)
+func (f cutoffFinder) find(ctx context.Context, list []topology.Transition) (cutoff.ByOperator, error) {
+	cutoffs := graphOf(f.settings, f.plan).Cutoffs(list, func(source string) cutoff.Cutoff {
+		return f.cutoffOf(ctx, source)
 	})
-	a.warnOfPartialState()
-	return context.Cause(ctx)
+	f.warnOfPartialState()
+	return cutoffs, context.Cause(ctx)
 }
 
 // warnOfPartialState names the operators whose results a later start changes without a cutoff.
-func (a *attempt) warnOfPartialState() {
-	graph := a.Settings.Graph
-	resuming := inputs.Resuming(graph, a.point.Base.Positions)
+func (f cutoffFinder) warnOfPartialState() {
+	graph := f.settings.Graph
+	resuming := inputs.Resuming(graph, f.positions)
 
 	for _, s := range graph.Sources {
 		earliest := s.Start.Group == "" && s.Start.Ago <= 0 && inputs.StartOf(s.Start) == consumer.StartEarliest
@@ -45,7 +50,7 @@ func (a *attempt) warnOfPartialState() {
 		}
 
 		if operators := graph.WithoutCutoff(s.Name); len(operators) > 0 {
-			a.Settings.Logger.Warn("operators with state lack any records before the start of a source, so their "+
+			f.settings.Logger.Warn("operators with state lack any records before the start of a source, so their "+
 				"results may be partial; to include those records, run weir rebuild with an earlier start",
 				"source", s.Name, "start", duration.Shorten(s.Start.String()), "operators", operators)
 		}
@@ -53,39 +58,40 @@ func (a *attempt) warnOfPartialState() {
 }
 
 // cutoffOf returns where the records of a source are incomplete for an operator that starts empty.
-// An error does not stop the job, because its start may have been chosen to skip unreadable records.
-func (a *attempt) cutoffOf(ctx context.Context, source string) cutoff.Cutoff {
-	if c, known := a.storedCutoff(source); known {
+// An error does not stop the job, because its start may have been chosen to skip unreadable
+// records.
+func (f cutoffFinder) cutoffOf(ctx context.Context, source string) cutoff.Cutoff {
+	if c, known := f.storedCutoff(source); known {
 		return c
 	}
 
-	c, err := a.sampleCutoff(ctx, source)
+	c, err := f.sampleCutoff(ctx, source)
 	if err != nil && ctx.Err() == nil {
-		a.Settings.Logger.Warn("cannot read the records at the start of a source; its first windows may be partial",
+		f.settings.Logger.Warn("cannot read the records at the start of a source; its first windows may be partial",
 			"source", source, "error", err)
 		c.Missed = max(c.Missed, time.Now().UnixMilli())
 	}
 
-	if inputs.Resuming(a.Settings.Graph, a.point.Base.Positions)[source] { // the job has read those records
+	if inputs.Resuming(f.settings.Graph, f.positions)[source] { // the job has read those records
 		c = c.WithoutSkipping()
 	}
 
-	if repair.HidesPartialRows(a.repair.scope, source) {
+	if repair.HidesPartialRows(f.scope, source) {
 		c.Missed = cutoff.None().Missed
 	}
 
 	if c.Skipped != cutoff.None().Skipped {
-		a.Settings.Logger.Info("windows that could hold records from before the start of a source are incomplete",
+		f.settings.Logger.Info("windows that could hold records from before the start of a source are incomplete",
 			"source", source, "last_skipped_event_time", time.UnixMilli(c.Skipped).UTC())
 	}
 	return c
 }
 
 // storedCutoff returns the cutoff of a source whose event times the checkpoint has.
-func (a *attempt) storedCutoff(source string) (c cutoff.Cutoff, known bool) {
+func (f cutoffFinder) storedCutoff(source string) (c cutoff.Cutoff, known bool) {
 	c = cutoff.None()
-	for _, p := range a.point.Base.Positions {
-		if p.Clock.Timed && subscription.SourceOf(p.Source) == source && inputs.Continues(a.Settings.Graph, p) {
+	for _, p := range f.positions {
+		if p.Clock.Timed && subscription.SourceOf(p.Source) == source && inputs.Continues(f.settings.Graph, p) {
 			c.Missed = max(c.Missed, p.Clock.Greatest)
 		}
 	}
@@ -93,21 +99,20 @@ func (a *attempt) storedCutoff(source string) (c cutoff.Cutoff, known bool) {
 }
 
 // sampleCutoff reads the cutoff of a source from its topics. After an error it returns what it has.
-func (a *attempt) sampleCutoff(ctx context.Context, source string) (cutoff.Cutoff, error) {
+func (f cutoffFinder) sampleCutoff(ctx context.Context, source string) (cutoff.Cutoff, error) {
 	all := cutoff.None()
-	client, err := scan.Open(ctx, a.Settings.Kafka)
+	client, err := scan.Open(ctx, f.settings.Kafka)
 	if err != nil {
 		return all, err
 	}
 	defer client.Close()
 
-	starts := a.point.StartPositions()
-	for i, s := range a.plan.Sources {
+	for i, s := range f.plan.Sources {
 		if subscription.SourceOf(s.Name) != source || s.Topic == "" || !s.Time.IsEventTime() {
 			continue
 		}
 
-		in := unread.Input{Plan: a.plan, Source: i, Starts: starts, Ends: a.point.Ends[s.Name]}
+		in := unread.Input{Plan: f.plan, Source: i, Starts: f.starts, Ends: f.ends[s.Name]}
 		c, err := unread.Cutoff(ctx, client, in)
 		all = all.Merge(c)
 		if err != nil {

@@ -1,10 +1,19 @@
 // Package restore finds the point from which an attempt starts.
 //
-// Resolver.LayOut plans the job for the current topics. Resolver.Resolve then commits or aborts the
-// in-doubt transactions of the previous attempt, numbers the new attempt, and chooses the last
-// committed checkpoint, the savepoint in the settings, or that of a rollback request (see
-// stored.RollbackSavepoint). If the pipeline or the number of key groups has changed, it migrates
-// the state into new files. The workers restore from the resulting Point.
+// [Resolver.LayOut] plans the job for the current topics. [Resolver.Resolve] then runs a list of
+// phases, and the workers restore from the resulting [Point]. A phase is a small type whose fields
+// are its inputs. The file phases.go passes the result of each phase to the later ones.
+//
+// These phases decide which state the attempt has:
+//
+//   - recover*.go commits or aborts the in-doubt transactions of the previous attempt, numbers the
+//     new attempt, and finds the last committed checkpoint.
+//   - base*.go chooses among that checkpoint, a rollback, a rebuild and --from-savepoint.
+//   - load*.go checks the chosen state against the pipeline and the topics.
+//   - write*.go migrates that state into new files, if the pipeline or the key groups need that.
+//
+// [Checker], [PlanRebuild] and [ResolveRound] run some of the phases beside a running job. They
+// leave out recovery, so they fence nobody.
 //
 // Resolve fails with an error of package failure if continuing would lose state or repeat results,
 // unless the settings accept that.

@@ -4,83 +4,92 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"log/slog"
+	"slices"
 
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/plans"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/instance/status"
 	"github.com/weirstream/weir/sidecar/internal/state/correct"
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
 	"github.com/weirstream/weir/task"
+	"github.com/weirstream/weir/topology"
 )
 
-// repairing is the part of an attempt that serves a repair.
-type repairing struct {
-	orders repair.Orders
-	// last is the checkpoint that the attempt follows, or nil.
-	last *checkpoint.Manifest
-	// rebuilds is true if the attempt begins a rebuild. scope is that of its plan.
-	rebuilds bool
-	scope    *checkpoint.Scope
-}
-
-// repairJob describes the attempt, whose plan must be final.
-func (a *attempt) repairJob() *repair.Job {
-	layout := Layout{Outputs: a.outputs, Widths: a.widths}
-	s := *a.Settings
-	s.Graph = a.graph()
+// newRepairJob describes an attempt that follows the checkpoint last, which may be nil. The plan of
+// l must be final.
+func newRepairJob(
+	s *settings.Settings, brokers *kafka.Cluster, catalog *checkpoint.Catalog, l Layout, last *checkpoint.Manifest,
+) *repair.Job {
+	planned := *s
+	planned.Graph = graphOf(s, l.Plan)
 	return &repair.Job{
-		Settings: &s, Kafka: a.Kafka, Last: cmp.Or(a.repair.last, new(checkpoint.Manifest)),
-		Outputs: layout.Written(), Sources: a.plan.Sources, SharedTables: task.SharedTables(a.plan),
-		Plan: a.plan, Catalog: a.Catalog,
+		Settings: &planned, Kafka: brokers, Last: cmp.Or(last, new(checkpoint.Manifest)),
+		Outputs: l.Written(), Sources: l.Plan.Sources, SharedTables: task.SharedTables(l.Plan),
+		Plan: l.Plan, Catalog: catalog,
 	}
 }
 
-// continueRepair takes the repair from the restored checkpoint m.
-func (a *attempt) continueRepair(m *checkpoint.Manifest) error {
-	next := a.repair.orders.Next(m.Repair)
-	if why := repair.Unsupported(a.Settings); why != "" && next.In(checkpoint.Replaying, checkpoint.Correcting) {
-		return &repair.RefusedError{Reason: fmt.Sprintf(
-			"the repair of the outputs cannot continue, because %s; undo that change until the repair has ended", why)}
+// repairCloser stores the outcome of a repair, and removes its request.
+type repairCloser struct {
+	catalog *checkpoint.Catalog
+	status  *status.Tracker
+	logger  *slog.Logger
+}
+
+// end acts on the repair r of the last checkpoint, before any manifest can lack it.
+func (rc repairCloser) end(ctx context.Context, r *checkpoint.Repair, request *checkpoint.Rebuild) error {
+	if !r.In(checkpoint.Correcting) {
+		return nil
 	}
-	a.point.Repair = next
+	if r.Done {
+		if err := rc.recordOutcome(ctx, r); err != nil {
+			return err
+		}
+	}
+	if request.Caused(r) {
+		_ = rc.catalog.HeadStart(r.ID).Release(ctx) // its pins also expire
+		return rc.catalog.RemoveRebuild(ctx)
+	}
 	return nil
 }
 
-// placeRepair sets Point.WrittenBefore, and completes Point.Repair.
-func (a *attempt) placeRepair(ctx context.Context) (err error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, a.Settings.Timeouts.Start, failure.ErrStartTimeout)
-	defer cancel()
-
-	if err := a.endRepair(ctx, a.repairJob().Last.Repair); err != nil || !a.Settings.ExactlyOnce() {
-		a.point.Repair = nil
-		return err
-	}
-	return a.placeCut(ctx)
-}
-
-// placeCut is the part of placeRepair that writes nothing.
-func (a *attempt) placeCut(ctx context.Context) error {
-	job, at := a.repairJob(), &a.point
-	own, err := a.ownRevision()
-	if err != nil {
-		return err
-	}
-	at.WrittenBefore, err = job.Written(ctx, own)
-	if err != nil {
-		return err
-	}
-	at.WrittenBefore.Former = at.FormerOutputs.topics()
-	for i := range at.Transitions {
-		if len(at.Transitions[i].Losses()) > 0 && at.WrittenBefore.HasEnds() {
-			at.WrittenBefore.Inherited = true
+func (rc repairCloser) recordOutcome(ctx context.Context, r *checkpoint.Repair) error {
+	for _, c := range r.Outputs {
+		rc.logger.Info("the repair of a topic has ended",
+			"topic", c.Topic, "changed", c.Changed, "deleted", c.Deleted)
+		for _, reason := range repair.Shortfalls(&c) {
+			rc.status.Warn(fmt.Sprintf("topic %s may still have wrong rows: %s", c.Topic, reason))
 		}
 	}
-	if at.Repair == nil {
-		return nil
-	}
+	return rc.catalog.RecordRepair(ctx, r)
+}
 
+// describeOutputs returns the state of the outputs before the first write of the revision own.
+func describeOutputs(
+	ctx context.Context, job *repair.Job, own string, list []topology.Transition, former FormerOutputs,
+) (*checkpoint.Written, error) {
+	written, err := job.Written(ctx, own)
+	if err != nil {
+		return nil, err
+	}
+	written.Former = former.topics()
+	for i := range list {
+		if len(list[i].Losses()) > 0 && written.HasEnds() {
+			written.Inherited = true
+		}
+	}
+	return written, nil
+}
+
+// endAtCut completes at.Repair, and makes the sources end at its cut. scope may be nil.
+func (at *Point) endAtCut(ctx context.Context, job *repair.Job, scope *checkpoint.Scope) error {
 	if at.Repair.In(checkpoint.Replaying) && at.Repair.Starts == nil {
 		at.Repair.Starts = at.StartPositions()
-		if err := repair.CheckStarts(a.repair.scope, at.Repair.Starts); err != nil {
+		if err := repair.CheckStarts(scope, at.Repair.Starts); err != nil {
 			return err
 		}
 	}
@@ -88,78 +97,39 @@ func (a *attempt) placeCut(ctx context.Context) error {
 		return err
 	}
 	at.Ends = repair.Ends(at.Repair.Cut)
-	a.skipKeptInput()
+	at.skipKeptInput()
 	if was := job.Last.Repair; was != nil && was.ID == at.Repair.ID {
-		at.keepCorrections(job.Last)
+		at.Base.States = append(at.Base.States, correctorStates(at.Repair, job.Last)...)
 	}
-	a.Settings.Logger.Info("a repair is under way", "repair", at.Repair.ID, "phase", at.Repair.Phase)
+	job.Settings.Logger.Info("a repair is under way", "repair", at.Repair.ID, "phase", at.Repair.Phase)
 	return nil
 }
 
-// keepCorrections adds the state that the correctors have in m.
-func (at *Point) keepCorrections(m *checkpoint.Manifest) {
-	for _, c := range at.Repair.Corrected() {
+// skipKeptInput moves the sources that feed only kept outputs to the cut, so that the replay does
+// not read them.
+func (at *Point) skipKeptInput() {
+	muted := topology.MutedTargets(at.Plan, repair.DivisionOf(at.Repair))
+	isNeeded := func(t topology.Target) bool { return !muted[t] }
+	if len(muted) == 0 {
+		return
+	}
+
+	at.Base.Positions = slices.Clone(at.Base.Positions)
+	for _, positions := range [][]record.Position{at.Base.Positions, at.GroupOffsets} {
+		for i, p := range positions {
+			source, ends := plans.SourceIndex(at.Plan, p.Source), at.Ends[p.Source]
+			if int(p.Partition) < len(ends) && !slices.ContainsFunc(at.Plan.Sources[source].Out, isNeeded) {
+				positions[i].Offset, positions[i].LeaderEpoch = ends[p.Partition], -1
+			}
+		}
+	}
+}
+
+// correctorStates returns the state that the correctors of r have in m.
+func correctorStates(r *checkpoint.Repair, m *checkpoint.Manifest) (states []record.StateHandle) {
+	for _, c := range r.Corrected() {
 		name := correct.StateName(c.Topic)
-		at.Base.States = append(at.Base.States, renamed(m.States, name, name)...)
+		states = append(states, renamed(m.States, name, name)...)
 	}
-}
-
-// endRepair acts on the repair r of the last checkpoint, before any manifest can lack it.
-func (a *attempt) endRepair(ctx context.Context, r *checkpoint.Repair) error {
-	if !r.In(checkpoint.Correcting) {
-		return nil
-	}
-	if r.Done {
-		if err := a.recordOutcome(ctx, r); err != nil {
-			return err
-		}
-	}
-	if a.repair.orders.Request.Caused(r) {
-		_ = a.Catalog.HeadStart(r.ID).Release(ctx) // its pins also expire
-		return a.Catalog.RemoveRebuild(ctx)
-	}
-	return nil
-}
-
-func (a *attempt) recordOutcome(ctx context.Context, r *checkpoint.Repair) error {
-	for _, c := range r.Outputs {
-		a.Settings.Logger.Info("the repair of a topic has ended",
-			"topic", c.Topic, "changed", c.Changed, "deleted", c.Deleted)
-		for _, reason := range repair.Shortfalls(&c) {
-			a.Status.Warn(fmt.Sprintf("topic %s may still have wrong rows: %s", c.Topic, reason))
-		}
-	}
-	return a.Catalog.RecordRepair(ctx, r)
-}
-
-// correctAfterRollback begins the repair of a rollback from the checkpoint m.
-func (a *attempt) correctAfterRollback(ctx context.Context, m *checkpoint.Manifest, to *checkpoint.Saved) error {
-	r := &checkpoint.Repair{
-		ID: checkpoint.RollbackID(m.Checkpoint), Phase: checkpoint.Replaying,
-		Outputs: a.repairJob().Corrections(to.Savepoint),
-	}
-	switch {
-	case len(r.Corrected()) > 0:
-		a.point.Repair = r
-	case len(r.Outputs) > 0 && !a.dryRun:
-		return a.recordOutcome(ctx, r)
-	}
-	return nil
-}
-
-// fitMoves refuses a --seek that would move a source beyond or before the cut. A rollback that is just
-// beginning has no cut yet, but may then lack input.
-func (a *attempt) fitMoves() error {
-	r, moves := a.point.Repair, a.pendingMoves(a.point.Seeks)
-	if len(moves) == 0 || !r.In(checkpoint.Pausing, checkpoint.Replaying) {
-		return nil
-	}
-	if r.Exact || r.Rebuilding != nil || r.Cut != nil {
-		return moves[0].Refuse("the job is being repaired; start it without this flag until the replay has ended")
-	}
-
-	for i := range r.Outputs {
-		r.Outputs[i].Partial = true
-	}
-	return nil
+	return states
 }

@@ -9,70 +9,76 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/plans"
+	"github.com/weirstream/weir/sidecar/internal/instance/status"
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
+	"github.com/weirstream/weir/sidecar/internal/topics/seek"
+	"github.com/weirstream/weir/topology"
 )
 
-// Replayed returns the positions between which the job reads input for the second time, or nil.
-func (at *Point) Replayed() (starts, ends []record.Position) {
-	if at.Repair.In(checkpoint.Replaying) {
-		return at.Repair.Starts, at.Repair.Cut
-	}
-	return at.rewound.starts, at.rewound.ends
+// replayRange keeps track of the input that the job reads for the second time.
+type replayRange struct {
+	catalog *checkpoint.Catalog
+	status  *status.Tracker
+	plan    *topology.Plan
+	base    Base
+	seeks   seek.History
+	// repair is nil unless one is under way.
+	repair *checkpoint.Repair
 }
 
 // rewoundInput is the input that a rollback without a repair reads again.
 type rewoundInput struct{ starts, ends []record.Position }
 
-// placeReplay follows placeRepair. It stores how far a rebuild has read once that cannot be
-// canceled.
-func (a *attempt) placeReplay(ctx context.Context) error {
-	last := a.repair.last
-	if a.point.Repair.In(checkpoint.Correcting) && last.Repair.Former().Name != "" {
-		return a.Catalog.RecordReplay(ctx, last)
+// place stores how far a rebuild has read once that cannot be canceled. Otherwise it returns the
+// input of a rollback. last is the checkpoint that the attempt follows.
+func (r replayRange) place(ctx context.Context, last *checkpoint.Manifest) (rewoundInput, error) {
+	if r.repair.In(checkpoint.Correcting) && last.Repair.Former().Name != "" {
+		return rewoundInput{}, r.catalog.RecordReplay(ctx, last)
 	}
 
-	err := a.findRewoundInput(ctx)
+	rewound, err := r.findRewoundInput(ctx)
 	if errors.Is(err, checkpoint.ErrUnreadable) || failure.IsFinal(err) { // the job can run without those files
-		a.Status.Warn("if the last rollback is still replaying, it may count a redriven record twice: " + err.Error())
-		return nil
+		r.status.Warn("if the last rollback is still replaying, it may count a redriven record twice: " + err.Error())
+		return rewound, nil
 	}
-	return err
+	return rewound, err
 }
 
-// findRewoundInput sets Point.rewound until such a rollback has caught up.
-func (a *attempt) findRewoundInput(ctx context.Context) error {
-	at, origin := &a.point, a.point.Base.Savepoint
-	if at.Repair != nil || origin == nil || origin.Replayed == 0 {
-		return nil
+// findRewoundInput returns the zero value once the rollback has caught up. After an error it
+// returns what it has.
+func (r replayRange) findRewoundInput(ctx context.Context) (rewound rewoundInput, _ error) {
+	origin := r.base.Savepoint
+	if r.repair != nil || origin == nil || origin.Replayed == 0 {
+		return rewound, nil
 	}
-	left, err := a.Catalog.Replay(ctx, origin.Replayed)
+	left, err := r.catalog.Replay(ctx, origin.Replayed)
 	if errors.Is(err, checkpoint.ErrNotFound) { // the job was rewound with flags
-		return nil
+		return rewound, nil
 	}
-	if err != nil || !slices.ContainsFunc(left.Positions, a.startsBefore) {
-		return err
+	if err != nil || !slices.ContainsFunc(left.Positions, r.startsBefore) {
+		return rewound, err
 	}
 
-	at.rewound = rewoundInput{at.Base.Positions, left.Positions}
-	if at.Base.Checkpoint == origin.Replayed {
-		return nil
+	rewound = rewoundInput{r.base.Positions, left.Positions}
+	if r.base.Checkpoint == origin.Replayed {
+		return rewound, nil
 	}
-	saved, err := stored.ExactSavepoint(ctx, a.Catalog, origin.Name, origin.Digest)
+	saved, err := stored.ExactSavepoint(ctx, r.catalog, origin.Name, origin.Digest)
 	if err != nil {
-		return err
+		return rewound, err
 	}
 
 	movedSince := func(s checkpoint.Seek) bool { return s.Moves() && s.Applied.After(saved.Created) }
-	if !slices.ContainsFunc(at.Seeks, movedSince) {
-		at.rewound.starts = saved.Positions
+	if !slices.ContainsFunc(r.seeks, movedSince) {
+		rewound.starts = saved.Positions
 	}
-	return nil
+	return rewound, nil
 }
 
 // startsBefore reports whether the attempt reads the records before a position.
-func (a *attempt) startsBefore(end record.Position) bool {
+func (r replayRange) startsBefore(end record.Position) bool {
 	isBefore := func(p record.Position) bool {
 		return p.Partition == end.Partition && p.Offset < end.Offset && p.Source == end.Source && p.TopicID == end.TopicID
 	}
-	return plans.SourceIndex(a.plan, end.Source) >= 0 && slices.ContainsFunc(a.point.Base.Positions, isBefore)
+	return plans.SourceIndex(r.plan, end.Source) >= 0 && slices.ContainsFunc(r.base.Positions, isBefore)
 }

@@ -2,44 +2,110 @@ package restore
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/instance/status"
+	"github.com/weirstream/weir/sidecar/internal/topics/groupstart"
 	"github.com/weirstream/weir/sidecar/internal/topics/seek"
+	"github.com/weirstream/weir/topology"
 )
 
-// adoptSeeks adds the requests in a stored plan to Point.Seeks. It gets the plan of the last
-// checkpoint, and then that of a restored savepoint.
-func (a *attempt) adoptSeeks(plan []byte) error {
-	saved, err := checkpoint.SeeksIn(plan)
-	if err != nil {
-		return err
-	}
+// seekApplier carries out the new values of --seek.
+type seekApplier struct {
+	settings *settings.Settings
+	status   *status.Tracker
+	reader   *groupstart.Reader
+	// checkLayout fails if the topics have changed since the plan was made.
+	checkLayout func(context.Context) error
+	sources     []topology.Source
+	applied     seek.History
+	// repair may be nil. A move marks its outputs as partial.
+	repair *checkpoint.Repair
+}
 
-	a.precedesCopy = a.precedesCopy || a.point.Seeks.LeftTopicSince(saved)
-	for _, s := range a.point.Seeks.Without(saved) {
-		if s.Moves() {
-			a.Status.Warn(fmt.Sprintf("the savepoint precedes --seek %s, which is not applied again; the source "+
-				"continues from the offsets of the savepoint", s.Request))
+// seekResult has the positions and the history after the new values of --seek.
+type seekResult struct {
+	positions []record.Position
+	// translated are the positions that were taken from the job's own group.
+	translated []record.Position
+	applied    seek.History
+}
+
+// apply reports the new values only if all are accepted.
+func (s seekApplier) apply(ctx context.Context, positions []record.Position) (seekResult, error) {
+	pending, err := s.applied.Pending(s.settings.Restore.Seek)
+	if err != nil {
+		return seekResult{}, err
+	}
+	if err := s.fitMoves(); err != nil {
+		return seekResult{}, err
+	}
+	s.logSpentSeeks()
+
+	seeker := seek.Seeker{
+		Settings: s.settings, Reader: s.reader, Sources: s.sources, Positions: positions,
+	}
+	results := make([]seek.Result, len(pending))
+	for i, r := range pending {
+		if results[i], err = seeker.Apply(ctx, r); err != nil {
+			return seekResult{}, err
 		}
 	}
-	a.point.Seeks = slices.Concat(a.point.Seeks, seek.History(saved).Without(a.point.Seeks))
+	if len(pending) > 0 {
+		if err := s.checkLayout(ctx); err != nil {
+			return seekResult{}, err
+		}
+	}
+
+	applied := slices.Clone(s.applied)
+	for _, result := range results {
+		applied = append(applied, result.Seek)
+		s.status.Warn(result.Summary)
+		for _, detail := range result.Details {
+			s.settings.Logger.Warn("partition "+detail, "seek", result.Request)
+		}
+	}
+	return seekResult{positions: seeker.Positions, translated: seeker.Translated, applied: applied}, nil
+}
+
+// fitMoves refuses a --seek that would move a source beyond or before the cut. A rollback that is
+// just beginning has no cut yet, but may then lack input.
+func (s seekApplier) fitMoves() error {
+	r, moves := s.repair, pendingMoves(s.settings, s.applied)
+	if len(moves) == 0 || !r.In(checkpoint.Pausing, checkpoint.Replaying) {
+		return nil
+	}
+	if r.Exact || r.Rebuilding != nil || r.Cut != nil {
+		return moves[0].Refuse("the job is being repaired; start it without this flag until the replay has ended")
+	}
+
+	for i := range r.Outputs {
+		r.Outputs[i].Partial = true
+	}
 	return nil
 }
 
-// seeksIn is checkpoint.SeeksIn for the checks that precede adoptSeeks, which reports the error.
+func (s seekApplier) logSpentSeeks() {
+	for _, text := range s.settings.Restore.Seek {
+		if r, err := seek.Parse(text); err == nil && s.applied.Has(r.String()) {
+			s.settings.Logger.Info("--seek was applied before, and is not applied again", "seek", text,
+				"to_repeat", s.applied.Option(r))
+		}
+	}
+}
+
+// seeksIn returns the seeks in a stored plan for an early check. A later phase reports any error.
 func seeksIn(plan []byte) seek.History {
 	seeks, _ := checkpoint.SeeksIn(plan)
 	return seeks
 }
 
 // pendingMoves returns the requests that will replace positions.
-func (a *attempt) pendingMoves(applied seek.History) []seek.Request {
-	pending, _ := applied.Pending(a.Settings.Restore.Seek) // applySeeks reports the error
+func pendingMoves(s *settings.Settings, applied seek.History) []seek.Request {
+	pending, _ := applied.Pending(s.Restore.Seek) // seekApplier reports the error
 	return slices.DeleteFunc(pending, func(r seek.Request) bool { return r.Kind == seek.Skip })
 }
 
@@ -48,77 +114,4 @@ func staying(positions []record.Position, moves []seek.Request) []record.Positio
 	return slices.DeleteFunc(slices.Clone(positions), func(p record.Position) bool {
 		return slices.ContainsFunc(moves, func(r seek.Request) bool { return r.Covers(p.Source, p.Topic) })
 	})
-}
-
-// refuseDoubtfulMoves is for a job that restores a savepoint because the manifest lost is missing.
-func (a *attempt) refuseDoubtfulMoves(saved *checkpoint.Saved, lost record.Blob) error {
-	if saved.Manifest == lost.Digest {
-		return nil
-	}
-	if moves := a.pendingMoves(seeksIn(saved.Plan)); len(moves) > 0 {
-		return moves[0].Refuse("the lost checkpoints may have applied it already; restore the savepoint without this flag")
-	}
-	return nil
-}
-
-// applySeeks carries out the new values of --seek. It reports them only if all are accepted.
-func (a *attempt) applySeeks(ctx context.Context) error {
-	pending, err := a.point.Seeks.Pending(a.Settings.Restore.Seek)
-	if err != nil {
-		return err
-	}
-	if err := a.fitMoves(); err != nil {
-		return err
-	}
-	a.logSpentSeeks()
-
-	seeker := seek.Seeker{
-		Settings: a.Settings, Reader: a.groupReader(), Sources: a.plan.Sources, Positions: a.point.Base.Positions,
-	}
-	results := make([]seek.Result, len(pending))
-	for i, r := range pending {
-		if results[i], err = seeker.Apply(ctx, r); err != nil {
-			return err
-		}
-	}
-	if len(pending) > 0 {
-		if err := a.checkLayout(ctx); err != nil {
-			return err
-		}
-	}
-
-	a.point.Base.Positions = seeker.Positions
-	a.point.Translated = seeker.Translated
-	for _, result := range results {
-		a.point.Seeks = append(a.point.Seeks, result.Seek)
-		a.Status.Warn(result.Summary)
-		for _, detail := range result.Details {
-			a.Settings.Logger.Warn("partition "+detail, "seek", result.Request)
-		}
-	}
-	return nil
-}
-
-func (a *attempt) logSpentSeeks() {
-	for _, text := range a.Settings.Restore.Seek {
-		if r, err := seek.Parse(text); err == nil && a.point.Seeks.Has(r.String()) {
-			a.Settings.Logger.Info("--seek was applied before, and is not applied again", "seek", text,
-				"to_repeat", a.point.Seeks.Option(r))
-		}
-	}
-}
-
-// CheckSeeks returns the error with which a coordinator would now refuse a value of --seek. It may run
-// beside the job. It leaves all other errors, and the wait for a group, to the coordinator.
-func CheckSeeks(ctx context.Context, s settings.Settings, brokers *kafka.Cluster, catalog *checkpoint.Catalog) error {
-	if len(s.Restore.Seek) == 0 {
-		return nil
-	}
-
-	ctx, cancel := context.WithTimeout(ctx, adviceTimeout)
-	defer cancel()
-	if _, err := quietResolver(s, brokers, catalog).dryAttempt(ctx); seek.IsRefusal(err) {
-		return err
-	}
-	return nil
 }

@@ -12,6 +12,8 @@ import (
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/revision"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/instance/status"
 	"github.com/weirstream/weir/sidecar/internal/state/ops"
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 	"github.com/weirstream/weir/sidecar/internal/topics/bounded"
@@ -24,47 +26,58 @@ const wayBackPrefix = "upgrade-checkpoint-"
 // works beside the running job, whereas the job pauses for a savepoint of its own.
 const preparedWithin = 24 * time.Hour
 
-// keepWayBack makes sure that a savepoint exists which the binary that wrote c can read, if that
+// wayBack keeps a savepoint with which the user can return to an earlier release of Weir.
+type wayBack struct {
+	settings *settings.Settings
+	catalog  *checkpoint.Catalog
+	status   *status.Tracker
+	// committed is the manifest of the last committed checkpoint.
+	committed record.Blob
+	// beforeReplay is the manifest from before the rebuild that this checkpoint replays, or zero.
+	beforeReplay record.Blob
+}
+
+// keep makes sure that a savepoint exists which the binary that wrote c can read, if that
 // binary cannot read the checkpoints of this one. An attempt may end after any step; the next one
 // continues with the savepoint and the record that it finds.
-func (a *attempt) keepWayBack(ctx context.Context, c stored.Checkpoint) error {
+func (w wayBack) keep(ctx context.Context, c stored.Checkpoint) error {
 	if !stored.IsOutdated(c) {
 		return nil
 	}
 	if refusal := bounded.CheckSavepoint(c.Manifest); refusal != nil {
-		a.Settings.Logger.Warn("converting the state of an earlier release without a savepoint", "because", refusal)
+		w.settings.Logger.Warn("converting the state of an earlier release without a savepoint", "because", refusal)
 		return nil
 	}
-	if c.Repair.In(checkpoint.Replaying, checkpoint.Correcting) && a.beforeReplay.Name == "" {
-		a.Settings.Logger.Warn("converting the state of an earlier release without a savepoint",
+	if c.Repair.In(checkpoint.Replaying, checkpoint.Correcting) && w.beforeReplay.Name == "" {
+		w.settings.Logger.Warn("converting the state of an earlier release without a savepoint",
 			"because", "the outputs do not match the state during a repair")
 		return nil
 	}
 
-	own, err := revision.Of(a.Settings)
+	own, err := revision.Of(w.settings)
 	if err != nil {
 		return err
 	}
-	saved, err := a.recordedWayBack(ctx, c, own)
+	saved, err := w.recorded(ctx, c, own)
 	if err == nil && saved == nil {
-		saved, err = a.recordWayBack(ctx, c, own)
+		saved, err = w.record(ctx, c, own)
 	}
 	if err != nil {
 		return fmt.Errorf("keeping a savepoint of %s for the earlier release of Weir: %w", c, err)
 	}
 
-	a.Settings.Logger.Info("continuing from the state of an earlier release, which cannot read later checkpoints; "+
+	w.settings.Logger.Info("continuing from the state of an earlier release, which cannot read later checkpoints; "+
 		"a savepoint is the way back", "savepoint", saved.Name, "of_checkpoint", saved.Checkpoint)
 	if len(saved.InFlight) > 0 {
-		a.Settings.Logger.Warn("the savepoint has in-flight records, so releases 3763dbf and 049076b cannot read it",
+		w.settings.Logger.Warn("the savepoint has in-flight records, so releases 3763dbf and 049076b cannot read it",
 			"savepoint", saved.Name)
 	}
 	return nil
 }
 
 // newestUpgrade returns the newest upgrade and its savepoint. Both are nil unless both can be read.
-func (a *attempt) newestUpgrade(ctx context.Context) (*checkpoint.Upgrade, *checkpoint.Saved, error) {
-	u, err := a.Catalog.FindUpgrade(ctx, func(*checkpoint.Upgrade) bool { return true })
+func newestUpgrade(ctx context.Context, catalog *checkpoint.Catalog) (*checkpoint.Upgrade, *checkpoint.Saved, error) {
+	u, err := catalog.FindUpgrade(ctx, func(*checkpoint.Upgrade) bool { return true })
 	if errors.Is(err, checkpoint.ErrUnreadable) {
 		return nil, nil, nil
 	}
@@ -72,7 +85,7 @@ func (a *attempt) newestUpgrade(ctx context.Context) (*checkpoint.Upgrade, *chec
 		return nil, nil, err
 	}
 
-	saved, err := a.Catalog.Savepoint(ctx, u.Savepoint)
+	saved, err := catalog.Savepoint(ctx, u.Savepoint)
 	if errors.Is(err, checkpoint.ErrNotFound) || errors.Is(err, checkpoint.ErrVersion) ||
 		errors.As(err, new(*checkpoint.CorruptError)) {
 		return nil, nil, nil
@@ -90,56 +103,56 @@ func prepares(u *checkpoint.Upgrade, c stored.Checkpoint, own string) bool {
 		time.Since(u.Created) < preparedWithin && !rolledBack
 }
 
-// recordedWayBack returns the savepoint of the newest upgrade if it can serve for c, and
+// recorded returns the savepoint of the newest upgrade if it can serve for c, and
 // otherwise nil.
-func (a *attempt) recordedWayBack(ctx context.Context, c stored.Checkpoint, own string) (*checkpoint.Saved, error) {
-	u, saved, err := a.newestUpgrade(ctx)
+func (w wayBack) recorded(ctx context.Context, c stored.Checkpoint, own string) (*checkpoint.Saved, error) {
+	u, saved, err := newestUpgrade(ctx, w.catalog)
 	if err != nil || saved == nil {
 		return nil, err
 	}
 
 	prepared := prepares(u, c, own) && stored.IsOutdated(stored.Savepoint{Saved: saved})
-	if prepared || saved.Manifest == a.wayBack().Digest {
+	if prepared || saved.Manifest == w.manifest().Digest {
 		return saved, nil
 	}
 	return nil, nil
 }
 
-// wayBack returns the manifest of the last checkpoint that is no part of a rebuild's replay.
-func (a *attempt) wayBack() record.Blob { return cmp.Or(a.beforeReplay, a.point.Base.Manifest) }
+// manifest returns the manifest of the last checkpoint that is no part of a rebuild's replay.
+func (w wayBack) manifest() record.Blob { return cmp.Or(w.beforeReplay, w.committed) }
 
-// recordWayBack takes the savepoint of c, and records it for weir rollback. The record names no
+// record takes the savepoint of c, and records it for weir rollback. The record names no
 // earlier revision, because only the earlier binary can compute that.
-func (a *attempt) recordWayBack(ctx context.Context, c stored.Checkpoint, own string) (*checkpoint.Saved, error) {
-	name := fmt.Sprintf("%s%d-%.8s", wayBackPrefix, c.Checkpoint, a.wayBack().Digest)
-	saved, err := a.Catalog.Savepoint(ctx, name)
+func (w wayBack) record(ctx context.Context, c stored.Checkpoint, own string) (*checkpoint.Saved, error) {
+	name := fmt.Sprintf("%s%d-%.8s", wayBackPrefix, c.Checkpoint, w.manifest().Digest)
+	saved, err := w.catalog.Savepoint(ctx, name)
 	if errors.Is(err, checkpoint.ErrNotFound) {
-		saved, err = a.export(ctx, c, name)
+		saved, err = w.export(ctx, c, name)
 	}
 	if err != nil {
 		return nil, err
 	}
 
-	return saved, a.Catalog.RecordUpgrade(ctx, &checkpoint.Upgrade{
+	return saved, w.catalog.RecordUpgrade(ctx, &checkpoint.Upgrade{
 		Created: time.Now().UTC(), To: checkpoint.Release{Revision: own}, Savepoint: name, Digest: saved.Digest,
 		Instances: 1,
 	})
 }
 
-func (a *attempt) export(ctx context.Context, c stored.Checkpoint, name string) (*checkpoint.Saved, error) {
-	a.Settings.Logger.Info("taking a savepoint before the upgrade", "savepoint", name)
-	if _, err := a.Catalog.SweepSavepoints(ctx, time.Now()); err != nil {
+func (w wayBack) export(ctx context.Context, c stored.Checkpoint, name string) (*checkpoint.Saved, error) {
+	w.settings.Logger.Info("taking a savepoint before the upgrade", "savepoint", name)
+	if _, err := w.catalog.SweepSavepoints(ctx, time.Now()); err != nil {
 		return nil, fmt.Errorf("removing the files of unfinished savepoints: %w", err)
 	}
 
 	export := ops.Export{
-		Settings: a.Settings, From: a.Catalog, To: a.Catalog, CacheBytes: stored.WalkCache,
+		Settings: w.settings, From: w.catalog, To: w.catalog, CacheBytes: stored.WalkCache,
 		Progress: func(operator string, entries int64) {
-			a.Status.SetState(jobstatus.Recovering,
+			w.status.SetState(jobstatus.Recovering,
 				fmt.Sprintf("taking savepoint %s before the upgrade: %d entries of %s so far", name, entries, operator))
 		},
 	}
-	defer a.Status.SetState(jobstatus.Recovering, "")
-	ref := checkpoint.Ref{Checkpoint: c.Checkpoint, Run: c.Run, Location: a.wayBack().Name}
+	defer w.status.SetState(jobstatus.Recovering, "")
+	ref := checkpoint.Ref{Checkpoint: c.Checkpoint, Run: c.Run, Location: w.manifest().Name}
 	return export.Run(ctx, name, ref)
 }

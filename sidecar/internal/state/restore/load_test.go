@@ -11,7 +11,6 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/state/ops"
-	"github.com/weirstream/weir/sidecar/internal/state/stored"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -47,8 +46,9 @@ func dryRestore(t *testing.T, saved *checkpoint.Saved, out string, outPartitions
 	if err != nil {
 		t.Fatal(err)
 	}
-	a := &attempt{Resolver: &Resolver{Options: Options{Settings: s}}, plan: plan, partitions: partitions, dryRun: true}
-	return a.restoreSavepoint(t.Context(), stored.Savepoint{Saved: saved}, saved.Name, nil)
+	load := &loader{settings: s, layout: Layout{Plan: plan, Partitions: partitions}}
+	_, err = load.savepoint(t.Context(), chosenSavepoint{saved: saved, name: saved.Name})
+	return err
 }
 
 func TestInFlightRecordsTieASavepointToItsKeyGroups(t *testing.T) {

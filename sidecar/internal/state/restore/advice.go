@@ -1,0 +1,155 @@
+package restore
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/instance/status"
+	"github.com/weirstream/weir/sidecar/internal/topics/groupstart"
+	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
+	"github.com/weirstream/weir/sidecar/internal/topics/seek"
+	"github.com/weirstream/weir/topology"
+)
+
+// adviceTimeout limits requests without which the job can go on.
+const adviceTimeout = 5 * time.Second
+
+// advisor warns of what may surprise the user in an attempt that is about to start.
+type advisor struct {
+	settings *settings.Settings
+	kafka    *kafka.Cluster
+	catalog  *checkpoint.Catalog
+	status   *status.Tracker
+	layout   Layout
+	// positions are those of the base, and groupOffsets those of new sources.
+	positions, groupOffsets []record.Position
+	// moves are the requests by which this attempt moves sources.
+	moves []seek.Request
+}
+
+// noteStarts warns of each source whose changed start has no effect, and notes the current starts.
+// The job does not need that note, so an error only leaves the work to the next attempt.
+func (a advisor) noteStarts(ctx context.Context) (noted bool) {
+	ctx, cancel := context.WithTimeoutCause(ctx, a.settings.Timeouts.Start, failure.ErrStartTimeout)
+	defer cancel()
+
+	if err := a.replaceStarts(ctx); err != nil {
+		a.settings.Logger.Warn("cannot note the starts of the sources in the checkpoint store", "error", err)
+		return false
+	}
+	return true
+}
+
+func (a advisor) replaceStarts(ctx context.Context) error {
+	before, err := inputs.ReadStarts(ctx, a.catalog)
+	if err != nil {
+		return err
+	}
+	for _, c := range before.Ignored(a.settings.Graph, staying(a.positions, a.moves)) {
+		a.status.Warn(c.Reason)
+	}
+
+	now := inputs.StartsOf(a.settings.Graph)
+	if maps.Equal(before, now) {
+		return nil
+	}
+	return now.Write(ctx, a.catalog)
+}
+
+// warnOfDeletedHistory names each new source that should start at records which Kafka has deleted.
+func (a advisor) warnOfDeletedHistory(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, adviceTimeout)
+	defer cancel()
+
+	graph := a.settings.Graph
+	resuming := inputs.Resuming(graph, a.positions)
+	for i := range graph.Sources {
+		s := &graph.Sources[i]
+		if resuming[s.Name] || s.File != nil || s.Start.Latest {
+			continue
+		}
+
+		trimmed, offsets, err := a.deletedHistory(ctx, s)
+		if err != nil {
+			a.settings.Logger.Warn("cannot check whether a new source has all its history", "source", s.Name, "error", err)
+		}
+		if offsets == 0 {
+			continue
+		}
+
+		text := fmt.Sprintf("source %s may lack part of its input: Kafka has deleted the first %d offsets of %s, "+
+			"usually because of retention", s.Name, offsets, groupstart.List(trimmed))
+		if len(graph.WithoutCutoff(s.Name)) > 0 {
+			a.status.Warn(text + "; totals and other results with state cover only the remaining records")
+		} else {
+			a.settings.Logger.Warn(text)
+		}
+	}
+}
+
+// deletedHistory returns the partitions that start right after deleted offsets, and the number of
+// those offsets. After an error it returns what it has.
+func (a advisor) deletedHistory(
+	ctx context.Context, s *topology.SourceNode,
+) (trimmed []kafka.TopicPartition, offsets int64, err error) {
+	source := groupSource(a.settings, a.layout.Plan, s)
+	logs, unlisted := a.kafka.ExtentsNow(ctx, source.Partitions())
+	trimmed, err = inputs.Trimmed(ctx, a.kafka, source.Partitions(), logs, inputs.StartOf(s.Start))
+	if len(trimmed) == 0 {
+		return nil, 0, cmp.Or(err, unlisted)
+	}
+
+	starts := map[kafka.TopicPartition]int64{}
+	var topics []string
+	for _, t := range source.Topics {
+		topics = append(topics, t.Topic)
+	}
+	for _, p := range a.groupOffsets {
+		if inputs.Node(a.settings.Graph, p.Source) == s {
+			starts[kafka.TopicPartition{Topic: p.Topic, Partition: p.Partition}] = p.Offset
+		}
+	}
+
+	const policy = "cleanup.policy"
+	configs, _ := a.kafka.TopicSettings(ctx, topics, policy) // the ACL for it is optional
+	trimmed = slices.DeleteFunc(trimmed, func(p kafka.TopicPartition) bool {
+		keepsAllRows := s.Shape.Table && configs[p.Topic][policy] == "compact"
+		atGroup := s.Start.Group != "" && starts[p] > 0
+		return keepsAllRows || atGroup || starts[p] > logs[p].First
+	})
+	for _, p := range trimmed {
+		offsets += logs[p].First
+	}
+	return trimmed, offsets, unlisted
+}
+
+func (a advisor) warnOfUnusedPartitions() {
+	for _, topic := range slices.Sorted(maps.Keys(a.layout.Widths)) {
+		a.status.Warn(fmt.Sprintf("output topic %s has %d partitions, and the job writes to the first %d so that each key "+
+			"stays in its partition; to use all, stop the job, create a savepoint, "+
+			"and start with --from-savepoint and --spread-keys",
+			topic, a.layout.Partitions[topic], a.layout.Widths[topic]))
+	}
+}
+
+// warnOfCutTimestamps also withdraws the warning once a rebuild has given the job all digits.
+func (a advisor) warnOfCutTimestamps() {
+	report := a.status.Warn
+	if a.layout.Plan.Features()[topology.FeatureMillis] == nil {
+		report = a.status.Withdraw
+	}
+
+	inMillis := topology.GraphWith(a.settings.Graph, map[topology.StateFeature][]string{topology.FeatureMillis: {}})
+	for _, note := range topology.MillisNotes(inMillis) {
+		report("job " + note.Operator + ": " + note.Reason)
+	}
+}

@@ -1,0 +1,62 @@
+package restore
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/state/stored"
+	"github.com/weirstream/weir/sidecar/internal/topics/seek"
+)
+
+// draft is a Point with its layout and its base, and what the later phases must know about that
+// base.
+type draft struct {
+	Point
+	// continuing has the graph of the plan; see stored.Continuing. It is nil in a new job.
+	continuing *settings.Settings
+	// entries are those of the restored checkpoint or savepoint.
+	entries stored.Entries
+	// moves are the requests by which this attempt moves sources.
+	moves []seek.Request
+	// rebuilds is true if the attempt begins a rebuild. scope is that of its plan.
+	rebuilds bool
+	scope    *checkpoint.Scope
+}
+
+// chooseBase restores the first of these that applies: a rollback request, a rebuild request, the
+// savepoint in the settings, and the last checkpoint. A new job has none of them.
+func chooseBase(ctx context.Context, load *loader, found recovered, asked requests) (*draft, error) {
+	flags, last := load.settings.Restore, asked.last
+	configured := savepointFlag{settings: load.settings, catalog: load.catalog, load: load, ledger: found.ledger}
+	if found.unreadable != nil {
+		return configured.replaceLostCheckpoint(ctx, found.commitRecord, found.unreadable)
+	}
+
+	if last != nil && flags.Replay != last.Checkpoint { // a valid --replay has priority over the requests
+		if at, err := rollBack(ctx, load, last, found.manifest); at != nil || err != nil {
+			return at, err
+		}
+		rebuild := rebuilder{
+			load: load, last: last, manifest: found.manifest, returnTo: cmp.Or(asked.beforeReplay, found.manifest),
+		}
+		if at, err := rebuild.beginIfDue(ctx, asked.orders); at != nil || err != nil {
+			return at, err
+		}
+	}
+
+	switch {
+	case flags.Savepoint != "":
+		return configured.savepointOrCheckpoint(ctx, last, found.manifest)
+	case last != nil:
+		return load.checkpoint(ctx, last, found.manifest)
+	}
+	return &draft{Point: Point{Layout: load.layout}}, nil
+}
+
+// baseAfter returns a base without state, which continues the checkpoint IDs and the cursors of m.
+func baseAfter(m *checkpoint.Manifest, manifest record.Blob) Base {
+	return Base{Checkpoint: m.Checkpoint, Committed: m.Created, Manifest: manifest, Cursors: m.Cursors}
+}

@@ -1,0 +1,173 @@
+package restore
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
+	"github.com/weirstream/weir/sidecar/internal/state/stored"
+)
+
+// rebuilder chooses the state with which the replay of a rebuild begins.
+type rebuilder struct {
+	load *loader
+	// last is the checkpoint that the attempt follows.
+	last *checkpoint.Manifest
+	// manifest is the file of the last committed checkpoint, and returnTo is the file of last. They
+	// differ if the job abandons an earlier replay. PlanRebuild and rounds leave both zero.
+	manifest, returnTo record.Blob
+}
+
+// beginIfDue returns nil unless this attempt begins a rebuild.
+func (b rebuilder) beginIfDue(ctx context.Context, orders repair.Orders) (*draft, error) {
+	hasBegun := orders.Request.Caused(b.last.Repair) && !b.last.Repair.In(checkpoint.Pausing)
+	if hasBegun {
+		return nil, nil
+	}
+	if !orders.Rebuilds() {
+		return nil, refuseCanceled(ctx, b.load.catalog, orders, b.last.Written)
+	}
+	return b.begin(ctx, orders.Request)
+}
+
+// refuseCanceled keeps a roll that outlasts the request of its rebuild from becoming an ordinary
+// edit.
+func refuseCanceled(
+	ctx context.Context, catalog *checkpoint.Catalog, orders repair.Orders, written *checkpoint.Written,
+) error {
+	own := orders.Revision
+	if written == nil || written.Revision == own {
+		return nil
+	}
+	request := orders.Request
+	expired := request != nil && request.Revision == own && !request.Unchanged
+	if note, err := catalog.CanceledRebuilds().Get(ctx, own); err != nil || note == "" && !expired {
+		return err
+	}
+	return &repair.RefusedError{Reason: "the rebuild with revision " + own + " was canceled or has expired; " +
+		"run the former pipeline, and deploy this one only with weir rebuild or weir upgrade"}
+}
+
+func (b rebuilder) planner() rebuildPlanner {
+	l := b.load
+	return rebuildPlanner{settings: l.settings, kafka: l.kafka, catalog: l.catalog, layout: l.layout, last: b.last}
+}
+
+// begin returns nil if the job must pause first.
+func (b rebuilder) begin(ctx context.Context, request *checkpoint.Rebuild) (*draft, error) {
+	plan, err := b.planner().plan(ctx, request)
+	if err == nil && plan.Unfinished && plan.Rebuilding.Unchanged && request.Pause {
+		return nil, nil
+	}
+	if err == nil {
+		if b.load.isDryRun() && request.AtHandover { // the job pauses once this check has passed
+			plan.Unfinished = false
+		}
+		err = checkConsent(plan.Rebuild, request)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("a rebuild is requested, which weir rebuild --cancel withdraws: %w", err)
+	}
+
+	plan.Rebuilding.Former = b.returnTo
+	head, err := b.findHeadStart(ctx, request, plan)
+	if err != nil {
+		return nil, fmt.Errorf("reading the state that weir rebuild has computed: %w", err)
+	}
+	if head == nil && request.Scope != nil && !b.load.isDryRun() { // Kafka may have deleted more since the request
+		undecided := *request
+		undecided.Scope, undecided.HeadStart = nil, false
+		return b.begin(ctx, &undecided)
+	}
+	return b.beginReplay(ctx, plan, head)
+}
+
+// checkConsent fails if a risk has arisen since the request.
+func checkConsent(plan *repair.Rebuild, request *checkpoint.Rebuild) error {
+	if plan.Unfinished && !slices.Contains(request.Accepted, repair.Unfinished) {
+		return new(failure.NotPausedError)
+	}
+	for _, risk := range plan.Risks {
+		if risk.Kind != repair.UnknownHistory && !risk.AcceptedBy(request) {
+			return &repair.RefusedError{Reason: risk.Text}
+		}
+	}
+	return nil
+}
+
+// findHeadStart returns the state that the command has computed for the rebuild, or nil.
+func (b rebuilder) findHeadStart(
+	ctx context.Context, request *checkpoint.Rebuild, plan plannedRebuild,
+) (*checkpoint.Manifest, error) {
+	if !request.HeadStart || b.load.isDryRun() {
+		return nil, nil
+	}
+	m, err := b.load.catalog.HeadStart(request.ID).Latest(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	misfit, err := b.planner().misfit(ctx, plan, m)
+	if err != nil {
+		return nil, err
+	}
+	if misfit != "" {
+		b.load.status.Warn("the job replays the whole history, and ignores the state from weir rebuild, because " + misfit)
+		return nil, nil
+	}
+	b.load.settings.Logger.Info("continuing from the head start of the rebuild", "repair", plan.ID, "computed", m.Created)
+	return m, nil
+}
+
+// beginReplay continues from the head start, or starts over if head is nil.
+func (b rebuilder) beginReplay(
+	ctx context.Context, plan plannedRebuild, head *checkpoint.Manifest,
+) (at *draft, err error) {
+	if head != nil {
+		at, err = b.useHeadStart(ctx, plan.Repair, *head)
+	} else {
+		at, err = b.startOver(ctx, plan)
+	}
+	if err != nil {
+		return nil, err
+	}
+	at.Repair, at.rebuilds, at.scope = plan.Repair, true, plan.Scope
+	return at, nil
+}
+
+// useHeadStart restores m in place of the job's last checkpoint, as the beginning of the rebuild r.
+func (b rebuilder) useHeadStart(ctx context.Context, r *checkpoint.Repair, m checkpoint.Manifest) (*draft, error) {
+	last := b.last
+	m.Checkpoint, m.Created = last.Checkpoint, last.Created
+	m.Savepoint, m.Cursors = last.Savepoint, last.Cursors
+	at, err := b.load.checkpoint(ctx, &m, b.manifest)
+	if err != nil {
+		return nil, err
+	}
+
+	r.Starts, r.Doubts = m.Repair.Starts, m.Repair.Doubts
+	for i, c := range r.Outputs {
+		lackedInput := func(was checkpoint.Correction) bool { return was.Topic == c.Topic && was.Partial }
+		r.Outputs[i].Partial = c.Partial || slices.ContainsFunc(m.Repair.Outputs, lackedInput)
+	}
+	at.Base.States = append(at.Base.States, correctorStates(r, &m)...)
+	return at, nil
+}
+
+// startOver restores the savepoint of the request, or no state. The origin stays, so that neither
+// --from-savepoint nor a spent rollback request applies again.
+func (b rebuilder) startOver(ctx context.Context, plan plannedRebuild) (*draft, error) {
+	base := baseAfter(b.last, b.manifest)
+	base.Savepoint = b.last.Savepoint
+	if saved := plan.saved; saved != nil {
+		return b.load.savepoint(ctx, chosenSavepoint{saved: saved, name: saved.Name, base: base, widths: plan.layout.Widths})
+	}
+
+	s := b.load.settings
+	err := stored.CheckLoss(s, stored.Checkpoint{Manifest: b.last}, stored.CursorTransitions(s, b.last.Cursors))
+	return b.load.newDraft(plan.layout, base), err
+}

@@ -1,0 +1,206 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/state/ops"
+	"github.com/weirstream/weir/sidecar/internal/state/stored"
+	"github.com/weirstream/weir/txsink"
+)
+
+// savepointFlag decides what --from-savepoint means for this attempt. The flag may be left from an
+// earlier start.
+type savepointFlag struct {
+	settings *settings.Settings
+	catalog  *checkpoint.Catalog
+	load     *loader
+	// ledger is the current ID of the ledger, or zero.
+	ledger record.TopicID
+}
+
+// savepointOrCheckpoint restores the savepoint that the settings name, unless that was done before.
+func (f savepointFlag) savepointOrCheckpoint(
+	ctx context.Context, m *checkpoint.Manifest, manifest record.Blob,
+) (*draft, error) {
+	r := f.settings.Restore
+	saved, err := ops.OpenSavepoint(ctx, *f.settings, f.catalog, r.Savepoint)
+	if m != nil && m.Savepoint != nil && (r.Replay != m.Checkpoint || r.Replay == m.Savepoint.Replayed) {
+		claimed := err != nil && errors.Is(err, checkpoint.ErrNotFound) && m.Savepoint.Name == r.Savepoint
+		again := r.Replay != 0 && r.Replay != m.Savepoint.Replayed // a new replay, not a restart after one
+		if !again && (claimed || err == nil && m.Savepoint.Digest == saved.Digest) {
+			return f.useCheckpointAfterSavepoint(ctx, m, manifest, saved)
+		}
+	}
+	if f.flagsPrecedeRollback(m) {
+		f.settings.Logger.Warn("ignoring --from-savepoint, because the job was rolled back since; "+
+			"continuing from the last checkpoint",
+			"savepoint", r.Savepoint, "checkpoint", m.Checkpoint)
+		return f.load.checkpoint(ctx, m, manifest)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if err := f.newerResults(m, saved); err != nil {
+		if r.Replay == 0 && m.Savepoint != nil && m.Savepoint.Name == r.Savepoint {
+			f.settings.Logger.Warn("the savepoint was recreated after the job started from it; "+
+				"continuing from the last checkpoint", "savepoint", r.Savepoint,
+				"checkpoint", m.Checkpoint)
+			return f.load.checkpoint(ctx, m, manifest)
+		}
+		return nil, err
+	}
+	if m == nil {
+		return f.useSavepoint(ctx, saved, Base{}, nil)
+	}
+	return f.useSavepoint(ctx, saved, baseAfter(m, manifest), m)
+}
+
+// flagsPrecedeRollback reports whether the job was rewound after it had followed --from-savepoint.
+func (f savepointFlag) flagsPrecedeRollback(m *checkpoint.Manifest) bool {
+	r := f.settings.Restore
+	return m != nil && m.Savepoint != nil && m.Savepoint.Name == r.Savepoint && r.Replay < m.Savepoint.Replayed
+}
+
+// replaceLostCheckpoint restores the configured savepoint if the store lacks the last checkpoint,
+// for example after a move to another store. The savepoint must have been taken from that
+// checkpoint, or --replay must allow the later results to be written again. Otherwise it returns
+// err, which describes the loss.
+func (f savepointFlag) replaceLostCheckpoint(ctx context.Context, last *txsink.Witness, err error) (*draft, error) {
+	r := f.settings.Restore
+	var lost *failure.LostCheckpointError
+	if r.Savepoint == "" || f.settings.Until != "" || !errors.As(err, &lost) { // the lost checkpoint may be a live job's
+		return nil, err
+	}
+	saved, missing := ops.OpenSavepoint(ctx, *f.settings, f.catalog, r.Savepoint)
+	if missing != nil {
+		return nil, fmt.Errorf("%w; %w", err, missing)
+	}
+	if saved.Manifest != last.Manifest.Digest && r.Replay != last.Checkpoint {
+		lost.Savepoint = r.Savepoint
+		return nil, err
+	}
+	if err := f.refuseDoubtfulMoves(saved, last.Manifest); err != nil {
+		return nil, err
+	}
+	f.settings.Logger.Warn("the store does not have the last checkpoint; restoring the savepoint instead",
+		"checkpoint", last.Checkpoint, "savepoint", r.Savepoint)
+	base := Base{Checkpoint: last.Checkpoint, Committed: saved.Taken}
+	return f.useSavepoint(ctx, saved, base, nil)
+}
+
+// refuseDoubtfulMoves is for a job that restores a savepoint because the manifest lost is missing.
+func (f savepointFlag) refuseDoubtfulMoves(saved *checkpoint.Saved, lost record.Blob) error {
+	if saved.Manifest == lost.Digest {
+		return nil
+	}
+	if moves := pendingMoves(f.settings, seeksIn(saved.Plan)); len(moves) > 0 {
+		return moves[0].Refuse("the lost checkpoints may have applied it already; restore the savepoint without this flag")
+	}
+	return nil
+}
+
+// newerResults fails if the job has written results since the savepoint, unless --replay allows
+// writing them again. m is the job's last checkpoint, or nil for a new job.
+func (f savepointFlag) newerResults(m *checkpoint.Manifest, saved *checkpoint.Saved) error {
+	r := f.settings.Restore
+	if m != nil && r.Replay == m.Checkpoint {
+		return nil
+	}
+	if m != nil && !sameResults(m, saved.Savepoint) {
+		fork := saved.Job + "/" + saved.Name
+		if strings.Contains(r.Savepoint, "/") {
+			fork = r.Savepoint
+		}
+		return failure.NewerResults(f.settings.Job, r.Savepoint, fork, m.Checkpoint, r.Replay)
+	}
+	if r.Replay != 0 {
+		f.settings.Logger.Warn("--replay has no effect: the job has no results since the savepoint", "replay", r.Replay)
+	}
+	return nil
+}
+
+// sameResults reports whether the job has certainly written no results between a savepoint and the
+// checkpoint m. With event time or tables, equal offsets do not prove that: a window can close, or
+// a join can release held records, while no input arrives. In-flight records also have results
+// after their offsets are committed.
+func sameResults(m *checkpoint.Manifest, saved *checkpoint.Savepoint) bool {
+	clocked := checkpoint.HasClocks(m.Positions) || checkpoint.HasClocks(saved.Positions)
+	if (clocked || len(m.InFlight)+len(saved.InFlight) > 0) && (m.Job != saved.Job || m.Checkpoint != saved.Checkpoint) {
+		return false
+	}
+	return samePositions(m.Positions, saved.Positions)
+}
+
+// samePositions reports whether a and b have the same offsets in the same partitions. It ignores
+// the names of sources.
+func samePositions(a, b []record.Position) bool {
+	type place struct {
+		topic     record.TopicID
+		partition int32
+	}
+	places := func(list []record.Position) map[place][]int64 { // several sources may read a topic
+		m := map[place][]int64{}
+		for _, p := range list {
+			at := place{p.TopicID, p.Partition}
+			m[at] = append(m[at], p.Offset)
+			slices.Sort(m[at])
+		}
+		return m
+	}
+	return maps.EqualFunc(places(a), places(b), slices.Equal[[]int64])
+}
+
+// useSavepoint adds the state of saved to base. last is the job's last checkpoint, or nil.
+func (f savepointFlag) useSavepoint(
+	ctx context.Context, saved *checkpoint.Saved, base Base, last *checkpoint.Manifest,
+) (*draft, error) {
+	r, layout := f.settings.Restore, f.load.layout
+	if err := f.load.mirrors(layout).offerMoveFrom(ctx, saved.Savepoint, f.ledger, f.load.seeks); err != nil {
+		return nil, err
+	}
+
+	base.Savepoint = &checkpoint.Origin{Name: r.Savepoint, Digest: saved.Digest, Replayed: r.Replay}
+	at, err := f.load.savepoint(ctx, chosenSavepoint{
+		saved: saved, name: r.Savepoint, base: base, byFlag: true,
+		widths: layout.widthsAfter(f.settings, saved.Savepoint, last),
+	})
+	if err == nil && r.Claim {
+		at.Claimed = saved
+	}
+	return at, err
+}
+
+// useCheckpointAfterSavepoint continues from the last checkpoint, which descends from the
+// configured savepoint. saved is nil if the job has claimed and deleted that savepoint.
+func (f savepointFlag) useCheckpointAfterSavepoint(
+	ctx context.Context, m *checkpoint.Manifest, manifest record.Blob, saved *checkpoint.Saved,
+) (*draft, error) {
+	r := f.settings.Restore
+	origin := *m.Savepoint
+	origin.Name = r.Savepoint // the name that the instances are now configured with
+	m.Savepoint = &origin
+	at, err := f.load.checkpoint(ctx, m, manifest)
+	if loss := (*failure.StateLossError)(nil); saved != nil && errors.As(err, &loss) {
+		fits := stored.Fits(f.settings, stored.Savepoint{Saved: saved})
+		return nil, failure.Restored(r.Savepoint, m.Checkpoint, loss, fits)
+	}
+	if err != nil {
+		return nil, err
+	}
+
+	if r.Claim {
+		at.Claimed = saved
+	}
+	f.settings.Logger.Info("the savepoint was restored before; continuing from the last checkpoint",
+		"savepoint", r.Savepoint, "checkpoint", m.Checkpoint)
+	return at, nil
+}

@@ -1,0 +1,242 @@
+package restore
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/instance/status"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
+	"github.com/weirstream/weir/sidecar/internal/state/stored"
+	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
+	"github.com/weirstream/weir/sidecar/internal/topics/outputs"
+	"github.com/weirstream/weir/sidecar/internal/topics/seek"
+	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/txsink"
+)
+
+// loader checks that the pipeline can continue from a checkpoint or a savepoint, and makes that the
+// base of a draft. It leaves all writes to its writer.
+type loader struct {
+	settings *settings.Settings
+	kafka    *kafka.Cluster
+	catalog  *checkpoint.Catalog
+	status   *status.Tracker
+	txns     *txsink.Transactions
+	layout   Layout
+	// seeks are the values of --seek that the job has applied.
+	seeks  seek.History
+	orders repair.Orders
+	// writer is nil in a dry run.
+	writer *baseWriter
+}
+
+func (l *loader) isDryRun() bool { return l.writer == nil }
+
+func (l *loader) newDraft(layout fitted, base Base) *draft {
+	return &draft{Point: Point{Layout: layout.Layout, Base: base, Seeks: l.seeks}, continuing: layout.continuing}
+}
+
+func (l *loader) mirrors(layout Layout) mirrorCheck {
+	return mirrorCheck{settings: l.settings, kafka: l.kafka, catalog: l.catalog, txns: l.txns, layout: layout}
+}
+
+// checkpoint restores m, which is stored in the file manifest.
+func (l *loader) checkpoint(ctx context.Context, m *checkpoint.Manifest, manifest record.Blob) (*draft, error) {
+	from := stored.Checkpoint{Manifest: m}
+	layout, err := l.fitCheckpoint(from)
+	if err != nil {
+		return nil, err
+	}
+	at := l.newDraft(layout, Base{
+		Checkpoint: m.Checkpoint, Committed: m.Created, Manifest: manifest, Positions: m.Positions,
+		Savepoint: m.Savepoint, InFlight: m.InFlight, Cursors: m.Cursors, TableFiles: m.TableFiles,
+	})
+	if at.Repair, err = l.continuedRepair(m); err != nil {
+		return nil, err
+	}
+
+	_, at.Transitions, err = from.Compare(ctx, at.continuing, stored.WalkCheckpoint(from, l.settings, l.catalog))
+	if err != nil {
+		return nil, &failure.LostCheckpointError{
+			Job: l.settings.Job, Checkpoint: m.Checkpoint, Location: manifest.Name, Cause: err,
+		}
+	}
+	if err := l.checkLoss(at, from); err != nil {
+		return nil, err
+	}
+	at.entries = stored.CheckpointEntries(from, l.settings, l.catalog)
+	if err := l.adoptPositions(ctx, at, m.Positions, l.mirrors(at.Layout)); err != nil || l.isDryRun() {
+		return at, err
+	}
+
+	inFlight := from.InFlightRecords(l.catalog, at.Transitions)
+	inFlight.Moved = len(at.moves) > 0
+	originals, err := inFlight.Check(ctx, l.settings, at.Plan)
+	if err != nil {
+		return nil, err
+	}
+	at.Base.InFlight = inFlight.Files
+	return at, l.writer.fromCheckpoint(ctx, at, from, originals)
+}
+
+// fitCheckpoint fits the plan to a checkpoint, and checks the output topics.
+func (l *loader) fitCheckpoint(c stored.Checkpoint) (fitted, error) {
+	var groups int
+	if len(c.States)+len(c.InFlight) > 0 {
+		groups = c.Groups
+	}
+	layout, err := l.layout.fit(l.settings, c, outputs.Widths(l.settings.Graph, c.Manifest, l.layout.Outputs), groups)
+	if err != nil {
+		return fitted{}, err
+	}
+	return layout, layout.checkOutputs(l.settings, c.Manifest)
+}
+
+// continuedRepair returns the repair that follows the restored checkpoint m, or nil.
+func (l *loader) continuedRepair(m *checkpoint.Manifest) (*checkpoint.Repair, error) {
+	next := l.orders.Next(m.Repair)
+	if why := repair.Unsupported(l.settings); why != "" && next.In(checkpoint.Replaying, checkpoint.Correcting) {
+		return nil, &repair.RefusedError{Reason: fmt.Sprintf(
+			"the repair of the outputs cannot continue, because %s; undo that change until the repair has ended", why)}
+	}
+	return next, nil
+}
+
+// chosenSavepoint is a savepoint to restore.
+type chosenSavepoint struct {
+	saved *checkpoint.Saved
+	// name is used in messages.
+	name string
+	// base has what continues from the job's last checkpoint, such as the checkpoint IDs.
+	base   Base
+	widths topology.Partitions
+	// byFlag is true for the savepoint of --from-savepoint.
+	byFlag bool
+}
+
+// savepoint restores the state and the positions of a savepoint.
+func (l *loader) savepoint(ctx context.Context, chosen chosenSavepoint) (*draft, error) {
+	s := stored.Savepoint{Saved: chosen.saved}
+	layout, err := l.fitSavepoint(s, chosen.widths)
+	if err != nil {
+		return nil, err
+	}
+	at := l.newDraft(layout, chosen.base)
+	at.FromSavepoint = chosen.byFlag
+	at.Base.Cursors = stored.MergeCursors(at.Base.Cursors, s.Cursors)
+
+	at.Transitions, err = stored.Transitions(at.continuing, s)
+	if err == nil {
+		err = l.checkLoss(at, s)
+	}
+	if err != nil {
+		return nil, failure.WrapSavepoint(chosen.name, err)
+	}
+	at.entries = stored.SavepointEntries(s)
+
+	savedSeeks, err := checkpoint.SeeksIn(s.Plan)
+	if err != nil {
+		return nil, err
+	}
+	at.Seeks = l.mergeSeeks(savedSeeks)
+	mirrors := l.mirrors(at.Layout)
+	mirrors.fromSavepoint, mirrors.precedesCopy = chosen.byFlag, l.seeks.LeftTopicSince(savedSeeks)
+	if err := l.adoptPositions(ctx, at, s.Positions, mirrors); err != nil {
+		return nil, err
+	}
+
+	inFlight := s.InFlightRecords(at.Transitions)
+	inFlight.Moved = len(at.moves) > 0
+	originals, err := inFlight.Check(ctx, l.settings, at.Plan)
+	if err != nil || l.isDryRun() {
+		return at, failure.WrapSavepoint(chosen.name, err)
+	}
+	return at, l.writer.fromSavepoint(ctx, at, s, chosen.name, originals)
+}
+
+// fitSavepoint fits the plan to a savepoint, and checks the output topics.
+func (l *loader) fitSavepoint(s stored.Savepoint, widths topology.Partitions) (fitted, error) {
+	written := maps.Clone(l.layout.Partitions)
+	maps.Copy(written, widths)
+	if err := s.CheckGroups(l.settings.Graph, written); err != nil {
+		return fitted{}, err
+	}
+
+	var groups int
+	if len(s.InFlight) > 0 { // the records are stored with their key groups
+		groups = s.Groups
+	}
+	layout, err := l.layout.fit(l.settings, s, widths, groups)
+	if err != nil {
+		return fitted{}, err
+	}
+	return layout, layout.checkOutputs(l.settings, &checkpoint.Manifest{Checkpoint: s.Checkpoint, Outputs: s.Outputs})
+}
+
+// mergeSeeks returns the seeks of the job and those of a savepoint. It warns of each move that the
+// savepoint undoes.
+func (l *loader) mergeSeeks(saved seek.History) seek.History {
+	for _, s := range l.seeks.Without(saved) {
+		if s.Moves() {
+			l.status.Warn(fmt.Sprintf("the savepoint precedes --seek %s, which is not applied again; the source "+
+				"continues from the offsets of the savepoint", s.Request))
+		}
+	}
+	return slices.Concat(l.seeks, saved.Without(l.seeks))
+}
+
+// checkLoss fails if an operator or a cursor loses state without the user's consent. It also
+// warns of added sources whose history is late, and of readers that miss or repeat records.
+func (l *loader) checkLoss(at *draft, from stored.State) error {
+	list := at.Transitions
+	for _, late := range stored.LateHistory(at.continuing, from, list) {
+		l.settings.Logger.Warn("the history of an added input is late", "source", late.Operator, "detail", late.Reason)
+	}
+	for _, c := range stored.Rewired(at.continuing, from, list) {
+		l.settings.Logger.Warn("a rewired reader misses or repeats records", "reader", c.Operator, "detail", c.Reason)
+	}
+	if work := topology.BackfillOf(list); work != nil {
+		l.settings.Logger.Info("computing new and changed readers from stored tables", "tables", work.Tables,
+			"operators", work.Readers)
+	}
+	for _, t := range list {
+		for _, c := range t.Changes {
+			if c.Warning {
+				l.settings.Logger.Warn("a change misses or repeats results", "operator", c.Operator, "detail", c.Reason)
+			}
+		}
+	}
+	// The nulls come first. A suggestion of --drop-state alone would also drop the rows that lack a
+	// field.
+	if err := stored.CheckNulls(at.continuing, from, list); err != nil {
+		return err
+	}
+	return stored.CheckLoss(at.continuing, from,
+		slices.Concat(list, stored.CursorTransitions(l.settings, at.Base.Cursors)))
+}
+
+// adoptPositions fits the sources of the plan to the restored positions, and sets at.moves and
+// at.deleted.
+func (l *loader) adoptPositions(
+	ctx context.Context, at *draft, positions []record.Position, mirrors mirrorCheck,
+) (err error) {
+	at.Plan.KeepSourceNames(positions)
+	at.moves = pendingMoves(l.settings, at.Seeks)
+	positions = staying(positions, at.moves)
+	if err := mirrors.offerCopies(ctx, positions, at.Seeks); err != nil {
+		return err
+	}
+
+	deleted := deletedInputs{settings: l.settings, kafka: l.kafka, catalog: l.catalog, status: l.status}
+	if at.deleted, err = deleted.find(ctx, positions, at.Partitions); err != nil {
+		return err
+	}
+	return inputs.CheckNames(l.settings, at.Plan.Sources, positions)
+}

@@ -1,0 +1,89 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/instance/status"
+	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
+	"github.com/weirstream/weir/topology"
+)
+
+// deletedInputs decides whether the job may continue without a topic that a pattern used to match.
+type deletedInputs struct {
+	settings *settings.Settings
+	kafka    *kafka.Cluster
+	catalog  *checkpoint.Catalog
+	status   *status.Tracker
+}
+
+// find returns the sources that have positions in a deleted topic. It fails if such a topic may
+// have had unread records.
+func (d deletedInputs) find(
+	ctx context.Context, positions []record.Position, existing topology.Partitions,
+) (map[string]bool, error) {
+	deleted := map[string]bool{}
+	for _, p := range positions {
+		if existing[p.Topic] > 0 || deleted[p.Source] || !inputs.Continues(d.settings.Graph, p) {
+			continue
+		}
+		if err := d.forget(ctx, p, positions, len(deleted) == 0); err != nil {
+			return nil, err
+		}
+		deleted[p.Source] = true
+	}
+	return deleted, nil
+}
+
+// forget fails unless the job may continue without the topic of p, which the plan lacks.
+func (d deletedInputs) forget(ctx context.Context, p record.Position, positions []record.Position, isFirst bool) error {
+	seen, err := inputs.DeletionsOf(d.catalog).Get(ctx, p.Source)
+	if err != nil {
+		return err
+	}
+	if seen != nil { // the previous attempt has done all or a part of the waiting
+		patience := inputs.ConfirmAfter(d.settings.Timeouts.Missing)
+		if err := sleep.For(ctx, min(patience, patience-time.Since(seen.Since))); err != nil {
+			return err
+		}
+	}
+	if err := d.confirm(ctx, p.Topic, seen == nil && isFirst); err != nil {
+		return err
+	}
+
+	switch {
+	case seen.ReadBy(positions):
+		d.status.Warn(fmt.Sprintf("source %s: the topic was deleted, and the job continues without it; the job had "+
+			"read it to its end, so only records from after the last fetch can be lost", p.Source))
+	case settings.AcceptsLoss(d.settings, p.Source):
+		d.settings.Logger.Warn("forgetting a deleted topic because of --accept-loss",
+			"source", p.Source, "topic", p.Topic)
+	default:
+		return &inputs.DeletedError{Source: p.Source, Topic: p.Topic}
+	}
+	return nil
+}
+
+// confirm fails unless a topic is gone. The list of topics may have come from a broker that lags,
+// and it omits the topics that this user may no longer see. One wait is enough for all topics.
+func (d deletedInputs) confirm(ctx context.Context, topic string, wait bool) error {
+	if wait {
+		topics := topicFinder{settings: d.settings, kafka: d.kafka, status: d.status}
+		if _, err := topics.await(ctx, topic); err != nil && !errors.As(err, new(*failure.TopicGoneError)) {
+			return err
+		}
+	}
+	exists, err := d.kafka.Exists(ctx, topic)
+	if exists {
+		return errStaleLayout
+	}
+	return err
+}

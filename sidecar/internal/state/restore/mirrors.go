@@ -1,0 +1,223 @@
+package restore
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/consumer"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/topics/groupstart"
+	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
+	"github.com/weirstream/weir/sidecar/internal/topics/seek"
+	"github.com/weirstream/weir/txsink"
+)
+
+// mirrorCheck refuses replaced input topics that seem to be copies, whose records --accept-loss
+// would count twice. Kafka deletes a group's offsets with their topic. So if the job's group has
+// offsets in the new topic, somebody has translated them, and the error offers --seek.
+type mirrorCheck struct {
+	settings *settings.Settings
+	kafka    *kafka.Cluster
+	catalog  *checkpoint.Catalog
+	// txns is nil beside a running job.
+	txns   *txsink.Transactions
+	layout Layout
+	// fromSavepoint is true if the positions are those of --from-savepoint.
+	fromSavepoint bool
+	// precedesCopy is true if the restored savepoint is older than a move to another topic.
+	precedesCopy bool
+}
+
+const copyAdvice = "the input seems to be mirrored; --seek keeps the state, so check that its target corresponds " +
+	"to the offsets that the job restores"
+
+// offerCopies fails if a topic of the positions was replaced by one with translated offsets. Later
+// checks report any other replaced topic.
+func (c mirrorCheck) offerCopies(ctx context.Context, positions []record.Position, applied seek.History) error {
+	offer := &seek.OfferError{Advice: copyAdvice}
+	checked := map[string]bool{}
+	resuming := inputs.Resuming(c.settings.Graph, positions)
+	for _, p := range positions {
+		if checked[p.Source] || settings.AcceptsLoss(c.settings, p.Source) && !c.precedesCopy {
+			continue
+		}
+		checked[p.Source] = true
+
+		source, cause := c.replacement(ctx, p, resuming)
+		if cause == nil {
+			continue
+		}
+		if c.precedesCopy {
+			return &seek.RewoundError{Source: source}
+		}
+		option := c.copyOption(ctx, source, applied, false)
+		if option != "" && !slices.Contains(offer.Options, option) {
+			offer.Cause, offer.Options = cause, append(offer.Options, option)
+		}
+	}
+
+	if offer.Cause == nil {
+		return nil
+	}
+	return offer
+}
+
+// replacement returns an error value if the source of p now reads another topic, and the name by
+// which --seek selects that topic.
+func (c mirrorCheck) replacement(ctx context.Context, p record.Position, resuming map[string]bool) (string, error) {
+	node := inputs.Node(c.settings.Graph, p.Source)
+	switch {
+	case node == nil || node.File != nil || c.settings.Graph.Fills()[node.Topic] != nil:
+		return "", nil
+	case !resuming[node.Name]:
+		return node.Name, &consumer.RenamedError{Source: node.Name, Old: p.Topic, New: node.Topic + node.TopicPattern}
+	case !node.Reads(p.Topic) || c.layout.Partitions[p.Topic] == 0:
+		return "", nil
+	}
+
+	// The consumer reports an error of the lookup.
+	if t, err := c.kafka.Topic(ctx, p.Topic); err == nil && record.TopicID(t.ID).Replaces(p.TopicID) {
+		return p.Source, &consumer.RecreatedError{
+			Source: p.Source, Topic: p.Topic, Partition: -1, Old: p.TopicID, New: record.TopicID(t.ID),
+		}
+	}
+	return "", nil
+}
+
+// refuseOtherCluster fails if m was taken against another Kafka cluster.
+func (c mirrorCheck) refuseOtherCluster(ctx context.Context, m *checkpoint.Manifest) error {
+	lost, err := ledgerLoss{settings: c.settings, kafka: c.kafka, layout: c.layout}.describe(ctx, m)
+	if err != nil || !lost.Strange {
+		return err
+	}
+	return c.offerMove(ctx, lost, m)
+}
+
+// offerMove returns lost, the error for another Kafka cluster. If any input is mirrored, it offers
+// --seek in place of --accept-loss for all sources, because the other offsets may not be translated
+// yet.
+func (c mirrorCheck) offerMove(ctx context.Context, lost *failure.LostLedgerError, m *checkpoint.Manifest) error {
+	offer := &seek.OfferError{Cause: lost, Advice: copyAdvice}
+	applied := seeksIn([]byte(m.Plan))
+	moves := pendingMoves(c.settings, applied)
+	mirrored := len(moves) > 0
+	local := staying(inputs.Local(m.Positions), moves)
+	for _, s := range c.layout.Plan.Sources {
+		if slices.ContainsFunc(local, func(p record.Position) bool { return p.Source == s.Name }) {
+			option := c.copyOption(ctx, s.Name, applied, true)
+			mirrored = mirrored || option != ""
+			own := seek.Request{Source: s.Name, Kind: seek.ToGroup, Group: c.settings.Group}
+			offer.Options = append(offer.Options, cmp.Or(option, applied.Option(own)))
+		}
+	}
+	if !mirrored {
+		return withoutOffer(lost, local, c.settings.Group)
+	}
+
+	lost.Others = slices.DeleteFunc(lost.Others, func(name string) bool {
+		return !slices.ContainsFunc(m.Outputs, func(t checkpoint.Topic) bool { return t.Topic == name })
+	})
+	offer.Options = append(offer.Options, "--accept-loss="+lost.Loss())
+	return offer
+}
+
+// withoutOffer keeps the command line from printing a command for lost if the job has read any
+// input. Until the offsets are translated, a mirrored topic looks like one that was created again.
+func withoutOffer(lost *failure.LostLedgerError, read []record.Position, group string) error {
+	if !slices.ContainsFunc(read, func(p record.Position) bool { return p.Offset > 0 }) {
+		return lost
+	}
+	return &untranslatedError{lost, group}
+}
+
+// untranslatedError means that the job is in another Kafka cluster, in which its group has no
+// offsets.
+type untranslatedError struct {
+	lost  *failure.LostLedgerError
+	group string
+}
+
+// Error says what to do with and without a mirror.
+func (e *untranslatedError) Error() string {
+	return e.lost.Error() + ". Wait until the mirror has translated the offsets of group " + e.group +
+		", and start the job again to get the command. If no input is mirrored, add --accept-loss=" + e.lost.Loss()
+}
+
+// Unwrap returns the error of the ledger.
+func (e *untranslatedError) Unwrap() error { return e.lost }
+
+// Loss returns "", so that no instance prints a command with --accept-loss.
+func (e *untranslatedError) Loss() string { return "" }
+
+// offerMoveFrom names all options at once if a savepoint of this job comes from another Kafka
+// cluster.
+func (c mirrorCheck) offerMoveFrom(
+	ctx context.Context, s *checkpoint.Savepoint, ledgerID record.TopicID, applied seek.History,
+) error {
+	ledger := c.settings.Ledger
+	replaced := func(t checkpoint.Topic) bool { return t.Topic == ledger && ledgerID.Replaces(t.ID) }
+	hasMoved := applied.LeftTopicSince(seeksIn(s.Plan)) // the group no longer has the savepoint's offsets
+	if hasMoved || settings.AcceptsLoss(c.settings, ledger) || !slices.ContainsFunc(s.Outputs, replaced) {
+		return nil
+	}
+
+	m := &checkpoint.Manifest{Checkpoint: s.Checkpoint, Outputs: s.Outputs, Positions: s.Positions, Plan: string(s.Plan)}
+	return c.refuseOtherCluster(ctx, m)
+}
+
+// copyOption returns the --seek for the translated offsets of a source, or "" if it finds none.
+func (c mirrorCheck) copyOption(ctx context.Context, name string, applied seek.History, otherCluster bool) string {
+	ctx, cancel := context.WithTimeoutCause(ctx, c.settings.Timeouts.Start, failure.ErrStartTimeout)
+	defer cancel()
+
+	request := seek.Request{Source: name, Kind: seek.ToGroup}
+	var source groupstart.Source
+	for _, planned := range c.layout.Plan.Sources {
+		if request.Covers(planned.Name, planned.Topic) {
+			source.Topics = append(source.Topics, planned)
+		}
+	}
+	if len(source.Topics) == 0 {
+		return ""
+	}
+
+	for _, request.Group = range c.groupsFor(ctx, subscription.SourceOf(name), otherCluster) {
+		if group, err := c.kafka.Group(ctx, request.Group, source.Partitions()); err == nil && len(group.Offsets) > 0 {
+			return applied.Option(request)
+		}
+	}
+	return ""
+}
+
+// groupsFor returns the groups that may have translated offsets. The group in the start of the
+// source counts only if that start is new, because the job has long passed the offsets of an
+// earlier one.
+func (c mirrorCheck) groupsFor(ctx context.Context, source string, otherCluster bool) (groups []string) {
+	graph := c.settings.Graph
+	start := inputs.Node(graph, source).Start
+	before, err := inputs.ReadStarts(ctx, c.catalog)
+	isNew := err == nil && !c.fromSavepoint && before[source] != inputs.StartsOf(graph)[source]
+	if isNew && start.Group != "" {
+		groups = append(groups, start.Group)
+	}
+	if otherCluster || c.groupWasEdited(ctx) {
+		groups = append(groups, c.settings.Group)
+	}
+	return groups
+}
+
+// groupWasEdited reports whether the job's group may have offsets that are not left from an earlier
+// run.
+func (c mirrorCheck) groupWasEdited(ctx context.Context) bool {
+	if c.txns == nil {
+		return false
+	}
+	weirs, err := c.txns.GroupIsWeirs(ctx)
+	return err == nil && !weirs
+}

@@ -1,0 +1,255 @@
+package restore
+
+import (
+	"context"
+	"maps"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/txsink"
+)
+
+// phases connects the phases of one restore. Each method gives one phase its inputs and keeps the
+// result. No phase receives this struct.
+type phases struct {
+	*Resolver
+	// layout is the result of LayOut. It does not yet fit the stored state.
+	layout Layout
+	// txns is nil beside a running job.
+	txns  *txsink.Transactions
+	began time.Time
+	// dryRun is true if the phases must write nothing.
+	dryRun bool
+
+	recovered recovered
+	requests  requests
+	// at is the result of restoreBase. The later phases complete its Point.
+	at *draft
+}
+
+// runPhases stops at the first error.
+func runPhases(ctx context.Context, list ...func(context.Context) error) error {
+	for _, phase := range list {
+		if err := phase(ctx); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (p *phases) checkCluster(ctx context.Context) (err error) {
+	if p.kafkaVerified {
+		return nil
+	}
+	mirrors := mirrorCheck{settings: p.Settings, kafka: p.Kafka, catalog: p.Catalog, txns: p.txns, layout: p.layout}
+	check := clusterCheck{settings: p.Settings, manifests: p.manifests(), mirrors: mirrors}
+	p.kafkaVerified, err = check.verify(ctx)
+	return err
+}
+
+func (p *phases) recoverLastCommit(ctx context.Context) (err error) {
+	r := recovery{
+		settings: p.Settings, catalog: p.Catalog, lease: p.Lease, duplicates: p.Duplicates, txns: p.txns,
+		topics: p.topics(), manifests: p.manifests(),
+		inDoubt: inDoubtTransactions{
+			settings: p.Settings, kafka: p.Kafka, catalog: p.Catalog, duplicates: p.Duplicates, txns: p.txns,
+		},
+		unrecorded: unrecordedCommits{settings: p.Settings, kafka: p.Kafka, manifests: p.manifests(), layout: p.layout},
+		numbering: numbering{
+			catalog: p.Catalog, status: p.Status, owner: p.Owner, lastAgreed: p.LastAttempt, began: p.began,
+		},
+	}
+	p.recovered, err = r.run(ctx)
+	return err
+}
+
+func (p *phases) readRequests(ctx context.Context) (err error) {
+	r := requestReader{settings: p.Settings, catalog: p.Catalog, ownRevision: p.ownRevision, handsOver: p.HandsOver}
+	p.requests, err = r.read(ctx, p.recovered.committed)
+	return err
+}
+
+func (p *phases) restoreBase(ctx context.Context) (err error) {
+	p.at, err = chooseBase(ctx, p.loader(), p.recovered, p.requests)
+	if err != nil {
+		return err
+	}
+	p.at.Number, p.at.Run = p.recovered.number, p.recovered.run
+	p.at.Bound, p.at.EarlierRevision = p.requests.bound, p.requests.orders.Earlier
+	return nil
+}
+
+func (p *phases) loader() *loader {
+	l := &loader{
+		settings: p.Settings, kafka: p.Kafka, catalog: p.Catalog, status: p.Status, txns: p.txns,
+		layout: p.layout, seeks: p.requests.seeks, orders: p.requests.orders,
+	}
+	if !p.dryRun {
+		l.writer = &baseWriter{
+			settings: p.Settings, catalog: p.Catalog, status: p.Status, txns: p.txns,
+			run: p.recovered.run, failedBefore: p.recovered.failedBefore, beforeReplay: p.requests.beforeReplay,
+		}
+	}
+	return l
+}
+
+func (p *phases) chooseFeatures(context.Context) error {
+	p.at.Plan.ChooseFeatures(p.at.Transitions, func(topology.StateFeature) bool { return true })
+	return nil
+}
+
+func (p *phases) forwardWaiting(ctx context.Context) (err error) {
+	at := p.at
+	f := forwarder{
+		settings: p.Settings, kafka: p.Kafka, catalog: p.Catalog, status: p.Status, txns: p.txns, finder: p.formerFinder(),
+		run: at.Run, plan: at.Plan, entries: at.entries, transitions: at.Transitions, cursors: at.Base.Cursors,
+	}
+	at.Base.InFlight, at.FormerOutputs, err = f.forward(ctx, at.Base.InFlight)
+	return err
+}
+
+func (p *phases) formerFinder() formerFinder {
+	return formerFinder{
+		settings: p.Settings, kafka: p.Kafka, topics: p.topics(), shutdown: p.Shutdown, overtaken: &p.overtaken,
+		entries: p.at.entries, last: p.requests.last, replays: p.at.rebuilds || p.at.Repair.In(checkpoint.Replaying),
+	}
+}
+
+func (p *phases) applySeeks(ctx context.Context) error {
+	at := p.at
+	s := seekApplier{
+		settings: p.Settings, status: p.Status, reader: p.groupReader(), checkLayout: p.checkLayout,
+		sources: at.Plan.Sources, applied: at.Seeks, repair: at.Repair,
+	}
+	result, err := s.apply(ctx, at.Base.Positions)
+	at.Base.Positions, at.Translated, at.Seeks = result.positions, result.translated, result.applied
+	return err
+}
+
+func (p *phases) startNewSources(ctx context.Context) (err error) {
+	at := p.at
+	n := newSources{
+		settings: p.Settings, reader: p.groupReader(), checkLayout: p.checkLayout, firstBegan: p.firstBegan,
+		plan: at.Plan, positions: at.Base.Positions, transitions: at.Transitions, rebuilds: at.rebuilds,
+	}
+	at.GroupOffsets, err = n.starts(ctx)
+	return err
+}
+
+// checkLayout follows the wait for a group, which may have read a partition that the plan lacks.
+// The job would later read that partition from its beginning.
+func (p *phases) checkLayout(ctx context.Context) error {
+	now, err := p.LayOut(ctx)
+	if err == nil && !maps.Equal(now.Partitions, p.layout.Partitions) {
+		return errStaleLayout
+	}
+	return err
+}
+
+func (p *phases) placeCursors(ctx context.Context) (err error) {
+	c := cursorPlacer{settings: p.Settings, kafka: p.Kafka, outputs: p.at.Outputs, restored: p.at.Base.Cursors}
+	p.at.Base.Cursors, err = c.place(ctx)
+	return err
+}
+
+func (p *phases) placeBound(ctx context.Context) (err error) {
+	at := p.at
+	b := boundFinder{
+		settings: p.Settings, kafka: p.Kafka, status: p.Status, sources: at.Plan.Sources, starts: at.StartPositions(),
+	}
+	at.Bound, at.Ends, err = b.find(ctx, at.Bound)
+	return err
+}
+
+func (p *phases) placeCutoffs(ctx context.Context) (err error) {
+	at := p.at
+	f := cutoffFinder{
+		settings: p.Settings, plan: at.Plan, scope: at.scope,
+		positions: at.Base.Positions, starts: at.StartPositions(), ends: at.Ends,
+	}
+	at.Cutoffs, err = f.find(ctx, at.Transitions)
+	return err
+}
+
+func (p *phases) placeRepair(ctx context.Context) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, p.Settings.Timeouts.Start, failure.ErrStartTimeout)
+	defer cancel()
+
+	if last := p.requests.last; last != nil {
+		closer := repairCloser{catalog: p.Catalog, status: p.Status, logger: p.Settings.Logger}
+		if err := closer.end(ctx, last.Repair, p.requests.orders.Request); err != nil {
+			return err
+		}
+	}
+	if !p.Settings.ExactlyOnce() {
+		p.at.Repair = nil
+		return nil
+	}
+	return p.placeCut(ctx)
+}
+
+// placeCut is the part of placeRepair that writes nothing.
+func (p *phases) placeCut(ctx context.Context) error {
+	at := p.at
+	job := newRepairJob(p.Settings, p.Kafka, p.Catalog, at.Layout, p.requests.last)
+	own, err := p.ownRevision()
+	if err != nil {
+		return err
+	}
+	at.WrittenBefore, err = describeOutputs(ctx, job, own, at.Transitions, at.FormerOutputs)
+	if err != nil || at.Repair == nil {
+		return err
+	}
+	return at.endAtCut(ctx, job, at.scope)
+}
+
+func (p *phases) placeReplay(ctx context.Context) (err error) {
+	at := p.at
+	r := replayRange{
+		catalog: p.Catalog, status: p.Status, plan: at.Plan, base: at.Base, seeks: at.Seeks, repair: at.Repair,
+	}
+	at.rewound, err = r.place(ctx, p.requests.last)
+	return err
+}
+
+func (p *phases) noteDestinations(ctx context.Context) error {
+	at := p.at
+	d := destinationNoter{
+		settings: p.Settings, kafka: p.Kafka, catalog: p.Catalog, status: p.Status, layout: at.Layout,
+		isNewJob: at.Base.Checkpoint == 0 && !at.FromSavepoint, hasInFlight: len(at.Base.InFlight) > 0,
+	}
+	return d.note(ctx)
+}
+
+func (p *phases) keepSavepoint(ctx context.Context) error {
+	if p.at.Bound != nil {
+		return nil
+	}
+	own, err := p.ownRevision()
+	if err != nil {
+		return err
+	}
+	s := automaticSavepoint{
+		settings: p.Settings, catalog: p.Catalog, status: p.Status,
+		last: p.requests.last, beforeReplay: p.requests.beforeReplay, restored: p.at.entries.State, rebuilds: p.at.rebuilds,
+	}
+	return s.keepBeforeChange(ctx, own)
+}
+
+// advise only warns, and never fails.
+func (p *phases) advise(ctx context.Context) error {
+	at := p.at
+	a := advisor{
+		settings: p.Settings, kafka: p.Kafka, catalog: p.Catalog, status: p.Status,
+		layout: at.Layout, positions: at.Base.Positions, groupOffsets: at.GroupOffsets, moves: at.moves,
+	}
+	if !p.startsNoted {
+		p.startsNoted = a.noteStarts(ctx)
+	}
+	a.warnOfDeletedHistory(ctx)
+	a.warnOfUnusedPartitions()
+	a.warnOfCutTimestamps()
+	return nil
+}

@@ -1,0 +1,161 @@
+package restore
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/instance/tablefiles"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
+	"github.com/weirstream/weir/sidecar/internal/state/stored"
+	"github.com/weirstream/weir/sidecar/internal/topics/outputs"
+)
+
+// PlanRebuild returns what a coordinator would make of a request after the checkpoint last. It
+// changes nothing.
+func PlanRebuild(
+	ctx context.Context, s settings.Settings, brokers *kafka.Cluster, catalog *checkpoint.Catalog,
+	last *checkpoint.Manifest, request *checkpoint.Rebuild,
+) (*repair.Rebuild, error) {
+	p, err := quietResolver(s, brokers, catalog).layOutDry(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	rebuild := rebuilder{load: p.loader(), last: last}
+	planner := rebuild.planner()
+	plan, err := planner.plan(ctx, request)
+	if err != nil {
+		return nil, err
+	}
+	if err := planner.tryKeptState(ctx, plan); err != nil {
+		return nil, err
+	}
+	_, err = rebuild.startOver(ctx, plan)
+	return plan.Rebuild, err
+}
+
+// rebuildPlanner plans a rebuild that follows the checkpoint last. It only reads.
+type rebuildPlanner struct {
+	settings *settings.Settings
+	kafka    *kafka.Cluster
+	catalog  *checkpoint.Catalog
+	layout   Layout
+	last     *checkpoint.Manifest
+}
+
+// plannedRebuild is a rebuild and the layout in which it runs.
+type plannedRebuild struct {
+	*repair.Rebuild
+	layout fitted
+	// saved is the savepoint of the request, or nil.
+	saved *checkpoint.Saved
+}
+
+func (p rebuildPlanner) job(l Layout) *repair.Job {
+	return newRepairJob(p.settings, p.kafka, p.catalog, l, p.last)
+}
+
+// plan prefers the order of joins, the timestamps and the key groups of the last checkpoint if an
+// output is kept.
+func (p rebuildPlanner) plan(ctx context.Context, request *checkpoint.Rebuild) (plan plannedRebuild, err error) {
+	var from *checkpoint.Savepoint
+	var state stored.State = stored.Checkpoint{Manifest: new(checkpoint.Manifest)} // that of a new job
+	if request.Savepoint != "" {
+		if plan.saved, err = stored.ExactSavepoint(ctx, p.catalog, request.Savepoint, request.Digest); err != nil {
+			return plannedRebuild{}, err
+		}
+		from, state = plan.saved.Savepoint, stored.Savepoint{Saved: plan.saved}
+	}
+	widths := outputs.Widths(p.settings.Graph, p.last, p.layout.Outputs)
+	if plan.layout, err = p.layout.fit(p.settings, state, widths, 0); err != nil {
+		return plannedRebuild{}, err
+	}
+
+	ctx, cancel := context.WithTimeoutCause(ctx, p.settings.Timeouts.Start, failure.ErrStartTimeout)
+	defer cancel()
+	if from == nil {
+		plan.Rebuild, plan.layout, err = p.planInStoredLayout(ctx, request, plan.layout)
+	}
+	if plan.Rebuild == nil && err == nil {
+		plan.Rebuild, err = p.job(plan.layout.Layout).PlanRebuild(ctx, request, from)
+	}
+	if err != nil {
+		return plannedRebuild{}, err
+	}
+	return plan, p.job(plan.layout.Layout).Keep(plan.Rebuild, request)
+}
+
+// planInStoredLayout returns nil and fresh, unless the last checkpoint has another layout and an
+// output is kept in that layout.
+func (p rebuildPlanner) planInStoredLayout(
+	ctx context.Context, request *checkpoint.Rebuild, fresh fitted,
+) (*repair.Rebuild, fitted, error) {
+	layout, differs := p.storedLayout(fresh)
+	if !differs {
+		return nil, fresh, nil
+	}
+	plan, err := p.job(layout.Layout).PlanRebuild(ctx, request, nil)
+	if err != nil || len(plan.Kept) == 0 {
+		return nil, fresh, err
+	}
+	return plan, layout, nil
+}
+
+// storedLayout returns the layout that fits the last checkpoint, and reports whether there is one
+// that differs from fresh.
+func (p rebuildPlanner) storedLayout(fresh fitted) (fitted, bool) {
+	layout, err := p.layout.fit(p.settings, stored.Checkpoint{Manifest: p.last}, fresh.Widths, p.last.Groups)
+	if err != nil {
+		return fitted{}, false
+	}
+	sameForm := maps.EqualFunc(layout.Plan.Features(), fresh.Plan.Features(), slices.Equal)
+	return layout, !sameForm || layout.Plan.Groups != fresh.Plan.Groups
+}
+
+// tryKeptState fails if a stored value of a kept step cannot be converted. The job would find that
+// only after its replay.
+func (p rebuildPlanner) tryKeptState(ctx context.Context, plan plannedRebuild) error {
+	r, continuing := plan.Repair, plan.layout.continuing
+	if len(r.Kept) == 0 {
+		return nil
+	}
+	list, err := repair.KeptTransitions(continuing, p.last, repair.DivisionOf(r))
+	if err != nil {
+		return err
+	}
+
+	entries := stored.CheckpointEntries(stored.Checkpoint{Manifest: p.last}, p.settings, p.catalog)
+	for _, obstacle := range entries.Try(ctx, continuing, list) {
+		if !obstacle.NeedsStop {
+			return obstacle.Err
+		}
+	}
+	return nil
+}
+
+// misfit returns why the rebuild cannot continue from the head start m, or "".
+func (p rebuildPlanner) misfit(ctx context.Context, plan plannedRebuild, m *checkpoint.Manifest) (string, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, p.settings.Timeouts.Start, failure.ErrStartTimeout)
+	defer cancel()
+	r, layout := plan.Repair, plan.layout.Layout
+	if reason, err := p.job(layout).Misfit(ctx, r, m); reason != "" || err != nil {
+		return reason, err
+	}
+
+	if source := tablefiles.FirstChanged(ctx, p.settings.Graph.Files(), m.TableFiles); source != "" {
+		return "it was computed with another file for source " + source, nil
+	}
+	if !slices.Equal(m.Repair.Kept, r.Kept) ||
+		!slices.Equal(m.Repair.KeptSteps, r.KeptSteps) {
+		return "it has left other queries to the former state", nil
+	}
+	if m.Groups < min(layout.Plan.Subtasks, layout.Plan.Groups) {
+		return "it has fewer key groups than the job has subtasks", nil
+	}
+	return "", nil
+}

@@ -1,0 +1,153 @@
+package restore
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/plans"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
+	"github.com/weirstream/weir/txsink"
+)
+
+// unrecordedCommits finds the checkpoints that count as committed without a commit record.
+type unrecordedCommits struct {
+	settings  *settings.Settings
+	kafka     *kafka.Cluster
+	manifests manifestFinder
+	layout    Layout
+}
+
+// newest returns the newest checkpoint after last that is valid without a commit
+// record, or nil. A checkpoint taken without a transaction is valid once it is stored. Any other
+// checkpoint without a commit record was not committed, unless the record was in another ledger.
+func (u unrecordedCommits) newest(ctx context.Context, ledger record.TopicID, last *txsink.Witness) (
+	*checkpoint.Manifest, record.Blob, error,
+) {
+	s, after := u.settings, record.CheckpointID(0)
+	if last != nil {
+		after = last.Checkpoint
+	}
+	m, manifest, err := u.manifests.newestAfter(ctx, after, func(m *checkpoint.Manifest) bool {
+		return m.Transaction.IsZero() ||
+			!slices.ContainsFunc(m.Outputs, func(t checkpoint.Topic) bool {
+				return t.Topic == s.Ledger && !ledger.Replaces(t.ID)
+			})
+	})
+	if err == nil && last == nil && (m == nil || m.Transaction.IsZero()) {
+		m, manifest, err = u.orOfLostLedger(ctx, m, manifest)
+	}
+	if err != nil || m == nil || m.Transaction.IsZero() {
+		return m, manifest, err
+	}
+	lost, err := ledgerLoss{settings: s, kafka: u.kafka, layout: u.layout}.describe(ctx, m)
+	if err == nil && !settings.AcceptsLoss(s, s.Ledger) {
+		err = lost
+	}
+	if err != nil {
+		return nil, record.Blob{}, err
+	}
+	s.Logger.Warn("treating the newest checkpoint as committed because of --accept-loss", "checkpoint", m.Checkpoint,
+		"because", lost)
+	return m, manifest, nil
+}
+
+// orOfLostLedger detects a recreated ledger without topic IDs. The ledger holds no commit record,
+// and base is the newest checkpoint without a transaction, or nil. It returns the newest checkpoint
+// if that proves that the ledger once had more records, and base otherwise. There are two proofs:
+//
+//   - More checkpoints follow base than can be uncommitted at one time.
+//   - The ledger is empty, although every transaction that ends writes a marker to it.
+func (u unrecordedCommits) orOfLostLedger(
+	ctx context.Context, base *checkpoint.Manifest, blob record.Blob,
+) (*checkpoint.Manifest, record.Blob, error) {
+	s, after := u.settings, record.CheckpointID(0)
+	if base != nil {
+		after = base.Checkpoint
+	}
+	m, manifest, err := u.manifests.newestAfter(ctx, after, func(m *checkpoint.Manifest) bool {
+		return slices.ContainsFunc(m.Outputs, func(t checkpoint.Topic) bool { return t.Topic == s.Ledger && t.ID.IsZero() })
+	})
+	if err != nil || m == nil {
+		return base, blob, err
+	}
+	ledger := kafka.TopicPartition{Topic: s.Ledger}
+	logs, err := u.kafka.Extents(ctx, []kafka.TopicPartition{ledger})
+	uncommitted := record.CheckpointID(max(s.Checkpoint.Transactions, s.Checkpoint.InFlight))
+	if err != nil || logs[ledger].End > 0 && m.Checkpoint <= after+uncommitted {
+		return base, blob, err
+	}
+	return m, manifest, nil
+}
+
+// ledgerLoss tells a recreated ledger from a renamed one, and from one in another Kafka cluster.
+type ledgerLoss struct {
+	settings *settings.Settings
+	kafka    *kafka.Cluster
+	layout   Layout
+}
+
+// describe returns an error value that says how the ledger of a checkpoint was lost.
+func (l ledgerLoss) describe(ctx context.Context, m *checkpoint.Manifest) (*failure.LostLedgerError, error) {
+	lost := &failure.LostLedgerError{Topic: l.settings.Ledger, Newest: m.Checkpoint}
+	var err error
+	lost.Strange, err = l.isOtherCluster(ctx, m)
+	if lost.Strange {
+		lost.Others = l.lostWithLedger(m)
+	} else if !slices.ContainsFunc(m.Outputs, func(t checkpoint.Topic) bool { return t.Topic == lost.Topic }) {
+		lost.Renamed = true
+	}
+	return lost, err
+}
+
+// lostWithLedger returns the checkpoint's output topics and sources that the pipeline still has,
+// except for the ledger.
+func (l ledgerLoss) lostWithLedger(m *checkpoint.Manifest) (names []string) {
+	for _, t := range m.Outputs {
+		if t.Topic != l.settings.Ledger &&
+			slices.ContainsFunc(l.layout.Outputs, func(is checkpoint.Topic) bool { return is.Topic == t.Topic }) {
+			names = append(names, t.Topic)
+		}
+	}
+	for _, p := range inputs.Local(m.Positions) {
+		if plans.SourceIndex(l.layout.Plan, p.Source) >= 0 && !slices.Contains(names, p.Source) {
+			names = append(names, p.Source)
+		}
+	}
+	return names
+}
+
+// isOtherCluster reports whether at least one topic of a checkpoint now has another ID, and all the
+// others have one too or are missing. It ignores topics that this user may not describe.
+func (l ledgerLoss) isOtherCluster(ctx context.Context, m *checkpoint.Manifest) (bool, error) {
+	was := map[string]record.TopicID{}
+	for _, t := range m.Outputs {
+		was[t.Topic] = t.ID
+	}
+	for _, p := range inputs.Local(m.Positions) {
+		was[p.Topic] = p.TopicID
+	}
+	other := false
+	for name, id := range was {
+		exists, err := l.kafka.Exists(ctx, name)
+		if errors.Is(err, kafka.ErrTopicDenied) {
+			continue
+		}
+		if err != nil {
+			return false, err
+		}
+		if !exists {
+			continue
+		}
+		if t, err := l.kafka.Topic(ctx, name); err != nil || !record.TopicID(t.ID).Replaces(id) {
+			return false, err
+		}
+		other = true
+	}
+	return other, nil
+}

@@ -1,0 +1,146 @@
+package restore
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/revision"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
+	"github.com/weirstream/weir/sidecar/internal/state/stored"
+	"github.com/weirstream/weir/sidecar/internal/topics/bounded"
+	"github.com/weirstream/weir/sidecar/internal/topics/seek"
+)
+
+// requestReader reads what the user has asked of the job before this attempt.
+type requestReader struct {
+	settings    *settings.Settings
+	catalog     *checkpoint.Catalog
+	ownRevision func() (string, error)
+	handsOver   bool
+}
+
+// requests is the result of a requestReader. It is zero in a job without a checkpoint.
+type requests struct {
+	// seeks are the values of --seek that the job has applied.
+	seeks seek.History
+	// bound is nil in a job without --until.
+	bound  *checkpoint.Bound
+	orders repair.Orders
+	// last is the checkpoint that the attempt follows. That is the last committed one, unless the job
+	// abandons a replay.
+	last *checkpoint.Manifest
+	// beforeReplay is zero unless the last committed checkpoint belongs to the replay of a rebuild. It
+	// is then the manifest from before that rebuild.
+	beforeReplay record.Blob
+}
+
+// read returns the requests at the last committed checkpoint m, which may be nil.
+func (r requestReader) read(ctx context.Context, m *checkpoint.Manifest) (requests, error) {
+	if m == nil {
+		return requests{}, nil
+	}
+	seeks, err := checkpoint.SeeksIn([]byte(m.Plan))
+	if err != nil {
+		return requests{}, err
+	}
+	if err := bounded.Check(r.settings, m.Bound); err != nil {
+		return requests{}, err
+	}
+
+	orders, err := r.readOrders(ctx, m)
+	if err != nil {
+		return requests{}, err
+	}
+	last, err := r.checkpointToFollow(ctx, orders, m)
+	return requests{seeks: seeks, bound: m.Bound, orders: orders, last: last, beforeReplay: m.Repair.Former()}, err
+}
+
+// readOrders reads the rebuild request. It may come from an earlier release, in which the same
+// pipeline has another revision.
+func (r requestReader) readOrders(ctx context.Context, m *checkpoint.Manifest) (repair.Orders, error) {
+	own, err := r.ownRevision()
+	if err != nil {
+		return repair.Orders{}, err
+	}
+	orders, err := repair.ReadOrders(ctx, r.catalog, own)
+	if err != nil {
+		return repair.Orders{}, err
+	}
+	orders.HandsOver = r.handsOver
+	if orders.Request == nil && m.Repair == nil {
+		return orders, nil
+	}
+
+	orders.Earlier = revision.Earlier(r.settings)
+	if !awaitsPipeline(orders.Request, m.Repair) || orders.IsOwn(orders.Request.Revision) {
+		return orders, nil
+	}
+	return orders, r.refuseUnrecognized(ctx, orders, m)
+}
+
+// awaitsPipeline reports whether a rebuild can go on only with the revision in its request.
+func awaitsPipeline(request *checkpoint.Rebuild, r *checkpoint.Repair) bool {
+	if request.Caused(r) && !r.In(checkpoint.Pausing) {
+		return r.In(checkpoint.Replaying)
+	}
+	return request.Pending(time.Now())
+}
+
+// refuseUnrecognized lets only the former pipeline follow the checkpoint m of an earlier release.
+// Any other may be that of the rebuild, and must not become an ordinary edit.
+func (r requestReader) refuseUnrecognized(ctx context.Context, orders repair.Orders, m *checkpoint.Manifest) error {
+	if !stored.IsOutdated(stored.Checkpoint{Manifest: m}) {
+		return nil
+	}
+	former, err := BeforeReplay(ctx, r.catalog, m)
+	if err != nil || former.Written == nil || orders.IsOwn(former.Written.Revision) {
+		return err
+	}
+	return &repair.RefusedError{Reason: "a rebuild is under way, and this release of Weir cannot tell whether " +
+		"it is for this pipeline; complete it with the earlier release, " +
+		"or run weir rebuild --cancel and start the former pipeline"}
+}
+
+// checkpointToFollow returns m, unless the job abandons the replay to which m belongs.
+func (r requestReader) checkpointToFollow(
+	ctx context.Context, orders repair.Orders, m *checkpoint.Manifest,
+) (*checkpoint.Manifest, error) {
+	if !orders.Abandons(m.Repair) {
+		return m, nil
+	}
+	if orders.Request.Caused(m.Repair) && m.Repair.Rebuilding.Appends { // a second replay would repeat them
+		return nil, &repair.RefusedError{Reason: "revision " + m.Repair.Rebuilding.Revision + " is rebuilding the job, " +
+			"and appends records to a new topic; run that revision, or withdraw the rebuild with weir rebuild --cancel"}
+	}
+
+	r.settings.Logger.Warn("abandoning the replay of a rebuild; returning to the checkpoint before it",
+		"repair", m.Repair.ID, "manifest", m.Repair.Former().Name)
+	return BeforeReplay(ctx, r.catalog, m)
+}
+
+// BeforeReplay returns the checkpoint from before the replay of m, as if it had been taken in place
+// of m. It returns m unless that belongs to a rebuild which can be abandoned.
+func BeforeReplay(
+	ctx context.Context, catalog *checkpoint.Catalog, m *checkpoint.Manifest,
+) (*checkpoint.Manifest, error) {
+	blob := m.Repair.Former()
+	if blob.Name == "" {
+		return m, nil
+	}
+	former, err := catalog.Read(ctx, blob.Name, blob.Digest)
+	if err != nil {
+		return nil, failure.WrapCheckpoint(err, m.Job, m.Checkpoint, blob.Name)
+	}
+
+	delivered := slices.DeleteFunc(slices.Clone(m.Cursors), func(c record.Position) bool {
+		return !slices.ContainsFunc(former.Cursors, func(was record.Position) bool { return was.Topic == c.Topic })
+	})
+	former.Cursors = stored.MergeCursors(delivered, former.Cursors)
+	former.Checkpoint = m.Checkpoint
+	return former, nil
+}

@@ -1,0 +1,94 @@
+package restore
+
+import (
+	"context"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
+)
+
+// Round is an attempt that replays beside the job, up to one of the job's checkpoints.
+type Round struct {
+	Request *checkpoint.Rebuild
+	Number  record.Attempt
+	Run     string
+	// Last is the job's checkpoint.
+	Last *checkpoint.Manifest
+	// Local has the checkpoints of the rounds. Previous is the last of them, or nil.
+	Local    *checkpoint.Catalog
+	Previous *checkpoint.Manifest
+	// Final makes the round end at the offsets of Last, with all results that are due there.
+	Final bool
+}
+
+// ResolveRound returns the starting point of a round. It only reads from Kafka and from the job's
+// catalog.
+func ResolveRound(
+	ctx context.Context, s settings.Settings, brokers *kafka.Cluster, catalog *checkpoint.Catalog, round Round,
+) (*Point, error) {
+	r := quietResolver(s, brokers, catalog)
+	layout, err := r.LayOut(ctx)
+	if err != nil {
+		return nil, err
+	}
+	planner := rebuildPlanner{settings: r.Settings, kafka: brokers, catalog: catalog, layout: layout, last: round.Last}
+	plan, err := planner.plan(ctx, round.Request)
+	if err != nil {
+		return nil, err
+	}
+	plan.Exact = plan.Exact || round.Final
+
+	r.Catalog, planner.catalog = round.Local, round.Local
+	if err := round.checkPrevious(ctx, planner, plan); err != nil {
+		return nil, err
+	}
+	seeks, err := checkpoint.SeeksIn([]byte(round.Last.Plan))
+	if err != nil {
+		return nil, err
+	}
+
+	p := &phases{Resolver: r, layout: layout, requests: requests{seeks: seeks, last: round.Last}}
+	p.recovered.run = round.Run
+	if p.at, err = round.restoreBase(ctx, p.loader(), plan); err != nil {
+		return nil, err
+	}
+	err = runPhases(ctx, p.chooseFeatures, p.forwardWaiting, p.startNewSources, p.placeCutoffs, p.placeCut)
+	if err != nil {
+		return nil, err
+	}
+	if !round.Final {
+		plan.Active, err = planner.job(p.at.Layout).Active(ctx, plan.Cut)
+	}
+	return &p.at.Point, err
+}
+
+// checkPrevious fails if the rebuild cannot continue from the previous round.
+func (r Round) checkPrevious(ctx context.Context, planner rebuildPlanner, plan plannedRebuild) error {
+	if r.Previous == nil {
+		return nil
+	}
+	misfit, err := planner.misfit(ctx, plan, r.Previous)
+	if err != nil || misfit == "" {
+		return err
+	}
+	return &repair.RefusedError{Reason: "the replay must begin again, because " + misfit}
+}
+
+// restoreBase chooses the base of a round. Rounds have their own checkpoint IDs, and deliver
+// nothing.
+func (r Round) restoreBase(ctx context.Context, load *loader, plan plannedRebuild) (*draft, error) {
+	at, err := rebuilder{load: load, last: r.Last}.beginReplay(ctx, plan, r.Previous)
+	if err != nil {
+		return nil, err
+	}
+
+	at.Number, at.Run = r.Number, r.Run
+	at.Base.Checkpoint, at.Base.Cursors = 0, nil
+	if r.Previous != nil {
+		at.Base.Checkpoint = r.Previous.Checkpoint
+	}
+	return at, nil
+}

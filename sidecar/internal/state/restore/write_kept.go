@@ -1,0 +1,107 @@
+package restore
+
+import (
+	"context"
+	"slices"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
+	"github.com/weirstream/weir/sidecar/internal/state/stored"
+	"github.com/weirstream/weir/topology"
+)
+
+// mergesKeptState reports whether an attempt with the repair next is the first after a replay that
+// has kept outputs. last is the repair of the restored checkpoint.
+func mergesKeptState(last, next *checkpoint.Repair) bool {
+	return last.Former().Name != "" && len(last.Kept) > 0 && next.In(checkpoint.Correcting)
+}
+
+// mergedState combines a replay with the checkpoint from before its rebuild.
+type mergedState struct {
+	states      []record.StateHandle
+	positions   []record.Position
+	transitions []topology.Transition
+}
+
+// mergeKeptState gives the kept steps their state from before the rebuild, and all others that of
+// the replay. If the attempt ends before its first commit, the next one merges again.
+func (m migration) mergeKeptState(
+	ctx context.Context, replayed stored.Checkpoint, continuing *settings.Settings,
+) (mergedState, error) {
+	before, err := BeforeReplay(ctx, m.catalog, replayed.Manifest)
+	if err != nil {
+		return mergedState{}, err
+	}
+	former, d := stored.Checkpoint{Manifest: before}, repair.DivisionOf(replayed.Repair)
+	kept, err := repair.KeptTransitions(continuing, before, d)
+	if err != nil {
+		return mergedState{}, err
+	}
+	others, err := replayedTransitions(continuing, replayed, d)
+	if err != nil {
+		return mergedState{}, err
+	}
+
+	m.settings.Logger.Info("restoring the state of the outputs that the rebuild keeps", "topics", d.Topics)
+	keptState, err := m.ofCheckpoint(ctx, former, kept)
+	if err != nil {
+		return mergedState{}, err
+	}
+	otherState, err := m.ofCheckpoint(ctx, replayed, others)
+	if err != nil {
+		return mergedState{}, err
+	}
+
+	list := slices.Concat(kept, others)
+	m.plan.KeepKeyForms(list)
+	m.plan.KeepLacking(list, func(step string) bool { return former.Holds(step) || replayed.Holds(step) })
+	positions := mergePositions(before, replayed.Manifest, d)
+	return mergedState{states: slices.Concat(keptState, otherState), positions: positions, transitions: list}, nil
+}
+
+// replayedTransitions returns those of the steps that continue from the replay.
+func replayedTransitions(
+	continuing *settings.Settings, replayed stored.Checkpoint, d topology.Division,
+) ([]topology.Transition, error) {
+	s := *continuing
+	_, s.Graph = topology.DividedGraphs(s.Graph, d)
+	list, err := stored.Transitions(&s, replayed)
+	_, list = d.Split(list)
+	return list, err
+}
+
+// mergePositions returns the positions of the replay, with the former ones for kept sources. The
+// replay may have started beyond those offsets, and may have seen none of the times in their
+// clocks.
+func mergePositions(former, replayed *checkpoint.Manifest, d topology.Division) []record.Position {
+	type place struct {
+		source, topic string
+		partition     int32
+	}
+	placeOf := func(p record.Position) place { return place{subscription.SourceOf(p.Source), p.Topic, p.Partition} }
+	earlier := map[place]record.Position{}
+	for _, p := range former.Positions {
+		earlier[placeOf(p)] = p
+	}
+
+	merged := slices.Clone(replayed.Positions)
+	for i, p := range merged {
+		at := placeOf(p)
+		was, known := earlier[at]
+		if !known || !d.Keeps(at.source) {
+			continue
+		}
+
+		if former.Written.EventTimes[at.source] != replayed.Written.EventTimes[at.source] {
+			was.Clock = p.Clock // no kept step follows that time
+		} else if p.Clock.Timed {
+			was.Clock.Watermark = max(was.Clock.Watermark, p.Clock.Watermark)
+		}
+		was.Source = p.Source
+		merged[i] = was
+	}
+	return merged
+}
