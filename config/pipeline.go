@@ -343,8 +343,9 @@ func (d *document) compile(spec topology.Spec) *topology.Graph {
 // report adds the faults of a compilation, with their positions.
 func (d *document) report(faults []topology.Fault) {
 	for _, f := range faults {
-		if slices.Contains(d.unsetSecrets, f.Path) { // the unset variable is reported
-			continue
+		hasPath := func(reported Fault) bool { return reported.Key != "" && reported.Key == f.Path }
+		if slices.Contains(d.unsetSecrets, f.Path) || slices.ContainsFunc(d.unresolved, hasPath) {
+			continue // the value is missing because of an error that is already reported
 		}
 		fault := d.locate(f)
 		if f.Line > 0 {

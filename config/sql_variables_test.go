@@ -69,3 +69,46 @@ func TestErrorsNameAVariableWithoutItsValue(t *testing.T) {
 		}
 	}
 }
+
+const ordersOfShop = `SET 'pipeline.name' = 'shop';
+CREATE TABLE orders (k INT) WITH ('connector' = 'kafka', 'topic' = 'orders', 'format' = 'json');
+CREATE VIEW counts AS SELECT k, COUNT(*) AS n FROM orders GROUP BY k;
+`
+
+// countsInto declares an upsert table, and fills it from ordersOfShop.
+func countsInto(table, topic string) string {
+	return fmt.Sprintf(`CREATE TABLE %s (k INT PRIMARY KEY, n BIGINT) WITH ('connector' = 'upsert-kafka',
+  'topic' = '%s', 'key.format' = 'json', 'value.format' = 'json'); INSERT INTO %[1]s SELECT * FROM counts;
+`, table, topic)
+}
+
+func TestAVariableDoesNotHideASharedTopic(t *testing.T) {
+	t.Setenv("SHOP_TOPIC", "totals")
+	for want, second := range map[string]string{
+		"several statements write to it": countsInto("b", "totals"),
+		"a topic of its own":             "CREATE MATERIALIZED VIEW b WITH ('topic' = 'totals') AS SELECT * FROM counts;",
+		"does not serve counts":          countsInto("b", "totals") + "CREATE INDEX ON counts (n);",
+	} {
+		for topic, shared := range map[string]bool{
+			"totals": true, "${SHOP_TOPIC}": true, "${SHOP_UNSET:totals}": true, "${SHOP_TOPIC}-2": false,
+		} {
+			script := "SET 'table.exec.mini-batch.enabled' = 'true';" + ordersOfShop + countsInto("a", topic) + second
+			c, err := Parse("job.sql", []byte(script), nil)
+			if got := fmt.Sprint(err, c.Warnings); strings.Contains(got, want) != shared {
+				t.Errorf("topic %s gives %s; expected %q: %v", topic, got, want, shared)
+			}
+		}
+	}
+}
+
+func TestAnUnsetVariableInATopicIsOneError(t *testing.T) {
+	for _, script := range []string{
+		ordersOfShop + countsInto("a", "${SHOP_UNSET}"),
+		strings.Replace(ordersOfShop, "'orders'", "'${SHOP_UNSET}'", 1) + countsInto("a", "totals"),
+	} {
+		_, err := Parse("job.sql", []byte(script), nil)
+		if got := fmt.Sprint(err); !strings.Contains(got, "SHOP_UNSET is not set") || strings.Count(got, "job.sql") != 1 {
+			t.Errorf("%s gives %s", script, got)
+		}
+	}
+}

@@ -34,7 +34,7 @@ type Table struct {
 	Trial string
 	// Stream is the name in the pipeline file for the connector Pipeline, and otherwise empty.
 	Stream string
-	// Topic is empty with a pattern.
+	// Topic is empty with a pattern. It may refer to variables, so compare it with SharesTopic.
 	Topic string
 	// Upsert is true for the connector upsert-kafka, and for jdbc with a primary key.
 	Upsert bool

@@ -41,6 +41,11 @@ func peek(o syntax.Option) string {
 // expanded is peek for a setting.
 func (s Setting) expanded() string { return peek(syntax.Option{Value: s.Value}) }
 
+// SharesTopic reports whether two tables name the same topic once their variables are replaced.
+func (t *Table) SharesTopic(other *Table) bool {
+	return t.Topic != "" && peek(syntax.Option{Value: t.Topic}) == peek(syntax.Option{Value: other.Topic})
+}
+
 // translated returns o with its value in Weir's spelling. A value that needs no change keeps its references.
 func translated(o syntax.Option, translate func(string) string) syntax.Option {
 	o.Value = translate(o.Value)

@@ -48,8 +48,8 @@ func describeServed(l *lowering) {
 
 // requireOwnTopic reports a materialized view that would also serve the rows of another statement.
 func requireOwnTopic(l *lowering, t *tabledef.Table) {
-	shares := func(o *relation.Output) bool { return o.Target != nil && o.Target != t && o.Target.Topic == t.Topic }
-	if i := slices.IndexFunc(l.Outputs, shares); i >= 0 && t.Definition.OfView && t.Topic != "" {
+	shares := func(o *relation.Output) bool { return o.Target != nil && o.Target != t && t.SharesTopic(&o.Target.Table) }
+	if i := slices.IndexFunc(l.Outputs, shares); i >= 0 && t.Definition.OfView {
 		l.report.Errorf(t.Pos, "the job writes %s to the same topic as %s; give the view a topic of its own",
 			l.Outputs[i].Target.Name, t.Name)
 	}
@@ -63,7 +63,7 @@ func aliasOf(out *servedOutput, all []*servedOutput) *relation.View {
 	}
 	for _, other := range all {
 		isTaken := other.Target.Name == view.Name || other.alias != nil && other.alias.Name == view.Name
-		sharesTopic := other.Target.Origin == t.Origin || t.Topic != "" && other.Target.Topic == t.Topic
+		sharesTopic := other.Target.Origin == t.Origin || t.SharesTopic(&other.Target.Table)
 		if isTaken || other != out && sharesTopic {
 			return nil
 		}

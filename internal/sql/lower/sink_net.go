@@ -11,7 +11,7 @@ import (
 func (l *lowering) netChanges(sink section, out *relation.Output) {
 	t := out.Target
 	sharesTopic := func(other *relation.Output) bool {
-		return other != out && other.Target != nil && (other.Target == t || t.Topic != "" && other.Target.Topic == t.Topic)
+		return other != out && other.Target != nil && (other.Target == t || t.SharesTopic(&other.Target.Table))
 	}
 
 	switch {
