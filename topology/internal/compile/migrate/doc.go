@@ -33,6 +33,9 @@
 //
 //	go test ./topology/internal/compile/migrate -rewrite
 //
+// The reason for VerbAcceptsStoredState comes from package verbstate, or from the methods Compare
+// and CompareArgument of the verb's state.
+//
 // The restore can also refuse an edit because of an entry that it finds. Such a check is an action
 // with the effect mayRefuse, and convert/errors.go has the messages about waiting records.
 //
@@ -51,7 +54,7 @@
 //	}
 //
 // Then write an edit that breaks the rule to testdata/rules/StepKeepsItsName, and run the command
-// above. The test fails for a rule without such an example.
+// above. examples_test.go describes the format, and fails for a rule without such an example.
 //
 // A rule that is part of a larger decision, such as the plan of a backfill, is a constant of type
 // decision.Rule beside that code. It needs an example too.

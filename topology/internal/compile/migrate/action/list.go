@@ -22,7 +22,7 @@ const (
 	none effects = 0
 )
 
-// List has the actions of one step. Only actions of the same type have an order. No method changes
+// List has the actions of one step, in the order in which they were added. No method changes
 // a List, so copies of a transition can share one.
 type List []Action
 
@@ -32,13 +32,13 @@ func (l List) With(a Action) List { return l.Without(a).Plus(a) }
 // Plus returns l with a as a further action.
 func (l List) Plus(a Action) List { return append(slices.Clip(l), a) }
 
-// Without returns the names that others lacks.
+// Without returns l without the actions that have the type of a.
 func (l List) Without(a Action) List {
 	sameType := func(other Action) bool { return reflect.TypeOf(other) == reflect.TypeOf(a) }
 	return slices.DeleteFunc(slices.Clone(l), sameType)
 }
 
-// Rewrites reports whether each record must be converted or checked.
+// Rewrites reports whether the stored entries must pass through a converter.
 func (l List) Rewrites() bool { return l.hasEffect(rewrites) }
 
 // MayRefuse reports whether a stored entry can make an action fail.

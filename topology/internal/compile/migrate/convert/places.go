@@ -8,7 +8,6 @@ import (
 
 // keepPlaces emits the places of the rows of a stored step.
 func keepPlaces(k *action.KeepPlaces, step string, c *Converter, walk Walk, emit func(verb.Entry) error) error {
-
 	outdated, err := outdatedPlaces(step, walk)
 	if err != nil {
 		return err

@@ -9,7 +9,6 @@ import (
 
 // wakeKeys emits the timers for the keys of a stored step.
 func wakeKeys(k action.WakeKeys, step string, c *Converter, walk Walk, emit func(verb.Entry) error) error {
-
 	timers := keyed.NewTimerWriter(c.to, c.mergeIntoQueue(emit))
 	err := walk(step, func(e verb.Entry) error {
 		if e.Table != k.Table {
@@ -25,7 +24,6 @@ func wakeKeys(k action.WakeKeys, step string, c *Converter, walk Walk, emit func
 
 // wakeToRevise adds the timers of a revision to the queue of a stored join.
 func wakeToRevise(a action.RevisePairs, step string, c *Converter, walk Walk, emit func(verb.Entry) error) error {
-
 	timers := keyed.NewTimerWriter(c.to, c.mergeIntoQueue(emit))
 	if err := walk(step, func(e verb.Entry) error { return a.Join.WakeToRevise(e, timers) }); err != nil {
 		return err
@@ -36,7 +34,6 @@ func wakeToRevise(a action.RevisePairs, step string, c *Converter, walk Walk, em
 // keepStream emits the timers of a stored join. It fails if a record of the stream waits in the
 // join, because the restore drops the queue.
 func keepStream(k *action.KeepStream, step string, c *Converter, walk Walk, emit func(verb.Entry) error) error {
-
 	timers := keyed.NewTimerWriter(c.to, emit)
 	err := walk(step, func(e verb.Entry) error {
 		if err := refuseWaiting(step, k.Side, e); err != nil {

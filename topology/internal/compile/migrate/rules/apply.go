@@ -23,7 +23,8 @@ type OnInputs struct {
 }
 
 // checkFunc is the type of each rule. It returns why a step cannot continue with its state, or "".
-// It may also add an action, a note or a warning to t.
+// It may also add an action, a note or a warning to t. A rule runs only for a step that still
+// continues, so p.Was is never nil. The tests fail for an exported method of another type.
 type checkFunc = func(p diff.Pair, t *decision.Transition) string
 
 // precedence decides which reason the user sees if an edit breaks several rules of one type. A rule

@@ -15,7 +15,7 @@ import (
 
 // StoredRowsKeepTheirPrimaryKey makes the restore check the keys of each table whose source has
 // gained, lost or changed its primary_key. Only the stored rows tell whether their Kafka keys had
-// those columns.
+// those columns. Only a Debezium source has that key, so the rule does not concern upsert-kafka.
 //
 // With compiler.keep_kafka_keys, a table that gains primary_key keeps its Kafka keys, because the
 // operators behind it and the output topics have those keys too.
