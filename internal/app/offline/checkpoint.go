@@ -110,6 +110,7 @@ func (c *checkpoint) restore(plan *topology.Plan, now time.Time, o *Options) (*c
 	}
 	plan.KeepLacking(transitions, func(step string) bool { return len(c.states[step]) > 0 })
 	next.starting = topology.StartingWatermarks(plan.Blueprint(), transitions, c.positions)
+	copies := topology.NewLookupCopies(plan, before)
 	for _, t := range transitions {
 		drained := topology.LosesQueue(&t) && len(c.states[topology.StoredAs(&t)]) == 0
 		if losses := t.Losses(); len(losses) > 0 && !o.DropState && !drained {
@@ -121,7 +122,7 @@ func (c *checkpoint) restore(plan *topology.Plan, now time.Time, o *Options) (*c
 		if t.Empty {
 			continue
 		}
-		if next.states[t.To], err = c.convert(&t, t.Converter(c.groups, plan.Groups, c.taken, now)); err != nil {
+		if next.states[t.To], err = c.convert(&t, t.Converter(c.groups, plan.Groups, c.taken, now), copies); err != nil {
 			return nil, err
 		}
 	}
@@ -178,7 +179,9 @@ func (c *checkpoint) checkInFlight(before *topology.Blueprint, plan *topology.Pl
 	return nil
 }
 
-func (c *checkpoint) convert(t *topology.Transition, converter *topology.Converter) ([]verb.Entry, error) {
+func (c *checkpoint) convert(
+	t *topology.Transition, converter *topology.Converter, copies *topology.LookupCopies,
+) ([]verb.Entry, error) {
 	var converted []verb.Entry
 	emit := func(e verb.Entry) error {
 		converted = append(converted, verb.Entry{
@@ -187,7 +190,7 @@ func (c *checkpoint) convert(t *topology.Transition, converter *topology.Convert
 		return nil
 	}
 
-	err := topology.ConvertAll(t, converter, c.walk, emit)
+	err := topology.ConvertAll(t, converter, c.walk, copies.Place(t, emit))
 	return converted, err
 }
 

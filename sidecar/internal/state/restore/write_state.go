@@ -37,6 +37,10 @@ func (m migration) ofCheckpoint(
 	ctx context.Context, c stored.Checkpoint, list []topology.Transition,
 ) (handles []record.StateHandle, err error) {
 	m.keepForms(list, c.Holds)
+	copies, err := m.lookupCopies(c)
+	if err != nil {
+		return nil, err
+	}
 	var conv *converter
 	defer func() {
 		if conv != nil {
@@ -48,7 +52,7 @@ func (m migration) ofCheckpoint(
 		if !topology.Restores(t, c.Holds) {
 			continue
 		}
-		if !t.Rewrites() && c.Groups == m.plan.Groups {
+		if !t.Rewrites() && c.Groups == m.plan.Groups && !copies.Move(t) {
 			handles = append(handles, renamed(c.States, topology.StoredAs(t), t.To)...)
 			continue
 		}
@@ -67,6 +71,14 @@ func (m migration) ofCheckpoint(
 		handles = append(handles, migrated...)
 	}
 	return handles, nil
+}
+
+func (m migration) lookupCopies(from stored.State) (*topology.LookupCopies, error) {
+	before, err := topology.ParseBlueprint(from.Blueprint())
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", from, err)
+	}
+	return topology.NewLookupCopies(m.plan, before), nil
 }
 
 // keepForms makes the plan compute keys as the restored state has them, and tells it what that
@@ -94,6 +106,7 @@ func renamed(all []record.StateHandle, from, to string) (handles []record.StateH
 type converter struct {
 	migration
 	from    stored.Entries
+	copies  *topology.LookupCopies
 	scratch *statedir.Scratch
 	// done counts the entries. reported is when the status last showed that count.
 	done     int64
@@ -102,11 +115,15 @@ type converter struct {
 
 // newConverter returns a converter whose scratch directory the caller must close.
 func (m migration) newConverter(from stored.Entries) (*converter, error) {
+	copies, err := m.lookupCopies(from)
+	if err != nil {
+		return nil, err
+	}
 	scratch, err := statedir.NewScratch(m.settings)
 	if err != nil {
 		return nil, err
 	}
-	return &converter{migration: m, from: from, scratch: scratch}, nil
+	return &converter{migration: m, from: from, copies: copies, scratch: scratch}, nil
 }
 
 // operators migrates each operator in list that has stored state.
@@ -142,7 +159,7 @@ func (c *converter) operator(ctx context.Context, t *topology.Transition) (handl
 		return dumps[subtask].Add(statestore.Entry(e))
 	}
 
-	err = c.from.Convert(ctx, t, c.plan.Groups, c.scratch.Path("in"), c.count, add)
+	err = c.from.Convert(ctx, t, c.plan.Groups, c.scratch.Path("in"), c.count, c.copies.Place(t, add))
 	for subtask, d := range dumps {
 		if d == nil {
 			continue

@@ -148,6 +148,8 @@ type OperatorBlueprint struct {
 	// not stored. Plan.Blueprint sets both; see dag.Shortcut.
 	SameAs string      `json:"same_as,omitempty"`
 	Skips  []skip.Rows `json:"skips,omitempty"`
+	// Lanes lists the lanes that store the table of a lookup. In plan version 1, all lanes do.
+	Lanes []string `json:"lanes,omitempty"`
 	// Pruned replaces Kept if a shortcut has dropped further fields.
 	Pruned [][]string `json:"pruned,omitempty"`
 	// Bypassed is true if the operator and its table have stored nothing; see dag.Shortcut.RowsOf.

@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/verbs/join"
 )
 
 // TimedMark follows the values in Step.Takes of a step whose input has event time.
@@ -85,13 +86,16 @@ func AddedColumns(d *Destination) []string {
 }
 
 // Convert returns stored records with the columns that the destination takes. It leaves records as
-// they are, because other destinations may share them.
+// they are, because other destinations may share them. A lookup may get several copies of a record.
 func (d *Destination) Convert(records []record.Record) []record.Record {
 	if d.former != nil {
 		records = rewritten(records, d.rewriteFormerRows())
 	}
 	if d.convert != nil {
 		records = rewritten(records, func(r *record.Record) ([]byte, error) { return (*d.convert)(r.Value) })
+	}
+	if d.plan != nil && d.plan.hasLanes(d.Target) {
+		records = join.CopyChanges(records, join.StoringLanes(d.plan.Owners))
 	}
 	return records
 }

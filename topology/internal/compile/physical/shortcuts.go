@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/verbs/join"
 )
 
 // SetLayout gives a new plan the function that adds its sources, chains, steps, edges and outputs,
@@ -67,6 +68,9 @@ func (p *Plan) noteShortcuts(b *blueprint.Blueprint) {
 				o.Pruned = s.Fields
 			case s.Skips != nil && o.Name == s.Operator:
 				o.Skips = append(o.Skips, *s.Skips)
+				if s.Skips.InLanes {
+					o.Lanes = join.StoringLanes(p.Owners)
+				}
 			}
 		}
 	}

@@ -48,6 +48,8 @@ var versions = [...]version{
 	// Release fd4853a. Its plans have typed steps.
 	//
 	//   - runtime/keyed/former_skew.go extends the TTL of rows that lack their time of arrival.
+	//   - runtime/stage/owners.go drops the stored result of a row at its next change.
+	//   - verbs/join/lanes.go reduces the eight copies of a lookup's table to one for each subtask.
 	1: {},
 
 	// The current version. A record can have its Kafka timestamp beside its event time.

@@ -21,7 +21,8 @@ type Rows struct {
 	// Copies has the equalities by which a broadcast lookup stores each row once, under its key.
 	// It is a pointer, so that Rows stays comparable.
 	Copies *[]string `json:"copies,omitempty"`
-	// InLanes comes with Copies. It is true if each row is stored under that key once in each lane.
+	// InLanes comes with Copies. It is true if each row is stored under that key once in each subtask
+	// that has a lane.
 	InLanes bool `json:"in_lanes,omitempty"`
 	// Pairs is the condition that the pairs fail which the table of the results lacks.
 	Pairs string `json:"pairs,omitempty"`

@@ -1,6 +1,8 @@
 package join
 
 import (
+	"bytes"
+	"cmp"
 	"fmt"
 	"math"
 	"strconv"
@@ -105,17 +107,18 @@ type broadcastLookup struct {
 	indexes *indexes
 	// file has the rows of a file.
 	file []half
+	// lane is the result of storingLane, and nil without lanes.
+	lane *keyed.Call
 	// The others are scratch memory.
-	lookupKey []byte
-	selected  keyed.Call
-	change    pairing.Change
+	selected keyed.Call
+	change   pairing.Change
 }
 
 func newBroadcastLookup(out *output, tables map[string]verb.Table) (*broadcastLookup, error) {
 	h := &broadcastLookup{output: out, store: newRowStore(out.join, tables)}
 	h.indexes = newIndexes(out, tables[storedTable])
 	if h.pairing.KeepsOrder {
-		h.store.sizes = nil
+		h.store.sizes, h.lane = nil, storingLane(h.ctx)
 	}
 	if !h.File {
 		return h, nil
@@ -138,6 +141,9 @@ func (h *broadcastLookup) Record(c *keyed.Call, r *record.Record) error {
 	}
 	if e.nullKey {
 		return h.setAside(c, e, r.Value)
+	}
+	if h.lane != nil && !isLeft(r) && !bytes.Equal(c.Key, h.lane.Key) {
+		return nil
 	}
 
 	selected, err := h.selectRows(c, r.Side, e.own())
@@ -195,7 +201,7 @@ func (h *broadcastLookup) scan(c, selected *keyed.Call, left half, f func(half) 
 	}
 	var row storedRow
 	h.change = pairing.Change{Side: verb.Left, New: left}
-	pass := treeScan{tree: h.store.tree(c, verb.Right), name: verb.Right, change: &h.change}
+	pass := treeScan{tree: h.store.tree(cmp.Or(h.lane, c), verb.Right), name: verb.Right, change: &h.change}
 	return h.indexes.scan(selected, pass, func(e btree.Entry) (bool, error) {
 		if err := row.read(e, nil); err != nil {
 			return false, err

@@ -1,15 +1,24 @@
 package join
 
 import (
+	"slices"
+
 	"github.com/weirstream/weir/internal/base/sized"
+	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // With pairing.Plan.KeepsOrder, a lookup has lanes in place of replicas. A left record takes the lane
-// of its own key, and so keeps its order. Each lane has the whole table, as one tree for each lookup
-// key. A record therefore reads only its matches, and the table needs no limit.
+// of its own key, and so keeps its order. Each lane gets all changes of the table. A right row leaves
+// through a final envelope, whose row tells the lookup key.
 //
-// A right row leaves through a final envelope, whose row tells the lookup key.
+// A subtask stores the table in the first lane that it owns, and ignores the changes in its other
+// lanes. The table is one tree for each lookup key. A record therefore reads only its matches, and the
+// table needs no limit.
+//
+// firstLane has the table with any number of subtasks. After rescaling, the restore copies its entries
+// and its in-flight changes to the other lanes that then store the table.
 
 const firstLane = "41"
 
@@ -22,6 +31,64 @@ func laneKeys() (keys [][]byte) {
 	return keys
 }
 
+// StoringLanes returns the lanes that store the table. owners has the subtask of each key group.
+func StoringLanes(owners []int32) (lanes []string) {
+	var subtasks []int32
+	for _, key := range laneKeys() {
+		if owner := owners[record.GroupOf(key, len(owners))]; !slices.Contains(subtasks, owner) {
+			lanes, subtasks = append(lanes, string(key)), append(subtasks, owner)
+		}
+	}
+	return lanes
+}
+
+// storingLane returns the key and the key group of a subtask's element of StoringLanes, if it has one.
+func storingLane(ctx *verb.Context) *keyed.Call {
+	for _, key := range laneKeys() {
+		if group := record.GroupOf(key, ctx.Groups); ctx.Owns(group) {
+			return &keyed.Call{Key: key, Group: group}
+		}
+	}
+	return nil
+}
+
+// CopyEntry emits what a stored entry of the lookup becomes if only the given lanes store the table.
+func CopyEntry(e verb.Entry, lanes []string, groups int, emit func(verb.Entry) error) error {
+	if name, found, _ := treeNode(e); !found || name != verb.Right {
+		return emit(e)
+	}
+	from, node, _ := verb.SplitKey(e.Key)
+	if string(from) != firstLane {
+		return nil
+	}
+
+	for _, lane := range lanes {
+		e.Key, e.Group = verb.AppendKey(nil, []byte(lane), node), record.GroupOf([]byte(lane), groups)
+		if err := emit(e); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// CopyChanges returns in-flight records, with each change of firstLane in all the given lanes.
+//
+// A lane may also have some of those changes in flight itself. Both sequences end at the barrier, so
+// each row ends with its last change. Left records wait for a watermark, which follows the replay.
+func CopyChanges(records []record.Record, lanes []string) (all []record.Record) {
+	for _, r := range records {
+		if e, err := open(&r); err != nil || isLeft(&r) || e.nullKey || string(r.Key) != firstLane {
+			all = append(all, r)
+			continue
+		}
+		for _, lane := range lanes {
+			r.Key, r.Group = []byte(lane), record.NoGroup
+			all = append(all, r)
+		}
+	}
+	return all
+}
+
 // selectRows makes h.store access the rows that a row of a side can concern. The Key of the result
 // identifies those rows in h.indexes.
 func (h *broadcastLookup) selectRows(c *keyed.Call, side uint8, row half) (_ *keyed.Call, err error) {
@@ -29,8 +96,7 @@ func (h *broadcastLookup) selectRows(c *keyed.Call, side uint8, row half) (_ *ke
 		return c, nil
 	}
 
-	h.lookupKey, err = h.pairing.AppendKey(h.lookupKey[:0], side, row)
-	h.store.name = sized.Append(h.store.name[:1], h.lookupKey)
-	h.selected.Key = append(append(h.selected.Key[:0], c.Key...), h.lookupKey...)
+	h.selected.Key, err = h.pairing.AppendKey(h.selected.Key[:0], side, row)
+	h.store.name = sized.Append(h.store.name[:1], h.selected.Key)
 	return &h.selected, err
 }
