@@ -76,5 +76,5 @@ func (s *rows) waitUntil(at int64) error {
 	if end, err := s.endOfWait(); err != nil || end >= at {
 		return err
 	}
-	return s.index().Put(btree.Entry{Key: []byte{waitEntry}, Value: record.AppendTime(nil, at)})
+	return s.index().PutNext(btree.Entry{Key: []byte{waitEntry}, Value: record.AppendTime(nil, at)})
 }

@@ -131,7 +131,7 @@ func (s *rows) order(id []byte) error {
 	if err != nil || !found {
 		return err
 	}
-	return s.index().Put(s.orderEntryOf(row))
+	return s.index().PutNext(s.orderEntryOf(row))
 }
 
 // lastInOrder returns the latest row in the index, or else the one with the ID fallback.

@@ -21,7 +21,8 @@ import (
 //	'f'                                 the version and the stored row of the latest final row
 //	'w'                                 the greatest time of a final change, as record.AppendTime writes it
 //
-// A row gets its entry 'o' once the key has a second row.
+// A row gets its entry 'o' once the key has a second row. FinalIn and PlacesIn learn most from
+// an index of one leaf, so PutNext writes it.
 //
 // Release 23b9540 maintains only the first tree. So a row may have no version, which makes it the
 // oldest, and the index may name a row that is gone.
@@ -151,11 +152,11 @@ func (s *rows) addToIndex(row placed, ordered bool) error {
 	}
 
 	s.value = row.append(s.value[:0])
-	err := s.index().Put(btree.Entry{Key: s.versionName(row.id, row.origin), Value: s.value})
+	err := s.index().PutNext(btree.Entry{Key: s.versionName(row.id, row.origin), Value: s.value})
 	if err != nil || !ordered {
 		return err
 	}
-	return s.index().Put(s.orderEntryOf(row))
+	return s.index().PutNext(s.orderEntryOf(row))
 }
 
 // remove removes one row, and returns its version.
@@ -201,7 +202,7 @@ func (s *rows) keepFinal(stored []byte, v Version) error {
 		return err
 	}
 	s.value = append(append(s.value[:0], v[:]...), stored...)
-	return s.index().Put(btree.Entry{Key: []byte{finalEntry}, Value: s.value})
+	return s.index().PutNext(btree.Entry{Key: []byte{finalEntry}, Value: s.value})
 }
 
 // forget removes what is left of a key without rows that can change.
