@@ -187,6 +187,8 @@ type OperatorNode struct {
 	NetColumns []string
 	// PrunedOutput, unless it is nil, is verb.Context.Output if no checkpoint can hold a result.
 	PrunedOutput *row.Schema
+	// Subtotals is nil unless the operator copies rows for the grouping sets of a window.
+	Subtotals *Subtotals
 	// MarksMoves is true for a top before a sink with AwaitsMoves, and for a join before an operator with
 	// AwaitsReplacements, which is that of verb.Context.
 	MarksMoves, AwaitsReplacements bool

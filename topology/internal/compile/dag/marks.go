@@ -25,6 +25,13 @@ type Marks struct {
 	Stored [][]string
 }
 
+// Subtotals lets an UNNEST pre-aggregate its rows; see fuse.Sets.
+type Subtotals struct {
+	// Window names the only reader, and By the columns that its key reads.
+	Window string
+	By     []string
+}
+
 // KeyStep names the step that keys one side of o. It returns "" if there is none.
 func (o *OperatorNode) KeyStep(side int) string {
 	switch {

@@ -54,7 +54,7 @@ func (g *Graph) Rewire() {
 	}
 	for _, o := range operators {
 		o.Stream, o.KeyValidation, o.VerbValidation = Stream{}, ValidateNone, ValidateNone
-		o.Pairing, o.NetColumns, o.PrunedOutput = nil, nil, nil
+		o.Pairing, o.NetColumns, o.PrunedOutput, o.Subtotals = nil, nil, nil, nil
 		g.AddOperator(o)
 	}
 	g.Complete()

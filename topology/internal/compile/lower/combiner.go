@@ -18,9 +18,7 @@ func (p *planner) combine(o *dag.OperatorNode, inputs []*stream, v dag.Validatio
 	if c == nil || !c.Enabled || !moves {
 		return
 	}
-	build := p.setUp(func(ctx dag.OperatorContext) (dag.Operator, error) {
-		return c.New(dag.CombinerContext(ctx, o))
-	}, v, &o.In)
+	build := p.combiner(o, v)
 	for i, in := range inputs {
 		inputs[i] = p.append(in, physical.Step{
 			Name: o.Name + stepname.Combine, Role: dag.RoleCombine, Does: "pre-aggregate the keys that repeat in a batch",
@@ -28,6 +26,13 @@ func (p *planner) combine(o *dag.OperatorNode, inputs []*stream, v dag.Validatio
 		})
 		p.rejects = p.rejects[:len(p.rejects)-1] // a combiner rejects nothing
 	}
+}
+
+// combiner returns the builder of the combiner that o has.
+func (p *planner) combiner(o *dag.OperatorNode, v dag.Validation) dag.Builder {
+	return p.setUp(func(ctx dag.OperatorContext) (dag.Operator, error) {
+		return o.Compiled.Combiner.New(dag.CombinerContext(ctx, o))
+	}, v, &o.In)
 }
 
 // partials returns the argument of physical.SetPartials for the verb of o.

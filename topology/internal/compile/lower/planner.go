@@ -331,6 +331,8 @@ func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step 
 		})
 	}
 	switch {
+	case o.Subtotals != nil:
+		st.New = p.withSubtotals(o.Subtotals, st.New)
 	case o.ExpandsTable():
 		st.New = overTable(change.Expand, st.New)
 	case o.DeletesExcusedRows():

@@ -64,7 +64,11 @@ func withStamps(build dag.Builder, stamps bool) dag.Builder {
 func (p *planner) results(o *dag.OperatorNode, s *stream) *stream {
 	if !o.Keyed && (o.Compiled.Tables != verb.RowByRow || o.ExpandsTable()) && (o.Numbered || o.NeedsStamps()) {
 		number := func() stamper { return new(numberer).origin }
-		s = p.append(s, stampStep(o.Name+".number", dag.RoleNumber, "number the results of each record", number))
+		st := stampStep(o.Name+".number", dag.RoleNumber, "number the results of each record", number)
+		if o.Subtotals != nil {
+			st.New = withoutNumbers(st.New)
+		}
+		s = p.append(s, st)
 	}
 	if sequence := o.NeededSequence(); sequence != nil {
 		s = p.stage(o.Name, sequence, s, dag.ValidateNone, true)

@@ -57,6 +57,7 @@ func Offer(g *dag.Graph, options rewrite.Options) {
 	if !options.NoRules {
 		indexJoins(indexed)
 		pruneRanked(indexed)
+		foldBeforeSets(indexed)
 	}
 
 	for _, r := range rules {

@@ -63,6 +63,8 @@ func (r *Run) add(op verb.Operator, apply step.Func) (ok bool) {
 		ok = r.rekeyAndPrune(f)
 	case *step.Project:
 		ok = r.rename(f)
+	case Pass:
+		ok = len(r.stages) > 0
 	}
 	s.block = r.builder.Take()
 	if ok {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/eval/prune"
 	"github.com/weirstream/weir/topology/internal/eval/sqleval"
 	"github.com/weirstream/weir/topology/internal/eval/typed"
 	"github.com/weirstream/weir/topology/row"
@@ -27,6 +28,9 @@ type UnnestRun struct {
 	elements                      sqleval.Elements
 	// dropped has the counters of the working stages before the current record.
 	dropped []int
+	// sets may be nil. subtotals is nil until the run of sets has the key change of their window.
+	sets      *Sets
+	subtotals *subtotals
 }
 
 // errUnusual ends a loop over elements. It never leaves the package.
@@ -34,6 +38,10 @@ var errUnusual = errors.New("an element needs the general path")
 
 // StartUnnest is Start for the flat_map of an UNNEST.
 func StartUnnest(op verb.Operator) *UnnestRun {
+	sets, _ := op.(*Sets)
+	if sets != nil {
+		op = sets.FlatMap
+	}
 	flatMap, ok := op.(*step.FlatMap)
 	if !ok {
 		return nil
@@ -48,7 +56,7 @@ func StartUnnest(op verb.Operator) *UnnestRun {
 		return nil
 	}
 
-	r.flatMap = flatMap.With(r.expand)
+	r.flatMap, r.sets = flatMap.With(r.expand), sets
 	r.stages = []*stage{{}}
 	return r
 }
@@ -77,11 +85,33 @@ func (r *UnnestRun) compileParent(u *typed.Unnest) bool {
 	return r.collection != nil
 }
 
+// Add is Run.Add. The run of Sets ends with the key change. It does not prune, because few rows are left.
+func (r *UnnestRun) Add(op verb.Operator) bool {
+	if r.sets == nil {
+		return r.Run.Add(op)
+	}
+
+	apply := funcOf(op)
+	if k, prunes := apply.(*prune.KeyChange); prunes {
+		apply = k.Rekey
+	}
+	if r.subtotals != nil || !r.add(op, apply) {
+		return false
+	}
+	if _, isKey := apply.(*step.Rekey); isKey {
+		r.subtotals = newSubtotals(r.sets, r)
+	}
+	return true
+}
+
 // Part does the work of step 0 for the first records of the batch, as topology.Parted does. The caller
 // calls it between Begin and Step.
 func (r *UnnestRun) Part(bytes int) (rest []record.Record, err error) {
 	rest, err = r.flatMap.ProcessPart(r.batch, bytes)
 	r.markUnusual(len(r.batch.Records))
+	if err == nil && r.subtotals != nil {
+		err = r.subtotals.finish(r.batch)
+	}
 	return rest, err
 }
 
@@ -126,7 +156,14 @@ func (r *UnnestRun) expand(in *record.Record, out []record.Record) (_ []record.R
 	if in.Value == nil || !r.parent.Run() {
 		return nil, 0, false
 	}
+	if r.subtotals != nil {
+		return r.foldOrCopy(in, out)
+	}
+	return r.copyParent(in, out)
+}
 
+// copyParent completes expand once the parent block has run.
+func (r *UnnestRun) copyParent(in *record.Record, out []record.Record) (_ []record.Record, written int, ok bool) {
 	r.dropped = r.dropped[:0]
 	for _, s := range r.working {
 		r.dropped = append(r.dropped, s.dropped)

@@ -61,6 +61,9 @@ func New(folder Folder, validator *step.Validator) *Operator {
 	return &Operator{folder: folder, validator: validator, index: newIndex()}
 }
 
+// Folder returns the argument of New.
+func (o *Operator) Folder() Folder { return o.folder }
+
 // Process implements verb.Operator.
 func (o *Operator) Process(b *record.Batch) error {
 	before := len(b.Records)

@@ -30,8 +30,8 @@ type index struct {
 
 func newIndex() index { return index{seed: maphash.MakeSeed()} }
 
-// build returns the groups in the order of their first records. Tombstones, records without a key
-// and records without a pane are in none.
+// build returns the groups in the order of their first records. Tombstones, partial results, and
+// records without a key or a pane are in none.
 func (x *index) build(records []record.Record, folder Folder) []group {
 	size := 2 << bits.Len(uint(len(records)))
 	x.slots, x.next = slices.Grow(x.slots[:0], size)[:size], slices.Grow(x.next[:0], len(records))[:len(records)]
@@ -39,7 +39,7 @@ func (x *index) build(records []record.Record, folder Folder) []group {
 	clear(x.slots)
 	for i := range int32(len(records)) {
 		r := &records[i]
-		if r.Key == nil || r.Value == nil {
+		if r.Key == nil || r.Value == nil || r.Side == record.PartialSide {
 			continue
 		}
 		if pane, ok := folder.Pane(r); ok {

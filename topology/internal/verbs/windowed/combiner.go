@@ -33,6 +33,15 @@ func compileCombiner(c *verb.Compiler, columns accumulate.Columns, s *State) *ve
 	return nil
 }
 
+// SharesPartials reports whether one partial result can serve several keys. No function may then read
+// the origins of records, or count the values that it cuts or rounds.
+func (s *State) SharesPartials() bool {
+	return !slices.ContainsFunc(s.Fields, func(field accumulate.Field) bool {
+		f, _ := accumulate.Parse(field.Function)
+		return f.Ordered() || f.Collects() || f.Ranks()
+	})
+}
+
 // folder implements combine.Folder. A partial result is an accumulator, like the cell of a pane. Its
 // record is one of those in it, so it has a time in the pane and is not late.
 type folder struct {
@@ -76,14 +85,20 @@ func (f *folder) Read(r *record.Record) (err error) {
 
 // Add implements combine.Folder.
 func (f *folder) Add() (size int, err error) {
-	if len(f.partial) == 0 {
-		f.partial = append(f.partial, f.accumulators.Empty()...)
+	f.partial, err = f.AddTo(f.partial)
+	return len(f.partial), err
+}
+
+// AddTo implements fuse.Folder.
+func (f *folder) AddTo(partial []byte) ([]byte, error) {
+	if len(partial) == 0 {
+		partial = append(partial, f.accumulators.Empty()...)
 	}
-	acc, err := f.accumulators.Add(f.partial, f.values, f.order)
-	if len(acc) != len(f.partial) {
-		f.partial = append(f.partial[:0], acc...)
+	acc, err := f.accumulators.Add(partial, f.values, f.order)
+	if len(acc) != len(partial) {
+		partial = append(partial[:0], acc...)
 	}
-	return len(acc), err
+	return partial, err
 }
 
 // Take implements combine.Folder.

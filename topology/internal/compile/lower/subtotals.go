@@ -1,0 +1,41 @@
+package lower
+
+import (
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/eval/fuse"
+	"github.com/weirstream/weir/topology/internal/runtime/combine"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// dag.Subtotals apply only with aligned checkpoints. Otherwise a checkpoint could hold partial results
+// and copies without numbers, which an edited window cannot use.
+
+// withSubtotals returns the builder of an UNNEST that has s, given its plain builder.
+func (p *planner) withSubtotals(s *dag.Subtotals, build dag.Builder) dag.Builder {
+	window := p.graph.Operator(s.Window)
+	newCombiner := p.combiner(window, dag.ValidateNone)
+	return func(ctx dag.OperatorContext) (dag.Operator, error) {
+		operator, err := build(ctx)
+		flatMap, isPlain := operator.(*step.FlatMap)
+		if err != nil || !isPlain || !ctx.Aligned {
+			return operator, err
+		}
+
+		combiner, err := newCombiner(ctx)
+		if err != nil {
+			return nil, err
+		}
+		folder := combiner.(*combine.Operator).Folder().(fuse.Folder) // that of a window
+		return &fuse.Sets{FlatMap: flatMap, By: s.By, Folder: folder}, nil
+	}
+}
+
+// withoutNumbers returns the builder of the step that numbers the results of such an UNNEST.
+func withoutNumbers(build dag.Builder) dag.Builder {
+	return func(ctx dag.OperatorContext) (dag.Operator, error) {
+		if ctx.Aligned {
+			return step.NewEach(fuse.Pass{}, ctx.Reject), nil
+		}
+		return build(ctx)
+	}
+}

@@ -1,0 +1,74 @@
+package shortcut
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/verbs/windowed"
+)
+
+// foldBeforeSets lets the UNNEST of grouping sets copy one partial result for each finest group in a
+// batch, instead of each row. The window stores the same state, so this is no shortcut.
+func foldBeforeSets(g *graph) {
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		window := g.onlyReader(o)
+		if !copiesRows(o) || !mergesInAnyOrder(window) || !treatsCopiesAlike(window) {
+			continue
+		}
+
+		o.Subtotals = &dag.Subtotals{Window: window.Name, By: keyColumns(window)}
+		did := "adds up the finest groups of each batch first, if checkpoints are aligned"
+		g.Explanation.Rules = append(g.Explanation.Rules, dag.Note{Rule: "fold_before_sets", Node: window.Name, Did: did})
+	}
+}
+
+// copiesRows reports whether o is an UNNEST of a constant, over a stream.
+func copiesRows(o *dag.OperatorNode) bool {
+	if !isPlain(o) || o.Op != dag.Unnest || o.In.Table || o.Numbered || o.Pace.Copied || len(o.Expressions) != 1 {
+		return false
+	}
+	list := o.Expressions[0].Program
+	return list.UnnestColumns() != nil && list.SQL().Args[0].Constant() && list.SQL().Repeatable()
+}
+
+// mergesInAnyOrder reports whether o, which may be nil, is a window that takes partial results at once,
+// and reads the origin of no record.
+func mergesInAnyOrder(o *dag.OperatorNode) bool {
+	if o == nil || len(o.From) != 1 || o.Order != nil || o.TakesWholeValues() || o.Pace.Copied {
+		return false
+	}
+	state, isWindow := o.Compiled.State.(*windowed.State)
+	return isWindow && o.Compiled.Combiner != nil && o.Compiled.Combiner.Enabled && state.SharesPartials()
+}
+
+// treatsCopiesAlike reports whether columns determine the key of an aggregate, and all copies of a row
+// have the same arguments.
+func treatsCopiesAlike(o *dag.OperatorNode) bool {
+	differs := func(e dag.VerbExpression) bool {
+		return !readsOnlyColumns(o, e.Program.SQL(), expr.PositionField, expr.ElementField)
+	}
+	return o.Key != nil && readsOnlyColumns(o, o.Key.Program.SQL()) && !slices.ContainsFunc(o.Expressions, differs)
+}
+
+// readsOnlyColumns reports whether the input columns of o, without the excluded ones, determine e.
+// e may be nil.
+func readsOnlyColumns(o *dag.OperatorNode, e *expr.Expr, excluded ...string) bool {
+	return e != nil && e.Repeatable() && !e.Contains(func(part *expr.Expr) bool {
+		if part.Op == expr.Field {
+			return o.In.Fields.Index(part.Name) < 0 || slices.Contains(excluded, part.Name)
+		}
+		return part.Op == expr.Part
+	})
+}
+
+// keyColumns returns the input columns that the key of o reads.
+func keyColumns(o *dag.OperatorNode) (names []string) {
+	for _, c := range o.In.Fields.Columns {
+		if !readsOnlyColumns(o, o.Key.Program.SQL(), c.Name) {
+			names = append(names, c.Name)
+		}
+	}
+	return names
+}
