@@ -4,8 +4,10 @@ import (
 	"compress/gzip"
 	"encoding/json"
 	"maps"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -124,4 +126,31 @@ func TestTheWaitingRecordsOfALastRowCountAsItsEntries(t *testing.T) {
 		}
 	}
 	t.Error("an edit could drop the records without --drop-state")
+}
+
+// From plan 2 on, a top over a table keeps a short row only in the key of its entry.
+func TestAStoredRankingOfCountsContinues(t *testing.T) {
+	script := ruleScript(nil, dropsRecords, `INSERT INTO counted SELECT k, place, n FROM (
+  SELECT *, ROW_NUMBER() OVER (PARTITION BY k ORDER BY c, n) place
+  FROM (SELECT k, n, COUNT(*) c FROM a WHERE k >= 0 GROUP BY k, n) g) r WHERE place <= 2`)
+	records := ruleRecords(rand.New(rand.NewPCG(1, 0)), 120)
+
+	whole, restored := startRuleJob(t, script, offline.Options{}), startRuleJob(t, script, offline.Options{})
+	whole.commit(records[:60])
+	before := len(whole.Output("counted"))
+	restored.send(records)
+	must(t, restored.Restore(storedCheckpoint(t, "testdata/rankings-2.json", whole.Job), restored.Options()))
+
+	whole.commit(records[60:])
+	restored.commit(nil)
+	got, want := map[string]string{}, map[string]string{}
+	for _, r := range slices.Concat(whole.Output("counted")[:before], restored.Output("counted")) {
+		got[string(r.Key)] = string(r.Value)
+	}
+	for _, r := range whole.Output("counted") {
+		want[string(r.Key)] = string(r.Value)
+	}
+	if len(restored.Output("counted")) == 0 || !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
 }

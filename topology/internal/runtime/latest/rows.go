@@ -3,7 +3,6 @@ package latest
 import (
 	"bytes"
 	"crypto/sha256"
-	"encoding/binary"
 	"errors"
 
 	"github.com/weirstream/weir/record"
@@ -12,8 +11,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Each key has two trees. The one without a name maps the ID of a row to the number of such rows
-// (uvarint) and the stored row. The tree indexTree has these entries:
+// Each key has two trees. The one without a name maps the ID of a row to the result of AppendCounted.
+// The tree indexTree has these entries:
 //
 //	key                                 value
 //	'v', digest of the ID, origin       the version, and the tie unless it is the ID
@@ -48,21 +47,13 @@ func Stored(e verb.Entry) (list [][]byte, err error) {
 
 	entries, err := btree.Leaf(e.Value)
 	for _, counted := range entries {
-		_, stored, err := readCounted(counted.Value)
+		_, stored, err := ReadCounted(counted)
 		if err != nil {
 			return nil, err
 		}
 		list = append(list, stored)
 	}
 	return list, err
-}
-
-func readCounted(value []byte) (count uint64, stored []byte, err error) {
-	count, n := binary.Uvarint(value)
-	if n <= 0 || count == 0 {
-		return 0, nil, errCorrupt
-	}
-	return count, value[n:], nil
 }
 
 // rows are the rows of one key. Equal rows without origins share the version of the latest one.
@@ -85,7 +76,7 @@ func (s *rows) load(id []byte) (uint64, error) {
 		return 0, err
 	}
 
-	count, stored, err := readCounted(value)
+	count, stored, err := ReadCounted(btree.Entry{Key: id, Value: value})
 	s.setRow(stored)
 	return count, err
 }
@@ -98,7 +89,7 @@ func (s *rows) setRow(stored []byte) {
 }
 
 func (s *rows) save(id, stored []byte, count uint64) error {
-	s.value = append(binary.AppendUvarint(s.value[:0], count), stored...)
+	s.value = AppendCounted(s.value[:0], id, stored, count)
 	return s.byID().Put(btree.Entry{Key: id, Value: s.value})
 }
 

@@ -2,13 +2,13 @@ package top
 
 import (
 	"bytes"
-	"encoding/binary"
 	"slices"
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/keyindex"
+	"github.com/weirstream/weir/topology/internal/runtime/latest"
 	"github.com/weirstream/weir/topology/step"
 )
 
@@ -43,16 +43,16 @@ func (c recount) plus(other recount) recount {
 type counter struct{ value []byte }
 
 // apply returns the next value of the entry with a row. Either value is nil without such a row.
-func (w *counter) apply(c recount, stored, text []byte) (_ []byte, err error) {
+func (w *counter) apply(c recount, stored btree.Entry, text []byte) (_ []byte, err error) {
 	var was recount
-	if stored != nil {
-		was.added, _, err = readCounted(stored)
+	if stored.Value != nil {
+		was.added, _, err = latest.ReadCounted(stored)
 	}
 	count := was.then(c).added
 	if err != nil || count == 0 {
 		return nil, err
 	}
-	w.value = append(binary.AppendUvarint(w.value[:0], count), text...)
+	w.value = latest.AppendCounted(w.value[:0], stored.Key, text, count)
 	return w.value, nil
 }
 
@@ -100,11 +100,10 @@ func (d *deferred) add(key []byte, rankSize int, value []byte, c recount) (size 
 }
 
 // store applies the changes to the selected tree. d cannot be used afterwards.
-func (d *deferred) store(tree *btree.Tree, values *keyed.Writer, w *counter) error {
+func (d *deferred) store(tree *btree.Tree, values *keyed.Writer, part *treeChanges) error {
 	rows := slices.DeleteFunc(d.rows, func(r deferredRow) bool { return r.recount == recount{} })
 	slices.SortFunc(rows, func(a, b deferredRow) int { return bytes.Compare(d.rank(a), d.rank(b)) })
 
-	var part treeChanges
 	for i, r := range rows {
 		if err := part.add(d.rank(r), d.value(r), r.recount, values); err != nil {
 			return step.Fatal(err)
@@ -112,7 +111,7 @@ func (d *deferred) store(tree *btree.Tree, values *keyed.Writer, w *counter) err
 		if i+1 < len(rows) && (len(part.memory) < leastDeferredBytes || bytes.Equal(d.rank(r), d.rank(rows[i+1]))) {
 			continue
 		}
-		if err := part.store(tree, w); err != nil {
+		if err := part.store(tree); err != nil {
 			return err
 		}
 	}
@@ -124,6 +123,9 @@ type treeChanges struct {
 	rows []treeChange
 	// memory has the keys and the texts. Views stay valid when it grows.
 	memory []byte
+	// These are scratch memory.
+	keys    [][]byte
+	counter counter
 }
 
 type treeChange struct {
@@ -144,10 +146,10 @@ func (t *treeChanges) add(rank, value []byte, c recount, values *keyed.Writer) (
 }
 
 // store applies the changes to the selected tree, and forgets them.
-func (t *treeChanges) store(tree *btree.Tree, w *counter) error {
+func (t *treeChanges) store(tree *btree.Tree) error {
 	slices.SortFunc(t.rows, func(a, b treeChange) int { return bytes.Compare(a.key, b.key) })
 
-	rows, keys := t.rows[:0], make([][]byte, 0, len(t.rows))
+	rows, keys := t.rows[:0], t.keys[:0]
 	for _, r := range t.rows {
 		if last := len(rows) - 1; last >= 0 && bytes.Equal(keys[last], r.key) { // two values can have one text
 			rows[last].recount = rows[last].plus(r.recount)
@@ -156,9 +158,9 @@ func (t *treeChanges) store(tree *btree.Tree, w *counter) error {
 		}
 	}
 
-	t.rows, t.memory = t.rows[:0], t.memory[:0]
+	t.rows, t.keys, t.memory = t.rows[:0], keys, t.memory[:0]
 	return tree.Update(keys, func(i int, stored []byte) ([]byte, error) {
-		return w.apply(rows[i].recount, stored, rows[i].text)
+		return t.counter.apply(rows[i].recount, btree.Entry{Key: keys[i], Value: stored}, rows[i].text)
 	})
 }
 
@@ -185,7 +187,11 @@ func (h *retracting) storeDeferred(l *limit) error {
 		return nil
 	}
 	l.deferred, l.changesBelow = nil, 0
-	return d.store(h.tree.SelectKey(l.group, l.list, nil), h.values, &h.counter)
+	err := d.store(h.tree.SelectKey(l.group, l.list, nil), h.values, &h.storing)
+	if cap(h.storing.memory) > 2*leastDeferredBytes { // many rows had one rank
+		h.storing = treeChanges{}
+	}
+	return err
 }
 
 func (h *retracting) storeAllDeferred() (err error) {

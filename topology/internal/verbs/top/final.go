@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/latest"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
 )
@@ -78,7 +79,7 @@ func (h *retracting) dropOutranked() error {
 
 	h.restart()
 	err := h.finals.Scan(nil, func(e btree.Entry) (bool, error) {
-		count, text, err := readCounted(e.Value)
+		count, text, err := latest.ReadCounted(e)
 		for count > 0 && h.admits(e.Key, text) {
 			count--
 		}
@@ -166,7 +167,7 @@ func (h *retracting) expire(c *keyed.Call) error {
 // countRows counts the rows in a tree, and stops once there are more than limit.
 func countRows(tree *btree.Tree, limit uint64) (rows uint64, err error) {
 	err = tree.Scan(nil, func(e btree.Entry) (bool, error) {
-		count, _, err := readCounted(e.Value)
+		count, _, err := latest.ReadCounted(e)
 		rows += count
 		return rows <= limit, err
 	})

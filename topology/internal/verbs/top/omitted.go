@@ -5,6 +5,7 @@ import (
 	"cmp"
 
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/latest"
 )
 
 // A list with ties can be larger than the state cache. Beyond listedBytes, its listing has an empty
@@ -66,7 +67,7 @@ func (k *ranking) storedRow(key []byte) ([]byte, error) {
 		return nil, cmp.Or(err, errCorrupt)
 	}
 	if k.omitted.counted {
-		_, text, err = readCounted(text)
+		_, text, err = latest.ReadCounted(btree.Entry{Key: key, Value: text})
 	}
 	return text, err
 }

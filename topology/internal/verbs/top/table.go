@@ -3,7 +3,6 @@ package top
 import (
 	"bytes"
 	"crypto/sha256"
-	"encoding/binary"
 
 	"github.com/weirstream/weir/internal/report/failing"
 	"github.com/weirstream/weir/record"
@@ -11,6 +10,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/change"
 	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/latest"
 	"github.com/weirstream/weir/topology/internal/runtime/tables"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -29,6 +29,8 @@ type retracting struct {
 	// first is the least key that the current change has touched, apart from those beyond limit.
 	first   []byte
 	counter counter
+	// storing is the scratch memory of storeDeferred.
+	storing treeChanges
 	// limit is the entry of the current list in limits.
 	limit  *limit
 	limits *limits
@@ -92,14 +94,6 @@ func appendIdentity(dst, text []byte) []byte {
 	}
 	sum := sha256.Sum256(text)
 	return append(append(dst, text[:identityBytes]...), sum[:]...)
-}
-
-func readCounted(value []byte) (count uint64, text []byte, err error) {
-	count, n := binary.Uvarint(value)
-	if n <= 0 || count == 0 {
-		return 0, nil, errCorrupt
-	}
-	return count, value[n:], nil
 }
 
 // Record implements keyed.Handler. An old row that cannot be ranked was rejected when it was new. If
@@ -276,7 +270,7 @@ func (h *retracting) touch() (err error) {
 func (h *retracting) add(tree *btree.Tree, c recount) (found bool, err error) {
 	err = tree.Update([][]byte{h.key}, func(_ int, stored []byte) ([]byte, error) {
 		found = stored != nil
-		return h.counter.apply(c, stored, h.text)
+		return h.counter.apply(c, btree.Entry{Key: h.key, Value: stored}, h.text)
 	})
 	return found, err
 }
@@ -301,7 +295,7 @@ func (h *retracting) readList() (below bool, err error) {
 func (h *retracting) scanList() (below bool, err error) {
 	h.limit.forget()
 	err = h.tree.Scan(nil, func(e btree.Entry) (bool, error) {
-		count, text, err := readCounted(e.Value)
+		count, text, err := latest.ReadCounted(e)
 		for count > 0 && h.addToList(e.Key, text) {
 			count--
 		}

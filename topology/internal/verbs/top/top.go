@@ -85,7 +85,7 @@ func Verb() verb.Verb {
 // The table "rows" has a tree for each pane, or for each key if there is no window. Over a stream, it
 // maps the rank of a row (see ranking.appendRank), its due time, its origin and a sequence number to
 // the row as JSON. Each tree has a cell; see cellSize. Over a table, a tree maps the rank and
-// appendIdentity of a row to the number of such rows (uvarint) and the row; see also rejectedTree.
+// appendIdentity of a row to the result of latest.AppendCounted; see also rejectedTree.
 // With Packed, there are no trees; see packed_list.go.
 type State struct {
 	Form   int             `json:"form"`
@@ -186,7 +186,7 @@ func (s *State) renderRows(dst, node []byte) ([]byte, error) {
 	for _, e := range entries {
 		count, text := uint64(1), e.Value
 		if s.Table {
-			if count, text, err = readCounted(e.Value); err != nil {
+			if count, text, err = latest.ReadCounted(e); err != nil {
 				return nil, err
 			}
 		}

@@ -1,0 +1,40 @@
+package latest
+
+import (
+	"bytes"
+	"encoding/binary"
+
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+)
+
+// The value of a counted row in a tree is the number of such rows (uvarint), which is never 0, and the
+// row. From plan 2 on, a row with which its key ends is not stored again. The value is then rowInKey,
+// the number, and the length of the row (uvarint).
+const rowInKey = 0
+
+// AppendCounted appends the value for count equal rows with the given key.
+func AppendCounted(dst, key, row []byte, count uint64) []byte {
+	if !bytes.HasSuffix(key, row) {
+		return append(binary.AppendUvarint(dst, count), row...)
+	}
+	dst = binary.AppendUvarint(append(dst, rowInKey), count)
+	return binary.AppendUvarint(dst, uint64(len(row)))
+}
+
+// ReadCounted reads what AppendCounted wrote. The row is a view into the key or the value of e.
+func ReadCounted(e btree.Entry) (count uint64, row []byte, err error) {
+	value, inKey := bytes.CutPrefix(e.Value, []byte{rowInKey})
+	count, n := binary.Uvarint(value)
+	if n <= 0 || count == 0 {
+		return 0, nil, errCorrupt
+	}
+	if !inKey {
+		return count, value[n:], nil
+	}
+
+	size, m := binary.Uvarint(value[n:])
+	if m <= 0 || n+m != len(value) || size > uint64(len(e.Key)) {
+		return 0, nil, errCorrupt
+	}
+	return count, e.Key[len(e.Key)-int(size):], nil
+}
