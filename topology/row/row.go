@@ -94,15 +94,15 @@ func (s *Schema) Append(dst []byte, values []Value) ([]byte, error) {
 	tail := len(dst)
 	for i := range values {
 		v, t, at := &values[i], s.Columns[i].Type, len(dst)
+		if v.kind == Null {
+			continue
+		}
 		if t != Any && (v.kind != t.kind() || t == Float) {
 			converted, err := v.As(t)
 			if err != nil {
 				return nil, &ColumnError{Column: s.Columns[i].Name, Cause: err}
 			}
 			v = &converted
-		}
-		if v.kind == Null {
-			continue
 		}
 		rowlayout.SetPresent(dst[start:], i)
 		bits := v.bits

@@ -318,7 +318,7 @@ func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step 
 	st.EventTime, st.Async = o.Out.Timed, o.Compiled.Async
 	physical.SetPartials(&st, partials(o))
 	st.Retries = o.Compiled.Retries
-	if o.Lends() {
+	if o.Lends() || o.PrunedOutput != nil {
 		st.New = dag.Configure(st.New, func(setup *dag.StepSetup) {
 			if p.plan.Backfill == nil { // a scanned table stores its rows, and the sink treats them differently
 				setup.NetColumns, setup.PrunedOutput = o.NetColumns, o.PrunedOutput

@@ -16,6 +16,9 @@ func pruneRanked(g *graph) {
 	needs := g.Needs(g.readInPassing)
 	for i := range g.Operators {
 		o := &g.Operators[i]
+		if isMap(o) {
+			g.skipNullCopies(o)
+		}
 		if !o.Lends() || o.Unpacks {
 			continue
 		}
@@ -38,6 +41,25 @@ func pruneRanked(g *graph) {
 		did := "emits only " + strings.Join(read, ", ") + ", if checkpoints are aligned"
 		g.Explanation.Rules = append(g.Explanation.Rules, dag.Note{Rule: "prune_ranked", Node: o.Name, Did: did})
 	}
+}
+
+// skipNullCopies marks the columns of the map o that only copy such a null.
+func (g *graph) skipNullCopies(o *dag.OperatorNode) {
+	input := g.Operator(o.From[0])
+	for isFilter(input) {
+		input = g.Operator(input.From[0])
+	}
+	if input == nil || input.PrunedOutput == nil {
+		return
+	}
+
+	values, columns := columnsOf(o), slices.Clone(o.Out.Fields.Columns)
+	for i, c := range columns {
+		field := fieldOf(values[c.Name])
+		from := input.PrunedOutput.Index(field)
+		columns[i].Unread = field != "" && from >= 0 && input.PrunedOutput.Columns[from].Unread
+	}
+	o.PrunedOutput = &row.Schema{Columns: columns}
 }
 
 // readInPassing returns the columns of a table that o needs if its readers need results. Those are all

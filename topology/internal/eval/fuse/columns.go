@@ -116,6 +116,8 @@ type writer struct {
 	columns []column
 	// registers has the value of each column.
 	registers []*typed.Register
+	// sparse has the indexes of the other columns if some are always null, and is nil otherwise.
+	sparse []int
 	// names has the JSON text before each column.
 	names  [][]byte
 	values []row.Value
@@ -128,6 +130,12 @@ func newWriter(schema row.Schema, columns []column) writer {
 		w.registers = append(w.registers, columns[i].value)
 		name := append(make([]byte, 0, typed.ShortText), lead)
 		w.names, lead = append(w.names, append(lazyjson.AppendQuoted(name, []byte(c.Name)), ':')), ','
+		if !c.Unread {
+			w.sparse = append(w.sparse, i)
+		}
+	}
+	if len(w.sparse) == len(columns) {
+		w.sparse = nil
 	}
 	return w
 }

@@ -128,6 +128,10 @@ func (r *Run) rename(p *step.Project) bool {
 		return false
 	}
 	for i, value := range p.Values {
+		if p.Schema.Columns[i].Unread { // it copies a column that is always null
+			columns[i].value = r.builder.Constant(row.Value{})
+			continue
+		}
 		columns[i] = r.column(value, p.Schema.Columns[i].Type, in)
 		if columns[i].value == nil {
 			return false

@@ -157,7 +157,12 @@ func (r *Run) fast(in *record.Record) (keep, ok bool) {
 		value, err = r.object()
 	} else {
 		r.mixed = true
-		if value = typed.Row(r.batch, &r.schema, r.registers); value != nil {
+		if r.sparse != nil {
+			value = typed.SparseRow(r.batch, &r.schema, r.registers, r.sparse)
+		} else {
+			value = typed.Row(r.batch, &r.schema, r.registers)
+		}
+		if value != nil {
 			in.Value = value
 			return true, true
 		}

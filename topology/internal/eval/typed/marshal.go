@@ -40,7 +40,7 @@ func (c *compiler) list(elements []*Register) *Register {
 	}, elements...)
 }
 
-// SimpleList returns an instruction that writes a list of ints and of short strings without escape
+// SimpleList returns an instruction that writes a list of nulls, ints and short strings without escape
 // sequences, which is canonical. It calls general for any other list.
 func SimpleList(out *Register, elements []*Register, general Instruction) Instruction {
 	const maxElements = 16
@@ -57,6 +57,8 @@ func SimpleList(out *Register, elements []*Register, general Instruction) Instru
 				text = append(digits.Append(text, x.Value.Int()), ',')
 			case kind == row.IsString && isSimple(x.Value.Text()):
 				text = append(append(append(text, '"'), x.Value.Text()...), '"', ',')
+			case kind == row.Null:
+				text = append(text, "null,"...)
 			default:
 				out.Canonical = false
 				return general()

@@ -73,3 +73,32 @@ var storedAsIs = [...]uint16{
 	row.String:  1<<row.Null | 1<<row.IsString,
 	row.Decimal: 1<<row.Null | 1<<row.IsDecimal,
 }
+
+// SparseRow is Row for registers that are all null, apart from those with the given indexes.
+func SparseRow(b *record.Batch, schema *row.Schema, values []*Register, indexes []int) []byte {
+	size := schema.FixedSize()
+	for _, i := range indexes {
+		v := &values[i].Value
+		if storedAsIs[schema.Columns[i].Type]>>(v.Kind()&15)&1 == 0 || v.HasLiteral() {
+			return nil
+		}
+		size += len(v.Text())
+	}
+
+	out, at := b.Alloc(size), 0
+	slots, tail := rowlayout.Cut(out, len(values))
+	clear(out[:schema.FixedSize()])
+	for _, i := range indexes {
+		v := &values[i].Value
+		bits := uint64(v.Int())
+		if v.Kind().HasText() {
+			n := copy(tail[at:], v.Text())
+			bits, at = rowlayout.OfText(at, n), at+n
+		}
+		if !v.IsNull() {
+			rowlayout.SetPresent(out, i)
+			rowlayout.SetBits(slots, i, bits)
+		}
+	}
+	return out
+}

@@ -38,8 +38,8 @@ var errCorrupt = errors.New("a packed row in the state is corrupt")
 // Codec packs the rows of one schema, which has at least one column. It belongs to one goroutine.
 type Codec struct {
 	schema row.Schema
-	// prunes is true if a column of schema is unread.
-	prunes bool
+	// read has the indexes of the columns that are not Unread.
+	read []int
 	// members are in the order in which they are written.
 	members []member
 	// normalizer is nil if values are written as a sink writes them.
@@ -68,7 +68,9 @@ func NewCodec(schema row.Schema, normalized bool) *Codec {
 	c.values = make([]row.Value, len(schema.Columns))
 	for i := range schema.Columns {
 		c.members = append(c.members, member{index: i})
-		c.prunes = c.prunes || schema.Columns[i].Unread
+		if !schema.Columns[i].Unread {
+			c.read = append(c.read, i)
+		}
 	}
 
 	name := func(m member) string { return schema.Columns[m.index].Name }
@@ -89,39 +91,62 @@ func NewCodec(schema row.Schema, normalized bool) *Codec {
 func (c *Codec) FixedSize() int { return c.schema.FixedSize() }
 
 // Pack appends the packed form of a row whose numbers are finite.
-func (c *Codec) Pack(dst, value []byte) ([]byte, error) {
-	hasMarkup := typed.HasMarkup(value[min(c.FixedSize(), len(value)):])
-	for i := range c.schema.Columns {
-		v, err := c.schema.Get(value, i)
-		if err != nil {
-			return nil, err
-		}
+func (c *Codec) Pack(dst, value []byte) (_ []byte, err error) {
+	if len(value) < c.FixedSize() {
+		return nil, errCorrupt
+	}
 
-		switch kind := v.Kind(); {
-		case kind == row.Null:
+	slots, tail := rowlayout.Cut(value, len(c.columns))
+	hasMarkup := typed.HasMarkup(tail)
+	allPlain := !hasMarkup && lazyjson.IsPlain(tail)
+	for i := 0; i < len(c.columns) && err == nil; i++ {
+		t, bits := c.schema.Columns[i].Type, rowlayout.Bits(slots, i)
+		start, end := rowlayout.Text(bits)
+		switch inTail := end <= uint64(len(tail)); {
+		case rowlayout.IsNull(value, i):
 			dst = append(dst, nullKind)
-		case kind == row.IsInt:
-			var number [binary.MaxVarintLen64]byte
-			dst = appendColumn(dst, intKind, binary.AppendVarint(number[:0], v.Int()))
-		case kind == row.IsString && lazyjson.IsPlain(v.Text()) && !(hasMarkup && typed.HasMarkup(v.Text())):
-			dst = appendColumn(dst, plainKind, v.Text())
-		case kind == row.IsDecimal:
-			dst = appendColumn(dst, jsonKind, v.Text())
+		case t == row.Int:
+			dst = appendInt(dst, int64(bits))
+		case t == row.String && inTail && (allPlain || !hasMarkup && lazyjson.IsPlain(tail[start:end])):
+			dst = appendColumn(dst, plainKind, tail[start:end])
+		case t == row.Decimal && inTail:
+			dst = appendColumn(dst, jsonKind, tail[start:end])
 		default:
-			text, err := c.compact(v)
-			if err != nil {
-				return nil, err
-			}
-			dst = appendColumn(dst, jsonKind, text)
+			dst, err = c.packColumn(dst, value, i)
 		}
 	}
-	return dst, nil
+	return dst, err
+}
+
+// packColumn appends column i of a row, which may have any value.
+func (c *Codec) packColumn(dst, value []byte, i int) ([]byte, error) {
+	v, err := c.schema.Get(value, i)
+	switch kind := v.Kind(); {
+	case err != nil:
+		return nil, err
+	case kind == row.Null:
+		return append(dst, nullKind), nil
+	case kind == row.IsInt:
+		return appendInt(dst, v.Int()), nil
+	case kind == row.IsString && lazyjson.IsPlain(v.Text()) && !typed.HasMarkup(v.Text()):
+		return appendColumn(dst, plainKind, v.Text()), nil
+	}
+
+	text, err := c.compact(v)
+	return appendColumn(dst, jsonKind, text), err
+}
+
+func appendInt(dst []byte, n int64) []byte {
+	head := len(dst)
+	dst = binary.AppendVarint(append(dst, 0), n)
+	dst[head] = byte(len(dst)-head-1)<<kindBits | intKind
+	return dst
 }
 
 // Restores reports whether Pack and Unpack are certain to give the bytes of a row back. The numbers of
 // the row must be finite.
 func (c *Codec) Restores(value []byte) bool {
-	if c.prunes || len(value) < c.FixedSize() {
+	if len(c.read) < len(c.columns) || len(value) < c.FixedSize() {
 		return false
 	}
 
@@ -165,10 +190,8 @@ func (c *Codec) Unpack(dst, packed []byte) (_ []byte, err error) {
 		return nil, errCorrupt
 	}
 
-	for i, at := range c.columns {
-		if c.schema.Columns[i].Unread {
-			continue
-		}
+	for _, i := range c.read {
+		at := c.columns[i]
 		switch data := packed[at.start:at.end]; at.kind {
 		case nullKind:
 			c.values[i] = row.Value{}
@@ -226,16 +249,22 @@ func (c *Codec) appendValue(dst, text []byte) ([]byte, error) {
 
 // locate fills c.columns, and reports whether the row has exactly those.
 func (c *Codec) locate(packed []byte) bool {
-	at := 0
-	for i := range c.columns {
-		head, n := binary.Uvarint(packed[at:])
+	at, columns := 0, c.columns
+	for i := range columns {
+		if at >= len(packed) {
+			return false
+		}
+		head, n := uint64(packed[at]), 1
+		if head >= 0x80 { // most columns are shorter
+			head, n = binary.Uvarint(packed[at:])
+		}
 		if n <= 0 || head>>kindBits > uint64(len(packed)-at-n) {
 			return false
 		}
 
 		start := at + n
 		at = start + int(head>>kindBits)
-		c.columns[i] = column{kind: int(head & (1<<kindBits - 1)), start: start, end: at}
+		columns[i] = column{kind: int(head & (1<<kindBits - 1)), start: start, end: at}
 	}
 	return at == len(packed)
 }

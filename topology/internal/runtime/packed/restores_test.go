@@ -45,3 +45,33 @@ func TestRestoredRowsKeepTheirBytes(t *testing.T) {
 		t.Errorf("only %d rows count as restored", restored)
 	}
 }
+
+// Differ compares stored rows with new ones, so a value must always get the same bytes.
+func TestEachValueHasOnePackedForm(t *testing.T) {
+	samples := []struct {
+		of    row.Type
+		value row.Value
+		want  string
+	}{
+		{row.Int, row.Value{}, "\x00"},
+		{row.Int, row.OfInt(-65), "\x09\x81\x01"},
+		{row.Any, row.OfInt(1), "\x05\x02"},
+		{row.Bool, row.OfBool(true), "\x13true"},
+		{row.Float, row.OfFloat(0.5), "\x0f0.5"},
+		{row.Decimal, row.OfDecimal([]byte("1.50")), "\x131.50"},
+		{row.String, row.OfString("a"), "\x06a"},
+		{row.Any, row.OfString("a"), "\x06a"},
+		{row.String, row.OfString("<"), "\x0f\"<\""},
+		{row.String, row.OfString("é"), "\x13\"é\""},
+	}
+	for _, a := range samples {
+		for _, b := range samples {
+			schema := row.Schema{Columns: []row.Column{{Type: a.of}, {Type: b.of}}}
+			value, appendErr := schema.Append(nil, []row.Value{a.value, b.value})
+			got, err := NewCodec(schema, false).Pack(nil, value)
+			if err := errors.Join(appendErr, err); err != nil || string(got) != a.want+b.want {
+				t.Errorf("got %q, want %q; error %v", got, a.want+b.want, err)
+			}
+		}
+	}
+}
