@@ -22,11 +22,12 @@ func (p *planner) withSubtotals(s *dag.Subtotals, build dag.Builder) dag.Builder
 		}
 
 		combiner, err := newCombiner(ctx)
-		if err != nil {
-			return nil, err
+		if c, ok := combiner.(*combine.Operator); ok {
+			if folder, ok := c.Folder().(fuse.Folder); ok {
+				operator = &fuse.Sets{FlatMap: flatMap, By: s.By, Folder: folder}
+			}
 		}
-		folder := combiner.(*combine.Operator).Folder().(fuse.Folder) // that of a window
-		return &fuse.Sets{FlatMap: flatMap, By: s.By, Folder: folder}, nil
+		return operator, err
 	}
 }
 
