@@ -350,7 +350,11 @@ func (c *Consumer) gap(ctx context.Context, p *partition) (kafka.Class, error) {
 		p.push(&fetched{partition: p})
 		return kafka.Retry, nil
 	}
-	if err := c.skip(p, gap); err != nil {
+	err = c.skip(p, gap)
+	if errors.Is(err, gap) {
+		err = c.withOtherGaps(ctx, gap)
+	}
+	if err != nil {
 		return kafka.Stop, err
 	}
 	return kafka.Retry, nil

@@ -469,3 +469,30 @@ func TestAnOffsetOutOfRangeInATopicThatAnotherBrokerLacks(t *testing.T) {
 		t.Errorf("class %v, error %v", class, err)
 	}
 }
+
+func TestAGapNamesTheOtherPartitionsThatHaveOne(t *testing.T) {
+	f := newFixture(t)
+	f.produce(t, sarama.CompressionNone, 10)
+	for p := range int32(2) {
+		if err := f.fake.DeleteRecords("in", p, 6); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	for offset, want := range map[int64]string{
+		3: "in-1 (3 to 5)", 12: "in-1 (10 to 11)", 6: "transaction markers)", 10: "transaction markers)",
+	} {
+		o := f.options([]record.Position{
+			{Source: "src", Topic: "in", Offset: 2, LeaderEpoch: -1},
+			{Source: "src", Topic: "in", Partition: 1, Offset: offset, LeaderEpoch: -1},
+		})
+		o.Owner = func(_, partition int32) int { return []int{0, Elsewhere}[partition] }
+		c, err := New(t.Context(), f.cluster, o)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := c.Run(t.Context()); !errors.As(err, new(*GapError)) || !strings.HasSuffix(err.Error(), want) {
+			t.Errorf("with in-1 at offset %d, Run returned %v; want the ending %q", offset, err, want)
+		}
+	}
+}
