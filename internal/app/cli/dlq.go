@@ -134,7 +134,7 @@ The progress is kept in the compacted topic JOB-weir-redrive.
 The command refuses, with exit status 3, unless --accept names each risk that applies or --to names another topic:
 
   duplicates   another branch, a stateful operator, a service or a replay may have processed the record already
-  dropped      deduplicate or a table has seen the record and will drop it; use --to instead
+  dropped      deduplicate will drop the record, or a table will if its row is unchanged
   overwrites   the record or its result reaches a compacted topic or a table, where it can replace a newer row
   late         the record keeps its event time, so on_late will probably apply to it
 

@@ -158,3 +158,11 @@ func TestRedriveSaysWhatIsWrong(t *testing.T) {
 		}
 	}
 }
+
+func TestARefusedRedriveCountsItsDeadLetters(t *testing.T) {
+	var out strings.Builder
+	err := writeRedrive(&out, &dlq.Report{DryRun: true, Refused: 9, Before: 1}, "")
+	if err != nil || out.String() != "9 dead letters refused, 1 redriven before\n" {
+		t.Errorf("the report is %q, with the error %v", out.String(), err)
+	}
+}

@@ -102,7 +102,11 @@ func writeRedrive(w io.Writer, r *dlq.Report, to string) error {
 	for _, s := range r.Skipped {
 		fmt.Fprintf(&b, "skipped %s, such as %s: %s\n", render.Count(s.Count, "dead letter"), s.Example, s.Detail)
 	}
-	fmt.Fprintf(&b, "%s %s, %d redriven before\n", render.Count(r.Redriven, "dead letter"), redriven, r.Before)
+	count := r.Redriven
+	if r.Refused > 0 {
+		count, redriven = r.Refused, "refused"
+	}
+	fmt.Fprintf(&b, "%s %s, %d redriven before\n", render.Count(count, "dead letter"), redriven, r.Before)
 	writeForeign(&b, r.Foreign)
 	_, err := io.WriteString(w, b.String())
 	return err

@@ -223,8 +223,9 @@ func (f *flow) notChosen(topic string, failed map[topology.Target]bool) (closed 
 func (f *flow) subject(step string) string { return topology.ScriptNames(f.graph).Step(step) }
 
 // dropper returns a source or an operator that a record of topic has passed on its way to the named
-// step, and that drops a repeated record. It returns "" if there is none.
-func (f *flow) dropper(topic, step string) string {
+// step, and that drops a repeated record. It returns "" if there is none. A table drops only a
+// repetition of its current row.
+func (f *flow) dropper(topic, step string) (name string, isTable bool) {
 	copies, failed := f.walk(topic, nil, nil).copies, f.named(step)
 	for i, t := range f.traits {
 		if !t.dropsRepeats || copies[topology.Target{Kind: topology.ToStep, Index: i}] == 0 {
@@ -233,10 +234,10 @@ func (f *flow) dropper(topic, step string) string {
 		behind := f.newWalk(nil, nil)
 		behind.send(f.plan.Steps[i].Out, 1, false)
 		if slices.ContainsFunc(failed, func(n topology.Target) bool { return behind.copies[n] > 0 }) {
-			return f.subject(f.plan.Steps[i].Owner.Name)
+			return f.subject(f.plan.Steps[i].Owner.Name), f.plan.Steps[i].Role == topology.RoleRows
 		}
 	}
-	return ""
+	return "", false
 }
 
 // preserved reports whether the dead letters of a step have the key, value and headers of their

@@ -207,8 +207,8 @@ func TestDropper(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := f.dropper("in", c.failed); got != c.want {
-			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		if got, isTable := f.dropper("in", c.failed); got != c.want || isTable != (got == "in") {
+			t.Errorf("%s: got %q (a table: %v), want %q", c.name, got, isTable, c.want)
 		}
 	}
 }

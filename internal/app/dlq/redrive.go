@@ -65,8 +65,9 @@ type kind struct {
 	cause, topic string
 	failure      failure
 	preserved    bool
-	// dropper is the result of flow.dropper.
-	dropper string
+	// dropper and dropperIsTable are the results of flow.dropper.
+	dropper        string
+	dropperIsTable bool
 }
 
 // run is one redrive.
@@ -96,6 +97,7 @@ func (q *Queue) Redrive(ctx context.Context, o Options) (*Report, error) {
 	}
 	r.assess(ctx)
 	if len(r.pending) == 0 || len(r.report.Unaccepted()) > 0 {
+		r.report.Refused = len(r.pending)
 		return r.report, nil
 	}
 	return r.report, r.send(ctx)
@@ -196,7 +198,8 @@ func (r *run) kindOf(l *letter, cause string) *kind {
 	}
 	k := r.kinds[key]
 	if k == nil {
-		k = &kind{key.cause, key.topic, key.failure, r.flow.preserved(key.topic, l.step), r.flow.dropper(key.topic, l.step)}
+		k = &kind{cause: key.cause, topic: key.topic, failure: key.failure, preserved: r.flow.preserved(key.topic, l.step)}
+		k.dropper, k.dropperIsTable = r.flow.dropper(key.topic, l.step)
 		if len(r.kinds) < 2*maxCauses {
 			r.kinds[key] = k
 		}

@@ -348,3 +348,18 @@ func TestTwoRunsAtOnce(t *testing.T) {
 		})
 	}
 }
+
+func TestATableDropsOnlyItsCurrentRow(t *testing.T) {
+	b := newBed(t, ", table: true", filterA, sinkA)
+	b.reject("a", "bad", b.input("a", "b")...)
+	r, err := b.queue().Redrive(t.Context(), Options{DryRun: true, Batch: 2})
+	b.must(err)
+
+	i := slices.IndexFunc(r.Risks, func(risk Risk) bool { return risk.Name == Dropped })
+	if i < 0 || !strings.Contains(r.Risks[i].Reason, "can replace the newer one") {
+		t.Errorf("the risks are %+v", r.Risks)
+	}
+	if r.Refused != 2 {
+		t.Errorf("%d dead letters count as refused, want 2", r.Refused)
+	}
+}

@@ -9,6 +9,8 @@ type Report struct {
 	Records map[string]int `json:"records"`
 	// Redriven counts the dead letters that this run has dealt with. Several can share a record.
 	Redriven int `json:"redriven"`
+	// Refused counts the dead letters that were held back because a risk is not accepted.
+	Refused int `json:"refused,omitempty"`
 	// Before counts the dead letters whose record an earlier run has written.
 	Before  int       `json:"redriven_before"`
 	Skipped []Skipped `json:"skipped"`

@@ -16,7 +16,7 @@ import (
 const (
 	// Duplicates means that the job may process a record for the second time.
 	Duplicates = "duplicates"
-	// Dropped means that an operator has seen the record, and will drop it as a repetition.
+	// Dropped means that an operator has seen the record, and may drop it as a repetition.
 	Dropped = "dropped"
 	// Overwrites means that an old row may replace a newer one.
 	Overwrites = "overwrites"
@@ -79,6 +79,11 @@ func (r *run) assess(ctx context.Context) {
 func (k *kind) risks() []Risk {
 	if k.dropper == "" {
 		return nil
+	}
+	if k.dropperIsTable {
+		return []Risk{{Name: Dropped,
+			Reason: k.dropper + " is a table that has seen the record; it drops the record if the row is unchanged, " +
+				"and otherwise the old row can replace the newer one; to correct the results, run weir rebuild instead"}}
 	}
 	return []Risk{{Name: Dropped,
 		Reason: fmt.Sprintf("%s has seen the record and will drop it, yet it would count as redriven; "+
