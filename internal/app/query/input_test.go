@@ -63,3 +63,14 @@ func TestAnEndlessStreamIsNotHeld(t *testing.T) {
 	}
 	wantFinal(t, o, script, "save it in a file")
 }
+
+func TestAnUnknownTableMayBeATopic(t *testing.T) {
+	wantFinal(t, Options{}, "SELECT * FROM orders", "--brokers")
+}
+
+func TestTheAdviceForANumberFitsItsType(t *testing.T) {
+	for to, form := range map[string]string{"INT": "1234", "DECIMAL(9, 2)": "1234.50"} {
+		wantFinal(t, Options{}, "SELECT CAST(qty AS "+to+") FROM (VALUES ('3 pcs')) t (qty)",
+			"expected a form such as "+form+"; make sure that the column is a STRING, and use REPLACE")
+	}
+}

@@ -31,7 +31,7 @@ func suggest(what string, name syntax.Name, names []string) string {
 	case name.Quoted && what == "column":
 		return "; a string takes single quotes"
 	case len(names) == 0 && what == "table":
-		return "; declare it with CREATE TABLE, or give weir sql --input " + name.Text + "=FILE"
+		return "; declare it with CREATE TABLE, or give weir sql --input " + name.Text + "=FILE or --brokers"
 	case len(names) == 0 || len(names) > mostListed:
 		return ""
 	}

@@ -36,7 +36,8 @@ func (e *unreadableError) Error() string {
 }
 
 const (
-	asString   = "declare the column as STRING, and use "
+	// asString must fit both a column of another type and the CAST of a string.
+	asString   = "make sure that the column is a STRING, and use "
 	ofDebezium = "for a table from Debezium, set 'weir.encoding.time' to the connector's time.precision.mode, " +
 		"by default 'adaptive' or for MySQL 'adaptive_time_microseconds', and declare the column as in the database"
 )
@@ -117,7 +118,10 @@ func (e *unreadableError) timeAdvice() string {
 }
 
 func (e *unreadableError) numberAdvice() string {
-	const expected = "expected a form such as 1234.50; " + asString
+	expected := "expected a form such as 1234.50; " + asString
+	if e.to.IsInteger() {
+		expected = "expected a form such as 1234; " + asString
+	}
 	switch {
 	case withComma.MatchString(e.text):
 		return fmt.Sprintf("%sCAST(REPLACE(REPLACE(x, '.', ''), ',', '.') AS %s) for a decimal comma, "+
