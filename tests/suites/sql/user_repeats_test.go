@@ -111,8 +111,13 @@ func TestStoredResultsOfOneCallServeSeveralColumns(t *testing.T) {
 // expectNothingLost fails unless each step of a script continues without a recomputation or a warning.
 func (b *bankJob) expectNothingLost(stored *topology.Blueprint, script string) {
 	b.t.Helper()
-	now := load(b.t, "job.sql", script).Graph.Blueprint()
-	for _, step := range topology.Compare(stored, now, func(string) bool { return false }) {
+	now := load(b.t, "job.sql", script).Graph
+	list := topology.Compare(stored, now.Blueprint(), func(string) bool { return false })
+	for _, warning := range now.Rewired(stored, list, func(string) bool { return true }) {
+		b.t.Error(warning)
+	}
+
+	for _, step := range list {
 		for _, c := range step.Changes {
 			if c.Warning || c.Fate != verb.Kept && c.Fate != verb.Migrated {
 				b.t.Error(c)

@@ -33,6 +33,9 @@ func Rewired(
 	before, now := released.WithSteps(before, blueprint.Of(g))
 	r := newRewiring(before, now, transitions)
 	for _, t := range transitions.Continuing() {
+		if before.Operator(t.From) == nil { // the conversion has added this repeated call
+			continue
+		}
 		if was := stepname.Owner(t.From); slices.ContainsFunc(t.Checkpoint.Conversion.QueueHolders(t.From), hasEntries) {
 			r.waiting[was] = max(r.waiting[was], inspect.WaitingIn(g.Verbs, before, t.From))
 		}
