@@ -3,7 +3,6 @@ package sqleval
 import (
 	"bytes"
 	"net/url"
-	"regexp"
 	"strings"
 
 	"github.com/weirstream/weir/topology/row"
@@ -23,33 +22,97 @@ func decodeURL(v []row.Value) (row.Value, error) {
 	return null, nil
 }
 
-// urlParts has a group for each part of PARSE_URL. Package url would decode the parts, and refuse
-// addresses that Flink takes.
-var urlParts = regexp.MustCompile(`(?s)^(?P<PROTOCOL>[A-Za-z][A-Za-z0-9+.-]*):` +
-	`(?://(?P<AUTHORITY>(?:(?P<USERINFO>[^/?#@]*)@)?(?P<HOST>\[[^/?#\]]*\]|[^/?#:]*)(?P<port>[^/?#]*)))?` +
-	`(?P<FILE>(?P<PATH>[^?#]*)(?:\?(?P<QUERY>[^#]*))?)(?:#(?P<REF>.*))?$`)
+// urlParts has the parts of PARSE_URL. An absent part is nil. Package url would decode the parts, and
+// refuse addresses that Flink takes.
+type urlParts struct{ protocol, authority, userInfo, host, file, path, query, ref []byte }
 
-var urlPort = regexp.MustCompile(`^(:\d*)?$`)
+// read splits an address, and reports whether its protocol and its port are valid.
+func (u *urlParts) read(address []byte) bool {
+	protocol, rest, found := bytes.Cut(address, []byte(":"))
+	if !found || !isProtocol(protocol) {
+		return false
+	}
+	u.protocol = protocol
+	u.file, u.ref, _ = bytes.Cut(rest, []byte("#"))
+	u.path, u.query, _ = bytes.Cut(u.file, []byte("?"))
+
+	rest, found = bytes.CutPrefix(u.path, []byte("//"))
+	if !found {
+		return true
+	}
+	u.authority, _, _ = bytes.Cut(rest, []byte("/"))
+	end := len("//") + len(u.authority)
+	u.file, u.path = u.file[end:], u.path[end:]
+	return u.readAuthority()
+}
+
+// readAuthority splits u.authority, and reports whether its port is absent or has only digits.
+func (u *urlParts) readAuthority() bool {
+	server := u.authority
+	if userInfo, rest, found := bytes.Cut(server, []byte("@")); found {
+		u.userInfo, server = userInfo, rest
+	}
+
+	u.host, _, _ = bytes.Cut(server, []byte(":"))
+	if end := bytes.IndexByte(server, ']'); end > 0 && server[0] == '[' { // an IPv6 address
+		u.host = server[:end+1]
+	}
+	port := server[len(u.host):]
+	return len(port) == 0 || port[0] == ':' && len(bytes.TrimLeft(port[1:], "0123456789")) == 0
+}
+
+func isProtocol(text []byte) bool {
+	for i, c := range text {
+		switch {
+		case 'a' <= c && c <= 'z', 'A' <= c && c <= 'Z':
+		case i > 0 && strings.IndexByte("0123456789+.-", c) >= 0:
+		default:
+			return false
+		}
+	}
+	return len(text) > 0
+}
+
+// part returns nil for an absent part and for an unknown name. An absent host is empty.
+func (u *urlParts) part(name []byte) []byte {
+	switch string(name) {
+	case "PROTOCOL":
+		return bytes.ToLower(u.protocol)
+	case "AUTHORITY":
+		return u.authority
+	case "USERINFO":
+		return u.userInfo
+	case "HOST":
+		if u.host == nil {
+			return []byte{}
+		}
+		return u.host
+	case "FILE":
+		return u.file
+	case "PATH":
+		return u.path
+	case "QUERY":
+		return u.query
+	case "REF":
+		return u.ref
+	}
+	return nil
+}
 
 func parseURL(v []row.Value) (row.Value, error) {
-	text, name := bytes.TrimSpace(v[0].Text()), string(v[1].Text())
-	match := urlParts.FindSubmatchIndex(text)
-	group, port := urlParts.SubexpIndex(name), urlParts.SubexpIndex("port")
-	if match == nil || group < 0 || group == port || !urlPort.Match(submatch(text, match, port).Text()) {
+	var u urlParts
+	if !u.read(bytes.TrimSpace(v[0].Text())) {
 		return null, nil
 	}
 
-	switch part := submatch(text, match, group); {
-	case len(v) > 2 && name == "QUERY":
-		return queryParameter(part.Text(), v[2].Text()), nil
-	case len(v) > 2:
+	name := v[1].Text()
+	switch part := u.part(name); {
+	case len(v) > 2 && string(name) == "QUERY":
+		return queryParameter(part, v[2].Text()), nil
+	case len(v) > 2 || part == nil:
 		return null, nil
-	case name == "PROTOCOL":
-		return row.OfText(bytes.ToLower(part.Text())), nil
-	case name == "HOST" && part.IsNull():
-		return row.OfString(""), nil
 	default:
-		return part, nil
+		return row.OfText(part), nil
 	}
 }
 
