@@ -15,6 +15,8 @@ import (
 type matcher struct {
 	group int
 	root  continuation
+	// first has the characters with which a match can start. It is nil if a match can be empty.
+	first *asciiSet
 	text  []byte
 	// start and end are those of the group, or -1.
 	start, end int
@@ -38,6 +40,9 @@ func newMatcher(source string, group int) *matcher {
 	if m.root = m.compile(whole, func(int) bool { return true }); m.root == nil {
 		return nil
 	}
+	if first := new(asciiSet); !first.addFirst(tree) {
+		m.first = first
+	}
 	return m
 }
 
@@ -54,9 +59,19 @@ func (m *matcher) extract(text []byte) (row.Value, bool) {
 // search sets start and end for the first match from m.text[at] on.
 func (m *matcher) search(at int) {
 	m.start, m.end = -1, -1
-	for ; at <= len(m.text) && m.budget >= 0 && !m.root(at); at++ {
+	at = m.nextStart(at)
+	for at <= len(m.text) && m.budget >= 0 && !m.root(at) {
 		m.budget--
+		at = m.nextStart(at + 1)
 	}
+}
+
+// nextStart skips the positions, from at on, where no match can start.
+func (m *matcher) nextStart(at int) int {
+	for m.first != nil && at < len(m.text) && !m.first[m.text[at]] {
+		at++
+	}
+	return at
 }
 
 // appendReplaced appends text with a literal in place of each match. The group must be 0. It reports
@@ -169,12 +184,8 @@ func (m *matcher) repeat(class *syntax.Regexp, least, most int, next continuatio
 	if ranges == nil {
 		return nil
 	}
-	has := new([256]bool)
-	for pair := range slices.Chunk(ranges, 2) {
-		for c := pair[0]; c <= pair[1] && c < utf8.RuneSelf; c++ {
-			has[c] = true
-		}
-	}
+	has := new(asciiSet)
+	has.add(ranges)
 	return func(at int) bool {
 		rest, n := m.text[at:], 0
 		for n < len(rest) && n != most && has[rest[n]] {
@@ -202,4 +213,46 @@ func rangesOf(class *syntax.Regexp) []rune {
 		return []rune{class.Rune[0], class.Rune[0]}
 	}
 	return nil
+}
+
+// asciiSet is a set of ASCII characters. Any byte is a valid index.
+type asciiSet [256]bool
+
+// add adds the ASCII characters in a result of rangesOf.
+func (s *asciiSet) add(ranges []rune) {
+	for pair := range slices.Chunk(ranges, 2) {
+		for c := pair[0]; c <= pair[1] && c < utf8.RuneSelf; c++ {
+			s[c] = true
+		}
+	}
+}
+
+// addFirst adds the characters with which a match of a simple pattern can start.
+func (s *asciiSet) addFirst(re *syntax.Regexp) (mayBeEmpty bool) {
+	switch re.Op {
+	case syntax.OpEmptyMatch, syntax.OpBeginText, syntax.OpEndText:
+		return true
+	case syntax.OpLiteral:
+		s.add([]rune{re.Rune[0], re.Rune[0]})
+	case syntax.OpCapture, syntax.OpPlus:
+		return s.addFirst(re.Sub[0])
+	case syntax.OpQuest, syntax.OpStar, syntax.OpRepeat:
+		return s.addFirst(re.Sub[0]) || re.Op != syntax.OpRepeat || re.Min == 0
+	case syntax.OpConcat:
+		for _, sub := range re.Sub {
+			if !s.addFirst(sub) {
+				return false
+			}
+		}
+		return true
+	case syntax.OpAlternate:
+		for _, sub := range re.Sub {
+			if s.addFirst(sub) {
+				mayBeEmpty = true
+			}
+		}
+	default:
+		s.add(rangesOf(re))
+	}
+	return mayBeEmpty
 }
