@@ -78,8 +78,8 @@ func Round(a []byte, places int64, mode Rounding) ([]byte, error) {
 	if places < -MaxDigits || places > MaxScale {
 		return nil, fmt.Errorf("cannot round to %d places, expected %d to %d", places, -MaxDigits, MaxScale)
 	}
-	if s, ok := ParseSmall(a); ok && mode == HalfUp {
-		if s, ok = s.Round(int(places)); ok {
+	if s, ok := ParseSmall(a); ok {
+		if s, ok = s.roundBy(mode, int(places)); ok {
 			return s.Append(nil), nil
 		}
 	}

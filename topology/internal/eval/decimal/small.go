@@ -160,6 +160,27 @@ func (s Small) Round(scale int) (Small, bool) {
 	return s.Divide(Small{coefficient: 1}, scale)
 }
 
+// roundBy is Round for HalfUp, Floor, Ceiling and Down. It may report false for any other mode.
+func (s Small) roundBy(mode Rounding, scale int) (Small, bool) {
+	dropped := s.scale - scale
+	if mode == HalfUp || dropped <= 0 {
+		return s.Round(scale)
+	}
+	if scale < 0 || dropped > smallDigits {
+		return Small{}, false
+	}
+
+	unit := int64(powersOfTen[dropped])
+	whole, rest := s.coefficient/unit, s.coefficient%unit
+	switch {
+	case mode == Floor && rest < 0:
+		whole--
+	case mode == Ceiling && rest > 0:
+		whole++
+	}
+	return Small{whole, scale}, mode == Floor || mode == Ceiling || mode == Down
+}
+
 // Float returns the nearest float. It reports false unless one division gives that.
 func (s Small) Float() (float64, bool) {
 	if s.magnitude() > 1<<53 || s.scale > smallDigits {
