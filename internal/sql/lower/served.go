@@ -48,7 +48,9 @@ func describeServed(l *lowering) {
 
 // requireOwnTopic reports a materialized view that would also serve the rows of another statement.
 func requireOwnTopic(l *lowering, t *tabledef.Table) {
-	shares := func(o *relation.Output) bool { return o.Target != nil && o.Target != t && t.SharesTopic(&o.Target.Table) }
+	shares := func(o *relation.Output) bool {
+		return o.Target != nil && o.Target != t && t.SharesTopic(&o.Target.Table)
+	}
 	if i := slices.IndexFunc(l.Outputs, shares); i >= 0 && t.Definition.OfView {
 		l.report.Errorf(t.Pos, "the job writes %s to the same topic as %s; give the view a topic of its own",
 			l.Outputs[i].Target.Name, t.Name)
