@@ -3,6 +3,7 @@ package dag
 import (
 	"slices"
 
+	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/runtime/pairing"
 	"github.com/weirstream/weir/topology/internal/runtime/skip"
@@ -28,6 +29,8 @@ type Shortcut struct {
 	Scope *expression.Scope
 	// Pairing replaces that of the operator, even if Off is true. It comes with Skips, and without Test.
 	Pairing *pairing.Plan
+	// Lanes comes with Skips.InLanes.
+	Lanes *Lanes
 	// Fields lists, for each input, the only fields that are stored. A nil element stands for all.
 	Fields [][]string
 	// Follows names the joins upstream. If one of them takes a shortcut with Fields, the rows that
@@ -37,6 +40,14 @@ type Shortcut struct {
 	Needs [][2]string
 	// Off is true if no operator may start with the shortcut. A join that has it skips no more rows.
 	Off bool
+}
+
+// Lanes describes an operator that stores a table once in each subtask.
+type Lanes struct {
+	// Storing returns the lanes that store the table. owners has the subtask of each key group.
+	Storing func(owners []int32) []string
+	// CopyChanges gives each of those lanes the changes of the table among in-flight records.
+	CopyChanges func(records []record.Record, lanes []string) []record.Record
 }
 
 // ID identifies the shortcut among the instances of one revision.

@@ -7,7 +7,6 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
-	"github.com/weirstream/weir/topology/internal/verbs/join"
 )
 
 // TimedMark follows the values in Step.Takes of a step whose input has event time.
@@ -94,8 +93,8 @@ func (d *Destination) Convert(records []record.Record) []record.Record {
 	if d.convert != nil {
 		records = rewritten(records, func(r *record.Record) ([]byte, error) { return (*d.convert)(r.Value) })
 	}
-	if d.plan != nil && d.plan.hasLanes(d.Target) {
-		records = join.CopyChanges(records, join.StoringLanes(d.plan.Owners))
+	if lanes := d.lanes(); lanes != nil {
+		records = lanes.CopyChanges(records, lanes.Storing(d.plan.Owners))
 	}
 	return records
 }

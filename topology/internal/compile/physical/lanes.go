@@ -1,17 +1,17 @@
 package physical
 
-import (
-	"slices"
+import "github.com/weirstream/weir/topology/internal/compile/dag"
 
-	"github.com/weirstream/weir/topology/internal/compile/dag"
-)
-
-// hasLanes reports whether a target is the keyed step of a lookup with lanes, or its sorted copy.
-func (p *Plan) hasLanes(t Target) bool {
-	if t.Kind != ToStep || t.Index < 0 || p.Steps[t.Index].Role != dag.RoleVerb {
-		return false
+// lanes returns nil unless d is the keyed step of a lookup with lanes, or its sorted copy.
+func (d *Destination) lanes() *dag.Lanes {
+	p, t := d.plan, d.Target
+	if p == nil || t.Kind != ToStep || t.Index < 0 || p.Steps[t.Index].Role != dag.RoleVerb {
+		return nil
 	}
-	return slices.ContainsFunc(p.shortcuts, func(s *dag.Shortcut) bool {
-		return s.Operator == p.Steps[t.Index].Owner.Name && s.Skips != nil && s.Skips.InLanes
-	})
+	for _, s := range p.shortcuts {
+		if s.Lanes != nil && s.Operator == p.Steps[t.Index].Owner.Name {
+			return s.Lanes
+		}
+	}
+	return nil
 }

@@ -8,7 +8,6 @@ import (
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/internal/verbs/join"
 )
 
 // SetLayout gives a new plan the function that adds its sources, chains, steps, edges and outputs,
@@ -68,8 +67,8 @@ func (p *Plan) noteShortcuts(b *blueprint.Blueprint) {
 				o.Pruned = s.Fields
 			case s.Skips != nil && o.Name == s.Operator:
 				o.Skips = append(o.Skips, *s.Skips)
-				if s.Skips.InLanes {
-					o.Lanes = join.StoringLanes(p.Owners)
+				if s.Lanes != nil {
+					o.Lanes = s.Lanes.Storing(p.Owners)
 				}
 			}
 		}
