@@ -68,7 +68,7 @@ GO_TEST = $(if $(TEST_TMPDIR),TMPDIR='$(TEST_TMPDIR)') $(GO) test -toolexec=nice
 QUICK_PACKAGES = GO='$(GO)' tests/tools/quick-packages.sh
 .PHONY: test test-all
 # Most tests have a heap of a few megabytes, which the default would collect all the time.
-test test-all: export GOGC ?= 400
+test test-all race: export GOGC ?= 400
 test: ## a quick form of every suite that needs no server, and of the tests of public and changed packages
 	@echo 'Compiling and running the tests. The slowest packages come first, so the first result can take minutes.'
 	@selected=$$($(QUICK_PACKAGES) selected) && $(GO_TEST) -short $(filter-out ./internal/%,$(LONGEST)) $$selected
@@ -144,7 +144,8 @@ INTEGRATION_TEST = GOFLAGS='$(GOFLAGS) -ldflags=-s' $(GO) test -count=1 -paralle
 integration-packages: servers
 	$(INTEGRATION_TEST) -p 3 -timeout 20m -run '^($(INTEGRATION_TESTS))$$' -skip '^TestReleasedEdits' $(SLOWEST) $(filter-out $(SLOWEST) ./tests/suites/chaos ./tests/suites/compat,$(INTEGRATION_PACKAGES))
 
-# These tests fill two cores alone.
+# These tests fill two cores alone. With hundreds of steps, a released binary would spend almost half of its time collecting garbage.
+integration-compat: export GOGC ?= 400
 integration-compat: servers
 	$(INTEGRATION_TEST) -v -timeout 20m -run '^TestEachReleaseBuilds$$' ./tests/suites/compat
 	TEST_TMPDIR='$(TEST_TMPDIR)' $(INTEGRATION_TEST) -timeout 20m ./tests/suites/compat
