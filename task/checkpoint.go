@@ -42,10 +42,9 @@ type checkpoint struct {
 	patience *time.Timer
 	// patient is record.Barrier.Settle of the trigger, and settlesAll is the result of settlesAllChains.
 	patient, settlesAll bool
-	// settleBy is when the barrier stops waiting for due work. partsAtLimit counts the parts of that work
-	// that have ended with a state at its dirty limit.
-	settleBy     time.Time
-	partsAtLimit int
+	// settleBy is when the barrier stops waiting for due work.
+	settleBy  time.Time
+	overdraft overdraft
 	// behind is true if the state of a step has unfinished work. asksToSettle is that of Report.
 	behind, asksToSettle bool
 	// parkAt is when a final barrier stops waiting for services, or zero for never.

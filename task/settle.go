@@ -10,9 +10,30 @@ import (
 // DefaultSettleTimeout is Options.SettleTimeout if that is 0.
 const DefaultSettleTimeout = 3 * time.Second
 
-// partsBeyondLimit is the number of parts for which a barrier still waits while a state is at its dirty
-// limit. Only the barrier can free that memory.
-const partsBeyondLimit = 16
+// While a state is at its dirty limit, a barrier waits for only so many further parts, and bytes of
+// their results. Later steps may store those results, and only the barrier can free that memory.
+const partsBeyondLimit, bytesBeyondLimit = 16, 4 << 20
+
+// overdraft is the due work that a barrier has waited for while a state was at its dirty limit.
+type overdraft struct{ parts, bytes int }
+
+// add counts one part by its results.
+func (o *overdraft) add(resultBytes int) {
+	o.parts++
+	o.bytes += resultBytes
+}
+
+func (o *overdraft) exhausted() bool {
+	return o.parts >= partsBeyondLimit || o.bytes >= bytesBeyondLimit
+}
+
+// payloadBytes returns the size of the keys and values of records.
+func payloadBytes(records []record.Record) (n int) {
+	for i := range records {
+		n += len(records[i].Key) + len(records[i].Value)
+	}
+	return n
+}
 
 // markSettling sets chain.settles. An edge leads from a chain to a later one.
 func markSettling(s *Subtask) {
@@ -43,8 +64,7 @@ func settlesAllChains(s *Subtask, b record.Barrier) bool {
 // awaitsDueWork reports whether the barrier that is passing c waits for a further part of due work.
 func awaitsDueWork(s *Subtask, c *chain) bool {
 	cp := c.passing
-	return c.index > 0 && (c.settles || cp.settlesAll) && cp.partsAtLimit < partsBeyondLimit &&
-		s.opts.Now().Before(cp.settleBy)
+	return c.index > 0 && (c.settles || cp.settlesAll) && !cp.overdraft.exhausted() && s.opts.Now().Before(cp.settleBy)
 }
 
 // awaitsStore reports whether the due work of c waits until an earlier snapshot is persisted.
@@ -81,7 +101,7 @@ func catchUp(s *Subtask, c *chain, i int) (done bool, err error) {
 	if !waits {
 		c.unsettled, cp.behind = true, true
 	} else if anyUnfrozen(s, cp, State.Full) {
-		cp.partsAtLimit++
+		cp.overdraft.add(st.firedBytes)
 	}
 	return !waits, nil
 }

@@ -22,6 +22,8 @@ type step struct {
 	// advanced is true if a timed operator has had no record since its last call of Advance. delaysRecords is
 	// true if that call has left records that wait for a TTL or for a table.
 	advanced, delaysRecords bool
+	// firedBytes is the size of the results of the last call of Advance.
+	firedBytes int
 	// failing has the errors that wait for a settled barrier.
 	failing  *failing.Rows
 	name     string

@@ -1,0 +1,67 @@
+package task
+
+import (
+	"log/slog"
+	"testing"
+	"time"
+
+	"github.com/weirstream/weir/exchange"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// fullState is a state at its dirty limit.
+type fullState struct{ mapState }
+
+func (fullState) Full() bool { return true }
+
+// endlessFanOut always has a further part of due work, which gives one result.
+type endlessFanOut struct {
+	count
+	result []byte
+	parts  int
+}
+
+func (o *endlessFanOut) Advance(_ record.Watermark, b *record.Batch) (verb.Progress, error) {
+	o.parts++
+	b.Records = append(b.Records, record.Record{Value: o.result})
+	return verb.Progress{Watermark: record.NoWatermark(), Fired: 1, More: true}, nil
+}
+
+func TestABarrierAwaitsFewResultsBeyondTheDirtyLimit(t *testing.T) {
+	for resultBytes, want := range map[int]int{100: 16, 1 << 20: 4, 5 << 20: 1} {
+		if got := partsBeforeBarrier(t, resultBytes); got != want {
+			t.Errorf("the barrier waits for %d parts of %d bytes, want %d", got, resultBytes, want)
+		}
+	}
+}
+
+func partsBeforeBarrier(t *testing.T, resultBytes int) int {
+	state := fullState{mapState{&tableMap{m: map[string][]byte{}}}}
+	op := &endlessFanOut{count: count{state}, result: make([]byte, resultBytes)}
+	plan := countPlan(1)
+	plan.Steps[0].Timed = true
+	plan.Steps[0].New = func(topology.OperatorContext) (topology.Operator, error) { return op, nil }
+	s, err := New(Options{
+		Plan: plan, Waker: NewWaker(), Source: &hot{}, Sink: &valve{}, InFlight: 1,
+		Mesh: exchange.NewMesh(exchange.MeshOptions{
+			Edges: 3, Subtasks: 1, Limit: 1 << 30, Forward: func(int) bool { return false }, Wake: func(int) {},
+		}),
+		State:  func(int) (State, error) { return state, nil },
+		Logger: slog.New(slog.DiscardHandler), Now: func() time.Time { return time.Unix(100, 0) },
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	c := s.chains[1]
+	err = s.pass(c, record.Barrier{Checkpoint: 1, Settle: true})
+	for turn := 0; err == nil && c.phase == passingBarrier && turn < 100; turn++ {
+		err = s.proceed(c)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return op.parts
+}
