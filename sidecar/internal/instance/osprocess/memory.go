@@ -45,7 +45,8 @@ func withinContainer(c *config.Config, most config.Size, logger *slog.Logger) co
 }
 
 // outsideHeap is the memory that the Go runtime does not count, mostly the executable.
-const outsideHeap = 64 << 20
+// Up to 68 MiB of it are resident in a SQL job.
+const outsideHeap = 72 << 20
 
 // collectAt is Go's default GC percentage, and the highest one used here.
 const collectAt = 100
