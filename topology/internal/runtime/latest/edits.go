@@ -75,7 +75,7 @@ type Final struct {
 	Alone bool
 }
 
-// FinalIn returns the final row in a stored entry, if it has one.
+// FinalIn returns the final row in an entry from WalkMerged, if it has one.
 func FinalIn(e verb.Entry) (f Final, found bool, err error) {
 	found, root := inIndex(e)
 	if !found {

@@ -20,8 +20,7 @@ import (
 //	'f'                                 the version and the stored row of the latest final row
 //	'w'                                 the greatest time of a final change, as record.AppendTime writes it
 //
-// A row gets its entry 'o' once the key has a second row. FinalIn and PlacesIn learn most from
-// an index of one leaf, so PutNext writes it.
+// A row gets its entry 'o' once the key has a second row.
 //
 // Release 23b9540 maintains only the first tree. So a row may have no version, which makes it the
 // oldest, and the index may name a row that is gone.

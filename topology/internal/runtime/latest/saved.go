@@ -83,8 +83,8 @@ func (o *operator) Advance(w record.Watermark, b *record.Batch) (verb.Progress, 
 	return p, o.saved.sweep()
 }
 
-// PlacesIn passes the name and the value of each place in a stored entry to visit. Those include the
-// places that an unfinished backfill has saved.
+// PlacesIn passes the name and the value of each place in an entry from WalkMerged to visit. Those
+// include the places that an unfinished backfill has saved.
 func PlacesIn(e verb.Entry, visit func(name, place []byte) error) error {
 	if e.Table == savedTable {
 		return visit(e.Key, e.Value)

@@ -32,7 +32,7 @@ func keepFinalRows(f *action.KeepFinalRows, c *Converter, walk Walk, emit func(v
 		return spared, nil
 	}
 
-	err := walk(f.Step, func(e verb.Entry) error {
+	err := latest.WalkMerged(walk, f.Step, func(e verb.Entry) error {
 		final, found, err := latest.FinalIn(e)
 		switch {
 		case err != nil:

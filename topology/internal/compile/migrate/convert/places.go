@@ -23,7 +23,7 @@ func keepPlaces(k *action.KeepPlaces, step string, c *Converter, walk Walk, emit
 		}
 		return saver.Save(name, place)
 	}
-	if err := walk(step, func(e verb.Entry) error { return latest.PlacesIn(e, save) }); err != nil {
+	if err := latest.WalkMerged(walk, step, func(e verb.Entry) error { return latest.PlacesIn(e, save) }); err != nil {
 		return err
 	}
 	return saver.Finish()

@@ -1,0 +1,71 @@
+package latest
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// maxMergedEntries limits the entries that WalkMerged holds. A larger index can be read leaf by
+// leaf: its key has many rows, so each has an entry in the order and the final row is not alone.
+const maxMergedEntries = 4096
+
+// WalkMerged passes the entries of a stored step to visit, with the index of each key as one root
+// leaf. Even a key with one row can have several leaves, if its final row is wide or if it once had
+// many rows. walk must visit the keys of each table and key group in ascending order.
+func WalkMerged(walk func(string, func(verb.Entry) error) error, step string, visit func(verb.Entry) error) error {
+	m := indexMerger{visit: visit}
+	if err := walk(step, m.add); err != nil {
+		return err
+	}
+	return m.flush()
+}
+
+// indexMerger collects one index at a time. The other nodes of an index directly follow its root.
+type indexMerger struct {
+	visit func(verb.Entry) error
+	// leaf is the result without its value. Its key is nil while no index is being collected.
+	leaf    verb.Entry
+	entries []btree.Entry
+}
+
+func (m *indexMerger) add(e verb.Entry) error {
+	found, root := inIndex(e)
+	if !found || root {
+		if err := m.flush(); err != nil {
+			return err
+		}
+	}
+	if root {
+		m.leaf = verb.Entry{Table: e.Table, Group: e.Group, Key: bytes.Clone(e.Key)}
+	}
+	if m.leaf.Key == nil {
+		return m.visit(e)
+	}
+
+	entries, err := btree.Leaf(e.Value)
+	if err != nil {
+		return err
+	}
+	m.entries = append(m.entries, entries...)
+	if len(m.entries) <= maxMergedEntries {
+		return nil
+	}
+
+	m.leaf.Key = e.Key // a part of an index must not have the key of the root
+	return m.flush()
+}
+
+func (m *indexMerger) flush() error {
+	leaf, entries := m.leaf, m.entries
+	m.leaf, m.entries = verb.Entry{}, nil
+	if len(entries) == 0 {
+		return nil
+	}
+
+	slices.SortFunc(entries, func(a, b btree.Entry) int { return bytes.Compare(a.Key, b.Key) })
+	leaf.Value = btree.AppendLeaf(nil, entries)
+	return m.visit(leaf)
+}
