@@ -37,9 +37,21 @@ func TestABarrierAwaitsFewResultsBeyondTheDirtyLimit(t *testing.T) {
 	}
 }
 
-func partsBeforeBarrier(t *testing.T, resultBytes int) int {
-	state := fullState{mapState{&tableMap{m: map[string][]byte{}}}}
-	op := &endlessFanOut{count: count{state}, result: make([]byte, resultBytes)}
+func TestAFanOutWaitsForAFullStateOfAnotherChain(t *testing.T) {
+	op := &endlessFanOut{}
+	s := subtaskWith(t, op, mapState{&tableMap{}})
+	s.keyed = append(s.keyed, &step{state: fullState{}})
+	for range 10 {
+		if _, err := s.drain(s.chains[1]); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if op.parts != 1 {
+		t.Errorf("the fan-out has emitted %d parts, want 1", op.parts)
+	}
+}
+
+func subtaskWith(t *testing.T, op *endlessFanOut, state State) *Subtask {
 	plan := countPlan(1)
 	plan.Steps[0].Timed = true
 	plan.Steps[0].New = func(topology.OperatorContext) (topology.Operator, error) { return op, nil }
@@ -54,9 +66,14 @@ func partsBeforeBarrier(t *testing.T, resultBytes int) int {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return s
+}
 
+func partsBeforeBarrier(t *testing.T, resultBytes int) int {
+	op := &endlessFanOut{result: make([]byte, resultBytes)}
+	s := subtaskWith(t, op, fullState{mapState{&tableMap{}}})
 	c := s.chains[1]
-	err = s.pass(c, record.Barrier{Checkpoint: 1, Settle: true})
+	err := s.pass(c, record.Barrier{Checkpoint: 1, Settle: true})
 	for turn := 0; err == nil && c.phase == passingBarrier && turn < 100; turn++ {
 		err = s.proceed(c)
 	}

@@ -265,11 +265,14 @@ func (w *watermarks) advance(s *Subtask, c *chain) (worked bool, err error) {
 	if c.paused > 0 || !c.ready() || slices.ContainsFunc(c.states, State.Full) {
 		return false, nil
 	}
+	pass := &w.chains[c.index]
+	if pass.more && s.keyed.full() { // like the sources, a fan-out can fill the state of a later chain
+		return false, nil
+	}
 	if c.index == 0 {
 		worked = w.relay(s)
 		w.updateSources()
 	}
-	pass := &w.chains[c.index]
 	c.rest.beginPass(w.tick)
 	for ; pass.next < len(pass.nodes); pass.next++ {
 		if len(c.ahead) > 0 || c.paused > 0 {
