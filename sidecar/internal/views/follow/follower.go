@@ -164,16 +164,16 @@ func (f *follower) cutOf(known *commits.State) (commits.Cut, error) {
 
 // readsOn reports whether the replica can reach the cut, and a new one would not do so sooner.
 // A backlog that may fit the changelog is always applied, so that streams go on.
-func (f *follower) readsOn(cut commits.Cut) bool {
+func (f *follower) readsOn(ctx context.Context, cut commits.Cut) bool {
 	r := f.replica
 	backlog := cut.Position() - r.position()
 	farBehind := r.indexed && backlog*applyCost > cut.Position() && backlog*changeOverhead > int64(f.ChangeBytes())
-	return r.precedes(cut) && !farBehind
+	return r.precedes(cut) && (!farBehind || !r.replaceable(ctx))
 }
 
 // prepare provides a replica that can reach the cut.
 func (f *follower) prepare(ctx context.Context, cut commits.Cut) (err error) {
-	if f.replica != nil && f.readsOn(cut) {
+	if f.replica != nil && f.readsOn(ctx, cut) {
 		return nil
 	}
 	f.discard()
@@ -228,7 +228,7 @@ func (f *follower) finishLoad(ctx context.Context, cut commits.Cut) (_ commits.C
 // readLatest reads on to the latest commit, and returns its cut. Each phase of a load can take
 // minutes, in which the job and the other instances go on.
 func (f *follower) readLatest(ctx context.Context, cut commits.Cut) (commits.Cut, error) {
-	if latest, err := f.cutOf(f.Commits.State()); err == nil && f.readsOn(latest) {
+	if latest, err := f.cutOf(f.Commits.State()); err == nil && f.readsOn(ctx, latest) {
 		cut = latest
 	}
 	return cut, f.replica.read(ctx, cut)

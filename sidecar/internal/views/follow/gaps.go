@@ -3,6 +3,7 @@ package follow
 import (
 	"context"
 	"errors"
+	"slices"
 	"strconv"
 	"time"
 
@@ -45,6 +46,16 @@ func (r *replica) noteGaps(cursor *scan.Cursor, partitions int) error {
 		r.gaps = gaps{trimmed: r.gaps.trimmed || found.Trimmed, last: time.Now()}
 	}
 	return nil
+}
+
+// replaceable reports whether a new replica is known to serve as well as r. It would lack the rows
+// that Kafka has trimmed. If r must first catch up because of gaps, so would every new one.
+func (r *replica) replaceable(ctx context.Context) bool {
+	if r.log == nil && !r.gaps.last.IsZero() {
+		return false
+	}
+	now, err := r.client.Describe(ctx, r.topic.Name)
+	return err == nil && !slices.ContainsFunc(now.Spans, func(s scan.Span) bool { return s.From > 0 })
 }
 
 // checkGaps returns nil if the replica has the rows of the cut although it has passed gaps.

@@ -3,6 +3,7 @@ package serve
 import (
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -18,13 +19,16 @@ func TestACutThatCompactionHasPassedIsNotServed(t *testing.T) {
 	j.commit(row{ID: "a", N: 1})
 	passed := j.commit(row{ID: "b", N: 1})
 	j.commit(row{ID: "b", N: 2})
-	last := j.commit(row{ID: "c", N: 1})
+	j.commit(row{ID: "c", N: 1})
 	j.kafka.Compact()
 
 	in := j.instance()
 	in.known.Store(passed)
 	in.eventually("/v/b?timeout=0", "compaction has passed")
-	wantRows(t, in.reach(last).Rows, row{ID: "a", N: 1}, row{ID: "b", N: 2}, row{ID: "c", N: 1})
+	wantRows(t, in.reach(j.commit(burst()...)).Rows, row{ID: "a", N: 1}, row{ID: "b", N: 2}, row{ID: "c", N: 1})
+	if got := in.loads.Load(); got != 1 {
+		t.Errorf("%d loads, want the first one to catch up", got)
+	}
 }
 
 func TestALaggingViewMissesNoTombstone(t *testing.T) {
@@ -57,6 +61,19 @@ func TestAViewFarBehindIsLoadedAgain(t *testing.T) {
 			t.Fatalf("after %d changes: %d loads, want %d", step.changes, got, step.loads)
 		}
 	}
+}
+
+// burst returns enough changes of row c to leave a small view far behind.
+func burst() []row { return slices.Repeat([]row{{ID: "c", N: 1}}, 10_000) }
+
+func TestAViewFarBehindKeepsTheRowsThatKafkaHasTrimmed(t *testing.T) {
+	j := newJob(t)
+	in := j.instance()
+	in.reach(j.commit(row{ID: "a", N: 1}))
+	if err := j.kafka.DeleteRecords(j.topic, 1, 1); err != nil {
+		t.Fatal(err)
+	}
+	wantRows(t, in.reach(j.commit(burst()...)).Rows, row{ID: "a", N: 1}, row{ID: "c", N: 1})
 }
 
 func TestADamagedTopicIsReported(t *testing.T) {
