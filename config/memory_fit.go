@@ -45,7 +45,7 @@ func (c *Config) Within(limit Size) *Config {
 
 	fitted.shareExchange()
 
-	wanted := fitted.ampleCache()
+	wanted := fitted.ampleCache() + c.viewCache(limit)
 	if !c.isDefault("state.cache") {
 		wanted = c.State.Cache
 	}
@@ -103,7 +103,7 @@ func (c *Config) fits(limit Size) bool {
 		c.lowerBuffers(limit, c.State.Cache)
 		return c.State.Cache >= needed && c.leftForCache(limit) >= c.State.Cache
 	case c.Parallelism > fewSubtasks:
-		return c.leftForCache(limit) >= c.ampleCache() && c.buffers() <= limit*usable/4/2
+		return c.leftForCache(limit) >= c.ampleCache()+c.viewCache(limit) && c.buffers() <= limit*usable/4/2
 	}
 	c.lowerBuffers(limit, needed)
 	return c.leftForCache(limit) >= needed

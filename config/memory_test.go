@@ -43,3 +43,13 @@ func TestTheStateCacheLeavesRoomForDeclaredViews(t *testing.T) {
 		}
 	}
 }
+
+func TestBuffersYieldToDeclaredViews(t *testing.T) {
+	served := parse(t, strings.Replace(counting, "topic: b", "topic: b, view: {key: [id]}", 1))
+	served.Parallelism = 2
+	for limit := Size(192 << 20); limit <= 512<<20; limit += 8 << 20 {
+		if c := served.Within(limit); c.CacheWithin(limit) < c.ampleCache() {
+			t.Errorf("within %s the cache is %s, want %s", limit, c.CacheWithin(limit), c.ampleCache())
+		}
+	}
+}
