@@ -4,6 +4,9 @@ package compat
 
 import (
 	"cmp"
+	"context"
+	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -17,6 +20,28 @@ const passesOn = "pass records on as they arrive"
 // storedKinds returns the kinds of state in a savepoint. It fails the test if an operator with
 // state has no entry.
 func (j *job) storedKinds(version *tree, name string) surface {
+	kinds, missing := j.inspectKinds(version, name)
+	if missing != nil {
+		j.t.Error(missing)
+	}
+	return kinds
+}
+
+// saveAllKinds creates a savepoint of a running job in which each operator has its state.
+// A checkpoint can cover the input while records still wait for a TTL. Later steps then lack them.
+func (j *job) saveAllKinds(version *tree, name string) {
+	j.kafka.Until("a savepoint with the state of each operator", func(context.Context) error {
+		version.run(j.t, "savepoint", "create", j.file, name)
+		_, missing := j.inspectKinds(version, name)
+		if missing != nil {
+			version.run(j.t, "savepoint", "delete", j.file, name)
+		}
+		return missing
+	})
+}
+
+// inspectKinds is storedKinds with an error for the operators that have no entry.
+func (j *job) inspectKinds(version *tree, name string) (kinds surface, missing error) {
 	out := version.run(j.t, "savepoint", "inspect", j.file, name, "--output", "json")
 	savepoint := decode[struct{ Savepoint checkpoint.Savepoint }](j.t, out).Savepoint
 
@@ -25,14 +50,15 @@ func (j *job) storedKinds(version *tree, name string) surface {
 		entries[state.Operator] += state.Entries
 	}
 
-	kinds := surface{}
+	kinds = surface{}
 	plan := decode[topology.Blueprint](j.t, savepoint.Plan)
 	for _, o := range plan.Operators {
 		if !o.HasState() || o.Does == passesOn || isBypassed(&plan, &o) || readsClosedWindows(&plan, &o) {
 			continue
 		}
 		if entries[j.holderOf(&o)] == 0 {
-			j.t.Errorf("the savepoint has no state of %s, so its restore is not tested", o.Name)
+			err := fmt.Errorf("the savepoint has no state of %s, so its restore is not tested", o.Name)
+			missing = errors.Join(missing, err)
 			continue
 		}
 
@@ -47,7 +73,7 @@ func (j *job) storedKinds(version *tree, name string) surface {
 			kinds.add("%s join", join.Type)
 		}
 	}
-	return kinds
+	return kinds, missing
 }
 
 // isBypassed reports whether o is an operator that the optimizer lets store nothing, or its table.

@@ -93,7 +93,7 @@ func (s *sqlTest) newExplainedJob() *sqlJob {
 func (s *sqlTest) restart(what string, j *sqlJob) (early sqlPart) {
 	s.t.Logf("restarting %s", what)
 	p := j.process(s.released, s.parts[0])
-	s.released.run(s.t, "savepoint", "create", j.file, "released")
+	j.saveAllKinds(s.released, "released")
 	early = j.written()
 	must(s.t, p.Kill())
 
