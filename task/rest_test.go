@@ -1,13 +1,10 @@
 package task
 
 import (
-	"log/slog"
 	"testing"
 	"time"
 
-	"github.com/weirstream/weir/exchange"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -32,20 +29,7 @@ func TestAChainRestsUntilSomethingHappensToIt(t *testing.T) {
 	now, alarm, tick := start, start.Add(30*time.Millisecond), start.Add(100*time.Millisecond)
 	state := mapState{&tableMap{m: map[string][]byte{}}}
 	op := &sleeper{count: count{state}, now: &now, alarm: alarm}
-	plan := countPlan(1)
-	plan.Steps[0].Timed = true
-	plan.Steps[0].New = func(topology.OperatorContext) (topology.Operator, error) { return op, nil }
-	s, err := New(Options{
-		Plan: plan, Waker: NewWaker(), Source: &hot{}, Sink: &valve{}, InFlight: 1,
-		Mesh: exchange.NewMesh(exchange.MeshOptions{
-			Edges: 3, Subtasks: 1, Limit: 1 << 20, Forward: func(int) bool { return false }, Wake: func(int) {},
-		}),
-		State:  func(int) (State, error) { return state, nil },
-		Logger: slog.New(slog.DiscardHandler), Now: func() time.Time { return now },
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	s := timedSubtask(t, op, state, &now)
 	s.time.tick = tick
 	c := s.chains[1]
 

@@ -39,7 +39,7 @@ func TestABarrierAwaitsFewResultsBeyondTheDirtyLimit(t *testing.T) {
 
 func TestAFanOutWaitsForAFullStateOfAnotherChain(t *testing.T) {
 	op := &endlessFanOut{}
-	s := subtaskWith(t, op, mapState{&tableMap{}})
+	s := timedSubtask(t, op, mapState{&tableMap{}}, new(time.Unix(100, 0)))
 	s.keyed = append(s.keyed, &step{state: fullState{}})
 	for range 10 {
 		if _, err := s.drain(s.chains[1]); err != nil {
@@ -51,7 +51,8 @@ func TestAFanOutWaitsForAFullStateOfAnotherChain(t *testing.T) {
 	}
 }
 
-func subtaskWith(t *testing.T, op *endlessFanOut, state State) *Subtask {
+// timedSubtask returns a subtask whose chain 1 has op as a timed step.
+func timedSubtask(t *testing.T, op topology.Operator, state State, now *time.Time) *Subtask {
 	plan := countPlan(1)
 	plan.Steps[0].Timed = true
 	plan.Steps[0].New = func(topology.OperatorContext) (topology.Operator, error) { return op, nil }
@@ -61,7 +62,7 @@ func subtaskWith(t *testing.T, op *endlessFanOut, state State) *Subtask {
 			Edges: 3, Subtasks: 1, Limit: 1 << 30, Forward: func(int) bool { return false }, Wake: func(int) {},
 		}),
 		State:  func(int) (State, error) { return state, nil },
-		Logger: slog.New(slog.DiscardHandler), Now: func() time.Time { return time.Unix(100, 0) },
+		Logger: slog.New(slog.DiscardHandler), Now: func() time.Time { return *now },
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -71,7 +72,7 @@ func subtaskWith(t *testing.T, op *endlessFanOut, state State) *Subtask {
 
 func partsBeforeBarrier(t *testing.T, resultBytes int) int {
 	op := &endlessFanOut{result: make([]byte, resultBytes)}
-	s := subtaskWith(t, op, fullState{mapState{&tableMap{}}})
+	s := timedSubtask(t, op, fullState{mapState{&tableMap{}}}, new(time.Unix(100, 0)))
 	c := s.chains[1]
 	err := s.pass(c, record.Barrier{Checkpoint: 1, Settle: true})
 	for turn := 0; err == nil && c.phase == passingBarrier && turn < 100; turn++ {
