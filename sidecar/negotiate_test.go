@@ -170,7 +170,11 @@ func TestThrottledFetchesAreShownAndNotRetried(t *testing.T) {
 	t.Parallel()
 	f := kafkatest.Fake(t)
 	b := newBench(t, f.Endpoint, statestore.Memory)
+	// The broker can handle a fetch of the input after its job has stopped. The rack marks those.
+	const stoppedJob = "first-run"
+	b.settings.Kafka.Rack = stoppedJob
 	b.process(100)
+	b.settings.Kafka.Rack = ""
 	b.produce(100)
 	log := b.captureLog()
 	throttled := map[string]bool{}
@@ -179,7 +183,7 @@ func TestThrottledFetchesAreShownAndNotRetried(t *testing.T) {
 		f.KeepControl()
 		req := request.(*kmsg.FetchRequest)
 		if len(req.Topics) == 0 || req.Topics[0].Topic != b.in && req.Topics[0].Topic != b.settings.Ledger ||
-			throttled[req.Topics[0].Topic] {
+			req.Rack == stoppedJob || throttled[req.Topics[0].Topic] {
 			return nil, nil, false
 		}
 		throttled[req.Topics[0].Topic] = true
