@@ -16,6 +16,7 @@ var (
 	linkTarget    = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 	codeSpan      = regexp.MustCompile("`[^`]*`")
 	heading       = regexp.MustCompile(`^#+ +(.*)`)
+	htmlAnchor    = regexp.MustCompile(`<a id="([^"]+)">`)
 	notInAnchor   = regexp.MustCompile(`[^\pL\pN _-]`)
 	citedTest     = regexp.MustCompile("`((?:Test|Fuzz|Benchmark)[A-Z]\\w*)")
 	declaredTest  = regexp.MustCompile(`(?m)^func ((?:Test|Fuzz|Benchmark)\w+)`)
@@ -29,10 +30,11 @@ func TestLinksResolve(t *testing.T) {
 }
 
 func TestBrokenLinksAreReported(t *testing.T) {
-	tree := fstest.MapFS{"a.md": {}, "docs/b.md": {}}
+	tree := fstest.MapFS{"a.md": {}, "docs/b.md": {}, "moved.md": {}}
 	got := brokenLinks(tree, []page{
 		parsePage("a.md", "[ok](docs/b.md#the-weirtxn-command) [ok](docs) `[code](x)`\n[bad](c.md) [bad](docs/b.md#comment)"),
 		parsePage("docs/b.md", "# The `weir.txn` command\n```\n# comment\n```\n[ok](../a.md) [bad](#nothing)"),
+		parsePage("moved.md", `<a id="one"></a><a id="two"></a> [ok](#one) [ok](#two)`),
 	})
 	want := []string{
 		"a.md:2: c.md: no such file", "a.md:2: docs/b.md#comment: no such heading", "docs/b.md:5: #nothing: no such heading",
@@ -79,12 +81,16 @@ func checkLink(tree fs.FS, anchors map[string][]string, from, link string) strin
 	return ""
 }
 
-// anchors returns the fragment that GitHub derives from each heading.
+// anchors returns the fragment that GitHub derives from each heading, and the ID of each HTML
+// anchor. Such an anchor keeps the links to a section working after the section has moved.
 func (p page) anchors() (anchors []string) {
 	for _, line := range p.prose {
 		if m := heading.FindStringSubmatch(line); m != nil {
 			text := notInAnchor.ReplaceAllString(strings.ToLower(m[1]), "")
 			anchors = append(anchors, strings.ReplaceAll(text, " ", "-"))
+		}
+		for _, m := range htmlAnchor.FindAllStringSubmatch(line, -1) {
+			anchors = append(anchors, m[1])
 		}
 	}
 	return anchors
