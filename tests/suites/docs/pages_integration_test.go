@@ -44,17 +44,22 @@ func (p page) readingBeforeStop(t *testing.T) page {
 	return p
 }
 
+// tutorial returns the page, with its HTTP requests sent to the job of a cloneShell.
+func tutorial(t *testing.T) page {
+	p := readPage(t, "docs/start/getting-started.md")
+	return p.replacing(t, "127.0.0.1:8470", "--noproxy 127.0.0.1 $WEIR__HTTP__LISTEN")
+}
+
 // TestGettingStarted follows the tutorial as a reader without a broker does.
 func TestGettingStarted(t *testing.T) {
 	t.Parallel()
-	cloneShell(t).check(t, readPage(t, "docs/start/getting-started.md").onFreePort(t))
+	cloneShell(t).check(t, tutorial(t).onFreePort(t))
 }
 
 // TestGettingStartedOnKafka enters the address of a real broker where the tutorial asks for it.
 func TestGettingStartedOnKafka(t *testing.T) {
 	t.Parallel()
-	p := readPage(t, "docs/start/getting-started.md").replacing(t, "BROKERS=127.0.0.1:19092", "BROKERS=$YOURS").
-		onFreePort(t)
+	p := tutorial(t).replacing(t, "BROKERS=127.0.0.1:19092", "BROKERS=$YOURS").onFreePort(t)
 	sh := cloneShell(t)
 	sh.env = append(sh.env, "YOURS="+kafkatest.Start(t, kafkatest.Private()).Brokers()[0])
 	sh.check(t, p)
