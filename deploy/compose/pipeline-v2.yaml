@@ -49,6 +49,7 @@ operators:
     previously: per_page
     from: valid
     key: page
+    order: arrival # last(id) may be the latest view of any partition
     aggregate: {views: count(), time: sum(latency_ms), last: last(id), slowest: max(latency_ms)}
 
 sinks:
