@@ -37,7 +37,7 @@ func (a *attempt) watchRepair(ctx context.Context) error {
 
 		r := a.tracker.Progress()
 		orders.HandsOver = a.handsOver
-		orders.Earlier = a.EarlierRevision
+		orders.Earlier = a.EarlierRevisions
 		if orders.EndsAttempt(r) || a.handsOver && r == nil || a.owesRollback(ctx) {
 			a.status.NoteDrain(a.Number, "a repair begins or ends a phase")
 			a.drain()

@@ -28,7 +28,7 @@ func (j *Job) Views() admin.ViewServer {
 		j.views.Store(serve.New(serve.Options{
 			Views: topology.ViewsOf(s.Graph), Job: &jobCommits{job: j}, Kafka: s.Kafka, Ledger: s.Ledger,
 			ExactlyOnce: s.ExactlyOnce(), Clustered: s.Cluster != nil, CacheBytes: reads.CacheBytes(s), Logger: s.Logger,
-			Revisions:    sync.OnceValue(func() []string { return []string{j.revision, revision.Earlier(s)} }),
+			Revisions:    sync.OnceValue(func() []string { return append([]string{j.revision}, revision.Earlier(s)...) }),
 			NewDirectory: func() (index.Directory, error) { return statedir.NewScratch(s) },
 		}))
 	})

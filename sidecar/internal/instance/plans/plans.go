@@ -23,6 +23,11 @@ func DigestInVersion1(p *topology.Plan, g *topology.Graph) string {
 	return digestOf(1, p, &b)
 }
 
+// DigestInVersion2 is Digest for a binary with plan version 2 that plans the same steps.
+func DigestInVersion2(p *topology.Plan, g *topology.Graph) string {
+	return digestOf(2, p, g.Blueprint())
+}
+
 func digestOf(version int, p *topology.Plan, b *topology.Blueprint) string {
 	var takes []string
 	for _, s := range p.Steps {

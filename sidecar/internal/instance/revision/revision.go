@@ -23,14 +23,17 @@ func Of(s *settings.Settings) (string, error) {
 	return Short(sum), nil
 }
 
-// Earlier returns the revision that release fd4853a gives to the pipeline in s, provided that it
-// plans the same steps. The result is empty if Of fails.
-func Earlier(s *settings.Settings) string {
-	sum, err := digestWith(s, plans.DigestInVersion1)
-	if err != nil {
-		return ""
+// Earlier returns the revisions that the releases fd4853a and 28af074 give to the pipeline in s,
+// provided that they plan the same steps. The result is empty if Of fails.
+func Earlier(s *settings.Settings) (revisions []string) {
+	for _, ofPlan := range []planDigest{plans.DigestInVersion1, withNettedSinks(plans.DigestInVersion2)} {
+		sum, err := digestWith(s, ofPlan)
+		if err != nil {
+			return nil
+		}
+		revisions = append(revisions, Short(sum))
 	}
-	return Short(sum)
+	return revisions
 }
 
 // Short returns the revision that belongs to a result of Digest.
@@ -39,18 +42,25 @@ func Short(sum string) string { return digest.Of([]byte(sum))[:length] }
 // Digest returns the value by which peers compare their pipelines. It is independent of partition
 // counts. It covers the guarantee and the ledger, because successive coordinators must agree on
 // which checkpoint is committed.
-func Digest(s *settings.Settings) (string, error) { return digestWith(s, withNettedSinks) }
-
-// withNettedSinks adds to plans.Digest the sinks whose steps the basic plan p lacks.
-func withNettedSinks(p *topology.Plan, g *topology.Graph) string {
-	sum, netted := plans.Digest(p, g), topology.NettedByDefault(g)
-	if len(netted) == 0 {
-		return sum
-	}
-	return digest.Of([]byte(sum + " nets " + strings.Join(netted, " ")))
+func Digest(s *settings.Settings) (string, error) {
+	return digestWith(s, withNettedSinks(plans.Digest))
 }
 
-func digestWith(s *settings.Settings, ofPlan func(*topology.Plan, *topology.Graph) string) (string, error) {
+// planDigest is plans.Digest for one plan version.
+type planDigest func(*topology.Plan, *topology.Graph) string
+
+// withNettedSinks adds to a digest the sinks whose steps the basic plan lacks.
+func withNettedSinks(ofPlan planDigest) planDigest {
+	return func(p *topology.Plan, g *topology.Graph) string {
+		sum, netted := ofPlan(p, g), topology.NettedByDefault(g)
+		if len(netted) == 0 {
+			return sum
+		}
+		return digest.Of([]byte(sum + " nets " + strings.Join(netted, " ")))
+	}
+}
+
+func digestWith(s *settings.Settings, ofPlan planDigest) (string, error) {
 	g := s.Graph
 	inputs, outputs := g.Topics()
 	partitions := topology.Partitions{}

@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-func TestDefaultNetChangesCountOnlyForTheCurrentRevision(t *testing.T) {
+func TestDefaultNetChangesDoNotCountInPlanVersion1(t *testing.T) {
 	revisions := func(emit string) (own, earlier string) {
 		c, err := config.ParseWith("job.yaml", []byte(`{version: 1, job: j,
 			sources: {t: {topic: t, format: json, table: true}}, sinks: {o: {from: t, topic: o, key: b`+emit+`}}}`), nil)
@@ -19,7 +19,7 @@ func TestDefaultNetChangesCountOnlyForTheCurrentRevision(t *testing.T) {
 		if own, err = Of(s); err != nil {
 			t.Fatal(err)
 		}
-		return own, Earlier(s)
+		return own, Earlier(s)[0]
 	}
 
 	netted, nettedEarlier := revisions("")

@@ -15,8 +15,8 @@ type Orders struct {
 	// Request may be nil. Revision is that of the coordinator.
 	Request  *checkpoint.Rebuild
 	Revision string
-	// Earlier is the revision of the coordinator's pipeline in an earlier release, or empty.
-	Earlier string
+	// Earlier has the revisions of the coordinator's pipeline in earlier releases.
+	Earlier []string
 	// HandsOver is true if the cluster has chosen another revision.
 	HandsOver bool
 	// acceptedLater are the kinds that AcceptLater has stored for the request.
@@ -43,7 +43,7 @@ func (o Orders) Rebuilds() bool {
 
 // IsOwn reports whether a revision names the coordinator's pipeline.
 func (o Orders) IsOwn(revision string) bool {
-	return revision == o.Revision || o.Earlier != "" && revision == o.Earlier
+	return revision == o.Revision || slices.Contains(o.Earlier, revision)
 }
 
 // Pauses reports whether a job without another repair is to read no input.

@@ -77,7 +77,7 @@ func (p *phases) restoreBase(ctx context.Context) (err error) {
 		return err
 	}
 	p.at.Number, p.at.Run = p.recovered.number, p.recovered.run
-	p.at.Bound, p.at.EarlierRevision = p.requests.bound, p.requests.orders.Earlier
+	p.at.Bound, p.at.EarlierRevisions = p.requests.bound, p.requests.orders.Earlier
 	return nil
 }
 

@@ -77,7 +77,7 @@ func Completed(ctx context.Context, s *settings.Settings, catalog *checkpoint.Ca
 		return false, err
 	case done.Until != s.Until:
 		return false, Check(s, &checkpoint.Bound{Until: done.Until})
-	case done.Revision != own && done.Revision != revision.Earlier(s):
+	case done.Revision != own && !slices.Contains(revision.Earlier(s), done.Revision):
 		return false, refuse("job %s has finished with another pipeline (revision %s, this one is %s); "+
 			"use another name (--job) to process the input again", s.Job, done.Revision, own)
 	}

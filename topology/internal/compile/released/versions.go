@@ -52,6 +52,11 @@ var versions = [...]version{
 	//   - verbs/join/lanes.go reduces the eight copies of a lookup's table to one for each subtask.
 	1: {},
 
-	// The current version. A record can have its Kafka timestamp beside its event time.
+	// Release 28af074. A record can have its Kafka timestamp beside its event time.
+	//
+	//   - runtime/stage/move.go counts the moves of a foreign key that lack an identity.
 	2: {},
+
+	// The current version. Both halves of the move of a foreign key have its identity.
+	3: {},
 }

@@ -14,7 +14,7 @@ import (
 
 // In a foreign-key join, the result of a left row comes from the owner of its foreign key. When the
 // foreign key changes, the updates of the old and the new owner race. The updates of one owner keep
-// their order. The stage Merge keeps the last result of each owner that has not ended, and counts the
+// their order. The stage Merge keeps the last result of each owner that has not ended, and sums the
 // moves of which it has seen only one half. It emits when no move is open and at most one owner is left.
 //
 // The stage Rows follows and stores that result, so Merge then keeps only its owner. If left rows can
@@ -29,9 +29,9 @@ type Update struct {
 	Owner []byte
 	// Ends is true if the left row no longer has this foreign key.
 	Ends bool
-	// Moved marks both halves of a change of the foreign key: the end at the old owner, and the first
+	// Move marks both halves of a change of the foreign key: the end at the old owner, and the first
 	// update of the new one.
-	Moved bool
+	Move Move
 	// Final, in place of a Row, tells that the left row is final. Its result is final with Ends, or
 	// as soon as another owner has a new row for the key.
 	Final bool
@@ -42,16 +42,19 @@ type Update struct {
 	emitted bool
 }
 
-const endsFlag, movedFlag, rowFlag, finalFlag, emittedFlag = 1, 2, 4, 8, 16
+const endsFlag, movedFlag, rowFlag, finalFlag, emittedFlag, hashFlag = 1, 2, 4, 8, 16, 32
 
-// Append appends a byte of flags, the owner with its length, and the row.
+// Append appends a byte of flags, the owner with its length, Move if it has a hash, and the row.
 func (u *Update) Append(dst []byte) []byte {
 	var flags byte
 	if u.Ends {
 		flags |= endsFlag
 	}
-	if u.Moved {
+	if u.Move != 0 {
 		flags |= movedFlag
+	}
+	if u.Move.HasHash() {
+		flags |= hashFlag
 	}
 	if u.Final {
 		flags |= finalFlag
@@ -62,7 +65,12 @@ func (u *Update) Append(dst []byte) []byte {
 	if u.Row != nil {
 		flags |= rowFlag
 	}
-	return append(sized.Append(append(dst, flags), u.Owner), u.Row...)
+
+	dst = sized.Append(append(dst, flags), u.Owner)
+	if u.Move.HasHash() {
+		dst = u.Move.Append(dst)
+	}
+	return append(dst, u.Row...)
 }
 
 var errCorruptUpdate = step.Fatal(errors.New("an update of a foreign-key join is corrupt"))
@@ -75,8 +83,17 @@ func readUpdate(b []byte) (Update, error) {
 	if !ok {
 		return Update{}, errCorruptUpdate
 	}
-	u := Update{Owner: owner, Ends: b[0]&endsFlag != 0, Moved: b[0]&movedFlag != 0, Final: b[0]&finalFlag != 0}
+	u := Update{Owner: owner, Ends: b[0]&endsFlag != 0, Final: b[0]&finalFlag != 0}
 	u.emitted = b[0]&emittedFlag != 0
+	if b[0]&movedFlag != 0 {
+		u.Move = AnyMove
+	}
+	if b[0]&hashFlag != 0 {
+		u.Move, rest, ok = CutMove(rest)
+		if !ok {
+			return Update{}, errCorruptUpdate
+		}
+	}
 	if b[0]&rowFlag != 0 {
 		u.Row = rest
 	}

@@ -71,7 +71,7 @@ func randomChanges(random *rand.Rand, final bool) (sent [3][]Update, want merged
 		sent[owner] = append(sent[owner], u)
 	}
 	for i := range 1 + random.IntN(4) {
-		next, moved := random.IntN(len(sent)), false
+		next, move := random.IntN(len(sent)), Move(0)
 		switch kind := random.IntN(3); {
 		case kind == 0 && final:
 			send(Update{Final: true})
@@ -80,11 +80,14 @@ func randomChanges(random *rand.Rand, final bool) (sent [3][]Update, want merged
 		case kind == 1:
 			send(Update{Ends: true})
 		case next != owner:
-			moved = true
-			send(Update{Ends: true, Moved: true})
+			move = MoveBetween([]byte{byte(owner)}, []byte{byte(next)})
+			if i == 0 && random.IntN(2) == 0 { // a checkpoint of plan version 2 has it
+				move = AnyMove
+			}
+			send(Update{Ends: true, Move: move})
 		}
 		owner, want.row = next, fmt.Sprint("row ", i)
-		send(Update{Row: []byte(want.row), Moved: moved})
+		send(Update{Row: []byte(want.row), Move: move})
 	}
 	return sent, want
 }
@@ -114,9 +117,51 @@ func TestRacingOwnersLoseNoResult(t *testing.T) {
 	}
 }
 
+func TestARowNeverGoesBack(t *testing.T) {
+	for seed := range uint64(3000) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		var sent [5][]Update
+		from := []byte{0}
+		sent[0] = []Update{{Owner: from, Row: []byte("a")}}
+		for _, version := range []byte("bcdefgh") {
+			to := []byte{byte(random.IntN(len(sent)))}
+			var move Move
+			if to[0] != from[0] {
+				move = MoveBetween(from, to)
+				sent[from[0]] = append(sent[from[0]], Update{Owner: from, Ends: true, Move: move})
+			}
+			sent[to[0]] = append(sent[to[0]], Update{Owner: to, Row: []byte{version}, Move: move})
+			from = to
+		}
+
+		var key mergedKey
+		var rows []string
+		for len(slices.Concat(sent[:]...)) > 0 {
+			if owner := random.IntN(len(sent)); len(sent[owner]) > 0 {
+				key.apply(t, sent[owner][0], false)
+				sent[owner] = sent[owner][1:]
+				rows = append(rows, key.row)
+			}
+		}
+		if !slices.IsSorted(rows) || key.row != "h" {
+			t.Fatalf("seed %d: the row had the versions %q", seed, rows)
+		}
+	}
+}
+
+func TestStoredFormsOfAMove(t *testing.T) {
+	for stored, move := range map[string]Move{"\x06\x01a7": AnyMove, "\x26\x01aABCDEF\x00\x017": 0x4142434445460001} {
+		u, err := readUpdate([]byte(stored))
+		if err != nil || u.Move != move || string(u.Row) != "7" || string(u.Append(nil)) != stored {
+			t.Errorf("%q is read as %+v, %v", stored, u, err)
+		}
+	}
+}
+
 func FuzzRenderOwners(f *testing.F) {
 	f.Add([]byte(waitingOwners))
 	f.Add([]byte(storedOwners))
+	f.Add([]byte("\x00\x04\x26\x01aA"))
 	f.Fuzz(func(t *testing.T, stored []byte) {
 		if got, err := mergeState.renderOwners(verb.Entry{Value: stored}, nil); err == nil && !json.Valid(got.JSON) {
 			t.Errorf("the entry is shown as %s", got.JSON)

@@ -13,7 +13,7 @@ import (
 // owners is the state of a primary key. It is stored as openMoves (varint), followed by the last
 // update of each owner with its length.
 type owners struct {
-	// openMoves is the number of ends by a move minus the number of first updates after a move.
+	// openMoves is the sum of Update.Move over the ends, minus that over the other updates.
 	openMoves int64
 	live      []Update
 	// replaced are the owners whose final row has given way to a new one. They are stored with Ends, and
@@ -82,11 +82,10 @@ func (o *owners) apply(u Update) {
 		o.live = slices.Delete(o.live, i, i+1)
 	}
 
-	switch {
-	case u.Moved && u.Ends:
-		o.openMoves++
-	case u.Moved:
-		o.openMoves--
+	if u.Ends {
+		o.openMoves += int64(u.Move)
+	} else {
+		o.openMoves -= int64(u.Move)
 	}
 	if !u.Ends {
 		o.live = append(o.live, Update{Owner: u.Owner, Row: u.Row, Final: u.Final, emitted: u.emitted})
@@ -151,7 +150,7 @@ func (s *State) renderOwners(e verb.Entry, _ verb.GroupValues) (_ verb.Rendered,
 	if err := o.read(e.Value); err != nil {
 		return verb.Rendered{}, err
 	}
-	text := fmt.Appendf(nil, `{"open_moves":%d,"rows":[`, o.openMoves)
+	text := fmt.Appendf(nil, `{"open_moves":%d,"rows":[`, countMoves(o.openMoves))
 	for i, u := range slices.DeleteFunc(append(o.live, o.final...), isEmitted) {
 		if i > 0 {
 			text = append(text, ',')

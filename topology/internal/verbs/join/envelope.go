@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/pairing"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -14,7 +15,8 @@ var sideNames = [2]string{"left", "right"}
 func isLeft(r *record.Record) bool { return r.Side == verb.Left }
 
 // envelope is the value of a record between the step of its side and the keyed operator. Its bytes
-// are a byte of flags, the record's own key with its length if ownKeyFlag is set, and the row.
+// are a byte of flags, the move if hashFlags are set, the record's own key with its length if
+// ownKeyFlag is set, and the row.
 type envelope struct {
 	// key is the key that the record had before the step, and may be nil.
 	key []byte
@@ -24,8 +26,8 @@ type envelope struct {
 	nullKey bool
 	// nullPart is true if the join key is a list or an object with a null in it. It matches nothing.
 	nullPart bool
-	// moved is stage.Update.Moved.
-	moved bool
+	// move is stage.Update.Move. Only an envelope with a key can have a hash in it.
+	move stage.Move
 	// final is true if row is the current one of its table, and will never change.
 	final bool
 }
@@ -43,6 +45,9 @@ const (
 	redatedFlag
 )
 
+// hashFlags mark a move with a hash. The byte has no free bit, and no other envelope has both of these.
+const hashFlags = ownKeyFlag | sameKeyFlag
+
 func flag(set bool, bit byte) byte {
 	if set {
 		return bit
@@ -51,16 +56,21 @@ func flag(set bool, bit byte) byte {
 }
 
 // sizeBound returns the most bytes that append adds.
-func (e *envelope) sizeBound() int { return 1 + binary.MaxVarintLen32 + len(e.key) + len(e.row) }
+func (e *envelope) sizeBound() int {
+	return 1 + stage.MoveSize + binary.MaxVarintLen32 + len(e.key) + len(e.row)
+}
 
 // append appends the envelope for a record with the key joinKey.
 func (e *envelope) append(dst, joinKey []byte) []byte {
-	flags := flag(e.row != nil, rowFlag) | flag(e.nullKey, nullKeyFlag) | flag(e.moved, movedFlag) |
+	flags := flag(e.row != nil, rowFlag) | flag(e.nullKey, nullKeyFlag) | flag(e.move != 0, movedFlag) |
 		flag(e.nullPart, nullPartFlag)
 	flags |= flag(e.final, finalFlag)
 	switch {
 	case e.key == nil:
 		dst = append(dst, flags)
+	case e.move.HasHash():
+		dst = e.move.Append(append(dst, flags|hashFlags))
+		dst = sized.Append(dst, e.key)
 	case string(e.key) == string(joinKey):
 		dst = append(dst, flags|sameKeyFlag)
 	default:
@@ -85,7 +95,17 @@ func (e *envelope) read(joinKey, value []byte) error {
 	}
 	flags, rest := value[0], value[1:]
 	e.key, e.row, e.final = nil, nil, flags&finalFlag != 0
-	e.nullKey, e.nullPart, e.moved = flags&nullKeyFlag != 0, flags&nullPartFlag != 0, flags&movedFlag != 0
+	e.nullKey, e.nullPart, e.move = flags&nullKeyFlag != 0, flags&nullPartFlag != 0, 0
+	if flags&movedFlag != 0 {
+		e.move = stage.AnyMove
+	}
+	if flags&hashFlags == hashFlags {
+		var ok bool
+		e.move, rest, ok = stage.CutMove(rest)
+		if !ok {
+			return errCorrupt
+		}
+	}
 	if flags&sameKeyFlag != 0 {
 		e.key = joinKey
 	}

@@ -38,7 +38,7 @@ func (h *regularJoin) mayPrecedeUnmatched(c *keyed.Call) bool {
 
 // markMove marks a record by which an outer row leaves one join key or enters another. Its results inherit that.
 func (h *regularJoin) markMove(r *record.Record, e *envelope) {
-	if e.moved && h.ctx.MarksMoves && h.keepsUnmatched(r.Side) {
+	if e.move != 0 && h.ctx.MarksMoves && h.keepsUnmatched(r.Side) {
 		change.Half.Mark(r)
 	}
 }

@@ -39,7 +39,7 @@ func (o *output) sendUpdate(c *keyed.Call, r *record.Record, e *envelope, right 
 
 // updateFor returns the update for a change of a left row whose result will not be revised.
 func updateFor(e *envelope) stage.Update {
-	return stage.Update{Ends: e.row == nil || e.final, Moved: e.moved, Final: e.final}
+	return stage.Update{Ends: e.row == nil || e.final, Move: e.move, Final: e.final}
 }
 
 // latestRowLookup joins each new left row with the row that the right table has at that moment.

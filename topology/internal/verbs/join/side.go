@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/change"
 	"github.com/weirstream/weir/topology/internal/runtime/pairing"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -21,6 +22,8 @@ type sideStep struct {
 	*step.Each
 	ctx  *verb.Context
 	side uint8
+	// merged is true if the results of the join pass the stage Merge.
+	merged bool
 	// key is nil if records keep their key.
 	key *expression.Program
 	// prefix begins the origins of the results. It is nil if the records keep their origins.
@@ -38,6 +41,7 @@ type sideStep struct {
 // newSide implements verb.TwoInputs.NewSide.
 func (j *join) newSide(ctx *verb.Context, side int, input string) (verb.Operator, error) {
 	s := &sideStep{ctx: ctx, side: uint8(side), key: ctx.Program(j.sides[side].Key)}
+	s.merged = j.Kind == foreignKey || j.looksUpRows()
 	if j.Broadcast {
 		s.replicas = replicaKeys()
 	}
@@ -116,19 +120,33 @@ func (s *sideStep) tableChange(b *record.Batch, r *record.Record) error {
 	if err != nil {
 		s.ctx.Failing.Begin(r.Group, failing.ID{Key: r.Key, Row: after})
 	}
-	moved := was && is && (!change.Same(oldKey.text, newKey.text) || oldKey.nullPart != newKey.nullPart)
-	if was && (moved || !is) {
-		s.send(b, r, oldKey, s.removal(before, moved))
+	var move stage.Move
+	if was && is {
+		move = s.moveBetween(oldKey, newKey)
+	}
+	if was && (move != 0 || !is) {
+		s.send(b, r, oldKey, s.removal(before, move))
 	}
 	if is {
-		s.send(b, r, newKey, &envelope{row: after, moved: moved})
+		s.send(b, r, newKey, &envelope{row: after, move: move})
 	}
 	return err
 }
 
+// moveBetween returns envelope.move for an update of a row.
+func (s *sideStep) moveBetween(from, to joinKey) stage.Move {
+	switch {
+	case change.Same(from.text, to.text) && from.nullPart == to.nullPart:
+		return 0
+	case s.merged:
+		return stage.MoveBetween(from.text, to.text)
+	}
+	return stage.AnyMove
+}
+
 // removal returns the envelope by which a row leaves its join key.
-func (s *sideStep) removal(row []byte, moved bool) *envelope {
-	e := &envelope{moved: moved}
+func (s *sideStep) removal(row []byte, move stage.Move) *envelope {
+	e := &envelope{move: move}
 	if s.pairing != nil && s.pairing.KeepsOrder {
 		e.row, e.final = row, true
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -18,7 +19,9 @@ func TestEnvelopeBytes(t *testing.T) {
 		"0676":     {key: []byte("k"), row: []byte("v")},
 		"05017076": {key: []byte("p"), row: []byte("v")},
 		"0c":       {row: []byte{}, nullKey: true},
-		"110170":   {key: []byte("p"), moved: true},
+		"110170":   {key: []byte("p"), move: stage.AnyMove},
+
+		"174142434445460001016b76": {key: []byte("k"), row: []byte("v"), move: 0x4142434445460001},
 	} {
 		r := record.Record{Key: []byte("k"), Value: e.append(nil, []byte("k"))}
 		if got := hex.EncodeToString(r.Value); got != want {
@@ -39,6 +42,21 @@ func FuzzRenderWaiting(f *testing.F) {
 	f.Fuzz(func(t *testing.T, stored []byte) {
 		if text, err := s.appendWaiting(nil, btree.Entry{Value: stored}); err == nil && !json.Valid(text) {
 			t.Errorf("the entry is shown as %s", text)
+		}
+	})
+}
+
+func FuzzEnvelope(f *testing.F) {
+	f.Add([]byte("\x17ABCDEF\x00\x01\x01kv"))
+	f.Add([]byte("\x17AB"))
+	f.Fuzz(func(t *testing.T, stored []byte) {
+		var first, second envelope
+		if first.read([]byte("j"), stored) != nil {
+			return
+		}
+		err := second.read([]byte("j"), first.append(nil, []byte("j")))
+		if err != nil || !reflect.DeepEqual(first, second) {
+			t.Errorf("%+v becomes %+v, %v", first, second, err)
 		}
 	})
 }

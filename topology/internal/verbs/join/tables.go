@@ -157,7 +157,7 @@ func readFanOutTag(tag []byte) (cause record.Record, next []byte) {
 }
 
 func (h *foreignKeyJoin) leftChange(c *keyed.Call, r *record.Record, e *envelope) (err error) {
-	pair, update := [2]half{verb.Left: e.own()}, stage.Update{Ends: e.row == nil, Moved: e.moved}
+	pair, update := [2]half{verb.Left: e.own()}, stage.Update{Ends: e.row == nil, Move: e.move}
 	if e.nullKey { // its owner is the empty one
 		return h.send(c, r, pair, update)
 	}
