@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/base/loopback"
+	"github.com/weirstream/weir/internal/base/tcp"
 )
 
 // Endpoint is the HTTP server of an instance as a client addresses it.
@@ -18,6 +19,8 @@ type Endpoint struct {
 	Token string
 	// TLS verifies the server. If it is not nil, an Address without a scheme means https.
 	TLS *tls.Config
+	// Network is nil except in Weir's own tests.
+	Network tcp.Network
 }
 
 // URL returns the address to pass to Fetch and the other client functions.
@@ -47,6 +50,9 @@ func (e Endpoint) Loopback() bool {
 // connections. It follows no redirects, which could lead the token to another server.
 func (e Endpoint) Client(timeout time.Duration) *http.Client {
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, TLSClientConfig: e.TLS, DisableKeepAlives: true}
+	if e.Network != nil {
+		transport.DialContext = e.Network.Dial
+	}
 	return &http.Client{
 		Timeout: timeout, Transport: bearer{e.Token, transport},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/net/netutil"
 
 	"github.com/weirstream/weir/internal/base/loopback"
+	"github.com/weirstream/weir/internal/base/tcp"
 	"github.com/weirstream/weir/internal/remote/secret"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 )
@@ -77,6 +78,8 @@ type Options struct {
 	TLS *tls.Config
 	// Logger may be nil.
 	Logger *slog.Logger
+	// Network is nil except in Weir's own tests.
+	Network tcp.Network
 }
 
 // Server serves the web page, /healthz, /readyz, /metrics and the routes below /api/v1.
@@ -102,8 +105,7 @@ func Listen(ctx context.Context, o Options) (*Server, error) {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	var lc net.ListenConfig
-	l, err := lc.Listen(ctx, "tcp", o.Listen)
+	l, err := tcp.OrSystem(o.Network).Listen(ctx, "tcp", o.Listen)
 	if err != nil {
 		return nil, fmt.Errorf("http.listen: cannot listen on %s: %w; another job may run there: "+
 			"give each its own address, or port 0 for a free one", o.Listen, err)

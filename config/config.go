@@ -11,6 +11,7 @@ import (
 	"runtime"
 	"time"
 
+	"github.com/weirstream/weir/internal/base/tcp"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/topology"
 )
@@ -51,6 +52,9 @@ type Config struct {
 	// Warnings describe likely mistakes in the file or the environment that do not prevent a start.
 	// They are set only for a valid configuration.
 	Warnings []Fault
+
+	// Network is nil except in Weir's own tests.
+	Network tcp.Network
 
 	// clusters has the entries of kafka_clusters; see KafkaClusters.
 	clusters map[string]*Config

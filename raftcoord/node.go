@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math"
 	"os"
 	"sync"
 	"sync/atomic"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+	"golang.org/x/sync/semaphore"
 
 	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/internal/report/seldom"
@@ -43,8 +45,9 @@ type Node struct {
 	promises  promises
 	// appliedAt is the leader that discovery last asked for a place. Only discovery writes it.
 	appliedAt string
-	// answering is read-locked by each pending Raft request, and write-locked from shutdown on.
-	answering sync.RWMutex
+	// answering has one unit taken by each pending Raft request. stopping is true from shutdown on.
+	answering *semaphore.Weighted
+	stopping  atomic.Bool
 	admitting chan struct{}
 	// succeeding is held during fast failover; see succeed.
 	succeeding sync.Mutex
@@ -79,6 +82,7 @@ func open(opts Options, logs func(dir string) (logStore, error)) (*Node, error) 
 	n := &Node{
 		opts: opts, log: opts.Logger, contact: newContact(), addresses: newAddressBook(), admitting: make(chan struct{}, 1),
 		leading: make(chan bool, 16), fatal: make(chan error, 1), moves: newMoveGate(),
+		answering: semaphore.NewWeighted(math.MaxInt64),
 	}
 	n.mu.changed = make(chan struct{})
 	n.machine = newMachine(n.announce, n.fail)
@@ -212,11 +216,11 @@ func (n *Node) Apply(ctx context.Context, c Command) error {
 // request starts a Raft operation, and waits for its result or the end of ctx. The end of ctx does
 // not cancel the operation.
 func (n *Node) request(ctx context.Context, do func() raft.Future) error {
-	if !n.answering.TryRLock() {
+	if n.stopping.Load() || !n.answering.TryAcquire(1) {
 		return classed(raft.ErrRaftShutdown)
 	}
 	return await(ctx, func() error {
-		defer n.answering.RUnlock()
+		defer n.answering.Release(1)
 		return do().Error()
 	})
 }
@@ -227,10 +231,8 @@ func (n *Node) request(ctx context.Context, do func() raft.Future) error {
 func (n *Node) settleAnswers() {
 	ctx, cancel := context.WithTimeout(context.Background(), askTimeout)
 	defer cancel()
-	_ = await(ctx, func() error {
-		n.answering.Lock() // never unlocked
-		return nil
-	})
+	n.stopping.Store(true)
+	_ = n.answering.Acquire(ctx, math.MaxInt64) // the shutdown goes on after the timeout
 }
 
 // await waits for an answer of Raft, or for the end of ctx.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/base/tcp"
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/wire"
 	"github.com/weirstream/weir/internal/remote/peer"
@@ -76,6 +77,7 @@ func FromConfig(c *config.Config, version string, logger *slog.Logger) (Settings
 	}
 	if c.Cluster.Enabled {
 		s.Instance, s.Cluster = c.Cluster.ID, clustering(&c.Cluster)
+		s.Cluster.Network = c.Network
 	}
 	traces, err := c.TracingOptions(s.Instance, version)
 	if err != nil {
@@ -107,7 +109,7 @@ func clustering(c *config.Cluster) *Clustering {
 
 // Connection returns how a configuration reaches Kafka.
 func Connection(c *config.Config) kafka.Options {
-	o := connection(c, "kafka")
+	o := connection(c, "kafka", c.Network)
 	for name, in := range c.KafkaClusters() {
 		if o.Remotes == nil {
 			o.Remotes = map[string]kafka.Remote{}
@@ -116,15 +118,15 @@ func Connection(c *config.Config) kafka.Options {
 			of, _ := c.ClusterOf(s.TopicPattern)
 			return of == in
 		})
-		o.Remotes[name] = kafka.Remote{Options: connection(in, "kafka_clusters."+name), Listed: listed}
+		o.Remotes[name] = kafka.Remote{Options: connection(in, "kafka_clusters."+name, c.Network), Listed: listed}
 	}
 	return o
 }
 
 // connection returns the options of one cluster. section is its place in the pipeline file.
-func connection(c *config.Config, section string) kafka.Options {
+func connection(c *config.Config, section string, network tcp.Network) kafka.Options {
 	return kafka.Options{
-		Brokers: c.Kafka.Brokers, ClientID: c.Kafka.ClientID, Rack: c.Kafka.ClientRack,
+		Brokers: c.Kafka.Brokers, ClientID: c.Kafka.ClientID, Rack: c.Kafka.ClientRack, Network: network,
 		TLS: kafka.TLS{
 			Enable: c.Kafka.TLS.Secure(), CA: c.Kafka.TLS.CA, Cert: c.Kafka.TLS.Cert, Key: c.Kafka.TLS.Key,
 			ServerName: c.Kafka.TLS.ServerName, SkipName: c.Kafka.TLS.SkipName, Stores: c.Kafka.TLS.Stores(),

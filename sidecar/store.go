@@ -15,7 +15,7 @@ import (
 func CheckpointLocation(c *config.Config) checkpoint.Location {
 	l := StoreLocation(&c.Checkpoint)
 	if l.Kafka != nil {
-		l.Kafka.Connection = connection(c, "kafka")
+		l.Kafka.Connection = connection(c, "kafka", c.Network)
 	}
 	return l
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/app/dev"
+	"github.com/weirstream/weir/internal/base/tcp"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/topology"
 )
@@ -24,6 +26,10 @@ type Program struct {
 	Version, Commit string
 	// Verbs are the verbs that pipelines may use; nil stands for the built-in ones.
 	Verbs *topology.Registry
+	// Network and Signals, unless they are nil, replace those of the operating system. A test can
+	// then run several programs in one process, and in virtual time.
+	Network tcp.Network
+	Signals <-chan os.Signal
 }
 
 type programKey struct{}

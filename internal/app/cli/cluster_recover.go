@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"strings"
 	"sync"
 	"time"
@@ -13,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/base/tcp"
 	"github.com/weirstream/weir/sidecar"
 )
 
@@ -118,8 +118,7 @@ func (r recovery) others(ctx context.Context) (there []string) {
 			continue
 		}
 		looking.Go(func() {
-			var d net.Dialer
-			conn, err := d.DialContext(ctx, "tcp", address)
+			conn, err := tcp.OrSystem(r.conf.Network).Dial(ctx, "tcp", address)
 			answers[i] = err == nil && conn.Close() == nil
 		})
 	}

@@ -85,6 +85,7 @@ func loadWith(cmd *cobra.Command, file string, flags *pflag.FlagSet) (*config.Co
 		return nil, usageError{err}
 	}
 	useHomeForState(c, canCreate)
+	c.Network = programOf(cmd.Context()).Network
 	return c, nil
 }
 

@@ -37,10 +37,14 @@ func loadConnection(cmd *cobra.Command, file string) (c *config.Config, err erro
 	} else {
 		c, err = config.Parse("settings", []byte(text), cmd.Flags())
 	}
-	if err == nil && url != "" {
+	if err != nil {
+		return c, err
+	}
+	c.Network = programOf(cmd.Context()).Network
+	if url != "" {
 		c.SchemaRegistry.URL = []string{url}
 	}
-	return c, err
+	return c, nil
 }
 
 // loadForTopic is loadConnection for the arguments [FILE] NAME. kinds tells what NAME may name in a

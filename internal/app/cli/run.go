@@ -6,11 +6,8 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"os"
-	"os/signal"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -116,9 +113,8 @@ func runJob(ctx context.Context, c *config.Config, settings sidecar.Settings) er
 	sidecar.LimitMemory(settings.Memory)
 	logger := settings.Logger
 	job := sidecar.New(settings)
-	signals := make(chan os.Signal, 2)
-	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT)
-	defer signal.Stop(signals)
+	signals, release := stopSignals(ctx)
+	defer release()
 	hurried := make(chan struct{})
 	ended := make(chan error, 1)
 	go func() { ended <- supervise(ctx, c, job, &stopper{signals, hurried, logger}, func(string) {}) }()
@@ -197,6 +193,7 @@ func listen(
 ) (server *admin.Server, err error) {
 	o.Listen, o.Token, o.TokenFile, o.Logger = c.HTTP.Listen, c.HTTP.Token, c.HTTP.TokenFile, logger
 	o.ReadToken, o.ReadTokenFile = c.HTTP.ReadToken, c.HTTP.ReadTokenFile
+	o.Network = c.Network
 	o.ReadyWithin = max(admin.DefaultReadyWithin, readyIntervals*c.Checkpoint.Interval)
 	if c.HTTP.TLS.Cert != "" {
 		if o.TLS, err = certs.ServerConfig(c.HTTP.TLS.Cert, c.HTTP.TLS.Key, logger); err != nil {

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"log/slog"
 	"os"
+	"os/signal"
+	"syscall"
 	"time"
 )
 
@@ -17,6 +19,33 @@ var errHurried = errors.New("ended by a second signal before the last checkpoint
 // The program timeout signals its child and then the child's process group. Wrappers such as npm
 // and sudo forward a signal that the terminal has already sent to the whole group.
 const repeatWindow = time.Second
+
+// stopSignals returns the signals that ask the program to stop.
+func stopSignals(ctx context.Context) (_ <-chan os.Signal, release func()) {
+	if given := programOf(ctx).Signals; given != nil {
+		return given, func() {}
+	}
+	signals := make(chan os.Signal, 2)
+	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT)
+	return signals, func() { signal.Stop(signals) }
+}
+
+// untilSignal is signal.NotifyContext, but ends at any of Program.Signals if those are given.
+func untilSignal(ctx context.Context, signals ...os.Signal) (context.Context, context.CancelFunc) {
+	given := programOf(ctx).Signals
+	if given == nil {
+		return signal.NotifyContext(ctx, signals...)
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	go func() {
+		select {
+		case <-given:
+			cancel()
+		case <-ctx.Done():
+		}
+	}()
+	return ctx, cancel
+}
 
 // stopper drains a job at the first signal and ends it at the second.
 type stopper struct {

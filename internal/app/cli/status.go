@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"os/signal"
 	"syscall"
 	"time"
 
@@ -60,7 +59,7 @@ what to do. They answer why a window does not close.`,
 			return err
 		}
 		o.json = *output == "json"
-		ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, syscall.SIGINT)
+		ctx, stop := untilSignal(cmd.Context(), syscall.SIGTERM, syscall.SIGINT)
 		defer stop()
 		return o.run(ctx, cmd.OutOrStdout())
 	}

@@ -122,6 +122,7 @@ func newTarget(cmd *cobra.Command, job string, h config.HTTP) (t *target, err er
 	if t, err = configuredTarget(job, h); err != nil {
 		return nil, usageError{err}
 	}
+	t.Network = programOf(cmd.Context()).Network
 	if t.ExposesToken() {
 		fmt.Fprintf(cmd.ErrOrStderr(), "weir: warning: the token is sent to %s without TLS; "+
 			"set http.tls on the instance and use https\n", t.Address)

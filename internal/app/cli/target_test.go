@@ -120,6 +120,7 @@ func TestClientWarnsOfClearTextToken(t *testing.T) {
 		var errOut bytes.Buffer
 		cmd := newStatus()
 		cmd.SetErr(&errOut)
+		cmd.SetContext(t.Context())
 		if err := cmd.Flags().Set("address", address); err != nil {
 			t.Fatal(err)
 		}

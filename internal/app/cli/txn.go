@@ -239,6 +239,7 @@ func (t *txnCommand) answers(ctx context.Context) string {
 	if err != nil {
 		return ""
 	}
+	at.Network = t.conf.Network
 	at.Token = "" // the status needs none
 	s, err := at.status(ctx, at.Client(answerTimeout))
 	if err != nil {

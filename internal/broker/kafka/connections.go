@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/IBM/sarama"
+
+	"github.com/weirstream/weir/internal/base/tcp"
 )
 
 // Purpose selects one of the connections to a broker. A synchronous sarama request occupies its
@@ -46,6 +48,7 @@ type connections struct {
 	answer  time.Duration
 	tls     TLS
 	sasl    SASL
+	network tcp.Network
 	configs [Ledger + 1]*sarama.Config
 	mu      struct {
 		sync.Mutex
@@ -68,7 +71,7 @@ func (cs *connections) init(o Options) error {
 		cs.configs[p] = o.sarama(Purpose(p), sasl)
 	}
 	cs.dial, cs.answer, cs.tls = or(o.DialTimeout, defaultDialTimeout), or(o.ControlTimeout, defaultControlTimeout), o.TLS
-	cs.sasl = o.SASL
+	cs.sasl, cs.network = o.SASL, o.Network
 	cs.mu.open = map[connKey]*Conn{}
 	return nil
 }
@@ -107,6 +110,7 @@ func (c *Cluster) Conn(p Purpose, addr string) (*Conn, error) {
 		Broker: sarama.NewBroker(addr), key: key, sock: newSocket(cs.dial, cs.answer, cs.tls, state),
 		config: &cfg, session: state,
 	}
+	conn.sock.network = cs.network
 	cfg.Net.Proxy.Enable, cfg.Net.Proxy.Dialer = true, conn.sock
 	if err := conn.Open(&cfg); err != nil {
 		return nil, fmt.Errorf("connection to %s: %w", addr, err)

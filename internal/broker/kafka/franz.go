@@ -11,6 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/oauth"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
+
+	"github.com/weirstream/weir/internal/base/tcp"
 )
 
 // Franz returns the options for a franz-go client. Commands use one to read and write records
@@ -32,7 +34,7 @@ func (o Options) Franz() []kgo.Opt {
 func (o Options) dial(ctx context.Context, network, addr string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, or(o.DialTimeout, defaultDialTimeout))
 	defer cancel()
-	conn, err := new(net.Dialer).DialContext(ctx, network, addr)
+	conn, err := tcp.OrSystem(o.Network).Dial(ctx, network, addr)
 	if err != nil || !o.TLS.Enable {
 		return conn, err
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/IBM/sarama"
 	"github.com/rcrowley/go-metrics"
 
+	"github.com/weirstream/weir/internal/base/tcp"
 	"github.com/weirstream/weir/internal/remote/secret"
 )
 
@@ -33,6 +34,8 @@ type Options struct {
 	RequestTimeout time.Duration
 	// Remotes are the other clusters whose topics can be read as NAME:TOPIC; see Cluster.Route.
 	Remotes map[string]Remote
+	// Network is nil except in Weir's own tests.
+	Network tcp.Network
 }
 
 // TLS says how connections are secured. Its zero value is plaintext.

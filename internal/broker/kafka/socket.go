@@ -9,6 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/weirstream/weir/internal/base/tcp"
 )
 
 // socket dials for one Conn, and can close the connection at once. sarama's own Close waits for a
@@ -21,6 +23,7 @@ import (
 type socket struct {
 	timeout, answer time.Duration
 	tls             TLS
+	network         tcp.Network
 	// session is what the broker has said about this connection.
 	session *session
 	// ctx ends when the connection is cut, also while it is being dialled.
@@ -44,8 +47,7 @@ func newSocket(timeout, answer time.Duration, t TLS, state *session) *socket {
 func (s *socket) Dial(network, addr string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(s.ctx, s.timeout)
 	defer cancel()
-	var d net.Dialer
-	conn, err := d.DialContext(ctx, network, addr)
+	conn, err := tcp.OrSystem(s.network).Dial(ctx, network, addr)
 	if err != nil {
 		return nil, err
 	}

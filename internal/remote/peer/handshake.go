@@ -108,8 +108,9 @@ func (n *Node) Dial(ctx context.Context, addr, kind string, attempt int64) (*Con
 	if err := n.opts.mayUse(addr); err != nil {
 		return nil, err
 	}
-	dialer := net.Dialer{Timeout: n.opts.DialTimeout, KeepAliveConfig: keepAlive()}
-	raw, err := dialer.DialContext(ctx, "tcp", addr)
+	dialing, cancel := context.WithTimeout(ctx, n.opts.DialTimeout)
+	defer cancel()
+	raw, err := n.opts.Network.Dial(dialing, "tcp", addr)
 	if err != nil {
 		return nil, fmt.Errorf("peer %s: %w", addr, err)
 	}

@@ -45,8 +45,7 @@ func Listen(opts Options) (*Node, error) {
 			return nil, err
 		}
 	}
-	config := net.ListenConfig{KeepAliveConfig: keepAlive()}
-	if n.listener, err = config.Listen(context.Background(), "tcp", opts.Listen); err != nil {
+	if n.listener, err = n.opts.Network.Listen(context.Background(), "tcp", opts.Listen); err != nil {
 		return nil, fmt.Errorf("port for peers: %w", err)
 	}
 	n.opts.Advertise = orDefault(opts.Advertise, n.listener.Addr().String())

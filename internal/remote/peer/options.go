@@ -6,6 +6,8 @@ import (
 	"log/slog"
 	"net"
 	"time"
+
+	"github.com/weirstream/weir/internal/base/tcp"
 )
 
 // Options configure this instance's identity and the peers that it accepts.
@@ -35,6 +37,8 @@ type Options struct {
 	Logger *slog.Logger
 	// Refused, where it is set, is called for every incoming connection that was refused; it must be quick.
 	Refused func(Reason)
+	// Network is nil except in Weir's own tests.
+	Network tcp.Network
 }
 
 var errLoopbackOnly = errors.New("peers without TLS are for loopback: set the certificates, " +
@@ -46,6 +50,7 @@ func (o Options) withDefaults() Options {
 	o.MaxHandshakes = orDefault(o.MaxHandshakes, 256)
 	o.MaxConnections = orDefault(o.MaxConnections, 1024)
 	o.Logger = orDefault(o.Logger, slog.New(slog.DiscardHandler))
+	o.Network = orDefault[tcp.Network](o.Network, tcp.System{KeepAlive: keepAlive()})
 	if o.Refused == nil {
 		o.Refused = func(Reason) {}
 	}

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/base/tcp"
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/wire"
 	"github.com/weirstream/weir/internal/remote/peer"
@@ -158,6 +159,8 @@ func (s *Settings) Alignment() task.Alignment {
 
 // Clustering says how the instances of a job find each other.
 type Clustering struct {
+	// Network is nil except in Weir's own tests.
+	Network tcp.Network
 	// Listen is the address of the port for the others, Advertise how they reach it.
 	Listen, Advertise string
 	// Peers are the addresses of the instances, or DNS is a name for them. Expect is how many there are.
