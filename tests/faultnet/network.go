@@ -1,10 +1,13 @@
 package faultnet
 
 import (
+	"context"
 	"fmt"
 	"net"
 	"sync"
 	"time"
+
+	"github.com/weirstream/weir/internal/base/tcp"
 )
 
 // Network carries the connections between instances. Its methods may be called from any goroutine.
@@ -12,6 +15,7 @@ import (
 // It runs one goroutine for each instance, which accepts, and three for each connection, one of
 // them for each direction. Close waits for all.
 type Network struct {
+	below   tcp.Network
 	running sync.WaitGroup
 	mu      struct {
 		sync.Mutex
@@ -32,16 +36,16 @@ type state struct {
 	changed chan struct{}
 }
 
-// New makes a network without instances, on which nothing fails.
-func New() *Network {
-	n := &Network{}
+// New makes a network without instances, on which nothing fails. below carries its bytes.
+func New(below tcp.Network) *Network {
+	n := &Network{below: below}
 	n.mu.links, n.mu.routes = map[*link]struct{}{}, map[route]*state{}
 	return n
 }
 
 // Attach returns the host:port at which other instances reach an instance that listens at target.
 func (n *Network) Attach(instance, target string) (string, error) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	l, err := n.below.Listen(context.Background(), "tcp", "127.0.0.1:0")
 	if err != nil {
 		return "", fmt.Errorf("network between instances: %w", err)
 	}
@@ -163,7 +167,9 @@ func (n *Network) serve(from net.Conn, called, target string) {
 	if !l.wait(route{l.caller, called}) {
 		return
 	}
-	to, err := net.DialTimeout("tcp", target, 2*time.Second)
+	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
+	defer cancel()
+	to, err := n.below.Dial(ctx, "tcp", target)
 	if err != nil {
 		return // the target is down, so the caller's connection is reset
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -23,11 +24,13 @@ type Endpoint struct {
 	t       testing.TB
 	brokers []string
 	client  *kgo.Client
+	// common are options for all clients.
+	common []kgo.Opt
 }
 
-func newEndpoint(t testing.TB, brokers []string) *Endpoint {
+func newEndpoint(t testing.TB, brokers []string, common ...kgo.Opt) *Endpoint {
 	t.Helper()
-	e := &Endpoint{t: t, brokers: brokers}
+	e := &Endpoint{t: t, brokers: brokers, common: common}
 	e.client = e.open()
 	t.Cleanup(e.client.Close)
 	return e
@@ -39,12 +42,12 @@ func (e *Endpoint) Brokers() []string { return e.brokers }
 // open returns a client for which every kind of wait is bounded by Patience.
 func (e *Endpoint) open(opts ...kgo.Opt) *kgo.Client {
 	e.t.Helper()
-	c, err := kgo.NewClient(append([]kgo.Opt{
+	c, err := kgo.NewClient(slices.Concat([]kgo.Opt{
 		kgo.SeedBrokers(e.brokers...), kgo.DialTimeout(2 * time.Second), kgo.RequestTimeoutOverhead(2 * time.Second),
 		kgo.ProduceRequestTimeout(5 * time.Second),
 		kgo.RetryTimeout(Patience), kgo.MetadataMinAge(50 * time.Millisecond), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.FetchMaxWait(100 * time.Millisecond), kgo.DisableClientMetrics(),
-	}, opts...)...)
+	}, e.common, opts)...)
 	if err != nil {
 		e.t.Fatalf("kafka client: %v", err)
 	}

@@ -1,9 +1,13 @@
 package kafkatest
 
 import (
+	"net"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/weirstream/weir/internal/base/tcp"
 )
 
 // FakeCluster is kfake, with its own means to inject faults.
@@ -15,10 +19,22 @@ type FakeCluster struct {
 // Fake starts kfake within the process, with three nodes unless an option says otherwise; it ends with the test.
 func Fake(t testing.TB, opts ...kfake.Opt) *FakeCluster {
 	t.Helper()
+	return startFake(t, opts)
+}
+
+// FakeOn is Fake on another network than that of the operating system.
+func FakeOn(t testing.TB, n tcp.Network, opts ...kfake.Opt) *FakeCluster {
+	t.Helper()
+	listen := func(network, address string) (net.Listener, error) { return n.Listen(t.Context(), network, address) }
+	return startFake(t, append(opts, kfake.ListenFn(listen)), kgo.Dialer(n.Dial))
+}
+
+func startFake(t testing.TB, opts []kfake.Opt, ofClients ...kgo.Opt) *FakeCluster {
+	t.Helper()
 	c, err := kfake.NewCluster(append([]kfake.Opt{kfake.NumBrokers(3)}, opts...)...)
 	if err != nil {
 		t.Fatalf("kfake: %v", err)
 	}
 	t.Cleanup(c.Close)
-	return &FakeCluster{Endpoint: newEndpoint(t, c.ListenAddrs()), Cluster: c}
+	return &FakeCluster{Endpoint: newEndpoint(t, c.ListenAddrs(), ofClients...), Cluster: c}
 }

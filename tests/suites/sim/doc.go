@@ -1,4 +1,4 @@
-// Package sim runs jobs of several instances in one process while their network and their processes
+// Package sim runs jobs of several instances in virtual time while their network and their processes
 // fail, and checks what readers see: each record once, counts without gaps, and progress once the
 // faults are over.
 //

@@ -18,7 +18,7 @@ import (
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/tests/faultnet"
-	"github.com/weirstream/weir/tests/ports"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // history is what coordinators did, and what they learned of it.
@@ -73,6 +73,7 @@ const instances = 3
 // coordinators are nodes of raftcoord, each of which believes now and then that it coordinates.
 type coordinators struct {
 	t         *testing.T
+	below     *virtual.Network
 	network   *faultnet.Network
 	history   *history
 	dir       string
@@ -90,7 +91,7 @@ type coordinating struct {
 // start runs a node, with two clients: a real coordinator is one, so two may do more harm.
 func (c *coordinators) start(i int, seed uint64) {
 	port, err := peer.Listen(peer.Options{
-		Listen: c.listen[i], Advertise: c.addresses[i], Job: "history", Instance: name(i),
+		Listen: c.listen[i], Advertise: c.addresses[i], Job: "history", Instance: name(i), Network: c.below,
 	})
 	if err != nil {
 		c.t.Fatal(err)
@@ -139,16 +140,17 @@ func (c *coordinators) stop(i int) {
 
 // TestTheHistoryOfCoordinatorsIsLinearizable: what the nodes answer to the commands of coordinators
 // is what one process would answer, whatever happens to nodes and network.
-func TestTheHistoryOfCoordinatorsIsLinearizable(t *testing.T) {
-	t.Parallel()
+func TestTheHistoryOfCoordinatorsIsLinearizable(t *testing.T) { virtual.Run(t, checkHistory) }
+
+func checkHistory(t *testing.T, network *virtual.Network) {
 	seed, rounds := testrun.Number(t, "SEED", 1), testrun.Number(t, "ROUNDS", 4)
 	c := &coordinators{
-		t: t, network: faultnet.New(), dir: t.TempDir(), history: &history{begin: time.Now()},
+		t: t, below: network, network: faultnet.New(network), dir: t.TempDir(), history: &history{begin: time.Now()},
 		nodes: make([]*coordinating, instances),
 	}
 	t.Cleanup(c.network.Close)
 	for i := range instances {
-		c.listen = append(c.listen, ports.Free(t))
+		c.listen = append(c.listen, network.FreeAddress())
 		at, err := c.network.Attach(name(i), c.listen[i])
 		if err != nil {
 			t.Fatal(err)
@@ -221,9 +223,8 @@ func (c *coordinators) judge(seed, rounds uint64) {
 	for _, o := range all {
 		count[o.Output.(outcome)]++
 	}
-	begin := time.Now()
-	result, info := porcupine.CheckOperationsVerbose(sequential(), all, time.Minute)
-	c.t.Logf("seed %d: %d commands (%v), judged in %v", seed, len(all), count, time.Since(begin).Round(time.Millisecond))
+	result, info := porcupine.CheckOperationsVerbose(sequential(), all, 0)
+	c.t.Logf("seed %d: %d commands (%v)", seed, len(all), count)
 	if count[applied] == 0 {
 		c.t.Error("nothing was applied")
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/tests/faultnet"
 	"github.com/weirstream/weir/tests/kafkatest"
-	"github.com/weirstream/weir/tests/ports"
+	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -51,15 +51,15 @@ type instance struct {
 	alone bool
 }
 
-func newJob(t *testing.T, scene scene, log io.Writer) *job {
+func newJob(t *testing.T, network *virtual.Network, scene scene, log io.Writer) *job {
 	n := scene.instances
-	j := &job{t: t, broker: kafkatest.Fake(t).Endpoint, network: faultnet.New()}
+	j := &job{t: t, broker: kafkatest.FakeOn(t, network).Endpoint, network: faultnet.New(network)}
 	t.Cleanup(j.network.Close)
 	j.in = j.broker.CreateTopic("in", partitions)
 	counts, copies := j.broker.CreateTopic("counts", 4), j.broker.CreateTopic("copies", 2)
 	j.outputs = []string{counts, copies}
 	var err error
-	if j.reader, err = follow(j.broker.Brokers(), counts, copies); err != nil {
+	if j.reader, err = follow(network, j.broker.Brokers(), counts, copies); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(j.reader.close)
@@ -79,7 +79,7 @@ func newJob(t *testing.T, scene scene, log io.Writer) *job {
 	store := t.TempDir()
 	var listen, peers []string
 	for i := range n {
-		listen = append(listen, ports.Free(t))
+		listen = append(listen, network.FreeAddress())
 		at, err := j.network.Attach(name(i), listen[i])
 		if err != nil {
 			t.Fatal(err)
@@ -88,7 +88,7 @@ func newJob(t *testing.T, scene scene, log io.Writer) *job {
 	}
 	for i := range n {
 		s := sidecar.Settings{
-			Job: "sim", Instance: name(i), Kafka: kafka.Options{Brokers: j.broker.Brokers()},
+			Job: "sim", Instance: name(i), Kafka: kafka.Options{Brokers: j.broker.Brokers(), Network: network},
 			Discovery: time.Minute,
 			Timeouts:  sidecar.Timeouts{Start: time.Minute, Transaction: 10 * time.Second, Shutdown: 20 * time.Second},
 			Group:     "sim", Ledger: "sim-ledger", Graph: graph, Subtasks: n + 2,
@@ -102,7 +102,7 @@ func newJob(t *testing.T, scene scene, log io.Writer) *job {
 			Logger:  slog.New(slog.NewTextHandler(log, nil)).With("at", name(i)),
 			Cluster: &sidecar.Clustering{
 				Listen: listen[i], Advertise: peers[i], Peers: peers, Expect: n, Dir: t.TempDir(), JoinAtOnce: true,
-				Wait: 5 * time.Second, MemberTimeout: silence,
+				Wait: 5 * time.Second, MemberTimeout: silence, Network: network,
 				Heartbeat: 300 * time.Millisecond, Election: 300 * time.Millisecond, Lease: 200 * time.Millisecond,
 			},
 		}
@@ -242,8 +242,7 @@ func (j *job) catchUp() {
 	})
 }
 
-// within is how long a job may take to make progress after the faults. It is long, for the machine
-// may be busy; what it takes is printed.
+// within is how long a job may take to make progress after the faults.
 const within = 60 * time.Second
 
 // await waits for what must come once the faults are over.

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // reader follows the output as a read_committed consumer does, and folds it: each record of the
@@ -25,8 +27,8 @@ type reader struct {
 	}
 }
 
-func follow(brokers []string, counts, copies string) (*reader, error) {
-	c, err := kgo.NewClient(kgo.SeedBrokers(brokers...), kgo.ConsumeTopics(counts, copies),
+func follow(network *virtual.Network, brokers []string, counts, copies string) (*reader, error) {
+	c, err := kgo.NewClient(kgo.SeedBrokers(brokers...), kgo.ConsumeTopics(counts, copies), kgo.Dialer(network.Dial),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.FetchMaxWait(100*time.Millisecond))
 	if err != nil {

@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/task"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 func TestMain(m *testing.M) {
@@ -47,8 +48,9 @@ func sceneOf(seed uint64) scene {
 }
 
 // TestSimulation runs the plan of a seed.
-func TestSimulation(t *testing.T) {
-	t.Parallel()
+func TestSimulation(t *testing.T) { virtual.Run(t, simulate) }
+
+func simulate(t *testing.T, network *virtual.Network) {
 	seed, rounds := testrun.Number(t, "SEED", 1), testrun.Number(t, "ROUNDS", 4)
 	scene := sceneOf(seed)
 	p := draw(seed, int(rounds), scene.instances)
@@ -57,7 +59,7 @@ func TestSimulation(t *testing.T) {
 			t.Logf("again: make sim SEED=%d ROUNDS=%d; its plan: %v", seed, rounds, p)
 		}
 	})
-	j := newJob(t, scene, logFile(t, seed))
+	j := newJob(t, network, scene, logFile(t, seed))
 	t.Cleanup(func() {
 		for _, i := range j.instances {
 			i.crash()

@@ -1,0 +1,50 @@
+// Package virtual runs whole jobs in virtual time, on a network in memory.
+//
+// The clock of testing/synctest advances only while every goroutine waits. So a busy machine causes
+// no timeout, and a minute of waiting costs only the work of its timers. Files are real. The order
+// of goroutines still varies between runs.
+//
+// A goroutine that waits for a sync.Mutex or a real socket stops the clock. If a test hangs, look
+// in its stacks for a mutex whose holder waits for a timer.
+package virtual
+
+import (
+	"runtime"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+)
+
+// Start is the time at which each test begins.
+var Start = time.Date(2026, time.January, 5, 0, 0, 0, 0, time.UTC)
+
+// oneAtATime keeps two tests from sharing a channel or a timer through a sync.Pool. The runtime
+// ends the process for that.
+var oneAtATime sync.Mutex
+
+// Run calls test in virtual time. No test of the package may run a job outside Run.
+//
+// Goroutines that never end do not fail the test. Check them with goleak, which allows exceptions.
+func Run(t *testing.T, test func(*testing.T, *Network)) {
+	t.Helper()
+	oneAtATime.Lock()
+	defer oneAtATime.Unlock()
+	runtime.GC() // two collections empty the pools
+	runtime.GC()
+
+	ended := make(chan struct{}, 1)
+	defer func() {
+		if len(ended) > 0 {
+			_ = recover() // synctest panics if goroutines remain
+		}
+	}()
+	synctest.Test(t, func(t *testing.T) {
+		time.Sleep(time.Until(Start))
+		t.Cleanup(func() {
+			time.Sleep(5 * time.Minute) // the clock stops with the test, so let the last timeouts expire
+			ended <- struct{}{}
+		})
+		test(t, newNetwork())
+	})
+}
