@@ -23,7 +23,7 @@ unexport $(filter WEIR__%,$(.VARIABLES))
 # These targets compile as "make build" does. So they test what ships, and every dependency is compiled only once.
 # "make lint" runs go vet, which would otherwise analyze all dependencies for each of them.
 DEPLOY_TESTS := compose-test kubernetes-test web-test monitoring-test release-test
-AS_SHIPPED := test test-all lint site sdk flink-test bench-guard bench-rebuild bench-ttl bench-netting bench-views integration-packages integration-compat integration-chaos integration-old chaos $(DEPLOY_TESTS)
+AS_SHIPPED := test test-all life lint site sdk flink-test bench-guard bench-rebuild bench-ttl bench-netting bench-views integration-packages integration-compat integration-chaos integration-old chaos $(DEPLOY_TESTS)
 $(AS_SHIPPED): export CGO_ENABLED := 0
 $(AS_SHIPPED): export GOFLAGS := $(GOFLAGS) -trimpath -vet=off
 
@@ -58,7 +58,7 @@ AT_ONCE = $(shell n=$$(getconf _NPROCESSORS_ONLN); echo $$((n > 4 ? n : 4)))
 # Packages also spend much of their time in the linker, so two more run at once. The linker has a low priority, and so delays no test.
 PACKAGES_AT_ONCE = $(shell echo $$(($(AT_ONCE) + 2)))
 # These start first. They wait or use one core, so the run would otherwise end with idle processors.
-LONGEST := ./sidecar ./internal/app/cli ./tests/suites/sim ./tests/suites/oracle ./tests/suites/sql ./statestore ./checkpoint ./raftcoord ./tests/suites/docs ./txsink
+LONGEST := ./sidecar ./internal/app/cli ./tests/suites/life ./tests/suites/oracle ./tests/suites/sql ./statestore ./checkpoint ./raftcoord ./tests/suites/docs ./txsink
 # The tests create and fsync many small files, which costs far less in memory. /dev/shm is used if it
 # lets programs run and has 6 GB free, which leaves room for the files of the build.
 # "make race" and "make integration" use the disk, except in tests/suites/compat.
@@ -234,6 +234,12 @@ ROUNDS ?= 200
 .PHONY: sim
 sim: ## a long run of faults against three instances in one process; SEED= and ROUNDS= choose which and how many
 	SEED=$(SEED) ROUNDS=$(ROUNDS) $(GO) test -count=1 -race -v -timeout 12h -run 'TestSimulation|TestTheHistory' ./tests/suites/sim
+
+LIVES ?= 30
+.PHONY: life
+life: export GOGC ?= 400
+life: ## random lives of SQL jobs in virtual time; SEED= is the first, LIVES= their number for each theme, ONLY=Repairs one theme
+	SEED=$(SEED) WEIR_SEEDS=$(LIVES) $(GO_TEST) -count=1 -v -timeout 12h -run 'TestLivesWith$(ONLY)' ./tests/suites/life
 
 .PHONY: metamorphic
 metamorphic: ## random operations on keyed state, whose answers no option may change; SEED= and ROUNDS= choose which and how many

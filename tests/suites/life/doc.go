@@ -1,0 +1,34 @@
+// Package life draws a SQL job and its life, runs both in virtual time, and checks the results
+// against a reference that shares no code with Weir.
+//
+// A life is a text with one operation in each line:
+//
+//	job instances=1 parallelism=2 totals=90 enriched=80
+//	trade count=20 seed=1
+//	edit totals=40
+//	trade count=20 seed=2
+//	trim orders percent=30
+//	rollback back=1 succeeds
+//
+// Each query has a limit, as in WHERE amount < 90, and an edit changes that limit. A failed test
+// prints its life. Save that in testdata, where TestWrittenLives runs it, and delete lines while it
+// still fails. The order of goroutines varies, so a race may need -count. LOG=1 prints the output
+// of the job and of the commands.
+//
+// Instances and commands run through cli.Run. The broker is kfake.
+//
+// # The reference
+//
+// For each key of each output, the reference has the steps that its row takes. Where timing allows
+// several rows, a step lists them all. Each committed record must match a step, and no record may
+// go back to an earlier one. Within three minutes, each key must reach its last step. The job has
+// then settled, and the next steps start from the rows that it has chosen.
+//
+// # Extending it
+//
+//   - A query is an entry of queries, with its SQL and a function that gives its steps.
+//   - An operation is a case of life.perform, and an entry in the menu of a theme.
+//   - The rows that a repair may leave are in repair.allowed.
+//
+// docs/internals/faults.md lists what is not checked.
+package life

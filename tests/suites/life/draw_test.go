@@ -1,0 +1,123 @@
+package life
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// theme is a kind of life. In its texts, {a|b} is a choice and {1..9} is a number. EDIT is a new
+// limit for a query of the job, and TRAFFIC is a count of requests with a seed.
+type theme struct {
+	// job has the arguments of the first operation.
+	job string
+	// The job has all queries of always, and about half of sometimes.
+	always, sometimes []string
+	// menu has the operations. An entry may have several lines.
+	menu []string
+	// length is the number of entries that a life draws. The services trade before each.
+	length int
+}
+
+var (
+	edits = []string{
+		"edit EDIT ROLL",
+		"{edit|upgrade} EDIT {EDIT|} ROLL",
+		"edit subtotals={30..99} ROLL",
+	}
+	repairs = []string{
+		"rebuild {EDIT|EDIT|EDIT EDIT|} CONSENT {in-job|||} ROLL",
+		"rebuild {EDIT|windows={30..99}} since={5..60} CONSENT ROLL",
+		"rebuild {EDIT|EDIT|EDIT|} back={1..3} CONSENT ROLL",
+		"rebuild subtotals={30..99} CONSENT ROLL",
+		"rollback back={1..3} CONSENT ROLL",
+		"edit EDIT\ntrade TRAFFIC\n{rollback|rebuild EDIT} back=1 CONSENT ROLL",
+	}
+	losses = []string{
+		"trim {orders|orders|customers|countries} percent={10..100}",
+		"policy {orders|customers|customers|countries} {compact|compact|delete}",
+		"{trim customers percent={10..90}\npolicy customers compact|move {TRAFFIC|}}",
+	}
+	redrives = []string{"redrive", "edit charged={80..100}\nredrive"}
+	faults   = []string{
+		"kill instance={0..2} {wipe|} {TRAFFIC|}",
+		"{roll|rescale parallelism={1..3}} {TRAFFIC|}",
+		"slow instance={0..2} ms={0..20}",
+		"isolate instance={0..2} TRAFFIC",
+	}
+	traffic = []string{
+		"settle\nburst count={50..150} seed={1..999}\n{settle|}",
+		"settle\ntransaction {abort||} TRAFFIC\n{settle|}",
+		"pause seconds={1..70}",
+		"read instance={0..2}",
+	}
+)
+
+var themes = map[string]theme{
+	"repairs": {
+		job:       "instances=1 parallelism={1..2}",
+		always:    []string{"totals", "windows", "{enriched|regions}", "{residents|notes}"},
+		sometimes: []string{"regions", "notes"},
+		menu:      slices.Concat(edits, repairs, losses), length: 8,
+	},
+	"lookups": {
+		job:       "instances={1|3} parallelism={1..3}",
+		always:    []string{"totals", "enriched"},
+		sometimes: []string{"by_code", "derived", "statuses", "journal", "feedback", "located", "regions"},
+		menu:      slices.Concat(traffic, faults), length: 6,
+	},
+	"faults": {
+		job:       "instances={1|3} parallelism={1..3}",
+		always:    []string{"totals", "charged"},
+		sometimes: []string{"windows", "recent", "located", "regions", "notes", "residents"},
+		menu:      slices.Concat(edits, faults, faults, traffic, redrives), length: 10,
+	},
+	"everything": {
+		job:       "instances={1|1|3} parallelism={1..2}",
+		always:    []string{"totals", "windows", "charged"},
+		sometimes: []string{"enriched", "statuses", "journal", "located", "regions", "notes", "residents", "recent"},
+		menu:      slices.Concat(edits, repairs, losses, faults, traffic, redrives), length: 10,
+	},
+}
+
+// draw returns the text of a life.
+func (th theme) draw(seed uint64) string {
+	random := rand.New(rand.NewPCG(seed, 0))
+	names := strings.Fields(expand(strings.Join(th.always, " "), random))
+	for _, name := range th.sometimes {
+		if random.IntN(2) == 0 && !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+
+	text := "job " + th.job + " " + strings.Join(names, "={50..99} ") + "={50..99}\n"
+	for range th.length {
+		text += "trade TRAFFIC\n" + th.menu[random.IntN(len(th.menu))] + "\n"
+	}
+	text = strings.NewReplacer(
+		"EDIT", "{"+strings.Join(names, "|")+"}={30..99}",
+		"TRAFFIC", "count={5..25} seed={1..999}",
+		"CONSENT", "{timing|timing|}",
+		"ROLL", "{count=5 seed={1..999}|} {kill-after-ms={0..3000}|||}",
+	).Replace(text)
+	return expand(text, random)
+}
+
+var innermostBraces = regexp.MustCompile(`\{[^{}]*\}`)
+
+func expand(text string, random *rand.Rand) string {
+	for innermostBraces.MatchString(text) {
+		text = innermostBraces.ReplaceAllStringFunc(text, func(braces string) string {
+			var least, most int
+			if _, err := fmt.Sscanf(braces, "{%d..%d}", &least, &most); err == nil {
+				return strconv.Itoa(least + random.IntN(most-least+1))
+			}
+			choices := strings.Split(strings.Trim(braces, "{}"), "|")
+			return choices[random.IntN(len(choices))]
+		})
+	}
+	return text
+}

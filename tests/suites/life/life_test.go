@@ -1,0 +1,81 @@
+package life
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"go.uber.org/goleak"
+
+	"github.com/weirstream/weir/internal/testhook/testrun"
+	"github.com/weirstream/weir/tests/virtual"
+)
+
+func TestMain(m *testing.M) {
+	// Raft may never answer a request that was pending at its shutdown.
+	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/hashicorp/raft.(*deferError).Error"))
+}
+
+func TestLivesWithFaults(t *testing.T) { runTheme(t, "faults", 2) }
+
+func TestWrittenLives(t *testing.T) {
+	files, err := filepath.Glob("testdata/*.txt")
+	must(t, err)
+	for _, file := range files {
+		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
+			text, err := os.ReadFile(file)
+			must(t, err)
+			run(t, string(text), map[string]int{})
+		})
+	}
+}
+
+// runTheme runs the lives from the seed SEED on, and returns the sum of their counts.
+func runTheme(t *testing.T, name string, lives uint64) map[string]int {
+	counts, first := map[string]int{}, testrun.Number(t, "SEED", 1)
+	for n := range testrun.Seeds(t, lives) {
+		t.Run(fmt.Sprint("seed=", first+n), func(t *testing.T) { run(t, themes[name].draw(first+n), counts) })
+	}
+	t.Log(counts)
+	return counts
+}
+
+// lastOperations show whether the state fits the rows, and close the earlier windows.
+const lastOperations = "\ntrade count=10\npause seconds=6\ntrade count=1\nsettle"
+
+func run(t *testing.T, text string, counts map[string]int) {
+	operations, err := parse(text + lastOperations)
+	must(t, err)
+	if operations[0].name != "job" {
+		t.Fatal("a life must begin with the operation job")
+	}
+	performed := []string{operations[0].line}
+	defer func() {
+		if t.Failed() {
+			t.Logf("to repeat this life, save it as testdata/NAME.txt:\n%s", strings.Join(performed, "\n"))
+		}
+	}()
+
+	virtual.Run(t, func(t *testing.T, network *virtual.Network) {
+		l := newLife(t, network, operations[0], counts)
+		for _, o := range operations[1:] {
+			performed = append(performed, o.line)
+			t.Log(time.Now().UTC().Format(time.TimeOnly), o.line)
+			counts[o.name]++
+			l.perform(o)
+		}
+		for _, o := range l.outputs {
+			counts["checked records"] += o.checked
+		}
+	})
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

@@ -1,0 +1,225 @@
+package life
+
+import (
+	"maps"
+	"slices"
+	"time"
+)
+
+// query is a statement with its reference. Its output has the columns id, a and b.
+type query struct {
+	// sql has @limit in the place of the limit.
+	sql string
+	// expect adds the steps of a period to a reference.
+	expect func(period, reference)
+	// timed adds the column ts after id, and makes it a part of the key.
+	timed bool
+	// window is the size of the query's windows, or 0.
+	window time.Duration
+	// appends is true for an output without a primary key.
+	appends bool
+	// dependsOnTiming is true if a replay may give other rows, although those of the job are right.
+	dependsOnTiming bool
+	// recomputed is true if an edit also applies to earlier input, because all inputs are tables.
+	recomputed bool
+}
+
+const (
+	windowSize = 5 * time.Second
+	ttl        = 5 * time.Second
+	disorder   = time.Second
+	asOfNow    = " FOR SYSTEM_TIME AS OF PROCTIME() "
+)
+
+var queries = map[string]*query{
+	"totals": {
+		sql:    "SELECT shop, SUM(amount), COUNT(*) FROM orders WHERE amount < @limit GROUP BY shop",
+		expect: sumBy(change.shop),
+	},
+	"subtotals": {
+		sql:    "SELECT id, SUM(amount), COUNT(*) FROM orders WHERE amount < @limit GROUP BY id",
+		expect: sumBy(func(c change) int { return c.id }),
+	},
+	"recent": {
+		sql: "SELECT /*+ STATE_TTL('orders' = '5s') */ shop, SUM(amount), MAX(seq) FROM orders " +
+			"WHERE amount < @limit GROUP BY shop",
+		expect: sumWithTTL,
+	},
+	"windows": {
+		sql: "SELECT country, window_start, SUM(amount), COUNT(*) FROM TUMBLE(orders, ts, INTERVAL '5' SECOND) " +
+			"WHERE amount < @limit GROUP BY country, window_start, window_end",
+		expect: sumWindowsBy(func(c change) int { return c.country }), timed: true, window: windowSize,
+	},
+	"regions": {
+		sql: "WITH placed AS (SELECT o.ts, o.amount, c.region FROM orders o JOIN countries" + asOfNow +
+			"c ON c.id = o.country WHERE o.amount < @limit) " +
+			"SELECT region, window_start, SUM(amount), COUNT(*) FROM TUMBLE(placed, ts, INTERVAL '5' SECOND) " +
+			"GROUP BY region, window_start, window_end",
+		expect: sumWindowsBy(func(c change) int { return regionOf(c.country) }), timed: true, window: windowSize,
+	},
+
+	"enriched": {
+		sql: lookup("o.seq, o.ts", "customers", "id"), expect: lookUpBy(eventKey), timed: true, dependsOnTiming: true,
+	},
+	"by_code": {
+		sql: lookup("o.seq, o.ts", "customers", "code"), expect: lookUpBy(eventKey), timed: true, dependsOnTiming: true,
+	},
+	"derived": {
+		sql: "WITH newest AS (SELECT code, MAX(seq) AS seq FROM customers GROUP BY code) " +
+			lookup("o.seq, o.ts", "newest", "code"),
+		expect: lookUpBy(eventKey), timed: true, dependsOnTiming: true,
+	},
+	"statuses": {sql: lookup("o.id", "customers", "id"), expect: lookUpBy(orderKey), dependsOnTiming: true},
+	"journal":  {sql: lookup("o.id", "customers", "id"), expect: lookUpBy(orderKey), appends: true},
+	"feedback": {
+		sql: "SELECT o.seq, o.seq, t.b FROM orders o LEFT JOIN own_totals" + asOfNow +
+			"t ON t.id = o.shop WHERE o.amount < @limit",
+		expect: lookUpOwnTotals, dependsOnTiming: true,
+	},
+
+	"notes": {
+		sql:    "SELECT id, seq, CHAR_LENGTH(note) FROM customers WHERE amount < @limit",
+		expect: ofCustomers(func(rows map[key]row, c change) { rows[key{id: c.id}] = row{c.seq, len(note)} }),
+
+		recomputed: true,
+	},
+	"residents": {
+		sql: "SELECT country, SUM(amount), COUNT(*) FROM customers WHERE amount < @limit GROUP BY country",
+		expect: ofCustomers(func(rows map[key]row, c change) {
+			k := key{id: c.country}
+			rows[k] = row{rows[k].a + c.amount, rows[k].b + 1}
+		}),
+		recomputed: true,
+	},
+	"located": {
+		sql:    "SELECT c.id, c.seq, n.seq FROM customers c JOIN countries n ON n.id = c.country WHERE c.amount < @limit",
+		expect: joinCountries, recomputed: true,
+	},
+
+	// A fee at or above the limit divides by zero, and becomes a dead letter.
+	"charged": {
+		sql: "WITH checked AS (SELECT id, amount / CASE WHEN amount < @limit THEN 1 ELSE 0 END AS due FROM fees) " +
+			"SELECT id, SUM(due), COUNT(*) FROM checked GROUP BY id",
+		expect: countEachFeeOnce,
+	},
+}
+
+func lookup(keyColumns, table, column string) string {
+	return "SELECT " + keyColumns + ", o.seq, c.seq FROM orders o LEFT JOIN " + table + asOfNow +
+		"c ON c." + column + " = o.customer WHERE o.amount < @limit"
+}
+
+func eventKey(c change) key { return key{c.seq, c.at} }
+func orderKey(c change) key { return key{id: c.id} }
+
+func sumBy(group func(change) int) func(period, reference) {
+	return func(p period, r reference) {
+		for _, order := range p.passing(orders) {
+			k := key{id: group(order)}
+			r.push(k, r.last(k).plus(order.amount)...)
+		}
+	}
+}
+
+// sumWithTTL starts the sum of a shop again after a pause. b is the seq of the shop's last order.
+func sumWithTTL(p period, r reference) {
+	for _, order := range p.passing(orders) {
+		k := key{id: order.shop()}
+		var rows step
+		for _, before := range r.last(k) {
+			sum := order.amount
+			if before != absent && order.at.Sub(p.history[before.b-1].at) < ttl {
+				sum += before.a
+			}
+			rows = append(rows, row{sum, order.seq})
+		}
+		r.push(k, rows...)
+	}
+}
+
+func sumWindowsBy(group func(change) int) func(period, reference) {
+	return func(p period, r reference) {
+		for _, order := range p.passing(orders) {
+			k := key{group(order), order.at.Truncate(windowSize)}
+			r[k] = []step{r.last(k).plus(order.amount)} // no earlier sum may be written
+		}
+	}
+}
+
+// lookUpBy expects the customer that was readable when the order was written, or a later version.
+// A running job may not apply a later deletion to a customer that existed then.
+func lookUpBy(keyOf func(change) key) func(period, reference) {
+	return func(p period, r reference) {
+		for _, order := range p.passing(orders) {
+			var rows step
+			for _, customer := range p.versions(customers, order.customer, order.seq-1) {
+				switch {
+				case !customer.deleted:
+					rows = append(rows, row{order.seq, customer.seq})
+				case !p.live || !customer.at.After(order.at):
+					rows = append(rows, row{a: order.seq})
+				}
+			}
+			r.push(keyOf(order), rows...)
+		}
+	}
+}
+
+func lookUpOwnTotals(p period, r reference) {
+	for _, order := range p.passing(orders) {
+		rows := step{{a: order.seq}}
+		for i, total := range p.totals {
+			if total.key.id != order.shop() {
+				continue
+			}
+			if i < order.totalsSeen {
+				rows = nil
+			}
+			rows = append(rows, row{order.seq, total.row.b})
+		}
+		r.push(key{id: order.seq}, rows...)
+	}
+}
+
+// ofCustomers computes the whole result after each change. include adds one customer to a result.
+func ofCustomers(include func(map[key]row, change)) func(period, reference) {
+	return func(p period, r reference) {
+		table := p.history[:p.from].table(customers)
+		compute := func() {
+			rows := map[key]row{}
+			for _, c := range table {
+				if !c.deleted && c.amount < p.limit {
+					include(rows, c)
+				}
+			}
+			r.pushAll(rows)
+		}
+
+		compute()
+		for _, c := range p.changes(customers) {
+			table[c.id] = c
+			compute()
+		}
+	}
+}
+
+// joinCountries lets each version of a customer meet each version of its country, in their order.
+func joinCountries(p period, r reference) {
+	stored := slices.Collect(maps.Values(p.history[:p.from].table(customers)))
+	for _, c := range append(stored, p.changes(customers)...) {
+		for _, country := range p.history[:p.to].versions(countries, c.country, p.from) {
+			joined := row{c.seq, country.seq}
+			if c.deleted || country.deleted || c.amount >= p.limit {
+				joined = absent
+			}
+			r.push(key{id: c.id}, joined)
+		}
+	}
+}
+
+// countEachFeeOnce gives a fee the same row however often it is redriven.
+func countEachFeeOnce(p period, r reference) {
+	for _, fee := range p.passing(fees) {
+		r.push(key{id: fee.id}, row{fee.amount, 1})
+	}
+}
