@@ -129,6 +129,7 @@ func (d *document) config(flags *pflag.FlagSet) (*Config, error) {
 	c.Spec.Places, c.Spec.SQLRules = d.script.places(), c.Optimizer.SQLRules
 	c.Spec.Names = d.script.names(c.Spec)
 	c.Spec.Upserts = d.script.upserts()
+	c.Spec.NullFilters = d.script.nullFilters()
 	c.Spec.EveryUpdate = c.Checkpoint.Guarantee == "at_least_once"
 	d.addForms(&c.Spec, c.Spec)
 	d.cutDigitsOfScript(&c.Spec)

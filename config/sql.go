@@ -58,6 +58,14 @@ func (s *script) upserts() []string {
 	return s.pipeline.Upserts
 }
 
+// nullFilters returns topology.Spec.NullFilters. s may be nil.
+func (s *script) nullFilters() []string {
+	if s == nil {
+		return nil
+	}
+	return s.pipeline.NullFilters
+}
+
 // ScriptTable returns the SQL table that a source reads, or nil without a script. It is for Weir's
 // commands.
 func (c *Config) ScriptTable(source string) *tabledef.Table {

@@ -32,6 +32,15 @@ func (c *chain) asyncFull() bool { return c.async != nil && (c.parked || c.async
 // asyncBusy reports whether the asynchronous step of c has unfinished work.
 func (c *chain) asyncBusy() bool { return c.async != nil && c.async.Waiting() > 0 }
 
+// awaitsOutage reports whether that work waits for a service that is unavailable.
+func awaitsOutage(s *Subtask, c *chain) bool {
+	if !c.asyncBusy() {
+		return false
+	}
+	stats := s.stats.Steps[c.steps[0]].Service
+	return stats != nil && stats.Counts().Unavailable != nil
+}
+
 // awaitsReplies reports whether an aligned barrier waits in front of the asynchronous step of c.
 func (c *chain) awaitsReplies() bool {
 	return c.phase == passingBarrier && c.step == 0 && !c.passing.hurried && !c.parked && c.asyncBusy()

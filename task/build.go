@@ -97,8 +97,12 @@ func markSinks(s *Subtask) {
 				continue
 			}
 			s.chains[chain].sink = s.opts.Sink
-			if t.Index < len(p.Outputs) && p.Outputs[t.Index].Netted {
+			switch {
+			case t.Index >= len(p.Outputs):
+			case p.Outputs[t.Index].Netted:
 				addNetted(s, s.chains[chain], t.Index)
+			default:
+				addHeldTombstones(s, s.chains[chain], t.Index)
 			}
 		}
 	}
@@ -147,7 +151,7 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 		countsFor = st.Owner.Name
 	}
 	s.steps[i].notices = s.stats.Notices.Of(countsFor)
-	s.steps[i].failing = new(failing.Rows)
+	s.steps[i].failing = newFailingRows(s, i)
 	var sources []string
 	for _, source := range s.opts.Plan.Sources {
 		sources = append(sources, source.Name)

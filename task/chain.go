@@ -32,7 +32,8 @@ type chain struct {
 	// next step that its barrier has to pass.
 	passing *checkpoint
 	step    int
-	// settles is true if the chain leads to a netted output, so that each barrier waits for its due work.
+	// settles is true if the chain leads to an output that holds all rows or all tombstones. Each
+	// barrier then waits for its due work.
 	settles bool
 	// unsettled is true if the next barrier to pass has left unfinished work behind, here or upstream.
 	unsettled bool
@@ -40,6 +41,7 @@ type chain struct {
 	// waits for no more of that in its next step.
 	catchingUp, caughtUp bool
 	netted               []*nettedOutput
+	tombstones           tombstoneHolders
 	// ahead is the replay queue, which comes before anything that the inputs deliver. It holds the
 	// restored in-flight records, and records whose results found no capacity. Their memory is never
 	// reused, because an unaligned barrier shares it with its checkpoint.

@@ -45,8 +45,8 @@ type checkpoint struct {
 	// settleBy is when the barrier stops waiting for due work.
 	settleBy  time.Time
 	overdraft overdraft
-	// behind is true if the state of a step has unfinished work. asksToSettle is that of Report.
-	behind, asksToSettle bool
+	// behind is true if the state of a step has unfinished work. The others are those of Report.
+	behind, asksToSettle, serviceDown bool
 	// parkAt is when a final barrier stops waiting for services, or zero for never.
 	parkAt time.Time
 }
@@ -127,9 +127,15 @@ func (s *Subtask) forward(c *chain) error {
 			return err
 		}
 	}
+	for _, h := range c.tombstones {
+		if err := h.pass(s, cp, c.unsettled); err != nil {
+			return err
+		}
+	}
 
 	cp.settled = cp.settled && c.settled(s.steps) && s.time.appliedAtCut(c)
 	cp.leavesResults = cp.leavesResults || c.asyncBusy() || s.time.behind()
+	cp.serviceDown = cp.serviceDown || awaitsOutage(s, c)
 	b := cp.barrier
 	b.Unsettled, c.unsettled = c.unsettled, false
 	c.phase, c.passing, c.passed, c.ended = processing, nil, b.Checkpoint, b.Final
@@ -229,6 +235,7 @@ func (s *Subtask) passStep(c *chain, i int) (more bool, err error) {
 		return true, nil
 	}
 
+	noteWaitingForTTL(s, c, i)
 	st.retrier.store(cp)
 	c.unsettled = c.unsettled || st.retrier.Paused()
 	cp.behind = cp.behind || st.retrier.Paused() || st.delaysResults()

@@ -62,9 +62,11 @@
 // unsettled if it stops waiting for that, overtakes a record, or passes a paused step. It then stays
 // unsettled in all chains downstream, in every subtask.
 //
-// Two things wait for a settled barrier: the rows of netted outputs (netted.go) and the errors of a table's
-// rows (failing.go). An unsettled barrier stores both as in-flight data, and they wait again after a restore.
-// The coordinator then pauses the sources, so the unfinished work ends.
+// Three things wait for a settled barrier: the rows of netted outputs (netted.go), tombstones whose
+// rows may return (tombstones.go), and the errors of a table's rows (failing.go).
+// An unsettled barrier stores them as in-flight data, and they wait again after a restore.
+// The coordinator then pauses the sources, so the unfinished work ends. It does not while calls
+// wait for a service that is down.
 //
 // # Asynchronous steps
 //

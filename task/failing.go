@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/weirstream/weir/internal/report/failing"
+	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -12,6 +13,17 @@ import (
 // The memory for the errors of one step. Beyond it, the oldest ones count at once. Errors that would stop the job
 // get more, because they cannot fill it at every checkpoint.
 const maxFailingBytes, maxFatalBytes = 8 << 20, 64 << 20
+
+// newFailingRows returns the held errors of step i.
+func newFailingRows(s *Subtask, i int) *failing.Rows {
+	planned := &s.opts.Plan.Steps[i]
+	return &failing.Rows{Corrected: func(f *failing.Failure) {
+		if !planned.RejectionFor(f.Record.Source, f.Cause).LeftToCopy {
+			rejected := rejectedRecord{s.opts.Plan, planned.Name, &f.Record, f.Cause}
+			countRejected(s.steps[i].notices, notice.ErrorReplaced, rejected)
+		}
+	}}
+}
 
 // holdOrReject is reject, except that the error of a table's row waits for a settled barrier.
 func holdOrReject(s *Subtask, i int, r *record.Record, cause error) error {

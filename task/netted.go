@@ -21,6 +21,8 @@ type nettedOutput struct {
 	rows   record.Batch
 	// unsettled is true if rows from an unsettled barrier may be held, or may still arrive.
 	unsettled bool
+	// stored is true if the last barrier has left rows here.
+	stored bool
 	// overflow counts the rows since the last barrier that could not be held.
 	overflow int64
 }
@@ -85,12 +87,8 @@ func (n *nettedOutput) dropReplaced(groups int) {
 		return
 	}
 
-	type place struct {
-		group record.KeyGroup
-		key   string
-	}
-	placeOf := func(r *record.Record) place { return place{topology.EnsureGroup(r, groups), string(r.Key)} }
-	all, last := n.rows, map[place]int{}
+	placeOf := func(r *record.Record) rowPlace { return rowPlace{topology.EnsureGroup(r, groups), string(r.Key)} }
+	all, last := n.rows, map[rowPlace]int{}
 	for i := range all.Records {
 		last[placeOf(&all.Records[i])] = i
 	}
@@ -116,16 +114,18 @@ func (n *nettedOutput) flush(s *Subtask) error {
 func (n *nettedOutput) pass(s *Subtask, cp *checkpoint, unsettled bool) error {
 	n.dropReplaced(s.opts.Plan.Groups)
 	if n.overflow > 0 && (unsettled || n.unsettled) {
-		n.count(s, notice.UnsettledWritten, n.overflow)
+		countAtOutput(s, n.output, notice.UnsettledWritten, n.overflow)
 		cp.asksToSettle = cp.asksToSettle || unsettled
 	}
 	n.unsettled, n.overflow = unsettled, 0
-	if !unsettled || len(n.rows.Records) == 0 {
+	wasStored := n.stored
+	n.stored = unsettled && len(n.rows.Records) > 0
+	if !n.stored {
 		return n.flush(s)
 	}
 
-	if cp.patient {
-		n.count(s, notice.UnsettledHeld, int64(len(n.rows.Records)))
+	if cp.patient || wasStored {
+		countAtOutput(s, n.output, notice.UnsettledHeld, int64(len(n.rows.Records)))
 	}
 	var own record.Batch // never reset
 	own.KeepAll(n.rows.Records)
@@ -134,8 +134,8 @@ func (n *nettedOutput) pass(s *Subtask, cp *checkpoint, unsettled bool) error {
 	return nil
 }
 
-func (n *nettedOutput) count(s *Subtask, as notice.Cause, rows int64) {
-	s.stats.Notices.Of(s.opts.Plan.Outputs[n.output].Name).Add(as, rows)
+func countAtOutput(s *Subtask, output int, as notice.Cause, rows int64) {
+	s.stats.Notices.Of(s.opts.Plan.Outputs[output].Name).Add(as, rows)
 }
 
 // hold stores records that wait at their target. They are older than its other in-flight records.

@@ -159,5 +159,8 @@ func (s *Subtask) deliverTo(chain int, t topology.Target, b *record.Batch) error
 	if n := s.chains[chain].nettedFor(t.Index); n != nil {
 		return n.add(s, b.Records)
 	}
+	if h := s.chains[chain].tombstones.of(t.Index); h != nil {
+		return h.add(s, b.Records)
+	}
 	return s.write(chain, t.Index, b.Records)
 }

@@ -240,6 +240,9 @@ type Report struct {
 	// AsksToSettle is true if rows or errors wait for a settled barrier. The coordinator must then set
 	// record.Barrier.Settle until a checkpoint has no such report, and then resume all subtasks.
 	AsksToSettle bool `json:",omitempty"`
+	// ServiceDown is true if calls wait for a service that is unavailable. No pause can then settle a
+	// barrier, so the coordinator ignores AsksToSettle in all reports of the checkpoint.
+	ServiceDown bool `json:",omitempty"`
 	// Results counts the records that the subtask has written in this attempt, up to the barrier.
 	Results int64 `json:",omitempty"`
 	// Idleness is set at a final checkpoint, for the partitions with event time.

@@ -38,7 +38,7 @@ func payloadBytes(records []record.Record) (n int) {
 // markSettling sets chain.settles. An edge leads from a chain to a later one.
 func markSettling(s *Subtask) {
 	for _, c := range slices.Backward(s.chains) {
-		c.settles = len(c.netted) > 0
+		c.settles = len(c.netted) > 0 || slices.ContainsFunc(c.tombstones, (*heldTombstones).holdsAll)
 		for _, e := range s.opts.Plan.Edges {
 			c.settles = c.settles || e.From == c.index && s.chains[e.To].settles
 		}

@@ -25,7 +25,8 @@ type Subtask struct {
 	// barrier.
 	sinks, sunk int
 	// netted has the netted outputs of all chains.
-	netted []*nettedOutput
+	netted     []*nettedOutput
+	tombstones tombstoneHolders
 	// keyless is the buffer of toSink, and visible is that of write.
 	keyless, visible []record.Record
 	// received is the buffer of deliverReceived.
@@ -329,7 +330,7 @@ func (s *Subtask) read() (bool, error) {
 // the chains, because that barrier may be enough.
 func (s *Subtask) urge() {
 	passing := slices.ContainsFunc(s.open, func(cp *checkpoint) bool { return cp.left > 0 })
-	if s.urged || passing || !s.keyed.filling() {
+	if s.urged || passing || !s.keyed.filling() && !s.tombstones.filling() {
 		return
 	}
 	s.urged = true

@@ -9,8 +9,8 @@ import (
 )
 
 // NetExceptions lists where a transaction of a sink with net changes can hold a part of an
-// update. The result is nil if g has no such sink. The kinds are input_partitions, shared_topic, call
-// and watermark. The second argument, whether barriers are aligned, has no effect.
+// update. The result is nil if g has no such sink. The kinds are input_partitions, shared_topic, ttl,
+// call and watermark. The second argument, whether barriers are aligned, has no effect.
 func NetExceptions(g *Graph, _ bool) []Exception {
 	inner := g.inner()
 	var list exceptions
@@ -29,6 +29,8 @@ func NetExceptions(g *Graph, _ bool) []Exception {
 			"A checkpoint may have read one partition further than another, and may end inside a producer's transaction.")
 		list.addIf(inner.HasOtherWriters(k), "shared_topic", "sinks."+k.Name,
 			"The topic has several inputs. If two of them change one key in a checkpoint, either may win.")
+		list.addIf(netting.IsBehindTTL(inner, k), "ttl", "sinks."+k.Name,
+			"In a backlog, a TTL can hold a part of a change back. The notice split_by_ttl tells when.")
 	}
 
 	list.delays(inner, feeds)

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/weirstream/weir/internal/formats/deletion"
+	"github.com/weirstream/weir/internal/remote/destination"
 	"github.com/weirstream/weir/topology/internal/compile/netting"
 )
 
@@ -22,6 +24,25 @@ func WithEveryUpdate(g *Graph) *Graph {
 	return &with
 }
 
+// WithNettedCopies returns g with net changes also behind a union or another key over the tables of
+// sources, as in plan version 2. Apply it to the result of GraphFor.
+func WithNettedCopies(g *Graph) *Graph {
+	with := *g
+	with.compiled = g.nodes()
+	with.compiled.NetsCopies = true
+	return &with
+}
+
+// TombstonesOf describes the tombstones that g writes to a topic.
+func TombstonesOf(g *Graph, topic string) destination.Tombstones {
+	inner := g.inner()
+	sinks := netting.Decide(inner)
+	return destination.Tombstones{
+		Transient:   sinks.DeletesTransiently(inner, topic),
+		Provisional: sinks.HoldOf(inner, topic) == deletion.HoldAndAnnounce,
+	}
+}
+
 const askForNetChanges = "set emit ('weir.emit' in SQL) to on_checkpoint."
 
 var obstacleTexts = map[netting.Obstacle]string{
@@ -35,20 +56,25 @@ var obstacleTexts = map[netting.Obstacle]string{
 	netting.TopicFrom: "With topic_from, every update is written, because it may delete a former row from some topic. " +
 		"If the topics have only rows of this job, " + askForNetChanges,
 	netting.Postgres: "PostgreSQL gets every update, because a constraint or a trigger may need their order. " +
+		"It gets no transient DELETE, unless the job warns of its table. " +
 		"If the table has only its primary key, " + askForNetChanges,
 	netting.ReadBack: "The topic gets every update, because the job reads it again. " +
 		"If that query needs only the last row of each key, " + askForNetChanges,
 }
 
-// TransientRows lists the sinks that lack net changes, and can therefore write a row that the result
+// TransientRows lists the sinks that can write a row that the result
 // has for no prefix of the input partitions. The kinds are every_update, at_least_once, appends,
-// shared_topic, topic_from, postgres and read_back.
+// shared_topic, topic_from, postgres, read_back and quiet_period.
 func TransientRows(g *Graph) []Exception {
 	var list exceptions
 	obstacles := netting.Decide(g.inner()).Obstacles
+	merged := netting.MergedByTime(g.inner())
+	isMerged := func(stream string) bool { return merged[stream] }
 	for i := range g.Sinks {
 		name := g.Sinks[i].Name
 		list.addIf(obstacles[name] != "", string(obstacles[name]), "sinks."+name, obstacleTexts[obstacles[name]])
+		list.addIf(slices.ContainsFunc(g.Sinks[i].From, isMerged), "quiet_period", "sinks."+name,
+			"A change can be split if a quiet period has already released its time. The notice split_by_quiet tells when.")
 	}
 	return list
 }

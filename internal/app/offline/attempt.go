@@ -44,6 +44,9 @@ func newAttempt(j *Job, counts topology.Partitions) (*attempt, error) {
 	if o.EveryUpdate {
 		graph = topology.WithEveryUpdate(graph)
 	}
+	if o.NetsCopies {
+		graph = topology.WithNettedCopies(graph)
+	}
 	plan, err := topology.NewPlanWithGroups(graph, counts, o.Subtasks, o.Groups)
 	if err != nil {
 		return nil, err

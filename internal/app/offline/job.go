@@ -35,8 +35,8 @@ type Options struct {
 	// IdleByWaiting makes idleness depend on Job.Wait alone. SetClock then makes no partition idle,
 	// and Restart does not restart the idle period. Restart must then follow a Commit, and keep the sources.
 	IdleByWaiting bool
-	// EveryUpdate selects topology.WithEveryUpdate.
-	EveryUpdate bool
+	// EveryUpdate selects topology.WithEveryUpdate, and NetsCopies topology.WithNettedCopies.
+	EveryUpdate, NetsCopies bool
 	// Scripted selects task.FeedScript.
 	Scripted bool
 	// ReadAhead is task.Options.ReadAhead.

@@ -53,7 +53,7 @@ func (f *File) Run(ctx context.Context, o Options) (results []Result, err error)
 // first runs a test in the mode that its expectations describe. If the job is to fail, the results
 // of all records before the failure are committed.
 //
-// Where sinks write net changes by default, a test may list either those or every update.
+// Where sinks hold rows or tombstones by default, a test may list net changes or every update.
 func (f *File) first(ctx context.Context, t *test) (*trial, *outcome, error) {
 	timeline, err := newTimeline(ctx, f.pipeline, t)
 	if err != nil {
@@ -63,11 +63,9 @@ func (f *File) first(ctx context.Context, t *test) (*trial, *outcome, error) {
 	if t.fails != "" {
 		m = checkpointing
 	}
-	if len(topology.NettedByDefault(f.pipeline.graph)) > 0 {
-		detailed := *tr
-		detailed.everyUpdate = true
-		if out, err := detailed.execute(ctx, m); err != nil || len(detailed.failures(out)) == 0 {
-			return &detailed, out, err
+	for _, other := range tr.otherForms() {
+		if out, err := other.execute(ctx, m); err != nil || len(other.failures(out)) == 0 {
+			return other, out, err
 		}
 	}
 	out, err := tr.execute(ctx, m)

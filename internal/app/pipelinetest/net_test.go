@@ -1,6 +1,9 @@
 package pipelinetest
 
-import "testing"
+import (
+	"fmt"
+	"testing"
+)
 
 func TestATestListsNetChangesOrEveryUpdate(t *testing.T) {
 	const pipeline = `
@@ -22,6 +25,32 @@ tests:
 		got := results(t, write(t, pipeline, test+"["+expected+"]"), Options{Crash: true})[0].Failures
 		if len(got) != failures {
 			t.Errorf("%s has the failures %q, want %d", expected, got, failures)
+		}
+	}
+}
+
+func TestATestListsEachTombstoneOnce(t *testing.T) {
+	const pipeline = `
+sources: {in: {topic: in, format: json, table: true}}
+operators: {by_k: {from: in, key: k, last_row: true}}
+sinks: {out: {from: by_k, topic: out%s}}
+`
+	const test = `
+tests:
+  - name: deletion
+    inputs: {in: [{key: x, value: {k: a}}, {key: x, value: null}]}
+    expect:
+      out: `
+	const row, tombstone = "{key: a, value: {k: a}}, ", "{key: a, value: null}"
+
+	for _, c := range [][2]string{
+		{"", row + tombstone},
+		{"", tombstone},
+		{", postgres: {url: 'postgres://localhost/db', table: t, key: [k]}", row + tombstone},
+	} {
+		file := write(t, fmt.Sprintf(pipeline, c[0]), test+"["+c[1]+"]")
+		if got := results(t, file, Options{Crash: true})[0].Failures; len(got) > 0 {
+			t.Errorf("%q has the failures %q", c, got)
 		}
 	}
 }

@@ -39,8 +39,8 @@ type trial struct {
 	path     string
 	pipeline *pipeline
 	timeline *timeline
-	// everyUpdate is offline.Options.EveryUpdate.
-	everyUpdate bool
+	// everyUpdate and netsCopies are those of offline.Options.
+	everyUpdate, netsCopies bool
 }
 
 // run is one execution of a trial.
@@ -70,7 +70,7 @@ func (t *trial) execute(ctx context.Context, m mode) (*outcome, error) {
 	r := &run{trial: t, mode: m, lines: map[position]int{}}
 	r.job, err = offline.Start(offline.Options{
 		Graph: graph, Partitions: t.partitions, Start: time.UnixMilli(t.timeline.start), IdleByWaiting: true, Scripted: true,
-		EveryUpdate: t.everyUpdate,
+		EveryUpdate: t.everyUpdate, NetsCopies: t.netsCopies,
 	})
 	if err != nil {
 		return nil, err
@@ -84,7 +84,7 @@ func (t *trial) execute(ctx context.Context, m mode) (*outcome, error) {
 		if s := &t.steps[i]; s.kind == expectStep {
 			out.received[i] = map[*output][]record.Record{}
 			for _, o := range t.pipeline.outputs {
-				all := r.job.Output(o.topic)
+				all := withSingleTombstones(o.topic, r.job.Output(o.topic))
 				out.received[i][o], seen[o] = t.pipeline.decode(ctx, o.topic, all[seen[o]:]), len(all)
 			}
 		} else if out.failure == nil {

@@ -48,6 +48,14 @@ type Env struct {
 	Files func(*files.Target) Destination
 	// Deliveries is nil without a checkpoint store.
 	Deliveries Deliveries
+	Tombstones Tombstones
+}
+
+// Tombstones describes those that a job writes to a topic.
+type Tombstones struct {
+	// Transient is true if one can be for a row that still exists. Provisional is true if each such
+	// tombstone has the header of deletion.Provisional.
+	Transient, Provisional bool
 }
 
 // Deliveries remembers, outside the destinations, which topics a job has begun to deliver.

@@ -45,13 +45,18 @@ type Failure struct {
 	bytes int
 }
 
-// Rows has the failures of one step, oldest first. Its operator calls Begin, End and Retract, which do
-// nothing on a nil Rows. Its subtask calls the other methods.
+// Rows has the failures of one step, oldest first. Its operator calls Begin, End, HasHeld and Retract,
+// which do nothing on a nil Rows. Its subtask calls the other methods.
 type Rows struct {
+	// Corrected, unless it is nil, gets each failure that another input record than its own cancels.
+	Corrected func(*Failure)
+
 	// current and group are the arguments of Begin, while active is true.
 	current ID
 	group   record.KeyGroup
 	active  bool
+	// held is the result of HasHeld.
+	held bool
 	// replaced is the failure that Retract has cancelled last, for the input record replacedBy.
 	replaced   *Failure
 	replacedBy input
@@ -67,8 +72,12 @@ type Rows struct {
 func (f *Rows) Begin(group record.KeyGroup, id ID) {
 	if f != nil {
 		f.current, f.group, f.active = id, group, true
+		f.held = false
 	}
 }
+
+// HasHeld reports whether the rejection since the last Begin waits for the checkpoint.
+func (f *Rows) HasHeld() bool { return f != nil && f.held }
 
 // End declares that further rejections count at once.
 func (f *Rows) End() {
@@ -86,8 +95,14 @@ func (f *Rows) Retract(by *record.Record, id ID) {
 
 func (f *Rows) retract(by *record.Record, id ID) {
 	f.id = id.append(f.id[:0])
-	if removed := f.remove(string(f.id)); removed != nil {
-		f.replaced, f.replacedBy = removed, inputOf(by)
+	removed := f.remove(string(f.id))
+	if removed == nil {
+		return
+	}
+
+	f.replaced, f.replacedBy = removed, inputOf(by)
+	if f.Corrected != nil && inputOf(&removed.Record) != f.replacedBy {
+		f.Corrected(removed)
 	}
 }
 
@@ -110,6 +125,7 @@ func (f *Rows) Hold(r *record.Record, cause error) bool {
 	column, cause := columnerror.Split(cause)
 	copied := &copiedError{strings.Clone(cause.Error()), cause}
 	f.add(string(f.id), f.group, r, columnerror.Join(column, copied))
+	f.held = true
 	f.End()
 	return true
 }

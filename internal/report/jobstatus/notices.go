@@ -206,17 +206,37 @@ func explainInputNotice(n Notice, cause notice.Cause, subject string) string {
 	return explainSinkNotice(n, cause, subject)
 }
 
-// explainSinkNotice explains the notices about checkpoints that are not settled.
+// explainSinkNotice explains the notices about rows that a sink writes early, late or never.
 func explainSinkNotice(n Notice, cause notice.Cause, subject string) string {
 	switch cause {
 	case notice.UnsettledHeld:
 		return fmt.Sprintf("%s put off %s to a later checkpoint, because a service or a large join had not finished a "+
-			"change. The input pauses until it has. Make that step faster, or give the sink emit: every_update "+
-			"(in SQL, 'weir.emit').", subject, counted(n.Count, "write"))
+			"change. The input pauses until it has, unless a service is down. Make that step faster, "+
+			"or give the sink emit: every_update (in SQL, 'weir.emit').", subject, counted(n.Count, "write"))
 	case notice.UnsettledWritten:
 		return fmt.Sprintf("%s wrote %s that may show a part of a change, because they could not wait for a slow step. "+
 			"Later checkpoints correct them. Keep checkpoints aligned, raise parallelism or state.cache, "+
 			"and give the topic a single input.",
+			subject, counted(n.Count, "row"))
+	case notice.DeletedEarly:
+		return fmt.Sprintf("%s wrote %s that could not wait for a settled checkpoint. If such a row returns, "+
+			"a database has deleted it in between. Raise parallelism, and give the topic a single input.",
+			subject, counted(n.Count, "tombstone"))
+	case notice.SplitByTTL:
+		return fmt.Sprintf("%s passed checkpoints while %s waited before it for a TTL. Its rows of that time may show "+
+			"a part of a change. They are right once the backlog is read. A query without a TTL has no such rows.",
+			subject, counted(n.Count, "record"))
+	case notice.SplitByQuiet:
+		return fmt.Sprintf("%s got %s for a time that a quiet period had already released. Its rows of that time "+
+			"may show a part of a change. Give its sink emit: on_checkpoint (in SQL, 'weir.emit') to get fewer of them.",
+			subject, counted(n.Count, "change"))
+	case notice.ErrorReplaced:
+		return fmt.Sprintf("%s could not process %s that later input replaced before the checkpoint. "+
+			"on_error applies once such a row stays. Correct the producer, or guard the expression.",
+			subject, counted(n.Count, "row"))
+	case notice.NullDropped:
+		return fmt.Sprintf("%s dropped %s with null in a NOT NULL column, as 'table.exec.sink.not-null-enforcer' "+
+			"asks. Use COALESCE to keep such rows, or WHERE to drop them without this notice.",
 			subject, counted(n.Count, "row"))
 	}
 	return ""

@@ -101,6 +101,17 @@ const (
 	// UnsettledWritten counts those that were written although they may show a part of a change.
 	UnsettledHeld
 	UnsettledWritten
+	// DeletedEarly counts the tombstones that could not wait for a settled checkpoint.
+	DeletedEarly
+	// SplitByTTL counts, at each checkpoint, the records that wait for a TTL before a sink which waits
+	// for settled checkpoints.
+	SplitByTTL
+	// SplitByQuiet counts the changes that a sorted table could not merge with the others of their time.
+	SplitByQuiet
+	// ErrorReplaced counts the failing rows that a later input record replaced before on_error applied.
+	ErrorReplaced
+	// NullDropped counts the rows that an INSERT left out for a null in a NOT NULL column.
+	NullDropped
 
 	// LeftBeforeMatch and RightBeforeMatch count the records of the sides of a join until the subtask
 	// has its first match. FirstMatch counts the subtasks that have had one.
@@ -126,6 +137,8 @@ var names = [causes]string{
 	DeleteDropped: "delete_dropped", KeyShared: "key_shared", VersionExpired: "version_expired",
 	DelayedJoined: "delayed_joined", ClockSkew: "clock_skew", HistoryMixed: "history_mixed",
 	UnsettledHeld: "unsettled_held", UnsettledWritten: "unsettled_written",
+	DeletedEarly: "deleted_early", ErrorReplaced: "error_replaced", NullDropped: "null_dropped",
+	SplitByTTL: "split_by_ttl", SplitByQuiet: "split_by_quiet",
 }
 
 // String returns the published name.

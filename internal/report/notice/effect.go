@@ -22,10 +22,11 @@ var effects = [causes]Effect{
 	DelayedPassed: Suspect, Epoch: Suspect, NullKeyPart: Suspect, KeyMoved: Suspect, FieldNulled: Suspect,
 	TimeReplaced: Suspect, FutureTime: Suspect, DelayedJoined: Suspect, ClockSkew: Suspect, HistoryMixed: Suspect,
 	KafkaKeyKept: Suspect, KeyShared: Suspect, LateRemoval: Suspect, EncodingInDoubt: Suspect,
-	UnsettledHeld: Suspect, UnsettledWritten: Suspect,
+	UnsettledHeld: Suspect, UnsettledWritten: Suspect, DeletedEarly: Suspect, ErrorReplaced: Suspect,
+	SplitByTTL: Suspect, SplitByQuiet: Suspect,
 	// These follow from a start, an end or a limit that the user has chosen.
 	WindowCut: Suspect, WindowSkipped: Suspect, WindowPartial: Suspect, CollectCut: Suspect,
-	PercentileRounded: Suspect,
+	PercentileRounded: Suspect, NullDropped: Suspect,
 
 	RankedAsText: Mistake, LeftBeforeMatch: Mistake, RightBeforeMatch: Mistake, FirstMatch: Mistake,
 	VersionExpired: Mistake,

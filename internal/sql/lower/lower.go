@@ -57,6 +57,8 @@ type Pipeline struct {
 	InMillis *Pipeline
 	// Upserts names the sinks whose tables have a PRIMARY KEY.
 	Upserts []string
+	// NullFilters names the filters of the queries with DropsNulls.
+	NullFilters []string
 	// Tables describes their tables.
 	Tables map[string]*scriptnames.Table
 	// DeclaredViews is the result of check.Script.Views.

@@ -61,6 +61,9 @@ func (l *lowering) steps(r *relation.Relation) (s stream) {
 		if q.Where != nil {
 			l.operator(&s, r, "where", q.Where.Pos, describe(q.Input.Facts)).setExpr("filter", q.Where)
 		}
+		if q.DropsNulls {
+			l.NullFilters = append(l.NullFilters, s.names...)
+		}
 		if q.Group != nil {
 			l.group(&s, r)
 		}

@@ -132,6 +132,8 @@ type Query struct {
 	Having *expr.Expr
 	// Once is true if the columns of a changing row are computed when it is new, and then stored.
 	Once bool
+	// DropsNulls is true if Where leaves out the rows that violate NOT NULL in a sink.
+	DropsNulls bool
 }
 
 // AddToNames appends role to the current and the former name of r.

@@ -26,7 +26,7 @@ var direction = map[string][]string{
 	"topology": {
 		"record", "internal/testhook/planted", "internal/formats/schema", "internal/remote/service",
 		"internal/remote/postgres", "internal/remote/files", "internal/remote/custom", "internal/remote/destination",
-		"internal/remote/fill", "internal/report/failing", "internal/formats/viewdef",
+		"internal/remote/fill", "internal/report/failing", "internal/formats/viewdef", "internal/formats/deletion",
 	},
 	"barrier":    {"record", "internal/testhook/planted"},
 	"statestore": {"record", "internal/testhook/planted"},
@@ -39,7 +39,7 @@ var direction = map[string][]string{
 	},
 	"task": {
 		"record", "barrier", "topology", "exchange", "internal/testhook/planted", "internal/remote/service",
-		"internal/report/failing",
+		"internal/report/failing", "internal/formats/deletion",
 	},
 	"raftcoord": {"record", "barrier", "internal/remote/peer", "internal/broker/rendezvous"},
 	"config":    {"record", "topology", "internal/formats/schema"},
@@ -67,6 +67,7 @@ var leaves = map[string][]string{
 	"internal/formats/viewdef":    {"record"},
 	"internal/broker/ledgertopic": {"internal/broker/kafka"},
 	"internal/broker/topiclimits": {"record"},
+	"internal/formats/deletion":   {"record"},
 	"internal/report/failing":     {"record"},
 	"internal/report/observe":     {"task", "topology"},
 	"internal/tool/verify":        {},
@@ -87,6 +88,7 @@ var leaves = map[string][]string{
 	},
 	"internal/app/pipelinetest": {
 		"record", "topology", "config", "task", "internal/app/offline", "internal/app/trialschema",
+		"internal/formats/deletion",
 	},
 	"internal/app/query": {
 		"record", "topology", "config", "task", "internal/broker/scan", "internal/formats/schema",

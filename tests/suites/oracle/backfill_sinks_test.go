@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/formats/deletion"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -153,7 +154,7 @@ func wantDeleted(t *testing.T, job *offline.Job, wantKeys, wantDeleted int) {
 	keys, deleted := map[string]bool{}, 0
 	for _, r := range job.Output("out") {
 		keys[string(r.Key)] = true
-		if r.Value == nil {
+		if r.Value == nil && !deletion.IsProvisional(&r, "out") {
 			deleted++
 		}
 	}

@@ -1,15 +1,18 @@
 package sql
 
 import (
+	"encoding/json"
 	"errors"
 	"fmt"
 	"math/rand/v2"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/topology"
@@ -49,7 +52,10 @@ func TestWhichQueriesGetNetChanges(t *testing.T) {
 		{"0", "a", legs, ""},
 		{"0", "a", enrichStep.over(table, other), ""},
 		{"0", "a", enrichStep.over(table, table), "net"},
-		{"0", "b", table, "net"},
+		{"0", "b", table, ""},
+		{"0", "a", unionStep.over(table, other), ""},
+		{"0", "a", unionStep.over(table, table), "net"},
+		{"0", "a", groupStep.over(unionStep.over(table, other), s), "net"},
 		{"0", "b", sums, "net"},
 		{"0", "a", groupStep.over(table, s), "net"},
 		{"0", "a", groupStep.over(legs, s), "batch net"},
@@ -174,5 +180,89 @@ func TestABatchPassesOnWhatDoesNotFit(t *testing.T) {
 		if string(r.Value) != `{"n":2}` {
 			t.Fatalf("a sum is %s, want 2", r.Value)
 		}
+	}
+}
+
+func TestRowsUnderAnotherKeyWereTrue(t *testing.T) {
+	table, other := truthInput("t"), truthInput("u")
+	queries := []truthQuery{table, unionStep.over(table, other)}
+	eachSeed(t, 24, func(t *testing.T, random *rand.Rand) {
+		r := startTruthRun(t, random, "0", []string{"a", "b", "b, a"}[random.IntN(3)], queries[random.IntN(2)])
+		o := r.Options()
+		o.Unaligned = random.IntN(2) == 0
+		for round := range 2 * truthRounds {
+			o.NetsCopies = round == 0
+			must(t, r.Restart(o))
+			wantOnlyTrueRecords(t, r.round(0))
+		}
+	})
+}
+
+func TestWhichSinksBeginToNet(t *testing.T) {
+	everyUpdate := []string{"topic: o", "topic: o, emit: every_update"}
+	withoutLegs := []string{"legs: {from: s, flat_map: legs}, ", "", "from: legs", "from: s"}
+	for _, c := range []struct {
+		version int
+		before  []string
+		want    string
+	}{
+		{topology.PlanVersion, nil, ""},
+		{topology.PlanVersion, everyUpdate, "o"},
+		{topology.PlanVersion, withoutLegs, "o"},
+		{topology.PlanVersion, []string{"topic: o", "topic: p"}, ""},
+		{2, nil, ""},
+		{2, withoutLegs, "o"},
+		{1, nil, "o"},
+	} {
+		o := load(t, "job.yaml", strings.NewReplacer(c.before...).Replace(sumsOfLegs))
+		o.EveryUpdate = c.version < topology.PlanVersion // such a plan lists no netted topic
+		job, err := offline.Start(o)
+		must(t, err)
+
+		const member = `"plan_version":`
+		stored := strings.Replace(job.Plan().Blueprint().Text(),
+			fmt.Sprint(member, topology.PlanVersion), fmt.Sprint(member, c.version), 1)
+		got := topology.NewlyNetted(load(t, "job.yaml", sumsOfLegs).Graph, []byte(stored))
+		if strings.Join(got, " ") != c.want {
+			t.Errorf("after version %d with %q: got %q, want %q", c.version, c.before, got, c.want)
+		}
+	}
+}
+
+// The backlog spans many TTLs. The legs of each record add up to 1.
+func TestAFalseTotalBehindTTLsIsReported(t *testing.T) {
+	const total = `(SELECT 0 AS a, SUM(b) AS b, SUM(c) AS c FROM (SELECT k, COUNT(*) AS b, SUM(c) AS c FROM
+		(SELECT a AS k, c + 1 AS c FROM s UNION ALL SELECT b, -c FROM s) GROUP BY k))`
+	untrue := 0
+	for seed := range uint64(6) {
+		r := startTruthRun(t, rand.New(rand.NewPCG(seed, 4)), "1 h", "a", truthQuery{text: total})
+		exceptions := topology.NetExceptions(r.Options().Graph, true)
+		if !slices.ContainsFunc(exceptions, func(e topology.Exception) bool { return e.Kind == "ttl" }) {
+			t.Fatalf("the plan has only %v", exceptions)
+		}
+		for i := range 100 {
+			r.SetClock(r.Now().Add(10 * time.Minute))
+			r.send(r.logs[i%len(r.logs)], triple{r.random.IntN(9), r.random.IntN(9), 1 + i}, false)
+		}
+
+		for range 40 {
+			noticed, written := noticesOf(r.Job, notice.SplitByTTL), len(r.Output("o"))
+			must(t, r.Step(t.Context(), r.random.IntN(4)))
+			must(t, r.Checkpoint(t.Context()))
+			for _, result := range r.Output("o")[written:] {
+				var row struct{ B, C int }
+				must(t, json.Unmarshal(result.Value, &row))
+				if row.B == 2*row.C {
+					continue
+				}
+				untrue++
+				if noticesOf(r.Job, notice.SplitByTTL) == noticed {
+					t.Errorf("seed %d commits %s without a notice", seed, result.Value)
+				}
+			}
+		}
+	}
+	if untrue == 0 {
+		t.Error("no backlog has split a change")
 	}
 }

@@ -38,9 +38,7 @@ var modelSteps = []modelStep{
 		"SELECT x.a, COALESCE(y.a, 0) AS b, x.c + COALESCE(y.c, 0) AS c FROM %[1]s x LEFT JOIN %[2]s y ON x.b = y.b",
 		modelJoin(true),
 	},
-	{"SELECT a, b, c FROM %[1]s UNION ALL SELECT a, b, c FROM %[2]s", func(x, y []triple) []triple {
-		return append(x, y...)
-	}},
+	unionStep,
 	{"SELECT a, b, c FROM %[1]s ORDER BY c, b, a LIMIT 3", func(x, _ []triple) []triple {
 		slices.SortFunc(x, func(r, s triple) int { return cmp.Or(r[2]-s[2], r[1]-s[1], r[0]-s[0]) })
 		return x[:min(3, len(x))]
@@ -51,6 +49,11 @@ var modelSteps = []modelStep{
 		}
 		return x
 	}},
+}
+
+var unionStep = modelStep{
+	"SELECT a, b, c FROM %[1]s UNION ALL SELECT a, b, c FROM %[2]s",
+	func(x, y []triple) []triple { return append(x, y...) },
 }
 
 func modelGroups(x, _ []triple) (groups []triple) {

@@ -108,6 +108,29 @@ type truthLog struct {
 
 func (l *truthLog) rows() []triple { return l.prefixes[len(l.prefixes)-1] }
 
+// randomRow returns a row for this partition, whose a and b begin at least.
+func (l *truthLog) randomRow(random *rand.Rand, least int) triple {
+	row := triple{least + random.IntN(4), least + random.IntN(3), random.IntN(30)}
+	if l.topic == "t" {
+		row[0] += int(l.partition) - row[0]%2
+	}
+	return row
+}
+
+// add appends a row to a stream, or sets or deletes it in a table. It returns the record.
+func (l *truthLog) add(row triple, deletes bool) (key, value []byte) {
+	rows := slices.Clone(l.rows())
+	if l.topic != "s" {
+		key = []byte(row.object("a"))
+		rows = slices.DeleteFunc(rows, func(old triple) bool { return old[0] == row[0] })
+	}
+	if !deletes {
+		rows, value = append(rows, row), []byte(row.object(allColumns))
+	}
+	l.prefixes = append(l.prefixes, rows)
+	return key, value
+}
+
 // eachPrefix visits the rows of the inputs for each combination of prefixes.
 func eachPrefix(logs []*truthLog, inputs map[string][]triple, visit func(map[string][]triple)) {
 	if len(logs) == 0 {

@@ -4,12 +4,14 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
@@ -34,6 +36,10 @@ type truthRun struct {
 	logs   []*truthLog
 	// checked counts the records of the former rounds.
 	checked int
+	// sendsBadRows is true if a row of a table may follow a version on which the query fails.
+	sendsBadRows bool
+	// isSplit is true if the job has had the notice split_by_quiet.
+	isSplit bool
 }
 
 func startTruthRun(t *testing.T, random *rand.Rand, ttl, key string, query truthQuery) *truthRun {
@@ -59,24 +65,42 @@ func startTruthScript(t *testing.T, random *rand.Rand, script, key string, query
 }
 
 func startRandomTruthRun(t *testing.T, random *rand.Rand) *truthRun {
+	return startEditedTruthRun(t, random, func(query string) string { return query })
+}
+
+// startEditedTruthRun takes an edit of the query that changes none of its rows.
+func startEditedTruthRun(t *testing.T, random *rand.Rand, edit func(query string) string) *truthRun {
 	ttl, key := []string{"0", "0", "1 d"}[random.IntN(3)], []string{"a", "a", "b, a", "c, b, a"}[random.IntN(4)]
-	return startTruthRun(t, random, ttl, key, randomTruthQuery(random, 1+random.IntN(3)))
+	query := randomTruthQuery(random, 1+random.IntN(3))
+	query.text = edit(query.text)
+	return startTruthRun(t, random, ttl, key, query)
+}
+
+// fallibleCopies have the rows of the table $0, but fail on one whose c is -1.
+var fallibleCopies = []string{
+	"(SELECT a, b, c * (c + 1) / (c + 1) AS c FROM $0)", "(SELECT a, b, c FROM $0 WHERE 1 / (c + 1) >= 0)",
+}
+
+var tableName = regexp.MustCompile(`\b[tu]\b`)
+
+// sendCorrected sends a bad version of a row and then the row, with no checkpoint in between. The
+// prefix that ends at the bad version has no result.
+func (r *truthRun) sendCorrected(to *truthLog, row triple) {
+	must(r.t, r.Commit(r.t.Context()))
+	r.send(to, triple{row[0], row[1], -1}, false)
+	to.prefixes = to.prefixes[:len(to.prefixes)-1]
+	must(r.t, r.Step(r.t.Context(), r.random.IntN(40)))
+	r.send(to, row, false)
+	must(r.t, r.Commit(r.t.Context()))
 }
 
 // send appends a row to a stream, or sets or deletes it in a table.
 func (r *truthRun) send(to *truthLog, row triple, deletes bool) {
 	r.SetClock(r.Now().Add(time.Millisecond))
-	sent, rows := record.Record{Partition: to.partition, Timestamp: r.Now().UnixMilli()}, slices.Clone(to.rows())
-	if to.topic != "s" {
-		sent.Key = []byte(row.object("a"))
-		rows = slices.DeleteFunc(rows, func(old triple) bool { return old[0] == row[0] })
-	}
-	if !deletes {
-		rows, sent.Value = append(rows, row), []byte(row.object(allColumns))
-	}
+	sent := record.Record{Partition: to.partition, Timestamp: r.Now().UnixMilli()}
+	sent.Key, sent.Value = to.add(row, deletes)
 
 	r.t.Logf("%s/%d gets %s=%s", to.topic, to.partition, sent.Key, sent.Value)
-	to.prefixes = append(to.prefixes, rows)
 	_, err := r.Append(to.topic, sent)
 	must(r.t, err)
 }
@@ -85,9 +109,10 @@ func (r *truthRun) send(to *truthLog, row triple, deletes bool) {
 func (r *truthRun) round(least int) []string {
 	for range 1 + r.random.IntN(6) {
 		to := r.logs[r.random.IntN(len(r.logs))]
-		row := triple{least + r.random.IntN(4), least + r.random.IntN(3), r.random.IntN(30)}
-		if to.topic == "t" {
-			row[0] += int(to.partition) - row[0]%2
+		row := to.randomRow(r.random, least)
+		if r.sendsBadRows && to.topic != "s" && r.random.IntN(3) == 0 {
+			r.sendCorrected(to, row)
+			continue
 		}
 		r.send(to, row, to.topic != "s" && r.random.IntN(4) == 0)
 		r.disturb()
@@ -100,7 +125,23 @@ func (r *truthRun) disturb() {
 		r.Trigger()
 	}
 	must(r.t, r.Step(r.t.Context(), r.random.IntN(12)))
+	r.noteSplits() // a restart resets the counts
 	disturb(r.t, r.Job, r.random)
+}
+
+func (r *truthRun) noteSplits() {
+	r.isSplit = r.isSplit || noticesOf(r.Job, notice.SplitByQuiet) > 0
+}
+
+func noticesOf(job *offline.Job, cause notice.Cause) (count int64) {
+	for subtask := range job.Plan().Subtasks {
+		for _, r := range job.Stats(subtask).Notices.Read() {
+			if r.Cause == cause {
+				count += r.Count
+			}
+		}
+	}
+	return count
 }
 
 // results returns the rows of each key, for each combination of prefixes. That of the whole input is last.
@@ -166,24 +207,59 @@ func TestEveryCommittedRecordWasTrue(t *testing.T) {
 			wantOnlyTrueRecords(t, r.round(0))
 		}
 	})
+
+	t.Run("bad rows", func(t *testing.T) {
+		eachSeed(t, 60, func(t *testing.T, random *rand.Rand) {
+			r := startEditedTruthRun(t, random, func(query string) string {
+				return tableName.ReplaceAllString(query, fallibleCopies[random.IntN(len(fallibleCopies))])
+			})
+			r.sendsBadRows = true
+			for range truthRounds {
+				wantOnlyTrueRecords(t, r.round(0))
+			}
+		})
+	})
 }
 
 // The times ascend, so a prefix in the order of time is also one of each partition.
 //
-// A tombstone only repeats the time of its partition. After a quiet period its change can be split, which
-// docs/start/guarantees.md lists as an exception. Seed 79 fails for that reason.
+// A tombstone only repeats the time of its partition, so a quiet period can split its change. The first
+// seeds have no such row. For any other, the plan must name the sink, and the job must give a notice.
 func TestEveryCommittedRecordWasTrueInTheOrderOfTime(t *testing.T) {
+	const wholeSeeds, splitSeed = 30, 79
+	for seed := range testrun.Seeds(t, wholeSeeds) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			if untrue := reportedSplits(t, seed); seed < wholeSeeds {
+				wantOnlyTrueRecords(t, untrue)
+			}
+		})
+	}
+	if reportedSplits(t, splitSeed) == nil {
+		t.Errorf("seed %d no longer splits a change", splitSeed)
+	}
+}
+
+// reportedSplits runs a query in the order of time, and returns the records that were never true.
+func reportedSplits(t *testing.T, seed uint64) (untrue []string) {
 	const timed = "c BIGINT, ts TIMESTAMP_LTZ(3) METADATA FROM 'timestamp', WATERMARK FOR ts AS ts) WITH"
 	script := "SET 'weir.order' = 'time';" + strings.ReplaceAll(truthScript, "c BIGINT) WITH", timed)
 
-	eachSeed(t, 30, func(t *testing.T, random *rand.Rand) {
-		query := randomTruthQuery(random, 1+random.IntN(3))
-		t.Log(query.text)
-		r := startTruthScript(t, random, fmt.Sprintf(script, "0", "a", query.text), "a", query)
-		for range truthRounds {
-			wantOnlyTrueRecords(t, r.round(0))
-		}
+	random := rand.New(rand.NewPCG(seed, 4))
+	query := randomTruthQuery(random, 1+random.IntN(3))
+	t.Log(query.text)
+	r := startTruthScript(t, random, fmt.Sprintf(script, "0", "a", query.text), "a", query)
+	isNamed := slices.ContainsFunc(topology.TransientRows(r.Options().Graph), func(e topology.Exception) bool {
+		return e.Kind == "quiet_period" && e.Path == "sinks.o"
 	})
+
+	for range truthRounds {
+		untrue = append(untrue, r.round(0)...)
+		r.noteSplits()
+		if !isNamed || !r.isSplit {
+			wantOnlyTrueRecords(t, untrue)
+		}
+	}
+	return untrue
 }
 
 // The keys of different days are disjoint, so their expiry does not change the result.

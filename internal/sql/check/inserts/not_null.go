@@ -41,6 +41,7 @@ func enforceNotNull(b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *r
 	}
 
 	checked.Query.Where = bind.AllTrue(b.Binder, conditions)
+	checked.Query.DropsNulls = b.Session.OnNull == connector.DropNull
 	b.Project(checked, r.Columns)
 	return checked
 }

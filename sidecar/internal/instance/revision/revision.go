@@ -43,16 +43,28 @@ func Short(sum string) string { return digest.Of([]byte(sum))[:length] }
 // counts. It covers the guarantee and the ledger, because successive coordinators must agree on
 // which checkpoint is committed.
 func Digest(s *settings.Settings) (string, error) {
-	return digestWith(s, withNettedSinks(plans.Digest))
+	return digestWith(s, withNettedSinks(withProvisionalSinks))
+}
+
+// withProvisionalSinks adds to plans.Digest the sinks that write provisional tombstones.
+func withProvisionalSinks(p *topology.Plan, g *topology.Graph) string {
+	sum := plans.Digest(p, g)
+	for i := range g.Sinks {
+		if k := &g.Sinks[i]; k.Postgres != nil && topology.TombstonesOf(g, k.Topic).Provisional {
+			sum = digest.Of([]byte(sum + " announces " + k.Name))
+		}
+	}
+	return sum
 }
 
 // planDigest is plans.Digest for one plan version.
 type planDigest func(*topology.Plan, *topology.Graph) string
 
-// withNettedSinks adds to a digest the sinks whose steps the basic plan lacks.
+// withNettedSinks adds to a digest the sinks that hold their rows or all their tombstones, which the
+// basic plan does not show.
 func withNettedSinks(ofPlan planDigest) planDigest {
 	return func(p *topology.Plan, g *topology.Graph) string {
-		sum, netted := ofPlan(p, g), topology.NettedByDefault(g)
+		sum, netted := ofPlan(p, g), topology.NettedByDefault(topology.WithNettedCopies(g))
 		if len(netted) == 0 {
 			return sum
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/exchange"
+	"github.com/weirstream/weir/internal/formats/deletion"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/plans"
 	"github.com/weirstream/weir/statestore"
@@ -117,14 +118,14 @@ func (dep *Deployment) readInFlight(replay *task.Replay, h *record.InFlight, fil
 	})
 }
 
-// briefAlignment replaces unaligned barriers in a plan with netted outputs.
+// briefAlignment replaces unaligned barriers in a plan whose outputs wait for settled ones.
 const briefAlignment = 50 * time.Millisecond
 
 // alignment returns that of the subtasks. A barrier that is unaligned from the start is never settled, even
 // without any load, so each result of a netted output would need two checkpoints.
 func (dep *Deployment) alignment() task.Alignment {
-	isNetted := func(o topology.Output) bool { return o.Netted }
-	if dep.deploy.Alignment.Unaligned && slices.ContainsFunc(dep.plan.Outputs, isNetted) {
+	waits := func(o topology.Output) bool { return o.Netted || o.Tombstones >= deletion.HoldAll }
+	if dep.deploy.Alignment.Unaligned && slices.ContainsFunc(dep.plan.Outputs, waits) {
 		return task.Alignment{Timeout: briefAlignment}
 	}
 	return dep.deploy.Alignment

@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/formats/deletion"
 	"github.com/weirstream/weir/internal/formats/digest"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/record"
@@ -251,8 +252,10 @@ func (t *topic) each(records []record.Record, visit func(*partition, *record.Rec
 	return nil
 }
 
-// rowOf returns the result of appendRow, which is valid until the next call.
+// rowOf returns the result of appendRow, which is valid until the next call. No record follows a
+// correction, so its tombstone is never provisional.
 func (t *topic) rowOf(r *record.Record) []byte {
-	t.row = appendRow(t.row[:0], r)
+	plain := deletion.Plain(*r, t.Topic)
+	t.row = appendRow(t.row[:0], &plain)
 	return t.row
 }

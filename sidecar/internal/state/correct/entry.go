@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/weirstream/weir/internal/formats/deletion"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/record"
 )
@@ -95,6 +96,9 @@ func decodeRow(row []byte) (r record.Record, err error) {
 
 // fingerprintOf leaves out a timestamp and headers that only come from the input.
 func (t *topic) fingerprintOf(r *record.Record) fingerprint {
+	if deletion.IsProvisional(r, t.Topic) { // a database may still have any row
+		return fingerprint{1}
+	}
 	if r.Value == nil {
 		return fingerprint{}
 	}

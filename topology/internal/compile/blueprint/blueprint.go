@@ -75,6 +75,8 @@ type Blueprint struct {
 	views map[string]scriptnames.Place
 	// upsertTopics are those for which a script declares a primary key.
 	upsertTopics []string
+	// nettedTopics is the argument of SetNetted.
+	nettedTopics []string
 	// seeks is the argument of NoteSeeks.
 	seeks json.RawMessage
 	// repeatable is the result of repeatableOf.
@@ -327,6 +329,7 @@ type document struct {
 	UpsertTopics []string                     `json:"upsert_topics,omitempty"`
 	Seeks        json.RawMessage              `json:"seeks,omitempty"`
 	Conversions  conversions                  `json:"conversions,omitempty"`
+	NettedTopics []string                     `json:"netted_topics,omitempty"`
 }
 
 func decode(text []byte) (*Blueprint, error) {
@@ -339,6 +342,7 @@ func decode(text []byte) (*Blueprint, error) {
 	s.clocks, s.Cutoffs, s.lacking = s.EventTimes, s.IncompleteWindows, s.AddedFields
 	s.repeatable, s.decodedKeys, s.kafkaTimes = s.RepeatableParts, s.DecodedKeys, s.KafkaTimes
 	s.views, s.upsertTopics, s.seeks, s.conversions = s.Views, s.UpsertTopics, s.Seeks, s.Conversions
+	s.nettedTopics = s.NettedTopics
 	for i := range s.Operators {
 		s.Operators[i].Step = s.Steps[s.Operators[i].Name]
 	}
@@ -349,7 +353,7 @@ func decode(text []byte) (*Blueprint, error) {
 func (b *Blueprint) Text() string {
 	stored := document{
 		Version, b, b.clocks, b.kafkaTimes, b.Cutoffs, b.lacking, b.repeatable, b.decodedKeys, stepsOf(b),
-		b.views, b.upsertTopics, b.seeks, b.conversions,
+		b.views, b.upsertTopics, b.seeks, b.conversions, b.nettedTopics,
 	}
 	text, _ := json.Marshal(stored) // these types always marshal
 	return string(text)

@@ -37,12 +37,15 @@ type Graph struct {
 	Sinks     []SinkNode
 
 	Verbs *Registry
-	// Places, Names and Upserts are those of the spec.
-	Places  map[string]string
-	Names   *scriptnames.Names
-	Upserts []string
+	// Places, Names, Upserts and NullFilters are those of the spec.
+	Places      map[string]string
+	Names       *scriptnames.Names
+	Upserts     []string
+	NullFilters []string
 	// EveryUpdate is that of the spec. Only the layout of a plan depends on it.
 	EveryUpdate bool
+	// NetsCopies is set by topology.WithNettedCopies.
+	NetsCopies bool
 	// SQLRules is that of the spec. It is only stored; decisions depend on Settings.
 	SQLRules int
 	Settings written.Settings

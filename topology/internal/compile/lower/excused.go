@@ -12,7 +12,7 @@ import (
 )
 
 // overExcusedTable is overTable with change.LiftExcused.
-func overExcusedTable(build dag.Builder, marked bool) dag.Builder {
+func overExcusedTable(build dag.Builder, marked, keepsFormer bool) dag.Builder {
 	buildExcused := dag.Configure(build, func(s *dag.StepSetup) { s.Excused, s.General = true, true })
 
 	return func(ctx dag.OperatorContext) (dag.Operator, error) {
@@ -23,10 +23,9 @@ func overExcusedTable(build dag.Builder, marked bool) dag.Builder {
 			return nil, err
 		}
 
-		return change.LiftExcused(rowErrors(&ctx), func(reject step.Reject) (dag.Operator, error) {
-			ctx.Reject = reject
-			return build(ctx)
-		}, excused, marked)
+		errs := rowErrors(&ctx)
+		errs.KeepsFormer = keepsFormer
+		return change.LiftExcused(errs, withReject(ctx, build), excused, marked)
 	}
 }
 

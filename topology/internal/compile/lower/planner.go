@@ -52,6 +52,7 @@ func (p *planner) layOut() {
 	if p.checks { // the basic plan must still give the revisions of earlier releases
 		p.netted = netting.Decide(p.graph)
 		p.batched = p.netted.Batched(p.graph, p.plan.Shortcuts())
+		p.keepFormer = netting.KeepFormerRows(p.graph, p.plan.Shortcuts())
 	}
 
 	p.chain("sources")
@@ -140,9 +141,9 @@ type planner struct {
 	refusals []refusing
 	// checks is false for a basic plan; see topology.NewBasicPlan.
 	checks bool
-	// netted and batched are the decisions of package netting.
-	netted  netting.Sinks
-	batched map[string]bool
+	// netted, batched and keepFormer are the decisions of package netting.
+	netted              netting.Sinks
+	batched, keepFormer map[string]bool
 }
 
 type edgeKey struct {
@@ -334,11 +335,13 @@ func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step 
 	case o.Subtotals != nil:
 		st.New = p.withSubtotals(o.Subtotals, st.New)
 	case o.ExpandsTable():
-		st.New = overTable(change.Expand, st.New)
+		st.New = p.verbOverTable(o, change.Expand, st.New)
 	case o.DeletesExcusedRows():
-		st.New = overExcusedTable(st.New, o.SplitsExcusedRows())
+		st.New = overExcusedTable(st.New, o.SplitsExcusedRows(), p.keepFormer[o.Name])
 	case o.PassesTable():
-		st.New = overTable(change.Lift, st.New)
+		st.New = p.verbOverTable(o, change.Lift, st.New)
+	case slices.Contains(p.graph.NullFilters, o.Name):
+		st.New = countingNulls(st.New)
 	}
 	return st
 }

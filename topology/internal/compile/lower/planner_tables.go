@@ -1,6 +1,8 @@
 package lower
 
 import (
+	"slices"
+
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 	"github.com/weirstream/weir/topology/internal/runtime/change"
@@ -53,10 +55,27 @@ func rowErrors(ctx *dag.OperatorContext) change.Errors {
 // overTable returns build for the changes of a table.
 func overTable(adapt tableAdapter, build dag.Builder) dag.Builder {
 	return func(ctx dag.OperatorContext) (dag.Operator, error) {
-		return adapt(rowErrors(&ctx), func(reject step.Reject) (dag.Operator, error) {
-			ctx.Reject = reject
-			return build(ctx)
-		})
+		return adapt(rowErrors(&ctx), withReject(ctx, build))
+	}
+}
+
+// verbOverTable is overTable for the verb of o.
+func (p *planner) verbOverTable(o *dag.OperatorNode, adapt tableAdapter, build dag.Builder) dag.Builder {
+	keepsFormer, dropsNulls := p.keepFormer[o.Name], slices.Contains(p.graph.NullFilters, o.Name)
+	return func(ctx dag.OperatorContext) (dag.Operator, error) {
+		errs := rowErrors(&ctx)
+		errs.KeepsFormer = keepsFormer
+		if dropsNulls {
+			errs.Filtered = countNulls(ctx.Notices)
+		}
+		return adapt(errs, withReject(ctx, build))
+	}
+}
+
+func withReject(ctx dag.OperatorContext, build dag.Builder) func(step.Reject) (dag.Operator, error) {
+	return func(reject step.Reject) (dag.Operator, error) {
+		ctx.Reject = reject
+		return build(ctx)
 	}
 }
 

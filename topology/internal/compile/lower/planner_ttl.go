@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/netting"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/internal/runtime/pace"
@@ -13,6 +14,7 @@ import (
 func (p *planner) paceSteps() {
 	steps := p.plan.Steps
 	after := readers{plan: p.plan, of: make([]demand, len(steps))}
+	merged := netting.MergedByTime(p.graph)
 
 	for i := range slices.Backward(steps) { // a step is added before its readers
 		st := &steps[i]
@@ -22,6 +24,7 @@ func (p *planner) paceSteps() {
 			continue
 		}
 
+		paced.Merges = st.Owner.Kind == dag.OperatorOwner && merged[st.Owner.Name]
 		st.New = dag.Configure(st.New, func(s *dag.StepSetup) { s.Pace = paced })
 		physical.SetUsesFront(st, paced.TTL > 0 || paced.Settles && physical.NeedsWatermark(st) && p.hasEventTime(st))
 	}

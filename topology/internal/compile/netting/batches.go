@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/topology/internal/compile/dag"
-	"github.com/weirstream/weir/topology/verb"
 )
 
 // Batched returns the aggregates over streams whose intermediate rows can affect no output. taken are
@@ -46,8 +45,7 @@ func isRunningTotal(o *dag.OperatorNode) bool {
 
 // makesTimelessTable reports whether the results of o are a table without event time and expiry.
 func makesTimelessTable(g *dag.Graph, o *dag.OperatorNode) bool {
-	expires := g.TTLOf(o) > 0 || o.Out.Final || o.Compiled.Time == verb.InOrderWithExpiry
-	return o.Out.Table && !o.Out.Timed && !expires
+	return o.Out.Table && !o.Out.Timed && !expires(g, o)
 }
 
 // readsOnlyCurrentRows reports whether the rows of o are the same however its tables got their rows.

@@ -25,6 +25,12 @@ type flow struct {
 	rows bool
 	// transient is true if a record can reflect a part of an input record, or lack an earlier one.
 	transient bool
+	// merged is true if only a table that sorts by event time keeps the records from being transient.
+	merged bool
+	// copied is true if each row is one row of a source's table, and no two have the same original.
+	copied bool
+	// gaps is true if a key can lack its row for a moment, even if transient is false.
+	gaps bool
 }
 
 // flowsOf returns the flow of each stream.
@@ -33,12 +39,13 @@ func flowsOf(g *dag.Graph) map[string]flow {
 	for i := range g.Sources {
 		if s := &g.Sources[i]; s.File == nil {
 			topics := []string{cmp.Or(s.Topic, s.TopicPattern)}
-			flows[s.Name] = flow{topics: topics, exchanged: s.Rows != nil, rows: s.Rows != nil}
+			isTable := s.Rows != nil
+			flows[s.Name] = flow{topics: topics, exchanged: isTable, rows: isTable, copied: isTable && !g.NetsCopies}
 		}
 	}
 
 	for i := range g.Operators {
-		s := operator{OperatorNode: &g.Operators[i], graph: g}
+		s := operator{OperatorNode: &g.Operators[i], graph: g, in: flow{copied: true}}
 		for _, name := range s.Inputs() {
 			s.addInput(flows[name])
 		}
@@ -66,7 +73,10 @@ func (o *operator) addInput(f flow) {
 	in.exchanged = in.exchanged || f.exchanged
 	in.reordered = in.reordered || f.reordered || f.exchanged && o.Key != nil
 	in.onArrival = in.onArrival || f.onArrival || o.Compiled.Arrival
-	in.transient = in.transient || f.transient
+	in.transient = in.transient || f.transient || f.gaps && !o.mapsRows()
+	in.merged = in.merged || f.merged
+	in.gaps = in.gaps || f.gaps
+	in.copied = in.copied && f.copied && !o.rejoins
 	in.rows = f.rows && len(o.Inputs()) == 1
 }
 
@@ -75,11 +85,29 @@ func (o *operator) results() flow {
 	out.several = out.several || o.multiplies()
 	out.exchanged = out.exchanged || o.ByKey() || o.Rows != nil
 	out.transient = o.makesTransientRows()
+	if out.transient && o.SortsRows() && !o.in.onArrival { // the table merges all changes with one due time
+		out.transient, out.merged = false, true
+	}
+	out.gaps = out.gaps && o.mapsRows()
+	out.copied = out.copied && (o.mapsRows() || o.unites())
+	if out.transient && o.in.copied && o.Compiled.Traits.LatestWins {
+		// Each result is a whole input row. But if a key passes from one row to another, the
+		// deletion can overtake the insertion.
+		out.transient, out.gaps = false, true
+	}
 
 	keepsRows := out.rows && o.Key == nil && o.Compiled.Traits.Results == verb.OneAtMost
 	out.rows = o.Out.Table || o.updatesRows() || keepsRows
 	return out
 }
+
+// mapsRows reports whether each row of a table has at most one result, which keeps its key.
+func (o *operator) mapsRows() bool {
+	return o.PassesTable() && !o.ExpandsTable() && o.Key == nil && len(o.From) == 1
+}
+
+// unites reports whether the results are the rows of all inputs, each under a key of its own.
+func (o *operator) unites() bool { return o.Merger() != nil && o.Key == nil }
 
 // updatesRows reports whether the verb has one changing result for each key. The top of a window has not.
 func (o *operator) updatesRows() bool {
@@ -99,12 +127,12 @@ func (o *operator) multiplies() bool {
 func (o *operator) makesTransientRows() bool {
 	c := &o.Compiled
 	switch {
-	case o.SortsRows() && !o.in.onArrival: // the table merges all changes with one due time
-		return false
 	case c.EmitsAtBarriers:
 		return false
 	case o.in.transient:
 		return true
+	case o.in.copied && o.unites():
+		return false
 	case c.TwoInputs != nil && c.MakesTable: // without ByPair, a result has one row of each side
 		return o.rejoins || c.TwoInputs.ByPair
 	case o.In.Table:

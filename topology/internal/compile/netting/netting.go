@@ -1,5 +1,5 @@
-// Package netting decides which sinks write net changes without being asked to, and which groups
-// may then merge their updates.
+// Package netting decides which sinks write net changes without being asked to, which hold their
+// tombstones, and which steps may merge their updates.
 //
 // The decisions add only steps that hold records until a barrier. They do not change the
 // blueprint, so a running job takes them at any restart.
@@ -28,29 +28,49 @@ const (
 
 // Sinks has the decisions for the sinks without emit: on_checkpoint that can get transient rows.
 type Sinks struct {
-	// ByDefault has the names of those that write net changes. Obstacles has the others.
+	// ByDefault has the names of those that write net changes.
 	ByDefault map[string]bool
+	// WithGaps has those that need only hold their tombstones, because each of their rows is true.
+	WithGaps map[string]bool
+	// Obstacles has the others.
 	Obstacles map[string]Obstacle
 }
 
 // Nets reports whether k writes net changes.
 func (s Sinks) Nets(k *dag.SinkNode) bool { return k.Encoding.NetChanges || s.ByDefault[k.Name] }
 
+// Topics returns the TopicLabel of each sink that writes net changes.
+func Topics(g *dag.Graph) (topics []string) {
+	s := Decide(g)
+	for i := range g.Sinks {
+		if k := &g.Sinks[i]; s.Nets(k) {
+			topics = dag.AppendNew(topics, k.TopicLabel())
+		}
+	}
+	return topics
+}
+
 // Decide examines the sinks of a complete graph.
 func Decide(g *dag.Graph) Sinks {
-	s := Sinks{ByDefault: map[string]bool{}, Obstacles: map[string]Obstacle{}}
+	s := Sinks{ByDefault: map[string]bool{}, WithGaps: map[string]bool{}, Obstacles: map[string]Obstacle{}}
 	flows := flowsOf(g)
 	hasTransientRows := func(stream string) bool { return flows[stream].rows && flows[stream].transient }
+	hasGaps := func(stream string) bool { return flows[stream].gaps }
 
 	for i := range g.Sinks {
 		k := &g.Sinks[i]
-		if k.Encoding.NetChanges || !slices.ContainsFunc(k.From, hasTransientRows) {
+		isTransient := slices.ContainsFunc(k.From, hasTransientRows)
+		if k.Encoding.NetChanges || !isTransient && !slices.ContainsFunc(k.From, hasGaps) {
 			continue
 		}
-		if obstacle := obstacleOf(g, k); obstacle != "" {
+
+		switch obstacle := obstacleOf(g, k); {
+		case obstacle != "":
 			s.Obstacles[k.Name] = obstacle
-		} else {
+		case isTransient:
 			s.ByDefault[k.Name] = true
+		default:
+			s.WithGaps[k.Name] = true
 		}
 	}
 	return s
@@ -75,4 +95,30 @@ func obstacleOf(g *dag.Graph, k *dag.SinkNode) Obstacle {
 		return ReadBack
 	}
 	return ""
+}
+
+// IsBehindTTL reports whether the records for k pass an operator that sorts a backlog for a TTL.
+func IsBehindTTL(g *dag.Graph, k *dag.SinkNode) bool {
+	behind := downstream(g, func(o *dag.OperatorNode) bool { return g.TTLOf(o) > 0 })
+	return slices.ContainsFunc(k.From, func(input string) bool { return behind[input] })
+}
+
+// downstream returns the operators that pass a test, and all those behind them.
+func downstream(g *dag.Graph, test func(*dag.OperatorNode) bool) map[string]bool {
+	found := map[string]bool{}
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		found[o.Name] = test(o) || slices.ContainsFunc(o.Inputs(), func(input string) bool { return found[input] })
+	}
+	return found
+}
+
+// MergedByTime returns the streams whose rows are true only if all changes that a record causes have
+// one due time. That fails for a record whose time a quiet period has already released.
+func MergedByTime(g *dag.Graph) map[string]bool {
+	merged := map[string]bool{}
+	for name, f := range flowsOf(g) {
+		merged[name] = f.merged && f.rows
+	}
+	return merged
 }

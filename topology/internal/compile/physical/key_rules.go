@@ -3,6 +3,7 @@ package physical
 import (
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/netting"
 )
 
 // KeyRules returns the key rules of p, which also have its graph. It is nil until SetKeyRules.
@@ -29,6 +30,7 @@ func (p *Plan) Blueprint() *blueprint.Blueprint {
 	for _, name := range p.forms.KafkaKeys {
 		b.Operator(name).PrimaryKey = nil
 	}
+	blueprint.SetNetted(b, netting.Topics(p.keyRules.Graph))
 	p.noteShortcuts(b)
 	return b
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/backfill"
 	"github.com/weirstream/weir/internal/formats/deadletter"
+	"github.com/weirstream/weir/internal/formats/deletion"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
@@ -231,6 +232,8 @@ type Output struct {
 	Former bool
 	// Netted is true if all sinks of the topic write net changes.
 	Netted bool
+	// Tombstones tells which tombstones wait, unless Netted is true.
+	Tombstones deletion.Hold
 	// Refusals has an entry for each chain that writes results here.
 	Refusals []Refusal
 }

@@ -32,6 +32,8 @@ type Spec struct {
 	Names *scriptnames.Names
 	// Upserts names the sinks whose tables have a PRIMARY KEY in that script. Their topics hold rows, whatever feeds them.
 	Upserts []string
+	// NullFilters names the filters with which that script enforces NOT NULL. They count what they drop.
+	NullFilters []string
 	// EveryUpdate is true if results must not wait for a checkpoint, unless emit asks for that.
 	EveryUpdate bool
 	// Reordering is nil unless the joins of that script can run in a better order.

@@ -42,11 +42,21 @@ type Errors struct {
 	Reject step.Reject
 	// Failing may be nil.
 	Failing *failing.Rows
+	// KeepsFormer lets the results of a row stay until the barrier, once its new version fails. The
+	// input must have no final changes.
+	KeepsFormer bool
+	// Filtered, unless it is nil, gets each change whose new row has neither a result nor an error.
+	Filtered func(*record.Record)
 }
 
 // lifted applies an operator to both rows of each change.
 type lifted struct {
 	verb.Operator
+	errs   Errors
+	former formerRows
+	// failed is true if the new row of the current change has an error, and waits is true if that
+	// error waits for the barrier.
+	failed, waits bool
 	// current is the change that the operator has a row of.
 	current *record.Record
 	// retracting is true while the operator has an old row.
@@ -71,12 +81,15 @@ func Lift(errs Errors, build func(step.Reject) (verb.Operator, error)) (verb.Ope
 }
 
 func (l *lifted) build(errs Errors, build func(step.Reject) (verb.Operator, error)) (err error) {
+	l.errs = errs
 	l.Operator, err = build(func(r *record.Record, cause error) error {
 		change := l.current
 		before, after, _ := Rows(change.Value) // apply has read it
 		if !l.retracting {
 			errs.Failing.Begin(change.Group, failing.ID{Key: change.Key, Row: after})
-			return errs.Reject(r, cause)
+			err := errs.Reject(r, cause)
+			l.failed, l.waits = true, errs.Failing.HasHeld()
+			return err
 		}
 
 		if !IsFinal(change.Value) {
@@ -92,14 +105,30 @@ func (l *lifted) Process(b *record.Batch) error {
 	in := b.Records
 	l.out = l.out[:0]
 	for i := range in {
-		l.current = &in[i]
-		if err := l.apply(b, &in[i]); err != nil {
+		if err := l.take(b, &in[i]); err != nil {
 			return err
 		}
 	}
 	clear(in)
 	b.Records, l.out = l.out, in
 	return nil
+}
+
+// take adds the results of r to out, unless they wait for the barrier.
+func (l *lifted) take(b *record.Batch, r *record.Record) error {
+	if l.former.bytes > 0 {
+		if err := l.resumeFormer(b, r); err != nil {
+			return err
+		}
+	}
+
+	first := len(l.out)
+	l.current, l.failed, l.waits = r, false, false
+	err := l.apply(b, r)
+	if err == nil && l.waits {
+		l.putOff(r, first)
+	}
+	return err
 }
 
 func (l *lifted) change(b *record.Batch, r *record.Record) error {
@@ -143,10 +172,17 @@ func (l *lifted) row(b *record.Batch, r *record.Record, row []byte, retracting b
 	}
 	l.one = append(l.one[:0], *r)
 	l.one[0].Value, l.retracting, b.Records = row, retracting, l.one
-	if err := l.Operator.Process(b); err != nil || len(b.Records) == 0 {
+	if err := l.Operator.Process(b); err != nil {
 		return record.Record{}, err
 	}
-	return b.Records[0], nil
+	if len(b.Records) > 0 {
+		return b.Records[0], nil
+	}
+
+	if l.errs.Filtered != nil && !retracting && !l.failed {
+		l.errs.Filtered(r)
+	}
+	return record.Record{}, nil
 }
 
 // RejectRows returns reject for records that hold changes. The rejected record has the new row, or

@@ -1,6 +1,7 @@
 package keyed
 
 import (
+	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 )
 
@@ -78,6 +79,9 @@ func (o *Operator) floor(r *record.Record) {
 		return
 	}
 
+	if o.ctx.Pace.Merges {
+		o.ctx.Notices.Add(notice.SplitByQuiet, 1)
+	}
 	stamp := record.Stamp{Due: floor}
 	if r.Stamp != nil {
 		stamp.Origin = r.Stamp.Origin

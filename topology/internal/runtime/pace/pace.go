@@ -60,6 +60,8 @@ type Step struct {
 	Closes bool
 	// Settles is true if no record can be late for the step, or for a step after it.
 	Settles bool
+	// Merges is true if the results are true rows only while the changes of a record have one due time.
+	Merges bool
 }
 
 // Shortest returns the least of the TTLs that are not 0, or 0.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 
+	"github.com/weirstream/weir/internal/formats/deletion"
 	"github.com/weirstream/weir/internal/report/failing"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
@@ -98,7 +99,7 @@ func (o *output) tableRow(c *keyed.Call, result *record.Record, pair [2]half) ([
 		id := failing.ID{Key: c.Key, Row: pair[verb.Left].Key}
 		o.ctx.Failing.Retract(result, id)
 		o.ctx.Failing.Begin(c.Group, id)
-		defer o.ctx.Failing.End()
+		defer o.endTableRow(result)
 	}
 
 	matches, err := o.matchesOrReject(result, pair)
@@ -109,6 +110,14 @@ func (o *output) tableRow(c *keyed.Call, result *record.Record, pair [2]half) ([
 		pair[verb.Right] = half{}
 	}
 	return o.rowOrReject(c, result, pair)
+}
+
+// endTableRow marks a result that lacks its row because of an error which waits for the checkpoint.
+func (o *output) endTableRow(result *record.Record) {
+	if o.ctx.Failing.HasHeld() {
+		deletion.MarkFailed(result)
+	}
+	o.ctx.Failing.End()
 }
 
 // unwrapping returns reject for records with envelopes. The rejected record has its own key and value,

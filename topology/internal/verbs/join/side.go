@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"strconv"
 
+	"github.com/weirstream/weir/internal/formats/deletion"
 	"github.com/weirstream/weir/internal/report/failing"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/expression"
@@ -119,6 +120,7 @@ func (s *sideStep) tableChange(b *record.Batch, r *record.Record) error {
 	newKey, is, err := s.rowKey(b, r, after)
 	if err != nil {
 		s.ctx.Failing.Begin(r.Group, failing.ID{Key: r.Key, Row: after})
+		deletion.MarkFailed(r)
 	}
 	var move stage.Move
 	if was && is {

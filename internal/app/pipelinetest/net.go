@@ -1,0 +1,39 @@
+package pipelinetest
+
+import (
+	"github.com/weirstream/weir/internal/formats/deletion"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+)
+
+// otherForms returns the variants of t whose records a test may list in place of those of the job.
+func (t *trial) otherForms() (forms []*trial) {
+	graph := t.pipeline.graph
+	nettable := len(topology.NettedByDefault(topology.WithNettedCopies(graph)))
+	if nettable > 0 {
+		detailed := *t
+		detailed.everyUpdate = true
+		forms = append(forms, &detailed)
+	}
+	if nettable > len(topology.NettedByDefault(graph)) {
+		netted := *t
+		netted.netsCopies = true
+		forms = append(forms, &netted)
+	}
+	return forms
+}
+
+// withSingleTombstones returns the records of a topic with a plain tombstone in place of each
+// provisional one, and without the tombstone that repeats it.
+func withSingleTombstones(topic string, records []record.Record) (single []record.Record) {
+	announced := map[string]bool{}
+	for _, r := range records {
+		repeats := r.Value == nil && announced[string(r.Key)]
+		provisional := deletion.IsProvisional(&r, topic)
+		announced[string(r.Key)] = provisional
+		if provisional || !repeats {
+			single = append(single, deletion.Plain(r, topic))
+		}
+	}
+	return single
+}

@@ -1,0 +1,20 @@
+package deletion
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/weirstream/weir/record"
+)
+
+// Topics and checkpoints store these headers.
+func TestTheHeadersKeepTheirForm(t *testing.T) {
+	r := Provisional(record.Record{}, "out")
+	MarkFailed(&r)
+	MarkFailed(&r)
+
+	const want = `[{"" "\xffweir internal\x00row fails"} {"weir.provisional" "out"}]`
+	if got := fmt.Sprintf("%q", r.Headers); got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}

@@ -1,0 +1,44 @@
+package task
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/deletion"
+	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/topology"
+)
+
+// noteWaitingForTTL reports the records that a barrier leaves in step i because of a TTL. They may
+// need further input, so no output can wait for them.
+func noteWaitingForTTL(s *Subtask, c *chain, i int) {
+	waiting := s.stats.Steps[i].WaitingForTTL.Load()
+	if waiting == 0 || !c.settles {
+		return
+	}
+
+	plan := s.opts.Plan
+	for _, output := range outputsBehind(plan, i) {
+		if o := &plan.Outputs[output]; o.Netted || o.Tombstones >= deletion.HoldAll {
+			countAtOutput(s, output, notice.SplitByTTL, waiting)
+		}
+	}
+}
+
+// outputsBehind returns the outputs that the results of a step can reach.
+func outputsBehind(plan *topology.Plan, step int) (outputs []int) {
+	seen := map[topology.Target]bool{}
+	for todo := slices.Clone(plan.Steps[step].Out); len(todo) > 0; todo = todo[1:] {
+		t := todo[0]
+		switch {
+		case seen[t]:
+		case t.Kind == topology.ToStep:
+			todo = append(todo, plan.Steps[t.Index].Out...)
+		case t.Kind == topology.ToEdge:
+			todo = append(todo, plan.Edges[t.Index].Out...)
+		default:
+			outputs = append(outputs, t.Index)
+		}
+		seen[t] = true
+	}
+	return outputs
+}

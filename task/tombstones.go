@@ -1,0 +1,155 @@
+package task
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/deletion"
+	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+)
+
+// maxTombstoneBytes is the memory for the held tombstones of a subtask. At a quarter of it, the
+// subtask asks for a checkpoint. Beyond it, the oldest tombstones of an output are written.
+const maxTombstoneBytes = 16 << 20
+
+// heldTombstones has the tombstones that one chain holds for an output, as deletion.Hold describes.
+// Rows pass at once. A checkpoint stores the tombstones as it does the rows of a nettedOutput.
+type heldTombstones struct {
+	chain, output int
+	hold          deletion.Hold
+	// writers has the entries of all chains that write the output, including this one.
+	writers tombstoneHolders
+	queue   tombstoneQueue
+	// stored is true if the last barrier has left tombstones in the queue.
+	stored bool
+	// passing is scratch memory.
+	passing []record.Record
+}
+
+// tombstoneHolders are the heldTombstones of a chain or a subtask.
+type tombstoneHolders []*heldTombstones
+
+// of returns the first entry for an output, or nil.
+func (all tombstoneHolders) of(output int) *heldTombstones {
+	for _, h := range all {
+		if h.output == output {
+			return h
+		}
+	}
+	return nil
+}
+
+func (all tombstoneHolders) bytes() (n int) {
+	for _, h := range all {
+		n += h.queue.bytes
+	}
+	return n
+}
+
+// filling reports whether an early checkpoint would free much memory.
+func (all tombstoneHolders) filling() bool {
+	isStored := func(h *heldTombstones) bool { return h.stored }
+	return all.bytes() > maxTombstoneBytes/4 && !slices.ContainsFunc(all, isStored)
+}
+
+// addHeldTombstones notes that c writes an output that is not netted.
+func addHeldTombstones(s *Subtask, c *chain, output int) {
+	hold := s.opts.Plan.Outputs[output].Tombstones
+	if hold == deletion.HoldNone || c.tombstones.of(output) != nil {
+		return
+	}
+
+	h := &heldTombstones{chain: c.index, output: output, hold: hold}
+	h.writers = tombstoneHolders{h}
+	for _, other := range s.tombstones {
+		if other.output == output {
+			other.writers = append(other.writers, h)
+			h.writers = append(h.writers, other)
+		}
+	}
+	c.tombstones = append(c.tombstones, h)
+	s.tombstones = append(s.tombstones, h)
+}
+
+// holdsAll reports whether the query can take any row away for a moment.
+func (h *heldTombstones) holdsAll() bool { return h.hold >= deletion.HoldAll }
+
+func (h *heldTombstones) selects(r *record.Record) bool {
+	return r.Value == nil && r.Key != nil && (h.holdsAll() || deletion.IsFailed(r))
+}
+
+// isUnaffectedBy reports whether records neither add nor cancel a tombstone.
+func (h *heldTombstones) isUnaffectedBy(records []record.Record) bool {
+	for i := range records {
+		if h.selects(&records[i]) {
+			return false
+		}
+	}
+	return h.writers.bytes() == 0
+}
+
+// add writes records, except for the tombstones that wait.
+func (h *heldTombstones) add(s *Subtask, records []record.Record) error {
+	if h.isUnaffectedBy(records) {
+		return s.write(h.chain, h.output, records)
+	}
+
+	// The dead letter of a refused record can cause a nested call, which must not reuse the buffer.
+	passing := h.passing
+	h.passing = nil
+	for i := range records {
+		r := &records[i]
+		if r.Key != nil {
+			topology.EnsureGroup(r, s.opts.Plan.Groups)
+			for _, w := range h.writers {
+				w.queue.cancel(r)
+			}
+		}
+		if !h.selects(r) {
+			passing = append(passing, *r)
+			continue
+		}
+
+		h.queue.push(r)
+		if h.hold == deletion.HoldAndAnnounce {
+			passing = append(passing, deletion.Provisional(*r, s.opts.Plan.Outputs[h.output].Topic))
+		}
+	}
+
+	err := s.write(h.chain, h.output, passing)
+	h.passing = slices.Delete(passing, 0, len(passing))
+	if excess := s.tombstones.bytes() - maxTombstoneBytes; err == nil && excess > 0 {
+		return h.writeEarly(s, h.queue.take(excess))
+	}
+	return err
+}
+
+// writeEarly writes tombstones whose rows may still return.
+func (h *heldTombstones) writeEarly(s *Subtask, tombstones []record.Record) error {
+	countAtOutput(s, h.output, notice.DeletedEarly, int64(len(tombstones)))
+	return s.write(h.chain, h.output, tombstones)
+}
+
+// pass writes the tombstones if the barrier of cp is settled. Otherwise they stay, and cp stores them.
+func (h *heldTombstones) pass(s *Subtask, cp *checkpoint, unsettled bool) error {
+	wasStored := h.stored
+	h.stored = false
+	switch {
+	case h.queue.bytes == 0:
+		return nil
+	case !unsettled:
+		return s.write(h.chain, h.output, h.queue.takeAll())
+	case len(h.writers) > 1 || h.chain == 0: // a restore could not put them back in their place
+		return h.writeEarly(s, h.queue.takeAll())
+	}
+
+	held := h.queue.all()
+	if wasStored {
+		countAtOutput(s, h.output, notice.UnsettledHeld, int64(len(held)))
+	}
+	cp.hold(s.opts.Index, topology.Target{Kind: topology.ToOutput, Index: h.output}, held)
+	cp.asksToSettle = true
+	h.stored = true
+	return nil
+}

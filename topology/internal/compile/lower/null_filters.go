@@ -1,0 +1,41 @@
+package lower
+
+import (
+	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// countNulls returns the function that counts a row which one of dag.Graph.NullFilters has dropped.
+func countNulls(to *notice.Counters) func(*record.Record) {
+	return func(r *record.Record) {
+		if to.Count(notice.NullDropped) {
+			to.Keep(notice.NullDropped, notice.Example{
+				Source: r.Source, Partition: r.Partition, Offset: r.Offset, Text: "a NOT NULL column gets null",
+			})
+		}
+	}
+}
+
+// countingNulls returns build, which is that of such a filter over a stream, with countNulls.
+func countingNulls(build dag.Builder) dag.Builder {
+	return func(ctx dag.OperatorContext) (dag.Operator, error) {
+		operator, err := build(ctx)
+		each, isEach := operator.(*step.Each)
+		if !isEach {
+			return operator, err
+		}
+
+		count := countNulls(ctx.Notices)
+		filter, validator := each.Unwrap()
+		return each.With(validator.Around(verb.Func(func(b *record.Batch, r *record.Record) (bool, error) {
+			keep, err := filter.Apply(b, r)
+			if !keep && err == nil && r.Value != nil {
+				count(r)
+			}
+			return keep, err
+		}))), err
+	}
+}

@@ -1,0 +1,55 @@
+package netting
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// KeepFormerRows returns the operators that may put off the deletion of a failing row until the
+// barrier. Their input loses a row only by a deletion, and the delay changes no final row of any
+// reader. taken are the shortcuts of the plan.
+func KeepFormerRows(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
+	urgent := map[string]bool{}
+	for i := range g.Sinks {
+		k := &g.Sinks[i]
+		for _, input := range k.From { // a late tombstone could delete the row of another input
+			urgent[input] = urgent[input] || g.HasOtherWriters(k)
+		}
+	}
+
+	keep, expiring := map[string]bool{}, expiringTables(g)
+	for i := range slices.Backward(g.Operators) {
+		o := &g.Operators[i]
+		mayWait := !urgent[o.Name] && !expiring[o.Name] && takesLateChanges(g, o)
+		keep[o.Name] = mayWait && o.PassesTable() && o.Key == nil
+		for _, input := range append([]string{taken.RunsAs(o.Name)}, o.Inputs()...) {
+			urgent[input] = urgent[input] || !mayWait
+		}
+	}
+	return keep
+}
+
+// expiringTables returns the operators at which or before which state expires.
+func expiringTables(g *dag.Graph) map[string]bool {
+	return downstream(g, func(o *dag.OperatorNode) bool {
+		return expires(g, o) || o.Compiled.TwoInputs != nil && o.Compiled.TwoInputs.FinalAfter > 0
+	})
+}
+
+func expires(g *dag.Graph, o *dag.OperatorNode) bool {
+	return g.TTLOf(o) > 0 || o.Out.Final || o.Compiled.Time == verb.InOrderWithExpiry
+}
+
+// takesLateChanges reports whether o has the same final rows if a change is delayed, or merged with
+// the next one of its key.
+func takesLateChanges(g *dag.Graph, o *dag.OperatorNode) bool {
+	switch traits := &o.Compiled.Traits; {
+	case !o.Out.Table, traits.LatestWins && !traits.UniqueKey, o.Pace.Copied, o.SortsRows():
+		return false
+	case o.PassesTable(), (o.Op == dag.Join || traits.LatestWins) && o.AnyOrder() && o.Pace.Immediate:
+		return true
+	}
+	return readsOnlyCurrentRows(g, o)
+}

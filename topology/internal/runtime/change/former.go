@@ -1,0 +1,102 @@
+package change
+
+import (
+	"bytes"
+	"container/list"
+
+	"github.com/weirstream/weir/internal/formats/deletion"
+	"github.com/weirstream/weir/internal/report/failing"
+	"github.com/weirstream/weir/record"
+)
+
+// A price goes from 5 to "ten" and on to 10 between two barriers. The error of "ten" never counts,
+// so the readers of the step should get one change, from 5 to 10.
+//
+// With Errors.KeepsFormer, the step therefore puts off the deletion of a row that begins to fail.
+// It passes the remaining deletions on at each barrier, so no checkpoint has any of them. Each such
+// deletion has the mark of deletion.MarkFailed, by which an output holds its tombstone back.
+
+const (
+	// maxFormerBytes is the memory for the former rows of a step. Further deletions pass at once.
+	maxFormerBytes = 8 << 20
+	// formerBytes is the memory of a formerRow besides its contents.
+	formerBytes = 640
+	// formerPerPart is the number of rows that one call of Barrier deletes.
+	formerPerPart = 1024
+)
+
+// formerRow is an input row whose results the readers still have, although it was replaced.
+type formerRow struct {
+	key  string
+	good []byte
+	// deletions are the results of the change from good to the failing row.
+	deletions record.Batch
+}
+
+func (f *formerRow) size() int {
+	return formerBytes + len(f.key) + len(f.good) + f.deletions.Bytes
+}
+
+// formerRows has at most one formerRow for each key, oldest first.
+type formerRows struct {
+	order list.List
+	byKey map[string]*list.Element
+	bytes int
+}
+
+func (all *formerRows) add(f *formerRow) {
+	if all.byKey == nil {
+		all.byKey = map[string]*list.Element{}
+	}
+	all.byKey[f.key] = all.order.PushBack(f)
+	all.bytes += f.size()
+}
+
+func (all *formerRows) take(e *list.Element) *formerRow {
+	f := all.order.Remove(e).(*formerRow)
+	delete(all.byKey, f.key)
+	all.bytes -= f.size()
+	return f
+}
+
+// resumeFormer gives r the former row of its key as its old row, if the key has one.
+func (l *lifted) resumeFormer(b *record.Batch, r *record.Record) error {
+	e := l.former.byKey[string(r.Key)]
+	if e == nil {
+		return nil
+	}
+	before, after, err := Rows(r.Value)
+	if err != nil || before == nil { // a scan is no change of the row
+		return err
+	}
+
+	f := l.former.take(e)
+	l.errs.Failing.Retract(r, failing.ID{Key: r.Key, Row: before})
+	r.Value = Pack(b, f.good, after)
+	return nil
+}
+
+// putOff handles the results of r from the index first on, after the new row of r has failed.
+func (l *lifted) putOff(r *record.Record, first int) {
+	results := l.out[first:]
+	for i := range results {
+		deletion.MarkFailed(&results[i])
+	}
+	if !l.errs.KeepsFormer || len(results) == 0 || l.former.bytes >= maxFormerBytes {
+		return
+	}
+
+	before, _, _ := Rows(r.Value) // apply has read it
+	f := &formerRow{key: string(r.Key), good: bytes.Clone(before)}
+	f.deletions.KeepAll(results)
+	l.former.add(f)
+	l.out = l.out[:first]
+}
+
+// Barrier implements verb.Operator. The operator for rows has no state, and thus no pending output.
+func (l *lifted) Barrier(_ record.CheckpointID, b *record.Batch) (more bool, err error) {
+	for range min(l.former.order.Len(), formerPerPart) {
+		b.KeepAll(l.former.take(l.former.order.Front()).deletions.Records)
+	}
+	return l.former.order.Len() > 0, nil
+}

@@ -1,0 +1,51 @@
+package topology
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/netting"
+)
+
+// firstNettingVersion is the first plan version with default net changes. Only later ones list them.
+const firstNettingVersion = 2
+
+// NewlyNettedText tells what NewlyNetted means for a sink. It is for Weir's own packages.
+const NewlyNettedText = "Only the last record of each key in a checkpoint is written. " +
+	"If a consumer needs every update, set emit ('weir.emit' in SQL) to every_update."
+
+// NewlyNetted names the sinks of g that write net changes to a topic which got every update from a
+// stored plan. It is for Weir's own packages.
+func NewlyNetted(g *Graph, stored []byte) (sinks []string) {
+	before, err := ParseBlueprint(stored)
+	if err != nil {
+		return nil // the comparison of the state reports the error
+	}
+	version, _ := PlanVersionOf(stored) // ParseBlueprint has read it
+
+	inner := g.inner()
+	netted := netting.Decide(inner)
+	for i := range inner.Sinks {
+		k := &inner.Sinks[i]
+		sameTopic := func(was blueprint.SinkBlueprint) bool { return was.Topic == k.TopicLabel() }
+		switch {
+		case !netted.Nets(k), !slices.ContainsFunc(before.Sinks, sameTopic):
+		case blueprint.IsNetted(before, k.TopicLabel()):
+		case version <= firstNettingVersion && k.Encoding.NetChanges: // such a plan does not tell
+		case version == firstNettingVersion && !hasNewOperator(before, g.Blueprint(), k):
+		default:
+			sinks = append(sinks, k.Name)
+		}
+	}
+	return sinks
+}
+
+// hasNewOperator reports whether an operator before k is new, or has another key or other inputs.
+func hasNewOperator(before, now *Blueprint, k *dag.SinkNode) bool {
+	return slices.ContainsFunc(now.Operators, func(is blueprint.OperatorBlueprint) bool {
+		was := before.Operator(is.Name)
+		isNew := was == nil || was.Key != is.Key || !slices.Equal(was.From, is.From)
+		return isNew && blueprint.Reaches(now, is.Name, k.From)
+	})
+}
