@@ -144,6 +144,7 @@ func envOf(s *settings.Settings, catalog *checkpoint.Catalog, sink *topology.Sin
 		})
 	}
 	env := destination.Env{Sink: sink.Name, Topic: sink.Topic, Logger: logger, Tracer: s.Tracer, Files: newFiles}
+	env.Tombstones = topology.TombstonesOf(s.Graph, sink.Topic)
 	if catalog != nil {
 		env.Deliveries = newDeliveryNotes(catalog)
 	}

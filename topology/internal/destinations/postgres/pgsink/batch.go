@@ -114,7 +114,7 @@ func (b *batch) reject(r *record.Record, cause error) {
 
 func (b *batch) add(t *table, r *record.Record) error {
 	c := change{row: len(b.cells), tombstone: r.Value == nil}
-	if c.tombstone && len(t.key) == 0 {
+	if c.tombstone && (len(t.key) == 0 || t.skips(r)) {
 		return nil
 	}
 	b.cells = append(b.cells, make([]cell, len(t.columns))...)

@@ -19,6 +19,7 @@ const (
 	sequenceExhausted      = "2200H"
 	outOfRange             = "22003"
 	uniqueViolation        = "23505"
+	foreignKeyViolation    = "23503"
 )
 
 // sqlState returns the code of the server's error, or "".

@@ -21,11 +21,14 @@ const (
 	byRow
 )
 
+// treeOfTable begins a query about the table $1 and its partitions.
+const treeOfTable = `WITH tree(id) AS (
+	SELECT $1::regclass UNION SELECT relid FROM pg_partition_tree($1::regclass)
+)`
+
 // dependenciesQuery finds the ways in which rows of a table or of its partitions affect each other.
 // In tgtype, 1 is FOR EACH ROW and 2 is BEFORE.
-const dependenciesQuery = `WITH tree(id) AS (
-	SELECT $1::regclass UNION SELECT relid FROM pg_partition_tree($1::regclass)
-)
+const dependenciesQuery = treeOfTable + `
 SELECT EXISTS (SELECT FROM pg_constraint JOIN tree ON confrelid = id),
 	EXISTS (SELECT FROM pg_constraint JOIN tree ON conrelid = id WHERE contype = 'f'),
 	EXISTS (SELECT FROM pg_index JOIN tree ON indrelid = id WHERE indisunique OR indisexclusion

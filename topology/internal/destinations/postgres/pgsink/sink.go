@@ -22,6 +22,9 @@ const maxTableAge = 5 * time.Second
 type Sink struct {
 	target *postgres.Target
 	logger *slog.Logger
+	// topic and tombstones are those of destination.Env.
+	topic      string
+	tombstones destination.Tombstones
 	// deliveries may be nil.
 	deliveries destination.Deliveries
 	// idle holds the connections that no writer uses.
@@ -31,12 +34,15 @@ type Sink struct {
 	rejecting seldom.Log
 	origin    destination.Origin
 
-	leavingOut, skippingGenerated, lackingClusters, keepingWholeKeys, cuttingTimes sync.Once
+	leavingOut, skippingGenerated, lackingClusters, keepingWholeKeys, cuttingTimes, deletingTransiently sync.Once
 }
 
 // New returns a Sink. It does no I/O.
 func New(target *postgres.Target, env destination.Env) *Sink {
-	s := &Sink{target: target, logger: env.Logger, deliveries: env.Deliveries, idle: make(chan *conn, maxConnections)}
+	s := &Sink{
+		target: target, logger: env.Logger, topic: env.Topic, tombstones: env.Tombstones,
+		deliveries: env.Deliveries, idle: make(chan *conn, maxConnections),
+	}
 	for range maxConnections {
 		s.idle <- &conn{timeout: target.Timeout}
 	}
@@ -115,7 +121,9 @@ func (s *Sink) describe(ctx context.Context, c *conn, since time.Time) (*table, 
 	if err != nil {
 		return nil, fmt.Errorf("table %s: %w", s.target.Table, err)
 	}
+	t.topic = s.topic
 	s.table.Store(t)
+	s.warnOfTransientDeletes(t)
 	s.cuttingTimes.Do(func() { s.warnOfCutTimes(t) })
 	return t, nil
 }

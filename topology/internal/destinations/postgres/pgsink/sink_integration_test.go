@@ -39,6 +39,7 @@ func TestWritersOnPostgreSQL(t *testing.T) {
 		"in_order": testChangesApplyInOrder, "moved": testMovedTable, "clusters": testTwoClusters,
 		"cascade": testCascadeSparesMovedRows, "released": testReleasedOffsets,
 		"whole_keys": testWholeKeys, "no_partition": testMissingPartition,
+		"provisional": testProvisionalTombstones, "no_parent": testMissingParent,
 		"bad_rows": testBadRows, "bad_tables": testBadTables, "columns": testSpecialColumns,
 		"redrive": testRedrive, "redrive_appends": testRedriveOfAppends, "redrive_race": testRedriveBesideAWriter,
 	} {
@@ -75,7 +76,7 @@ func open(t testing.TB, url string, target postgres.Target) *driver {
 	}
 	target.Table.Table, target.Open = cmp.Or(target.Table.Table, "t"), target.Fields == nil
 	target.Batch, target.Timeout = cmp.Or(target.Batch, 10_000), cmp.Or(target.Timeout, 5*time.Minute)
-	s := New(&target, destination.Env{Logger: slog.New(slog.DiscardHandler)})
+	s := New(&target, destination.Env{Topic: "out", Logger: slog.New(slog.DiscardHandler)})
 	t.Cleanup(s.Close)
 	return &driver{
 		t: t, writer: s.Writer(0).(destination.Resumer), ends: []int64{0}, sink: s, topicID: record.TopicID{1},

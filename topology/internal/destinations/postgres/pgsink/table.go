@@ -26,6 +26,9 @@ type table struct {
 
 	rowSecurity, hasTriggers bool
 	grouping                 grouping
+	// topic is the one that the sink reads. needsDeletes describes a constraint for which the writers
+	// apply its provisional tombstones, or is empty.
+	topic, needsDeletes string
 }
 
 type column struct {
@@ -95,7 +98,10 @@ func readTable(ctx context.Context, c *conn, target *postgres.Target) (*table, e
 	}
 
 	t.matchFields()
-	return t, t.readDependencies(ctx, c)
+	if err := t.readDependencies(ctx, c); err != nil {
+		return nil, err
+	}
+	return t, t.readConstraints(ctx, c)
 }
 
 func (t *table) add(c column) {

@@ -3,6 +3,7 @@ package pgsink
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/weirstream/weir/internal/remote/destination"
@@ -101,6 +102,10 @@ func (w *writer) refuse(
 	// An administrator may have skipped the record.
 	if err := w.offsets(c, t).verify(ctx, w.stored); err != nil {
 		return destination.Progress{}, err
+	}
+	if sqlState(cause) == foreignKeyViolation && b.Records[0].Value != nil {
+		cause = fmt.Errorf("%w; if the parent row does not arrive, set postgres.rejects ('weir.postgres.rejects' in SQL), "+
+			"and run weir dlq redrive for the rows whose parents come later", cause)
 	}
 	return destination.Progress{}, &destination.Error{Cause: cause, Refused: true}
 }

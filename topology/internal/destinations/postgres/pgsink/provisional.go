@@ -1,0 +1,105 @@
+package pgsink
+
+import (
+	"context"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/deletion"
+	"github.com/weirstream/weir/record"
+)
+
+// constraintsQuery lists the columns of the constraints under which a row that outlives its
+// provisional tombstone can block another change. The column is empty if an expression decides.
+//
+// Under a unique index, a later record may take the value of that row. Under a foreign key to another
+// table, the deletion of the parent waits for the row, and a later record may wait for a new parent.
+const constraintsQuery = treeOfTable + `
+SELECT CASE WHEN indisunique THEN 'unique index' ELSE 'exclusion constraint' END, indexrelid::regclass::text,
+	coalesce(attname, ''), indisunique
+FROM pg_index JOIN tree ON indrelid = id
+	CROSS JOIN unnest(indkey[0:indnkeyatts - 1] || CASE WHEN indpred IS NOT NULL THEN '{0}'::int2[] END) AS part(num)
+	LEFT JOIN pg_attribute ON (attrelid, attnum) = (id, num)
+WHERE indisunique OR indisexclusion
+UNION ALL
+SELECT 'foreign key', conname::text, attname, false
+FROM pg_constraint JOIN tree ON conrelid = id JOIN pg_attribute ON attrelid = id AND attnum = ANY (conkey)
+WHERE contype = 'f' AND confrelid NOT IN (TABLE tree)
+ORDER BY 1, 2`
+
+// constraint is one of the results of constraintsQuery.
+type constraint struct {
+	description string
+	columns     []string
+	isUnique    bool
+}
+
+// readConstraints sets t.needsDeletes.
+func (t *table) readConstraints(ctx context.Context, c *conn) error {
+	rows, err := c.query(ctx, constraintsQuery, t.name)
+	if err != nil {
+		return err
+	}
+
+	var all []constraint
+	for _, r := range rows {
+		description := "the " + r[0] + " " + r[1]
+		if len(all) == 0 || all[len(all)-1].description != description {
+			all = append(all, constraint{description: description, isUnique: r[3] == "t"})
+		}
+		last := &all[len(all)-1]
+		last.columns = append(last.columns, r[2])
+	}
+
+	if i := slices.IndexFunc(all, t.canBlock); i >= 0 {
+		t.needsDeletes = all[i].description
+	}
+	return nil
+}
+
+// canBlock reports whether the order of the records of different keys matters to c.
+func (t *table) canBlock(c constraint) bool {
+	isOutside := func(i int) bool { return !slices.Contains(c.columns, t.columns[i].name) }
+	if c.isUnique && !slices.ContainsFunc(t.key, isOutside) {
+		return false
+	}
+	return slices.ContainsFunc(c.columns, t.mayWrite)
+}
+
+// mayWrite reports whether the records can affect the value of a column, or of an expression for "".
+func (t *table) mayWrite(name string) bool {
+	i := slices.IndexFunc(t.columns, func(c column) bool { return c.name == name })
+	if i < 0 || t.target.Open {
+		return true
+	}
+	c := &t.columns[i]
+	return c.known || c.generated || t.hasTriggers && !c.hasDefault
+}
+
+// skips reports whether r is a provisional tombstone that the table does not need.
+func (t *table) skips(r *record.Record) bool {
+	return deletion.IsProvisional(r, t.topic) && t.needsDeletes == ""
+}
+
+// warnOfTransientDeletes warns once if t can lose a row that the query still has.
+func (s *Sink) warnOfTransientDeletes(t *table) {
+	var because, remedy string
+	switch {
+	case len(t.key) == 0, !s.tombstones.Transient:
+		return
+	case !s.tombstones.Provisional:
+		because = "the sink has emit: every_update, or the job has at_least_once"
+		remedy = "remove that setting; or "
+	case t.needsDeletes != "":
+		because = t.needsDeletes + " may need each DELETE in its place"
+		remedy = "drop that constraint; or "
+	default:
+		return
+	}
+
+	s.deletingTransiently.Do(func() {
+		s.logger.Warn("an update can delete a row and insert it again, which resets its other columns and cascades",
+			"table", t.name.String(), "because", because,
+			"remedy", remedy+"set emit ('weir.emit' in SQL) to on_checkpoint, if no unique value passes "+
+				"from one row to another and no row refers to another of the table")
+	})
+}
