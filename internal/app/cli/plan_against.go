@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/internal/app/cli/render"
 	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/sidecar"
+	"github.com/weirstream/weir/topology"
 )
 
 // refusalAheadError means that weir run would refuse to start the pipeline.
@@ -119,6 +120,10 @@ func writeComparison(w io.Writer, c *sidecar.Comparison, names *scriptnames.Name
 		return err
 	}
 	render.ChangeWarnings(w, c.Changes, names)
+	if len(c.Netted) > 0 {
+		fmt.Fprintf(w, "\nThese sinks begin to write net changes: %s.\n", strings.Join(c.Netted, ", "))
+		fmt.Fprintln(w, topology.NewlyNettedText)
+	}
 	if c.Conversion != "" {
 		fmt.Fprintf(w, "\n%s\n", c.Conversion)
 	}

@@ -128,3 +128,14 @@ func TestPlanWarnsAboutAnEmptyAgainst(t *testing.T) {
 		t.Errorf("there is no warning in %q", errOut)
 	}
 }
+
+func TestPlanNamesASinkThatBeginsToNet(t *testing.T) {
+	const pipeline = `{version: 1, job: j, sources: {s: {topic: s, format: json, table: true}},
+  operators: {sums: {from: s, key: k, aggregate: {n: count()}}}, sinks: {o: {from: sums, topic: o}}}`
+	old := editedCopy(t, pipeline, "topic: o", "topic: o, emit: every_update")
+
+	status, out, errOut := weir(t, "plan", editedCopy(t, pipeline), "--against", old)
+	if status != exitFine || !strings.Contains(out, "begin to write net changes: o.") {
+		t.Errorf("status %d\n%s%s", status, out, errOut)
+	}
+}

@@ -25,6 +25,8 @@ type Comparison struct {
 	Changes []topology.Change `json:"changes"`
 	// Conversion announces that the state is that of an earlier plan version. It is empty otherwise.
 	Conversion string `json:"conversion,omitempty"`
+	// Netted names the sinks that begin to write net changes.
+	Netted []string `json:"netted,omitempty"`
 	// Rebuild is the ID of the rebuild that is requested for the pipeline. Changes is then empty.
 	Rebuild string `json:"rebuild,omitempty"`
 	// Assumptions lists what a comparison with a pipeline file takes for granted.
@@ -213,6 +215,7 @@ func compareState(
 	c.Changes = append(c.Changes, s.Graph.KeyFormNotes(list)...)
 	c.Changes = append(c.Changes, topology.MillisNotes(s.Graph)...)
 	c.Changes = append(c.Changes, stored.Rewired(s, from, list)...)
+	c.Netted = topology.NewlyNetted(s.Graph, from.Blueprint())
 	c.refuse(stored.CheckLoss(s, from, list))
 	c.refuse(stored.CheckNulls(s, from, list))
 	return c

@@ -202,6 +202,9 @@ func (l *loader) checkLoss(at *draft, from stored.State) error {
 	for _, c := range stored.Rewired(at.continuing, from, list) {
 		l.settings.Logger.Warn("a rewired reader misses or repeats records", "reader", c.Operator, "detail", c.Reason)
 	}
+	for _, sink := range topology.NewlyNetted(at.continuing.Graph, from.Blueprint()) {
+		l.settings.Logger.Warn("a sink begins to write net changes", "sink", sink, "detail", topology.NewlyNettedText)
+	}
 	if work := topology.BackfillOf(list); work != nil {
 		l.settings.Logger.Info("computing new and changed readers from stored tables", "tables", work.Tables,
 			"operators", work.Readers)
