@@ -78,10 +78,11 @@ func (c *Coordinator) trigger(b record.Barrier) {
 func (c *Coordinator) prepare(ctx context.Context, a barrier.Prepare) {
 	p := c.open[a.Checkpoint]
 	p.Identity = a.Identity
-	if c.settling && !p.asksToSettle {
+	settling := p.asksToSettle && !p.serviceDown
+	if c.settling && !settling {
 		c.opts.Subtasks.Resume()
 	}
-	c.settling = p.asksToSettle
+	c.settling = settling
 
 	c.phase(p, "barrier", "manifest")
 	complete, show := p.Complete, c.offsetsDue(p)

@@ -37,7 +37,7 @@ type Coordinator struct {
 	triggered record.CheckpointID
 	// replayed lists the subtasks that have processed their restored in-flight records.
 	replayed []int
-	// settling is true if the last complete checkpoint has task.Report.AsksToSettle.
+	// settling is true if the last complete checkpoint has task.Report.AsksToSettle, and no ServiceDown.
 	settling bool
 	// shown is closed when the latest offset commit to the consumer group has finished. shownAt is
 	// when it began.
@@ -68,8 +68,8 @@ type progress struct {
 	final     bool
 	// busy is true if a subtask has read records for it; shown if it publishes its offsets.
 	busy, shown bool
-	// asksToSettle is true if a report does.
-	asksToSettle bool
+	// asksToSettle and serviceDown are true if they are in one of the reports.
+	asksToSettle, serviceDown bool
 }
 
 // reported carries a subtask's report into the loop.
@@ -322,6 +322,7 @@ func (c *Coordinator) gather(e reported) {
 	p.Unaligned = p.Unaligned || e.report.Overtook
 	p.busy = p.busy || !e.report.Idle
 	p.asksToSettle = p.asksToSettle || e.report.AsksToSettle
+	p.serviceDown = p.serviceDown || e.report.ServiceDown
 	p.acked = append(p.acked, e.Subtask)
 }
 

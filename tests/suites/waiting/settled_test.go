@@ -1,12 +1,14 @@
 package waiting
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/sidecar"
+	"github.com/weirstream/weir/tests/kafkatest"
 )
 
 // Each record has two legs that cancel each other, and only one of them needs the function.
@@ -45,9 +47,7 @@ func TestAnOutageHoldsHalfOfAChangeThroughRestarts(t *testing.T) {
 	for _, end := range []func(){j.kill, j.stop} {
 		end()
 		j.start()
-		j.await("a notice", func(s admin.Status) bool {
-			return slices.ContainsFunc(s.Notices, func(n admin.Notice) bool { return n.Cause == "unsettled_held" })
-		})
+		j.awaitHeldRows()
 		j.awaitSettled(4, false)
 	}
 
@@ -55,14 +55,46 @@ func TestAnOutageHoldsHalfOfAChangeThroughRestarts(t *testing.T) {
 	j.produce(2, false)
 	j.awaitSettled(8, true)
 	j.stop()
+	j.wantBalancedLegs(16)
+}
+
+func (j *job) awaitHeldRows() {
+	j.await("a notice", func(s admin.Status) bool {
+		return slices.ContainsFunc(s.Notices, func(n admin.Notice) bool { return n.Cause == "unsettled_held" })
+	})
+}
+
+func (j *job) wantBalancedLegs(legs int) {
 	var last string
 	for _, r := range j.kafka.ReadCommitted("answers") {
 		last = string(r.Value)
 		if !strings.Contains(last, `"total":0`) {
-			t.Errorf("committed %s", last)
+			j.t.Errorf("committed %s", last)
 		}
 	}
-	if !strings.Contains(last, `"legs":16`) {
-		t.Errorf("the last row is %s", last)
+	if !strings.Contains(last, fmt.Sprint(`"legs":`, legs)) {
+		j.t.Errorf("the last row is %s", last)
 	}
+}
+
+func TestAnOutageDoesNotPauseOtherQueries(t *testing.T) {
+	j := newJob(t)
+	j.kafka.CreateExactTopic("clicks", 1)
+	j.edit(balancedLegs + `CREATE TABLE clicks (id INT) WITH (KAFKA, 'topic' = 'clicks');
+INSERT INTO copies SELECT id FROM clicks;`)
+	j.function.limit.Store(40)
+	j.produce(40, false)
+	j.start()
+	j.awaitSettled(40, true)
+
+	j.produce(6, false)
+	j.awaitOutage()
+	j.awaitHeldRows()
+	j.kafka.Produce("clicks", kafkatest.Record{Value: []byte(`{"id":1}`)})
+	j.awaitRecords("copies", 1)
+
+	j.function.limit.Store(noLimit)
+	j.awaitSettled(47, true)
+	j.stop()
+	j.wantBalancedLegs(92)
 }
