@@ -15,14 +15,28 @@ import (
 // the totals are only right if the current binary sorts the waiting orders among the new ones.
 func TestWaitingRecordsContinue(t *testing.T) {
 	t.Parallel()
-	forEach(t, sinceFifth, testBacklog)
+	forEach(t, sinceFifth, func(t *testing.T, r *release) {
+		testBacklog(t, r, "INSERT INTO totals SELECT /*+ STATE_TTL('orders' = '1 h') */ k, SUM(amount) "+
+			"FROM orders GROUP BY k;")
+	})
 }
 
-func testBacklog(t *testing.T, r *release) {
+// TestWaitingRecordsWithTwoTimesContinue does the same for orders whose event time is more than the
+// TTL from their Kafka timestamp. A further group and a sink with net changes wait for them.
+func TestWaitingRecordsWithTwoTimesContinue(t *testing.T) {
+	t.Parallel()
+	forEach(t, sinceSixth, func(t *testing.T, r *release) {
+		testBacklog(t, r, `CREATE TABLE timed (k INT, amount INT, t TIMESTAMP(3), WATERMARK FOR t AS t)
+  WITH ('connector' = 'kafka', 'topic' = 'orders', 'format' = 'json');
+CREATE VIEW visits AS SELECT /*+ STATE_TTL('timed' = '1 h') */ k, SUM(amount) AS spent FROM timed GROUP BY k;
+INSERT INTO totals SELECT k + 1, MAX(spent) FROM visits GROUP BY k + 1;`)
+	})
+}
+
+func testBacklog(t *testing.T, r *release, statements string) {
 	const keys, rounds, gap = 10, 8, 80 * time.Minute
 	released, current := r.trees(t)
-	j := newSumsJob(t, "INSERT INTO totals SELECT /*+ STATE_TTL('orders' = '1 h') */ k, SUM(amount) "+
-		"FROM orders GROUP BY k;")
+	j := newSumsJob(t, statements)
 
 	at := time.Now().Add(-rounds * gap)
 	j.kafka.Produce("orders", ordersOf(keys, 0, 1, at)...)

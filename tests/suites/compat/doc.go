@@ -18,6 +18,8 @@
 //	state of every verb                   testdata/verbs.yaml, against a run without interruption
 //	waiting retries, checkpoint topics    the current binary continues a killed job
 //	the journal, the backlog of a TTL     the same
+//	held rows and held errors             the same
+//	routes and tokens of views            both binaries in turn, serving the same rows
 //	rebuilds and rollbacks                the current binary finishes them from each phase
 //	SQL jobs and their EXPLAIN            testdata/sql, against a run without interruption
 //	offset tables and commit logs         both binaries in turn, writing to PostgreSQL and files

@@ -91,6 +91,10 @@ var fifthRemovals = []removal{
 	{"internal/app/cli/rebuild.go", `"in-job"`, `"in-place"`, "flag weir rebuild --in-job: removed"},
 }
 
+var sixthRemovals = []removal{
+	{"admin/views.go", `"weir_view_streams"`, `"weir_view_followers"`, "metric weir_view_streams gauge: removed"},
+}
+
 // testRemovals checks the checks. It edits the released source, whose layout never changes.
 func testRemovals(t *testing.T, r *release, want surface) {
 	testrun.OnlyLong(t, "TestAPICheckFollowsAliases and the test of the probe")

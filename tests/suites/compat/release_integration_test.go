@@ -66,11 +66,20 @@ var (
 		probe:     []string{"probe/main.go", "probe/second.go", "probe/third.go", "probe/fourth.go", "probe/fifth.go"},
 		operators: []string{"verbs_third.yaml", "verbs_fourth.yaml"},
 		scripts:   []string{"defaults", "settings", "fourth", "fifth"},
+	}, {
+		commit: "28af074", plan: 2, commands: "internal/app/cli", reference: "docs/reference", removals: sixthRemovals,
+		probe: []string{
+			"probe/main.go", "probe/second.go", "probe/third.go", "probe/fourth.go", "probe/fifth.go", "probe/sixth.go",
+		},
+		operators: []string{"verbs_third.yaml", "verbs_fourth.yaml"},
+		scripts:   []string{"defaults", "settings", "fourth", "fifth"},
 	}}
 	// sinceFourth are the releases with checkpoint topics and retries.
 	sinceFourth = sqlReleases[1:]
 	// sinceFifth are the releases with a journal, repairs, and records that wait for a TTL.
 	sinceFifth = sqlReleases[2:]
+	// sinceSixth are the releases with views, unsettled checkpoints, and records with two times.
+	sinceSixth = sqlReleases[3:]
 	newest     = sqlReleases[len(sqlReleases)-1]
 
 	// laterReleases are the releases after first.

@@ -60,6 +60,9 @@ func testSQL(t *testing.T, r *release, script string) {
 	if !slices.Contains(sinceFourth, r) {
 		s.values["SINCE_FOURTH"] = "--"
 	}
+	if !slices.Contains(sinceSixth, r) {
+		s.values["SINCE_SIXTH"] = "--"
+	}
 	s.released, s.current = r.trees(t)
 	s.whole = s.newJob()
 	s.whole.process(s.released, s.parts...)

@@ -51,10 +51,10 @@ func (j *sumsJob) edit(statements string) {
 	writeFile(j.t, j.file, fmt.Sprintf(sumsTables, j.kafka.Brokers()[0], j.dir, j.listen)+statements)
 }
 
-// ordersOf returns an order for each key below keys.
+// ordersOf returns an order for each key below keys. Its field t is a local time, three hours behind.
 func ordersOf(keys, amount int, partition int32, at time.Time) (orders []kafkatest.Record) {
 	for k := range keys {
-		value := fmt.Appendf(nil, `{"k":%d,"amount":%d}`, k, amount)
+		value := fmt.Appendf(nil, `{"k":%d,"amount":%d,"t":%d}`, k, amount, at.Add(-3*time.Hour).UnixMilli())
 		orders = append(orders, kafkatest.Record{Partition: partition, Value: value, Time: at})
 	}
 	return orders

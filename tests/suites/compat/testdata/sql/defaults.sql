@@ -285,3 +285,9 @@ CREATE TABLE annotated (
 ) WITH ('connector' = 'kafka', 'topic' = 'annotated', 'format' = 'json', 'key.format' = 'json', 'key.fields' = 'k');
 INSERT INTO annotated
 SELECT k, n, CAST(window_start AS TIMESTAMP_LTZ(3)), MAP['tags', CAST(tags AS STRING)] FROM tumbled;
+
+-- A WATERMARK that serves only a TTL. Before the sixth release, the variable begins a comment.
+CREATE TABLE dated_payments (g INT, v INT, t TIMESTAMP(3), WATERMARK FOR t AS t - INTERVAL '3' HOUR)
+WITH ('connector' = 'kafka', 'topic' = 'payments', 'format' = 'json');
+CREATE TABLE dated_totals (g INT PRIMARY KEY, total BIGINT);
+$SINCE_SIXTH INSERT INTO dated_totals SELECT /*+ STATE_TTL('p' = '365 d') */ g, SUM(v) FROM dated_payments p GROUP BY g;

@@ -21,3 +21,11 @@ INSERT INTO running SELECT id, LAG(v) OVER (PARTITION BY g ORDER BY t) FROM fine
 -- The parameters of a subquery.
 CREATE TABLE cheaper (id INT PRIMARY KEY, ids BIGINT);
 INSERT INTO cheaper SELECT id, (SELECT SUM(id) FROM payments p WHERE p.v <= o.v) FROM orders o;
+
+-- Queries that need release 28af074. For the fifth release, the variable begins a comment.
+$SINCE_SIXTH CREATE TABLE flat_stock ($COLUMNS, PRIMARY KEY (k) NOT ENFORCED) WITH ('connector' = 'upsert-kafka',
+$SINCE_SIXTH   'topic' = 'stock', 'key.format' = 'json', 'value.format' = 'json', 'weir.envelope' = 'flattened');
+$SINCE_SIXTH CREATE VIEW shelves AS SELECT g, SUM(price) AS worth FROM flat_stock GROUP BY g;
+CREATE TABLE served (g INT PRIMARY KEY, worth DECIMAL(38,2));
+$SINCE_SIXTH INSERT INTO served SELECT * FROM shelves;
+$SINCE_SIXTH CREATE INDEX ON shelves (worth);
