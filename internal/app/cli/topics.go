@@ -47,6 +47,7 @@ func newTopicsCreate() *cobra.Command {
 A topic that holds only tables, or whose sink has postgres.key, gets cleanup.policy=compact. A SQL table with a
 PRIMARY KEY counts as a table, even if a stream feeds it. A compacted output also gets three days as its
 min.compaction.lag.ms, which is the time within which weir rollback can correct all its rows.
+If the cluster refuses that default, the command warns and creates the topic without it.
 The topic of a checkpoint store in Kafka gets eight partitions and its own settings; of --config, only
 min.insync.replicas applies to it. The same holds for the job's ledger, which has one partition. Without
 --replication-factor or min.insync.replicas, the job creates its ledger itself.`,
@@ -116,7 +117,12 @@ func (t *topicsCreate) run(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	if !t.dryRun {
-		err = provision.Create(ctx, cluster, topics)
+		err = provision.Create(ctx, cluster, topics, t.options)
+	}
+	for _, topic := range topics {
+		for _, warning := range topic.Warnings {
+			fmt.Fprintln(cmd.ErrOrStderr(), "warning:", warning)
+		}
 	}
 	return errors.Join(err, t.write(cmd.OutOrStdout(), topics))
 }

@@ -17,18 +17,18 @@ const brokerDefault = -1
 
 // Create creates the topics that are Missing, and updates their entries. It continues after a topic
 // has failed, and returns the errors of all.
-func Create(ctx context.Context, cluster *kafka.Cluster, topics []Topic) error {
+func Create(ctx context.Context, cluster *kafka.Cluster, topics []Topic, o Options) error {
 	var errs []error
 	for i := range topics {
 		if t := &topics[i]; t.State == Missing {
-			errs = append(errs, t.create(ctx, cluster))
+			errs = append(errs, t.create(ctx, cluster, o))
 		}
 	}
 	return errors.Join(errs...)
 }
 
 // create returns once all brokers know the topic, so that a job can start right away.
-func (t *Topic) create(ctx context.Context, cluster *kafka.Cluster) error {
+func (t *Topic) create(ctx context.Context, cluster *kafka.Cluster, o Options) error {
 	if subscription.IsRemote(t.Name) {
 		return fmt.Errorf("topic %s is missing, and Weir creates no topic in another cluster; create it there", t.Name)
 	}
@@ -44,7 +44,7 @@ func (t *Topic) create(ctx context.Context, cluster *kafka.Cluster) error {
 	case ledger:
 		_, err = ledgertopic.Create(ctx, cluster, topic) // t.Config shows the accepted settings
 	default:
-		err = cluster.CreateTopic(ctx, topic)
+		t.Warnings, err = createWithFallback(ctx, cluster, topic, o.Config)
 	}
 	raced := errors.Is(err, kafka.ErrTopicExists)
 	if err != nil && !raced {

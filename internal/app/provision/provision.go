@@ -49,6 +49,8 @@ type Topic struct {
 	ReplicationFactor int16 `json:"replication_factor,omitempty"`
 	// Config holds the settings with which the topic is created. It is nil for an existing topic.
 	Config map[string]string `json:"config,omitempty"`
+	// Warnings name the settings that the cluster has refused, and the consequences.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // Plan returns the topics of g, with the settings that the missing ones would get.

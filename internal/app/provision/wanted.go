@@ -20,7 +20,11 @@ const (
 // default retention allows on a topic without compaction.
 const tombstoneRetention = "604800000"
 
-const minCompactionLag, maxCompactionLag = "min.compaction.lag.ms", "max.compaction.lag.ms"
+const (
+	minCompactionLag = "min.compaction.lag.ms"
+	maxCompactionLag = "max.compaction.lag.ms"
+	deleteRetention  = "delete.retention.ms"
+)
 
 // rollbackPeriod is three days in milliseconds. For that long, compaction keeps the rows that a
 // deployment has replaced, so that a rollback can write them again.
@@ -43,7 +47,7 @@ func wanted(g *topology.Graph, existing, upserts []string) (topics []Topic) {
 				t.Config[minCompactionLag] = rollbackPeriod
 			}
 			if isUpserted(g, name) {
-				t.Config["delete.retention.ms"] = tombstoneRetention
+				t.Config[deleteRetention] = tombstoneRetention
 			}
 		}
 		topics = append(topics, t)
