@@ -10,22 +10,48 @@ import (
 
 // Gaps tells which records of a partition Kafka had removed before a cursor could read them.
 type Gaps struct {
-	// Compacted is the offset after the last place at which compaction has removed records, or 0.
+	// Compacted is the offset after the last place at which compaction may have removed records, or 0.
+	// Lag.RuleOut tells whether the broker has only left those offsets unused.
 	Compacted int64
 	// Trimmed is true if the log began after the cursor's position.
 	Trimmed bool
+
+	// first is the offset at which the first such place begins. shape is the highest of all places.
+	first int64
+	shape gapShape
 }
+
+// gapShape tells how strongly a gap points to compaction.
+type gapShape uint8
+
+const (
+	// beforeTransaction is a single offset before records of a transaction.
+	beforeTransaction gapShape = iota + 1
+	// betweenBatches is any other gap between two record batches.
+	betweenBatches
+	// inBatch is a record batch that has lost records.
+	inBatch
+)
 
 // Gaps returns what the cursor has passed in a partition so far.
 func (c *Cursor) Gaps(partition int32) Gaps { return c.gaps[partition] }
+
+// MayHaveUnused reports whether the cursor has passed gaps in a partition that Lag.RuleOut might remove.
+func (c *Cursor) MayHaveUnused(partition int32) bool {
+	return c.gaps[partition].Compacted > 0 && c.gaps[partition].shape < inBatch
+}
 
 // The places of the fields in the header of a record batch.
 const (
 	batchLengthAt, batchBodyAt = 8, 12
 	lastDeltaAt, recordCountAt = 23, 57
 	magicAt, producerAt        = 16, 43
+	flagsAt                    = 22
 	batchHeaderBytes           = 61
 )
+
+// The bits of the byte at flagsAt.
+const transactionalFlag, controlFlag = 0x10, 0x20
 
 // note looks for missing offsets in the record batches that a fetch has returned for a span.
 func (g *Gaps) note(batches []byte, read Span) {
@@ -36,14 +62,23 @@ func (g *Gaps) note(batches []byte, read Span) {
 		end := first + field(lastDeltaAt) + 1
 		switch {
 		case end > next && field(recordCountAt) < end-first:
-			g.Compacted = min(end, read.To)
+			g.add(Span{next, min(end, read.To)}, inBatch)
+		case first == next+1 && batches[flagsAt]&(transactionalFlag|controlFlag) == transactionalFlag:
+			g.add(Span{next, first}, beforeTransaction)
 		case first > next:
-			g.Compacted = min(first, read.To)
+			g.add(Span{next, min(first, read.To)}, betweenBatches)
 		}
 
 		next = max(next, end)
 		batches = batches[min(batchBodyAt+field(batchLengthAt), int64(len(batches))):]
 	}
+}
+
+func (g *Gaps) add(gap Span, shape gapShape) {
+	if g.Compacted == 0 {
+		g.first = gap.From
+	}
+	g.Compacted, g.shape = gap.To, max(g.shape, shape)
 }
 
 // skipKnown removes the first batches that are from known producers, and moves the offset behind them.

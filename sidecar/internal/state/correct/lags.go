@@ -5,20 +5,13 @@ import (
 	"encoding/json"
 	"maps"
 	"slices"
-	"strconv"
-	"time"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/scan"
 )
 
-const (
-	lagSetting     = "min.compaction.lag.ms"
-	lagNoteVersion = 1
-	// lagMarginDivisor gives the share of a compaction lag that allows for the clocks of the brokers.
-	lagMarginDivisor = 10
-)
+const lagNoteVersion = 1
 
 // lagNote is stored as JSON. It says that a topic had a compaction lag when its partitions ended at Since.
 type lagNote struct {
@@ -48,7 +41,7 @@ func (l Lags) Note(ctx context.Context, w *checkpoint.Written) error {
 		return nil
 	}
 
-	for topic, lag := range l.current(ctx, slices.Sorted(maps.Keys(ends))...) {
+	for topic, lag := range scan.CurrentLags(ctx, l.Kafka, slices.Sorted(maps.Keys(ends))...) {
 		if err := l.noteTopic(ctx, topic, lag, ends[topic]); err != nil {
 			return err
 		}
@@ -69,18 +62,6 @@ func (l Lags) noteTopic(ctx context.Context, topic string, lag int64, ends []int
 	return l.notes().Create(ctx, topic, string(text))
 }
 
-// current returns the lags in milliseconds. It leaves out the topics whose settings cannot be read.
-func (l Lags) current(ctx context.Context, topics ...string) map[string]int64 {
-	configs, _ := l.Kafka.TopicSettings(ctx, topics, lagSetting)
-	lags := map[string]int64{}
-	for topic, settings := range configs {
-		if millis, err := strconv.ParseInt(settings[lagSetting], 10, 64); err == nil {
-			lags[topic] = millis
-		}
-	}
-	return lags
-}
-
 func (l Lags) noted(ctx context.Context, topic string) (lagNote, error) {
 	text, err := l.notes().Get(ctx, topic)
 	return parseLagNote(text), err
@@ -94,25 +75,23 @@ func parseLagNote(text string) (n lagNote) {
 	return n
 }
 
-// firstUncleaned returns an offset that the log cleaner cannot have reached, or 0 if none is known.
-// The cleaner stops before the first record that is younger than the lag.
-func (l Lags) firstUncleaned(ctx context.Context, p kafka.TopicPartition) int64 {
+// of returns the noted lag of a topic. That lag is 0 if the note cannot be read.
+func (l Lags) of(ctx context.Context, topic string) scan.Lag {
 	ctx, cancel := context.WithTimeout(ctx, scan.Patience)
 	defer cancel()
 
-	was, err := l.noted(ctx, p.Topic)
-	if err != nil || int(p.Partition) >= len(was.Since) {
-		return 0
+	was, err := l.noted(ctx, topic)
+	if err != nil || len(was.Since) == 0 {
+		return scan.Lag{}
 	}
-	lag := min(l.current(ctx, p.Topic)[p.Topic], was.Millis) // an unknown lag is 0
-	if lag <= 0 {
-		return 0
-	}
+	return scan.Lag{Cluster: l.Kafka, Topic: topic, Millis: was.Millis, Since: was.Since}
+}
 
-	oldest := max(time.Now().UnixMilli()-lag+lag/lagMarginDivisor, 0)
-	offsets, err := l.Kafka.ListOffsets(ctx, []kafka.TopicPartition{p}, oldest, kafka.ReadUncommitted)
-	if err != nil || offsets[p] < 0 {
+// firstUncleaned returns an offset that the log cleaner cannot have reached, or 0 if none is known.
+func (l Lags) firstUncleaned(ctx context.Context, p kafka.TopicPartition) int64 {
+	offset, known := l.of(ctx, p.Topic).Uncleaned(ctx, p.Partition)[p.Partition]
+	if !known {
 		return 0
 	}
-	return max(offsets[p], was.Since[p.Partition], 1)
+	return max(offset, 1)
 }

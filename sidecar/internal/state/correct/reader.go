@@ -62,6 +62,9 @@ func FetchWith(client *scan.Client, lags Lags, log *slog.Logger) Fetch {
 		for {
 			records, err := cursor.Next(ctx)
 			if err == nil || ctx.Err() != nil {
+				if cursor.MayHaveUnused(partition) {
+					lags.of(ctx, t.Name).RuleOut(ctx, cursor)
+				}
 				got := Fetched{Records: records, Next: min(cursor.Position(partition), s.To), Gaps: cursor.Gaps(partition)}
 				if got.Next == s.To {
 					got.Uncleaned = lags.firstUncleaned(ctx, kafka.TopicPartition{Topic: t.Name, Partition: partition})

@@ -108,7 +108,7 @@ func (p *partition) knowsRow(e *entry) bool {
 // wasAbsent reports whether a key without a record before the savepoint had no row at that time.
 //
 // Compaction removes a row only when the cleaner has reached a later record of its key. A gap after
-// the savepoint shows that the cleaner was there, whatever the topic's lag is now.
+// the savepoint shows that the cleaner was there, unless scan.Lag.RuleOut has removed that gap.
 func (p *partition) wasAbsent(e *entry) bool {
 	switch {
 	case p.Before.To == 0:

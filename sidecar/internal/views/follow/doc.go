@@ -9,4 +9,6 @@
 // passed a gap therefore notes the last stable offsets, and is not published before a cut has all
 // transactions below them. A gap may also hide a tombstone. A published replica that meets one is
 // replaced by a new one, and its last Version is served meanwhile.
+//
+// Some brokers leave offsets unused. Those are no gaps if the topic's compaction lag covers them.
 package follow

@@ -19,7 +19,8 @@ const (
 )
 
 var (
-	errGap      = errors.New("Kafka has removed records before the view read them, so the view is loaded again")
+	errGap = errors.New("Kafka may have removed records before the view read them, so the view is loaded again; " +
+		"if that repeats, raise the topic's " + scan.LagSetting)
 	errSlowLoad = errors.New("loading took longer than the topic keeps tombstones; raise its delete.retention.ms")
 )
 
@@ -34,7 +35,8 @@ type gaps struct {
 	stable []scan.Span
 }
 
-func (r *replica) noteGaps(cursor *scan.Cursor, partitions int) error {
+func (r *replica) noteGaps(ctx context.Context, cursor *scan.Cursor, partitions int) error {
+	r.lag.RuleOut(ctx, cursor)
 	for p := range int32(partitions) {
 		found := cursor.Gaps(p)
 		if found.Compacted <= r.next[p] && !found.Trimmed {
@@ -93,12 +95,17 @@ func (r *replica) checkNoTransaction(ctx context.Context, spans []scan.Span) err
 		}
 		return nil
 	})
+	if err != nil {
+		return err
+	}
+
+	r.lag.RuleOut(ctx, cursor)
 	for p := range int32(len(spans)) {
-		if err == nil && cursor.Gaps(p).Compacted > 0 {
+		if cursor.Gaps(p).Compacted > 0 {
 			return errCompacted
 		}
 	}
-	return err
+	return nil
 }
 
 // keepsTombstones assumes Kafka's default for a user without the DescribeConfigs ACL.

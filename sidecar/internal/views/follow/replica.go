@@ -39,6 +39,8 @@ type replica struct {
 	indexed bool
 	log     *changelog
 	gaps    gaps
+	// lag is the compaction lag of the topic when the replica began.
+	lag scan.Lag
 	// malformed counts the records that are no rows. firstMalformed is the place of the first.
 	malformed      int64
 	firstMalformed string
@@ -91,7 +93,7 @@ func (r *replica) readSpans(ctx context.Context, spans []scan.Span, target int64
 		if err != nil {
 			return err
 		}
-		if err := r.noteGaps(cursor, len(spans)); err != nil {
+		if err := r.noteGaps(ctx, cursor, len(spans)); err != nil {
 			return err
 		}
 		if err := r.applyAll(ctx, records, target); err != nil {

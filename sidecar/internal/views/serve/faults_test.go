@@ -47,6 +47,23 @@ func TestALaggingViewMissesNoTombstone(t *testing.T) {
 	c.wantResets("start", "expired")
 }
 
+// kfake ignores the lag. It removes a tombstone, whose offset then looks unused.
+func TestAnUnusedOffsetWithinTheLagCausesNoLoad(t *testing.T) {
+	for lag, loads := range map[string]int32{"3600000": 1, "0": 2} {
+		j := newJob(t, "min.compaction.lag.ms="+lag)
+		in := j.instance()
+		in.reach(j.commit(row{ID: "a", N: 1}))
+
+		j.kafka.Produce(j.topic, row{ID: "x", N: deleted}.record())
+		last := j.commit(row{ID: "b", N: 1})
+		j.kafka.Compact()
+		wantRows(t, in.reach(last).Rows, row{ID: "a", N: 1}, row{ID: "b", N: 1})
+		if got := in.loads.Load(); got != loads {
+			t.Errorf("with the lag %s: %d loads, want %d", lag, got, loads)
+		}
+	}
+}
+
 func TestAViewFarBehindIsLoadedAgain(t *testing.T) {
 	j := newJob(t)
 	in := j.instance()

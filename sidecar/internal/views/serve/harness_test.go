@@ -65,9 +65,9 @@ type job struct {
 	last  record.CheckpointID
 }
 
-func newJob(t testing.TB) *job {
+func newJob(t testing.TB, settings ...string) *job {
 	fake := kafkatest.Fake(t, kfake.NumBrokers(1))
-	topic := fake.Endpoint.CreateTopic("rows", 2, "cleanup.policy=compact", "delete.retention.ms=0")
+	topic := fake.Endpoint.CreateTopic("rows", 2, append(settings, "cleanup.policy=compact", "delete.retention.ms=0")...)
 	return &job{t: t, kafka: fake, topic: topic, txn: fake.Transactional("job")}
 }
 

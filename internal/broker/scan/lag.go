@@ -1,0 +1,114 @@
+package scan
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/weirstream/weir/internal/broker/kafka"
+)
+
+// LagSetting keeps the log cleaner from recent records.
+const LagSetting = "min.compaction.lag.ms"
+
+// lagMarginDivisor gives the share of a compaction lag that allows for the clocks of the brokers.
+const lagMarginDivisor = 10
+
+// CurrentLags returns the compaction lags of topics in milliseconds. It leaves out the topics whose
+// settings cannot be read.
+func CurrentLags(ctx context.Context, cluster *kafka.Cluster, topics ...string) map[string]int64 {
+	ctx, cancel := context.WithTimeout(ctx, Patience)
+	defer cancel()
+
+	configs, _ := cluster.TopicSettings(ctx, topics, LagSetting)
+	lags := map[string]int64{}
+	for topic, settings := range configs {
+		if millis, err := strconv.ParseInt(settings[LagSetting], 10, 64); err == nil {
+			lags[topic] = millis
+		}
+	}
+	return lags
+}
+
+// Lag is the compaction lag that a topic had at an earlier time. If the topic has a lower one now,
+// that one counts.
+type Lag struct {
+	Cluster *kafka.Cluster
+	Topic   string
+	Millis  int64
+	// Since has, for each partition, the offset from which the lag applies. nil stands for all offsets.
+	Since []int64
+}
+
+// Uncleaned returns, for each partition, an offset that the log cleaner cannot have reached. The
+// cleaner stops before the first record that is younger than the lag. A partition has no entry if
+// no such offset is known.
+func (l Lag) Uncleaned(ctx context.Context, partitions ...int32) map[int32]int64 {
+	if l.Millis <= 0 || len(partitions) == 0 {
+		return nil
+	}
+	lag := min(CurrentLags(ctx, l.Cluster, l.Topic)[l.Topic], l.Millis) // an unknown lag is 0
+	if lag <= 0 {
+		return nil
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, Patience)
+	defer cancel()
+	var asked []kafka.TopicPartition
+	for _, p := range partitions {
+		asked = append(asked, kafka.TopicPartition{Topic: l.Topic, Partition: p})
+	}
+	oldest := max(time.Now().UnixMilli()-lag+lag/lagMarginDivisor, 0)
+	young, _ := l.Cluster.ListOffsets(ctx, asked, oldest, kafka.ReadUncommitted) // after an error, none is known
+
+	uncleaned := map[int32]int64{}
+	for p, offset := range young {
+		switch {
+		case offset < 0:
+		case l.Since == nil:
+			uncleaned[p.Partition] = offset
+		case int(p.Partition) < len(l.Since):
+			uncleaned[p.Partition] = max(offset, l.Since[p.Partition])
+		}
+	}
+	return uncleaned
+}
+
+// RuleOut makes a cursor of the topic forget the gaps of each partition in which the log cleaner
+// cannot have reached them. Their offsets are unused: Redpanda takes one for each transaction, and
+// no fetch returns it.
+//
+// An administrator may have lowered the lag for a while. So a gap stays if only compaction explains
+// its shape. A broker that answers as Apache Kafka may skip just one offset before the records of a
+// transaction. Other brokers may skip any offsets between record batches.
+func (l Lag) RuleOut(ctx context.Context, c *Cursor) {
+	var doubtful []int32
+	for p := range int32(len(c.gaps)) {
+		if c.MayHaveUnused(p) {
+			doubtful = append(doubtful, p)
+		}
+	}
+
+	needsOtherBroker := func(p int32) bool { return c.gaps[p].shape > beforeTransaction }
+	if l.Millis > 0 && slices.ContainsFunc(doubtful, needsOtherBroker) && !l.onOtherBroker(ctx) {
+		doubtful = slices.DeleteFunc(doubtful, needsOtherBroker)
+	}
+	for p, uncleaned := range l.Uncleaned(ctx, doubtful...) {
+		if c.gaps[p].first >= uncleaned {
+			c.gaps[p] = Gaps{Trimmed: c.gaps[p].Trimmed}
+		}
+	}
+}
+
+// onOtherBroker reports whether the first broker that answers lacks the signs of Apache Kafka.
+func (l Lag) onOtherBroker(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, Patience)
+	defer cancel()
+	for _, id := range l.Cluster.BrokerIDs() {
+		if found, err := l.Cluster.Fingerprint(ctx, id); err == nil {
+			return found.Verification == kafka.VerificationUnknown
+		}
+	}
+	return false
+}
