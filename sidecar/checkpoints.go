@@ -39,8 +39,8 @@ type checkpoints struct {
 	lagging seldom.Log
 	// listed is when the collecting goroutine last began to list a versioned bucket.
 	listed time.Time
-	// pruned is true once the collecting goroutine has deleted the old automatic savepoints.
-	pruned bool
+	// pruned is when the collecting goroutine last deleted the old automatic savepoints.
+	pruned time.Time
 	// size is that of the state files in the last manifest.
 	size atomic.Int64
 	// replaced is set if another instance has started the job, which stops this one. A job without
@@ -230,14 +230,16 @@ func (c *checkpoints) mayList(now time.Time) bool {
 	return true
 }
 
-// pruneAutomatic succeeds once in an attempt, because only the start of one adds such a savepoint.
+// pruneAutomatic runs at the start of an attempt, which can add such a savepoint, and then once an hour.
 func (c *checkpoints) pruneAutomatic(ctx context.Context) {
-	if c.pruned {
+	if time.Since(c.pruned) < time.Hour {
 		return
 	}
 	a := c.attempt
 	err := backup.PruneAutomatic(ctx, a.catalog, a.Base.Savepoint, a.settings.Logger)
-	c.pruned = err == nil
+	if err == nil {
+		c.pruned = time.Now()
+	}
 	if ctx.Err() == nil {
 		a.cleanup.Note("old automatic savepoints", err)
 	}

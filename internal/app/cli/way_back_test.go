@@ -3,6 +3,8 @@ package cli
 import (
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -93,7 +95,25 @@ func TestARollbackUndoesARebuildWithoutARestart(t *testing.T) {
 	r.awaitTotals("a=72 b=70")
 }
 
-func TestAJobKeepsThreeAutomaticSavepoints(t *testing.T) {
+// ageSavepoints makes the automatic savepoints of a stopped job a month older.
+func (r *repairRig) ageSavepoints(file string) {
+	ctx, catalog := r.t.Context(), r.catalog()
+	for _, line := range r.savepoints(file) {
+		saved, err := catalog.Automatic(ctx, line.Name)
+		if err == nil {
+			err = os.Remove(filepath.Join(r.dir, r.files(line.Name + ".json")[0]))
+		}
+		if err == nil {
+			aged := &checkpoint.Manifest{Checkpoint: saved.Checkpoint, Run: saved.Run, Created: saved.Taken.AddDate(0, -1, 0)}
+			_, err = catalog.KeepAutomatic(ctx, aged, saved.Revision)
+		}
+		if err != nil {
+			r.t.Fatal(err)
+		}
+	}
+}
+
+func TestAJobKeepsThreeOldAutomaticSavepoints(t *testing.T) {
 	t.Parallel()
 	r, first, file := runBadEdit(t, "")
 	oldest := r.savepoints(file)[0].Name
@@ -118,6 +138,10 @@ func TestAJobKeepsThreeAutomaticSavepoints(t *testing.T) {
 	for limit := range 4 {
 		edit(10 + limit)
 	}
+	awaitCount(5)
+	r.crash()
+	r.ageSavepoints(file)
+	edit(19)
 	awaitCount(4)
 	r.says("v1", []string{"savepoint", "delete", file, oldest, "--force"}, exitDecide, "a rollback to it is requested")
 	r.says("v1", []string{"rollback", first, "--cancel"}, exitFine)

@@ -10,14 +10,24 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 )
 
-// keepAutomatic is the number of automatic savepoints that a job keeps.
-const keepAutomatic = 3
+// A job keeps its newest minAutomatic automatic savepoints. It keeps further ones for automaticPeriod,
+// while all together stay within maxAutomatic and automaticBytes. That is half of the size for which
+// a checkpoint store in Kafka is meant.
+const (
+	minAutomatic, maxAutomatic = 3, 50
+	automaticPeriod            = 7 * 24 * time.Hour
+	automaticBytes             = 5_000_000_000
+)
 
 // PruneAutomatic deletes the oldest automatic savepoints, except those that a request needs. origin
 // is that of the job's last committed checkpoint.
 func PruneAutomatic(ctx context.Context, c *checkpoint.Catalog, origin *checkpoint.Origin, log *slog.Logger) error {
 	names, err := c.AutomaticNames(ctx)
-	if err != nil || len(names) <= keepAutomatic {
+	if err != nil || len(names) <= minAutomatic {
+		return err
+	}
+	old, err := surplus(ctx, c, names)
+	if err != nil {
 		return err
 	}
 	needed, err := requested(ctx, c, origin)
@@ -25,7 +35,7 @@ func PruneAutomatic(ctx context.Context, c *checkpoint.Catalog, origin *checkpoi
 		return err
 	}
 
-	for _, name := range names[keepAutomatic:] {
+	for _, name := range old {
 		if slices.Contains(needed, name) {
 			continue
 		}
@@ -35,6 +45,26 @@ func PruneAutomatic(ctx context.Context, c *checkpoint.Catalog, origin *checkpoi
 		log.Info("deleted an old automatic savepoint", "savepoint", name)
 	}
 	return nil
+}
+
+// surplus returns the automatic savepoints that are beyond the limits. names has the newest first.
+func surplus(ctx context.Context, c *checkpoint.Catalog, names []string) (old []string, _ error) {
+	var bytes int64
+	for i, name := range names {
+		saved, err := c.Automatic(ctx, name)
+		if err != nil && !errors.Is(err, checkpoint.ErrUnreadable) {
+			return nil, err
+		}
+		if saved != nil {
+			bytes += saved.Bytes
+		}
+
+		recent := saved != nil && time.Since(saved.Taken) < automaticPeriod
+		if i >= minAutomatic && (!recent || i >= maxAutomatic || bytes > automaticBytes) {
+			old = append(old, name)
+		}
+	}
+	return old, nil
 }
 
 // requested returns the savepoints of the pending requests. No coordinator obeys a damaged request.
