@@ -18,7 +18,7 @@ const (
 	Duplicates = "duplicates"
 	// Dropped means that an operator has seen the record, and may drop it as a repetition.
 	Dropped = "dropped"
-	// Overwrites means that an old row may replace a newer one.
+	// Overwrites means that an old row may replace a newer one, or a new group an expired one.
 	Overwrites = "overwrites"
 	// Late means that the record is probably behind the watermark.
 	Late = "late"
@@ -123,6 +123,9 @@ func (r *run) replayed(origin Position) string {
 // risksOfTopic returns the risks of writing any old record to an input topic.
 func (r *run) risksOfTopic(ctx context.Context, topic string) (risks []Risk) {
 	if reason := r.overwrites(ctx, topic); reason != "" {
+		risks = append(risks, Risk{Name: Overwrites, Reason: reason})
+	}
+	if reason := r.restartsGroup(ctx, topic); reason != "" {
 		risks = append(risks, Risk{Name: Overwrites, Reason: reason})
 	}
 	for i := range r.Graph.Sources {

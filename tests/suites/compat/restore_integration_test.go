@@ -130,7 +130,7 @@ var (
 		"certs init DIR --name weir-0 -o json", "dev FILE --input orders=RECORDS -o json",
 	}
 	secondCommands = []string{
-		"dlq list FILE -o json", "dlq redrive FILE --dry-run --accept duplicates -o json",
+		"dlq list FILE -o json", "dlq redrive FILE --dry-run --accept duplicates,overwrites -o json",
 		"topics create FILE --dry-run -o json",
 	}
 	thirdCommands = []string{"plan FILE --against FILE -o json"}

@@ -1,0 +1,77 @@
+package dlq
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/formats/duration"
+	"github.com/weirstream/weir/topology"
+)
+
+// restartsGroup returns why a record of an input topic may start an expired group again, or "".
+//
+// A dead letter that is younger than the TTL is not safe. It has not renewed its group, whose last
+// record may be older.
+func (r *run) restartsGroup(ctx context.Context, input string) string {
+	operator, ttl := r.flow.shortestTTL(input)
+	if ttl == 0 || !r.hasInputBefore(ctx, time.Now().Add(-ttl)) {
+		return ""
+	}
+	return fmt.Sprintf("%s forgets a key after its TTL of %s; the record would start an expired key again, "+
+		"and its result would replace the former row, such as a total; to correct the results, run weir rebuild instead",
+		r.flow.subject(operator), duration.Format(ttl))
+}
+
+// hasInputBefore reports whether the job may have read a record from before a time.
+func (r *run) hasInputBefore(ctx context.Context, at time.Time) bool {
+	if at.UnixMilli() <= 0 {
+		return false
+	}
+	if slices.ContainsFunc(r.pending, func(p pending) bool { return p.timestamp < at.UnixMilli() }) {
+		return true
+	}
+	for name, topic := range r.topics {
+		if !r.reads(name) {
+			continue
+		}
+		later, err := r.Client.Since(ctx, topic, at)
+		if err != nil || slices.ContainsFunc(later, func(s scan.Span) bool { return s.From > 0 }) {
+			return true
+		}
+	}
+	return false
+}
+
+// shortestTTL returns the group or ranking behind a topic whose keys expire first. ttl is 0 if none do.
+func (f *flow) shortestTTL(topic string) (operator string, ttl time.Duration) {
+	copies := f.walk(topic, nil, nil).copies
+	reached := map[topology.Owner]bool{}
+	for i := range f.plan.Steps {
+		if copies[topology.Target{Kind: topology.ToStep, Index: i}] > 0 {
+			reached[f.plan.Steps[i].Owner] = true
+		}
+	}
+
+	for i := range f.graph.Operators {
+		o := &f.graph.Operators[i]
+		own := summaryTTL(o)
+		if reached[topology.Owner{Kind: topology.OperatorOwner, Name: o.Name}] && own > 0 && (ttl == 0 || own < ttl) {
+			operator, ttl = o.Name, own
+		}
+	}
+	return operator, ttl
+}
+
+// summaryTTL returns the TTL of an operator whose results summarize the records of a key, or 0.
+func summaryTTL(o *topology.OperatorNode) time.Duration {
+	switch traits := o.Traits(); {
+	case o.State != nil && o.State.Life != nil: // the traits lack a TTL by processing time
+		return o.State.Life.TTL
+	case traits.Results.Summarize():
+		return time.Duration(traits.Pace.TTL) * time.Millisecond
+	}
+	return 0
+}
