@@ -72,6 +72,8 @@ type Field struct {
 	Parameter string `json:"parameter,omitempty"`
 	// UsedBy lists the fields that use the result in an expression, such as sum(amount) / count().
 	UsedBy string `json:"used_by,omitempty"`
+	// Successor is for Weir's comparison of two plans. It names the field that continues a stored one.
+	Successor string `json:"successor,omitempty"`
 }
 
 // String is the field as in a pipeline file.

@@ -35,6 +35,7 @@ func Transitions(s *settings.Settings, from State) ([]topology.Transition, error
 	}
 	before.NoteClocks(from.Offsets())
 	before.InFlight = hasInFlight(from)
+	_, before.Saved = from.(Savepoint)
 	list := compare(s, from, before)
 	for declineConversions(flagsFor(s, list), before, list) {
 		list = compare(s, from, before)

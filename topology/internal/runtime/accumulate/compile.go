@@ -41,6 +41,9 @@ type Field struct {
 	Parameter string `json:"parameter,omitempty"`
 	// UsedBy is Column.UsedBy.
 	UsedBy string `json:"used_by,omitempty"`
+	// Successor names the field that continues a stored one with another name and another argument.
+	// The comparison of two plans sets it, and no checkpoint has it.
+	Successor string `json:"successor,omitempty"`
 }
 
 // String returns the field as in a pipeline file.

@@ -27,6 +27,7 @@ func (fs Fields) source(is Field, stored Fields) int {
 		func(was Field) bool { return was.Name == is.UsedBy && was.SameCall(is) },
 		func(was Field) bool { return is.UsedBy != "" && was.SameCall(is) },
 		func(was Field) bool { return was.SameCall(is) && !fs.has(was) },
+		func(was Field) bool { return was.Successor != "" && was.Successor == is.Name },
 	} {
 		if i := slices.IndexFunc(stored, matches); i >= 0 {
 			return i

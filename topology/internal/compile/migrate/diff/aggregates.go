@@ -74,7 +74,8 @@ func RenamedResults(before, now *blueprint.Blueprint, was, is *blueprint.Operato
 }
 
 // SameResults reports whether each column of a stage Rows is either new, or the result of an
-// accumulator that continues with the same call.
+// accumulator that continues with the same call. A successor counts too, because its readers have
+// changed only in its name.
 func SameResults(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) bool {
 	p, ok := resultOwners(before, now, was, is)
 	if !ok {
@@ -89,7 +90,7 @@ func SameResults(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBl
 	}
 
 	for i, source := range current.Match(stored) {
-		if source >= 0 && !stored[source].SameCall(current[i]) {
+		if source >= 0 && !stored[source].SameCall(current[i]) && stored[source].Successor == "" {
 			return false
 		}
 	}

@@ -27,7 +27,11 @@ func matchAccumulators(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 			continue
 		}
 
-		if fields := rewordedFields(p); !slices.Equal(fields, blueprint.Accumulators(p.Was)) {
+		fields := rewordedFields(p)
+		if before.Saved && !slices.Contains(before.Dropping, is.Name) {
+			matchByColumns(p, fields)
+		}
+		if !slices.Equal(fields, blueprint.Accumulators(p.Was)) {
 			setArguments(reworded.Operator(p.Was.Name), fields)
 		}
 		if p.SameKeyValues() {
@@ -44,6 +48,7 @@ func setArguments(o *blueprint.OperatorBlueprint, fields accumulate.Fields) {
 		layout.Fields = slices.Clone(layout.Fields)
 		for i, f := range fields {
 			layout.Fields[i].Argument = f.Argument
+			layout.Fields[i].Successor = f.Successor
 		}
 		o.State = &layout
 		return

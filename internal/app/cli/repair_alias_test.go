@@ -1,0 +1,59 @@
+package cli
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kfake"
+
+	"github.com/weirstream/weir/tests/kafkatest"
+)
+
+// The formula is only wrong for amounts above 50, and the savepoint has none.
+func TestARebuildFromASavepointCorrectsAFormulaWithoutAnAlias(t *testing.T) {
+	t.Parallel()
+	const plain = "INSERT INTO totals SELECT k, %s FROM orders GROUP BY k;"
+	const nested = "INSERT INTO totals SELECT 'a', MAX(n) FROM " +
+		"(SELECT k, 2 * %s AS n FROM orders GROUP BY k HAVING %[1]s > 0);"
+	for name, c := range map[string]struct{ query, wrong, right, saved, want string }{
+		"sum":       {plain, "SUM(amount)", "SUM(amount % 50)", "a=4", "a=27"},
+		"new alias": {plain, "AVG(amount)", "AVG(amount % 50) AS mean", "a=2", "a=6"},
+		"distinct":  {plain, "COUNT(DISTINCT amount)", "COUNT(DISTINCT amount % 50)", "a=2", "a=3"},
+		"nested":    {nested, "SUM(amount)", "SUM(amount % 50)", "a=8", "a=54"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := newRepairRig(t, kafkatest.Fake(t, kfake.NumBrokers(1)).Endpoint, 0)
+			wrong, right := r.script(fmt.Sprintf(c.query, c.wrong)), r.script(fmt.Sprintf(c.query, c.right))
+			r.order("a", 1)
+			r.order("a", 3)
+			r.run(wrong)
+			r.awaitTotals(c.saved)
+			r.says("v1", []string{"savepoint", "create", wrong, "monday"}, exitFine)
+			for _, amount := range []int{70, 53} {
+				r.order("a", amount)
+			}
+			r.awaitInput(wrong)
+
+			r.says("v1", []string{"plan", right, "--against=checkpoint"}, exitDecide)
+			finish := r.roll("rebuild", right, "--from=monday", "--yes")
+			r.run(right)
+			finish()
+			r.awaitTotals(c.want)
+		})
+	}
+}
+
+func TestASavepointContinuesNoOtherAggregate(t *testing.T) {
+	t.Parallel()
+	r, file := runSums(t, sumOfAll)
+	r.says("v1", []string{"savepoint", "create", file, "monday"}, exitFine)
+	for _, query := range []string{
+		"k, MAX(id) FROM orders GROUP BY k",
+		"k, SUM(100 * amount) / 100 FROM orders GROUP BY k",
+		"k, 1 FROM orders GROUP BY k HAVING SUM(id) > 0",
+	} {
+		edited := r.script("INSERT INTO totals SELECT " + query + ";")
+		r.says("v1", []string{"rebuild", edited, "--from=monday", "--dry-run"}, exitDecide, "savepoint monday has")
+	}
+}
