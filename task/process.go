@@ -156,6 +156,7 @@ func (s *Subtask) deliverTo(chain int, t topology.Target, b *record.Batch) error
 		return s.route(t.Index, b)
 	}
 
+	makePlain(s, t.Index, b.Records)
 	if n := s.chains[chain].nettedFor(t.Index); n != nil {
 		return n.add(s, b.Records)
 	}

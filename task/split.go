@@ -3,7 +3,6 @@ package task
 import (
 	"slices"
 
-	"github.com/weirstream/weir/internal/formats/deletion"
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/topology"
 )
@@ -18,7 +17,7 @@ func noteWaitingForTTL(s *Subtask, c *chain, i int) {
 
 	plan := s.opts.Plan
 	for _, output := range outputsBehind(plan, i) {
-		if o := &plan.Outputs[output]; o.Netted || o.Tombstones >= deletion.HoldAll {
+		if plan.Outputs[output].AwaitsSettled() {
 			countAtOutput(s, output, notice.SplitByTTL, waiting)
 		}
 	}

@@ -9,8 +9,9 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// maxTombstoneBytes is the memory for the held tombstones of a subtask. At a quarter of it, the
-// subtask asks for a checkpoint. Beyond it, the oldest tombstones of an output are written.
+// maxTombstoneBytes is the memory that the outputs of a subtask with the same deletion.Hold divide
+// among themselves. At a quarter of its share, an output asks for a checkpoint. Beyond its share, it
+// writes its oldest tombstones.
 const maxTombstoneBytes = 16 << 20
 
 // heldTombstones has the tombstones that one chain holds for an output, as deletion.Hold describes.
@@ -21,6 +22,8 @@ type heldTombstones struct {
 	// writers has the entries of all chains that write the output, including this one.
 	writers tombstoneHolders
 	queue   tombstoneQueue
+	// limit is the share of maxTombstoneBytes.
+	limit int
 	// stored is true if the last barrier has left tombstones in the queue.
 	stored bool
 	// passing is scratch memory.
@@ -49,8 +52,7 @@ func (all tombstoneHolders) bytes() (n int) {
 
 // filling reports whether an early checkpoint would free much memory.
 func (all tombstoneHolders) filling() bool {
-	isStored := func(h *heldTombstones) bool { return h.stored }
-	return all.bytes() > maxTombstoneBytes/4 && !slices.ContainsFunc(all, isStored)
+	return slices.ContainsFunc(all, func(h *heldTombstones) bool { return h.queue.bytes > h.limit/4 && !h.stored })
 }
 
 // addHeldTombstones notes that c writes an output that is not netted.
@@ -70,10 +72,25 @@ func addHeldTombstones(s *Subtask, c *chain, output int) {
 	}
 	c.tombstones = append(c.tombstones, h)
 	s.tombstones = append(s.tombstones, h)
+
+	alike := slices.DeleteFunc(slices.Clone(s.tombstones), func(other *heldTombstones) bool { return other.hold != hold })
+	for _, other := range alike {
+		other.limit = maxTombstoneBytes / len(alike)
+	}
+}
+
+// makePlain removes the header of a provisional tombstone that results have inherited from an input
+// topic with the name of their output.
+func makePlain(s *Subtask, output int, records []record.Record) {
+	for i := range records {
+		if r := &records[i]; r.Value == nil && len(r.Headers) > 0 {
+			*r = deletion.Plain(*r, s.opts.Plan.Outputs[output].Topic)
+		}
+	}
 }
 
 // holdsAll reports whether the query can take any row away for a moment.
-func (h *heldTombstones) holdsAll() bool { return h.hold >= deletion.HoldAll }
+func (h *heldTombstones) holdsAll() bool { return h.hold == deletion.HoldAll }
 
 func (h *heldTombstones) selects(r *record.Record) bool {
 	return r.Value == nil && r.Key != nil && (h.holdsAll() || deletion.IsFailed(r))
@@ -112,14 +129,14 @@ func (h *heldTombstones) add(s *Subtask, records []record.Record) error {
 		}
 
 		h.queue.push(r)
-		if h.hold == deletion.HoldAndAnnounce {
-			passing = append(passing, deletion.Provisional(*r, s.opts.Plan.Outputs[h.output].Topic))
+		if o := &s.opts.Plan.Outputs[h.output]; o.Announces {
+			passing = append(passing, deletion.Provisional(*r, o.Topic))
 		}
 	}
 
 	err := s.write(h.chain, h.output, passing)
 	h.passing = slices.Delete(passing, 0, len(passing))
-	if excess := s.tombstones.bytes() - maxTombstoneBytes; err == nil && excess > 0 {
+	if excess := h.queue.bytes - h.limit; err == nil && excess > 0 {
 		return h.writeEarly(s, h.queue.take(excess))
 	}
 	return err
@@ -141,6 +158,7 @@ func (h *heldTombstones) pass(s *Subtask, cp *checkpoint, unsettled bool) error 
 	case !unsettled:
 		return s.write(h.chain, h.output, h.queue.takeAll())
 	case len(h.writers) > 1 || h.chain == 0: // a restore could not put them back in their place
+		cp.asksToSettle = true
 		return h.writeEarly(s, h.queue.takeAll())
 	}
 

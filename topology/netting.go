@@ -4,7 +4,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/weirstream/weir/internal/formats/deletion"
 	"github.com/weirstream/weir/internal/remote/destination"
 	"github.com/weirstream/weir/topology/internal/compile/netting"
 )
@@ -33,14 +32,9 @@ func WithNettedCopies(g *Graph) *Graph {
 	return &with
 }
 
-// TombstonesOf describes the tombstones that g writes to a topic.
+// TombstonesOf describes the tombstones that g writes to the topic of a PostgreSQL sink.
 func TombstonesOf(g *Graph, topic string) destination.Tombstones {
-	inner := g.inner()
-	sinks := netting.Decide(inner)
-	return destination.Tombstones{
-		Transient:   sinks.DeletesTransiently(inner, topic),
-		Provisional: sinks.HoldOf(inner, topic) == deletion.HoldAndAnnounce,
-	}
+	return netting.Decide(g.inner()).TombstonesOf(g.inner(), topic)
 }
 
 const askForNetChanges = "set emit ('weir.emit' in SQL) to on_checkpoint."

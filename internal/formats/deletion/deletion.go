@@ -63,7 +63,4 @@ const (
 	HoldFailed
 	// HoldAll selects every tombstone.
 	HoldAll
-	// HoldAndAnnounce also writes a Provisional tombstone at once, for readers that need the order
-	// between different keys.
-	HoldAndAnnounce
 )

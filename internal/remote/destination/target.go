@@ -53,9 +53,13 @@ type Env struct {
 
 // Tombstones describes those that a job writes to a topic.
 type Tombstones struct {
-	// Transient is true if one can be for a row that still exists. Provisional is true if each such
-	// tombstone has the header of deletion.Provisional.
-	Transient, Provisional bool
+	// Transient is true if the query can take a row away for a moment. OfErrors is true if an
+	// expression can fail on a row, which gives a provisional tombstone.
+	Transient, OfErrors bool
+	// AllHeld is true if every tombstone is provisional first.
+	AllHeld bool
+	// Shared is true if several inputs write the topic. Its tombstones cannot wait beyond a barrier.
+	Shared bool
 }
 
 // Deliveries remembers, outside the destinations, which topics a job has begun to deliver.

@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
 )
 
 // sendRates gives the job one rate after another, without a checkpoint.
@@ -159,10 +160,61 @@ INSERT INTO notes SELECT note, id FROM rates`)})
 	}
 }
 
+// toDatabase are the replacements that make totals a table in PostgreSQL.
+var toDatabase = []string{
+	"UPSERTS, 'topic' = 'totals'",
+	"'connector' = 'jdbc', 'url' = 'postgres://localhost/db', 'table-name' = 't', 'topic' = 'totals'",
+}
+
+func deletes(r record.Record) bool { return r.Value == nil && !deletion.IsProvisional(&r, "totals") }
+
+// A unique index may need the deletion before the next record.
+func TestADatabaseGetsTheTombstoneOfABadRowInItsPlace(t *testing.T) {
+	const quotients = `(SELECT id, currency, 60 / rate AS q FROM rates) r`
+	for _, join := range []string{"", " LEFT JOIN orders o ON o.id = r.currency"} {
+		graph := compile(t, "INSERT INTO totals SELECT r.id, q FROM "+quotients+join, toDatabase...)
+		j := start(t, offline.Options{Graph: graph})
+		j.sendRates(12, 0, 6)
+		j.wantTotals(5, deleted, 10)
+		if slices.ContainsFunc(j.Output("totals"), deletes) || !topology.TombstonesOf(graph, "totals").OfErrors {
+			t.Errorf("with %q, the tombstone is plain, or the sink does not expect it", join)
+		}
+	}
+}
+
+func TestAnInheritedHeaderMakesNoTombstoneProvisional(t *testing.T) {
+	j := start(t, offline.Options{Graph: compile(t, "INSERT INTO totals SELECT id, rate FROM rates", toDatabase...)})
+	j.sendRates(1)
+	tombstone := record.Record{Key: []byte(`{"id":1}`), Timestamp: j.Now().UnixMilli()}
+	_, err := j.Append("rates", deletion.Provisional(tombstone, "totals"))
+	must(t, err)
+
+	j.commit()
+	if !slices.ContainsFunc(j.Output("totals"), deletes) {
+		t.Error("the database keeps the row")
+	}
+}
+
+// Each rate takes the key before the previous one leaves it.
+func TestAKeyThatChangesHandsIsNotDeleted(t *testing.T) {
+	graph := compile(t, "INSERT INTO totals SELECT currency, rate FROM rates")
+	for seed := range max(testrun.Seeds(t, 6), 3) {
+		j := start(t, randomOptions(graph, seed))
+		for id := range 20 {
+			j.send("rates", id, fmt.Sprint(`"currency":1,"rate":`, id))
+			j.send("rates", id-1, "")
+			j.disturb(func() {})
+		}
+		j.commit()
+		if slices.Contains(j.totals(), deleted) || j.lastTotal() != 19 {
+			t.Errorf("seed %d: the totals are %v", seed, j.totals())
+		}
+	}
+}
+
 // The row is absent while only some orders have the latest rate, and for the rate 0.
 func TestADatabaseGetsOnlyLastingDeletions(t *testing.T) {
-	graph := compile(t, spread+`SELECT currency, whole FROM spread WHERE whole > 0`, "UPSERTS, 'topic' = 'totals'",
-		"'connector' = 'jdbc', 'url' = 'postgres://localhost/db', 'table-name' = 't', 'topic' = 'totals'")
+	graph := compile(t, spread+`SELECT currency, whole FROM spread WHERE whole > 0`, toDatabase...)
 	restored := 0
 	for seed := range max(testrun.Seeds(t, 6), 3) {
 		j := start(t, randomOptions(graph, seed))
@@ -175,7 +227,6 @@ func TestADatabaseGetsOnlyLastingDeletions(t *testing.T) {
 		j.commit()
 
 		all := j.Output("totals")
-		deletes := func(r record.Record) bool { return r.Value == nil && !deletion.IsProvisional(&r, "totals") }
 		if at := slices.IndexFunc(all, deletes); at != len(all)-1 {
 			t.Errorf("seed %d: the first plain tombstone is at index %d of %v", seed, at, j.totals())
 		}

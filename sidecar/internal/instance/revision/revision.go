@@ -46,11 +46,11 @@ func Digest(s *settings.Settings) (string, error) {
 	return digestWith(s, withNettedSinks(withProvisionalSinks))
 }
 
-// withProvisionalSinks adds to plans.Digest the sinks that write provisional tombstones.
+// withProvisionalSinks adds to plans.Digest the sinks whose tombstones are all provisional first.
 func withProvisionalSinks(p *topology.Plan, g *topology.Graph) string {
 	sum := plans.Digest(p, g)
 	for i := range g.Sinks {
-		if k := &g.Sinks[i]; k.Postgres != nil && topology.TombstonesOf(g, k.Topic).Provisional {
+		if k := &g.Sinks[i]; k.Postgres != nil && topology.TombstonesOf(g, k.Topic).AllHeld {
 			sum = digest.Of([]byte(sum + " announces " + k.Name))
 		}
 	}

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/exchange"
-	"github.com/weirstream/weir/internal/formats/deletion"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/plans"
 	"github.com/weirstream/weir/statestore"
@@ -124,7 +123,7 @@ const briefAlignment = 50 * time.Millisecond
 // alignment returns that of the subtasks. A barrier that is unaligned from the start is never settled, even
 // without any load, so each result of a netted output would need two checkpoints.
 func (dep *Deployment) alignment() task.Alignment {
-	waits := func(o topology.Output) bool { return o.Netted || o.Tombstones >= deletion.HoldAll }
+	waits := func(o topology.Output) bool { return o.AwaitsSettled() }
 	if dep.deploy.Alignment.Unaligned && slices.ContainsFunc(dep.plan.Outputs, waits) {
 		return task.Alignment{Timeout: briefAlignment}
 	}

@@ -19,16 +19,35 @@ func KeepFormerRows(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
 		}
 	}
 
-	keep, expiring := map[string]bool{}, expiringTables(g)
+	keep, expiring, ordered := map[string]bool{}, expiringTables(g), orderedTables(g)
 	for i := range slices.Backward(g.Operators) {
 		o := &g.Operators[i]
 		mayWait := !urgent[o.Name] && !expiring[o.Name] && takesLateChanges(g, o)
-		keep[o.Name] = mayWait && o.PassesTable() && o.Key == nil
+		keep[o.Name] = mayWait && o.PassesTable() && o.Key == nil && !ordered[o.Name]
 		for _, input := range append([]string{taken.RunsAs(o.Name)}, o.Inputs()...) {
 			urgent[input] = urgent[input] || !mayWait
 		}
 	}
 	return keep
+}
+
+// orderedTables returns the tables whose rows become those of PostgreSQL, where a constraint may need
+// a deletion in its place. That leaves out the right side of a join, in whose absence a left row
+// would be deleted without the mark of deletion.MarkFailed.
+func orderedTables(g *dag.Graph) map[string]bool {
+	ordered := map[string]bool{}
+	for i := range g.Sinks {
+		for _, input := range g.Sinks[i].From {
+			ordered[input] = ordered[input] || g.Sinks[i].Postgres != nil
+		}
+	}
+	for i := range slices.Backward(g.Operators) {
+		o := &g.Operators[i]
+		for _, input := range o.InputsBySide()[verb.Left] {
+			ordered[input] = ordered[input] || ordered[o.Name]
+		}
+	}
+	return ordered
 }
 
 // expiringTables returns the operators at which or before which state expires.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/deletion"
+	"github.com/weirstream/weir/internal/remote/destination"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
@@ -20,17 +21,39 @@ func (s Sinks) HoldOf(g *dag.Graph, topic string) deletion.Hold {
 		return deletion.HoldNone
 	case g.EveryUpdate, anyWriter(func(k *dag.SinkNode) bool { return k.Encoding.EveryUpdate }):
 		return deletion.HoldFailed
-	case s.WithGaps[writers[0].Name]:
+	case s.WithGaps[writers[0].Name], FeedsPostgres(g, topic) && anyWriter(s.hasObstacle):
 		return deletion.HoldAll
-	case anyWriter(func(k *dag.SinkNode) bool { return k.Postgres != nil }) && s.DeletesTransiently(g, topic):
-		return deletion.HoldAndAnnounce
 	}
 	return deletion.HoldFailed
 }
 
-// DeletesTransiently reports whether a topic can get a tombstone for a row that still exists.
-func (s Sinks) DeletesTransiently(g *dag.Graph, topic string) bool {
-	return slices.ContainsFunc(writersOf(g, topic), func(k *dag.SinkNode) bool { return s.Obstacles[k.Name] != "" })
+func (s Sinks) hasObstacle(k *dag.SinkNode) bool { return s.Obstacles[k.Name] != "" }
+
+// FeedsPostgres reports whether a sink copies a topic to PostgreSQL.
+func FeedsPostgres(g *dag.Graph, topic string) bool {
+	return slices.ContainsFunc(writersOf(g, topic), func(k *dag.SinkNode) bool { return k.Postgres != nil })
+}
+
+// TombstonesOf describes the tombstones in a topic for which FeedsPostgres is true.
+func (s Sinks) TombstonesOf(g *dag.Graph, topic string) destination.Tombstones {
+	fallible := downstream(g, canFailOnRows)
+	getsFailingRows := func(k *dag.SinkNode) bool {
+		return !s.Nets(k) && slices.ContainsFunc(k.From, func(input string) bool { return fallible[input] })
+	}
+
+	writers := writersOf(g, topic)
+	return destination.Tombstones{
+		Transient: slices.ContainsFunc(writers, s.hasObstacle),
+		OfErrors:  slices.ContainsFunc(writers, getsFailingRows),
+		AllHeld:   s.HoldOf(g, topic) == deletion.HoldAll,
+		Shared:    slices.ContainsFunc(writers, g.HasOtherWriters),
+	}
+}
+
+// canFailOnRows reports whether o makes a table of tables, with an expression that can fail.
+func canFailOnRows(o *dag.OperatorNode) bool {
+	canFail := func(e dag.VerbExpression) bool { return e.Program.CanFail() }
+	return (o.In.Table || o.Sides != nil) && o.Out.Table && slices.ContainsFunc(o.Expressions, canFail)
 }
 
 func writersOf(g *dag.Graph, topic string) (writers []*dag.SinkNode) {

@@ -234,9 +234,15 @@ type Output struct {
 	Netted bool
 	// Tombstones tells which tombstones wait, unless Netted is true.
 	Tombstones deletion.Hold
+	// Announces is true if each of those is also written at once, as a provisional one. A database may
+	// need the order between different keys.
+	Announces bool
 	// Refusals has an entry for each chain that writes results here.
 	Refusals []Refusal
 }
+
+// AwaitsSettled reports whether all rows or all tombstones of o wait for a settled barrier.
+func (o *Output) AwaitsSettled() bool { return o.Netted || o.Tombstones == deletion.HoldAll }
 
 // Refusal says what becomes of the results of one chain that an output's topic does not take.
 type Refusal struct {

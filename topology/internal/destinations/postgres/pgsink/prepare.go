@@ -45,6 +45,9 @@ func prepare(ctx context.Context, c *conn, target *postgres.Target, logger *slog
 	if err == nil {
 		err = checkStatements(ctx, c, t)
 	}
+	if err == nil {
+		err = t.readSpellings(ctx, c)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -80,26 +80,37 @@ func (t *table) skips(r *record.Record) bool {
 	return deletion.IsProvisional(r, t.topic) && t.needsDeletes == ""
 }
 
-// warnOfTransientDeletes warns once if t can lose a row that the query still has.
-func (s *Sink) warnOfTransientDeletes(t *table) {
-	var because, remedy string
-	switch {
-	case len(t.key) == 0, !s.tombstones.Transient:
-		return
-	case !s.tombstones.Provisional:
-		because = "the sink has emit: every_update, or the job has at_least_once"
-		remedy = "remove that setting; or "
-	case t.needsDeletes != "":
-		because = t.needsDeletes + " may need each DELETE in its place"
-		remedy = "drop that constraint; or "
-	default:
-		return
+// transientDeletes tells why t can lose a row that the query still has, or returns "".
+func (s *Sink) transientDeletes(t *table) string {
+	switch of := s.tombstones; {
+	case len(t.key) == 0:
+	case of.Transient && of.Shared:
+		return "several inputs write the topic; combine them with UNION ALL or merge"
+	case of.Transient && !of.AllHeld:
+		return "the sink has emit: every_update, or the job has at_least_once"
+	case of.Transient && t.needsDeletes != "":
+		return t.needsDeletes + " may need each DELETE in its place"
+	case of.OfErrors && t.needsDeletes != "":
+		return t.needsDeletes + " may need the DELETE of a row on which an expression fails, even if it is corrected"
 	}
+	return ""
+}
 
-	s.deletingTransiently.Do(func() {
-		s.logger.Warn("an update can delete a row and insert it again, which resets its other columns and cascades",
-			"table", t.name.String(), "because", because,
-			"remedy", remedy+"set emit ('weir.emit' in SQL) to on_checkpoint, if no unique value passes "+
-				"from one row to another and no row refers to another of the table")
-	})
+// warnOfDeletes warns once of each way in which t can lose a row that the query still has.
+func (s *Sink) warnOfDeletes(t *table) {
+	if because := s.transientDeletes(t); because != "" {
+		s.deletingTransiently.Do(func() {
+			s.logger.Warn("an update can delete a row and insert it again, which resets its other columns and cascades",
+				"table", t.name.String(), "because", because,
+				"remedy", "set emit ('weir.emit' in SQL) to on_checkpoint, if no unique value passes "+
+					"from one row to another and no row refers to another of the table")
+		})
+	}
+	if s.tombstones.AllHeld && t.mergesKeys {
+		s.mergingKeys.Do(func() {
+			s.logger.Warn("the table can take two spellings of a key for one row, and loses a row whose spelling changes",
+				"table", t.name.String(),
+				"remedy", "give each key one spelling, as with LOWER, or set emit ('weir.emit' in SQL) to every_update")
+		})
+	}
 }

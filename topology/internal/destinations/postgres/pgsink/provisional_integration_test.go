@@ -42,7 +42,7 @@ func testProvisionalTombstones(t *testing.T, db database) {
 		d := open(t, db.URL(), postgres.Target{Key: fields(schema.Int, "id"), Fields: fields(schema.Int, "n")})
 		var log strings.Builder
 		d.sink.logger = slog.New(slog.NewTextHandler(&log, nil))
-		d.sink.tombstones = destination.Tombstones{Transient: true, Provisional: true}
+		d.sink.tombstones = destination.Tombstones{Transient: true, AllHeld: true}
 
 		d.add("1", `{"n":1}`).add("2", `{"n":2}`).add("3", `{"n":null}`).add("4", `{"n":null}`).succeeds()
 		warns := strings.Contains(log.String(), constraint+" may need each DELETE")
@@ -60,6 +60,26 @@ func testProvisionalTombstones(t *testing.T, db database) {
 		}
 		wantRows(t, db, "SELECT id, n, own FROM t ORDER BY id", first, "2|1|t")
 		d.sink.Close()
+	}
+}
+
+func testWarningsOfDeletes(t *testing.T, db database) {
+	db.Query("CREATE TABLE t (id uuid PRIMARY KEY, n int UNIQUE)")
+	for want, tombstones := range map[string]destination.Tombstones{
+		"":                    {Shared: true},
+		"several inputs":      {Transient: true, AllHeld: true, Shared: true},
+		"at_least_once":       {Transient: true},
+		"an expression fails": {OfErrors: true},
+		"two spellings":       {Transient: true, AllHeld: true},
+	} {
+		d := open(t, db.URL(), postgres.Target{Key: fields(schema.String, "id")})
+		var log strings.Builder
+		d.sink.logger = slog.New(slog.NewTextHandler(&log, nil))
+		d.sink.tombstones = tombstones
+		d.succeeds()
+		if got := log.String(); !strings.Contains(got, want) || want == "" && strings.Contains(got, "remedy") {
+			t.Errorf("%+v logs %q, want %q", tombstones, got, want)
+		}
 	}
 }
 

@@ -34,7 +34,8 @@ type Sink struct {
 	rejecting seldom.Log
 	origin    destination.Origin
 
-	leavingOut, skippingGenerated, lackingClusters, keepingWholeKeys, cuttingTimes, deletingTransiently sync.Once
+	leavingOut, skippingGenerated, lackingClusters, keepingWholeKeys, cuttingTimes sync.Once
+	deletingTransiently, mergingKeys                                               sync.Once
 }
 
 // New returns a Sink. It does no I/O.
@@ -123,7 +124,7 @@ func (s *Sink) describe(ctx context.Context, c *conn, since time.Time) (*table, 
 	}
 	t.topic = s.topic
 	s.table.Store(t)
-	s.warnOfTransientDeletes(t)
+	s.warnOfDeletes(t)
 	s.cuttingTimes.Do(func() { s.warnOfCutTimes(t) })
 	return t, nil
 }

@@ -39,7 +39,7 @@ func TestWritersOnPostgreSQL(t *testing.T) {
 		"in_order": testChangesApplyInOrder, "moved": testMovedTable, "clusters": testTwoClusters,
 		"cascade": testCascadeSparesMovedRows, "released": testReleasedOffsets,
 		"whole_keys": testWholeKeys, "no_partition": testMissingPartition,
-		"provisional": testProvisionalTombstones, "no_parent": testMissingParent,
+		"provisional": testProvisionalTombstones, "no_parent": testMissingParent, "warnings": testWarningsOfDeletes,
 		"bad_rows": testBadRows, "bad_tables": testBadTables, "columns": testSpecialColumns,
 		"redrive": testRedrive, "redrive_appends": testRedriveOfAppends, "redrive_race": testRedriveBesideAWriter,
 	} {

@@ -16,17 +16,23 @@ WHERE attrelid = $1::regclass AND attname = $2 AND NOT collisdeterministic`
 
 // MergesKeys implements destination.KeyMerger.
 func (s *Sink) MergesKeys(ctx context.Context) (merges bool, err error) {
-	err = s.inspect(ctx, func(ctx context.Context, c *conn, t *table) error {
-		for n, i := range t.key {
-			loose, err := c.query(ctx, looseCollationQuery, t.name, t.columns[i].name)
-			if err != nil {
-				return err
-			}
-			merges = merges || len(loose) > 0 || !t.columns[i].keepsApart(s.target.Key[n].Type)
-		}
+	err = s.inspect(ctx, func(_ context.Context, _ *conn, t *table) error {
+		merges = t.mergesKeys
 		return nil
 	})
 	return merges, err
+}
+
+// readSpellings sets t.mergesKeys for a table that has passed check.
+func (t *table) readSpellings(ctx context.Context, c *conn) error {
+	for n, i := range t.key {
+		loose, err := c.query(ctx, looseCollationQuery, t.name, t.columns[i].name)
+		if err != nil {
+			return err
+		}
+		t.mergesKeys = t.mergesKeys || len(loose) > 0 || !t.columns[i].keepsApart(t.target.Key[n].Type)
+	}
+	return nil
 }
 
 // keepsApart reports whether different values of a field are certain to differ in the column too.

@@ -26,6 +26,8 @@ type table struct {
 
 	rowSecurity, hasTriggers bool
 	grouping                 grouping
+	// mergesKeys is the result of Sink.MergesKeys.
+	mergesKeys bool
 	// topic is the one that the sink reads. needsDeletes describes a constraint for which the writers
 	// apply its provisional tombstones, or is empty.
 	topic, needsDeletes string
