@@ -43,6 +43,7 @@ type Consumer struct {
 	noFollower seldom.Log
 	// noLeaderEnd reports failures of askLeaders.
 	noLeaderEnd seldom.Log
+	tables      tableEnds
 	// barrier is when the next barrier is due, or nil before ExpectBarrier.
 	barrier atomic.Pointer[time.Time]
 }
@@ -51,6 +52,10 @@ type Consumer struct {
 type partition struct {
 	// polledFrom is the producer of the last polled record. It belongs to the goroutine of the lane.
 	polledFrom wire.Producer
+	// held belongs to that goroutine too.
+	held heldFetches
+	// goal is the offset to which the last round reads a table.
+	goal atomic.Int64
 
 	at     record.SourcePartition
 	topic  string
@@ -104,6 +109,7 @@ func New(ctx context.Context, cluster *kafka.Cluster, o Options) (*Consumer, err
 	o.setDefaults()
 	c := &Consumer{cluster: cluster, opts: o, failure: make(chan error, 1)}
 	c.mu.byAt, c.mu.fetchers = map[record.SourcePartition]*partition{}, map[string]*fetcher{}
+	c.tables.wake = make(chan struct{}, 1)
 	c.shared = twice(o.topics())
 	for i := range o.Subtasks {
 		l := &Lane{consumer: c, subtask: i, limit: int64(o.Prefetch)}

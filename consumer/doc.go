@@ -25,6 +25,12 @@
 // after and before it pushes a response. Pause sets fetched records aside up to a limit. Beyond the
 // limit the subtask discards them and asks the holder to rewind the partition.
 //
+// # Lookups
+//
+// A Lane keeps the fetches of a lookup's stream unread until its subtask releases them (hold.go). They
+// have a limit of their own, which equals that of the lane. One goroutine asks the leaders how far the
+// tables must be read before that (table_ends.go).
+//
 // # Fatal errors
 //
 // Offsets that are gone, a topic deleted and created again, and partitions that disappear end Run

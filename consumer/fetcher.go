@@ -24,8 +24,10 @@ type fetcher struct {
 	lost    chan<- struct{}
 	addr    string
 	wake    chan struct{}
-	fails   seldom.Log
-	unread  seldom.Log
+	// hurry ends the linger if a partition needs a fetch for its goal.
+	hurry  chan struct{}
+	fails  seldom.Log
+	unread seldom.Log
 	// The following belong to the fetcher's goroutine.
 	decompressor wire.Decompressor
 	mu           struct {
@@ -36,17 +38,12 @@ type fetcher struct {
 
 func newFetcher(c *Consumer, addr string) *fetcher {
 	return &fetcher{
-		consumer: c, cluster: c.cluster, addr: addr, wake: make(chan struct{}, 1),
+		consumer: c, cluster: c.cluster, addr: addr, wake: make(chan struct{}, 1), hurry: make(chan struct{}, 1),
 		decompressor: wire.Decompressor{Limit: maxBatchBytes},
 	}
 }
 
-func (f *fetcher) kick() {
-	select {
-	case f.wake <- struct{}{}:
-	default:
-	}
-}
+func (f *fetcher) kick() { signal(f.wake) }
 
 func (f *fetcher) give(p *partition) {
 	p.flow.holder.Store(f)
@@ -118,7 +115,7 @@ func (f *fetcher) run(ctx context.Context) error {
 func (f *fetcher) resume() {
 	for _, p := range f.holding() {
 		p.applyRewind()
-		if p.rest != nil && !p.lane.Full() && !p.flow.stopped() {
+		if p.rest != nil && !p.lacksRoom() && !p.flow.stopped() {
 			if err := p.resume(&f.decompressor); err != nil {
 				p.undecodable++
 			}
@@ -148,7 +145,7 @@ func (f *fetcher) wanted() (parts []*partition, paused bool) {
 		if p.bound.excludes(p.next) && p.flow.rewind.Load() == nil {
 			continue
 		}
-		if p.lane.Full() || p.rest != nil || p.flow.stopped() {
+		if p.lacksRoom() || p.rest != nil || p.flow.stopped() {
 			p.stats.stall.Store(nil) // no response would end it
 			paused = true
 			continue
@@ -195,6 +192,9 @@ func (f *fetcher) fetch(ctx context.Context, parts []*partition, maxWait time.Du
 		return f.failed(ctx, parts, &kafka.Error{Op: "fetch from broker " + f.addr, Code: code})
 	}
 	f.fails.Over(f.consumer.opts.Logger, "fetching again", "broker", f.addr)
+	for _, p := range parts { // before any subtask wakes, so that one round of lookups covers the whole response
+		p.noteEnd(resp.Partition(f.bare(p), p.at.Partition))
+	}
 	left := map[*partition]bool{}
 	pause, bytes := false, 0
 	for _, p := range parts {
@@ -202,7 +202,6 @@ func (f *fetcher) fetch(ctx context.Context, parts []*partition, maxWait time.Du
 		if got != nil {
 			bytes += len(got.Records)
 		}
-		p.noteEnd(got)
 		if f.reroute(p, got) {
 			left[p] = true
 			continue
@@ -230,7 +229,7 @@ func (f *fetcher) fetch(ctx context.Context, parts []*partition, maxWait time.Du
 	if linger > 0 && slices.ContainsFunc(f.holding(), (*partition).mayLag) {
 		linger = min(linger, f.consumer.opts.PausedWait)
 	}
-	return sleep.For(ctx, linger)
+	return f.lingerFor(ctx, linger)
 }
 
 // batchSlack is the inverse of the share by which the full batches of a producer may differ in

@@ -29,8 +29,10 @@ type Lane struct {
 	damaged bool
 	// most is the argument of Limit, or 0.
 	most int
-	// known is the subtask's own index of the partitions.
-	known map[record.SourcePartition]*partition
+	// known is the subtask's own index of the partitions, and listed has them in the order of their discovery.
+	known  map[record.SourcePartition]*partition
+	listed []*partition
+	hold   hold
 	// resumed holds fetches that were set aside and come before the queue. asideBytes is the size of
 	// those that are still set aside; bytes does not include it.
 	resumed    fifo.Queue[*fetched]
@@ -91,16 +93,25 @@ func (l *Lane) batchLimit() int {
 // next sets reading to the next fetch, and reports whether there is one.
 func (l *Lane) next() bool {
 	l.reading, _ = l.resumed.Pop()
-	for l.reading == nil && l.size.Load() > 0 {
-		l.mu.Lock()
-		f, _ := l.mu.queue.Pop()
-		l.mu.Unlock()
-		l.size.Add(-1)
+	for l.reading == nil {
+		f := l.nextUnheld()
+		if f == nil {
+			return false
+		}
 		if l.admit(f) {
 			l.reading = f
 		}
 	}
-	return l.reading != nil
+	return true
+}
+
+// pop removes the first fetch from the queue, which must not be empty.
+func (l *Lane) pop() *fetched {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	f, _ := l.mu.queue.Pop()
+	l.size.Add(-1)
+	return f
 }
 
 // Release gives a batch back that came from Poll. Its records must not be used any more, nor the

@@ -28,6 +28,7 @@ func (c *Consumer) Run(ctx context.Context) error {
 	for _, at := range c.sites {
 		g.Go(func() error { return c.manage(ctx, g, at) })
 	}
+	g.Go(func() error { return c.findTableEnds(ctx) })
 	if c.cluster.Rack() != "" {
 		g.Go(func() error { return c.pollLeaders(ctx) })
 	}
@@ -202,9 +203,12 @@ func (c *Consumer) discover(ctx context.Context, source int32, s Source) error {
 }
 
 // giveUp tells the manager that partitions are without a holder.
-func (f *fetcher) giveUp() {
+func (f *fetcher) giveUp() { signal(f.lost) }
+
+// signal wakes the reader of a channel with a capacity of one. It never blocks.
+func signal(wake chan<- struct{}) {
 	select {
-	case f.lost <- struct{}{}:
+	case wake <- struct{}{}:
 	default:
 	}
 }

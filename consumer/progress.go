@@ -138,21 +138,32 @@ func (c *Consumer) AtEnd() bool {
 	})
 }
 
-// partition returns a partition of the lane, or nil if it has no start offset yet. It takes the
-// consumer's lock only after a partition was added.
+// partition returns a partition of the lane, or nil if it has no start offset yet.
 func (l *Lane) partition(at record.SourcePartition) *partition {
-	if p := l.known[at]; p != nil || l.added.Load() == int64(len(l.known)) {
-		return p
+	l.index()
+	return l.known[at]
+}
+
+// partitions returns all partitions of the lane that have a start offset.
+func (l *Lane) partitions() []*partition {
+	l.index()
+	return l.listed
+}
+
+// index updates known and listed. It takes the consumer's lock only after a partition was added.
+func (l *Lane) index() {
+	if l.added.Load() == int64(len(l.listed)) {
+		return
 	}
-	l.known = map[record.SourcePartition]*partition{}
+	l.known, l.listed = map[record.SourcePartition]*partition{}, nil
 	l.consumer.mu.Lock()
 	defer l.consumer.mu.Unlock()
 	for _, p := range l.consumer.mu.parts {
 		if p.lane == l {
 			l.known[p.at] = p
+			l.listed = append(l.listed, p)
 		}
 	}
-	return l.known[at]
 }
 
 // noteEnd stores the last stable offset of a response, before its records are pushed. A follower
@@ -263,18 +274,23 @@ func (c *Consumer) pollLeaders(ctx context.Context) error {
 		if err := sleep.ForTick(ctx, leaderPoll); err != nil {
 			return err
 		}
-		if parts := c.watchedAtFollowers(); len(parts) > 0 {
+		if parts := c.partitionsWhere((*partition).isWatchedAtFollower); len(parts) > 0 {
 			c.askLeaders(ctx, parts)
 		}
 	}
 }
 
-func (c *Consumer) watchedAtFollowers() map[kafka.TopicPartition][]*partition {
+func (p *partition) isWatchedAtFollower() bool {
+	return p.progress.watched.Load() && p.progress.atFollower.Load()
+}
+
+// partitionsWhere returns the selected partitions. Several sources may read the same one.
+func (c *Consumer) partitionsWhere(selects func(*partition) bool) map[kafka.TopicPartition][]*partition {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	parts := map[kafka.TopicPartition][]*partition{}
 	for _, p := range c.mu.parts {
-		if p.progress.watched.Load() && p.progress.atFollower.Load() {
+		if selects(p) {
 			tp := kafka.TopicPartition{Topic: p.topic, Partition: p.at.Partition}
 			parts[tp] = append(parts[tp], p)
 		}

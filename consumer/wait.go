@@ -1,6 +1,10 @@
 package consumer
 
-import "time"
+import (
+	"context"
+	"slices"
+	"time"
+)
 
 // An idle job skips checkpoints. Once a barrier is overdue by idleAfter, an empty fetch may take idleWait.
 // A broker still answers as soon as a record arrives. idleWait is below sight.Jitter, so it is no outage.
@@ -23,7 +27,7 @@ func (c *Consumer) maxWait(now time.Time) time.Duration {
 // mayLag reports whether records may be waiting for the next fetch. The responses of a backlog can be
 // small too, as with good compression.
 func (p *partition) mayLag() bool {
-	return p.flow.stopped() || p.flow.rewind.Load() != nil || p.lane.Full() || p.next < p.progress.end.Load()
+	return p.flow.stopped() || p.flow.rewind.Load() != nil || p.lacksRoom() || p.next < p.progress.end.Load()
 }
 
 // linger returns the delay before the next fetch, after a response of the given size. Only small
@@ -40,6 +44,28 @@ func (c *Consumer) linger(bytes int) time.Duration {
 		}
 	}
 	return o.Linger
+}
+
+// lingerFor waits for d, or until a stream waits for a fetch of its table.
+func (f *fetcher) lingerFor(ctx context.Context, d time.Duration) error {
+	if d <= 0 {
+		return ctx.Err()
+	}
+
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-timer.C:
+			return nil
+		case <-f.hurry:
+			if slices.ContainsFunc(f.holding(), (*partition).needsFetch) {
+				return nil
+			}
+		}
+	}
 }
 
 // ExpectBarrier tells when the next barrier is due. No fetch lingers just before that: a record

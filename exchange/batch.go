@@ -23,7 +23,7 @@ const (
 // The memory overhead of a received batch: the approximate sizes of a record.Batch with its queue
 // entry, a record.Record and a record.Header.
 const (
-	batchWeight  = 192
+	batchWeight  = 216
 	recordWeight = 120
 	headerWeight = 48
 )

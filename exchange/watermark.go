@@ -27,20 +27,35 @@ func (c *Channel) SendWatermark(w record.Watermark) {
 }
 
 // maxWatermark is the most bytes that a watermark takes in a frame, without its leads.
-const maxWatermark = 1 + 8*binary.MaxVarintLen64
+const maxWatermark = 1 + 10*binary.MaxVarintLen64
 
-// loadingFlag is the only flag of a watermark.
-const loadingFlag = 1
+// The flags of a watermark. Plan version 2 has only loadingFlag.
+const (
+	loadingFlag = 1 << iota
+	roundsFlag
+	roundsLoadingFlag
+	firstUnknownFlag
+)
 
 func appendWatermark(to []byte, w record.Watermark) []byte {
 	var flags byte
 	if w.Loading {
 		flags |= loadingFlag
 	}
+	if w.Rounds.Passed != 0 || w.Rounds.Joined != 0 {
+		flags |= roundsFlag
+	}
+	if w.Rounds.Loading {
+		flags |= roundsLoadingFlag
+	}
 	to = append(to, flags)
 	f := &w.Front
 	for _, t := range [...]int64{w.Time, w.Greatest, f.Read, f.Settled, f.Released, f.Greatest, f.Current, f.Written} {
 		to = binary.AppendVarint(to, t)
+	}
+	if flags&roundsFlag != 0 {
+		to = binary.AppendVarint(to, w.Rounds.Passed)
+		to = binary.AppendVarint(to, w.Rounds.Joined)
 	}
 	if w.Leads != nil { // they fill the rest of the frame
 		for _, lead := range *w.Leads {
@@ -60,13 +75,17 @@ func decodeWatermark(body []byte) (record.Watermark, error) {
 		Read: d.varint(), Settled: d.varint(), Released: d.varint(), Greatest: d.varint(), Current: d.varint(),
 		Written: d.varint(),
 	}
+	if flags&roundsFlag != 0 {
+		w.Rounds = record.Rounds{Passed: d.varint(), Joined: d.varint()}
+	}
+	w.Rounds.Loading = flags&roundsLoadingFlag != 0
 	for !d.failed && d.at < len(body) {
 		if w.Leads == nil {
 			w.Leads = new(record.Leads)
 		}
 		*w.Leads = append(*w.Leads, record.Lead{Watermark: d.varint(), Slowest: d.varint(), Furthest: d.varint()})
 	}
-	if d.failed || flags > loadingFlag {
+	if d.failed || flags >= firstUnknownFlag {
 		return w, errBody
 	}
 	return w, nil

@@ -85,6 +85,20 @@ type Watermark struct {
 	// Leads is set only in the watermarks with which subtasks tell each other how far their sources
 	// are. Min and Raise leave it out.
 	Leads *Leads
+	// Rounds serves the streams that wait for the tables of their lookups. Operators get the zero value.
+	Rounds Rounds
+}
+
+// Rounds tells how far the job has got with reading the tables of lookups. In each numbered round, it
+// reads them to their current ends.
+type Rounds struct {
+	// Passed promises that all changes of that round have come. Beside Leads, it promises that for all
+	// lookups of the subtask.
+	Passed int64
+	// Joined is the last round that the subtask has begun. Loading is true while it reads the rows that
+	// such a table had at the start of the attempt. Like Leads, both are only for other subtasks.
+	Joined  int64
+	Loading bool
 }
 
 // Leads has one Lead for each group of sources that share operators with the same sources.
@@ -123,6 +137,7 @@ func (w *Watermark) Lower(other *Watermark) {
 	w.Loading = w.Loading || other.Loading
 	w.Greatest = max(w.Greatest, other.Greatest)
 	w.Leads = nil
+	w.Rounds = Rounds{Passed: min(w.Rounds.Passed, other.Rounds.Passed)}
 
 	f, g := &w.Front, &other.Front
 	f.Read = min(f.Read, g.Read)
@@ -137,7 +152,7 @@ func (w *Watermark) Lower(other *Watermark) {
 func (w Watermark) Raise(next Watermark) Watermark {
 	return Watermark{
 		Time: max(w.Time, next.Time), Loading: w.Loading && next.Loading, Greatest: max(w.Greatest, next.Greatest),
-		Front: w.Front.Raise(next.Front),
+		Front: w.Front.Raise(next.Front), Rounds: Rounds{Passed: max(w.Rounds.Passed, next.Rounds.Passed)},
 	}
 }
 

@@ -27,7 +27,23 @@ func (c *chain) announceStop(cp *checkpoint) {
 }
 
 // asyncFull reports whether the asynchronous step of c takes no records.
-func (c *chain) asyncFull() bool { return c.async != nil && (c.parked || c.async.Full()) }
+func (c *chain) asyncFull() bool {
+	return c.async != nil && (c.parked || c.async.Full() || c.awaitedRound > c.answeredRound && c.asyncBusy())
+}
+
+// passRound returns the round of lookups behind the asynchronous step of c. Like an aligned barrier, a
+// round keeps later records out until the earlier ones have their replies.
+func (c *chain) passRound(arrived int64) int64 {
+	c.awaitedRound = arrived
+	c.noteAnswered()
+	return c.answeredRound
+}
+
+func (c *chain) noteAnswered() {
+	if c.awaitedRound > c.answeredRound && !c.asyncBusy() {
+		c.answeredRound = c.awaitedRound
+	}
+}
 
 // asyncBusy reports whether the asynchronous step of c has unfinished work.
 func (c *chain) asyncBusy() bool { return c.async != nil && c.async.Waiting() > 0 }
@@ -80,6 +96,7 @@ func poll(s *Subtask, c *chain) (worked bool, err error) {
 		err = s.emit(i, &st.owed)
 		st.owed.Reset()
 	}
+	c.noteAnswered()
 	s.stats.Steps[i].Waiting.Store(int64(c.async.Waiting()))
 	return worked, err
 }

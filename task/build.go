@@ -34,6 +34,7 @@ func New(o Options) (*Subtask, error) {
 	s.pause.untold, s.pause.replayed = o.Paused, s.reporter.replayed
 	s.pause.lasts.Store(o.Paused)
 	s.gate = newGate(o.Source, o.Plan)
+	s.lookups = newLookups(s)
 	buildChains(s)
 	var err error
 	if s.time, err = buildWatermarks(s); err != nil {
@@ -200,6 +201,7 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 	ctx.DeadLetters = func(source int32) bool {
 		return st.RejectionFor(source, deadletter.FunctionError{}).Policy == topology.DeadLetter
 	}
+	ctx.LookupClock = s.lookups.clock(s)
 	connectClock(s, &ctx)
 	s.steps[i].operator, err = st.New(ctx)
 	if st.Async && err == nil {

@@ -58,6 +58,8 @@ type chain struct {
 	ended bool
 	// async is the operator of the first step, if that is asynchronous.
 	async verb.Async
+	// awaitedRound is the last round of lookups to wait for that step, and answeredRound the last one to pass it.
+	awaitedRound, answeredRound int64
 	// retriers are those of its steps, and paused counts the paused ones.
 	retriers []*retrier
 	paused   int

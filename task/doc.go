@@ -79,6 +79,11 @@
 // the records that are unanswered after Options.StopPatience (park.go). If an edited plan cannot use
 // such records, their input records pass chain 0 again (reread.go).
 //
+// # Lookups
+//
+// The records of a lookup's stream stay unread until its table is current (lookups.go). Only sources
+// wait for that, so barriers pass as usual.
+//
 // # Retries
 //
 // A step that cannot handle an event now pauses (retry.go). It holds the records that reach it, its

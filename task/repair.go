@@ -103,7 +103,7 @@ func (w *watermarks) appliedAtCut(c *chain) bool {
 	}
 
 	return !slices.ContainsFunc(w.chains[c.index].nodes, func(n *watermarkNode) bool {
-		last := minimum(n.in)
+		last, _ := n.input()
 		last.Front.Current = n.applied.Front.Current // it follows the wall clock
 		return last != n.applied
 	})

@@ -143,7 +143,10 @@ func (w *watermarks) nodeOf(c *chain, i int) *watermarkNode {
 }
 
 // isCurrent reports whether n has finished the work of the last watermark that has reached it.
-func (n *watermarkNode) isCurrent() bool { return !n.more && n.applied == minimum(n.in) }
+func (n *watermarkNode) isCurrent() bool {
+	w, _ := n.input()
+	return !n.more && n.applied == w
+}
 
 // advanceAtBarrier is advanceNode outside a pass.
 func (w *watermarks) advanceAtBarrier(s *Subtask, c *chain, n *watermarkNode) error {

@@ -53,7 +53,8 @@ type Subtask struct {
 	stats    Stats
 	probe    Probe
 	// time is nil in a plan without watermarks.
-	time *watermarks
+	time    *watermarks
+	lookups *lookups
 	// paused counts the steps that wait for a retry.
 	paused int
 	// gate is nil in a plan without gated steps.
@@ -271,7 +272,7 @@ func (s *Subtask) obey() (bool, error) {
 			}
 		}
 		s.checkpointOf(b).idle = s.opts.ReportIdle && s.activity.barrier()
-		s.time.start()
+		s.time.start(s)
 		if err := s.pass(s.chains[0], b); err != nil {
 			return false, err
 		}
@@ -296,6 +297,7 @@ func (s *Subtask) read() (bool, error) {
 		return false, nil
 	}
 	s.probe.enter(Reading)
+	s.lookups.wait(s)
 	b := s.opts.Source.Poll()
 	if b == nil {
 		return false, nil
@@ -308,6 +310,7 @@ func (s *Subtask) read() (bool, error) {
 		}
 	}
 	s.advance(b)
+	s.lookups.noteRead(s, b)
 	if len(b.Records) > 0 {
 		s.activity.read(s.seen)
 	}

@@ -76,8 +76,11 @@ type watermarkNode struct {
 	// in points to the watermarks of the streams that lead here.
 	in  []*record.Watermark
 	out record.Watermark
-	// applied is the minimum of in at the last pass.
+	// applied and round are the results of input at the last pass.
 	applied record.Watermark
+	round   int64
+	// passesRounds is true if the changes of a table may pass the node on their way to a lookup.
+	passesRounds bool
 	// step is -1 for an edge, which has channels.
 	step     int
 	channels []*exchange.Channel
@@ -86,6 +89,18 @@ type watermarkNode struct {
 	// of the table whose changes the step buffers.
 	reader     *sourceclock.Reader
 	buffersFor []*sourceclock.Reader
+}
+
+// input returns the minimum of n.in, with its round apart. Operators do not see the rounds of lookups.
+func (n *watermarkNode) input() (w record.Watermark, round int64) {
+	if len(n.in) == 0 {
+		return record.LastWatermark(), allRounds
+	}
+
+	w = minimum(n.in)
+	round = w.Rounds.Passed
+	w.Rounds = record.Rounds{}
+	return w, round
 }
 
 func (n *watermarkNode) usesClock() bool { return n.reader != nil || n.buffersFor != nil }
@@ -98,7 +113,7 @@ func buildWatermarks(s *Subtask) (*watermarks, error) {
 	}
 	w := &watermarks{
 		sources: make([]record.Watermark, len(p.Sources)), chains: make([]watermarkChain, len(p.Chains)),
-		told: record.NoWatermark(), hasCut: s.opts.Cut != nil,
+		told: record.NoWatermark(), hasCut: s.opts.Cut != nil, now: s.opts.Now(),
 	}
 	if sourceclock.Needed(p) {
 		input, ok := s.opts.Source.(ClockedSource)
@@ -114,7 +129,7 @@ func buildWatermarks(s *Subtask) (*watermarks, error) {
 			Input: gated, Transactions: transactions, Now: s.opts.Now,
 			Stopwatch: s.opts.Stopwatch, StartingWatermarks: s.opts.StartingWatermarks,
 			Budget:   cmp.Or(s.opts.ReadAhead, DefaultReadAhead),
-			Observer: observer, Lookahead: lookahead, Feed: s.opts.Feed,
+			Observer: observer, Lookahead: lookahead, Feed: s.opts.Feed, Awaits: s.lookups.awaits,
 		})
 		w.clock.Resume(s.opts.Idleness)
 		if s.opts.Bounded || s.opts.Finite {
@@ -159,6 +174,9 @@ func (w *watermarks) connect(s *Subtask) {
 		})
 	}
 	w.connectReaders(nodes)
+	if s.lookups != nil {
+		s.lookups.connect(p, nodes)
+	}
 	feed := func(from *record.Watermark, targets []topology.Target) {
 		for _, t := range targets {
 			if n := nodes[t]; n != nil {
@@ -201,10 +219,6 @@ func (w *watermarks) connectReaders(nodes map[topology.Target]*watermarkNode) {
 }
 
 func minimum(all []*record.Watermark) (w record.Watermark) {
-	if len(all) == 0 {
-		return record.LastWatermark()
-	}
-
 	w = *all[0]
 	for _, one := range all[1:] {
 		w.Lower(one)
@@ -214,29 +228,40 @@ func minimum(all []*record.Watermark) (w record.Watermark) {
 
 // start makes sure that the restored watermarks precede the first barrier. Work that was due at the restored
 // checkpoint would otherwise not count as due. w may be nil.
-func (w *watermarks) start() {
+func (w *watermarks) start(s *Subtask) {
 	if w != nil && !w.started {
-		w.updateSources()
+		w.updateSources(s)
 	}
 }
 
-// updateSources advances the clock, and tells the other subtasks.
-func (w *watermarks) updateSources() {
-	if w.clock == nil {
-		return
-	}
+// updateSources advances the clock and the rounds of lookups, and tells the other subtasks. It reports
+// whether a round has moved.
+func (w *watermarks) updateSources(s *Subtask) (moved bool) {
 	w.started = true
-	w.tick = w.clock.Update(w.others)
-	w.wakeAt(w.tick)
-	for i := range w.sources {
-		w.sources[i] = w.clock.Watermark(i)
+	job := w.told
+	if w.clock != nil {
+		w.tick = w.clock.Update(w.others)
+		w.wakeAt(w.tick)
+		for i := range w.sources {
+			w.sources[i] = w.clock.Watermark(i)
+		}
+		job = w.clock.Job()
 	}
-	if job := w.clock.Job(); job != w.told {
+	if l := s.lookups; l != nil {
+		moved = l.update(s)
+		for i := range w.sources {
+			w.sources[i].Rounds.Passed = l.roundOf(i)
+		}
+		job.Rounds = l.member.Status()
+	}
+
+	if job != w.told {
 		w.told = job
 		for _, ch := range w.tell {
 			ch.SendWatermark(job)
 		}
 	}
+	return moved
 }
 
 func (w *watermarks) wakeAt(t time.Time) {
@@ -270,8 +295,8 @@ func (w *watermarks) advance(s *Subtask, c *chain) (worked bool, err error) {
 		return false, nil
 	}
 	if c.index == 0 {
-		worked = w.relay(s)
-		w.updateSources()
+		relayed := w.relay(s)
+		worked = w.updateSources(s) || relayed
 	}
 	c.rest.beginPass(w.tick)
 	for ; pass.next < len(pass.nodes); pass.next++ {
@@ -292,8 +317,8 @@ func (w *watermarks) advance(s *Subtask, c *chain) (worked bool, err error) {
 }
 
 func (w *watermarks) advanceNode(s *Subtask, n *watermarkNode) (worked bool, err error) {
-	next := minimum(n.in)
-	n.applied = next
+	n.applied, n.round = n.input()
+	next := n.applied
 	if n.step >= 0 && s.steps[n.step].timed != nil {
 		p, err := fire(s, n.step, next)
 		if err != nil {
@@ -311,6 +336,7 @@ func (w *watermarks) advanceNode(s *Subtask, n *watermarkNode) (worked bool, err
 	if n.reader != nil {
 		next = n.reader.Raise(next)
 	}
+	next.Rounds.Passed = s.lookups.roundBehind(s, n)
 	if next == n.out {
 		return worked, nil
 	}

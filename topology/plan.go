@@ -55,6 +55,16 @@ type Chain = physical.Chain
 // Step is one operator in a chain.
 type Step = physical.Step
 
+// LookupPart tells which part of a lookup a step is. It is zero for any other step.
+type LookupPart = physical.LookupPart
+
+// The records of LookupStream and the changes of LookupTable meet in LookupJoin.
+const (
+	LookupStream = physical.LookupStream
+	LookupTable  = physical.LookupTable
+	LookupJoin   = physical.LookupJoin
+)
+
 // Rejection is the error handling for a record that a step cannot process.
 type Rejection = physical.Rejection
 

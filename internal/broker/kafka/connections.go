@@ -29,11 +29,13 @@ const (
 	Produce
 	// Ledger is for the witness record and for reading it back.
 	Ledger
+	// Ends is for the end offsets that records wait for.
+	Ends
 )
 
 // String names the purpose, for errors and logs.
 func (p Purpose) String() string {
-	return [...]string{"control", "transaction", "fetch", "produce", "ledger"}[p]
+	return [...]string{"control", "transaction", "fetch", "produce", "ledger", "ends"}[p]
 }
 
 type connKey struct {
@@ -49,7 +51,7 @@ type connections struct {
 	tls     TLS
 	sasl    SASL
 	network tcp.Network
-	configs [Ledger + 1]*sarama.Config
+	configs [Ends + 1]*sarama.Config
 	mu      struct {
 		sync.Mutex
 		open   map[connKey]*Conn

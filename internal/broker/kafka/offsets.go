@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 
 	"github.com/IBM/sarama"
 )
@@ -37,9 +38,27 @@ const (
 func (c *Cluster) ListOffsets(
 	ctx context.Context, parts []TopicPartition, at int64, isolation sarama.IsolationLevel,
 ) (map[TopicPartition]int64, error) {
+	return c.listAll(ctx, parts, offsetQuery{at, isolation, Control})
+}
+
+// LastStable is ListOffsets for the last stable offsets, on connections that no other request delays.
+func (c *Cluster) LastStable(ctx context.Context, parts []TopicPartition) (map[TopicPartition]int64, error) {
+	return c.listAll(ctx, parts, offsetQuery{Latest, ReadCommitted, Ends})
+}
+
+// offsetQuery has the arguments of ListOffsets, and the connections to use.
+type offsetQuery struct {
+	at        int64
+	isolation sarama.IsolationLevel
+	purpose   Purpose
+}
+
+func (c *Cluster) listAll(
+	ctx context.Context, parts []TopicPartition, q offsetQuery,
+) (map[TopicPartition]int64, error) {
 	found := make(map[TopicPartition]int64, len(parts))
 	try := func() error {
-		err := c.listEach(ctx, parts, at, isolation, found)
+		err := c.listEach(ctx, parts, q, found)
 		switch {
 		case len(found) == len(parts):
 			return nil
@@ -96,7 +115,7 @@ func topicsOf(parts []TopicPartition) []string {
 
 // listOnce asks each leader for what is not found yet, and returns the gravest error.
 func (c *Cluster) listOnce(
-	ctx context.Context, parts []TopicPartition, at int64, isolation sarama.IsolationLevel, found map[TopicPartition]int64,
+	ctx context.Context, parts []TopicPartition, q offsetQuery, found map[TopicPartition]int64,
 ) error {
 	requests := map[string]*sarama.OffsetRequest{}
 	var worst error
@@ -115,19 +134,32 @@ func (c *Cluster) listOnce(
 			continue
 		}
 		if requests[addr] == nil {
-			requests[addr] = &sarama.OffsetRequest{Version: 5, IsolationLevel: isolation}
+			requests[addr] = &sarama.OffsetRequest{Version: 5, IsolationLevel: q.isolation}
 		}
-		requests[addr].AddBlock(p.Topic, p.Partition, at, 1)
+		requests[addr].AddBlock(p.Topic, p.Partition, q.at, 1)
 	}
-	for addr, req := range requests {
-		resp, err := Call(ctx, c, Control, addr,
-			func(b *sarama.Broker) (*sarama.OffsetResponse, error) { return b.GetAvailableOffsets(req) })
+
+	var mu sync.Mutex // guards found and worst
+	ask := func(addr string) {
+		resp, err := Call(ctx, c, q.purpose, addr,
+			func(b *sarama.Broker) (*sarama.OffsetResponse, error) { return b.GetAvailableOffsets(requests[addr]) })
+		mu.Lock()
+		defer mu.Unlock()
 		if err != nil {
 			note(fmt.Errorf("list offsets: %w", err))
-			continue
+			return
 		}
 		note(collect(resp, found))
 	}
+	var leaders sync.WaitGroup
+	for addr := range requests {
+		if len(requests) == 1 {
+			ask(addr)
+		} else {
+			leaders.Go(func() { ask(addr) })
+		}
+	}
+	leaders.Wait()
 	return worst
 }
 

@@ -9,8 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/IBM/sarama"
-
 	"github.com/weirstream/weir/internal/broker/subscription"
 )
 
@@ -104,15 +102,15 @@ func (c *Cluster) partitionsIn(cluster *Cluster, parts []TopicPartition) (own []
 
 // listEach is listOnce for partitions in any cluster.
 func (c *Cluster) listEach(
-	ctx context.Context, parts []TopicPartition, at int64, isolation sarama.IsolationLevel, found map[TopicPartition]int64,
+	ctx context.Context, parts []TopicPartition, q offsetQuery, found map[TopicPartition]int64,
 ) error {
 	if len(c.remotes) == 0 {
-		return c.listOnce(ctx, parts, at, isolation, found)
+		return c.listOnce(ctx, parts, q, found)
 	}
 	missing := slices.DeleteFunc(slices.Clone(parts), func(p TopicPartition) bool { _, have := found[p]; return have })
 	return c.each(topicsOf(missing), func(in *Cluster, _ []string) error {
 		listed := map[TopicPartition]int64{}
-		err := in.listOnce(ctx, c.partitionsIn(in, missing), at, isolation, listed)
+		err := in.listOnce(ctx, c.partitionsIn(in, missing), q, listed)
 		in.qualifyOffsets(found, listed)
 		return err
 	})

@@ -50,7 +50,7 @@ func (c *Cluster) Since(ctx context.Context, parts []TopicPartition, t time.Time
 // listNow asks each leader once.
 func (c *Cluster) listNow(ctx context.Context, parts []TopicPartition, at int64) (map[TopicPartition]int64, error) {
 	found := make(map[TopicPartition]int64, len(parts))
-	err := c.listEach(ctx, parts, at, sarama.ReadUncommitted, found)
+	err := c.listEach(ctx, parts, offsetQuery{at, sarama.ReadUncommitted, Control}, found)
 	if err != nil {
 		_ = c.Refresh(ctx, topicsOf(parts)...) // the next call reports any lasting error
 	}

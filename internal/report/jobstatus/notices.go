@@ -178,6 +178,10 @@ func explainInputNotice(n Notice, cause notice.Cause, subject string) string {
 	case notice.VersionExpired:
 		return fmt.Sprintf("%s found no version of its table for %s with a time before join.history. "+
 			"Matches may be missing. Raise join.history, or in SQL the TTL.", subject, counted(n.Count, "row"))
+	case notice.TableBehind:
+		return fmt.Sprintf("%s read %s without waiting for the tables of lookups, because those had not caught up "+
+			"after 10s. Such a record can miss a new row or find an old one. Check the lag and the partition "+
+			"leaders of the tables.", subject, records)
 	case notice.NullKeyPart:
 		return fmt.Sprintf("%s received %s with a null part in the key, or an empty key. "+
 			"deduplicate takes nulls as equal, so it may drop unrelated records. "+

@@ -97,6 +97,8 @@ const (
 	// DelayedJoined counts the records that an interval join took behind the watermark. Some of their
 	// matches may have left.
 	DelayedJoined
+	// TableBehind counts the records that a source has read after its wait for the tables of lookups timed out.
+	TableBehind
 	// UnsettledHeld counts the rows of a netted sink at each checkpoint that has waited for them in vain.
 	// UnsettledWritten counts those that were written although they may show a part of a change.
 	UnsettledHeld
@@ -135,6 +137,7 @@ var names = [causes]string{
 	LeftBeforeMatch: "left_before_match", RightBeforeMatch: "right_before_match", FirstMatch: "first_match",
 	KeyMoved: "key_moved", MatchCut: "match_cut", FieldNulled: "field_nulled", KafkaKeyKept: "kafka_key_kept",
 	DeleteDropped: "delete_dropped", KeyShared: "key_shared", VersionExpired: "version_expired",
+	TableBehind:   "table_behind",
 	DelayedJoined: "delayed_joined", ClockSkew: "clock_skew", HistoryMixed: "history_mixed",
 	UnsettledHeld: "unsettled_held", UnsettledWritten: "unsettled_written",
 	DeletedEarly: "deleted_early", ErrorReplaced: "error_replaced", NullDropped: "null_dropped",

@@ -51,6 +51,8 @@ type Options struct {
 	// Budget is the number of bytes that a partition may read ahead of the others.
 	Budget int64
 	Feed   Feed
+	// Awaits, unless it is nil, reports whether streams wait for further records of a partition.
+	Awaits func(record.SourcePartition) bool
 }
 
 // Clock belongs to the goroutine of its subtask, except for Status.
@@ -349,7 +351,7 @@ func (c *Clock) Update(others []*record.Watermark) time.Time {
 	c.own.Leads = c.ownLeads(told.Leads)
 	loading := c.own.Loading || slices.ContainsFunc(others, func(w *record.Watermark) bool { return w.Loading })
 	for _, p := range c.partitions {
-		if paused := p.tooFarAhead(loading, c.opts.Budget); paused != p.paused {
+		if paused := p.tooFarAhead(loading, c.opts.Budget) && !c.isAwaitedTable(p); paused != p.paused {
 			p.paused = paused
 			p.future.survey.undelivered = 0 // the input may fetch them again, and find fewer
 			c.opts.Input.Pause(p.at, paused)
@@ -360,6 +362,21 @@ func (c *Clock) Update(others []*record.Watermark) time.Time {
 		c.moved = watch
 	}
 	return c.nextTick(instant{wall, watch})
+}
+
+// isAwaitedTable reports whether p must not pause, because it would wait for the streams that wait for it.
+func (c *Clock) isAwaitedTable(p *partition) bool {
+	return p.source.table && c.opts.Awaits != nil && c.opts.Awaits(p.at)
+}
+
+// LoadsLookups reports whether the table of a lookup is loading in this subtask, as of the last Update.
+func (c *Clock) LoadsLookups() bool {
+	for i := range c.sources {
+		if s := &c.sources[i]; s.awaited && s.watermark.Loading {
+			return true
+		}
+	}
+	return false
 }
 
 // look asks the consumer how far a partition is from its end, and finds out whether it is idle. The

@@ -37,6 +37,8 @@ type Demand struct {
 	// condition on the value drops those for a sink on purpose.
 	TableDeletes, SinkDeletes bool
 
+	// lookup is true if the records reach a join with at: latest, which dates deletions by Kafka timestamps.
+	lookup bool
 	// read is true if the stream has a reader. scanned is true if it has only one, which leads to a
 	// scan of each value under the same on_error policy.
 	read, scanned bool
@@ -81,6 +83,7 @@ func (d *Demand) addReader(o *OperatorNode, side int, hasTTL bool) {
 	d.Lateness = d.Lateness || o.Demand.Lateness || c.ReportsLate
 	d.Expiry = d.Expiry || o.Demand.Expiry || c.Time == verb.InOrderWithExpiry || c.Time == verb.OnArrivalWithExpiry
 	d.Sorted = d.Sorted || o.Demand.Sorted || hasTTL
+	d.lookup = d.lookup || o.leadsToLookup()
 	d.Order = d.Order || o.needsOrder(side)
 	d.History = d.History || o.needsHistory(side)
 	d.addVersionReader(o, side)
@@ -89,6 +92,10 @@ func (d *Demand) addReader(o *OperatorNode, side int, hasTTL bool) {
 	}
 	d.addJoinReader(o, side)
 	d.scanned, d.read = !d.read && o.scansForInput(), true
+}
+
+func (o *OperatorNode) leadsToLookup() bool {
+	return o.Demand.lookup || o.Sides != nil && o.Compiled.TwoInputs.AwaitsTable
 }
 
 // addDeletes adds the needs of o, which passes tombstones on.

@@ -52,6 +52,9 @@ type OperatorContext struct {
 	Fronts bool
 	// WithoutKafka is true if the records come from files or a test. A TTL then ignores when they arrive.
 	WithoutKafka bool
+	// LookupClock measures for how long a lookup remembers deleted rows. It is nil unless streams wait
+	// for their tables.
+	LookupClock func() time.Duration
 	// Now is the wall clock.
 	Now func() time.Time
 	// Reject applies the on_error policy to a record that could not be processed: nil means that the record is dealt with

@@ -179,7 +179,8 @@ func (s *SourceNode) BuildTime(ctx OperatorContext) (Operator, error) {
 		From: s.Extraction.Program, Frame: f, Unit: s.Extraction.Unit, Ahead: s.Time.Ahead, Now: ctx.Now, Stamp: ctx.Stamp,
 		Tolerance: s.Time.ClockTolerance(), Early: ctx.Early, Notices: ctx.Notices, DatesDeletes: s.DatesDeletes(),
 		KeepsInvalid:   s.Time.KeepsInvalid,
-		KeepsKafkaTime: s.KeepsTimestamps || s.Demand.Sorted || s.Demand.Expiry, ShowsKafkaTime: s.KeepsTimestamps,
+		KeepsKafkaTime: s.KeepsTimestamps || s.Demand.Sorted || s.Demand.Expiry || s.Demand.lookup,
+		ShowsKafkaTime: s.KeepsTimestamps,
 	}, f), nil
 }
 

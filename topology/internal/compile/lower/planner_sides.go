@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // twoInputs plans an operator with two inputs: a step for each input, the exchange, and the verb.
@@ -13,6 +14,7 @@ func (p *planner) twoInputs(o *dag.OperatorNode) {
 	var inputs []*stream
 	st := p.verbStep(o, dag.ValidateNone)
 	st.New = p.plan.Shortcuts().Pairing(o, st.New)
+	st.Lookup = p.lookupPart(o, physical.LookupJoin)
 	for side := range o.Sides {
 		for _, from := range o.Sides[side].From {
 			if p.graph.File(from) != nil {
@@ -61,16 +63,28 @@ func (p *planner) side(o *dag.OperatorNode, side int, from string) *stream {
 	if p.graph.Stream(from).Unvalidated {
 		v = dag.ValidateAll
 	}
+	part := physical.LookupStream
+	if side == verb.Right {
+		part = physical.LookupTable
+	}
 	out := p.append(&s, physical.Step{
 		Name: name, Role: dag.RoleSide, Does: "key " + key + " as the " + dag.SideNames[side] + " input",
 		Timed: o.Compiled.TwoInputs.Watermarks[side], New: p.setUp(build, v, &node.Shape),
-		VersionsOf: p.graph.VersionsOf(o, side),
+		VersionsOf: p.graph.VersionsOf(o, side), Lookup: p.lookupPart(o, part),
 	})
 	// The step also gives a key to a record without one.
 	if node.Key != nil || !node.Shape.Table || o.Compiled.TwoInputs.Broadcast {
 		out.route = unrouted
 	}
 	return out
+}
+
+// lookupPart returns part if o looks up the current rows of topics, and otherwise zero.
+func (p *planner) lookupPart(o *dag.OperatorNode, part physical.LookupPart) physical.LookupPart {
+	if !o.Compiled.TwoInputs.AwaitsTable || p.graph.File(o.Sides[verb.Right].From[0]) != nil {
+		return 0
+	}
+	return part
 }
 
 // addInput adds s to the inputs of an operator. The streams of one chain become one.

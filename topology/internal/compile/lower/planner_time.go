@@ -145,7 +145,8 @@ func (n *numberer) origin(dst []byte, r *record.Record, sources []string) []byte
 // watermarkEdge adds the edge over which the subtasks tell each other how far their sources are.
 func (p *planner) watermarkEdge() {
 	tracked := slices.ContainsFunc(p.plan.Sources, func(s physical.Source) bool { return s.Table || s.Time != nil })
-	if tracked && p.plan.Subtasks > 1 {
+	looksUp := slices.ContainsFunc(p.plan.Steps, func(s physical.Step) bool { return s.Lookup != 0 })
+	if (tracked || looksUp) && p.plan.Subtasks > 1 {
 		s := p.edge("watermarks", &stream{route: unrouted}, mainRoute, p.chain("watermarks"))
 		p.plan.Edges[s.origins[0].index].JobWatermark = true
 	}

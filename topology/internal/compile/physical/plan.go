@@ -144,6 +144,8 @@ type Step struct {
 	Backfill *backfill.Scan
 	// VersionsOf names the source whose table enters a join with at: as_of through this step.
 	VersionsOf string
+	// Lookup is set for the steps of a join with at: latest whose table comes from topics.
+	Lookup LookupPart
 
 	// partials precedes the step's name as a Destination of partial results. It is empty if the
 	// operator merges none.
@@ -153,6 +155,16 @@ type Step struct {
 	// usesFront is true if the step follows the record.Front.
 	usesFront bool
 }
+
+// LookupPart tells which part of a lookup a step is. It is zero for any other step.
+type LookupPart uint8
+
+// The records of LookupStream and the changes of LookupTable meet in LookupJoin.
+const (
+	LookupStream LookupPart = iota + 1
+	LookupTable
+	LookupJoin
+)
 
 // SetUsesFront sets the result of UsesFront.
 func SetUsesFront(s *Step, uses bool) { s.usesFront = uses }

@@ -91,7 +91,7 @@ func (o *Operator) limit(w record.Watermark) int64 {
 	case !o.ctx.Timed: // the watermark is an estimate that follows the wall clock on a quiet topic
 		w.Time = min(w.Time, o.newest)
 	}
-	return max(w.Time, record.Beginning+1)
+	return max(w.Time, o.afterHeld())
 }
 
 // ring fires the alarms that are due. On a stream with event time their results need a watermark.
@@ -192,7 +192,7 @@ func (o *Operator) handle(stored []byte, it *queue.Item) (err error) {
 	c.cause, c.order = &o.stored, order
 	c.begin(&o.stored)
 	c.inOrder = o.opts.Ordered && it.Time == c.Time
-	if wasSorted || !o.opts.Ordered && (it.Time == record.Beginning || o.backlog != nil) {
+	if wasSorted || !o.opts.Ordered && (it.Time < o.afterHeld() || o.backlog != nil) {
 		c.order = nil
 		o.restoreHeldOrigin(order)
 	}

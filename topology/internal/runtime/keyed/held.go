@@ -10,6 +10,17 @@ import (
 // more results than one part, or after a change to Options.Arrival. Held records are queued at
 // record.Beginning, and leave the queue in their order of arrival. The order of such an item has a
 // sequence number in front of the origin, or no origin if the record has none of its own.
+//
+// Items with the same time leave key by key. With Options.Holds, the records of different keys must keep
+// their order too, so their time is record.Beginning plus a sequence number. Plan version 2 adds nothing.
+
+// afterHeld returns a time after all held records, and before every event time.
+func (o *Operator) afterHeld() int64 {
+	if o.opts.Holds != nil && !o.opts.Ordered {
+		return record.Beginning / 2
+	}
+	return record.Beginning + 1
+}
 
 // holds reports whether r must wait, because it would overtake the table or held records.
 func (o *Operator) holds(r *record.Record) bool {
@@ -20,11 +31,15 @@ func (o *Operator) holds(r *record.Record) bool {
 }
 
 // holding reports whether the queue may have held records.
-func (o *Operator) holding() bool { return !o.queue.Ready() || o.queue.Next() == record.Beginning }
+func (o *Operator) holding() bool { return !o.queue.Ready() || o.queue.Next() < o.afterHeld() }
 
 // hold queues the record of the call behind the other held records of its key.
 func (o *Operator) hold(r *record.Record) error {
-	return o.buffer(r, record.Beginning, o.arrivalOrder(r))
+	at := record.Beginning
+	if o.opts.Holds != nil {
+		at += int64(o.queue.Sequence())
+	}
+	return o.buffer(r, at, o.arrivalOrder(r))
 }
 
 // arrivalOrder returns the order of a held record, without its last sequence number.
@@ -81,3 +96,6 @@ func (c *Call) InOrder() bool { return c.inOrder && c.Time > c.Renewed() }
 func (c *Call) WasSorted() bool {
 	return c.cause == &c.op.stored && c.cause.Stamp != nil && c.cause.Stamp.Origin != ""
 }
+
+// Loading reports whether a table upstream is still loading.
+func (c *Call) Loading() bool { return c.op.watermark.Loading }

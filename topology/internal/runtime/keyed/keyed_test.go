@@ -228,3 +228,19 @@ func FuzzReadRecord(f *testing.F) {
 		}
 	})
 }
+
+func TestHeldRecordsOfAllKeysKeepTheirOrder(t *testing.T) {
+	pass := func(c *Call, r *record.Record) error {
+		c.Pass(r.Key)
+		return nil
+	}
+	b := &bench{t: t, opts: Options{Holds: func(*record.Record) bool { return true }}, handler: funcs{record: pass}}
+	for _, key := range []string{"c", "a", "b", "a"} {
+		b.restart()
+		b.must(b.op.Process(&record.Batch{Records: []record.Record{{Key: []byte(key)}}}))
+	}
+	b.advance(record.Watermark{Time: record.NoTime})
+	if want := []string{"c@0", "a@0", "b@0", "a@0"}; !slices.Equal(b.out, want) {
+		t.Errorf("got %v, want %v", b.out, want)
+	}
+}

@@ -92,6 +92,9 @@ func (o *Operator) floor(r *record.Record) {
 // progress returns the watermark behind the results so far.
 func (o *Operator) progress(w record.Watermark, more bool) record.Watermark {
 	next := o.queue.Next()
+	if next < o.afterHeld() {
+		next = min(next, record.Beginning)
+	}
 	w.Loading = w.Loading || more
 	switch {
 	case more, next == record.Beginning:

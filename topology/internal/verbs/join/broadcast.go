@@ -105,6 +105,7 @@ type broadcastLookup struct {
 	*output
 	store   rowStore
 	indexes *indexes
+	recent  *recentChanges
 	// file has the rows of a file.
 	file []half
 	// lane is the result of storingLane, and nil without lanes.
@@ -115,7 +116,7 @@ type broadcastLookup struct {
 }
 
 func newBroadcastLookup(out *output, tables map[string]verb.Table) (*broadcastLookup, error) {
-	h := &broadcastLookup{output: out, store: newRowStore(out.join, tables)}
+	h := &broadcastLookup{output: out, store: newRowStore(out.join, tables), recent: newRecentChanges(out)}
 	h.indexes = newIndexes(out, tables[storedTable])
 	if h.pairing.KeepsOrder {
 		h.store.sizes, h.lane = nil, storingLane(h.ctx)
@@ -158,6 +159,9 @@ func (h *broadcastLookup) Record(c *keyed.Call, r *record.Record) error {
 		if e.final {
 			e.row = nil
 		}
+		if (old.Value == nil) != (e.row == nil) && h.recent.wants(c) {
+			h.recent.add(selected.Key, half{Key: e.key, Value: old.Value}, r)
+		}
 		row := storedRow{half: e.own(), tree: verb.Right, id: e.key, wrapped: r.Value}
 		h.indexes.remove(selected, &old)
 		h.indexes.add(selected, &row)
@@ -170,7 +174,7 @@ func (h *broadcastLookup) Record(c *keyed.Call, r *record.Record) error {
 
 func (h *broadcastLookup) lookUp(c, selected *keyed.Call, r *record.Record, left half) error {
 	var matches uint64
-	err := h.scan(c, selected, left, func(right half) (more bool, err error) {
+	visit := func(right half) (more bool, err error) {
 		if is, err := h.matchesOrReject(r, [2]half{left, right}); !is {
 			return true, err
 		}
@@ -182,6 +186,22 @@ func (h *broadcastLookup) lookUp(c, selected *keyed.Call, r *record.Record, left
 			return false, nil
 		}
 		return true, h.emit(c, r, [2]half{left, right})
+	}
+
+	deleted, inserted := h.recent.after(selected.Key, r)
+	for _, right := range deleted {
+		if _, err := visit(right); err != nil {
+			return err
+		}
+	}
+	if matches == 0 { // only a record that has matched a deleted row must not match its replacement
+		inserted = nil
+	}
+	err := h.scan(c, selected, left, func(right half) (more bool, err error) {
+		if inserted[string(right.Key)] {
+			return true, nil
+		}
+		return visit(right)
 	})
 	if err != nil || !h.standsAlone(verb.Left, matches) {
 		return err

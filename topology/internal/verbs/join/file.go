@@ -1,7 +1,6 @@
 package join
 
 import (
-	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -21,12 +20,4 @@ func (c *compiler) streamAndFile(two *verb.TwoInputs) {
 	}
 	c.streamAndTable(two)
 	c.join.File = true
-}
-
-// current returns the row that the table has for the key of the call.
-func (h *lookupJoin) current(c *keyed.Call) (half, error) {
-	if h.File {
-		return half{Key: c.Key, Value: h.ctx.Lookup(c.Key)}, nil
-	}
-	return load(c, h.rows)
 }

@@ -10,7 +10,8 @@ import (
 // and tables come first, so the current row is the one that is valid at the record's event time.
 type lookupJoin struct {
 	*output
-	rows verb.Table
+	rows   verb.Table
+	recent *recentChanges
 }
 
 func newLookup(out *output, tables map[string]verb.Table) (keyed.Handler, error) {
@@ -19,7 +20,7 @@ func newLookup(out *output, tables map[string]verb.Table) (keyed.Handler, error)
 		return newBroadcastLookup(out, tables)
 	}
 
-	h := lookupJoin{output: out, rows: tables[rightTable]}
+	h := lookupJoin{output: out, rows: tables[rightTable], recent: newRecentChanges(out)}
 	if out.Kind == rowsLatest {
 		return &latestRowLookup{h}, nil
 	}
@@ -39,7 +40,7 @@ func (h *lookupJoin) Record(c *keyed.Call, r *record.Record) error {
 	case e.final:
 		return store(c, h.rows, nil)
 	case !isLeft(r):
-		return store(c, h.rows, e.row)
+		return h.change(c, r, e.row)
 	case h.Kind == asOf && c.Time > r.Timestamp:
 		return h.late(r)
 	}
@@ -50,7 +51,7 @@ func (h *lookupJoin) Record(c *keyed.Call, r *record.Record) error {
 		keyless := *r
 		keyless.Key, result = nil, &keyless
 	} else if !e.nullPart {
-		if pair[verb.Right], err = h.current(c); err != nil {
+		if pair[verb.Right], err = h.find(c, r); err != nil {
 			return err
 		}
 	}
@@ -68,6 +69,36 @@ func (h *lookupJoin) Record(c *keyed.Call, r *record.Record) error {
 		passAs(c, r, result, value)
 	}
 	return err
+}
+
+// change stores a row of the table, or deletes it for nil.
+func (h *lookupJoin) change(c *keyed.Call, r *record.Record, row []byte) error {
+	if row == nil && h.recent.wants(c) {
+		old, err := load(c, h.rows)
+		if err != nil {
+			return err
+		}
+		if old.Value != nil {
+			h.recent.add(c.Key, old, r)
+		}
+	}
+	return store(c, h.rows, row)
+}
+
+// find returns the row that the table has for the key of the call, or that it has lost just after r.
+func (h *lookupJoin) find(c *keyed.Call, r *record.Record) (half, error) {
+	if h.File {
+		return half{Key: c.Key, Value: h.ctx.Lookup(c.Key)}, nil
+	}
+
+	row, err := load(c, h.rows)
+	if err != nil || row.Value != nil {
+		return row, err
+	}
+	if deleted, _ := h.recent.after(c.Key, r); len(deleted) > 0 {
+		return deleted[0], nil
+	}
+	return half{}, nil
 }
 
 // Timer implements keyed.Handler.

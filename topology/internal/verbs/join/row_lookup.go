@@ -58,7 +58,7 @@ func (h *latestRowLookup) Record(c *keyed.Call, r *record.Record) error {
 
 	var right half
 	if !e.nullKey && !e.nullPart {
-		if right, err = h.current(c); err != nil {
+		if right, err = h.find(c, r); err != nil {
 			return err
 		}
 	}

@@ -1,0 +1,119 @@
+package consumer
+
+import (
+	"cmp"
+	"slices"
+	"sync/atomic"
+
+	"github.com/weirstream/weir/internal/base/fifo"
+)
+
+// hold keeps the fetches of streams unread until the tables of their lookups are current. It lies
+// between the queue of a lane and Lane.admit. Its fields and the methods in this file belong to the
+// goroutine of the subtask, unless they say otherwise.
+type hold struct {
+	// streams is true for each source that waits. It is nil without lookups. Fetchers read it.
+	streams atomic.Pointer[[]bool]
+	// bytes is the size of the waiting fetches. Lane.bytes does not include it, so that the tables have
+	// room. Fetchers read it.
+	bytes atomic.Int64
+	// lifted is true from ReleaseAll to the next ReleaseNoted.
+	lifted bool
+	// released has the fetches that have waited. They come before the queue.
+	released fifo.Queue[*fetched]
+}
+
+// heldFetches is the part of a hold for one partition.
+type heldFetches struct {
+	waiting fifo.Queue[*fetched]
+	// noted is the end offset at the last NoteStreams. Records before allowed need not wait.
+	noted, allowed int64
+}
+
+func (h *hold) covers(p *partition) bool {
+	streams := h.streams.Load()
+	return streams != nil && (*streams)[p.at.Source]
+}
+
+func (h *hold) allows(f *fetched) bool {
+	return h.lifted || len(f.batches) == 0 || f.next <= f.partition.held.allowed
+}
+
+// HoldStreams makes the records of some sources wait for ReleaseNoted, and selects the sources for
+// TablesRead. Both lists have an element for each source, and are the same for all lanes.
+func (l *Lane) HoldStreams(streams, tables []bool) {
+	l.hold.streams.Store(&streams)
+	l.consumer.tables.sources.Store(&tables)
+}
+
+// HoldsRecords reports whether Poll has met records that must wait.
+func (l *Lane) HoldsRecords() bool { return l.hold.bytes.Load() > 0 }
+
+// NoteStreams notes the records that are known to be in Kafka, including those that are not fetched yet.
+func (l *Lane) NoteStreams() {
+	for _, p := range l.partitions() {
+		p.held.noted = max(p.progress.end.Load(), p.stats.fetched.Load())
+		if waiting := p.held.waiting.All(); len(waiting) > 0 { // a rewind lowers the fetch offset
+			p.held.noted = max(p.held.noted, slices.MaxFunc(waiting, byEnd).next)
+		}
+	}
+}
+
+func byEnd(a, b *fetched) int { return cmp.Compare(a.next, b.next) }
+
+// ReleaseNoted lets Poll return the records of the last NoteStreams.
+func (l *Lane) ReleaseNoted() {
+	l.hold.lifted = false
+	for _, p := range l.partitions() {
+		p.held.allowed = p.held.noted
+	}
+	l.releaseAllowed()
+}
+
+// ReleaseAll lets Poll return all records until the next ReleaseNoted.
+func (l *Lane) ReleaseAll() {
+	l.hold.lifted = true
+	l.releaseAllowed()
+}
+
+func (l *Lane) releaseAllowed() {
+	wasFull := l.full(l.hold.bytes.Load())
+	for _, p := range l.partitions() {
+		waiting := &p.held.waiting
+		for f, ok := waiting.First(); ok && l.hold.allows(f); f, ok = waiting.First() {
+			waiting.Pop()
+			l.bytes.Add(f.bytes)
+			l.hold.bytes.Add(-f.bytes)
+			l.hold.released.Push(f)
+		}
+	}
+	if wasFull {
+		l.consumer.kickAll()
+	}
+}
+
+// nextUnheld returns the next fetch that need not wait, or nil.
+func (l *Lane) nextUnheld() *fetched {
+	if f, ok := l.hold.released.Pop(); ok {
+		return f
+	}
+
+	for l.size.Load() > 0 {
+		f := l.pop()
+		p := f.partition
+		if !l.hold.covers(p) || p.held.waiting.Len() == 0 && l.hold.allows(f) {
+			return f
+		}
+		p.held.waiting.Push(f)
+		l.hold.bytes.Add(f.bytes)
+		l.vacate(f.bytes)
+	}
+	return nil
+}
+
+// lacksRoom reports whether backpressure stops the fetches of p. Waiting fetches count only against
+// streams. Any goroutine may call it.
+func (p *partition) lacksRoom() bool {
+	l := p.lane
+	return l.Full() || l.full(l.hold.bytes.Load()) && l.hold.covers(p)
+}

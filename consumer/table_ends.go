@@ -1,0 +1,94 @@
+package consumer
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync/atomic"
+
+	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/report/seldom"
+	"github.com/weirstream/weir/record"
+)
+
+// tableEnds finds the offsets to which a round must read the tables of lookups. One request serves all
+// lanes. The end in the last fetch response would not do, because it may be older than the stream's record.
+type tableEnds struct {
+	// sources is the list of tables from HoldStreams.
+	sources atomic.Pointer[[]bool]
+	// wanted is the last round that a lane has asked for. found is the one that partition.goal is set for.
+	wanted, found atomic.Int64
+	wake          chan struct{}
+	fails         seldom.Log
+}
+
+// TablesRead reports whether the lane's partitions of tables are polled up to the last stable offsets
+// that they had after the consumer's first call for a round. The subtask is woken once those are known.
+// A round must not begin before all lanes have finished the previous one.
+func (l *Lane) TablesRead(round int64) bool {
+	ends := &l.consumer.tables
+	if ends.wanted.Swap(round) != round {
+		signal(ends.wake)
+	}
+	return ends.found.Load() == round && !slices.ContainsFunc(l.partitions(), (*partition).isBeforeGoal)
+}
+
+// Awaits reports whether TablesRead waits for records of a partition.
+func (l *Lane) Awaits(at record.SourcePartition) bool {
+	p := l.partition(at)
+	return p != nil && p.isBeforeGoal()
+}
+
+func (p *partition) isBeforeGoal() bool { return p.stats.polled.Load() < p.goal.Load() }
+
+// needsFetch reports whether a round waits for records that are not fetched yet.
+func (p *partition) needsFetch() bool { return p.stats.fetched.Load() < p.goal.Load() }
+
+// findTableEnds serves TablesRead until ctx ends.
+func (c *Consumer) findTableEnds(ctx context.Context) error {
+	ends := &c.tables
+	for {
+		select {
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-ends.wake:
+		}
+
+		round := ends.wanted.Load()
+		for !c.setGoals(ctx) {
+			if err := sleep.For(ctx, unheldPause); err != nil {
+				return err
+			}
+		}
+		ends.found.Store(round)
+		for _, l := range c.lanes {
+			if l.hold.streams.Load() != nil {
+				c.opts.Wake(l.subtask)
+			}
+		}
+	}
+}
+
+// setGoals asks the leaders for the ends of the tables, and reports whether all have answered.
+func (c *Consumer) setGoals(ctx context.Context) bool {
+	isTable := *c.tables.sources.Load()
+	parts := c.partitionsWhere(func(p *partition) bool {
+		return isTable[p.at.Source] && !p.exhausted()
+	})
+	asking, cancel := context.WithTimeout(ctx, askTimeout)
+	defer cancel()
+	ends, err := c.cluster.LastStable(asking, slices.Collect(maps.Keys(parts)))
+	if err != nil && ctx.Err() == nil {
+		c.tables.fails.Warn(c.opts.Logger, "cannot get the end offsets of the tables of lookups, trying again", "error", err)
+	}
+
+	for tp, end := range ends {
+		for _, p := range parts[tp] {
+			p.goal.Store(p.bound.limit(end))
+			if holder := p.flow.holder.Load(); holder != nil && p.needsFetch() {
+				signal(holder.hurry)
+			}
+		}
+	}
+	return err == nil
+}

@@ -1,0 +1,159 @@
+// Package rounds makes streams wait until the tables of their lookups are current.
+//
+// Suppose that a service writes a customer and then an order. The order stays unread for one round:
+//
+//  1. Its subtask notes the ends of its streams, and begins the next round. The others do the same.
+//  2. Once all have joined, each asks Kafka for the ends of its tables. Those requests follow every
+//     noted record, so one of the ends includes the customer.
+//  3. A subtask that has read that far puts the round into the watermarks of its tables. The round
+//     follows the changes through all steps up to the lookups.
+//  4. Once the round has passed the lookups of all subtasks, the noted records are read.
+//
+// A busy table cannot prolong a round, because its end is fixed. A backlog needs few rounds, and a job
+// without input needs none. No clocks are compared. Checkpoints store nothing, because the records are unread.
+//
+// A subtask that has waited for Patience reads its streams freely until the round ends.
+package rounds
+
+import (
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/record"
+)
+
+const (
+	// Patience is the longest wait for one round.
+	Patience = 10 * time.Second
+	// Tick is the longest time between two calls of Wait, while the subtask can read.
+	Tick = 250 * time.Millisecond
+	// usualRound is the most that one round adds to Clock.
+	usualRound = 100 * time.Millisecond
+)
+
+// Input is what the rounds need of the consumer.
+type Input interface {
+	// HoldsRecords reports whether records of streams are waiting.
+	HoldsRecords() bool
+	// NoteStreams notes records that are in Kafka, including all waiting ones. ReleaseNoted delivers them.
+	NoteStreams()
+	ReleaseNoted()
+	// ReleaseAll delivers all records until the next ReleaseNoted.
+	ReleaseAll()
+	// TablesRead reports whether the tables are delivered up to ends that they had after some subtask's
+	// first call for the round.
+	TablesRead(round int64) bool
+}
+
+// Local is what a subtask knows of itself.
+type Local struct {
+	// Passed and Loading are those of record.Rounds.
+	Passed  int64
+	Loading bool
+	// Undelivered is true while a batch of the Input has not reached the operators.
+	Undelivered bool
+}
+
+// Member takes part in the rounds for one subtask, and belongs to its goroutine.
+type Member struct {
+	input Input
+	own   record.Rounds
+	// read is the last round whose tables the subtask has read, and ended the last one to pass all lookups.
+	read, ended int64
+	// loading is true while any subtask loads a table.
+	loading bool
+	// waited is the part of Patience that the round has used up to the time counted.
+	waited  time.Duration
+	counted time.Time
+	// clock is the result of Clock at changed, which is when a round last began or ended.
+	clock   time.Duration
+	changed time.Time
+}
+
+// NewMember returns a member before the first round.
+func NewMember(input Input, now time.Time) *Member { return &Member{input: input, changed: now} }
+
+// Update takes the steps that are due, and reports whether there were any. others has what Status
+// last returned in each other subtask.
+func (m *Member) Update(local Local, others []*record.Watermark, now time.Time) (moved bool) {
+	m.own.Passed, m.own.Loading = local.Passed, local.Loading
+	m.loading = local.Loading
+	passed, newest := local.Passed, m.own.Joined
+	for _, other := range others {
+		passed = min(passed, other.Rounds.Passed)
+		newest = max(newest, other.Rounds.Joined)
+		m.loading = m.loading || other.Rounds.Loading
+	}
+
+	if m.inRound() && min(passed, m.read) >= m.own.Joined {
+		m.end(now)
+		moved = true
+	}
+	if !m.inRound() && (newest > m.own.Joined || m.input.HoldsRecords()) {
+		m.join(now)
+		moved = true
+	}
+
+	mayRead := m.read < m.own.Joined && !local.Loading && !local.Undelivered
+	if mayRead && allJoined(others, m.own.Joined) && m.input.TablesRead(m.own.Joined) {
+		m.read = m.own.Joined
+		moved = true
+	}
+	return moved
+}
+
+func allJoined(others []*record.Watermark, round int64) bool {
+	return !slices.ContainsFunc(others, func(w *record.Watermark) bool { return w.Rounds.Joined < round })
+}
+
+func (m *Member) inRound() bool { return m.ended < m.own.Joined }
+
+func (m *Member) join(now time.Time) {
+	m.clock, m.changed = m.Clock(now), now
+	m.input.NoteStreams()
+	m.own.Joined++
+	m.counted = now
+}
+
+func (m *Member) end(now time.Time) {
+	m.clock, m.changed = m.Clock(now), now
+	m.input.ReleaseNoted()
+	m.ended = m.own.Joined
+	m.waited = 0
+}
+
+// Wait counts the time of a round, and reports whether it needs another call within Tick. The subtask
+// calls it whenever it is ready to read. A long gap counts as a short one, so backpressure or a paused
+// process does not use up Patience. Neither does the loading of a table at the start.
+func (m *Member) Wait(now time.Time) (again bool) {
+	if !m.inRound() || m.TimedOut() {
+		return false
+	}
+
+	if !m.loading && m.input.HoldsRecords() {
+		m.waited += min(now.Sub(m.counted), 2*Tick)
+	}
+	m.counted = now
+	if m.TimedOut() {
+		m.input.ReleaseAll()
+	}
+	return true
+}
+
+// TimedOut reports whether the streams are read without waiting.
+func (m *Member) TimedOut() bool { return m.waited >= Patience }
+
+// Status returns what the other subtasks need to know.
+func (m *Member) Status() record.Rounds { return m.own }
+
+// Read returns the round for the watermarks of the subtask's tables.
+func (m *Member) Read() int64 { return m.read }
+
+// Clock returns the time since NewMember, without the delays of slow rounds. A lookup must not forget a
+// deleted row while the record that needs it waits for such a round.
+func (m *Member) Clock(now time.Time) time.Duration {
+	if m.inRound() {
+		return m.clock + min(now.Sub(m.changed), usualRound)
+	}
+	return m.clock + now.Sub(m.changed)
+}

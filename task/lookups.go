@@ -1,0 +1,134 @@
+package task
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/task/internal/rounds"
+	"github.com/weirstream/weir/topology"
+)
+
+// allRounds is the round of a stream for which no lookup waits.
+const allRounds = math.MaxInt64
+
+// holdingSource is a Source that can make streams wait for the tables of their lookups.
+type holdingSource interface {
+	rounds.Input
+	// HoldStreams tells for each source whether it waits, and whether others wait for it.
+	HoldStreams(streams, tables []bool)
+	// Awaits reports whether a round needs further records of a partition.
+	Awaits(at record.SourcePartition) bool
+}
+
+// lookups connects package rounds to the sources and the watermarks of a subtask. It is nil if no stream waits.
+type lookups struct {
+	member *rounds.Member
+	source holdingSource
+	// streams and tables are the arguments of HoldStreams. No source is in both, or it would wait for itself.
+	streams, tables []bool
+	// joins has the node of each lookup.
+	joins []*watermarkNode
+}
+
+func newLookups(s *Subtask) *lookups {
+	source, holds := s.opts.Source.(holdingSource)
+	if !holds {
+		return nil
+	}
+
+	l, p := &lookups{source: source}, s.opts.Plan
+	for _, planned := range p.Sources {
+		isTable := leadsToLookup(p, topology.LookupTable, planned.Out...)
+		l.tables = append(l.tables, isTable)
+		l.streams = append(l.streams, !isTable && leadsToLookup(p, topology.LookupStream, planned.Out...))
+	}
+	if !slices.Contains(l.streams, true) {
+		return nil
+	}
+
+	source.HoldStreams(l.streams, l.tables)
+	l.member = rounds.NewMember(source, s.opts.Now())
+	return l
+}
+
+// leadsToLookup reports whether a part of a lookup is among the targets or downstream of them.
+func leadsToLookup(p *topology.Plan, part topology.LookupPart, targets ...topology.Target) bool {
+	return slices.ContainsFunc(p.Downstream(targets...), func(step int) bool { return p.Steps[step].Lookup == part })
+}
+
+// connect finds the nodes that the rounds pass. Behind the last step of a table, those are only edges.
+func (l *lookups) connect(p *topology.Plan, nodes map[topology.Target]*watermarkNode) {
+	for t, n := range nodes {
+		if t.Kind == topology.ToEdge {
+			n.passesRounds = leadsToLookup(p, topology.LookupJoin, t)
+			continue
+		}
+		n.passesRounds = leadsToLookup(p, topology.LookupTable, t)
+		if p.Steps[t.Index].Lookup == topology.LookupJoin {
+			l.joins = append(l.joins, n)
+		}
+	}
+}
+
+// update takes the due steps of the rounds, and reports whether there were any.
+func (l *lookups) update(s *Subtask) (moved bool) {
+	w := s.time
+	local := rounds.Local{Passed: allRounds, Undelivered: s.gate.holds()}
+	local.Loading = w.clock != nil && w.clock.LoadsLookups()
+	for _, n := range l.joins {
+		local.Passed = min(local.Passed, n.round)
+	}
+	return l.member.Update(local, w.others, w.now)
+}
+
+// roundOf returns the round for the watermark of a source.
+func (l *lookups) roundOf(source int) int64 {
+	if l.tables[source] {
+		return l.member.Read()
+	}
+	return allRounds
+}
+
+// roundBehind returns the round for the results of n, which has just done a part of its due work.
+func (l *lookups) roundBehind(s *Subtask, n *watermarkNode) int64 {
+	switch {
+	case l == nil:
+		return 0
+	case !n.passesRounds:
+		return allRounds
+	case n.more:
+		return n.out.Rounds.Passed
+	case n.step >= 0 && s.opts.Plan.Steps[n.step].Async:
+		return s.chains[s.opts.Plan.Steps[n.step].Chain].passRound(n.round)
+	}
+	return n.round
+}
+
+// wait counts the time for which the streams have waited. The subtask must be ready to read.
+func (l *lookups) wait(s *Subtask) {
+	if l != nil && !s.opts.Sink.Full() && l.member.Wait(s.time.now) {
+		s.time.wakeAt(s.time.now.Add(rounds.Tick))
+	}
+}
+
+// noteRead reports the records of b if they should have waited.
+func (l *lookups) noteRead(s *Subtask, b *record.Batch) {
+	if l != nil && l.member.TimedOut() && l.streams[b.At.Source] {
+		name := s.opts.Plan.Sources[b.At.Source].Name
+		s.stats.Notices.Of(name).Add(notice.TableBehind, int64(len(b.Records)))
+	}
+}
+
+// awaits implements sourceclock.Options.Awaits.
+func (l *lookups) awaits(at record.SourcePartition) bool { return l != nil && l.source.Awaits(at) }
+
+// clock returns topology.OperatorContext.LookupClock.
+func (l *lookups) clock(s *Subtask) func() time.Duration {
+	if l == nil {
+		return nil
+	}
+	return func() time.Duration { return l.member.Clock(s.time.now) }
+}

@@ -1,0 +1,127 @@
+package waiting
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/testhook/testrun"
+	"github.com/weirstream/weir/tests/kafkatest"
+)
+
+const carts = `CREATE TABLE carts (id INT PRIMARY KEY, code INT, y INT)
+  WITH ('connector' = 'upsert-kafka', 'topic' = 'carts', 'key.format' = 'json', 'value.format' = 'json');
+CREATE VIEW grouped AS SELECT code AS id, MAX(y) AS y FROM carts GROUP BY code;
+CREATE VIEW called AS SELECT id, twice(y) AS y FROM carts;
+INSERT INTO answers SELECT a.id, y, note FROM asks a LEFT JOIN %s FOR SYSTEM_TIME AS OF PROCTIME() c ON %s;`
+
+// cartLookups has a script for each way in which a lookup gets and stores its table.
+var cartLookups = map[string]string{
+	"primary key":  fmt.Sprintf(carts, "carts", "c.id = a.id"),
+	"event time":   "SET 'weir.event_time' = 'declared';" + fmt.Sprintf(carts, "carts", "c.id = a.id"),
+	"other column": fmt.Sprintf(carts, "carts", "c.code = a.id"),
+	"broadcast":    fmt.Sprintf(carts, "carts", "c.code BETWEEN a.id AND a.x"),
+	"group":        fmt.Sprintf(carts, "grouped", "c.id = a.id"),
+	"function":     fmt.Sprintf(carts, "called", "c.id = a.id"),
+}
+
+func cart(id int) kafkatest.Record {
+	return kafkatest.Record{
+		Partition: kafkatest.ByKey, Key: fmt.Appendf(nil, `{"id":%d}`, id),
+		Value: fmt.Appendf(nil, `{"id":%d,"code":%[1]d,"y":1}`, id),
+	}
+}
+
+// startLookup returns a job that has loaded its table, and has answered the record 0.
+func startLookup(t *testing.T, script string) *job {
+	j := newJob(t)
+	j.kafka.CreateExactTopic("carts", partitions)
+	j.edit(script)
+	j.settings.Checkpoint.Interval = 300 * time.Millisecond // fetches linger for a tenth of it
+	j.askForNewCart()
+	j.start()
+	j.awaitRecords("answers", 1)
+	return j
+}
+
+func (j *job) askForNewCart() {
+	j.kafka.Produce("carts", cart(j.produced))
+	j.produce(1, false)
+}
+
+func (j *job) wantMisses(want int) {
+	j.t.Helper()
+	j.awaitRecords("answers", j.produced)
+	answers := j.kafka.ReadCommitted("answers")
+	missed := slices.DeleteFunc(answers, func(r kafkatest.Record) bool {
+		return !bytes.Contains(r.Value, []byte(`"y":null`))
+	})
+	if len(missed) != want || len(answers) != j.produced {
+		j.t.Fatalf("%d of %d answers have no row, want %d of %d", len(missed), len(answers), want, j.produced)
+	}
+}
+
+func TestALookupFindsTheRowThatItsRecordFollows(t *testing.T) {
+	t.Parallel()
+	for name, script := range cartLookups {
+		t.Run(name, func(t *testing.T) {
+			j := startLookup(t, script)
+			j.function.delay.Store(int64(5 * time.Millisecond))
+			for range 30 {
+				j.askForNewCart()
+			}
+			j.wantMisses(0)
+		})
+	}
+}
+
+// The tombstone is always read first, and only its timestamp tells whether it follows the record.
+func TestALookupFindsARowThatIsDeletedJustAfterItsRecord(t *testing.T) {
+	t.Parallel()
+	for name, script := range cartLookups {
+		t.Run(name, func(t *testing.T) {
+			j := startLookup(t, script)
+			j.kafka.Produce("carts", cart(2), cart(3))
+			j.askForNewCart()
+			j.wantMisses(0)
+
+			for misses, later := range []time.Duration{10 * time.Second, -time.Millisecond} {
+				tombstone := cart(j.produced)
+				tombstone.Value, tombstone.Time = nil, time.Now().Add(later)
+				j.kafka.Produce("carts", tombstone)
+				j.produce(1, false)
+				j.wantMisses(misses)
+			}
+		})
+	}
+}
+
+func hasTimedOut(s admin.Status) bool {
+	return slices.ContainsFunc(s.Notices, func(n admin.Notice) bool { return n.Cause == "table_behind" })
+}
+
+func TestALookupDoesNotWaitForAnOpenTransaction(t *testing.T) {
+	j := startLookup(t, cartLookups["primary key"])
+	open := j.kafka.Transactional("shop").Begin().Write("carts", cart(1), cart(2))
+	j.produce(1, false)
+	j.wantMisses(1)
+	open.Commit()
+	j.kafka.Settled("carts")
+	j.produce(1, false)
+	j.wantMisses(1)
+	if hasTimedOut(j.running.Status()) {
+		t.Error("the stream has waited up to the bound")
+	}
+}
+
+func TestAStreamStopsWaitingForATableThatIsStuck(t *testing.T) {
+	testrun.Slow(t)
+	j := startLookup(t, cartLookups["function"])
+	j.function.limit.Store(0)
+	j.askForNewCart()
+	j.await("the notice", hasTimedOut)
+	j.wantMisses(1)
+}

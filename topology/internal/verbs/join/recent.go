@@ -1,0 +1,124 @@
+package join
+
+import (
+	"bytes"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/internal/base/fifo"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+)
+
+// A service writes an order and then deletes its cart. The order waits until the table is current, so
+// the deletion often reaches the lookup first. A lookup therefore remembers recent deletions, and
+// undoes those whose Kafka timestamps are not before that of the record. Checkpoints do not store them.
+
+const (
+	// recentPeriod is how long a change is remembered. A wrong clock can hide a deletion for that long.
+	recentPeriod = time.Second
+	// recentReach is how many milliseconds a record may precede a change that is undone for it. An older
+	// record is part of a backlog, or its timestamp is not the time of its write.
+	recentReach = 30_000
+	// recentBytes limits the memory of one lookup in one subtask, and recentPerKey the changes that one
+	// record is compared with. The oldest changes give way.
+	recentBytes, recentPerKey = 4 << 20, 1024
+	// recentOverhead estimates the memory of a change beside its keys and its row.
+	recentOverhead = 192
+)
+
+// recentChange is the deletion of a row, or an insertion if the row has no Value.
+type recentChange struct {
+	lookupKey string
+	row       half
+	// written is the Kafka timestamp, and seen is the time of recentChanges.clock.
+	written int64
+	seen    time.Duration
+}
+
+func (ch *recentChange) size() int {
+	return recentOverhead + len(ch.lookupKey) + len(ch.row.Key) + len(ch.row.Value)
+}
+
+func (ch *recentChange) deletes() bool { return ch.row.Value != nil }
+
+// follows reports whether the change was written after r. In a tie, r finds the row.
+func (ch *recentChange) follows(r *record.Record) bool {
+	later := ch.written - r.KafkaTime()
+	return later <= recentReach && (later > 0 || later == 0 && ch.deletes())
+}
+
+// recentChanges has the last deletions and insertions of a table. A nil value remembers nothing.
+type recentChanges struct {
+	clock func() time.Duration
+	// all and each list of byKey are in the order of arrival.
+	all   fifo.Queue[*recentChange]
+	byKey map[string][]*recentChange
+	bytes int
+}
+
+func newRecentChanges(out *output) *recentChanges {
+	if out.ctx.LookupClock == nil || out.Ordered || out.File {
+		return nil
+	}
+	return &recentChanges{clock: out.ctx.LookupClock, byKey: map[string][]*recentChange{}}
+}
+
+// wants reports whether the change of the call should be added.
+func (m *recentChanges) wants(c *keyed.Call) bool { return m != nil && !c.Loading() }
+
+// add remembers that r has deleted the row old, or has inserted a row if old has no Value.
+func (m *recentChanges) add(lookupKey []byte, old half, r *record.Record) {
+	ch := &recentChange{
+		lookupKey: string(lookupKey), row: half{Key: bytes.Clone(old.Key), Value: bytes.Clone(old.Value)},
+		written: r.KafkaTime(), seen: m.clock(),
+	}
+	m.all.Push(ch)
+	m.byKey[ch.lookupKey] = append(m.byKey[ch.lookupKey], ch)
+	m.bytes += ch.size()
+	m.expire()
+}
+
+func (m *recentChanges) expire() {
+	since := m.clock() - recentPeriod
+	for ch, ok := m.all.First(); ok && (ch.seen < since || m.bytes > recentBytes); ch, ok = m.all.First() {
+		m.all.Pop()
+		m.bytes -= ch.size()
+		list := m.byKey[ch.lookupKey]
+		list[0] = nil
+		if len(list) == 1 {
+			delete(m.byKey, ch.lookupKey)
+		} else {
+			m.byKey[ch.lookupKey] = list[1:]
+		}
+	}
+}
+
+// after returns the rows that a lookup key had when r was written, and that are now deleted. If there
+// are any, inserted is true for the keys of the rows that it did not have yet.
+func (m *recentChanges) after(lookupKey []byte, r *record.Record) (deleted []half, inserted map[string]bool) {
+	if m == nil || m.all.Len() == 0 {
+		return nil, nil
+	}
+	m.expire()
+	changes := m.byKey[string(lookupKey)]
+	changes = changes[max(len(changes)-recentPerKey, 0):]
+	if !slices.ContainsFunc(changes, func(ch *recentChange) bool { return ch.deletes() && ch.follows(r) }) {
+		return nil, nil
+	}
+
+	inserted = map[string]bool{}
+	exists := map[string]bool{}
+	for _, ch := range changes {
+		key := string(ch.row.Key)
+		exists[key] = !ch.deletes()
+		if _, decided := inserted[key]; decided || !ch.follows(r) {
+			continue
+		}
+		inserted[key] = !ch.deletes()
+		if ch.deletes() {
+			deleted = append(deleted, ch.row)
+		}
+	}
+	return slices.DeleteFunc(deleted, func(row half) bool { return exists[string(row.Key)] }), inserted
+}
