@@ -7,7 +7,7 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// addForms sets spec.Reordering and spec.InMillis. whole has all operators of the job.
+// addForms sets the other forms of spec. whole has all operators of the job.
 func (d *document) addForms(spec *topology.Spec, whole topology.Spec) {
 	if d.script == nil {
 		return
@@ -19,6 +19,7 @@ func (d *document) addForms(spec *topology.Spec, whole topology.Spec) {
 			spec.Reordering = append(spec.Reordering, f)
 		}
 	}
+	spec.InKeyOrder = d.formOf(p.InKeyOrder, whole)
 	spec.InMillis = d.formOf(p.InMillis, whole)
 }
 
@@ -38,7 +39,7 @@ func (d *document) formOf(p *lower.Pipeline, whole topology.Spec) *topology.Scri
 	other.addForms(&spec, whole)
 	return &topology.ScriptForm{
 		Written: d.specOf(d.script.pipeline), Other: spec,
-		Preferred: p.Preferred, MovesOn: p.MovesOn,
+		Preferred: p.Preferred, MovesOn: p.MovesOn, LookupsToOrder: p.LookupsToOrder,
 	}
 }
 

@@ -8,15 +8,21 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/written"
 )
 
-// ScriptForm is a form in Spec.Reordering and Spec.InMillis. It is for Weir's commands.
+// ScriptForm is a form in Spec.Reordering, Spec.InKeyOrder and Spec.InMillis. It is for Weir's commands.
 type ScriptForm = written.Form
 
 // GraphFor returns the graph that continues from a stored plan, which is empty for a new job. The result
 // is g, unless g is a script whose joins can run in other orders. The order that keeps most
 // of the stored state is then chosen. All orders read and write the same topics in the same way.
 // A job that began on one of the first four releases also keeps its timestamps; see [HasMillisForm].
+// Lookups keep their form too; see [KeyOrderNotes].
 func GraphFor(g *Graph, stored []byte) *Graph {
 	g = withDigitsOf(g, stored)
+	g = withJoinOrderOf(g, stored)
+	return withKeyOrderOf(g, stored)
+}
+
+func withJoinOrderOf(g *Graph, stored []byte) *Graph {
 	others := reordered(g)
 	if others == nil {
 		return g
@@ -46,11 +52,18 @@ func GraphWith(g *Graph, features map[StateFeature][]string) *Graph {
 	if features[FeatureMillis] != nil {
 		g = inMillis(g)
 	}
-	if features[FeatureJoinOrder] == nil {
-		return g
+	if features[FeatureJoinOrder] != nil {
+		g = inJoinOrder(g, features[FeatureJoinOrder])
 	}
+	if features[FeatureKeyOrder] != nil {
+		g = inKeyOrder(g)
+	}
+	return g
+}
+
+func inJoinOrder(g *Graph, uses []string) *Graph {
 	for _, other := range reordered(g) {
-		if slices.Contains(features[FeatureJoinOrder], other.compiled.JoinOrder) {
+		if slices.Contains(uses, other.compiled.JoinOrder) {
 			return other
 		}
 	}

@@ -63,7 +63,7 @@ func schemaProblems(g *dag.Graph) []string {
 func (g *Graph) LeftOutFields() (messages []string) { return leftOutFields(g.inner()) }
 
 func leftOutFields(g *dag.Graph) (messages []string) {
-	for _, other := range g.Reordered { // only the graph that runs has written records
+	for _, other := range dag.OtherOrders(g) { // only the graph that runs has written records
 		messages = append(messages, leftOutFields(other)...)
 	}
 	if g.InMillis != nil {

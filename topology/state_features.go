@@ -24,6 +24,8 @@ const (
 	FeatureJoinOrder StateFeature = "join_order"
 	// FeatureMillis marks a plan whose timestamps keep only milliseconds. It too comes from the graph.
 	FeatureMillis StateFeature = "millis"
+	// FeatureKeyOrder marks a plan whose lookups keep the order of declared keys. It too comes from the graph.
+	FeatureKeyOrder StateFeature = "key_order"
 	// FeatureExactSums is in no plan, because all sums of floats are exact.
 	FeatureExactSums StateFeature = "exact_sums"
 )
@@ -58,6 +60,9 @@ func (p *Plan) Features() map[StateFeature][]string {
 	}
 	if rules := p.inner().KeyRules(); rules != nil && rules.Graph.IsInMillis {
 		features[FeatureMillis] = []string{"timestamps"}
+	}
+	if rules := p.inner().KeyRules(); rules != nil && rules.Graph.OrderedLookups != nil {
+		features[FeatureKeyOrder] = rules.Graph.OrderedLookups
 	}
 	return features
 }

@@ -32,7 +32,7 @@ func (w *Warnings) List() []string {
 
 func unseenFields(inner *dag.Graph) []string {
 	var messages []string
-	for _, other := range inner.Reordered { // only the graph that runs has seen records
+	for _, other := range dag.OtherOrders(inner) { // only the graph that runs has seen records
 		messages = append(messages, unseenFields(other)...)
 	}
 	if inner.InMillis != nil {

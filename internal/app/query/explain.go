@@ -30,6 +30,10 @@ func (s *session) explain(ctx context.Context) error {
 	if moved != nil {
 		p, c = moved, ofMoved
 	}
+	ordered, ofOrdered := s.inKeyOrder(p)
+	if ordered != nil {
+		p, c = ordered, ofOrdered
+	}
 	for path, value := range p.Given {
 		if !onlyVariable.MatchString(value.Value) && mayBeSecret(path, value.Value) {
 			value.Value = "${" + strings.ToUpper(notInWords.ReplaceAllString(path, "_")) + "}"
@@ -46,6 +50,9 @@ func (s *session) explain(ctx context.Context) error {
 	if moved != nil {
 		text = append(text, reorderedNote...)
 	}
+	if ordered != nil {
+		text = append(text, keyOrderNote...)
+	}
 	if c.Graph != nil {
 		for _, note := range c.Graph.Explain().Rules {
 			text = fmt.Appendf(text, "# Rule %s\n", notInComments.ReplaceAllString(note.String(), " "))
@@ -58,10 +65,38 @@ func (s *session) explain(ctx context.Context) error {
 	return err
 }
 
+const keyOrderNote = "# Rule order_lookup: lookups keep the order of each Kafka key, as in a new job\n" +
+	"# For a job that has started without that, explain it with SET 'weir.order' = 'arrival'\n"
+
+// inKeyOrder returns the form of a pipeline whose lookups keep the order of declared keys, or nil.
+func (s *session) inKeyOrder(written *lower.Pipeline) (*lower.Pipeline, *config.Config) {
+	if written.LookupsToOrder == nil {
+		return nil, nil
+	}
+	trial := *s
+	trial.Warn, trial.ordersLookups = func(string) {}, true
+	p, c, err := trial.compile(nil)
+	if err != nil || c.Graph == nil {
+		return nil, nil
+	}
+
+	broadcasts := slices.Clone(p.LookupsToOrder)
+	for _, note := range c.Graph.Explain().Rules {
+		broadcasts = slices.DeleteFunc(broadcasts, func(name string) bool {
+			return note.Rule == "key_lookup" && note.Node == name
+		})
+	}
+	if len(broadcasts) > 0 {
+		return nil, nil
+	}
+	return p, c
+}
+
 const reorderedNote = "# Rule reorder_joins: the joins follow their equalities, as in a new job\n" +
 	"# For a job that has started in the written order, explain it with SET 'weir.optimizer.rules' = 'false'\n"
 
-// reordered returns the pipeline that a new job runs in place of the written one, or nil.
+// reordered returns the pipeline that a new job runs in place of the written one, or nil. The session
+// then continues with that order of the joins.
 func (s *session) reordered(
 	ctx context.Context, written *lower.Pipeline, ofWritten *config.Config,
 ) (*lower.Pipeline, *config.Config) {
@@ -83,6 +118,7 @@ func (s *session) reordered(
 	if !form.KeepsTopics() || c.Graph == nil && ofWritten.Graph != nil {
 		return nil, nil
 	}
+	s.script = trial.script
 	return p, c
 }
 

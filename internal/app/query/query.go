@@ -96,6 +96,8 @@ type session struct {
 	script *check.Script
 	report syntax.Report
 	inputs inputs
+	// ordersLookups is lower.Options.InKeyOrder.
+	ordersLookups bool
 }
 
 // separator ends a comment and a statement between two parts.
@@ -224,8 +226,9 @@ func (s *session) flush() error {
 // compile lowers the last statement, and loads the result as any pipeline file is loaded. Without
 // local, an error in an option is only a warning, because it may need another environment.
 func (s *session) compile(local *lower.Local) (*lower.Pipeline, *config.Config, error) {
-	p := lower.Lower(lower.Options{Text: s.text, Script: s.script, Outputs: s.script.Last, Job: "query", Local: local},
-		&s.report)
+	p := lower.Lower(lower.Options{
+		Text: s.text, Script: s.script, Outputs: s.script.Last, Job: "query", Local: local, InKeyOrder: s.ordersLookups,
+	}, &s.report)
 	if p == nil {
 		return nil, nil, s.flush()
 	}

@@ -95,6 +95,14 @@ func (g *Guards) OfKey(r *relation.Relation, side *relation.Side) []*expr.Expr {
 	return guarding(side.Key, g.toMatch(r, side))
 }
 
+// KeyPart returns a part of the key of a side as a value of the side's input, or nil, and its guards.
+func (g *Guards) KeyPart(
+	r *relation.Relation, side *relation.Side, part *expr.Expr,
+) (value *expr.Expr, guards []*expr.Expr) {
+	value = inlined(part, side.Carried())
+	return value, guarding(value, overInput(g.toMatch(r, side), side.Carried()))
+}
+
 // OfCondition returns the guards of Join.On or Join.Filter.
 func (g *Guards) OfCondition(r *relation.Relation, condition *expr.Expr) []*expr.Expr {
 	j := r.Join

@@ -22,6 +22,8 @@ type Session struct {
 	InTimeOrder bool
 	// AcceptsArrival is true if the script asks for the order of arrival, which is the default.
 	AcceptsArrival bool
+	// InKeyOrder is true if the lookups of a running job are to keep the order of declared keys, as in a new job.
+	InKeyOrder bool
 	// DeclaredTime makes each WATERMARK count, whichever queries read its table.
 	DeclaredTime bool
 	// FinalWindows makes the rows of a key with a window bound final when that window closes.
@@ -69,8 +71,8 @@ var displayName = regexp.MustCompile(`^[^$]*[^\w.$-][^$]*$`)
 // ParseSession reads the SET statements of a script.
 func ParseSession(list []syntax.Option, report *syntax.Report) Session {
 	o := newOptions(0, list, report)
-	order := o.choose("weir.order", "time", "arrival")
-	s := Session{InTimeOrder: order == "time", AcceptsArrival: order == "arrival"}
+	order := o.choose("weir.order", "time", "arrival", "key")
+	s := Session{InTimeOrder: order == "time", AcceptsArrival: order == "arrival", InKeyOrder: order == "key"}
 	s.DeclaredTime = o.choose("weir.event_time", "declared", "needed") == "declared"
 	s.FinalWindows = o.choose("weir.final_windows", "true", "false") == "true"
 	s.BoundedJoins = o.choose("weir.bounded_joins", "true", "false") == "true"

@@ -55,16 +55,42 @@ func arrivalUseOfOutput(out *relation.Output) *arrivalUse {
 	}
 
 	use := &arrivalUse{r.Pos, "the row that " + t.Name + " keeps for a key", r.Query.Input, out.Key}
-	if origin := use.keyOrigin(); origin != nil && origin.Table == nil {
+	if path := use.keyPath(); path.partitioned && path.origin.Table == nil {
 		return nil
 	}
 	return use
 }
 
-// keyOrigin returns the table or the step that delivers all records of a key through one partition or
-// subtask, and so in its own order. It returns nil if there is none.
-func (u *arrivalUse) keyOrigin() *relation.Relation {
-	r, parts := u.input, copiedBy(u.key)
+// keyPath is the way on which the records of a key reach an arrivalUse.
+type keyPath struct {
+	// origin is the table or the last step that distributes the records.
+	origin *relation.Relation
+	// partitioned is true if origin delivers all records of a key through one partition or subtask.
+	partitioned bool
+	// scattering has the lookups behind origin that send the records of a key to several subtasks.
+	scattering []*relation.Relation
+}
+
+// keyPath follows the key of u upstream. It passes lookups and UNNEST only on the way to a table.
+func (u *arrivalUse) keyPath() (path keyPath) {
+	r, parts := throughQueries(u.input, copiedBy(u.key))
+	first := r
+	for side := streamSide(r); side != nil; side = streamSide(r) {
+		if r.Join != nil && !r.Join.Broadcast && !readsOnly(side.Key, parts) {
+			path.scattering = append(path.scattering, r)
+		}
+		r, parts = throughQueries(side.Input, carriedFrom(side, parts))
+	}
+	if r != first && r.Table == nil {
+		return keyPath{origin: first}
+	}
+
+	path.origin, path.partitioned = r, isPartitionedBy(r, parts)
+	return path
+}
+
+// throughQueries follows values of r upstream, until it reaches a group or a relation that is no query.
+func throughQueries(r *relation.Relation, parts []*expr.Expr) (*relation.Relation, []*expr.Expr) {
 	for r.Query != nil {
 		var behind []*expr.Expr
 		for _, c := range r.Columns {
@@ -78,11 +104,34 @@ func (u *arrivalUse) keyOrigin() *relation.Relation {
 		}
 		r = r.Query.Input
 	}
+	return r, parts
+}
 
-	if !isPartitionedBy(r, parts) {
-		return nil
+// streamSide returns the stream of a lookup in a topic or of an UNNEST, and otherwise nil.
+func streamSide(r *relation.Relation) *relation.Side {
+	switch {
+	case r.Updating:
+	case r.Join != nil && r.Join.Kind == relation.Latest:
+		return r.Join.Left
+	case r.Unnest != nil && r.Unnest.Lookup == nil:
+		return r.Unnest.Parent
 	}
-	return r
+	return nil
+}
+
+// carriedFrom returns the values of a side's input that some of parts are copies of.
+func carriedFrom(side *relation.Side, parts []*expr.Expr) (behind []*expr.Expr) {
+	for _, part := range parts {
+		if c, carried := side.Used[part.Name]; carried && part.Op == expr.Field {
+			behind = append(behind, copiedBy(c.Value)...)
+		}
+	}
+	return behind
+}
+
+// readsOnly reports whether all fields of e are among parts.
+func readsOnly(e *expr.Expr, parts []*expr.Expr) bool {
+	return !e.Contains(func(read *expr.Expr) bool { return read.Op == expr.Field && !containsAll(parts, read) })
 }
 
 // isPartitionedBy reports whether the key of the records of r consists of some of the given values.
@@ -145,13 +194,21 @@ func joinsWindows(r *relation.Relation) bool {
 // warnOfArrival warns of u in a job that has not chosen an order. u may be nil.
 func (l *lowering) warnOfArrival(u *arrivalUse) {
 	session := l.Script.Session
-	if u == nil || l.Local != nil || session.InTimeOrder || session.AcceptsArrival || u.keyOrigin() != nil {
+	if u == nil || l.Local != nil || session.InTimeOrder || session.AcceptsArrival {
 		return
 	}
-	if slices.ContainsFunc(upstream(nil, u.input), joinsWindows) { // the watermark orders those rows
+	path := u.keyPath()
+	if path.partitioned || slices.ContainsFunc(upstream(nil, u.input), joinsWindows) { // the watermark orders windows
 		return
 	}
 
+	if path.scattering != nil {
+		l.report.Warnf(u.pos, "%s depends on the order of arrival, and the lookup in %s reorders even one partition; "+
+			"if each key is in one partition of %s, declare that key with 'key.fields', "+
+			"or else SET 'weir.order' to 'time' to sort the records, or to 'arrival' to accept that",
+			u.subject, path.scattering[0].Join.Alias, path.origin.Table.Name)
+		return
+	}
 	l.report.Warnf(u.pos, "%s depends on the order of arrival if a key has records in several partitions; "+
 		"SET 'weir.order' to 'time' to sort them, or to 'arrival' to accept that", u.subject)
 }

@@ -1,6 +1,8 @@
 package lower
 
 import (
+	"slices"
+
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/relation"
 	"github.com/weirstream/weir/internal/sql/syntax"
@@ -9,7 +11,8 @@ import (
 // join writes a map for each side, the verb join, and a filter for the further conditions.
 func (l *lowering) join(r *relation.Relation) stream {
 	j, role := r.Join, "join-"+itemName(r.Join.Alias)
-	s, right := l.side(r, role+"-left", j.Left), l.side(r, role+"-right", j.Right)
+	s, fields := l.side(r, role+"-left", j.Left)
+	right, _ := l.side(r, role+"-right", j.Right)
 	if j.CountsChangingRows && l.Local == nil {
 		l.report.Errorf(r.Pos, "the rows of this subquery change, so a new row may arrive before the old one leaves, "+
 			"which is an error; use an aggregate such as MAX, add ORDER BY with LIMIT 1, or select the row by its key")
@@ -24,13 +27,36 @@ func (l *lowering) join(r *relation.Relation) stream {
 			l.rekey(&right, r, role)
 		}
 	}
+	needsOrder := slices.Contains(l.toOrder, r)
+	if needsOrder && l.Options.InKeyOrder {
+		j = l.inKeyOrder(r, fields)
+	}
 	o := l.stateful(&s, r, role, describe(r.Facts)+"; "+about)
+	if needsOrder {
+		l.LookupsToOrder = append(l.LookupsToOrder, o.key.Value)
+	}
 	if !j.Broadcast {
 		o.setExpr("key", j.Left.Key, l.guards.OfKey(r, j.Left)...)
 	}
 	verb := o.sub("join")
 	verb.set("with", right.names[0])
 	verb.set("type", j.Type)
+	l.joinKind(o, r, j)
+	l.pairs(verb, r, j)
+	if rest := l.expiry.rest[r]; rest != "" {
+		o.set("left_rest", rest)
+	}
+	s.tombstones = false
+	if j.Filter != nil {
+		filter := l.operator(&s, r, role+"-on", j.Filter.Pos, describe(r.Facts))
+		filter.setExpr("filter", j.Filter, l.guards.OfCondition(r, j.Filter)...)
+	}
+	return s
+}
+
+// joinKind sets the keys of the operator o that depend on the kind of j.
+func (l *lowering) joinKind(o section, r *relation.Relation, j *relation.Join) {
+	verb := o.sub("join")
 	switch j.Kind {
 	case relation.Interval:
 		verb.setExpr("key", j.Right.Key, l.guards.OfKey(r, j.Right)...)
@@ -53,21 +79,11 @@ func (l *lowering) join(r *relation.Relation) stream {
 	case relation.Regular:
 		l.regular(o, r)
 	}
-	l.pairs(verb, r)
-	if rest := l.expiry.rest[r]; rest != "" {
-		o.set("left_rest", rest)
-	}
-	s.tombstones = false
-	if j.Filter != nil {
-		filter := l.operator(&s, r, role+"-on", j.Filter.Pos, describe(r.Facts))
-		filter.setExpr("filter", j.Filter, l.guards.OfCondition(r, j.Filter)...)
-	}
-	return s
 }
 
-// pairs sets the keys of the verb that tell which rows are compared, and what a match gives.
-func (l *lowering) pairs(verb section, r *relation.Relation) {
-	j := r.Join
+// pairs sets the keys of the verb that tell which rows are compared, and what a match gives. j is
+// r.Join or its form in key order.
+func (l *lowering) pairs(verb section, r *relation.Relation, j *relation.Join) {
 	if j.Broadcast {
 		verb.set("broadcast", "true")
 	}
@@ -89,15 +105,15 @@ func (l *lowering) pairs(verb section, r *relation.Relation) {
 	}
 }
 
-// side writes the columns of an input that the join stores.
-func (l *lowering) side(r *relation.Relation, role string, side *relation.Side) stream {
+// side writes the columns of an input that the join stores. It also returns their map.
+func (l *lowering) side(r *relation.Relation, role string, side *relation.Side) (stream, section) {
 	s := l.relation(side.Input)
 	fields := l.operator(&s, r, role, r.Pos, describe(side.Input.Facts)).sub("map")
 	for _, c := range side.Carried() {
 		fields.setExpr(c.Field, c.Value, l.guards.OfCarried(r, side, c)...)
 	}
 	l.retime(&s, r, role, side.Retime)
-	return s
+	return s, fields
 }
 
 // rekey gives the right table of a join the key that the left side computes. With top, the rows stay

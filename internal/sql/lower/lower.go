@@ -36,6 +36,8 @@ type Options struct {
 	Job string
 	// Local is nil for a job.
 	Local *Local
+	// InKeyOrder makes Pipeline.LookupsToOrder keep the order.
+	InKeyOrder bool
 }
 
 // Local asks for a pipeline that runs in one process, on records that the caller provides. Each source
@@ -55,6 +57,10 @@ type Pipeline struct {
 	Lookups []Lookup
 	// InMillis is the same job with catalog.Catalog.InMillis, or nil if that changes nothing.
 	InMillis *Pipeline
+	// LookupsToOrder names the lookups that must keep the order of a declared key. InKeyOrder is the same
+	// job with Options.InKeyOrder, or nil. It is Preferred if even a running job is to take it.
+	LookupsToOrder []string
+	InKeyOrder     *Pipeline
 	// Upserts names the sinks whose tables have a PRIMARY KEY.
 	Upserts []string
 	// NullFilters names the filters of the queries with DropsNulls.
@@ -108,10 +114,12 @@ type lowering struct {
 	validTimes []*relation.Relation
 	// unbatched has the relations whose intermediate rows matter to a reader.
 	unbatched []*relation.Relation
-	expiry    *expiry
-	demand    demand
-	guards    *analysis.Guards
-	served    []*servedOutput
+	// toOrder is the result of lookupsToOrder.
+	toOrder []*relation.Relation
+	expiry  *expiry
+	demand  demand
+	guards  *analysis.Guards
+	served  []*servedOutput
 }
 
 // stream is the output of some sources or operators.
@@ -134,6 +142,7 @@ func Lower(o Options, report *syntax.Report) *Pipeline {
 	l.expiry = newExpiry(o.Outputs, o.Script.Session)
 	l.chooseEventTime()
 	l.unbatched = l.readStepByStep()
+	l.toOrder = lookupsToOrder(o)
 	l.demand = newDemand(o.Outputs, l.timed)
 	l.guards = analysis.NewGuards(l.demand.readers)
 	l.root.set("version", "1")
@@ -188,7 +197,7 @@ func Job(text syntax.Source, known *catalog.Catalog, report *syntax.Report) *Pip
 		report.Warnf(script.LastPos, "a job ignores SELECT, EXPLAIN and the connector print; weir sql runs them")
 	}
 
-	p := Lower(Options{Text: text, Script: script, Outputs: script.Inserts}, report)
+	p := lowerJob(Options{Text: text, Script: script, Outputs: script.Inserts}, report)
 	if p != nil && script.DigitsMatter && !ofJob.InMillis {
 		p.InMillis = inMillis(text, ofJob, p)
 	}

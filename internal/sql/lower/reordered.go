@@ -25,7 +25,7 @@ func reordered(text syntax.Source, known catalog.Catalog, order check.JoinOrder,
 		if script == nil {
 			continue
 		}
-		p := Lower(Options{Text: text, Script: script, Outputs: script.Inserts}, &report)
+		p := lowerJob(Options{Text: text, Script: script, Outputs: script.Inserts}, &report)
 		isSame := func(other *Pipeline) bool { return reflect.DeepEqual(other.Root, p.Root) }
 		if p == nil || isSame(written) {
 			continue

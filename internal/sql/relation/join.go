@@ -55,6 +55,8 @@ type Join struct {
 	// only between two changes.
 	CountsChangingRows bool
 
+	// KeyParts has the values that the keys of any other join than a regular one compare.
+	KeyParts []Comparison
 	// Equal has the parts of the keys of a regular join.
 	Equal []Comparison
 	// ReadIf has conditions on the left side. The value of a subquery is read only if they all hold.

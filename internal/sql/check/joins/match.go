@@ -89,6 +89,9 @@ func match(b *clause.Builder, j *relation.Join, at syntax.Pos, on []*expr.Expr, 
 // joinKeys sets the keys. They match by their text, and a list with a null matches nothing. A table
 // of change events gets a new key from its columns.
 func joinKeys(b *clause.Builder, j *relation.Join, at syntax.Pos, m *matching) {
+	for i := range m.left {
+		j.KeyParts = append(j.KeyParts, relation.Comparison{Left: m.left[i], Right: m.right[i], Op: "="})
+	}
 	j.Left.Key = b.Apply(at, "ROW", m.left...)
 	switch form := j.Right.Input.KeyForm; {
 	case j.Kind == relation.Interval, form == relation.ForeignKey, m.respelled:

@@ -214,6 +214,7 @@ func compareState(
 	}
 	c.Changes = append(c.Changes, s.Graph.KeyFormNotes(list)...)
 	c.Changes = append(c.Changes, topology.MillisNotes(s.Graph)...)
+	c.Changes = append(c.Changes, topology.KeyOrderNotes(s.Graph)...)
 	c.Changes = append(c.Changes, stored.Rewired(s, from, list)...)
 	c.Netted = topology.NewlyNetted(s.Graph, from.Blueprint())
 	c.refuse(stored.CheckLoss(s, from, list))

@@ -153,3 +153,14 @@ func (a advisor) warnOfCutTimestamps() {
 		report("job " + note.Operator + ": " + note.Reason)
 	}
 }
+
+// warnOfLostOrder also withdraws the warning once the lookups keep the order.
+func (a advisor) warnOfLostOrder() {
+	report, g := a.status.Warn, a.settings.Graph
+	if plan := a.layout.Plan; plan.Subtasks == 1 || plan.Features()[topology.FeatureKeyOrder] != nil {
+		report = a.status.Withdraw
+	}
+	for _, note := range topology.KeyOrderNotes(g) {
+		report(topology.ScriptNames(g).Step(note.Operator) + ": " + note.Reason)
+	}
+}

@@ -251,5 +251,6 @@ func (p *phases) advise(ctx context.Context) error {
 	a.warnOfDeletedHistory(ctx)
 	a.warnOfUnusedPartitions()
 	a.warnOfCutTimestamps()
+	a.warnOfLostOrder()
 	return nil
 }

@@ -67,6 +67,7 @@ func Compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*d
 	rewrite.Apply(c.graph, options)
 	shortcut.Offer(c.graph, options)
 	encodeBeforeSorting(c.graph)
+	c.offerKeyOrder()
 	c.offerReordered()
 	c.offerMillis()
 	return c.graph, nil

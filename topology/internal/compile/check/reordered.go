@@ -21,7 +21,9 @@ func (c *compilation) offerReordered() {
 			continue
 		}
 
-		other.JoinOrder, other.MovesOn = strconv.Itoa(i), form.MovesOn
+		for _, moved := range inAllOrders(other) {
+			moved.JoinOrder, moved.MovesOn = strconv.Itoa(i), form.MovesOn
+		}
 		other.Preferred = form.PreferredFor(c.spec) && !spec.NoRules
 		g.Reordered = append(g.Reordered, other)
 		if other.Preferred {
@@ -43,10 +45,14 @@ func explainReordered(g, reordered *dag.Graph) {
 	}
 }
 
-// inAllOrders returns g and its reordered graphs, or nil if g is nil.
+// inAllOrders returns g and its graphs with other orders of joins or records, or nil if g is nil.
 func inAllOrders(g *dag.Graph) []*dag.Graph {
 	if g == nil {
 		return nil
 	}
-	return append([]*dag.Graph{g}, g.Reordered...)
+	all := []*dag.Graph{g}
+	for _, other := range dag.OtherOrders(g) {
+		all = append(all, inAllOrders(other)...)
+	}
+	return all
 }

@@ -17,7 +17,7 @@ func RegisterSchemas(ctx context.Context, g *dag.Graph) ([]written.Fault, error)
 	for _, s := range g.SinksBySubject() {
 		s.Encoding.Register(ctx, resolver)
 	}
-	for _, other := range g.Reordered {
+	for _, other := range dag.OtherOrders(g) {
 		if c.faults == nil && resolver.Err == nil {
 			c.faults, resolver.Err = RegisterSchemas(ctx, other)
 		}

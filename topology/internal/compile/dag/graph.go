@@ -71,6 +71,10 @@ type Graph struct {
 	JoinOrder string
 	// Preferred is true in the one that a new job runs, and MovesOn in those that reorder a join with ON.
 	Preferred, MovesOn bool
+	// InKeyOrder is the graph of Spec.InKeyOrder, or nil. In that graph, OrderedLookups names the lookups that
+	// differ, and Preferred is true if even a running job takes it.
+	InKeyOrder     *Graph
+	OrderedLookups []string
 	// Edited is true if a program has changed the Wiring, so that the specs no longer describe the nodes.
 	Edited bool
 }
@@ -377,3 +381,11 @@ func (s *SourceNode) FormatName() string {
 
 // FieldName returns a name for a field of the source that is unique in the pipeline.
 func (s *SourceNode) FieldName(field string) string { return s.Name + "." + field }
+
+// OtherOrders returns Reordered and InKeyOrder.
+func OtherOrders(g *Graph) []*Graph {
+	if g.InKeyOrder == nil {
+		return g.Reordered
+	}
+	return append([]*Graph{g.InKeyOrder}, g.Reordered...)
+}

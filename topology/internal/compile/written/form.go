@@ -11,9 +11,12 @@ type Form struct {
 	// about the script.
 	Written, Other Spec
 	// Preferred is true if the form saves work, and no row, key or error can tell it from the written one.
+	// In Spec.InKeyOrder, it is true if even a running job takes the form.
 	Preferred bool
 	// MovesOn is true if the form reorders a join that has ON.
 	MovesOn bool
+	// LookupsToOrder names the lookups that differ in Spec.InKeyOrder.
+	LookupsToOrder []string
 }
 
 // InForm returns spec in the form f. ok is false if f is nil, or if a program has changed a part of the
@@ -31,7 +34,7 @@ func InForm(spec Spec, f *Form) (_ Spec, ok bool) {
 
 	spec.Sources, spec.Sinks = sources, sinks
 	spec.Places, spec.Names = is.Places, is.Names
-	spec.Reordering, spec.InMillis = is.Reordering, is.InMillis
+	spec.Reordering, spec.InMillis, spec.InKeyOrder = is.Reordering, is.InMillis, is.InKeyOrder
 	return spec, ok && sourcesOK && sinksOK
 }
 

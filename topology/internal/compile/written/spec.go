@@ -38,6 +38,8 @@ type Spec struct {
 	EveryUpdate bool
 	// Reordering is nil unless the joins of that script can run in a better order.
 	Reordering []*Form
+	// InKeyOrder is nil unless lookups of that script would lose the order of a declared key.
+	InKeyOrder *Form
 	// InMillis is nil unless that script has timestamps which the first four releases cut to milliseconds.
 	InMillis *Form
 	// SQLRules is the version of the rules that made the pipeline from a SQL script, or 0.

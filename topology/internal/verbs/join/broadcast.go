@@ -203,6 +203,11 @@ func (h *broadcastLookup) lookUp(c, selected *keyed.Call, r *record.Record, left
 		}
 		return visit(right)
 	})
+	if err == nil && matches == 0 && h.pairing.KeepsOrder && !h.filters() {
+		own := *r
+		own.Key = left.Key
+		h.countUnmatched(&own)
+	}
 	if err != nil || !h.standsAlone(verb.Left, matches) {
 		return err
 	}

@@ -86,3 +86,13 @@ func RekeyerOf(now *blueprint.Blueprint, name string) Rekeyer {
 	}
 	return nil
 }
+
+// WasBroadcastLookup reports whether a stored operator, which may be nil, is a broadcast lookup of a topic.
+func WasBroadcastLookup(now *blueprint.Blueprint, was *blueprint.OperatorBlueprint) bool {
+	if was == nil {
+		return false
+	}
+	state, err := blueprint.StateOf(blueprint.VerbsOf(now), was)
+	join, ok := state.(Rekeyer)
+	return err == nil && ok && join.TakesKey()
+}

@@ -26,11 +26,11 @@ func (p *planner) needsOwnRows(o *dag.OperatorNode, table string) bool {
 	return p.lacksExpired(table) || p.followsExpiry(p.now, table)
 }
 
-// losesOnlyHeld reports whether t is a broadcast lookup that can start empty without consent if it
-// holds no record.
+// losesOnlyHeld reports whether t is or was a broadcast lookup, and can start empty without consent
+// if it holds no record.
 func (p *planner) losesOnlyHeld(t *decision.Transition) bool {
-	return inspect.RekeyerOf(p.now, t.To) != nil && !p.followsExpiry(p.before, t.From) &&
-		!slices.Contains(p.before.Dropping, t.To)
+	broadcasts := inspect.RekeyerOf(p.now, t.To) != nil || inspect.WasBroadcastLookup(p.now, p.before.Operator(t.From))
+	return broadcasts && !p.followsExpiry(p.before, t.From) && !slices.Contains(p.before.Dropping, t.To)
 }
 
 // rekey lets a lookup that needs its own rows continue as a broadcast would.

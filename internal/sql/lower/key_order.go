@@ -1,0 +1,81 @@
+package lower
+
+import (
+	"fmt"
+	"maps"
+
+	"github.com/weirstream/weir/internal/sql/bind"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// A lookup by primary key sends each record to the subtask of its row, so the events of one order can
+// overtake each other. A script in which that matters has a second form. There, such a lookup is a
+// broadcast with equalities, which the rule key_lookup runs in the order of each Kafka key.
+
+// lookupsToOrder returns the lookups that would lose the order of a declared key, although a result needs it.
+func lookupsToOrder(o Options) (lookups []*relation.Relation) {
+	if session := o.Script.Session; o.Local != nil || session.InTimeOrder || session.AcceptsArrival {
+		return nil
+	}
+
+	var uses []*arrivalUse
+	for _, r := range relationsOf(o.Outputs) {
+		if u := arrivalUseOf(r); u != nil {
+			uses = append(uses, u)
+		}
+	}
+	for _, out := range o.Outputs {
+		if r := out.Relation; out.Key != nil && !r.Updating && r.Query.Group == nil {
+			uses = append(uses, &arrivalUse{input: r.Query.Input, key: out.Key})
+		}
+	}
+
+	for _, u := range uses {
+		if path := u.keyPath(); path.partitioned {
+			lookups = append(lookups, path.scattering...)
+		}
+	}
+	return lookups
+}
+
+// lowerJob is Lower, and also sets Pipeline.InKeyOrder.
+func lowerJob(o Options, report *syntax.Report) *Pipeline {
+	p := Lower(o, report)
+	if p == nil || p.LookupsToOrder == nil {
+		return p
+	}
+
+	o.InKeyOrder = true
+	p.InKeyOrder = Lower(o, new(syntax.Report))
+	if p.InKeyOrder != nil {
+		p.InKeyOrder.Preferred = o.Script.Session.InKeyOrder
+	}
+	return p
+}
+
+// inKeyOrder returns the lookup r as a broadcast. The rule key_lookup needs equalities that cannot fail,
+// so fields, the map of its stream, computes each part of the key that is no column.
+func (l *lowering) inKeyOrder(r *relation.Relation, fields section) *relation.Join {
+	j, left := *r.Join, *r.Join.Left
+	left.Fields = maps.Clone(left.Fields)
+	j.Left, j.Broadcast = &left, true
+
+	b := &bind.Binder{Report: l.report}
+	var equalities []*expr.Expr
+	for i, part := range j.KeyParts {
+		value, guards := l.guards.KeyPart(r, r.Join.Left, part.Left)
+		if value != nil && part.Left.Op != expr.Field {
+			field := left.Fields.Claim(fmt.Sprint("key_", i+1))
+			fields.setExpr(field, value, guards...)
+			part.Left = expr.New(expr.Field, field, part.Left.Type)
+		}
+		equalities = append(equalities, b.Apply(r.Pos, "=", part.Left, part.Right))
+	}
+	j.On = bind.AllTrue(b, equalities)
+	if r.Join.On != nil {
+		j.On = b.Apply(r.Pos, "AND", j.On, r.Join.On)
+	}
+	return &j
+}

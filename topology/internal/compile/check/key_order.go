@@ -1,0 +1,52 @@
+package check
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/written"
+)
+
+// offerKeyOrder sets Graph.InKeyOrder, or warns that lookups lose the order.
+func (c *compilation) offerKeyOrder() {
+	g, form := c.graph, c.spec.InKeyOrder
+	if form == nil {
+		return
+	}
+
+	g.InKeyOrder = c.compileInKeyOrder(form)
+	for _, name := range form.LookupsToOrder {
+		if g.InKeyOrder != nil {
+			g.Explanation.Rules = append(g.Explanation.Rules, dag.Note{
+				Rule: "order_lookup", Node: name, Did: "keeps the order of each Kafka key, if it starts empty",
+			})
+			continue
+		}
+		g.Warnings = append(g.Warnings, written.Fault{
+			Path: "operators." + name,
+			Message: "this lookup can reorder the records of a key, because the rule key_lookup does not apply to " +
+				"all lookups that need it; SET 'weir.order' to 'time' to sort the records, or to 'arrival' to accept that",
+		})
+	}
+}
+
+// compileInKeyOrder returns nil if a lookup of the form would remain a broadcast, whose table has a limit.
+func (c *compilation) compileInKeyOrder(form *written.Form) *dag.Graph {
+	spec, ok := written.InForm(c.spec, form)
+	if !ok || !form.KeepsTopics() {
+		return nil
+	}
+	other, _ := Compile(c.graph.Verbs, spec, c.schemas)
+	if other == nil {
+		return nil
+	}
+
+	for _, name := range form.LookupsToOrder {
+		givesKey := func(s *dag.Shortcut) bool { return s.Operator == name && s.Pairing != nil && !s.Off }
+		if !slices.ContainsFunc(other.Shortcuts, givesKey) {
+			return nil
+		}
+	}
+	other.OrderedLookups, other.Preferred = form.LookupsToOrder, form.Preferred
+	return other
+}

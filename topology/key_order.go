@@ -1,0 +1,56 @@
+package topology
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
+)
+
+// A script whose lookups would reorder the records of a declared key has a second graph, in which they
+// keep the order. A new job runs that graph. A job that has stored those lookups in the written form
+// changes only on request, because their tables are then recomputed and take more memory.
+
+// KeyOrderNotes returns a warning for each lookup of g, a result of GraphFor, that loses such an order.
+func KeyOrderNotes(g *Graph) (notes []Change) {
+	if g.compiled == nil || g.compiled.InKeyOrder == nil {
+		return nil
+	}
+	for _, name := range g.compiled.InKeyOrder.OrderedLookups {
+		notes = append(notes, Change{Operator: name, Fate: Kept, Reason: "with several subtasks, this lookup can " +
+			"reorder the records of a key, because the job has started that way; SET 'weir.order' = 'key' " +
+			"keeps their order, and the state"})
+	}
+	return notes
+}
+
+// inKeyOrder returns the second graph of g, or g if there is none.
+func inKeyOrder(g *Graph) *Graph {
+	if g == nil || g.compiled == nil {
+		return g
+	}
+	return inForm(g, g.compiled.InKeyOrder)
+}
+
+// withKeyOrderOf returns the form of g whose lookups continue from a stored plan.
+func withKeyOrderOf(g *Graph, stored []byte) *Graph {
+	ordered := inKeyOrder(g)
+	if ordered == g || ordered.compiled.Preferred {
+		return ordered
+	}
+	before, err := ParseBlueprint(stored)
+	if err != nil {
+		return ordered // the job is new, or its restore reports the error
+	}
+
+	chosen, now := ordered, g.Blueprint()
+	for _, t := range Compare(before, now, func(string) bool { return false }) {
+		if t.From == "" || !slices.Contains(ordered.compiled.OrderedLookups, t.To) {
+			continue
+		}
+		if inspect.WasBroadcastLookup(now, before.Operator(t.From)) {
+			return ordered
+		}
+		chosen = g
+	}
+	return chosen
+}
