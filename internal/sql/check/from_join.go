@@ -42,6 +42,7 @@ func (c *checker) join(q clause.Context, def *syntax.Join) *clause.Input {
 	if joins.IsLookup(def, left, right) {
 		return joins.CheckLookup(c.Builder, q, def, left, right)
 	}
+	def, left, right = c.trial.apply(def, left, right)
 	return joins.Check(c.Builder, q, def, left, right)
 }
 

@@ -70,6 +70,7 @@ type checker struct {
 
 	checked       checkedInputs
 	derivedTables int
+	trial         *lookupTrial
 	// sides has the latest result for each side of a join.
 	sides map[*syntax.From]*clause.Input
 }
@@ -83,6 +84,21 @@ type binding struct {
 // Check parses and checks a script. It returns nil if it has reported an error. With final,
 // the caller applies Output.Order. known may be nil.
 func Check(text syntax.Source, known *catalog.Catalog, final bool, report *syntax.Report) *Script {
+	written := new(lookupTrial)
+	script := checkWith(text, known, final, report, written)
+	if script == nil && written.joins != nil {
+		suggestLookups(text, report.Errors, func(trial *lookupTrial) []syntax.Error {
+			var other syntax.Report
+			checkWith(text, known, final, &other, trial)
+			return other.Errors
+		})
+	}
+	return script
+}
+
+func checkWith(
+	text syntax.Source, known *catalog.Catalog, final bool, report *syntax.Report, trial *lookupTrial,
+) *Script {
 	digits := &syntax.Digits{Keep: known == nil || !known.InMillis}
 	statements, err := syntax.ParseWith(text, digits)
 	if err != nil {
@@ -94,7 +110,7 @@ func Check(text syntax.Source, known *catalog.Catalog, final bool, report *synta
 	c := checker{
 		Builder: b, script: Script{Session: b.Session}, tables: catalog.Tables{Builder: b}, final: final,
 		viewInputs: newViewInputs(), views: map[*relation.Relation]*declaredView{}, checked: checkedInputs{},
-		sides: map[*syntax.From]*clause.Input{},
+		sides: map[*syntax.From]*clause.Input{}, trial: trial,
 	}
 	if known != nil {
 		c.tables.Catalog = *known

@@ -112,3 +112,37 @@ func TestLocateEndsAtTheTopOfAPath(t *testing.T) {
 		t.Errorf("an empty document has the key at %d", at)
 	}
 }
+
+func TestARefusedJoinIsShownAsALookup(t *testing.T) {
+	const (
+		insert = "INSERT INTO events SELECT c.page, t.n FROM "
+		lookup = "JOIN counts FOR SYSTEM_TIME AS OF PROCTIME() t"
+		on     = " ON c.page = t.k"
+		window = "CREATE VIEW v AS SELECT k, ts FROM clicks c JOIN counts t" + on + ";" +
+			"INSERT INTO events SELECT k, COUNT(*) FROM TUMBLE(v, ts, INTERVAL '1' HOUR) GROUP BY k, window_start, window_end"
+	)
+	for _, c := range []struct{ script, want string }{
+		{insert + "clicks c LEFT JOIN counts t\n" + on + " WHERE n > 0", "LEFT " + lookup + on},
+		{insert + "counts t RIGHT JOIN clicks c" + on, "FROM clicks c LEFT " + lookup + on},
+		{insert + "clicks c, counts t WHERE page = k", "CROSS " + lookup},
+		{insert + "clicks c JOIN counts FOR SYSTEM_TIME AS OF c.ts t" + on, lookup + on},
+		{
+			insert + "clicks c JOIN counts t" + on + " JOIN prices USING (page)",
+			lookup + on + ", and JOIN prices FOR SYSTEM_TIME AS OF PROCTIME() USING (page)",
+		},
+		{"INSERT INTO counts SELECT page, n FROM clicks JOIN prices USING (page);" + window, lookup + on},
+		{"CREATE MATERIALIZED VIEW m WITH ('topic' = 'm') AS SELECT n FROM clicks c JOIN counts t" + on, lookup + on},
+		{insert + "clicks c FULL JOIN counts t" + on, ""},
+		{insert + "clicks c JOIN counts t" + on + " GROUP BY c.page, t.n HAVING COUNT(*) < 2", ""},
+		{insert + "clicks c JOIN counts t ON typo = k", ""},
+	} {
+		errs := reportOn(c.script).Errors
+		if len(errs) == 0 {
+			t.Fatalf("%s is accepted", c.script)
+		}
+		_, advice, _ := strings.Cut(errs[0].Message, "write a lookup: ")
+		if got, _, _ := strings.Cut(advice, ". "); got != c.want {
+			t.Errorf("%s\ngives %s\nwant  %s", c.script, errs[0].Message, c.want)
+		}
+	}
+}

@@ -20,6 +20,8 @@ type Join struct {
 	On      *Expr
 	Using   []Name
 	Natural bool
+	// ConditionPos is where ON or USING begins, and ConditionEnd where the next token does.
+	ConditionPos, ConditionEnd Pos
 	// Lateral is true if Right is a subquery that may read the columns of Left.
 	Lateral bool
 }
@@ -47,7 +49,9 @@ func (p *parser) from() *From {
 		j.Lateral = p.lateral()
 		j.Right = p.joinOperand()
 		if !crosses && !j.Natural {
+			j.ConditionPos = p.pos()
 			p.joinCondition(j)
+			j.ConditionEnd = p.pos()
 		}
 		p.refuse(unsupportedAfterInput)
 		f = &From{Join: j}

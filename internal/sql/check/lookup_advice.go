@@ -1,0 +1,138 @@
+package check
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/check/clause"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// A plain JOIN of a stream with a table gives rows that change, which a window or an append sink refuses.
+// Its author mostly wants a lookup. A script with errors is therefore checked again with such joins as
+// lookups, and each error that this removes or changes begins with the lookup.
+
+// maxSuggested limits the joins that get a check of their own, and maxQuoted the bytes of a quoted condition.
+const maxSuggested, maxQuoted = 8, 120
+
+// lookupTrial finds the joins that could be lookups during one check of a script.
+type lookupTrial struct {
+	// converts is true if those joins are checked as lookups, apart from the one at except.
+	converts bool
+	except   syntax.Pos
+	joins    []possibleLookup
+}
+
+// possibleLookup is a join as it is written, and as a lookup.
+type possibleLookup struct{ written, lookup *syntax.Join }
+
+// apply returns the join to check, and its inputs.
+func (t *lookupTrial) apply(def *syntax.Join, left, right *clause.Input) (_ *syntax.Join, _, _ *clause.Input) {
+	lookup, stream, table := *def, left, right
+	if left.Updating && def.Type != syntax.Left {
+		lookup.Left, lookup.Right, stream, table = def.Right, def.Left, right, left
+		if def.Type == syntax.Right {
+			lookup.Type = syntax.Left
+		}
+	}
+	if !couldLookUp(&lookup, stream, table) {
+		return def, left, right
+	}
+
+	lookup.Right = new(*lookup.Right)
+	lookup.Right.AsOf = syntax.CallAt(def.Pos, "PROCTIME")
+	if !slices.ContainsFunc(t.joins, func(j possibleLookup) bool { return j.written.Pos == def.Pos }) {
+		t.joins = append(t.joins, possibleLookup{def, &lookup})
+	}
+	if !t.converts || t.except == def.Pos {
+		return def, left, right
+	}
+	return &lookup, stream, table
+}
+
+func couldLookUp(j *syntax.Join, stream, table *clause.Input) bool {
+	switch asOf := j.Right.AsOf; {
+	case stream.Updating, !table.Updating, !table.Loadable && table.Table == nil:
+		return false
+	case asOf != nil && (table.Versioned || syntax.CallsProcTime(asOf)):
+		return false
+	}
+	return j.Type == syntax.Inner || j.Type == syntax.Left
+}
+
+// suggestLookups extends the errors that lookups would affect. check returns the errors of a trial.
+func suggestLookups(text syntax.Source, written []syntax.Error, check func(*lookupTrial) []syntax.Error) {
+	all := &lookupTrial{converts: true}
+	remaining := check(all)
+	if slices.ContainsFunc(remaining, func(e syntax.Error) bool { return !hasErrorAt(written, e.Pos) }) {
+		return // a new error may hide the others
+	}
+
+	needed := make([][]possibleLookup, len(written))
+	for _, j := range all.joins[:min(len(all.joins), maxSuggested)] {
+		without := check(&lookupTrial{converts: true, except: j.written.Pos})
+		returned := slices.DeleteFunc(without, func(e syntax.Error) bool { return slices.Contains(remaining, e) })
+		for i, e := range written {
+			if hasErrorAt(returned, e.Pos) && !slices.Contains(remaining, e) {
+				needed[i] = append(needed[i], j)
+			}
+		}
+	}
+	for i, joins := range needed {
+		if joins != nil {
+			written[i].Message = lookupAdvice(text, joins) + " As written, " + written[i].Message
+		}
+	}
+}
+
+func hasErrorAt(list []syntax.Error, at syntax.Pos) bool {
+	return slices.ContainsFunc(list, func(e syntax.Error) bool { return e.Pos == at })
+}
+
+func lookupAdvice(text syntax.Source, joins []possibleLookup) string {
+	var spelled []string
+	for _, j := range joins {
+		spelled = append(spelled, j.spell(text))
+	}
+	other := "a plain JOIN stores every record and rewrites its result when the row changes"
+	if joins[0].written.Right.AsOf != nil {
+		other = "AS OF an event time takes the row that was valid at that time"
+	}
+	return fmt.Sprintf("to enrich the stream, write a lookup: %s. A lookup gives each record the current row once, "+
+		"while %s.", strings.Join(spelled, ", and "), other)
+}
+
+// spell returns the lookup in SQL. It includes the stream if the sides must be swapped.
+func (j possibleLookup) spell(text syntax.Source) string {
+	var words []string
+	if stream := j.lookup.Left; stream != j.written.Left {
+		words = append(words, "FROM", cmp.Or(spellName(stream.Table), "(...)"), spellName(stream.Alias))
+	}
+
+	condition := string(text[j.written.ConditionPos:j.written.ConditionEnd])
+	switch {
+	case j.written.Natural:
+		words = append(words, "NATURAL")
+	case condition == "":
+		words = append(words, "CROSS")
+	case len(condition) > maxQuoted, strings.Contains(condition, "--"):
+		condition = "ON ..."
+	}
+	if j.lookup.Type == syntax.Left {
+		words = append(words, "LEFT")
+	}
+
+	table := j.lookup.Right
+	words = append(words, "JOIN", cmp.Or(spellName(table.Table), "(...)"), "FOR SYSTEM_TIME AS OF PROCTIME()")
+	words = append(words, spellName(table.Alias), condition)
+	return strings.Join(strings.Fields(strings.Join(words, " ")), " ")
+}
+
+func spellName(name syntax.Name) string {
+	if name.Quoted {
+		return "`" + name.Text + "`"
+	}
+	return name.Text
+}
