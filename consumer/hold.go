@@ -49,6 +49,13 @@ func (l *Lane) HoldStreams(streams, tables []bool) {
 // HoldsRecords reports whether Poll has met records that must wait.
 func (l *Lane) HoldsRecords() bool { return l.hold.bytes.Load() > 0 }
 
+// StreamsAhead reports whether fetches of streams are queued for Poll. Those of tables may be behind them.
+func (l *Lane) StreamsAhead() bool {
+	return slices.ContainsFunc(l.partitions(), func(p *partition) bool {
+		return l.hold.covers(p) && !p.flow.paused.Load() && p.progress.unpolled.Load() > int64(p.held.waiting.Len())
+	})
+}
+
 // NoteStreams notes the records that are known to be in Kafka, including those that are not fetched yet.
 func (l *Lane) NoteStreams() {
 	for _, p := range l.partitions() {

@@ -95,8 +95,8 @@ type Rounds struct {
 	// Passed promises that all changes of that round have come. Beside Leads, it promises that for all
 	// lookups of the subtask.
 	Passed int64
-	// Joined is the last round that the subtask has begun. Loading is true while it reads the rows that
-	// such a table had at the start of the attempt. Like Leads, both are only for other subtasks.
+	// Joined is the last round that the subtask has begun. Loading is true while it reads the initial rows
+	// of such a table, or the records of earlier rounds. Like Leads, both are only for other subtasks.
 	Joined  int64
 	Loading bool
 }

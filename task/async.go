@@ -2,8 +2,10 @@ package task
 
 import (
 	"slices"
+	"time"
 
 	"github.com/weirstream/weir/internal/remote/service"
+	"github.com/weirstream/weir/task/internal/rounds"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -27,14 +29,20 @@ func (c *chain) announceStop(cp *checkpoint) {
 }
 
 // asyncFull reports whether the asynchronous step of c takes no records.
-func (c *chain) asyncFull() bool {
-	return c.async != nil && (c.parked || c.async.Full() || c.awaitedRound > c.answeredRound && c.asyncBusy())
+func (c *chain) asyncFull() bool { return c.callsAtLimit() || c.roundAwaitsReplies() }
+
+func (c *chain) callsAtLimit() bool { return c.async != nil && (c.parked || c.async.Full()) }
+
+func (c *chain) roundAwaitsReplies() bool {
+	return c.awaitedRound > c.answeredRound && c.asyncBusy() && time.Since(c.awaitedSince) < rounds.Patience
 }
 
 // passRound returns the round of lookups behind the asynchronous step of c. Like an aligned barrier, a
-// round keeps later records out until the earlier ones have their replies.
+// round keeps later records out until the earlier ones have their replies, but only for a time.
 func (c *chain) passRound(arrived int64) int64 {
-	c.awaitedRound = arrived
+	if arrived > c.awaitedRound {
+		c.awaitedRound, c.awaitedSince = arrived, time.Now()
+	}
 	c.noteAnswered()
 	return c.answeredRound
 }

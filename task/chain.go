@@ -60,6 +60,7 @@ type chain struct {
 	async verb.Async
 	// awaitedRound is the last round of lookups to wait for that step, and answeredRound the last one to pass it.
 	awaitedRound, answeredRound int64
+	awaitedSince                time.Time
 	// retriers are those of its steps, and paused counts the paused ones.
 	retriers []*retrier
 	paused   int

@@ -37,7 +37,7 @@ func (s *Subtask) wouldQueue() bool {
 	p := s.opts.Plan
 	return p.Subtasks == 1 && slices.ContainsFunc(p.Edges, func(e topology.Edge) bool {
 		to := s.chains[e.To]
-		return e.From == 0 && (!to.hasCapacity() || to.asyncFull() || to.awaitsReplies())
+		return e.From == 0 && (!to.hasCapacity() || to.callsAtLimit() || to.awaitsReplies())
 	})
 }
 

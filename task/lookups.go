@@ -122,8 +122,16 @@ func (l *lookups) noteRead(s *Subtask, b *record.Batch) {
 	}
 }
 
-// awaits implements sourceclock.Options.Awaits.
-func (l *lookups) awaits(at record.SourcePartition) bool { return l != nil && l.source.Awaits(at) }
+// awaits returns sourceclock.Options.Awaits. A stream that feeds a table may have any backlog, so it reads
+// ahead of the others only for a time.
+func (l *lookups) awaits(s *Subtask) func(record.SourcePartition) bool {
+	if l == nil {
+		return nil
+	}
+	return func(at record.SourcePartition) bool {
+		return l.source.Awaits(at) && (s.opts.Plan.Sources[at.Source].Table || l.member.Age(s.time.now) < rounds.Patience)
+	}
+}
 
 // clock returns topology.OperatorContext.LookupClock.
 func (l *lookups) clock(s *Subtask) func() time.Duration {

@@ -129,7 +129,7 @@ func buildWatermarks(s *Subtask) (*watermarks, error) {
 			Input: gated, Transactions: transactions, Now: s.opts.Now,
 			Stopwatch: s.opts.Stopwatch, StartingWatermarks: s.opts.StartingWatermarks,
 			Budget:   cmp.Or(s.opts.ReadAhead, DefaultReadAhead),
-			Observer: observer, Lookahead: lookahead, Feed: s.opts.Feed, Awaits: s.lookups.awaits,
+			Observer: observer, Lookahead: lookahead, Feed: s.opts.Feed, Awaits: s.lookups.awaits(s),
 		})
 		w.clock.Resume(s.opts.Idleness)
 		if s.opts.Bounded || s.opts.Finite {

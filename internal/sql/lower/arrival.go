@@ -55,7 +55,7 @@ func arrivalUseOfOutput(out *relation.Output) *arrivalUse {
 	}
 
 	use := &arrivalUse{r.Pos, "the row that " + t.Name + " keeps for a key", r.Query.Input, out.Key}
-	if path := use.keyPath(); path.partitioned && path.origin.Table == nil {
+	if path := use.keyPath(); path.partitioned && path.direct && path.origin.Table == nil {
 		return nil
 	}
 	return use
@@ -67,11 +67,14 @@ type keyPath struct {
 	origin *relation.Relation
 	// partitioned is true if origin delivers all records of a key through one partition or subtask.
 	partitioned bool
+	// direct is true if only queries follow origin.
+	direct bool
 	// scattering has the lookups behind origin that send the records of a key to several subtasks.
 	scattering []*relation.Relation
 }
 
-// keyPath follows the key of u upstream. It passes lookups and UNNEST only on the way to a table.
+// keyPath follows the key of u upstream. It passes lookups and UNNEST only on the way to a table,
+// or to an OVER by that key.
 func (u *arrivalUse) keyPath() (path keyPath) {
 	r, parts := throughQueries(u.input, copiedBy(u.key))
 	first := r
@@ -81,11 +84,11 @@ func (u *arrivalUse) keyPath() (path keyPath) {
 		}
 		r, parts = throughQueries(side.Input, carriedFrom(side, parts))
 	}
-	if r != first && r.Table == nil {
+
+	path.origin, path.partitioned, path.direct = r, isPartitionedBy(r, parts), r == first
+	if !path.direct && r.Table == nil && (r.Over == nil || !path.partitioned) {
 		return keyPath{origin: first}
 	}
-
-	path.origin, path.partitioned = r, isPartitionedBy(r, parts)
 	return path
 }
 

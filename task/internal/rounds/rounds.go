@@ -35,6 +35,8 @@ const (
 type Input interface {
 	// HoldsRecords reports whether records of streams are waiting.
 	HoldsRecords() bool
+	// StreamsAhead reports whether released records may be delaying those of the tables.
+	StreamsAhead() bool
 	// NoteStreams notes records that are in Kafka, including all waiting ones. ReleaseNoted delivers them.
 	NoteStreams()
 	ReleaseNoted()
@@ -60,7 +62,7 @@ type Member struct {
 	own   record.Rounds
 	// read is the last round whose tables the subtask has read, and ended the last one to pass all lookups.
 	read, ended int64
-	// loading is true while any subtask loads a table.
+	// loading is true while any subtask loads a table or is busy.
 	loading bool
 	// waited is the part of Patience that the round has used up to the time counted.
 	waited  time.Duration
@@ -76,8 +78,8 @@ func NewMember(input Input, now time.Time) *Member { return &Member{input: input
 // Update takes the steps that are due, and reports whether there were any. others has what Status
 // last returned in each other subtask.
 func (m *Member) Update(local Local, others []*record.Watermark, now time.Time) (moved bool) {
-	m.own.Passed, m.own.Loading = local.Passed, local.Loading
-	m.loading = local.Loading
+	m.own.Passed, m.own.Loading = local.Passed, local.Loading || m.isBusy(now)
+	m.loading = m.own.Loading
 	passed, newest := local.Passed, m.own.Joined
 	for _, other := range others {
 		passed = min(passed, other.Rounds.Passed)
@@ -102,6 +104,19 @@ func (m *Member) Update(local Local, others []*record.Watermark, now time.Time) 
 	return moved
 }
 
+// isBusy reports whether a slow round waits for records of earlier rounds. Their number is fixed, so that ends.
+func (m *Member) isBusy(now time.Time) bool {
+	return m.read < m.own.Joined && m.Age(now) > Tick && !m.TimedOut() && m.input.StreamsAhead()
+}
+
+// Age returns how long the round has taken so far, or 0 between two rounds.
+func (m *Member) Age(now time.Time) time.Duration {
+	if !m.inRound() {
+		return 0
+	}
+	return now.Sub(m.changed)
+}
+
 func allJoined(others []*record.Watermark, round int64) bool {
 	return !slices.ContainsFunc(others, func(w *record.Watermark) bool { return w.Rounds.Joined < round })
 }
@@ -123,8 +138,8 @@ func (m *Member) end(now time.Time) {
 }
 
 // Wait counts the time of a round, and reports whether it needs another call within Tick. The subtask
-// calls it whenever it is ready to read. A long gap counts as a short one, so backpressure or a paused
-// process does not use up Patience. Neither does the loading of a table at the start.
+// calls it whenever it is ready to read. A long gap counts as a short one, so a paused process does
+// not use up Patience. Neither does a subtask that is busy, or that loads a table at the start.
 func (m *Member) Wait(now time.Time) (again bool) {
 	if !m.inRound() || m.TimedOut() {
 		return false

@@ -15,10 +15,11 @@ type input struct {
 	// noted and allowed are offsets of orders, and read and goal are offsets of customers.
 	noted, allowed, read, goal int
 	round                      int64
-	lifted                     bool
+	lifted, busy               bool
 }
 
 func (in *input) HoldsRecords() bool { return in.allowed < len(in.orders) }
+func (in *input) StreamsAhead() bool { return in.busy }
 func (in *input) NoteStreams()       { in.noted = len(in.orders) }
 func (in *input) ReleaseNoted()      { in.allowed, in.lifted = in.noted, false }
 func (in *input) ReleaseAll()        { in.lifted = true }
@@ -94,6 +95,9 @@ func TestOnlyRunningTimeUsesUpThePatience(t *testing.T) {
 	}
 
 	run(Local{Loading: true}, time.Minute)
+	in.busy = true
+	run(Local{}, time.Minute)
+	in.busy = false
 	now = now.Add(time.Hour)
 	run(Local{}, Patience-time.Second)
 	if in.lifted || m.Clock(now) != usualRound {

@@ -351,7 +351,7 @@ func (c *Clock) Update(others []*record.Watermark) time.Time {
 	c.own.Leads = c.ownLeads(told.Leads)
 	loading := c.own.Loading || slices.ContainsFunc(others, func(w *record.Watermark) bool { return w.Loading })
 	for _, p := range c.partitions {
-		if paused := p.tooFarAhead(loading, c.opts.Budget) && !c.isAwaitedTable(p); paused != p.paused {
+		if paused := p.tooFarAhead(loading, c.opts.Budget) && !c.isAwaited(p); paused != p.paused {
 			p.paused = paused
 			p.future.survey.undelivered = 0 // the input may fetch them again, and find fewer
 			c.opts.Input.Pause(p.at, paused)
@@ -364,9 +364,9 @@ func (c *Clock) Update(others []*record.Watermark) time.Time {
 	return c.nextTick(instant{wall, watch})
 }
 
-// isAwaitedTable reports whether p must not pause, because it would wait for the streams that wait for it.
-func (c *Clock) isAwaitedTable(p *partition) bool {
-	return p.source.table && c.opts.Awaits != nil && c.opts.Awaits(p.at)
+// isAwaited reports whether p must not pause, because it would wait for the streams that wait for it.
+func (c *Clock) isAwaited(p *partition) bool {
+	return c.opts.Awaits != nil && c.opts.Awaits(p.at)
 }
 
 // LoadsLookups reports whether the table of a lookup is loading in this subtask, as of the last Update.

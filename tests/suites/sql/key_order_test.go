@@ -165,3 +165,11 @@ func TestALookupIsCopiedOnlyWhereThatKeepsAnOrder(t *testing.T) {
 		}
 	}
 }
+
+func TestALookupKeepsTheOrderBehindOver(t *testing.T) {
+	script := strings.Replace(parcelScript(parcelLookups[0], parcelStatements[0]), "FROM scans s",
+		"FROM (SELECT id, depot, LAG(step) OVER (PARTITION BY id ORDER BY PROCTIME()) AS step FROM scans) s", 1)
+	j := startParcels(t, script, 3)
+	j.commit(parcelScans(0, 1, 2, 3))
+	wantScansInOrder(j, script, 4)
+}

@@ -119,7 +119,7 @@ func TestALookupDoesNotWaitForAnOpenTransaction(t *testing.T) {
 
 func TestAStreamStopsWaitingForATableThatIsStuck(t *testing.T) {
 	testrun.Slow(t)
-	j := startLookup(t, cartLookups["function"])
+	j := startLookup(t, "SET 'parallelism.default' = '1';"+cartLookups["function"])
 	j.function.limit.Store(0)
 	j.askForNewCart()
 	j.await("the notice", hasTimedOut)

@@ -1,6 +1,7 @@
 package pairing
 
 import (
+	"bytes"
 	"hash/maphash"
 	"math"
 	"strconv"
@@ -173,4 +174,12 @@ func (e *Evaluator) appendProbes(dst []span, t Term, c *Change) []span {
 		}
 	}
 	return dst
+}
+
+// ShownKey returns a result of AppendKey for a message, or nil for a null key.
+func ShownKey(key []byte) []byte {
+	if len(key) == 0 {
+		return nil
+	}
+	return bytes.ReplaceAll(key[1:], []byte{keyMark}, []byte(", "))
 }

@@ -159,8 +159,8 @@ func (h *broadcastLookup) Record(c *keyed.Call, r *record.Record) error {
 		if e.final {
 			e.row = nil
 		}
-		if (old.Value == nil) != (e.row == nil) && h.recent.wants(c) {
-			h.recent.add(selected.Key, half{Key: e.key, Value: old.Value}, r)
+		if h.recent.wants(c) {
+			h.recent.add(selected.Key, half{Key: e.key, Value: old.Value}, e.row, r)
 		}
 		row := storedRow{half: e.own(), tree: verb.Right, id: e.key, wrapped: r.Value}
 		h.indexes.remove(selected, &old)
@@ -188,24 +188,27 @@ func (h *broadcastLookup) lookUp(c, selected *keyed.Call, r *record.Record, left
 		return true, h.emit(c, r, [2]half{left, right})
 	}
 
-	deleted, inserted := h.recent.after(selected.Key, r)
+	deleted, former := h.recent.after(selected.Key, r)
 	for _, right := range deleted {
 		if _, err := visit(right); err != nil {
 			return err
 		}
 	}
 	if matches == 0 { // only a record that has matched a deleted row must not match its replacement
-		inserted = nil
+		former = nil
 	}
 	err := h.scan(c, selected, left, func(right half) (more bool, err error) {
-		if inserted[string(right.Key)] {
+		if value, changed := former[string(right.Key)]; changed {
+			right.Value = value
+		}
+		if right.Value == nil {
 			return true, nil
 		}
 		return visit(right)
 	})
 	if err == nil && matches == 0 && h.pairing.KeepsOrder && !h.filters() {
 		own := *r
-		own.Key = left.Key
+		own.Key = pairing.ShownKey(selected.Key)
 		h.countUnmatched(&own)
 	}
 	if err != nil || !h.standsAlone(verb.Left, matches) {

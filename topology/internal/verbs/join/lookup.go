@@ -78,9 +78,7 @@ func (h *lookupJoin) change(c *keyed.Call, r *record.Record, row []byte) error {
 		if err != nil {
 			return err
 		}
-		if old.Value != nil {
-			h.recent.add(c.Key, old, r)
-		}
+		h.recent.add(c.Key, old, nil, r)
 	}
 	return store(c, h.rows, row)
 }

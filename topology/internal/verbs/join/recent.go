@@ -27,10 +27,11 @@ const (
 	recentOverhead = 192
 )
 
-// recentChange is the deletion of a row, or an insertion if the row has no Value.
+// recentChange is a change of a row. It has the old row, which has no Value before an insertion.
 type recentChange struct {
 	lookupKey string
 	row       half
+	deletes   bool
 	// written is the Kafka timestamp, and seen is the time of recentChanges.clock.
 	written int64
 	seen    time.Duration
@@ -40,15 +41,13 @@ func (ch *recentChange) size() int {
 	return recentOverhead + len(ch.lookupKey) + len(ch.row.Key) + len(ch.row.Value)
 }
 
-func (ch *recentChange) deletes() bool { return ch.row.Value != nil }
-
-// follows reports whether the change was written after r. In a tie, r finds the row.
-func (ch *recentChange) follows(r *record.Record) bool {
+// follows reports whether the change was written after r. inTie is the result for equal timestamps.
+func (ch *recentChange) follows(r *record.Record, inTie bool) bool {
 	later := ch.written - r.KafkaTime()
-	return later <= recentReach && (later > 0 || later == 0 && ch.deletes())
+	return later <= recentReach && (later > 0 || later == 0 && inTie)
 }
 
-// recentChanges has the last deletions and insertions of a table. A nil value remembers nothing.
+// recentChanges has the last changes of a table. A nil value remembers nothing.
 type recentChanges struct {
 	clock func() time.Duration
 	// all and each list of byKey are in the order of arrival.
@@ -67,11 +66,15 @@ func newRecentChanges(out *output) *recentChanges {
 // wants reports whether the change of the call should be added.
 func (m *recentChanges) wants(c *keyed.Call) bool { return m != nil && !c.Loading() }
 
-// add remembers that r has deleted the row old, or has inserted a row if old has no Value.
-func (m *recentChanges) add(lookupKey []byte, old half, r *record.Record) {
+// add remembers that r has replaced the row old by row. An update matters only behind a deletion.
+func (m *recentChanges) add(lookupKey []byte, old half, row []byte, r *record.Record) {
+	if row == nil && old.Value == nil || row != nil && old.Value != nil && !m.hasDeletion(lookupKey) {
+		return
+	}
+
 	ch := &recentChange{
 		lookupKey: string(lookupKey), row: half{Key: bytes.Clone(old.Key), Value: bytes.Clone(old.Value)},
-		written: r.KafkaTime(), seen: m.clock(),
+		deletes: row == nil, written: r.KafkaTime(), seen: m.clock(),
 	}
 	m.all.Push(ch)
 	m.byKey[ch.lookupKey] = append(m.byKey[ch.lookupKey], ch)
@@ -94,31 +97,39 @@ func (m *recentChanges) expire() {
 	}
 }
 
-// after returns the rows that a lookup key had when r was written, and that are now deleted. If there
-// are any, inserted is true for the keys of the rows that it did not have yet.
-func (m *recentChanges) after(lookupKey []byte, r *record.Record) (deleted []half, inserted map[string]bool) {
+// of returns the changes of a lookup key.
+func (m *recentChanges) of(lookupKey []byte) []*recentChange {
 	if m == nil || m.all.Len() == 0 {
-		return nil, nil
+		return nil
 	}
 	m.expire()
 	changes := m.byKey[string(lookupKey)]
-	changes = changes[max(len(changes)-recentPerKey, 0):]
-	if !slices.ContainsFunc(changes, func(ch *recentChange) bool { return ch.deletes() && ch.follows(r) }) {
+	return changes[max(len(changes)-recentPerKey, 0):]
+}
+
+func (m *recentChanges) hasDeletion(lookupKey []byte) bool {
+	return slices.ContainsFunc(m.of(lookupKey), func(ch *recentChange) bool { return ch.deletes })
+}
+
+// after returns the rows that a lookup key had when r was written, and that are now deleted. If there are
+// any, former has the value that each changed row had then, or nil. Among the changes with the timestamp
+// of r, the record counts as written just before the first deletion.
+func (m *recentChanges) after(lookupKey []byte, r *record.Record) (deleted []half, former map[string][]byte) {
+	changes := m.of(lookupKey)
+	first := slices.IndexFunc(changes, func(ch *recentChange) bool { return ch.deletes && ch.follows(r, true) })
+	if first < 0 {
 		return nil, nil
 	}
 
-	inserted = map[string]bool{}
+	former = map[string][]byte{}
 	exists := map[string]bool{}
-	for _, ch := range changes {
+	for i, ch := range changes {
 		key := string(ch.row.Key)
-		exists[key] = !ch.deletes()
-		if _, decided := inserted[key]; decided || !ch.follows(r) {
-			continue
-		}
-		inserted[key] = !ch.deletes()
-		if ch.deletes() {
+		exists[key] = !ch.deletes
+		if _, decided := former[key]; !decided && ch.follows(r, i >= first) {
+			former[key] = ch.row.Value
 			deleted = append(deleted, ch.row)
 		}
 	}
-	return slices.DeleteFunc(deleted, func(row half) bool { return exists[string(row.Key)] }), inserted
+	return slices.DeleteFunc(deleted, func(row half) bool { return row.Value == nil || exists[string(row.Key)] }), former
 }

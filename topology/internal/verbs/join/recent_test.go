@@ -11,27 +11,32 @@ import (
 func TestRecentDeletionsAreUndoneOnlyForEarlierRecords(t *testing.T) {
 	var now time.Duration
 	m := &recentChanges{clock: func() time.Duration { return now }, byKey: map[string][]*recentChange{}}
-	add := func(key string, deleted []byte, at int64) {
-		m.add(nil, half{Key: []byte(key), Value: deleted}, &record.Record{Timestamp: at})
+	add := func(key string, old, row []byte, at int64) {
+		m.add(nil, half{Key: []byte(key), Value: old}, row, &record.Record{Timestamp: at})
 	}
 	expect := func(at int64, want string) {
 		t.Helper()
-		deleted, inserted := m.after(nil, &record.Record{Timestamp: at})
-		if got := fmt.Sprintf("%s %v", deleted, inserted); got != want {
+		deleted, former := m.after(nil, &record.Record{Timestamp: at})
+		if got := fmt.Sprintf("%s %s", deleted, former); got != want {
 			t.Errorf("a record of the time %d gets %s, want %s", at, got, want)
 		}
 	}
 
-	add("new", nil, 11) // it comes from another partition
-	add("old", []byte("1"), 10)
-	expect(10, "[{old 1}] map[new:true old:false]")
+	one, two := []byte("1"), []byte("2")
+	add("new", nil, two, 11) // it comes from another partition
+	add("old", one, nil, 10)
+	expect(10, "[{old 1}] map[new: old:1]")
 	expect(11, "[] map[]")
 	expect(9-recentReach, "[] map[]")
 
-	add("new", []byte("2"), 12)
-	expect(11, "[{new 2}] map[new:false]")
-	add("old", nil, 13)
-	expect(10, "[] map[new:true old:false]")
+	add("new", two, nil, 12)
+	expect(11, "[{new 2}] map[new:2]")
+	add("old", nil, two, 13)
+	expect(10, "[] map[new: old:1]")
+
+	add("tied", nil, one, 12)
+	add("updated", one, two, 14)
+	expect(12, "[{new 2}] map[new:2 old: tied: updated:1]")
 
 	now += recentPeriod + 1
 	expect(11, "[] map[]")
@@ -40,7 +45,7 @@ func TestRecentDeletionsAreUndoneOnlyForEarlierRecords(t *testing.T) {
 	}
 
 	for range 10 {
-		add("wide", make([]byte, recentBytes/4), 20)
+		add("wide", make([]byte, recentBytes/4), nil, 20)
 	}
 	if m.all.Len() != 3 {
 		t.Errorf("%d wide rows are remembered, want 3", m.all.Len())
