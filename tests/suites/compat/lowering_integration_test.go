@@ -54,6 +54,7 @@ func coverLowering(t *testing.T, released *tree) string {
 	values := map[string]string{
 		"BROKERS": "kafka.invalid:9092", "REGISTRY": "http://registry.invalid",
 		"DATABASE": "postgresql://database.invalid/shop", "DIR": dir, "SERVICE": "http://service.invalid",
+		"FIRST_ROW_TTL": newest.firstRowTTL(),
 	}
 	for _, name := range slices.Concat(newest.scripts, []string{destinationScript}) {
 		file := filepath.Join(dir, name+".sql")

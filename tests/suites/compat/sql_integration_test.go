@@ -63,6 +63,7 @@ func testSQL(t *testing.T, r *release, script string) {
 	if !slices.Contains(sinceSixth, r) {
 		s.values["SINCE_SIXTH"] = "--"
 	}
+	s.values["FIRST_ROW_TTL"] = r.firstRowTTL()
 	s.released, s.current = r.trees(t)
 	s.whole = s.newJob()
 	s.whole.process(s.released, s.parts...)
@@ -78,6 +79,16 @@ func testSQL(t *testing.T, r *release, script string) {
 	s.restart("the file of EXPLAIN", s.newExplainedJob())
 	s.roll("the script", s.newJob())
 	s.roll("the file of EXPLAIN", s.newExplainedJob())
+}
+
+// firstRowTTL returns the TTL of the query "earliest". Since the sixth release, a stored row has two
+// times. If only one of them is a TTL before an order, the result depends on when the row is removed.
+// The input has such an order for 6 hours, and none for 380 minutes.
+func (r *release) firstRowTTL() string {
+	if slices.Contains(sinceSixth, r) {
+		return "380 min"
+	}
+	return "6 h"
 }
 
 func (s *sqlTest) newJob() *sqlJob {

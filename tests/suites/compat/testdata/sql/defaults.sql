@@ -87,7 +87,7 @@ GROUP BY g;
 
 CREATE TABLE earliest (tag STRING, id INT);
 INSERT INTO earliest
-SELECT /*+ STATE_TTL('timed_orders' = '6 h') */ tag, id FROM timed_orders
+SELECT /*+ STATE_TTL('timed_orders' = '$FIRST_ROW_TTL') */ tag, id FROM timed_orders
 QUALIFY ROW_NUMBER() OVER (PARTITION BY tag ORDER BY t) = 1;
 
 -- The stored row matters only if an older one follows it, as at the start of each part.
