@@ -83,6 +83,9 @@ func (t *tableScan) flush() error {
 
 func (t *tableScan) follow(routes []backfill.Route, b *record.Batch) error {
 	for _, route := range routes {
+		if t.subtask.opts.Muted[topology.Target{Kind: topology.ToStep, Index: route.Step}] {
+			continue
+		}
 		own := b.Clone()
 		if err := t.take(route, own); err != nil {
 			return err

@@ -15,6 +15,7 @@ type checkpoint struct {
 	barrier   record.Barrier
 	positions []record.Position
 	idleness  []Idleness
+	unsorted  []Unsorted
 	snapshots []frozen
 	// durable is closed once the state is persisted. It is nil unless Options.Synchronous is set.
 	durable chan struct{}
@@ -200,6 +201,9 @@ func (s *Subtask) checkpointOf(b record.Barrier) *checkpoint {
 			p.Clock = s.stats.clock.Stored(at)
 		}
 		cp.positions = append(cp.positions, p)
+	}
+	if s.stats.clock != nil {
+		cp.unsorted = s.stats.clock.TakeUnsorted()
 	}
 	if b.Final {
 		limitStop(s, cp)

@@ -80,7 +80,7 @@ func (r *reporter) next(ctx context.Context) (more bool, err error) {
 func (r *reporter) save(ctx context.Context, cp *checkpoint) error {
 	report := Report{
 		Attempt: r.opts.Attempt, Checkpoint: cp.id, Subtask: r.opts.Index, Positions: cp.positions,
-		Align: cp.aligned, Freeze: cp.froze, ServiceDown: cp.serviceDown,
+		Align: cp.aligned, Freeze: cp.froze, ServiceDown: cp.serviceDown, Unsorted: cp.unsorted,
 		Idleness: cp.idleness, AsksToSettle: cp.asksToSettle, Behind: cp.behind || cp.asksToSettle || len(cp.overtaken) > 0,
 		Overtook: cp.overtaking, Idle: cp.idle, Settled: cp.settled && len(cp.overtaken) == 0, Results: cp.results,
 	}

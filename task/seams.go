@@ -247,6 +247,8 @@ type Report struct {
 	Results int64 `json:",omitempty"`
 	// Idleness is set at a final checkpoint, for the partitions with event time.
 	Idleness []Idleness `json:",omitempty"`
+	// Unsorted describes the input since the previous barrier that was far out of order.
+	Unsorted []Unsorted `json:",omitempty"`
 }
 
 // Acknowledges reports whether r acknowledges a checkpoint.

@@ -19,6 +19,9 @@ type ClockedSource = sourceclock.Input
 // Idleness is how long a partition had been quiet at a checkpoint. It can be sent as JSON.
 type Idleness = sourceclock.Idleness
 
+// Unsorted describes the records of a partition that were far behind its greatest event time.
+type Unsorted = sourceclock.Unsorted
+
 // AddedPartitionError ends an attempt that meets a new partition of a source with event time.
 type AddedPartitionError = sourceclock.AddedPartitionError
 

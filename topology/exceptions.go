@@ -24,6 +24,9 @@ type Exception struct {
 	Text string `json:"text"`
 }
 
+// IsLookup reports whether a replay joins each record with a later row of a table than the job did.
+func (e Exception) IsLookup() bool { return e.Kind == "latest_join" || e.Kind == lookup.Name }
+
 type exceptions []Exception
 
 func (e *exceptions) addIf(applies bool, kind, path, text string) {

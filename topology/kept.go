@@ -1,6 +1,11 @@
 package topology
 
-import "github.com/weirstream/weir/topology/internal/compile/kept"
+import (
+	"github.com/weirstream/weir/topology/internal/compile/kept"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
 
 // UnchangedOutputs returns the topics for which g has the same query as a stored plan. It is for
 // Weir's own packages.
@@ -29,3 +34,46 @@ func DividedGraphs(g *Graph, d Division) (continued, replayed *Graph) {
 
 // MutedTargets returns the targets of p that a replay leaves out. It is for Weir's own packages.
 func MutedTargets(p *Plan, d Division) map[Target]bool { return kept.Muted(p.inner(), d) }
+
+// QueryOptions describes the connector options of the query of a topic. It is for Weir's own packages.
+func QueryOptions(g *Graph, topic string) string {
+	return kept.Options(g.inner(), topic, StreamsBefore(g, topic))
+}
+
+// SourceOptions describes how a source decodes its stored rows. It is for Weir's own packages.
+func SourceOptions(g *Graph, source string) string { return g.inner().Connectors.Rows[source] }
+
+// OutsideInput describes a file or a function that the query of a topic uses, or returns "". It is
+// for Weir's own packages.
+func OutsideInput(g *Graph, topic string) string {
+	return kept.OutsideInput(g.inner(), StreamsBefore(g, topic))
+}
+
+// StreamSources returns the sources of a topic's query that are no tables. It is for Weir's own
+// packages.
+func StreamSources(b *Blueprint, topic string) []string { return kept.StreamsOf(b, topic) }
+
+// OnlyTables returns a stored plan with only the given sources and their rows. It is for Weir's own
+// packages.
+func OnlyTables(stored *Blueprint, sources []string) *Blueprint {
+	return kept.OnlyTables(stored, sources)
+}
+
+// IsStepOfSources reports whether a destination of in-flight records belongs to one of the sources.
+// It is for Weir's own packages.
+func IsStepOfSources(destination string, sources []string) bool {
+	return kept.IsStepOf(destination, sources)
+}
+
+// NeedsOnlyRows reports whether the stored rows of a source determine the results of its readers.
+// list compares g with a result of OnlyTables. It is for Weir's own packages.
+func NeedsOnlyRows(g *Graph, source string, list []Transition) bool {
+	return kept.NeedsOnlyRows(g.Blueprint(), source, list)
+}
+
+// IsTableRow reports whether a stored entry of a table holds a row. It is for Weir's own packages.
+func IsTableRow(e verb.Entry) bool { return stage.IsRow(e) }
+
+// CountWaiting returns the number of buffered records in a stored entry. It is for Weir's own
+// packages.
+func CountWaiting(e verb.Entry) (int64, error) { return keyed.CountWaiting(e) }

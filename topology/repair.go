@@ -170,5 +170,16 @@ func ReplayExceptions(g *Graph, spec Spec) []Exception {
 	return list
 }
 
+// ReplayExceptionsWithout is ReplayExceptions for a replay that leaves the queries of some topics
+// out. It is for Weir's own packages.
+func ReplayExceptionsWithout(g *Graph, spec Spec, topics []string) []Exception {
+	unused := Division{Topics: topics}.Unused(g.Blueprint())
+	spec.Operators = slices.DeleteFunc(slices.Clone(spec.Operators), func(o OperatorSpec) bool { return unused[o.Name] })
+	spec.Sinks = slices.DeleteFunc(slices.Clone(spec.Sinks), func(k SinkSpec) bool {
+		return slices.Contains(topics, k.Topic)
+	})
+	return ReplayExceptions(g, spec)
+}
+
 // LacksSecrets reports whether g cannot run because of Spec.SkipSecrets. It is for Weir's own packages.
 func LacksSecrets(g *Graph) bool { return g.inner().LacksSecrets }

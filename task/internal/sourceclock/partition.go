@@ -28,6 +28,8 @@ type partition struct {
 	counted time.Duration
 	// first is the first event time in the last batch, or record.NoTime.
 	first int64
+	// unsorted is reset by each checkpoint.
+	unsorted Unsorted
 	// caughtUp is the last result of Input.CaughtUp.
 	caughtUp time.Time
 	// finished is true once a bounded input is read to its end.

@@ -86,7 +86,11 @@ func (p *partition) stamp(r *record.Record, hasTime bool) {
 
 	if t := p.believed(r); t != record.NoTime {
 		p.observe(t)
-		s.report.behind.add(max(p.clock.Greatest-r.Timestamp, 0))
+		lag := max(p.clock.Greatest-r.Timestamp, 0)
+		s.report.behind.add(lag)
+		if lag > s.disorder+slightDisorder {
+			p.noteUnsorted(r.Offset, lag)
+		}
 	} else if s.time.KeepsInvalid {
 		p.replaceFuture(r)
 	}

@@ -30,6 +30,7 @@ func Compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*d
 	c.graph.Upserts, c.graph.EveryUpdate = spec.Upserts, spec.EveryUpdate
 	c.graph.NullFilters = spec.NullFilters
 	c.graph.Settings = written.SettingsOr(spec.Compiler, spec.SQLRules)
+	c.graph.Connectors = written.ConnectorsOf(&spec)
 	c.names()
 	c.sources()
 	c.operators()

@@ -49,6 +49,8 @@ type Graph struct {
 	// SQLRules is that of the spec. It is only stored; decisions depend on Settings.
 	SQLRules int
 	Settings written.Settings
+	// Connectors lets a repair tell whether a source or a sink has other options.
+	Connectors written.Connectors
 	// Catalog is nil if the graph was compiled without schemas.
 	Catalog *serde.Catalog
 	// LacksSecrets is true if Spec.SkipSecrets has left a secret unread.

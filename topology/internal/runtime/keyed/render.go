@@ -121,3 +121,20 @@ func appendTime(dst []byte, t int64) []byte {
 	}
 	return append(time.UnixMilli(t).UTC().AppendFormat(append(dst, '"'), time.RFC3339Nano), '"')
 }
+
+// CountWaiting returns the number of buffered records in a stored entry of an operator.
+func CountWaiting(e verb.Entry) (records int64, _ error) {
+	if e.Table != queueTable {
+		return 0, nil
+	}
+	items, err := queue.Items(e)
+	if err != nil {
+		return 0, err
+	}
+	for i := range items {
+		if _, order := items[i].Parts(); len(order) > 0 && !isTimer(order) {
+			records++
+		}
+	}
+	return records, nil
+}

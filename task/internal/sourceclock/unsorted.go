@@ -1,0 +1,38 @@
+package sourceclock
+
+// slightDisorder is how far beyond the watermark's delay a record may lag without counting as
+// unsorted, in milliseconds.
+const slightDisorder = 60_000
+
+// Unsorted describes the records of a partition that were far behind its greatest event time. A
+// rebuild cannot tell from such a record how recent the deleted records before it were.
+type Unsorted struct {
+	Source    string
+	Partition int32
+	// First and Last are the offsets of the first and the last of the Records.
+	First, Last, Records int64
+	// Lag is the most milliseconds by which one was behind. Greatest is the greatest time before Last.
+	Lag, Greatest int64
+}
+
+// noteUnsorted adds a record that is lag milliseconds behind the partition.
+func (p *partition) noteUnsorted(offset, lag int64) {
+	u := &p.unsorted
+	if u.Records == 0 {
+		u.First = offset
+	}
+	u.Last, u.Lag, u.Greatest = offset, max(u.Lag, lag), p.clock.Greatest
+	u.Records++
+}
+
+// TakeUnsorted returns an entry for each partition that has had such records since the last call.
+func (c *Clock) TakeUnsorted() (list []Unsorted) {
+	for _, p := range c.partitions {
+		if u := p.unsorted; u.Records > 0 && !p.source.table {
+			u.Source, u.Partition = c.opts.Plan.Sources[p.at.Source].Name, p.at.Partition
+			list = append(list, u)
+			p.unsorted = Unsorted{}
+		}
+	}
+	return list
+}

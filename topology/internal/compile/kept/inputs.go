@@ -1,0 +1,65 @@
+package kept
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/steps"
+)
+
+// Options describes the connector options and the error policies of the query of a topic. A stored
+// plan lacks them, so Unchanged cannot compare them.
+func Options(g *dag.Graph, topic string, upstream map[string]bool) string {
+	var parts []string
+	for i := range g.Sinks {
+		if k := &g.Sinks[i]; k.Topic == topic {
+			parts = append(parts, g.Connectors.Sinks[k.Name])
+		}
+	}
+	for name := range upstream {
+		if o := g.Operator(name); o == nil {
+			parts = append(parts, g.Connectors.Sources[name])
+		} else if o.Spec != nil && o.Spec.OnError != "" {
+			parts = append(parts, o.Spec.OnError)
+		}
+	}
+	slices.Sort(parts)
+	return strings.Join(parts, " ")
+}
+
+// OutsideInput describes a file or a function among the given streams, which can change without an
+// edit of the pipeline. It returns "" if there is none.
+func OutsideInput(g *dag.Graph, upstream map[string]bool) string {
+	for i := range g.Sources {
+		if s := &g.Sources[i]; upstream[s.Name] && s.File != nil {
+			return "the file of source " + s.Name
+		}
+	}
+	for i := range g.Operators {
+		if o := &g.Operators[i]; upstream[o.Name] && runsOwnCode(g, o) {
+			return "the code that " + g.Names.Subject(o.Name) + " runs"
+		}
+	}
+	return ""
+}
+
+// runsOwnCode reports whether o is a function, a service or a verb of the user's.
+func runsOwnCode(g *dag.Graph, o *dag.OperatorNode) bool {
+	traits := &o.Compiled.Traits
+	isFunction := traits.Nondeterminism != nil && traits.Nondeterminism.Kind == "function"
+	return isFunction || o.Compiled.Async && !traits.OnlyReads || steps.Of(g, o).Kind == steps.Added
+}
+
+// StreamsOf returns the sources of a topic's query that are no tables. b may be a stored plan.
+func StreamsOf(b *blueprint.Blueprint, topic string) (sources []string) {
+	upstream := feeding(b, topic)
+	for _, s := range b.Sources {
+		if upstream[s.Name] && b.Operator(s.Name+stepname.Rows) == nil {
+			sources = append(sources, s.Name)
+		}
+	}
+	return sources
+}

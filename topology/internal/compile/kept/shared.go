@@ -1,0 +1,137 @@
+package kept
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+)
+
+// A step that serves a kept output and a replayed one continues from the replay. The functions in
+// this file find the steps for which that would disturb the kept output.
+
+// shared returns the sources and the operators of a kept topic that continue from the replay.
+func (d Division) shared(b *blueprint.Blueprint, topic string) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(feeding(b, topic))), d.Keeps)
+}
+
+// SharedTotals returns why the rows of a kept topic could disagree with the replayed state, or "".
+// If two queries read one view with totals, the replay may give that view other totals.
+func (d Division) SharedTotals(b *blueprint.Blueprint, topic string) string {
+	g := blueprint.GraphOf(b)
+	for _, o := range causesOf(g, topic) {
+		if !d.Keeps(o.Name) && o.Keyed && (o.Out.Table || o.State != nil) && !o.Compiled.Traits.UniqueKey {
+			return "it shares the rows of " + g.Names.Subject(o.Name) + " with a query that is computed again"
+		}
+	}
+	for _, o := range b.Operators {
+		if o.HasState() && !feedsSink(b, o.Name) {
+			return g.Names.Subject(o.Name) + " has state and no sink"
+		}
+	}
+	return ""
+}
+
+// causesOf returns the operators whose results cause records in a topic. The table of a lookup causes
+// none.
+func causesOf(g *dag.Graph, topic string) (causes []*dag.OperatorNode) {
+	var streams []string
+	for i := range g.Sinks {
+		if k := &g.Sinks[i]; k.Topic == topic {
+			streams = dag.Union(streams, k.From)
+		}
+	}
+	for i := 0; i < len(streams); i++ {
+		o := g.Operator(streams[i])
+		if o == nil {
+			continue
+		}
+		causes = append(causes, o)
+		inputs := o.Inputs()
+		if join, isJoin := o.Compiled.State.(interface{ LooksUp() bool }); isJoin && join.LooksUp() {
+			inputs = o.From
+		}
+		streams = dag.Union(streams, inputs)
+	}
+	return causes
+}
+
+func feedsSink(b *blueprint.Blueprint, step string) bool {
+	return slices.ContainsFunc(b.Sinks, func(k blueprint.SinkBlueprint) bool {
+		return blueprint.Reaches(b, stepname.Owner(step), k.From)
+	})
+}
+
+// SharedWait returns why a kept topic needs a pause of the former pipeline, or "". Without one, a
+// shared step may hold a result that the replay passes on while the kept query gets no records.
+func (d Division) SharedWait(b *blueprint.Blueprint, topic string) string {
+	g := blueprint.GraphOf(b)
+	for _, name := range d.shared(b, topic) {
+		if canWait(b, name) {
+			return "records can wait in " + g.Names.Subject(name) + ", which it shares with a query that is rolled back"
+		}
+	}
+	return ""
+}
+
+func canWait(b *blueprint.Blueprint, name string) bool {
+	g := blueprint.GraphOf(b)
+	if o := g.Operator(name); o != nil {
+		return o.FollowsTime() || o.Order != nil || o.Compiled.Async || b.Operator(name).Copied
+	}
+	s := g.Source(name)
+	return s.Rows != nil && s.Time.IsEventTime() && (!s.Pace.ImmediateRows || b.Operator(name+stepname.Rows).Copied)
+}
+
+// SharedSteps returns the steps with state that serve a kept topic and continue from the replay.
+func (d Division) SharedSteps(b *blueprint.Blueprint) (names []string) {
+	own := feeding(b, d.Topics...)
+	for _, o := range b.Operators {
+		if o.HasState() && own[stepname.Owner(o.Name)] && !d.Keeps(o.Name) {
+			names = append(names, o.Name)
+		}
+	}
+	return names
+}
+
+// Unused returns the sources and the operators of b that serve only the kept topics.
+func (d Division) Unused(b *blueprint.Blueprint) map[string]bool {
+	unused, others := feeding(b, d.Topics...), d.feedingOthers(b)
+	maps.DeleteFunc(unused, func(name string, _ bool) bool { return others[name] })
+	return unused
+}
+
+// Needed returns the transitions from a savepoint on which the replay depends. A kept query may no
+// longer fit that savepoint.
+func (d Division) Needed(saved, now *blueprint.Blueprint, list []migrate.Transition) []migrate.Transition {
+	wasUnused, isUnused := d.Unused(saved), d.Unused(now)
+	return slices.DeleteFunc(slices.Clone(list), func(t migrate.Transition) bool {
+		return isUnused[stepname.Owner(t.To)] || t.To == "" && wasUnused[stepname.Owner(t.From)]
+	})
+}
+
+// MayNeed reports whether a kept query may need the in-flight records for a destination of the stored
+// plan b. It is false only for the steps and the topics that are known to belong to other queries.
+func (d Division) MayNeed(b *blueprint.Blueprint, destination string) bool {
+	needed := feeding(b, d.Topics...)
+	for _, o := range b.Operators {
+		if o.SameAs != "" && needed[stepname.Owner(o.Name)] {
+			return true // the steps of another query then run for the kept one too
+		}
+	}
+
+	_, described, _ := strings.Cut(destination, physical.StepPrefix)
+	step, _, _ := strings.Cut(described, " ")
+	owner := stepname.Owner(step)
+	for _, k := range b.Sinks {
+		if destination == physical.TopicPrefix+k.Topic || owner == k.Name {
+			return needed[owner] || slices.Contains(d.Topics, k.Topic)
+		}
+	}
+	return needed[owner] || !d.feedingOthers(b)[owner]
+}

@@ -1,0 +1,94 @@
+package kept
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/backfill"
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/migrate"
+	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+)
+
+// A replay can begin with the job's rows of a table, and at the job's offsets in its topic. It then
+// restores a plan with nothing but that table:
+//
+//	stored:  customers -> customers.rows
+//	replay:  customers -> customers.rows -> per_country -> countries
+//
+// All readers are new in that comparison, so a backfill gives them the stored rows.
+
+// OnlyTables returns a copy of a stored plan with only the given sources and their rows.
+func OnlyTables(stored *blueprint.Blueprint, sources []string) *blueprint.Blueprint {
+	b := blueprint.Clone(stored)
+	b.Sources = slices.DeleteFunc(slices.Clone(b.Sources), func(s blueprint.SourceBlueprint) bool {
+		return !slices.Contains(sources, s.Name)
+	})
+	b.Operators = slices.DeleteFunc(b.Operators, func(o blueprint.OperatorBlueprint) bool {
+		return !slices.Contains(sources, stepname.Owner(o.Name))
+	})
+	b.Sinks, b.Cutoffs, b.Backlogs = nil, nil, nil
+	return b
+}
+
+// IsStepOf reports whether a stored destination of in-flight records is a step of a source.
+func IsStepOf(destination string, sources []string) bool {
+	step, isStep := strings.CutPrefix(destination, physical.StepPrefix)
+	return isStep && slices.Contains(sources, stepname.Owner(step))
+}
+
+// NeedsOnlyRows reports whether the stored rows of a source determine the results of all its
+// readers. list is the comparison of now with a result of OnlyTables.
+func NeedsOnlyRows(now *blueprint.Blueprint, source string, list []migrate.Transition) bool {
+	misreadsColumn := func(c decision.Change) bool { return c.Warning && c.Field != "" }
+	for i := range list {
+		if t := &list[i]; len(t.Losses())+len(t.Nulls()) > 0 || slices.ContainsFunc(t.Changes, misreadsColumn) {
+			return false
+		}
+	}
+
+	g, work := blueprint.GraphOf(now), migrate.BackfillOf(list)
+	scanned := map[string]bool{source: true} // the streams that have the rows, or results that follow from them
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		if !slices.ContainsFunc(o.Inputs(), func(input string) bool { return scanned[input] }) {
+			continue
+		}
+		if !followsFromRows(o, work) || !feedsSink(now, o.Name) {
+			return false
+		}
+		scanned[o.Name] = o.Out.Table
+	}
+	return fillsSinks(g, scanned, work)
+}
+
+// followsFromRows reports whether a reader of a table needs none of its earlier changes. The last row
+// among several with one key depends on the order of those changes.
+func followsFromRows(o *dag.OperatorNode, work *backfill.Work) bool {
+	traits := &o.Compiled.Traits
+	switch {
+	case o.Unpacks, traits.StoresResults, traits.LatestWins && !traits.UniqueKey:
+		return false
+	case o.Keyed:
+		return work.Computes(o.Name)
+	}
+	return o.PassesTable()
+}
+
+// fillsSinks reports whether each sink of the scanned streams gets all rows, and needs nothing else.
+func fillsSinks(g *dag.Graph, scanned map[string]bool, work *backfill.Work) bool {
+	for i := range g.Sinks {
+		k := &g.Sinks[i]
+		for n, stream := range k.From {
+			attributes := k.Inputs[n].Attributes
+			needsChanges := !g.IsReadAsRows(k) || attributes.SetsHeaders() || attributes.SetsTimestamp()
+			if scanned[stream] && (needsChanges || work.Sink(k.Name, stream) == nil) {
+				return false
+			}
+		}
+	}
+	return true
+}

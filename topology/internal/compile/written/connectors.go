@@ -1,0 +1,72 @@
+package written
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/weirstream/weir/internal/formats/digest"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// Connectors has a digest of the options that decide what each source reads and each sink writes,
+// by name. It leaves out topics, event time and destinations.
+type Connectors struct {
+	// Sources leaves out the list of columns, so that a new column changes only the queries that read
+	// it. Rows has the columns that are converted before a row is stored.
+	Sources, Rows, Sinks map[string]string
+}
+
+// The parts of a source that list its columns. A stored plan has the effect of columnTypes.
+const (
+	columnTypes = "column_types"
+	nullUnless  = "null_unless"
+	// untyped is the type of a field that is only declared.
+	untyped = "any"
+)
+
+// ConnectorsOf describes the sources and the sinks of a spec.
+func ConnectorsOf(spec *Spec) Connectors {
+	c := Connectors{Sources: map[string]string{}, Rows: map[string]string{}, Sinks: map[string]string{}}
+	for i := range spec.Sources {
+		s := &spec.Sources[i]
+		options, converted := describeSource(s)
+		c.Rows[s.Name] = digestOf(slices.Concat(options, converted))
+		c.Sources[s.Name] = digestOf(options)
+	}
+	for _, s := range spec.Sinks {
+		c.Sinks[s.Name] = digestOf(appendArgs([]string{s.Format, s.Key}, s.Encoding))
+	}
+	return c
+}
+
+// describeSource returns the options for all columns, and the converted columns.
+func describeSource(s *SourceSpec) (options, converted []string) {
+	options = []string{s.Format, s.Table, s.OnError, s.Start.String()}
+	for _, field := range s.Fields {
+		if field.Text != untyped {
+			converted = append(converted, field.Name, field.Text)
+		}
+	}
+	for _, arg := range s.Decoding {
+		switch arg.Name {
+		case columnTypes:
+		case nullUnless:
+			options = append(options, arg.Name)
+			converted = appendArgs(converted, arg.Items)
+		default:
+			options = appendArgs(options, []verb.Arg{arg})
+		}
+	}
+	return options, converted
+}
+
+func appendArgs(words []string, args []verb.Arg) []string {
+	for _, arg := range args {
+		words = append(words, arg.Name, arg.Text, strconv.Itoa(len(arg.Items)))
+		words = appendArgs(words, arg.Items)
+	}
+	return words
+}
+
+func digestOf(words []string) string { return digest.Of(fmt.Appendf(nil, "%q", words)) }
