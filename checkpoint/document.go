@@ -16,19 +16,22 @@ const documentVersion = 1
 // RepairRecordVersion adds horizons, kept outputs and rewrites to rebuild requests and outcomes.
 const RepairRecordVersion = 2
 
-// repairRecord is a document that may need RepairRecordVersion.
-type repairRecord interface{ needsVersion2() bool }
+// SelectiveRecordVersion adds the choice of queries and of stored tables to those records, and to
+// rollback requests.
+const SelectiveRecordVersion = 3
+
+// repairRecord is a document with several versions.
+type repairRecord interface {
+	// RecordVersion returns the oldest version that can hold the document.
+	RecordVersion() int
+}
 
 // versionsOf returns the oldest version that can hold d, and the latest version of its kind.
 func versionsOf(d document) (needed, latest int) {
-	r, isRepair := d.(repairRecord)
-	switch {
-	case !isRepair:
-		return documentVersion, documentVersion
-	case r.needsVersion2():
-		return RepairRecordVersion, RepairRecordVersion
+	if r, isRepair := d.(repairRecord); isRepair {
+		return r.RecordVersion(), SelectiveRecordVersion
 	}
-	return documentVersion, RepairRecordVersion
+	return documentVersion, documentVersion
 }
 
 // maxDocument bounds such a file in bytes. A replay record has about 150 bytes per partition.

@@ -14,4 +14,8 @@ type Doubts struct {
 	// Redriven is true if the replay has left out a redriven record whose original is in another
 	// topic.
 	Redriven bool `json:"redriven,omitempty"`
+	// Table names a source of which the replay has only Rows rows, and the job JobRows.
+	Table   string `json:"table,omitempty"`
+	Rows    int64  `json:"rows,omitempty"`
+	JobRows int64  `json:"job_rows,omitempty"`
 }

@@ -12,7 +12,8 @@ func TestGoldenLateness(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if m.Written.Lateness != (Lateness{Late: 3, Read: 900}) || m.Repair.Doubts != (Doubts{40, 2, true}) {
+	if m.Written.Lateness != (Lateness{Late: 3, Read: 900}) ||
+		m.Repair.Doubts != (Doubts{Late: 40, Expected: 2, Redriven: true}) {
 		t.Errorf("the manifest has %+v and %+v", m.Written.Lateness, m.Repair.Doubts)
 	}
 	if again, err := m.Encode(); !bytes.Equal(again, content) {

@@ -34,6 +34,9 @@ const RepairManifestVersion = 8
 // ScopedManifestVersion adds horizons, kept outputs and rewrites to that repair.
 const ScopedManifestVersion = 9
 
+// SelectiveManifestVersion adds the kept outputs of a rollback, and the numbers of table rows.
+const SelectiveManifestVersion = 10
+
 // plainInFlight is the only format of in-flight files that ManifestVersion may name.
 const plainInFlight = 1
 
@@ -89,7 +92,10 @@ type Manifest struct {
 
 // version returns the oldest manifest version that can represent m.
 func (m *Manifest) version() int {
-	if m.Repair != nil && m.Repair.needsVersion2() {
+	if m.Repair != nil && m.Repair.RecordVersion() == SelectiveRecordVersion {
+		return SelectiveManifestVersion
+	}
+	if m.Repair != nil && m.Repair.RecordVersion() == RepairRecordVersion {
 		return ScopedManifestVersion
 	}
 	if m.Repair != nil {
@@ -176,7 +182,7 @@ func Decode(content []byte) (*Manifest, error) {
 	if err := json.Unmarshal(content, &version); err != nil {
 		return nil, err
 	}
-	if version.Version < plainVersion || version.Version > ScopedManifestVersion {
+	if version.Version < plainVersion || version.Version > SelectiveManifestVersion {
 		return nil, fmt.Errorf("version %d: %w", version.Version, ErrVersion)
 	}
 	var e envelope

@@ -32,12 +32,25 @@ type Rebuild struct {
 	Accepted []string `json:"accepted,omitempty"`
 	// Since is the time before which no row is to change, or zero. It needs version 2.
 	Since time.Time `json:"since,omitzero"`
-	// Scope is the one of the head start. It needs version 2, and is nil if the replay lacks no
-	// input and has no horizon.
+	// Scope is the one of the head start. It needs version 2, and is nil if the replay computes all
+	// outputs from all input.
 	Scope *Scope `json:"scope,omitempty"`
+	// Keep has the output topics that keep their state and rows, even if their input is complete.
+	// Also has those that are to be corrected although their queries are unchanged. Both need version 3.
+	Keep []string `json:"keep,omitempty"`
+	Also []string `json:"also,omitempty"`
 }
 
-func (r *Rebuild) needsVersion2() bool { return !r.Since.IsZero() || r.Scope != nil }
+// RecordVersion returns the oldest version of the format that can hold r.
+func (r *Rebuild) RecordVersion() int {
+	switch {
+	case len(r.Keep)+len(r.Also)+len(r.Scope.StoredTables()) > 0:
+		return SelectiveRecordVersion
+	case !r.Since.IsZero() || r.Scope != nil:
+		return RepairRecordVersion
+	}
+	return documentVersion
+}
 
 // Pending reports whether the request can still begin. r may be nil.
 func (r *Rebuild) Pending(now time.Time) bool { return r != nil && now.Before(r.Expires) }

@@ -1,6 +1,7 @@
 package checkpoint
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,9 +33,14 @@ type Repair struct {
 	Done bool `json:"done,omitempty"`
 	// Rebuilding is nil in a rollback and while the job pauses.
 	Rebuilding *Rebuilding `json:"rebuilding,omitempty"`
-	// Kept are the topics whose queries continue from Rebuilding.Former. KeptSteps have their state.
+	// Kept are the topics whose queries continue from KeptState. KeptSteps have their state.
 	Kept      []string `json:"kept,omitempty"`
 	KeptSteps []string `json:"kept_steps,omitempty"`
+	// KeptFrom is the last manifest before a rollback with kept topics. It needs version 3.
+	KeptFrom record.Blob `json:"kept_from,omitzero"`
+	// JobRows has the job's number of rows at the cut for each table that the replay reads from its
+	// topic. It is nil once the rows of the replay are counted too, and needs version 3.
+	JobRows map[string]int64 `json:"job_rows,omitempty"`
 	// Starts has the positions at which the replay began.
 	Starts []record.Position `json:"starts,omitempty"`
 	// Cut has the offsets at which the sources stop, and the watermarks that they then have. The watermark
@@ -56,7 +62,17 @@ type Repair struct {
 	Horizons map[string]Horizon `json:"horizons,omitempty"`
 }
 
-// needsVersion2 also decides whether a manifest needs ScopedManifestVersion.
+// RecordVersion returns the oldest version of the format that can hold r.
+func (r *Repair) RecordVersion() int {
+	switch {
+	case r.KeptFrom.Name != "" || len(r.JobRows) > 0 || r.Doubts.Table != "":
+		return SelectiveRecordVersion
+	case r.needsVersion2():
+		return RepairRecordVersion
+	}
+	return documentVersion
+}
+
 func (r *Repair) needsVersion2() bool {
 	keeps := len(r.Kept)+len(r.KeptSteps) > 0
 	rewrites := func(c Correction) bool { return c.Rewrite || len(c.RewriteTo) > 0 }
@@ -144,6 +160,14 @@ func (r *Repair) Former() record.Blob {
 		return record.Blob{}
 	}
 	return r.Rebuilding.Former
+}
+
+// KeptState returns the earlier manifest that a replay still needs, or the zero value. r may be nil.
+func (r *Repair) KeptState() record.Blob {
+	if !r.In(Replaying) {
+		return record.Blob{}
+	}
+	return cmp.Or(r.Former(), r.KeptFrom)
 }
 
 // Corrected returns the outputs that are not skipped. r may be nil.

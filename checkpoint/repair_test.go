@@ -8,13 +8,14 @@ import (
 )
 
 func TestGoldenVersionsOfARepair(t *testing.T) {
-	for _, name := range []string{"repair-manifest-8.json", "repair-manifest-9.json"} {
+	for _, name := range []string{"repair-manifest-8.json", "repair-manifest-9.json", "repair-manifest-10.json"} {
 		manifest, _ := os.ReadFile("testdata/" + name) // Decode refuses no content
 		m, err := Decode(manifest)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if again, err := m.Encode(); !bytes.Equal(again, manifest) || !m.Written.HasEnds() || m.Repair.Former().Name == "" {
+		again, err := m.Encode()
+		if !bytes.Equal(again, manifest) || !m.Written.HasEnds() || m.Repair.KeptState().Name == "" {
 			t.Errorf("the manifest is written as %s (%v)", again, err)
 		}
 	}
@@ -29,8 +30,10 @@ func TestGoldenVersionsOfARepair(t *testing.T) {
 	}
 
 	for name, d := range map[string]document{
-		"rebuild-v1.json": new(Rebuild), "repaired-v1.json": new(Repair), "time-marks-v1.json": new(timeMarks),
+		"rebuild-v1.json": new(Rebuild), "repaired-v1.json": new(Repair), "time-marks-v1.json": new(notedList[TimeMark]),
 		"rebuild-v2.json": new(Rebuild), "repaired-v2.json": new(Repair),
+		"rebuild-v3.json": new(Rebuild), "repaired-v3.json": new(Repair), "rollback-v3.json": new(Rollback),
+		"unsorted-ranges-v1.json": new(notedList[UnsortedRange]),
 	} {
 		content, _ := os.ReadFile("testdata/" + name)
 		if err := decodeDocument(content, d); err != nil {

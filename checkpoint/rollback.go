@@ -27,6 +27,23 @@ type Rollback struct {
 	Digest    string `json:"savepoint_blake3"`
 	// Origin is Manifest.Savepoint of the last committed checkpoint when the request was made.
 	Origin *Origin `json:"origin,omitempty"`
+	// Keep is nil unless some queries keep their state and rows. It needs version 3.
+	Keep *KeptQueries `json:"keep,omitempty"`
+}
+
+// KeptQueries are the queries that a rollback leaves alone.
+type KeptQueries struct {
+	Topics []string `json:"topics"`
+	// Required is true if their replay would need a consent that the user has not given.
+	Required bool `json:"required,omitempty"`
+}
+
+// RecordVersion returns the oldest version of the format that can hold r.
+func (r *Rollback) RecordVersion() int {
+	if r.Keep != nil {
+		return SelectiveRecordVersion
+	}
+	return documentVersion
 }
 
 // Spent reports whether the job has restored a savepoint since the request was made. last is its

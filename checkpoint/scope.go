@@ -2,7 +2,7 @@ package checkpoint
 
 import "slices"
 
-// Scope is what a rebuild may change if it lacks input, or has a horizon.
+// Scope is what a rebuild may change unless it computes all outputs from all input.
 type Scope struct {
 	// Decisions has an entry for the topic of each sink.
 	Decisions []Decision `json:"decisions"`
@@ -11,6 +11,16 @@ type Scope struct {
 	Missing map[string]int64 `json:"missing,omitempty"`
 	// Starts has the first offsets of the replay for which Missing is true, by source of the plan.
 	Starts map[string][]int64 `json:"starts,omitempty"`
+	// Tables are the sources whose rows the replay takes from the job's state.
+	Tables []string `json:"tables,omitempty"`
+}
+
+// StoredTables returns s.Tables. s may be nil.
+func (s *Scope) StoredTables() []string {
+	if s == nil {
+		return nil
+	}
+	return s.Tables
 }
 
 // Treatment is what a rebuild does to one output.
@@ -63,6 +73,9 @@ func (s *Scope) Of(topic string) Decision {
 func (s *Scope) SameTreatments(other *Scope) bool {
 	if s == nil || other == nil {
 		return s == other
+	}
+	if !slices.Equal(s.Tables, other.Tables) {
+		return false
 	}
 	return slices.EqualFunc(s.Decisions, other.Decisions, func(a, b Decision) bool {
 		return a.Topic == b.Topic && a.Treatment == b.Treatment

@@ -10,6 +10,7 @@ import (
 // A supplement is a part of Written that a manifest stores as a state handle before its appendix. An earlier
 // release would refuse a new member of the appendix.
 const (
+	historyOperator  = "weir.history"
 	settledOperator  = "weir.settled"
 	latenessOperator = "weir.lateness"
 	supplementFormat = 1
@@ -21,6 +22,9 @@ func (m *Manifest) appendSupplements(states []record.StateHandle) []record.State
 		return states
 	}
 
+	if m.Written.History != nil { // it comes first, because a release reads the handles that it knows from the end
+		states = append(states, supplement(historyOperator, m.Written.History))
+	}
 	if settled := m.Written.Settled; settled.Checkpoint == m.Checkpoint {
 		states = append(states, supplement(settledOperator, Settled{Checkpoint: m.Checkpoint}))
 	} else if settled.Checkpoint > 0 {
@@ -45,7 +49,10 @@ func (m *Manifest) unpackSupplements() error {
 	if err := m.cutSupplement(latenessOperator, &m.Written.Lateness); err != nil {
 		return err
 	}
-	return m.cutSupplement(settledOperator, &m.Written.Settled)
+	if err := m.cutSupplement(settledOperator, &m.Written.Settled); err != nil {
+		return err
+	}
+	return m.cutSupplement(historyOperator, &m.Written.History)
 }
 
 // cutSupplement removes and decodes the last handle, if it has the given name.

@@ -2,7 +2,6 @@ package checkpoint
 
 import (
 	"context"
-	"slices"
 
 	"github.com/weirstream/weir/record"
 )
@@ -20,50 +19,39 @@ type TimeMark struct {
 	Next int64 `json:"next"`
 }
 
-// timeMarks is the content of a note.
-type timeMarks []TimeMark
-
-func (timeMarks) validate() error { return nil }
-
-// timeMarkNotes are keyed by their texts. There are several only after a crash.
-func (c *Catalog) timeMarkNotes() Notes { return c.Notes("time-marks") }
-
 // TimeMarks returns the stored marks. They belong to no checkpoint, because they describe the input.
 func (c *Catalog) TimeMarks(ctx context.Context) ([]TimeMark, error) {
-	texts, err := c.timeMarkNotes().Texts(ctx)
-	return decodeTimeMarks(texts), err
-}
-
-// decodeTimeMarks leaves out unreadable notes. A missing mark only makes a horizon later.
-func decodeTimeMarks(texts []string) (all []TimeMark) {
-	for _, text := range texts {
-		var marks timeMarks
-		if decodeDocument([]byte(text), &marks) == nil {
-			all = append(all, slices.DeleteFunc(marks, func(m TimeMark) bool { return slices.Contains(all, m) })...)
-		}
-	}
-	return all
+	return readList[TimeMark](ctx, c.Notes(timeMarkNotes))
 }
 
 // UpdateTimeMarks replaces the stored marks by the result of update.
 func (c *Catalog) UpdateTimeMarks(ctx context.Context, update func([]TimeMark) []TimeMark) error {
-	notes := c.timeMarkNotes()
-	texts, err := notes.Texts(ctx)
-	if err != nil {
-		return err
-	}
-	content, err := encodeDocument(timeMarks(update(decodeTimeMarks(texts))))
-	if err != nil || slices.Contains(texts, string(content)) {
-		return err
-	}
-
-	if err := notes.Create(ctx, string(content), string(content)); err != nil {
-		return err
-	}
-	for _, text := range texts {
-		if err := notes.Remove(ctx, text); err != nil {
-			return err
-		}
-	}
-	return nil
+	return updateList(ctx, c.Notes(timeMarkNotes), update)
 }
+
+// UnsortedRange says that records of a partition were far behind its greatest event time. Offset
+// follows the last of them, and Next is not used.
+type UnsortedRange struct {
+	TimeMark
+	// First is the offset of the first of those Records.
+	First   int64 `json:"first"`
+	Records int64 `json:"records"`
+	// Lag is the most milliseconds by which one of them was behind.
+	Lag int64 `json:"lag_ms"`
+}
+
+// UnsortedRanges returns the stored ranges.
+func (c *Catalog) UnsortedRanges(ctx context.Context) ([]UnsortedRange, error) {
+	return readList[UnsortedRange](ctx, c.Notes(unsortedNotes))
+}
+
+// UpdateUnsortedRanges replaces the stored ranges by the result of update.
+func (c *Catalog) UpdateUnsortedRanges(ctx context.Context, update func([]UnsortedRange) []UnsortedRange) error {
+	return updateList(ctx, c.Notes(unsortedNotes), update)
+}
+
+// The kinds of the notes with those lists.
+const (
+	timeMarkNotes = "time-marks"
+	unsortedNotes = "unsorted-ranges"
+)

@@ -1,0 +1,49 @@
+package checkpoint
+
+import (
+	"context"
+	"slices"
+)
+
+// notedList is the content of a note that is keyed by its own text. Its kind has several notes only
+// after a crash.
+type notedList[T comparable] []T
+
+func (notedList[T]) validate() error { return nil }
+
+func readList[T comparable](ctx context.Context, notes Notes) ([]T, error) {
+	texts, err := notes.Texts(ctx)
+	return decodeLists[T](texts), err
+}
+
+// decodeLists leaves out unreadable notes and repeated elements.
+func decodeLists[T comparable](texts []string) (all []T) {
+	for _, text := range texts {
+		var list notedList[T]
+		if decodeDocument([]byte(text), &list) == nil {
+			all = append(all, slices.DeleteFunc(list, func(element T) bool { return slices.Contains(all, element) })...)
+		}
+	}
+	return all
+}
+
+// updateList stores the new list before it removes the former one.
+func updateList[T comparable](ctx context.Context, notes Notes, update func([]T) []T) error {
+	texts, err := notes.Texts(ctx)
+	if err != nil {
+		return err
+	}
+	content, err := encodeDocument(notedList[T](update(decodeLists[T](texts))))
+	if err != nil || slices.Contains(texts, string(content)) {
+		return err
+	}
+	if err := notes.Create(ctx, string(content), string(content)); err != nil {
+		return err
+	}
+	for _, text := range texts {
+		if err := notes.Remove(ctx, text); err != nil {
+			return err
+		}
+	}
+	return nil
+}
