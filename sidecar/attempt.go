@@ -51,6 +51,7 @@ type attempt struct {
 	tracker   *repair.Tracker
 	databases *repair.Databases
 	quiet     repair.QuietPeriods
+	unsorted  repair.UnsortedInput
 	// handsOver is true if the attempt is the pause before another revision rebuilds the job.
 	handsOver bool
 	// draining is true once drain was called.
@@ -128,6 +129,7 @@ func (a *attempt) report(ctx context.Context, r control.Report) error {
 	a.idleness.add(r.Idleness)
 	a.bound.Report(&r)
 	a.tracker.Report(&r)
+	a.unsorted.Observe(&r.Report, a.WrittenBefore)
 	return a.coordinator.Report(ctx, r.Report)
 }
 

@@ -122,6 +122,7 @@ func (c *checkpoints) Prepare(ctx context.Context, done coordinator.Complete) (m
 	}
 	a.tracker.Complete(m)
 	a.quiet.Observe(m.Positions, m.Written)
+	a.unsorted.Store(ctx, a.catalog) // the job does not read those records again after this checkpoint
 	what := fmt.Sprintf("the manifest of checkpoint %d", done.Checkpoint)
 	err = a.writes.Write(ctx, what, func(ctx context.Context) (err error) {
 		manifest, err = a.catalog.Write(ctx, m)
@@ -192,7 +193,7 @@ func (c *checkpoints) collectUpTo(ctx context.Context, n record.CheckpointID) {
 		return
 	}
 	found, err := c.attempt.catalog.Collect(ctx, checkpoint.Retention{
-		Keep: s.Checkpoint.Keep, Committed: n, Run: c.attempt.Run, Former: c.attempt.Repair.Former().Name,
+		Keep: s.Checkpoint.Keep, Committed: n, Run: c.attempt.Run, Former: c.attempt.Repair.KeptState().Name,
 	}, now)
 	if ctx.Err() == nil {
 		c.attempt.noteCollected(now, err)

@@ -30,6 +30,7 @@ func (a *attempt) watchRepair(ctx context.Context) error {
 	}
 	for a.tracker.Await(ctx, pause.Next()) == nil {
 		a.quiet.Store(ctx, a.catalog)
+		a.unsorted.Store(ctx, a.catalog)
 		orders, err := repair.ReadOrders(ctx, a.catalog, a.WrittenBefore.Revision)
 		if err != nil { // checkpoints report a failing store
 			continue

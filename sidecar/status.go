@@ -49,7 +49,7 @@ func (j *Job) Own() admin.Status {
 		Revision: j.revision, Started: j.started,
 		Warnings: j.graphWarnings.List(),
 		Graph:    load.Describe(j.settings.Graph), SavepointVersion: checkpoint.InFlightSavepointVersion,
-		RepairVersion: checkpoint.RepairRecordVersion,
+		RepairVersion: checkpoint.SelectiveRecordVersion,
 	}
 	if j.settings.ExactlyOnce() {
 		s.TransactionTimeoutSeconds = j.settings.Timeouts.Transaction.Seconds()

@@ -11,7 +11,6 @@ import (
 	"github.com/weirstream/weir/internal/base/backoff"
 	"github.com/weirstream/weir/internal/broker/scan"
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
-	"github.com/weirstream/weir/topology"
 )
 
 // Corrected is the outcome of a repair for one upsert topic.
@@ -117,15 +116,16 @@ func (r *Rollback) AwaitCorrections(ctx context.Context, progress Progress) erro
 
 // previewCorrections tells for each upsert topic whether the rollback corrects it.
 func (r *Rollback) previewCorrections(ctx context.Context) {
-	s := r.job.Settings
-	s.Graph = topology.GraphFor(s.Graph, r.saved.Plan)
-	job := repair.Job{Settings: &s, Last: r.last, Outputs: slices.Concat(r.last.Outputs, r.saved.Outputs)}
-	corrections := job.Corrections(r.saved.Savepoint)
+	job := r.repairJob()
+	s, corrections := job.Settings, job.Corrections(r.saved.Savepoint)
 
 	for i := range r.Outputs {
 		o := &r.Outputs[i]
 		at := slices.IndexFunc(corrections, func(c checkpoint.Correction) bool { return c.Topic == o.Topic })
+		o.Kept, o.NotKept = slices.Contains(r.selection.Keep, o.Topic), r.selection.Reasons[o.Topic]
 		switch {
+		case o.Kept:
+			o.Rewritten, o.Delivered, o.AppendedTo = false, false, ""
 		case at >= 0:
 			c := &corrections[at]
 			c.Denied = c.Skipped == "" && r.job.mayNotRead(ctx, c.Topic)

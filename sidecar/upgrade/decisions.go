@@ -18,14 +18,20 @@ type Decision struct {
 	// KeepsUnmatched is true if a key without a result keeps its row, even after the horizon.
 	KeepsUnmatched bool   `json:"keeps_keys_without_result,omitempty"`
 	Reason         string `json:"reason,omitempty"`
+	// NotKept says why an unchanged query is replayed beside a changed one.
+	NotKept string `json:"not_kept_because,omitempty"`
 }
 
 // adoptScope puts the decisions of a plan into the request, so that a head start keeps them.
 func (r *Rebuild) adoptScope(plan *repair.Rebuild) {
 	r.request.Scope, r.Decisions = plan.Scope, nil
+	r.StoredTables = plan.Scope.StoredTables()
 	for _, topic := range r.job.Settings.Graph.Outputs(nil) {
 		stored := plan.Scope.Of(topic)
 		d := Decision{Topic: topic, Treatment: stored.Treatment, Reason: stored.Reason}
+		if d.Treatment != checkpoint.Kept {
+			d.NotKept = r.selection.Reasons[topic]
+		}
 		if stored.Horizon != (checkpoint.Horizon{}) {
 			d.Horizon = time.UnixMilli(stored.Horizon.Time).UTC()
 		}
@@ -38,12 +44,13 @@ func (r *Rebuild) adoptScope(plan *repair.Rebuild) {
 
 // checkRelease refuses a request that the running job would take for a damaged one.
 func (r *Rebuild) checkRelease(ctx context.Context) error {
-	if r.request.Scope == nil {
+	needed := r.request.RecordVersion()
+	if needed < checkpoint.RepairRecordVersion {
 		return nil
 	}
-	if s, _ := r.job.status(ctx); s != nil && s.RepairVersion < checkpoint.RepairRecordVersion {
-		return &RefusedError{"the rebuild lacks input or has a horizon, and the job's release cannot protect the " +
-			"earlier rows; first deploy this release with the job's current pipeline"}
+	if s, _ := r.job.status(ctx); s != nil && s.RepairVersion < needed {
+		return &RefusedError{"the rebuild is to change only some rows, and the job's release cannot protect the " +
+			"others; first deploy this release with the job's current pipeline"}
 	}
 	return nil
 }

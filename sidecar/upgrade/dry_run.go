@@ -17,10 +17,12 @@ func (r *Rebuild) Count(ctx context.Context, progress Progress) error {
 	if err := r.CheckConsent(); err != nil {
 		return err
 	}
-	last, err := r.job.lastCommitted(ctx)
+	last, release, err := r.job.lastForReplay(ctx)
 	if err != nil {
 		return err
 	}
+	defer release()
+
 	r.Uncounted = r.whyUncounted(last)
 	if r.Uncounted != "" {
 		return nil

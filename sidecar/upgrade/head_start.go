@@ -46,6 +46,8 @@ type headStart struct {
 	offsets int64
 	// reached is the job's checkpoint of the last published round, or nil.
 	reached *checkpoint.Manifest
+	// releaseCut is nil unless the checkpoint of the first round is pinned.
+	releaseCut func()
 	// requested is true once a request may name the head start.
 	requested bool
 	// lifetime ends when the rebuild is canceled or closed. It bounds the goroutines in background.
@@ -148,10 +150,11 @@ var errJobReplays = errors.New("the job has begun a replay, or has lost its tran
 
 // catchUp runs rounds until little input is left, or until they no longer get shorter.
 func (h *headStart) catchUp() error {
+	defer h.unpinCut()
 	for before := int64(math.MaxInt64); ; {
 		var last *checkpoint.Manifest
 		err := h.retry(func(ctx context.Context) (err error) {
-			last, err = h.job.lastCommitted(ctx)
+			last, err = h.nextCut(ctx)
 			return err
 		})
 		if err != nil {
@@ -175,6 +178,23 @@ func (h *headStart) catchUp() error {
 		if err := h.round(last); err != nil {
 			return cmp.Or(context.Cause(h.lifetime), err)
 		}
+	}
+}
+
+// nextCut returns the job's checkpoint up to which the next round would replay.
+func (h *headStart) nextCut(ctx context.Context) (last *checkpoint.Manifest, err error) {
+	if h.reached != nil {
+		return h.job.lastCommitted(ctx)
+	}
+	last, h.releaseCut, err = h.job.lastForReplay(ctx)
+	return last, err
+}
+
+// unpinCut lets the job delete the checkpoint of the first round.
+func (h *headStart) unpinCut() {
+	if h.releaseCut != nil {
+		h.releaseCut()
+		h.releaseCut = nil
 	}
 }
 

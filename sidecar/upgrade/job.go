@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/checkpoint"
@@ -11,6 +12,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/state/ops"
+	"github.com/weirstream/weir/sidecar/internal/state/stored"
 	"github.com/weirstream/weir/sidecar/internal/topics/outputs"
 	"github.com/weirstream/weir/topology"
 )
@@ -44,6 +46,26 @@ func (j *Job) lastCommitted(ctx context.Context) (*checkpoint.Manifest, error) {
 		m, err := ops.LastCommitted(ctx, j.Settings, j.Catalog)
 		if !errors.Is(err, checkpoint.ErrNotFound) || try == commitTries {
 			return m, err
+		}
+	}
+}
+
+// lastForReplay is lastCommitted for the first round of a replay, which reads the job's tables. The
+// files of that checkpoint stay until release is called, unless this user may only read the store.
+func (j *Job) lastForReplay(ctx context.Context) (_ *checkpoint.Manifest, release func(), _ error) {
+	hasTables := slices.ContainsFunc(j.Settings.Graph.Sources, func(s topology.SourceNode) bool { return s.Shape.Table })
+	for try := 1; ; try++ {
+		m, err := j.lastCommitted(ctx)
+		if err != nil || !hasTables {
+			return m, func() {}, err
+		}
+		release, err := stored.Checkpoint{Manifest: m}.Pin(ctx, j.Catalog, j.Settings.Logger)
+		if err == nil {
+			return m, release, nil
+		}
+		if !errors.Is(err, checkpoint.ErrNotFound) || try == commitTries {
+			j.Settings.Logger.Debug("reading the job's tables without a pin", "error", err)
+			return m, func() {}, nil
 		}
 	}
 }

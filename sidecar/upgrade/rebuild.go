@@ -28,6 +28,10 @@ type RebuildOptions struct {
 	Since time.Time
 	// Exceptions is the result of topology.ReplayExceptions.
 	Exceptions []topology.Exception
+	// ExceptionsWithout, unless it is nil, replaces Exceptions. A kept query then needs no consent.
+	ExceptionsWithout Exceptions
+	// Also are output topics that are corrected although their queries are unchanged.
+	Also []string
 	// InJob leaves the whole replay to the job.
 	InJob bool
 	// Compile returns the pipeline with its schemas registered, for a replay in this process. If it is nil,
@@ -52,6 +56,10 @@ type Rebuild struct {
 	Risks   []Risk   `json:"risks,omitempty"`
 	// Decisions has an entry for each output. A kept one is in none of the lists above.
 	Decisions []Decision `json:"decisions,omitempty"`
+	// StoredTables are the sources whose rows come from the job's state.
+	StoredTables []string `json:"stored_tables,omitempty"`
+	// Remedy is nil unless a savepoint can correct an output that this rebuild cannot.
+	Remedy *Remedy `json:"remedy,omitempty"`
 	// InJob says why the job replays the history itself, and writes no results meanwhile. It is usually empty.
 	InJob string `json:"in_job_because,omitempty"`
 	// Differences is the result of a dry run. Uncounted says why that has none.
@@ -60,8 +68,11 @@ type Rebuild struct {
 	// Corrected is set when the rebuild is complete.
 	Corrected []Corrected `json:"corrected,omitempty"`
 
-	job     *Job
-	options RebuildOptions
+	job       *Job
+	options   RebuildOptions
+	selection *repair.Selection
+	// saved is nil for an empty state.
+	saved *checkpoint.Saved
 	// basis is checkpoint.Rebuilding.Basis as of the last check.
 	basis string
 	// head is nil unless this process has begun a replay.
@@ -93,15 +104,18 @@ func (j *Job) PlanRebuild(ctx context.Context, o RebuildOptions) (r *Rebuild, er
 
 	r.request = &checkpoint.Rebuild{
 		ID: checkpoint.RebuildPrefix + strings.ToLower(rand.Text()[:10]), Revision: r.Revision, Accepted: o.Accepted,
-		Since: o.Since,
+		Since: o.Since, Also: o.Also,
 	}
-	plan, err := r.check(ctx, last)
+	plan, err := r.selectAndCheck(ctx, last)
+	if err == nil || errors.As(err, new(*repair.KeepError)) || r.saved != nil {
+		r.findRemedy(ctx, last, err != nil)
+	}
 	if err != nil {
 		return r, err
 	}
 	r.listTopics(plan)
 	r.InJob = r.whyInJob(plan, last)
-	r.findRisks(plan, o.Exceptions)
+	r.findRisks(plan)
 	if err := r.findRisksInTopics(ctx, plan, last); err != nil {
 		return r, err
 	}
@@ -132,7 +146,7 @@ func (r *Rebuild) check(ctx context.Context, last *checkpoint.Manifest) (*repair
 	}
 	former, err := restore.BeforeReplay(ctx, j.Catalog, last)
 	if err == nil && o.From != r.request.Savepoint {
-		err = r.startFrom(ctx, o.From, former)
+		err = r.startFrom(ctx, o.From)
 	}
 	if err != nil {
 		return nil, err
@@ -168,8 +182,8 @@ func (r *Rebuild) PausesBeforeRoll() bool { return r.mustPause && !r.request.AtH
 // PausesInRoll reports whether the former pipeline must still run when most instances have the new one.
 func (r *Rebuild) PausesInRoll() bool { return r.request.AtHandover }
 
-// startFrom verifies a savepoint and the input since, and puts it into the request.
-func (r *Rebuild) startFrom(ctx context.Context, name string, last *checkpoint.Manifest) error {
+// startFrom verifies a savepoint, and puts it into the request.
+func (r *Rebuild) startFrom(ctx context.Context, name string) error {
 	j := r.job
 	if strings.Contains(name, "/") {
 		return &RefusedError{"--from takes the name of a savepoint in the job's own store; see weir savepoint list"}
@@ -178,16 +192,9 @@ func (r *Rebuild) startFrom(ctx context.Context, name string, last *checkpoint.M
 	if err != nil {
 		return err
 	}
-	r.Savepoint = savepointOf(saved)
+	r.saved, r.Savepoint = saved, savepointOf(saved)
 	r.request.Savepoint, r.request.Digest = name, saved.Digest
 
-	inputs := inputsBetween(j.Settings.Graph, saved.Positions, last.Positions)
-	if err := j.checkRetention(ctx, inputs); err != nil {
-		return fmt.Errorf("reading the offsets of the input topics: %w", err)
-	}
-	if err := j.firstGone(inputs); err != nil {
-		return &RefusedError{err.Error() + "; choose a later savepoint"}
-	}
 	return verify(ctx, saved, "restore its files from a copy, or choose another savepoint")
 }
 
@@ -227,7 +234,7 @@ func (r *Rebuild) AwaitPause(ctx context.Context, progress Progress) error {
 		return nil
 	}
 
-	progress("waiting until the job has paused and written all appended records that are due")
+	progress("waiting until the job has paused and written all results that are due")
 	for sleep.For(ctx, pollInterval) == nil {
 		orders, last, err := r.job.readRepair(ctx)
 		switch {

@@ -34,8 +34,12 @@ type Output struct {
 	// Offsets is the growth of the topic since the savepoint, or nil if it is not known. It includes
 	// transaction markers, aborted records and the records of other producers.
 	Offsets *int64 `json:"offsets,omitempty"`
-	// Rewritten is false if the old pipeline does not write the topic.
+	// Rewritten is false if the old pipeline does not write the topic, or if Kept is true.
 	Rewritten bool `json:"rewritten"`
+	// Kept is true if the query is unchanged, and keeps its state and rows. NotKept says why such a
+	// query is rolled back too.
+	Kept    bool   `json:"kept,omitempty"`
+	NotKept string `json:"not_kept_because,omitempty"`
 	// Corrected is true if the topic gets only the rows that differ. Uncorrected tells why wrong rows may
 	// stay. A topic of appended records has neither.
 	Corrected   bool   `json:"corrected,omitempty"`

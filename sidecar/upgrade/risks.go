@@ -20,7 +20,7 @@ type Risk = repair.Risk
 func RiskKinds() []string {
 	return []string{
 		repair.LostHistory, repair.UnknownHistory, repair.EarlierStart, repair.Timing, repair.Calls, repair.Deliveries,
-		repair.OtherWriters, repair.Unfinished, repair.SharedTable, repair.Late, repair.Redriven,
+		repair.OtherWriters, repair.Unfinished, repair.SharedTable, repair.Late, repair.Redriven, repair.LaterRepair,
 	}
 }
 
@@ -42,8 +42,12 @@ func Consents(g *topology.Graph) []string {
 	return list
 }
 
-// CheckConsent fails unless all risks are accepted.
+// CheckConsent fails unless all risks are accepted, and the rebuild can have an effect.
 func (r *Rebuild) CheckConsent() error {
+	if err := r.checkEffect(); err != nil {
+		return err
+	}
+
 	var kinds, outputs []string
 	for _, risk := range r.Risks {
 		switch {
@@ -80,7 +84,12 @@ func (r *Rebuild) inputRisks(plan *repair.Rebuild) []Risk {
 	return append(plan.Risks, Risk{Kind: repair.Unfinished, Text: text})
 }
 
-func (r *Rebuild) findRisks(plan *repair.Rebuild, exceptions []topology.Exception) {
+func (r *Rebuild) findRisks(plan *repair.Rebuild) {
+	exceptions := r.options.Exceptions
+	if r.options.ExceptionsWithout != nil {
+		exceptions = r.options.ExceptionsWithout(plan.Kept)
+	}
+
 	r.Risks = r.inputRisks(plan)
 	for _, e := range exceptions {
 		r.addRisk(repair.Timing, "%s: %s", e.Path, e.Text)
@@ -88,10 +97,7 @@ func (r *Rebuild) findRisks(plan *repair.Rebuild, exceptions []topology.Exceptio
 
 	g := r.job.Settings.Graph
 	for _, topic := range r.Upserts {
-		if use := topology.UseOf(g, topic); use.TakesStream && !use.Waits {
-			r.addRisk(repair.Timing, "topic %s keeps the last record of each key, which can differ in a replay "+
-				"if the key occurs in several input partitions", topic)
-		}
+		r.Risks = append(r.Risks, lastRecordRisks(g, topic)...)
 	}
 	for _, name := range callsOf(g) {
 		r.addRisk(repair.Calls, "operator %s calls its service again for all replayed input, also in a dry run", name)
@@ -102,6 +108,15 @@ func (r *Rebuild) findRisks(plan *repair.Rebuild, exceptions []topology.Exceptio
 			r.addRisk(repair.Deliveries, "sink %s delivers the rebuilt results to its destination", sink.Name)
 		}
 	}
+}
+
+// lastRecordRisks returns a risk if an upsert topic gets a stream without any state in between.
+func lastRecordRisks(g *topology.Graph, topic string) []Risk {
+	if use := topology.UseOf(g, topic); !use.TakesStream || use.Waits {
+		return nil
+	}
+	return []Risk{{Kind: repair.Timing, Text: "topic " + topic + " keeps the last record of each key, " +
+		"which can differ in a replay if the key occurs in several input partitions"}}
 }
 
 // findRisksInTopics adds the risks that only the records show.

@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/state/ops"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 	"github.com/weirstream/weir/topology"
 )
@@ -65,21 +66,35 @@ type Rollback struct {
 	Names *scriptnames.Names `json:"-"`
 	// Uncommitted are the manifests after checkpoint Until, as paths in the store. Only the stage Manual has them.
 	Uncommitted []string `json:"uncommitted_manifests,omitempty"`
+	// Kept are the topics whose queries keep their state and rows. None of their results is repeated.
+	Kept []string `json:"kept_topics,omitempty"`
+	// Risks need consent before the request.
+	Risks []Risk `json:"risks,omitempty"`
 	// Refusals are the errors with which the job would stop at the savepoint.
 	Refusals []error `json:"-"`
 
-	job     *Job
-	upgrade *checkpoint.Upgrade
-	saved   *checkpoint.Saved
-	last    *checkpoint.Manifest
+	job       *Job
+	upgrade   *checkpoint.Upgrade
+	saved     *checkpoint.Saved
+	last      *checkpoint.Manifest
+	options   RollbackOptions
+	selection *repair.Selection
+	// keep is that of a new request. pending is the stored request in the stage Requested.
+	keep    *checkpoint.KeptQueries
+	pending *checkpoint.Rollback
 }
 
 // PlanRollback finds the newest change from the pipeline in the settings, and what a return to its
 // savepoint writes twice. It verifies that savepoint. If savepoint is not empty, it selects the
 // change. The job need not run.
 func (j *Job) PlanRollback(ctx context.Context, savepoint string) (r *Rollback, err error) {
-	r = &Rollback{Job: j.Settings.Job, Stage: Planned, Calls: callsOf(j.Settings.Graph), job: j}
-	if r.upgrade, err = j.changeToUndo(ctx, savepoint); err != nil {
+	return j.PlanRollbackWith(ctx, RollbackOptions{Savepoint: savepoint})
+}
+
+// PlanRollbackWith is PlanRollback with further choices.
+func (j *Job) PlanRollbackWith(ctx context.Context, o RollbackOptions) (r *Rollback, err error) {
+	r = &Rollback{Job: j.Settings.Job, Stage: Planned, Calls: callsOf(j.Settings.Graph), job: j, options: o}
+	if r.upgrade, err = j.changeToUndo(ctx, o.Savepoint); err != nil {
 		return nil, err
 	}
 	if r.saved, err = j.savepointBefore(ctx, r.upgrade); err != nil {
@@ -105,6 +120,9 @@ func (j *Job) PlanRollback(ctx context.Context, savepoint string) (r *Rollback, 
 		"restore its files from a copy, or name the savepoint of an earlier upgrade with --savepoint"); err != nil {
 		return nil, err
 	}
+	if err := r.selectQueries(ctx); err != nil {
+		return nil, err
+	}
 	return r, r.preview(ctx)
 }
 
@@ -126,11 +144,11 @@ func (r *Rollback) refresh(ctx context.Context) error {
 	}
 	r.Stage, r.Expires = Planned, time.Time{}
 	if request != nil && request.Pending(r.last, time.Now()) && request.Digest == r.saved.Digest {
-		r.Stage, r.Expires = Requested, request.Expires
+		r.Stage, r.Expires, r.pending = Requested, request.Expires, request
 		return nil
 	}
 	origin := r.last.Savepoint
-	if origin == nil || origin.Digest != r.saved.Digest {
+	if origin == nil || origin.Digest != r.saved.Digest || r.last.Written.ChangedAfter(origin.Replayed) {
 		return nil
 	}
 	replay, err := r.job.Catalog.Replay(ctx, origin.Replayed)
@@ -148,7 +166,7 @@ func (r *Rollback) refresh(ctx context.Context) error {
 		r.Inputs = inputsBetween(r.job.Settings.Graph, r.saved.Positions, replay.Positions)
 	}
 	r.Stage, r.Until, r.Outputs, r.CanContinue, r.WhyNot = Restored, int64(origin.Replayed), nil, false, ""
-	r.Warnings = nil
+	r.Warnings, r.Kept = nil, r.keptBy(ctx, checkpoint.RollbackID(origin.Replayed))
 	return nil
 }
 
@@ -166,14 +184,15 @@ func (r *Rollback) findUncommitted(ctx context.Context) error {
 // preview finds what the rollback would write twice now, and why the job would refuse it.
 func (r *Rollback) preview(ctx context.Context) (err error) {
 	j := r.job
-	r.Until, r.Inputs = int64(r.last.Checkpoint), inputsBetween(j.Settings.Graph, r.saved.Positions, r.last.Positions)
-	if err := j.checkRetention(ctx, r.Inputs); err != nil {
-		return fmt.Errorf("reading the offsets of the input topics: %w", err)
+	r.Until = int64(r.last.Checkpoint)
+	if r.Inputs, err = j.replayedInputs(ctx, r.saved.Positions, r.last.Positions, r.selection.Keep); err != nil {
+		return err
 	}
 	if r.Outputs, err = j.outputsSince(ctx, r.upgrade, r.last); err != nil {
 		return fmt.Errorf("reading the offsets of the output topics: %w", err)
 	}
 	r.previewCorrections(ctx)
+	r.previewCompaction(ctx)
 	rewind, err := ops.CompareRollback(ctx, &j.Settings, r.saved, r.last)
 	if err != nil {
 		return err
@@ -243,20 +262,22 @@ func (e *goneError) Error() string {
 // Loss returns the argument of --accept-loss.
 func (e *goneError) Loss() string { return subscription.SourceOf(e.Source) }
 
-// Request stores a request that expires after lifetime. It does nothing unless the stage is Planned.
+// Request stores a request that expires after lifetime. It does nothing unless IsNew is true.
 func (r *Rollback) Request(ctx context.Context, lifetime time.Duration) error {
-	if r.Stage != Planned {
-		return nil
+	if err := r.CheckConsent(); err != nil || !r.IsNew() {
+		return err
 	}
 	// The confirmation and the check may have taken long. Another command may have acted meanwhile.
 	if _, err := stored.ExactSavepoint(ctx, r.job.Catalog, r.saved.Name, r.saved.Digest); err != nil {
 		return err
 	}
-	if err := r.refresh(ctx); err != nil || r.Stage != Planned {
+	if err := r.refresh(ctx); err != nil || !r.IsNew() {
 		return err
 	}
-	if err := r.job.noRequest(ctx, r.last); err != nil {
-		return err
+	if r.Stage == Planned {
+		if err := r.job.noRequest(ctx, r.last); err != nil {
+			return err
+		}
 	}
 	if err := r.job.Catalog.RemoveRollback(ctx); err != nil {
 		return err
@@ -265,12 +286,12 @@ func (r *Rollback) Request(ctx context.Context, lifetime time.Duration) error {
 	now := time.Now().UTC().Truncate(time.Second)
 	request := &checkpoint.Rollback{
 		Created: now, Expires: now.Add(lifetime), For: r.To, Savepoint: r.saved.Name, Digest: r.saved.Digest,
-		Origin: r.last.Savepoint,
+		Origin: r.last.Savepoint, Keep: r.keep,
 	}
 	if err := r.job.Catalog.RequestRollback(ctx, request); err != nil {
 		return err
 	}
-	r.Stage, r.Expires = Requested, request.Expires
+	r.Stage, r.Expires, r.pending = Requested, request.Expires, request
 	return r.job.readmit(ctx, r.To.Revision)
 }
 

@@ -99,14 +99,6 @@ func (j *Job) isFromEarlierVersion(ctx context.Context, u *checkpoint.Upgrade) b
 	if u.From.Revision == "" {
 		return true
 	}
-	if saved, err := j.Catalog.Savepoint(ctx, u.Savepoint); err == nil {
-		return stored.IsOutdated(stored.Savepoint{Saved: saved})
-	}
-
-	kept, err := j.Catalog.Automatic(ctx, u.Savepoint)
-	if err != nil || kept == nil {
-		return false
-	}
-	m, err := j.Catalog.Read(ctx, j.Catalog.Ref(kept.Checkpoint, kept.Run).Location, "")
-	return err == nil && stored.IsOutdated(stored.Checkpoint{Manifest: m})
+	c, found := j.readCandidate(ctx, u.Savepoint)
+	return found && stored.IsOutdated(c.State)
 }

@@ -38,8 +38,8 @@ The command replays that history beside the job, and needs the memory of one ins
 state. The job then takes that state over, and writes the rows of each upsert topic that differ. Records that it
 has appended stay, and are not repeated. --dry-run counts those rows, and shows examples.
 
-If Kafka has deleted input, an unchanged query keeps its state, windows are corrected from a horizon on, and a
-changed total needs consent. The command first shows its decision for each output.
+If FILE changes some queries, the others keep their state and rows. If Kafka has deleted input, windows are corrected
+from a horizon on, and a total needs a savepoint or consent. The command first shows its decision for each output.
 
 After the replay, the command stores a request in the checkpoint store. It then runs COMMAND, or asks you to roll
 FILE out, and shows the progress. After an interruption, run the same command again.
@@ -55,6 +55,7 @@ The job keeps a savepoint of its former state, to which weir rollback returns.`,
 	f.StringVar(&c.since, "since", "", "correct only the rows from this time on, such as 2026-01-31 or 3d")
 	f.StringSliceVar(&c.options.Accepted, "accept", nil,
 		"risks to accept: lost-history:TOPIC, "+strings.Join(upgrade.RiskKinds(), ", "))
+	alsoFlag(cmd, &c.options.Also)
 	f.BoolVar(&c.options.InJob, "in-job", false, "let the job replay the history, which stops its results meanwhile")
 	f.BoolVar(&c.yes, "yes", false, "do not ask for confirmation")
 	f.BoolVar(&c.cancel, "cancel", false, "withdraw the rebuild, unless its corrections have begun")
@@ -71,11 +72,14 @@ func (c *rebuildCommand) run(ctx context.Context) (any, error) {
 	}
 	r, err := c.plan(ctx)
 	if err != nil {
-		return nil, err
+		return nil, c.withRemedy(r, err)
 	}
 
 	if err := errors.Join(render.RebuildPlan(c.text, r), r.CheckConsent()); err != nil {
-		return r, err
+		return r, c.withRemedy(r, err)
+	}
+	if remedy := c.remedy(r); remedy != "" {
+		fmt.Fprintf(c.text, "\nNote: %s\n", remedy)
 	}
 	defer c.closeSchemas()
 	defer r.Close()
@@ -93,7 +97,7 @@ func (c *rebuildCommand) run(ctx context.Context) (any, error) {
 	if err := c.follow(ctx, r); err != nil {
 		return r, c.unfinished(ctx, r, err)
 	}
-	fmt.Fprintf(c.text, "Job %s is rebuilt, and runs revision %s.\n", r.Job, r.Revision)
+	render.Rebuilt(c.text, r)
 	return r, errors.Join(render.Corrected(c.text, r.Corrected), upgrade.CheckCorrected(r.Corrected))
 }
 
@@ -105,7 +109,7 @@ func (c *rebuildCommand) plan(ctx context.Context) (*upgrade.Rebuild, error) {
 		return nil, err
 	}
 
-	c.options.Exceptions = inWordsOfScript(c.conf, topology.ReplayExceptions(c.conf.Graph, c.conf.Spec))
+	c.options.ExceptionsWithout = c.replayExceptions
 	calls := slices.ContainsFunc(c.conf.Graph.Services(), func(s topology.Service) bool { return s.Call })
 	if calls { // a lookup must have its URL
 		requireSecrets(c.cmd)

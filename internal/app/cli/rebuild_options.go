@@ -2,8 +2,6 @@ package cli
 
 import (
 	"fmt"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/duration"
@@ -11,13 +9,13 @@ import (
 	"github.com/weirstream/weir/sidecar/upgrade"
 )
 
-// readOptions checks --accept and --since.
+// readOptions checks --accept, --also and --since.
 func (c *rebuildCommand) readOptions() (err error) {
-	known := upgrade.Consents(c.conf.Graph)
-	for _, consent := range c.options.Accepted {
-		if !slices.Contains(known, consent) {
-			return fmt.Errorf("--accept %q: expected %s", consent, strings.Join(known, ", "))
-		}
+	if err := checkChoices("accept", c.options.Accepted, upgrade.Consents(c.conf.Graph)); err != nil {
+		return err
+	}
+	if c.options.Also, err = c.includedTopics(c.options.Also); err != nil {
+		return err
 	}
 	if c.cmd.Flags().Changed("since") {
 		c.options.Since, err = parseSince(c.since, time.Now())

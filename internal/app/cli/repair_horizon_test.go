@@ -110,6 +110,21 @@ func TestAQuietPartitionDoesNotMoveTheHorizon(t *testing.T) {
 	r.awaitDays("1=2 2=10 3=10")
 }
 
+func TestAnUnsortedImportMovesTheHorizon(t *testing.T) {
+	t.Parallel()
+	fake := kafkatest.Fake(t, kfake.NumBrokers(1))
+	r := newRepairRig(t, fake.Endpoint, 0)
+	r.orderOn(0, 1, 2, 3, 4, 1, 2, 3, 4, 5, 6) // one shop follows the other
+	r.orderOn(1, 6)
+	r.run(r.script(fmt.Sprintf(closedDays, "amount", "id > 0")))
+	r.awaitDays("1=1 2=1 3=1 4=2 5=1")
+	if err := fake.DeleteRecords(r.job+"-in", 0, 4); err != nil {
+		t.Fatal(err)
+	}
+	r.rebuildWith(fmt.Sprintf(closedDays, "amount * 10", "id > 0"))
+	r.awaitDays("1=1 2=1 3=1 4=2 5=10")
+}
+
 func TestSinceTakesPastTimesAndDurations(t *testing.T) {
 	now := time.Date(2024, 3, 9, 0, 0, 0, 0, time.UTC)
 	for _, text := range []string{"3d", "-72h", "2024-03-06", "2024-03-06T01:00:00+01:00"} {

@@ -311,7 +311,8 @@ func TestARebuildRefusesBeforeItChangesAnything(t *testing.T) {
 	r.writeForeignRow()
 	refuses(sumOfAll, "--accept=other-writers")
 	r.crash()
-	refuses(sumOfSmall+sumSales, "--accept=unfinished,other-writers")
+	refuses(sumOfSmall+sumSales, "--accept=other-writers", "-sales kept")
+	refuses(sumOfSmall+strings.Replace(sumSales, "SUM", "MAX", 1), "--accept=unfinished,other-writers")
 	if err := fake.DeleteRecords(r.job+"-in", 1, 1); err != nil {
 		t.Fatal(err)
 	}

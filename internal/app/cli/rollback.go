@@ -1,9 +1,11 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -18,8 +20,10 @@ const minRequestLifetime = time.Hour
 // rollbackCommand is one run of weir rollback.
 type rollbackCommand struct {
 	rollCommand
-	savepoint   string
+	options     upgrade.RollbackOptions
 	yes, cancel bool
+	// unreachable is the error of findInstances. A dry run and a manual rollback need no address.
+	unreachable error
 }
 
 func newRollback() *cobra.Command {
@@ -31,6 +35,7 @@ func newRollback() *cobra.Command {
 before that change. The command shows what will be written twice, asks for confirmation, and stores a request in
 the checkpoint store. It then runs COMMAND, or asks you to roll FILE out, and waits. The first coordinator with FILE
 restores the savepoint. It then writes the rows of each upsert topic that differ from the result of FILE.
+If only some queries have changed since the savepoint, the others keep their state and rows.
 
 A request takes effect once. It expires after an hour, or after --timeout if that is longer. After an interruption, run the
 same command again.`,
@@ -39,7 +44,10 @@ same command again.`,
   weir rollback old.sql --cancel`,
 	}
 	f := cmd.Flags()
-	f.StringVar(&c.savepoint, "savepoint", "", "savepoint of an earlier change from FILE (default the newest)")
+	f.StringVar(&c.options.Savepoint, "savepoint", "", "savepoint of an earlier change from FILE (default the newest)")
+	alsoFlag(cmd, &c.options.Also)
+	f.StringSliceVar(&c.options.Accepted, "accept", nil,
+		"risks to accept: "+strings.Join(upgrade.RollbackRiskKinds(), ", "))
 	f.BoolVar(&c.yes, "yes", false, "do not ask for confirmation")
 	f.BoolVar(&c.cancel, "cancel", false, "withdraw the job's rollback request")
 	return c.bind(cmd, c.run)
@@ -49,7 +57,7 @@ func (c *rollbackCommand) run(ctx context.Context) (any, error) {
 	if c.cancel {
 		return c.withdraw(ctx)
 	}
-	r, err := c.job.PlanRollback(ctx, c.savepoint)
+	r, err := c.plan(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +72,7 @@ func (c *rollbackCommand) run(ctx context.Context) (any, error) {
 	if r.Stage == upgrade.Manual {
 		render.ManualRollback(c.text, r, commandLine(sameJob(c.cmd, c.file)))
 	}
-	if r.Stage == upgrade.Requested {
+	if r.Stage == upgrade.Requested && !r.IsNew() {
 		fmt.Fprintf(c.text, "\nThis rollback is requested already, until %s.\n", r.Expires.Format(time.RFC3339))
 	}
 	if c.dryRun {
@@ -74,14 +82,26 @@ func (c *rollbackCommand) run(ctx context.Context) (any, error) {
 	return r, c.carryOut(ctx, r)
 }
 
+func (c *rollbackCommand) plan(ctx context.Context) (_ *upgrade.Rollback, err error) {
+	if err := checkChoices("accept", c.options.Accepted, upgrade.RollbackRiskKinds()); err != nil {
+		return nil, usageError{err}
+	}
+	if c.options.Also, err = c.includedTopics(c.options.Also); err != nil {
+		return nil, usageError{err}
+	}
+	c.options.Exceptions = c.replayExceptions
+	c.unreachable = c.findInstances()
+	return c.job.PlanRollbackWith(ctx, c.options)
+}
+
 func (c *rollbackCommand) carryOut(ctx context.Context, r *upgrade.Rollback) error {
 	if r.Stage == upgrade.Manual {
 		return &upgrade.RefusedError{Reason: "nothing is changed: follow the steps above"}
 	}
-	if err := c.findInstances(); err != nil {
+	if err := cmp.Or(c.unreachable, r.CheckConsent()); err != nil {
 		return err
 	}
-	if r.Stage == upgrade.Planned {
+	if r.IsNew() {
 		if err := c.request(ctx, r); err != nil {
 			return err
 		}
@@ -138,7 +158,7 @@ func (c *rollbackCommand) request(ctx context.Context, r *upgrade.Rollback) erro
 }
 
 func (c *rollbackCommand) withdraw(ctx context.Context) (any, error) {
-	if c.dryRun || len(c.roll) > 0 || c.savepoint != "" {
+	if c.dryRun || len(c.roll) > 0 || c.options.Savepoint != "" {
 		return nil, usageError{errors.New("--cancel takes no --dry-run, --savepoint or command")}
 	}
 	found, err := c.job.Cancel(ctx)

@@ -54,5 +54,5 @@ func TestASQLJobIsUpgradedAndRolledBack(t *testing.T) {
 	r.says("v1", []string{"rollback", before, "--yes", "--timeout=1ms"}, exitFailed, "The rollback is requested")
 	r.restart("v1", before, 10)
 	awaitCount(15)
-	r.wantRepeated(40)
+	r.wantRepeated(0) // the query of the copies is unchanged
 }

@@ -155,8 +155,9 @@ func TestUpgradeAndRollbackOfOneInstance(t *testing.T) {
 
 	r.crash() // a rollback must work for a job that is down
 	says("rollback NEW", exitDecide, "name the file that the job ran before")
-	says("rollback OLD", exitDecide, "-in-0 50 69 20 yes", "-in-1 50 69 20 yes", "They grow", "written again", "--yes",
-		"cannot continue from the current state")
+	says("rollback OLD --dry-run", exitFine, "kept: the query is unchanged")
+	says("rollback OLD --also=all", exitDecide, "-in-0 50 69 20 yes", "-in-1 50 69 20 yes", "They grow", "written again",
+		"--yes", "cannot continue from the current state")
 	stored, name := filepath.Join(r.store, r.job), first.Savepoint.Name
 	remove := func(name string, flags ...string) []string {
 		return append([]string{"savepoint", "delete", before, name}, flags...)
@@ -182,7 +183,7 @@ func TestUpgradeAndRollbackOfOneInstance(t *testing.T) {
 	says("upgrade NEW", exitDecide, "weir rollback --cancel")
 	says("rollback OLD --cancel", exitFine, "is withdrawn")
 	says("rollback OLD --cancel", exitFine, "no pending rollback request")
-	says("rollback OLD --yes --timeout=1ms", exitFailed, "The rollback is requested until")
+	says("rollback OLD --also=all --yes --timeout=1ms", exitFailed, "The rollback is requested until")
 	r.restart("v1", after, 20)
 	r.wantRepeated(0)
 	r.kafka.Until("the status shows the request", func(ctx context.Context) error {

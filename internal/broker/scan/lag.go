@@ -91,7 +91,7 @@ func (l Lag) RuleOut(ctx context.Context, c *Cursor) {
 	}
 
 	needsOtherBroker := func(p int32) bool { return c.gaps[p].shape > beforeTransaction }
-	if l.Millis > 0 && slices.ContainsFunc(doubtful, needsOtherBroker) && !l.onOtherBroker(ctx) {
+	if l.Millis > 0 && slices.ContainsFunc(doubtful, needsOtherBroker) && !isOtherBroker(ctx, l.Cluster) {
 		doubtful = slices.DeleteFunc(doubtful, needsOtherBroker)
 	}
 	for p, uncleaned := range l.Uncleaned(ctx, doubtful...) {
@@ -101,12 +101,12 @@ func (l Lag) RuleOut(ctx context.Context, c *Cursor) {
 	}
 }
 
-// onOtherBroker reports whether the first broker that answers lacks the signs of Apache Kafka.
-func (l Lag) onOtherBroker(ctx context.Context) bool {
+// isOtherBroker reports whether the first broker that answers lacks the signs of Apache Kafka.
+func isOtherBroker(ctx context.Context, cluster *kafka.Cluster) bool {
 	ctx, cancel := context.WithTimeout(ctx, Patience)
 	defer cancel()
-	for _, id := range l.Cluster.BrokerIDs() {
-		if found, err := l.Cluster.Fingerprint(ctx, id); err == nil {
+	for _, id := range cluster.BrokerIDs() {
+		if found, err := cluster.Fingerprint(ctx, id); err == nil {
 			return found.Verification == kafka.VerificationUnknown
 		}
 	}

@@ -51,11 +51,11 @@ func TestUpgradeAndRollback(t *testing.T) {
 
 	b.writePipeline()
 	var preview, back upgrade.Rollback
-	b.must(json.Unmarshal(b.stdout("rollback", file, listen, "--dry-run", "--output=json"), &preview))
+	b.must(json.Unmarshal(b.stdout("rollback", file, listen, "--also=all", "--dry-run", "--output=json"), &preview))
 	if preview.CanContinue || *preview.Savepoint != *up.Savepoint {
 		t.Fatalf("weir rollback announces %+v", preview)
 	}
-	rollingBack := b.procedure("rollback", file, listen, "--yes").again()
+	rollingBack := b.procedure("rollback", file, listen, "--also=all", "--yes").again()
 	b.rollBackWithKills()
 	rollingBack.result(&back)
 	b.awaitCommit("the rollback")

@@ -193,6 +193,16 @@ func (c *command) awaitLine(text string) {
 	c.cluster.t.Fatalf("the command has not printed %q: %v", text, c.Wait())
 }
 
+// awaitRefusal returns the flags that the command suggests.
+func (c *command) awaitRefusal() []string {
+	c.awaitLine("a savepoint can correct")
+	_, suggested, _ := strings.Cut(c.lines.Text(), ": weir rebuild ")
+	if err := c.Wait(); c.ProcessState.ExitCode() != 3 {
+		c.cluster.t.Fatalf("the command has not refused: %v", err)
+	}
+	return strings.Fields(suggested)[1:]
+}
+
 func (c *command) awaitEnd() {
 	for _, runs := proc.Used(c.Process.Pid); runs; _, runs = proc.Used(c.Process.Pid) {
 		c.cluster.notePeak("the command", c.Process.Pid)

@@ -48,12 +48,14 @@ const (
 	customers, buyers = 60, 48
 )
 
+// quickRetention gives each day of the history a segment, and lets the broker clean up at once.
+var quickRetention = kafkatest.Properties("log.roll.ms=3600000",
+	"log.retention.check.interval.ms=500", "log.initial.task.delay.ms=0", "log.cleaner.backoff.ms=500")
+
 // TestSinceCorrectsTheLastDays rebuilds a job after the broker has trimmed its input and compacted
 // an output. An instance is killed in the replay, and another during the corrections.
 func TestSinceCorrectsTheLastDays(t *testing.T) {
-	c := newCluster(t, dailyScript, kafkatest.Private(), kafkatest.Properties(
-		"log.retention.check.interval.ms=500", "log.initial.task.delay.ms=0", "log.cleaner.backoff.ms=500",
-		"log.roll.ms=3600000")) // each day of the history gets a segment
+	c := newCluster(t, dailyScript, kafkatest.Private(), quickRetention)
 	c.kafka.CreateExactTopic(c.job+"-daily", partitions, "cleanup.policy=compact")
 	c.db.Query("CREATE TABLE daily (began timestamp, c int, total int, PRIMARY KEY (began, c))")
 	wrong, right := c.file(refund+1), c.file(refund)

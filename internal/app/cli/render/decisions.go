@@ -15,6 +15,9 @@ func decisions(w io.Writer, r *upgrade.Rebuild) error {
 	rows, notes := [][]string{{"OUTPUT TOPIC", "RESULTS"}}, ""
 	for _, d := range r.Decisions {
 		rows = append(rows, []string{d.Topic, resultsAfter(r, &d)})
+		if d.NotKept != "" {
+			notes += fmt.Sprintf("  %s: the query is unchanged, but cannot be kept, because %s\n", d.Topic, d.NotKept)
+		}
 		if d.Reason != "" && d.Treatment != checkpoint.Lossy { // the risk has that reason
 			notes += fmt.Sprintf("  %s: %s\n", d.Topic, d.Reason)
 		}

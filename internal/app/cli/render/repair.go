@@ -3,6 +3,7 @@ package render
 import (
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/weirstream/weir/sidecar/upgrade"
 )
@@ -21,6 +22,9 @@ func RebuildPlan(w io.Writer, r *upgrade.Rebuild) error {
 		from = savepointText(r.Savepoint)
 	}
 	fmt.Fprintf(w, "Rebuild of job %s with revision %s, from %s.\n", r.Job, r.Revision, from)
+	if len(r.StoredTables) > 0 {
+		fmt.Fprintf(w, "The rows of %s come from the job's state.\n", strings.Join(r.StoredTables, ", "))
+	}
 	ReplayPlace(w, r)
 	fmt.Fprintln(w)
 
@@ -28,13 +32,26 @@ func RebuildPlan(w io.Writer, r *upgrade.Rebuild) error {
 		return err
 	}
 
-	if len(r.Risks) > 0 {
+	risks(w, r.Risks)
+	return nil
+}
+
+func risks(w io.Writer, list []upgrade.Risk) {
+	if len(list) > 0 {
 		fmt.Fprint(w, "\nRisks:\n")
 	}
-	for _, risk := range r.Risks {
+	for _, risk := range list {
 		fmt.Fprintf(w, "  %s: %s\n", risk.Kind, risk.Text)
 	}
-	return nil
+}
+
+// Rebuilt says how a rebuild has ended.
+func Rebuilt(w io.Writer, r *upgrade.Rebuild) {
+	if r.KeepsAll() {
+		fmt.Fprintf(w, "Job %s runs revision %s with its former state. No row is corrected.\n", r.Job, r.Revision)
+		return
+	}
+	fmt.Fprintf(w, "Job %s is rebuilt, and runs revision %s.\n", r.Job, r.Revision)
 }
 
 // ReplayPlace says where the history is replayed, and when the results pause.

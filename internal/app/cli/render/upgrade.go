@@ -48,6 +48,9 @@ func RollbackPlan(w io.Writer, r *upgrade.Rollback) error {
 	}
 	fmt.Fprint(w, "\nOffsets include transaction markers and other producers' records. Wrong appended records stay.\n")
 	for _, o := range r.Outputs {
+		if o.NotKept != "" {
+			fmt.Fprintf(w, "The query of topic %s is unchanged, but cannot be kept, because %s.\n", o.Topic, o.NotKept)
+		}
 		if o.Uncorrected != "" {
 			fmt.Fprintf(w, "Wrong rows may stay in topic %s: %s.\n", o.Topic, o.Uncorrected)
 		}
@@ -55,6 +58,7 @@ func RollbackPlan(w io.Writer, r *upgrade.Rollback) error {
 	for _, name := range r.Calls {
 		fmt.Fprintf(w, "Operator %s calls its service again for this input.\n", name)
 	}
+	risks(w, r.Risks)
 	switch {
 	case len(r.Warnings) > 0:
 		fmt.Fprint(w, "\nThe old pipeline can also continue from the current state, but with these effects:\n")
@@ -100,6 +104,8 @@ func repeatedOutputRows(r *upgrade.Rollback) [][]string {
 			offsets = fmt.Sprint(*o.Offsets)
 		}
 		switch {
+		case o.Kept:
+			results = "kept: the query is unchanged; --also includes it"
 		case o.Corrected && o.Delivered:
 			results = correctedResults + " and delivered"
 		case o.Corrected:
@@ -132,6 +138,10 @@ func RolledBack(w io.Writer, r *upgrade.Rollback) error {
 		return err
 	}
 	repeatedInFlight(w, r)
+	if len(r.Kept) > 0 {
+		fmt.Fprintf(w, "\nThe queries of these topics keep their state, and repeat nothing: %s.\n",
+			strings.Join(r.Kept, ", "))
+	}
 	return nil
 }
 

@@ -143,15 +143,28 @@ func (r *Replay) CatchUp(ctx context.Context, last *checkpoint.Manifest) error {
 
 		before := r.latest
 		r.Offsets = repair.Distance(at.StartPositions(), at.Repair.Cut)
-		outcome, err := r.run(ctx, at)
+		_, err = r.run(ctx, at)
 		if err == nil {
-			return repair.CheckReplay(outcome, r.opts.Request.Accepted)
+			return r.check(ctx)
 		}
 		if ctx.Err() != nil || r.latest == before || r.opts.DryRun || failure.IsFinal(err) {
 			return err
 		}
 		r.env.Settings.Logger.Warn("the replay has failed, and continues from its last checkpoint", "error", err)
 	}
+}
+
+// check returns a *repair.DoubtError if the last round has shown a risk that needs consent.
+func (r *Replay) check(ctx context.Context) error {
+	m, err := r.env.Catalog.Read(ctx, r.latest, "")
+	if err != nil {
+		return err
+	}
+	outcome, err := repair.CompareRows(ctx, r.env.Settings, r.env.Catalog, m)
+	if err != nil {
+		return err
+	}
+	return repair.CheckReplay(outcome, r.opts.Request.Accepted)
 }
 
 // resolve returns the starting point of the next round, and the checkpoint that it continues, or nil.

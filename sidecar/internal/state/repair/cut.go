@@ -28,12 +28,12 @@ func (j *Job) eventTimes() map[string]checkpoint.EventTime {
 
 // cut returns a position for each partition of the plan, in their order. It keeps those that r has.
 //
-// If the replay discards records, the cut is where the last checkpoint is. Otherwise it is at the ends of
-// the topics, so that no partition lags behind another.
+// If the replay discards records or counts rows, the cut is where the last checkpoint is. Otherwise it
+// is at the ends of the topics, so that no partition lags behind another.
 func (j *Job) cut(ctx context.Context, r *checkpoint.Repair) (cut []record.Position, err error) {
 	known, keepsOffsets := r.Cut, true
 	if known == nil {
-		known, keepsOffsets = j.Last.Positions, r.Exact || discards(r)
+		known, keepsOffsets = j.Last.Positions, r.Exact || discards(r) || len(r.JobRows) > 0
 	}
 	resuming, times := inputs.Resuming(j.Settings.Graph, known), j.eventTimes()
 

@@ -13,6 +13,8 @@ type evidence struct {
 	exists, unchanged bool
 	// named is true if the user has accepted lost history for this very topic.
 	named bool
+	// keep and also are true if the topic is in those lists of the request.
+	keep, also bool
 	// hasStart is true if a source has a start time.
 	hasStart bool
 	// lost is the reach of the input that the replay lacks, excluded that of the input before
@@ -26,20 +28,26 @@ type evidence struct {
 
 // decide returns the treatment of the output. Whatever no rule proves safe is Lossy.
 func (e *evidence) decide() checkpoint.Decision {
+	if e.keep && e.unchanged {
+		return e.decision(checkpoint.Kept, nil, "the query is unchanged; --also "+e.topic+" includes it")
+	}
 	if e.lost == nil {
 		return e.withWholeInput()
 	}
+	return e.withLostInput()
+}
 
+func (e *evidence) withLostInput() checkpoint.Decision {
 	closed := !e.lost.Stateful || e.watermark > e.lost.Time+e.lost.Wait
 	proven := closed && e.lost.Obstacle == ""
-	asked := e.named || proven && e.upserts && (e.excluded != nil || e.hasStart)
+	asked := e.named || proven && e.upserts && (e.excluded != nil || e.hasStart || e.also)
 	switch {
 	case e.unchanged && !asked:
 		return e.decision(checkpoint.Kept, nil, e.cause+", and the query is unchanged")
 	case !e.lost.Stateful && !(e.exists && e.upserts): // no result is wrong, or can replace a later one
 		return e.decision(checkpoint.FromHorizon, e.excluded, e.cause)
 	case e.lost.Obstacle != "":
-		return e.decision(checkpoint.Lossy, e.both, e.cause+", and "+e.lost.Obstacle)
+		return e.decision(checkpoint.Lossy, e.protected(), e.cause+", and "+e.lost.Obstacle)
 	case e.named && e.excluded != nil && e.excluded.Time < e.lost.Time:
 		return e.decision(checkpoint.Lossy, e.excluded, e.cause+", and --since is earlier")
 	case closed && e.both.Time > e.lost.Time:
@@ -48,6 +56,15 @@ func (e *evidence) decide() checkpoint.Decision {
 		return e.decision(checkpoint.FromHorizon, e.both, e.cause)
 	}
 	return e.withOpenWindow()
+}
+
+// protected returns the rows that stay despite a loss of history. Lost rows of a table belong to no
+// time, but --since still does.
+func (e *evidence) protected() *topology.Reach {
+	if e.both.Timeless {
+		return e.excluded
+	}
+	return e.both
 }
 
 func (e *evidence) withOpenWindow() checkpoint.Decision {

@@ -50,6 +50,10 @@ func replayRisks(r *checkpoint.Repair, accepted []string) (risks []Risk) {
 		risks = append(risks, Risk{Kind: Redriven, Text: "the replay has left out records that were redriven to " +
 			"another input topic; they count only if the pipeline now accepts their originals"})
 	}
+	if d := r.Doubts; d.Table != "" {
+		risks = append(risks, Risk{Kind: LostHistory, Text: fmt.Sprintf("the replay has %d rows of table %s, and the "+
+			"job has %d; the results of the other rows would be lost", d.Rows, d.Table, d.JobRows)})
+	}
 	return slices.DeleteFunc(risks, func(risk Risk) bool { return slices.Contains(accepted, risk.Kind) })
 }
 
@@ -116,7 +120,7 @@ func consents(catalog *checkpoint.Catalog, id string) checkpoint.Notes {
 // AcceptLater stores the consent to risks of the replay for a rebuild that is under way.
 func AcceptLater(ctx context.Context, catalog *checkpoint.Catalog, id string, kinds []string) error {
 	for _, kind := range kinds {
-		if kind != Late && kind != Redriven {
+		if kind != Late && kind != Redriven && kind != LostHistory {
 			continue
 		}
 		if err := consents(catalog, id).Create(ctx, kind, kind); err != nil {

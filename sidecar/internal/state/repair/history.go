@@ -1,113 +1,124 @@
 package repair
 
 import (
-	"context"
-	"fmt"
 	"slices"
 
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/internal/broker/kafka"
-	"github.com/weirstream/weir/internal/broker/subscription"
-	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/record"
-	"github.com/weirstream/weir/sidecar/internal/instance/settings"
-	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
 	"github.com/weirstream/weir/topology"
 )
 
-// StartOf returns where a rebuild from an empty state reads a source. Only a fixed time means the same as it
-// did at the job's first start.
-func StartOf(s topology.Start) topology.Start { return topology.Start{At: s.At} }
+// maxFacts limits the repairs and the former inputs in the history of one query. The two oldest are
+// then merged, which can only make a repair more careful.
+const maxFacts = 8
 
-// isGone reports whether the topic of a position, which a source still selects, was deleted or recreated.
-func (j *Job) isGone(ctx context.Context, p record.Position) (bool, error) {
-	if !inputs.Continues(j.Settings.Graph, p) {
-		return false, nil
-	}
-	if !slices.ContainsFunc(j.Sources, func(s topology.Source) bool { return s.Topic == p.Topic }) {
-		return true, nil
-	}
-	t, err := j.Kafka.Topic(ctx, p.Topic)
-	return err == nil && record.TopicID(t.ID).Replaces(p.TopicID), err
+// Beginning describes the repair that an attempt begins.
+type Beginning struct {
+	// From is nil for a rebuild from an empty state. Scope may be nil.
+	From  *checkpoint.Savepoint
+	Scope *checkpoint.Scope
+	Kept  []string
 }
 
-// lostTopics returns checkpoint.Written.LostTopics.
-func (j *Job) lostTopics(ctx context.Context) (sources []string, err error) {
-	if j.Last.Written != nil {
-		sources = slices.Clone(j.Last.Written.LostTopics)
+// History adds the changes of an attempt to the history of the last checkpoint. revision is that of
+// the attempt, and began is nil unless it begins a repair.
+func (j *Job) History(revision string, began *Beginning) *checkpoint.History {
+	h := &checkpoint.History{Tables: map[string]string{}, Queries: map[string]checkpoint.QueryHistory{}}
+	j.noteTables(h, began)
+
+	var edit *edit
+	if j.Last.Written == nil || j.Last.Written.Revision != revision {
+		edit = j.edit()
 	}
-	for _, p := range j.Last.Positions {
-		name := subscription.SourceOf(p.Source)
-		if p.Offset == 0 || slices.Contains(sources, name) {
+	for _, t := range j.sinkTopics() {
+		topic := t.written.Topic
+		q, options := j.Last.Written.Query(topic), j.optionsOf(topic)
+		if q.Options != options || edit != nil && !edit.unchanged[topic] {
+			q.Options, q.Edited = options, j.Last.Checkpoint
+		}
+		if edit != nil {
+			q.FormerInputs = edit.formerInputs(topic)
+		}
+		if edit != nil && includes(j.Last.Outputs, t.Topic) {
+			q.FormerInputs = addInputs(q.FormerInputs, edit.leftInputs(topic, topic))
+		}
+		if began != nil && !slices.Contains(began.Kept, topic) {
+			q = began.after(q, topic, j.Last.Checkpoint)
+		}
+		h.Queries[topic] = q
+	}
+	return h
+}
+
+// after returns the history of a topic that the repair replays up to the checkpoint last.
+func (b *Beginning) after(q checkpoint.QueryHistory, topic string, last record.CheckpointID) checkpoint.QueryHistory {
+	span := checkpoint.RepairedSpan{To: last}
+	if b.From != nil {
+		span.From = b.From.Checkpoint
+	}
+	q.Repairs = addRepair(q.Repairs, span)
+
+	if b.Scope.Of(topic).Treatment == checkpoint.Complete { // otherwise rows with the former input stay
+		q.FormerInputs = slices.DeleteFunc(slices.Clone(q.FormerInputs), func(in checkpoint.FormerInput) bool {
+			return b.From == nil || in.Until >= span.From && !in.IsIn(b.From.Positions)
+		})
+	}
+	return q
+}
+
+// noteTables sets h.Tables and h.Mixed. began may be nil.
+func (j *Job) noteTables(h *checkpoint.History, began *Beginning) {
+	g, former := j.Settings.Graph, new(checkpoint.History)
+	if j.Last.Written.HasHistory() {
+		former = j.Last.Written.History
+	}
+	for _, s := range g.Sources {
+		if !s.Shape.Table {
 			continue
 		}
-
-		if gone, err := j.isGone(ctx, p); err != nil {
-			return nil, err
-		} else if gone {
-			sources = append(sources, name)
+		was, is := former.Tables[s.Name], short(topology.SourceOptions(g, s.Name))
+		h.Tables[s.Name] = is
+		isMixed := was != "" && was != is || slices.Contains(former.Mixed, s.Name)
+		if isMixed && !began.rereads(g, s.Name) {
+			h.Mixed = append(h.Mixed, s.Name)
 		}
 	}
-	return sources, nil
 }
 
-// startingOver returns the indexes of the sources with a topic and no position in from, which may be nil.
-func (j *Job) startingOver(from *checkpoint.Savepoint) (sources []int) {
-	var resuming map[string]bool
-	if from != nil {
-		resuming = inputs.Resuming(j.Settings.Graph, from.Positions)
+// rereads reports whether the repair replaces the rows of a table by those in its topic. b may be nil.
+func (b *Beginning) rereads(g *topology.Graph, table string) bool {
+	if b == nil || b.From != nil || slices.Contains(b.Scope.StoredTables(), table) {
+		return false
 	}
-	for i, s := range j.Sources {
-		if s.Topic != "" && !resuming[subscription.SourceOf(s.Name)] {
-			sources = append(sources, i)
-		}
-	}
-	return sources
+	return !topology.Division{Topics: b.Kept}.Unused(g.Blueprint())[table]
 }
 
-// historyRisks returns the risks of the sources that no decision for an output covers.
-func (j *Job) historyRisks(ctx context.Context, from *checkpoint.Savepoint) (risks []Risk) {
-	for _, i := range j.startingOver(from) {
-		s := &j.Sources[i]
-		if s.Start != StartOf(s.Start) {
-			risks = append(risks, Risk{Kind: EarlierStart, Text: fmt.Sprintf(
-				"source %s has the start %s, but the replay reads all of topic %s",
-				s.Name, duration.Shorten(s.Start.String()), s.Topic)})
-		}
-		if needsEachRecord(s) && j.cleanupPolicy(ctx, s.Topic) == "" {
-			text := "topic " + s.Topic + " may be compacted; that check needs the ACL DescribeConfigs"
-			risks = append(risks, Risk{Kind: UnknownHistory, Text: text})
-		}
-	}
-	return slices.Compact(risks)
+func (j *Job) optionsOf(topic string) string {
+	return short(topology.QueryOptions(j.Settings.Graph, topic))
 }
 
-// needsEachRecord reports whether compaction takes input away from a source.
-func needsEachRecord(s *topology.Source) bool { return !s.Table || s.ReadAsOf }
-
-// cleanupPolicy returns "" if the setting cannot be read.
-func (j *Job) cleanupPolicy(ctx context.Context, topic string) string {
-	const key = "cleanup.policy"
-	configs, _ := j.Kafka.TopicSettings(ctx, []string{topic}, key) // after an error, the topic has no entry
-	return configs[topic][key]
-}
-
-// maySkipInput reports whether --accept-loss lets a replay from the given positions pass deleted records.
-// Without that flag, the job stops at them.
-func (j *Job) maySkipInput(ctx context.Context, starts []record.Position) (bool, error) {
-	for _, p := range starts {
-		if !settings.AcceptsLoss(j.Settings, p.Source) || !inputs.Continues(j.Settings.Graph, p) {
-			continue
-		}
-		if gone, err := j.isGone(ctx, p); gone || err != nil {
-			return gone, err
-		}
-
-		at := kafka.TopicPartition{Topic: p.Topic, Partition: p.Partition}
-		logs, err := j.Kafka.Extents(ctx, []kafka.TopicPartition{at})
-		if err != nil || logs[at].First > p.Offset || logs[at].End < p.Offset {
-			return true, err
+// addRepair returns a copy of spans with one that ends later than all others.
+func addRepair(spans []checkpoint.RepairedSpan, added checkpoint.RepairedSpan) (all []checkpoint.RepairedSpan) {
+	for _, span := range spans {
+		if span.From < added.From {
+			span.To = min(span.To, added.From)
+			all = append(all, span)
 		}
 	}
-	return false, nil
+	all = append(all, added)
+	if len(all) > maxFacts {
+		all[1].From = all[0].From
+		all = all[1:]
+	}
+	return all
+}
+
+// addInputs returns a copy of inputs with those that the query gives up now.
+func addInputs(inputs, added []checkpoint.FormerInput) []checkpoint.FormerInput {
+	all := slices.Compact(slices.Concat(inputs, added))
+	for len(all) > maxFacts {
+		all[1].Latest = max(all[0].Latest, all[1].Latest)
+		all = all[1:]
+	}
+	return all
 }

@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/weirstream/weir/checkpoint"
@@ -9,10 +10,20 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// KeepError is the refusal of a repair because a query cannot keep its state.
+type KeepError struct {
+	*RefusedError
+	// Topic is empty if no query can be kept.
+	Topic, Cause string
+}
+
+// Unwrap returns the refusal.
+func (e *KeepError) Unwrap() error { return e.RefusedError }
+
 // DivisionOf returns what the replay r leaves to the former state. r may be nil, or in another
 // phase.
 func DivisionOf(r *checkpoint.Repair) topology.Division {
-	if !r.In(checkpoint.Replaying) || r.Rebuilding == nil {
+	if !r.In(checkpoint.Replaying) {
 		return topology.Division{}
 	}
 	return topology.Division{Topics: r.Kept, Owners: r.KeptSteps}
@@ -31,11 +42,30 @@ func (j *Job) Keep(plan *Rebuild, request *checkpoint.Rebuild) error {
 		return nil
 	}
 
+	for _, topic := range d.Topics {
+		isCovered := !slices.Contains(request.Keep, topic) && j.readsAny(topic, plan.Incomplete) // Divide keeps its totals
+		if reason := d.SharedTotals(now, topic); reason != "" && !isCovered {
+			return cannotKeep(topic, reason)
+		}
+	}
 	if err := j.checkKept(d); err != nil {
 		return err
 	}
 	plan.KeptSteps = d.Owners
-	return j.requirePause(plan, request, d.SharesState(now))
+	err := j.requirePause(plan, request, d.SharesState(now))
+	if refusal, found := errors.AsType[*RefusedError](err); found {
+		return &KeepError{RefusedError: refusal, Cause: CannotPause}
+	}
+	return err
+}
+
+// CannotPause is the reason against keeping any query if the former pipeline does not finish its work.
+const CannotPause = "the former pipeline cannot pause"
+
+// stillRepairs reports whether r has not yet given a topic its state and its rows. r may be nil.
+func stillRepairs(r *checkpoint.Repair, topic string) bool {
+	corrects := slices.ContainsFunc(r.Corrected(), func(c checkpoint.Correction) bool { return c.Topic == topic })
+	return r.In(checkpoint.Replaying) && (corrects || slices.Contains(r.Kept, topic)) || corrects && !r.Done
 }
 
 // checkKept fails unless the queries of the kept topics can continue from the last checkpoint.
@@ -46,10 +76,10 @@ func (j *Job) checkKept(d topology.Division) error {
 			return cannotKeep(name, "a window or a watermark has changed")
 		}
 	}
-	for _, c := range j.Last.Repair.Corrected() {
-		ended := j.Last.Repair.In(checkpoint.Correcting) && j.Last.Repair.Done
-		if slices.Contains(d.Topics, c.Topic) && !ended {
-			return refuse("topic %s would keep rows that another repair is still correcting; wait for its end", c.Topic)
+	for _, topic := range d.Topics {
+		if stillRepairs(j.Last.Repair, topic) {
+			refusal := refuse("topic %s would keep rows that another repair is still correcting; wait for its end", topic)
+			return &KeepError{RefusedError: refusal, Topic: topic, Cause: "another repair is under way"}
 		}
 	}
 	_, err := KeptTransitions(j.Settings, j.Last, d)
@@ -86,9 +116,7 @@ func KeptTransitions(
 		return nil, err
 	}
 
-	part := *s
-	part.Graph, _ = topology.DividedGraphs(s.Graph, d)
-	list, err := stored.Transitions(&part, stored.Checkpoint{Manifest: former})
+	list, err := formerTransitions(s, former, d)
 	if err != nil {
 		return nil, err
 	}
@@ -99,8 +127,32 @@ func KeptTransitions(
 	return list, nil
 }
 
+// formerTransitions compares the kept queries, with their shared steps, with the former checkpoint.
+func formerTransitions(
+	s *settings.Settings, former *checkpoint.Manifest, d topology.Division,
+) ([]topology.Transition, error) {
+	part := *s
+	part.Graph, _ = topology.DividedGraphs(s.Graph, d)
+	return stored.Transitions(&part, stored.Checkpoint{Manifest: former})
+}
+
+// NeededTransitions returns those from a savepoint that matter to a replay without the kept topics.
+func NeededTransitions(
+	g *topology.Graph, from stored.State, kept []string, list []topology.Transition,
+) []topology.Transition {
+	if len(kept) == 0 {
+		return list
+	}
+	saved, err := topology.ParseBlueprint(from.Blueprint())
+	if err != nil {
+		return list
+	}
+	return topology.Division{Topics: kept}.Needed(saved, g.Blueprint(), list)
+}
+
 func cannotKeep(topic, reason string) error {
-	return refuse("topic %[1]s needs its former state in place of missing input, but %[2]s; "+
+	refusal := refuse("topic %[1]s needs its former state in place of missing input, but %[2]s; "+
 		"add the changed query with a new topic by weir upgrade, rebuild --from a savepoint, "+
 		"or let the topic lose history with --accept=%[3]s:%[1]s", topic, reason, LostHistory)
+	return &KeepError{RefusedError: refusal, Topic: topic, Cause: reason}
 }

@@ -175,3 +175,25 @@ sinks: {kept: {from: orders, topic: kept}}`), nil)
 		t.Error(err)
 	}
 }
+
+func TestARollbackKeepsNoQueryWhoseRecordsAreInFlight(t *testing.T) {
+	j := editedJob(t, keptSum, ofCities)
+	plan, err := topology.NewPlan(j.Settings.Graph, topology.Partitions{"orders": 2, "users": 2, "kept": 2, "other": 2}, 2)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	verdicts := map[bool]int{}
+	for _, edge := range plan.Edges {
+		into := plan.Destinations(edge.Out)
+		j.Last.InFlight = []record.InFlight{{Channels: []record.Channel{{Into: into}}}}
+		refused := j.CheckDrained(t.Context(), []string{"kept"}) != nil
+		verdicts[refused]++
+		if refused != strings.Contains(fmt.Sprint(into), "kept") {
+			t.Errorf("records for %q prevent keeping: %v", into, refused)
+		}
+	}
+	if len(verdicts) < 2 {
+		t.Errorf("all edges have the same verdict: %v", verdicts)
+	}
+}

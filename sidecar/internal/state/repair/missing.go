@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -34,6 +35,49 @@ func (l *losses) add(source string, latest int64, format string, args ...any) {
 	}
 }
 
+// remove notes that a source of the graph lacks nothing.
+func (l *losses) remove(name string) {
+	delete(l.latest, name)
+	maps.DeleteFunc(l.starts, func(source string, _ []int64) bool { return subscription.SourceOf(source) == name })
+}
+
+// lossesOf returns a copy of shared with the input that only the query of one output lacks. from may
+// be nil.
+func (e *edit) lossesOf(t *sinkTopic, shared *losses, from *checkpoint.Savepoint) *losses {
+	l := &losses{latest: maps.Clone(shared.latest), causes: maps.Clone(shared.causes)}
+	topic := t.written.Topic
+	isRestored := from != nil && includes(from.Outputs, t.Topic)
+	if from != nil && !isRestored && includes(e.Last.Outputs, t.Topic) {
+		e.addInputBefore(from, topic, l)
+	}
+
+	for _, former := range e.formerInputs(topic) {
+		isLost := !isRestored || former.IsLostAfter(from.Checkpoint, from.Positions)
+		if !isLost || slices.Contains(e.inputsOf(topic), former.Topic) {
+			continue
+		}
+		for _, source := range topology.StreamSources(e.Settings.Graph.Blueprint(), topic) {
+			l.add(source, former.Latest, "the job no longer reads its former input %s", former.Topic)
+		}
+	}
+	return l
+}
+
+// addInputBefore adds the records before a savepoint that lacks the query of a topic.
+func (e *edit) addInputBefore(from *checkpoint.Savepoint, topic string, l *losses) {
+	upstream := topology.StreamsBefore(e.Settings.Graph, topic)
+	for _, s := range e.Settings.Graph.Sources {
+		if !upstream[s.Name] || s.Shape.Table && e.canUseRows(s.Name) { // a backfill gives the query those rows
+			continue
+		}
+		for _, p := range from.Positions {
+			if subscription.SourceOf(p.Source) == s.Name && p.Offset > 0 {
+				l.add(s.Name, latestBefore(p, from.Taken), "the query is newer than savepoint %s", from.Name)
+			}
+		}
+	}
+}
+
 // cause explains the latest loss among a set of streams, which must have one.
 func (l *losses) cause(streams map[string]bool) (text string) {
 	latest := record.NoTime
@@ -61,7 +105,6 @@ func (j *Job) findLosses(ctx context.Context, from *checkpoint.Savepoint) (*loss
 			l.add(s.Name, record.EndOfTime, "source %s has read a topic that was deleted or replaced since", name)
 		case needsEachRecord(s) && strings.Contains(policy, "compact"):
 			l.add(s.Name, record.EndOfTime, "topic %s is compacted", s.Topic)
-		case policy == "compact" && s.Start.At.IsZero(): // each key has its last row, whatever the first offset is
 		default:
 			if err := j.findTrimmed(ctx, i, l); err != nil {
 				return nil, fmt.Errorf("source %s: check its history: %w", s.Name, err)
@@ -88,7 +131,7 @@ func (j *Job) findTrimmed(ctx context.Context, source int, l *losses) error {
 		return nil
 	}
 
-	marks, err := j.marksFor(ctx, s)
+	marks, unsorted, err := j.marksFor(ctx, s)
 	if err != nil {
 		return err
 	}
@@ -101,6 +144,7 @@ func (j *Job) findTrimmed(ctx context.Context, source int, l *losses) error {
 	list, err := unread.Before(ctx, client, j.Plan, source, starts)
 	for i, m := range list {
 		starts[i] = m.Start
+		m.Deleted = allowForDisorder(m, partitions[i].Partition, unsorted)
 		l.add(s.Name, latestDeleted(m, partitions[i], marks),
 			"Kafka has deleted the first %d offsets of %v", m.First, partitions[i])
 		l.add(s.Name, m.Skipped, "source %s starts at %s", s.Name, s.Start.At.UTC().Format(time.RFC3339))
@@ -108,19 +152,24 @@ func (j *Job) findTrimmed(ctx context.Context, source int, l *losses) error {
 	return err
 }
 
-// marksFor returns the marks that have the topic and the event time of a source.
-func (j *Job) marksFor(ctx context.Context, s *topology.Source) ([]checkpoint.TimeMark, error) {
+// marksFor returns the marks and the ranges that have the topic and the event time of a source.
+func (j *Job) marksFor(
+	ctx context.Context, s *topology.Source,
+) ([]checkpoint.TimeMark, []checkpoint.UnsortedRange, error) {
 	t, err := j.Kafka.Topic(ctx, s.Topic)
 	if err != nil || !s.Time.IsEventTime() {
-		return nil, err
+		return nil, nil, err
 	}
-	marks, err := j.Catalog.TimeMarks(ctx)
-	marks = slices.AppendSeq(marks, maps.Values(marksOf(j.Last.Positions, j.Last.Written)))
-
 	from := j.eventTimes()[subscription.SourceOf(s.Name)].From
-	return slices.DeleteFunc(marks, func(m checkpoint.TimeMark) bool {
+	isOther := func(m checkpoint.TimeMark) bool {
 		return m.Topic != s.Topic || m.From != from || record.TopicID(t.ID).Replaces(m.TopicID)
-	}), err
+	}
+
+	marks, marksErr := j.Catalog.TimeMarks(ctx)
+	marks = slices.AppendSeq(marks, maps.Values(marksOf(j.Last.Positions, j.Last.Written)))
+	ranges, err := j.Catalog.UnsortedRanges(ctx)
+	ranges = slices.DeleteFunc(ranges, func(r checkpoint.UnsortedRange) bool { return isOther(r.TimeMark) })
+	return slices.DeleteFunc(marks, isOther), ranges, cmp.Or(marksErr, err)
 }
 
 // latestDeleted corrects m.Deleted by what the job has seen.

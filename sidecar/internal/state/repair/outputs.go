@@ -51,6 +51,9 @@ type sinkTopic struct {
 	written checkpoint.WrittenTopic
 }
 
+// hasPast reports whether a replay replaces state or rows of the topic.
+func (t *sinkTopic) hasPast() bool { return t.use.Upserts || t.use.Waits }
+
 func (j *Job) sinkTopics() (list []sinkTopic) {
 	g := j.Settings.Graph
 	for _, t := range j.Outputs {

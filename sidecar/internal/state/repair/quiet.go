@@ -37,13 +37,13 @@ type sourcePartition struct {
 func marksOf(positions []record.Position, w *checkpoint.Written) map[sourcePartition]checkpoint.TimeMark {
 	marks := map[sourcePartition]checkpoint.TimeMark{}
 	for _, p := range positions {
-		greatest := p.Clock.Greatest
-		if w == nil || !p.Clock.Timed || greatest < record.MinTime || greatest > record.MaxTime {
+		greatest, known := greatestTime(p)
+		if w == nil || !known {
 			continue
 		}
 		marks[sourcePartition{p.Source, p.Partition}] = checkpoint.TimeMark{
 			Topic: p.Topic, TopicID: p.TopicID, Partition: p.Partition, Offset: p.Offset,
-			From: w.EventTimes[subscription.SourceOf(p.Source)].From, Greatest: max(greatest, p.Clock.Ahead),
+			From: w.EventTimes[subscription.SourceOf(p.Source)].From, Greatest: greatest,
 		}
 	}
 	return marks
@@ -80,13 +80,21 @@ func (q *QuietPeriods) Store(ctx context.Context, catalog *checkpoint.Catalog) {
 
 // thin keeps the marks whose quiet periods are the longest for their age.
 func thin(marks []checkpoint.TimeMark) []checkpoint.TimeMark {
-	if len(marks) <= maxMarks {
-		return marks
+	return worthiest(marks, maxMarks, func(m checkpoint.TimeMark) (int64, int64) {
+		return m.Next - m.Greatest, m.Greatest
+	})
+}
+
+// worthiest returns up to limit elements, those with the greatest size for their age.
+func worthiest[T any](list []T, limit int, measure func(T) (size, eventTime int64)) []T {
+	if len(list) <= limit {
+		return list
 	}
 	now := time.Now().UnixMilli()
-	worth := func(m checkpoint.TimeMark) float64 {
-		return float64(m.Next-m.Greatest) / float64(max(now-m.Greatest, 1))
+	worth := func(element T) float64 {
+		size, eventTime := measure(element)
+		return float64(size) / float64(max(now-eventTime, 1))
 	}
-	slices.SortFunc(marks, func(a, b checkpoint.TimeMark) int { return cmp.Compare(worth(b), worth(a)) })
-	return marks[:maxMarks]
+	slices.SortFunc(list, func(a, b T) int { return cmp.Compare(worth(b), worth(a)) })
+	return list[:limit]
 }

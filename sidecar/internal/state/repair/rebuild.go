@@ -21,6 +21,7 @@ const (
 	OtherWriters   = "other-writers"
 	Unfinished     = "unfinished"
 	SharedTable    = "shared-table"
+	LaterRepair    = "later-repair"
 )
 
 // Risk is a way in which a rebuild may do harm.
@@ -53,7 +54,7 @@ func (e *RefusedError) Error() string { return e.Reason }
 // OperatorDecides reports that a restart cannot fix the error.
 func (e *RefusedError) OperatorDecides() bool { return true }
 
-func refuse(format string, args ...any) error {
+func refuse(format string, args ...any) *RefusedError {
 	return &RefusedError{"the job cannot be rebuilt, because " + fmt.Sprintf(format, args...)}
 }
 
@@ -62,10 +63,12 @@ type Rebuild struct {
 	*checkpoint.Repair
 	// Risks has those that concern the input.
 	Risks []Risk
-	// Scope is nil if the replay lacks no input and has no horizon.
+	// Scope is nil if the replay computes all outputs from all input.
 	Scope *checkpoint.Scope
 	// Incomplete are the sources whose history the replay lacks in part.
 	Incomplete []string
+	// Counted are the tables whose rows are compared with those of the job.
+	Counted []string
 	// Unfinished is true if the last checkpoint may hold appended records that are due and not yet written.
 	Unfinished bool
 }
@@ -74,8 +77,8 @@ type Rebuild struct {
 func (j *Job) PlanRebuild(
 	ctx context.Context, request *checkpoint.Rebuild, from *checkpoint.Savepoint,
 ) (plan *Rebuild, err error) {
-	if err := j.checkRebuild(from); err != nil {
-		return nil, err
+	if reason := j.whyNoRebuild(from); reason != "" {
+		return nil, refuse("%s", reason)
 	}
 
 	plan = &Rebuild{Repair: &checkpoint.Repair{
@@ -91,7 +94,12 @@ func (j *Job) PlanRebuild(
 	if err := j.silence(plan); err != nil {
 		return nil, err
 	}
-	plan.Risks = append(plan.Risks, j.historyRisks(ctx, from)...)
+	plan.Risks = append(plan.Risks, j.historyRisks(ctx, plan, from)...)
+	plan.Risks = append(plan.Risks, j.moveRisks(plan)...)
+	if from != nil {
+		plan.Risks = append(plan.Risks, j.undoneRepairs(from, plan.Kept, 0)...)
+	}
+	plan.Counted = j.tablesToCount(plan, request)
 	if plan.Exact {
 		plan.Risks = append(plan.Risks, j.sharedTableRisks()...)
 	}
@@ -118,23 +126,26 @@ func (j *Job) sharedTableRisks() (risks []Risk) {
 	return risks
 }
 
-func (j *Job) checkRebuild(from *checkpoint.Savepoint) error {
+// whyNoRebuild returns why no replay can end at the last checkpoint, or "".
+func (j *Job) whyNoRebuild(from *checkpoint.Savepoint) string {
 	s := j.Settings
 	routed := slices.IndexFunc(s.Graph.Sinks, func(k topology.SinkNode) bool { return k.Route != nil })
 	switch {
 	case Unsupported(s) != "":
-		return refuse("%s", Unsupported(s))
+		return Unsupported(s)
 	case j.Last.Bound != nil:
-		return refuse("it is a bounded run")
+		return "it is a bounded run"
 	case routed >= 0:
-		return refuse("sink %s chooses its topics with topic_from", s.Graph.Sinks[routed].Name)
+		return "sink " + s.Graph.Sinks[routed].Name + " chooses its topics with topic_from"
 	case j.Last.Written == nil:
-		return refuse("its last checkpoint is from an earlier release or has no transaction; " +
-			"first run its current pipeline with this release and exactly_once")
+		return "its last checkpoint is from an earlier release or has no transaction; " +
+			"first run its current pipeline with this release and exactly_once"
+	case j.Last.Repair.In(checkpoint.Replaying) && j.Last.Repair.KeptFrom.Name != "": // that state would be collected
+		return "a rollback is still replaying; wait for its end"
 	case from != nil && from.Job != s.Job:
-		return refuse("savepoint %s belongs to job %s", from.Name, from.Job)
+		return "savepoint " + from.Name + " belongs to job " + from.Job
 	}
-	return nil
+	return ""
 }
 
 // silence finds the topics that have the results up to the cut already.

@@ -11,35 +11,68 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// scopeOf decides what the request does to each output. It returns nil if the replay lacks no input
-// and has no horizon.
+// scopeOf decides what the request does to each output. It returns nil if the replay computes all
+// outputs from all input.
 func (j *Job) scopeOf(
 	ctx context.Context, request *checkpoint.Rebuild, from *checkpoint.Savepoint,
 ) (*checkpoint.Scope, error) {
 	if request.Scope != nil {
 		return request.Scope, nil
 	}
+
+	e := j.edit()
 	l, err := j.findLosses(ctx, from)
-	if err != nil || len(l.latest) == 0 && request.Since.IsZero() {
+	var tables []string
+	if err == nil && from == nil {
+		tables, err = e.chooseTables(ctx, request, l)
+	}
+	if err != nil {
 		return nil, err
 	}
 
-	g := j.Settings.Graph
-	scope := &checkpoint.Scope{Missing: l.latest, Starts: l.starts}
-	unchanged, proven := topology.UnchangedOutputs(g, []byte(j.Last.Plan)), map[string]bool{}
+	scope := &checkpoint.Scope{Missing: maps.Clone(l.latest), Starts: l.starts, Tables: tables}
 	for _, t := range j.sinkTopics() {
-		e := j.evidenceFor(&t, request, l)
-		was := j.Last.Written.Topic(e.topic)
-		e.unchanged = e.exists && unchanged[e.topic] && was.Timing == t.written.Timing && was.Keys == t.written.Keys
-
-		d := e.decide()
+		own := e.lossesOf(&t, l, from)
+		facts := j.evidenceFor(&t, request, own)
+		facts.unchanged = e.unchanged[facts.topic]
+		d := facts.decide()
 		scope.Decisions = append(scope.Decisions, d)
+		if d.Treatment != checkpoint.Kept {
+			addMissing(scope, own)
+		}
+	}
+	j.dropUnusedInput(scope)
+
+	isLimited := func(d checkpoint.Decision) bool { return d.Treatment != checkpoint.Complete }
+	if len(scope.Missing)+len(scope.Tables) == 0 && request.Since.IsZero() &&
+		!slices.ContainsFunc(scope.Decisions, isLimited) {
+		return nil, nil
+	}
+	return scope, nil
+}
+
+func addMissing(scope *checkpoint.Scope, l *losses) {
+	for source, latest := range l.latest {
+		if known, lacks := scope.Missing[source]; !lacks || latest > known {
+			scope.Missing[source] = latest
+		}
+	}
+}
+
+// dropUnusedInput removes the starts on which no proof depends, and the tables of kept outputs.
+func (j *Job) dropUnusedInput(scope *checkpoint.Scope) {
+	proven, replayed := map[string]bool{}, map[string]bool{}
+	for _, d := range scope.Decisions {
+		upstream := topology.StreamsBefore(j.Settings.Graph, d.Topic)
+		if d.Treatment != checkpoint.Kept {
+			maps.Copy(replayed, upstream)
+		}
 		if d.Treatment == checkpoint.Complete || d.Treatment == checkpoint.FromHorizon {
-			maps.Copy(proven, topology.StreamsBefore(g, e.topic))
+			maps.Copy(proven, upstream)
 		}
 	}
 	maps.DeleteFunc(scope.Starts, func(source string, _ []int64) bool { return !proven[subscription.SourceOf(source)] })
-	return scope, nil
+	scope.Tables = slices.DeleteFunc(scope.Tables, func(source string) bool { return !replayed[source] })
 }
 
 // evidenceFor sets all fields but unchanged.
@@ -51,7 +84,9 @@ func (j *Job) evidenceFor(t *sinkTopic, request *checkpoint.Rebuild, l *losses) 
 	upstream := topology.StreamsBefore(g, topic)
 	e := evidence{
 		topic: topic, upserts: t.use.Upserts, exists: includes(j.Last.Outputs, t.Topic), cause: l.cause(upstream),
-		named:     slices.Contains(request.Accepted, Risk{Kind: LostHistory, Topic: topic}.Consent()),
+		named:     namesLostHistory(request, topic),
+		keep:      slices.Contains(request.Keep, topic),
+		also:      slices.Contains(request.Also, topic),
 		lost:      topology.ReachOf(g, topic, l.latest, record.NoTime),
 		excluded:  topology.ReachOf(g, topic, nil, floor),
 		both:      topology.ReachOf(g, topic, l.latest, floor),
@@ -105,14 +140,24 @@ func (j *Job) applyScope(plan *Rebuild) {
 		}
 	}
 
-	plan.Outputs = slices.DeleteFunc(plan.Outputs, func(c checkpoint.Correction) bool {
-		return slices.Contains(plan.Kept, c.Topic)
-	})
+	dropKeptCorrections(plan.Repair)
 	for i, c := range plan.Outputs {
-		d, upstream := plan.Scope.Of(c.Topic), topology.StreamsBefore(j.Settings.Graph, c.Topic)
-		lacksInput := slices.ContainsFunc(plan.Incomplete, func(source string) bool { return upstream[source] })
-		plan.Outputs[i].Partial = d.Treatment == checkpoint.Lossy || lacksInput && d.Horizon.Last == ""
+		d, lacksInput := plan.Scope.Of(c.Topic), j.readsAny(c.Topic, plan.Incomplete)
+		hasUndatedKeys := d.Treatment == checkpoint.FromHorizon && d.Horizon.Last == ""
+		plan.Outputs[i].Partial = d.Treatment == checkpoint.Lossy || lacksInput && hasUndatedKeys
 	}
+}
+
+// readsAny reports whether the query of a topic reads one of the sources.
+func (j *Job) readsAny(topic string, sources []string) bool {
+	upstream := topology.StreamsBefore(j.Settings.Graph, topic)
+	return slices.ContainsFunc(sources, func(source string) bool { return upstream[source] })
+}
+
+func dropKeptCorrections(r *checkpoint.Repair) {
+	r.Outputs = slices.DeleteFunc(r.Outputs, func(c checkpoint.Correction) bool {
+		return slices.Contains(r.Kept, c.Topic)
+	})
 }
 
 // HidesPartialRows reports whether a source lacks records, and no window without them reaches an

@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 	"github.com/weirstream/weir/sidecar/internal/topics/seek"
 )
@@ -24,6 +25,8 @@ type draft struct {
 	// rebuilds is true if the attempt begins a rebuild. scope is that of its plan.
 	rebuilds bool
 	scope    *checkpoint.Scope
+	// began is nil unless the attempt begins a rebuild or a rollback.
+	began *repair.Beginning
 }
 
 // chooseBase restores the first of these that applies: a rollback request, a rebuild request, the
@@ -36,12 +39,11 @@ func chooseBase(ctx context.Context, load *loader, found recovered, asked reques
 	}
 
 	if last != nil && flags.Replay != last.Checkpoint { // a valid --replay has priority over the requests
-		if at, err := rollBack(ctx, load, last, found.manifest); at != nil || err != nil {
+		returnTo := cmp.Or(asked.beforeReplay, found.manifest)
+		if at, err := rollBack(ctx, load, last, found.manifest, returnTo); at != nil || err != nil {
 			return at, err
 		}
-		rebuild := rebuilder{
-			load: load, last: last, manifest: found.manifest, returnTo: cmp.Or(asked.beforeReplay, found.manifest),
-		}
+		rebuild := rebuilder{load: load, last: last, manifest: found.manifest, returnTo: returnTo}
 		if at, err := rebuild.beginIfDue(ctx, asked.orders); at != nil || err != nil {
 			return at, err
 		}

@@ -74,6 +74,9 @@ func (b rebuilder) begin(ctx context.Context, request *checkpoint.Rebuild) (*dra
 	}
 
 	plan.Rebuilding.Former = b.returnTo
+	if !b.last.Written.HasHistory() { // that release must be able to read the manifests if the rebuild is canceled
+		plan.Counted = nil
+	}
 	head, err := b.findHeadStart(ctx, request, plan)
 	if err != nil {
 		return nil, fmt.Errorf("reading the state that weir rebuild has computed: %w", err)
@@ -132,10 +135,17 @@ func (b rebuilder) beginReplay(
 	} else {
 		at, err = b.startOver(ctx, plan)
 	}
+	if err == nil && head == nil && !b.load.isDryRun() {
+		plan.JobRows, err = repair.CountJobRows(ctx, b.load.settings, plan.catalog, b.last, plan.Counted)
+	}
 	if err != nil {
 		return nil, err
 	}
 	at.Repair, at.rebuilds, at.scope = plan.Repair, true, plan.Scope
+	at.began = &repair.Beginning{Kept: plan.Kept, Scope: plan.Scope}
+	if plan.saved != nil {
+		at.began.From = plan.saved.Savepoint
+	}
 	return at, nil
 }
 
@@ -144,12 +154,16 @@ func (b rebuilder) useHeadStart(ctx context.Context, r *checkpoint.Repair, m che
 	last := b.last
 	m.Checkpoint, m.Created = last.Checkpoint, last.Created
 	m.Savepoint, m.Cursors = last.Savepoint, last.Cursors
+	if m.Repair.Done { // the command has compared the rows
+		m.Repair = new(*m.Repair)
+		m.Repair.JobRows = nil
+	}
 	at, err := b.load.checkpoint(ctx, &m, b.manifest)
 	if err != nil {
 		return nil, err
 	}
 
-	r.Starts, r.Doubts = m.Repair.Starts, m.Repair.Doubts
+	r.Starts, r.Doubts, r.JobRows = m.Repair.Starts, m.Repair.Doubts, m.Repair.JobRows
 	for i, c := range r.Outputs {
 		lackedInput := func(was checkpoint.Correction) bool { return was.Topic == c.Topic && was.Partial }
 		r.Outputs[i].Partial = c.Partial || slices.ContainsFunc(m.Repair.Outputs, lackedInput)
@@ -158,16 +172,22 @@ func (b rebuilder) useHeadStart(ctx context.Context, r *checkpoint.Repair, m che
 	return at, nil
 }
 
-// startOver restores the savepoint of the request, or no state. The origin stays, so that neither
-// --from-savepoint nor a spent rollback request applies again.
+// startOver restores the savepoint of the request, the job's tables, or no state. The origin stays,
+// so that neither --from-savepoint nor a spent rollback request applies again.
 func (b rebuilder) startOver(ctx context.Context, plan plannedRebuild) (*draft, error) {
 	base := baseAfter(b.last, b.manifest)
 	base.Savepoint = b.last.Savepoint
 	if saved := plan.saved; saved != nil {
-		return b.load.savepoint(ctx, chosenSavepoint{saved: saved, name: saved.Name, base: base, widths: plan.layout.Widths})
+		return b.load.savepoint(ctx, chosenSavepoint{
+			saved: saved, name: saved.Name, base: base, widths: plan.layout.Widths, kept: plan.Kept,
+		})
 	}
 
 	s := b.load.settings
 	err := stored.CheckLoss(s, stored.Checkpoint{Manifest: b.last}, stored.CursorTransitions(s, b.last.Cursors))
-	return b.load.newDraft(plan.layout, base), err
+	at := b.load.newDraft(plan.layout, base)
+	if tables := plan.Scope.StoredTables(); err == nil && len(tables) > 0 {
+		err = b.load.tables(ctx, at, storedTables{last: b.last, catalog: plan.catalog, sources: tables})
+	}
+	return at, err
 }

@@ -3,16 +3,21 @@ package restore
 import (
 	"cmp"
 	"context"
+	"errors"
+	"strings"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 	"github.com/weirstream/weir/sidecar/internal/topics/outputs"
 )
 
 // rollBack restores the savepoint of a rollback request. It returns nil if no request applies to
-// the last checkpoint m.
-func rollBack(ctx context.Context, load *loader, m *checkpoint.Manifest, manifest record.Blob) (*draft, error) {
+// the last checkpoint m. manifest and returnTo are those of rebuilder.
+func rollBack(
+	ctx context.Context, load *loader, m *checkpoint.Manifest, manifest, returnTo record.Blob,
+) (*draft, error) {
 	s := load.settings
 	saved, err := stored.RollbackSavepoint(ctx, s, load.catalog, m)
 	if err != nil || saved == nil {
@@ -37,15 +42,54 @@ func rollBack(ctx context.Context, load *loader, m *checkpoint.Manifest, manifes
 		return nil, err
 	}
 
+	job := newRepairJob(s, load.kafka, load.catalog, at.Layout, m)
 	r := &checkpoint.Repair{
-		ID: checkpoint.RollbackID(m.Checkpoint), Phase: checkpoint.Replaying,
-		Outputs: newRepairJob(s, load.kafka, load.catalog, at.Layout, m).Corrections(saved.Savepoint),
+		ID: checkpoint.RollbackID(m.Checkpoint), Phase: checkpoint.Replaying, Outputs: job.Corrections(saved.Savepoint),
 	}
+	kept, err := keptByRollback(ctx, load, job)
+	if err != nil {
+		return nil, err
+	}
+	if len(kept) > 0 {
+		job.KeepInRollback(r, kept, returnTo)
+	}
+
+	at.began = &repair.Beginning{From: saved.Savepoint, Kept: kept}
 	switch {
-	case len(r.Corrected()) > 0:
+	case len(r.Corrected())+len(kept) > 0:
 		at.Repair = r
 	case len(r.Outputs) > 0 && !load.isDryRun():
 		err = repairCloser{catalog: load.catalog, status: load.status, logger: s.Logger}.recordOutcome(ctx, r)
 	}
 	return at, err
+}
+
+// keptByRollback returns the topics that the requested rollback leaves alone. The job has run on
+// since the command checked them.
+func keptByRollback(ctx context.Context, load *loader, job *repair.Job) ([]string, error) {
+	request, err := load.catalog.Rollback(ctx)
+	if err == nil && request == nil {
+		err = errors.New("the rollback request was withdrawn during the restore")
+	}
+	if err != nil || request.Keep == nil || load.isDryRun() {
+		return nil, err
+	}
+
+	topics := request.Keep.Topics
+	err = job.CheckRollback(topics)
+	if err == nil {
+		err = job.CheckDrained(ctx, topics)
+	}
+	obstacle, found := errors.AsType[*repair.KeepError](err)
+	if !found {
+		return topics, err
+	}
+
+	text := "the rollback cannot keep the queries of " + strings.Join(topics, ", ") + ", because " + obstacle.Cause
+	if request.Keep.Required {
+		return nil, &repair.RefusedError{Reason: text + "; start the newer pipeline and stop it gracefully, " +
+			"or run weir rollback again with --also all and the consent that it asks for"}
+	}
+	load.status.Warn(text + "; it replays them too")
+	return nil, nil
 }

@@ -58,7 +58,7 @@ func (l *loader) checkpoint(ctx context.Context, m *checkpoint.Manifest, manifes
 		Checkpoint: m.Checkpoint, Committed: m.Created, Manifest: manifest, Positions: m.Positions,
 		Savepoint: m.Savepoint, InFlight: m.InFlight, Cursors: m.Cursors, TableFiles: m.TableFiles,
 	})
-	if at.Repair, err = l.continuedRepair(m); err != nil {
+	if at.Repair, err = l.continuedRepair(ctx, at, m); err != nil {
 		return nil, err
 	}
 
@@ -68,7 +68,7 @@ func (l *loader) checkpoint(ctx context.Context, m *checkpoint.Manifest, manifes
 			Job: l.settings.Job, Checkpoint: m.Checkpoint, Location: manifest.Name, Cause: err,
 		}
 	}
-	if err := l.checkLoss(at, from); err != nil {
+	if err := l.checkLoss(at, from, at.Transitions); err != nil {
 		return nil, err
 	}
 	at.entries = stored.CheckpointEntries(from, l.settings, l.catalog)
@@ -100,8 +100,20 @@ func (l *loader) fitCheckpoint(c stored.Checkpoint) (fitted, error) {
 }
 
 // continuedRepair returns the repair that follows the restored checkpoint m, or nil.
-func (l *loader) continuedRepair(m *checkpoint.Manifest) (*checkpoint.Repair, error) {
-	next := l.orders.Next(m.Repair)
+func (l *loader) continuedRepair(
+	ctx context.Context, at *draft, m *checkpoint.Manifest,
+) (_ *checkpoint.Repair, err error) {
+	r := m.Repair
+	if err := repair.CheckEdit(at.continuing.Graph, r); err != nil {
+		return nil, err
+	}
+	if !l.isDryRun() {
+		if r, err = repair.CompareRows(ctx, l.settings, l.catalog, m); err != nil {
+			return nil, err
+		}
+	}
+
+	next := l.orders.Next(r)
 	if why := repair.Unsupported(l.settings); why != "" && next.In(checkpoint.Replaying, checkpoint.Correcting) {
 		return nil, &repair.RefusedError{Reason: fmt.Sprintf(
 			"the repair of the outputs cannot continue, because %s; undo that change until the repair has ended", why)}
@@ -117,6 +129,8 @@ type chosenSavepoint struct {
 	// base has what continues from the job's last checkpoint, such as the checkpoint IDs.
 	base   Base
 	widths topology.Partitions
+	// kept are the topics whose queries do not continue from the savepoint.
+	kept []string
 	// byFlag is true for the savepoint of --from-savepoint.
 	byFlag bool
 }
@@ -134,7 +148,7 @@ func (l *loader) savepoint(ctx context.Context, chosen chosenSavepoint) (*draft,
 
 	at.Transitions, err = stored.Transitions(at.continuing, s)
 	if err == nil {
-		err = l.checkLoss(at, s)
+		err = l.checkLoss(at, s, repair.NeededTransitions(at.continuing.Graph, s, chosen.kept, at.Transitions))
 	}
 	if err != nil {
 		return nil, failure.WrapSavepoint(chosen.name, err)
@@ -192,14 +206,13 @@ func (l *loader) mergeSeeks(saved seek.History) seek.History {
 	return slices.Concat(l.seeks, saved.Without(l.seeks))
 }
 
-// checkLoss fails if an operator or a cursor loses state without the user's consent. It also
+// checkLoss fails if an operator in list or a cursor loses state without the user's consent. It also
 // warns of added sources whose history is late, and of readers that miss or repeat records.
-func (l *loader) checkLoss(at *draft, from stored.State) error {
-	list := at.Transitions
-	for _, late := range stored.LateHistory(at.continuing, from, list) {
+func (l *loader) checkLoss(at *draft, from stored.State, list []topology.Transition) error {
+	for _, late := range stored.LateHistory(at.continuing, from, at.Transitions) {
 		l.settings.Logger.Warn("the history of an added input is late", "source", late.Operator, "detail", late.Reason)
 	}
-	for _, c := range stored.Rewired(at.continuing, from, list) {
+	for _, c := range stored.Rewired(at.continuing, from, at.Transitions) {
 		l.settings.Logger.Warn("a rewired reader misses or repeats records", "reader", c.Operator, "detail", c.Reason)
 	}
 	for _, sink := range topology.NewlyNetted(at.continuing.Graph, from.Blueprint()) {

@@ -199,8 +199,12 @@ func (p *phases) placeCut(ctx context.Context) error {
 		return err
 	}
 	at.WrittenBefore, err = describeOutputs(ctx, job, own, at.Transitions, at.FormerOutputs)
-	if err != nil || at.Repair == nil {
+	if err != nil {
 		return err
+	}
+	at.WrittenBefore.History = job.History(own, at.began)
+	if at.Repair == nil {
+		return nil
 	}
 	return at.endAtCut(ctx, job, at.scope)
 }

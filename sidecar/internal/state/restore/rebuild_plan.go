@@ -39,6 +39,23 @@ func PlanRebuild(
 	return plan.Rebuild, err
 }
 
+// RepairJob describes the pipeline in s as an edit of the checkpoint last. It changes nothing.
+func RepairJob(
+	ctx context.Context, s settings.Settings, brokers *kafka.Cluster, catalog *checkpoint.Catalog,
+	last *checkpoint.Manifest,
+) (*repair.Job, error) {
+	p, err := quietResolver(s, brokers, catalog).layOutDry(ctx)
+	if err != nil {
+		return nil, err
+	}
+	layout := p.layout
+	layout.Widths = outputs.Widths(s.Graph, last, layout.Outputs)
+	if fitting, err := layout.fit(p.Settings, stored.Checkpoint{Manifest: last}, layout.Widths, 0); err == nil {
+		layout = fitting.Layout
+	}
+	return newRepairJob(p.Settings, brokers, catalog, layout, last), nil
+}
+
 // rebuildPlanner plans a rebuild that follows the checkpoint last. It only reads.
 type rebuildPlanner struct {
 	settings *settings.Settings
@@ -54,6 +71,8 @@ type plannedRebuild struct {
 	layout fitted
 	// saved is the savepoint of the request, or nil.
 	saved *checkpoint.Saved
+	// catalog is that of the job.
+	catalog *checkpoint.Catalog
 }
 
 func (p rebuildPlanner) job(l Layout) *repair.Job {
@@ -63,6 +82,7 @@ func (p rebuildPlanner) job(l Layout) *repair.Job {
 // plan prefers the order of joins, the timestamps and the key groups of the last checkpoint if an
 // output is kept.
 func (p rebuildPlanner) plan(ctx context.Context, request *checkpoint.Rebuild) (plan plannedRebuild, err error) {
+	plan.catalog = p.catalog
 	var from *checkpoint.Savepoint
 	var state stored.State = stored.Checkpoint{Manifest: new(checkpoint.Manifest)} // that of a new job
 	if request.Savepoint != "" {

@@ -128,7 +128,14 @@ func (r requestReader) checkpointToFollow(
 func BeforeReplay(
 	ctx context.Context, catalog *checkpoint.Catalog, m *checkpoint.Manifest,
 ) (*checkpoint.Manifest, error) {
-	blob := m.Repair.Former()
+	return inPlaceOf(ctx, catalog, m, m.Repair.Former())
+}
+
+// inPlaceOf returns the earlier checkpoint in the file blob as if it had been taken in place of m. It
+// returns m if blob is zero.
+func inPlaceOf(
+	ctx context.Context, catalog *checkpoint.Catalog, m *checkpoint.Manifest, blob record.Blob,
+) (*checkpoint.Manifest, error) {
 	if blob.Name == "" {
 		return m, nil
 	}

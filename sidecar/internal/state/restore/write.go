@@ -30,7 +30,7 @@ type baseWriter struct {
 	beforeReplay record.Blob
 }
 
-// fromCheckpoint completes at.Base with the state of c. After the replay of a rebuild that keeps
+// fromCheckpoint completes at.Base with the state of c. After the replay of a repair that keeps
 // outputs, it also replaces the positions and the transitions.
 func (w *baseWriter) fromCheckpoint(
 	ctx context.Context, at *draft, c stored.Checkpoint, originals stored.Originals,
@@ -62,20 +62,8 @@ func (w *baseWriter) fromSavepoint(
 ) (err error) {
 	w.settings.Logger.Info("restoring a savepoint", "savepoint", name, "of_job", s.Job, "of_checkpoint", s.Checkpoint,
 		"taken", s.Taken)
-	base, m := &at.Base, w.migration(at)
-	m.keepForms(at.Transitions, s.Holds)
-	w.collectOrphans(ctx, base.Manifest)
-	c, err := m.newConverter(at.entries)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, c.scratch.Close()) }()
-
-	base.Positions = s.Positions
-	base.States, err = c.operators(ctx, at.Transitions, s.Holds)
-	if err == nil {
-		base.InFlight, err = w.copyInFlight(ctx, s)
-	}
+	base := &at.Base
+	err = w.copyState(ctx, at, s.InFlightRecords(at.Transitions))
 	if err == nil {
 		base.InFlight, err = w.addOriginals(ctx, base.InFlight, originals)
 	}
@@ -83,6 +71,25 @@ func (w *baseWriter) fromSavepoint(
 		base.TableFiles, err = w.copyTableFiles(ctx, s)
 	}
 	return failure.WrapSavepoint(name, err)
+}
+
+// copyState completes at.Base with copies of at.entries and of their in-flight records.
+func (w *baseWriter) copyState(ctx context.Context, at *draft, inFlight stored.InFlight) (err error) {
+	base, m := &at.Base, w.migration(at)
+	m.keepForms(at.Transitions, at.entries.Holds)
+	w.collectOrphans(ctx, base.Manifest)
+	c, err := m.newConverter(at.entries)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, c.scratch.Close()) }()
+
+	base.Positions = at.entries.Offsets()
+	base.States, err = c.operators(ctx, at.Transitions, at.entries.Holds)
+	if err == nil {
+		base.InFlight, err = w.copyInFlight(ctx, inFlight)
+	}
+	return err
 }
 
 func (w *baseWriter) migration(at *draft) migration {
@@ -113,10 +120,10 @@ func (w *baseWriter) collectOrphans(ctx context.Context, committed record.Blob) 
 	}
 }
 
-// copyInFlight copies the in-flight files of a savepoint to the run of the attempt, where workers
-// find them like those of a checkpoint.
-func (w *baseWriter) copyInFlight(ctx context.Context, s stored.Savepoint) ([]record.InFlight, error) {
-	copies := slices.Clone(s.InFlight)
+// copyInFlight copies in-flight files to the run of the attempt, where workers find
+// them like those of a checkpoint.
+func (w *baseWriter) copyInFlight(ctx context.Context, s stored.InFlight) ([]record.InFlight, error) {
+	copies := slices.Clone(s.Files)
 	for i := range copies {
 		h := &copies[i]
 		content, err := s.Content(ctx, h.Blob)
@@ -124,7 +131,7 @@ func (w *baseWriter) copyInFlight(ctx context.Context, s stored.Savepoint) ([]re
 			h.Blob, err = w.catalog.Put(ctx, fmt.Sprintf("%s/in-flight-restored-%d", w.run, h.Subtask), content)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("copying the in-flight records of %s: %w", s, err)
+			return nil, fmt.Errorf("copying the in-flight records of %s: %w", s.From, err)
 		}
 	}
 	return copies, nil

@@ -16,22 +16,22 @@ import (
 // mergesKeptState reports whether an attempt with the repair next is the first after a replay that
 // has kept outputs. last is the repair of the restored checkpoint.
 func mergesKeptState(last, next *checkpoint.Repair) bool {
-	return last.Former().Name != "" && len(last.Kept) > 0 && next.In(checkpoint.Correcting)
+	return last.KeptState().Name != "" && len(last.Kept) > 0 && next.In(checkpoint.Correcting)
 }
 
-// mergedState combines a replay with the checkpoint from before its rebuild.
+// mergedState combines a replay with the checkpoint from before its repair.
 type mergedState struct {
 	states      []record.StateHandle
 	positions   []record.Position
 	transitions []topology.Transition
 }
 
-// mergeKeptState gives the kept steps their state from before the rebuild, and all others that of
+// mergeKeptState gives the kept steps their state from before the repair, and all others that of
 // the replay. If the attempt ends before its first commit, the next one merges again.
 func (m migration) mergeKeptState(
 	ctx context.Context, replayed stored.Checkpoint, continuing *settings.Settings,
 ) (mergedState, error) {
-	before, err := BeforeReplay(ctx, m.catalog, replayed.Manifest)
+	before, err := inPlaceOf(ctx, m.catalog, replayed.Manifest, replayed.Repair.KeptState())
 	if err != nil {
 		return mergedState{}, err
 	}
@@ -45,7 +45,7 @@ func (m migration) mergeKeptState(
 		return mergedState{}, err
 	}
 
-	m.settings.Logger.Info("restoring the state of the outputs that the rebuild keeps", "topics", d.Topics)
+	m.settings.Logger.Info("restoring the state of the outputs that the repair keeps", "topics", d.Topics)
 	keptState, err := m.ofCheckpoint(ctx, former, kept)
 	if err != nil {
 		return mergedState{}, err

@@ -155,13 +155,23 @@ func (e Entries) try(ctx context.Context, s *settings.Settings, t *topology.Tran
 // tryPin protects c from a running job until release is called. A failure is only a warning, because
 // the check must also work with read-only access to the store.
 func tryPin(ctx context.Context, catalog *checkpoint.Catalog, c Checkpoint, log *slog.Logger) (release func()) {
-	pin, err := pinCheckpoint(ctx, catalog, c)
+	release, err := c.Pin(ctx, catalog, log)
 	if err != nil {
 		log.Warn("could not pin the checkpoint; the check of its state fails if a running job deletes it meanwhile",
 			"checkpoint", c.Checkpoint, "error", err)
 		return func() {}
 	}
 
+	return release
+}
+
+// Pin protects c from a running job until release is called. It fails with checkpoint.ErrNotFound
+// if the job has deleted c.
+func (c Checkpoint) Pin(ctx context.Context, catalog *checkpoint.Catalog, log *slog.Logger) (release func(), _ error) {
+	pin, err := pinCheckpoint(ctx, catalog, c)
+	if err != nil {
+		return nil, err
+	}
 	_, stop := pin.Keep(ctx)
 	return func() {
 		stop()
@@ -171,7 +181,7 @@ func tryPin(ctx context.Context, catalog *checkpoint.Catalog, c Checkpoint, log 
 			log.Warn("could not release the pin of the checkpoint; its files stay until the pin expires",
 				"checkpoint", c.Checkpoint, "error", err)
 		}
-	}
+	}, nil
 }
 
 func pinCheckpoint(ctx context.Context, catalog *checkpoint.Catalog, c Checkpoint) (*checkpoint.Pin, error) {
@@ -181,7 +191,7 @@ func pinCheckpoint(ctx context.Context, catalog *checkpoint.Catalog, c Checkpoin
 	}
 	i := slices.IndexFunc(refs, func(r checkpoint.Ref) bool { return r.Checkpoint == c.Checkpoint && r.Run == c.Run })
 	if i < 0 {
-		return nil, fmt.Errorf("checkpoint.store no longer lists %s", c)
+		return nil, fmt.Errorf("checkpoint.store no longer lists %s: %w", c, checkpoint.ErrNotFound)
 	}
 	return catalog.Pin(ctx, refs[i], time.Now())
 }

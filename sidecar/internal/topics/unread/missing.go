@@ -16,6 +16,8 @@ import (
 type Missing struct {
 	// First is the first offset that Kafka has, and Start the first that is read.
 	First, Start int64
+	// Dated is the offset of the first remaining record with a time, if First is above 0.
+	Dated int64
 	// Deleted is the latest time that a record before First can have, as the next records tell.
 	Deleted int64
 	// Skipped is the latest time of the last records between First and Start.
@@ -54,6 +56,9 @@ func Before(
 
 	heads := map[int32][]dated{}
 	err = s.sampleRecords(ctx, trimmed, head, func(r *scan.Record, t int64) {
+		if heads[r.Partition] == nil {
+			list[r.Partition].Dated = r.Offset
+		}
 		heads[r.Partition] = append(heads[r.Partition], dated{event: t, written: r.Timestamp.UnixMilli()})
 	})
 	if err != nil {

@@ -1,0 +1,131 @@
+package repair
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
+	"github.com/weirstream/weir/topology"
+)
+
+// edit compares a pipeline with that of the last checkpoint.
+type edit struct {
+	*Job
+	// before is empty if the checkpoint has no readable plan.
+	before *topology.Blueprint
+	// unchanged has the topics that the job writes with the same query. Their connector options may differ.
+	unchanged map[string]bool
+}
+
+func (j *Job) edit() *edit {
+	e := &edit{Job: j, before: new(topology.Blueprint), unchanged: map[string]bool{}}
+	before, err := topology.ParseBlueprint([]byte(j.Last.Plan))
+	if err != nil { // the job is new, or its restore reports the error
+		return e
+	}
+
+	e.before = before
+	same := topology.UnchangedOutputs(j.Settings.Graph, []byte(j.Last.Plan))
+	for _, t := range j.sinkTopics() {
+		is, was := t.written, j.Last.Written.Topic(t.written.Topic)
+		exists := includes(j.Last.Outputs, t.Topic)
+		e.unchanged[is.Topic] = exists && same[is.Topic] && was.Timing == is.Timing && was.Keys == is.Keys
+	}
+	return e
+}
+
+// changes reports whether a topic is new, or has another query or other connector options.
+func (e *edit) changes(topic string) bool {
+	was := e.Last.Written.Query(topic).Options
+	return !e.unchanged[topic] || was != "" && was != e.optionsOf(topic)
+}
+
+// formerPositions returns the positions in the streams of a topic's former query.
+func (e *edit) formerPositions(topic string) []record.Position {
+	sources := topology.StreamSources(e.before, topic)
+	return slices.DeleteFunc(slices.Clone(e.Last.Positions), func(p record.Position) bool {
+		return !slices.Contains(sources, subscription.SourceOf(p.Source))
+	})
+}
+
+// formerInputs returns those of an output as of the last checkpoint. A new output gets those of the
+// queries that read one of its streams, because it may continue their state.
+func (e *edit) formerInputs(output string) (all []checkpoint.FormerInput) {
+	if e.Last.Written.Topic(output).Topic != "" {
+		return e.Last.Written.Query(output).FormerInputs
+	}
+	for _, k := range e.before.Sinks {
+		if !e.readsAny(output, topology.StreamSources(e.before, k.Topic)) {
+			continue
+		}
+		all = addInputs(all, e.Last.Written.Query(k.Topic).FormerInputs)
+		if e.Settings.Graph.SinkOf(k.Topic) == nil && e.hasMovedSource(k.Topic) {
+			all = addInputs(all, e.leftInputs(k.Topic, output))
+		}
+	}
+	return all
+}
+
+// hasMovedSource reports whether a stream of a topic's former query now has another topic.
+func (e *edit) hasMovedSource(topic string) bool {
+	return slices.ContainsFunc(e.formerPositions(topic), func(p record.Position) bool {
+		return inputs.Node(e.Settings.Graph, p.Source) != nil && !inputs.Continues(e.Settings.Graph, p)
+	})
+}
+
+// leftInputs returns the topics with records that the former query of the topic was has read, and
+// that the query of output does not read.
+func (e *edit) leftInputs(was, output string) (left []checkpoint.FormerInput) {
+	latest, current := map[string]int64{}, e.inputsOf(output)
+	for _, p := range e.formerPositions(was) {
+		if p.Offset > 0 && !slices.Contains(current, p.Topic) {
+			latest[p.Topic] = max(latest[p.Topic], latestBefore(p, e.Last.Created))
+		}
+	}
+	for _, topic := range slices.Sorted(maps.Keys(latest)) {
+		left = append(left, checkpoint.FormerInput{Topic: topic, Until: e.Last.Checkpoint, Latest: latest[topic]})
+	}
+	return left
+}
+
+// replacedInput returns a topic that the query of an output gives up for another one, or "".
+func (e *edit) replacedInput(output string) string {
+	left, former := e.leftInputs(output, output), e.formerPositions(output)
+	upstream := topology.StreamsBefore(e.Settings.Graph, output)
+	for _, s := range e.Sources {
+		wasRead := slices.ContainsFunc(former, func(p record.Position) bool { return p.Topic == s.Topic })
+		if len(left) > 0 && upstream[subscription.SourceOf(s.Name)] && !s.Table && !wasRead {
+			return left[0].Topic
+		}
+	}
+	return ""
+}
+
+// inputsOf returns the topics that the query of an output reads.
+func (j *Job) inputsOf(output string) (topics []string) {
+	upstream := topology.StreamsBefore(j.Settings.Graph, output)
+	for _, s := range j.Sources {
+		if upstream[subscription.SourceOf(s.Name)] {
+			topics = append(topics, s.Topic)
+		}
+	}
+	return topics
+}
+
+// latestBefore returns the latest time of a record before a position that was stored at the given time.
+func latestBefore(p record.Position, stored time.Time) int64 {
+	if greatest, known := greatestTime(p); known {
+		return greatest
+	}
+	return stored.UnixMilli()
+}
+
+// greatestTime returns the greatest event time before a position.
+func greatestTime(p record.Position) (_ int64, known bool) {
+	c := p.Clock
+	return max(c.Greatest, c.Ahead), c.Timed && c.Greatest >= record.MinTime && c.Greatest <= record.MaxTime
+}

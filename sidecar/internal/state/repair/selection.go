@@ -1,0 +1,118 @@
+package repair
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+)
+
+// Selection tells which queries a repair leaves alone. The command makes it, because only the
+// command can ask for the consent that a replay of further queries needs.
+type Selection struct {
+	// Keep has the topics that keep their state and rows.
+	Keep []string
+	// Unchanged has all topics whose queries the repair does not change.
+	Unchanged []string
+	// Reasons says, by topic, why an unchanged query cannot be kept.
+	Reasons map[string]string
+}
+
+// GiveUp makes the repair replay the queries of some topics after all.
+func (s *Selection) GiveUp(reason string, topics ...string) {
+	for _, topic := range topics {
+		s.Reasons[topic] = reason
+	}
+	s.Keep = slices.DeleteFunc(slices.Clone(s.Keep), func(topic string) bool { return s.Reasons[topic] != "" })
+}
+
+// Avoid gives up the topics in Keep that are the cause of err. It reports whether there were any.
+func (s *Selection) Avoid(err error) bool {
+	obstacle, found := errors.AsType[*KeepError](err)
+	switch {
+	case !found || len(s.Keep) == 0:
+		return false
+	case obstacle.Topic == "":
+		s.GiveUp(obstacle.Cause, s.Keep...)
+	case slices.Contains(s.Keep, obstacle.Topic):
+		s.GiveUp(obstacle.Cause, obstacle.Topic)
+	default:
+		return false
+	}
+	return true
+}
+
+// SelectForRebuild keeps the unchanged queries that the request does not name. It keeps none if no
+// query is changed or named, because the user then wants all results computed again.
+func (j *Job) SelectForRebuild(request *checkpoint.Rebuild) *Selection {
+	return j.edit().selectOthers(false, func(topic string) bool {
+		return slices.Contains(request.Also, topic) || namesLostHistory(request, topic)
+	})
+}
+
+// SelectForRollback keeps the queries that have been the same ever since a savepoint, unless they
+// are in also, or that savepoint is the way back from their rebuild.
+func (j *Job) SelectForRollback(to *checkpoint.Savepoint, also []string) *Selection {
+	e := j.edit()
+	removesQuery := slices.ContainsFunc(e.before.Sinks, func(k topology.SinkBlueprint) bool {
+		return j.Settings.Graph.SinkOf(k.Topic) == nil
+	})
+	return e.selectOthers(removesQuery, func(topic string) bool {
+		q := j.Last.Written.Query(topic)
+		span, isRepaired := q.RepairOf(to.Checkpoint)
+		return slices.Contains(also, topic) || q.Edited >= to.Checkpoint || isRepaired && span.To == to.Checkpoint
+	})
+}
+
+// selectOthers keeps the topics that are neither changed nor included. hasPurpose is true if the
+// repair has an effect even if it keeps all topics.
+func (e *edit) selectOthers(hasPurpose bool, isIncluded func(topic string) bool) *Selection {
+	s := &Selection{Reasons: map[string]string{}}
+	for _, t := range e.sinkTopics() {
+		topic := t.written.Topic
+		changes := e.changes(topic)
+		if !changes {
+			s.Unchanged = append(s.Unchanged, topic)
+		}
+		if changes || isIncluded(topic) {
+			hasPurpose = true
+		} else {
+			s.Keep = append(s.Keep, topic)
+		}
+	}
+
+	if !hasPurpose {
+		s.Keep = nil
+	}
+	if !e.Last.Written.HasHistory() {
+		s.GiveUp("the job runs an earlier release of Weir", s.Keep...)
+	}
+	for _, topic := range s.Keep {
+		if outside := topology.OutsideInput(e.Settings.Graph, topic); outside != "" {
+			s.GiveUp(outside+" may have changed", topic)
+		}
+	}
+	return s
+}
+
+func namesLostHistory(request *checkpoint.Rebuild, topic string) bool {
+	return slices.Contains(request.Accepted, Risk{Kind: LostHistory, Topic: topic}.Consent())
+}
+
+// undoneRepairs returns a risk for each replayed topic whose state in a savepoint was corrected
+// later. A repair that began right at the checkpoint intended is undone on purpose.
+func (j *Job) undoneRepairs(from *checkpoint.Savepoint, kept []string, intended record.CheckpointID) (risks []Risk) {
+	for _, t := range j.sinkTopics() {
+		topic := t.written.Topic
+		span, isRepaired := j.Last.Written.Query(topic).RepairOf(from.Checkpoint)
+		isRestored := t.hasPast() && includes(from.Outputs, t.Topic) && !slices.Contains(kept, topic)
+		if isRestored && isRepaired && span.To != intended {
+			risks = append(risks, Risk{Kind: LaterRepair, Text: fmt.Sprintf("topic %s was repaired after savepoint %s, "+
+				"and would get the state and the rows from before that repair again", topic, from.Name)})
+		}
+	}
+	return risks
+}

@@ -1,0 +1,139 @@
+package repair
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/formats/duration"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
+	"github.com/weirstream/weir/topology"
+)
+
+// StartOf returns where a rebuild from an empty state reads a source. Only a fixed time means the same as it
+// did at the job's first start.
+func StartOf(s topology.Start) topology.Start { return topology.Start{At: s.At} }
+
+// isGone reports whether the topic of a position, which a source still selects, was deleted or recreated.
+func (j *Job) isGone(ctx context.Context, p record.Position) (bool, error) {
+	if !inputs.Continues(j.Settings.Graph, p) {
+		return false, nil
+	}
+	if !slices.ContainsFunc(j.Sources, func(s topology.Source) bool { return s.Topic == p.Topic }) {
+		return true, nil
+	}
+	t, err := j.Kafka.Topic(ctx, p.Topic)
+	return err == nil && record.TopicID(t.ID).Replaces(p.TopicID), err
+}
+
+// lostTopics returns checkpoint.Written.LostTopics.
+func (j *Job) lostTopics(ctx context.Context) ([]string, error) {
+	sources, err := j.goneTopics(ctx)
+	if j.Last.Written != nil {
+		sources = append(sources, j.Last.Written.LostTopics...)
+	}
+	slices.Sort(sources)
+	return slices.Compact(sources), err
+}
+
+// goneTopics returns the sources that have lost a topic since the last checkpoint.
+func (j *Job) goneTopics(ctx context.Context) (sources []string, err error) {
+	for _, p := range j.Last.Positions {
+		name := subscription.SourceOf(p.Source)
+		if p.Offset == 0 || slices.Contains(sources, name) {
+			continue
+		}
+
+		if gone, err := j.isGone(ctx, p); err != nil {
+			return nil, err
+		} else if gone {
+			sources = append(sources, name)
+		}
+	}
+	return sources, nil
+}
+
+// startingOver returns the indexes of the sources with a topic and no position in from, which may be nil.
+func (j *Job) startingOver(from *checkpoint.Savepoint) (sources []int) {
+	var resuming map[string]bool
+	if from != nil {
+		resuming = inputs.Resuming(j.Settings.Graph, from.Positions)
+	}
+	for i, s := range j.Sources {
+		if s.Topic != "" && !resuming[subscription.SourceOf(s.Name)] {
+			sources = append(sources, i)
+		}
+	}
+	return sources
+}
+
+// historyRisks returns the risks of the sources that no decision for an output covers.
+func (j *Job) historyRisks(ctx context.Context, plan *Rebuild, from *checkpoint.Savepoint) (risks []Risk) {
+	unused := topology.Division{Topics: plan.Kept}.Unused(j.Settings.Graph.Blueprint())
+	for _, i := range j.startingOver(from) {
+		s := &j.Sources[i]
+		if name := subscription.SourceOf(s.Name); unused[name] || slices.Contains(plan.Scope.StoredTables(), name) {
+			continue
+		}
+		if s.Start != StartOf(s.Start) {
+			risks = append(risks, Risk{Kind: EarlierStart, Text: fmt.Sprintf(
+				"source %s has the start %s, but the replay reads all of topic %s",
+				s.Name, duration.Shorten(s.Start.String()), s.Topic)})
+		}
+		if needsEachRecord(s) && j.cleanupPolicy(ctx, s.Topic) == "" {
+			text := "topic " + s.Topic + " may be compacted; that check needs the ACL DescribeConfigs"
+			risks = append(risks, Risk{Kind: UnknownHistory, Text: text})
+		}
+	}
+	return slices.Compact(risks)
+}
+
+// moveRisks returns a risk for each output that the rebuild itself moves to another input topic.
+// Only the user knows whether that topic is a full copy.
+func (j *Job) moveRisks(plan *Rebuild) (risks []Risk) {
+	e := j.edit()
+	for _, t := range j.sinkTopics() {
+		topic := t.written.Topic
+		former := e.replacedInput(topic)
+		if former != "" && t.hasPast() && plan.Scope.Of(topic).Treatment != checkpoint.Lossy {
+			risks = append(risks, Risk{Kind: LostHistory, Topic: topic, Text: fmt.Sprintf("the totals and rows of topic "+
+				"%s will lose the records of topic %s, unless the new input has them too", topic, former)})
+		}
+	}
+	return risks
+}
+
+// needsEachRecord reports whether compaction takes input away from a source.
+func needsEachRecord(s *topology.Source) bool { return !s.Table || s.ReadAsOf }
+
+// cleanupPolicy returns "" if the setting cannot be read.
+func (j *Job) cleanupPolicy(ctx context.Context, topic string) string {
+	const key = "cleanup.policy"
+	configs, _ := j.Kafka.TopicSettings(ctx, []string{topic}, key) // after an error, the topic has no entry
+	return configs[topic][key]
+}
+
+// maySkipInput reports whether --accept-loss lets a replay from the given positions pass deleted records.
+// Without that flag, the job stops at them.
+func (j *Job) maySkipInput(ctx context.Context, starts []record.Position) (bool, error) {
+	for _, p := range starts {
+		if !settings.AcceptsLoss(j.Settings, p.Source) || !inputs.Continues(j.Settings.Graph, p) {
+			continue
+		}
+		if gone, err := j.isGone(ctx, p); gone || err != nil {
+			return gone, err
+		}
+
+		at := kafka.TopicPartition{Topic: p.Topic, Partition: p.Partition}
+		logs, err := j.Kafka.Extents(ctx, []kafka.TopicPartition{at})
+		if err != nil || logs[at].First > p.Offset || logs[at].End < p.Offset {
+			return true, err
+		}
+	}
+	return false, nil
+}

@@ -1,0 +1,118 @@
+package repair
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/state/stored"
+	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
+	"github.com/weirstream/weir/topology"
+)
+
+// canUseRows reports whether the job's rows of a source can replace the records in its topic.
+func (e *edit) canUseRows(source string) bool {
+	g, last := e.Settings.Graph, e.Last
+	if !last.Written.HasHistory() || last.Written.History.Tables[source] != short(topology.SourceOptions(g, source)) {
+		return false
+	}
+	if last.Repair.In(checkpoint.Replaying) || e.before.Backfill != nil || !inputs.Resuming(g, last.Positions)[source] {
+		return false
+	}
+	if last.Written.EventTimes[source].From != e.eventTimes()[source].From { // that time can choose the latest row
+		return false
+	}
+
+	rows, err := stored.Checkpoint{Manifest: last}.OnlyTables([]string{source})
+	if err != nil {
+		return false
+	}
+	list, err := stored.Transitions(e.Settings, rows)
+	return err == nil && topology.NeedsOnlyRows(g, source, list)
+}
+
+// chooseTables returns the sources whose rows a replay from an empty state takes from the job, and
+// removes them from l. A complete topic is still read if the stored rows may be what the user wants
+// corrected: after a change of the table's options, or if an unchanged query is to be rebuilt.
+func (e *edit) chooseTables(ctx context.Context, request *checkpoint.Rebuild, l *losses) (tables []string, _ error) {
+	gone, err := e.goneTopics(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	changes := func(t sinkTopic) bool { return e.changes(t.written.Topic) }
+	fixesQueries := len(request.Also) == 0 && slices.ContainsFunc(e.sinkTopics(), changes)
+	for _, s := range e.Settings.Graph.Sources {
+		if !s.Shape.Table || slices.Contains(gone, s.Name) || !e.canUseRows(s.Name) {
+			continue
+		}
+		_, lacks := l.latest[s.Name]
+		if lacks || fixesQueries && !slices.Contains(e.Last.Written.History.Mixed, s.Name) {
+			tables = append(tables, s.Name)
+			l.remove(s.Name)
+		}
+	}
+	return tables, nil
+}
+
+// tablesToCount returns the tables that the replay reads from topics which seem to be complete.
+// Compaction can still have removed the only record with a large value.
+func (j *Job) tablesToCount(plan *Rebuild, request *checkpoint.Rebuild) (tables []string) {
+	if slices.Contains(request.Accepted, LostHistory) || j.Last.Repair.In(checkpoint.Replaying) {
+		return nil
+	}
+	g := j.Settings.Graph
+	unused := topology.Division{Topics: plan.Kept}.Unused(g.Blueprint())
+	decided := slices.Concat(plan.Incomplete, plan.Scope.StoredTables())
+	for _, s := range g.Sources {
+		if s.Shape.Table && s.File == nil && !unused[s.Name] && !slices.Contains(decided, s.Name) {
+			tables = append(tables, s.Name)
+		}
+	}
+	return tables
+}
+
+// CountJobRows returns checkpoint.Repair.JobRows for the job's checkpoint m. A change that the job
+// has read and not applied may be a deletion, so each counts as one.
+func CountJobRows(
+	ctx context.Context, s *settings.Settings, catalog *checkpoint.Catalog, m *checkpoint.Manifest, tables []string,
+) (map[string]int64, error) {
+	c, counts := stored.Checkpoint{Manifest: m}, map[string]int64{}
+	for _, table := range tables {
+		found, err := stored.CheckpointEntries(c, s, catalog).Count(ctx, s, table+stepname.Rows)
+		if err != nil {
+			return nil, err
+		}
+		if rows := found.Rows - found.Waiting - c.InFlightTo(table); rows > 0 {
+			counts[table] = rows
+		}
+	}
+	return counts, nil
+}
+
+// CompareRows returns the repair of m. If m ends a replay, the result has a doubt about the table
+// that lacks most of the job's rows.
+func CompareRows(
+	ctx context.Context, s *settings.Settings, catalog *checkpoint.Catalog, m *checkpoint.Manifest,
+) (*checkpoint.Repair, error) {
+	if !m.Repair.In(checkpoint.Replaying) || !m.Repair.Done || len(m.Repair.JobRows) == 0 {
+		return m.Repair, nil
+	}
+
+	r := *m.Repair
+	entries := stored.CheckpointEntries(stored.Checkpoint{Manifest: m}, s, catalog)
+	for _, table := range slices.Sorted(maps.Keys(r.JobRows)) {
+		found, err := entries.Count(ctx, s, table+stepname.Rows)
+		if err != nil {
+			return nil, err
+		}
+		if d, rows := &r.Doubts, found.Rows+found.Waiting; r.JobRows[table]-rows > d.JobRows-d.Rows {
+			d.Table, d.Rows, d.JobRows = table, rows, r.JobRows[table]
+		}
+	}
+	r.JobRows = nil
+	return &r, nil
+}

@@ -1,0 +1,130 @@
+package repair
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/sidecar/internal/topics/unread"
+	"github.com/weirstream/weir/task"
+)
+
+const (
+	// maxRanges limits the unsorted ranges of a job, in memory and in the store.
+	maxRanges = 256
+	// A write of the ranges is due after storeEvery, or once they have manyRecords. So an import is
+	// stored with its checkpoints, and steady late records cost one write a minute.
+	storeEvery  = time.Minute
+	manyRecords = 1000
+)
+
+// UnsortedInput notes where the records of a partition are far out of order, as in an import. Any
+// goroutine may use it.
+type UnsortedInput struct {
+	mu       sync.Mutex
+	unstored []checkpoint.UnsortedRange
+	// stored is the time of the last write.
+	stored time.Time
+}
+
+// Observe takes the report of a subtask. w may be nil.
+func (u *UnsortedInput) Observe(r *task.Report, w *checkpoint.Written) {
+	if len(r.Idleness) > 0 { // only a final checkpoint has that
+		u.makeDue()
+	}
+	if len(r.Unsorted) == 0 {
+		return
+	}
+
+	marks := marksOf(r.Positions, w)
+	var added []checkpoint.UnsortedRange
+	for _, seen := range r.Unsorted {
+		if mark, isTimed := marks[sourcePartition{seen.Source, seen.Partition}]; isTimed {
+			mark.Offset, mark.Greatest = seen.Last+1, seen.Greatest
+			added = append(added,
+				checkpoint.UnsortedRange{TimeMark: mark, First: seen.First, Records: seen.Records, Lag: seen.Lag})
+		}
+	}
+	u.add(added)
+}
+
+func (u *UnsortedInput) makeDue() {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.stored = time.Time{}
+}
+
+func (u *UnsortedInput) add(ranges []checkpoint.UnsortedRange) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.unstored = mergeRanges(slices.Concat(u.unstored, ranges))
+}
+
+func (u *UnsortedInput) isDue() bool {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	var records int64
+	for _, r := range u.unstored {
+		records += r.Records
+	}
+	return records >= manyRecords || time.Since(u.stored) >= storeEvery
+}
+
+// Store adds the new ranges to those in the catalog, if that is due. After an error, a later call
+// tries again.
+func (u *UnsortedInput) Store(ctx context.Context, catalog *checkpoint.Catalog) {
+	if !u.isDue() {
+		return
+	}
+	added := u.take()
+	add := func(stored []checkpoint.UnsortedRange) []checkpoint.UnsortedRange {
+		return mergeRanges(slices.Concat(stored, added))
+	}
+	if len(added) > 0 && catalog.UpdateUnsortedRanges(ctx, add) != nil { // checkpoints report a failing store
+		u.add(added)
+	}
+}
+
+func (u *UnsortedInput) take() (ranges []checkpoint.UnsortedRange) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	ranges, u.unstored = u.unstored, nil
+	if len(ranges) > 0 {
+		u.stored = time.Now()
+	}
+	return ranges
+}
+
+// mergeRanges returns one range for each partition and hour of event time. Beyond maxRanges, it keeps
+// those with the most records for their age.
+func mergeRanges(ranges []checkpoint.UnsortedRange) (merged []checkpoint.UnsortedRange) {
+	indexes := map[checkpoint.TimeMark]int{}
+	for _, r := range ranges {
+		hour := r.TimeMark
+		hour.Offset, hour.Greatest = 0, r.Greatest/time.Hour.Milliseconds()
+		i, isKnown := indexes[hour]
+		if !isKnown {
+			indexes[hour] = len(merged)
+			merged = append(merged, r)
+			continue
+		}
+		m := &merged[i]
+		m.First, m.Offset = min(m.First, r.First), max(m.Offset, r.Offset)
+		m.Greatest, m.Lag = max(m.Greatest, r.Greatest), max(m.Lag, r.Lag)
+		m.Records += r.Records
+	}
+	return worthiest(merged, maxRanges, func(r checkpoint.UnsortedRange) (int64, int64) { return r.Records, r.Greatest })
+}
+
+// allowForDisorder raises m.Deleted if the first remaining record was behind the deleted ones.
+func allowForDisorder(m unread.Missing, partition int32, ranges []checkpoint.UnsortedRange) int64 {
+	latest := m.Deleted
+	for _, r := range ranges {
+		if m.First > 0 && r.Partition == partition && r.First <= m.Dated && m.Dated < r.Offset {
+			latest = max(latest, min(r.Greatest, m.Deleted+r.Lag))
+		}
+	}
+	return latest
+}

@@ -1,0 +1,49 @@
+package restore
+
+import (
+	"context"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/state/stored"
+	"github.com/weirstream/weir/topology"
+)
+
+// storedTables are the sources whose rows a replay takes from the job's checkpoint last.
+type storedTables struct {
+	sources []string
+	last    *checkpoint.Manifest
+	// catalog has the files of last. A round writes to another one.
+	catalog *checkpoint.Catalog
+}
+
+// tables adds the rows and the positions of some sources to a draft without state.
+func (l *loader) tables(ctx context.Context, at *draft, t storedTables) error {
+	from, err := stored.Checkpoint{Manifest: t.last}.OnlyTables(t.sources)
+	if err != nil {
+		return err
+	}
+	if len(from.InFlight) > 0 { // the records are stored with their key groups
+		at.Plan, err = topology.NewPlanWithWidths(
+			at.continuing.Graph, at.Partitions, at.Widths, at.Plan.Subtasks, from.Groups)
+		if err != nil {
+			return &failure.PlanError{Cause: err}
+		}
+	}
+
+	at.Transitions, err = stored.Transitions(at.continuing, from)
+	if err != nil {
+		return err
+	}
+	if err := stored.CheckLoss(at.continuing, from, at.Transitions); err != nil || l.isDryRun() {
+		return err
+	}
+
+	at.entries = stored.CheckpointEntries(from, l.settings, t.catalog)
+	at.Plan.KeepSourceNames(from.Positions)
+	inFlight := from.InFlightRecords(t.catalog, at.Transitions)
+	if _, err := inFlight.Check(ctx, l.settings, at.Plan); err != nil { // a table is never read again
+		return err
+	}
+	return l.writer.copyState(ctx, at, inFlight)
+}

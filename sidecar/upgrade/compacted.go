@@ -1,0 +1,72 @@
+package upgrade
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
+	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
+)
+
+// sampledOffsets limits the search for gaps in each partition of a topic that is not compacted now.
+// The log cleaner begins at the oldest records.
+const sampledOffsets = 10_000
+
+// compactedStreams returns a risk for each stream whose replay would lack compacted records. Today's
+// cleanup.policy tells neither whether the cleaner has reached those offsets, nor whether it once did.
+func (j *Job) compactedStreams(ctx context.Context, replayed []Input) (risks []Risk, _ error) {
+	byTopic := map[string][]Input{}
+	for _, in := range replayed {
+		if !in.Gone && in.From < in.To && !inputs.Node(j.Settings.Graph, in.Source).Shape.Table {
+			byTopic[in.Topic] = append(byTopic[in.Topic], in)
+		}
+	}
+	if len(byTopic) == 0 {
+		return nil, nil
+	}
+
+	client, err := scan.Open(ctx, j.Settings.Kafka)
+	if err != nil {
+		return nil, err
+	}
+	defer client.Close()
+	for _, topic := range slices.Sorted(maps.Keys(byTopic)) {
+		found, err := hasLostRecords(ctx, client, topic, byTopic[topic])
+		if err != nil {
+			return risks, fmt.Errorf("checking topic %s for compacted records: %w", topic, err)
+		}
+		if found {
+			risks = append(risks, Risk{Kind: repair.LostHistory, Text: "compaction has removed records of topic " + topic +
+				" that the replay needs, so totals and rows will lose them"})
+		}
+	}
+	return risks, nil
+}
+
+func hasLostRecords(ctx context.Context, client *scan.Client, topic string, replayed []Input) (bool, error) {
+	t, err := client.Describe(ctx, topic)
+	if err != nil {
+		return false, err
+	}
+	const policy = "cleanup.policy"
+	configs, _ := client.Cluster.TopicSettings(ctx, []string{topic}, policy) // the sample needs no setting
+	isCompacted := strings.Contains(configs[topic][policy], "compact")
+
+	spans := make([]scan.Span, len(t.Spans))
+	for _, in := range replayed {
+		if int(in.Partition) >= len(spans) {
+			continue
+		}
+		log := t.Spans[in.Partition]
+		from, to := max(in.From, log.From), min(in.To, log.To)
+		if !isCompacted {
+			to = min(to, from+sampledOffsets)
+		}
+		spans[in.Partition] = scan.Span{From: min(from, to), To: to}
+	}
+	return client.FindsCompaction(ctx, t, spans)
+}

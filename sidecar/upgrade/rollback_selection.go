@@ -1,0 +1,166 @@
+package upgrade
+
+import (
+	"context"
+	"fmt"
+	"reflect"
+	"slices"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/report/jobstatus"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
+	"github.com/weirstream/weir/sidecar/internal/state/stored"
+	"github.com/weirstream/weir/topology"
+)
+
+// RollbackOptions are the user's choices for a rollback.
+type RollbackOptions struct {
+	// Savepoint selects the change, or is empty for the newest one.
+	Savepoint string
+	// Also are output topics that are rolled back although their queries are unchanged.
+	Also []string
+	// Accepted are results of RollbackRiskKinds.
+	Accepted []string
+	// Exceptions may be nil.
+	Exceptions Exceptions
+}
+
+// RollbackRiskKinds returns the values of Risk.Kind in a rollback.
+func RollbackRiskKinds() []string {
+	return []string{repair.Timing, repair.LaterRepair, repair.LostHistory}
+}
+
+// repairJob describes the old pipeline as the successor of the last checkpoint. It does not use Kafka.
+func (r *Rollback) repairJob() *repair.Job {
+	s := r.job.Settings
+	s.Graph = topology.GraphFor(s.Graph, r.saved.Plan)
+	outputs := slices.Clone(r.last.Outputs)
+	for _, saved := range r.saved.Outputs {
+		if !slices.ContainsFunc(outputs, func(t checkpoint.Topic) bool { return t.Topic == saved.Topic }) {
+			outputs = append(outputs, saved)
+		}
+	}
+	return &repair.Job{Settings: &s, Last: r.last, Outputs: outputs, Catalog: r.job.Catalog}
+}
+
+// selectQueries decides which queries the rollback keeps, and finds the risks of replaying the others.
+func (r *Rollback) selectQueries(ctx context.Context) error {
+	job := r.repairJob()
+	r.selection = job.SelectForRollback(r.saved.Savepoint, r.options.Also)
+	if r.Stage == Manual || r.Stage == Requested && r.pending.Keep == nil {
+		r.selection.Keep = nil
+		return nil
+	}
+	if err := r.dropUnkeepable(ctx, job); err != nil {
+		return err
+	}
+
+	r.Kept, r.Risks = r.selection.Keep, r.risksWithout(job, r.selection.Keep)
+	if len(r.selection.Keep) > 0 {
+		needsConsent := len(r.unaccepted(r.risksWithout(job, nil))) > 0
+		r.keep = &checkpoint.KeptQueries{Topics: r.selection.Keep, Required: needsConsent}
+	}
+	return nil
+}
+
+// keptBy returns the topics that the job has in fact kept in a rollback.
+func (r *Rollback) keptBy(ctx context.Context, id string) []string {
+	outcome := r.last.Repair
+	if outcome == nil || outcome.ID != id {
+		outcome, _ = r.job.Catalog.Repaired(ctx, id) // AwaitCorrections reports the error
+	}
+	if outcome == nil {
+		return nil
+	}
+	return outcome.Kept
+}
+
+// dropUnkeepable leaves only the queries in the selection that can continue from the last checkpoint.
+func (r *Rollback) dropUnkeepable(ctx context.Context, job *repair.Job) error {
+	from, to := r.upgrade.From.Version, r.upgrade.To.Version
+	if to != "" && from != to || stored.IsOutdated(stored.Savepoint{Saved: r.saved}) {
+		r.selection.GiveUp("the rollback returns to another release of Weir", r.selection.Keep...)
+	}
+
+	for len(r.selection.Keep) > 0 {
+		err := job.CheckRollback(r.selection.Keep)
+		if err == nil && !r.job.isRunning(ctx) { // a running job drains when it stops
+			err = job.CheckDrained(ctx, r.selection.Keep)
+		}
+		if !r.selection.Avoid(err) {
+			return err
+		}
+	}
+	return nil
+}
+
+// risksWithout returns the risks of a rollback that keeps the given topics. Any timing is a risk for
+// an unchanged query. In a changed one only a lookup is, because its replay gives each record the
+// current row of the table. Appended results are written twice in any case.
+func (r *Rollback) risksWithout(job *repair.Job, kept []string) []Risk {
+	risks := job.RepairsUndoneBy(r.saved.Savepoint, kept)
+	if r.options.Exceptions == nil {
+		return risks
+	}
+
+	g := r.job.Settings.Graph
+	for _, topic := range g.Outputs(nil) {
+		if slices.Contains(kept, topic) || !topology.UseOf(g, topic).Upserts {
+			continue
+		}
+		isUnchanged := slices.Contains(r.selection.Unchanged, topic)
+		if isUnchanged {
+			risks = append(risks, lastRecordRisks(g, topic)...)
+		}
+		others := slices.DeleteFunc(g.Outputs(nil), func(other string) bool { return other == topic })
+		for _, e := range r.options.Exceptions(others) {
+			if e.IsLookup() || isUnchanged {
+				text := fmt.Sprintf("right rows of topic %s can change: %s: %s", topic, e.Path, e.Text)
+				risks = append(risks, Risk{Kind: repair.Timing, Text: text})
+			}
+		}
+	}
+	return risks
+}
+
+// previewCompaction adds the risks of compacted streams. An error must not keep a rollback from starting.
+func (r *Rollback) previewCompaction(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, r.job.Settings.Timeouts.Start)
+	defer cancel()
+	risks, err := r.job.compactedStreams(ctx, r.Inputs)
+	if err != nil {
+		r.job.Settings.Logger.Warn("cannot tell whether compaction has removed input of the rollback", "error", err)
+	}
+	r.Risks = append(r.Risks, risks...)
+}
+
+func (r *Rollback) unaccepted(risks []Risk) (kinds []string) {
+	for _, risk := range risks {
+		if !slices.Contains(r.options.Accepted, risk.Kind) && !slices.Contains(kinds, risk.Kind) {
+			kinds = append(kinds, risk.Kind)
+		}
+	}
+	return kinds
+}
+
+// IsNew reports whether Request has work to do. A pending request may keep other queries.
+func (r *Rollback) IsNew() bool {
+	if r.Stage != Requested {
+		return r.Stage == Planned
+	}
+	return r.pending.Keep != nil && !reflect.DeepEqual(r.pending.Keep, r.keep)
+}
+
+// CheckConsent fails unless all risks of a new request are accepted.
+func (r *Rollback) CheckConsent() error {
+	kinds := r.unaccepted(r.Risks)
+	if len(kinds) == 0 || !r.IsNew() {
+		return nil
+	}
+	return &consentError{RefusedError{"nothing is changed, because the rollback has risks that need consent"}, kinds}
+}
+
+func (j *Job) isRunning(ctx context.Context) bool {
+	s, _ := j.status(ctx)
+	return s != nil && s.State == jobstatus.Running
+}

@@ -1,0 +1,121 @@
+package upgrade
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
+	"github.com/weirstream/weir/sidecar/internal/state/restore"
+	"github.com/weirstream/weir/topology"
+)
+
+// Exceptions returns the parts of a pipeline whose results can differ in a replay that leaves out the
+// queries of some topics; see topology.ReplayExceptionsWithout.
+type Exceptions func(without []string) []topology.Exception
+
+// selectAndCheck is the first check of a rebuild. It leaves as many unchanged queries alone as can be
+// kept, and replays the others.
+func (r *Rebuild) selectAndCheck(ctx context.Context, last *checkpoint.Manifest) (*repair.Rebuild, error) {
+	j := r.job
+	former, err := restore.BeforeReplay(ctx, j.Catalog, last)
+	if err != nil {
+		return nil, err
+	}
+	err = j.withKafka(ctx, func(ctx context.Context, brokers *kafka.Cluster) error {
+		job, err := restore.RepairJob(ctx, j.Settings, brokers, j.Catalog, former)
+		if err == nil {
+			r.selection = job.SelectForRebuild(r.request)
+		}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	for {
+		r.request.Keep, r.request.Scope = r.selection.Keep, nil
+		plan, err := r.check(ctx, last)
+		if r.selection.Avoid(err) {
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		obstacle := r.obstacleToPause(plan)
+		if obstacle == "" || len(r.selection.Keep) == 0 {
+			return plan, r.checkInput(ctx, former, plan)
+		}
+		r.selection.GiveUp(obstacle, r.selection.Keep...)
+	}
+}
+
+// obstacleToPause returns why the pause that a kept query needs would take consent, or "".
+func (r *Rebuild) obstacleToPause(plan *repair.Rebuild) string {
+	for _, risk := range r.inputRisks(plan) {
+		switch {
+		case risk.AcceptedBy(r.request):
+		case risk.Kind == repair.Unfinished:
+			return repair.CannotPause
+		case risk.Kind == repair.SharedTable:
+			return "that needs --accept=" + risk.Kind
+		}
+	}
+	return ""
+}
+
+// checkInput fails if Kafka has deleted input that a replay from the savepoint needs. It adds a risk
+// to the plan for compacted input that no decision allows for.
+func (r *Rebuild) checkInput(ctx context.Context, last *checkpoint.Manifest, plan *repair.Rebuild) error {
+	var starts []record.Position
+	if r.saved != nil {
+		starts = r.saved.Positions
+	}
+	inputs, err := r.job.replayedInputs(ctx, starts, last.Positions, plan.Kept)
+	if err != nil {
+		return err
+	}
+	if err := r.job.firstGone(inputs); err != nil {
+		return &RefusedError{err.Error() + "; choose a later savepoint"}
+	}
+
+	inputs = slices.DeleteFunc(inputs, func(in Input) bool {
+		return plan.Scope != nil && plan.Scope.Missing[subscription.SourceOf(in.Source)] == record.EndOfTime
+	})
+	risks, err := r.job.compactedStreams(ctx, inputs)
+	plan.Risks = append(plan.Risks, risks...)
+	return err
+}
+
+// replayedInputs returns the input between two lists of positions that a replay without the kept
+// topics reads, and notes which of it is gone.
+func (j *Job) replayedInputs(ctx context.Context, from, to []record.Position, kept []string) ([]Input, error) {
+	g := j.Settings.Graph
+	unused := topology.Division{Topics: kept}.Unused(g.Blueprint())
+	inputs := slices.DeleteFunc(inputsBetween(g, from, to), func(in Input) bool {
+		return unused[subscription.SourceOf(in.Source)]
+	})
+	if err := j.checkRetention(ctx, inputs); err != nil {
+		return nil, fmt.Errorf("reading the offsets of the input topics: %w", err)
+	}
+	return inputs, nil
+}
+
+// KeepsAll reports whether the rebuild corrects no output.
+func (r *Rebuild) KeepsAll() bool {
+	isReplayed := func(d Decision) bool { return d.Treatment != checkpoint.Kept }
+	return len(r.Decisions) > 0 && !slices.ContainsFunc(r.Decisions, isReplayed)
+}
+
+// checkEffect refuses a rebuild that would only pause the job and displace a savepoint.
+func (r *Rebuild) checkEffect() error {
+	if r.KeepsAll() && r.request.Unchanged {
+		return &RefusedError{"nothing is changed, because the remaining input cannot correct any output; " +
+			"--accept=" + repair.LostHistory + ":TOPIC computes one from that input alone, and its totals then lose history"}
+	}
+	return nil
+}
