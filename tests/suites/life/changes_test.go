@@ -71,6 +71,9 @@ func (l *life) change(do func()) {
 // deploy rolls a script out.
 func (l *life) deploy(o operation, next script, flags ...string) {
 	for name, limit := range next.limits {
+		if l.script.limits[name] == 0 && l.outputs[name].checked == 0 {
+			l.origins[name] = l.movedAt
+		}
 		if queries[name].recomputed && limit != l.script.limits[name] {
 			l.outputs[name].recomputing = true
 		}
@@ -89,7 +92,8 @@ func (l *life) edit(o operation, next script) { l.change(func() { l.deploy(o, ne
 // move sends the orders to a new topic, and lets the job follow.
 func (l *life) move(o operation) {
 	l.change(func() {
-		next := script{fmt.Sprint("orders-", len(l.services.history)), l.script.limits}
+		l.movedAt = len(l.services.history)
+		next := script{fmt.Sprint("orders-", l.movedAt), l.script.limits}
 		l.broker.CreateExactTopic(next.ordersTopic, partitions)
 		l.services.ordersTopic = next.ordersTopic
 		l.services.orderInEachPartition()

@@ -19,7 +19,8 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/hashicorp/raft.(*deferError).Error"))
 }
 
-func TestLivesWithFaults(t *testing.T) { runTheme(t, "faults", 2) }
+func TestLivesWithFaults(t *testing.T)  { runTheme(t, "faults", 1, 1) }
+func TestLivesWithLookups(t *testing.T) { runTheme(t, "lookups", 2, 2) }
 
 func TestWrittenLives(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.txt")
@@ -33,9 +34,10 @@ func TestWrittenLives(t *testing.T) {
 	}
 }
 
-// runTheme runs the lives from the seed SEED on, and returns the sum of their counts.
-func runTheme(t *testing.T, name string, lives uint64) map[string]int {
-	counts, first := map[string]int{}, testrun.Number(t, "SEED", 1)
+// runTheme runs lives from a seed on, and returns the sum of their counts. The variables SEED and
+// WEIR_SEEDS replace both numbers. The default seeds draw small jobs, which cost less.
+func runTheme(t *testing.T, name string, seed, lives uint64) map[string]int {
+	counts, first := map[string]int{}, testrun.Number(t, "SEED", seed)
 	for n := range testrun.Seeds(t, lives) {
 		t.Run(fmt.Sprint("seed=", first+n), func(t *testing.T) { run(t, themes[name].draw(first+n), counts) })
 	}

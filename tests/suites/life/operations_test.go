@@ -22,6 +22,10 @@ type life struct {
 	script   script
 	outputs  map[string]*output
 	letters  deadLetters
+	// movedAt is the number of changes before the current topic of the orders. origins has its value
+	// at the first deployment of each query, because the query's history begins there.
+	movedAt int
+	origins map[string]int
 	// savepoints are those that the job has, the newest first.
 	savepoints []savepoint
 	// settled is the number of changes whose results are checked.
@@ -36,7 +40,7 @@ type life struct {
 func newLife(t *testing.T, network *virtual.Network, o operation, counts map[string]int) *life {
 	l := &life{
 		t: t, broker: newBroker(t, network), outputs: map[string]*output{}, disturbed: true, counts: counts,
-		script: script{ordersTopic: orders, limits: map[string]int{}},
+		script: script{ordersTopic: orders, limits: map[string]int{}}, origins: map[string]int{},
 	}
 	for _, input := range inputs {
 		l.broker.CreateExactTopic(input, partitions)

@@ -151,8 +151,12 @@ func sumWindowsBy(group func(change) int) func(period, reference) {
 func lookUpBy(keyOf func(change) key) func(period, reference) {
 	return func(p period, r reference) {
 		for _, order := range p.passing(orders) {
+			versions := p.versions(customers, order.customer, order.seq-1)
+			if first := versions[0]; first.deleted && first.at.Equal(order.at) { // timestamps cannot tell which was first
+				versions = p.versions(customers, order.customer, first.seq-1)
+			}
 			var rows step
-			for _, customer := range p.versions(customers, order.customer, order.seq-1) {
+			for _, customer := range versions {
 				switch {
 				case !customer.deleted:
 					rows = append(rows, row{order.seq, customer.seq})
@@ -204,15 +208,24 @@ func ofCustomers(include func(map[key]row, change)) func(period, reference) {
 }
 
 // joinCountries lets each version of a customer meet each version of its country, in their order.
+// The guarantees have one exception: a row that is deleted twice may briefly return.
 func joinCountries(p period, r reference) {
 	stored := slices.Collect(maps.Values(p.history[:p.from].table(customers)))
+	beforeDeletion := map[key]step{}
 	for _, c := range append(stored, p.changes(customers)...) {
-		for _, country := range p.history[:p.to].versions(countries, c.country, p.from) {
-			joined := row{c.seq, country.seq}
-			if c.deleted || country.deleted || c.amount >= p.limit {
-				joined = absent
+		k := key{id: c.id}
+		switch {
+		case !c.deleted && c.amount < p.limit:
+			for _, country := range p.history[:p.to].versions(countries, c.country, p.from) {
+				if !country.deleted {
+					r.push(k, row{c.seq, country.seq})
+				}
 			}
-			r.push(key{id: c.id}, joined)
+		case !r.last(k).within(step{absent}):
+			earlier := beforeDeletion[k]
+			beforeDeletion[k] = step{}.or(slices.Concat(r.steps(k)...))
+			r.push(k, earlier.or(step{absent})...)
+			r.push(k, absent)
 		}
 	}
 }

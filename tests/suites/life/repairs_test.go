@@ -117,7 +117,7 @@ func (l *life) expectRepair(r repair, name string, d decision) (corrected int) {
 		return state
 	}
 
-	fresh := replay(0, reference{})
+	fresh := replay(l.origins[name], reference{})
 	replayed := fresh
 	if saved := r.from.references[name]; saved != nil {
 		replayed = replay(r.from.changes, maps.Clone(saved))
@@ -149,7 +149,7 @@ func (r repair) allowed(name string, k key, d decision, rows outcomes) step {
 	switch {
 	case q.recomputed:
 		return rows.fresh
-	case d.Treatment == "kept":
+	case d.Treatment == "kept" && (unchanged || q.timed):
 		return rows.before
 	case q.timed && !d.Horizon.IsZero() && k.at.Before(d.Horizon), q.window > 0 && k.at.Before(r.since):
 		return rows.before
