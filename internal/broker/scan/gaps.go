@@ -41,6 +41,9 @@ func (c *Cursor) MayHaveUnused(partition int32) bool {
 	return c.gaps[partition].Compacted > 0 && c.gaps[partition].shape < inBatch
 }
 
+// BeginFrom reports whether compaction may have removed records, but none before an offset.
+func (g *Gaps) BeginFrom(offset int64) bool { return g.Compacted > 0 && g.first >= offset }
+
 // The places of the fields in the header of a record batch.
 const (
 	batchLengthAt, batchBodyAt = 8, 12

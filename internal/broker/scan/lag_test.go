@@ -68,3 +68,16 @@ func TestOnlyAGapWithinTheLagIsRuledOut(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyTheFirstGapBeginsTheGaps(t *testing.T) {
+	var g Gaps
+	if g.BeginFrom(0) {
+		t.Error("a partition without gaps has one")
+	}
+	for _, at := range []int64{5, 9} {
+		g.add(Span{at, at + 1}, betweenBatches)
+		if !g.BeginFrom(5) || g.BeginFrom(6) {
+			t.Errorf("after a gap at %d, the gaps do not begin at 5: %+v", at, g)
+		}
+	}
+}

@@ -190,11 +190,10 @@ func (f *follower) prepare(ctx context.Context, cut commits.Cut) (err error) {
 		return err
 	}
 	def := f.view.Schema.View
-	lags := scan.CurrentLags(ctx, f.client.Cluster, def.Topic)
 	f.replica = &replica{
 		view: f.view, client: f.client, logger: f.Logger, index: empty, decoder: def.NewDecoder(),
 		topic: &scan.Topic{Name: def.Topic, ID: cut.TopicID}, next: make([]int64, len(cut.Ends)), began: time.Now(),
-		lag: scan.Lag{Cluster: f.client.Cluster, Topic: def.Topic, Millis: lags[def.Topic]},
+		lag: f.lagFromNow(ctx, def.Topic),
 	}
 	f.view.setLoaded(0)
 	f.view.set(State{Version: f.view.State().Version})

@@ -35,8 +35,40 @@ type gaps struct {
 	stable []scan.Span
 }
 
+// lagFromNow returns the compaction lag of a topic for the offsets after its present ends. Earlier
+// ones may have been compacted with a lower lag. An unknown lag is 0.
+func (f *follower) lagFromNow(ctx context.Context, topic string) scan.Lag {
+	millis := scan.CurrentLags(ctx, f.client.Cluster, topic)[topic]
+	if millis <= 0 {
+		return scan.Lag{}
+	}
+	now, err := f.client.Describe(ctx, topic)
+	if err != nil {
+		return scan.Lag{}
+	}
+
+	ends := make([]int64, len(now.Spans))
+	for p, span := range now.Spans {
+		ends[p] = span.To
+	}
+	return scan.Lag{Cluster: f.client.Cluster, Topic: topic, Millis: millis, Since: ends}
+}
+
+// hasFirstGap reports whether the last fetch has passed the first gap of a partition. If an earlier
+// gap was not ruled out, the later ones of its partition cannot be either.
+func (r *replica) hasFirstGap(cursor *scan.Cursor, partitions int) bool {
+	for p := range int32(partitions) {
+		if found := cursor.Gaps(p); found.BeginFrom(r.next[p]) {
+			return true
+		}
+	}
+	return false
+}
+
 func (r *replica) noteGaps(ctx context.Context, cursor *scan.Cursor, partitions int) error {
-	r.lag.RuleOut(ctx, cursor)
+	if r.hasFirstGap(cursor, partitions) {
+		r.lag.RuleOut(ctx, cursor)
+	}
 	for p := range int32(partitions) {
 		found := cursor.Gaps(p)
 		if found.Compacted <= r.next[p] && !found.Trimmed {

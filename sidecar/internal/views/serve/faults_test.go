@@ -64,6 +64,20 @@ func TestAnUnusedOffsetWithinTheLagCausesNoLoad(t *testing.T) {
 	}
 }
 
+// kfake ignores the lag, as if it had been raised after the compaction.
+func TestTheLagExplainsNoGapFromBeforeTheLoad(t *testing.T) {
+	j := newJob(t, "min.compaction.lag.ms=3600000")
+	j.commit(row{ID: "d", N: 1})
+	j.kafka.Produce(j.topic, row{ID: "x", N: 1}.record())
+	passed := j.commit(row{ID: "b", N: 1})
+	j.commit(row{ID: "x", N: 2})
+	j.kafka.Compact()
+
+	in := j.instance()
+	in.known.Store(passed)
+	in.eventually("/v/x?timeout=0", "compaction has passed")
+}
+
 func TestAViewFarBehindIsLoadedAgain(t *testing.T) {
 	j := newJob(t)
 	in := j.instance()
