@@ -135,8 +135,8 @@ The command refuses, with exit status 3, unless --accept names each risk that ap
 
   duplicates   another branch, a stateful operator, a service or a replay may have processed the record already
   dropped      deduplicate will drop the record, or a table will if its row is unchanged
-  overwrites   the record or its result reaches a compacted topic or a table, where it can replace a newer row;
-               or its group may have outlived a TTL, so that its result would replace the former total
+  overwrites   the record or its result reaches a compacted topic or a table, where it can replace a newer row
+  expired      the record's group may have outlived a TTL, so its result may replace the former total
   late         the record keeps its event time, so on_late will probably apply to it
 
 --accept copies sends a dead letter in place of an input record that is gone, if the pipeline has not changed it.

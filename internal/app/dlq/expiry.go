@@ -20,8 +20,9 @@ func (r *run) restartsGroup(ctx context.Context, input string) string {
 	if ttl == 0 || !r.hasInputBefore(ctx, time.Now().Add(-ttl)) {
 		return ""
 	}
-	return fmt.Sprintf("%s forgets a key after its TTL of %s; the record would start an expired key again, "+
-		"and its result would replace the former row, such as a total; to correct the results, run weir rebuild instead",
+	return fmt.Sprintf("%s forgets a key after its TTL of %s; the record may start an expired key again, "+
+		"whose result then overwrites the former row, such as a total; "+
+		"to correct the results, run weir rebuild instead",
 		r.flow.subject(operator), duration.Format(ttl))
 }
 

@@ -31,10 +31,10 @@ func TestARedriveAsksIfAGroupMayHaveExpired(t *testing.T) {
 			}
 			b.reject("a", "bad", b.ReadCommitted("in")[1])
 
-			o := Options{Accept: []string{Late}}
+			o := Options{Accept: []string{Late, Overwrites}}
 			if c.asks {
-				b.redrive(o, "0 now, 0 before, refused: overwrites", "")
-				o.Accept = append(o.Accept, Overwrites)
+				b.redrive(o, "0 now, 0 before, refused: expired", "")
+				o.Accept = append(o.Accept, Expired)
 			}
 			b.redrive(o, "1 now, 0 before", "v")
 		})

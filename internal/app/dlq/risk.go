@@ -18,8 +18,10 @@ const (
 	Duplicates = "duplicates"
 	// Dropped means that an operator has seen the record, and may drop it as a repetition.
 	Dropped = "dropped"
-	// Overwrites means that an old row may replace a newer one, or a new group an expired one.
+	// Overwrites means that an old row may replace a newer one.
 	Overwrites = "overwrites"
+	// Expired means that the record may start a group again after its TTL.
+	Expired = "expired"
 	// Late means that the record is probably behind the watermark.
 	Late = "late"
 	// Copies means that a dead letter is sent in place of an input record that is gone.
@@ -27,7 +29,7 @@ const (
 )
 
 // Risks returns the names of all risks.
-func Risks() []string { return []string{Duplicates, Dropped, Overwrites, Late, Copies} }
+func Risks() []string { return []string{Duplicates, Dropped, Overwrites, Expired, Late, Copies} }
 
 // Risk is a possible harm of redriving some dead letters.
 type Risk struct {
@@ -126,7 +128,7 @@ func (r *run) risksOfTopic(ctx context.Context, topic string) (risks []Risk) {
 		risks = append(risks, Risk{Name: Overwrites, Reason: reason})
 	}
 	if reason := r.restartsGroup(ctx, topic); reason != "" {
-		risks = append(risks, Risk{Name: Overwrites, Reason: reason})
+		risks = append(risks, Risk{Name: Expired, Reason: reason})
 	}
 	for i := range r.Graph.Sources {
 		if s := &r.Graph.Sources[i]; s.Reads(topic) && s.OnLate != nil {

@@ -130,7 +130,7 @@ var (
 		"certs init DIR --name weir-0 -o json", "dev FILE --input orders=RECORDS -o json",
 	}
 	secondCommands = []string{
-		"dlq list FILE -o json", "dlq redrive FILE --dry-run --accept duplicates,overwrites -o json",
+		"dlq list FILE -o json", "dlq redrive FILE --dry-run --accept duplicates -o json",
 		"topics create FILE --dry-run -o json",
 	}
 	thirdCommands = []string{"plan FILE --against FILE -o json"}
@@ -155,6 +155,9 @@ func compareCommandOutput(j *job, r *release) {
 			args := strings.Fields(command)
 			for i := range args {
 				args[i] = paths.Replace(args[i])
+			}
+			if version == current && strings.HasPrefix(command, "dlq redrive") {
+				args = append(args, "--accept=expired") // the releases do not know this risk
 			}
 			s.addJSON(t, "weir "+command, version.run(t, args...))
 		}
