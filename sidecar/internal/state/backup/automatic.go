@@ -48,18 +48,23 @@ func PruneAutomatic(ctx context.Context, c *checkpoint.Catalog, origin *checkpoi
 }
 
 // surplus returns the automatic savepoints that are beyond the limits. names has the newest first.
+//
+// The period of a savepoint begins with the next newer one. Its own time is that of its checkpoint,
+// which is long before the edit if the job was stopped.
 func surplus(ctx context.Context, c *checkpoint.Catalog, names []string) (old []string, _ error) {
 	var bytes int64
+	superseded := time.Now()
 	for i, name := range names {
 		saved, err := c.Automatic(ctx, name)
 		if err != nil && !errors.Is(err, checkpoint.ErrUnreadable) {
 			return nil, err
 		}
+		recent := saved != nil && time.Since(superseded) < automaticPeriod
 		if saved != nil {
 			bytes += saved.Bytes
+			superseded = saved.Taken
 		}
 
-		recent := saved != nil && time.Since(saved.Taken) < automaticPeriod
 		if i >= minAutomatic && (!recent || i >= maxAutomatic || bytes > automaticBytes) {
 			old = append(old, name)
 		}
