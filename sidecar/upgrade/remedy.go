@@ -124,7 +124,7 @@ func (f *remedyFinder) works(ctx context.Context, c *candidate, topic string) bo
 	}
 
 	s := stored.Continuing(&f.job.Settings, c.State)
-	list, err := stored.Transitions(s, c.State)
+	list, err := stored.RebuildTransitions(s, c.State)
 	kept := slices.DeleteFunc(slices.Clone(f.selection.Unchanged), func(other string) bool { return other == topic })
 	loses := func(t topology.Transition) bool { return len(t.Losses())+len(t.Nulls()) > 0 }
 	if err != nil || slices.ContainsFunc(repair.NeededTransitions(s.Graph, c.State, kept, list), loses) {

@@ -36,6 +36,7 @@ func TestARebuildFromASavepointCorrectsAFormulaWithoutAnAlias(t *testing.T) {
 			r.awaitInput(wrong)
 
 			r.says("v1", []string{"plan", right, "--against=checkpoint"}, exitDecide)
+			r.says("v1", []string{"plan", right, "--against=savepoint:monday"}, exitDecide)
 			finish := r.roll("rebuild", right, "--from=monday", "--yes")
 			r.run(right)
 			finish()
@@ -56,4 +57,33 @@ func TestASavepointContinuesNoOtherAggregate(t *testing.T) {
 		edited := r.script("INSERT INTO totals SELECT " + query + ";")
 		r.says("v1", []string{"rebuild", edited, "--from=monday", "--dry-run"}, exitDecide, "savepoint monday has")
 	}
+}
+
+func TestAStartFromASavepointRefusesAnotherArgumentWithoutAnAlias(t *testing.T) {
+	t.Parallel()
+	const query = "INSERT INTO totals SELECT k, SUM(%s) FROM orders GROUP BY k;"
+	r := newRepairRig(t, kafkatest.Fake(t, kfake.NumBrokers(1)).Endpoint, 0)
+	file, edited := r.script(fmt.Sprintf(query, "amount")), r.script(fmt.Sprintf(query, "amount % 50"))
+	r.order("a", 1)
+	r.run(file)
+	r.awaitTotals("a=1")
+	r.says("v1", []string{"savepoint", "create", file, "monday"}, exitFine)
+	r.crash()
+	r.says("v1", []string{"run", edited, "--from-savepoint=monday"}, exitDecide, "--accept-nulls=totals")
+}
+
+func TestTheRemedyCorrectsAFormulaWithoutAnAlias(t *testing.T) {
+	r := newMarketRig(t)
+	const query = "SELECT 1, SUM(%s) FROM buys WHERE n < %d"
+	r.buy(1, 1, 1)
+	r.deploy(r.with(fmt.Sprintf(query, "n", 1000)))
+	r.trim("buys", 1)
+	r.deploy(r.with(fmt.Sprintf(query, "n", 2000)))
+	r.buy(1, 1, 70)
+	r.settle()
+
+	fixed, from := r.with(fmt.Sprintf(query, "n % 50", 2000)), r.savepoints()[0]
+	r.refuses([]string{"rebuild", fixed}, "--from "+from)
+	r.repair("rebuild", fixed, "--from", from)
+	r.want("1=21")
 }

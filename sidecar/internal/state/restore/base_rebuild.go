@@ -179,7 +179,7 @@ func (b rebuilder) startOver(ctx context.Context, plan plannedRebuild) (*draft, 
 	base.Savepoint = b.last.Savepoint
 	if saved := plan.saved; saved != nil {
 		return b.load.savepoint(ctx, chosenSavepoint{
-			saved: saved, name: saved.Name, base: base, widths: plan.layout.Widths, kept: plan.Kept,
+			saved: saved, name: saved.Name, base: base, widths: plan.layout.Widths, kept: plan.Kept, rebuilds: true,
 		})
 	}
 

@@ -133,6 +133,8 @@ type chosenSavepoint struct {
 	kept []string
 	// byFlag is true for the savepoint of --from-savepoint.
 	byFlag bool
+	// rebuilds is true for the savepoint of weir rebuild --from.
+	rebuilds bool
 }
 
 // savepoint restores the state and the positions of a savepoint.
@@ -146,7 +148,11 @@ func (l *loader) savepoint(ctx context.Context, chosen chosenSavepoint) (*draft,
 	at.FromSavepoint = chosen.byFlag
 	at.Base.Cursors = stored.MergeCursors(at.Base.Cursors, s.Cursors)
 
-	at.Transitions, err = stored.Transitions(at.continuing, s)
+	compare := stored.Transitions
+	if chosen.rebuilds {
+		compare = stored.RebuildTransitions
+	}
+	at.Transitions, err = compare(at.continuing, s)
 	if err == nil {
 		err = l.checkLoss(at, s, repair.NeededTransitions(at.continuing.Graph, s, chosen.kept, at.Transitions))
 	}

@@ -26,6 +26,16 @@ func Continuing(s *settings.Settings, from State) *settings.Settings {
 // stored state. An operator without entries loses nothing. A new table that would lack earlier
 // rows has no stored state, and still counts as a loss.
 func Transitions(s *settings.Settings, from State) ([]topology.Transition, error) {
+	return transitions(s, from, false)
+}
+
+// RebuildTransitions is Transitions for the state from which a rebuild replays. A rebuild corrects
+// formulas, so an aggregate without an alias may continue with another argument.
+func RebuildTransitions(s *settings.Settings, from State) ([]topology.Transition, error) {
+	return transitions(s, from, true)
+}
+
+func transitions(s *settings.Settings, from State, rebuilding bool) ([]topology.Transition, error) {
 	before, err := topology.ParseBlueprint(from.Blueprint())
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", from, err)
@@ -35,7 +45,7 @@ func Transitions(s *settings.Settings, from State) ([]topology.Transition, error
 	}
 	before.NoteClocks(from.Offsets())
 	before.InFlight = hasInFlight(from)
-	_, before.Saved = from.(Savepoint)
+	before.Saved = rebuilding
 	list := compare(s, from, before)
 	for declineConversions(flagsFor(s, list), before, list) {
 		list = compare(s, from, before)

@@ -54,7 +54,7 @@ type Blueprint struct {
 	Dropping []string `json:"-"`
 	// InFlight tells a stored blueprint that its checkpoint has in-flight records.
 	InFlight bool `json:"-"`
-	// Saved tells a stored blueprint that it belongs to a savepoint. An aggregate of SQL then continues
+	// Saved tells a stored blueprint that a rebuild starts from it. An aggregate of SQL then continues
 	// with another argument even if it has no alias.
 	Saved bool `json:"-"`
 	// Cutoffs tells which windows have an incomplete input.
