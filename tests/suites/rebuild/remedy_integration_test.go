@@ -14,6 +14,7 @@ import (
 // first orders the broker has deleted. The repair takes its flags from the refusal of a plain rebuild.
 func TestTheMessagesLeadToTheRightTotal(t *testing.T) {
 	c := newCluster(t, script, kafkatest.Private(), quickRetention)
+	c.configure(c.job+"-totals", "min.compaction.lag.ms", "259200000") // as weir topics create does
 	wrong, right := c.file(refund+1), c.file(refund)
 	for i := range c.members {
 		c.start(i, right)
