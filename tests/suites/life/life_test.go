@@ -19,8 +19,19 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m, goleak.IgnoreAnyFunction("github.com/hashicorp/raft.(*deferError).Error"))
 }
 
-func TestLivesWithFaults(t *testing.T)  { runTheme(t, "faults", 1, 1) }
-func TestLivesWithLookups(t *testing.T) { runTheme(t, "lookups", 2, 2) }
+func TestLivesWithRepairs(t *testing.T) {
+	counts := runTheme(t, "repairs", 2, 4)
+	for _, command := range []string{"rebuild", "rollback"} {
+		tried := counts[command+" done"] + counts[command+" refused"]
+		if corrected := counts[command+" corrected rows"]; corrected < tried/4 {
+			t.Errorf("only %d of %d runs of weir %s have corrected rows", corrected, tried, command)
+		}
+	}
+}
+
+func TestLivesWithFaults(t *testing.T)     { runTheme(t, "faults", 1, 1) }
+func TestLivesWithLookups(t *testing.T)    { runTheme(t, "lookups", 2, 2) }
+func TestLivesWithEverything(t *testing.T) { runTheme(t, "everything", 3, 1) }
 
 func TestWrittenLives(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.txt")
