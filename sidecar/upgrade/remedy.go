@@ -47,7 +47,8 @@ type remedyFinder struct {
 func (r *Rebuild) findRemedy(ctx context.Context, last *checkpoint.Manifest, refused bool) {
 	topics := slices.DeleteFunc(r.job.Settings.Graph.Outputs(nil), func(topic string) bool {
 		treatment := r.request.Scope.Of(topic).Treatment
-		return !refused && treatment != checkpoint.Kept && treatment != checkpoint.Lossy
+		isCorrected := !refused && treatment != checkpoint.Kept && treatment != checkpoint.Lossy
+		return isCorrected || r.job.Settings.Graph.SinkOf(topic) == nil
 	})
 	if r.selection == nil || len(topics) == 0 {
 		return

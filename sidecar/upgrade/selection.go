@@ -107,8 +107,9 @@ func (j *Job) replayedInputs(ctx context.Context, from, to []record.Position, ke
 
 // KeepsAll reports whether the rebuild corrects no output.
 func (r *Rebuild) KeepsAll() bool {
-	isReplayed := func(d Decision) bool { return d.Treatment != checkpoint.Kept }
-	return len(r.Decisions) > 0 && !slices.ContainsFunc(r.Decisions, isReplayed)
+	scope := r.request.Scope // unlike r.Decisions, it has no topics of dead letters
+	isReplayed := func(d checkpoint.Decision) bool { return d.Treatment != checkpoint.Kept }
+	return scope != nil && len(scope.Decisions) > 0 && !slices.ContainsFunc(scope.Decisions, isReplayed)
 }
 
 // checkEffect refuses a rebuild that would only pause the job and displace a savepoint.

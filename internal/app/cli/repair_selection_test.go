@@ -98,6 +98,8 @@ func TestASecondRepairKeepsTheFirst(t *testing.T) {
 
 func TestARebuildThatCanCorrectNothingNamesTheSavepoint(t *testing.T) {
 	r := newMarketRig(t)
+	r.tables = strings.Replace(marketTables, "'json'",
+		"'json', 'weir.on_error' = 'dead_letter', 'weir.dead_letter' = 'c'", 1)
 	good := r.with(fmt.Sprintf(sold, allBuys))
 	r.buy(1, 1, 1)
 	r.deploy(good)
@@ -163,6 +165,24 @@ func TestATrimmedTableComesFromTheState(t *testing.T) {
 			r.want("20=2", "1=1 2=20 3=30", "20=2 30=1")
 		})
 	}
+}
+
+func TestAJoinWithAStreamNeedsOnlyTheStoredRows(t *testing.T) {
+	r := newMarketRig(t)
+	const joined = "SELECT price, COUNT(n) * %d FROM items i LEFT JOIN buys ON item = i.id GROUP BY price"
+	r.setItem(1, 10, "x")
+	r.setItem(2, 20, "x")
+	r.buy(1, 1, 1)
+	r.deploy(r.with(fmt.Sprintf(joined, 1), fmt.Sprintf(byPrice, "id > 1")))
+	r.trim("items", 2)
+	r.repair("rebuild", r.with(fmt.Sprintf(joined, 2), fmt.Sprintf(byPrice, "id > 1")))
+	r.want("10=2 20=0", "20=1")
+
+	r.trim("buys", 1)
+	r.repair("rebuild", r.with(fmt.Sprintf(joined, 2), fmt.Sprintf(byPrice, "id > 0")))
+	r.setItem(1, 30, "x")
+	r.buy(1, 2, 1)
+	r.want("20=2 30=2", "20=1 30=1")
 }
 
 func TestTheReplayOfACompactedStreamNeedsConsent(t *testing.T) {

@@ -28,7 +28,7 @@ type evidence struct {
 
 // decide returns the treatment of the output. Whatever no rule proves safe is Lossy.
 func (e *evidence) decide() checkpoint.Decision {
-	if e.keep && e.unchanged {
+	if e.keep && e.unchanged && (e.lost == nil || e.lost.Obstacle == "") { // otherwise --also cannot correct it
 		return e.decision(checkpoint.Kept, nil, "the query is unchanged; --also "+e.topic+" includes it")
 	}
 	if e.lost == nil {

@@ -152,7 +152,7 @@ func NeededTransitions(
 
 func cannotKeep(topic, reason string) error {
 	refusal := refuse("topic %[1]s needs its former state in place of missing input, but %[2]s; "+
-		"add the changed query with a new topic by weir upgrade, rebuild --from a savepoint, "+
+		"deploy the change as an ordinary edit with weir upgrade, rebuild --from a savepoint, "+
 		"or let the topic lose history with --accept=%[3]s:%[1]s", topic, reason, LostHistory)
 	return &KeepError{RefusedError: refusal, Topic: topic, Cause: reason}
 }

@@ -30,7 +30,7 @@ func (e *edit) canUseRows(source string) bool {
 	if err != nil {
 		return false
 	}
-	list, err := stored.Transitions(e.Settings, rows)
+	list, err := stored.RebuildTransitions(e.Settings, rows)
 	return err == nil && topology.NeedsOnlyRows(g, source, list)
 }
 

@@ -31,7 +31,7 @@ func (l *loader) tables(ctx context.Context, at *draft, t storedTables) error {
 		}
 	}
 
-	at.Transitions, err = stored.Transitions(at.continuing, from)
+	at.Transitions, err = stored.RebuildTransitions(at.continuing, from)
 	if err != nil {
 		return err
 	}

@@ -37,6 +37,23 @@ func (p *planner) streamToKeep(o *dag.OperatorNode) *action.KeepStream {
 	return nil
 }
 
+// replaysStream reports whether o is a new join of a table with a stream that a rebuild reads from
+// its beginning. The current rows of the table then determine its results.
+func (p *planner) replaysStream(o *dag.OperatorNode) bool {
+	join, ok := o.Compiled.State.(action.Rejoiner)
+	if !ok || !p.before.Saved || p.list.To(o.Name).From != "" || o.Compiled.MakesFinal {
+		return false
+	}
+	side, ok := join.RejoinedSide(o.Compiled.State)
+	if !ok || p.now.Operator(o.Name).Copied || p.followsExpiry(p.now, o.Name) {
+		return false
+	}
+	return !slices.ContainsFunc(blueprint.GraphOf(p.now).Sources, func(s dag.SourceNode) bool {
+		resumes := s.Rows == nil && blueprint.Resumes(p.before, s.Name)
+		return resumes && blueprint.Reaches(p.now, s.Name, o.InputsBySide()[side])
+	})
+}
+
 // storesAlike reports whether two joins get the same rows on one side, and store them under the
 // same keys.
 func (p *planner) storesAlike(was, is *blueprint.OperatorBlueprint, side int) bool {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/weirstream/weir/internal/formats/backfill"
 	"github.com/weirstream/weir/internal/formats/stepname"
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
@@ -55,6 +56,10 @@ func (p *planner) compute(o *dag.OperatorNode, stored []string) error {
 		return nil
 	}
 
+	if p.replaysStream(o) {
+		p.work.Version = backfill.SecondVersion
+		return p.computeTable(o, p.scanAll(stored))
+	}
 	switch p.kindOf(p.now, o.Name) {
 	case action.TableMaker:
 		return p.computeTable(o, p.scanAll(stored))
