@@ -15,7 +15,7 @@ func (filling) Filling() bool { return true }
 
 func withFillingState(o Options) *Subtask {
 	o.Now = time.Now
-	return &Subtask{opts: o, keyed: keyedSteps{{state: filling{}}}, reporter: newReporter(&o)}
+	return &Subtask{opts: o, keyed: keyedSteps{{state: filling{}}}, reporter: newReporter(&o), stats: new(Stats)}
 }
 
 // TestFillingStateAsksForABarrier once, and again only when that has come.
