@@ -3,6 +3,7 @@ package checkpoint
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -57,9 +58,10 @@ func TestDocumentsMatchTheirGoldenFiles(t *testing.T) {
 		if err := decodeDocument(golden, got); err != nil || !reflect.DeepEqual(got, want) {
 			t.Errorf("%s is read as %+v (%v)", file, got, err)
 		}
-		later := bytes.Replace(golden, []byte(`"version":1`), []byte(`"version":2`), 1)
+		_, latest := versionsOf(want)
+		later := bytes.Replace(golden, []byte(`"version":1`), fmt.Append(nil, `"version":`, latest+1), 1)
 		if err := decodeDocument(later, got); !errors.Is(err, ErrVersion) {
-			t.Errorf("%s with version 2: %v", file, err)
+			t.Errorf("%s with version %d: %v", file, latest+1, err)
 		}
 		if err := decodeDocument(bytes.Replace(golden, []byte("00"), []byte("01"), 1), got); err == nil {
 			t.Errorf("%s is read after a change", file)
