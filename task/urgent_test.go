@@ -15,7 +15,9 @@ func (filling) Filling() bool { return true }
 
 func withFillingState(o Options) *Subtask {
 	o.Now = time.Now
-	return &Subtask{opts: o, keyed: keyedSteps{{state: filling{}}}, reporter: newReporter(&o), stats: new(Stats)}
+	s := &Subtask{opts: o, keyed: keyedSteps{{state: filling{}}}, reporter: newReporter(&o)}
+	s.stats.detail = new(detail)
+	return s
 }
 
 // TestFillingStateAsksForABarrier once, and again only when that has come.
