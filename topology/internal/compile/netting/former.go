@@ -15,7 +15,7 @@ func KeepFormerRows(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
 	for i := range g.Sinks {
 		k := &g.Sinks[i]
 		for _, input := range k.From { // a late tombstone could delete the row of another input
-			urgent[input] = urgent[input] || g.HasOtherWriters(k)
+			urgent[input] = urgent[input] || g.HasOtherWriters(k) || repeatsEachRecord(g, k)
 		}
 	}
 

@@ -19,12 +19,26 @@ func (s Sinks) HoldOf(g *dag.Graph, topic string) deletion.Hold {
 	switch {
 	case len(writers) == 0, anyWriter(func(k *dag.SinkNode) bool { return !g.WritesRows(k) }):
 		return deletion.HoldNone
+	case !s.WithGaps[writers[0].Name] && !anyWriter(func(k *dag.SinkNode) bool { return !repeatsEachRecord(g, k) }):
+		return deletion.HoldNone
 	case g.EveryUpdate, anyWriter(func(k *dag.SinkNode) bool { return k.Encoding.EveryUpdate }):
 		return deletion.HoldFailed
 	case s.WithGaps[writers[0].Name], FeedsPostgres(g, topic) && anyWriter(s.hasObstacle):
 		return deletion.HoldAll
 	}
 	return deletion.HoldFailed
+}
+
+// repeatsEachRecord reports whether k writes only to Kafka, and gets all changes in the order of event
+// time. The same input must then give the same records, and a held tombstone would make them depend on
+// the checkpoints.
+func repeatsEachRecord(g *dag.Graph, k *dag.SinkNode) bool {
+	upstream := g.Feeding(k.From)
+	isUntimed := func(in dag.SinkInput) bool { return !in.Shape.Timed }
+	sortsOnDemand := func(s dag.SourceNode) bool { return upstream[s.Name] && s.OrderOnDemand }
+	takesArrivals := func(o dag.OperatorNode) bool { return upstream[o.Name] && o.Compiled.Arrival }
+	return k.Postgres == nil && !slices.ContainsFunc(k.Inputs, isUntimed) &&
+		!slices.ContainsFunc(g.Sources, sortsOnDemand) && !slices.ContainsFunc(g.Operators, takesArrivals)
 }
 
 func (s Sinks) hasObstacle(k *dag.SinkNode) bool { return s.Obstacles[k.Name] != "" }
