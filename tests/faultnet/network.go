@@ -36,8 +36,11 @@ type state struct {
 	changed chan struct{}
 }
 
-// New makes a network without instances, on which nothing fails. below carries its bytes.
-func New(below tcp.Network) *Network {
+// New makes a network without instances, on which nothing fails.
+func New() *Network { return NewOn(tcp.System{}) }
+
+// NewOn is New for a network whose bytes travel over below.
+func NewOn(below tcp.Network) *Network {
 	n := &Network{below: below}
 	n.mu.links, n.mu.routes = map[*link]struct{}{}, map[route]*state{}
 	return n

@@ -11,7 +11,6 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/weirstream/weir/internal/base/tcp"
 	"github.com/weirstream/weir/internal/remote/peer"
 )
 
@@ -19,7 +18,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // three are instances a, b and c that send back what they get.
 func three(t *testing.T) (*Network, map[string]*peer.Node) {
-	n, nodes := New(tcp.System{}), map[string]*peer.Node{}
+	n, nodes := New(), map[string]*peer.Node{}
 	ctx, cancel := context.WithCancel(context.Background())
 	var served []chan error
 	t.Cleanup(func() {

@@ -38,7 +38,7 @@ type instance struct {
 
 func newDeployment(t *testing.T, network *virtual.Network, broker string, instances int) *deployment {
 	d := &deployment{
-		t: t, network: network, links: faultnet.New(network), log: io.Discard, dir: t.TempDir(),
+		t: t, network: network, links: faultnet.NewOn(network), log: io.Discard, dir: t.TempDir(),
 		client: &http.Client{Transport: &http.Transport{DialContext: network.Dial, DisableKeepAlives: true}},
 	}
 	t.Cleanup(d.links.Close)

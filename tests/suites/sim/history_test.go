@@ -145,7 +145,7 @@ func TestTheHistoryOfCoordinatorsIsLinearizable(t *testing.T) { virtual.Run(t, c
 func checkHistory(t *testing.T, network *virtual.Network) {
 	seed, rounds := testrun.Number(t, "SEED", 1), testrun.Number(t, "ROUNDS", 4)
 	c := &coordinators{
-		t: t, below: network, network: faultnet.New(network), dir: t.TempDir(), history: &history{begin: time.Now()},
+		t: t, below: network, network: faultnet.NewOn(network), dir: t.TempDir(), history: &history{begin: time.Now()},
 		nodes: make([]*coordinating, instances),
 	}
 	t.Cleanup(c.network.Close)

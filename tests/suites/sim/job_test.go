@@ -53,7 +53,7 @@ type instance struct {
 
 func newJob(t *testing.T, network *virtual.Network, scene scene, log io.Writer) *job {
 	n := scene.instances
-	j := &job{t: t, broker: kafkatest.FakeOn(t, network).Endpoint, network: faultnet.New(network)}
+	j := &job{t: t, broker: kafkatest.FakeOn(t, network).Endpoint, network: faultnet.NewOn(network)}
 	t.Cleanup(j.network.Close)
 	j.in = j.broker.CreateTopic("in", partitions)
 	counts, copies := j.broker.CreateTopic("counts", 4), j.broker.CreateTopic("copies", 2)
