@@ -20,10 +20,10 @@ const (
 	maxBody = 128 << 20
 )
 
-// The memory overhead of a received batch: the approximate sizes of a record.Batch with its queue
-// entry, a record.Record and a record.Header.
+// The memory overhead of a batch: the approximate sizes of a record.Batch with its queue entry,
+// a record.Record and a record.Header.
 const (
-	batchWeight  = 216
+	batchWeight  = 384
 	recordWeight = 120
 	headerWeight = 48
 )

@@ -126,7 +126,8 @@ func TestWhatWaitsIsWhatIsCounted(t *testing.T) {
 			right.await(to.Full)
 			continue
 		}
-		from.Send(Message{Batch: records(1, 10)})
+		from.Append(left.mesh, &records(1, 10).Records[0])
+		from.Flush()
 	}
 	if held, counted := heap()-before, from.Bytes()+to.Bytes(); held > 3*counted+limit {
 		t.Errorf("the channel counts %d bytes, the process has %d more than before", counted, held)

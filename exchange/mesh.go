@@ -114,8 +114,13 @@ func (m *Mesh) Bytes(edge int) (n int64) {
 // Take returns an empty batch to fill and send.
 func (m *Mesh) Take() *record.Batch { return m.TakeFor(0) }
 
-// TakeFor is Take with room for the given number of records.
-func (m *Mesh) TakeFor(records int) *record.Batch { return m.spare.sized(records) }
+// TakeFor is Take with room for the given number of records. The batch counts its own memory, which
+// exceeds that of a small record.
+func (m *Mesh) TakeFor(records int) *record.Batch {
+	b := m.spare.sized(records)
+	b.Bytes = batchWeight
+	return b
+}
 
 // Recycle takes back a received batch whose records were processed. Their bytes are overwritten.
 func (m *Mesh) Recycle(b *record.Batch) { m.spare.put(b) }
