@@ -40,10 +40,19 @@ func (c *Consumer) linger(bytes int) time.Duration {
 	}
 	if due := c.barrier.Load(); due != nil {
 		if left := time.Until(*due); left > -o.Linger { // a barrier that is more overdue is unpredictable
-			return min(max(left-o.Linger, 0), o.Linger)
+			return min(max(left-o.Linger, 0), c.longestLinger())
 		}
 	}
 	return o.Linger
+}
+
+// longestLinger applies while the next barrier is far. With lookups, each response also costs a request
+// for the ends of the tables, so there are half as many fetches.
+func (c *Consumer) longestLinger() time.Duration {
+	if c.tables.sources.Load() != nil {
+		return 2 * c.opts.Linger
+	}
+	return c.opts.Linger
 }
 
 // lingerFor waits for d, or until a stream waits for a fetch of its table.
