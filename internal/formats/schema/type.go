@@ -43,6 +43,9 @@ const (
 type Type struct {
 	Kind     Kind
 	Nullable bool
+	// NullableIfNew marks the element of a List or a Map that a derived Avro schema lets be null, unless
+	// the earlier schema of the subject has it without. A registry or a consumer may refuse that change.
+	NullableIfNew bool `json:"-"`
 	// Precision is the number of digits of a Decimal, and 0 if that is not limited. Scale is the
 	// number of digits after the point: 3, 6 or 9 for the kinds of time.
 	Precision, Scale int

@@ -112,7 +112,8 @@ func (d *deriver) element(name string, t *schema.Type, before *node) (any, error
 	if before != nil {
 		before = before.element
 	}
-	tree, _, err := d.derive(name, t.Element, before, false)
+	nullable := before == nil && t.Element != nil && t.Element.NullableIfNew
+	tree, _, err := d.derive(name, t.Element, before, nullable)
 	if err != nil {
 		return nil, within("[]", err)
 	}

@@ -83,7 +83,7 @@ func (e *encoder) array(dst []byte, n *node, value []byte, depth int) ([]byte, e
 	start, count := len(dst), 0
 	err := lazyjson.Elements(value, func(element []byte) (err error) {
 		if dst, err = e.value(dst, n.element, element, depth); err != nil {
-			return within("["+strconv.Itoa(count)+"]", err)
+			return within("["+strconv.Itoa(count)+"]", elementError(element, err))
 		}
 		count++
 		return nil
@@ -91,11 +91,20 @@ func (e *encoder) array(dst []byte, n *node, value []byte, depth int) ([]byte, e
 	return closeBlock(dst, start, count), err
 }
 
+// elementError adds the remedy for a null in an array or a map whose schema has none.
+func elementError(element []byte, err error) error {
+	if element[0] != 'n' || errors.Is(err, errTooLarge) {
+		return err
+	}
+	return fmt.Errorf("%w; remove the nulls, or register a schema whose elements may be null and set schema.version "+
+		"('weir.schema.version' in SQL)", err)
+}
+
 func (e *encoder) entries(dst []byte, n *node, value []byte, depth int) ([]byte, error) {
 	start, count := len(dst), 0
 	err := lazyjson.Members(value, func(key, element []byte) (err error) {
 		if dst, err = e.value(appendSized(dst, key), n.element, element, depth); err != nil {
-			return within(string(key), err)
+			return within(string(key), elementError(element, err))
 		}
 		count++
 		return nil

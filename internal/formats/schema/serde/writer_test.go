@@ -214,3 +214,33 @@ func TestWriterMistakes(t *testing.T) {
 		expectOptionError(t, err, c.option, c.want)
 	}
 }
+
+func TestOnlyNewListsAndMapsTakeNulls(t *testing.T) {
+	withElements := func(element schema.Type, kinds ...schema.Kind) *schema.Type {
+		typ := stream("old", "added")
+		typ.Fields = typ.Fields[:len(kinds)]
+		for i, kind := range kinds {
+			typ.Fields[i].Type = &schema.Type{Kind: kind, Element: &element}
+		}
+		return typ
+	}
+	released, current := schema.Type{Kind: schema.Int}, schema.Type{Kind: schema.Int, NullableIfNew: true}
+	r, o := newRig(t), serde.Options{Format: serde.Avro, Topic: "orders"}
+	first := write(t, r.Catalog, o, withElements(released, schema.List), `{"old":[1]}`)
+	r.setLevel("FULL_TRANSITIVE")
+
+	for range 2 { // the second round follows a later version
+		again := write(t, r.Catalog, o, withElements(current, schema.List), `{"old":[1]}`)
+		if !bytes.Equal(again.Value, first.Value) {
+			t.Errorf("the running job writes %x, earlier %x", again.Value, first.Value)
+		}
+		write(t, r.Catalog, o, withElements(current, schema.List, schema.Map), `{"old":[1],"added":{"a":null}}`)
+	}
+	r.expectVersions("orders-value", 2, 1)
+
+	w := must(r.Writer(t.Context(), o, "shop.Order", withElements(current, schema.List)))
+	_, err := must(w.NewEncoder()).Encode(nil, []byte(`{"old":[null]}`))
+	if err == nil || !strings.Contains(err.Error(), "schema.version") {
+		t.Errorf("the error lacks the remedy: %v", err)
+	}
+}

@@ -7,7 +7,7 @@ INSERT INTO copies SELECT total * 2, paid, buyer FROM orders;
 
 CREATE TABLE totals (name STRING PRIMARY KEY NOT ENFORCED, total DECIMAL(12,2), paid TIMESTAMP(3), days ARRAY<DATE>)
 WITH ('connector' = 'upsert-kafka', 'topic' = 'totals', 'key.format' = 'raw', 'value.format' = 'avro-confluent');
-INSERT INTO totals SELECT buyer.name, SUM(total), MAX(paid), ARRAY[DATE '2026-02-01'] FROM orders GROUP BY buyer.name;
+INSERT INTO totals SELECT buyer.name, SUM(total), MAX(paid), ARRAY[DATE '2026-02-01', NULL] FROM orders GROUP BY buyer.name;
 
 CREATE TABLE stamped (`timestamp` TIMESTAMP_LTZ(3) METADATA, name STRING, headers MAP<STRING, STRING> METADATA)
 WITH ('connector' = 'kafka', 'topic' = 'stamped', 'format' = 'avro-confluent');

@@ -10,8 +10,8 @@ tests:
         - value: {total: 0.20, paid: "2026-01-31T08:00:00.120000Z", buyer: {name: a}}
         - value: {total: 0.40, paid: null, buyer: {name: a}}
       totals:
-        - {key: a, value: {name: a, total: 0.10, paid: "2026-01-31T08:00:00.120Z", days: ["2026-02-01"]}}
-        - {key: a, value: {name: a, total: 0.30, paid: "2026-01-31T08:00:00.120Z", days: ["2026-02-01"]}}
+        - {key: a, value: {name: a, total: 0.10, paid: "2026-01-31T08:00:00.120Z", days: ["2026-02-01", null]}}
+        - {key: a, value: {name: a, total: 0.30, paid: "2026-01-31T08:00:00.120Z", days: ["2026-02-01", null]}}
       stamped:
         - {value: {name: a}, headers: {origin: t1}, timestamp: "2026-01-31T08:00:00.120Z"}
         - {value: {name: a}, headers: {}, timestamp: 2000}

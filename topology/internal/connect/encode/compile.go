@@ -238,9 +238,10 @@ func setField(r *schemas.Resolver, record *schema.Type, a verb.Arg, closed bool)
 	return true
 }
 
-// makeMembersOptional lets each record within t, and each of its fields, be null.
+// makeMembersOptional lets each record within t, each of its fields, and each element be null.
 func makeMembersOptional(t *schema.Type) {
 	if t.Element != nil {
+		t.Element.NullableIfNew = true
 		makeMembersOptional(t.Element)
 	}
 	for _, f := range t.Fields {
