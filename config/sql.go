@@ -28,6 +28,8 @@ type script struct {
 	text     syntax.Source
 	pipeline *lower.Pipeline
 	warnings []Fault
+	// advice has those of the warnings that show no mistake.
+	advice []Fault
 	// linesBefore and indent place a script that is a block of the pipeline file.
 	linesBefore, indent int
 }
@@ -111,6 +113,9 @@ func (d *document) lowerScript(s *script, file *yaml.Node) *yaml.Node {
 	}
 	for _, w := range report.Warnings {
 		s.warnings = append(s.warnings, s.fault(w))
+		if w.IsAdvice {
+			s.advice = append(s.advice, s.fault(w))
+		}
 	}
 	if s.pipeline == nil {
 		return nil
@@ -241,6 +246,10 @@ func (d *document) inScript(f Fault) Fault {
 			f.Message += "; a script sets it with SET 'weir." + f.Key + "' = '...'"
 		}
 		return f
+	}
+	option := parts[len(parts)-1]
+	if parts[0] == "sources" && (option == "dead_letter" || option == "late_topic") && d.nodes[f.Key] == nil {
+		return d.script.fault(*syntax.Errorf(at, "the policy 'dead_letter' needs a topic; add 'weir.%s' = 'TOPIC'", option))
 	}
 	moved := d.script.fault(syntax.Error{Pos: at, Message: f.Message})
 	if !strings.HasPrefix(f.Key, "operators.") { // the other keys are options that the author wrote

@@ -16,6 +16,12 @@ func (d *document) warnings(c *Config) []Fault {
 	return slices.Concat(d.environmentWarnings(), c.tracingWarnings(), d.lint(c, nil))
 }
 
+// IsAdvice reports whether one of c.Warnings only describes a default or an option without effect. A job
+// logs such a warning, and stays healthy.
+func (c *Config) IsAdvice(warning Fault) bool {
+	return c.doc != nil && c.doc.script != nil && slices.Contains(c.doc.script.advice, warning)
+}
+
 // lint returns the warnings about the expressions of c, in the order of the file. members is
 // topology.LintOptions.Members.
 func (d *document) lint(c *Config, members map[string][]string) []Fault {

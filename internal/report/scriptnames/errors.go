@@ -1,6 +1,7 @@
 package scriptnames
 
 import (
+	"errors"
 	"regexp"
 
 	"github.com/weirstream/weir/internal/report/columnerror"
@@ -21,6 +22,9 @@ func (n *Names) Failure(step string, err error) error {
 
 // Explain returns the error of a step for a message. A column replaces any generated field.
 func (n *Names) Explain(step string, err error) error {
+	if errors.Is(err, ErrKeylessRow) && n.Of(step).Line > 0 {
+		return keylessRowError{}
+	}
 	field, cause := columnerror.Split(err)
 	if origin, known := n.Of(step).Fields[field]; known {
 		return columnerror.Join(origin.Column, cause)

@@ -48,7 +48,12 @@ type Item struct {
 	Line int
 	// Fields has the origin of each field that the item computes.
 	Fields map[string]Origin
+	// Summary is zero unless the item holds the state of its clause.
+	Summary Summary
 }
+
+// Summary tells a reader what a clause stores, for how long, and when it writes its results.
+type Summary struct{ Stores, Lifetime, Writes string }
 
 // Origin is the part of a script that a field comes from.
 type Origin struct {

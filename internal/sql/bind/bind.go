@@ -111,9 +111,12 @@ func (b *Binder) Bind(names Resolver, e *syntax.Expr) *expr.Expr {
 		bound = bindUnrepeatable(b, names, e)
 	case e.Kind == syntax.Call:
 		warnOfNullComparison(b, e)
+		warnOfGroupReference(b, e)
 		if bound = b.shorthand(names, e); bound == nil {
 			bound = b.call(names, e)
 		}
+	case e.Kind == syntax.ArrayQuery:
+		bound = bindArrayQuery(b, names, e)
 	case e.Kind == syntax.Subquery:
 		bound = b.Refuse(e.Pos, "a subquery in this place", "move it to WHERE, HAVING or a SELECT list")
 	default:
@@ -240,6 +243,9 @@ func (b *Binder) Apply(at syntax.Pos, name string, args ...*expr.Expr) *expr.Exp
 		if !heldAlike(arg.Type, to) {
 			converted[i] = expr.CastTo(arg, to)
 		}
+	}
+	if f.Name == function.SelectedValues {
+		return selectedValues(b, at, converted)
 	}
 	e := expr.New(expr.Call, f.Name, result, converted...)
 	e.Pos = at

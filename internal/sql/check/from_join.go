@@ -109,6 +109,14 @@ func (c *checker) unnest(q clause.Context, def *syntax.Join, left *clause.Input)
 // unnestAlone checks an UNNEST that follows no table. It returns nil after an error.
 func unnestAlone(c *checker, q clause.Context, f *syntax.From) *clause.Input {
 	at := f.Unnest.Pos
+	isOuter := func(e *syntax.Expr) bool {
+		return syntax.IsColumnName(e) && new(clause.Scope).IsOutOfReach(c.Binder, e)
+	}
+	if f.Unnest.Contains(isOuter) {
+		c.Unsupported(at, "UNNEST of an enclosing query's array in this place",
+			"use a value such as (SELECT SUM(x) FROM UNNEST(t.list) AS x), or write FROM t, UNNEST(t.list)")
+		return nil
+	}
 	single := inputOf(c, q, &syntax.Select{Pos: at})
 	in := c.unnest(q, &syntax.Join{Pos: at, Type: syntax.Inner, Right: f}, single)
 	if in != nil {

@@ -52,7 +52,7 @@ func sortOutside(c *checker, name string, s *syntax.Select) *relation.Relation {
 // needsInput reports whether e, a part of ORDER BY, has a value only inside s.
 func needsInput(e *syntax.Expr, s *syntax.Select) bool {
 	if !syntax.IsColumnName(e) {
-		return isGroupAggregate(e)
+		return isGroupAggregate(e) || e.Kind == syntax.ArrayQuery
 	}
 
 	first := e.Name

@@ -1,6 +1,8 @@
 package check
 
 import (
+	"slices"
+
 	"github.com/weirstream/weir/internal/sql/check/inserts"
 	"github.com/weirstream/weir/internal/sql/check/ranks"
 	"github.com/weirstream/weir/internal/sql/connector"
@@ -64,7 +66,7 @@ func insertInto(c *checker, target *relation.Relation, s *syntax.Insert) *relati
 	case t.IsFiles() && t.Destination.Unquoted:
 		c.Unsupported(s.Table.Pos, "writing CSV without quotes", "remove 'csv.disable-quote-character'")
 	case r.Updating && !t.Upsert:
-		c.Errorf(s.Table.Pos, "the rows of the query change, so %s needs %s", t.Name, updatesNeed(t))
+		c.Errorf(s.Table.Pos, "the rows of the query change, so %s needs %s%s", t.Name, updatesNeed(t), firstRowAdvice(r))
 	}
 	if len(c.Errors) > earlier {
 		return nil
@@ -84,7 +86,20 @@ func updatesNeed(t *tabledef.Table) string {
 	if t.Destination != nil {
 		return "'connector' = 'jdbc' and a PRIMARY KEY"
 	}
-	return "'connector' = 'upsert-kafka' and a PRIMARY KEY"
+	return "'connector' = 'upsert-kafka' and a PRIMARY KEY, with a 'key.format'"
+}
+
+// firstRowAdvice tells how to append the rows of r if they are the first rows of a stream by some time.
+// It returns "" for other queries.
+func firstRowAdvice(r *relation.Relation) string {
+	for r.Query != nil && r.Query.Group == nil {
+		r = r.Query.Input
+	}
+	ascendsInTime := func(t relation.Term) bool { return !t.Descending && t.Value.Type.IsTimestamp() }
+	if k := r.Rank; k == nil || k.Several() || k.Input.Updating || !slices.ContainsFunc(k.By, ascendsInTime) {
+		return ""
+	}
+	return "; to append only first rows, ORDER BY one column with a WATERMARK, which may be a computed column"
 }
 
 // addInsert adds an INSERT to the script. One into print counts as a SELECT.

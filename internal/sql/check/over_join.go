@@ -109,7 +109,7 @@ func (j *overJoins) check() *relation.Relation {
 func (j *overJoins) selecting(frames *frameJoins, grouped bool) syntax.Rewriter {
 	operand := func(e *syntax.Expr) *syntax.Expr {
 		switch {
-		case syntax.IsColumnName(e), e.Site != "" && !e.Contains(syntax.IsWindowFunction):
+		case syntax.IsColumnName(e), (e.Site != "" || e.Kind == syntax.ArrayQuery) && !e.Contains(syntax.IsWindowFunction):
 			return frames.rows.add(e)
 		case grouped:
 			return frames.rows.addGroupValue(e)

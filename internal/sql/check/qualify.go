@@ -112,7 +112,7 @@ func selectOperands(e *syntax.Expr, s *syntax.Select, aliases []string) *syntax.
 		_, bound := syntax.WindowCall(e)
 		moves = e.Frame != nil || bound != "" || f != nil && f.Aggregate != ""
 	}
-	if moves {
+	if moves || e.Kind == syntax.ArrayQuery {
 		alias := syntax.Name{Pos: e.Pos, Text: fmt.Sprint(bind.QualifyPrefix, len(s.Items)-len(aliases))}
 		s.Items = append(s.Items, syntax.Item{Expr: e, Alias: alias})
 		return &syntax.Expr{Kind: syntax.Column, Pos: e.Pos, Name: alias}

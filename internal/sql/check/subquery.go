@@ -219,6 +219,11 @@ func (s *subquery) selecting(t *derivedTable, isOuter func(*syntax.Expr) bool, p
 		switch {
 		case isOwn(e), syntax.IsSubquery(e) && perRow:
 			return t.add(e)
+		case e.Mentions(t.source.Knows) && perRow && !e.Contains(isOuter): // no rewriter enters its clauses
+			return t.add(e)
+		case e.Mentions(t.source.Knows):
+			s.outer.c.Unsupported(e.Pos, "a subquery over an array that reads several levels of queries",
+				"use IN, or join UNNEST in FROM; name the columns of the elements with their alias")
 		case syntax.IsSubquery(e):
 			s.outer.c.Unsupported(e.Pos, "a subquery beside the aggregates of this subquery", "move it to the enclosing query")
 		case !isGroupAggregate(e):

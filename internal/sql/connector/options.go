@@ -118,7 +118,7 @@ func isListed(list []string, key string) bool {
 // ignore takes the listed keys. It warns of each key once in a script.
 func (o *options) ignore(keys []string) {
 	for _, option := range o.takeFunc(func(key string) bool { return isListed(keys, key) }) {
-		o.report.WarnOnce(option.Pos, "'"+option.Key+"' is ignored")
+		o.report.Advise(option.Pos, "'"+option.Key+"' is ignored")
 	}
 }
 
@@ -127,6 +127,10 @@ func (o *options) refuseRest() { o.refusePrefix("") }
 // refusePrefix reports the remaining options whose keys start with prefix as unknown.
 func (o *options) refusePrefix(prefix string) {
 	for _, option := range o.takeFunc(func(key string) bool { return strings.HasPrefix(key, prefix) }) {
-		o.report.Errorf(option.Pos, "%s", UnknownKey(option.Key, o.known))
+		message := UnknownKey(option.Key, o.known)
+		if slices.Contains(sourceKeys, option.Key) {
+			message = "unknown option '" + option.Key + "', did you mean 'weir." + option.Key + "' in CREATE TABLE?"
+		}
+		o.report.Errorf(option.Pos, "%s", message)
 	}
 }

@@ -80,6 +80,7 @@ func ParseSession(list []syntax.Option, report *syntax.Report) Session {
 	s.OnNull = o.choose("table.exec.sink.not-null-enforcer", "ERROR", DropNull)
 	s.MiniBatch = o.choose("table.exec.mini-batch.enabled", "true", "false") == "true"
 	s.Batch = o.choose("execution.runtime-mode", "streaming", "automatic", "batch") == "batch"
+	o.choose("table.exec.sink.require-on-conflict", "true", "false") // it changes no result of a valid script
 	o.choose("execution.type", "streaming")
 	o.choose("table.sql-dialect", "default")
 	if name, ok := o.take("pipeline.name"); displayName.MatchString(peek(name)) {

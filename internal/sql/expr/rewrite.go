@@ -37,3 +37,15 @@ func (e *Expr) ReplaceReads(field func(read *Expr) string) *Expr {
 	}
 	return New(e.Op, e.Name, e.Type, args...)
 }
+
+// Replace returns e with other expressions in place of its outermost parts for which with is not nil.
+func (e *Expr) Replace(with func(part *Expr) *Expr) *Expr {
+	if replacement := with(e); replacement != nil {
+		return replacement
+	}
+	args := make([]*Expr, len(e.Args))
+	for i, arg := range e.Args {
+		args[i] = arg.Replace(with)
+	}
+	return New(e.Op, e.Name, e.Type, args...)
+}

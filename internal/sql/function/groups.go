@@ -53,6 +53,10 @@ func groupAggregates() []Function {
 	}}
 }
 
+// SelectedValues is the function that computes a subquery over an array. Two of its arguments are
+// expressions in quotes, so package bind derives the type of its result.
+const SelectedValues = "SELECTED_VALUES"
+
 // groupFunctions are the generated functions for lists and for repeated rows.
 func groupFunctions() []Function {
 	return []Function{{
@@ -60,6 +64,14 @@ func groupFunctions() []Function {
 		Doc: "The first field of each row, sorted by the last fields: `a` ascends, `d` descends, and a capital " +
 			"puts nulls first. It fails if the number of rows shows that the array was cut at 1,000",
 		Example: "SORTED_VALUES(ARRAY[NAMED_ROW('v', 1), NAMED_ROW('v', 2)], 2, 'd')", Gives: "[2,1]",
+	}, {
+		Name: SelectedValues, Params: "array, 'literal', 'literal', [value...]", result: likeFirst,
+		Doc: "A value for each element that meets a condition. The two texts read `element`, `position`, " +
+			"and the further arguments from `outer1`. A null array counts as empty",
+		Example: "SELECTED_VALUES(ARRAY[1, 2], 'element > 1', 'element * outer1', 5)", Gives: "[10]",
+	}, {
+		Name: "SUMMED_VALUES", Params: "array", result: summedValues,
+		Doc: "`SUM` of the elements", Example: "SUMMED_VALUES(ARRAY[1, NULL, 2])", Gives: "3",
 	}, {
 		Name: "JOINED_VALUES", Params: "collection, string", result: joinedValues,
 		Doc: "The strings of an array with a separator", Example: "JOINED_VALUES(ARRAY['a', 'b'], '-')", Gives: "a-b",
@@ -108,6 +120,14 @@ func joinedValues(args []Arg) (types.Type, error) {
 		return list, errTypes
 	}
 	return types.Of(types.String), nil
+}
+
+func summedValues(args []Arg) (types.Type, error) {
+	t := args[0].Type.Element()
+	if !t.IsNumber() {
+		return t, errTypes
+	}
+	return sum([]Arg{{Type: t}})
 }
 
 func rowCopies([]Arg) (types.Type, error) { return types.ArrayOf(types.Of(types.Int)), nil }

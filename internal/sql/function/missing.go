@@ -30,6 +30,7 @@ func Lacks() []Lack {
 		{"SOURCE_WATERMARK", "write the time column minus an INTERVAL", ""},
 		{"ML_PREDICT ML_EVALUATE VECTOR_SEARCH", "call your service through CREATE FUNCTION", ""},
 		{"LENGTH LEN", "use CHAR_LENGTH", ""},
+		{"REGEXP_SPLIT_TO_ARRAY", "split at a fixed separator", "SPLIT(REGEXP_REPLACE(s, ' +', ' '), ' ')"},
 		{"DATE_TRUNC", "use FLOOR(time TO unit)", ""},
 	}
 }

@@ -81,6 +81,8 @@ type Pipeline struct {
 	relations map[string]*relation.Relation
 	// views has scriptnames.Item.View of each source, operator and sink.
 	views map[string]string
+	// summaries has scriptnames.Item.Summary by operator.
+	summaries map[string]scriptnames.Summary
 	// lineStarts has the position of each line of the script.
 	lineStarts []syntax.Pos
 }
@@ -116,6 +118,8 @@ type lowering struct {
 	unbatched []*relation.Relation
 	// toOrder is the result of lookupsToOrder.
 	toOrder []*relation.Relation
+	// stateOf has the last operator with state of each relation.
+	stateOf map[*relation.Relation]string
 	expiry  *expiry
 	demand  demand
 	guards  *analysis.Guards
@@ -137,6 +141,7 @@ func Lower(o Options, report *syntax.Report) *Pipeline {
 	}
 	l := lowering{
 		Options: o, Pipeline: p, root: section{doc: &p.Document, value: p.Root}, built: map[*relation.Relation]stream{},
+		stateOf: map[*relation.Relation]string{},
 	}
 	filterAfterJoins(o.Outputs)
 	l.expiry = newExpiry(o.Outputs, o.Script.Session)
@@ -169,6 +174,7 @@ func Lower(o Options, report *syntax.Report) *Pipeline {
 		}
 	}
 	describeServed(&l)
+	p.summaries = summaries(&l)
 	if len(report.Errors) == 0 && (len(o.Script.Functions) > 0 || o.Script.SuppliesValues) {
 		hoistCalls(&l)
 	}
@@ -247,6 +253,7 @@ func (l *lowering) operator(in *stream, r *relation.Relation, role string, at sy
 // stateful is operator for one with state, which belongs to its name.
 func (l *lowering) stateful(in *stream, r *relation.Relation, role, about string) section {
 	o := l.operator(in, r, role, r.Pos, about)
+	l.stateOf[r] = o.key.Value
 	if name := o.key.Value; name != itemName(r.Name)+"-"+role && l.Local == nil {
 		l.report.Warnf(r.Pos, "the state of this query is called %s after its position in the script; "+
 			"move the query into a view, so that reordering cannot mix up state", name)

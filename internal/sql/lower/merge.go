@@ -12,7 +12,7 @@ import (
 // merge writes a union with rows that change. The tag of a branch is the name of its input. The tags
 // are sorted, so that the order of the branches may change.
 func (l *lowering) merge(r *relation.Relation) (s stream) {
-	inputs, bound := map[string]string{}, "state is bounded by the rows of the tables"
+	inputs := map[string]string{}
 	for _, branch := range r.Union {
 		name := itemName(strings.TrimPrefix(branch.Name, r.Name+"-"))
 		tag := name
@@ -24,7 +24,6 @@ func (l *lowering) merge(r *relation.Relation) (s stream) {
 			continue
 		}
 
-		bound = "the rows of streams are kept forever"
 		if l.Local == nil && l.Script.Session.TTL == "" {
 			l.report.Warnf(branch.Pos, "beside rows that change, each row of this stream is kept forever; %s", setATTL)
 		}
@@ -34,16 +33,23 @@ func (l *lowering) merge(r *relation.Relation) (s stream) {
 		s.names = append(s.names, inputs[tag])
 	}
 
-	ttl := l.expiry.ttl[r]
-	if ttl != "" {
-		bound = "the rows of streams expire after " + ttl
-	}
-	o := l.stateful(&s, r, "union", "table with the key (branch, key); "+bound)
+	o := l.stateful(&s, r, "union", "table with the key (branch, key); "+l.unionBound(r))
 	o.setList("merge", tags...)
-	if ttl != "" {
+	if ttl := l.expiry.ttl[r]; ttl != "" {
 		o.set("ttl", ttl)
 	}
 	return s
+}
+
+// unionBound describes what limits the state of a union.
+func (l *lowering) unionBound(r *relation.Relation) string {
+	switch ttl := l.expiry.ttl[r]; {
+	case ttl != "":
+		return "the rows of streams expire after " + ttl
+	case slices.ContainsFunc(r.Union, isStream):
+		return "the rows of streams are kept forever"
+	}
+	return "state is bounded by the rows of the tables"
 }
 
 // totals returns those results of the group of r that an empty input would have too.

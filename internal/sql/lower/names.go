@@ -17,6 +17,7 @@ func (p *Pipeline) Item(name string, linesBefore int) scriptnames.Item {
 	item := p.itemWithoutLines(name)
 	if line, inScript := p.Lines[name]; inScript {
 		item.Line = linesBefore + line
+		item.Summary = p.summaries[name]
 		item.Fields = p.origins(name, linesBefore)
 	}
 	return item

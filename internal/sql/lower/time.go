@@ -185,7 +185,7 @@ func (l *lowering) dropLate(r *relation.Relation) {
 		return
 	}
 	if source := l.sources.sub(l.built[r].names[0]); source.at(r.Pos).setDefault("on_late", "drop") && l.Local == nil {
-		l.report.Warnf(r.Pos, "late records of %s are dropped and counted; "+
-			"choose 'weir.on_late' = 'drop', 'dead_letter' or 'fail'", r.Name)
+		l.report.Advise(r.Pos, "late records of "+r.Name+" are dropped and counted; "+
+			"choose 'weir.on_late' = 'drop', 'dead_letter' or 'fail'")
 	}
 }

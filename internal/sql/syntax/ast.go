@@ -89,7 +89,12 @@ type Insert struct {
 	Table   Name
 	Columns []Name
 	Query   *Select
+	// OnConflict is the word after ON CONFLICT DO, in upper case. It is absent without that clause.
+	OnConflict Name
 }
+
+// Deduplicate is the action of ON CONFLICT that a plain INSERT has too.
+const Deduplicate = "DEDUPLICATE"
 
 // Explain holds one *Select, or any number of *Insert.
 type Explain struct {
@@ -166,6 +171,8 @@ type Window struct {
 	Partition []*Expr
 	Time      *Expr
 	Intervals []*Expr
+	// Table is the name of the input. It is empty for a subquery, and in GROUP BY.
+	Table string
 }
 
 // ExprKind tells which fields of an Expr are set.
@@ -187,6 +194,9 @@ const (
 	Member
 	// Subquery has Query, and in Text how its rows are used; see Scalar.
 	Subquery
+	// ArrayQuery is a Subquery whose FROM is only UNNEST of a value of the row. That value precedes the
+	// operands in Args. It needs no join, so it counts as an ordinary expression.
+	ArrayQuery
 )
 
 // Expr is an expression.

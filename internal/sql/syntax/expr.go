@@ -168,6 +168,8 @@ func (p *parser) operand() *Expr {
 		return p.subqueryExpr(t.pos, Scalar)
 	case p.accept("EXISTS"):
 		return p.subqueryExpr(t.pos, Exists)
+	case p.is("ARRAY ( SELECT"):
+		return p.subqueryExpr(p.next().pos, AsArray)
 	case p.accept("("):
 		return p.distance(p.parenthesized(t.pos))
 	case p.is("ARRAY ["), p.is("MAP ["):

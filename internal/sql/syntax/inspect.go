@@ -50,3 +50,10 @@ func CallsProcTime(e *Expr) bool { return e.Kind == Call && e.Text == "PROCTIME"
 
 // IsList reports whether e is a row that is written as (a, b) or ROW(a, b).
 func IsList(e *Expr) bool { return IsCallOf(e, "ROW") && len(e.Args) > 0 }
+
+// Mentions reports whether a column name in the clauses of the ArrayQuery e passes test, at any depth.
+func (e *Expr) Mentions(test func(*Expr) bool) bool {
+	return e.Kind == ArrayQuery && e.Query.Contains(func(part *Expr) bool {
+		return IsColumnName(part) && test(part) || part.Mentions(test)
+	})
+}

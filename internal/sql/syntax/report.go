@@ -23,9 +23,20 @@ func (r *Report) Warnf(at Pos, format string, args ...any) {
 
 // WarnOnce adds a warning, unless the report has it for another position.
 func (r *Report) WarnOnce(at Pos, message string) {
-	if !slices.ContainsFunc(r.Warnings, func(w Error) bool { return w.Message == message }) {
+	if !r.hasWarning(message) {
 		r.Warnf(at, "%s", message)
 	}
+}
+
+// Advise is WarnOnce for a warning that shows no mistake, and so leaves a job healthy.
+func (r *Report) Advise(at Pos, message string) {
+	if !r.hasWarning(message) {
+		r.Warnings = add(r.Warnings, maxWarnings, &Error{Pos: at, Message: message, IsAdvice: true})
+	}
+}
+
+func (r *Report) hasWarning(message string) bool {
+	return slices.ContainsFunc(r.Warnings, func(w Error) bool { return w.Message == message })
 }
 
 // Unsupported adds the error for a construct that Weir cannot run.

@@ -13,6 +13,8 @@ import (
 type Error struct {
 	Pos     Pos
 	Message string
+	// IsAdvice marks a warning that a correct script can have too.
+	IsAdvice bool
 }
 
 // Errorf returns an Error.

@@ -5,6 +5,8 @@ package syntax
 const (
 	Scalar = "SELECT"
 	Exists = "EXISTS"
+	// AsArray is ARRAY(SELECT ...), which is always an ArrayQuery.
+	AsArray = "ARRAY"
 )
 
 var opposites = map[string]string{"=": "<>", "<>": "=", "<": ">=", "<=": ">", ">": "<=", ">=": "<"}
@@ -45,9 +47,30 @@ func (p *parser) subqueryExpr(at Pos, text string, operands ...*Expr) *Expr {
 	if len(operands) == 1 && operands[0].Kind == Call && operands[0].Text == "ROW" && text == "=" {
 		operands = operands[0].Args
 	}
+	kind, query := Subquery, p.subquery()
+	switch array := unnested(query); {
+	case array.Contains(readsRow), array != nil && text == AsArray:
+		kind = ArrayQuery
+		operands = append([]*Expr{array}, operands...)
+	case text == AsArray:
+		p.fail(at, "ARRAY(SELECT ...) reads only FROM UNNEST(array); for a table, write (SELECT ARRAY_AGG(x) FROM ...)")
+	}
 	e := p.call(at, text, operands...)
-	e.Kind, e.Query = Subquery, p.subquery()
+	e.Kind, e.Query = kind, query
 	return e
+}
+
+// unnested returns the argument of UNNEST if that is the whole FROM of s, and otherwise nil.
+func unnested(s *Select) *Expr {
+	if f := s.From; f != nil && f.Unnest != nil && !f.Unnest.InFrom && f.AsOf == nil {
+		return f.Unnest
+	}
+	return nil
+}
+
+// readsRow reports whether e names a column. Two functions without parentheses are parsed as names too.
+func readsRow(e *Expr) bool {
+	return IsColumnName(e) && (e.Table.Text != "" || MatchNames(e.Name, []string{"CURRENT_TIME", "LOCALTIME"}) == nil)
 }
 
 // quantified reads ANY, SOME or ALL with a subquery after the operator op. It returns nil if

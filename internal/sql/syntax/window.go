@@ -53,6 +53,7 @@ func (p *parser) windowParameter(kind string, given map[string]*Expr) string {
 func (p *parser) windowData(f *From) {
 	p.accept("TABLE")
 	p.input(f)
+	f.Window.Table = f.Table.Text
 	if f.Window.Kind == "SESSION" && p.accept("PARTITION BY") {
 		f.Window.Partition = p.partition()
 	}

@@ -42,6 +42,10 @@ func TestQueries(t *testing.T) { transcript(t, "testdata/queries") }
 
 func TestRelations(t *testing.T) { transcript(t, "testdata/relations") }
 
+func TestSubqueriesOverArrays(t *testing.T) { transcript(t, "testdata/array_queries") }
+
+func TestOnConflictAndSharedSessions(t *testing.T) { transcript(t, "testdata/conflicts_and_sessions") }
+
 func transcript(t *testing.T, path string) {
 	files := map[string]string{}
 	datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {

@@ -90,6 +90,7 @@ func ByKeys(b *clause.Builder, r *relation.Relation, in *clause.Input, keys []*e
 	r.Branches, r.Loadable = in.Branches, in.Loadable
 	group.Key, r.Key = g.key(r, keys)
 	noteKeySources(r.Key, in, &group)
+	warnOfSharedSession(b, in.Relation, group.Key.Args)
 	if closing != nil {
 		closing.describe(r.Key, group.Key.Args, group.Sets)
 	}

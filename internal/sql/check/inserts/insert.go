@@ -22,7 +22,7 @@ func Check(b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *relation.R
 		b.Project(r, r.Query.Input.Columns)
 	}
 	assigned := assign(b, s, t, r)
-	if len(b.Errors) > earlier || assigned == nil {
+	if len(b.Errors) > earlier || assigned == nil || !checkOnConflict(b, s.OnConflict, t, r, assigned) {
 		return nil
 	}
 	if r.Updating {
@@ -134,6 +134,9 @@ func derivedSchemaTakes(t types.Type) bool { return !t.Holds(types.Bytes) }
 func CheckTrial(b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *relation.Relation) *relation.Output {
 	r = enforceNotNull(b, s, t, r)
 	assigned := assign(b, s, t, r)
+	if action := s.OnConflict; action.Text != "" && action.Text != syntax.Deduplicate {
+		b.Unsupported(action.Pos, "ON CONFLICT DO "+action.Text+" for the connector "+t.Trial, "remove the clause")
+	}
 	r.Columns = nil
 	for i, column := range assigned {
 		if def := t.Columns[i]; column.Value != nil {

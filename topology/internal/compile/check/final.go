@@ -70,7 +70,7 @@ func (c *compilation) warnOfUnboundedState() {
 		if state, ok := o.Compiled.State.(valueKeeper); ok && o.In.Final {
 			for _, function := range state.KeepsAllValues() {
 				warn("%s keeps each different value until its group expires, so a group that never rests grows; "+
-					"add a period such as the day to its key", function)
+					"add a period such as the day to its key; in SQL, this concerns DISTINCT, PERCENTILE and ARRAY_AGG", function)
 			}
 		}
 

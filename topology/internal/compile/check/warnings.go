@@ -213,7 +213,8 @@ func (l *linter) expressions(list []written.NamedText, in *format.Shape, members
 		l.constant(e.Name, strings.TrimSpace(e.Text), usages[i])
 		if usages[i].Clock {
 			l.warn(e.Name, "now() reads the wall clock, so a record gives a different result when it is "+
-				"processed again, as in a replay; use timestamp, the record's time in milliseconds")
+				"processed again, as in a replay; use timestamp, the record's time in milliseconds; in SQL, "+
+				"replace NOW() or CURRENT_TIMESTAMP by a column TIMESTAMP_LTZ(3) METADATA FROM 'timestamp'")
 		}
 		l.hiddenFields(e.Name, usages[i], explicit, in, members)
 	}

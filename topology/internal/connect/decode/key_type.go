@@ -1,6 +1,8 @@
 package decode
 
 import (
+	"fmt"
+
 	"github.com/weirstream/weir/internal/formats/fixedwidth"
 	"github.com/weirstream/weir/internal/formats/schema/envelope"
 	"github.com/weirstream/weir/internal/formats/schema/logical"
@@ -65,7 +67,7 @@ func (o *Operator) typedKey(r *record.Record) (_ row.Value, err error) {
 		o.decoded = logical.AppendBytes(o.decoded[:0], r.Key)
 		text = o.decoded
 	case fixedwidth.IsFormat(keyFormat):
-		o.decoded, err = fixedwidth.Decode(o.decoded[:0], keyFormat, r.Key)
+		o.decoded, err = decodeBinaryKey(o.decoded[:0], keyFormat, r.Key)
 		text = o.decoded
 	case o.source.Envelope == envelope.Flattened:
 		text, err = o.flattenedKey(r.Key)
@@ -74,4 +76,14 @@ func (o *Operator) typedKey(r *record.Record) (_ row.Value, err error) {
 		return row.Value{}, err
 	}
 	return o.source.typedKey.Read(text)
+}
+
+// decodeBinaryKey is fixedwidth.Decode with the remedy for the usual cause of its errors.
+func decodeBinaryKey(dst []byte, keyFormat string, key []byte) ([]byte, error) {
+	text, err := fixedwidth.Decode(dst, keyFormat, key)
+	if err != nil {
+		return nil, fmt.Errorf("%w; for keys that are text, such as 42, set 'key.format' = 'csv' in SQL, "+
+			"or key_format: string in a pipeline file", err)
+	}
+	return text, nil
 }

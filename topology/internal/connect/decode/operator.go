@@ -315,7 +315,7 @@ func (o *Operator) keyValue(r *record.Record) (row.Value, error) {
 }
 
 func (o *Operator) fixedWidthKey(key []byte) (_ row.Value, err error) {
-	o.decoded, err = fixedwidth.Decode(o.decoded[:0], o.source.key.format, key)
+	o.decoded, err = decodeBinaryKey(o.decoded[:0], o.source.key.format, key)
 	if err != nil {
 		return row.Value{}, err
 	}

@@ -151,7 +151,7 @@ func (o *Operator) keyJSON(r *record.Record) (text []byte, err error) {
 	case keyFormat == schemas.BytesKey:
 		text = logical.AppendBytes(o.canonical[:0], r.Key)
 	case fixedwidth.IsFormat(keyFormat):
-		text, err = fixedwidth.Decode(o.canonical[:0], keyFormat, r.Key)
+		text, err = decodeBinaryKey(o.canonical[:0], keyFormat, r.Key)
 	case o.keys != nil:
 		text, err = o.keys.Decode(o.canonical[:0], r)
 	default:

@@ -116,6 +116,9 @@ func builderOf(e *expr.Expr) builder {
 	if e.ComparesTextWithNumber() {
 		return compareAsNumbers
 	}
+	if e.Name == "SELECTED_VALUES" { // it compiles expressions, so a table with it would depend on itself
+		return selectedValues
+	}
 
 	families := []map[string]builder{
 		logic, numbers, trigonometry, texts, textEdits, regexps, encodings, times,

@@ -13,7 +13,7 @@ import (
 
 var groups = map[string]builder{
 	"SORTED_VALUES": typed(sortedValues), "JOINED_VALUES": plain(joinedValues), "ROW_COPIES": plain(rowCopies),
-	"SORT_KEY": plain(sortKey), "REFUSE_NULL": plain(refuseNull),
+	"SORT_KEY": plain(sortKey), "REFUSE_NULL": plain(refuseNull), "SUMMED_VALUES": typed(summedValues),
 }
 
 // longList is a size in bytes below which only the number of its values can have cut a list.

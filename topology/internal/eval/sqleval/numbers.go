@@ -21,10 +21,12 @@ type operator struct {
 	divides  bool
 }
 
+var plus = operator{intmath.Add, decimal.Add, func(a, b float64) float64 { return a + b }, false}
+
 var minus = operator{intmath.Subtract, decimal.Subtract, func(a, b float64) float64 { return a - b }, false}
 
 var numbers = map[string]builder{
-	"+": typed(operator{intmath.Add, decimal.Add, func(a, b float64) float64 { return a + b }, false}.body),
+	"+": typed(plus.body),
 	"-": typed(minus.body),
 	"*": typed(operator{intmath.Multiply, decimal.Multiply, func(a, b float64) float64 { return a * b }, false}.body),
 	"/": typed(operator{divideInts, divideDecimals, func(a, b float64) float64 { return a / b }, true}.body),

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/internal/report/scriptnames"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/change"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
@@ -204,16 +205,13 @@ func NewSourceRows(ctx *verb.Context, o SourceOptions) (verb.Operator, error) {
 	return newRows(ctx, h)
 }
 
-var errNoKey = errors.New("the record has no key, and table: true needs one for each row; " +
-	"to take the key from a field, read the topic as a stream, and give an operator key and table: true")
-
 func newRows(ctx *verb.Context, h *rows) (_ verb.Operator, err error) {
 	if h.table, err = ctx.Table(rowsTable); err != nil {
 		return nil, err
 	}
 	h.timed, h.notices, h.group = ctx.Timed, ctx.Notices, ctx.Group
 	h.reject = ctx.Reject
-	options := keyed.Options{Ordered: ctx.Timed && !h.arrival, Arrival: h.arrival, NoKey: errNoKey}
+	options := keyed.Options{Ordered: ctx.Timed && !h.arrival, Arrival: h.arrival, NoKey: scriptnames.ErrKeylessRow}
 	h.ascends = ctx.Pace.TTL > 0 && (!options.Ordered || ctx.Immediate)
 	options.Estimates = h.ascends && !ctx.Timed
 

@@ -1,0 +1,54 @@
+package bind
+
+import (
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// overAllElements is a replacement for expr.Expr.Replace. It turns a SELECT item with aggregates into
+// an expression over the enclosing row.
+func (q *arrayQuery) overAllElements(e *expr.Expr) *expr.Expr {
+	switch {
+	case isOfElement(e):
+		return q.Fail(q.query.Pos, "the subquery selects a single element beside an aggregate; use MAX or ARRAY_AGG for it")
+	case e.Op != expr.AggregateCall:
+		return q.scope.capturedAs(e)
+	case !e.Args[0].Constant() && !e.Contains(isOfElement):
+		return q.Refuse(q.query.Pos, "an aggregate of the enclosing query in a subquery", "compute it in a view")
+	}
+	return expr.CastTo(q.ofValues(e.Name, q.valuesOf(e.Args[0])), e.Type)
+}
+
+func isOfElement(e *expr.Expr) bool {
+	return e.Op == expr.Field && (e.Name == expr.ElementField || e.Name == expr.PositionField)
+}
+
+// ofValues computes a function of the verb aggregate from the array of its arguments.
+func (q *arrayQuery) ofValues(function string, values *expr.Expr) *expr.Expr {
+	present := q.apply("ARRAY_REMOVE", values, expr.Null())
+	switch function {
+	case "count":
+		return expr.CastTo(q.apply("CARDINALITY", present), types.Of(types.BigInt))
+	case "sum":
+		return q.apply("SUMMED_VALUES", values)
+	case "avg":
+		return q.apply("/", q.ofValues("sum", values), q.ofValues("count", values))
+	case "min":
+		return q.apply("ARRAY_MIN", values)
+	case "max":
+		return q.apply("ARRAY_MAX", values)
+	case "first":
+		return q.apply("ITEM", present, expr.IntLiteral(1))
+	case "last":
+		return q.ofValues("first", q.apply("ARRAY_REVERSE", values))
+	case "collect", "collect_sorted":
+		return present
+	case "collect_once", "collect_distinct":
+		return q.apply("ARRAY_DISTINCT", present)
+	case CountDistinct:
+		return q.ofValues("count", q.apply("ARRAY_DISTINCT", values))
+	case SumDistinct:
+		return q.ofValues("sum", q.apply("ARRAY_DISTINCT", values))
+	}
+	return q.Refuse(q.query.Pos, "a variance, a percentile or GROUPING in a subquery over an array", joinUnnest)
+}

@@ -1,0 +1,146 @@
+package bind
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/weirstream/weir/internal/report/nearest"
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/function"
+	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
+)
+
+// elementScope resolves the names in a subquery over an array. Its expressions read the fields of a
+// Selection. The columns of the elements hide those of the enclosing query.
+type elementScope struct {
+	array *expr.Expr
+	alias string
+	// names and columns describe an element, as UNNEST does in a join.
+	names   []string
+	columns []*expr.Expr
+
+	outer Resolver
+	// captured has the values of the enclosing row that the subquery reads.
+	captured []*expr.Expr
+}
+
+func (s *elementScope) element() *expr.Expr {
+	return expr.New(expr.Field, expr.ElementField, s.array.Type.Element())
+}
+
+func (s *elementScope) add(name string, column *expr.Expr) {
+	s.names = append(s.names, name)
+	s.columns = append(s.columns, column)
+}
+
+// declare adds the columns of f, and reports whether its list of names fits them.
+func (s *elementScope) declare(b *Binder, f *syntax.From) bool {
+	s.alias = f.Alias.Text
+	if element := s.element(); element.Type.Kind == types.Struct {
+		for _, m := range element.Type.Members() {
+			s.add(m.Name, expr.New(expr.Call, "ITEM", m.Type, element, expr.StringLiteral(m.Name)))
+		}
+	} else {
+		s.add(cmp.Or(s.alias, Unnamed+"0"), element)
+	}
+	if f.Ordinality {
+		s.add("ORDINALITY", expr.New(expr.Field, expr.PositionField, types.Of(types.Int)))
+	}
+
+	if f.Columns != nil && len(f.Columns) != len(s.names) {
+		b.Errorf(f.Columns[0].Pos, "the list has %d names for %d columns", len(f.Columns), len(s.names))
+		return false
+	}
+	for i, name := range f.Columns {
+		s.names[i] = name.Text
+	}
+	return true
+}
+
+// Resolve implements Resolver.
+func (s *elementScope) Resolve(b *Binder, e *syntax.Expr) *expr.Expr {
+	switch window, _ := syntax.WindowCall(e); {
+	case syntax.IsCallOf(e, "ROW"):
+		return b.Row(s, e)
+	case window != nil, syntax.CallsProcTime(e):
+	case !syntax.IsColumnName(e):
+		return nil
+	case s.isAlias(e.Table), e.Table.Text == "" && (s.has(e.Name) || s.isMisspelled(e)):
+		return s.column(b, e.Name)
+	case s.has(e.Table):
+		return b.Member(s.column(b, e.Table), e.Name)
+	}
+	return s.capture(b.Bind(s.outer, e))
+}
+
+func (s *elementScope) has(name syntax.Name) bool { return syntax.MatchNames(name, s.names) != nil }
+
+func (s *elementScope) isAlias(name syntax.Name) bool {
+	return s.alias != "" && syntax.MatchNames(name, []string{s.alias}) != nil
+}
+
+// isMisspelled reports whether e resembles a column of the elements, and the enclosing query lacks it.
+func (s *elementScope) isMisspelled(e *syntax.Expr) bool {
+	query, isQuery := s.outer.(QueryNames)
+	trial := Binder{Report: &syntax.Report{}}
+	return isQuery && nearest.Hint(e.Name.Text, s.names) != "" && trial.Bind(query, e).Has(expr.HasError)
+}
+
+func (s *elementScope) column(b *Binder, name syntax.Name) *expr.Expr {
+	if i := b.Find("column", name, s.names); i >= 0 {
+		return s.columns[i]
+	}
+	return expr.Invalid()
+}
+
+// capture returns the field that holds a value of the enclosing row.
+func (s *elementScope) capture(value *expr.Expr) *expr.Expr {
+	if value.Has(expr.HasError) || value.Constant() {
+		return value
+	}
+	i := slices.IndexFunc(s.captured, func(known *expr.Expr) bool { return known.FullText() == value.FullText() })
+	if i < 0 {
+		i = len(s.captured)
+		s.captured = append(s.captured, value)
+	}
+	return expr.New(expr.Field, outerField(i), value.Type)
+}
+
+// capturedAs is the reverse of capture. It returns nil for any other expression.
+func (s *elementScope) capturedAs(field *expr.Expr) *expr.Expr {
+	for i, value := range s.captured {
+		if field.Op == expr.Field && field.Name == outerField(i) {
+			return value
+		}
+	}
+	return nil
+}
+
+// captureClock is a replacement for expr.Expr.Replace. The plan must see each use of the wall clock.
+func (s *elementScope) captureClock(e *expr.Expr) *expr.Expr {
+	if expr.IsClock(e) {
+		return s.capture(e)
+	}
+	return nil
+}
+
+// selected returns an array with the value for each element that meets the condition.
+func (s *elementScope) selected(b *Binder, at syntax.Pos, condition, value *expr.Expr) *expr.Expr {
+	if condition.Has(expr.HasError) || value.Has(expr.HasError) {
+		return expr.Invalid()
+	}
+	if value.Type.Kind == types.Null {
+		return b.Fail(at, "a NULL in this subquery needs a type; write CAST(NULL AS STRING)")
+	}
+
+	args := []*expr.Expr{s.array}
+	for _, e := range []*expr.Expr{condition, value} {
+		closed := e.Replace(s.captureClock)
+		if !closed.Repeatable() {
+			return b.Refuse(at, "your own function, a random value or a secret for each element of a subquery", joinUnnest)
+		}
+		args = append(args, expr.StringLiteral(closed.FullText()))
+	}
+	return b.Apply(at, function.SelectedValues, append(args, s.captured...)...)
+}
