@@ -73,7 +73,11 @@ func FromConfig(c *config.Config, version string, logger *slog.Logger) (Settings
 		s.Checkpoint.Transactions = 0
 	}
 	for _, w := range c.Warnings {
-		s.Warnings = append(s.Warnings, w.String())
+		if c.IsAdvice(w) {
+			s.Advice = append(s.Advice, w.String())
+		} else {
+			s.Warnings = append(s.Warnings, w.String())
+		}
 	}
 	if c.Cluster.Enabled {
 		s.Instance, s.Cluster = c.Cluster.ID, clustering(&c.Cluster)

@@ -97,7 +97,7 @@ func New(s Settings) *Job {
 	}
 	j.revision, _ = Revision(s) // Run reports a pipeline that cannot be planned
 	j.job = j
-	j.trends = new(trend.Watcher)
+	j.trends = &trend.Watcher{Logger: s.Logger}
 	j.backups = backup.NewScheduler(&s, j.lastCommit)
 	j.setPeers(noPeers{})
 	return j
@@ -213,6 +213,9 @@ func (j *Job) run(ctx context.Context) (err error) {
 	defer cancel()
 	for _, w := range j.settings.Warnings {
 		j.status.Warn(w)
+	}
+	for _, advice := range j.settings.Advice {
+		j.settings.Logger.Warn(advice)
 	}
 	stopLogging := status.LogUnseenFields(j.settings.Graph, j.settings.Logger)
 	defer stopLogging()

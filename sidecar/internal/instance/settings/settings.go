@@ -62,6 +62,8 @@ type Settings struct {
 
 	// Warnings describe likely mistakes in the pipeline file. The job logs and shows them.
 	Warnings []string
+	// Advice has the warnings that a correct pipeline can have too. The job only logs them.
+	Advice []string
 	// Credentials are the files whose expiry or failed rotation the job reports.
 	Credentials secret.Inventory
 

@@ -7,6 +7,7 @@ package trend
 
 import (
 	"context"
+	"log/slog"
 	"sync"
 	"time"
 
@@ -20,7 +21,10 @@ const sampleInterval = 5 * time.Second
 // Watcher remembers earlier statuses of one instance. The zero value is ready, and any goroutine may
 // use it.
 type Watcher struct {
-	mu      sync.Mutex // guards all fields
+	// Logger, unless it is nil, is told why an operator has no result yet.
+	Logger *slog.Logger
+
+	mu      sync.Mutex // guards the fields below
 	records recentRecords
 	states  stateSizes
 	disks   []jobstatus.Disk
@@ -34,6 +38,7 @@ type attempt struct {
 	running       time.Time
 	stallDetector jobstatus.StallDetector
 	driftDetector jobstatus.DriftDetector
+	silences      jobstatus.SilenceDetector
 	stalls        []jobstatus.Stall
 	drifts        []jobstatus.Drift
 	sinks         deliveryWaits
@@ -56,7 +61,11 @@ func (w *Watcher) Watch(job func() jobstatus.Status, volumes []*Volume) (stop fu
 	var running sync.WaitGroup
 	running.Go(func() {
 		for sleep.For(ctx, sampleInterval) == nil {
-			w.sampleWatermarks(jobstatus.Complete(job()))
+			for _, hint := range w.sampleWatermarks(jobstatus.Complete(job())) {
+				if w.Logger != nil {
+					w.Logger.Info(hint)
+				}
+			}
 		}
 	})
 	return func() {
@@ -78,14 +87,16 @@ func (w *Watcher) sampleDisks(volumes []*Volume) {
 	w.disks = disks
 }
 
-func (w *Watcher) sampleWatermarks(job jobstatus.Status) {
+func (w *Watcher) sampleWatermarks(job jobstatus.Status) (hints []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
 	if job.Attempt == w.attempt.number && job.State == jobstatus.Running {
 		w.attempt.stalls = w.attempt.stallDetector.Observe(&job)
 		w.attempt.drifts = w.attempt.driftDetector.Observe(&job)
+		hints = w.attempt.silences.Observe(&job)
 	}
+	return hints
 }
 
 // Fill takes note of the status of this instance, and adds the trends and the disks to it.
