@@ -34,6 +34,7 @@ func TestTheScriptOfATopicCopiesItsRows(t *testing.T) {
 	}
 	const (
 		order     = `{"id":"private","buyer":{"n":1},"total":1.50,"at":"2026-01-31 08:00:00.000001","tags":["a"]}`
+		forms     = `{"a":"2026-01-31T08:00:00Z","b":"2026-01-31 08:00:00","ts":1767225600000,"price":"1.50"}`
 		keySchema = `{"type":"record","name":"K","fields":[{"name":"id","type":"int"}]}`
 		event     = `{"type":"record","name":"Envelope","fields":[{"name":"before","type":["null",` + orderSchema + `]},
 			{"name":"after","type":["null","Order"]},{"name":"source","type":"string"},{"name":"op","type":"string"}]}`
@@ -52,6 +53,7 @@ func TestTheScriptOfATopicCopiesItsRows(t *testing.T) {
 		declares, copied string
 	}{
 		"shop.orders": {[]string{"private", order}, "buyer ROW<`n` BIGINT>", "private " + order},
+		"forms":       {[]string{forms, forms}, "ts TIMESTAMP_LTZ(3)", forms + " " + forms},
 		"numbered":    {[]string{"7", `{"id":7}`}, "'key.format' = 'csv'", `7 {"id":7}`},
 		"other-key":   {[]string{`{"id":1}`, `{"id":2}`}, "key_id BIGINT", `{"id":1} {"id":2}`},
 		"table":       {[]string{"b", "", "a", `{"n":1}`}, "PRIMARY KEY (record_key)", `a {"n":1}`},

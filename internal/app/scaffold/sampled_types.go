@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// A value with more levels stays JSON text, and an object with more members is a MAP.
+	// A value with more levels stays JSON text, and an object with more members may be a MAP.
 	maxDepth, maxMembers = 8, 200
 	// doubleDigits is the most significant digits that a program prints for a DOUBLE.
 	doubleDigits = 17
@@ -45,6 +45,7 @@ func (s *seen) column() column {
 	case s.countsSince1970(time.Second):
 		c.note = "for epoch seconds, add: event_time AS TO_TIMESTAMP_LTZ(" + syntax.QuoteName(s.name) + ", 0)"
 	}
+	c.forms = s.formsAs(c.Type)
 	return c
 }
 
@@ -152,23 +153,35 @@ func (s *seen) nestedType(depth int) types.Type {
 	return types.ArrayOf(elements.sqlType(depth))
 }
 
-// objectType returns a ROW, or a MAP if the script must not or cannot list the names of the members.
+// objectType returns a ROW if the script can list all names. Otherwise it returns a MAP, unless the objects
+// are records whose members would lose their types in one. Their ROW lacks the other names.
 func (s *seen) objectType(depth int) types.Type {
 	all := observe(s.values)
-	isUnlisted := func(m *seen) bool { return m.mayBeData(len(s.values)) || !isColumnName(m.name) }
-	if len(all) == 0 || len(all) > maxMembers || slices.ContainsFunc(all, isUnlisted) {
-		entries := seen{name: s.name}
-		for _, m := range all {
-			for _, value := range m.values {
-				entries.add(value)
-			}
-		}
-		return types.MapOf(types.Of(types.String), entries.sqlType(depth))
-	}
-
-	var members []types.Member
+	var listed []types.Member
+	isRecord, kinds := false, map[types.Type]bool{}
 	for _, m := range all {
-		members = append(members, types.Member{Name: m.name, Type: m.sqlType(depth)})
+		t := m.sqlType(depth)
+		if m.values != nil {
+			kinds[t] = true
+		}
+		if !m.mayBeData(len(s.values)) && isColumnName(m.name) && len(listed) < maxFields {
+			listed = append(listed, types.Member{Name: m.name, Type: t})
+			isRecord = isRecord || 2*m.records > len(s.values)
+		}
 	}
-	return types.Nest(types.Struct, members...)
+	listsAll := len(listed) == len(all) && len(all) > 0 && len(all) <= maxMembers
+	if listsAll || isRecord && len(kinds) > 1 {
+		return types.Nest(types.Struct, listed...)
+	}
+	return s.mapType(all, depth)
+}
+
+func (s *seen) mapType(members []*seen, depth int) types.Type {
+	entries := seen{name: s.name}
+	for _, m := range members {
+		for _, value := range m.values {
+			entries.add(value)
+		}
+	}
+	return types.MapOf(types.Of(types.String), entries.sqlType(depth))
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/sql/syntax"
+	"github.com/weirstream/weir/internal/sql/types"
 )
 
 //go:embed job.sql.tmpl
@@ -40,8 +41,8 @@ func (w *withClause) String() string { return "WITH (\n  " + strings.Join(*w, ",
 func (t *Table) Create(name string, registry []string) string {
 	var elements, notes []string
 	for _, c := range t.columns {
-		elements = append(elements, syntax.QuoteName(c.Name)+" "+c.Type.Declared())
-		notes = append(notes, c.note)
+		elements = append(elements, syntax.QuoteName(c.Name)+" "+declaration(c.Type, "  "))
+		notes = append(notes, strings.Trim(c.note+"; "+strings.Join(c.changes(), "; "), "; "))
 	}
 	if t.hasPrimaryKey() {
 		elements = append(elements, t.primaryKey())
@@ -64,6 +65,26 @@ func (t *Table) Create(name string, registry []string) string {
 	return strings.Join(lines, "\n") + "\n) " + t.inputOptions(registry).String() + ";"
 }
 
+// maxTypeWidth leaves room for a name and a comment on the line of a type.
+const maxTypeWidth = 60
+
+// declaration returns a type for a line with the given indentation. A long ROW gets a line for each member.
+func declaration(t types.Type, indent string) string {
+	switch text := t.Declared(); {
+	case len(text) <= maxTypeWidth:
+		return text
+	case t.Kind == types.Array:
+		return "ARRAY<" + declaration(t.Element(), indent) + ">"
+	case t.Kind == types.Map:
+		return "MAP<" + t.Key().Declared() + ", " + declaration(t.Element(), indent) + ">"
+	}
+	var lines []string
+	for _, m := range t.Members() {
+		lines = append(lines, indent+"  "+syntax.QuoteName(m.Name)+" "+declaration(m.Type, indent+"  "))
+	}
+	return "ROW<\n" + strings.Join(lines, ",\n") + "\n" + indent + ">"
+}
+
 func (t *Table) primaryKey() string {
 	var names []string
 	for _, name := range t.key.columns {
@@ -74,11 +95,10 @@ func (t *Table) primaryKey() string {
 
 // watermarkHint is only a comment, because a sample does not tell which time is that of the event.
 func (t *Table) watermarkHint() string {
-	i := slices.IndexFunc(t.columns, func(c column) bool { return c.Type.IsTimestamp() })
-	if i < 0 || t.hasPrimaryKey() || t.NeedsPipeline() {
+	if t.eventTime == "" || t.hasPrimaryKey() || t.NeedsPipeline() {
 		return ""
 	}
-	name := syntax.QuoteName(t.columns[i].Name)
+	name := syntax.QuoteName(t.eventTime)
 	return "For windows, add: WATERMARK FOR " + name + " AS " + name + " - INTERVAL '5' SECOND"
 }
 
@@ -158,10 +178,34 @@ func (t *Table) output() string {
 		return w.String()
 	}
 	w.addTopic(t.Topic+"-copy", t.hasPrimaryKey(), key, format)
+	if t.writesT() && key.format == connector.JSON {
+		w.add("key.json.timestamp-format.standard", "ISO-8601")
+	}
+	if t.writesT() && format == connector.JSON {
+		w.add("value.json.timestamp-format.standard", "ISO-8601")
+	}
 	if t.hasPrimaryKey() {
 		return "(" + t.primaryKey() + ") " + w.String()
 	}
 	return w.String()
+}
+
+// selectList returns the text between SELECT and FROM.
+func (t *Table) selectList() string {
+	var items []string
+	converts := false
+	for _, c := range t.columns {
+		item := syntax.QuoteName(c.Name)
+		if value := t.inSampledForm(c); value != "" {
+			item = value + " AS " + item
+			converts = true
+		}
+		items = append(items, item)
+	}
+	if !converts {
+		return " * "
+	}
+	return "\n  " + strings.Join(items, ",\n  ") + "\n"
 }
 
 var notInTableNames = regexp.MustCompile(`\W`)
@@ -177,7 +221,7 @@ func (t *Table) Script(c Connection) []byte {
 	// The data has every name that the template uses, and a buffer takes every write.
 	_ = script.Execute(&b, map[string]any{
 		"Table": t, "Connection": c, "Name": name, "Input": t.Create(name, c.Registry), "Output": t.output(),
-		"Sampled": t.isSampled,
+		"Sampled": t.isSampled, "Select": t.selectList(),
 	})
 	return b.Bytes()
 }

@@ -32,6 +32,8 @@ type Table struct {
 	isSampled bool
 	// leftOut counts the fields that get no column.
 	leftOut int
+	// eventTime names the column for the suggested WATERMARK, or is empty.
+	eventTime string
 }
 
 type column struct {
@@ -44,6 +46,8 @@ type column struct {
 	needsUnit bool
 	// isDecimalText is true for a DECIMAL that Debezium writes as a string of digits.
 	isDecimalText bool
+	// forms is zero if a schema has given the type.
+	forms forms
 }
 
 // columnName matches the names that a script can show as they are, also in a comment.
@@ -93,6 +97,7 @@ func describeTable(
 		slices.ContainsFunc(rows, func(r sampledRow) bool { return r.isDelete })
 	t.findKey(rows)
 	t.keepKeysApart()
+	t.eventTime = t.completeTime(rows)
 	return t, nil
 }
 
@@ -216,6 +221,20 @@ func (t *Table) findColumns(rows []sampledRow) {
 	}
 	t.leftOut += len(t.columns) - len(usable)
 	t.columns = usable
+}
+
+// completeTime returns the first timestamp that every row has, or "". A null event time is a record error.
+func (t *Table) completeTime(rows []sampledRow) string {
+	times := slices.DeleteFunc(slices.Clone(t.columns), func(c column) bool { return !c.Type.IsTimestamp() })
+	for _, r := range rows {
+		if members := membersOf(r.object); members != nil {
+			times = slices.DeleteFunc(times, func(c column) bool { return members[c.Name] == nil || members[c.Name][0] == 'n' })
+		}
+	}
+	if len(times) == 0 {
+		return ""
+	}
+	return times[0].Name
 }
 
 // NeedsPipeline reports whether only the source of a pipeline file can decode the topic.

@@ -147,6 +147,7 @@ func (t *Table) addKeyColumns(members []column, format string) {
 func (s *seen) keyColumn() column {
 	c := newColumn(s.name, s.sqlType(0))
 	c.losesDigits = c.Type.Holds(types.Decimal)
+	c.forms = s.formsAs(c.Type)
 	return c
 }
 

@@ -102,3 +102,32 @@ func TestAScriptTellsWhatItsSampleLeavesOpen(t *testing.T) {
 		}
 	}
 }
+
+func TestAScriptFollowsTheUsualRecords(t *testing.T) {
+	var wide []string
+	for i := range 250 {
+		wide = append(wide, fmt.Sprintf(`"m%d":%s`, i, []string{"1", "true"}[i%2]))
+	}
+	usual := `{"refunded":null,"paid":"2026-01-31T08:00:00Z","buyer":{"id":1,"vip":true},"labels":{"a":"b"},` +
+		`"wide":[{` + strings.Join(wide, ",") + `}]}`
+	odd := `{"refunded":"2026-01-31T09:00:00+01:00","paid":"2026-01-31T08:00:00Z",` +
+		`"buyer":{"id":1,"private":"x"},"labels":{"private":"x"}}`
+	sample := append(slices.Repeat([]*scan.Record{{Value: []byte(usual)}}, 20), &scan.Record{Value: []byte(odd)})
+	table, err := describeTable(t.Context(), nil, "t", sample, "delete")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	script := string(table.Script(Connection{Brokers: []string{"b:1"}}))
+	if _, err := config.Parse("job.sql", []byte(script), nil); err != nil || strings.Contains(script, "private") {
+		t.Fatalf("%v\n%s", err, script)
+	}
+	for _, want := range []string{
+		"buyer ROW<`id` BIGINT, `vip` BOOLEAN>,  -- lacks members", "labels MAP<STRING, STRING>,\n", "\n    m249 BOOLEAN\n",
+		"WATERMARK FOR paid", "'ISO-8601'", "-- times are converted to UTC", "do not keep every sampled value",
+	} {
+		if !strings.Contains(script, want) {
+			t.Errorf("want %q in\n%s", want, script)
+		}
+	}
+}

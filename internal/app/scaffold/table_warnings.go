@@ -15,6 +15,12 @@ func (t *Table) Warnings() (list []Warning) {
 			"find them with weir tail, and add those that you need",
 		})
 	}
+	if slices.ContainsFunc(t.columns, func(c column) bool { return c.changes() != nil }) {
+		list = append(list, Warning{
+			"some columns do not keep every sampled value as it is",
+			"read the comments beside them, and change the types where that matters",
+		})
+	}
 	if t.isSampled && t.isOfDatabase() {
 		list = append(list, Warning{
 			"the events have no schema, so a date or a time can look like a BIGINT, and a decimal like a STRING",
