@@ -161,6 +161,9 @@ func (f devFlags) run(cmd *cobra.Command, local *config.Local, schemas *trialsch
 	writeDeadLetters(cmd.ErrOrStderr(), c.Spec, o, result.Records)
 	writeWarnings(cmd.ErrOrStderr(), result.Warnings)
 	writeSummary(cmd.ErrOrStderr(), result.Summary)
+	if isTerminal(cmd.ErrOrStderr()) {
+		cmd.PrintErr(devNote(c.Graph))
+	}
 	return err
 }
 

@@ -200,3 +200,15 @@ func oneLine(message string) string {
 	}
 	return message
 }
+
+// devNote returns a line that explains output which could surprise, or "".
+func devNote(g *topology.Graph) string {
+	if len(g.Sinks) == 0 {
+		return "note: a blackhole discards its rows; weir sql shows the rows of a query\n"
+	}
+	if netted := topology.NettedByDefault(g); len(netted) > 0 {
+		return "note: weir dev shows every intermediate row of " + strings.Join(netted, ", ") +
+			"; a job writes only the net changes of each checkpoint\n"
+	}
+	return ""
+}

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -23,7 +24,10 @@ func newPlan(ask partitionsOf) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:   "plan FILE",
 		Short: "Show the layout of a job, or what an edit does to its state",
-		Long: `Shows the physical plan: the chains that each subtask runs, how records move between subtasks, and who reads
+		Long: `On a terminal, the plan of a SQL job begins with each query: what it stores, for how long, and when it writes.
+--output queries prints only that part.
+
+The rest is the physical plan: the chains that each subtask runs, how records move between subtasks, and who reads
 and writes which partitions. The partition counts come from the brokers, unless --partitions gives them all.
 It then shows the columns, the key and the order of each stream, and what the optimizer's rules did.
 For a pipeline with event time or tables it also lists the exceptions: the parts whose results can depend on timing.
@@ -76,7 +80,7 @@ checkpoint store, and lists what it has to assume.`,
 		}
 		return writePlan(cmd.OutOrStdout(), plan.Describe(), c, *output)
 	}
-	output = outputFlag(cmd, "text", "mermaid", "json")
+	output = outputFlag(cmd, "text", "mermaid", "json", "queries")
 	return cmd
 }
 
@@ -107,10 +111,20 @@ func writePlan(w io.Writer, d topology.Description, c *config.Config, output str
 	case "mermaid":
 		_, err := io.WriteString(w, shownPlan(d).Mermaid()+tablesMermaid(d, tables)+destinationsMermaid(d, others))
 		return err
+	case "queries":
+		if c.Spec.Names == nil {
+			return usageError{errors.New("--output queries needs a SQL script; use --output text")}
+		}
+		_, err := io.WriteString(w, queriesText(d, c))
+		return err
+	}
+	var queries string
+	if isTerminal(w) {
+		queries = queriesText(d, c)
 	}
 	connectors := fileTablesText(plannedFileTables(c.Graph)) + tablesText(tables) + destinationsText(others)
 	promises := exceptionsText(exceptions) + netText(net) + transientText(transient)
-	_, err := io.WriteString(w, shownPlan(d).Text()+connectors+"\n"+e.Text()+promises)
+	_, err := io.WriteString(w, queries+shownPlan(d).Text()+connectors+"\n"+e.Text()+promises)
 	return err
 }
 

@@ -1,8 +1,10 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"path/filepath"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -73,8 +75,9 @@ func (c *upgradeCommand) carryOut(ctx context.Context, u *upgrade.Upgrade) error
 		fmt.Fprintf(c.text, "Savepoint %s is recorded.\n", u.Savepoint.Name)
 		prompt = rollPrompt("new")
 	}
+	oldFile := "OLD" + cmp.Or(filepath.Ext(c.file), ".yaml")
 	defer render.WayBack(c.text,
-		u, commandLine(slices.Concat([]string{"weir", "rollback", "OLD.yaml"}, given(c.cmd), c.clientArguments())))
+		u, commandLine(slices.Concat([]string{"weir", "rollback", oldFile}, given(c.cmd), c.clientArguments())))
 	if err := c.watch(ctx, prompt, u.Await); err != nil {
 		return fmt.Errorf("%w; the same command resumes the upgrade", err)
 	}

@@ -61,6 +61,11 @@ type JobError struct {
 // Error returns the job's message, after the position of the record that caused it.
 func (e *JobError) Error() string {
 	text := "the job ended: " + e.Cause.Error()
+	if r, ok := errors.AsType[*task.RecordError](e.Cause); ok && e.Place != "" &&
+		errors.Is(r.Cause, scriptnames.ErrKeylessRow) {
+		text += "\nweir: --input reads only values; for keys, use --records " + r.Source +
+			`=FILE with lines such as {"key":{"id":1}, "value":{"id":1, "name":"a"}}`
+	}
 	if e.Place != "" {
 		return e.Place + ": " + text
 	}

@@ -1,0 +1,69 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/formats/duration"
+	"github.com/weirstream/weir/internal/report/scriptnames"
+	"github.com/weirstream/weir/topology"
+)
+
+// The summaries of a view or a table in which no clause has one.
+var (
+	withoutState = scriptnames.Summary{Stores: "nothing", Writes: "as rows arrive"}
+	currentRows  = scriptnames.Summary{Stores: "the current row of each key", Lifetime: "until the row is deleted"}
+)
+
+// queriesText tells what each query of a script stores, for how long, and when it writes. It is empty
+// for a job without a script.
+func queriesText(d topology.Description, c *config.Config) string {
+	var b strings.Builder
+	for _, item := range summarizedItems(d, c.Spec) {
+		title := strings.TrimSuffix(item.View+": "+item.Clause, ": ")
+		fmt.Fprintf(&b, "%s (line %d)\n", title, item.Line)
+		s := item.Summary
+		for _, line := range [][2]string{{"stores", s.Stores}, {"how long", s.Lifetime}, {"writes", s.Writes}} {
+			if line[1] != "" {
+				fmt.Fprintf(&b, "  %-9s %s\n", line[0], line[1])
+			}
+		}
+		b.WriteString("\n")
+	}
+	if b.Len() > 0 && c.Checkpoint.Guarantee != "at_least_once" {
+		fmt.Fprintf(&b, "Results are committed with each checkpoint, every %s.\n\n", duration.Format(c.Checkpoint.Interval))
+	}
+	return b.String()
+}
+
+// summarizedItems returns the clauses with state, the tables whose rows the plan stores, and one item
+// for each query that has neither. They are in the order of the script.
+func summarizedItems(d topology.Description, spec topology.Spec) (items []scriptnames.Item) {
+	for _, o := range spec.Operators {
+		if item := spec.Names.Of(o.Name); item.Summary.Stores != "" {
+			items = append(items, item)
+		}
+	}
+	addIfNew := func(step string, s scriptnames.Summary) {
+		item := spec.Names.Of(step)
+		sameView := func(other scriptnames.Item) bool { return other.View == item.View }
+		if item.Line > 0 && !slices.ContainsFunc(items, sameView) {
+			items = append(items, scriptnames.Item{View: item.View, Line: item.Line, Summary: s})
+		}
+	}
+	for _, chain := range d.Chains {
+		for _, step := range chain.Steps {
+			if step.Keyed {
+				addIfNew(step.Name, currentRows)
+			}
+		}
+	}
+	for _, o := range spec.Operators {
+		addIfNew(o.Name, withoutState)
+	}
+	slices.SortStableFunc(items, func(a, b scriptnames.Item) int { return cmp.Compare(a.Line, b.Line) })
+	return items
+}
