@@ -329,7 +329,7 @@ bench-reads: ## latency of state reads at an instance that does not own the keys
 	$(GO) test -count=1 -timeout 10m -tags bench -v -run TestReads ./tests/bench
 
 .PHONY: bench-views
-bench-views: ## reads of a view under changes, beside PostgreSQL; ROWS= sets the size; the machine should be idle
+bench-views: ## loads of a view, and reads beside PostgreSQL; ROWS= and LOAD_ROWS= set the sizes; the machine should be idle
 	tests/broker/kafka.sh fetch
 	$(GO) test -count=1 -timeout 1h -tags bench -v ./tests/bench/views
 

@@ -77,7 +77,7 @@ func (c *Catalog) Collect(ctx context.Context, r Retention, now time.Time) (Coll
 	c.noteFreed(nil)
 	err = k.removePins(ctx)
 	if c.sweeps(now) {
-		err = errors.Join(err, c.store.Sweep(ctx, c.job, now.Add(-abandoned)))
+		err = errors.Join(err, c.store.Sweep(ctx, c.job, now.Add(-abandoned)), c.removeOldViewFiles(ctx, names, now))
 	}
 	return k.done, err
 }

@@ -16,7 +16,7 @@ type Files struct {
 }
 
 var ownFile = regexp.MustCompile(`^(chk-[0-9]{10,}-[^/]+/[^/]+|notes/[^/]+/[0-9a-f]{64}|foreign-groups/[0-9a-f]{64}|` +
-	`(rollbacks|upgrades|bounded)/[^/]+\.json|(pins|revisions)/.+)$`)
+	`(rollbacks|upgrades|bounded)/[^/]+\.json|(pins|revisions)/.+|views/[0-9]{13}-[^/]+)$`)
 
 // Files lists the job's directory in the catalog's own store.
 func (c *Catalog) Files(ctx context.Context) (f Files, _ error) {

@@ -15,8 +15,10 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/ops"
 	"github.com/weirstream/weir/sidecar/internal/state/reads"
 	"github.com/weirstream/weir/sidecar/internal/views/commits"
+	"github.com/weirstream/weir/sidecar/internal/views/follow"
 	"github.com/weirstream/weir/sidecar/internal/views/index"
 	"github.com/weirstream/weir/sidecar/internal/views/serve"
+	"github.com/weirstream/weir/sidecar/internal/views/snapshots"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -30,9 +32,20 @@ func (j *Job) Views() admin.ViewServer {
 			ExactlyOnce: s.ExactlyOnce(), Clustered: s.Cluster != nil, CacheBytes: reads.CacheBytes(s), Logger: s.Logger,
 			Revisions:    sync.OnceValue(func() []string { return append([]string{j.revision}, revision.Earlier(s)...) }),
 			NewDirectory: func() (index.Directory, error) { return statedir.NewScratch(s) },
+			Snapshots:    j.viewSnapshots(),
 		}))
 	})
 	return j.views.Load()
+}
+
+// viewSnapshots may precede the connection to the store. A view uses the store only after it knows a commit.
+func (j *Job) viewSnapshots() follow.Snapshots {
+	return follow.Snapshots{
+		Store:        snapshots.NewStore(j.settings.Checkpoint.Store, func() *checkpoint.Catalog { return j.catalog }),
+		Slack:        follow.DefaultSlack,
+		Coordinates:  func() bool { return j.status.Coordinated() != nil },
+		NewDirectory: func() (index.Directory, error) { return statedir.NewScratch(j.settings) },
+	}
 }
 
 // jobCommits tells views what an instance knows of the job's commits.

@@ -1,6 +1,8 @@
 package provision
 
 import (
+	"strconv"
+	"time"
 	"slices"
 
 	"github.com/weirstream/weir/topology"
@@ -48,6 +50,10 @@ func wanted(g *topology.Graph, existing, upserts []string) (topics []Topic) {
 			}
 			if isUpserted(g, name) {
 				t.Config[deleteRetention] = tombstoneRetention
+			} else if period := viewRetention(g, name); period > 0 {
+				t.Config["cleanup.policy"] = "compact,delete"
+				t.Config["retention.ms"] = strconv.FormatInt((period + retentionMargin).Milliseconds(), 10)
+				t.Config["retention.bytes"] = "-1"
 			}
 		}
 		topics = append(topics, t)
@@ -62,6 +68,25 @@ func sinksOfDeclaredViews(g *topology.Graph) (sinks []string) {
 		}
 	}
 	return sinks
+}
+
+// retentionMargin lets a topic outlast its view. The record of an open window is older than the window's end.
+const retentionMargin = 7 * 24 * time.Hour
+
+// viewRetention returns how long the views of a topic need its rows, or 0 for forever. A source of the
+// job needs all rows.
+func viewRetention(g *topology.Graph, topic string) time.Duration {
+	var periods []time.Duration
+	for _, v := range topology.ViewsOf(g) {
+		if v.Topic == topic {
+			periods = append(periods, v.Retention.Period)
+		}
+	}
+	isRead := slices.ContainsFunc(g.Sources, func(s topology.SourceNode) bool { return s.Reads(topic) })
+	if isRead || periods == nil || slices.Contains(periods, 0) {
+		return 0
+	}
+	return slices.Max(periods)
 }
 
 func outputRole(g *topology.Graph, topic string) string {

@@ -45,3 +45,19 @@ func TestAnIntermediateTopicIsWantedOnce(t *testing.T) {
 		t.Errorf("the topics are %v, want b once, as a sink", got)
 	}
 }
+
+func TestTheTopicOfAViewOutlastsItsRetention(t *testing.T) {
+	c, err := config.Parse("p.yaml", []byte(`version: 1
+job: j
+sources: {in: {topic: in, format: json, fields: {k: string, at: int}, time: {from: at, disorder: 1s}, on_late: drop}}
+operators: {sums: {from: in, key: k, window: {size: 1h}, aggregate: {n: count()}}}
+sinks: {hourly: {from: sums, topic: hourly, key: "[key, window_start]", view: {retention: 3d}}}
+`), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := wanted(c.Graph, nil, nil)[1].Config
+	if got["cleanup.policy"] != "compact,delete" || got["retention.ms"] != "864000000" {
+		t.Errorf("the settings are %v", got)
+	}
+}

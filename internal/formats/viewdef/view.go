@@ -3,6 +3,7 @@
 package viewdef
 
 import (
+	"time"
 	"context"
 	"encoding/json"
 	"errors"
@@ -33,6 +34,17 @@ type View struct {
 	Inputs []Input
 	// NewDecoder returns a decoder for one goroutine.
 	NewDecoder func() Decoder
+	// Decoding is a digest of the columns and formats by which the decoder makes a row.
+	Decoding string
+	// Retention is zero if the view keeps all rows.
+	Retention Retention
+}
+
+// Retention limits the age of the rows of a view.
+type Retention struct {
+	Period time.Duration
+	// Columns have times as text or in Unix milliseconds. The latest of them is the time of a row.
+	Columns []string
 }
 
 // Input is a source that feeds a view.

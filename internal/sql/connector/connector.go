@@ -190,6 +190,8 @@ func (t *Table) ownKeys(o *options) {
 		}
 		s := setting(own, own.Key)
 		switch key := s.Path[0]; {
+		case own.Key == "view.retention":
+			t.Sink = append(t.Sink, s)
 		case slices.Contains(derivedKeys, key):
 			o.report.Errorf(own.Pos, "'weir.%s' follows from the columns and the other options; remove it", own.Key)
 		case slices.Contains(sourceKeys, key):

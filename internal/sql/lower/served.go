@@ -22,8 +22,8 @@ type servedOutput struct {
 	indexes []string
 }
 
-// describeServed sets Pipeline.Tables. Only a sink whose table has an index or belongs to a materialized
-// view gets the section view, so other scripts have the same pipeline as in earlier releases.
+// describeServed sets Pipeline.Tables. Only a sink whose table has an index or a retention, or belongs to a
+// materialized view, gets the section view. Other scripts have the same pipeline as in earlier releases.
 func describeServed(l *lowering) {
 	for _, out := range l.served {
 		out.alias = aliasOf(out, l.served)
@@ -40,7 +40,7 @@ func describeServed(l *lowering) {
 			t.Alias = out.alias.Name
 		}
 		l.Tables[out.sink.key.Value] = t
-		if out.Target.Definition.OfView || out.indexes != nil {
+		if out.Target.Definition.OfView || out.indexes != nil || out.sink.index("view") >= 0 {
 			out.writeSection()
 		}
 	}

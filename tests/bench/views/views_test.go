@@ -17,7 +17,8 @@ import (
 )
 
 const (
-	changesPerSecond = 10_000
+	// batchesPerSecond is how often the changes are sent.
+	batchesPerSecond = 20
 	// hotRows is the number of rows that the reads of cached rows choose from.
 	hotRows         = 1000
 	rowsPerCustomer = 20
@@ -57,18 +58,22 @@ func TestViews(t *testing.T) {
 	if rows < hotRows || rows%hotRows != 0 {
 		t.Fatalf("ROWS: use a multiple of %d", hotRows)
 	}
+	equal, high := testrun.Number(t, "EQUAL_CHANGES", 1000), testrun.Number(t, "CHANGES", 10_000)
+	if min(equal, high) < batchesPerSecond {
+		t.Fatalf("CHANGES and EQUAL_CHANGES: use at least %d", batchesPerSecond)
+	}
 	t.Log(proc.Machine())
 
 	t.Run("weir", func(t *testing.T) {
 		w := startWeir(t, rows)
-		measure(t, w, rows)
+		measure(t, w, rows, equal, high)
 		w.check(t)
 	})
-	t.Run("postgresql", func(t *testing.T) { measure(t, startPostgres(t, rows), rows) })
+	t.Run("postgresql", func(t *testing.T) { measure(t, startPostgres(t, rows), rows, equal) })
 }
 
 // measure gives the server one core, and the clients the other.
-func measure(t *testing.T, s server, rows table) {
+func measure(t *testing.T, s server, rows table, rates ...int) {
 	r := run{t: t, span: time.Duration(testrun.Number(t, "READ_SECONDS", 10)) * time.Second}
 	for range connections {
 		r.readers = append(r.readers, s.connect(t))
@@ -84,20 +89,23 @@ func measure(t *testing.T, s server, rows table) {
 	r.read("warm-up", getHot)
 	r.read("cached rows, no changes", getHot)
 
-	ctx, stop := context.WithCancel(t.Context())
-	var changes sync.WaitGroup
-	changes.Go(func() { keepChanging(ctx, t, s, rows) })
-	r.read("cached rows", getHot)
-	r.read("any row", func(c reader) error { return c.get(rand.IntN(int(rows))) })
-	r.read("20 rows by the index", func(c reader) error { return c.list(rand.IntN(int(rows))) })
-	stop()
-	changes.Wait()
+	for _, rate := range rates {
+		ctx, stop := context.WithCancel(t.Context())
+		var changes sync.WaitGroup
+		changes.Go(func() { keepChanging(ctx, t, s, rows, rate) })
+		r.read("cached rows", getHot)
+		r.read("any row", func(c reader) error { return c.get(rand.IntN(int(rows))) })
+		r.read("20 rows by the index", func(c reader) error { return c.list(rand.IntN(int(rows))) })
+		stop()
+		changes.Wait()
+	}
 }
 
-func keepChanging(ctx context.Context, t *testing.T, s server, rows table) {
-	began, done, numbers := time.Now(), 0, make([]int, changesPerSecond/20)
+func keepChanging(ctx context.Context, t *testing.T, s server, rows table, rate int) {
+	t.Logf("under %d changes a second:", rate)
+	began, done, numbers := time.Now(), 0, make([]int, rate/batchesPerSecond)
 	for ; ctx.Err() == nil; done += len(numbers) {
-		time.Sleep(time.Until(began.Add(time.Duration(done) * time.Second / changesPerSecond)))
+		time.Sleep(time.Until(began.Add(time.Duration(done) * time.Second / time.Duration(rate))))
 		for i := range numbers {
 			numbers[i] = rand.IntN(int(rows))
 		}
@@ -106,7 +114,11 @@ func keepChanging(ctx context.Context, t *testing.T, s server, rows table) {
 			return
 		}
 	}
-	t.Logf("%.0f changes a second were sent", float64(done)/time.Since(began).Seconds())
+	sent := float64(done) / time.Since(began).Seconds()
+	t.Logf("%.0f changes a second were sent", sent)
+	if sent < 0.95*float64(rate) {
+		t.Errorf("the server did not take %d changes a second; lower CHANGES or EQUAL_CHANGES", rate)
+	}
 }
 
 // run reads from one server.

@@ -17,6 +17,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/weirstream/weir/internal/tool/instance"
 	"github.com/weirstream/weir/tests/bench/proc"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/ports"
@@ -28,42 +29,61 @@ CREATE TABLE changes (id STRING, customer STRING, placed BIGINT, cents BIGINT)
 WITH ('connector' = 'kafka', 'topic' = '%[1]s', 'format' = 'json');
 CREATE TABLE orders (id STRING PRIMARY KEY NOT ENFORCED, customer STRING, placed BIGINT, cents BIGINT)
 WITH ('connector' = 'upsert-kafka', 'topic' = '%[2]s', 'key.format' = 'raw', 'value.format' = 'json');
-CREATE INDEX ON orders (customer, placed);
 INSERT INTO orders SELECT * FROM changes;`
 
-const memoryMiB = 512
+const (
+	// indexStatement also makes the job load the view at its start.
+	indexStatement = "CREATE INDEX ON orders (customer, placed);"
+	rowFormat      = `{"id":"%s","customer":"%s","placed":%d,"cents":%d}`
+	memoryMiB      = 512
+)
 
 // weir is one instance, which runs the job and serves its view.
 type weir struct {
-	rows     table
-	address  string
-	pid      int
-	producer *kgo.Client
+	rows                   table
+	binary, store, address string
+	broker, input, output  string
+	pid, brokerPid         int
+	producer               *kgo.Client
 	// last is the newest record of the input.
 	last *kgo.Record
 }
 
-func startWeir(t *testing.T, rows table) *weir {
+func newWeir(t *testing.T, rows table) *weir {
 	t.Setenv("WEIR_BROKER_JIT", "4")
 	binary, kafka := programs.BuildWeir(t), kafkatest.Start(t, kafkatest.Nodes(1), kafkatest.Private())
-	input, output := kafka.CreateTopic("changes", 1), kafka.CreateTopic("orders", 4)
-	producer, err := kgo.NewClient(kgo.SeedBrokers(kafka.Brokers()...), kgo.DefaultProduceTopic(input))
+	w := &weir{
+		rows: rows, binary: binary, store: t.TempDir(), address: ports.Free(t),
+		broker: kafka.Brokers()[0], brokerPid: kafka.Pid(1), input: kafka.CreateTopic("changes", 1),
+		output: kafka.CreateTopic("orders", 4, "cleanup.policy=compact", "min.compaction.lag.ms=259200000"),
+	}
+	var err error
+	w.producer, err = kgo.NewClient(kgo.SeedBrokers(w.broker), kgo.DefaultProduceTopic(w.input))
 	must(t, err)
-	t.Cleanup(producer.Close)
+	t.Cleanup(w.producer.Close)
+	return w
+}
 
-	w := &weir{rows: rows, address: ports.Free(t), producer: producer}
-	w.fill(t)
+// start runs a script with an empty state.dir.
+func (w *weir) start(t *testing.T, script string) *instance.Instance {
 	file := filepath.Join(t.TempDir(), "job.sql")
-	must(t, os.WriteFile(file, fmt.Appendf(nil, script, input, output), 0o600))
-	w.pid = programs.Start(t, "weir", []string{
+	must(t, os.WriteFile(file, fmt.Appendf(nil, script, w.input, w.output), 0o600))
+	process := programs.Start(t, "weir", []string{
 		"WEIR__HTTP__LISTEN=" + w.address, "WEIR__STATE__DIR=" + t.TempDir(),
-		"WEIR__CHECKPOINT__STORE=file://" + t.TempDir(), fmt.Sprintf("WEIR__MEMORY__LIMIT=%dMiB", memoryMiB), "GOGC=",
-	}, binary, "run", file, "--brokers", kafka.Brokers()[0]).Pid()
+		"WEIR__CHECKPOINT__STORE=file://" + w.store, fmt.Sprintf("WEIR__MEMORY__LIMIT=%dMiB", memoryMiB), "GOGC=",
+	}, w.binary, "run", file, "--brokers", w.broker)
+	w.pid = process.Pid()
+	return process
+}
 
+func startWeir(t *testing.T, rows table) *weir {
+	w := newWeir(t, rows)
+	w.fill(t)
+	w.start(t, script+indexStatement)
 	took := w.catchUp(t)
 	used, _ := proc.Used(w.pid)
-	t.Logf("the job and the view loaded %d rows in %v, with %.0f s of CPU", rows, took, used)
-	must(t, proc.Pin(t.Context(), kafka.Pid(1), proc.BrokerCore))
+	t.Logf("the job and the view on %s loaded %d rows in %v, with %.0f s of CPU", w.address, rows, took, used)
+	must(t, proc.Pin(t.Context(), w.brokerPid, proc.BrokerCore))
 	return w
 }
 
@@ -72,7 +92,7 @@ func (w *weir) fill(t *testing.T) {
 	var numbers []int
 	for n := range int(w.rows) {
 		numbers = append(numbers, n)
-		if len(numbers) == changesPerSecond || n == int(w.rows)-1 {
+		if len(numbers) == 10_000 || n == int(w.rows)-1 {
 			must(t, w.change(numbers))
 			numbers = numbers[:0]
 		}
@@ -82,7 +102,7 @@ func (w *weir) fill(t *testing.T) {
 func (w *weir) change(numbers []int) error {
 	records := make([]*kgo.Record, len(numbers))
 	for i, n := range numbers {
-		records[i] = &kgo.Record{Value: w.rows.appendRow(nil, `{"id":"%s","customer":"%s","placed":%d,"cents":%d}`, n)}
+		records[i] = &kgo.Record{Value: w.rows.appendRow(nil, rowFormat, n)}
 	}
 	w.last = records[len(records)-1]
 	return w.producer.ProduceSync(context.Background(), records...).FirstErr()

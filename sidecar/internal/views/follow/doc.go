@@ -11,4 +11,22 @@
 // replaced by a new one, and its last Version is served meanwhile.
 //
 // Some brokers leave offsets unused. Those are no gaps if the topic's compaction lag covers them.
+//
+// # Snapshots
+//
+// A second goroutine stores a complete Version when the topic has become much longer than the view.
+// A snapshot is the result of the topic's records up to some offsets. Rebuilds, rollbacks and edits only
+// append records, so they leave it valid. A new replica begins with it if all of this holds:
+//
+//   - The topic, the ledger, the columns, the formats and the retention are the same (snapshotScope).
+//   - Its offsets precede the cut, and its checksum is right.
+//   - The topic still has its last record in each partition (checkAnchors).
+//   - No gap follows it, because a gap may hide the tombstone of one of its rows.
+//
+// Otherwise the replica is discarded, and the next one reads the whole topic.
+//
+// # Retention
+//
+// Each replica deletes its expired rows on its own. Two versions with the same position can therefore
+// differ, but only in expired rows.
 package follow

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
+	"sync"
 	"time"
 
 	"github.com/weirstream/weir/internal/base/backoff"
@@ -11,6 +13,7 @@ import (
 	"github.com/weirstream/weir/internal/report/seldom"
 	"github.com/weirstream/weir/sidecar/internal/views/commits"
 	"github.com/weirstream/weir/sidecar/internal/views/index"
+	"github.com/weirstream/weir/sidecar/internal/views/snapshots"
 )
 
 // The pause after a failure grows to maxRetry, or to maxReload if the whole topic must be read again.
@@ -37,6 +40,10 @@ type follower struct {
 	// client and replica are nil until they are needed.
 	client  *scan.Client
 	replica *replica
+	saver   *saver
+	// skipsSnapshots is true from an unusable snapshot until the end of the load. Newer ones may be no better.
+	skipsSnapshots bool
+	retention      topicRetention
 
 	retry, reload backoff.Delay
 	failures      seldom.Log
@@ -46,16 +53,28 @@ type follower struct {
 func (v *View) Run(ctx context.Context, o Options) {
 	o.Logger = o.Logger.With("view", v.Schema.View.Name)
 	f := &follower{
-		Options: o, view: v,
+		Options: o, view: v, saver: &saver{Snapshots: o.Snapshots, view: v, logger: o.Logger},
 		retry: backoff.Delay{Min: minRetry, Max: maxRetry}, reload: backoff.Delay{Min: time.Second, Max: maxReload},
 	}
 	defer f.close()
+	if o.Snapshots.Store != nil {
+		var saving sync.WaitGroup
+		defer saving.Wait()
+		saving.Go(func() { f.saver.run(ctx) })
+	}
 
 	for ctx.Err() == nil {
 		known := o.Commits.State()
 		err := f.advance(ctx, known)
+		var unusable snapshotError
 		switch {
 		case err == nil || ctx.Err() != nil:
+		case errors.As(err, &unusable):
+			f.Logger.Warn("a view cannot use its snapshot; reading its whole topic", "error", err)
+			f.saver.rejected.Store(unusable.snapshot)
+			f.skipsSnapshots = true
+			f.discard()
+			continue
 		case errors.As(err, new(waitingError)):
 			v.set(State{Version: v.State().Version, Err: err})
 		default:
@@ -63,6 +82,7 @@ func (v *View) Run(ctx context.Context, o Options) {
 			continue
 		}
 
+		f.checkTopic(ctx)
 		select {
 		case <-known.Outdated:
 		case <-time.After(maxRetry): // a read may have found the index broken
@@ -96,7 +116,7 @@ func (f *follower) fail(ctx context.Context, err error) {
 	case errors.Is(err, errSlowLoad):
 		f.discard()
 		pause = &f.reload
-	case errors.Is(err, errGap):
+	case errors.Is(err, errGap), errors.Is(err, errAnchorReplaced):
 		f.discard()
 	case scan.IsDenied(err):
 		err = fmt.Errorf("the job's Kafka user needs the Read ACL on topic %s: %w", f.view.Schema.View.Topic, err)
@@ -126,21 +146,30 @@ func (f *follower) advance(ctx context.Context, known *commits.State) error {
 }
 
 func (f *follower) publish(ctx context.Context, cut commits.Cut) (err error) {
-	if err := f.prepare(ctx, cut); err != nil {
+	if cut, err = f.prepare(ctx, cut); err != nil {
 		return err
 	}
 
 	r := f.replica
+	backlog := cut.Position() - r.position()
 	if err := r.read(ctx, cut); err != nil {
 		return err
 	}
 	if r.log == nil {
-		if cut, err = f.finishLoad(ctx, cut); err != nil {
-			return err
-		}
+		cut, err = f.finishLoad(ctx, cut)
+	} else {
+		err = r.sweep(ctx, 2*backlog, cut.Position()) // a stream gets changes only with a new position
 	}
-	version := &Version{Cut: cut, Rows: r.index.Snapshot(), Incomplete: r.incomplete(cut, f.Revisions), log: r.log}
-	f.view.set(State{Version: version})
+	if err != nil {
+		return err
+	}
+
+	rows := r.index.Snapshot()
+	f.view.set(State{Version: &Version{
+		Cut: cut, Rows: rows, Incomplete: r.incomplete(cut, f.Revisions, &f.retention), log: r.log,
+		header: r.header(cut, rows.Len()),
+	}})
+	r.index.PurgeIfDue()
 	f.retry.Reset()
 	if time.Since(r.began) > maxReload {
 		f.reload.Reset()
@@ -171,13 +200,28 @@ func (f *follower) readsOn(ctx context.Context, cut commits.Cut) bool {
 	return r.precedes(cut) && (!farBehind || !r.replaceable(ctx))
 }
 
-// prepare provides a replica that can reach the cut.
-func (f *follower) prepare(ctx context.Context, cut commits.Cut) (err error) {
+// prepare provides a replica, and returns a cut that it can reach. That is the given cut or a later one.
+func (f *follower) prepare(ctx context.Context, cut commits.Cut) (commits.Cut, error) {
 	if f.replica != nil && f.readsOn(ctx, cut) {
-		return nil
+		return cut, nil
 	}
 	f.discard()
+	if err := f.newReplica(ctx, cut); err != nil {
+		return cut, err
+	}
+	f.checkTopic(ctx)
+	if f.skipsSnapshots {
+		return cut, nil
+	}
 
+	cut, err := f.restore(ctx, cut)
+	if err != nil {
+		f.discard() // its rows are not verified
+	}
+	return cut, err
+}
+
+func (f *follower) newReplica(ctx context.Context, cut commits.Cut) (err error) {
 	if f.client == nil {
 		limited, cancel := context.WithTimeout(ctx, scan.Patience)
 		defer cancel()
@@ -193,7 +237,8 @@ func (f *follower) prepare(ctx context.Context, cut commits.Cut) (err error) {
 	f.replica = &replica{
 		view: f.view, client: f.client, logger: f.Logger, index: empty, decoder: def.NewDecoder(),
 		topic: &scan.Topic{Name: def.Topic, ID: cut.TopicID}, next: make([]int64, len(cut.Ends)), began: time.Now(),
-		lag: f.lagFromNow(ctx, def.Topic),
+		lag: f.lagFromNow(ctx, def.Topic), anchors: make([]snapshots.Anchor, len(cut.Ends)),
+		expiry: newExpiry(def.Retention), run: cut.Run,
 	}
 	f.view.setLoaded(0)
 	f.view.set(State{Version: f.view.State().Version})
@@ -220,9 +265,15 @@ func (f *follower) finishLoad(ctx context.Context, cut commits.Cut) (_ commits.C
 		return cut, err
 	}
 
+	if err := r.sweep(ctx, math.MaxInt64, cut.Position()); err != nil {
+		return cut, err
+	}
+
 	r.log = newChangelog(cut.Position(), f.ChangeBytes)
+	f.skipsSnapshots = false
 	f.view.setLoaded(1)
-	f.Logger.Info("a view is loaded", "checkpoint", cut.Checkpoint, "took", time.Since(r.began).Round(time.Millisecond))
+	f.Logger.Info("a view is loaded", "checkpoint", cut.Checkpoint, "took", time.Since(r.began).Round(time.Millisecond),
+		"from_snapshot", r.restored != nil)
 	return cut, nil
 }
 

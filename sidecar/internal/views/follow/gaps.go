@@ -77,6 +77,9 @@ func (r *replica) noteGaps(ctx context.Context, cursor *scan.Cursor, partitions 
 		if r.log != nil {
 			return errGap
 		}
+		if r.restored != nil {
+			return snapshotError{errors.New("Kafka may have removed tombstones that followed the snapshot"), r.restored}
+		}
 		r.gaps = gaps{trimmed: r.gaps.trimmed || found.Trimmed, last: time.Now()}
 	}
 	return nil

@@ -2,6 +2,7 @@ package follow
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,10 +16,14 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/views/commits"
 	"github.com/weirstream/weir/sidecar/internal/views/index"
+	"github.com/weirstream/weir/sidecar/internal/views/snapshots"
 )
 
 // Above largeRead offsets, a replica fetches one partition at a time, which takes less memory.
 const largeRead = 50_000
+
+// batchRows is the most changes that a replica nets and sorts together. They come from one fetch.
+const batchRows = 16 << 10
 
 // registryTimeout is the time after which a view reports that it waits for a schema.
 const registryTimeout = 30 * time.Second
@@ -35,6 +40,12 @@ type replica struct {
 	began   time.Time
 	// next has the next offset to read in each partition.
 	next []int64
+	// anchors has the last record of each partition. restored is nil unless the replica began with a snapshot.
+	anchors  []snapshots.Anchor
+	restored *snapshots.Info
+	// run is that of the last cut.
+	run    string
+	expiry expiry
 	// indexed is true after index.FinishLoad. log is nil until the replica is published.
 	indexed bool
 	log     *changelog
@@ -70,11 +81,15 @@ func (r *replica) position() (sum int64) {
 
 // read applies the records below the cut.
 func (r *replica) read(ctx context.Context, cut commits.Cut) error {
+	if err := r.checkRun(ctx, cut.Run); err != nil {
+		return err
+	}
 	spans := make([]scan.Span, len(cut.Ends))
 	for p, end := range cut.Ends {
 		spans[p] = scan.Span{From: r.next[p], To: end}
 	}
 	target := cut.Position()
+	r.expiry.now = cut.Created.UnixMilli()
 	if r.indexed && target-r.position() <= largeRead {
 		return r.readSpans(ctx, spans, target)
 	}
@@ -96,50 +111,76 @@ func (r *replica) readSpans(ctx context.Context, spans []scan.Span, target int64
 		if err := r.noteGaps(ctx, cursor, len(spans)); err != nil {
 			return err
 		}
-		if err := r.applyAll(ctx, records, target); err != nil {
-			return err
+		for batch := range slices.Chunk(records, batchRows) {
+			writes, undecoded := r.decodeAll(ctx, batch)
+			if err := cmp.Or(r.apply(ctx, writes, target), undecoded); err != nil {
+				return err
+			}
 		}
 
 		for p, span := range spans {
 			r.next[p] = max(r.next[p], min(cursor.Position(int32(p)), span.To))
 		}
 		if r.log == nil {
-			r.view.setLoaded(float64(r.position()) / float64(target))
+			r.noteLoaded(r.position(), target)
 		}
 	}
 	return nil
 }
 
-func (r *replica) applyAll(ctx context.Context, records []*scan.Record, target int64) error {
+// noteLoaded reports the progress of a load. The rows of a snapshot count in place of the offsets before it.
+func (r *replica) noteLoaded(position, target int64) {
+	var skipped int64
+	if r.restored != nil {
+		skipped = r.restored.Position - r.restored.Rows
+	}
+	r.view.setLoaded(float64(position-skipped) / float64(max(target-skipped, 1)))
+}
+
+// decodeAll moves the replica behind records. The caller must apply the writes, also after an error.
+func (r *replica) decodeAll(ctx context.Context, records []*scan.Record) ([]index.Write, error) {
 	decoding, cancel := context.WithTimeout(ctx, registryTimeout)
 	defer cancel()
-	for _, fetched := range records {
+	writes := make([]index.Write, 0, len(records))
+	var key []byte
+	for i, fetched := range records {
+		r.index.Pace()
 		change, err := r.decode(decoding, fetched)
 		if errors.Is(err, viewdef.ErrMalformed) {
 			r.skip(fetched, err)
-			change.Row, err = nil, nil // compaction removes the former row too
+			change.Row = nil // compaction removes the former row too
+		} else if err != nil {
+			return writes, err
 		}
-		if err == nil && change.Key != nil {
-			err = r.apply(ctx, change, target)
-		}
-		if err != nil {
-			return err
+
+		if change.Key != nil {
+			key = r.view.Schema.AppendKey(key[:0], change.Key)
+			row := r.expiry.admit(change.Row, fetched.Timestamp)
+			writes = append(writes, index.Write{Key: bytes.Clone(key), Row: row})
 		}
 		r.next[fetched.Partition] = fetched.Offset + 1
+		if i == len(records)-1 || records[i+1].Partition != fetched.Partition {
+			r.anchors[fetched.Partition] = anchorOf(fetched, change)
+		}
 	}
-	return nil
+	return writes, nil
 }
 
-func (r *replica) apply(ctx context.Context, change viewdef.Change, target int64) error {
-	if !r.indexed {
-		return r.index.Load(ctx, change)
+// apply fails only if the index is broken or ctx has ended.
+func (r *replica) apply(ctx context.Context, writes []index.Write, target int64) error {
+	if r.indexed {
+		return r.index.Apply(ctx, writes, func(old, row []byte) {
+			if r.log != nil && !bytes.Equal(old, row) {
+				r.log.add(Change{Old: old, New: row, position: target})
+			}
+		})
 	}
-
-	old, err := r.index.Apply(ctx, change)
-	if err == nil && r.log != nil && !bytes.Equal(old, change.Row) {
-		r.log.add(Change{Old: old, New: change.Row, position: target})
+	for _, w := range writes {
+		if err := r.index.Load(ctx, w.Key, w.Row); err != nil {
+			return err
+		}
 	}
-	return err
+	return nil
 }
 
 func (r *replica) decode(ctx context.Context, fetched *scan.Record) (viewdef.Change, error) {
@@ -163,10 +204,10 @@ func (r *replica) skip(fetched *scan.Record, cause error) {
 }
 
 // incomplete returns Version.Incomplete.
-func (r *replica) incomplete(cut commits.Cut, revisions []string) string {
+func (r *replica) incomplete(cut commits.Cut, revisions []string, kept *topicRetention) string {
 	const remedy = "give the view a new topic with cleanup.policy=compact, and check with weir plan that it is filled"
 	var reasons []string
-	if r.gaps.trimmed {
+	if r.gaps.trimmed && !kept.outlasts(&r.expiry) {
 		reasons = append(reasons, "Kafka has deleted the start of topic "+r.topic.Name+", so rows may be missing: "+remedy)
 	}
 	if cut.Rekeyed {

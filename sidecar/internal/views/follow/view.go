@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/views/commits"
 	"github.com/weirstream/weir/sidecar/internal/views/index"
 	"github.com/weirstream/weir/sidecar/internal/views/query"
+	"github.com/weirstream/weir/sidecar/internal/views/snapshots"
 )
 
 // Options are what the views of an instance share.
@@ -20,6 +21,7 @@ type Options struct {
 	Revisions []string
 	// ChangeBytes returns the memory for the latest changes of one view.
 	ChangeBytes func() int
+	Snapshots   Snapshots
 	Logger      *slog.Logger
 }
 
@@ -30,6 +32,8 @@ type Version struct {
 	// Incomplete tells why the rows may differ from the job's results, or is empty.
 	Incomplete string
 	log        *changelog
+	// header lacks its Scope.
+	header snapshots.Header
 }
 
 // Since returns the changes that lead from an earlier position to v. It does not need v.Rows.
@@ -55,6 +59,8 @@ type View struct {
 		sync.Mutex
 		state State
 	}
+
+	topicWarning, snapshotWarning warning
 }
 
 // NewView returns a view that has no rows until Run is called.

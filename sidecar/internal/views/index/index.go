@@ -30,12 +30,14 @@ const (
 type Memory struct {
 	cache    *pebble.Cache
 	memtable int64
+	// reads counts the calls of Snapshot.Get and Snapshot.List.
+	reads atomic.Int64
 }
 
 // NewMemory returns a block cache of the given size. The memtables of all views add three eighths.
 func NewMemory(bytes int64, views int) *Memory {
 	memtable := min(max(bytes/memtableShare/int64(views), minMemtable), maxMemtable)
-	return &Memory{pebble.NewCache(bytes + memtables*memtable*int64(views)), memtable}
+	return &Memory{cache: pebble.NewCache(bytes + memtables*memtable*int64(views)), memtable: memtable}
 }
 
 // Close frees the memory once all of its indexes are closed.
@@ -63,25 +65,30 @@ type Index struct {
 	db          *pebble.DB
 	health      health
 	compactions scheduler
+	purger      purger
 	// users counts the writer and the snapshots.
 	users atomic.Int64
 
 	// The writer owns the rest.
 	batch *pebble.Batch
 	// unpaced is the number of bytes that were written since the last call of await.
-	unpaced              int64
-	key, entry, oldEntry []byte
+	unpaced int64
+	// rows is valid after FinishLoad. deleted counts the tombstones since the last purge of all keys.
+	rows, deleted   int64
+	pacer           pacer
+	entry, oldEntry []byte
 }
 
 // Open returns an empty index.
 func Open(o Options) (*Index, error) {
-	x := &Index{opts: o}
+	x := &Index{opts: o, pacer: pacer{memory: o.Memory}}
 	db, err := pebble.Open(o.Directory.Dir(), x.pebbleOptions())
 	if err != nil {
 		return nil, x.health.check(errors.Join(err, o.Directory.Close()))
 	}
 	x.db, x.batch = db, db.NewBatch()
 	x.users.Store(1)
+	x.startPurger()
 	return x, nil
 }
 
@@ -118,8 +125,10 @@ func (x *Index) release() {
 		return
 	}
 	x.health.fail(pebble.ErrClosed) // ends a compaction at its next file
-	_ = x.db.Close()                // the content is discarded
-	_ = x.opts.Directory.Close()    // the next start removes what stays
+	x.purger.stop()
+	x.purger.running.Wait()
+	_ = x.db.Close()             // the content is discarded
+	_ = x.opts.Directory.Close() // the next start removes what stays
 }
 
 // get returns a copy of a row, or nil.

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/cockroachdb/pebble/v2/vfs/errorfs"
@@ -129,6 +130,8 @@ func (g generator) filter() url.Values {
 
 // write makes random changes to an index and its model.
 func (g generator) write(t *testing.T, x *Index, model map[string]row, loads bool) {
+	var writes []Write
+	var got, want []string
 	for range 100 {
 		r := g.row()
 		c := r.change()
@@ -141,14 +144,37 @@ func (g generator) write(t *testing.T, x *Index, model map[string]row, loads boo
 		}
 
 		if loads {
-			check(t, x.Load(t.Context(), c))
+			check(t, load(t, x, c))
 			continue
 		}
-		old, err := x.Apply(t.Context(), c)
-		if err != nil || cmp.Or(string(old), "null") != string(marshal(former)) {
-			t.Fatalf("the former row is %s, %v; want %v", old, err, former)
-		}
+		writes = append(writes, writeOf(x, c))
+		want = append(want, string(marshal(former))+string(c.Row))
 	}
+
+	check(t, x.Apply(t.Context(), writes, func(old, row []byte) {
+		got = append(got, cmp.Or(string(old), "null")+string(row))
+	}))
+	slices.Sort(got)
+	slices.Sort(want)
+	if !slices.Equal(got, want) || !loads && x.rows != int64(len(model)) {
+		t.Fatalf("the changes to %d rows are\n%s, want %d rows and\n%s", x.rows, got, len(model), want)
+	}
+}
+
+func writeOf(x *Index, c viewdef.Change) Write {
+	return Write{x.opts.Schema.AppendKey(nil, c.Key), c.Row}
+}
+
+func load(t testing.TB, x *Index, c viewdef.Change) error {
+	return x.Load(t.Context(), writeOf(x, c).Key, c.Row)
+}
+
+func apply(t testing.TB, x *Index, changes ...viewdef.Change) error {
+	var writes []Write
+	for _, c := range changes {
+		writes = append(writes, writeOf(x, c))
+	}
+	return x.Apply(t.Context(), writes, func(_, _ []byte) {})
 }
 
 func (g generator) checkList(t *testing.T, s *Snapshot, model map[string]row) {
@@ -218,7 +244,7 @@ func numbered(i int) viewdef.Change {
 func TestAnIndexScansOnlyTheMatchingRows(t *testing.T) {
 	x, schema := open(t, 1<<20, nil)
 	for i := range 100 {
-		check(t, x.Load(t.Context(), numbered(i)))
+		check(t, load(t, x, numbered(i)))
 	}
 	check(t, x.FinishLoad(t.Context()))
 	s := x.Snapshot()
@@ -238,7 +264,7 @@ func TestAnIndexScansOnlyTheMatchingRows(t *testing.T) {
 func TestALoadEndsWithFewSublevels(t *testing.T) {
 	x, _ := open(t, 1<<20, nil)
 	for range loadingSublevels + 2 {
-		check(t, x.Load(t.Context(), numbered(1)))
+		check(t, load(t, x, numbered(1)))
 		check(t, x.commit(t.Context(), loadingSublevels))
 		check(t, x.await(t.Context(), loadingSublevels))
 		check(t, x.db.Flush())
@@ -247,6 +273,44 @@ func TestALoadEndsWithFewSublevels(t *testing.T) {
 	if m := x.db.Metrics(); m.Levels[0].Sublevels > servingSublevels || m.Compact.Count > 3 {
 		t.Errorf("%d sublevels after %d compactions", m.Levels[0].Sublevels, m.Compact.Count)
 	}
+}
+
+// The writer purges a view that has lost most rows. In a larger one, the first slow list does.
+func TestDeletedRowsDoNotSlowAList(t *testing.T) {
+	const gone = 3000
+	for _, left := range []int{20, 2 * gone} {
+		x, schema := open(t, 64<<20, nil)
+		check(t, x.FinishLoad(t.Context()))
+		var rows, deletions []viewdef.Change
+		for i := range gone + left {
+			rows = append(rows, numbered(i))
+			deletions = append(deletions, viewdef.Change{Key: rows[i].Key})
+		}
+		check(t, apply(t, x, rows...))
+		check(t, apply(t, x, deletions[:gone]...))
+		s := x.Snapshot()
+		t.Cleanup(s.Release)
+		x.PurgeIfDue()
+		if left > gone {
+			filter, _ := schema.ParseFilter(nil)
+			_, err := s.List(filter.Plan(false), nil, Limits{20, 20, 1 << 20})
+			check(t, err)
+		}
+
+		for deadline := time.Now().Add(time.Minute); entriesToFirstRow(t, s) > 10; time.Sleep(stallPoll) {
+			if time.Now().After(deadline) {
+				t.Fatalf("a list of %d rows still passes %d entries", left, entriesToFirstRow(t, s))
+			}
+		}
+	}
+}
+
+func entriesToFirstRow(t *testing.T, s *Snapshot) uint64 {
+	it, err := s.db.NewIter(nil)
+	check(t, err)
+	defer it.Close()
+	it.First()
+	return it.Stats().InternalStats.PointCount
 }
 
 type nearlyFull struct{ vfs.FS }
@@ -273,7 +337,7 @@ func TestAFailingDiskNeitherHangsNorEndsTheProcess(t *testing.T) {
 		x, _ := open(t, 1<<20, disk)
 		var err error
 		for i := 0; i < 200_000 && err == nil; i++ {
-			_, err = x.Apply(t.Context(), numbered(i))
+			err = apply(t, x, numbered(i))
 		}
 		if !errors.Is(err, ErrBroken) {
 			t.Errorf("disk %d: got %v", n, err)
@@ -283,7 +347,7 @@ func TestAFailingDiskNeitherHangsNorEndsTheProcess(t *testing.T) {
 
 func TestADamagedFileBreaksTheIndex(t *testing.T) {
 	x, _ := open(t, 1<<20, nil)
-	check(t, x.Load(t.Context(), numbered(1)))
+	check(t, load(t, x, numbered(1)))
 	check(t, x.FinishLoad(t.Context()))
 	check(t, x.db.Flush())
 	tables, _ := filepath.Glob(filepath.Join(x.opts.Directory.Dir(), "*.sst"))
@@ -293,8 +357,8 @@ func TestADamagedFileBreaksTheIndex(t *testing.T) {
 	_, err = f.WriteString("damage")
 	check(t, err)
 
-	if old, err := x.Apply(t.Context(), numbered(1)); !errors.Is(err, ErrBroken) {
-		t.Errorf("got %s, %v", old, err)
+	if err := apply(t, x, numbered(1)); !errors.Is(err, ErrBroken) {
+		t.Errorf("got %v", err)
 	}
 }
 
@@ -302,7 +366,7 @@ func TestADamagedFileBreaksTheIndex(t *testing.T) {
 func BenchmarkLoad(b *testing.B) {
 	x, _ := open(b, 64<<20, nil)
 	for range b.N {
-		check(b, x.Load(b.Context(), numbered(rand.IntN(1<<40))))
+		check(b, load(b, x, numbered(rand.IntN(1<<40))))
 	}
 	check(b, x.FinishLoad(b.Context()))
 }

@@ -14,13 +14,14 @@ import (
 type Snapshot struct {
 	index *Index
 	db    *pebble.Snapshot
+	rows  int64
 	users atomic.Int64
 }
 
 // Snapshot returns the current rows, after FinishLoad. The caller releases the result.
 func (x *Index) Snapshot() *Snapshot {
 	x.users.Add(1)
-	s := &Snapshot{index: x, db: x.db.NewSnapshot()}
+	s := &Snapshot{index: x, db: x.db.NewSnapshot(), rows: x.rows}
 	s.Retain()
 	return s
 }
@@ -36,8 +37,26 @@ func (s *Snapshot) Release() {
 	}
 }
 
+// Len returns the number of rows.
+func (s *Snapshot) Len() int64 { return s.rows }
+
+// Scan visits the encoded keys and their rows in order, from start on unless that is empty. It is for
+// work in the background, and pauses for reads.
+func (s *Snapshot) Scan(start []byte, visit func(key, row []byte) (more bool, err error)) error {
+	rows := query.Prefixed(s.index.opts.Schema.Key.Prefix)
+	if len(start) > 0 {
+		rows.From = start
+	}
+	p := pacer{memory: s.index.opts.Memory}
+	return s.index.each(s.db, rows, false, func(key, row []byte) (bool, error) {
+		p.step()
+		return visit(key, row)
+	})
+}
+
 // Get returns the row of a key, or nil.
 func (s *Snapshot) Get(key query.Key) ([]byte, error) {
+	s.index.opts.Memory.reads.Add(1)
 	for _, meaning := range key {
 		if row, err := s.index.get(s.db, meaning); row != nil || err != nil {
 			return row, err
@@ -62,6 +81,7 @@ type Page struct {
 
 // List returns the rows of a plan from start on, which is nil or the Next of an earlier page.
 func (s *Snapshot) List(plan *query.Plan, start []byte, limits Limits) (page Page, err error) {
+	s.index.opts.Memory.reads.Add(1)
 	scanned, bytes := 0, 0
 	visit := func(key, value []byte) (bool, error) {
 		if len(page.Rows) >= limits.Rows || scanned >= limits.Scanned || bytes >= limits.Bytes {
@@ -103,6 +123,7 @@ func (x *Index) each(from pebble.Reader, r query.Range, descending bool, visit v
 		return x.health.check(err)
 	}
 	defer it.Close()
+	defer x.purger.noteScan(it, r, descending)
 
 	first, next := it.First, it.Next
 	if descending {

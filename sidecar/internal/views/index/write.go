@@ -2,6 +2,7 @@ package index
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"time"
@@ -9,7 +10,6 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 
 	"github.com/weirstream/weir/internal/base/sleep"
-	"github.com/weirstream/weir/internal/formats/viewdef"
 	"github.com/weirstream/weir/sidecar/internal/views/query"
 )
 
@@ -20,48 +20,30 @@ const (
 	stallPoll                          = 5 * time.Millisecond
 )
 
-// Load writes a change without reading the former row. FinishLoad must follow the last one.
-func (x *Index) Load(ctx context.Context, c viewdef.Change) error {
-	x.key = x.opts.Schema.AppendKey(x.key[:0], c.Key)
-	x.put(x.key, c.Row)
-	return x.commitIfFull(ctx)
+// Load makes a Write without reading the former row. FinishLoad must follow the last one.
+func (x *Index) Load(ctx context.Context, key, row []byte) error {
+	x.put(key, row)
+	return x.commitIfFull(ctx, loadingSublevels)
 }
 
-// FinishLoad builds the secondary indexes in one pass over the rows.
+// FinishLoad counts the rows and builds the secondary indexes, in one pass.
 func (x *Index) FinishLoad(ctx context.Context) error {
 	if err := x.commit(ctx, loadingSublevels); err != nil {
 		return err
 	}
-	if len(x.opts.Schema.Indexes) > 0 {
-		if err := x.buildIndexes(ctx); err != nil {
-			return err
-		}
-	}
-	return x.await(ctx, servingSublevels)
-}
-
-func (x *Index) buildIndexes(ctx context.Context) error {
 	rows := query.Prefixed(x.opts.Schema.Key.Prefix)
 	err := x.each(x.db, rows, false, func(key, row []byte) (bool, error) {
+		x.rows++
 		x.moveEntries(key, nil, row)
-		return true, x.commitIfFull(ctx)
+		return true, cmp.Or(ctx.Err(), x.commitIfFull(ctx, loadingSublevels))
 	})
 	if err != nil {
 		return err
 	}
-	return x.commit(ctx, loadingSublevels)
-}
-
-// Apply writes a change after FinishLoad. It returns the former row, or nil.
-func (x *Index) Apply(ctx context.Context, c viewdef.Change) (old []byte, err error) {
-	x.key = x.opts.Schema.AppendKey(x.key[:0], c.Key)
-	old, err = x.get(x.db, x.key)
-	if err != nil || bytes.Equal(old, c.Row) {
-		return old, err
+	if err := x.commit(ctx, loadingSublevels); err != nil {
+		return err
 	}
-	x.put(x.key, c.Row)
-	x.moveEntries(x.key, old, c.Row)
-	return old, x.commit(ctx, servingSublevels)
+	return x.await(ctx, servingSublevels)
 }
 
 // moveEntries updates the secondary indexes. Either row may be nil.
@@ -91,17 +73,19 @@ func appendEntry(dst []byte, order *query.Order, key, row []byte) []byte {
 // put deletes the key if value is nil. The next commit returns any error.
 func (x *Index) put(key, value []byte) {
 	if value == nil {
+		x.deleted++
 		x.health.fail(x.batch.Delete(key, nil))
 	} else {
 		x.health.fail(x.batch.Set(key, value, nil))
 	}
 }
 
-func (x *Index) commitIfFull(ctx context.Context) error {
+func (x *Index) commitIfFull(ctx context.Context, sublevels int32) error {
+	x.Pace()
 	if x.batch.Len() < batchBytes {
 		return nil
 	}
-	return x.commit(ctx, loadingSublevels)
+	return x.commit(ctx, sublevels)
 }
 
 func (x *Index) commit(ctx context.Context, sublevels int32) error {

@@ -86,6 +86,7 @@ func (s *Server) Stats() (list []admin.ViewStats) {
 // Warnings returns the faults of the views for the job's status. They quote no record.
 func (s *Server) Warnings() (list []string) {
 	for _, v := range s.views {
+		list = append(list, v.Warnings()...)
 		state := v.State()
 		if state.Failed {
 			list = append(list, fmt.Sprintf("view %s does not advance: %v", v.name(), state.Err))

@@ -115,10 +115,10 @@ func (d directory) Dir() string { return string(d) }
 
 func (d directory) Close() error { return os.RemoveAll(string(d)) }
 
-func (j *job) instance() *instance {
+func (j *job) instance(edits ...func(*Options)) *instance {
 	in := &instance{job: j, dir: j.t.TempDir()}
 	columns := []viewdef.Column{{Name: "id", Kind: viewdef.Text}, {Name: "n", Kind: viewdef.Number}}
-	in.Server = New(Options{
+	o := Options{
 		Views: []viewdef.View{{
 			Name: "v", Aliases: []string{"alias"}, Sinks: []string{"out"}, Topic: j.topic,
 			Key: columns[:1], Columns: columns, Indexes: [][]string{{"n"}},
@@ -132,7 +132,11 @@ func (j *job) instance() *instance {
 			dir, err := os.MkdirTemp(in.dir, "")
 			return directory(dir), err
 		},
-	})
+	}
+	for _, edit := range edits {
+		edit(&o)
+	}
+	in.Server = New(o)
 	listener := httptest.NewServer(in)
 	in.url = listener.URL + root
 	j.t.Cleanup(func() {

@@ -42,6 +42,7 @@ type Options struct {
 	ExactlyOnce, Clustered bool
 	CacheBytes             int64
 	NewDirectory           func() (index.Directory, error)
+	Snapshots              follow.Snapshots
 	Logger                 *slog.Logger
 }
 
@@ -120,6 +121,7 @@ func (s *Server) followOptions(memory *index.Memory) follow.Options {
 	return follow.Options{
 		Kafka: s.opts.Kafka, Commits: s.commits, Revisions: s.opts.Revisions(), Logger: s.opts.Logger,
 		ChangeBytes: func() int { return int(s.opts.CacheBytes / changeShare / s.started.Load()) },
+		Snapshots:   s.opts.Snapshots,
 		NewIndex: func(schema *query.Schema) (*index.Index, error) {
 			dir, err := s.opts.NewDirectory()
 			if err != nil {

@@ -1,7 +1,8 @@
 // Package sortkey encodes the values of columns so that their bytes sort as the values do.
 //
 // No encoding is a prefix of another, so those of several columns can be concatenated. Equal values
-// have one encoding, however they are spelled. Nothing decodes them, and none outlives a process.
+// have one encoding, however they are spelled. Nothing decodes them. Package snapshots stores them, so
+// a change needs a new version of that format.
 package sortkey
 
 import (

@@ -34,6 +34,11 @@ func Property() verb.Property {
 				Doc: `Up to 16 indexes of up to 16 columns each, as in ["customer, placed", status].`,
 			},
 			{Name: "aliases", Form: verb.Strings, Doc: "Names of the view besides that of the sink."},
+			{
+				Name: "retention",
+				Doc: "How long the view keeps a row after the time in its key, such as 30d. The default is forever. " +
+					"The job writes no tombstones for older rows.",
+			},
 		},
 	}
 }
@@ -96,6 +101,7 @@ func (c *checker) section(path string, k *dag.SinkNode) {
 		c.key(path+".key", k)
 	}
 	c.indexes(path+".indexes", k)
+	c.retention(path+".retention", k)
 }
 
 func (c *checker) key(path string, k *dag.SinkNode) {

@@ -72,6 +72,7 @@ func describe(g *dag.Graph, k *dag.SinkNode, name string) viewdef.View {
 	v := viewdef.View{
 		Name: name, Aliases: texts(k.Served.Get("aliases")), Topic: k.Topic, Key: l.Key, Columns: l.Columns, Open: l.Open,
 		Indexes: indexesOf(k), Declared: k.Served.Given(), NewDecoder: l.NewDecoder,
+		Decoding: l.Digest(), Retention: retentionOf(k, l),
 	}
 	if t := g.Names.TableOf(k.Name); t != nil && t.Alias != "" {
 		v.Aliases = append(v.Aliases, t.Alias)

@@ -19,6 +19,7 @@ CREATE TABLE t (shop STRING PRIMARY KEY, c BIGINT)
   WITH ('connector' = 'upsert-kafka', 'topic' = 't', 'key.format' = 'json', 'value.format' = 'json');
 `
 	served  = "CREATE MATERIALIZED VIEW v WITH ('topic' = 'v') AS "
+	kept    = "CREATE MATERIALIZED VIEW v WITH ('topic' = 'v', 'weir.view.retention' = '2h') AS "
 	counts  = "SELECT shop, COUNT(*) c FROM clicks GROUP BY shop;"
 	plain   = "CREATE MATERIALIZED VIEW v AS " + counts
 	windows = " FROM TUMBLE(clicks, ts, INTERVAL '1' HOUR) GROUP BY shop, window_start, window_end"
@@ -35,6 +36,9 @@ func summary(g *topology.Graph) string {
 		text += fmt.Sprint(viewdef.NamesOf(v.Key))
 		for _, index := range v.Indexes {
 			text += fmt.Sprint("+", index)
+		}
+		if v.Retention.Period > 0 {
+			text += fmt.Sprint(v.Retention)
 		}
 		for _, in := range v.Inputs {
 			text += " " + in.Topic
@@ -58,6 +62,8 @@ func TestViewsOfScripts(t *testing.T) {
 		{served + "SELECT id, c FROM orders o JOIN t ON o.shop = t.shop", "v![id] orders t"},
 		{served + "SELECT id, c FROM orders o LEFT JOIN t ON o.shop = t.shop", "v![id] orders t"},
 		{served + "SELECT shop, window_start w, window_end, COUNT(*) c" + windows, "v![shop w] clicks~"},
+		{kept + "SELECT shop, window_start w, window_end" + windows, "v![shop w]{2h0m0s [w window_end]} clicks~"},
+		{kept + "SELECT DISTINCT CAST(ts AS DATE) d FROM clicks", "v![d]{2h0m0s [d]} clicks"},
 		{served + "SELECT window_end, shop, COUNT(*) c" + windows, "v![window_end shop] clicks~"},
 		{
 			served + "SELECT shop, ts FROM clicks QUALIFY ROW_NUMBER() OVER (PARTITION BY shop ORDER BY p DESC) = 1",
@@ -121,6 +127,9 @@ func TestMistakes(t *testing.T) {
 		{tables + "CREATE MATERIALIZED VIEW v WITH ('connector' = 'print') AS " + counts, "'upsert-kafka' or 'jdbc'"},
 		{tables + "CREATE MATERIALIZED VIEW v WITH ('topc' = 'v') AS " + counts, "needs the option 'topic'"},
 		{tables + "CREATE MATERIALIZED VIEW w WITH ('topic' = 'v') AS " + counts + served + counts, "a topic of its own"},
+		{tables + kept + counts, "needs a time in the key of the view, which is (shop)"},
+		{yamlView(mapped, "view: {retention: soon}"), "is not a duration"},
+		{yamlView(mapped, "view: {retention: 0s}"), "remove it to keep all rows"},
 		{tables + plain, "a MATERIALIZED VIEW with a topic"},
 		{yamlView(mapped, "view: {indexes: m}"), `sinks.v.view.indexes[0]: the view has no column "m"`},
 		{yamlView(mapped, "view: {indexes: 'n,'}"), "an empty or a repeated name"},
@@ -154,6 +163,7 @@ func TestAnIndexChangesNoPlan(t *testing.T) {
 	}
 	const inserted = tables + plain + "INSERT INTO t SELECT * FROM v;"
 	for _, c := range [][2]string{
+		{tables + served + "SELECT shop, window_end" + windows, tables + kept + "SELECT shop, window_end" + windows},
 		{inserted, inserted + "CREATE INDEX ON v (c)"},
 		{tables + served + counts, tables + served + counts + "CREATE INDEX ON v (c)"},
 		{yamlView("map: {n: n}", ""), yamlView("map: {n: n}", "view: {key: id, indexes: n, aliases: w}")},

@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/weirstream/weir/internal/formats/digest"
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/schema/serde"
 	"github.com/weirstream/weir/internal/formats/viewdef"
@@ -33,6 +34,12 @@ type Layout struct {
 	ValueFormat string
 	CSV         *csvtext.Dialect
 	Encoding    *encode.Sink
+}
+
+// Digest returns viewdef.View.Decoding.
+func (l *Layout) Digest() string {
+	return digest.Of(fmt.Appendf(nil, "%v %v %t %q %q %q %q %v %q %t", l.Key, l.Columns, l.Open, l.Members, l.Cells,
+		l.ValueColumn, l.ValueFormat, l.CSV, l.Encoding.KeyFormat, l.Encoding.HasSchema()))
 }
 
 // The formats of values, which are also formats of keys.

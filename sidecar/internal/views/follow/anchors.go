@@ -1,0 +1,72 @@
+package follow
+
+import (
+	"context"
+	"errors"
+
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/formats/viewdef"
+	"github.com/weirstream/weir/sidecar/internal/views/snapshots"
+)
+
+// The results of checkAnchors. A log that loses its end, as in an unclean election, keeps its ID and
+// uses the same offsets again.
+var (
+	errAnchorReplaced = errors.New("Kafka has lost records that the view had read, so the view is loaded again")
+	errAnchorRemoved  = errors.New("compaction or retention has removed the last record that the view had read")
+)
+
+func anchorOf(fetched *scan.Record, c viewdef.Change) snapshots.Anchor {
+	sum := snapshots.Digest(fetched.Timestamp.UnixMilli(), string(fetched.Key), string(c.Row))
+	return snapshots.Anchor{Offset: fetched.Offset, Digest: sum}
+}
+
+// checkAnchors reads the replica's last record in each partition again.
+func (r *replica) checkAnchors(ctx context.Context) error {
+	spans := make([]scan.Span, len(r.anchors))
+	for p, a := range r.anchors {
+		if a.Digest != "" {
+			spans[p] = scan.Span{From: a.Offset, To: a.Offset + 1}
+		}
+	}
+
+	found := make([]snapshots.Anchor, len(spans))
+	cursor := r.client.Cursor(r.topic, spans)
+	err := cursor.Each(ctx, func(fetched *scan.Record) error {
+		decoding, cancel := context.WithTimeout(ctx, registryTimeout)
+		defer cancel()
+		change, err := r.decode(decoding, fetched)
+		if errors.Is(err, viewdef.ErrMalformed) {
+			change.Row, err = nil, nil
+		}
+		found[fetched.Partition] = anchorOf(fetched, change)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+
+	for p := range int32(len(found)) {
+		switch gaps := cursor.Gaps(p); {
+		case found[p] == r.anchors[p]:
+		case found[p].Digest == "" && (gaps.Trimmed || gaps.Compacted > 0):
+			err = errAnchorRemoved
+		default:
+			return errAnchorReplaced
+		}
+	}
+	return err
+}
+
+// checkRun checks the anchors after each restart of the job, which a loss of records usually causes.
+// A replica that read on would skip records, and its snapshots would pass that on to every load.
+func (r *replica) checkRun(ctx context.Context, run string) error {
+	if run == r.run {
+		return nil
+	}
+	if err := r.checkAnchors(ctx); err != nil && !errors.Is(err, errAnchorRemoved) {
+		return err
+	}
+	r.run = run
+	return nil
+}

@@ -1,0 +1,113 @@
+package follow
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/internal/formats/viewdef"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/views/commits"
+	"github.com/weirstream/weir/sidecar/internal/views/index"
+	"github.com/weirstream/weir/sidecar/internal/views/snapshots"
+)
+
+// commitWait is how long a load waits to learn of the commit from which its snapshot was made.
+const commitWait = 3 * time.Second
+
+// snapshotError makes a load begin again without a snapshot.
+type snapshotError struct {
+	error
+	snapshot *snapshots.Info
+}
+
+// snapshotName returns snapshots.Info.View.
+func snapshotName(def *viewdef.View) string { return snapshots.Digest(def.Name, def.Topic) }
+
+// snapshotScope returns snapshots.Info.Scope, or "" if offsets do not identify the rows of the cut.
+func snapshotScope(def *viewdef.View, cut commits.Cut) string {
+	if cut.TopicID.IsZero() || cut.Rekeyed {
+		return ""
+	}
+	return snapshots.Digest(cut.Epoch, cut.TopicID[:], len(cut.Ends), cut.Written.Topic(def.Topic).Keys,
+		def.Decoding, def.Retention.Period, def.Retention.Columns)
+}
+
+// restore fills a new replica from a snapshot, if there is one. It returns a cut that the replica precedes.
+func (f *follower) restore(ctx context.Context, cut commits.Cut) (commits.Cut, error) {
+	r := f.replica
+	info, err := f.saver.newest(ctx, cut)
+	if err != nil {
+		f.Logger.Warn("the snapshots of a view cannot be listed; reading its whole topic", "error", err)
+	}
+	if info.Scope == "" {
+		return cut, nil
+	}
+
+	r.restored = &info
+	begin := func(h snapshots.Header) error {
+		cut = f.awaitCommit(ctx, cut, h.Checkpoint)
+		return r.resume(h, cut)
+	}
+	rows := int64(0)
+	err = f.Snapshots.Store.Read(ctx, info, begin, func(key, row []byte) error {
+		rows++
+		if rows%batchRows == 0 {
+			r.noteLoaded(rows-info.Rows+info.Position, cut.Position())
+		}
+		return r.index.Load(ctx, key, row)
+	})
+	switch {
+	case errors.Is(err, index.ErrBroken):
+		return cut, err
+	case err != nil:
+		return cut, snapshotError{err, r.restored}
+	}
+
+	err = r.checkAnchors(ctx)
+	if errors.Is(err, errAnchorReplaced) || errors.Is(err, errAnchorRemoved) {
+		err = snapshotError{err, r.restored}
+	}
+	return cut, err
+}
+
+// awaitCommit returns a cut of the checkpoint wanted or a later one, or else the latest after commitWait.
+func (f *follower) awaitCommit(ctx context.Context, cut commits.Cut, wanted record.CheckpointID) commits.Cut {
+	ctx, cancel := context.WithTimeout(ctx, commitWait)
+	defer cancel()
+	for {
+		known := f.Commits.State()
+		if latest, err := f.cutOf(known); err == nil {
+			cut = latest
+		}
+		if cut.Checkpoint >= wanted {
+			return cut
+		}
+		select {
+		case <-known.Outdated:
+		case <-ctx.Done():
+			return cut
+		}
+	}
+}
+
+// header describes the replica, which has reached the cut. resume reverses it.
+func (r *replica) header(cut commits.Cut, rows int64) snapshots.Header {
+	return snapshots.Header{
+		Checkpoint: cut.Checkpoint, Rows: rows, Ends: cut.Ends, Anchors: slices.Clone(r.anchors),
+		LagMillis: r.lag.Millis, LagSince: r.lag.Since, Times: r.expiry.Times,
+	}
+}
+
+func (r *replica) resume(h snapshots.Header, cut commits.Cut) error {
+	r.next, r.anchors, r.expiry.Times = h.Ends, h.Anchors, h.Times
+	if h.Scope != snapshotScope(r.view.Schema.View, cut) || !r.precedes(cut) {
+		return errors.New("the snapshot does not precede the job's last checkpoint")
+	}
+	if h.LagMillis > 0 {
+		r.lag = scan.Lag{Cluster: r.client.Cluster, Topic: r.topic.Name, Millis: h.LagMillis, Since: h.LagSince}
+	}
+	return nil
+}

@@ -1,0 +1,80 @@
+package index
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/cockroachdb/pebble/v2"
+)
+
+// Write sets the row of an encoded key, or deletes it if Row is nil.
+type Write struct{ Key, Row []byte }
+
+// Apply makes writes after FinishLoad. It reads and stores each key once, in the order of the keys.
+// For each write, it calls changed with the row before and after it, and either may be nil. The writes
+// of a key keep their order. After an error, the index must be discarded.
+func (x *Index) Apply(ctx context.Context, writes []Write, changed func(old, row []byte)) error {
+	if len(writes) == 0 {
+		return ctx.Err()
+	}
+	former, err := x.db.NewIter(nil)
+	if err != nil {
+		return x.health.check(err)
+	}
+	defer former.Close()
+
+	for order := sortedOrder(writes); len(order) > 0; {
+		key := writes[order[0]].Key
+		stored, err := seek(former, key)
+		if err != nil {
+			return x.health.check(err)
+		}
+
+		row := stored
+		for ; len(order) > 0 && bytes.Equal(writes[order[0]].Key, key); order = order[1:] {
+			next := writes[order[0]].Row
+			changed(row, next)
+			row = next
+		}
+		x.replace(key, stored, row)
+		if err := x.commitIfFull(ctx, servingSublevels); err != nil {
+			return err
+		}
+	}
+	return x.commit(ctx, servingSublevels)
+}
+
+// sortedOrder returns the indexes of writes, by key and then by index.
+func sortedOrder(writes []Write) []int {
+	order := make([]int, len(writes))
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortFunc(order, func(a, b int) int { return cmp.Or(bytes.Compare(writes[a].Key, writes[b].Key), a-b) })
+	return order
+}
+
+// seek returns a copy of a row, or nil. The prefix of a key is the whole key, so the Bloom filters apply.
+func seek(it *pebble.Iterator, key []byte) ([]byte, error) {
+	if !it.SeekPrefixGE(key) {
+		return nil, it.Error()
+	}
+	row, err := it.ValueAndErr()
+	return bytes.Clone(row), err
+}
+
+// replace changes a row and its entries in the secondary indexes. Either row may be nil.
+func (x *Index) replace(key, old, row []byte) {
+	switch {
+	case bytes.Equal(old, row):
+		return
+	case old == nil:
+		x.rows++
+	case row == nil:
+		x.rows--
+	}
+	x.put(key, row)
+	x.moveEntries(key, old, row)
+}
