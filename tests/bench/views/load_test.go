@@ -23,8 +23,8 @@ const maxLoadFactor = 3
 // TestLoad starts a job on empty disks. It writes the view's topic itself while the job is stopped,
 // so that only the load takes CPU time.
 func TestLoad(t *testing.T) {
-	rows := testrun.Number(t, "LOAD_ROWS", 1_000_000)
-	updates := testrun.Number(t, "UPDATES", 20*rows)
+	rows := int(testrun.Number(t, "LOAD_ROWS", 1_000_000))
+	updates := int(testrun.Number(t, "UPDATES", 20*uint64(rows)))
 	if rows < 100_000 || updates < 4*rows {
 		t.Fatal("a snapshot needs at least 100000 LOAD_ROWS, and four times as many UPDATES")
 	}

@@ -58,7 +58,7 @@ func TestViews(t *testing.T) {
 	if rows < hotRows || rows%hotRows != 0 {
 		t.Fatalf("ROWS: use a multiple of %d", hotRows)
 	}
-	equal, high := testrun.Number(t, "EQUAL_CHANGES", 1000), testrun.Number(t, "CHANGES", 10_000)
+	equal, high := int(testrun.Number(t, "EQUAL_CHANGES", 1000)), int(testrun.Number(t, "CHANGES", 10_000))
 	if min(equal, high) < batchesPerSecond {
 		t.Fatalf("CHANGES and EQUAL_CHANGES: use at least %d", batchesPerSecond)
 	}

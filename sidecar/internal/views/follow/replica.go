@@ -207,7 +207,7 @@ func (r *replica) skip(fetched *scan.Record, cause error) {
 func (r *replica) incomplete(cut commits.Cut, revisions []string, kept *topicRetention) string {
 	const remedy = "give the view a new topic with cleanup.policy=compact, and check with weir plan that it is filled"
 	var reasons []string
-	if r.gaps.trimmed && !kept.outlasts(&r.expiry) {
+	if r.gaps.trimmed && (kept.Bytes > 0 || !kept.outlasts(&r.expiry)) {
 		reasons = append(reasons, "Kafka has deleted the start of topic "+r.topic.Name+", so rows may be missing: "+remedy)
 	}
 	if cut.Rekeyed {

@@ -126,7 +126,8 @@ func (s *saver) saveIfDue(ctx context.Context, v *Version) (err error) {
 	if !s.isDue(v) {
 		return nil
 	}
-	if s.known, err = s.newest(ctx, v.Cut); err != nil || !s.isDue(v) {
+	s.known, err = s.newest(ctx, v.Cut)
+	if err != nil || !s.isDue(v) {
 		return err
 	}
 

@@ -19,12 +19,13 @@ type topicRetention struct {
 	asked time.Time
 }
 
-// outlasts reports whether Kafka deletes by time, and only the records of expired rows.
+// outlasts reports whether Kafka deletes by time, and only after a row has expired.
 func (t *topicRetention) outlasts(e *expiry) bool {
-	return e.Period > 0 && t.Bytes == 0 && t.Age.Milliseconds() >= e.Period.Milliseconds()+e.Lead
+	return e.Period > 0 && t.Age.Milliseconds() >= e.Period.Milliseconds()+e.Lead
 }
 
-// checkTopic warns if Kafka will delete rows that the view should have.
+// checkTopic warns if Kafka will delete rows that the view should have, because of their age. A limit of
+// bytes may never be reached, so Version.Incomplete reports it only once it is.
 func (f *follower) checkTopic(ctx context.Context) {
 	if f.replica == nil {
 		return
@@ -44,18 +45,15 @@ func (f *follower) checkTopic(ctx context.Context) {
 
 func (f *follower) describeLoss() string {
 	t, e := &f.retention, &f.replica.expiry
-	if t.Retention == (kafka.Retention{}) || t.outlasts(e) {
+	if t.Age == 0 || t.outlasts(e) {
 		return ""
 	}
 
-	limit, remedy := "after "+duration.Format(t.Age), "set its cleanup.policy to compact"
-	switch {
-	case t.Bytes > 0:
-		limit = "beyond its retention.bytes"
-	case e.Period > 0:
+	remedy := "set its cleanup.policy to compact"
+	if e.Period > 0 {
 		remedy += ", or raise its retention.ms well above the view's retention of " + duration.Format(e.Period)
 	}
 	def := f.view.Schema.View
-	return fmt.Sprintf("view %s can lose rows at a restart, because topic %s deletes records %s; %s",
-		def.Name, def.Topic, limit, remedy)
+	return fmt.Sprintf("view %s can lose rows at a restart, because topic %s deletes records after %s; %s",
+		def.Name, def.Topic, duration.Format(t.Age), remedy)
 }

@@ -52,7 +52,7 @@ func TestATopicThatDeletesNeededRowsIsReported(t *testing.T) {
 		"a shorter one":            {twoDays, keepADay, 0, ""},
 		"a longer one":             {"retention.ms=3600000", keepADay, 0, "raise its retention.ms"},
 		"a long window":            {twoDays, keepADay, 30, "raise its retention.ms"},
-		"a size":                   {"retention.bytes=1000000", keepADay, 0, "retention.bytes"},
+		"a size":                   {"retention.bytes=1000000", keepADay, 0, "deleted the start"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			j := newJob(t)
