@@ -1,9 +1,9 @@
 package provision
 
 import (
+	"slices"
 	"strconv"
 	"time"
-	"slices"
 
 	"github.com/weirstream/weir/topology"
 )

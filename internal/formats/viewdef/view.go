@@ -3,11 +3,11 @@
 package viewdef
 
 import (
-	"time"
 	"context"
 	"encoding/json"
 	"errors"
 	"slices"
+	"time"
 
 	"github.com/weirstream/weir/record"
 )

@@ -3,6 +3,7 @@ package follow
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/weirstream/weir/internal/broker/scan"
 	"github.com/weirstream/weir/internal/formats/viewdef"
@@ -21,7 +22,7 @@ func anchorOf(fetched *scan.Record, c viewdef.Change) snapshots.Anchor {
 	return snapshots.Anchor{Offset: fetched.Offset, Digest: sum}
 }
 
-// checkAnchors reads the replica's last record in each partition again.
+// checkAnchors reads the replica's last record in each partition again. It forgets the removed ones.
 func (r *replica) checkAnchors(ctx context.Context) error {
 	spans := make([]scan.Span, len(r.anchors))
 	for p, a := range r.anchors {
@@ -50,7 +51,7 @@ func (r *replica) checkAnchors(ctx context.Context) error {
 		switch gaps := cursor.Gaps(p); {
 		case found[p] == r.anchors[p]:
 		case found[p].Digest == "" && (gaps.Trimmed || gaps.Compacted > 0):
-			err = errAnchorRemoved
+			r.anchors[p], err = snapshots.Anchor{}, errAnchorRemoved
 		default:
 			return errAnchorReplaced
 		}
@@ -58,15 +59,15 @@ func (r *replica) checkAnchors(ctx context.Context) error {
 	return err
 }
 
-// checkRun checks the anchors after each restart of the job, which a loss of records usually causes.
+// recheckAnchors runs after each restart of the job, which a loss of records usually causes, and hourly.
 // A replica that read on would skip records, and its snapshots would pass that on to every load.
-func (r *replica) checkRun(ctx context.Context, run string) error {
-	if run == r.run {
+func (r *replica) recheckAnchors(ctx context.Context, run string) error {
+	if run == r.run && time.Since(r.checked) < time.Hour {
 		return nil
 	}
 	if err := r.checkAnchors(ctx); err != nil && !errors.Is(err, errAnchorRemoved) {
 		return err
 	}
-	r.run = run
+	r.run, r.checked = run, time.Now()
 	return nil
 }

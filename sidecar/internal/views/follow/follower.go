@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"math"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/base/backoff"
 	"github.com/weirstream/weir/internal/broker/scan"
 	"github.com/weirstream/weir/internal/report/seldom"
@@ -43,7 +45,10 @@ type follower struct {
 	saver   *saver
 	// skipsSnapshots is true from an unusable snapshot until the end of the load. Newer ones may be no better.
 	skipsSnapshots bool
-	retention      topicRetention
+	// retention is set together with client.
+	retention atomic.Pointer[topicRetention]
+	// background has the saver and the poller of retention.
+	background sync.WaitGroup
 
 	retry, reload backoff.Delay
 	failures      seldom.Log
@@ -57,10 +62,9 @@ func (v *View) Run(ctx context.Context, o Options) {
 		retry: backoff.Delay{Min: minRetry, Max: maxRetry}, reload: backoff.Delay{Min: time.Second, Max: maxReload},
 	}
 	defer f.close()
+	defer f.background.Wait()
 	if o.Snapshots.Store != nil {
-		var saving sync.WaitGroup
-		defer saving.Wait()
-		saving.Go(func() { f.saver.run(ctx) })
+		f.background.Go(func() { f.saver.run(ctx) })
 	}
 
 	for ctx.Err() == nil {
@@ -70,9 +74,9 @@ func (v *View) Run(ctx context.Context, o Options) {
 		switch {
 		case err == nil || ctx.Err() != nil:
 		case errors.As(err, &unusable):
-			f.Logger.Warn("a view cannot use its snapshot; reading its whole topic", "error", err)
+			f.Logger.Warn("a view cannot use a snapshot; loading again without it", "error", err)
 			f.saver.rejected.Store(unusable.snapshot)
-			f.skipsSnapshots = true
+			f.skipsSnapshots = !errors.Is(unusable.error, checkpoint.ErrNotFound) // another has just replaced it
 			f.discard()
 			continue
 		case errors.As(err, new(waitingError)):
@@ -82,7 +86,7 @@ func (v *View) Run(ctx context.Context, o Options) {
 			continue
 		}
 
-		f.checkTopic(ctx)
+		f.warnOfTopic()
 		select {
 		case <-known.Outdated:
 		case <-time.After(maxRetry): // a read may have found the index broken
@@ -166,7 +170,7 @@ func (f *follower) publish(ctx context.Context, cut commits.Cut) (err error) {
 
 	rows := r.index.Snapshot()
 	f.view.set(State{Version: &Version{
-		Cut: cut, Rows: rows, Incomplete: r.incomplete(cut, f.Revisions, &f.retention), log: r.log,
+		Cut: cut, Rows: rows, Incomplete: r.incomplete(cut, f.Revisions, *f.retention.Load()), log: r.log,
 		header: r.header(cut, rows.Len()),
 	}})
 	r.index.PurgeIfDue()
@@ -209,7 +213,7 @@ func (f *follower) prepare(ctx context.Context, cut commits.Cut) (commits.Cut, e
 	if err := f.newReplica(ctx, cut); err != nil {
 		return cut, err
 	}
-	f.checkTopic(ctx)
+	f.warnOfTopic()
 	if f.skipsSnapshots {
 		return cut, nil
 	}
@@ -228,6 +232,7 @@ func (f *follower) newReplica(ctx context.Context, cut commits.Cut) (err error) 
 		if f.client, err = scan.Open(limited, f.Kafka); err != nil {
 			return err
 		}
+		f.watchRetention(ctx)
 	}
 	empty, err := f.NewIndex(f.view.Schema)
 	if err != nil {
@@ -238,7 +243,7 @@ func (f *follower) newReplica(ctx context.Context, cut commits.Cut) (err error) 
 		view: f.view, client: f.client, logger: f.Logger, index: empty, decoder: def.NewDecoder(),
 		topic: &scan.Topic{Name: def.Topic, ID: cut.TopicID}, next: make([]int64, len(cut.Ends)), began: time.Now(),
 		lag: f.lagFromNow(ctx, def.Topic), anchors: make([]snapshots.Anchor, len(cut.Ends)),
-		expiry: newExpiry(def.Retention), run: cut.Run,
+		expiry: newExpiry(def.Retention), run: cut.Run, checked: time.Now(),
 	}
 	f.view.setLoaded(0)
 	f.view.set(State{Version: f.view.State().Version})

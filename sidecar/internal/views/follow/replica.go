@@ -43,9 +43,10 @@ type replica struct {
 	// anchors has the last record of each partition. restored is nil unless the replica began with a snapshot.
 	anchors  []snapshots.Anchor
 	restored *snapshots.Info
-	// run is that of the last cut.
-	run    string
-	expiry expiry
+	// run is the job's run at the time checked, when the anchors were last compared with the topic.
+	checked time.Time
+	run     string
+	expiry  expiry
 	// indexed is true after index.FinishLoad. log is nil until the replica is published.
 	indexed bool
 	log     *changelog
@@ -81,7 +82,7 @@ func (r *replica) position() (sum int64) {
 
 // read applies the records below the cut.
 func (r *replica) read(ctx context.Context, cut commits.Cut) error {
-	if err := r.checkRun(ctx, cut.Run); err != nil {
+	if err := r.recheckAnchors(ctx, cut.Run); err != nil {
 		return err
 	}
 	spans := make([]scan.Span, len(cut.Ends))
@@ -128,8 +129,12 @@ func (r *replica) readSpans(ctx context.Context, spans []scan.Span, target int64
 	return nil
 }
 
-// noteLoaded reports the progress of a load. The rows of a snapshot count in place of the offsets before it.
+// noteLoaded reports the progress of a load, which ends a failure. The rows of a snapshot count in place
+// of the offsets before it.
 func (r *replica) noteLoaded(position, target int64) {
+	if state := r.view.State(); state.Failed {
+		r.view.set(State{Version: state.Version})
+	}
 	var skipped int64
 	if r.restored != nil {
 		skipped = r.restored.Position - r.restored.Rows
@@ -204,7 +209,7 @@ func (r *replica) skip(fetched *scan.Record, cause error) {
 }
 
 // incomplete returns Version.Incomplete.
-func (r *replica) incomplete(cut commits.Cut, revisions []string, kept *topicRetention) string {
+func (r *replica) incomplete(cut commits.Cut, revisions []string, kept topicRetention) string {
 	const remedy = "give the view a new topic with cleanup.policy=compact, and check with weir plan that it is filled"
 	var reasons []string
 	if r.gaps.trimmed && (kept.Bytes > 0 || !kept.outlasts(&r.expiry)) {

@@ -47,9 +47,14 @@ func (f *follower) restore(ctx context.Context, cut commits.Cut) (commits.Cut, e
 	}
 
 	r.restored = &info
+	var unanchored error
 	begin := func(h snapshots.Header) error {
 		cut = f.awaitCommit(ctx, cut, h.Checkpoint)
-		return r.resume(h, cut)
+		if err := r.resume(h, cut); err != nil {
+			return err
+		}
+		unanchored = r.checkAnchors(ctx)
+		return unanchored
 	}
 	rows := int64(0)
 	err = f.Snapshots.Store.Read(ctx, info, begin, func(key, row []byte) error {
@@ -59,18 +64,11 @@ func (f *follower) restore(ctx context.Context, cut commits.Cut) (commits.Cut, e
 		}
 		return r.index.Load(ctx, key, row)
 	})
-	switch {
-	case errors.Is(err, index.ErrBroken):
+	ofKafka := unanchored != nil && !errors.Is(err, errAnchorReplaced) && !errors.Is(err, errAnchorRemoved)
+	if err == nil || ofKafka || errors.Is(err, index.ErrBroken) {
 		return cut, err
-	case err != nil:
-		return cut, snapshotError{err, r.restored}
 	}
-
-	err = r.checkAnchors(ctx)
-	if errors.Is(err, errAnchorReplaced) || errors.Is(err, errAnchorRemoved) {
-		err = snapshotError{err, r.restored}
-	}
-	return cut, err
+	return cut, snapshotError{err, r.restored}
 }
 
 // awaitCommit returns a cut of the checkpoint wanted or a later one, or else the latest after commitWait.

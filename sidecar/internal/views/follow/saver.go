@@ -24,6 +24,8 @@ const (
 	maxSnapshotAge = 24 * time.Hour
 	// After a snapshot, the next one waits saveRest times as long as it took, and at most maxSavePause.
 	saveRest = 9
+	// It also waits so long that the view uploads at most bytesPerSecond.
+	bytesPerSecond = 512 << 10
 	// The pause after a failure grows from minSavePause to maxSavePause.
 	minSavePause, maxSavePause = 10 * time.Second, time.Hour
 )
@@ -74,12 +76,15 @@ func (s *saver) isRejected(info snapshots.Info) bool {
 func (s *saver) run(ctx context.Context) {
 	retry := backoff.Delay{Min: minSavePause, Max: maxSavePause}
 	for {
-		state, began := s.view.State(), time.Now()
+		state, former, began := s.view.State(), s.known, time.Now()
 		err := s.saveIfDue(ctx, state.Version)
 		if ctx.Err() != nil {
 			return
 		}
 		rest := min(saveRest*time.Since(began), maxSavePause)
+		if s.known != former {
+			rest = max(rest, time.Duration(s.known.Bytes/bytesPerSecond)*time.Second)
+		}
 		if err != nil && !errors.Is(err, errUnfit) {
 			s.view.snapshotWarning.set(s.logger, fmt.Sprintf("view %s will load slowly, because its snapshot "+
 				"cannot be stored: %v", s.view.Schema.View.Name, err))

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/formats/duration"
 )
@@ -12,11 +13,29 @@ import (
 // The retention of a view's topic is read once in retentionPoll, within retentionTimeout.
 const retentionPoll, retentionTimeout = time.Minute, 5 * time.Second
 
-// topicRetention is what Kafka keeps of a view's topic.
-type topicRetention struct {
-	// Retention is zero as long as it is unknown, as for a user without the DescribeConfigs ACL.
-	kafka.Retention
-	asked time.Time
+// topicRetention is what Kafka keeps of a view's topic. It is zero as long as it is unknown, as for a
+// user without the DescribeConfigs ACL.
+type topicRetention kafka.Retention
+
+// watchRetention sets f.retention, and keeps it current until ctx ends.
+func (f *follower) watchRetention(ctx context.Context) {
+	cluster, topic := f.client.Cluster, f.view.Schema.View.Topic
+	read := func() {
+		ctx, cancel := context.WithTimeout(ctx, retentionTimeout)
+		defer cancel()
+		all, _ := cluster.Retention(ctx, []string{topic}) // after an error, the last result counts
+		if found, known := all[topic]; known {
+			f.retention.Store(new(topicRetention(found)))
+		}
+	}
+
+	f.retention.Store(new(topicRetention))
+	read()
+	f.background.Go(func() {
+		for sleep.For(ctx, retentionPoll) == nil {
+			read()
+		}
+	})
 }
 
 // outlasts reports whether Kafka deletes by time, and only after a row has expired.
@@ -24,33 +43,24 @@ func (t *topicRetention) outlasts(e *expiry) bool {
 	return e.Period > 0 && t.Age.Milliseconds() >= e.Period.Milliseconds()+e.Lead
 }
 
-// checkTopic warns if Kafka will delete rows that the view should have, because of their age. A limit of
+// warnOfTopic warns if Kafka will delete rows that the view should have, because of their age. A limit of
 // bytes may never be reached, so Version.Incomplete reports it only once it is.
-func (f *follower) checkTopic(ctx context.Context) {
-	if f.replica == nil {
-		return
+func (f *follower) warnOfTopic() {
+	if f.replica != nil {
+		f.view.topicWarning.set(f.Logger, f.describeLoss())
 	}
-	if time.Since(f.retention.asked) >= retentionPoll {
-		ctx, cancel := context.WithTimeout(ctx, retentionTimeout)
-		defer cancel()
-		topic := f.replica.topic.Name
-		all, _ := f.client.Cluster.Retention(ctx, []string{topic}) // after an error, the last result counts
-		if found, known := all[topic]; known {
-			f.retention.Retention = found
-		}
-		f.retention.asked = time.Now()
-	}
-	f.view.topicWarning.set(f.Logger, f.describeLoss())
 }
 
 func (f *follower) describeLoss() string {
-	t, e := &f.retention, &f.replica.expiry
+	t, e := f.retention.Load(), &f.replica.expiry
 	if t.Age == 0 || t.outlasts(e) {
 		return ""
 	}
 
 	remedy := "set its cleanup.policy to compact"
-	if e.Period > 0 {
+	if e.Period > 0 && t.Age > e.Period {
+		remedy += ", since some rows have no time, or one far after the timestamp of their record"
+	} else if e.Period > 0 {
 		remedy += ", or raise its retention.ms well above the view's retention of " + duration.Format(e.Period)
 	}
 	def := f.view.Schema.View

@@ -51,6 +51,7 @@ type files struct {
 	vfs.FS
 	disk   vfs.FS
 	health *health
+	pacing *pacing
 }
 
 func isTable(name string) bool { return filepath.Ext(name) == ".sst" }
@@ -71,7 +72,11 @@ func (f *files) Create(name string, category vfs.DiskWriteCategory) (vfs.File, e
 		time.Sleep(retryPause)
 		return nil, err
 	}
-	return f.disk.Create(name, category)
+	file, err := f.disk.Create(name, category)
+	if err != nil {
+		return nil, err
+	}
+	return &pacedFile{file, pacer{shared: f.pacing}}, nil
 }
 
 // checkSpace accepts a disk of unknown size.

@@ -30,8 +30,7 @@ const (
 type Memory struct {
 	cache    *pebble.Cache
 	memtable int64
-	// reads counts the calls of Snapshot.Get and Snapshot.List.
-	reads atomic.Int64
+	pacing   pacing
 }
 
 // NewMemory returns a block cache of the given size. The memtables of all views add three eighths.
@@ -81,7 +80,7 @@ type Index struct {
 
 // Open returns an empty index.
 func Open(o Options) (*Index, error) {
-	x := &Index{opts: o, pacer: pacer{memory: o.Memory}}
+	x := &Index{opts: o, pacer: pacer{shared: &o.Memory.pacing}}
 	db, err := pebble.Open(o.Directory.Dir(), x.pebbleOptions())
 	if err != nil {
 		return nil, x.health.check(errors.Join(err, o.Directory.Close()))
@@ -94,7 +93,9 @@ func Open(o Options) (*Index, error) {
 
 func (x *Index) pebbleOptions() *pebble.Options {
 	o := &pebble.Options{
-		FS:    &files{FS: vfs.NewMem(), disk: cmp.Or(x.opts.Disk, vfs.Default), health: &x.health},
+		FS: &files{
+			FS: vfs.NewMem(), disk: cmp.Or(x.opts.Disk, vfs.Default), health: &x.health, pacing: x.pacer.shared,
+		},
 		Cache: x.opts.Memory.cache, MemTableSize: uint64(x.opts.Memory.memtable), MaxOpenFiles: maxOpenFiles,
 		DisableWAL: true, MaxManifestFileSize: 256 << 10, L0CompactionThreshold: 16,
 		// Pebble's own stall would never end on a failed disk; see await.

@@ -13,6 +13,7 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -369,4 +370,31 @@ func BenchmarkLoad(b *testing.B) {
 		check(b, load(b, x, numbered(rand.IntN(1<<40))))
 	}
 	check(b, x.FinishLoad(b.Context()))
+}
+
+// BenchmarkApply changes random rows of a view that is much larger than its cache. It reports the CPU
+// time of the process, which includes compactions.
+func BenchmarkApply(b *testing.B) {
+	const rows, batch = 300_000, 300
+	x, _ := open(b, 2<<20, nil)
+	for i := range rows {
+		check(b, load(b, x, numbered(i)))
+	}
+	check(b, x.FinishLoad(b.Context()))
+	check(b, x.db.Compact(b.Context(), []byte{0}, []byte{0xff}, false))
+	used := func() int64 {
+		var u syscall.Rusage
+		check(b, syscall.Getrusage(syscall.RUSAGE_SELF, &u))
+		return u.Utime.Nano() + u.Stime.Nano()
+	}
+
+	before, changes := used(), make([]viewdef.Change, batch)
+	for b.Loop() {
+		for i := range changes {
+			changes[i] = numbered(rand.IntN(rows))
+			changes[i].Row[len(changes[i].Row)-3] = 'a' + byte(rand.IntN(26))
+		}
+		check(b, apply(b, x, changes...))
+	}
+	b.ReportMetric(float64(used()-before)/float64(b.N*batch), "cpu-ns/change")
 }

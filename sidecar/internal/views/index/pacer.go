@@ -1,39 +1,74 @@
 package index
 
-import "time"
+import (
+	"sync/atomic"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+)
 
 const (
 	// A pacer reads the clock once in clockSteps steps.
 	clockSteps = 16
-	// It pauses after busySlice if the instance has served a read since its last pause, and else after idleSlice.
-	busySlice, idleSlice = 500 * time.Microsecond, 8 * time.Millisecond
-	pause                = 20 * time.Microsecond
+	// A loop runs for minSlice between pauses, or for maxSlice if the instance has served no read meanwhile.
+	minSlice, maxSlice = 400 * time.Microsecond, 8 * time.Millisecond
+	pause              = 50 * time.Microsecond
 )
+
+// pacing is what the pacers of an instance share.
+type pacing struct {
+	// reads counts the calls of Snapshot.Get and Snapshot.List, and pauses those of all pacers.
+	reads, pauses atomic.Int64
+}
 
 // pacer interrupts a long loop for the reads of all views. Go preempts a loop only after 10 ms.
 // runtime.Gosched would not help, because the scheduler polls the network only if nothing can run.
 type pacer struct {
-	memory *Memory
+	shared *pacing
 	steps  int
-	// reads is Memory.reads before the last pause, and resumed is the end of that pause.
+	// reads is shared.reads before the last pause. That pause took waited, and ended at resumed.
 	reads   int64
+	waited  time.Duration
 	resumed time.Time
 }
 
 func (p *pacer) step() {
 	p.steps++
-	if p.steps%clockSteps != 0 {
+	if p.steps%clockSteps == 0 {
+		p.pauseIfDue()
+	}
+}
+
+func (p *pacer) pauseIfDue() {
+	now, reads, slice := time.Now(), p.shared.reads.Load(), maxSlice
+	if p.resumed.IsZero() {
+		p.resumed = now
+	}
+	if reads != p.reads {
+		slice = min(max(minSlice, p.waited/2), maxSlice) // other goroutines must not starve the loop
+	}
+	if now.Sub(p.resumed) < slice {
 		return
 	}
-	slice, reads := idleSlice, p.memory.reads.Load()
-	if reads != p.reads {
-		slice = busySlice
-	}
-	if time.Since(p.resumed) >= slice {
+
+	own := p.shared.pauses.Add(1)
+	time.Sleep(pause)
+	if reads != p.reads && p.shared.pauses.Load() != own { // two loops would only take turns
 		time.Sleep(pause)
-		p.reads, p.resumed = reads, time.Now()
 	}
+	p.reads, p.waited, p.resumed = reads, time.Since(now), time.Now()
 }
 
 // Pace lets waiting reads run. The writer calls it for each step of its own long loops.
 func (x *Index) Pace() { x.pacer.step() }
+
+// pacedFile paces the flush or the compaction that writes it.
+type pacedFile struct {
+	vfs.File
+	pacer pacer
+}
+
+func (f *pacedFile) Write(p []byte) (int, error) {
+	f.pacer.pauseIfDue()
+	return f.File.Write(p)
+}

@@ -47,7 +47,7 @@ func (s *Snapshot) Scan(start []byte, visit func(key, row []byte) (more bool, er
 	if len(start) > 0 {
 		rows.From = start
 	}
-	p := pacer{memory: s.index.opts.Memory}
+	p := pacer{shared: &s.index.opts.Memory.pacing}
 	return s.index.each(s.db, rows, false, func(key, row []byte) (bool, error) {
 		p.step()
 		return visit(key, row)
@@ -56,7 +56,7 @@ func (s *Snapshot) Scan(start []byte, visit func(key, row []byte) (more bool, er
 
 // Get returns the row of a key, or nil.
 func (s *Snapshot) Get(key query.Key) ([]byte, error) {
-	s.index.opts.Memory.reads.Add(1)
+	s.index.opts.Memory.pacing.reads.Add(1)
 	for _, meaning := range key {
 		if row, err := s.index.get(s.db, meaning); row != nil || err != nil {
 			return row, err
@@ -81,7 +81,7 @@ type Page struct {
 
 // List returns the rows of a plan from start on, which is nil or the Next of an earlier page.
 func (s *Snapshot) List(plan *query.Plan, start []byte, limits Limits) (page Page, err error) {
-	s.index.opts.Memory.reads.Add(1)
+	s.index.opts.Memory.pacing.reads.Add(1)
 	scanned, bytes := 0, 0
 	visit := func(key, value []byte) (bool, error) {
 		if len(page.Rows) >= limits.Rows || scanned >= limits.Scanned || bytes >= limits.Bytes {

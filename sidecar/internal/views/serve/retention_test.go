@@ -51,7 +51,7 @@ func TestATopicThatDeletesNeededRowsIsReported(t *testing.T) {
 		"no retention of the view": {twoDays, func(*Options) {}, 0, "deletes records after 2d"},
 		"a shorter one":            {twoDays, keepADay, 0, ""},
 		"a longer one":             {"retention.ms=3600000", keepADay, 0, "raise its retention.ms"},
-		"a long window":            {twoDays, keepADay, 30, "raise its retention.ms"},
+		"a long window":            {twoDays, keepADay, 30, "far after the timestamp"},
 		"a size":                   {"retention.bytes=1000000", keepADay, 0, "deleted the start"},
 	} {
 		t.Run(name, func(t *testing.T) {
