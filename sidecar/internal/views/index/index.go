@@ -24,6 +24,8 @@ const (
 	memtableShare = 8
 	tableBytes    = 8 << 20
 	maxOpenFiles  = 256
+	// Each change of a large view reads one block, which is most of its cost.
+	blockBytes, indexBlockBytes = 2 << 10, 4 << 10
 )
 
 // Memory is what the indexes of an instance share.
@@ -109,6 +111,7 @@ func (x *Index) pebbleOptions() *pebble.Options {
 	o.Experimental.CompactionScheduler = &x.compactions
 	for i := range o.Levels {
 		o.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
+		o.Levels[i].BlockSize, o.Levels[i].IndexBlockSize = blockBytes, indexBlockBytes
 		o.TargetFileSizes[i] = tableBytes
 	}
 	o.Levels[len(o.Levels)-1].FilterPolicy = pebble.NoFilterPolicy // its filters would fill the cache
