@@ -79,7 +79,7 @@ func addHeldTombstones(s *Subtask, c *chain, output int) {
 	}
 }
 
-// makePlain removes the header of a provisional tombstone that results have inherited from an input
+// makePlain removes the headers of package deletion that results have inherited from an input
 // topic with the name of their output.
 func makePlain(s *Subtask, output int, records []record.Record) {
 	for i := range records {
@@ -145,6 +145,16 @@ func (h *heldTombstones) add(s *Subtask, records []record.Record) error {
 // writeEarly writes tombstones whose rows may still return.
 func (h *heldTombstones) writeEarly(s *Subtask, tombstones []record.Record) error {
 	countAtOutput(s, h.output, notice.DeletedEarly, int64(len(tombstones)))
+	return h.release(s, tombstones)
+}
+
+// release writes tombstones that have left the queue.
+func (h *heldTombstones) release(s *Subtask, tombstones []record.Record) error {
+	if o := &s.opts.Plan.Outputs[h.output]; o.Announces {
+		for i := range tombstones {
+			tombstones[i] = deletion.Repeated(tombstones[i], o.Topic)
+		}
+	}
 	return s.write(h.chain, h.output, tombstones)
 }
 
@@ -156,7 +166,7 @@ func (h *heldTombstones) pass(s *Subtask, cp *checkpoint, unsettled bool) error 
 	case h.queue.bytes == 0:
 		return nil
 	case !unsettled:
-		return s.write(h.chain, h.output, h.queue.takeAll())
+		return h.release(s, h.queue.takeAll())
 	case len(h.writers) > 1 || h.chain == 0: // a restore could not put them back in their place
 		cp.asksToSettle = true
 		return h.writeEarly(s, h.queue.takeAll())

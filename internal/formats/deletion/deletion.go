@@ -23,33 +23,50 @@ func IsFailed(r *record.Record) bool {
 	return slices.ContainsFunc(r.Headers, func(h record.Header) bool { return string(h.Value) == failedMark })
 }
 
-// provisionalHeader has the name of its topic as its value. Another job may copy the header to a
+// These headers have the name of their topic as their value. Another job may copy such a header to a
 // tombstone in its own topic, where it must have no effect.
-const provisionalHeader = "weir.provisional"
+const provisionalHeader, repeatedHeader = "weir.provisional", "weir.repeated"
 
 // Provisional returns a tombstone for a topic that will get another record of the same key: the
-// row, or a plain tombstone. A reader may therefore skip it.
+// row, or a result of Repeated. A reader may therefore skip it.
 func Provisional(tombstone record.Record, topic string) record.Record {
-	header := record.Header{Key: []byte(provisionalHeader), Value: []byte(topic)}
+	return withHeader(tombstone, provisionalHeader, topic)
+}
+
+// Repeated returns the tombstone that confirms a provisional one.
+func Repeated(tombstone record.Record, topic string) record.Record {
+	return withHeader(tombstone, repeatedHeader, topic)
+}
+
+func withHeader(tombstone record.Record, name, topic string) record.Record {
+	header := record.Header{Key: []byte(name), Value: []byte(topic)}
 	tombstone.Headers = append(slices.Clip(tombstone.Headers), header)
 	return tombstone
 }
 
 // IsProvisional reports whether a record of a topic is a result of Provisional.
 func IsProvisional(r *record.Record, topic string) bool {
-	return r.Value == nil && slices.ContainsFunc(r.Headers, marks(topic))
+	return r.Value == nil && slices.ContainsFunc(r.Headers, marks(provisionalHeader, topic))
 }
 
-// Plain reverses Provisional. It returns any other record unchanged.
+// IsRepeated reports whether a record of a topic is a result of Repeated.
+func IsRepeated(r *record.Record, topic string) bool {
+	return r.Value == nil && slices.ContainsFunc(r.Headers, marks(repeatedHeader, topic))
+}
+
+// Plain reverses Provisional and Repeated. It returns any other record unchanged.
 func Plain(r record.Record, topic string) record.Record {
 	if IsProvisional(&r, topic) {
-		r.Headers = slices.DeleteFunc(slices.Clone(r.Headers), marks(topic))
+		r.Headers = slices.DeleteFunc(slices.Clone(r.Headers), marks(provisionalHeader, topic))
+	}
+	if IsRepeated(&r, topic) {
+		r.Headers = slices.DeleteFunc(slices.Clone(r.Headers), marks(repeatedHeader, topic))
 	}
 	return r
 }
 
-func marks(topic string) func(record.Header) bool {
-	return func(h record.Header) bool { return string(h.Key) == provisionalHeader && string(h.Value) == topic }
+func marks(name, topic string) func(record.Header) bool {
+	return func(h record.Header) bool { return string(h.Key) == name && string(h.Value) == topic }
 }
 
 // Hold tells which tombstones of a topic wait for a settled barrier. A later record of the same key

@@ -18,3 +18,10 @@ func TestTheHeadersKeepTheirForm(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
+
+func TestARepeatedTombstoneKeepsItsForm(t *testing.T) {
+	r := Repeated(record.Record{}, "out")
+	if got := fmt.Sprintf("%q", r.Headers); got != `[{"weir.repeated" "out"}]` || len(Plain(r, "out").Headers) > 0 {
+		t.Errorf("got %s, or Plain keeps the header", got)
+	}
+}

@@ -182,6 +182,15 @@ func TestADatabaseGetsTheTombstoneOfABadRowInItsPlace(t *testing.T) {
 	}
 }
 
+// The sink explains a violation of a unique index only if it expects such rows.
+func TestADatabaseExpectsBadRowsOnTheRightSide(t *testing.T) {
+	graph := compile(t, `INSERT INTO totals SELECT o.id, q
+FROM orders o JOIN (SELECT id, 60 / rate AS q FROM rates) r ON r.id = o.currency`, toDatabase...)
+	if !topology.TombstonesOf(graph, "totals").OfErrors {
+		t.Error("the sink expects no bad rows")
+	}
+}
+
 func TestAnInheritedHeaderMakesNoTombstoneProvisional(t *testing.T) {
 	j := start(t, offline.Options{Graph: compile(t, "INSERT INTO totals SELECT id, rate FROM rates", toDatabase...)})
 	j.sendRates(1)
@@ -229,6 +238,9 @@ func TestADatabaseGetsOnlyLastingDeletions(t *testing.T) {
 		all := j.Output("totals")
 		if at := slices.IndexFunc(all, deletes); at != len(all)-1 {
 			t.Errorf("seed %d: the first plain tombstone is at index %d of %v", seed, at, j.totals())
+		}
+		if !deletion.IsRepeated(&all[len(all)-1], "totals") {
+			t.Errorf("seed %d: the last tombstone lacks its header", seed)
 		}
 	}
 	if restored == 0 {

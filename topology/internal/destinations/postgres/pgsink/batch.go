@@ -57,6 +57,8 @@ type batch struct {
 	rejected []rejection
 	// otherBytes is the memory for rejected and for the columns of runs.
 	otherBytes int
+	// hasOtherSpelling is true if a key lacks the standard spelling.
+	hasOtherSpelling bool
 	// leftOut is the name of an undeclared field that has no column, or "".
 	leftOut string
 	// generated is the name of a generated column whose field was left out, or "".
@@ -128,6 +130,9 @@ func (b *batch) add(t *table, r *record.Record) error {
 		if err := b.setKey(t, row, r.Key); err != nil {
 			return err
 		}
+	}
+	if t.mergesKeys && !b.admit(t, row, r) {
+		return nil
 	}
 	return b.addToRun(t, c)
 }

@@ -25,8 +25,9 @@
 // A table with a key ends as if each change had been a statement of its own. The catalog tells how
 // many changes can share a statement without altering that result (grouping).
 //
-// A writer skips a provisional tombstone, because the row or a plain tombstone follows. It applies
-// one only if a constraint could otherwise block the partition (provisional.go).
+// A writer skips a provisional tombstone, because the row or a repeated tombstone follows. It applies
+// one only if a constraint could otherwise block the partition (provisional.go), or if another
+// Kafka key may write the same row (respelled.go).
 //
 // # Refused records
 //

@@ -19,6 +19,7 @@ const (
 	sequenceExhausted      = "2200H"
 	outOfRange             = "22003"
 	uniqueViolation        = "23505"
+	exclusionViolation     = "23P01"
 	foreignKeyViolation    = "23503"
 )
 

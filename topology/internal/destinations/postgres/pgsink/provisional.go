@@ -75,9 +75,10 @@ func (t *table) mayWrite(name string) bool {
 	return c.known || c.generated || t.hasTriggers && !c.hasDefault
 }
 
-// skips reports whether r is a provisional tombstone that the table does not need.
+// skips reports whether r is a provisional tombstone that the table does not need. With mergesKeys,
+// batch.admit decides.
 func (t *table) skips(r *record.Record) bool {
-	return deletion.IsProvisional(r, t.topic) && t.needsDeletes == ""
+	return deletion.IsProvisional(r, t.topic) && t.needsDeletes == "" && !t.mergesKeys
 }
 
 // transientDeletes tells why t can lose a row that the query still has, or returns "".
@@ -106,11 +107,9 @@ func (s *Sink) warnOfDeletes(t *table) {
 					"from one row to another and no row refers to another of the table")
 		})
 	}
-	if s.tombstones.AllHeld && t.mergesKeys {
-		s.mergingKeys.Do(func() {
-			s.logger.Warn("the table can take two spellings of a key for one row, and loses a row whose spelling changes",
-				"table", t.name.String(),
-				"remedy", "give each key one spelling, as with LOWER, or set emit ('weir.emit' in SQL) to every_update")
-		})
+	if t.looseColumn != "" {
+		s.warnOfSpellings(t, "different texts can be equal in the column "+t.looseColumn,
+			"give the key the type of that column, or make the column plain text; "+
+				"if each key has one spelling, emit ('weir.emit' in SQL) on_checkpoint also avoids the deletes")
 	}
 }

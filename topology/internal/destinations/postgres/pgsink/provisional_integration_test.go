@@ -70,7 +70,6 @@ func testWarningsOfDeletes(t *testing.T, db database) {
 		"several inputs":      {Transient: true, AllHeld: true, Shared: true},
 		"at_least_once":       {Transient: true},
 		"an expression fails": {OfErrors: true},
-		"two spellings":       {Transient: true, AllHeld: true},
 	} {
 		d := open(t, db.URL(), postgres.Target{Key: fields(schema.String, "id")})
 		var log strings.Builder
@@ -86,4 +85,18 @@ func testWarningsOfDeletes(t *testing.T, db database) {
 func testMissingParent(t *testing.T, db database) {
 	db.Query("CREATE TABLE parent (id int PRIMARY KEY); CREATE TABLE t (id int PRIMARY KEY, n int REFERENCES parent)")
 	open(t, db.URL(), postgres.Target{Key: fields(schema.Int, "id")}).add("1", `{"n":7}`).fails("set postgres.rejects")
+}
+
+// The right side of row 1 fails while it gives up the value 7, so the correction follows row 2.
+func testFormerValue(t *testing.T, db database) {
+	db.Query("CREATE TABLE t (id int PRIMARY KEY, n int UNIQUE)")
+	blocked := open(t, db.URL(), postgres.Target{Key: fields(schema.Int, "id")})
+	blocked.sink.tombstones.OfErrors = true
+	blocked.add("1", `{"n":7}`).add("2", `{"n":7}`).add("1", `{"n":8}`).fails("on the right side of a join")
+
+	d := open(t, db.URL(), postgres.Target{Key: fields(schema.Int, "id"), Rejects: rejects})
+	d.log = blocked.log
+	d.succeeds()
+	(&partitions{drivers: []*driver{d}}).redrives(options{}, report{Written: 1})
+	wantRows(t, db, "TABLE t ORDER BY id", "1|8", "2|7")
 }

@@ -31,6 +31,7 @@ type Sink struct {
 	idle chan *conn
 	// table is the latest description of the table, or nil.
 	table     atomic.Pointer[table]
+	spared    sparedKeys
 	rejecting seldom.Log
 	origin    destination.Origin
 
@@ -122,7 +123,7 @@ func (s *Sink) describe(ctx context.Context, c *conn, since time.Time) (*table, 
 	if err != nil {
 		return nil, fmt.Errorf("table %s: %w", s.target.Table, err)
 	}
-	t.topic = s.topic
+	t.topic, t.spared = s.topic, &s.spared
 	s.table.Store(t)
 	s.warnOfDeletes(t)
 	s.cuttingTimes.Do(func() { s.warnOfCutTimes(t) })

@@ -40,7 +40,9 @@ func TestWritersOnPostgreSQL(t *testing.T) {
 		"cascade": testCascadeSparesMovedRows, "released": testReleasedOffsets,
 		"whole_keys": testWholeKeys, "no_partition": testMissingPartition,
 		"provisional": testProvisionalTombstones, "no_parent": testMissingParent, "warnings": testWarningsOfDeletes,
-		"bad_rows": testBadRows, "bad_tables": testBadTables, "columns": testSpecialColumns,
+		"respelled": testRespelledKeys, "standard_keys": testStandardKeys,
+		"former_value": testFormerValue,
+		"bad_rows":     testBadRows, "bad_tables": testBadTables, "columns": testSpecialColumns,
 		"redrive": testRedrive, "redrive_appends": testRedriveOfAppends, "redrive_race": testRedriveBesideAWriter,
 	} {
 		t.Run(name, func(t *testing.T) {

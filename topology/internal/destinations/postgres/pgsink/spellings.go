@@ -23,14 +23,21 @@ func (s *Sink) MergesKeys(ctx context.Context) (merges bool, err error) {
 	return merges, err
 }
 
-// readSpellings sets t.mergesKeys for a table that has passed check.
+// readSpellings sets t.mergesKeys and t.looseColumn for a table that has passed check.
 func (t *table) readSpellings(ctx context.Context, c *conn) error {
 	for n, i := range t.key {
 		loose, err := c.query(ctx, looseCollationQuery, t.name, t.columns[i].name)
 		if err != nil {
 			return err
 		}
-		t.mergesKeys = t.mergesKeys || len(loose) > 0 || !t.columns[i].keepsApart(t.target.Key[n].Type)
+		column := &t.columns[i]
+		if len(loose) == 0 && column.keepsApart(t.target.Key[n].Type) {
+			continue
+		}
+		t.mergesKeys = true
+		if standardSpellings[column.cast] == nil {
+			t.looseColumn = column.name
+		}
 	}
 	return nil
 }

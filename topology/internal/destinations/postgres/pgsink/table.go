@@ -28,6 +28,10 @@ type table struct {
 	grouping                 grouping
 	// mergesKeys is the result of Sink.MergesKeys.
 	mergesKeys bool
+	// looseColumn names a key column whose values have several spellings but no standard one, or is empty.
+	looseColumn string
+	// spared is that of the Sink.
+	spared *sparedKeys
 	// topic is the one that the sink reads. needsDeletes describes a constraint for which the writers
 	// apply its provisional tombstones, or is empty.
 	topic, needsDeletes string

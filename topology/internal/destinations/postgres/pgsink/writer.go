@@ -103,11 +103,24 @@ func (w *writer) refuse(
 	if err := w.offsets(c, t).verify(ctx, w.stored); err != nil {
 		return destination.Progress{}, err
 	}
-	if sqlState(cause) == foreignKeyViolation && b.Records[0].Value != nil {
-		cause = fmt.Errorf("%w; if the parent row does not arrive, set postgres.rejects ('weir.postgres.rejects' in SQL), "+
-			"and run weir dlq redrive for the rows whose parents come later", cause)
+	if b.Records[0].Value != nil {
+		cause = w.sink.withRemedy(cause)
 	}
 	return destination.Progress{}, &destination.Error{Cause: cause, Refused: true}
+}
+
+// withRemedy adds advice to the refusal of an upsert that a later record may make valid.
+func (s *Sink) withRemedy(cause error) error {
+	const setRejects = "set postgres.rejects ('weir.postgres.rejects' in SQL), and run weir dlq redrive"
+	switch code := sqlState(cause); {
+	case code == foreignKeyViolation:
+		return fmt.Errorf("%w; if the parent row does not arrive, %s for the rows whose parents come later",
+			cause, setRejects)
+	case s.tombstones.OfErrors && (code == uniqueViolation || code == exclusionViolation):
+		return fmt.Errorf("%w; if an expression has failed on the right side of a join, the joined row gives up "+
+			"its former value only in a later record: %s once the sink has caught up", cause, setRejects)
+	}
+	return cause
 }
 
 // commit writes c.batch, which holds the first records of b, together with the offset after them.
@@ -143,6 +156,10 @@ func (w *writer) commit(ctx context.Context, c *conn, t *table, b destination.Ba
 			w.sink.logger.Warn("fields without a column are left out; declare them in the source to write them",
 				"first", rows.leftOut)
 		})
+	}
+	if rows.hasOtherSpelling {
+		w.sink.warnOfSpellings(t, "a key is not spelled as PostgreSQL prints it",
+			"write a uuid in lower case with hyphens, and CAST a number to BIGINT")
 	}
 	if rows.usedWholeKeys {
 		w.sink.warnOfWholeKeys(t)
