@@ -182,6 +182,10 @@ func explainInputNotice(n Notice, cause notice.Cause, subject string) string {
 		return fmt.Sprintf("%s read %s without waiting for the tables of lookups, because those had not caught up "+
 			"after 10s. Such a record can miss a new row or find an old one. Check the lag and the partition "+
 			"leaders of the tables.", subject, records)
+	case notice.DeletionForgotten:
+		return fmt.Sprintf("%s forgot %s early, because its table changed too fast. A record that was written just "+
+			"before such a deletion can miss its row. Delete more slowly, or join by event time.",
+			subject, counted(n.Count, "deleted row"))
 	case notice.NullKeyPart:
 		return fmt.Sprintf("%s received %s with a null part in the key, or an empty key. "+
 			"deduplicate takes nulls as equal, so it may drop unrelated records. "+

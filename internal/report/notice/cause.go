@@ -99,6 +99,8 @@ const (
 	DelayedJoined
 	// TableBehind counts the records that a source has read after its wait for the tables of lookups timed out.
 	TableBehind
+	// DeletionForgotten counts the deleted rows that a lookup has forgotten early, at one of its limits.
+	DeletionForgotten
 	// UnsettledHeld counts the rows of a netted sink at each checkpoint that has waited for them in vain.
 	// UnsettledWritten counts those that were written although they may show a part of a change.
 	UnsettledHeld
@@ -137,7 +139,7 @@ var names = [causes]string{
 	LeftBeforeMatch: "left_before_match", RightBeforeMatch: "right_before_match", FirstMatch: "first_match",
 	KeyMoved: "key_moved", MatchCut: "match_cut", FieldNulled: "field_nulled", KafkaKeyKept: "kafka_key_kept",
 	DeleteDropped: "delete_dropped", KeyShared: "key_shared", VersionExpired: "version_expired",
-	TableBehind:   "table_behind",
+	TableBehind: "table_behind", DeletionForgotten: "deletion_forgotten",
 	DelayedJoined: "delayed_joined", ClockSkew: "clock_skew", HistoryMixed: "history_mixed",
 	UnsettledHeld: "unsettled_held", UnsettledWritten: "unsettled_written",
 	DeletedEarly: "deleted_early", ErrorReplaced: "error_replaced", NullDropped: "null_dropped",

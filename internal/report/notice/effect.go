@@ -19,7 +19,7 @@ var effects = [causes]Effect{
 	Unmatched: Intended, UnmatchedKept: Intended, TopCut: Intended, FailedInCopy: Intended,
 
 	Disorder: Suspect, FastClock: Suspect, Idleness: Suspect, Added: Suspect, Restored: Suspect,
-	TableBehind:   Suspect,
+	TableBehind: Suspect, DeletionForgotten: Suspect,
 	DelayedPassed: Suspect, Epoch: Suspect, NullKeyPart: Suspect, KeyMoved: Suspect, FieldNulled: Suspect,
 	TimeReplaced: Suspect, FutureTime: Suspect, DelayedJoined: Suspect, ClockSkew: Suspect, HistoryMixed: Suspect,
 	KafkaKeyKept: Suspect, KeyShared: Suspect, LateRemoval: Suspect, EncodingInDoubt: Suspect,

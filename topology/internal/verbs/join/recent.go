@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/base/fifo"
+	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
@@ -21,7 +22,7 @@ const (
 	// record is part of a backlog, or its timestamp is not the time of its write.
 	recentReach = 30_000
 	// recentBytes limits the memory of one lookup in one subtask, and recentPerKey the changes that one
-	// record is compared with. The oldest changes give way.
+	// record is compared with. The oldest changes give way, with a notice.
 	recentBytes, recentPerKey = 4 << 20, 1024
 	// recentOverhead estimates the memory of a change beside its keys and its row.
 	recentOverhead = 192
@@ -32,6 +33,8 @@ type recentChange struct {
 	lookupKey string
 	row       half
 	deletes   bool
+	// forgotten is true once the notice has counted the change.
+	forgotten bool
 	// written is the Kafka timestamp, and seen is the time of recentChanges.clock.
 	written int64
 	seen    time.Duration
@@ -49,7 +52,8 @@ func (ch *recentChange) follows(r *record.Record, inTie bool) bool {
 
 // recentChanges has the last changes of a table. A nil value remembers nothing.
 type recentChanges struct {
-	clock func() time.Duration
+	clock   func() time.Duration
+	notices *notice.Counters
 	// all and each list of byKey are in the order of arrival.
 	all   fifo.Queue[*recentChange]
 	byKey map[string][]*recentChange
@@ -60,7 +64,7 @@ func newRecentChanges(out *output) *recentChanges {
 	if out.ctx.LookupClock == nil || out.Ordered || out.File {
 		return nil
 	}
-	return &recentChanges{clock: out.ctx.LookupClock, byKey: map[string][]*recentChange{}}
+	return &recentChanges{clock: out.ctx.LookupClock, notices: out.ctx.Notices, byKey: map[string][]*recentChange{}}
 }
 
 // wants reports whether the change of the call should be added.
@@ -80,11 +84,25 @@ func (m *recentChanges) add(lookupKey []byte, old half, row []byte, r *record.Re
 	m.byKey[ch.lookupKey] = append(m.byKey[ch.lookupKey], ch)
 	m.bytes += ch.size()
 	m.expire()
+	if list := m.byKey[ch.lookupKey]; len(list) > recentPerKey {
+		m.countForgotten(list[len(list)-recentPerKey-1])
+	}
+}
+
+// countForgotten reports a change that a limit hides before the end of recentPeriod.
+func (m *recentChanges) countForgotten(ch *recentChange) {
+	if ch.deletes && !ch.forgotten {
+		ch.forgotten = true
+		m.notices.Add(notice.DeletionForgotten, 1)
+	}
 }
 
 func (m *recentChanges) expire() {
 	since := m.clock() - recentPeriod
 	for ch, ok := m.all.First(); ok && (ch.seen < since || m.bytes > recentBytes); ch, ok = m.all.First() {
+		if ch.seen >= since {
+			m.countForgotten(ch)
+		}
 		m.all.Pop()
 		m.bytes -= ch.size()
 		list := m.byKey[ch.lookupKey]

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/internal/report/notice"
 	"github.com/weirstream/weir/record"
 )
 
@@ -49,5 +50,23 @@ func TestRecentDeletionsAreUndoneOnlyForEarlierRecords(t *testing.T) {
 	}
 	if m.all.Len() != 3 {
 		t.Errorf("%d wide rows are remembered, want 3", m.all.Len())
+	}
+}
+
+func TestDeletionsBeyondALimitAreCounted(t *testing.T) {
+	for _, c := range []struct{ rows, size, forgotten int }{{10, recentBytes / 4, 7}, {recentPerKey + 5, 1, 5}} {
+		var now time.Duration
+		var notices notice.Registry
+		m := &recentChanges{
+			clock: func() time.Duration { return now }, notices: notices.Of("lookup"), byKey: map[string][]*recentChange{},
+		}
+		for range c.rows {
+			m.add(nil, half{Value: make([]byte, c.size)}, nil, &record.Record{})
+		}
+		now += recentPeriod + 1
+		m.expire()
+		if got := notices.Read(); len(got) != 1 || got[0].Count != int64(c.forgotten) {
+			t.Errorf("%+v gives the notices %+v", c, got)
+		}
 	}
 }
