@@ -79,7 +79,7 @@ func (u *arrivalUse) keyPath() (path keyPath) {
 	r, parts := throughQueries(u.input, copiedBy(u.key))
 	first := r
 	for side := streamSide(r); side != nil; side = streamSide(r) {
-		if r.Join != nil && !r.Join.Broadcast && !readsOnly(side.Key, parts) {
+		if scatters(r, parts) {
 			path.scattering = append(path.scattering, r)
 		}
 		r, parts = throughQueries(side.Input, carriedFrom(side, parts))
@@ -194,10 +194,14 @@ func joinsWindows(r *relation.Relation) bool {
 	return r.Join != nil && slices.ContainsFunc(upstream(nil, r.Join.Left.Input), isWindow)
 }
 
+// hasChosenOrder reports whether the order of arrival needs neither a warning nor another form of a lookup.
+func (o *Options) hasChosenOrder() bool {
+	return o.Local != nil || o.Script.Session.InTimeOrder || o.Script.Session.AcceptsArrival
+}
+
 // warnOfArrival warns of u in a job that has not chosen an order. u may be nil.
 func (l *lowering) warnOfArrival(u *arrivalUse) {
-	session := l.Script.Session
-	if u == nil || l.Local != nil || session.InTimeOrder || session.AcceptsArrival {
+	if u == nil || l.hasChosenOrder() {
 		return
 	}
 	path := u.keyPath()
@@ -205,11 +209,17 @@ func (l *lowering) warnOfArrival(u *arrivalUse) {
 		return
 	}
 
-	if path.scattering != nil {
+	if l.warnOfRegrouping(u, "SET 'weir.order' to 'time' to sort the records") {
+		return
+	}
+	for _, route := range u.routes() {
+		if route.declared || route.scattering == nil || route.regrouping != nil {
+			continue
+		}
 		l.report.Warnf(u.pos, "%s depends on the order of arrival, and the lookup in %s reorders even one partition; "+
 			"if each key is in one partition of %s, declare that key with 'key.fields', "+
 			"or else SET 'weir.order' to 'time' to sort the records, or to 'arrival' to accept that",
-			u.subject, path.scattering[0].Join.Alias, path.origin.Table.Name)
+			u.subject, route.scattering[0].Join.Alias, route.table.Table.Name)
 		return
 	}
 	l.report.Warnf(u.pos, "%s depends on the order of arrival if a key has records in several partitions; "+

@@ -16,7 +16,7 @@ import (
 
 // lookupsToOrder returns the lookups that would lose the order of a declared key, although a result needs it.
 func lookupsToOrder(o Options) (lookups []*relation.Relation) {
-	if session := o.Script.Session; o.Local != nil || session.InTimeOrder || session.AcceptsArrival {
+	if o.hasChosenOrder() {
 		return nil
 	}
 
@@ -27,17 +27,31 @@ func lookupsToOrder(o Options) (lookups []*relation.Relation) {
 		}
 	}
 	for _, out := range o.Outputs {
-		if r := out.Relation; out.Key != nil && !r.Updating && r.Query.Group == nil {
-			uses = append(uses, &arrivalUse{input: r.Query.Input, key: out.Key})
+		if u := keyedUseOf(out); u != nil {
+			uses = append(uses, u)
 		}
 	}
 
 	for _, u := range uses {
 		if path := u.keyPath(); path.partitioned {
 			lookups = append(lookups, path.scattering...)
+			continue
+		}
+		for _, route := range u.routes() {
+			if route.declared && route.regrouping == nil {
+				lookups = append(lookups, route.scattering...)
+			}
 		}
 	}
 	return lookups
+}
+
+// keyedUseOf returns nil unless out writes the records of a stream with a key.
+func keyedUseOf(out *relation.Output) *arrivalUse {
+	if r := out.Relation; out.Key != nil && !r.Updating && r.Query.Group == nil {
+		return &arrivalUse{input: r.Query.Input, key: out.Key}
+	}
+	return nil
 }
 
 // lowerJob is Lower, and also sets Pipeline.InKeyOrder.

@@ -150,6 +150,7 @@ func (l *lowering) output(out *relation.Output) {
 	}
 	l.dropTombstones(&s, r)
 	l.orderFor(&s, r, "upsert-sorted", arrivalUseOfOutput(out)) // finished rows fit any edit of the query
+	l.warnOfAppends(out)
 	t := out.Target
 	if t != nil && t.Trial == connector.Blackhole {
 		return

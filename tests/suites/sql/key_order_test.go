@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -172,4 +173,83 @@ func TestALookupKeepsTheOrderBehindOver(t *testing.T) {
 	j := startParcels(t, script, 3)
 	j.commit(parcelScans(0, 1, 2, 3))
 	wantScansInOrder(j, script, 4)
+}
+
+// aroundLookup returns two scripts, with a subquery before and behind the lookup. INPUT is its input.
+func aroundLookup(subquery, statement string) []string {
+	script := parcelScript(parcelLookups[0], statement)
+	var scripts []string
+	for _, input := range []string{"scans", "rich"} {
+		from := "FROM (" + strings.ReplaceAll(subquery, "INPUT", input) + ")"
+		scripts = append(scripts, strings.Replace(script, "FROM "+input, from, 1))
+	}
+	return scripts
+}
+
+func wantWarning(t *testing.T, script, want string) {
+	t.Helper()
+	c, err := config.ParseWith("job.sql", []byte(script), nil)
+	must(t, err)
+	if got := fmt.Sprint(c.Warnings); !strings.Contains(got, want) {
+		t.Errorf("%s\nhas the warnings %s, want %q", script, got, want)
+	}
+}
+
+func TestALookupKeepsTheOrderOfEachBranchOfAUnion(t *testing.T) {
+	const halves = "SELECT * FROM INPUT WHERE id < 9 UNION ALL SELECT * FROM INPUT WHERE id >= 9"
+	for _, statement := range parcelStatements {
+		for _, script := range aroundLookup(halves, statement) {
+			j := startParcels(t, script, 3)
+			j.commit(parcelScans(0, 1, 2, 3))
+			wantScansInOrder(j, script, 4)
+		}
+	}
+	for _, script := range aroundLookup(halves, parcelStatements[1]) {
+		undeclared := strings.Replace(script, ", 'key.format' = 'json', 'key.fields' = 'id'", "", 1)
+		wantWarning(t, undeclared, "the lookup in d reorders")
+	}
+}
+
+func TestADeduplicationByAnotherKeyWarnsBesideALookup(t *testing.T) {
+	const firstRows = "SELECT * FROM (SELECT *, ROW_NUMBER() OVER (PARTITION BY id, step ORDER BY PROCTIME()) n " +
+		"FROM INPUT) WHERE n = 1"
+	for _, sink := range []string{"appended", "counted"} {
+		for _, script := range aroundLookup(firstRows, sink+" SELECT id, step, hub FROM rich") {
+			wantWarning(t, script, "the lookup in d cannot keep the order of the key of scans")
+			wantWarning(t, acceptsArrival+script, "[]")
+		}
+	}
+}
+
+func TestAStreamThatIsLookedUpWarnsThatItDoesNotWait(t *testing.T) {
+	const hubs = "counted SELECT a.id, a.hub, b.hub FROM %s a JOIN DEPOTS b ON b.id = a.hub"
+	wantWarning(t, parcelScript(parcelLookups[0], fmt.Sprintf(hubs, "depots")), "depots does not wait for tables")
+
+	twice := strings.Replace(parcelScript(parcelLookups[0], fmt.Sprintf(hubs, "again")),
+		"CREATE VIEW", "CREATE TABLE again LIKE depots; CREATE VIEW", 1)
+	wantWarning(t, twice, "[]")
+}
+
+func TestAskingForTheOrderIsNoChangeOfTheResults(t *testing.T) {
+	warns := func(t *testing.T, script, edited string) bool {
+		stored := []byte(load(t, "job.sql", script).Graph.Blueprint().Text())
+		before, err := topology.ParseBlueprint(stored)
+		must(t, err)
+		now := topology.GraphFor(load(t, "job.sql", asksForKeyOrder+edited).Graph, stored).Blueprint()
+		var changes []topology.Change
+		for _, transition := range topology.Compare(before, now, func(string) bool { return false }) {
+			changes = append(changes, transition.Changes...)
+		}
+		return slices.ContainsFunc(changes, func(c topology.Change) bool { return c.Warning })
+	}
+	forParcelScripts(t, func(t *testing.T, script string) {
+		if warns(t, script, script) {
+			t.Error("the edit has a warning")
+		}
+	})
+
+	grouped := parcelScript(parcelLookups[0], parcelStatements[2])
+	if !warns(t, grouped, strings.Replace(grouped, "GROUP BY", "WHERE step > 1 GROUP BY", 1)) {
+		t.Error("a new filter has no warning")
+	}
 }

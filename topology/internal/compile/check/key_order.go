@@ -48,5 +48,6 @@ func (c *compilation) compileInKeyOrder(form *written.Form) *dag.Graph {
 		}
 	}
 	other.OrderedLookups, other.Preferred = form.LookupsToOrder, form.Preferred
+	other.Unordered = c.graph
 	return other
 }

@@ -59,6 +59,7 @@ func Lint(spec written.Spec, graph *dag.Graph, o LintOptions) []written.Fault {
 			l.expressions(key, &sink.Inputs[j].Shape, l.members[sink.From[j]])
 		}
 	}
+	l.streamsThatCannotWait(graph)
 	if o.Written != nil {
 		l.secretVariables(graph)
 	}

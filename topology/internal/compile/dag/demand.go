@@ -94,6 +94,11 @@ func (d *Demand) addReader(o *OperatorNode, side int, hasTTL bool) {
 	d.scanned, d.read = !d.read && o.scansForInput(), true
 }
 
+// LooksUpTopic reports whether o looks up the current rows of a table that is no file.
+func (g *Graph) LooksUpTopic(o *OperatorNode) bool {
+	return o.Sides != nil && o.Compiled.TwoInputs.AwaitsTable && g.File(o.Sides[verb.Right].From[0]) == nil
+}
+
 func (o *OperatorNode) leadsToLookup() bool {
 	return o.Demand.lookup || o.Sides != nil && o.Compiled.TwoInputs.AwaitsTable
 }

@@ -77,6 +77,8 @@ type Graph struct {
 	// differ, and Preferred is true if even a running job takes it.
 	InKeyOrder     *Graph
 	OrderedLookups []string
+	// Unordered is the graph whose InKeyOrder this one is, or nil.
+	Unordered *Graph
 	// Edited is true if a program has changed the Wiring, so that the specs no longer describe the nodes.
 	Edited bool
 }

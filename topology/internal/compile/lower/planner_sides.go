@@ -81,7 +81,7 @@ func (p *planner) side(o *dag.OperatorNode, side int, from string) *stream {
 
 // lookupPart returns part if o looks up the current rows of topics, and otherwise zero.
 func (p *planner) lookupPart(o *dag.OperatorNode, part physical.LookupPart) physical.LookupPart {
-	if !o.Compiled.TwoInputs.AwaitsTable || p.graph.File(o.Sides[verb.Right].From[0]) != nil {
+	if !p.graph.LooksUpTopic(o) {
 		return 0
 	}
 	return part

@@ -2,6 +2,7 @@ package explain
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
@@ -14,9 +15,10 @@ import (
 // warnOfChangedInputs warns of each accumulator that continues although the steps before it now
 // give it other records or other values. before must be as it was stored.
 func warnOfChangedInputs(before, now *blueprint.Blueprint, list decision.List) {
+	now = withFormerLookups(before, now)
 	for _, t := range list.Continuing() {
 		p := diff.NewPair(before, now, before.Operator(t.From), now.Operator(t.To))
-		if !combinesRecords(p.Is) || p.SameSteps() {
+		if p.Is == nil || !combinesRecords(p.Is) || p.SameSteps() {
 			continue
 		}
 
@@ -41,6 +43,21 @@ func warnOfChangedInputs(before, now *blueprint.Blueprint, list decision.List) {
 			}
 		}
 	}
+}
+
+// withFormerLookups returns now without the order of its lookups, if before lacks that order. Both forms
+// give the same records.
+func withFormerLookups(before, now *blueprint.Blueprint) *blueprint.Blueprint {
+	g := blueprint.GraphOf(now)
+	if g == nil || g.Unordered == nil {
+		return now
+	}
+	wasOrdered := func(lookup string) bool { return inspect.WasBroadcastLookup(now, before.Operator(lookup)) }
+	wasStored := func(lookup string) bool { return before.Operator(lookup) != nil }
+	if slices.ContainsFunc(g.OrderedLookups, wasOrdered) || !slices.ContainsFunc(g.OrderedLookups, wasStored) {
+		return now
+	}
+	return blueprint.Of(g.Unordered)
 }
 
 // combinesRecords reports whether one result of o can depend on records of different periods.

@@ -1,0 +1,87 @@
+package lower
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+)
+
+// keyRoute is one way from a table to an arrivalUse. Unlike a keyPath, it passes unions and steps with
+// another key.
+type keyRoute struct {
+	table *relation.Relation
+	// declared is true if the table's key.fields put each key of the use into one partition.
+	declared bool
+	// lookups has all lookups on the way, and scattering those of keyPath.scattering.
+	lookups, scattering []*relation.Relation
+	// regrouping is a step that distributes the records by another key, or nil.
+	regrouping *relation.Relation
+}
+
+func (u *arrivalUse) routes() []keyRoute { return keyRoute{}.follow(u.input, copiedBy(u.key)) }
+
+// follow completes a route that has reached the given values of r.
+func (route keyRoute) follow(r *relation.Relation, parts []*expr.Expr) (routes []keyRoute) {
+	r, parts = throughQueries(r, parts)
+	switch side := streamSide(r); {
+	case r.Table != nil:
+		route.table, route.declared = r, isPartitionedBy(r, parts)
+		return []keyRoute{route}
+	case side != nil:
+		if r.Join != nil {
+			route.lookups = append(slices.Clip(route.lookups), r)
+		}
+		if scatters(r, parts) {
+			route.scattering = append(slices.Clip(route.scattering), r)
+		}
+		return route.follow(side.Input, carriedFrom(side, parts))
+	case r.Updating:
+		return nil
+	case r.Rank != nil, r.Over != nil:
+		if isPartitionedBy(r, parts) { // such a step is a use of its own, or sorts
+			return nil
+		}
+		route.regrouping = r
+		return route.follow(r.Inputs()[0], parts)
+	}
+
+	for _, branch := range r.Union {
+		var own []*expr.Expr
+		for i, c := range r.Columns {
+			if read := branch.Columns[i].Read; read != nil && c.Read != nil && containsAll(parts, c.Read) {
+				own = append(own, read)
+			}
+		}
+		routes = append(routes, route.follow(branch, own)...)
+	}
+	return routes
+}
+
+// scatters reports whether r, which has a streamSide, sends equal values of parts to several subtasks.
+func scatters(r *relation.Relation, parts []*expr.Expr) bool {
+	return r.Join != nil && !r.Join.Broadcast && !readsOnly(r.Join.Left.Key, parts)
+}
+
+// warnOfRegrouping warns if a step with another key undoes the order that a lookup would keep for u.
+// It reports whether it has warned.
+func (l *lowering) warnOfRegrouping(u *arrivalUse, remedy string) bool {
+	for _, route := range u.routes() {
+		if route.declared && route.regrouping != nil && route.lookups != nil {
+			l.report.Warnf(route.regrouping.Pos, "%s depends on the order of arrival, and the lookup in %s cannot "+
+				"keep the order of the key of %s, because this PARTITION BY has another key; "+
+				"%s, or SET 'weir.order' to 'arrival' to accept that",
+				u.subject, route.lookups[0].Join.Alias, route.table.Table.Name, remedy)
+			return true
+		}
+	}
+	return false
+}
+
+// warnOfAppends is warnOfArrival for an output that appends records with a key.
+func (l *lowering) warnOfAppends(out *relation.Output) {
+	if u := keyedUseOf(out); u != nil && !l.hasChosenOrder() && !out.Target.Upsert {
+		u.subject = "the order of a key in " + out.Target.Name
+		l.warnOfRegrouping(u, "run one subtask")
+	}
+}
