@@ -157,23 +157,20 @@ func (s *seen) nestedType(depth int) types.Type {
 // are records whose members would lose their types in one. Their ROW lacks the other names.
 func (s *seen) objectType(depth int) types.Type {
 	all := observe(s.values)
-	var listed []types.Member
-	isRecord, kinds := false, map[types.Type]bool{}
-	for _, m := range all {
-		t := m.sqlType(depth)
-		if m.values != nil {
-			kinds[t] = true
-		}
-		if !m.mayBeData(len(s.values)) && isColumnName(m.name) && len(listed) < maxFields {
-			listed = append(listed, types.Member{Name: m.name, Type: t})
-			isRecord = isRecord || 2*m.records > len(s.values)
+	isUnlisted := func(m *seen) bool { return m.mayBeData(len(s.values)) || !isColumnName(m.name) }
+	listed := slices.DeleteFunc(slices.Clone(all), isUnlisted)
+	if len(all) == 0 || len(all) > maxMembers || len(listed) < len(all) {
+		isRecord := slices.ContainsFunc(listed, func(m *seen) bool { return 2*m.records > len(s.values) })
+		if asMap := s.mapType(all, depth); !isRecord || !s.formsAs(asMap).has(readAsText) {
+			return asMap
 		}
 	}
-	listsAll := len(listed) == len(all) && len(all) > 0 && len(all) <= maxMembers
-	if listsAll || isRecord && len(kinds) > 1 {
-		return types.Nest(types.Struct, listed...)
+
+	var members []types.Member
+	for _, m := range listed[:min(len(listed), maxFields)] {
+		members = append(members, types.Member{Name: m.name, Type: m.sqlType(depth)})
 	}
-	return s.mapType(all, depth)
+	return types.Nest(types.Struct, members...)
 }
 
 func (s *seen) mapType(members []*seen, depth int) types.Type {

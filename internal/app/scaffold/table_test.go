@@ -31,6 +31,7 @@ func TestSampledColumnTypes(t *testing.T) {
 		{"t", `"2026-01-31T08:00:00Z" | "2026-01-31"`, "STRING"},
 		{"r", `[{"a":1}] | [] | [{"b":true}]`, "ARRAY<ROW<`a` BIGINT, `b` BOOLEAN>>"},
 		{"r", `{"ann@example.com":1}`, "MAP<STRING, BIGINT>"},
+		{"r", `{"a":1,"b":1.5,"ann@example.com":2}`, "MAP<STRING, DOUBLE>"},
 		{"r", `{} | []`, "STRING"},
 	} {
 		var objects [][]byte
