@@ -68,6 +68,9 @@ func (s *elementScope) Resolve(b *Binder, e *syntax.Expr) *expr.Expr {
 		return nil
 	case s.isAlias(e.Table), e.Table.Text == "" && (s.has(e.Name) || s.isMisspelled(e)):
 		return s.column(b, e.Name)
+	case s.has(e.Table) && s.isKnownOutside(e):
+		return b.Fail(e.Pos, "both the elements and the enclosing query have %s; "+
+			"give its table another alias, or put the alias of UNNEST before it", e.Table.Text)
 	case s.has(e.Table):
 		return b.Member(s.column(b, e.Table), e.Name)
 	}
@@ -82,9 +85,20 @@ func (s *elementScope) isAlias(name syntax.Name) bool {
 
 // isMisspelled reports whether e resembles a column of the elements, and the enclosing query lacks it.
 func (s *elementScope) isMisspelled(e *syntax.Expr) bool {
-	query, isQuery := s.outer.(QueryNames)
-	trial := Binder{Report: &syntax.Report{}}
-	return isQuery && nearest.Hint(e.Name.Text, s.names) != "" && trial.Bind(query, e).Has(expr.HasError)
+	_, inQuery := s.outer.(QueryNames)
+	return inQuery && nearest.Hint(e.Name.Text, s.names) != "" && !s.isKnownOutside(e)
+}
+
+// isKnownOutside reports whether the enclosing query has the column e, or an enclosing UNNEST its alias.
+func (s *elementScope) isKnownOutside(e *syntax.Expr) bool {
+	switch outer := s.outer.(type) {
+	case *elementScope:
+		return outer.isAlias(e.Table) || outer.isKnownOutside(e)
+	case QueryNames:
+		trial := Binder{Report: &syntax.Report{}}
+		return !trial.Bind(outer, e).Has(expr.HasError)
+	}
+	return false
 }
 
 func (s *elementScope) column(b *Binder, name syntax.Name) *expr.Expr {

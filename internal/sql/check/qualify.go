@@ -106,13 +106,16 @@ func qualifyOver(c *checker, name string, s *syntax.Select) *relation.Relation {
 // selectOperands moves the window functions, the aggregates and the input columns of e to the items
 // of s. It returns e with their aliases instead.
 func selectOperands(e *syntax.Expr, s *syntax.Select, aliases []string) *syntax.Expr {
-	moves := e.Kind == syntax.Column && (e.Table.Text != "" || syntax.MatchNames(e.Name, aliases) == nil)
+	isAlias := func(e *syntax.Expr) bool {
+		return syntax.IsColumnName(e) && e.Table.Text == "" && syntax.MatchNames(e.Name, aliases) != nil
+	}
+	moves := (e.Kind == syntax.Column || e.Kind == syntax.ArrayQuery) && !e.Contains(isAlias) && !e.Mentions(isAlias)
 	if e.Kind == syntax.Call {
 		f := function.Find(e.Text)
 		_, bound := syntax.WindowCall(e)
 		moves = e.Frame != nil || bound != "" || f != nil && f.Aggregate != ""
 	}
-	if moves || e.Kind == syntax.ArrayQuery {
+	if moves {
 		alias := syntax.Name{Pos: e.Pos, Text: fmt.Sprint(bind.QualifyPrefix, len(s.Items)-len(aliases))}
 		s.Items = append(s.Items, syntax.Item{Expr: e, Alias: alias})
 		return &syntax.Expr{Kind: syntax.Column, Pos: e.Pos, Name: alias}

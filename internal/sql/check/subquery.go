@@ -123,6 +123,8 @@ func (s *subquery) read(def syntax.Select) {
 	numbered := def.Contains(syntax.IsWindowFunction) || def.Qualify != nil
 	switch correlated := spelled.Contains(isOuter); {
 	case o.failed():
+	case hidesCorrelation(spelled, isOuter):
+		s.refuseLevels(def.Pos)
 	case correlated && numbered:
 		c.Unsupported(def.Pos, "OVER in a subquery that reads the enclosing query",
 			"use ORDER BY with LIMIT, or put OVER into a view")
@@ -134,6 +136,17 @@ func (s *subquery) read(def syntax.Select) {
 	default:
 		s.readIndependent(def, in)
 	}
+}
+
+// hidesCorrelation reports whether a subquery over an array within def names a table of the enclosing query.
+func hidesCorrelation(def *syntax.Select, isOuter func(*syntax.Expr) bool) bool {
+	isOfOuterTable := func(e *syntax.Expr) bool { return e.Table.Text != "" && isOuter(e) }
+	return def.Contains(func(e *syntax.Expr) bool { return e.Mentions(isOfOuterTable) })
+}
+
+func (s *subquery) refuseLevels(at syntax.Pos) {
+	s.outer.c.Unsupported(at, "a subquery over an array that reads several levels of queries",
+		"use IN, or join UNNEST in FROM; name the columns of the elements with their alias")
 }
 
 // effectiveOrder returns nil for an ORDER BY without LIMIT, which does not change a subquery's rows.
@@ -222,8 +235,7 @@ func (s *subquery) selecting(t *derivedTable, isOuter func(*syntax.Expr) bool, p
 		case e.Mentions(t.source.Knows) && perRow && !e.Contains(isOuter): // no rewriter enters its clauses
 			return t.add(e)
 		case e.Mentions(t.source.Knows):
-			s.outer.c.Unsupported(e.Pos, "a subquery over an array that reads several levels of queries",
-				"use IN, or join UNNEST in FROM; name the columns of the elements with their alias")
+			s.refuseLevels(e.Pos)
 		case syntax.IsSubquery(e):
 			s.outer.c.Unsupported(e.Pos, "a subquery beside the aggregates of this subquery", "move it to the enclosing query")
 		case !isGroupAggregate(e):

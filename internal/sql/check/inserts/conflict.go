@@ -28,8 +28,8 @@ func checkOnConflict(
 			t.Name)
 		return false
 	case action.Text != syntax.Deduplicate && canConflict(t, r, assigned):
-		b.Unsupported(action.Pos, "ON CONFLICT DO "+action.Text+" for rows that may share a key of "+t.Name,
-			"DO DEDUPLICATE keeps the latest row; "+insteadOfAction[action.Text])
+		b.Unsupported(action.Pos, "ON CONFLICT DO "+action.Text+" for this query",
+			"write DO DEDUPLICATE if the keys are unique, or to keep the latest row; "+insteadOfAction[action.Text])
 		return false
 	}
 	return true
