@@ -43,3 +43,13 @@ func (j *Job) openStore(ctx context.Context) (*checkpoint.Catalog, error) {
 	}
 	return storeio.Open(ctx, &s)
 }
+
+// shareKafkaHistory gives all Kafka clients of an instance one history, including that of the store.
+func shareKafkaHistory(s *Settings) {
+	s.Kafka.History = new(kafka.History)
+	if s.Checkpoint.Store.Kafka != nil {
+		topic := *s.Checkpoint.Store.Kafka
+		topic.Connection.History = s.Kafka.History
+		s.Checkpoint.Store.Kafka = &topic
+	}
+}

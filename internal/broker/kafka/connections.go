@@ -1,6 +1,7 @@
 package kafka
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,11 +32,13 @@ const (
 	Ledger
 	// Ends is for the end offsets that records wait for.
 	Ends
+	// Probe is for KnownBroker.Probe.
+	Probe
 )
 
 // String names the purpose, for errors and logs.
 func (p Purpose) String() string {
-	return [...]string{"control", "transaction", "fetch", "produce", "ledger", "ends"}[p]
+	return [...]string{"control", "transaction", "fetch", "produce", "ledger", "ends", "probe"}[p]
 }
 
 type connKey struct {
@@ -51,7 +54,8 @@ type connections struct {
 	tls     TLS
 	sasl    SASL
 	network tcp.Network
-	configs [Ends + 1]*sarama.Config
+	history *History
+	configs [Probe + 1]*sarama.Config
 	mu      struct {
 		sync.Mutex
 		open   map[connKey]*Conn
@@ -74,6 +78,7 @@ func (cs *connections) init(o Options) error {
 	}
 	cs.dial, cs.answer, cs.tls = or(o.DialTimeout, defaultDialTimeout), or(o.ControlTimeout, defaultControlTimeout), o.TLS
 	cs.sasl, cs.network = o.SASL, o.Network
+	cs.history = cmp.Or(o.History, new(History))
 	cs.mu.open = map[connKey]*Conn{}
 	return nil
 }
@@ -86,7 +91,18 @@ type Conn struct {
 	config *sarama.Config
 	stream stream
 	// session is shared with the socket.
-	session *session
+	session  *session
+	activity activity
+	// turn is full during a request through sarama.
+	turn chan struct{}
+}
+
+// takeTurn waits until sarama can send a request. Unlike a wait for sarama's own mutex, that lets the
+// clock of testing/synctest advance while a broker is silent. Cut ends the wait.
+func (c *Conn) takeTurn() (done func()) {
+	<-c.sock.dialed
+	c.turn <- struct{}{}
+	return func() { <-c.turn }
 }
 
 // Cut closes the socket, which interrupts all pending requests. Any goroutine may call it,
@@ -103,14 +119,21 @@ func (c *Cluster) Conn(p Purpose, addr string) (*Conn, error) {
 		return nil, net.ErrClosed
 	}
 	if conn := cs.mu.open[key]; conn != nil {
-		return conn, nil
+		if !conn.suspect() {
+			return conn, nil
+		}
+		delete(cs.mu.open, key)
+		conn.Cut()
+		cs.release(conn)
 	}
+	cs.history.noteUse(key)
 	cfg := *cs.configs[p]
 	state := &session{addr: addr, throttles: &cs.throttles}
 	state.beforeLogin = func() { cfg.Net.SASL.Password = cs.sasl.password() }
 	conn := &Conn{
 		Broker: sarama.NewBroker(addr), key: key, sock: newSocket(cs.dial, cs.answer, cs.tls, state),
-		config: &cfg, session: state,
+		config: &cfg, session: state, turn: make(chan struct{}, 1),
+		activity: activity{history: cs.history, timeout: cfg.Net.ReadTimeout},
 	}
 	conn.sock.network = cs.network
 	cfg.Net.Proxy.Enable, cfg.Net.Proxy.Dialer = true, conn.sock
@@ -169,6 +192,8 @@ func Call[T any](
 // throughSarama adapts a request that sarama encodes to CallConn.
 func throughSarama[T any](request func(*sarama.Broker) (T, error)) func(*Conn) (T, error) {
 	return func(conn *Conn) (T, error) {
+		done := conn.takeTurn()
+		defer done()
 		resp, err := request(conn.Broker)
 		return resp, conn.explain(err, apiOf(resp))
 	}
@@ -191,7 +216,9 @@ func CallConn[T any](
 		return none, &brokerError{addr, err}
 	}
 	stop := context.AfterFunc(ctx, conn.Cut)
+	conn.activity.begin()
 	resp, err := request(conn)
+	conn.activity.end(err)
 	if cut := !stop(); cut || err != nil && !conn.refusedLocally(err) {
 		c.Drop(conn)
 	}

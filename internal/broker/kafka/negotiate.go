@@ -93,6 +93,9 @@ func (c *Cluster) Lacks(ctx context.Context, needs ...Need) ([]Need, error) {
 
 // versions waits until the connection is established and returns the broker's API versions.
 func (c *Conn) versions() (wire.Versions, error) {
+	done := c.takeTurn()
+	defer done()
+
 	if _, err := c.Connected(); err != nil {
 		return nil, c.explain(err, noAPI)
 	}

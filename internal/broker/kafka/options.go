@@ -34,6 +34,8 @@ type Options struct {
 	RequestTimeout time.Duration
 	// Remotes are the other clusters whose topics can be read as NAME:TOPIC; see Cluster.Route.
 	Remotes map[string]Remote
+	// History is shared by the clients of one process. If it is nil, the client has its own.
+	History *History
 	// Network is nil except in Weir's own tests.
 	Network tcp.Network
 }

@@ -67,6 +67,8 @@ func (co *Coordinator) once(
 		return err
 	}
 	code, err := CallConn(ctx, co.cluster, Transaction, addr, func(conn *Conn) (sarama.KError, error) {
+		done := conn.takeTurn()
+		defer done()
 		code, err := request(conn.Broker)
 		return code, conn.explain(err, r.api())
 	})

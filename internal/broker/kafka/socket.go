@@ -29,6 +29,8 @@ type socket struct {
 	// ctx ends when the connection is cut, also while it is being dialled.
 	ctx    context.Context
 	cancel context.CancelFunc
+	// dialed is closed when Dial returns.
+	dialed chan struct{}
 	mu     struct {
 		sync.Mutex
 		conn net.Conn
@@ -38,13 +40,14 @@ type socket struct {
 }
 
 func newSocket(timeout, answer time.Duration, t TLS, state *session) *socket {
-	s := &socket{timeout: timeout, answer: answer, tls: t, session: state}
+	s := &socket{timeout: timeout, answer: answer, tls: t, session: state, dialed: make(chan struct{})}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	return s
 }
 
 // Dial implements proxy.Dialer. sarama calls it once, on a goroutine of its own.
 func (s *socket) Dial(network, addr string) (net.Conn, error) {
+	defer close(s.dialed)
 	ctx, cancel := context.WithTimeout(s.ctx, s.timeout)
 	defer cancel()
 	conn, err := tcp.OrSystem(s.network).Dial(ctx, network, addr)

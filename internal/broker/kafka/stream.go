@@ -185,6 +185,11 @@ func (c *Conn) ProduceAndWait(q *wire.ProduceRequest) (resp *wire.ProduceRespons
 
 // send writes a request in the newest version that both sides support, once admit allows it.
 func (c *Conn) send(x exchange) error {
+	if c.suspect() {
+		return errSuspect
+	}
+
+	<-c.sock.dialed // see takeTurn
 	s := &c.stream
 	s.start.Do(func() { s.failed = c.open() })
 	if s.failed != nil {
@@ -211,6 +216,7 @@ func (c *Conn) send(x exchange) error {
 		<-s.slots
 		return err
 	}
+	c.activity.begin()
 	s.pending <- awaited{s.mu.correlation, version, time.Now().Add(s.timeout + x.waits), x}
 	return nil
 }
@@ -326,6 +332,7 @@ func (c *Conn) receive() {
 		case a := <-s.pending:
 			err = s.read(a, c.session)
 			<-s.slots
+			c.activity.end(err)
 			a.done(err)
 		case <-c.sock.ctx.Done():
 			err = net.ErrClosed
@@ -349,6 +356,7 @@ func (c *Conn) end(err error) {
 		select {
 		case a := <-s.pending:
 			<-s.slots
+			c.activity.end(err)
 			a.done(err)
 		default:
 			return

@@ -44,7 +44,9 @@ func pipeConn(conn net.Conn) *Conn {
 	state := &session{throttles: &throttles{}}
 	state.versions.Store(&wire.Versions{int16(APIProduce): {Min: 3, Max: 7}})
 	c := &Conn{session: state, sock: newSocket(0, 0, TLS{}, state), config: sarama.NewConfig()}
+	c.activity.history = new(History)
 	c.sock.mu.conn = conn
+	close(c.sock.dialed)
 	s := &c.stream
 	s.start.Do(func() {})
 	s.attach(conn, time.Second)

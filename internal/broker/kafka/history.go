@@ -1,0 +1,85 @@
+package kafka
+
+import (
+	"errors"
+	"os"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// A firewall that loses its table silences all open connections at once. A recovery uses them one
+// after another, so their timeouts would add up. After one timeout, each connection that was silent
+// at that time is therefore replaced before its next request. Requests in flight keep their own
+// timeouts, because the broker may only be slow.
+
+// maxUsed limits the addresses in a History, which starts again beyond it.
+const maxUsed = 4096
+
+var errSuspect = errors.New("the connection is replaced because another one has timed out")
+
+// History holds what the clients of one process have learned about their connections. Any goroutine
+// may use it, and its zero value is ready.
+type History struct {
+	// suspectBefore is a Unix time in nanoseconds. A connection needs a later response to stay in use.
+	suspectBefore atomic.Int64
+
+	mu struct {
+		sync.Mutex
+		// used has the addresses that were contacted as a leader, a replica or a coordinator.
+		used map[string]bool
+	}
+}
+
+func (h *History) noteUse(key connKey) {
+	if key.purpose == Control || key.purpose == Probe {
+		return
+	}
+
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if h.mu.used == nil || len(h.mu.used) >= maxUsed {
+		h.mu.used = map[string]bool{}
+	}
+	h.mu.used[key.addr] = true
+}
+
+func (h *History) wasUsed(addr string) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.mu.used[addr]
+}
+
+// activity tracks the requests of one connection. Any goroutine may use it.
+type activity struct {
+	history *History
+	// timeout is that of a response.
+	timeout  time.Duration
+	inFlight atomic.Int32
+	// answered is the Unix time of the last response in nanoseconds, or 0.
+	answered atomic.Int64
+}
+
+func (a *activity) begin() { a.inFlight.Add(1) }
+
+// end records the outcome of a request. The timeout of a new connection says nothing about old ones.
+func (a *activity) end(err error) {
+	switch {
+	case err == nil:
+		a.answered.Store(time.Now().UnixNano())
+	case errors.Is(err, os.ErrDeadlineExceeded) && a.answered.Load() != 0:
+		a.history.suspectBefore.Store(time.Now().Add(-a.timeout / 2).UnixNano())
+	}
+	a.inFlight.Add(-1)
+}
+
+// suspect reports whether the connection should be replaced before its next request. A throttled
+// connection is silent on purpose, and a new one would evade the quota.
+func (c *Conn) suspect() bool {
+	a := &c.activity
+	if a.inFlight.Load() > 0 || c.session.throttled() {
+		return false
+	}
+	answered := a.answered.Load()
+	return answered != 0 && answered < a.history.suspectBefore.Load()
+}
