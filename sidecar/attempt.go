@@ -106,11 +106,7 @@ func (a *attempt) deploy(ctx context.Context) error {
 			return fmt.Errorf("checkpoint.store: %w", err)
 		}
 	}
-	g, deploying := errgroup.WithContext(ctx)
-	for _, w := range a.team.Workers {
-		g.Go(func() error { return w.Deploy(deploying, d, a.report) })
-	}
-	if err := g.Wait(); err != nil || len(a.team.Workers) == 1 {
+	if err := a.deployWorkers(ctx, d); err != nil || len(a.team.Workers) == 1 {
 		return err
 	}
 	if err := a.catalog.Withdraw(ctx, a.Run); err != nil {
@@ -118,6 +114,19 @@ func (a *attempt) deploy(ctx context.Context) error {
 			"the next attempt removes it", "error", err)
 	}
 	return nil
+}
+
+// deployWorkers waits until all workers are ready, or one has failed or is cut off.
+func (a *attempt) deployWorkers(ctx context.Context, d control.Deploy) error {
+	watcher, ctx := errgroup.WithContext(ctx)
+	workers, deploying := errgroup.WithContext(ctx)
+	for _, w := range a.team.Workers {
+		workers.Go(func() error { return w.Deploy(deploying, d, a.report) })
+	}
+
+	watcher.Go(workers.Wait)
+	watcher.Go(func() error { return a.watchBlocked(deploying) })
+	return watcher.Wait()
 }
 
 // report handles a report from a subtask.
@@ -185,7 +194,7 @@ func (a *attempt) work(ctx context.Context) error {
 	g.Go(func() error { return a.watchOutputs(ctx) })
 	g.Go(func() error { return a.watchTables(ctx) })
 	g.Go(func() error { return a.watchStoredFiles(ctx) })
-	g.Go(func() error { return a.watchDrain(ctx) })
+	g.Go(func() error { return a.watchBlocked(ctx) })
 	g.Go(func() error { return a.watchBound(ctx) })
 	g.Go(func() error { return a.watchRepair(ctx) })
 	g.Go(func() error {

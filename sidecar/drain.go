@@ -20,8 +20,8 @@ func (a *attempt) drain() {
 	a.coordinator.Stop()
 }
 
-// watchDrain returns errDrainBlocked if a drain cannot complete, and nil when ctx ends.
-func (a *attempt) watchDrain(ctx context.Context) error {
+// watchBlocked returns an error if a worker is cut off or a drain cannot complete, and nil when ctx ends.
+func (a *attempt) watchBlocked(ctx context.Context) error {
 	tick := time.NewTicker(drainPatience)
 	defer tick.Stop()
 	for {
@@ -30,6 +30,9 @@ func (a *attempt) watchDrain(ctx context.Context) error {
 		case <-ctx.Done():
 			return nil
 		case <-tick.C:
+		}
+		if err := a.membership.CutOff(a.team); err != nil {
+			return err
 		}
 		if overdue && a.membership.DrainBlocked(a.team) {
 			return errDrainBlocked

@@ -67,10 +67,11 @@ func TestAnInstanceThatHasHandedOverReadsLaterCommits(t *testing.T) {
 type serviceEnsemble struct {
 	*ensemble
 	down map[*instance]*atomic.Bool
+	urls []string
 }
 
 func newServiceEnsemble(t *testing.T, n int, up bool) *serviceEnsemble {
-	g := &serviceEnsemble{newEnsemble(t, kafkatest.Fake(t).Endpoint, n, n).steady(), map[*instance]*atomic.Bool{}}
+	g := &serviceEnsemble{newEnsemble(t, kafkatest.Fake(t).Endpoint, n, n).steady(), map[*instance]*atomic.Bool{}, nil}
 	for _, m := range g.members {
 		down := new(atomic.Bool)
 		down.Store(!up)
@@ -83,6 +84,7 @@ func newServiceEnsemble(t *testing.T, n int, up bool) *serviceEnsemble {
 				return refuses
 			}})
 		t.Cleanup(server.Close)
+		g.urls = append(g.urls, server.URL)
 		g.down[m], m.settings.Graph = down, g.graph(server.URL)
 		m.settings.Cluster.ServiceTimeout, m.settings.Checkpoint.Alignment.Timeout = 400*time.Millisecond, 50*time.Millisecond
 	}
@@ -95,13 +97,13 @@ func countEvent(e *servicetest.Invocation) error {
 	return nil
 }
 
-func (g *serviceEnsemble) graph(url string) *topology.Graph {
+func (g *serviceEnsemble) graph(url string, more ...topology.SinkSpec) *topology.Graph {
 	graph, faults := topology.Compile(topology.Spec{
 		Job:     g.settings.Job,
 		Sources: []topology.SourceSpec{{Name: "src", Topic: g.in, Format: "json"}},
 		Operators: []topology.OperatorSpec{{Name: "count", From: []string{"src"}, Key: "key",
 			Args: []verb.Arg{{Name: "call", Items: []verb.Arg{{Name: "url", Text: url}}}}}},
-		Sinks: []topology.SinkSpec{{Name: "copies", Topic: g.copies, From: []string{"count"}}},
+		Sinks: append(more, topology.SinkSpec{Name: "copies", Topic: g.copies, From: []string{"count"}}),
 	})
 	if len(faults) > 0 {
 		g.t.Fatal(faults)
@@ -281,6 +283,25 @@ func TestAJobWithoutAnyServiceWaits(t *testing.T) {
 	}
 	g.checkCounts()
 	g.awaitWaiting(0)
+}
+
+func TestARevisionTakesOverDuringASharedOutage(t *testing.T) {
+	t.Parallel()
+	g := newServiceEnsemble(t, 3, false)
+	g.startAll()
+	g.awaitVoters()
+	g.awaitWorkers(g.members...)
+
+	var revised *topology.Graph
+	for _, m := range g.without(g.role(admin.RoleCoordinator)) {
+		added := topology.SinkSpec{Name: "counts", Topic: g.counts, From: []string{"count"}}
+		revised = g.graph(g.urls[slices.Index(g.members, m)], added)
+		m.stop()
+		m.settings.Graph = revised
+		m.start()
+		m.ready()
+	}
+	g.awaitRevision(revised, 2)
 }
 
 // TestDeliveriesMoveToAnInstanceWithTheService starts one instance whose service refuses

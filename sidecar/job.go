@@ -89,6 +89,8 @@ func New(s Settings) *Job {
 	if s.Until != "" {
 		s.Checkpoint.IdleInterval, s.Savepoints.Every = 0, 0 // see bounded.CheckSavepoint
 	}
+	shareKafkaHistory(&s)
+
 	j := &Job{started: time.Now(), departure: newDeparture(), graphWarnings: s.Graph.WatchWarnings()}
 	j.services = services{
 		settings: &s, metrics: admin.NewMetrics(), status: status.NewTracker(s.Logger), writes: storeio.NewWrites(&s),
@@ -264,8 +266,8 @@ func (j *Job) runAttempts(ctx context.Context) (err error) {
 func (j *Job) runMember(ctx context.Context, host *worker.Host, advertise string) error {
 	node, err := cluster.Join(cluster.Options{
 		Settings: j.settings, Status: j.status, Host: host, Watchdog: j.watchdog, Shutdown: j.shutdown, View: j,
-		Advertise: advertise,
-		Catalog:   j.catalog, Check: j.revisionCheck(), LeaveBy: j.drainDeadline, OwesPause: j.owesPause,
+		Advertise: advertise, Kafka: j.kafka,
+		Catalog: j.catalog, Check: j.revisionCheck(), LeaveBy: j.drainDeadline, OwesPause: j.owesPause,
 	})
 	if err != nil {
 		return err

@@ -35,6 +35,8 @@ type membership interface {
 	NeedsRebalance(worker.Team) (string, <-chan struct{})
 	// DrainBlocked reports whether the attempt should be aborted because it cannot be drained.
 	DrainBlocked(worker.Team) bool
+	// CutOff returns an error if the attempt should be aborted because a worker lacks a broker.
+	CutOff(worker.Team) error
 	// TransferIfOutvoted returns an error if the next attempt belongs to another revision.
 	TransferIfOutvoted(context.Context) error
 	// Outvoted reports whether TransferIfOutvoted would do so.
@@ -103,6 +105,9 @@ func (solo) NeedsRebalance(worker.Team) (string, <-chan struct{}) { return "", n
 
 // DrainBlocked implements membership.
 func (solo) DrainBlocked(worker.Team) bool { return false }
+
+// CutOff implements membership.
+func (solo) CutOff(worker.Team) error { return nil }
 
 // TransferIfOutvoted implements membership.
 func (solo) TransferIfOutvoted(context.Context) error { return nil }

@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/osprocess"
 	"github.com/weirstream/weir/sidecar/internal/monitor/inputwatch"
+	"github.com/weirstream/weir/sidecar/internal/run/cluster"
 	"github.com/weirstream/weir/sidecar/internal/state/restore"
 	"github.com/weirstream/weir/sidecar/internal/topics/duplicate"
 	"github.com/weirstream/weir/sidecar/internal/topics/filling"
@@ -85,7 +86,7 @@ func (s *supervisor) run(ctx context.Context) error {
 			s.relinquish(ctx)
 			return context.Cause(ctx)
 		}
-		if errors.Is(err, errDrainBlocked) && !s.shutdown.Requested() {
+		if needsOtherWorkers(err) && !s.shutdown.Requested() {
 			s.settings.Logger.Warn("aborting the attempt to reassign its subtasks", "attempt", a.Number, "because", err)
 			_ = s.membership.AttemptEnded(a.team.Members, a.committed(), nil) // no instance is to blame
 			a.abandon(ctx)
@@ -124,6 +125,11 @@ func (s *supervisor) run(ctx context.Context) error {
 			return err
 		}
 	}
+}
+
+// needsOtherWorkers reports whether an attempt was aborted so that its subtasks can move.
+func needsOtherWorkers(err error) bool {
+	return errors.Is(err, errDrainBlocked) || errors.Is(err, cluster.ErrCutOff)
 }
 
 // explain adds the likely cause to the error of an attempt: the limit of open files, the copy of an

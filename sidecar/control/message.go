@@ -182,6 +182,9 @@ type Ended struct{}
 // connection, and again after each change.
 type Services struct {
 	Outages []Outage `json:"outages,omitempty"`
+	// Probes also has the successes, the brokers and the destinations. An earlier release neither
+	// sends nor reads it.
+	Probes []Probe `json:"probes,omitempty"`
 }
 
 // Outage is a service that an instance cannot reach.

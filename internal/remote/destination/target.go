@@ -31,6 +31,8 @@ type Target struct {
 	// NeedsAllKeys is true if a fill halts when the topic has lost its beginning. Otherwise it warns.
 	NeedsAllKeys bool
 
+	// Probe returns an error if this instance gets no answer from the destination. It may be nil.
+	Probe func(context.Context) error
 	// Open does no I/O. The writers of its result must be Resumers, because checkpoints store only
 	// the cursors of a sink with deliver.
 	Open func(Env) Destination

@@ -70,6 +70,10 @@ type Status struct {
 
 	// Members lists the instances of the job. It is empty without a cluster.
 	Members []Member `json:"members,omitempty"`
+	// AbsentMembers names the members of the cluster that are not connected to the coordinator.
+	AbsentMembers []string `json:"absent_members,omitempty"`
+	// ExpectedMembers is cluster.expect of an ephemeral cluster, which forgets its absent members.
+	ExpectedMembers int `json:"expected_members,omitempty"`
 	// Peers describes this instance within its cluster. It is absent without a cluster.
 	Peers    *Peers            `json:"peers,omitempty"`
 	Sources  []SourcePartition `json:"sources"`
@@ -184,6 +188,9 @@ type Member struct {
 	LeftOut string `json:"left_out,omitempty"`
 	// Unable says that it is left out because attempts with it fail, or its revision cannot run.
 	Unable bool `json:"unable,omitempty"`
+	// Unreachable names the brokers and destinations that the instance has not reached for
+	// cluster.service_timeout. An excluded instance keeps them until they have answered steadily.
+	Unreachable []string `json:"unreachable,omitempty"`
 	// TakesOver is true for a spare whose revision has enough instances to take over the job.
 	TakesOver bool `json:"takes_over,omitempty"`
 	// Preload is absent unless the instance keeps the files of other instances' subtasks.

@@ -131,6 +131,8 @@ func findings(s *Status) (all []Finding) {
 	if len(all) == 0 { // a warning often repeats another finding
 		add(VerdictWarning, firstWarning(s))
 	}
+	add(VerdictWarning, missingMembers(s))
+	add(VerdictWarning, impairedMembers(s))
 	add(VerdictRetrying, waitingRetries(s)) // it is routine, so it must hide no other finding
 	return all
 }

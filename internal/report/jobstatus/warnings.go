@@ -33,8 +33,8 @@ func operationWarnings(s *Status) (texts []string) {
 		}
 	}
 	for _, m := range s.Members {
-		if m.LeftOut != "" {
-			texts = append(texts, fmt.Sprintf("Instance %s is excluded: %s", m.Instance, m.LeftOut))
+		if m.LeftOut != "" && !m.Unable { // impairedMembers has the others
+			texts = append(texts, exclusionText(m))
 		}
 		if m.Preload != nil && m.Preload.Error != "" {
 			texts = append(texts, fmt.Sprintf("Instance %s cannot preload state: %s", m.Instance, m.Preload.Error))

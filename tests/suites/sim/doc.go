@@ -7,6 +7,9 @@
 // seed gives the same plan. Goroutine scheduling still varies, so a seed that has failed may have
 // to run a few times to fail again.
 //
+// The partial faults drop packets silently, also those to brokers. They use the default timeouts,
+// and limit how long results wait.
+//
 // kfake is more lenient than Kafka, so these tests cover membership, control, exchange and
 // recovery; tests/suites/chaos does the same with processes and real brokers. `make sim SEED=7 ROUNDS=200`
 // runs long.

@@ -38,12 +38,6 @@ func separateTwoWorkers(t *testing.T, network *virtual.Network) {
 	j.hold(workers[0], workers[1], true)
 	j.network.Cut(name(workers[0]), name(workers[1]))
 	j.produce(100)
-	for time.Since(begin) < within { // two attempts have to fail first, each after half a minute
-		if copied, _, _ := j.reader.progress(); copied == j.produced {
-			break
-		}
-		time.Sleep(100 * time.Millisecond)
-	}
 	j.catchUp()
 	t.Logf("the job goes on after %v", time.Since(begin).Round(time.Second))
 	j.hold(workers[0], workers[1], false)

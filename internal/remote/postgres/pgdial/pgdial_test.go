@@ -163,3 +163,31 @@ func TestLoginTimeoutEndsTheWaitForASilentServer(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestAProbeCountsAnErrorOfTheServerAsAnAnswer(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	must(t, err)
+	defer listener.Close()
+	url, err := postgres.ParseURL("postgres://u@" + listener.Addr().String() + "/d?sslmode=disable")
+	must(t, err)
+
+	for _, answers := range []bool{true, false} {
+		result := make(chan error)
+		go func() { result <- Probe(t.Context(), url) }()
+
+		c, err := listener.Accept()
+		must(t, err)
+		b := pgproto3.NewBackend(c, c)
+		_, err = b.ReceiveStartupMessage()
+		must(t, err)
+		if answers {
+			b.Send(&pgproto3.ErrorResponse{Severity: "FATAL", Code: "53300", Message: "too many clients"})
+			b.Flush()
+		}
+		c.Close()
+
+		if err := <-result; (err == nil) != answers {
+			t.Errorf("the server answers: %v, and the probe returns %v", answers, err)
+		}
+	}
+}

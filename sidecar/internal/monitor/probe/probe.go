@@ -1,35 +1,45 @@
-// Package probe checks whether an instance can reach the services of its pipeline, and whether its
-// disk has space. It works independently of subtasks, so it also covers an instance that has none.
+// Package probe checks whether an instance can reach its services, brokers and destinations, and
+// whether its disk has space. It works independently of subtasks, so it also covers an instance that
+// has none.
 package probe
 
 import (
 	"context"
+	"fmt"
 	"log/slog"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/weirstream/weir/internal/base/sleep"
-	"github.com/weirstream/weir/internal/report/redact"
+	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/topology"
 )
 
-// maxInterval is the longest pause between two probes of a service.
-const maxInterval = time.Second
+const (
+	// maxInterval is the longest pause between two probes of a target.
+	maxInterval = time.Second
+	// minRetryLimit is the least time that a probe gets during an outage.
+	minRetryLimit = 5 * time.Second
+)
 
-// Monitor probes services and keeps their outages. Any goroutine may use it.
+// Monitor probes targets and keeps the results. Any goroutine may use it.
 type Monitor struct {
-	services []topology.Service
-	timeout  time.Duration
-	logger   *slog.Logger
-	mu       struct {
+	timeout time.Duration
+	logger  *slog.Logger
+	// services are probed all the time. They include the disk.
+	services []*target
+	// notify is the argument of Start.
+	notify  func()
+	running sync.WaitGroup
+
+	mu struct {
 		sync.Mutex
-		// outages has an element for each service, which is the zero value while it answers.
-		outages []control.Outage
-		// failures has an element for each service, whose Err is nil unless its last probe failed.
-		failures []Failure
-		// changed is closed and replaced when an outage begins, becomes lasting, or ends.
+		// onDemand has the targets of the last call of Demand.
+		onDemand []*target
+		// results is replaced and never modified. changed is closed and replaced with it.
+		results []control.Probe
 		changed chan struct{}
 	}
 }
@@ -43,28 +53,40 @@ type Failure struct {
 	Err   error
 }
 
-// New returns a Monitor for which an outage is lasting after timeout. A timeout of 0 disables it.
+// New returns a Monitor for which an outage is lasting after timeout. With a timeout of 0 it ignores
+// the services.
 func New(services []topology.Service, timeout time.Duration, logger *slog.Logger) *Monitor {
 	m := &Monitor{timeout: timeout, logger: logger}
-	if timeout > 0 {
-		m.services = services
+	m.mu.changed = make(chan struct{})
+	if timeout == 0 {
+		return m
 	}
-	for _, s := range m.services {
-		m.mu.outages = append(m.mu.outages, control.Outage{Name: s.Name, Call: s.Call, Error: "it has not answered yet"})
+
+	for _, s := range services {
+		t := &target{Target: Target{Kind: control.TargetService, Name: s.Name, Probe: s.Probe}, call: s.Call}
+		if s.Name == DiskName {
+			t.Kind = control.TargetDisk
+		}
+		t.reset()
+		m.services = append(m.services, t)
 	}
-	m.mu.failures, m.mu.changed = make([]Failure, len(m.services)), make(chan struct{})
+	m.mu.results = m.collect()
 	return m
 }
 
-// Start probes until stop is called, and calls changed after each change of Outages. It returns
-// after the first probes, or after maxInterval if a service is slow.
+// Start probes the services until stop is called, and calls changed after each change of Results. It
+// returns after the first probes, or after maxInterval if a service is slow.
 func (m *Monitor) Start(ctx context.Context, changed func()) (stop func()) {
+	m.notify = changed
 	ctx, cancel := context.WithCancel(ctx)
-	var running sync.WaitGroup
 	probed := make(chan struct{}, len(m.services))
-	for i := range m.services {
-		running.Go(func() { m.watch(ctx, i, changed, sync.OnceFunc(func() { probed <- struct{}{} })) })
+	for _, t := range m.services {
+		m.running.Go(func() {
+			m.watch(ctx, t, sync.OnceFunc(func() { probed <- struct{}{} }))
+			m.update(func() { t.err = nil })
+		})
 	}
+
 	patience, done := context.WithTimeout(ctx, maxInterval)
 	defer done()
 	for range m.services {
@@ -73,84 +95,171 @@ func (m *Monitor) Start(ctx context.Context, changed func()) (stop func()) {
 		case <-patience.Done():
 		}
 	}
+
 	return func() {
 		cancel()
-		running.Wait()
+		m.running.Wait()
 	}
 }
 
-// Outages returns the services that failed their last probe, and a channel that is closed when the
-// result changes.
-func (m *Monitor) Outages() ([]control.Outage, <-chan struct{}) {
+// Demand replaces the brokers and destinations. The Monitor probes the wanted ones, and those that
+// have not recovered from a failure. Start must precede Demand, and ctx must end before the stop.
+func (m *Monitor) Demand(ctx context.Context, all []Target, wanted func(Target) bool) {
+	m.update(func() {
+		known := map[string]*target{}
+		for _, t := range m.mu.onDemand {
+			known[t.Name] = t
+		}
+
+		m.mu.onDemand = nil
+		for _, described := range all {
+			t := known[described.Name]
+			if t == nil {
+				t = new(target)
+			}
+			delete(known, described.Name)
+			t.Target = described
+			m.mu.onDemand = append(m.mu.onDemand, t)
+			m.setProbing(ctx, t, wanted(described) || t.troubled())
+		}
+
+		for _, removed := range known {
+			m.setProbing(ctx, removed, false)
+		}
+	})
+}
+
+// setProbing starts or stops the probes of t. The caller holds the lock.
+func (m *Monitor) setProbing(ctx context.Context, t *target, on bool) {
+	switch {
+	case on && t.stop == nil:
+		t.reset()
+		ctx, t.stop = context.WithCancel(ctx)
+		m.running.Go(func() { m.watch(ctx, t, func() {}) })
+	case !on && t.stop != nil:
+		t.stop()
+		t.stop = nil
+	}
+}
+
+// Results returns the result of each target that is being probed, and a channel that is closed when
+// they change. The caller must not modify them.
+func (m *Monitor) Results() ([]control.Probe, <-chan struct{}) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(m.mu.outages), func(o control.Outage) bool { return o.Name == "" }), m.mu.changed
+	return m.mu.results, m.mu.changed
+}
+
+// Outages returns the services that failed their last probe, and the channel of Results.
+func (m *Monitor) Outages() (outages []control.Outage, changed <-chan struct{}) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, t := range m.services {
+		if r := t.result; r.Error != "" {
+			outages = append(outages, control.Outage{Name: t.Name, Call: t.call, Error: r.Error, Lasting: r.Steady})
+		}
+	}
+	return outages, m.mu.changed
 }
 
 // Failures returns the services whose last probe failed. It returns none while no probes run.
-func (m *Monitor) Failures() []Failure {
+func (m *Monitor) Failures() (failures []Failure) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(m.mu.failures), func(f Failure) bool { return f.Err == nil })
-}
-
-// note records the result of a probe of service i for Failures.
-func (m *Monitor) note(i int, err error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	f := &m.mu.failures[i]
-	if f.Err == nil {
-		f.Name, f.Since = m.services[i].Name, time.Now()
+	for _, t := range m.services {
+		if t.err != nil {
+			failures = append(failures, Failure{Name: t.Name, Since: t.since, Err: t.err})
+		}
 	}
-	f.Err = err
+	return failures
 }
 
-// watch probes service i until ctx ends. It calls probed after each probe.
-func (m *Monitor) watch(ctx context.Context, i int, changed, probed func()) {
-	defer m.note(i, nil)
-	s, answered := m.services[i], time.Now()
+// watch probes t until ctx ends. It calls probed after each probe.
+func (m *Monitor) watch(ctx context.Context, t *target, probed func()) {
 	for {
-		var outage control.Outage
-		err := s.Probe(ctx)
-		switch {
-		case ctx.Err() != nil:
-			return
-		case err != nil:
-			outage = control.Outage{
-				Name: s.Name, Call: s.Call, Error: redact.Error(err), Lasting: time.Since(answered) >= m.timeout,
+		err := m.probe(ctx, t)
+		m.update(func() {
+			switch {
+			case ctx.Err() != nil:
+			case err == nil:
+				t.noteSuccess(m.timeout)
+			case t.noteFailure(err, m.timeout):
+				m.warn(t)
 			}
-		default:
-			answered = time.Now()
-		}
-		m.note(i, err)
-		if m.set(i, outage, err) {
-			changed()
-		}
+		})
 		probed()
+
 		if sleep.For(ctx, min(m.timeout/4, maxInterval)) != nil {
 			return
 		}
 	}
 }
 
-// set stores the result of a probe, and reports whether it differs from the previous one.
-func (m *Monitor) set(i int, now control.Outage, cause error) bool {
+// probe probes t once. It limits the time during an outage, so that this instance sees the end of a
+// shared outage before another instance has steady successes.
+func (m *Monitor) probe(ctx context.Context, t *target) error {
 	m.mu.Lock()
-	defer m.mu.Unlock()
-	before := m.mu.outages[i]
-	if now == before {
-		return false
+	send, failing := t.Probe, t.err != nil
+	m.mu.Unlock()
+
+	if !failing {
+		delayed := time.AfterFunc(m.timeout/2, func() { m.update(t.noteDelay) })
+		defer delayed.Stop()
+		return send(ctx)
 	}
+
+	limit := max(m.timeout/2, minRetryLimit)
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	err := send(ctx)
+	if err != nil && ctx.Err() != nil {
+		return fmt.Errorf("no response within %v: %w", duration.Format(limit), err)
+	}
+	return err
+}
+
+// warn logs that an outage has become lasting.
+func (m *Monitor) warn(t *target) {
 	switch {
-	case !now.Lasting || before.Lasting:
-	case now.Name == DiskName:
-		m.logger.Warn("the disk stays full; subtasks move if another instance has space", "for", m.timeout, "error", cause)
-	default:
+	case t.Kind == control.TargetDisk:
+		m.logger.Warn("the disk stays full; subtasks move if another instance has space", "for", m.timeout, "error", t.err)
+	case t.Kind == control.TargetService:
 		m.logger.Warn("a service stays unreachable; subtasks move only if another instance reaches it",
-			"operator", now.Name, "for", m.timeout, "error", cause)
+			"operator", t.Name, "for", m.timeout, "error", t.err)
+	case !t.Unused:
+		m.logger.Warn(t.Name+" stays unreachable; subtasks move only if another instance reaches it",
+			"for", m.timeout, "error", t.err)
 	}
-	m.mu.outages[i] = now
-	close(m.mu.changed)
-	m.mu.changed = make(chan struct{})
-	return true
+}
+
+// update calls change under the lock, and publishes the results if they differ afterwards.
+func (m *Monitor) update(change func()) {
+	m.mu.Lock()
+	change()
+	results := m.collect()
+	differ := !slices.Equal(results, m.mu.results)
+	if differ {
+		m.mu.results = results
+		close(m.mu.changed)
+		m.mu.changed = make(chan struct{})
+	}
+	m.mu.Unlock()
+
+	if differ {
+		m.notify()
+	}
+}
+
+// collect returns the current results. The caller holds the lock.
+func (m *Monitor) collect() (results []control.Probe) {
+	for _, t := range m.services {
+		results = append(results, t.result)
+	}
+	for _, t := range m.mu.onDemand {
+		sound := t.result.Error == "" && !t.result.Probation
+		if t.stop != nil && (sound || !t.Unused) {
+			results = append(results, t.result)
+		}
+	}
+	return results
 }

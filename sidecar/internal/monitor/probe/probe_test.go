@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -78,6 +79,28 @@ func TestAFailureCountsFromTheFirstFailedProbe(t *testing.T) {
 		stop()
 		if len(m.Failures()) > 0 {
 			t.Errorf("failures %+v after the last probe", m.Failures())
+		}
+	})
+}
+
+func TestEachOutageExtendsTheProbation(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const timeout = 10 * time.Second
+		broker := &target{Target: Target{Kind: control.TargetBroker}}
+		broker.reset()
+		for _, want := range []int{10, 20, 30, 40, 50, 60, 60} {
+			for !broker.noteFailure(errors.New("refused"), timeout) {
+				time.Sleep(time.Second)
+			}
+
+			seconds := 0
+			for broker.noteSuccess(timeout); broker.troubled(); broker.noteSuccess(timeout) {
+				time.Sleep(time.Second)
+				seconds++
+			}
+			if seconds != want {
+				t.Errorf("the probation lasted %d s, want %d s", seconds, want)
+			}
 		}
 	})
 }

@@ -42,15 +42,15 @@ func (c *Node) SelectWorkers(ctx context.Context) (worker.Team, error) {
 	if err != nil {
 		return team, err
 	}
-	services, here, limit := c.services(others), c.candidates(others, nil), c.opts.Settings.Subtasks-1
+	view, here, limit := c.compare(others), c.candidates(others, nil), c.opts.Settings.Subtasks-1
 	for i, m := range others {
-		here[i].other = here[i].other || services.excludes(m.id)
+		here[i].other = here[i].other || view.Excludes(m.id)
 	}
-	if services.excludes(c.port.Instance()) {
+	if view.Excludes(c.port.Instance()) {
 		limit++
 	}
 
-	excluded := services.excludes(c.port.Instance())
+	excluded := view.Excludes(c.port.Instance())
 	picked := c.pickHolders(&team, others, here, !excluded)
 	if len(picked) > 0 {
 		excluded = !slices.Contains(picked, c.port.Instance())
@@ -111,7 +111,7 @@ func (c *Node) NeedsRebalance(team worker.Team) (string, <-chan struct{}) {
 					"because", otherPipelineReason(c.opts.Settings.Instance))
 			})
 		}
-		here[i].other = here[i].other || m.lacksService()
+		here[i].other = here[i].other || c.lacksTarget(m, all)
 		if !here[i].taken && !here[i].leaves && !here[i].other {
 			joined = append(joined, m.since)
 		}
@@ -131,6 +131,7 @@ func (c *Node) NeedsRebalance(team worker.Team) (string, <-chan struct{}) {
 func (c *Node) rebalanceReason(team worker.Team, all []*remote, here []memberStatus, joinNow bool) string {
 	_, outvoted := c.outvoted(c.survey(all))
 	preloaded := c.planMoves(team, all)
+	move := c.moveReason(team, all)
 	switch {
 	case outvoted && preloaded:
 		return "the cluster has chosen another revision"
@@ -138,8 +139,8 @@ func (c *Node) rebalanceReason(team worker.Team, all []*remote, here []memberSta
 		return "an instance is leaving"
 	case needsRebalance(here, joinNow && preloaded):
 		return "another instance can take subtasks"
-	case c.services(all).needsMove(team.Members):
-		return "an instance has lost its service or has a full disk"
+	case move != "":
+		return move
 	case preloaded && c.canRejoin(team):
 		return "the coordinator can take subtasks"
 	}
@@ -196,6 +197,11 @@ func (c *Node) sendStatus(done <-chan struct{}) {
 		}
 		job := c.opts.View.Status()
 		job.Time = time.Now()
+		c.progress.Observe(&job)
+		if c.stalled() {
+			c.registry.announce() // for NeedsRebalance
+		}
+
 		view := newViewEncoder(job)
 		all, _ := c.registry.present()
 		for _, m := range all {

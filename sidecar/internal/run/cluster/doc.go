@@ -6,8 +6,9 @@
 // to that one and runs the subtasks that it assigns. In both roles, links connects the workers of
 // an attempt to each other.
 //
-// departure.go has the rules by which instances stop, and services.go those for an instance that
-// cannot reach its services. moves.go and preload.go let state move before its subtasks do.
+// departure.go has the rules by which instances stop, and services.go and cutoff.go those for an
+// instance that cannot reach a service, a broker or a destination. moves.go and preload.go let state
+// move before its subtasks do.
 //
 // The decisions about who takes part are pure functions in members.go. The tests explore them
 // exhaustively in a model of elections, crashes and commits.

@@ -214,11 +214,11 @@ func (f *follower) leave(cancel context.CancelCauseFunc) {
 	f.send(cancel, control.Message{Leave: &control.Leave{}})
 }
 
-// reportServices sends the outages of this instance's services until ctx ends.
+// reportServices sends the results of this instance's probes until ctx ends.
 func (f *follower) reportServices(ctx context.Context, cancel context.CancelCauseFunc) {
 	for {
 		outages, changed := f.node.probes.Outages()
-		f.send(cancel, control.Message{Services: &control.Services{Outages: outages}})
+		f.send(cancel, control.Message{Services: &control.Services{Outages: outages, Probes: f.node.ownProbes()}})
 		select {
 		case <-changed:
 		case <-ctx.Done():

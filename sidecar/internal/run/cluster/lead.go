@@ -31,7 +31,7 @@ func (c *Node) lead(ctx context.Context, coordinate func(context.Context) error)
 	defer stopReleasing()
 	err := c.beginTerm(ctx)
 	if err == nil {
-		err = c.coordinateOncePaused(ctx, coordinate)
+		err = c.whileConnected(ctx, func(ctx context.Context) error { return c.coordinateOncePaused(ctx, coordinate) })
 	} else if !errors.Is(err, errStopping) {
 		return err
 	}
@@ -72,7 +72,7 @@ func (c *Node) endTerm(ctx context.Context, err error) error {
 		c.resign(ctx, gracefulStop(EndingDrained))
 		return c.TransferIfOutvoted(ctx)
 	}
-	if errors.Is(err, errStepDown) || errors.Is(err, errTransfer) {
+	if errors.Is(err, errStepDown) || errors.Is(err, errTransfer) || errors.Is(err, errLeaderCutOff) {
 		return err
 	}
 	if errors.Is(err, raftcoord.ErrNotLeader) || errors.Is(err, raftcoord.ErrUncertain) {

@@ -23,7 +23,9 @@ import (
 // with the lower ID dials.
 type links struct {
 	port *peer.Node
-	mu   struct {
+	// dialWithin bounds the tries to connect to one member.
+	dialWithin time.Duration
+	mu         struct {
 		sync.Mutex
 		// attempt is the last attempt that expected incoming connections, or 0. calls receives
 		// them, and is nil once Open has returned. changed is closed when these fields change.
@@ -51,11 +53,17 @@ const linkWithin = 30 * time.Second
 
 var (
 	errLinkLate   = fmt.Errorf("the two instances did not connect within %v", linkWithin)
+	errDialLate   = errors.New("its port for peers is unreachable")
 	errNotAwaited = errors.New("this instance expects no such connection")
 )
 
-func newLinks(port *peer.Node) *links {
-	l := &links{port: port}
+// dialTimeouts is links.dialWithin in multiples of cluster.member_timeout, or of a second if that is
+// longer. A port accepts a connection before its instance has reached the attempt, so a dial does not
+// need all of linkWithin.
+const dialTimeouts = 6
+
+func newLinks(port *peer.Node, memberTimeout time.Duration) *links {
+	l := &links{port: port, dialWithin: dialTimeouts * max(memberTimeout, time.Second)}
 	l.mu.changed = make(chan struct{})
 	return l
 }
@@ -127,6 +135,8 @@ func (l *links) Open(ctx context.Context, d control.Deploy) (conns map[string]wo
 		switch own := l.port.Instance(); {
 		case m.ID > own:
 			g.Go(func() error {
+				ctx, cancel := context.WithTimeoutCause(ctx, l.dialWithin, errDialLate)
+				defer cancel()
 				if err := o.dial(ctx, l.port, m, d.Attempt); err != nil {
 					return &failure.LinkError{Instance: m.ID, Cause: err}
 				}
@@ -158,8 +168,7 @@ func (o *opening) add(id string, c worker.Conn) {
 	o.conns[id] = c
 }
 
-// dial connects to another member. It retries, because that member may not have reached this
-// attempt yet.
+// dial connects to another member. It retries until ctx ends.
 func (o *opening) dial(ctx context.Context, port *peer.Node, m control.Member, n record.Attempt) error {
 	return kafka.Repeat(ctx, "connect to instance "+m.ID+" at "+m.Address, func() error {
 		c, err := port.Dial(ctx, m.Address, peer.KindExchange, int64(n))

@@ -56,7 +56,7 @@ func called(t *testing.T, from, to *peer.Node, kind string, attempt record.Attem
 func TestCallsThatNobodyAwaitsAreRefused(t *testing.T) {
 	a, _ := listening(t, "a")
 	b, refused := listening(t, "b")
-	l := newLinks(b)
+	l := newLinks(b, time.Second)
 	defer l.close()
 	b.Handle(peer.KindExchange, l.offer)
 	opened := make(chan map[string]worker.Conn, 1)

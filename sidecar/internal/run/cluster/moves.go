@@ -100,11 +100,10 @@ func (c *Node) describeForMoves(team worker.Team, all []*remote) moves.Cluster {
 		view.Instances = append(view.Instances, moves.Instance{ID: id, Eligible: eligible, Preloaded: report})
 	}
 	for _, m := range all {
-		add(m.id, m.revision, !m.lacksService() && c.registry.blocklist.reason(m.id) == "", m.preloaded())
+		add(m.id, m.revision, !c.lacksTarget(m, all) && c.registry.blocklist.reason(m.id) == "", m.preloaded())
 	}
 
-	outages, _ := c.probes.Outages()
-	add(c.port.Instance(), c.revision, len(outages) == 0, c.moves.own)
+	add(c.port.Instance(), c.revision, c.ownProbes().Sound(), c.moves.own)
 	return view
 }
 

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/raftcoord"
@@ -21,6 +22,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/instance/status"
 	"github.com/weirstream/weir/sidecar/internal/monitor/probe"
+	"github.com/weirstream/weir/sidecar/internal/run/reachability"
 	"github.com/weirstream/weir/sidecar/internal/run/worker"
 )
 
@@ -36,6 +38,7 @@ type View interface {
 type Options struct {
 	// Settings must have Cluster set.
 	Settings *settings.Settings
+	Kafka    *kafka.Cluster
 	Catalog  *checkpoint.Catalog
 	Status   *status.Tracker
 	Host     *worker.Host
@@ -63,6 +66,7 @@ type Node struct {
 	links    *links
 	follower *follower
 	probes   *probe.Monitor
+	progress *reachability.Progress
 	refused  refusals
 	// coordinated is the last attempt that this process has coordinated, -1 before. The coordinating goroutine owns it.
 	coordinated record.Attempt
@@ -110,6 +114,10 @@ func (c *Node) Run(ctx context.Context, coordinate func(context.Context) error) 
 		return c.raft.Run(ctx, func(ctx context.Context) error { return c.lead(ctx, coordinate) })
 	})
 	g.Go(func() error { return c.follower.run(ctx) })
+	g.Go(func() error {
+		c.probeOnDemand(ctx)
+		return nil
+	})
 	g.Go(func() error {
 		c.runPreloads(ctx)
 		return nil

@@ -90,6 +90,7 @@ func (f *follower) look(view []byte) error {
 		return fmt.Errorf("decode the job status from the coordinator: %w", err)
 	}
 	s.ByClockHere(time.Now())
+	f.node.progress.Observe(&s)
 	own := memberOf(f.node.port.Instance(), &s)
 	f.mu.Lock()
 	told := f.mu.leftOut

@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/run/reachability"
 )
 
 // remote is the worker of another instance, at the end of a connection.
@@ -288,6 +289,24 @@ func (m *remote) outages() outages {
 		return nil
 	}
 	return m.mu.services.Outages
+}
+
+// probes returns the results of the instance. An older version reports only failures of services.
+func (m *remote) probes() (results reachability.Probes) {
+	m.mu.Lock()
+	report := m.mu.services
+	m.mu.Unlock()
+
+	switch {
+	case report == nil:
+		return nil
+	case report.Probes != nil:
+		return report.Probes
+	}
+	for _, o := range report.Outages {
+		results = append(results, control.Probe{Kind: control.TargetService, Name: o.Name, Error: o.Error, Steady: o.Lasting})
+	}
+	return results
 }
 
 // leaves says whether the instance wants to leave.

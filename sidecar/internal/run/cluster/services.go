@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -8,87 +9,72 @@ import (
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/internal/instance/status"
 	"github.com/weirstream/weir/sidecar/internal/monitor/probe"
+	"github.com/weirstream/weir/sidecar/internal/run/reachability"
 	"github.com/weirstream/weir/sidecar/internal/run/worker"
 )
 
-// Each instance probes its own services and reports the outages to the coordinator. An instance
-// gets no subtasks while another one reaches more services. If none does, nothing moves. The disk of
-// state.dir counts as a service.
+// Each instance reports the results of its probes to the coordinator, which compares them by the
+// rule of package reachability.
 
 // outages are the services that one instance cannot reach.
 type outages []control.Outage
-
-// lasting counts the outages that are older than cluster.service_timeout.
-func (o outages) lasting() (n int) {
-	for _, of := range o {
-		if of.Lasting {
-			n++
-		}
-	}
-	return n
-}
 
 // block reports whether a final barrier may wait for one of the services.
 func (o outages) block() bool {
 	return slices.ContainsFunc(o, func(of control.Outage) bool { return of.Call })
 }
 
-// reason explains why the instance has no subtasks. It is "" without outages.
-func (o outages) reason() string {
-	if len(o) == 0 {
-		return ""
-	}
-	if o[0].Name == probe.DiskName {
-		return o[0].Error + ", so the instance runs no subtasks; free some space there"
-	}
-	return fmt.Sprintf("the service of %s is unreachable, so it runs no subtasks until the service answers: %s",
-		o[0].Name, o[0].Error)
+func (c *Node) ownProbes() reachability.Probes {
+	results, _ := c.probes.Results()
+	return results
 }
 
-// serviceMap has the outages, at one time, of the instances that could run subtasks.
-type serviceMap map[string]outages
+// stalled reports whether the job has been stalled for long enough to justify a move.
+func (c *Node) stalled() bool { return c.progress.Stalled(c.settings.ServiceTimeout / 2) }
 
-// fewest returns the number of outages of the instance that reaches the most services.
-func (s serviceMap) fewest() int {
-	fewest := -1
-	for _, o := range s {
-		if fewest < 0 || len(o) < fewest {
-			fewest = len(o)
-		}
-	}
-	return max(fewest, 0)
+// available reports whether m could run subtasks, apart from the results of its probes.
+func (c *Node) available(m *remote) bool {
+	return !m.other && !m.leaves() && !m.awaitsReport() && c.registry.blocklist.reason(m.id) == ""
 }
 
-// excludes reports whether instance should get no subtasks in a new attempt.
-func (s serviceMap) excludes(instance string) bool { return len(s[instance]) > s.fewest() }
-
-// needsMove reports whether an attempt with the given members should end, because subtasks have
-// been without their service for too long and another instance has it.
-func (s serviceMap) needsMove(members []control.Member) bool {
-	return slices.ContainsFunc(members, func(m control.Member) bool {
-		return len(m.Subtasks) > 0 && s[m.ID].lasting() > s.fewest()
-	})
-}
-
-// services returns the serviceMap of this instance and here.
-func (c *Node) services(here []*remote) serviceMap {
-	own, _ := c.probes.Outages()
-	s := serviceMap{c.port.Instance(): own}
+// compare returns the results of this instance and of the available ones among here.
+func (c *Node) compare(here []*remote) reachability.Cluster {
+	owners, own := c.opts.Status.Assignment(), c.port.Instance()
+	view := reachability.Cluster{own: {Probes: c.ownProbes(), Works: slices.Contains(owners, own)}}
 	for _, m := range here {
-		if !m.other && !m.leaves() && !m.awaitsReport() && c.registry.blocklist.reason(m.id) == "" {
-			s[m.id] = m.outages()
+		if c.available(m) {
+			view[m.id] = reachability.Instance{Probes: m.probes(), Works: slices.Contains(owners, m.id)}
 		}
 	}
-	return s
+	return view
 }
 
-// lacksService reports whether a spare must not cause a rebalance.
-func (m *remote) lacksService() bool { return m.awaitsReport() || len(m.outages()) > 0 }
+// moveReason returns why subtasks must leave a member of team, or "".
+func (c *Node) moveReason(team worker.Team, here []*remote) string {
+	view, stalled := c.compare(here), c.stalled()
+	for _, m := range team.Members {
+		if lost := view.CutOff(m.ID, stalled); len(m.Subtasks) > 0 && len(lost) > 0 {
+			return fmt.Sprintf("instance %s cannot use %s", m.ID, reachability.Describe(lost[0]))
+		}
+	}
+	return ""
+}
+
+// lacksTarget reports whether the spare m must not cause a restart. A shared outage does not hold
+// back another revision, which may be its remedy.
+func (c *Node) lacksTarget(m *remote, here []*remote) bool {
+	switch {
+	case m.awaitsReport():
+		return true
+	case m.other:
+		return !c.compare(here).SharesOutages(m.probes())
+	}
+	return !m.probes().Sound()
+}
 
 // canRejoin reports whether a coordinator without subtasks should get some.
 func (c *Node) canRejoin(team worker.Team) bool {
-	own, _ := c.probes.Outages()
-	return team.CoordinatorExcluded && c.settings.JoinAtOnce && len(own) == 0
+	return team.CoordinatorExcluded && c.settings.JoinAtOnce && c.ownProbes().Sound()
 }
 
 // DrainBlocked reports whether the attempt of team should be aborted instead of drained. A final
@@ -96,25 +82,29 @@ func (c *Node) canRejoin(team worker.Team) bool {
 // stops keeps waiting, unless an instance that stays can do the work.
 func (c *Node) DrainBlocked(team worker.Team) bool {
 	all, _ := c.registry.present()
-	s := c.services(all)
-	if c.opts.Shutdown.Requested() && !slices.ContainsFunc(all, func(m *remote) bool {
-		o, stays := s[m.id]
-		return stays && !o.block()
-	}) {
+	canWork := func(m *remote) bool { return c.available(m) && !m.outages().block() }
+	if c.opts.Shutdown.Requested() && !slices.ContainsFunc(all, canWork) {
 		return false
 	}
+
+	own, _ := c.probes.Outages()
+	s := map[string]outages{c.port.Instance(): own}
 	for _, m := range all {
 		s[m.id] = m.outages() // also of those that leave
 	}
 	return slices.ContainsFunc(team.Members, func(m control.Member) bool { return len(m.Subtasks) > 0 && s[m.ID].block() })
 }
 
-// fillOutages marks the members that have no subtasks because of their services.
+// fillOutages adds what the members cannot reach, and marks those that have no subtasks because of it.
 func (c *Node) fillOutages(members []jobstatus.Member, here []*remote) {
-	s := c.services(here)
+	view := c.compare(here)
 	for i := range members {
-		if m := &members[i]; len(m.Subtasks) == 0 && m.LeftOut == "" {
-			m.LeftOut, m.Unable = s[m.Instance].reason(), s.excludes(m.Instance)
+		m := &members[i]
+		probes, works := view[m.Instance].Probes, len(m.Subtasks) > 0
+		m.Unreachable = probes.Unreachable(works)
+		if !works && m.LeftOut == "" {
+			m.LeftOut = cmp.Or(view.Lacks(m.Instance).Reason(), probes.Reason())
+			m.Unable = view.Excludes(m.Instance)
 		}
 	}
 }

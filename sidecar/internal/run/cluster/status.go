@@ -65,6 +65,19 @@ func (c *Node) fillOthers(s *jobstatus.Status, members []jobstatus.Member) {
 		m.fillServices(s)
 	}
 	c.fillOutages(s.Members, all)
+	c.fillAbsent(s)
+}
+
+// fillAbsent adds the members of the Raft cluster that s.Members lacks.
+func (c *Node) fillAbsent(s *jobstatus.Status) {
+	for _, id := range instances(c.raft.Status().Servers) {
+		if memberOf(id, s).Instance == "" {
+			s.AbsentMembers = append(s.AbsentMembers, id)
+		}
+	}
+	if c.settings.Ephemeral {
+		s.ExpectedMembers = c.settings.Expect
+	}
 }
 
 // refusals counts connections that were refused, by reason.

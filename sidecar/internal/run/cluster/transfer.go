@@ -106,7 +106,8 @@ func (c *Node) survey(all []*remote) revision.Cluster {
 // takesOver reports whether the job switches to the revision of m once the checks of that revision
 // have passed. It does not wait for their results, because m knows its result before the leader does.
 func (c *Node) takesOver(m *remote, all []*remote) bool {
-	passes := func(o *remote) bool { return o == m || o.revision == m.revision && len(o.outages()) == 0 }
+	view := c.compare(all)
+	passes := func(o *remote) bool { return o == m || o.revision == m.revision && view.SharesOutages(o.probes()) }
 	return m.other && revision.Choose(c.surveyAssuming(all, passes)).Revision == m.revision
 }
 
@@ -128,7 +129,7 @@ func (c *Node) surveyAssuming(all []*remote, passes func(*remote) bool) revision
 			continue
 		}
 		// A new pod cannot work before its service is up, so it does not count until then.
-		starting := m.checking() || m.other && m.lacksService()
+		starting := m.checking() || m.other && c.lacksTarget(m, all)
 		fitness := m.verdict().fitness()
 		if passes(m) {
 			starting, fitness = false, revision.Fit

@@ -3,8 +3,10 @@
 package postgres
 
 import (
+	"context"
 	"github.com/weirstream/weir/internal/remote/destination"
 	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/remote/postgres/pgdial"
 	"github.com/weirstream/weir/topology/internal/destinations/kind"
 	"github.com/weirstream/weir/topology/internal/destinations/postgres/pgsink"
 	"github.com/weirstream/weir/topology/internal/runtime/endpoint"
@@ -53,7 +55,8 @@ func (t Compiled) Describe() destination.Target {
 	described := destination.Target{
 		Label: "PostgreSQL", MemoryBytes: memoryBytes,
 		Batch: t.Batch, Atomic: true, Keyed: upserts, NeedsAllKeys: upserts,
-		Open: func(env destination.Env) destination.Destination { return pgsink.New(t.Target, env) },
+		Open:  func(env destination.Env) destination.Destination { return pgsink.New(t.Target, env) },
+		Probe: func(ctx context.Context) error { return pgdial.Probe(ctx, t.URL) },
 	}
 	if !upserts {
 		described.AppendsTo = t.Table.String()

@@ -1,0 +1,55 @@
+package jobstatus
+
+import (
+	"fmt"
+	"strings"
+)
+
+// tolerantSize is the size of the smallest cluster that survives the loss of an instance.
+const tolerantSize = 3
+
+// missingMembers finds the instances that a cluster has lost.
+func missingMembers(s *Status) *Diagnosis {
+	d := &Diagnosis{Level: Degraded}
+	switch {
+	case len(s.AbsentMembers) > 0:
+		d.Text = fmt.Sprintf("The coordinator has no connection to %s: %s.",
+			counted(int64(len(s.AbsentMembers)), "instance"), strings.Join(s.AbsentMembers, ", "))
+		d.Advice = "The job stops without a majority. Bring each instance back, or run weir cluster remove."
+	case len(s.Members) < min(s.ExpectedMembers, tolerantSize):
+		d.Text = fmt.Sprintf("The cluster has %d of %d instances (cluster.expect).", len(s.Members), s.ExpectedMembers)
+		d.Advice = "The next loss interrupts the job. Start another instance."
+	default:
+		return nil
+	}
+	return d
+}
+
+// impairedMembers finds the instances that are connected, but cannot do their work.
+func impairedMembers(s *Status) *Diagnosis {
+	var texts []string
+	for _, m := range s.Members {
+		switch {
+		case m.Unable:
+			texts = append(texts, quoted(exclusionText(m)))
+		case len(m.Unreachable) > 0 && m.LeftOut == "":
+			texts = append(texts, fmt.Sprintf("Instance %s cannot reach %s.", m.Instance, strings.Join(m.Unreachable, ", ")))
+		}
+	}
+	if len(texts) == 0 {
+		return nil
+	}
+
+	d := &Diagnosis{Level: Degraded, Text: texts[0]}
+	if len(texts) > 1 {
+		d.Text += fmt.Sprintf(" The job has %s with a problem.", counted(int64(len(texts)-1), "more instance"))
+	}
+	return d
+}
+
+func exclusionText(m Member) string {
+	return fmt.Sprintf("Instance %s is excluded: %s", m.Instance, m.LeftOut)
+}
+
+// WaitsForService reports whether the calls of an instance with subtasks fail.
+func WaitsForService(s *Status) bool { return unavailableService(s) != nil }

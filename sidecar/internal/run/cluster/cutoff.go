@@ -1,0 +1,84 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+
+	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/report/jobstatus"
+	"github.com/weirstream/weir/raftcoord"
+	"github.com/weirstream/weir/sidecar/internal/run/worker"
+)
+
+// An instance that lacks a broker can neither restore nor take a final checkpoint. So its attempt is
+// aborted in any phase. A coordinator also gives up the leadership, because it makes the commits.
+
+// ErrCutOff ends an attempt in which an instance lacks a broker that another instance reaches.
+var ErrCutOff = errors.New("an instance is cut off from Kafka")
+
+// CutOff returns an error that wraps ErrCutOff if the attempt of team should be aborted because of
+// another instance.
+func (c *Node) CutOff(team worker.Team) error {
+	if !c.stalled() {
+		return nil
+	}
+
+	all, _ := c.registry.present()
+	view := c.compare(all)
+	for _, m := range team.Members[1:] {
+		if lost := view.CutOff(m.ID, true).Brokers(); len(lost) > 0 {
+			return fmt.Errorf("%w: %s cannot reach %s", ErrCutOff, m.ID, lost[0].Name)
+		}
+	}
+	return nil
+}
+
+// whileConnected calls coordinate. If this leader is cut off meanwhile, it cancels that call and
+// returns a *raftcoord.HandOverError.
+func (c *Node) whileConnected(ctx context.Context, coordinate func(context.Context) error) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	defer cancel(nil)
+
+	watching.Go(func() {
+		for sleep.ForTick(ctx, statusInterval) == nil {
+			if err := c.handOverIfCutOff(); err != nil {
+				cancel(err)
+			}
+		}
+	})
+
+	err := coordinate(ctx)
+	if cause := context.Cause(ctx); err != nil && errors.Is(cause, errLeaderCutOff) {
+		c.opts.Status.SetCause(jobstatus.Recovering, cause)
+		return cause
+	}
+	return err
+}
+
+var errLeaderCutOff = errors.New("the coordinator is cut off from Kafka")
+
+// handOverIfCutOff returns a *raftcoord.HandOverError if a voter reaches more brokers than this leader.
+func (c *Node) handOverIfCutOff() error {
+	if !c.stalled() || c.opts.Shutdown.Requested() {
+		return nil
+	}
+
+	all, _ := c.registry.present()
+	view := c.compare(all)
+	lost := view.CutOff(c.port.Instance(), true).Brokers()
+	if len(lost) == 0 {
+		return nil
+	}
+
+	for _, s := range c.raft.Status().Servers {
+		if s.Voter && view.Replaces(s.Instance, lost) {
+			cause := fmt.Errorf("%w: it cannot reach %s; transferring leadership", errLeaderCutOff, lost[0].Name)
+			return &raftcoord.HandOverError{To: s.Instance, Cause: cause}
+		}
+	}
+	return nil
+}

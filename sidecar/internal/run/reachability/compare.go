@@ -1,0 +1,161 @@
+// Package reachability decides from the results of probes which instances should have no subtasks.
+// It does no I/O.
+//
+// Subtasks leave an instance only if three conditions hold:
+//
+//  1. Its probes of a target have failed for cluster.service_timeout.
+//  2. Another instance has reached that target throughout that time. So neither the start nor the
+//     end of a shared outage moves anything.
+//  3. The job is stalled. So an instance that is slow, but works, keeps its subtasks. A full disk
+//     needs no stall, because load cannot falsify that probe.
+//
+// The instances that lack the least always remain. A broker outweighs all other targets.
+package reachability
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/sidecar/control"
+)
+
+// Probes are the results of one instance.
+type Probes []control.Probe
+
+// fails reports whether p counts as a failure. Probes on demand begin during an upheaval, and often
+// on a connection that has expired, so only their steady failures count.
+func fails(p control.Probe) bool { return p.Error != "" && (p.Steady || !p.Kind.OnDemand()) }
+
+func doubtful(p control.Probe) bool        { return fails(p) || p.Probation }
+func reaches(p control.Probe) bool         { return p.Error == "" && !p.Probation }
+func reachesSteadily(p control.Probe) bool { return p.Error == "" && p.Steady }
+
+// has reports whether the result for the same target as that of p passes test.
+func (ps Probes) has(p control.Probe, test func(control.Probe) bool) bool {
+	return slices.ContainsFunc(ps, func(own control.Probe) bool {
+		return own.Kind == p.Kind && own.Name == p.Name && test(own)
+	})
+}
+
+func (ps Probes) filter(keep func(control.Probe) bool) (kept Probes) {
+	for _, p := range ps {
+		if keep(p) {
+			kept = append(kept, p)
+		}
+	}
+	return kept
+}
+
+// Brokers returns the results for brokers.
+func (ps Probes) Brokers() Probes {
+	return ps.filter(func(p control.Probe) bool { return p.Kind == control.TargetBroker })
+}
+
+// Sound reports whether it is worth a restart to give the instance subtasks.
+func (ps Probes) Sound() bool { return !slices.ContainsFunc(ps, doubtful) }
+
+// Unreachable returns the names for jobstatus.Member.Unreachable.
+func (ps Probes) Unreachable(works bool) (names []string) {
+	for _, p := range ps {
+		if p.Kind.OnDemand() && (fails(p) || p.Probation && !works) {
+			names = append(names, p.Name)
+		}
+	}
+	return names
+}
+
+// Reason explains why the instance has no subtasks. It is "" if the results are Sound.
+func (ps Probes) Reason() string {
+	problems := append(ps.filter(fails), ps.filter(doubtful)...)
+	if len(problems) == 0 {
+		return ""
+	}
+
+	p := problems[0]
+	switch {
+	case p.Error == "":
+		return Describe(p) + " is usable again, and the instance gets subtasks if it stays so"
+	case p.Kind == control.TargetDisk:
+		return p.Error + ", so the instance runs no subtasks; free some space there"
+	}
+	return fmt.Sprintf("%s is unreachable, so it runs no subtasks until the %s answers: %s", Describe(p), p.Kind, p.Error)
+}
+
+// Describe names the target of p in a sentence.
+func Describe(p control.Probe) string {
+	if p.Kind.OnDemand() {
+		return p.Name
+	}
+	return fmt.Sprintf("the %s of %s", p.Kind, p.Name)
+}
+
+// Instance is an instance that could run subtasks.
+type Instance struct {
+	Probes Probes
+	// Works is true if the instance has subtasks in the latest attempt.
+	Works bool
+}
+
+// Cluster has the instances of one revision, by their IDs.
+type Cluster map[string]Instance
+
+func (c Cluster) has(p control.Probe, test func(control.Probe) bool) bool {
+	for _, in := range c {
+		if in.Probes.has(p, test) {
+			return true
+		}
+	}
+	return false
+}
+
+// Lacks returns the targets that another instance reaches and this one does not. Withholding
+// subtasks needs less evidence than taking them away.
+func (c Cluster) Lacks(id string) Probes {
+	in := c[id]
+	return in.Probes.filter(func(p control.Probe) bool {
+		if in.Works {
+			return fails(p) && c.has(p, reachesSteadily)
+		}
+		return doubtful(p) && c.has(p, reaches)
+	})
+}
+
+// hasBetter reports whether some instance lacks less than the given targets.
+func (c Cluster) hasBetter(lacks Probes) bool {
+	for id := range c {
+		other := c.Lacks(id)
+		if cmp.Or(len(other.Brokers())-len(lacks.Brokers()), len(other)-len(lacks)) < 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// Excludes reports whether an instance should get no subtasks in a new attempt.
+func (c Cluster) Excludes(id string) bool { return c.hasBetter(c.Lacks(id)) }
+
+// CutOff returns the targets because of which the work of an instance must move now, or nil.
+func (c Cluster) CutOff(id string, stalled bool) Probes {
+	lost := c.Lacks(id).filter(func(p control.Probe) bool {
+		return fails(p) && p.Steady && c.has(p, reachesSteadily) && (stalled || p.Kind == control.TargetDisk)
+	})
+	if len(lost) == 0 || !c.hasBetter(lost) {
+		return nil
+	}
+	return lost
+}
+
+// Replaces reports whether an instance is a better coordinator than one that has lost the given brokers.
+func (c Cluster) Replaces(id string, lost Probes) bool {
+	reached := func(p control.Probe) bool { return c[id].Probes.has(p, reachesSteadily) }
+	return slices.ContainsFunc(lost, reached) && len(c.Lacks(id).Brokers()) < len(lost)
+}
+
+// SharesOutages reports whether each target that fails in ps is also down for all of c. An instance
+// of another revision with those results is then no worse than the present ones.
+func (c Cluster) SharesOutages(ps Probes) bool {
+	down := func(p control.Probe) bool { return p.Error != "" }
+	up := func(p control.Probe) bool { return p.Error == "" }
+	return !slices.ContainsFunc(ps.filter(fails), func(p control.Probe) bool { return !c.has(p, down) || c.has(p, up) })
+}

@@ -1,0 +1,82 @@
+package reachability
+
+import (
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/weirstream/weir/internal/report/jobstatus"
+	"github.com/weirstream/weir/sidecar/control"
+)
+
+const (
+	// lateSeconds is how late a commit or a delivery may be without counting as a stall.
+	lateSeconds = 1
+	// minStall is the shortest stall that counts. A status arrives each second.
+	minStall = 2 * time.Second
+)
+
+// Progress tracks since when a job is stalled. All instances see the same statuses, so they begin to
+// probe at the same time without a message. Between attempts there is no status, which counts as a
+// stall. Any goroutine may use a Progress.
+type Progress struct {
+	mu sync.Mutex
+	// worked is the time of the last status without any stall, and delivered that of the last one
+	// without a stalled sink.
+	worked, delivered time.Time
+	// unreachable has the targets that some instance lacks.
+	unreachable []string
+}
+
+// NewProgress returns the Progress of a job that has just worked.
+func NewProgress() *Progress { return &Progress{worked: time.Now(), delivered: time.Now()} }
+
+// Observe takes the current status of the whole job.
+func (p *Progress) Observe(job *jobstatus.Status) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	p.unreachable = nil
+	for _, m := range job.Members {
+		p.unreachable = append(p.unreachable, m.Unreachable...)
+	}
+
+	if slices.ContainsFunc(job.Deliveries, deliveryStalls) {
+		return
+	}
+	p.delivered = time.Now()
+
+	unreadable := slices.ContainsFunc(job.Sources, func(s jobstatus.SourcePartition) bool { return s.Error != "" })
+	if !unreadable && !commitIsLate(job) && !jobstatus.WaitsForService(job) {
+		p.worked = time.Now()
+	}
+}
+
+func deliveryStalls(d jobstatus.Delivery) bool { return d.Error != "" || d.WaitSeconds > lateSeconds }
+
+func commitIsLate(job *jobstatus.Status) bool {
+	last := job.AttemptStarted
+	if c := job.Checkpoints.Committed; c != nil {
+		last = c.CurrentAt()
+	}
+	return time.Since(last).Seconds() > job.Checkpoints.IntervalSeconds+lateSeconds
+}
+
+// Stalled reports whether commits, a source, a call or a sink have been stalled for d.
+func (p *Progress) Stalled(d time.Duration) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return time.Since(p.worked) >= max(d, minStall)
+}
+
+// NeedsProbes reports whether a broker or a destination should be probed now.
+func (p *Progress) NeedsProbes(kind control.TargetKind, name string) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	since := p.worked
+	if kind == control.TargetDestination {
+		since = p.delivered
+	}
+	return time.Since(since) >= minStall || slices.Contains(p.unreachable, name)
+}
