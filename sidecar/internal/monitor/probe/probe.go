@@ -134,8 +134,9 @@ func (m *Monitor) setProbing(ctx context.Context, t *target, on bool) {
 	switch {
 	case on && t.stop == nil:
 		t.reset()
-		ctx, t.stop = context.WithCancel(ctx)
-		m.running.Go(func() { m.watch(ctx, t, func() {}) })
+		probing, stop := context.WithCancel(ctx)
+		t.stop = stop
+		m.running.Go(func() { m.watch(probing, t, func() {}) })
 	case !on && t.stop != nil:
 		t.stop()
 		t.stop = nil

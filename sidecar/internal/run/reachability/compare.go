@@ -153,9 +153,12 @@ func (c Cluster) Replaces(id string, lost Probes) bool {
 }
 
 // SharesOutages reports whether each target that fails in ps is also down for all of c. An instance
-// of another revision with those results is then no worse than the present ones.
+// of another revision with those results is then no worse than the present ones. c need not probe a
+// broker or a destination, so those count only if it reaches them.
 func (c Cluster) SharesOutages(ps Probes) bool {
 	down := func(p control.Probe) bool { return p.Error != "" }
 	up := func(p control.Probe) bool { return p.Error == "" }
-	return !slices.ContainsFunc(ps.filter(fails), func(p control.Probe) bool { return !c.has(p, down) || c.has(p, up) })
+	return !slices.ContainsFunc(ps.filter(fails), func(p control.Probe) bool {
+		return c.has(p, up) || !c.has(p, down) && !p.Kind.OnDemand()
+	})
 }

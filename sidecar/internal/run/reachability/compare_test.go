@@ -58,7 +58,7 @@ func TestOnlyASharedOutageLetsAnotherRevisionTakeOver(t *testing.T) {
 		{"service:lost", "service:down"}: true, {"service:lost", "service:up"}: false, {"disk:up", "disk:up"}: false,
 	} {
 		view := Cluster{"a": instance(present[0]), "b": instance(present[1])}
-		if view.SharesOutages(instance("service:down").Probes) != want {
+		if view.SharesOutages(instance("service:down destination:lost").Probes) != want {
 			t.Errorf("%v: want %v", present, want)
 		}
 	}
