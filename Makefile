@@ -235,6 +235,11 @@ ROUNDS ?= 200
 sim: ## a long run of faults against three instances in one process; SEED= and ROUNDS= choose which and how many
 	SEED=$(SEED) ROUNDS=$(ROUNDS) $(GO) test -count=1 -race -v -timeout 12h -run 'TestSimulation|TestTheHistory' ./tests/suites/sim
 
+.PHONY: network-test
+network-test: ## three instances behind real packet filters, in a network namespace of their own; needs root and nftables; ONLY=word selects faults
+	tests/broker/kafka.sh fetch
+	$(GO) test -count=1 -v -timeout 30m -tags bench -run 'TestFaults/$(ONLY)' ./tests/bench/network
+
 LIVES ?= 30
 .PHONY: life
 life: export GOGC ?= 400
