@@ -21,8 +21,8 @@ var errSuspect = errors.New("the connection is replaced because another one has 
 // History holds what the clients of one process have learned about their connections. Any goroutine
 // may use it, and its zero value is ready.
 type History struct {
-	// suspectBefore is a Unix time in nanoseconds. A connection needs a later response to stay in use.
-	suspectBefore atomic.Int64
+	// suspectBefore is nil until the first timeout. A connection needs a later response to stay in use.
+	suspectBefore atomic.Pointer[time.Time]
 
 	mu struct {
 		sync.Mutex
@@ -50,14 +50,23 @@ func (h *History) wasUsed(addr string) bool {
 	return h.mu.used[addr]
 }
 
+// suspectUpTo raises suspectBefore to t.
+func (h *History) suspectUpTo(t time.Time) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if before := h.suspectBefore.Load(); before == nil || before.Before(t) {
+		h.suspectBefore.Store(&t)
+	}
+}
+
 // activity tracks the requests of one connection. Any goroutine may use it.
 type activity struct {
 	history *History
 	// timeout is that of a response.
 	timeout  time.Duration
 	inFlight atomic.Int32
-	// answered is the Unix time of the last response in nanoseconds, or 0.
-	answered atomic.Int64
+	// answered is the time of the last response, or nil.
+	answered atomic.Pointer[time.Time]
 }
 
 func (a *activity) begin() { a.inFlight.Add(1) }
@@ -66,9 +75,9 @@ func (a *activity) begin() { a.inFlight.Add(1) }
 func (a *activity) end(err error) {
 	switch {
 	case err == nil:
-		a.answered.Store(time.Now().UnixNano())
-	case errors.Is(err, os.ErrDeadlineExceeded) && a.answered.Load() != 0:
-		a.history.suspectBefore.Store(time.Now().Add(-a.timeout / 2).UnixNano())
+		a.answered.Store(new(time.Now()))
+	case errors.Is(err, os.ErrDeadlineExceeded) && a.answered.Load() != nil:
+		a.history.suspectUpTo(time.Now().Add(-a.timeout / 2))
 	}
 	a.inFlight.Add(-1)
 }
@@ -80,6 +89,6 @@ func (c *Conn) suspect() bool {
 	if a.inFlight.Load() > 0 || c.session.throttled() {
 		return false
 	}
-	answered := a.answered.Load()
-	return answered != 0 && answered < a.history.suspectBefore.Load()
+	answered, limit := a.answered.Load(), a.history.suspectBefore.Load()
+	return answered != nil && limit != nil && answered.Before(*limit)
 }

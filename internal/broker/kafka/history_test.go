@@ -37,8 +37,8 @@ func TestATimeoutReplacesTheSilentConnectionsOfAllClients(t *testing.T) {
 	}
 
 	idle, busy := use(Ledger), use(Produce)
-	idle.activity.answered.Add(-int64(time.Minute))
-	busy.activity.answered.Add(-int64(time.Minute))
+	idle.activity.answered.Store(new(time.Now().Add(-time.Minute)))
+	busy.activity.answered.Store(new(time.Now().Add(-time.Minute)))
 	busy.activity.begin()
 
 	timeOut(Ends)

@@ -9,14 +9,13 @@ import (
 	"github.com/weirstream/weir/internal/remote/postgres"
 )
 
-// probeTimeout is the time that each host gets to answer a probe.
-const probeTimeout = 2 * time.Second
+// probeTimeout gives each host 5 s to answer, unless the URL has a connect_timeout.
+const probeTimeout = 15 * time.Second
 
 // Probe opens a connection and closes it. It returns nil if the server answers, even with an error.
 func Probe(ctx context.Context, url postgres.URL) error {
 	refused := false
 	pg, err := Connect(ctx, url, probeTimeout, func(config *pgconn.Config) {
-		config.ConnectTimeout = probeTimeout
 		config.OnPgError = func(*pgconn.PgConn, *pgconn.PgError) bool {
 			refused = true
 			return false

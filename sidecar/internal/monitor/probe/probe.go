@@ -5,14 +5,12 @@ package probe
 
 import (
 	"context"
-	"fmt"
 	"log/slog"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/weirstream/weir/internal/base/sleep"
-	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/topology"
 )
@@ -20,7 +18,7 @@ import (
 const (
 	// maxInterval is the longest pause between two probes of a target.
 	maxInterval = time.Second
-	// minRetryLimit is the least time that a probe gets during an outage.
+	// minRetryLimit is the least time after which a probe that hangs during an outage is repeated.
 	minRetryLimit = 5 * time.Second
 )
 
@@ -63,10 +61,7 @@ func New(services []topology.Service, timeout time.Duration, logger *slog.Logger
 	}
 
 	for _, s := range services {
-		t := &target{Target: Target{Kind: control.TargetService, Name: s.Name, Probe: s.Probe}, call: s.Call}
-		if s.Name == DiskName {
-			t.Kind = control.TargetDisk
-		}
+		t := &target{Target: Target{Kind: KindOf(s.Name), Name: s.Name, Probe: s.Probe}, call: s.Call}
 		t.reset()
 		m.services = append(m.services, t)
 	}
@@ -178,16 +173,7 @@ func (m *Monitor) Failures() (failures []Failure) {
 // watch probes t until ctx ends. It calls probed after each probe.
 func (m *Monitor) watch(ctx context.Context, t *target, probed func()) {
 	for {
-		err := m.probe(ctx, t)
-		m.update(func() {
-			switch {
-			case ctx.Err() != nil:
-			case err == nil:
-				t.noteSuccess(m.timeout)
-			case t.noteFailure(err, m.timeout):
-				m.warn(t)
-			}
-		})
+		m.note(ctx, t, m.probe(ctx, t))
 		probed()
 
 		if sleep.For(ctx, min(m.timeout/4, maxInterval)) != nil {
@@ -196,27 +182,55 @@ func (m *Monitor) watch(ctx context.Context, t *target, probed func()) {
 	}
 }
 
-// probe probes t once. It limits the time during an outage, so that this instance sees the end of a
-// shared outage before another instance has steady successes.
+// note records the result of a probe, unless ctx has ended.
+func (m *Monitor) note(ctx context.Context, t *target, err error) {
+	m.update(func() {
+		switch {
+		case ctx.Err() != nil:
+		case err == nil:
+			t.noteSuccess(m.timeout)
+		case t.noteFailure(err, m.timeout):
+			m.warn(t)
+		}
+	})
+}
+
 func (m *Monitor) probe(ctx context.Context, t *target) error {
 	m.mu.Lock()
-	send, failing := t.Probe, t.err != nil
+	send, kind, last := t.Probe, t.Kind, t.err
 	m.mu.Unlock()
-
-	if !failing {
-		delayed := time.AfterFunc(m.timeout/2, func() { m.update(t.noteDelay) })
-		defer delayed.Stop()
-		return send(ctx)
+	if last != nil && kind != control.TargetDisk { // probes of the disk must not overlap
+		return m.retry(ctx, send, func() { m.note(ctx, t, last) })
 	}
+
+	delayed := time.AfterFunc(m.timeout/2, func() { m.update(t.noteDelay) })
+	defer delayed.Stop()
+	return send(ctx)
+}
+
+// retry probes a target that is down. The probe keeps its own timeout, because the target may only be
+// slow. While it hangs, retry calls stillDown and sends short probes beside it. So this instance sees
+// the end of a shared outage before another instance has steady successes.
+func (m *Monitor) retry(ctx context.Context, send func(context.Context) error, stillDown func()) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	result := make(chan error, 1)
+	m.running.Go(func() {
+		result <- send(ctx)
+		cancel()
+	})
 
 	limit := max(m.timeout/2, minRetryLimit)
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	err := send(ctx)
-	if err != nil && ctx.Err() != nil {
-		return fmt.Errorf("no response within %v: %w", duration.Format(limit), err)
+	for pause := limit; sleep.For(ctx, pause) == nil; pause = maxInterval {
+		stillDown()
+		short, done := context.WithTimeout(ctx, limit)
+		err := send(short)
+		done()
+		if err == nil {
+			return nil
+		}
 	}
-	return err
+	return <-result
 }
 
 // warn logs that an outage has become lasting.

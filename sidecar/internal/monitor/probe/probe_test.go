@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/topology"
 )
@@ -101,6 +102,25 @@ func TestEachOutageExtendsTheProbation(t *testing.T) {
 			if seconds != want {
 				t.Errorf("the probation lasted %d s, want %d s", seconds, want)
 			}
+		}
+	})
+}
+
+func TestASlowServiceRecoversButIsNoWitness(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var probed atomic.Bool
+		m := New([]topology.Service{{Name: "totals", Probe: func(ctx context.Context) error {
+			if !probed.Swap(true) {
+				return errors.New("refused")
+			}
+			return sleep.For(ctx, 20*time.Second)
+		}}}, 10*time.Second, slog.New(slog.DiscardHandler))
+		stop := m.Start(t.Context(), func() {})
+		defer stop()
+
+		time.Sleep(43 * time.Second) // just after the second success
+		if got, _ := m.Results(); got[0].Error != "" || got[0].Steady {
+			t.Errorf("results %+v", got)
 		}
 	})
 }

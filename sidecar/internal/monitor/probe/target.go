@@ -18,6 +18,14 @@ type Target struct {
 	Unused bool
 }
 
+// KindOf returns the kind of the topology.Service with the given name.
+func KindOf(service string) control.TargetKind {
+	if service == DiskName {
+		return control.TargetDisk
+	}
+	return control.TargetService
+}
+
 // Each lasting outage extends the next probation by one timeout, up to maxProbation timeouts. The
 // count starts again after forgetOutages without one.
 const (
@@ -39,6 +47,10 @@ type target struct {
 	since time.Time
 	// answered is the time of the last success, or else of the start.
 	answered time.Time
+	// delayed is true from noteDelay until the next success.
+	delayed bool
+	// promptSince is the time of the first success after the last failure or delay.
+	promptSince time.Time
 	// starting is true until a service first answers. A slow start needs no probation.
 	starting bool
 	// outages counts the recent lasting outages, of which the last one was seen at lastOutage.
@@ -58,20 +70,23 @@ func (t *target) noteSuccess(timeout time.Duration) {
 	if t.result.Error != "" {
 		t.since = time.Now()
 	}
+	if t.result.Error != "" || t.delayed {
+		t.promptSince = time.Now()
+	}
 	t.err = nil
 	t.answered = time.Now()
 	t.starting = false
+	t.delayed = false
 
-	lasted := time.Since(t.since)
 	t.result.Error = ""
-	t.result.Steady = lasted >= timeout
-	t.result.Probation = t.result.Probation && lasted < time.Duration(t.outages)*timeout
+	t.result.Steady = time.Since(t.promptSince) >= timeout
+	t.result.Probation = t.result.Probation && time.Since(t.since) < time.Duration(t.outages)*timeout
 }
 
 // noteDelay records that a probe hangs. Earlier successes no longer show that the target is up.
 func (t *target) noteDelay() {
 	if t.result.Error == "" {
-		t.since = time.Now()
+		t.delayed = true
 		t.result.Steady = false
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/control"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/monitor/probe"
 	"github.com/weirstream/weir/sidecar/internal/run/reachability"
 )
 
@@ -292,6 +293,7 @@ func (m *remote) outages() outages {
 }
 
 // probes returns the results of the instance. An older version reports only failures of services.
+// It has another plan version, so it never shares an attempt with this one.
 func (m *remote) probes() (results reachability.Probes) {
 	m.mu.Lock()
 	report := m.mu.services
@@ -304,7 +306,7 @@ func (m *remote) probes() (results reachability.Probes) {
 		return report.Probes
 	}
 	for _, o := range report.Outages {
-		results = append(results, control.Probe{Kind: control.TargetService, Name: o.Name, Error: o.Error, Steady: o.Lasting})
+		results = append(results, control.Probe{Kind: probe.KindOf(o.Name), Name: o.Name, Error: o.Error, Steady: o.Lasting})
 	}
 	return results
 }

@@ -39,11 +39,14 @@ func (c *Node) available(m *remote) bool {
 
 // compare returns the results of this instance and of the available ones among here.
 func (c *Node) compare(here []*remote) reachability.Cluster {
-	owners, own := c.opts.Status.Assignment(), c.port.Instance()
-	view := reachability.Cluster{own: {Probes: c.ownProbes(), Works: slices.Contains(owners, own)}}
+	state, own := c.raft.State(), c.port.Instance()
+	owners := c.opts.Status.Assignment() // a coordinator also takes part without subtasks
+	works := tookPart(own, state) && (owners == nil || slices.Contains(owners, own))
+
+	view := reachability.Cluster{own: {Probes: c.ownProbes(), Works: works}}
 	for _, m := range here {
 		if c.available(m) {
-			view[m.id] = reachability.Instance{Probes: m.probes(), Works: slices.Contains(owners, m.id)}
+			view[m.id] = reachability.Instance{Probes: m.probes(), Works: tookPart(m.id, state)}
 		}
 	}
 	return view

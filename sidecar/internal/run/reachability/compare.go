@@ -114,10 +114,7 @@ func (c Cluster) has(p control.Probe, test func(control.Probe) bool) bool {
 func (c Cluster) Lacks(id string) Probes {
 	in := c[id]
 	return in.Probes.filter(func(p control.Probe) bool {
-		if in.Works {
-			return fails(p) && c.has(p, reachesSteadily)
-		}
-		return doubtful(p) && c.has(p, reaches)
+		return fails(p) && c.has(p, reachesSteadily) || !in.Works && doubtful(p) && c.has(p, reaches)
 	})
 }
 

@@ -10,7 +10,7 @@ import (
 // instance reads results such as "broker:lost service:steady". The word spare removes the subtasks.
 func instance(text string) Instance {
 	states := map[string]control.Probe{
-		"up": {}, "steady": {Steady: true}, "back": {Probation: true},
+		"up": {}, "steady": {Steady: true}, "back": {Probation: true}, "proving": {Steady: true, Probation: true},
 		"down": {Error: "refused"}, "lost": {Error: "refused", Steady: true, Probation: true},
 	}
 	text, spare := strings.CutPrefix(text, "spare")
@@ -38,6 +38,7 @@ func TestSubtasksMoveOnlyToAnInstanceThatReachesMore(t *testing.T) {
 		"a shared outage has ended":      {"service:back", "service:steady", false, false},
 		"the other does not probe":       {"broker:lost", "", false, false},
 		"a spare on probation":           {"spare service:back", "service:steady", false, true},
+		"a witness on probation":         {"spare broker:lost", "broker:proving", true, true},
 		"a shared outage besides":        {"service:lost broker:lost", "service:steady broker:lost", true, true},
 		"each lacks something":           {"service:lost disk:steady", "service:steady disk:lost", false, false},
 		"a broker counts more":           {"broker:lost destination:steady", "broker:steady destination:lost", true, true},

@@ -22,7 +22,7 @@ const (
 type Progress struct {
 	mu sync.Mutex
 	// worked is the time of the last status without any stall, and delivered that of the last one
-	// without a stalled sink.
+	// without a stalled destination.
 	worked, delivered time.Time
 	// unreachable has the targets that some instance lacks.
 	unreachable []string
@@ -41,10 +41,12 @@ func (p *Progress) Observe(job *jobstatus.Status) {
 		p.unreachable = append(p.unreachable, m.Unreachable...)
 	}
 
+	if !slices.ContainsFunc(job.Deliveries, destinationStalls) {
+		p.delivered = time.Now()
+	}
 	if slices.ContainsFunc(job.Deliveries, deliveryStalls) {
 		return
 	}
-	p.delivered = time.Now()
 
 	unreadable := slices.ContainsFunc(job.Sources, func(s jobstatus.SourcePartition) bool { return s.Error != "" })
 	if !unreadable && !commitIsLate(job) && !jobstatus.WaitsForService(job) {
@@ -52,7 +54,12 @@ func (p *Progress) Observe(job *jobstatus.Status) {
 	}
 }
 
-func deliveryStalls(d jobstatus.Delivery) bool { return d.Error != "" || d.WaitSeconds > lateSeconds }
+// deliveryStalls ignores a refused record, which no other instance could deliver.
+func deliveryStalls(d jobstatus.Delivery) bool {
+	return d.Refused == "" && (d.Error != "" || d.WaitSeconds > lateSeconds)
+}
+
+func destinationStalls(d jobstatus.Delivery) bool { return d.Destination != "" && deliveryStalls(d) }
 
 func commitIsLate(job *jobstatus.Status) bool {
 	last := job.AttemptStarted

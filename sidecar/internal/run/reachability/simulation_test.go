@@ -84,7 +84,10 @@ func TestProbesRunOnlyDuringAStall(t *testing.T) {
 	}{
 		"an idle job": {},
 		"a source":    {jobstatus.Status{Sources: []jobstatus.SourcePartition{{Error: "timeout"}}}, true, false},
-		"a sink":      {jobstatus.Status{Deliveries: []jobstatus.Delivery{{WaitSeconds: 2}}}, true, true},
+		"a sink":      {jobstatus.Status{Deliveries: []jobstatus.Delivery{{WaitSeconds: 2}}}, true, false},
+		"a database": {
+			jobstatus.Status{Deliveries: []jobstatus.Delivery{{Destination: "postgres", WaitSeconds: 2}}}, true, true,
+		},
 		"an exclusion": {
 			jobstatus.Status{Members: []jobstatus.Member{{Unreachable: []string{"database"}}}}, false, true,
 		},

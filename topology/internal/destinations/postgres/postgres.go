@@ -4,6 +4,7 @@ package postgres
 
 import (
 	"context"
+
 	"github.com/weirstream/weir/internal/remote/destination"
 	"github.com/weirstream/weir/internal/remote/postgres"
 	"github.com/weirstream/weir/internal/remote/postgres/pgdial"
