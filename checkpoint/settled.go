@@ -1,6 +1,10 @@
 package checkpoint
 
-import "github.com/weirstream/weir/record"
+import (
+	"slices"
+
+	"github.com/weirstream/weir/record"
+)
 
 // Settled names the newest checkpoint whose results reflect all input before its positions, except for
 // those that wait for the watermark. The zero value means that none is known.
@@ -20,4 +24,44 @@ func (m *Manifest) LastSettled() Settled {
 		return Settled{Checkpoint: m.Checkpoint, Positions: m.Positions}
 	}
 	return m.Written.Settled
+}
+
+// SettledTopics are upsert topics that reflect more input than the last settled checkpoint has read.
+// The job's unfinished work cannot reach them, or comes from later input.
+type SettledTopics struct {
+	Topics []string `json:"topics"`
+	Settled
+}
+
+// LastSettledFor is LastSettled for the results in one topic.
+func (m *Manifest) LastSettledFor(topic string) Settled {
+	s := m.Written.SettledFor(topic)
+	if m.Written != nil && s.Checkpoint == m.Checkpoint {
+		s.Positions = m.Positions
+	}
+	return s
+}
+
+// SettledFor returns the entry that applies to a topic. w may be nil.
+func (w *Written) SettledFor(topic string) Settled {
+	if w == nil {
+		return Settled{}
+	}
+	for _, group := range w.SettledTopics {
+		if slices.Contains(group.Topics, topic) {
+			return group.Settled
+		}
+	}
+	return w.Settled
+}
+
+// storedSettledTopics leaves out the positions that m has anyway.
+func (m *Manifest) storedSettledTopics() []SettledTopics {
+	groups := slices.Clone(m.Written.SettledTopics)
+	for i := range groups {
+		if groups[i].Checkpoint == m.Checkpoint {
+			groups[i].Positions = nil
+		}
+	}
+	return groups
 }

@@ -41,3 +41,23 @@ func TestAManifestNamesTheLastSettledCheckpoint(t *testing.T) {
 		t.Error("the stored form has changed")
 	}
 }
+
+func TestATopicCanBeSettledLaterThanTheJob(t *testing.T) {
+	content, _ := os.ReadFile("testdata/settled-topics-manifest.json") // Decode refuses no content
+	m, err := Decode(content)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for topic, want := range map[string]Settled{
+		"a": {900, m.Positions}, "b": {899, []record.Position{{Source: "in", Topic: "in", Offset: 7}}}, "c": {},
+	} {
+		if got := m.LastSettledFor(topic); !reflect.DeepEqual(got, want) {
+			t.Errorf("topic %s has %+v, want %+v", topic, got, want)
+		}
+	}
+
+	m.Written.SettledTopics[0].Positions = m.Positions
+	if again, _ := m.Encode(); !slices.Equal(again, content) {
+		t.Errorf("the stored form has changed to %s", again)
+	}
+}

@@ -10,10 +10,11 @@ import (
 // A supplement is a part of Written that a manifest stores as a state handle before its appendix. An earlier
 // release would refuse a new member of the appendix.
 const (
-	historyOperator  = "weir.history"
-	settledOperator  = "weir.settled"
-	latenessOperator = "weir.lateness"
-	supplementFormat = 1
+	settledTopicsOperator = "weir.settled_topics"
+	historyOperator       = "weir.history"
+	settledOperator       = "weir.settled"
+	latenessOperator      = "weir.lateness"
+	supplementFormat      = 1
 )
 
 // appendSupplements appends the handles that m needs.
@@ -22,7 +23,11 @@ func (m *Manifest) appendSupplements(states []record.StateHandle) []record.State
 		return states
 	}
 
-	if m.Written.History != nil { // it comes first, because a release reads the handles that it knows from the end
+	// The newest kind comes first, because a release reads the handles that it knows from the end.
+	if len(m.Written.SettledTopics) > 0 {
+		states = append(states, supplement(settledTopicsOperator, m.storedSettledTopics()))
+	}
+	if m.Written.History != nil {
 		states = append(states, supplement(historyOperator, m.Written.History))
 	}
 	if settled := m.Written.Settled; settled.Checkpoint == m.Checkpoint {
@@ -52,7 +57,10 @@ func (m *Manifest) unpackSupplements() error {
 	if err := m.cutSupplement(settledOperator, &m.Written.Settled); err != nil {
 		return err
 	}
-	return m.cutSupplement(historyOperator, &m.Written.History)
+	if err := m.cutSupplement(historyOperator, &m.Written.History); err != nil {
+		return err
+	}
+	return m.cutSupplement(settledTopicsOperator, &m.Written.SettledTopics)
 }
 
 // cutSupplement removes and decodes the last handle, if it has the given name.

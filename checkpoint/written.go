@@ -30,6 +30,8 @@ type Written struct {
 	Inherited bool `json:"-"`
 	// Settled is read with Manifest.LastSettled. A savepoint does not store it.
 	Settled Settled `json:"-"`
+	// SettledTopics is read with Manifest.LastSettledFor. A savepoint does not store it.
+	SettledTopics []SettledTopics `json:"-"`
 	// History may be nil. A savepoint does not store it.
 	History *History `json:"-"`
 }

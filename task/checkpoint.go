@@ -44,10 +44,11 @@ type checkpoint struct {
 	// patient is record.Barrier.Settle of the trigger, and settlesAll is the result of settlesAllChains.
 	patient, settlesAll bool
 	// settleBy is when the barrier stops waiting for due work.
-	settleBy  time.Time
-	overdraft overdraft
-	// behind is true if the state of a step has unfinished work. The others are those of Report.
-	behind, asksToSettle, serviceDown bool
+	settleBy   time.Time
+	overdraft  overdraft
+	unfinished unfinished
+	// asksToSettle and serviceDown are those of Report.
+	asksToSettle, serviceDown bool
 	// parkAt is when a final barrier stops waiting for services, or zero for never.
 	parkAt time.Time
 }
@@ -242,7 +243,7 @@ func (s *Subtask) passStep(c *chain, i int) (more bool, err error) {
 	noteWaitingForTTL(s, c, i)
 	st.retrier.store(cp)
 	c.unsettled = c.unsettled || st.retrier.Paused()
-	cp.behind = cp.behind || st.retrier.Paused() || st.delaysResults()
+	cp.unfinished.noteState(cp.id, i, st)
 	if st.state != nil {
 		begin := time.Now()
 		cp.snapshots = append(cp.snapshots, frozen{s.opts.Plan.Steps[i].Name, st.state.Freeze(cp.id), st.scan != nil})

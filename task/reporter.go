@@ -81,9 +81,10 @@ func (r *reporter) save(ctx context.Context, cp *checkpoint) error {
 	report := Report{
 		Attempt: r.opts.Attempt, Checkpoint: cp.id, Subtask: r.opts.Index, Positions: cp.positions,
 		Align: cp.aligned, Freeze: cp.froze, ServiceDown: cp.serviceDown, Unsorted: cp.unsorted,
-		Idleness: cp.idleness, AsksToSettle: cp.asksToSettle, Behind: cp.behind || cp.asksToSettle || len(cp.overtaken) > 0,
+		Idleness: cp.idleness, AsksToSettle: cp.asksToSettle,
 		Overtook: cp.overtaking, Idle: cp.idle, Settled: cp.settled && len(cp.overtaken) == 0, Results: cp.results,
 	}
+	report.Behind, report.Delays = delaysOf(cp, r.opts.Plan)
 	begin := time.Now()
 	states, err := r.persist(ctx, cp)
 	if err != nil {

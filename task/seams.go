@@ -237,6 +237,8 @@ type Report struct {
 	// Behind is true if input before the positions may have results in a later checkpoint, apart from
 	// those that wait for the watermark.
 	Behind bool `json:",omitempty"`
+	// Delays tells which topics Behind applies to. Without an entry, it applies to all.
+	Delays []Delay `json:",omitempty"`
 	// AsksToSettle is true if rows or errors wait for a settled barrier. The coordinator must then set
 	// record.Barrier.Settle until a checkpoint has no such report, and then resume all subtasks.
 	AsksToSettle bool `json:",omitempty"`

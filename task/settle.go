@@ -91,7 +91,8 @@ func catchUp(s *Subtask, c *chain, i int) (done bool, err error) {
 	// A step that may well have no work gets one call in any case, unless that could start calls of a service.
 	waits := awaitsDueWork(s, c)
 	if !c.mayCatchUp() || !waits && (n.more || s.opts.Plan.Steps[i].Async) {
-		c.unsettled, cp.behind = true, true
+		c.unsettled = true
+		cp.unfinished.add(i)
 		return true, nil
 	}
 
@@ -99,7 +100,8 @@ func catchUp(s *Subtask, c *chain, i int) (done bool, err error) {
 		return true, err
 	}
 	if !waits {
-		c.unsettled, cp.behind = true, true
+		c.unsettled = true
+		cp.unfinished.add(i)
 	} else if anyUnfrozen(s, cp, State.Full) {
 		cp.overdraft.add(st.firedBytes)
 	}
@@ -163,9 +165,4 @@ func replayAtBarrier(s *Subtask, c *chain) error {
 	err := s.replayFirst(c)
 	c.catchingUp = false
 	return err
-}
-
-// delaysResults reports whether results of the step wait in its state for more than the watermark.
-func (st *step) delaysResults() bool {
-	return st.delaysRecords || st.scan != nil || st.keyRetries.Keys.Load() > 0
 }

@@ -16,17 +16,17 @@ func noteWaitingForTTL(s *Subtask, c *chain, i int) {
 	}
 
 	plan := s.opts.Plan
-	for _, output := range outputsBehind(plan, i) {
+	for _, output := range outputsBehind(plan, plan.Steps[i].Out) {
 		if plan.Outputs[output].AwaitsSettled() {
 			countAtOutput(s, output, notice.SplitByTTL, waiting)
 		}
 	}
 }
 
-// outputsBehind returns the outputs that the results of a step can reach.
-func outputsBehind(plan *topology.Plan, step int) (outputs []int) {
+// outputsBehind returns the outputs that records can reach from some targets.
+func outputsBehind(plan *topology.Plan, targets []topology.Target) (outputs []int) {
 	seen := map[topology.Target]bool{}
-	for todo := slices.Clone(plan.Steps[step].Out); len(todo) > 0; todo = todo[1:] {
+	for todo := slices.Clone(targets); len(todo) > 0; todo = todo[1:] {
 		t := todo[0]
 		switch {
 		case seen[t]:

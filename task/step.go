@@ -19,9 +19,9 @@ type step struct {
 	// settled is true if a timed operator has fired all that is due at the last watermark, and has
 	// had no record or reply since.
 	settled bool
-	// advanced is true if a timed operator has had no record since its last call of Advance. delaysRecords is
-	// true if that call has left records that wait for a TTL or for a table.
-	advanced, delaysRecords bool
+	// advanced is true if a timed operator has had no record since its last call of Advance.
+	// awaitsTTL and awaitsLoad are true if that call has left records that wait for a TTL or a loading table.
+	advanced, awaitsTTL, awaitsLoad bool
 	// firedBytes is the size of the results of the last call of Advance.
 	firedBytes int
 	// failing has the errors that wait for a settled barrier.

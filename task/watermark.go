@@ -374,7 +374,7 @@ func fire(s *Subtask, i int, w record.Watermark) (p verb.Progress, err error) {
 	st.settled = isLast && !p.More
 	st.advanced = true
 	st.firedBytes = payloadBytes(st.owed.Records)
-	st.delaysRecords = p.WaitingForTTL > 0 || w.Loading && p.Buffered > 0
+	st.awaitsTTL, st.awaitsLoad = p.WaitingForTTL > 0, w.Loading && p.Buffered > 0
 	if s.commands.sealed.Load() != nil {
 		p.Alarm = time.Time{} // the operator's clock never reaches it
 	}

@@ -89,7 +89,7 @@ func (j *Job) Written(ctx context.Context, revision string) (*checkpoint.Written
 	if j.Last.Written != nil {
 		w.Producers, w.Lateness = j.Last.Written.Producers, j.Last.Written.Lateness
 		if j.Last.Written.Revision == revision {
-			w.Settled = j.Last.LastSettled()
+			w.Settled, w.SettledTopics = j.Last.LastSettled(), settledTopicsOf(j.Last)
 		}
 	}
 

@@ -8,19 +8,137 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// noteSettled updates checkpoint.Written.Settled with the reports of checkpoint n.
+// A job with a TTL may never have a settled checkpoint, because some record always waits. Each upsert topic
+// therefore follows the input of each checkpoint through the steps that hold records, in the order of the plan.
+//
+// For example, steps 2 and 5 hold records at every checkpoint. The input of checkpoint 10 is at step 2. At
+// checkpoint 14, all records in step 2 have arrived after barrier 10, so that input is now at step 5. It has
+// reached the topic once all records in step 5 have arrived after barrier 14.
+
+// maxPending limits the checkpoints that one topic follows. The input of a further checkpoint counts as
+// that of a later one.
+const maxPending = 64
+
+// pendingInput is the input up to a checkpoint, whose results may not all have reached a topic.
+type pendingInput struct {
+	checkpoint.Settled
+	// The results have left all steps before step, and did so before the barrier of arrived.
+	step    int
+	arrived record.CheckpointID
+}
+
+// waitingSteps has task.Delay.Since for each step that holds records.
+type waitingSteps map[int]record.CheckpointID
+
+// advance takes p as far as it has come at checkpoint n. It reports whether p has reached the topic.
+func (p *pendingInput) advance(n record.CheckpointID, waiting waitingSteps) bool {
+	if since, holds := waiting[p.step]; holds && since <= p.arrived {
+		return false
+	}
+	for _, step := range slices.Sorted(maps.Keys(waiting)) {
+		if step > p.step {
+			p.step, p.arrived = step, n
+			return false
+		}
+	}
+	return true
+}
+
+// noteSettled updates Settled and SettledTopics of checkpoint.Written with the reports of checkpoint n.
 func (s *summary) noteSettled(n record.CheckpointID, all *reports) {
-	if s.repair != nil { // the topics do not follow the positions
-		s.written.Settled = checkpoint.Settled{}
-		return
+	read, behind := checkpoint.Settled{Checkpoint: n}, false
+	for _, subtask := range slices.Sorted(maps.Keys(all.bySubtask)) {
+		behind = behind || all.bySubtask[subtask].Behind
+		read.Positions = append(read.Positions, all.bySubtask[subtask].Positions...)
 	}
 
-	var positions []record.Position
-	for _, subtask := range slices.Sorted(maps.Keys(all.bySubtask)) {
-		if all.bySubtask[subtask].Behind {
-			return
-		}
-		positions = append(positions, all.bySubtask[subtask].Positions...)
+	switch {
+	case s.repair != nil: // the topics do not follow the positions
+		s.settleAll(checkpoint.Settled{})
+	case behind:
+		s.settleTopics(read, all)
+	default:
+		s.settleAll(read)
 	}
-	s.written.Settled = checkpoint.Settled{Checkpoint: n, Positions: positions}
+}
+
+func (s *summary) settleAll(at checkpoint.Settled) {
+	s.written.Settled, s.written.SettledTopics, s.pending = at, nil, nil
+}
+
+func (s *summary) settleTopics(read checkpoint.Settled, all *reports) {
+	var groups []checkpoint.SettledTopics
+	pending := map[string][]pendingInput{}
+	for _, t := range s.written.Topics {
+		if len(t.Ends) == 0 {
+			continue
+		}
+		reached, rest := s.advanceTopic(t.Topic, read, all)
+		pending[t.Topic] = rest
+		if reached.Checkpoint > s.written.Settled.Checkpoint {
+			groups = withTopic(groups, t.Topic, reached)
+		}
+	}
+	s.written.SettledTopics, s.pending = groups, pending
+}
+
+// advanceTopic returns the latest input that has reached a topic, and the input that has not.
+func (s *summary) advanceTopic(
+	topic string, read checkpoint.Settled, all *reports,
+) (reached checkpoint.Settled, rest []pendingInput) {
+	reached = s.written.SettledFor(topic)
+	waiting, known := all.waitingBefore(topic)
+	if !known {
+		return reached, s.pending[topic]
+	}
+
+	for _, p := range append(slices.Clip(s.pending[topic]), pendingInput{Settled: read, step: -1}) {
+		if p.advance(read.Checkpoint, waiting) {
+			reached, rest = p.Settled, nil
+		} else if len(rest) < maxPending {
+			rest = append(rest, p)
+		}
+	}
+	return reached, rest
+}
+
+// waitingBefore returns the steps that hold records for a topic. known is false if the topic also awaits
+// work of unknown age.
+func (all *reports) waitingBefore(topic string) (waiting waitingSteps, known bool) {
+	waiting = waitingSteps{}
+	for _, r := range all.bySubtask {
+		if r.Behind && len(r.Delays) == 0 {
+			return nil, false
+		}
+		for _, d := range r.Delays {
+			switch since, holds := waiting[d.Step]; {
+			case !slices.Contains(d.Topics, topic):
+			case d.Since == 0:
+				return nil, false
+			case !holds || d.Since < since:
+				waiting[d.Step] = d.Since
+			}
+		}
+	}
+	return waiting, true
+}
+
+func withTopic(groups []checkpoint.SettledTopics, topic string, at checkpoint.Settled) []checkpoint.SettledTopics {
+	for i := range groups {
+		if group := &groups[i]; group.Checkpoint == at.Checkpoint {
+			group.Topics = append(group.Topics, topic)
+			return groups
+		}
+	}
+	return append(groups, checkpoint.SettledTopics{Topics: []string{topic}, Settled: at})
+}
+
+// settledTopicsOf returns those of m, each with its positions.
+func settledTopicsOf(m *checkpoint.Manifest) (groups []checkpoint.SettledTopics) {
+	for _, group := range m.Written.SettledTopics {
+		for _, topic := range group.Topics {
+			groups = withTopic(groups, topic, m.LastSettledFor(topic))
+		}
+	}
+	return groups
 }

@@ -47,6 +47,8 @@ type summary struct {
 	repair  *checkpoint.Repair
 	// settled counts the last checkpoints that had no work left.
 	settled int
+	// pending is keyed by topic. Each list begins with its oldest checkpoint.
+	pending map[string][]pendingInput
 }
 
 // NewTracker returns nil if w is nil. r may be nil.

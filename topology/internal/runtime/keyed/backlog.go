@@ -37,6 +37,7 @@ type backlog struct {
 	live    liveness
 	waiting waiting
 	ties    ties
+	marks   barrierMarks
 	// end is the greatest place of a record that waits because it was not live.
 	end int64
 	// carrying is true while the queue may have carried records.
@@ -179,6 +180,7 @@ func (b *backlog) push(r *record.Record, place int64) error {
 // add notes a record that enters the queue.
 func (b *backlog) add(r *record.Record, place int64) {
 	b.waiting.add(r, place)
+	b.marks.add(place)
 	if written, known := b.op.kafkaPosition(r); known {
 		b.waiting.written.add(written, place)
 	}
@@ -227,6 +229,7 @@ func (b *backlog) leave(c *Call, r *record.Record, it *queue.Item) (bool, error)
 	case !b.live.isFuture(due, front): // all times have turned out to run ahead
 		key, order := it.Parts()
 		b.add(r, due)
+		b.marks.postpone(due)
 		return false, q.Push(due, it.Group, key, order, it.Value)
 	default:
 		c.moveTo(b.timeFor(r, it.Time))

@@ -1,0 +1,81 @@
+package task
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+)
+
+// Delay is unfinished work that a checkpoint stores.
+type Delay struct {
+	// Topics are those that the results of the work can reach.
+	Topics []string
+	// Since is 0 unless the work consists of records that wait for a TTL in Plan.Steps[Step]. It is then
+	// the first checkpoint that has stored one of these records there.
+	Since record.CheckpointID `json:",omitempty"`
+	Step  int                 `json:",omitempty"`
+}
+
+// unfinished is the work that a barrier has left in the steps of a subtask.
+type unfinished struct {
+	// forTTL has an entry without Topics for each step in which records wait for a TTL.
+	forTTL []Delay
+	// other has the steps with any other work.
+	other []topology.Target
+	// recomputing is true during a backfill, whose rows do not follow the edges of the plan.
+	recomputing bool
+}
+
+func (u *unfinished) add(step int) {
+	u.other = append(u.other, topology.Target{Kind: topology.ToStep, Index: step})
+}
+
+// noteState adds the work in the state of step i at barrier n. Waiting for the watermark is no work.
+func (u *unfinished) noteState(n record.CheckpointID, i int, st *step) {
+	var since record.CheckpointID
+	if o, ok := st.timed.(ttlSorter); ok {
+		since = o.WaitingSince(n)
+	}
+
+	switch {
+	case st.scan != nil:
+		u.recomputing = true
+	case st.retrier.Paused(), st.keyRetries.Keys.Load() > 0, st.awaitsLoad:
+		u.add(i)
+	case st.awaitsTTL:
+		u.forTTL = append(u.forTTL, Delay{Since: since, Step: i})
+	}
+}
+
+// ttlSorter is an operator that knows Delay.Since. Each barrier must ask it.
+type ttlSorter interface {
+	WaitingSince(barrier record.CheckpointID) record.CheckpointID
+}
+
+// delaysOf returns Report.Behind and Report.Delays.
+func delaysOf(cp *checkpoint, plan *topology.Plan) (behind bool, delays []Delay) {
+	if cp.unfinished.recomputing {
+		return true, nil
+	}
+
+	for _, d := range cp.unfinished.forTTL {
+		d.Topics = topicsBehind(plan, plan.Steps[d.Step].Out)
+		delays = append(delays, d)
+	}
+	targets := slices.Clone(cp.unfinished.other)
+	for _, o := range cp.overtaken {
+		targets = append(targets, o.Targets...)
+	}
+	if len(targets) > 0 {
+		delays = append(delays, Delay{Topics: topicsBehind(plan, targets)})
+	}
+	return len(delays) > 0 || len(cp.overtaken) > 0 || cp.asksToSettle, delays
+}
+
+func topicsBehind(plan *topology.Plan, targets []topology.Target) (topics []string) {
+	for _, output := range outputsBehind(plan, targets) {
+		topics = append(topics, plan.Outputs[output].Topic)
+	}
+	return topics
+}

@@ -1,0 +1,71 @@
+package keyed
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/record"
+)
+
+// maxBarrierMarks bounds barrierMarks.list. Later barriers share the last entry.
+const maxBarrierMarks = 1024
+
+// barrierMarks tells which barriers have found the records that wait in a backlog.
+type barrierMarks struct {
+	// greatest is the greatest place that was added since the last barrier, if added is true.
+	greatest int64
+	added    bool
+	list     []barrierMark
+}
+
+// barrierMark has the greatest place of the records that a barrier was the first to find.
+type barrierMark struct {
+	checkpoint record.CheckpointID
+	place      int64
+}
+
+func (m *barrierMarks) add(place int64) {
+	if !m.added || place > m.greatest {
+		m.greatest, m.added = place, true
+	}
+}
+
+// postpone notes that a record of unknown age has moved to a later place.
+func (m *barrierMarks) postpone(place int64) {
+	if len(m.list) > 0 {
+		m.list[0].place = max(m.list[0].place, place)
+	}
+}
+
+// pass notes barrier n. No record waits before the place least. The result is that of WaitingSince.
+func (m *barrierMarks) pass(n record.CheckpointID, least int64) record.CheckpointID {
+	switch {
+	case !m.added:
+	case len(m.list) < maxBarrierMarks:
+		m.list = append(m.list, barrierMark{n, m.greatest})
+	default:
+		last := &m.list[len(m.list)-1]
+		last.place = max(last.place, m.greatest)
+	}
+	m.added = false
+
+	m.list = slices.DeleteFunc(m.list, func(mark barrierMark) bool { return mark.place < least })
+	if len(m.list) == 0 {
+		return 0
+	}
+	return m.list[0].checkpoint
+}
+
+// WaitingSince must be called at each barrier n. It returns the first barrier that has found one of
+// the records that now wait for a TTL. It returns 0 if none waits.
+func (o *Operator) WaitingSince(n record.CheckpointID) record.CheckpointID {
+	switch b := o.backlog; {
+	case b == nil:
+		return 0
+	case !o.queue.Ready(), o.queue.Next() <= record.Beginning: // records that overtake the timers have lost their places
+		return b.marks.pass(n, record.NoTime)
+	case b.isEmpty():
+		return b.marks.pass(n, record.EndOfTime)
+	default:
+		return b.marks.pass(n, max(b.waiting.first, o.queue.Next()))
+	}
+}
