@@ -11,7 +11,13 @@ import (
 const maxKeptConnections = maxConnections / 2
 
 // connections counts the open connections of a server.
-type connections struct{ open atomic.Int64 }
+type connections struct {
+	open atomic.Int64
+	// extra raises each limit, for the streams and the waiting reads of views.
+	extra int64
+}
+
+func (c *connections) exceed(limit int64) bool { return c.open.Load() > limit+c.extra }
 
 // note is the server's ConnState.
 func (c *connections) note(_ net.Conn, state http.ConnState) {
@@ -35,7 +41,7 @@ func closeByDefault(next http.Handler) http.Handler {
 
 // keepAlive lets an authorized client use its connection again, if there is room.
 func (c *connections) keepAlive(w http.ResponseWriter) {
-	if c.open.Load() <= maxKeptConnections {
+	if !c.exceed(maxKeptConnections) {
 		w.Header().Del("Connection")
 	}
 }

@@ -34,7 +34,7 @@ const (
 	idleTimeout       = 2 * time.Minute
 	shutdownTimeout   = 3 * time.Second
 	maxHeaderBytes    = 16 << 10
-	// maxConnections limits the file descriptors that clients can consume.
+	// maxConnections limits the file descriptors that clients can consume. Views add to it.
 	maxConnections = 256
 )
 
@@ -110,7 +110,8 @@ func Listen(ctx context.Context, o Options) (*Server, error) {
 		return nil, fmt.Errorf("http.listen: cannot listen on %s: %w; another job may run there: "+
 			"give each its own address, or port 0 for a free one", o.Listen, err)
 	}
-	l = netutil.LimitListener(l, maxConnections)
+	extra := heldByViews(o.Views)
+	l = netutil.LimitListener(l, maxConnections+extra)
 	if o.TLS != nil {
 		l = tls.NewListener(l, o.TLS)
 	} else if o.Token+o.ReadToken != "" && !loopback.Is(l.Addr().String()) {
@@ -123,6 +124,7 @@ func Listen(ctx context.Context, o Options) (*Server, error) {
 			"listen", l.Addr().String())
 	}
 	s := &Server{opts: o, listener: l, farewell: farewell{told: make(chan struct{})}}
+	s.connections.extra = int64(extra)
 	s.http = &http.Server{
 		Handler: s.handler(), ReadHeaderTimeout: readHeaderTimeout, ReadTimeout: readTimeout, WriteTimeout: writeTimeout,
 		MaxHeaderBytes: maxHeaderBytes, ErrorLog: slog.NewLogLogger(o.Logger.Handler(), slog.LevelDebug),
@@ -170,8 +172,8 @@ func (s *Server) Run(ctx context.Context) error {
 
 func (s *Server) handler() http.Handler {
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /healthz", s.verdict(jobstatus.Alive))
-	mux.HandleFunc("GET /readyz", s.verdict(func(st *Status) error { return st.Ready(s.opts.ReadyWithin) }))
+	mux.HandleFunc("GET /healthz", s.probe(jobstatus.Alive))
+	mux.HandleFunc("GET /readyz", s.probe(func(st *Status) error { return st.Ready(s.opts.ReadyWithin) }))
 	mux.HandleFunc("GET "+jobPath, s.job)
 	mux.HandleFunc("DELETE "+jobPath, s.stop)
 	mux.HandleFunc("POST "+handoverPath, s.startHandover)

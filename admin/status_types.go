@@ -48,9 +48,16 @@ const (
 	VerdictDropping           = jobstatus.VerdictDropping
 	VerdictWatermarkBehind    = jobstatus.VerdictWatermarkBehind
 	VerdictDiskLow            = jobstatus.VerdictDiskLow
+	VerdictViewStale          = jobstatus.VerdictViewStale
 	VerdictAwaitingCommit     = jobstatus.VerdictAwaitingCommit
 	VerdictWarning            = jobstatus.VerdictWarning
 )
+
+// View is the copy of a view on one instance.
+type View = jobstatus.View
+
+// ViewState tells whether a view can be read, and why not.
+type ViewState = jobstatus.ViewState
 
 // Recent is what instances know from watching the job over time.
 type Recent = jobstatus.Recent

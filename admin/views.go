@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/weirstream/weir/internal/formats/viewhttp"
 )
 
 const viewsPath = "/api/v1/views"
@@ -21,6 +23,14 @@ type ViewServer interface {
 	Interrupt()
 	// Stats describes the views that are declared or have been read.
 	Stats() []ViewStats
+}
+
+// heldByViews returns the number of connections that streams and waiting reads may hold.
+func heldByViews(views ViewServer) int {
+	if v, ok := views.(interface{ MaxHeld() int }); ok {
+		return v.MaxHeld()
+	}
+	return 0
 }
 
 // ViewStats has the metrics of one view on one instance.
@@ -43,13 +53,14 @@ func (s *Server) withViews(others http.Handler) http.Handler {
 			return
 		}
 		refusal := s.authorizeViews(r)
-		if refusal == nil && s.connections.open.Load() > maxViewConnections {
+		if refusal == nil && s.connections.exceed(maxViewConnections) {
 			w.Header().Set("Retry-After", "1")
 			refusal = &StateError{Busy, "the instance has too many connections; retry the request, or use a smaller pool"}
 		}
 		if refusal != nil {
 			text, _ := json.Marshal(refusal) // two strings
-			s.writeStatus(w, refusal.Reason.status(), "application/json", append(text, '\n'))
+			status, kind, body := viewhttp.Refusal(r, refusal.Reason.status(), text)
+			s.writeStatus(w, status, kind, body)
 			return
 		}
 		s.connections.keepAlive(w)

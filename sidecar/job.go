@@ -129,7 +129,8 @@ func (j *Job) connect(ctx context.Context) error {
 		return err
 	}
 	ledger := ops.NewCommitPoller(s, brokers, j.catalog)
-	j.reads = reads.New(s, j.catalog, func() (checkpoint.Ref, error) { return j.commitForReads(ledger) })
+	committed := func() (checkpoint.Ref, error) { return j.commitForReads(ledger) }
+	j.reads = reads.New(s, j.catalog, committed, j.status.NextCommit)
 	j.status.SetConnected()
 	return nil
 }

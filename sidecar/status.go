@@ -70,6 +70,7 @@ func (j *Job) Own() admin.Status {
 	s.Warnings = append(s.Warnings, j.status.Files.List()...)
 	if views := j.views.Load(); views != nil {
 		s.Warnings = append(s.Warnings, views.Warnings()...)
+		s.Views = views.Status(s.Instance)
 	}
 	if t := j.settings.Tracer; t != nil {
 		s.Tracing = new(admin.Tracing)

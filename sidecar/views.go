@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
+	"github.com/weirstream/weir/sidecar/internal/instance/osprocess"
 	"github.com/weirstream/weir/sidecar/internal/instance/revision"
 	"github.com/weirstream/weir/sidecar/internal/instance/statedir"
 	"github.com/weirstream/weir/sidecar/internal/state/ops"
@@ -27,9 +28,11 @@ import (
 func (j *Job) Views() admin.ViewServer {
 	j.startViews.Do(func() {
 		s := j.settings
+		files, _ := osprocess.FileLimit() // 0 if unknown
 		j.views.Store(serve.New(serve.Options{
 			Views: topology.ViewsOf(s.Graph), Job: &jobCommits{job: j}, Kafka: s.Kafka, Ledger: s.Ledger,
-			ExactlyOnce: s.ExactlyOnce(), Clustered: s.Cluster != nil, CacheBytes: reads.CacheBytes(s), Logger: s.Logger,
+			ExactlyOnce: s.ExactlyOnce(), CacheBytes: reads.CacheBytes(s), Logger: s.Logger,
+			Memory: s.Memory, Files: files,
 			Revisions:    sync.OnceValue(func() []string { return append([]string{j.revision}, revision.Earlier(s)...) }),
 			NewDirectory: func() (index.Directory, error) { return statedir.NewScratch(s) },
 			Snapshots:    j.viewSnapshots(),
@@ -53,6 +56,14 @@ type jobCommits struct {
 	job *Job
 	// ledger is nil until the instance has connected.
 	ledger *ops.CommitPoller
+}
+
+// NextCommit implements commits.Job.
+func (c *jobCommits) NextCommit() <-chan struct{} {
+	if closed(c.job.departure.done) {
+		return nil
+	}
+	return c.job.status.NextCommit()
 }
 
 // Notified implements commits.Job.

@@ -147,6 +147,9 @@ type Trigger struct {
 type Committed struct {
 	Attempt    record.Attempt      `json:"attempt"`
 	Checkpoint record.CheckpointID `json:"checkpoint"`
+	// Manifest is set if the message only informs views and state reads. Attempt is then 0, so
+	// workers and earlier releases ignore the message.
+	Manifest string `json:"manifest,omitempty"`
 }
 
 // Flush says that a bounded run has read its input, so the worker stops its wall-clock timers. Unless

@@ -269,5 +269,8 @@ func (u *Upgrade) stillFrom(ctx context.Context) error {
 func (u *Upgrade) Await(ctx context.Context, progress Progress) (err error) {
 	nothingElse := func(context.Context) (string, error) { return "", nil }
 	u.Committed, err = u.job.await(ctx, goal{u.To, u.job.instancesAfter(u.Instances)}, nothingElse, progress)
+	if err == nil {
+		u.job.awaitViews(ctx, progress)
+	}
 	return err
 }

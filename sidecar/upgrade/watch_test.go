@@ -102,3 +102,26 @@ func TestAnUpgradeThatNeverBeganIsNotResumedForever(t *testing.T) {
 		}
 	}
 }
+
+func TestAnUpgradeWaitsForViewsAndOnlyWarns(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		with := func(state admin.ViewState, loaded float64) admin.Status {
+			s := clusterOf(1, "a/new/v1")
+			s.Views = []admin.View{{Instance: "a", Name: "v", Declared: true, State: state, Loaded: loaded}}
+			return s
+		}
+		for end, want := range map[admin.ViewState]string{
+			"ready": "instance a has loaded 50% of view v", "loading": "warning: the wait", "failed": "warning: a view",
+		} {
+			j, absent := &Job{}, with("absent", 0)
+			j.Addresses = append(j.Addresses, replies(absent, absent, clusterOf(0), with("loading", 0.5), with(end, 1)))
+			u := &Upgrade{To: checkpoint.Release{Revision: "new"}, Instances: 1, job: j}
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			var last string
+			if err := u.Await(ctx, func(line string) { last = line }); err != nil || !strings.HasPrefix(last, want) {
+				t.Errorf("with a view that ends as %s: %v after %q", end, err, last)
+			}
+			cancel()
+		}
+	})
+}

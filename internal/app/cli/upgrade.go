@@ -25,8 +25,9 @@ func newUpgrade() *cobra.Command {
 		Use:   "upgrade FILE [-- COMMAND...]",
 		Short: "Check a new pipeline or binary, take a savepoint, and watch the roll",
 		Long: `Checks FILE against the state of the running job, takes a savepoint, and records it as the way back. It then runs COMMAND,
-or asks you to start the roll, and waits until every instance has the new release and a checkpoint is committed. Weir does not
-restart instances itself. The exit status is 3, and nothing is changed, if the job would refuse FILE.
+or asks you to start the roll, and waits until every instance has the new release and a checkpoint is committed. It then waits
+for the declared views to load, and only warns if --timeout ends that. Weir does not restart instances itself.
+The exit status is 3, and nothing is changed, if the job would refuse FILE.
 
 If FILE is the pipeline that the job runs, the upgrade is to the version of this binary. After an interruption, run the same
 command again: it keeps the first savepoint.`,

@@ -102,6 +102,9 @@ type Status struct {
 	// Deliveries are the partitions of the sinks that deliver.
 	Deliveries []Delivery `json:"deliveries,omitempty"`
 
+	// Views are those of all instances that are declared or have been read.
+	Views []View `json:"views,omitempty"`
+
 	// Inputs shows how long Kafka retains the input that a restore would read again. Only the
 	// coordinator checks that, about once a minute.
 	Inputs []InputRisk `json:"inputs,omitempty"`
@@ -238,6 +241,7 @@ func (s *Status) AddShare(of *Status) {
 	s.Sources, s.Subtasks = append(s.Sources, of.Sources...), append(s.Subtasks, of.Subtasks...)
 	s.Channels, s.States = append(s.Channels, of.Channels...), append(s.States, of.States...)
 	s.Deliveries = append(s.Deliveries, of.Deliveries...)
+	s.Views = append(s.Views, of.Views...)
 	s.addWarnings(of.Warnings)
 	s.addRedactions(of.Redactions)
 	s.addRecent(of)
@@ -319,6 +323,7 @@ func (s *Status) Within(job *Status) Status {
 	if all.Graph == nil { // a coordinator of an earlier release passes neither on
 		all.Graph, all.Loads = s.Graph, s.Loads
 	}
+	all.Views = withOwnViews(job.Views, s)
 	all.addWarnings(s.Warnings)
 	all.addRedactions(s.Redactions)
 	all.addDisks(s.Disks)

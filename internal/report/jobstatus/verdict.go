@@ -43,6 +43,7 @@ const (
 	VerdictDropping           VerdictKind = "dropping_records"
 	VerdictWatermarkBehind    VerdictKind = "watermark_behind"
 	VerdictDiskLow            VerdictKind = "disk_low"
+	VerdictViewStale          VerdictKind = "view_stale"
 	VerdictRetrying           VerdictKind = "retrying"
 	VerdictAwaitingCommit     VerdictKind = "awaiting_commit"
 	VerdictWarning            VerdictKind = "warning"
@@ -67,6 +68,7 @@ func healthChecks() []healthCheck {
 		{VerdictDropping, droppedRecords},
 		{VerdictWatermarkBehind, driftingWatermark},
 		{VerdictDiskLow, lowDisk},
+		{VerdictViewStale, staleView},
 		{VerdictAwaitingCommit, awaitedCommit},
 	}
 }

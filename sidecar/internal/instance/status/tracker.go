@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/internal/report/redact"
@@ -40,6 +39,7 @@ type Deployment interface {
 
 // Tracker holds what an instance knows about itself. Any goroutine may use it.
 type Tracker struct {
+	Commits
 	// Files lists the files of sources that this instance refuses while it coordinates.
 	Files tablefiles.Problems
 
@@ -63,8 +63,6 @@ type Tracker struct {
 		reason     string
 		// cause is the error that reason quotes, or nil.
 		cause error
-		// committed is the last checkpoint that this instance has committed or was notified of.
-		committed checkpoint.Ref
 		// shown is the last commit of the previous attempt. The status shows it until this instance
 		// coordinates again or follows another coordinator.
 		shown *jobstatus.Committed
@@ -179,23 +177,6 @@ func (t *Tracker) Assignment() []string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	return t.mu.assignment
-}
-
-// NoteCommit records a committed checkpoint unless a later one is known. Notifications from
-// garbage collection arrive some time after the commit.
-func (t *Tracker) NoteCommit(ref checkpoint.Ref) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	if ref.Checkpoint >= t.mu.committed.Checkpoint {
-		t.mu.committed = ref
-	}
-}
-
-// LastCommit returns the latest checkpoint that was passed to NoteCommit.
-func (t *Tracker) LastCommit() checkpoint.Ref {
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	return t.mu.committed
 }
 
 // NoteInFlight records the in-flight data of a checkpoint that all subtasks have acknowledged.

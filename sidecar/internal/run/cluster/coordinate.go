@@ -183,7 +183,10 @@ func memberStatuses(all []*remote, workers []worker.Worker) []memberStatus {
 
 // ShareStatus sends the status of the job to the other instances, in the background, until done is
 // closed.
-func (c *Node) ShareStatus(done <-chan struct{}) { go c.sendStatus(done) }
+func (c *Node) ShareStatus(done <-chan struct{}) {
+	go c.sendStatus(done)
+	go c.announceCommits(done)
+}
 
 // sendStatus lets the other instances see the job, until done is closed.
 func (c *Node) sendStatus(done <-chan struct{}) {

@@ -17,6 +17,7 @@ import (
 func (f *follower) handle(
 	ctx context.Context, cancel context.CancelCauseFunc, conn *control.Conn, m control.Message,
 ) error {
+	f.node.noteAnnouncement(m)
 	t := f.current()
 	if !m.Concerns(t.number()) {
 		return nil

@@ -366,10 +366,11 @@ func (m *remote) fill(s *jobstatus.Status) {
 	s.AddShare(&m.mu.view)
 }
 
-// fillServices adds the services of a spare, which have only outages, to the status of the job.
-func (m *remote) fillServices(s *jobstatus.Status) {
+// fillSpare adds the views of a spare and the outages of its services to the status of the job.
+func (m *remote) fillSpare(s *jobstatus.Status) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	s.Views = append(s.Views, m.mu.view.Views...)
 	if len(m.mu.view.Subtasks) > 0 {
 		return // the view is of an earlier attempt
 	}

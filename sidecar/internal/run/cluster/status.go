@@ -62,7 +62,7 @@ func (c *Node) fillOthers(s *jobstatus.Status, members []jobstatus.Member) {
 		spare.TakesOver = c.takesOver(m, all)
 		m.fillPreload(&spare)
 		s.Members = append(s.Members, spare)
-		m.fillServices(s)
+		m.fillSpare(s)
 	}
 	c.fillOutages(s.Members, all)
 	c.fillAbsent(s)

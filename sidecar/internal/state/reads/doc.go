@@ -6,7 +6,7 @@
 //
 // # Goroutines
 //
-// The first lookup starts a follower (follower.go). It polls for a later commit, preloads that
+// The first lookup starts a follower (follower.go). It waits for a later commit, preloads that
 // checkpoint into the cache, and only then makes it the current one. A lookup uses the checkpoint
 // that is current when it begins, so it does not wait for new files. One more goroutine for each
 // replaced checkpoint closes that after its last lookup. Without lookups the follower ends and frees

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/view"
@@ -16,9 +15,9 @@ import (
 )
 
 const (
-	// pollInterval is the pause between two checks for a later commit, and retryInterval the pause
-	// after a failure of the checkpoint store.
-	pollInterval, retryInterval = 50 * time.Millisecond, 500 * time.Millisecond
+	// recheckInterval is the longest wait for the announcement of a commit. An instance that has handed
+	// over gets none. retryInterval is the pause after a failure of the checkpoint store.
+	recheckInterval, retryInterval = 250 * time.Millisecond, 500 * time.Millisecond
 	// idleAfter is the time without lookups after which the follower ends.
 	idleAfter = 5 * time.Minute
 	// preloadTimeout limits how long lookups stay with a checkpoint while a later one is preloaded.
@@ -53,14 +52,18 @@ type follower struct {
 func (r *Reader) follow() {
 	f := &follower{Reader: r, cache: lookup.NewCache(r.ctx, r.catalog, CacheBytes(r.settings), r.settings.Logger)}
 	for !r.retire() {
-		pause, began := pollInterval, time.Now()
+		announced, pause, began := r.nextCommit(), recheckInterval, time.Now()
 		if err := f.advance(); err != nil {
 			r.fail(err, began)
 			if failure.OfStoreServer(err) && !errors.Is(err, checkpoint.ErrNotFound) {
-				pause = retryInterval
+				announced, pause = nil, retryInterval
 			}
 		}
-		_ = sleep.For(r.ctx, pause) // retire sees the end of ctx
+		select {
+		case <-announced:
+		case <-time.After(pause):
+		case <-r.ctx.Done():
+		}
 	}
 	f.replace(nil)
 	f.closing.Wait()

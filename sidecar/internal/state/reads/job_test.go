@@ -17,6 +17,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/instance/status"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/invoke"
@@ -39,8 +40,9 @@ type job struct {
 	stored   map[string][]verb.Entry
 	last     *checkpoint.Manifest
 	// known is the commit that the reader is told of.
-	known  atomic.Pointer[checkpoint.Ref]
-	reader *Reader
+	known   atomic.Pointer[checkpoint.Ref]
+	commits status.Commits
+	reader  *Reader
 }
 
 func must(t *testing.T, err error) {
@@ -84,9 +86,17 @@ func newJob(t *testing.T, backend statestore.Backend, pipeline string) *job {
 			return *ref, nil
 		}
 		return checkpoint.Ref{}, failure.ErrNoCheckpoint
-	})
+	}, j.commits.NextCommit)
 	t.Cleanup(j.reader.Close)
 	return j
+}
+
+// announce tells the reader of a commit. ref may be nil or go back, as after a change of the coordinator.
+func (j *job) announce(ref *checkpoint.Ref) {
+	j.known.Store(ref)
+	if ref != nil {
+		j.commits.NoteCommit(*ref)
+	}
 }
 
 func (j *job) add(topic, key, value string, after time.Duration) {

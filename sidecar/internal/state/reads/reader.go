@@ -21,7 +21,8 @@ type Reader struct {
 	settings *settings.Settings
 	catalog  *checkpoint.Catalog
 	// committed returns the last commit that the instance knows of, or failure.ErrNoCheckpoint.
-	committed func() (checkpoint.Ref, error)
+	committed  func() (checkpoint.Ref, error)
+	nextCommit func() <-chan struct{}
 	// ctx ends at Close.
 	ctx       context.Context //nolint:containedctx // followers outlive the lookups that start them
 	cancel    context.CancelFunc
@@ -50,9 +51,13 @@ type opened struct {
 }
 
 // New returns a Reader that uses no memory or goroutine until its first lookup. committed returns
-// the last commit that the instance knows of, or failure.ErrNoCheckpoint.
-func New(s *settings.Settings, catalog *checkpoint.Catalog, committed func() (checkpoint.Ref, error)) *Reader {
-	r := &Reader{settings: s, catalog: catalog, committed: committed}
+// the last commit that the instance knows of, or failure.ErrNoCheckpoint. nextCommit is that of
+// status.Commits.
+func New(
+	s *settings.Settings, catalog *checkpoint.Catalog,
+	committed func() (checkpoint.Ref, error), nextCommit func() <-chan struct{},
+) *Reader {
+	r := &Reader{settings: s, catalog: catalog, committed: committed, nextCommit: nextCommit}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
 	r.mu.changed = make(chan struct{})
 	return r

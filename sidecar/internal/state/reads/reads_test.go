@@ -70,11 +70,11 @@ func TestReadsFollowCommitsAndNeverGoBack(t *testing.T) {
 			pause time.Duration
 			want  int
 		}{
-			{first, time.Second, 1}, {second, time.Second, 2}, {first, time.Second, 2}, {nil, time.Minute, 2},
+			{first, time.Millisecond, 1}, {second, time.Millisecond, 2}, {first, time.Second, 2}, {nil, time.Minute, 2},
 			{first, 2 * idleAfter, 2},
 			{third, 2 * idleAfter, 3},
 		} {
-			j.known.Store(step.known)
+			j.announce(step.known)
 			time.Sleep(step.pause)
 			if j.following() != (step.pause < idleAfter) {
 				t.Errorf("after %s without a read, a follower runs: %v", step.pause, j.following())
@@ -89,14 +89,14 @@ func TestReadsFollowCommitsAndNeverGoBack(t *testing.T) {
 func TestACollectedCheckpoint(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		j := newJob(t, statestore.FS, counting)
-		j.known.Store(j.count())
+		j.announce(j.count())
 		j.refuses(admin.UnknownOperator, "did you mean count?", "cuont", "a") // opens the checkpoint, and none of its files
 		second := j.count()
 		_, err := j.catalog.Collect(t.Context(),
 			checkpoint.Retention{Keep: 1, Committed: second.Checkpoint, Run: j.run}, time.Now())
 		must(t, err)
 		j.refuses(admin.Unavailable, "retry", "count", "a")
-		time.AfterFunc(time.Second, func() { j.known.Store(second) })
+		time.AfterFunc(time.Second, func() { j.announce(second) })
 		j.shows(2)
 	})
 }
@@ -104,16 +104,16 @@ func TestACollectedCheckpoint(t *testing.T) {
 func TestReadsStopWhileALaterCheckpointCannotBeOpened(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		j := newJob(t, statestore.FS, counting)
-		j.known.Store(j.count())
+		j.announce(j.count())
 		j.shows(1)
 		lost := j.count()
 		must(t, os.Remove(filepath.Join(j.dir, lost.Location)))
-		j.known.Store(lost)
+		j.announce(lost)
 		time.Sleep(maxWait / 2)
 		j.shows(1)
 		time.Sleep(maxWait)
 		j.refuses(admin.Unavailable, lost.Location, "count", "a")
-		j.known.Store(j.count())
+		j.announce(j.count())
 		time.Sleep(time.Second)
 		j.shows(3)
 	})
@@ -123,7 +123,7 @@ func TestRepliesToSeveralKeys(t *testing.T) {
 	j := newJob(t, statestore.FS, counting)
 	j.add("in", "\xff\x00/", "x", 0)
 	j.add("in", "large", strings.Repeat("x", 100<<10), 0)
-	j.known.Store(j.count())
+	j.announce(j.count())
 	text, err := j.reader.LookupKeys(t.Context(), "count", []string{"a", "none", "\xff\x00/", "a"})
 	head := fmt.Sprintf(`{"checkpoint":1,"taken":%q,"operator":"count",`, j.last.Created.UTC().Format(time.RFC3339Nano))
 	a, binary := head+`"key":"a","value":{"n":1}}`, head+`"key_base64":"/wAv","value":{"n":1}}`
@@ -175,7 +175,7 @@ func TestEveryKindOfState(t *testing.T) {
 		j.add([]string{"orders", "orders", "payments"}[i%3], "", value, at)
 		j.add("shops", keys[i%shops], value, at)
 		if i%25 == 24 && i > 100 {
-			j.known.Store(j.prepare())
+			j.announce(j.prepare())
 		}
 	}
 	v, err := view.OfCheckpoint(j.last, j.catalog, j.settings.Graph, j.settings.Logger)

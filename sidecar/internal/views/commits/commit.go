@@ -21,6 +21,8 @@ type Commit struct {
 	checkpoint.Manifest
 	// Epoch names the ledger. Checkpoints of one epoch never go back.
 	Epoch string
+	// Learned is when the instance read the manifest.
+	Learned time.Time
 	// recomputed are the sinks whose rows an edit is writing again.
 	recomputed []backfill.Sink
 	// confirmed is the last moment at which the job had nothing newer, in Unix milliseconds.
@@ -29,7 +31,7 @@ type Commit struct {
 
 // newCommit takes the previous commit, which may be nil.
 func newCommit(m *checkpoint.Manifest, ledger string, previous *Commit) (*Commit, error) {
-	c := &Commit{Manifest: *m}
+	c := &Commit{Manifest: *m, Learned: time.Now()}
 	c.States = nil
 	c.Epoch = digest.Of(fmt.Append(nil, m.Job, c.topicID(ledger)))[:12]
 	c.confirm(m.Created)

@@ -9,18 +9,17 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/base/backoff"
-	"github.com/weirstream/weir/internal/base/sleep"
 )
 
 const (
-	// The pauses between two calls of each method of Job.
-	notifiedPoll = 20 * time.Millisecond
+	// The pauses between two calls of Job.Reported and of Job.Ledger.
 	reportedPoll = 500 * time.Millisecond
 	ledgerPoll   = time.Second
-	// urgentPoll replaces ledgerPoll while a read waits.
-	urgentPoll = 100 * time.Millisecond
+	// detachedPoll replaces ledgerPoll if the job announces nothing to the instance.
+	detachedPoll = 100 * time.Millisecond
 	// staleAfter is the age from which the instance may have lost its coordinator.
 	staleAfter     = 2 * time.Second
+	minRetry       = 20 * time.Millisecond
 	maxRetry       = 2 * time.Second
 	requestTimeout = 10 * time.Second
 )
@@ -31,11 +30,14 @@ var ErrNone = errors.New("this instance knows no committed checkpoint yet")
 // Job tells which checkpoints are committed. A stored manifest does not prove that. The methods
 // return the zero Ref if they know no commit, and one goroutine calls them.
 type Job interface {
+	// NextCommit returns a channel that is closed when the result of Notified changes. It returns nil
+	// once the instance has left the job.
+	NextCommit() <-chan struct{}
 	// Notified returns the last commit that the coordinator has announced. It is cheap.
 	Notified() checkpoint.Ref
 	// Reported returns the commit in the job's status, and when the job last had nothing newer.
 	Reported() (checkpoint.Ref, time.Time)
-	// Ledger asks Kafka. The other methods are called only after it has succeeded once.
+	// Ledger asks Kafka. Notified and Reported are called only after it has succeeded once.
 	Ledger(context.Context) (checkpoint.Ref, error)
 	Manifest(context.Context, checkpoint.Ref) (*checkpoint.Manifest, error)
 }
@@ -51,10 +53,9 @@ type State struct {
 
 // Watcher follows the commits of a job. It skips those that are replaced before it sees them.
 type Watcher struct {
-	job     Job
-	ledger  string
-	state   atomic.Pointer[State]
-	waiters atomic.Int64
+	job    Job
+	ledger string
+	state  atomic.Pointer[State]
 	// Run owns the times of the last successful calls of Job.Ledger and Job.Reported.
 	ledgerAt, reportedAt time.Time
 }
@@ -69,24 +70,27 @@ func NewWatcher(job Job, ledger string) *Watcher {
 // State returns the current state. Any goroutine may call it.
 func (w *Watcher) State() *State { return w.state.Load() }
 
-// Hurry polls the ledger until its result is called. The notification of a worker can take a second.
-func (w *Watcher) Hurry() (stop func()) {
-	w.waiters.Add(1)
-	return func() { w.waiters.Add(-1) }
-}
-
-// Run polls until ctx ends.
+// Run follows the announcements until ctx ends. Between them, it reads from the status whether the job is
+// idle, and from the ledger whether the instance is cut off.
 func (w *Watcher) Run(ctx context.Context) {
-	retry := backoff.Delay{Min: notifiedPoll, Max: maxRetry}
+	retry := backoff.Delay{Min: minRetry, Max: maxRetry}
 	for ctx.Err() == nil {
-		pause := notifiedPoll
-		if err := w.poll(ctx); err != nil {
+		announced, pause := w.job.NextCommit(), reportedPoll
+		if announced == nil {
+			pause = detachedPoll
+		}
+		if err := w.refresh(ctx, announced == nil); err != nil {
 			w.publish(w.State().Commit, err)
 			pause = retry.Next()
 		} else {
 			retry.Reset()
 		}
-		_ = sleep.For(ctx, pause) // the loop sees the end of ctx
+
+		select {
+		case <-announced:
+		case <-time.After(pause):
+		case <-ctx.Done():
+		}
 	}
 }
 
@@ -94,9 +98,9 @@ func (w *Watcher) publish(c *Commit, err error) {
 	close(w.state.Swap(&State{Commit: c, Err: err, Outdated: make(chan struct{})}).Outdated)
 }
 
-// poll begins with the ledger, so that a restarted instance never serves an earlier checkpoint.
-func (w *Watcher) poll(ctx context.Context) error {
-	if w.ledgerAt.IsZero() {
+// refresh begins with the ledger, so that a restarted instance never serves an earlier checkpoint.
+func (w *Watcher) refresh(ctx context.Context, detached bool) error {
+	if detached || w.ledgerAt.IsZero() {
 		return w.pollLedger(ctx)
 	}
 
@@ -106,10 +110,10 @@ func (w *Watcher) poll(ctx context.Context) error {
 	}
 	since, c := time.Since(w.ledgerAt), w.State().Commit
 	stale := c == nil || c.Age() > staleAfter
-	if stale && since >= ledgerPoll || (err != nil || w.waiters.Load() > 0) && since >= urgentPoll {
+	if stale && since >= ledgerPoll || err != nil {
 		return w.pollLedger(ctx)
 	}
-	return err
+	return nil
 }
 
 func (w *Watcher) pollStatus(ctx context.Context) error {

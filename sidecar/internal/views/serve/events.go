@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"net/http"
 	"time"
-)
 
-const eventStream = "text/event-stream"
+	"github.com/weirstream/weir/internal/formats/viewhttp"
+)
 
 // heartbeat is the longest silence on a stream, so that proxies and clients keep it open.
 const heartbeat = 10 * time.Second
@@ -22,7 +22,7 @@ type events struct {
 
 // openEvents begins a response that ends with ctx or serving. The handler must call end.
 func openEvents(ctx, serving context.Context, w http.ResponseWriter) (e *events, end func()) {
-	setContentType(w, eventStream)
+	setContentType(w, viewhttp.EventStream)
 	w.Header().Set("X-Accel-Buffering", "no") // for nginx
 	w.Header().Set("Connection", "close")
 
@@ -34,7 +34,7 @@ func openEvents(ctx, serving context.Context, w http.ResponseWriter) (e *events,
 		e.cancel()
 		setDeadline(w, time.Second) // a client that does not read must not delay the shutdown
 	})
-	e.write("retry: 1000\n\n")
+	e.write(viewhttp.Reconnect)
 	return e, func() {
 		if !stop() {
 			<-interrupted

@@ -20,6 +20,7 @@ import (
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/formats/viewdef"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/status"
 	"github.com/weirstream/weir/sidecar/internal/views/index"
 	"github.com/weirstream/weir/tests/kafkatest"
 )
@@ -104,9 +105,20 @@ type instance struct {
 	job   *job
 	url   string
 	dir   string
-	known atomic.Pointer[checkpoint.Manifest]
+	known knownCommit
 	idle  atomic.Bool
 	loads atomic.Int32
+}
+
+// knownCommit announces each manifest that a test stores.
+type knownCommit struct {
+	atomic.Pointer[checkpoint.Manifest]
+	commits status.Commits
+}
+
+func (k *knownCommit) Store(m *checkpoint.Manifest) {
+	k.Pointer.Store(m)
+	k.commits.NoteCommit(checkpoint.Ref{Checkpoint: m.Checkpoint})
 }
 
 type directory string
@@ -148,6 +160,8 @@ func (j *job) instance(edits ...func(*Options)) *instance {
 	})
 	return in
 }
+
+func (in *instance) NextCommit() <-chan struct{} { return in.known.commits.NextCommit() }
 
 func (in *instance) Notified() checkpoint.Ref {
 	if m := in.known.Load(); m != nil {

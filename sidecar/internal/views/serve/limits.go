@@ -2,7 +2,10 @@ package serve
 
 import (
 	"context"
+	"fmt"
 	"time"
+
+	"golang.org/x/sync/semaphore"
 )
 
 // The limits of one request.
@@ -20,8 +23,15 @@ const (
 
 // The limits of an instance.
 const (
-	// Streams and waits leave some of the server's connections to other reads.
-	maxStreams, maxWaits = 64, 96
+	// The limits of streams and of waiting reads are within these bounds.
+	leastStreams, leastWaits, mostHeld = 64, 96, 10_000
+	// heldBytes is the memory of a stream or a waiting read, with its connection. Each key or offset of
+	// the request adds keyOverhead.
+	heldBytes, keyOverhead = 48 << 10, 128
+	// Streams may take these parts of the memory and of the open files, and so may waiting reads.
+	memoryShare, fileShare = 8, 6
+	// maxLargeEvents bounds the memory of the events above smallEvent that clients have yet to receive.
+	maxLargeEvents, smallEvent = 64, 4 << 10
 	// maxReplies bounds the memory of replies with several rows. Another one waits for replyWait.
 	maxReplies = 16
 	replyWait  = 5 * time.Second
@@ -29,33 +39,55 @@ const (
 	maxScans = 1
 )
 
-// slots is a semaphore.
-type slots chan struct{}
+// limits has the semaphores of a Server.
+type limits struct {
+	maxStreams, maxWaits                        int64
+	streams, waits, replies, scans, largeEvents *semaphore.Weighted
+}
 
-func (s slots) tryTake() bool {
-	select {
-	case s <- struct{}{}:
-		return true
-	default:
-		return false
+func newLimits(memory int64, files int) limits {
+	held := int64(mostHeld)
+	if memory > 0 {
+		held = min(held, memory/memoryShare/heldBytes)
+	}
+	if files > 0 {
+		held = min(held, int64(files/fileShare))
+	}
+
+	streams, waits := max(held, leastStreams), max(held, leastWaits)
+	return limits{
+		maxStreams: streams, streams: semaphore.NewWeighted(streams), maxWaits: waits, waits: semaphore.NewWeighted(waits),
+		replies: semaphore.NewWeighted(maxReplies), scans: semaphore.NewWeighted(maxScans),
+		largeEvents: semaphore.NewWeighted(maxLargeEvents),
 	}
 }
 
-func (s slots) take(ctx context.Context) error {
-	select {
-	case s <- struct{}{}:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
+// MaxHeld returns the number of connections that streams and waiting reads may hold.
+func (s *Server) MaxHeld() int {
+	if len(s.views) == 0 {
+		return 0
 	}
+	return int(s.maxStreams + s.maxWaits)
 }
 
-func (s slots) free() { <-s }
+// weightOf returns the number of waiting reads that a request counts as.
+func (l *limits) weightOf(q *request) int64 {
+	return min(1+int64(q.bytes/heldBytes), l.maxWaits/leastWaits)
+}
+
+// limitReached describes a limit of streams or of waiting reads, with its remedy.
+func limitReached(limit int64, what string) string {
+	remedy := "add instances"
+	if limit < mostHeld {
+		remedy += ", or raise memory.limit and the limit of open files"
+	}
+	return fmt.Sprintf("the instance has reached its limit of %d %s; %s", limit, what, remedy)
+}
 
 func (s *Server) takeReplySlot(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, replyWait)
 	defer cancel()
-	if s.replies.take(ctx) != nil {
+	if s.replies.Acquire(ctx, 1) != nil {
 		return refuse(busy, "%d replies with several rows are under way, which is the limit; retry the request", maxReplies)
 	}
 	return nil

@@ -34,7 +34,7 @@ func (s *Server) get(w http.ResponseWriter, q *request, segments []string) error
 		return err
 	}
 	body := appendValue(append(a.head(), `,"row":`...), row)
-	send(w, http.StatusOK, append(body, '}'))
+	send(w, append(body, '}'))
 	return nil
 }
 
@@ -56,7 +56,7 @@ func (s *Server) getMany(w http.ResponseWriter, q *request) error {
 		if err := s.takeReplySlot(q.Context()); err != nil {
 			return err
 		}
-		defer s.replies.free()
+		defer s.replies.Release(1)
 	}
 
 	rows, bytes := make([][]byte, len(keys)), 0
@@ -78,6 +78,7 @@ func (q *request) readKeys() (keys []query.Key, err error) {
 	if len(text) > maxBodyBytes {
 		return nil, refuse(tooLarge, "the body exceeds %d MiB; ask for fewer keys", maxBodyBytes>>20)
 	}
+	q.bytes += len(text)
 	var body map[string]json.RawMessage
 	if err != nil || json.Unmarshal(text, &body) != nil || len(body) != 1 || !isArray(body["keys"]) {
 		return nil, refuse(badRequest, `expected a body such as {"keys":["a","b"]}, or {"keys":[["a",1]]} for two columns`)
@@ -92,6 +93,7 @@ func (q *request) readKeys() (keys []query.Key, err error) {
 			return refuse(badRequest, "keys[%d]: %v", len(keys), err)
 		}
 		keys = append(keys, key)
+		q.bytes += keyOverhead
 		return nil
 	})
 	return keys, err
@@ -134,7 +136,7 @@ func (s *Server) list(w http.ResponseWriter, q *request) error {
 	if err := s.takeReplySlot(q.Context()); err != nil {
 		return err
 	}
-	defer s.replies.free()
+	defer s.replies.Release(1)
 	page, err := a.Rows.List(plan, from.Start, index.Limits{Rows: int(limit), Scanned: maxScanned, Bytes: maxReplyBytes})
 	if err != nil {
 		return err
@@ -155,5 +157,5 @@ func (q *request) pageScope(plan *query.Plan) string {
 func sendRows(w http.ResponseWriter, a answer, rows [][]byte, next string) {
 	body := appendArray(append(a.head(), `,"rows":`...), rows)
 	body = appendString(body, "next", next)
-	send(w, http.StatusOK, append(body, '}'))
+	send(w, append(body, '}'))
 }

@@ -108,16 +108,19 @@ func TestAReadWaitsForASettledCheckpoint(t *testing.T) {
 	in.expect("/v/a?after=orders:0:1&timeout=1ms", 200, "unfinished work")
 
 	var readers sync.WaitGroup
-	for range maxWaits {
+	refused := make(chan string, mostHeld+1)
+	for range mostHeld + 1 {
 		readers.Go(func() {
 			_, text := in.call("/v/a?after=in:0:1&timeout=1m")
-			if !strings.Contains(text, `"n":2`) || strings.Contains(text, "incomplete") {
+			if strings.Contains(text, `"reason":"busy"`) {
+				refused <- text
+			} else if !strings.Contains(text, `"n":2`) || strings.Contains(text, "incomplete") {
 				t.Errorf("a read after the write gives %s", text)
 			}
 		})
 	}
 	j.kafka.Until("all reads wait", func(context.Context) error {
-		if len(in.waits) < maxWaits {
+		if len(refused) == 0 {
 			return errors.New("some do not")
 		}
 		return nil
@@ -126,6 +129,9 @@ func TestAReadWaitsForASettledCheckpoint(t *testing.T) {
 	in.expect("/v/a", 200, `"n":1`)
 	in.known.Store(j.commit(row{ID: "a", N: 2}))
 	readers.Wait()
+	if len(refused) != 1 {
+		t.Errorf("%d reads were refused, want only the one beyond the limit", len(refused))
+	}
 }
 
 func TestTheViewOfAnIdleJobStaysYoung(t *testing.T) {

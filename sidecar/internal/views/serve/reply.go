@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/formats/viewhttp"
 	"github.com/weirstream/weir/sidecar/internal/views/follow"
 )
 
@@ -56,7 +57,7 @@ func refuse(why reason, format string, args ...any) error {
 	return &refusalError{why, fmt.Sprintf(format, args...)}
 }
 
-func sendError(w http.ResponseWriter, err error) {
+func sendError(w http.ResponseWriter, r *http.Request, err error) {
 	refusal, ok := errors.AsType[*refusalError](err)
 	if !ok {
 		refusal = &refusalError{unavailable, err.Error()}
@@ -64,17 +65,25 @@ func sendError(w http.ResponseWriter, err error) {
 	if refusal.Reason.status() == http.StatusServiceUnavailable {
 		w.Header().Set("Retry-After", "1")
 	}
-	sendJSON(w, refusal.Reason.status(), refusal)
+	if viewhttp.FailsOver(r) {
+		w.Header().Set("Connection", "close") // a new connection can lead to another instance
+	}
+	text, _ := json.Marshal(refusal) // two strings
+	status, kind, body := viewhttp.Refusal(r, refusal.Reason.status(), text)
+	respond(w, status, kind, body)
 }
 
-func sendJSON(w http.ResponseWriter, status int, body any) {
+func sendJSON(w http.ResponseWriter, body any) {
 	text, _ := json.Marshal(body) // strings and finite numbers
-	send(w, status, text)
+	send(w, text)
 }
 
-func send(w http.ResponseWriter, status int, body []byte) {
-	body = append(body, '\n')
-	setContentType(w, "application/json")
+func send(w http.ResponseWriter, body []byte) {
+	respond(w, http.StatusOK, "application/json", append(body, '\n'))
+}
+
+func respond(w http.ResponseWriter, status int, kind string, body []byte) {
+	setContentType(w, kind)
 	w.Header().Set("Content-Length", strconv.Itoa(len(body)))
 	setDeadline(w, writeTimeout) // a wait may have used up the server's deadline
 	w.WriteHeader(status)

@@ -23,6 +23,8 @@ type request struct {
 	floors  []floor
 	offsets []inputOffset
 	timeout time.Duration
+	// bytes estimates the memory of the parameters and the keys.
+	bytes int
 }
 
 // floor is the least checkpoint that a client accepts. An empty epoch matches every epoch.
@@ -41,6 +43,7 @@ func parseRequest(r *http.Request, v *view) (*request, error) {
 	if err := q.takeOffsets(); err != nil {
 		return nil, err
 	}
+	q.bytes = len(r.RequestURI) + len(q.offsets)*keyOverhead
 	for name, values := range parameters {
 		if len(values) > 1 {
 			return nil, refuse(badRequest, "the parameter %.80q is repeated; only after may be", name)

@@ -18,6 +18,7 @@ import (
 
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/formats/viewdef"
+	"github.com/weirstream/weir/internal/formats/viewhttp"
 	"github.com/weirstream/weir/internal/report/nearest"
 	"github.com/weirstream/weir/sidecar/internal/views/commits"
 	"github.com/weirstream/weir/sidecar/internal/views/follow"
@@ -35,15 +36,18 @@ type Options struct {
 	Views []viewdef.View
 	Job   commits.Job
 	Kafka kafka.Options
+	// Memory is memory.limit, and Files is the limit of open files. Zero means none.
+	Memory int64
+	Files  int
 	// Revisions returns that of follow.Options.
 	Revisions func() []string
 	// Ledger is the name of the job's ledger topic.
-	Ledger                 string
-	ExactlyOnce, Clustered bool
-	CacheBytes             int64
-	NewDirectory           func() (index.Directory, error)
-	Snapshots              follow.Snapshots
-	Logger                 *slog.Logger
+	Ledger       string
+	ExactlyOnce  bool
+	CacheBytes   int64
+	NewDirectory func() (index.Directory, error)
+	Snapshots    follow.Snapshots
+	Logger       *slog.Logger
 }
 
 // Server serves the views of a job. Any goroutine may use it.
@@ -59,7 +63,7 @@ type Server struct {
 	// started counts the views that have a follower.
 	started atomic.Int64
 
-	streams, waits, replies, scans slots
+	limits
 
 	mu struct {
 		sync.Mutex
@@ -72,6 +76,7 @@ type view struct {
 	*follow.View
 	started                  atomic.Bool
 	reads, refusals, streams atomic.Int64
+	touched                  touchedCache
 }
 
 func (v *view) name() string { return v.Schema.View.Name }
@@ -80,8 +85,7 @@ func (v *view) name() string { return v.Schema.View.Name }
 func New(o Options) *Server {
 	s := &Server{
 		opts: o, byName: map[string]*view{}, commits: commits.NewWatcher(o.Job, o.Ledger),
-		streams: make(slots, maxStreams), waits: make(slots, maxWaits), replies: make(slots, maxReplies),
-		scans: make(slots, maxScans),
+		limits: newLimits(o.Memory, o.Files),
 	}
 	s.running, s.stop = context.WithCancel(context.Background())
 	s.serving, s.interrupt = context.WithCancel(s.running)
@@ -160,16 +164,16 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	v := s.byName[segments[0]]
 	switch takesKeys := path != "" && len(segments) == 1; {
 	case r.Method != http.MethodGet && (r.Method != http.MethodPost || !takesKeys):
-		sendError(w, refuse(badRequest, "views are read-only: use GET, or POST %s/VIEW for several keys", root))
+		sendError(w, r, refuse(badRequest, "views are read-only: use GET, or POST %s/VIEW for several keys", root))
 	case path == "":
-		sendJSON(w, http.StatusOK, s.describe())
+		sendJSON(w, s.describe())
 	case v == nil:
-		sendError(w, s.unknownView(segments[0]))
+		sendError(w, r, s.unknownView(segments[0]))
 	default:
 		v.reads.Add(1)
 		if err := s.read(w, r, v, segments[1:]); err != nil {
 			v.refusals.Add(1)
-			sendError(w, err)
+			sendError(w, r, err)
 		}
 	}
 }
@@ -197,7 +201,7 @@ func (s *Server) read(w http.ResponseWriter, r *http.Request, v *view, key []str
 		return s.getMany(w, q)
 	case len(key) > 0:
 		return s.get(w, q, key)
-	case strings.Contains(r.Header.Get("Accept"), eventStream):
+	case viewhttp.WantsStream(r):
 		return s.follow(w, q)
 	}
 	return s.list(w, q)

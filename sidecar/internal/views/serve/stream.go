@@ -19,7 +19,7 @@ type stream struct {
 	*events
 	request *request
 	plan    *query.Plan
-	scans   slots
+	limits  *limits
 	// at describes the client's copy. It is zero if the client has none.
 	at token
 }
@@ -34,10 +34,10 @@ func (s *Server) follow(w http.ResponseWriter, q *request) error {
 	if err != nil {
 		return err
 	}
-	if !s.streams.tryTake() {
-		return refuse(busy, "%d streams are open, which is the limit of an instance; share one among clients", maxStreams)
+	if !s.streams.TryAcquire(1) {
+		return refuse(busy, "%s", limitReached(s.maxStreams, "streams"))
 	}
-	defer s.streams.free()
+	defer s.streams.Release(1)
 	a, err := s.await(q)
 	if err != nil {
 		return err
@@ -47,7 +47,7 @@ func (s *Server) follow(w http.ResponseWriter, q *request) error {
 	defer q.view.streams.Add(-1)
 	e, end := openEvents(q.Context(), s.serving, w)
 	defer end()
-	t := &stream{events: e, request: q, plan: plan, scans: s.scans, at: at}
+	t := &stream{events: e, request: q, plan: plan, limits: &s.limits, at: at}
 	for a.Version != nil {
 		t.advance(a)
 		a.Rows.Release()
@@ -86,55 +86,77 @@ func (t *stream) advance(a answer) {
 		t.reset(a, "start")
 	case t.at.Scope != scope:
 		t.reset(a, "changed")
-	case !t.replay(a.Since(t.at.Position)):
+	case !t.replay(a.Version):
 		t.reset(a, "expired")
 	}
 	t.at = token{floor: a.floor(), Scope: scope, Position: a.Position()}
 	t.sendWithID("checkpoint", t.at.encode(), append(a.head(), '}'))
 }
 
-// replay reports whether all changes were still there.
-func (t *stream) replay(changes *follow.Changes) bool {
-	for chunk := changes.Next(); len(chunk) > 0 && t.open(); chunk = changes.Next() {
-		var list [][]byte
-		for _, c := range chunk {
-			if t.plan.Filter.Matches(c.New) {
-				list = append(list, t.change(c.New, c.New))
-			} else if t.plan.Filter.Matches(c.Old) {
-				list = append(list, t.change(c.Old, nil))
-			}
+// replay sends the changes up to v, and reports whether all were still there.
+func (t *stream) replay(v *follow.Version) bool {
+	changes := *v.Since(t.at.Position)
+	if changes.Expired {
+		return false
+	}
+
+	wanted := t.request.view.touched.candidates(v, t.at.Position, t.plan.Filter)
+	for done := 0; wanted.anyFrom(done) && t.open(); {
+		start, count := changes, 0
+		t.sendChanges(func() [][]byte {
+			changes = start
+			chunk := changes.Next()
+			count = len(chunk)
+			return t.matching(chunk, done, wanted)
+		})
+		if count == 0 {
+			break
 		}
-		t.sendChanges(list)
+		done += count
 	}
 	return !changes.Expired
+}
+
+// matching returns the JSON of the changes that concern the client. first is the number of chunk[0].
+func (t *stream) matching(chunk []follow.Change, first int, wanted candidates) (list [][]byte) {
+	for i, c := range chunk {
+		switch {
+		case !wanted.has(first + i):
+		case t.plan.Filter.Matches(c.New):
+			list = append(list, t.change(c.New, c.New))
+		case t.plan.Filter.Matches(c.Old):
+			list = append(list, t.change(c.Old, nil))
+		}
+	}
+	return list
 }
 
 // reset sends all matching rows.
 func (t *stream) reset(a answer, why string) {
 	t.sendWithID("reset", "", []byte(`{"reason":"`+why+`"}`))
-	var start []byte
-	for t.open() {
-		page, err := t.scan(a, start)
-		if err != nil {
-			t.cancel() // the client's next request gets the error
+	for start, next := []byte(nil), []byte(nil); t.open(); start = next {
+		t.sendChanges(func() [][]byte {
+			page, err := t.scan(a, start)
+			if err != nil {
+				t.cancel() // the client's next request gets the error
+			}
+			for i, row := range page.Rows {
+				page.Rows[i] = t.change(row, row)
+			}
+			next = page.Next
+			return page.Rows
+		})
+		if next == nil {
 			return
 		}
-		for i, row := range page.Rows {
-			page.Rows[i] = t.change(row, row)
-		}
-		t.sendChanges(page.Rows)
-		if page.Next == nil {
-			return
-		}
-		start = page.Next
 	}
 }
 
 func (t *stream) scan(a answer, start []byte) (index.Page, error) {
-	if err := t.scans.take(t.ctx); err != nil {
+	if err := t.limits.scans.Acquire(t.ctx, 1); err != nil {
 		return index.Page{}, err
 	}
-	defer t.scans.free()
+	defer t.limits.scans.Release(1)
 	return a.Rows.List(t.plan, start, index.Limits{Rows: maxRows, Scanned: maxScanned, Bytes: eventBytes})
 }
 
@@ -145,10 +167,30 @@ func (t *stream) change(keyed, row []byte) []byte {
 	return append(b, '}')
 }
 
-func (t *stream) sendChanges(list [][]byte) {
-	if len(list) > 0 {
-		data := appendArray([]byte(`{"changes":`), list)
-		t.send("changes", append(data, '}'))
+// sendChanges sends the result of collect. If a large event must wait for a slot, the stream frees its
+// memory, and calls collect again afterward.
+func (t *stream) sendChanges(collect func() [][]byte) {
+	data := changesEvent(collect())
+	if slots := t.limits.largeEvents; len(data) > smallEvent {
+		if !slots.TryAcquire(1) {
+			if slots.Acquire(t.ctx, 1) != nil {
+				return
+			}
+			data = changesEvent(collect())
+		}
+		defer slots.Release(1)
+	}
+
+	if data != nil {
+		t.send("changes", data)
 	}
 	t.keepAlive()
+}
+
+// changesEvent returns nil for an empty list.
+func changesEvent(list [][]byte) []byte {
+	if len(list) == 0 {
+		return nil
+	}
+	return append(appendArray([]byte(`{"changes":`), list), '}')
 }

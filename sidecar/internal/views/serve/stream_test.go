@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/internal/formats/viewhttp"
 	"github.com/weirstream/weir/record"
 )
 
@@ -36,7 +37,7 @@ func newClient(t *testing.T, filter string) *client {
 func (c *client) connect(in *instance) {
 	c.body.Close()
 	r, _ := http.NewRequest(http.MethodGet, in.url+"/v?"+c.filter, nil)
-	r.Header.Set("Accept", eventStream)
+	r.Header.Set("Accept", viewhttp.EventStream)
 	r.Header.Set("Last-Event-ID", c.id)
 	response, err := (&http.Client{Timeout: 2 * time.Minute}).Do(r)
 	if err != nil {
@@ -158,9 +159,7 @@ func TestASlowClientStartsAgainAndDelaysNobody(t *testing.T) {
 
 	in.Interrupt()
 	in.expect("/v/a?min_checkpoint=9&timeout=1m", 503, "stopping")
-	for range maxStreams { // succeeds once both handlers have returned
-		if err := in.streams.take(t.Context()); err != nil {
-			t.Fatal(err)
-		}
+	if err := in.streams.Acquire(t.Context(), in.maxStreams); err != nil { // waits for both handlers
+		t.Fatal(err)
 	}
 }

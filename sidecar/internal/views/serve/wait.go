@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/formats/viewhttp"
 	"github.com/weirstream/weir/sidecar/internal/views/follow"
 )
 
@@ -14,17 +15,14 @@ func (s *Server) await(q *request) (answer, error) {
 	s.start(q.view)
 	state := q.view.Acquire()
 	a, err := q.accept(state, q.timeout == 0)
-	if err == nil || q.timeout == 0 {
+	if err == nil || q.timeout == 0 || state.Version == nil && viewhttp.FailsOver(q.Request) {
 		return a, err
 	}
-	if !s.waits.tryTake() {
-		return a, refuse(busy, "%v; %d reads are waiting already, which is the limit", err, maxWaits)
+	weight := s.weightOf(q)
+	if !s.waits.TryAcquire(weight) {
+		return a, refuse(busy, "%v; %s", err, limitReached(s.maxWaits, "waiting reads"))
 	}
-	defer s.waits.free()
-	if s.opts.Clustered {
-		stop := s.commits.Hurry()
-		defer stop()
-	}
+	defer s.waits.Release(weight)
 
 	ctx, cancel := context.WithTimeout(q.Context(), q.timeout)
 	defer cancel()
@@ -81,7 +79,7 @@ func (q *request) compare(v *follow.Version, last bool) (lacks, incomplete strin
 	}
 	for _, o := range q.offsets {
 		read, delay := o.passedBy(v.Positions)
-		settled, _ := o.passedBy(v.LastSettled().Positions)
+		settled, _ := o.passedBy(v.LastSettledFor(q.view.Schema.View.Topic).Positions)
 		switch {
 		case !read, !settled && !last && (delay == "" || len(v.InFlight) > 0):
 			return o.describe(v.Positions), ""

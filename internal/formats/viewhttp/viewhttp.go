@@ -1,0 +1,32 @@
+// Package viewhttp has the HTTP conventions that the servers and the clients of views share.
+package viewhttp
+
+import (
+	"fmt"
+	"net/http"
+	"strings"
+)
+
+// EventStream is the media type of server-sent events.
+const EventStream = "text/event-stream"
+
+// Reconnect begins each stream. It makes an EventSource connect again a second after the end.
+const Reconnect = "retry: 1000\n\n"
+
+// FailoverHeader is 1 in the requests of a client that repeats them on another instance.
+const FailoverHeader = "Weir-Failover"
+
+// FailsOver reports whether the client prefers a refusal to a wait for a view that is not loaded.
+func FailsOver(r *http.Request) bool { return r.Header.Get(FailoverHeader) == "1" }
+
+// WantsStream reports whether a request accepts server-sent events.
+func WantsStream(r *http.Request) bool { return strings.Contains(r.Header.Get("Accept"), EventStream) }
+
+// Refusal returns the response for an error, which is one line of JSON. An EventSource never connects
+// again after a status other than 200, so it gets a temporary error as the only event of a stream.
+func Refusal(r *http.Request, status int, text []byte) (sent int, mediaType string, body []byte) {
+	if status == http.StatusServiceUnavailable && WantsStream(r) && !FailsOver(r) {
+		return http.StatusOK, EventStream, fmt.Appendf(nil, Reconnect+"event: refused\ndata: %s\n\n", text)
+	}
+	return status, "application/json", append(text, '\n')
+}

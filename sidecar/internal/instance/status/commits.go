@@ -1,0 +1,50 @@
+package status
+
+import (
+	"sync"
+
+	"github.com/weirstream/weir/checkpoint"
+)
+
+// Commits announces committed checkpoints to the views, the state reads and the peers of an instance.
+// The zero value is ready to use, and any goroutine may use it.
+type Commits struct {
+	mu   sync.Mutex // guards the other fields
+	last checkpoint.Ref
+	// later is nil while nobody waits.
+	later chan struct{}
+}
+
+// NoteCommit records a committed checkpoint unless a later one is known. Notifications from
+// garbage collection arrive some time after the commit.
+func (c *Commits) NoteCommit(ref checkpoint.Ref) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if ref.Checkpoint < c.last.Checkpoint || ref == c.last {
+		return
+	}
+
+	c.last = ref
+	if c.later != nil {
+		close(c.later)
+		c.later = nil
+	}
+}
+
+// LastCommit returns the latest checkpoint that was passed to NoteCommit.
+func (c *Commits) LastCommit() checkpoint.Ref {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.last
+}
+
+// NextCommit returns a channel that is closed when the result of LastCommit changes. Call it before
+// LastCommit.
+func (c *Commits) NextCommit() <-chan struct{} {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.later == nil {
+		c.later = make(chan struct{})
+	}
+	return c.later
+}

@@ -1,0 +1,32 @@
+package cluster
+
+import (
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/sidecar/control"
+)
+
+// announceCommits tells all instances of each commit at once, until done is closed. Their views and state
+// reads need that. The workers' own notification comes with garbage collection, and spares get none.
+func (c *Node) announceCommits(done <-chan struct{}) {
+	for next := c.opts.Status.NextCommit(); ; {
+		select {
+		case <-done:
+			return
+		case <-next:
+		}
+
+		next = c.opts.Status.NextCommit()
+		last := c.opts.Status.LastCommit()
+		all, _ := c.registry.present()
+		for _, m := range all {
+			m.send(control.Message{Committed: &control.Committed{Checkpoint: last.Checkpoint, Manifest: last.Location}})
+		}
+	}
+}
+
+// noteAnnouncement takes a message of announceCommits, and ignores any other.
+func (c *Node) noteAnnouncement(m control.Message) {
+	if m.Committed != nil && m.Committed.Manifest != "" {
+		c.opts.Status.NoteCommit(checkpoint.Ref{Checkpoint: m.Committed.Checkpoint, Location: m.Committed.Manifest})
+	}
+}
