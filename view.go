@@ -24,7 +24,8 @@ func NewView[R any](name string, o ViewOptions) *View[R] { return viewclient.New
 
 type (
 	// ViewOptions has the URL and the Token of a job, an HTTPClient, and a Logger for lost connections.
-	// All are optional. The default URL is http://127.0.0.1:8470.
+	// All are optional. The default URL is http://127.0.0.1:8470. Commas separate the URLs of several
+	// instances, which the client tries in turn.
 	ViewOptions = viewclient.Options
 
 	// Where selects the rows of a view. A name is a column, alone or followed by .gt, .gte, .lt, .lte

@@ -122,11 +122,13 @@ paths:
                 type: string
                 description: >-
                   Server-sent events, whose data x-events describes. Collect reset and changes, and
-                  apply them at checkpoint. Discard them if the connection ends first.
+                  apply them at checkpoint. Discard them if the connection ends first. The event refused
+                  replaces the status 503, unless the request has the header Weir-Failover with the value 1.
               x-events:
                 reset: {$ref: "#/components/schemas/Reset"}
                 changes: {$ref: "#/components/schemas/Changes"}
                 checkpoint: {$ref: "#/components/schemas/AsOf"}
+                refused: {$ref: "#/components/schemas/Error"}
         "400": {$ref: "#/components/responses/Refused"}
         "401": {$ref: "#/components/responses/Refused"}
         "403": {$ref: "#/components/responses/Refused"}

@@ -14,7 +14,10 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"time"
+
+	"github.com/weirstream/weir/internal/formats/viewhttp"
 )
 
 const (
@@ -28,7 +31,8 @@ const (
 
 // Options tell how to reach a job. The zero value is the instance on this host.
 type Options struct {
-	// URL is the instance's http.listen as a URL. The default is http://127.0.0.1:8470.
+	// URL is the instance's http.listen as a URL, or several of them with commas in between. The
+	// default is http://127.0.0.1:8470.
 	URL string
 	// Token is the instance's http.read_token or http.token.
 	Token string
@@ -53,14 +57,19 @@ func (e *Error) Error() string { return e.Message }
 
 // Client sends requests to the routes of a job's views.
 type Client struct {
-	base, token string
-	http        http.Client
+	// bases has the URL of the routes on each instance. A request begins with the index preferred.
+	bases     []string
+	preferred atomic.Int64
+	token     string
+	http      http.Client
 }
 
 // NewClient returns a client that follows no redirects, which could lead the token to another server.
 func NewClient(o Options) *Client {
-	address := strings.TrimSuffix(cmp.Or(o.URL, "http://127.0.0.1:8470"), "/")
-	c := &Client{base: address + "/api/v1/views", token: o.Token, http: *cmp.Or(o.HTTPClient, http.DefaultClient)}
+	c := &Client{token: o.Token, http: *cmp.Or(o.HTTPClient, http.DefaultClient)}
+	for address := range strings.SplitSeq(cmp.Or(o.URL, "http://127.0.0.1:8470"), ",") {
+		c.bases = append(c.bases, strings.TrimSuffix(strings.TrimSpace(address), "/")+"/api/v1/views")
+	}
 	c.http.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 	return c
 }
@@ -88,15 +97,19 @@ func (c *Client) Describe(ctx context.Context) ([]Description, error) {
 
 // request is a GET, or a POST if it has a body.
 type request struct {
-	view  string
-	query url.Values
-	body  []byte
+	base, view string
+	query      url.Values
+	body       []byte
 	// wait is the timeout in query.
 	wait time.Duration
 }
 
 // call decodes the reply to r.
 func (c *Client) call(ctx context.Context, r request, reply any) error {
+	return c.failOver(ctx, r, func(r request) error { return c.callOnce(ctx, r, reply) })
+}
+
+func (c *Client) callOnce(ctx context.Context, r request, reply any) error {
 	ctx, cancel := context.WithTimeout(ctx, r.wait+maxSilence)
 	defer cancel()
 	body, err := c.open(ctx, r, "application/json")
@@ -106,10 +119,10 @@ func (c *Client) call(ctx context.Context, r request, reply any) error {
 	defer body.Close()
 
 	text, err := io.ReadAll(io.LimitReader(body, maxBytes))
-	if err == nil {
-		err = json.Unmarshal(text, reply)
-	}
 	if err != nil {
+		return connectionError{err}
+	}
+	if err := json.Unmarshal(text, reply); err != nil {
 		return fmt.Errorf("the job's reply cannot be read: %w", err)
 	}
 	return nil
@@ -128,6 +141,7 @@ func (c *Client) open(ctx context.Context, r request, mediaType string) (io.Read
 		return nil, err
 	}
 	req.Header.Set("Accept", mediaType)
+	req.Header.Set(viewhttp.FailoverHeader, "1")
 	resp, err := c.http.Do(req)
 	if err != nil {
 		return nil, connectionError{err}
@@ -146,7 +160,7 @@ func (c *Client) open(ctx context.Context, r request, mediaType string) (io.Read
 }
 
 func (c *Client) prepare(ctx context.Context, r request) (*http.Request, error) {
-	method, target := http.MethodGet, c.base
+	method, target := http.MethodGet, r.base
 	if r.body != nil {
 		method = http.MethodPost
 	}

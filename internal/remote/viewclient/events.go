@@ -10,6 +10,8 @@ import (
 	"fmt"
 	"io"
 	"time"
+
+	"github.com/weirstream/weir/internal/formats/viewhttp"
 )
 
 // The names of the server-sent events.
@@ -56,11 +58,19 @@ type stream struct {
 	cancel   context.CancelCauseFunc
 }
 
-func (c *Client) openStream(ctx context.Context, r request) (*stream, error) {
+func (c *Client) openStream(ctx context.Context, r request) (s *stream, err error) {
+	err = c.failOver(ctx, r, func(r request) (err error) {
+		s, err = c.openStreamOnce(ctx, r)
+		return err
+	})
+	return s, err
+}
+
+func (c *Client) openStreamOnce(ctx context.Context, r request) (*stream, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	watchdog := time.AfterFunc(maxSilence, func() { cancel(fmt.Errorf("no data for %s", maxSilence)) })
 	defer watchdog.Stop()
-	body, err := c.open(ctx, r, "text/event-stream")
+	body, err := c.open(ctx, r, viewhttp.EventStream)
 	if err != nil {
 		cancel(nil)
 		return nil, err

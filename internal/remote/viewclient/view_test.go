@@ -91,6 +91,21 @@ func TestGet(t *testing.T) {
 	}
 }
 
+func TestAReadTriesOtherInstances(t *testing.T) {
+	broken := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		panic(http.ErrAbortHandler)
+	}))
+	defer broken.Close()
+	working := strings.TrimSuffix(scripted(t, "failover").client.bases[0], "/api/v1/views")
+	v := NewView[row]("a/b", Options{URL: broken.URL + ", " + working, Token: "secret"})
+
+	got, err := v.Get(t.Context(), "a")
+	must(t, err)
+	equal(t, got, Row[row]{AsOf: at(7)})
+	_, err = v.Get(t.Context(), "a")
+	equal(t, refusalOf(err).Reason, "timeout")
+}
+
 func TestPages(t *testing.T) {
 	var got []Page[row]
 	q := Query{Where: Where{"order": "a& b", "n.gte": 5}, Limit: 2, Descending: true}

@@ -1,6 +1,7 @@
 """The client of a view, against the exchanges that all clients share."""
 
 import json
+import socket
 import threading
 import unittest
 from decimal import Decimal
@@ -29,7 +30,7 @@ class Scripted(BaseHTTPRequestHandler):
 
 
 class TestView(unittest.TestCase):
-    def scripted(self, name: str) -> View:
+    def scripted(self, name: str, before: str = "") -> View:
         server = HTTPServer(("127.0.0.1", 0), Scripted)
         server.script, server.requests = SCRIPTS[name], []
         threading.Thread(target=server.serve_forever, args=[0.01]).start()
@@ -40,7 +41,7 @@ class TestView(unittest.TestCase):
         self.addCleanup(self.assertEqual, server.requests, expected)
         self.addCleanup(server.server_close)
         self.addCleanup(server.shutdown)
-        return View("a/b", url=f"http://127.0.0.1:{server.server_port}", token="secret")
+        return View("a/b", url=f"{before}http://127.0.0.1:{server.server_port}", token="secret")
 
     def test_get(self) -> None:
         view = self.scripted("get")
@@ -49,6 +50,13 @@ class TestView(unittest.TestCase):
         self.assertEqual(reply, Row(41, 300, "a window", row))
         self.assertEqual(view.get(("", BIG), min_checkpoint=7), Row(7, 300, None, None))
         self.assertRaises(ViewError, view.get, "a")
+
+    def test_failover(self) -> None:
+        with socket.socket() as stopped:
+            stopped.bind(("127.0.0.1", 0))
+            view = self.scripted("failover", f"http://127.0.0.1:{stopped.getsockname()[1]}, ")
+            self.assertEqual(view.get("a"), Row(7, 300, None, None))
+            self.assertRaisesRegex(ViewError, "timeout", view.get, "a")
 
     def test_pages(self) -> None:
         view = self.scripted("pages")

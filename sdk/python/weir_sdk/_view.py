@@ -10,6 +10,7 @@ from typing import Any
 
 from ._json import encode_sql, to_bytes
 from ._reply import log
+from ._view_failover import Instances
 from ._view_http import Endpoint, Query, ViewError, is_temporary
 
 Where = Mapping[str, object]
@@ -71,6 +72,7 @@ class View:
 
     A read can wait for the effect of the records in after, and for min_checkpoint. It waits for up
     to timeout seconds, and raises ViewError or OSError. A number with a fraction is a Decimal.
+    Commas in url separate several instances, which the client tries in turn.
     """
 
     def __init__(
@@ -82,7 +84,7 @@ class View:
         tls: ssl.SSLContext | None = None,
     ) -> None:
         self._name = name
-        self._endpoint = Endpoint(url, name, token, tls)
+        self._instances = Instances([Endpoint(u.strip(), name, token, tls) for u in url.split(",")])
         self._latest = _Latest()
 
     def get(
@@ -159,10 +161,8 @@ class View:
             pause = min(2 * pause, _MAX_PAUSE)
 
     def _read(self, query: Query, body: bytes | None, wanted: int, timeout: float | None) -> Page:
-        if timeout is not None:
-            query = query + _given(timeout=f"{round(timeout * 1000)}ms")
         for _ in range(2):  # the first request may have a checkpoint of an earlier epoch
-            reply = self._endpoint.call(query + self._latest.required(wanted), body, timeout or 0)
+            reply = self._instances.call(query + self._latest.required(wanted), body, timeout)
             self._latest.note(reply)
             if reply["checkpoint"] >= wanted:
                 break
@@ -171,7 +171,7 @@ class View:
     def _updates(self, query: Query) -> Iterator[Update]:
         reset = False
         changes: list[Change] = []
-        for event, token, data in self._endpoint.events(query + self._latest.required(0)):
+        for event, token, data in self._instances.events(query + self._latest.required(0)):
             if event == "reset":
                 reset, changes = True, []
             elif event == "changes":

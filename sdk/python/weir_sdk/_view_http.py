@@ -1,9 +1,11 @@
 """The requests and the server-sent events of one view."""
 
 import json
+import random
+import socket
 import ssl
 from collections.abc import Iterator
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, suppress
 from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
 from typing import Any
 from urllib.parse import quote, urlencode, urlsplit
@@ -15,6 +17,8 @@ MAX_BYTES = 256 << 20
 MAX_ERROR_BYTES = 64 << 10
 MAX_SILENCE = 45.0
 """The seconds for which an instance may be silent, beyond the wait that a request asks for."""
+CONNECT_TIMEOUT = 2.0
+"""The seconds after which a connection goes to the next address of a name."""
 
 Query = list[tuple[str, str]]
 
@@ -48,6 +52,7 @@ class Endpoint:
         self._path = f"{parts.path.rstrip('/')}/api/v1/views/{quote(view, safe='')}"
         self._tls = (tls or ssl.create_default_context()) if parts.scheme == "https" else None
         self._headers = {"Authorization": f"Bearer {token}"} if token else {}
+        self._headers["Weir-Failover"] = "1"
 
     def call(self, query: Query, body: bytes | None, wait: float) -> Any:
         """Return the reply to a GET, or to a POST if there is a body."""
@@ -84,6 +89,12 @@ class Endpoint:
         headers = {**self._headers, "Accept": media_type, "Content-Type": "application/json"}
         try:
             with closing(self._connection(wait + MAX_SILENCE)) as connection:
+                connection.sock = _connect(connection.host, connection.port)
+                connection.sock.settimeout(connection.timeout)
+                if self._tls:
+                    connection.sock = self._tls.wrap_socket(
+                        connection.sock, server_hostname=connection.host
+                    )
                 connection.request(method, f"{self._path}?{urlencode(query)}", body, headers)
                 with connection.getresponse() as response:
                     if response.status != 200 or response.headers.get_content_type() != media_type:
@@ -96,6 +107,22 @@ class Endpoint:
         if self._tls:
             return HTTPSConnection(self._host, timeout=timeout, context=self._tls)
         return HTTPConnection(self._host, timeout=timeout)
+
+
+def _connect(host: str, port: int) -> socket.socket:
+    """Try the addresses in random order, so that a repeated request can reach another instance."""
+    found = socket.getaddrinfo(host, port, type=socket.SOCK_STREAM)
+    *others, last = random.sample([(str(entry[4][0]), port) for entry in found], len(found))
+    for address in others:
+        with suppress(OSError):
+            return _dial(address, CONNECT_TIMEOUT)
+    return _dial(last, MAX_SILENCE)
+
+
+def _dial(address: tuple[str, int], timeout: float) -> socket.socket:
+    connected = socket.create_connection(address, timeout)
+    connected.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+    return connected
 
 
 def _check_size(size: int) -> None:

@@ -1,7 +1,9 @@
 // The requests and the server-sent events of one view.
 
+import { lookup } from "node:dns";
 import { type IncomingMessage, request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
+import type { LookupFunction } from "node:net";
 import { TLSSocket } from "node:tls";
 
 import { decodeDigits } from "./json.js";
@@ -40,18 +42,26 @@ export function isTemporary(error: unknown): boolean {
 export type Query = [name: string, value: string][];
 
 /** A GET, or a POST if it has a body. */
-interface ViewRequest {
+export interface ViewRequest {
   query: Query;
   body?: string | undefined;
   timeoutMs?: number | undefined;
   signal?: AbortSignal | undefined;
 }
 
-interface ServerEvent {
+export interface ServerEvent {
   name: string;
   id: string;
   data: unknown;
 }
+
+/** Begins with a random address of a name, so that a repeated request can reach another instance. */
+const rotatedLookup: LookupFunction = (host, options, done) => {
+  lookup(host, options, (error, found, family) => {
+    if (Array.isArray(found)) found.push(...found.splice(0, Math.floor(Math.random() * found.length)));
+    done(error, found, family);
+  });
+};
 
 /** The route of a view. Requests use the global agents of Node.js, and follow no redirect. */
 export class Endpoint {
@@ -64,6 +74,7 @@ export class Endpoint {
     }
     this.#url = `${url.replace(/\/$/, "")}/api/v1/views/${encodeURIComponent(view)}`;
     this.#headers = token ? { Authorization: `Bearer ${token}` } : {};
+    this.#headers["Weir-Failover"] = "1";
   }
 
   /** Returns a reply, as decodeDigits reads it. */
@@ -71,10 +82,14 @@ export class Endpoint {
     return decodeDigits(await textOf(await this.#open(request, "application/json")));
   }
 
-  /** Yields each whole event, until an exception. */
-  async *events(request: ViewRequest): AsyncGenerator<ServerEvent> {
+  /** Opens a stream, which yields each whole event until an exception. */
+  async events(request: ViewRequest): Promise<AsyncGenerator<ServerEvent>> {
+    return this.#eventsOf(await this.#open(request, "text/event-stream"));
+  }
+
+  async *#eventsOf(response: IncomingMessage): AsyncGenerator<ServerEvent> {
     let [name, id, data, length] = ["", "", "", 0];
-    for await (const line of linesOf(await this.#open(request, "text/event-stream"))) {
+    for await (const line of linesOf(response)) {
       const value = line.slice(line.indexOf(":") + 1).trim();
       if (line.startsWith("event:")) name = value;
       else if (line.startsWith("id:")) id = value;
@@ -104,6 +119,7 @@ export class Endpoint {
         method: body ? "POST" : "GET",
         headers: { ...this.#headers, Accept: mediaType, "Content-Type": "application/json" },
         timeout: timeoutMs + MAX_SILENCE_MS,
+        lookup: rotatedLookup,
         signal,
       });
       let answered = false;

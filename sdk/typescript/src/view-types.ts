@@ -12,7 +12,7 @@ export type Where = Readonly<Record<string, Scalar>>;
 
 /** How to reach a view, and how to read its rows. */
 export interface ViewOptions {
-  /** The instance's http.listen. The default is http://127.0.0.1:8470. */
+  /** The instance's http.listen, or several with commas. The default is http://127.0.0.1:8470. */
   url?: string | undefined;
   /** The instance's http.read_token or http.token. */
   token?: string | undefined;

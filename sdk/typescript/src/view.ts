@@ -4,6 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 import { Digits, encode } from "./json.js";
 import { converter, withBase64, withExactNumbers } from "./sql.js";
+import { Instances } from "./view-failover.js";
 import { Endpoint, isTemporary, type Query } from "./view-http.js";
 import type { AsOf, Change, Key, Page, Row, Update, Where } from "./view-types.js";
 import type { FollowOptions, ListOptions, ReadOptions, ViewOptions } from "./view-types.js";
@@ -24,14 +25,15 @@ interface Stamp {
  * R is the type of a row, which is not checked. An integer beyond 2^53 - 1 is a bigint.
  */
 export class View<R = Record<string, unknown>> {
-  readonly #endpoint: Endpoint;
+  readonly #instances: Instances;
   readonly #convert: (row: unknown) => unknown;
   readonly #warn: (error: unknown) => void;
   #latest = { checkpoint: 0, epoch: "" };
 
   constructor(name: string, options: ViewOptions = {}) {
     const log = options.log ?? ((message, error) => console.error("%s:", message, String(error)));
-    this.#endpoint = new Endpoint(options.url ?? "http://127.0.0.1:8470", name, options.token);
+    const urls = (options.url ?? "http://127.0.0.1:8470").split(",");
+    this.#instances = new Instances(urls.map((url) => new Endpoint(url.trim(), name, options.token)));
     this.#convert = converter(options.convert ?? {}, withExactNumbers);
     this.#warn = (error) => log(`cannot follow the view ${name}; trying again`, error);
   }
@@ -88,8 +90,8 @@ export class View<R = Record<string, unknown>> {
   async #read(selection: Query, body: string | undefined, options: ReadOptions): Promise<Page<R>> {
     const wanted = options.minCheckpoint ?? 0;
     const ask = async () => {
-      const query = [...selection, ...waits(options), ...this.#required(wanted)];
-      const reply = await this.#endpoint.call({ ...options, query, body });
+      const query = [...selection, ...offsets(options), ...this.#required(wanted)];
+      const reply = await this.#instances.call({ ...options, query, body });
       const { rows, next } = reply as { rows: unknown[]; next?: string };
       return { ...this.#note(reply as Stamp), rows: rows.map(this.#convert) as R[], next };
     };
@@ -102,7 +104,7 @@ export class View<R = Record<string, unknown>> {
     const query = [...selection, ...this.#required(0)];
     let reset = false;
     let batches: Change<R>[][] = [];
-    for await (const { name, id, data } of this.#endpoint.events({ query, signal })) {
+    for await (const { name, id, data } of await this.#instances.events({ query, signal })) {
       if (name === "reset") [reset, batches] = [true, []];
       else if (name === "changes") batches.push(this.#changes(data));
       else if (name === "checkpoint") {
@@ -141,9 +143,8 @@ function given(parameters: Record<string, string | number | undefined>): Query {
   return present.map(([name, value]) => [name, String(value)]);
 }
 
-function waits({ after = [], timeoutMs }: ReadOptions): Query {
-  const query: Query = [after].flat().map((r) => ["after", `${r.topic}:${r.partition}:${r.offset}`]);
-  return timeoutMs === undefined ? query : [...query, ["timeout", `${timeoutMs}ms`]];
+function offsets({ after = [] }: ReadOptions): Query {
+  return [after].flat().map((r) => ["after", `${r.topic}:${r.partition}:${r.offset}`]);
 }
 
 function filters(where: Where): Query {

@@ -19,8 +19,10 @@ interface Exchange {
   reply: string[];
 }
 
+type Script = "get" | "pages" | "follow" | "failover";
+
 const file = new URL("../../../protocol/view-exchanges.json", import.meta.url);
-const scripts = JSON.parse(readFileSync(file, "utf8")) as Record<"get" | "pages" | "follow", Exchange[]>;
+const scripts = JSON.parse(readFileSync(file, "utf8")) as Record<Script, Exchange[]>;
 const HANGS_UP = 0;
 const BIG = 9007199254740993n;
 const WAIT = { after: { topic: "orders", partition: 2, offset: 1041 }, timeoutMs: 500 };
@@ -28,7 +30,7 @@ const WAIT = { after: { topic: "orders", partition: 2, offset: 1041 }, timeoutMs
 const sorted = (query?: string) => [...new URLSearchParams(query)].sort();
 const at = (checkpoint: number) => ({ checkpoint, ageMs: 300, incomplete: undefined });
 
-async function serve(t: TestContext, script: Exchange[], options: ViewOptions = {}) {
+async function serve(t: TestContext, script: Exchange[], options: ViewOptions = {}, before = "") {
   const requests: unknown[] = [];
   const server = createServer((request, response) => {
     void text(request).then((body) => {
@@ -47,7 +49,7 @@ async function serve(t: TestContext, script: Exchange[], options: ViewOptions = 
     const expected = script.map((e) => ["/api/v1/views/a%2Fb", "Bearer secret", sorted(e.query), e.body]);
     assert.deepEqual(requests, expected);
   });
-  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const url = `${before}http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   return new View("a/b", { url, token: "secret", ...options });
 }
 
@@ -62,6 +64,15 @@ await test("get", async (t) => {
 await test("a decimal is not rounded", async (t) => {
   const view = await serve(t, scripts.get.slice(0, 1));
   await assert.rejects(view.get("a/..", WAIT), /too many digits/);
+});
+
+await test("failover", async (t) => {
+  const broken = createServer((request) => request.socket.destroy());
+  await once(broken.listen(0, "127.0.0.1"), "listening");
+  t.after(() => broken.close());
+  const view = await serve(t, scripts.failover, {}, `http://localhost:${(broken.address() as AddressInfo).port}, `);
+  assert.deepEqual(await view.get("a"), { ...at(7), row: null });
+  await assert.rejects(view.get("a"), { reason: "timeout" });
 });
 
 await test("pages", async (t) => {
@@ -98,7 +109,7 @@ await test("follow", async (t) => {
     assert.deepEqual((await updates.next()).value, expected);
   }
   await assert.rejects(updates.next(), { status: 401, reason: "unauthorized" });
-  assert.equal(log.mock.callCount(), 4);
+  assert.equal(log.mock.callCount(), 3);
 });
 
 await test("a signal ends follow", async (t) => {

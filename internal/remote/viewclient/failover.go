@@ -1,0 +1,68 @@
+package viewclient
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"time"
+
+	"github.com/weirstream/weir/internal/base/sleep"
+)
+
+const (
+	// defaultWait is that of the server.
+	defaultWait = 10 * time.Second
+	// quickRounds is how often each URL is tried if no instance asks for patience. One URL can lead to
+	// several instances.
+	quickRounds = 5
+	// The pause between two rounds doubles from minRoundPause to maxRoundPause.
+	minRoundPause, maxRoundPause = 10 * time.Millisecond, 500 * time.Millisecond
+)
+
+// failOver sends r to each URL in turn until one answers. After a 503, it goes on for the wait of r.
+// It returns the last 503 in preference to other errors.
+func (c *Client) failOver(ctx context.Context, r request, send func(request) error) (err error) {
+	deadline, pause := time.Now().Add(cmp.Or(r.wait, defaultWait)), minRoundPause
+	at, count := c.preferred.Load(), int64(len(c.bases))
+	var unavailable error
+	for round := 1; ; round++ {
+		for range count {
+			r.base = c.bases[at]
+			err = send(r)
+			refusal := refusalOf(err)
+			if !isTemporary(err) && refusal.Reason != "unknown_view" { // a roll may be adding the view
+				return err
+			}
+
+			at = (at + 1) % count
+			c.preferred.Store(at)
+			if ctx.Err() != nil || refusal.Reason == "timeout" {
+				return err
+			}
+			if refusal.Status == http.StatusServiceUnavailable {
+				unavailable = err
+			}
+		}
+
+		left := time.Until(deadline) - pause
+		if left <= 0 || unavailable == nil && round == quickRounds {
+			return cmp.Or(unavailable, err)
+		}
+		if err := sleep.For(ctx, pause); err != nil {
+			return err
+		}
+		pause = min(2*pause, maxRoundPause)
+		if r.wait > 0 {
+			r.query.Set("timeout", left.String())
+		}
+	}
+}
+
+// refusalOf returns the zero Error if err is none.
+func refusalOf(err error) Error {
+	if refusal, ok := errors.AsType[*Error](err); ok {
+		return *refusal
+	}
+	return Error{}
+}

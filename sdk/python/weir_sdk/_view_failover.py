@@ -1,0 +1,71 @@
+"""Repeats the requests of a view on other instances."""
+
+import time
+from collections.abc import Callable, Iterator
+from typing import Any, TypeVar
+
+from ._view_http import Endpoint, Query, ViewError, is_temporary
+
+DEFAULT_WAIT = 10.0
+"""The server's default timeout."""
+QUICK_ROUNDS = 5
+"""How often each URL is tried unless an instance answers 503. A URL can have several instances."""
+MIN_PAUSE, MAX_PAUSE = 0.01, 0.5
+
+T = TypeVar("T")
+Event = tuple[str, str, Any]
+
+
+class Instances:
+    """The routes of a view. A request begins with the route that has answered last."""
+
+    def __init__(self, endpoints: list[Endpoint]) -> None:
+        self._endpoints = endpoints
+        self._preferred = 0
+
+    def call(self, query: Query, body: bytes | None, timeout: float | None) -> Any:
+        """Return the reply to a GET, or to a POST if there is a body."""
+
+        def send(endpoint: Endpoint, left: float) -> Any:
+            limit = [] if timeout is None else [("timeout", f"{round(left * 1000)}ms")]
+            return endpoint.call(query + limit, body, left)
+
+        return self._fail_over(send, DEFAULT_WAIT if timeout is None else timeout)
+
+    def events(self, query: Query) -> Iterator[Event]:
+        """Yield the events of the first stream that has one."""
+
+        def send(endpoint: Endpoint, _left: float) -> tuple[Event, Iterator[Event]]:
+            events = endpoint.events(query)
+            return next(events), events
+
+        first, rest = self._fail_over(send, DEFAULT_WAIT)
+        yield first
+        yield from rest
+
+    def _fail_over(self, send: Callable[[Endpoint, float], T], left: float) -> T:
+        """Try each route in turn. After a 503, go on until no seconds are left."""
+        deadline, pause = time.monotonic() + left, MIN_PAUSE
+        at, rounds = self._preferred, 0
+        unavailable: Exception | None = None
+        while True:
+            for _ in self._endpoints:
+                try:
+                    return send(self._endpoints[at], left)
+                except (OSError, ViewError) as error:
+                    last = error
+                reason = last.reason if isinstance(last, ViewError) else ""
+                if not is_temporary(last) and reason != "unknown_view":  # a roll may be adding it
+                    raise last
+                at = (at + 1) % len(self._endpoints)
+                self._preferred = at
+                if reason == "timeout":
+                    raise last
+                if isinstance(last, ViewError) and last.status == 503:
+                    unavailable = last
+
+            left, rounds = deadline - time.monotonic() - pause, rounds + 1
+            if left <= 0 or (not unavailable and rounds == QUICK_ROUNDS):
+                raise unavailable or last
+            time.sleep(pause)
+            pause = min(2 * pause, MAX_PAUSE)

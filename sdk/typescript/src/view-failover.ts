@@ -1,0 +1,62 @@
+// Repeats the requests of a view on other instances.
+
+import { setTimeout as sleep } from "node:timers/promises";
+
+import { type Endpoint, isTemporary, ViewError } from "./view-http.js";
+import type { Query, ServerEvent, ViewRequest } from "./view-http.js";
+
+/** The server's default timeout. */
+const DEFAULT_WAIT_MS = 10_000;
+/** How often each URL is tried unless an instance answers 503. A URL can have several instances. */
+const QUICK_ROUNDS = 5;
+const [MIN_PAUSE_MS, MAX_PAUSE_MS] = [10, 500];
+
+type Send<T> = (endpoint: Endpoint, leftMs: number) => Promise<T>;
+
+/** The routes of a view. A request begins with the route that has answered last. */
+export class Instances {
+  readonly #endpoints: Endpoint[];
+  #preferred = 0;
+
+  constructor(endpoints: Endpoint[]) {
+    this.#endpoints = endpoints;
+  }
+
+  /** Returns a reply, as decodeDigits reads it. */
+  call(request: ViewRequest): Promise<unknown> {
+    return this.#failOver(request, (endpoint, leftMs) => {
+      const limit: Query = request.timeoutMs === undefined ? [] : [["timeout", `${leftMs}ms`]];
+      return endpoint.call({ ...request, query: [...request.query, ...limit] });
+    });
+  }
+
+  /** Returns the events of the first stream that opens. */
+  events(request: ViewRequest): Promise<AsyncGenerator<ServerEvent>> {
+    return this.#failOver(request, (endpoint) => endpoint.events(request));
+  }
+
+  /** Tries each route in turn. After a 503, it goes on until the timeout. */
+  async #failOver<T>({ timeoutMs = DEFAULT_WAIT_MS, signal }: ViewRequest, send: Send<T>): Promise<T> {
+    const [deadline, count] = [performance.now() + timeoutMs, this.#endpoints.length];
+    let [at, left, pause] = [this.#preferred, timeoutMs, MIN_PAUSE_MS];
+    let unavailable: unknown;
+    for (let tries = 1; ; tries++) {
+      try {
+        return await send(this.#endpoints[at]!, left);
+      } catch (error) {
+        const refusal = error instanceof ViewError ? error : undefined;
+        if (!isTemporary(error) && refusal?.reason !== "unknown_view") throw error; // a roll may be adding it
+        at = (at + 1) % count;
+        this.#preferred = at;
+        if (refusal?.reason === "timeout") throw error;
+        if (refusal?.status === 503) unavailable = error;
+        if (tries % count > 0) continue;
+
+        left = Math.floor(deadline - performance.now() - pause);
+        if (left <= 0 || (!unavailable && tries === QUICK_ROUNDS * count)) throw unavailable ?? error;
+      }
+      await sleep(pause, undefined, { signal });
+      pause = Math.min(2 * pause, MAX_PAUSE_MS);
+    }
+  }
+}
