@@ -23,7 +23,7 @@ unexport $(filter WEIR__%,$(.VARIABLES))
 # These targets compile as "make build" does. So they test what ships, and every dependency is compiled only once.
 # "make lint" runs go vet, which would otherwise analyze all dependencies for each of them.
 DEPLOY_TESTS := compose-test kubernetes-test web-test monitoring-test release-test
-AS_SHIPPED := test test-all life lint site sdk flink-test bench-guard bench-rebuild bench-ttl bench-netting bench-views integration-packages integration-compat integration-chaos integration-old chaos $(DEPLOY_TESTS)
+AS_SHIPPED := test test-all life lint site sdk flink-test bench-guard bench-rebuild bench-ttl bench-netting bench-views bench-view-latency integration-packages integration-compat integration-chaos integration-old chaos $(DEPLOY_TESTS)
 $(AS_SHIPPED): export CGO_ENABLED := 0
 $(AS_SHIPPED): export GOFLAGS := $(GOFLAGS) -trimpath -vet=off
 
@@ -332,6 +332,11 @@ bench-postgres: ## appends and upserts of the PostgreSQL sink against COPY and D
 bench-reads: ## latency of state reads at an instance that does not own the keys, under load; the machine should be idle
 	tests/broker/kafka.sh fetch
 	$(GO) test -count=1 -timeout 10m -tags bench -v -run TestReads ./tests/bench
+
+.PHONY: bench-view-latency
+bench-view-latency: ## reads after writes at three intervals, and 10,000 followers; the machine should be idle
+	tests/broker/kafka.sh fetch
+	$(GO) test -count=1 -tags bench -v ./tests/bench/viewlatency
 
 .PHONY: bench-views
 bench-views: ## loads of a view, and reads beside PostgreSQL; ROWS= and LOAD_ROWS= set the sizes; the machine should be idle

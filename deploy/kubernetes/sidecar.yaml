@@ -42,7 +42,13 @@ spec:
           livenessProbe:
             httpGet: {path: /healthz, port: weir-http}
             timeoutSeconds: 5
-          # Add no readinessProbe: trouble with Kafka would take the service out of its load balancer.
+          # Holds a roll until the declared views are loaded. Do not use /readyz here: trouble with
+          # Kafka would take the service out of its load balancer.
+          readinessProbe:
+            httpGet: {path: "/healthz?views=1", port: weir-http}
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 15
           lifecycle:
             preStop:
               exec: {command: [/weir, handover, /etc/weir/pipeline.yaml, --address, "127.0.0.1:8470"]}

@@ -347,3 +347,30 @@ groups:
         annotations:
           summary: A scheduled savepoint of job {{ $labels.weir_job }} has failed.
           runbook_url: https://github.com/weirstream/weir/blob/main/docs/operate/savepoints.md#savepoints
+
+      # WeirResultsLate covers the age of the job's own checkpoint.
+      - alert: WeirViewStale
+        expr: |
+          weir_view_age_seconds
+          * on (job, instance) group_left (weir_job) group by (job, instance, weir_job) (weir_info)
+          - on (namespace, job, weir_job) group_left min by (namespace, job, weir_job) (
+            weir_checkpoint_age_seconds
+            * on (job, instance) group_left (weir_job) group by (job, instance, weir_job) (weir_info)
+          ) > 60
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: View {{ $labels.view }} of job {{ $labels.weir_job }} is stale on instance {{ $labels.instance }}.
+          runbook_url: https://github.com/weirstream/weir/blob/main/docs/build/views.md#in-production
+
+      - alert: WeirViewUnavailable
+        expr: |
+          max by (namespace, job, weir_job, view) (
+            weir_view_ready
+            * on (job, instance) group_left (weir_job) group by (job, instance, weir_job) (weir_info)
+          ) == 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: No instance of job {{ $labels.weir_job }} serves view {{ $labels.view }}.
+          runbook_url: https://github.com/weirstream/weir/blob/main/docs/build/views.md#in-production

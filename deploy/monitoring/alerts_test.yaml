@@ -589,3 +589,32 @@ tests:
             exp_annotations:
               summary: state.dir of instance a of job orders is almost full.
               runbook_url: https://github.com/weirstream/weir/blob/main/docs/operate/monitoring.md#state-size-and-disk-space
+
+  - name: a view ages with its job and then alone, and another view never loads
+    interval: 1m
+    input_series:
+      - *a
+      - *b
+      - *c
+      - {series: 'weir_checkpoint_age_seconds{job="pods", instance="a"}', values: 0+60x5 1x9}
+      - {series: 'weir_view_age_seconds{job="pods", instance="a", view="totals"}', values: 0+60x15}
+      - {series: 'weir_view_ready{job="pods", instance="a", view="totals"}', values: 1x15}
+      - {series: 'weir_view_ready{job="pods", instance="b", view="totals"}', values: 0x15}
+      - {series: 'weir_view_ready{job="pods", instance="a", view="unpaid"}', values: 0x15}
+    alert_rule_test:
+      - {alertname: WeirViewStale, eval_time: 5m, exp_alerts: []}
+      - {alertname: WeirViewUnavailable, eval_time: 9m, exp_alerts: []}
+      - alertname: WeirViewStale
+        eval_time: 9m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, view: totals, job: pods, weir_job: orders}
+            exp_annotations:
+              summary: View totals of job orders is stale on instance a.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/build/views.md#in-production
+      - alertname: WeirViewUnavailable
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: {severity: warning, view: unpaid, job: pods, weir_job: orders}
+            exp_annotations:
+              summary: No instance of job orders serves view unpaid.
+              runbook_url: https://github.com/weirstream/weir/blob/main/docs/build/views.md#in-production

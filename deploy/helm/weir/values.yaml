@@ -56,6 +56,9 @@ resources:
 # 10 GB a pod at 100 MB/s. See docs/operate/moves.md.
 terminationGracePeriodSeconds: 40
 
+# A new pod is ready only after it has loaded the declared views, so a roll keeps them readable.
+waitForViews: true
+
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 65532

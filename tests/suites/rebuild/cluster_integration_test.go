@@ -115,8 +115,10 @@ func (c *cluster) roll(file string) {
 	}
 }
 
-func (c *cluster) ready(i int) error {
-	request, err := http.NewRequestWithContext(c.t.Context(), http.MethodGet, "http://"+c.addresses[i]+"/readyz", nil)
+func (c *cluster) ready(i int) error { return c.answers(i, "/readyz?views=1") }
+
+func (c *cluster) answers(i int, path string) error {
+	request, err := http.NewRequestWithContext(c.t.Context(), http.MethodGet, "http://"+c.addresses[i]+path, nil)
 	c.must(err)
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {

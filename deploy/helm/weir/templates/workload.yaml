@@ -71,7 +71,7 @@ spec:
             timeoutSeconds: 5
           # Every instance answers 503 briefly when the job starts a new attempt.
           readinessProbe:
-            httpGet: {path: /readyz, port: http, scheme: {{ $scheme }}}
+            httpGet: {path: "/readyz{{ if ne (toString .Values.waitForViews) "false" }}?views=1{{ end }}", port: http, scheme: {{ $scheme }}}
             periodSeconds: 2
             failureThreshold: 5
       volumes:

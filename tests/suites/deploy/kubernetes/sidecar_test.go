@@ -55,9 +55,9 @@ func testSidecar(n *namespace, weir string) {
 	spec := n.pods()[0].Spec
 	sidecar := spec.InitContainers[0]
 	if sidecar.RestartPolicy != "Always" || sidecar.StartupProbe.HTTPGet.Path != "/healthz" ||
-		sidecar.ReadinessProbe != nil ||
+		sidecar.ReadinessProbe.HTTPGet.Path != "/healthz?views=1" ||
 		sidecar.Lifecycle.PreStop == nil || len(spec.Containers) != 1 || spec.Containers[0].Lifecycle.PreStop == nil {
-		n.t.Fatalf("expected a native sidecar that starts with /healthz, has no readiness probe, "+
+		n.t.Fatalf("expected a native sidecar that starts with /healthz, has a readiness probe for views, "+
 			"and two preStop hooks: %+v", spec)
 	}
 

@@ -91,7 +91,7 @@ func TestTheCheckAndTheBudgetDoNotBlock(t *testing.T) {
 			`"sidecar.istio.io/nativeSidecar":"true"`, `linkerd.io/proxy-enable-native-sidecar":"true"`,
 			`"inject":"check"`, `"mesh":"check"`,
 		},
-		"workload.yaml": {`"inject":"job"`, `"mesh":"job"`},
+		"workload.yaml": {`"inject":"job"`, `"mesh":"job"`, "/readyz?views=1"},
 	} {
 		out, err := render(t, "", "--show-only", "templates/"+template,
 			"--set", "mode=deployment,store.url=s3://bucket,peerTLSSecret=tls",

@@ -81,6 +81,7 @@ func startKafka(t *testing.T) *kafkatest.FakeCluster {
 	for _, topic := range []string{"orders", "counts", "mail", "silence", "echo"} {
 		kafka.CreateExactTopic(topic, 2, "retention.ms=604800000")
 	}
+	kafka.CreateExactTopic("totals", 2, "cleanup.policy=compact")
 	for i := range int32(20) {
 		value := fmt.Appendf(nil, `{"customer":"c%d","at":%d}`, i, time.Now().UnixMilli())
 		kafka.Produce("orders", kafkatest.Record{Partition: i % 2, Value: value})

@@ -19,6 +19,10 @@ operators:
     key: customer
     window: {size: 1m}
     aggregate: {orders: count()}
+  per_customer:
+    from: orders
+    key: customer
+    aggregate: {orders: count()}
   checked:
     from: orders
     key: customer
@@ -26,4 +30,5 @@ operators:
 
 sinks:
   counts: {from: per_minute, topic: counts}
+  totals: {from: per_customer, topic: totals, view: {key: [customer]}}
   mail: {from: checked, topic: mail, deliver: {url: "${SERVICE}"}}

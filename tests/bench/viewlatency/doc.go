@@ -1,0 +1,3 @@
+// Package viewlatency measures how soon a write reaches the readers and the followers of a view.
+// Run it with make bench-view-latency.
+package viewlatency
