@@ -136,7 +136,7 @@ func (e connectionError) Unwrap() error { return e.cause }
 
 // open returns the body of a successful response with the given media type.
 func (c *Client) open(ctx context.Context, r request, mediaType string) (io.ReadCloser, error) {
-	req, err := c.prepare(ctx, r)
+	req, err := c.prepare(withConnectLimit(ctx), r)
 	if err != nil {
 		return nil, err
 	}

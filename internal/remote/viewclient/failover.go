@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"net/http/httptrace"
 	"time"
 
 	"github.com/weirstream/weir/internal/base/sleep"
@@ -13,6 +14,8 @@ import (
 const (
 	// defaultWait is that of the server.
 	defaultWait = 10 * time.Second
+	// connectLimit ends the wait for an address that is silent, such as that of a deleted pod.
+	connectLimit = 2 * time.Second
 	// quickRounds is how often each URL is tried if no instance asks for patience. One URL can lead to
 	// several instances.
 	quickRounds = 5
@@ -57,6 +60,18 @@ func (c *Client) failOver(ctx context.Context, r request, send func(request) err
 			r.query.Set("timeout", left.String())
 		}
 	}
+}
+
+// withConnectLimit returns a context that ends if its request gets no connection in time. net/http goes on
+// dialing, so a later request can use a slow connection. The caller must cancel parent.
+func withConnectLimit(parent context.Context) context.Context {
+	ctx, cancel := context.WithCancelCause(parent)
+	limit := time.AfterFunc(connectLimit, func() { cancel(errors.New("the connection attempt has timed out")) })
+	limit.Stop() // a custom transport may call no hook
+	return httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{
+		GetConn: func(string) { limit.Reset(connectLimit) },
+		GotConn: func(httptrace.GotConnInfo) { limit.Stop() },
+	})
 }
 
 // refusalOf returns the zero Error if err is none.

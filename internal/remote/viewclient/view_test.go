@@ -8,6 +8,7 @@ import (
 	"errors"
 	"io"
 	"log/slog"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -16,6 +17,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"go.uber.org/goleak"
@@ -104,6 +106,23 @@ func TestAReadTriesOtherInstances(t *testing.T) {
 	equal(t, got, Row[row]{AsOf: at(7)})
 	_, err = v.Get(t.Context(), "a")
 	equal(t, refusalOf(err).Reason, "timeout")
+}
+
+func TestASilentAddressDelaysAReadBriefly(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		dialed := make(chan string, 2)
+		transport := &http.Transport{DialContext: func(_ context.Context, _, address string) (net.Conn, error) {
+			dialed <- address
+			<-t.Context().Done()
+			return nil, io.EOF
+		}}
+		ctx, cancel := context.WithTimeout(t.Context(), connectLimit+time.Second)
+		defer cancel()
+		v := NewView[row]("v", Options{URL: "http://a,http://b", HTTPClient: &http.Client{Transport: transport}})
+		if _, err := v.Get(ctx, 1); err == nil || len(dialed) != 2 {
+			t.Errorf("the client has tried %d addresses: %v", len(dialed), err)
+		}
+	})
 }
 
 func TestPages(t *testing.T) {

@@ -18,7 +18,7 @@ MAX_ERROR_BYTES = 64 << 10
 MAX_SILENCE = 45.0
 """The seconds for which an instance may be silent, beyond the wait that a request asks for."""
 CONNECT_TIMEOUT = 2.0
-"""The seconds after which a connection goes to the next address of a name."""
+"""The seconds after which a connection goes to the next address."""
 
 Query = list[tuple[str, str]]
 
@@ -115,12 +115,12 @@ def _connect(host: str, port: int) -> socket.socket:
     *others, last = random.sample([(str(entry[4][0]), port) for entry in found], len(found))
     for address in others:
         with suppress(OSError):
-            return _dial(address, CONNECT_TIMEOUT)
-    return _dial(last, MAX_SILENCE)
+            return _dial(address)
+    return _dial(last)
 
 
-def _dial(address: tuple[str, int], timeout: float) -> socket.socket:
-    connected = socket.create_connection(address, timeout)
+def _dial(address: tuple[str, int]) -> socket.socket:
+    connected = socket.create_connection(address, CONNECT_TIMEOUT)
     connected.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     return connected
 

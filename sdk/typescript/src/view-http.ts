@@ -12,6 +12,8 @@ import { decodeDigits } from "./json.js";
 const MAX_LENGTH = 256 << 20;
 /** How long an instance may be silent, beyond the wait that a request asks for. */
 const MAX_SILENCE_MS = 45_000;
+/** Ends the wait for an address that is silent, such as that of a deleted pod. */
+const CONNECT_TIMEOUT_MS = 2000;
 
 /** A refused read. reason is a word such as timeout. A read with status 503 can be repeated. */
 export class ViewError extends Error {
@@ -122,6 +124,10 @@ export class Endpoint {
         lookup: rotatedLookup,
         signal,
       });
+      const connectLimit = setTimeout(() => {
+        if (request.socket?.connecting) request.destroy(new Error("the connection attempt has timed out"));
+      }, CONNECT_TIMEOUT_MS);
+      request.on("close", () => clearTimeout(connectLimit));
       let answered = false;
       request.on("response", (response) => {
         answered = true;

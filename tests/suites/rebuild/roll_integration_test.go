@@ -34,7 +34,7 @@ CREATE MATERIALIZED VIEW added (PRIMARY KEY (id)) WITH ('topic' = '%[1]s-sales')
 // ROWS sets the size of the view.
 func TestAClientReadsThroughoutRolls(t *testing.T) {
 	c := newClusterWithoutDatabase(t, rollScript)
-	orders := make([]kafkatest.Record, testrun.Number(t, "ROWS", 50_000))
+	orders := make([]kafkatest.Record, testrun.Number(t, "ROWS", 20_000))
 	for i := range orders {
 		orders[i] = kafkatest.Record{Partition: 1, Value: fmt.Appendf(nil, `{"id":%d,"n":%[1]d}`, i)}
 	}

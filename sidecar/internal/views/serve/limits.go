@@ -30,8 +30,8 @@ const (
 	heldBytes, keyOverhead = 48 << 10, 128
 	// Streams may take these parts of the memory and of the open files, and so may waiting reads.
 	memoryShare, fileShare = 8, 6
-	// maxLargeEvents bounds the memory of the events above smallEvent that clients have yet to receive.
-	maxLargeEvents, smallEvent = 64, 4 << 10
+	// The events above smallEvent that clients have yet to receive take at most this part of the memory.
+	smallEvent, eventShare, mostEventBytes = 4 << 10, 32, 256 << 20
 	// maxReplies bounds the memory of replies with several rows. Another one waits for replyWait.
 	maxReplies = 16
 	replyWait  = 5 * time.Second
@@ -41,14 +41,15 @@ const (
 
 // limits has the semaphores of a Server.
 type limits struct {
-	maxStreams, maxWaits                        int64
+	maxStreams, maxWaits, maxEventBytes         int64
 	streams, waits, replies, scans, largeEvents *semaphore.Weighted
 }
 
 func newLimits(memory int64, files int) limits {
-	held := int64(mostHeld)
+	held, events := int64(mostHeld), int64(mostEventBytes)
 	if memory > 0 {
 		held = min(held, memory/memoryShare/heldBytes)
+		events = min(events, memory/eventShare)
 	}
 	if files > 0 {
 		held = min(held, int64(files/fileShare))
@@ -58,7 +59,7 @@ func newLimits(memory int64, files int) limits {
 	return limits{
 		maxStreams: streams, streams: semaphore.NewWeighted(streams), maxWaits: waits, waits: semaphore.NewWeighted(waits),
 		replies: semaphore.NewWeighted(maxReplies), scans: semaphore.NewWeighted(maxScans),
-		largeEvents: semaphore.NewWeighted(maxLargeEvents),
+		maxEventBytes: events, largeEvents: semaphore.NewWeighted(events),
 	}
 }
 

@@ -18,12 +18,12 @@ func TestLimitsFollowTheMemoryAndTheOpenFiles(t *testing.T) {
 	}
 }
 
-// The streams share the hashes of the changes, and one slot for their large events.
+// The streams share the hashes of the changes, and a small budget for their large events.
 func TestManyStreamsGetTheirOwnChanges(t *testing.T) {
 	const values = 10
 	random, j := rand.New(rand.NewPCG(1, 2)), newJob(t)
 	in := j.instance()
-	in.largeEvents.TryAcquire(maxLargeEvents - 1)
+	in.largeEvents.TryAcquire(in.maxEventBytes - 11*smallEvent)
 	in.reach(j.commit())
 	var clients []*client
 	for i := range 200 {

@@ -77,6 +77,7 @@ type view struct {
 	started                  atomic.Bool
 	reads, refusals, streams atomic.Int64
 	touched                  touchedCache
+	progress                 progress
 }
 
 func (v *view) name() string { return v.Schema.View.Name }

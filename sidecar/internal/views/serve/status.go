@@ -2,6 +2,7 @@ package serve
 
 import (
 	"errors"
+	"sync"
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
@@ -12,6 +13,27 @@ import (
 
 // commitPatience is how long a load that needs another commit counts as advancing. An idle job makes none.
 const commitPatience = time.Minute
+
+// failurePatience is how long a load may make no progress before a failure counts. One failed request
+// must not end the wait of a roll.
+const failurePatience = 30 * time.Second
+
+// progress tells when a load has last come further than ever before.
+type progress struct {
+	mu     sync.Mutex // guards the other fields
+	loaded float64
+	at     time.Time
+}
+
+// stalled notes follow.State.Loaded, and reports whether failurePatience is over.
+func (p *progress) stalled(loaded float64) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.at.IsZero() || loaded > p.loaded {
+		p.loaded, p.at = loaded, time.Now()
+	}
+	return time.Since(p.at) > failurePatience
+}
 
 // Status describes the views that are declared or have been read.
 func (s *Server) Status(instance string) (list []jobstatus.View) {
@@ -39,13 +61,14 @@ func (s *Server) Status(instance string) (list []jobstatus.View) {
 // classify decides whether a roll waits for v. It must not return ViewLoading if the load depends on the
 // roll, or if the results are paused until the roll ends.
 func (v *view) classify(state follow.State, known *commits.State) jobstatus.ViewState {
-	switch {
+	failing := state.Failed || known.Commit == nil && !errors.Is(known.Err, commits.ErrNone)
+	switch stalled := v.progress.stalled(state.Loaded); {
 	case state.Version != nil:
 		return jobstatus.ViewReady
-	case known.Commit == nil && errors.Is(known.Err, commits.ErrNone):
-		return jobstatus.ViewStarting
-	case known.Commit == nil, state.Failed:
+	case failing && stalled:
 		return jobstatus.ViewFailed
+	case known.Commit == nil:
+		return jobstatus.ViewStarting
 	}
 
 	switch cut := known.Commit.Cut(v.Schema.View); {
@@ -53,7 +76,7 @@ func (v *view) classify(state follow.State, known *commits.State) jobstatus.View
 		return jobstatus.ViewWaiting
 	case len(cut.Ends) == 0:
 		return jobstatus.ViewAbsent
-	case state.Err != nil && time.Since(cut.Learned) > commitPatience:
+	case state.Err != nil && !failing && time.Since(cut.Learned) > commitPatience:
 		return jobstatus.ViewWaiting
 	}
 	return jobstatus.ViewLoading

@@ -25,6 +25,7 @@ func TestARollWaitsOnlyForALoadThatCanEnd(t *testing.T) {
 		return commits.State{Commit: c}
 	}
 	usual := commits.State{Commit: &commits.Commit{Manifest: *m}}
+	v.progress.at = time.Now().Add(-2 * failurePatience)
 	for i, c := range []struct {
 		state follow.State
 		known commits.State
@@ -39,6 +40,8 @@ func TestARollWaitsOnlyForALoadThatCanEnd(t *testing.T) {
 		{follow.State{}, during(checkpoint.Pausing), jobstatus.ViewWaiting},
 		{follow.State{}, during(checkpoint.Replaying), jobstatus.ViewWaiting},
 		{follow.State{}, during(checkpoint.Correcting), jobstatus.ViewWaiting},
+		{follow.State{Failed: true, Loaded: 0.1}, usual, jobstatus.ViewLoading},
+		{follow.State{}, commits.State{Err: checkpoint.ErrNotFound}, jobstatus.ViewStarting},
 	} {
 		if got := v.classify(c.state, &c.known); got != c.want {
 			t.Errorf("case %d: the view is %s, want %s", i, got, c.want)

@@ -2,8 +2,11 @@ package serve
 
 import (
 	"cmp"
+	"context"
 	"net/http"
 	"time"
+
+	"golang.org/x/sync/semaphore"
 
 	"github.com/weirstream/weir/sidecar/internal/views/follow"
 	"github.com/weirstream/weir/sidecar/internal/views/index"
@@ -153,8 +156,8 @@ func (t *stream) reset(a answer, why string) {
 }
 
 func (t *stream) scan(a answer, start []byte) (index.Page, error) {
-	if err := t.limits.scans.Acquire(t.ctx, 1); err != nil {
-		return index.Page{}, err
+	if !t.acquire(t.limits.scans, 1) {
+		return index.Page{}, t.ctx.Err()
 	}
 	defer t.limits.scans.Release(1)
 	return a.Rows.List(t.plan, start, index.Limits{Rows: maxRows, Scanned: maxScanned, Bytes: eventBytes})
@@ -167,24 +170,38 @@ func (t *stream) change(keyed, row []byte) []byte {
 	return append(b, '}')
 }
 
-// sendChanges sends the result of collect. If a large event must wait for a slot, the stream frees its
+// sendChanges sends the result of collect. If a large event must wait for its budget, the stream frees its
 // memory, and calls collect again afterward.
 func (t *stream) sendChanges(collect func() [][]byte) {
 	data := changesEvent(collect())
-	if slots := t.limits.largeEvents; len(data) > smallEvent {
-		if !slots.TryAcquire(1) {
-			if slots.Acquire(t.ctx, 1) != nil {
+	if budget := t.limits.largeEvents; len(data) > smallEvent {
+		size := min(int64(len(data)), t.limits.maxEventBytes)
+		if !budget.TryAcquire(size) {
+			if !t.acquire(budget, size) {
 				return
 			}
 			data = changesEvent(collect())
 		}
-		defer slots.Release(1)
+		defer budget.Release(size)
 	}
 
 	if data != nil {
 		t.send("changes", data)
 	}
 	t.keepAlive()
+}
+
+// acquire sends heartbeats while it waits. It reports false if the stream has ended.
+func (t *stream) acquire(from *semaphore.Weighted, n int64) bool {
+	for ; t.open(); t.keepAlive() {
+		ctx, cancel := context.WithTimeout(t.ctx, heartbeat)
+		err := from.Acquire(ctx, n)
+		cancel()
+		if err == nil {
+			return true
+		}
+	}
+	return false
 }
 
 // changesEvent returns nil for an empty list.

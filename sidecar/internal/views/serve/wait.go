@@ -15,9 +15,13 @@ func (s *Server) await(q *request) (answer, error) {
 	s.start(q.view)
 	state := q.view.Acquire()
 	a, err := q.accept(state, q.timeout == 0)
-	if err == nil || q.timeout == 0 || state.Version == nil && viewhttp.FailsOver(q.Request) {
+	switch failsOver := viewhttp.FailsOver(q.Request); {
+	case err == nil, q.timeout == 0, failsOver && state.Version == nil:
 		return a, err
+	case failsOver && (state.Failed || state.Loaded < 1): // the version will not advance soon
+		return a, refuse(unavailable, "%v", err)
 	}
+
 	weight := s.weightOf(q)
 	if !s.waits.TryAcquire(weight) {
 		return a, refuse(busy, "%v; %s", err, limitReached(s.maxWaits, "waiting reads"))
