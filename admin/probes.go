@@ -4,7 +4,6 @@ import (
 	"errors"
 	"net/http"
 	"slices"
-	"strconv"
 	"sync/atomic"
 	"time"
 
@@ -32,14 +31,11 @@ func (s *Server) probe(check func(*Status) error) http.HandlerFunc {
 	})
 
 	return func(w http.ResponseWriter, r *http.Request) {
-		query := r.URL.Query()
-		switch wanted, err := strconv.ParseBool(query.Get("views")); {
-		case err != nil && query.Has("views"):
-			http.Error(w, "views: expected 1 or 0", http.StatusBadRequest)
-		case wanted:
-			withViews(w, r)
-		default:
+		switch r.URL.Query().Get("views") {
+		case "", "0", "false":
 			plain(w, r)
+		default:
+			withViews(w, r)
 		}
 	}
 }

@@ -18,7 +18,7 @@ func TestProbesWaitOnlyForTheFirstLoadOfViews(t *testing.T) {
 		want  int
 	}{
 		{"/readyz", Running, time.Hour, jobstatus.ViewLoading, 200},
-		{"/readyz?views=all", Running, time.Hour, jobstatus.ViewReady, 400},
+		{"/readyz?views=0", Running, time.Hour, jobstatus.ViewLoading, 200},
 		{"/readyz?views=1", Recovering, time.Hour, jobstatus.ViewAbsent, 503},
 		{"/readyz?views=1", Running, time.Hour, jobstatus.ViewStarting, 503},
 		{"/readyz?views=1", Running, time.Hour, jobstatus.ViewLoading, 503},
