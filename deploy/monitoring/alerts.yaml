@@ -353,7 +353,7 @@ groups:
         expr: |
           weir_view_age_seconds
           * on (job, instance) group_left (weir_job) group by (job, instance, weir_job) (weir_info)
-          - on (namespace, job, weir_job) group_left min by (namespace, job, weir_job) (
+          - on (namespace, job, weir_job) group_left () min by (namespace, job, weir_job) (
             weir_checkpoint_age_seconds
             * on (job, instance) group_left (weir_job) group by (job, instance, weir_job) (weir_info)
           ) > 60
