@@ -27,7 +27,7 @@ const (
 	leastStreams, leastWaits, mostHeld = 64, 96, 10_000
 	// heldBytes is the memory of a stream or a waiting read, with its connection. Each key or offset of
 	// the request adds keyOverhead.
-	heldBytes, keyOverhead = 48 << 10, 128
+	heldBytes, keyOverhead = 80 << 10, 128
 	// Streams may take these parts of the memory and of the open files, and so may waiting reads.
 	memoryShare, fileShare = 8, 6
 	// The events above smallEvent that clients have yet to receive take at most this part of the memory.

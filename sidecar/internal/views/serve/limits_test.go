@@ -10,9 +10,9 @@ import (
 
 func TestLimitsFollowTheMemoryAndTheOpenFiles(t *testing.T) {
 	for want, l := range map[int64]limits{
-		10_000: newLimits(4<<30, 65536), 2730: newLimits(1<<30, 0), 170: newLimits(0, 1024), 96: newLimits(1<<20, 0),
+		10_000: newLimits(8<<30, 65536), 1638: newLimits(1<<30, 0), 170: newLimits(0, 1024), 96: newLimits(1<<20, 0),
 	} {
-		if large := l.weightOf(&request{bytes: maxBodyBytes}); l.maxWaits != want || large != min(22, want/96) {
+		if large := l.weightOf(&request{bytes: maxBodyBytes}); l.maxWaits != want || large != min(13, want/96) {
 			t.Errorf("%d reads may wait, and a large one counts as %d; want %d reads", l.maxWaits, large, want)
 		}
 	}
