@@ -2,6 +2,7 @@ package task
 
 import (
 	"log/slog"
+	"slices"
 	"testing"
 	"time"
 
@@ -48,6 +49,46 @@ func TestAFanOutWaitsForAFullStateOfAnotherChain(t *testing.T) {
 	}
 	if op.parts != 1 {
 		t.Errorf("the fan-out has emitted %d parts, want 1", op.parts)
+	}
+}
+
+func TestAWatermarkDoesNotOvertakeParkedRecords(t *testing.T) {
+	op := &endlessFanOut{}
+	s := timedSubtask(t, op, mapState{&tableMap{}}, new(time.Unix(100, 0)))
+	c, final := s.chains[1], record.Barrier{Checkpoint: 1, Final: true}
+	c.final = s.checkpointOf(final)
+	park(c, 0)
+
+	if err := s.pass(c, final); err != nil {
+		t.Fatal(err)
+	}
+
+	if op.parts != 0 || !c.ended {
+		t.Errorf("the step has got %d watermarks; the barrier has passed: %t", op.parts, c.ended)
+	}
+}
+
+func TestHeldRowsAreStoredBeforeNewerOnes(t *testing.T) {
+	s := timedSubtask(t, &endlessFanOut{}, mapState{&tableMap{}}, new(time.Unix(100, 0)))
+	c, output := s.chains[1], topology.Target{Kind: topology.ToOutput}
+	addNetted(s, c, output.Index)
+	row := func(value string) []record.Record { return []record.Record{{Key: []byte("k"), Value: []byte(value)}} }
+	if err := c.netted[0].add(s, row("old")); err != nil {
+		t.Fatal(err)
+	}
+	c.ahead = []Restored{{Target: output, Records: row("new")}}
+
+	cp := s.checkpointOf(record.Barrier{Checkpoint: 1})
+	if err := s.overtake(cp); err != nil {
+		t.Fatal(err)
+	}
+
+	var stored []string
+	for _, o := range cp.overtaken {
+		stored = append(stored, string(o.Records[0].Value))
+	}
+	if want := []string{"old", "new"}; !slices.Equal(stored, want) {
+		t.Errorf("a restore would write %q, want %q", stored, want)
 	}
 }
 
