@@ -130,13 +130,15 @@ func (r *Rebuild) findRisksInTopics(ctx context.Context, plan *repair.Rebuild, l
 	if err := r.findUnreadCopies(ctx, client, last.Positions); err != nil {
 		return err
 	}
-	return r.findOtherWriters(ctx, client, plan.Outputs)
+	return r.findOtherWriters(ctx, client, plan.Outputs, producersOf(last))
 }
 
 // findOtherWriters reads the upsert topics, which also proves that this user may do so.
-func (r *Rebuild) findOtherWriters(ctx context.Context, client *scan.Client, outputs []checkpoint.Correction) error {
+func (r *Rebuild) findOtherWriters(
+	ctx context.Context, client *scan.Client, outputs []checkpoint.Correction, own []int64,
+) error {
 	for _, c := range outputs {
-		switch err := r.job.checkWriters(ctx, client, &c); {
+		switch err := r.job.checkWriters(ctx, client, &c, own); {
 		case errors.Is(err, errOtherWriter):
 			r.addRisk(repair.OtherWriters, "topic %s has records of another producer, or of an earlier release; "+
 				"the rebuild deletes each row that the pipeline does not compute", c.Topic)
@@ -151,7 +153,16 @@ func (r *Rebuild) findOtherWriters(ctx context.Context, client *scan.Client, out
 
 var errOtherWriter = errors.New("the record is from another producer")
 
-func (j *Job) checkWriters(ctx context.Context, client *scan.Client, c *checkpoint.Correction) error {
+func producersOf(m *checkpoint.Manifest) []int64 {
+	if m.Written == nil {
+		return nil
+	}
+	return m.Written.Producers
+}
+
+// checkWriters returns errOtherWriter for a record that the job has not written. own are the job's
+// producers so far. A running job may add further ones.
+func (j *Job) checkWriters(ctx context.Context, client *scan.Client, c *checkpoint.Correction, own []int64) error {
 	t, err := client.Describe(ctx, c.Topic)
 	if err != nil {
 		return err
@@ -161,6 +172,7 @@ func (j *Job) checkWriters(ctx context.Context, client *scan.Client, c *checkpoi
 	}
 
 	cursor := client.Cursor(t, t.Spans)
+	cursor.Known = own
 	return cursor.Each(ctx, func(r *scan.Record) error {
 		if slices.Contains(cursor.Known, r.ProducerID) {
 			return nil
@@ -169,10 +181,10 @@ func (j *Job) checkWriters(ctx context.Context, client *scan.Client, c *checkpoi
 		if err != nil {
 			return err
 		}
-		if last.Written == nil || !slices.Contains(last.Written.Producers, r.ProducerID) {
+		cursor.Known = producersOf(last)
+		if !slices.Contains(cursor.Known, r.ProducerID) {
 			return errOtherWriter
 		}
-		cursor.Known = last.Written.Producers
 		return nil
 	})
 }

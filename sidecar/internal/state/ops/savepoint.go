@@ -109,8 +109,8 @@ func lastCommitted(ctx context.Context, s *settings.Settings, catalog *checkpoin
 	if len(refs) == 0 {
 		return checkpoint.Ref{}, &failure.NothingCommittedError{Job: s.Job, Store: s.Checkpoint.Store.String()}
 	}
-	plain, err := newestPlain(ctx, catalog, refs)
-	if err != nil || plain != nil && *plain == refs[0] { // there is no need to ask Kafka
+	plain, err := newestPlain(ctx, catalog, refs[:1])
+	if err != nil || plain != nil { // there is no need to ask Kafka
 		return refs[0], err
 	}
 	t, err := OpenTransactions(ctx, *s)
@@ -122,8 +122,12 @@ func lastCommitted(ctx context.Context, s *settings.Settings, catalog *checkpoin
 	if err != nil {
 		return checkpoint.Ref{}, fmt.Errorf("read the ledger: %w", err)
 	}
+	isCovered := func(r checkpoint.Ref) bool { return w != nil && r.Checkpoint <= w.Checkpoint }
+	plain, err = newestPlain(ctx, catalog, slices.DeleteFunc(refs[1:], isCovered))
 	switch {
-	case plain != nil && (w == nil || plain.Checkpoint > w.Checkpoint):
+	case err != nil:
+		return checkpoint.Ref{}, err
+	case plain != nil:
 		return *plain, nil
 	case w == nil:
 		return checkpoint.Ref{}, &failure.NothingCommittedError{Job: s.Job, Store: s.Checkpoint.Store.String()}
