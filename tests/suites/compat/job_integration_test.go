@@ -30,6 +30,8 @@ type job struct {
 	name, dir, file, listen string
 	// inputs are the topics that awaitInput waits for.
 	inputs []string
+	// brief is empty, or a file with the same settings that compiles faster.
+	brief string
 }
 
 // newJob returns testdata/job.yaml, which reads the orders of a workload from input.
@@ -174,8 +176,8 @@ func (j *job) lastCommitted(ctx context.Context, p *process) (manifest, error) {
 	if m, ok := p.manifests[s.Checkpoints.Committed.ID]; ok {
 		return m, nil
 	}
-	out, err := output("", p.version.weir, "checkpoint", "inspect", j.file, fmt.Sprint(s.Checkpoints.Committed.ID),
-		"--output", "json")
+	out, err := output("", p.version.weir, "checkpoint", "inspect", cmp.Or(j.brief, j.file),
+		fmt.Sprint(s.Checkpoints.Committed.ID), "--output", "json")
 	if err != nil {
 		return manifest{}, err // the job may have deleted the checkpoint meanwhile
 	}
