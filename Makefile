@@ -23,7 +23,7 @@ unexport $(filter WEIR__%,$(.VARIABLES))
 # These targets compile as "make build" does. So they test what ships, and every dependency is compiled only once.
 # "make lint" runs go vet, which would otherwise analyze all dependencies for each of them.
 DEPLOY_TESTS := compose-test kubernetes-test web-test monitoring-test release-test
-AS_SHIPPED := test test-all life lint site sdk flink-test bench-guard bench-rebuild bench-ttl bench-netting bench-views bench-view-latency integration-packages integration-compat integration-chaos integration-old chaos $(DEPLOY_TESTS)
+AS_SHIPPED := test test-all life lint site sdk flink-test bench-guard bench-rebuild bench-ttl bench-netting bench-lookups bench-views bench-view-latency integration-packages integration-compat integration-chaos integration-old chaos $(DEPLOY_TESTS)
 $(AS_SHIPPED): export CGO_ENABLED := 0
 $(AS_SHIPPED): export GOFLAGS := $(GOFLAGS) -trimpath -vet=off
 
@@ -87,7 +87,7 @@ test-all: ## all tests that need nothing but Go, with all their seeds
 # The race detector needs cgo, but only in the test binaries. The tag keeps the zstd of Pebble that the shipped binary has.
 RACE_TEST = CGO_ENABLED=1 $(GO) test -race -trimpath -vet=off -tags pebblegozstd -ldflags=-s -p 3 -parallel 3
 # The packages in which goroutines share data, except those with slow tests.
-RACE_PACKAGES := ./txsink ./raftcoord ./consumer ./exchange ./task/... ./admin ./internal/report/jobstatus ./sidecar/control ./sidecar/coordinator ./sidecar/internal/... \
+RACE_PACKAGES := ./txsink ./raftcoord ./consumer ./exchange ./task ./admin ./internal/report/jobstatus ./sidecar/control ./sidecar/coordinator ./sidecar/internal/... \
 	./statestore/lookup ./statestore/multiget ./statestore/internal/... ./topology/internal/verbs/call ./internal/report/observe \
 	./internal/broker/kafka ./internal/remote/peer ./internal/broker/rendezvous ./internal/formats/schema/registry ./internal/remote/service ./internal/remote/tracing \
 	./internal/remote/files/... ./topology/internal/destinations/postgres/pgsink ./topology/internal/destinations/service ./internal/remote/store/kafkastore
@@ -295,6 +295,11 @@ bench-ttl: ## the CPU time of SQL jobs with a TTL against release fd4853a; ORDER
 bench-netting: ## the latency and the memory of a sink with net changes
 	tests/broker/kafka.sh fetch
 	$(GO) test -count=1 -tags bench -v ./tests/bench/netting
+
+.PHONY: bench-lookups
+bench-lookups: ## the latency and the CPU of a lookup against release 28af074; the machine should be idle
+	tests/broker/kafka.sh fetch
+	$(GO) test -count=1 -tags bench -v ./tests/bench/lookups
 
 CHECKPOINTS ?= 10000
 .PHONY: soak
