@@ -68,10 +68,10 @@ func (g *Graph) Complete() {
 	g.addSortingStages()
 	g.findNeededColumns()
 	g.placeOrder()
+	g.findOrderings()
 	g.borrowRows()
 	g.findMoves()
 	g.findReplacements()
-	g.findOrderedStreams()
 	g.placeValidation()
 }
 

@@ -11,7 +11,7 @@ func (g *Graph) findMoves() {
 	all, rekeyed := map[string][]string{}, map[string][]string{}
 	for i := range g.Operators {
 		o := &g.Operators[i]
-		if !o.Out.Table || o.SortsRows() {
+		if !o.Out.Table || o.Ordering.Rows.Sorts {
 			continue
 		}
 

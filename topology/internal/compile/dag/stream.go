@@ -4,12 +4,10 @@ package dag
 // Each fact is derived once from the neighbouring streams. Never follow the paths of a graph instead:
 // each split and merge doubles their number.
 type Stream struct {
-	Lineage Lineage
-	Demand  Demand
-	Pace    Pace
-	// Ordered is true if each subtask emits the records by due time, key and origin, as a sort does.
-	// VerbOrdered is the same for the results of the verb, before the stage Rows.
-	Ordered, VerbOrdered bool
+	Lineage  Lineage
+	Demand   Demand
+	Pace     Pace
+	Ordering Ordering
 	// Unvalidated is true if the stream may carry values of a JSON source that no step has validated.
 	Unvalidated bool
 }

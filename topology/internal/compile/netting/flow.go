@@ -85,7 +85,8 @@ func (o *operator) results() flow {
 	out.several = out.several || o.multiplies()
 	out.exchanged = out.exchanged || o.ByKey() || o.Rows != nil
 	out.transient = o.makesTransientRows()
-	if out.transient && o.SortsRows() && !o.in.onArrival { // the table merges all changes with one due time
+	// A table that sorts merges all changes with one due time.
+	if out.transient && o.Ordering.Rows.Sorts && !o.in.onArrival {
 		out.transient, out.merged = false, true
 	}
 	out.gaps = out.gaps && o.mapsRows()

@@ -65,7 +65,7 @@ func expires(g *dag.Graph, o *dag.OperatorNode) bool {
 // the next one of its key.
 func takesLateChanges(g *dag.Graph, o *dag.OperatorNode) bool {
 	switch traits := &o.Compiled.Traits; {
-	case !o.Out.Table, traits.LatestWins && !traits.UniqueKey, o.Pace.Copied, o.SortsRows():
+	case !o.Out.Table, traits.LatestWins && !traits.UniqueKey, o.Pace.Copied, o.Ordering.Rows.Sorts:
 		return false
 	case o.PassesTable(), (o.Op == dag.Join || traits.LatestWins) && o.AnyOrder() && o.Pace.Immediate:
 		return true

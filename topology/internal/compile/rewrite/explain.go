@@ -66,7 +66,7 @@ func (e *explainer) source(s *dag.SourceNode) {
 	out := madeBy(s.Name)
 	out.table = s.File != nil
 	e.add("scan", out, &s.Shape, false)
-	e.streams[s.Name] = e.rows(s.Rows, out, s.Ordered)
+	e.streams[s.Name] = e.rows(s.Rows, out, s.Ordering.Rows.Out)
 }
 
 // rows adds the stage that stores a table, unless it is nil.
@@ -85,11 +85,12 @@ func (e *explainer) operator(o *dag.OperatorNode) {
 	for side := range o.InputsBySide() {
 		inputs = append(inputs, e.input(o, side))
 	}
-	e.verbs[o.Name] = e.add(string(o.Op), resultsOfVerb(o, inputs), &o.Out, o.VerbOrdered, inputs...)
+	e.verbs[o.Name] = e.add(string(o.Op), resultsOfVerb(o, inputs), &o.Out, o.Ordering.Verb.Out, inputs...)
 
-	out := e.rows(o.Rows, e.verbs[o.Name], o.Ordered)
+	out := e.rows(o.Rows, e.verbs[o.Name], o.Ordering.Rows.Out)
 	if o.Unpacks {
-		out = e.add("changes", results{step: lastStep(e.graph, o.Name), origin: out.origin}, &o.Out, o.Ordered, out)
+		changes := results{step: lastStep(e.graph, o.Name), origin: out.origin}
+		out = e.add("changes", changes, &o.Out, o.Ordering.Rows.Out, out)
 	}
 	e.streams[o.Name] = out
 }
@@ -109,7 +110,7 @@ func (e *explainer) input(o *dag.OperatorNode, side int) results {
 		in = e.add("key_by", in.through(step), &shape, false, in)
 	}
 	if o.Order != nil {
-		in = e.add("order", in.through(o.Name+o.Order.Suffix), &o.Order.In, o.SortsInput(), in)
+		in = e.add("order", in.through(o.Name+o.Order.Suffix), &o.Order.In, o.Ordering.Order.Out, in)
 	}
 	return in
 }

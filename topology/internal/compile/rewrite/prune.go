@@ -75,9 +75,9 @@ func pruneState(g *dag.Graph, did func(step, what string)) {
 	for i := range g.Operators {
 		o := &g.Operators[i]
 		storing := o.Name
-		sorts, _ := o.VerbSorting()
+		sorts := o.Ordering.Verb.Sorts
 		if o.Order != nil {
-			storing, sorts = o.Name+o.Order.Suffix, o.SortsInput()
+			storing, sorts = o.Name+o.Order.Suffix, o.Ordering.Order.Sorts
 		}
 
 		for side, keep := range g.Marks[storing].Stored {

@@ -62,17 +62,17 @@ func skipSort(g *dag.Graph, did func(step, what string)) {
 	for i := range g.Operators {
 		o := &g.Operators[i]
 		before := lastStep(g, o.From[0])
-		if o.SortsInput() {
+		if o.Ordering.Order.Sorts {
 			order := o.Name + o.Order.Suffix
-			if g.ArrivesOrdered(o) {
+			if o.Ordering.Order.In {
 				skip(order, before)
 			}
 			before = order
 		}
-		if sorts, _ := o.VerbSorting(); sorts && g.ReachesVerbOrdered(o) {
+		if o.Ordering.Verb.Sorts && o.Ordering.Verb.In {
 			skip(o.Name, before)
 		}
-		if o.SortsRows() && o.VerbOrdered {
+		if o.Ordering.Rows.Sorts && o.Ordering.Rows.In {
 			skip(o.Name+o.Rows.Suffix, o.Name)
 		}
 	}
