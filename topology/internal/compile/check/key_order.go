@@ -7,6 +7,30 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/written"
 )
 
+// A lookup sends each record to the subtask that has its row. Two scans of one parcel in different
+// shops can then overtake each other, and the older one could end up in the output.
+//
+// For such a script, the SQL front end provides a second form whose lookups keep the order of each
+// Kafka key, at the price of copies of the table. This file compiles that form. topology.GraphFor
+// chooses between the two when the job starts.
+//
+// Example of order_lookup:
+//
+//	INSERT INTO report SELECT parcel, city
+//	FROM scans JOIN shops FOR SYSTEM_TIME AS OF PROCTIME() ON shop = id;
+//
+// Before:
+//
+//	shops.rows <- shops
+//	report-join-shops <- scans, shops.rows
+//
+// After:
+//
+//	shops.rows <- shops
+//	report-join-shops <- scans, shops.rows
+//	    finds its pairs through an index
+//	    finds its rows by [(`left.l_shop` = `right.r_id`)], in lanes
+
 // offerKeyOrder sets Graph.InKeyOrder, or warns that lookups lose the order.
 func (c *compilation) offerKeyOrder() {
 	g, form := c.graph, c.spec.InKeyOrder

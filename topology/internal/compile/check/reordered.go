@@ -8,6 +8,41 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/written"
 )
 
+// In the query below, no condition connects the first two tables, so the written order would store
+// all their pairs. The SQL front end provides other orders, and this file compiles each into a
+// graph of its own. A running job must keep the order of its state, so topology.GraphFor chooses
+// among them when the job starts.
+//
+// Example of reorder_joins:
+//
+//	INSERT INTO report SELECT a.id, b.seats FROM shops a, shops b, cities c
+//	WHERE a.city = c.id AND b.id = c.country;
+//
+// Before:
+//
+//	shops.rows <- shops
+//	cities.rows <- cities
+//	report-join-b <- shops.rows
+//	report-join-b.rows <- report-join-b
+//	report-join-c-key <- cities.rows
+//	report-join-c-key.rows <- report-join-c-key
+//	report-join-c <- report-join-b.rows, report-join-c-key.rows
+//	report-join-c.merge <- report-join-c
+//	report-join-c.rows <- report-join-c.merge
+//	report-upsert-top <- report-join-c.rows
+//	report-upsert-top.rows <- report-upsert-top
+//
+// After:
+//
+//	shops.rows <- shops
+//	cities.rows <- cities
+//	report-join-c <- shops.rows, cities.rows
+//	report-join-c.merge <- report-join-c
+//	report-join-c.rows <- report-join-c.merge
+//	report-join-b <- report-join-c.rows, shops.rows
+//	report-join-b.merge <- report-join-b
+//	report-join-b.rows <- report-join-b.merge
+
 // offerReordered sets Graph.Reordered to the other orders of the joins that compile.
 func (c *compilation) offerReordered() {
 	g := c.graph
@@ -32,6 +67,7 @@ func (c *compilation) offerReordered() {
 	}
 }
 
+// explainReordered adds the note for weir plan, at the first join that differs in the new order.
 func explainReordered(g, reordered *dag.Graph) {
 	isMoved := func(o dag.OperatorNode) bool {
 		other := reordered.Operator(o.Name)

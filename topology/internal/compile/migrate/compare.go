@@ -10,6 +10,25 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/waiting"
 )
 
+// Here an edit adds an aggregate function. The stored counts continue, and the sums start empty.
+// doc.go describes the phases that Decide runs.
+//
+// Example:
+//
+//	sources: {orders: {topic: orders, format: json}}
+//	operators:
+//	- total: {from: orders, key: shop, aggregate: {n: count()}}
+//	+ total: {from: orders, key: shop, aggregate: {n: count(), revenue: sum(price)}}
+//	sinks: {out: {from: total, topic: out}}
+//
+// Transitions:
+//
+//	total: migrated, the state of each key is migrated
+//	total.revenue: new, sum(price) starts with empty state
+//	total.revenue: new, for the stored keys, revenue = sum(price) covers only the records from
+//	      now on, so a value that combines it with an older aggregate mixes two periods; to
+//	      avoid that, reprocess the input with weir rebuild
+
 // Compare returns a Transition for each operator of now, and then for each removed operator.
 // sameKeys reports whether the user has declared that an operator's new key expression yields the
 // same keys.

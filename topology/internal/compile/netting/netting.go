@@ -3,6 +3,40 @@
 //
 // The decisions add only steps that hold records until a barrier. They do not change the
 // blueprint, so a running job takes them at any restart.
+//
+// A sink with net changes writes only the last row of each key in a checkpoint. That hides the rows
+// which show half of an update. Below, an order moves a shop from one count to the next. In
+// between, sizes would count that shop twice or not at all. So the plan gets the step sink.out.net.
+// No output then needs each row of total, so total.batch merges those too.
+//
+// Example:
+//
+//	sources: {orders: {topic: orders, format: json}}
+//	operators:
+//	  total: {from: orders, key: shop, aggregate: {n: count()}, table: true}
+//	  sizes: {from: total, key: n, aggregate: {shops: count()}}
+//	sinks: {out: {from: sizes, topic: out}}
+//
+// Graph:
+//
+//	total = aggregate(orders): a table by shop with the fields n int
+//	sizes = aggregate(total): a table by n with the fields shops int
+//
+// Plan:
+//
+//	chain sources
+//	  total.key -> chain total
+//	chain total
+//	  total -> total.batch
+//	  total.batch -> total.rows
+//	  total.rows -> sizes.key
+//	  sizes.key -> chain sizes
+//	chain sizes
+//	  sizes -> sizes.rows
+//	  sizes.rows -> sink.out.changes
+//	  sink.out.changes -> sink.out.net
+//	  sink.out.net -> out.encode
+//	  out.encode -> topic out
 package netting
 
 import (

@@ -13,8 +13,31 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// To prune is to drop the columns that nothing reads. Both rules here ask dag.Graph.Needs which
+// columns are read. They differ in the price: a pruned record between subtasks is soon gone, but a
+// pruned record in the state lacks the columns that an edit may want.
+
 // pruneExchange drops unread columns at the key change before a verb with state, if no step stores
 // those records. A later pipeline therefore never meets them.
+//
+// Below, only the price travels to the subtask of the shop, beside the key.
+//
+// Example of prune_exchange:
+//
+//	sources: {orders: {topic: orders, format: json}}
+//	operators: {total: {from: orders, key: shop, aggregate: {revenue: sum(price)}}}
+//	sinks: {out: {from: total, topic: out}}
+//
+// Before:
+//
+//	total.key <- orders
+//	total <- total.key
+//
+// After:
+//
+//	total.key <- orders
+//	    keeps only [price]
+//	total <- total.key
 func pruneExchange(g *dag.Graph, did func(step, what string)) {
 	needs := g.Needs(func(o *dag.OperatorNode, side int, results needed.Columns) needed.Columns {
 		if mayStore(o) {
@@ -43,7 +66,8 @@ func pruneExchange(g *dag.Graph, did func(step, what string)) {
 	}
 }
 
-// declareStored sets Marks.Stored of the steps that store records.
+// declareStored notes which columns the stored records of each step are sure to have. Checkpoints
+// keep that list, so that an edit which needs another column can be refused.
 func declareStored(g *dag.Graph) {
 	needs := g.Needs(func(o *dag.OperatorNode, side int, results needed.Columns) needed.Columns {
 		return operatorReads(g, o, side, results)
@@ -71,6 +95,30 @@ func declareStored(g *dag.Graph) {
 
 // pruneState drops the columns that Marks.Stored lacks, at the first step of an operator. A key change
 // scans the value anyway and precedes the exchange. Another step prunes only what it sorts.
+//
+// Below, the orders that wait for the watermark in total.order have only their price.
+//
+// Example of prune_state:
+//
+//	optimizer: {prune_state: true}
+//	sources: {orders: {topic: orders, format: json, time: {from: at, disorder: 5s}}}
+//	operators: {total: {from: orders, key: shop, aggregate: {revenue: sum(price)}}}
+//	sinks: {out: {from: total, topic: out}}
+//
+// Before:
+//
+//	total.key <- orders
+//	total.order <- total.key
+//	    sorts by time
+//	total <- total.order
+//
+// After:
+//
+//	total.key <- orders
+//	    keeps only [price]
+//	total.order <- total.key
+//	    sorts by time
+//	total <- total.order
 func pruneState(g *dag.Graph, did func(step, what string)) {
 	for i := range g.Operators {
 		o := &g.Operators[i]
@@ -99,7 +147,8 @@ func onlyStores(o *dag.OperatorNode) bool {
 	return o.TakesWholeValues() && slices.Contains([]dag.Op{dag.Deduplicate, dag.Aggregate, dag.Join}, o.Op)
 }
 
-// operatorReads is verbReads with the columns that the key change needs.
+// operatorReads returns the columns of one side that the key and the verb of o need together.
+// results are the columns that the readers of o need.
 func operatorReads(g *dag.Graph, o *dag.OperatorNode, side int, results needed.Columns) needed.Columns {
 	if o.VerbInput(side).Table {
 		return needed.All()

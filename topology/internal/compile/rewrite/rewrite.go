@@ -52,7 +52,31 @@ func mark(g *dag.Graph, step string, change func(*dag.Marks)) {
 	g.Marks[step] = marks
 }
 
-// skipSort marks the steps that would sort an ordered input.
+// skipSort marks the steps that would sort an input which is in order already. Their records then
+// bypass the queue. Below, first has sorted the orders, and total keeps their key.
+//
+// Example of skip_sort:
+//
+//	sources: {orders: {topic: orders, format: json, time: {from: at, disorder: 5s}}}
+//	operators:
+//	  first: {from: orders, key: shop, deduplicate: {within: 1h}}
+//	  total: {from: first, key: key, aggregate: {n: count()}}
+//	sinks: {out: {from: total, topic: out}}
+//
+// Before:
+//
+//	first <- orders
+//	    sorts by time
+//	total.order <- first
+//	    sorts by time
+//	total <- total.order
+//
+// After:
+//
+//	first <- orders
+//	    sorts by time
+//	total.order <- first
+//	total <- total.order
 func skipSort(g *dag.Graph, did func(step, what string)) {
 	skip := func(step, before string) {
 		mark(g, step, func(m *dag.Marks) { m.Presorted = true })

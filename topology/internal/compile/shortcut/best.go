@@ -14,6 +14,32 @@ import (
 // bestBeforeJoin finds a join of rows with their own maximum or minimum in a window. Only a row that
 // is the best so far, or ties with it, can match. The join and the aggregate stay, so late records,
 // nulls and the rows on the edge of a window have the results that they have without the rule.
+//
+// With the prices 5, 9 and 7 in one window, the join need not store the 7. summary.go finds the
+// aggregate.
+//
+// Example of best_before_join:
+//
+//	SET 'weir.optimizer.prune_state' = 'true';
+//	INSERT INTO pairs SELECT id, price FROM orders JOIN (
+//	  SELECT MAX(price) AS most, window_end AS ends
+//	  FROM TUMBLE(orders, ts, INTERVAL '10' SECOND) GROUP BY window_start, window_end
+//	) best ON price = most AND ts BETWEEN ends - INTERVAL '10' SECOND AND ends;
+//
+// Before:
+//
+//	pairs-best-group.key <- orders
+//	pairs-best-group <- pairs-best-group.key
+//	pairs-join-best <- orders, pairs-best-group
+//
+// After:
+//
+//	pairs-best-group.key <- orders
+//	    keeps only [price]
+//	pairs-best-group <- pairs-best-group.key
+//	pairs-join-best <- orders, pairs-best-group
+//	    skips the left rows whose l_price cannot be the max of their window (size 10000ms,
+//	      offset 0ms, between -1ms and 9999ms)
 func bestBeforeJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
 	j := g.asJoin(o)
 	if j == nil || len(o.From) > 1 || j.state.EmitsUnmatched(verb.Left) || j.state.EmitsUnmatched(verb.Right) {

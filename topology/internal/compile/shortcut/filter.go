@@ -7,6 +7,24 @@ import (
 
 // filterBeforeJoin tests the conditions on one side before a join stores the row. They also stay
 // where they are written.
+//
+// Below, a cheap order can never be in a result, so the join need not store it. An edit that lowers
+// the limit would miss those orders, which is why the rule needs prune_state.
+//
+// Example of filter_before_join:
+//
+//	SET 'weir.optimizer.prune_state' = 'true';
+//	INSERT INTO pairs SELECT id, amount FROM orders JOIN refunds ON id = order_id
+//	WHERE price > 100;
+//
+// Before:
+//
+//	pairs-join-refunds <- orders, refunds
+//
+// After:
+//
+//	pairs-join-refunds <- orders, refunds
+//	    skips the left rows that fail (l_price > 100)
 func filterBeforeJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
 	j := g.asJoin(o)
 	for side := range o.Sides {

@@ -14,6 +14,31 @@ import (
 
 // filterInJoin lets an inner join of two tables test the conditions that follow it. The join stores all
 // rows, so it can form the other pairs after an edit.
+//
+// A pair is a left and a right row that match. Without the rule, the join below would form and
+// store each pair of shops in a city, and the filter would then drop many of them.
+//
+// Example of filter_in_join:
+//
+//	INSERT INTO report SELECT a.id, COUNT(*) FROM shops a JOIN shops b ON a.city = b.city
+//	WHERE b.seats > 100 GROUP BY a.id;
+//
+// Before:
+//
+//	shops.rows <- shops
+//	report-join-b <- shops.rows
+//	report-join-b.rows <- report-join-b
+//	report-group <- report-join-b.rows
+//	report-group.rows <- report-group
+//
+// After:
+//
+//	shops.rows <- shops
+//	report-join-b <- shops.rows
+//	    skips the pairs that fail (`right.r_seats` > 100)
+//	report-join-b.rows <- report-join-b
+//	report-group <- report-join-b.rows
+//	report-group.rows <- report-group
 func filterInJoin(g *graph, o *dag.OperatorNode) []offer {
 	j := g.asScanningJoin(o)
 	if j == nil || !j.state.PairsTables() {

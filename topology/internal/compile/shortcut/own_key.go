@@ -10,8 +10,32 @@ import (
 	"github.com/weirstream/weir/topology/internal/verbs/join"
 )
 
-// ownKey bypasses a top that only spells the primary key of a source for a join, as [7] in place of 7.
-// The changes of one new key then come from one row of the source, so they keep their order.
+// ownKey saves one stored copy of a table. SQL gives the right table of a join its join key with a
+// top, which stores the rows in case two of them get the same key. That cannot happen if the new
+// key contains the primary key of the source, as [7] contains 7. Only the key change of the top
+// then runs. The changes of one new key come from one row of the source, so they keep their order.
+//
+// Example of own_key:
+//
+//	INSERT INTO report SELECT s.id, country FROM shops s JOIN cities c ON city = c.id;
+//
+// Before:
+//
+//	shops.rows <- shops
+//	cities.rows <- cities
+//	report-join-c-key <- cities.rows
+//	report-join-c-key.rows <- report-join-c-key
+//	report-join-c <- shops.rows, report-join-c-key.rows
+//	report-join-c.merge <- report-join-c
+//	report-join-c.rows <- report-join-c.merge
+//
+// After:
+//
+//	shops.rows <- shops
+//	cities.rows <- cities
+//	report-join-c <- shops.rows, cities.rows
+//	report-join-c.merge <- report-join-c
+//	report-join-c.rows <- report-join-c.merge
 func ownKey(g *graph, o *dag.OperatorNode) []offer {
 	traits, reader := &o.Compiled.Traits, g.onlyReader(o)
 	if !traits.Ranked.OnlyRekeys || traits.LatestWins || !o.Out.Table || reader == nil || reader.Op != dag.Join {

@@ -14,6 +14,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A join compares each record with all stored rows of the other side that have its key. That is
+// slow if the key has many rows, or if the join has no key and broadcasts one side. The three rules
+// here use the join's conditions to visit fewer rows. Each gives the join a pairing.Plan.
+
 // scanningJoin is a join that would compare a record with all stored rows of its key.
 type scanningJoin struct {
 	*storingJoin
@@ -44,7 +48,22 @@ func (g *graph) asScanningJoin(o *dag.OperatorNode) *scanningJoin {
 	return j
 }
 
-// indexJoins sets the Pairing of the joins whose conditions permit an index. That changes no stored format.
+// indexJoins lets a join find its matches through an index in memory, if terms.go can derive one
+// from the conditions. That changes no stored format, so it also applies to a running job.
+//
+// Example of index_join:
+//
+//	INSERT INTO pairs SELECT id, amount FROM orders JOIN refunds
+//	ON id = order_id AND amount > price;
+//
+// Before:
+//
+//	pairs-join-refunds <- orders, refunds
+//
+// After:
+//
+//	pairs-join-refunds <- orders, refunds
+//	    finds its pairs through an index
 func indexJoins(g *graph) {
 	for i := range g.Operators {
 		j := g.asScanningJoin(&g.Operators[i])
@@ -79,6 +98,25 @@ func (j *scanningJoin) offering(plan *pairing.Plan, lacks skip.Rows, off bool) o
 // keyLookup replaces the broadcast of a lookup by the key that its equalities give. Records with
 // different lookup keys can then overtake each other. Where that matters, the lookup gets lanes.
 // An edit can make it matter, so it also gets them if offsets cannot tell the order of its held records.
+//
+// Below, code is not the key of shops, so each order would be compared with all shops.
+//
+// Example of key_lookup:
+//
+//	INSERT INTO pairs SELECT o.id, city
+//	FROM orders o JOIN shops FOR SYSTEM_TIME AS OF PROCTIME() ON shop = code;
+//
+// Before:
+//
+//	shops.rows <- shops
+//	pairs-join-shops <- orders, shops.rows
+//
+// After:
+//
+//	shops.rows <- shops
+//	pairs-join-shops <- orders, shops.rows
+//	    finds its pairs through an index
+//	    finds its rows by [(`left.l_shop` = `right.r_code`)], in lanes
 func keyLookup(g *graph, o *dag.OperatorNode) []offer {
 	j := g.asScanningJoin(o)
 	if j == nil || !j.state.TakesKey() {
@@ -121,6 +159,31 @@ func keyLookup(g *graph, o *dag.OperatorNode) []offer {
 // compareInJoin lets a left join with a table test a comparison that follows it, as in
 // WHERE n = (SELECT MAX ...). A row that thereby loses its match gets nulls, and fails the comparison
 // as its pair would have. A new join takes the first such comparison.
+//
+// Without the rule, each new maximum below would update the result of the join for every shop.
+//
+// Example of compare_in_join:
+//
+//	INSERT INTO report SELECT id, seats FROM shops WHERE seats = (SELECT MAX(seats) FROM shops);
+//
+// Before:
+//
+//	shops.rows <- shops
+//	report-shops-group <- shops.rows
+//	report-shops-group.rows <- report-shops-group
+//	report-join-shops <- shops.rows, report-shops-group.rows
+//	report-join-shops.merge <- report-join-shops
+//	report-join-shops.rows <- report-join-shops.merge
+//
+// After:
+//
+//	shops.rows <- shops
+//	report-shops-group <- shops.rows
+//	report-shops-group.rows <- report-shops-group
+//	report-join-shops <- shops.rows, report-shops-group.rows
+//	    skips the pairs that fail (`left.l_seats` = `right.r_760ec5beef07`)
+//	report-join-shops.merge <- report-join-shops
+//	report-join-shops.rows <- report-join-shops.merge
 func compareInJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
 	j := g.asScanningJoin(o)
 	if j == nil || !j.state.TakesFilter() {

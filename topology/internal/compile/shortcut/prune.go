@@ -10,10 +10,43 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/rewrite"
 )
 
+// readingMore names the edits that these rules rule out. weir plan prints it.
 const readingMore = "reading another field of those rows, or adding a topic for dead letters or late records,"
 
 // pruneBeforeJoin drops the fields that a join only copies into columns which nothing uses. The rule
 // prune_state has already dropped those that the join does not mention.
+//
+// Below, the join selects the note of an order, but the map behind it drops that column.
+//
+// Example of prune_before_join:
+//
+//	optimizer: {prune_state: true}
+//	sources:
+//	  orders: {topic: orders, format: json, time: {disorder: 5s}, on_late: drop}
+//	  refunds: {topic: refunds, format: json, time: {disorder: 5s}, on_late: drop}
+//	operators:
+//	  slim: {from: orders, map: {id: id, note: note}}
+//	  both:
+//	    from: slim
+//	    key: id
+//	    join:
+//	      with: refunds
+//	      key: order_id
+//	      between: [0s, 1h]
+//	      select: {id: left.id, note: left.note, amount: right.amount}
+//	  paid: {from: both, map: {id: id, amount: amount}}
+//	sinks: {out: {from: paid, topic: out}}
+//
+// Before:
+//
+//	both <- orders, refunds
+//	    sorts by time
+//
+// After:
+//
+//	both <- orders, refunds
+//	    sorts by time
+//	    stores only [id] [amount]
 func pruneBeforeJoin(g *graph, o *dag.OperatorNode) []offer {
 	if o.Op != dag.Join || g.used == nil {
 		return nil
@@ -55,6 +88,26 @@ func (g *graph) joinsBefore(o *dag.OperatorNode) (joins []string) {
 
 // pruneTable drops the fields of a source's table that nothing uses. A table without a reader exists
 // for state reads, and stays whole.
+//
+// Example of prune_table:
+//
+//	optimizer: {prune_tables: true}
+//	sources: {shops: {topic: shops, format: json, table: true}}
+//	operators: {total: {from: shops, key: city, aggregate: {n: count()}}}
+//	sinks: {out: {from: total, topic: out}}
+//
+// Before:
+//
+//	shops.rows <- shops
+//	total <- shops.rows
+//	total.rows <- total
+//
+// After:
+//
+//	shops.rows <- shops
+//	    stores only [city]
+//	total <- shops.rows
+//	total.rows <- total
 func pruneTable(g *graph, s *dag.SourceNode) []offer {
 	if s.Rows == nil || s.Shape.Format != format.JSON || g.used == nil || len(g.readers[s.Name]) == 0 {
 		return nil
@@ -70,7 +123,7 @@ func pruneTable(g *graph, s *dag.SourceNode) []offer {
 	return []offer{{dag.Shortcut{Operator: s.Name + stepname.Rows, Fields: [][]string{fields}, Off: hides}, readingMore}}
 }
 
-// describeFields describes dag.Shortcut.Fields.
+// describeFields words the stored fields of each input, as in "only [id] of the left rows".
 func describeFields(inputs [][]string) string {
 	var parts []string
 	for side, fields := range inputs {

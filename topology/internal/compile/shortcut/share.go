@@ -13,6 +13,31 @@ import (
 
 // shareEqual gives an operator with state the results of an earlier one that does the same. Both must
 // be parts of one query, so that adding or removing another query changes nothing for them.
+//
+// Below, the same subquery is written twice, and runs once.
+//
+// Example of share_equal:
+//
+//	INSERT INTO pairs SELECT a.shop, b.shop
+//	FROM (SELECT shop, COUNT(*) AS n FROM TUMBLE(orders, ts, INTERVAL '1' HOUR)
+//	      GROUP BY shop, window_start, window_end) a
+//	JOIN (SELECT shop, COUNT(*) AS n FROM TUMBLE(orders, ts, INTERVAL '1' HOUR)
+//	      GROUP BY shop, window_start, window_end) b ON a.n = b.n;
+//
+// Before:
+//
+//	pairs-a-group.key <- orders
+//	pairs-a-group <- pairs-a-group.key
+//	pairs-b-group.key <- orders
+//	pairs-b-group <- pairs-b-group.key
+//	pairs-join-b <- pairs-a-group, pairs-b-group
+//
+// After:
+//
+//	pairs-a-group.key <- orders
+//	    keeps only []
+//	pairs-a-group <- pairs-a-group.key
+//	pairs-join-b <- pairs-a-group
 func shareEqual(g *graph, o *dag.OperatorNode) []offer {
 	if !g.Settings.ShareOperators || !o.Keyed {
 		return nil

@@ -10,6 +10,25 @@ import (
 
 // foldBeforeSets lets the UNNEST of grouping sets copy one partial result for each finest group in a
 // batch, instead of each row. The window stores the same state, so this is no shortcut.
+//
+// SQL computes ROLLUP by copying each row once for each grouping set. Below, a batch with 1,000
+// orders of 10 shops would become 2,000 rows. Adding up each shop first leaves 20.
+//
+// Example of fold_before_sets:
+//
+//	INSERT INTO pairs SELECT shop, COUNT(*) FROM TUMBLE(orders, ts, INTERVAL '1' HOUR)
+//	GROUP BY window_start, window_end, ROLLUP (shop);
+//
+// Before:
+//
+//	pairs-unnest-sets <- orders
+//	pairs-group <- pairs-unnest-sets
+//
+// After:
+//
+//	pairs-unnest-sets <- orders
+//	    pre-aggregates each batch for pairs-group
+//	pairs-group <- pairs-unnest-sets
 func foldBeforeSets(g *graph) {
 	for i := range g.Operators {
 		o := &g.Operators[i]

@@ -12,6 +12,30 @@ import (
 
 // pruneRanked lets each top that lends its rows emit null for the columns that no later step reads or
 // stores. The top still stores whole rows, so this is no shortcut, and an edit can read any column.
+//
+// A top lends its rows if its table stores no copy of them; see dag/ranked.go. Below, the sum needs
+// only two columns of the ranked orders.
+//
+// Example of prune_ranked:
+//
+//	INSERT INTO report SELECT shop, SUM(price) FROM (
+//	  SELECT *, ROW_NUMBER() OVER (PARTITION BY shop ORDER BY price DESC) AS place FROM orders
+//	) WHERE place <= 3 GROUP BY shop;
+//
+// Before:
+//
+//	report-from-top <- orders
+//	report-from-top.rows <- report-from-top
+//	report-group <- report-from-top.rows
+//	report-group.rows <- report-group
+//
+// After:
+//
+//	report-from-top <- orders
+//	    emits only [price shop]
+//	report-from-top.rows <- report-from-top
+//	report-group <- report-from-top.rows
+//	report-group.rows <- report-group
 func pruneRanked(g *graph) {
 	needs := g.Needs(g.readInPassing)
 	for i := range g.Operators {
@@ -43,7 +67,7 @@ func pruneRanked(g *graph) {
 	}
 }
 
-// skipNullCopies marks the columns of the map o that only copy such a null.
+// skipNullCopies lets the map o skip the columns that only copy a column which a top has left null.
 func (g *graph) skipNullCopies(o *dag.OperatorNode) {
 	input := g.Operator(o.From[0])
 	for isFilter(input) {

@@ -3,4 +3,19 @@
 // verdict. Package recompute may still avoid the loss.
 //
 // Package migrate tells how to add a rule.
+//
+// Here the counts by shop cannot become counts by city, and a stream has no stored rows to count
+// again. ../testdata/rules has such an edit for each rule.
+//
+// Example:
+//
+//	sources: {orders: {topic: orders, format: json}}
+//	operators:
+//	- total: {from: orders, key: shop, aggregate: {n: count()}}
+//	+ total: {from: orders, key: city, aggregate: {n: count()}}
+//	sinks: {out: {from: total, topic: out}}
+//
+// Transitions:
+//
+//	total: incompatible, its state is keyed by shop, but the key is now city
 package rules
