@@ -4,7 +4,7 @@
 // # Phases
 //
 // A SQL script becomes a pipeline file first, so all phases see sources, operators and sinks. Each
-// package comment shows an example.
+// phase or its rules show an example.
 //
 //	written    holds the file as names and texts
 //	check      validates it, and builds the graph of package dag

@@ -9,7 +9,6 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/migrate"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
-	"github.com/weirstream/weir/topology/internal/compile/steps"
 )
 
 // printers has the function that gives the lines below each heading of an example.
@@ -101,7 +100,7 @@ func printSteps(p, other *physical.Plan) (lines []string) {
 		feed(s.Out, []string{s.Name})
 		lines = append(lines, s.Name+" <- "+strings.Join(inputs[i], ", "))
 		for _, fact := range facts {
-			lines = append(lines, wrap("    "+plain(fact))...)
+			lines = append(lines, wrap("    "+generated.ReplaceAllString(fact, ""))...)
 		}
 	}
 	return lines
@@ -119,22 +118,24 @@ func describeStep(p *physical.Plan, s *physical.Step) (facts []string) {
 			facts = append(facts, "sorts by time")
 		}
 		if s.Role == dag.RoleVerb {
-			facts = append(facts, describeVerb(o)...)
+			facts = append(facts, describeVerb(p, o)...)
 		}
 	}
 	if marks.Keep != nil && p.Shortcuts().Pruning(s.Owner.Name) == nil {
-		facts = append(facts, fmt.Sprint("keeps only ", marks.Keep))
+		facts = append(facts, "keeps "+only(marks.Keep))
 	}
 	for _, taken := range p.Shortcuts() {
 		switch {
 		case taken.Operator != s.Name:
 		case taken.Fields != nil:
-			facts = append(facts, "stores only "+strings.TrimSuffix(fmt.Sprint(taken.Fields)[1:], "]"))
+			for i, fields := range taken.Fields {
+				facts = append(facts, fmt.Sprintf("stores %s of input %d", only(fields), i+1))
+			}
 		case taken.Skips == nil:
 		case taken.Skips.InLanes:
-			facts = append(facts, fmt.Sprint("finds its rows by ", *taken.Skips.Copies, ", in lanes"))
+			facts = append(facts, "finds rows by "+strings.Join(*taken.Skips.Copies, " and ")+", and keeps the order")
 		case taken.Skips.Copies != nil:
-			facts = append(facts, fmt.Sprint("has the key ", *taken.Skips.Copies))
+			facts = append(facts, "has the key "+strings.Join(*taken.Skips.Copies, " and "))
 		default:
 			facts = append(facts, "skips "+taken.Skips.String())
 		}
@@ -142,8 +143,9 @@ func describeStep(p *physical.Plan, s *physical.Step) (facts []string) {
 	return facts
 }
 
-func describeVerb(o *dag.OperatorNode) (facts []string) {
-	if o.Pairing != nil {
+func describeVerb(p *physical.Plan, o *dag.OperatorNode) (facts []string) {
+	replacesIndex := func(s *dag.Shortcut) bool { return s.Operator == o.Name && s.Pairing != nil }
+	if o.Pairing != nil && !slices.ContainsFunc(p.Shortcuts(), replacesIndex) {
 		facts = append(facts, "finds its pairs through an index")
 	}
 	if o.Subtotals != nil {
@@ -156,17 +158,23 @@ func describeVerb(o *dag.OperatorNode) (facts []string) {
 				names = append(names, c.Name)
 			}
 		}
-		facts = append(facts, fmt.Sprint("emits only ", names))
+		facts = append(facts, "emits "+only(names))
 	}
 	return facts
 }
 
-var typeOfField = regexp.MustCompile(`::\w+`)
-
-// plain removes what the SQL front end has added to the expressions in text.
-func plain(text string) string {
-	return typeOfField.ReplaceAllString(steps.Wording{}.Message(text), "")
+func only(columns []string) string {
+	switch {
+	case columns == nil:
+		return "all columns"
+	case len(columns) == 0:
+		return "no column"
+	}
+	return "only " + strings.Join(columns, ", ")
 }
+
+// generated matches what the SQL front end adds to a column: its type, quotes and a prefix for its side.
+var generated = regexp.MustCompile("::\\w+|`|\\b[lr]_")
 
 // wrap breaks a line so that it fits into a comment.
 func wrap(line string) []string {

@@ -8,12 +8,17 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// An aggregate normally stores only accumulators, so an edit may change its input freely. With a
+// TTL, it also queues input records while it catches up on a backlog, and a checkpoint may contain
+// those. This file describes them, so that migrate/waiting can convert them or refuse the edit.
+
 // Backlog describes the records that can wait in a step because of a TTL. Such a step usually has none,
 // so this description is no part of its state, and may change freely.
 type Backlog struct {
 	// Values is zero for a step with several kinds of input, whose state describes them.
-	Values  keyed.Values `json:"values,omitzero"`
-	Changes bool         `json:"changes,omitempty"`
+	Values keyed.Values `json:"values,omitzero"`
+	// Changes is true if the records are changes of a table, with an old and a new row.
+	Changes bool `json:"changes,omitempty"`
 	// Unread names the columns that an aggregate has left null.
 	Unread []string `json:"unread,omitempty"`
 	// Decoded, unless it is nil, names the only fields that a source is sure to have decoded.

@@ -24,6 +24,12 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/skip"
 )
 
+// Of makes a blueprint from a graph, Text stores it, and ParseCurrent reads it back. Package
+// topology exports the type, so many later fields are unexported, and have functions in place of
+// methods. The type document lists all that is stored.
+//
+// ../doc.go defines "lane", "shortcut", "backfill" and "sorted copy".
+
 // Blueprint is the job graph that checkpoints and savepoints store. It has enough detail to decide
 // which state a changed pipeline can restore. It depends on neither partitions nor parallelism.
 type Blueprint struct {
@@ -62,27 +68,27 @@ type Blueprint struct {
 
 	// graph is nil in a parsed blueprint.
 	graph *dag.Graph
-	// decodedKeys has the results of DecodedKey.
+	// decodedKeys tells, by source, how its Kafka keys are decoded.
 	decodedKeys map[string]string
-	// conversions has the results of ConversionsOf.
+	// conversions tells how the columns in the tables of sources were decoded.
 	conversions conversions
-	// pickers is the result of ColumnPickers.
+	// pickers lists the expressions that read a column by a computed name.
 	pickers []string
-	// lacking is the result of LackingOf.
+	// lacking lists the columns that some stored rows lack.
 	lacking Lacking
-	// clocks is the result of clocksOf.
+	// clocks has the event time of each source that decides which row of a key is the latest.
 	clocks map[string]clock
-	// kafkaTimes is the result of kafkaTimesOf.
+	// kafkaTimes names the sources whose event time only sorts them by their Kafka timestamps.
 	kafkaTimes []string
 	// views has the place of each operator in its script.
 	views map[string]scriptnames.Place
 	// upsertTopics are those for which a script declares a primary key.
 	upsertTopics []string
-	// nettedTopics is the argument of SetNetted.
+	// nettedTopics are those that get net changes.
 	nettedTopics []string
-	// seeks is the argument of NoteSeeks.
+	// seeks has the requests to move a source's offsets that the job has applied.
 	seeks json.RawMessage
-	// repeatable is the result of repeatableOf.
+	// repeatable lists the parts that an input record may pass a second time.
 	repeatable repeatable
 	// removed names the sources that are no longer in the pipeline, and whose offsets are stored.
 	removed []string

@@ -7,6 +7,11 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
+// The clock of a source is where its times come from: a field, or the Kafka timestamp. State
+// contains such times. If an edit changes time.from from shipped_at to placed_at, a stored row
+// could count as newer than the rows that follow it. A blueprint therefore notes the clocks that
+// matter, and these functions compare them.
+
 // clock is the event time of a source. From is empty for the Kafka timestamp.
 type clock struct {
 	From string `json:"from,omitempty"`
@@ -61,7 +66,8 @@ func kafkaTimesOf(g *dag.Graph) (names []string) {
 	return names
 }
 
-// SortsByKafkaTime reports whether a source is among those.
+// SortsByKafkaTime reports whether the event time of a source only sorts it by its Kafka
+// timestamps. Its times then do not jump when it loses event time.
 func SortsByKafkaTime(b *Blueprint, source string) bool { return slices.Contains(b.kafkaTimes, source) }
 
 func keptTimestampsOf(g *dag.Graph) (names []string) {
@@ -73,7 +79,8 @@ func keptTimestampsOf(g *dag.Graph) (names []string) {
 	return names
 }
 
-// ShowedEventTime is dag.SourceNode.ShowsEventTime for a stored blueprint, if NoteClocks has told.
+// ShowedEventTime reports whether sinks and expressions saw the event time of a source as its
+// timestamp. known is false unless NoteClocks has given b a position of that source.
 func ShowedEventTime(b *Blueprint, source string) (showed, known bool) {
 	had, known := HadEventTime(b, source)
 	return had && !slices.Contains(b.KeptTimestamps, source), known

@@ -1,5 +1,9 @@
 package blueprint
 
+// An edit may add the column note to stored rows, which get null there. That is harmless while
+// nothing reads it. A second edit that reads note would find the column, and silently get those
+// nulls. So each checkpoint remembers such columns, and the second edit needs --accept-nulls.
+
 // Lacking lists, by step, the columns that were added after some of its rows were stored, and that
 // no pipeline has read since. The columns of a join begin with "left." or "right.".
 type Lacking map[string][]string
@@ -7,5 +11,5 @@ type Lacking map[string][]string
 // LackingOf returns the columns that the rows stored with b lack.
 func LackingOf(b *Blueprint) Lacking { return b.lacking }
 
-// SetLacking sets the result of LackingOf.
+// SetLacking makes b list the columns that its stored rows lack.
 func SetLacking(b *Blueprint, l Lacking) { b.lacking = l }

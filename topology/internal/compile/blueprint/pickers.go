@@ -9,7 +9,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// ColumnPickers returns the columnPickers of all operators. A parsed blueprint has none.
+// The stored meaning of a key lists the columns that the key reads, so that a change of one of them
+// shows. With key: value[name], nobody knows those columns before the job runs. For such a key,
+// migrate/diff compares all steps upstream instead. This file finds those expressions.
+
+// ColumnPickers returns the text of each expression that picks a column by a computed name. A
+// parsed blueprint has none.
 func ColumnPickers(b *Blueprint) []string { return b.pickers }
 
 // columnPickers returns the expressions of o that pick a column of a row by a computed name, such as

@@ -2,6 +2,12 @@ package blueprint
 
 import "slices"
 
+// An earlier release may have had another name for a step, such as latest-last for latest-top.
+// Package released then renames the step in the stored blueprint. A name occurs in many places, and
+// this file must know all of them: add any new field that refers to a step.
+//
+// ../doc.go defines "backfill".
+
 // RenameSteps applies renamed to each name of a step in b. Its operators, its sinks and its backfill
 // must not be shared with another blueprint.
 func RenameSteps(b *Blueprint, renamed func(step string) string) {

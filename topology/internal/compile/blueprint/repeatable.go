@@ -7,6 +7,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Records may wait for a slow service when the job stops. If an edit changes the steps before the
+// call, the job can discard those records and read their input from Kafka again. That is safe
+// behind a map, but a count would count them twice. The old graph is gone by then, so its blueprint
+// notes which parts are safe. migrate/inflight/reread.go uses that.
+//
+// ../doc.go defines "in-flight record".
+
 // repeatable lists the parts of a pipeline that an input record may pass a second time. They store
 // nothing, and make at most one record of each.
 type repeatable struct {
@@ -23,7 +30,7 @@ type Floors map[string]map[int32]int64
 // FloorsOf returns the floors of the in-flight records that are stored with b.
 func FloorsOf(b *Blueprint) Floors { return b.repeatable.Floors }
 
-// SetFloors sets the result of FloorsOf.
+// SetFloors makes b store the offsets below which no record may be read again.
 func SetFloors(b *Blueprint, f Floors) { b.repeatable.Floors = f }
 
 // repeatableOf returns the zero value unless records can wait for a service. A graceful stop of any
@@ -45,6 +52,8 @@ func repeatableOf(g *dag.Graph) (r repeatable) {
 	return r
 }
 
+// streamClocks returns the event time of each source that is a plain stream, or nil for one
+// without.
 func streamClocks(g *dag.Graph) map[string]*clock {
 	clocks := map[string]*clock{}
 	for i := range g.Sources {

@@ -6,6 +6,11 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 )
 
+// A table runs twice if one reader wants its changes at once and another by time; see
+// dag/sorted_copy.go. The sorted copy lags behind the original, so after an edit each reader must
+// go on with the one that it has read. A blueprint has one entry for both, with two flags: Copied
+// for a step that runs twice, and OnlySorted for a step that reads the sorted copies.
+
 // noteSortedCopies sets Copied and OnlySorted of the steps of b, which describes g.
 func noteSortedCopies(b *Blueprint, g *dag.Graph) {
 	found := false

@@ -6,6 +6,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/written"
 )
 
+// The SQL front end generates the names of operators, and state is found by those names. If a later
+// release translates SQL differently, a name such as totals-group may stand for other state. So a
+// blueprint stores the version of that translation, and a binary refuses one that it does not know.
+
 // knownSQLRules is the newest version of the rules by which this binary lowers SQL.
 const knownSQLRules = 1
 

@@ -8,7 +8,12 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/steps"
 )
 
-// stepsOf returns the steps of b by name. It returns nil for a plan that a release has stored.
+// This file has small helpers for the operators of a blueprint. Unlike a graph, a blueprint is a
+// flat list in topological order: a stage such as total.rows is an element of its own, and a join
+// has its right side as the last name in From.
+
+// stepsOf returns the typed steps of b by name, for storing. It returns nil for a plan of a release
+// up to d4beb77, which has described its operators only in prose.
 func stepsOf(b *Blueprint) map[string]*steps.Step {
 	all := map[string]*steps.Step{}
 	for _, o := range b.Operators {
@@ -20,6 +25,8 @@ func stepsOf(b *Blueprint) map[string]*steps.Step {
 	return all
 }
 
+// decodedKeysOf describes, by source, how Kafka keys are decoded. It omits the keys that stay as
+// they are.
 func decodedKeysOf(g *dag.Graph) (keys map[string]string) {
 	for i := range g.Sources {
 		if means := g.Sources[i].Shape.Made[dag.RecordKey]; means != "" {

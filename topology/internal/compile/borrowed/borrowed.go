@@ -1,4 +1,10 @@
 // Package borrowed reads a table whose rows are stored only in the packed lists of its top.
+//
+// A top-3 can store the three rows of a key as one entry, called a packed list. Its table NAME.rows
+// then has no entries of its own; see dag/ranked.go. Code that needs the rows of that table from a
+// checkpoint, as for a backfill, gets them here.
+//
+// ../doc.go defines "top" and "backfill".
 package borrowed
 
 import (

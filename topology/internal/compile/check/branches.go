@@ -12,6 +12,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A verb such as route has several outputs. If the operator split has the branch large, a sink
+// reads it with from: split.large. The verb notes the number of the branch in each result, and 0
+// for its main output.
+//
 // A branch is a node of the graph, called OPERATOR.BRANCH, that selects results of its operator by
 // their record.Record.Side.
 

@@ -18,6 +18,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// This file runs the phase. Compile first builds the nodes, and then applies the checks that span
+// several of them. It collects all errors, so that the user can fix them in one go. Only a graph
+// without errors gets its derived facts, its optimizations and its alternative forms.
+
 // Compile checks a spec with the verbs of r. It returns a graph, or else all validation errors.
 func Compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*dag.Graph, []written.Fault) {
 	c := compilation{

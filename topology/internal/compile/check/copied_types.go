@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/connect/schemas"
 )
 
+// A sink with a format such as Avro derives its schema from the types of its fields. Inside the
+// job, a timestamp of a source's schema is only a JSON string. After map: {placed: at}, the sink
+// should still write placed as a timestamp. This file follows such copies back to the source.
+
 // copiedTypes finds the type that a field has in its source, if operators have only copied it. The
 // type is nil for a computed field, and where several paths give different types.
 //
@@ -82,7 +86,8 @@ func (c *copiedTypes) nameType(streams []string, name string) *schema.Type {
 	return nil
 }
 
-// inputType is nameType for an expression of the verb of o.
+// inputType returns the source type of an expression of the verb of o, if that only names a field
+// or the key.
 func (c *copiedTypes) inputType(o *dag.OperatorNode, name string) *schema.Type {
 	switch side, path := expression.SideOf(name); {
 	case o.Sides != nil && side >= 0:
@@ -95,7 +100,8 @@ func (c *copiedTypes) inputType(o *dag.OperatorNode, name string) *schema.Type {
 	return c.nameType(o.From, name)
 }
 
-// resultType is fieldType for the results of o.
+// resultType returns the source type of a path into the results of o, or nil if o computes that
+// value.
 func (c *copiedTypes) resultType(o *dag.OperatorNode, path string) *schema.Type {
 	column, _, _ := strings.Cut(path, ".")
 	switch {

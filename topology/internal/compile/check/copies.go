@@ -6,6 +6,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
+// A source decodes Avro or Protobuf to JSON, and a sink encodes that JSON again. For a job that
+// only filters a topic, the detour must not change the records.
+
 // connectCopies finds the sinks that write the keys or the values of sources with a given schema.
 // Those sources then pass on what JSON cannot hold, so that a copy does not change a payload.
 func connectCopies(g *dag.Graph) {
@@ -17,6 +20,8 @@ func connectCopies(g *dag.Graph) {
 	}
 }
 
+// connectCopy tells each source of k the schema of k, for the keys or else for the values. It does
+// nothing if an operator in between replaces them.
 func connectCopy(g *dag.Graph, k *dag.SinkNode, keys bool) {
 	from := g.Merged(k.From)
 	if !k.Encoding.HasSchema() || from.Computed || keys && from.Rekeyed {

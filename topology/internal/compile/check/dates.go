@@ -7,6 +7,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 )
 
+// Suppose that a table of users goes to a sink with the key email, and two users have one address.
+// The row that changed last must win. A backfill scans the table in the order of its keys, so the
+// table must store when each row changed. That time is the row's date. Only the tables before such
+// an operator pay for it.
+//
+// ../doc.go defines "backfill".
+
 // dateRows tells an operator that keeps the latest row of each key, and its table, how to date a row.
 func (v *verbCompilation) dateRows(from []string) {
 	in := v.graph.Merged(from)
@@ -15,6 +22,8 @@ func (v *verbCompilation) dateRows(from []string) {
 }
 
 // dateTables makes the tables of some streams store dates, and also those from which they inherit them.
+//
+// byKey reads the date from the key of a row, and is nil if the keys contain none.
 func dateTables(g *dag.Graph, streams []string, byKey latest.Dating) {
 	for _, store := range g.Merged(streams).Stores {
 		owner := stepname.Owner(store)

@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A section such as postgres: {table: totals} makes the job copy a sink's topic to a destination.
+// Each kind of destination checks its own section. This file calls it, and enforces the rules for
+// all kinds: a sink has one destination, and so has a topic.
+
 // destination compiles the section of s that selects a destination, if it has one. valid is true if
 // the rest of the sink has compiled.
 func (c *compilation) destination(path string, s written.SinkSpec, sink *dag.SinkNode, valid bool) {
@@ -56,6 +60,8 @@ func (c *compilation) checkOnlyDestination(errorf args.Errorf, given verb.Arg, k
 	}
 }
 
+// destinationCompiler returns the callbacks through which a destination compiles expressions and
+// reports errors.
 func (c *compilation) destinationCompiler() *kind.Compiler {
 	once := verbCompilation{compilation: c, firstFault: len(c.faults)}
 	compiler := &kind.Compiler{

@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// A destination reads a sink's topic back, and needs the types of what it will find there. A
+// Parquet file, for example, needs a type for each column. Destinations cannot import the compiler,
+// so this file sums a sink up as a kind.Sink.
+
 // describeSink returns what a destination may know of a sink. valid is true if the sink has compiled.
 func (c *compilation) describeSink(sink *dag.SinkNode, valid bool) *kind.Sink {
 	s := &kind.Sink{Name: sink.Name, Topic: sink.Topic, FormatName: sink.FormatName(), Encoding: sink.Encoding}
@@ -37,6 +41,8 @@ func (c *compilation) describeSink(sink *dag.SinkNode, valid bool) *kind.Sink {
 	return s
 }
 
+// readBackTypes returns the types of the keys and the fields that a reader of the sink's topic
+// gets.
 func (c *compilation) readBackTypes(sink *dag.SinkNode) *kind.Types {
 	var keys []*schema.Type
 	for i := range sink.From {

@@ -11,6 +11,13 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// Some operators pass rows on inside a list: a top can emit its rows as one list, and UNNEST takes
+// a list apart. Seen from outside, each result depends on the whole list. Adding one column to the
+// query would then seem to change all others, and the edit would be refused. This file follows
+// single columns through such lists.
+//
+// ../doc.go defines "top".
+
 // traceElements gives each field of an unpacked list element a meaning of its own. The meaning of the
 // whole value quotes all fields, so a further column would change every key downstream.
 // Checkpoints store the wording.
@@ -31,8 +38,9 @@ func (v *verbCompilation) traceElements(made map[string]string) {
 	}
 }
 
-// TracedColumns is dag.OperatorNode.NeededColumns, which follows the rows of a top to their readers if
-// the graph has compiler.trace_elements.
+// TracedColumns returns the columns of one side that can affect a result. For a top, those are its
+// own expressions and the columns that its readers take from the ranked rows, as far as that is
+// known.
 func TracedColumns(g *dag.Graph, o *dag.OperatorNode, side int) (columns needed.Columns) {
 	writes := func(s dag.SinkNode) bool { return slices.Contains(s.From, o.Name) }
 	traces := g.Settings.TraceElements && o.Op == dag.TopN && !slices.ContainsFunc(g.Sinks, writes)

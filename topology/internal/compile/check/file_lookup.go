@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// A join finds the row of a file by the text of its key. If a CSV file has the key columns
+// [country, zip], a row has a key such as ["de","10115"]. A stream whose zip is an int asks for
+// ["de",10115], and would silently match nothing. This check makes that a validation error.
+
 // checkFileLookup reports a key of the left side that can match no row of a file. Keys match by their
 // text, and a string in a list has quotes.
 func (c *compilation) checkFileLookup(path string, left *dag.SideNode, file *filetable.Source) {

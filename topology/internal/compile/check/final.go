@@ -10,6 +10,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A TTL frees the state of one operator. The table of its results, and the readers of that table,
+// would still keep the rows forever. With final: true, the operator sends a last change for each
+// expired row, which tells them to forget the row and to keep its effect. This file refuses readers
+// that would misread that change, and warns of state that still grows.
+//
+// ../doc.go defines "final row".
+
 // requireTablesForFinalRows reports an operator with final: true whose results are read as a stream.
 // A reader would take the records that make rows final for data.
 func (c *compilation) requireTablesForFinalRows() {
@@ -42,7 +49,8 @@ func continuesWithoutFinalRows(o *dag.OperatorNode) bool {
 	return o.Rows.State.Pairs || o.Compiled.Traits.LatestWins
 }
 
-// describeResults is describe for the meaning of results, which stays the same when they become final.
+// describeResults describes the verb without the options that only tell when rows become final. The
+// text goes into the meaning of keys downstream, which another TTL must not change.
 func (v *verbCompilation) describeResults() string {
 	plain := *v
 	if v.node.Compiled.MakesFinal {

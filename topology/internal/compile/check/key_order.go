@@ -28,8 +28,9 @@ import (
 //
 //	shops.rows <- shops
 //	report-join-shops <- scans, shops.rows
-//	    finds its pairs through an index
-//	    finds its rows by [(`left.l_shop` = `right.r_id`)], in lanes
+//	    finds rows by (left.shop = right.id), and keeps the order
+//
+// ../doc.go defines "lookup".
 
 // offerKeyOrder sets Graph.InKeyOrder, or warns that lookups lose the order.
 func (c *compilation) offerKeyOrder() {

@@ -6,6 +6,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A job may read a topic that it writes, as in raw -> clean and clean -> totals. It must not close
+// a cycle such as clean -> clean, in which each record would cause another forever.
+
 // loops refuses a sink whose records can return to it, and dead letters in a topic that the job reads.
 func (c *compilation) loops() {
 	for _, s := range c.spec.Sinks {

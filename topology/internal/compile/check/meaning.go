@@ -8,6 +8,11 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// Each shape has the map Made, which gives the meaning of its names in terms of source fields.
+// After map: {shop: lower(store)} and key: shop, both Made["shop"] and Made["key"] are
+// "lower(store)". Checkpoints store the meaning of each key, so that an edit of that map shows as a
+// change of the key. These functions keep Made up to date; dag/meaning.go prints the texts.
+
 // rekeyed records the lineage of the new key in the shape.
 func rekeyed(in *format.Shape, key *dag.KeyChange) {
 	made := maps.Clone(in.Made)

@@ -7,6 +7,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// The verb merge makes one table of several inputs, and tags each key with its input; see
+// dag/merge.go. It is an exception to two checks: it has state without the option key, and it may
+// have several tables in from.
+
 // checkMerge checks the inputs of a dag.Merger, and gives the node the shape of the rekeyed rows.
 // It reports whether the operator has such a verb.
 func (v *verbCompilation) checkMerge(o written.OperatorSpec) bool {

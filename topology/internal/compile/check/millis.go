@@ -2,7 +2,13 @@ package check
 
 import "github.com/weirstream/weir/topology/internal/compile/written"
 
-// offerMillis sets Graph.InMillis, unless that form does not compile.
+// The first four releases cut a TIMESTAMP(6) to milliseconds. A job that began on one of them has
+// such values in its state and its keys, so it must go on cutting them. For a script with such
+// columns, the SQL front end provides a second form that does. This file compiles that form, and
+// topology.GraphFor selects it for those jobs.
+
+// offerMillis attaches the graph that cuts timestamps, if the script has such a form and it
+// compiles.
 func (c *compilation) offerMillis() {
 	for _, g := range inAllOrders(c.graph) {
 		g.DigitsMatter = c.spec.InMillis != nil

@@ -14,6 +14,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// A file may list its operators in any order. This file sorts them so that the shape of each input
+// is known, and compiles what all operators share: from, previously and key. verb_compile.go does
+// the rest.
+
 // operators compiles the operators in topological order.
 func (c *compilation) operators() {
 	for _, o := range c.sorted() {
@@ -157,6 +161,9 @@ func (c *compilation) yields(
 
 // keyColumn returns the column under which later operators see the key. It has the name of the
 // field that the key was set from.
+//
+// After key: shop and an aggregate, the rows have no column shop, but expressions can still read
+// that name.
 func (c *compilation) keyColumn(o written.OperatorSpec, node *dag.OperatorNode) row.Column {
 	if node.Key == nil {
 		return node.In.Key

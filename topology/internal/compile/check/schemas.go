@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Compiling only reads from a schema registry, so that validating a pipeline changes nothing there.
+// Registering the schemas of the sinks is therefore a call of its own. It covers the other orders
+// of the graph too, because the job may run any of them.
+
 // RegisterSchemas registers the schemas of the sinks. An error has a reason outside the pipeline.
 func RegisterSchemas(ctx context.Context, g *dag.Graph) ([]written.Fault, error) {
 	var c compilation

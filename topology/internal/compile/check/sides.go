@@ -14,6 +14,18 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file has the extra work for a verb with two inputs, such as
+//
+//	{from: orders, key: shop, join: {with: shops, select: {city: right.city}}}
+//
+// resolveSides runs before the verb compiles, and provides the names left and right. checkSides and
+// completeSides run afterwards.
+//
+// To preload a table is to treat its initial rows as valid since the beginning of time. That is a
+// setting of the source, so all joins that read the table must agree on it.
+//
+// ../doc.go defines "lookup".
+
 func newSide(from []string, shape format.Shape, key *dag.KeyChange) dag.SideNode {
 	if key == nil {
 		return dag.SideNode{From: from, Shape: shape, Scope: expression.NewScope(shape)}
@@ -55,7 +67,8 @@ func (v *verbCompilation) resolveSides(left format.Shape, compiler *verb.Compile
 	return true
 }
 
-// finalAfter returns verb.Side.FinalAfter of a stream.
+// finalAfter returns the time after which the rows of a stream are final, if a join has made them
+// and states that time. It returns 0 otherwise.
 func finalAfter(g *dag.Graph, stream string) time.Duration {
 	o := g.Operator(stream)
 	for o != nil && o.Rows == nil && o.PassesTable() && len(o.From) == 1 {

@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A CSV record has no field names, so the order of its columns must be fixed at compile time. It
+// comes from csv.columns, or else from the input: behind map: {id: id, total: price}, the columns
+// are id and total. A JSON stream without declared fields needs the list.
+
 // sinkCSV compiles format: csv of a sink whose inputs are compiled.
 func (c *compilation) sinkCSV(path string, s written.SinkSpec, node *dag.SinkNode) {
 	section := schemas.Get(verb.Arg{Path: path, Items: s.Encoding}, csvtext.Name)

@@ -13,6 +13,15 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Suppose that a table of users by ID goes to a sink with key: email. Two users may share an
+// address, and the tombstone of one would then delete the other from the topic. So the compiler
+// adds an operator that stores the rows of each address, and emits the latest:
+//
+//	as written:  users -> sink out with key: email
+//	compiled:    users -> out-by-key with key: email and last_row -> sink out
+//
+// A key such as "user-" + key keeps all rows apart, and needs no such operator.
+
 // sinkKey compiles the key of a sink for its input i, which has the shape in. If the key could be
 // equal for two rows of a table, an operator last_row sets it and becomes that input. sinkKey returns
 // the key that is left for the sink to set, and the shape that the sink then reads.

@@ -11,6 +11,15 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// An operator with filter: true and order: event_time only sorts. If it feeds one sink, this
+// rewrite moves the sink's encoding in front of the sort:
+//
+//	as written:  orders -> sort -> encode -> topic
+//	compiled:    orders -> encode -> sort -> topic
+//
+// Records nearly always wait in a sort. Without the rewrite, an edit that adds a column would find
+// waiting rows that lack it. lower/sink_sorted.go lays the steps out.
+
 // encodeBeforeSorting makes each operator that only sorts for a sink hold the finished records of that sink.
 // Those need nothing of the pipeline that has made them, so they outlast any edit of it.
 func encodeBeforeSorting(g *dag.Graph) {

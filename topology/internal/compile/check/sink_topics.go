@@ -15,6 +15,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A sink can compute the topic of each record:
+//
+//	out: {from: orders, topic_from: '"orders-" + country', topics: [orders-de, orders-fr]}
+//
+// The possible topics must be declared, as a list or a pattern, because the plan needs their
+// partitions. This file compiles that choice, which is called a route.
+
 // sinkTopics checks topic, topic_from, topics and topic_pattern. It returns nil without topic_from.
 func (c *compilation) sinkTopics(path string, s written.SinkSpec) *topicroute.Route {
 	keys := verb.Arg{Items: s.Routing}
@@ -83,7 +90,8 @@ func (c *compilation) topicExpression(path string, r *topicroute.Route, in *dag.
 	}
 }
 
-// schemasByTopic is sinkSchemas for each topic that has its own subjects.
+// schemasByTopic loads the schemas of a sink. If their subjects are named after the topic, each
+// topic of a route gets its own.
 func (c *compilation) schemasByTopic(path string, s written.SinkSpec, node *dag.SinkNode) {
 	switch key, value := node.Encoding.Options(); {
 	case node.Route == nil || !namedAfterTopic(key) && !namedAfterTopic(value):
@@ -109,7 +117,8 @@ func namedAfterTopic(o serde.Options) bool {
 	return schemas.IsFormat(o.Format) && o.Subject == "" && o.Strategy != serde.RecordStrategy
 }
 
-// refuseRejoinedRoutes is refuseRejoinedTables for two sinks of which one has topic_from.
+// refuseRejoinedRoutes reports two sinks that may write branches of one table to the same topic.
+// When a row changes its branch, the tombstone from the old branch could delete the new row.
 func (c *compilation) refuseRejoinedRoutes() {
 	splitters := func(s *dag.SinkNode) (names []string) {
 		for _, from := range s.From {

@@ -18,6 +18,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A sink such as {from: [a, b], topic: out, key: id, format: avro} has one topic and one encoding,
+// but its inputs may have different shapes. So the key, the headers and the conversion of values
+// are compiled once for each input. The files sink_*.go have the special cases.
+//
+// ../doc.go defines "key form".
+
 // sinks compiles the sinks.
 func (c *compilation) sinks() {
 	for _, s := range c.spec.Sinks {
@@ -43,6 +49,8 @@ func (c *compilation) sinks() {
 	}
 }
 
+// sinkInput compiles what the sink does to one stream of the shape in, and appends that to
+// node.Inputs.
 func (c *compilation) sinkInput(
 	s written.SinkSpec, f format.Format, key *dag.KeyChange, in *format.Shape, node *dag.SinkNode,
 ) {

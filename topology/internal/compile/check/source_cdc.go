@@ -9,6 +9,9 @@ import (
 
 // A change event may lack the value of a column or the key of its row. The functions of this file
 // find out whether that affects a result.
+//
+// Change events come from a database through Debezium. PostgreSQL, for example, leaves a large
+// unchanged column out of an update. That is harmless unless the pipeline reads the column.
 
 // followChangeEvents tells each source of change events what the pipeline needs of them.
 func followChangeEvents(g *dag.Graph) {

@@ -11,6 +11,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A source with a format such as Avro, or with a Debezium envelope, needs a step that turns its
+// records into plain JSON. Package decode compiles that step. This file adds what it has learned to
+// the shape of the source, such as the fields of the schema, so that expressions get their types.
+//
+// ../doc.go defines "key form".
+
 // sourceDecoding compiles the schemas, the key format and the envelope of a source. It reports
 // whether the fields of the source are known.
 func (c *compilation) sourceDecoding(path string, s written.SourceSpec, node *dag.SourceNode) (ok bool) {

@@ -17,6 +17,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A source such as countries: {file: countries.csv, key: code} is a table that joins look rows up
+// in. It has no topic and sends no records, so most keys of a source are errors here.
+
 const defaultSettle, maxSettle = 2 * time.Second, time.Minute
 
 // fileFormats has the default format for each extension.

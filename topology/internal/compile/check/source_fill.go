@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// With the section fill, the job itself writes the rows of a source to a topic, once, for example
+// from a CSV file. It then reads that topic like any other. The topic must have exactly those rows,
+// so these checks refuse whatever would skip some or add others.
+
 // sourceFill returns the compiled section fill, or nil without one. It gives s its topic and format.
 func (c *compilation) sourceFill(path string, s *written.SourceSpec) *fill.Input {
 	if !s.Fill.Given() {

@@ -14,6 +14,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file validates the keys of a source that concern event time, as in
+//
+//	orders: {topic: orders, time: {from: placed_at, disorder: 5s}, on_late: drop}
+//
+// dag/source_time.go describes each key. on_late has no default: if a record can be too late for a
+// window, the user must say what becomes of it.
+
 // sourceTime compiles the key time of a source.
 func (c *compilation) sourceTime(path string, given verb.Arg, node *dag.SourceNode) {
 	if !given.Given() {

@@ -5,6 +5,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/written"
 )
 
+// A source names one topic, or a pattern. A pattern such as 'orders.*' easily matches an output
+// such as orders-total too, and the job would then read its own results forever.
+
 // sourceTopics checks topic and topic_pattern.
 func (c *compilation) sourceTopics(path string, s written.SourceSpec, node *dag.SourceNode) {
 	switch {

@@ -8,6 +8,14 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A verb only states its needs, and this file adds the stages that meet them; dag/stages.go lists
+// those. A running count called total gets:
+//
+//	with event time:        total.order -> total
+//	with table: true too:   total.order -> total -> total.rows
+//
+// ../doc.go defines "final row".
+
 // addStages gives a compiled operator its stages, and tells what its results are.
 func (v *verbCompilation) addStages(o written.OperatorSpec) {
 	node, compiled := v.node, &v.node.Compiled

@@ -12,6 +12,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// When a row of a table changes, each reader takes back the effect of the old row, and adds that of
+// the new one. So it evaluates its expressions on the old row a second time, and must get the same
+// result. With filter: now() < expires, it might not, and a count behind the filter would drift.
+// This file makes a source a table, and refuses such uses of tables.
+//
+// ../doc.go defines "due time".
+
 // asStream is the fix for whatever cannot be done with a table.
 const asStream = kind.AsStream
 

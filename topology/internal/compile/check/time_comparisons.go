@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Inside the job, the timestamps of a schema are JSON strings. So placed > "yesterday" would
+// compile, and compare two texts. This file looks up the type that each compared field has in its
+// source, and reports such mistakes.
+
 // checkTimeComparisons reports each comparison of a timestamp with a constant that is not a time.
 func (c *compilation) checkTimeComparisons() {
 	hasTypes := func(s dag.SourceNode) bool { return s.Decoding != nil }

@@ -8,6 +8,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// One instant has many texts, such as 08:00:00Z and 08:00:00.000Z. The form of a time is its kind
+// and its number of digits. Keys and sort orders go by the text, so a join of two forms would
+// silently match nothing. That is an error if the pipeline declares a form. If all forms come from
+// schemas, it is only a warning, because earlier releases run such pipelines.
+
 const mixedTimes = "times of different forms would be compared as text; " +
 	"declare all of them with one type in the fields of their sources, such as timestamp(6), or use toMillis()"
 
@@ -21,7 +26,7 @@ func (v *verbCompilation) refusedAsText(sides expression.Comparison) bool {
 	return len(v.faults) == 0 && sides.Path != "" && textMismatch(copiedTypesOf(v.graph), v.node, sides) != ""
 }
 
-// compares implements verb.Compiler.Compares.
+// compares notes that the verb compares the values of e with each other, so they need one form.
 func (v *verbCompilation) compares(a verb.Arg, e verb.Expression) {
 	t := dag.ProgramOf(e).StaticType()
 	v.node.Compared = append(v.node.Compared, t)
@@ -47,6 +52,8 @@ func (v *verbCompilation) checkKeyForms(path string) {
 	v.requireOneForm(verb.Arg{Path: path + ".key"}, t)
 }
 
+// requireOneForm reports an error or a warning at a if the values of type t are times of several
+// forms.
 func (v *verbCompilation) requireOneForm(a verb.Arg, t *scalar.Type) {
 	switch {
 	case t == nil || !t.Mixed:

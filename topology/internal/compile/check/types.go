@@ -7,6 +7,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A static type tells more than how a value is stored: a string may be a timestamp, and an object
+// has typed members. These functions carry such types from the sources through each operator. If at
+// is a timestamp, then so is placed behind map: {placed: at}. A nil type is unknown.
+
 // sourceTypes returns the static types of the records of a source.
 func sourceTypes(node *dag.SourceNode) (types scalar.Record) {
 	if d := node.Decoding; d != nil {

@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// Two passes save work on fields that nothing reads. If the only reader of an Avro source is map:
+// {id: id}, the source decodes only id. If no reader uses the column last(note) of an aggregate,
+// the aggregate stores it, but emits null.
+//
 // The results of this file are part of Step.Takes, which instances compare and checkpoints store. They
 // are therefore no rules: they cannot be turned off, and must not become more precise.
 

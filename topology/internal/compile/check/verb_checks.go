@@ -7,6 +7,14 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// These checks run on what a verb has returned from its Compile.
+//
+// A combiner adds up the records of one key in a batch, before they move to another subtask. If
+// that partial sum later overflows, no single record is left to drop or to write as a dead letter.
+//
+// Traits are promises of a verb on which the compiler relies, such as "at most one result for each
+// record". A contradiction among them is a bug in the verb, and not in the pipeline.
+
 // checkCombiner refuses a combiner whose partial results may fail where on_error keeps the job running.
 func (v *verbCompilation) checkCombiner() {
 	if c := v.node.Compiled.Combiner; c != nil && c.Enabled && c.MayFail != "" && !v.graph.FailsOnError(v.node) {

@@ -16,6 +16,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file is where the compiler calls a verb. For {key: shop, aggregate: {n: count()}}, it finds
+// the verb aggregate, compiles the key, checks the options, and calls the verb's Compile. The verb
+// compiles its expressions through callbacks, so the node learns of each one. From the result, this
+// file derives the shape of the output: here rows with the column n, keyed by shop.
+
 // verbCompilation compiles the verb of one operator.
 type verbCompilation struct {
 	*compilation
@@ -138,12 +143,15 @@ func (v *verbCompilation) hasFault(path string) bool {
 	return slices.ContainsFunc(v.faults[v.firstFault:], func(f written.Fault) bool { return f.Path == path })
 }
 
+// errorf reports only the first error at the path of a.
 func (v *verbCompilation) errorf(a verb.Arg, message string, values ...any) {
 	if !v.hasFault(a.Path) {
 		v.fault(a.Path, message, values...)
 	}
 }
 
+// expression compiles an argument for the verb, and lists it in the node. It returns nil after an
+// error.
 func (v *verbCompilation) expression(a verb.Arg) verb.Expression {
 	if a.Text == "" && v.hasFault(a.Path) {
 		return nil
@@ -255,7 +263,7 @@ func (v *verbCompilation) edited(o written.OperatorSpec, edits []verb.Edit) {
 	v.makes(node, made)
 }
 
-// objects returns format.Shape.Objects for the columns that are copies of known objects.
+// objects returns the known members of each column that only copies an object, by their paths.
 func (v *verbCompilation) objects(columns []verb.Column) map[string]row.Schema {
 	objects := map[string]row.Schema{}
 	for _, c := range columns {

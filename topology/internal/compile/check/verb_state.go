@@ -11,6 +11,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A checkpoint must tell a later pipeline what its state means. For each operator, it stores the
+// verb's own description as JSON, and the arguments that must not change, such as the size of a
+// window. A description that does not survive JSON would break the first restore, so this file
+// tries the round trip at compile time.
+//
+// ../doc.go defines "blueprint".
+
 // describeState checks the state of the operator and prepares its part of the blueprint.
 func (v *verbCompilation) describeState() (err error) {
 	node, state := v.node, v.node.Compiled.State

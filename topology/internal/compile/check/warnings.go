@@ -13,6 +13,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Each warning here is about a pipeline that runs, but probably gives other results than its author
+// expects. In filter: day > 2026-01-31, for example, the date is a subtraction. Warnings change
+// nothing in the graph.
+//
+// ../doc.go defines "top".
+
 // LintOptions give Lint the facts that a Spec does not hold. All fields are optional.
 type LintOptions struct {
 	// Quoted reports whether the expression at a path is written in YAML quotes.

@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// With key: shop and last(price), the records of one shop may come from several partitions. Kafka
+// orders records only within a partition, so two runs can end with different prices. A sum has no
+// such problem. This file warns of the first case.
+
 // arrivalOrder warns about an operator whose results follow the order of a stream that has none: its
 // keys come from several partitions, and it has no event time.
 func (l *linter) arrivalOrder(o *dag.OperatorNode) {
@@ -24,7 +28,8 @@ func (l *linter) arrivalOrder(o *dag.OperatorNode) {
 	}
 }
 
-// followsOrder leaves out deduplicate, whose duplicates are usually equal.
+// followsOrder reports whether the results of o depend on the order of the records of a key. It
+// leaves out deduplicate, whose duplicates are usually equal.
 func followsOrder(o *dag.OperatorNode) bool {
 	traits := &o.Compiled.Traits
 	return traits.Pace.Order == pace.ByArrival && !traits.DropsRepeats && !picksOnlyItsKey(o)

@@ -1,5 +1,12 @@
 package dag
 
+// A count with a TTL of one hour takes live records at once. After a day of downtime, one partition
+// can be read many hours ahead of another, and would expire keys that are still in use. The
+// operator then queues its input and sorts it by time. A checkpoint may contain those records, so
+// the blueprint must describe them for the step that this file finds.
+//
+// ../doc.go defines "blueprint".
+
 // BacklogStep returns the step of o in which records wait only because of a TTL, or "" if it has none.
 // It names no step in which they always wait for the watermark.
 func (g *Graph) BacklogStep(o *OperatorNode) string {

@@ -8,6 +8,12 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
+// Suppose that an aggregate by shop emits the row {n: 3} under the key "berlin", and a top ranks
+// all shops under one constant key. The key change would lose the shop. With a KeyCarry, the top
+// gets {n: 3, shop: "berlin"}.
+//
+// ../doc.go defines "top".
+
 // KeyCarry makes the key that rows had before a key change their last column. A row of an aggregate
 // does not contain its key, so a verb that shows whole rows could not tell whose they are.
 type KeyCarry struct {
@@ -24,6 +30,7 @@ func (k *KeyCarry) around(rekey step.Func, f *expression.Frame) step.Func {
 	return &carrier{KeyCarry: k, rekey: rekey, frame: f, values: make([]row.Value, len(k.To.Columns))}
 }
 
+// carrier is the step function that appends the former key to a row, and then changes the key.
 type carrier struct {
 	*KeyCarry
 	rekey  step.Func

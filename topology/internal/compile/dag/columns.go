@@ -9,6 +9,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// These functions tell which columns matter, so that others can be skipped or dropped. In
+//
+//	orders -> filter: price > 100 -> map: {id: id} -> sink
+//
+// the sink needs all results of the map, the map needs id, and so orders must provide id and price.
+
 // Needs returns the columns that the readers of each stream need. A sink needs all. reads returns
 // what an operator needs of one side if its own readers need results.
 func (g *Graph) Needs(
@@ -53,7 +59,8 @@ type Field struct {
 	Name  string
 }
 
-// Copies maps each column of a projection or a join that is an unchanged field of an input to that field.
+// Copies returns the columns of a projection or a join that only copy a field of an input. For
+// select: {buyer: right.name}, it maps buyer to the field name of the right side.
 func (o *OperatorNode) Copies() map[string]Field {
 	if o.Op != Project && o.Op != Join {
 		return nil

@@ -5,12 +5,19 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// When several rows get the same key in a sink, the latest row must win. The results of some joins
+// have the time of their input records encoded in their keys. A latest.Dating is the function that
+// reads that time from a key. This file finds the function for each table, and check/dates.go hands
+// it to the operator that picks the latest row.
+
 // dater is the verb.State of an operator with two inputs whose keys tell the times of its results.
 type dater interface {
 	Dating(inputs [2]latest.Dating) latest.Dating
 }
 
-// datingOf returns Lineage.Dating for the results of o.
+// datingOf returns the function that reads a row's time from its key in the results of o, or nil. A
+// filter or a map keeps the keys, and so the function. A join whose keys identify pairs derives its
+// own from those of its inputs.
 func (g *Graph) datingOf(o *OperatorNode) latest.Dating {
 	left := g.Merged(o.From).Dating
 	if o.PassesTable() && !o.ExpandsTable() && o.Out.Table {

@@ -9,6 +9,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A step can skip work that no reader needs. A table need not sort its changes by time if only a
+// sink reads it, but it must if a window follows. This file collects such needs in one pass from
+// the sinks to the sources: each operator adds its own needs, and those of its readers, to its
+// inputs.
+//
+// ../doc.go defines "stamp", "backlog" and "top".
+
 // Demand tells what the operators and sinks downstream need of a stream.
 type Demand struct {
 	// Columns are the top-level fields that can affect a result. A field that is merely stored cannot.
@@ -109,6 +116,8 @@ func (d *Demand) addDeletes(o *OperatorNode) {
 	d.SinkDeletes = d.SinkDeletes || o.Demand.SinkDeletes && !(o.Compiled.Traits.Filters && o.Scope.ReadsValue())
 }
 
+// needsHistory reports whether one side of o needs each change of a table, and not only its current
+// rows.
 func (o *OperatorNode) needsHistory(side int) bool {
 	if o.Sides != nil {
 		return side == verb.Left || !o.Compiled.TwoInputs.AwaitsTable

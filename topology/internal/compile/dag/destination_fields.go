@@ -8,6 +8,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/destinations/service"
 )
 
+// A destination is a place outside Kafka to which a sink's topic is copied, such as a PostgreSQL
+// table. The compiler handles all of them as a kind.Compiled, through the two functions here.
+//
 // Four destinations have a released field in SinkView, which a program may read or change. A new
 // destination needs no field and no case in this file.
 

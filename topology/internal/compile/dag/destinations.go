@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/destinations/kind"
 )
 
+// A sink always writes to Kafka first. With a destination, such as a PostgreSQL table or an HTTP
+// service, the job reads the committed topic back and copies it there. This file registers the
+// kinds of destination, and finds the sinks that have one.
+
 // WithDestinations returns a registry that also has the given destinations.
 func (r *Registry) WithDestinations(kinds ...custom.Kind) (*Registry, error) {
 	var with Registry

@@ -7,7 +7,20 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// DeletesExcusedRows reports whether o needs change.LiftExcused. Its present guards do not matter,
+// A guard is a condition that excuses the error of an expression: if the query would drop the row
+// anyway, the value becomes null, and the row does not go to on_error. SQL uses guards for values
+// that it computes ahead of their conditions, such as the key of a join.
+//
+// A join may have stored such an excused row. Suppose that an edit removes the guard, and the row
+// is then deleted. The map before the join now fails on the old row, so the join would never get
+// the deletion. The map therefore computes a failing old row again with all errors excused, and
+// deletes that result.
+//
+// The join may never have had that row. It ignores such a deletion, but a count would go wrong.
+// This file finds the maps that send these deletions, and the readers that may get them.
+// lower/excused.go adds the steps.
+
+// DeletesExcusedRows reports whether o sends the extra deletions. Its present guards do not matter,
 // because an edit may have removed them.
 func (o *OperatorNode) DeletesExcusedRows() bool {
 	return o.projectsForJoins() || o.SplitsExcusedRows()
@@ -27,7 +40,7 @@ func (o *OperatorNode) SplitsExcusedRows() bool {
 // TakesExcusedRows reports whether o ignores the deletion of a row that it does not have.
 func (o *OperatorNode) TakesExcusedRows() bool { return o.Op == Join || o.projectsForJoins() }
 
-// addJoinReader is the part of addReader for onlyJoins and joinKeys.
+// addJoinReader notes whether only joins read the stream so far, and which columns their keys need.
 func (d *Demand) addJoinReader(o *OperatorNode, side int) {
 	d.onlyJoins = (d.onlyJoins || !d.read) && o.TakesExcusedRows()
 

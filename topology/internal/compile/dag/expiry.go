@@ -5,6 +5,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A TTL makes results depend on the order of the input. With a TTL of one hour, records at 9:00,
+// 9:40 and 10:20 keep their key alive. If the one of 10:20 comes second, the key expires in
+// between. This file tells which TTL applies to an operator, and which of its steps restores the
+// order in a backlog.
+//
+// ../doc.go defines "backlog", "final row", "stage" and "top".
+
 // Closes reports whether o has results that only the watermark may cause, as a window has.
 func (o *OperatorNode) Closes() bool {
 	state, ok := o.Compiled.State.(interface{ Closes() bool })
@@ -21,7 +28,8 @@ func (g *Graph) TTLOf(o *OperatorNode) int64 {
 	return pace.Shortest(ttl, g.Merged(o.Inputs()).FinalTTL)
 }
 
-// finalTTL returns Lineage.FinalTTL for the results of o, given that of its inputs.
+// finalTTL returns the shortest TTL after which results of o become final, or 0 if no TTL does
+// that. inherited is the same for its inputs.
 func (o *OperatorNode) finalTTL(inherited int64) int64 {
 	if !o.Out.Final || o.Closes() {
 		return 0
@@ -29,7 +37,8 @@ func (o *OperatorNode) finalTTL(inherited int64) int64 {
 	return pace.Shortest(inherited, o.Compiled.Traits.Pace.TTL)
 }
 
-// calm returns Lineage.Calm for the results of o, given that of its input.
+// calm returns for how many milliseconds after a change a result of o cannot become final. For an
+// aggregate or a top, that is its TTL. inherited is the same for its input.
 func (o *OperatorNode) calm(inherited int64) int64 {
 	switch {
 	case !o.Keyed:

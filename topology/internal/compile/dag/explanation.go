@@ -5,6 +5,14 @@ import (
 	"strings"
 )
 
+// These types are the sections "streams" and "rules" of weir plan. Packages rewrite, shortcut and
+// check fill them. A stream prints as:
+//
+//	total = aggregate(total.key): stream by shop, no event time
+//	  row: n int
+//
+// ../doc.go defines "shortcut".
+
 // Explanation describes the streams of a graph, and what the rules did. It is neither stored nor
 // compared between instances, so its wording may change.
 type Explanation struct {

@@ -7,6 +7,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Later phases ask what an operator reads and computes without knowing its verb. So a node lists
+// all its compiled expressions. For {key: shop, aggregate: {revenue: sum(price)}}, those are the
+// key shop and the verb's expression price, from which the output field revenue is computed.
+
 // Programs returns the key of o and that of its right side, which may be nil, and then the expressions
 // of its verb.
 func (o *OperatorNode) Programs() []*expression.Program {

@@ -8,6 +8,9 @@ import (
 	"github.com/weirstream/weir/topology/invoke"
 )
 
+// A Go program that embeds Weir can register functions, which a pipeline then calls by name. The
+// definitions of the verbs contain those functions, so each registration builds the verbs again.
+
 // WithFunctions returns a registry in which the verb process can also run the given functions.
 func (r *Registry) WithFunctions(functions ...invoke.Function) (*Registry, error) {
 	var with Registry

@@ -29,6 +29,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file has the nodes of a checked pipeline. Each kind of node is a pair of types: SourceView
+// has the fields that package topology exports, and SourceNode adds those that only the compiler
+// may use. Operators and sinks have the same pairs; see views.go.
+//
+// ../doc.go defines "shortcut", "top" and "lookup".
+
 // Graph is a checked pipeline: every name is resolved, every expression compiled. Operators are in topological order.
 type Graph struct {
 	Job       string
@@ -44,7 +50,8 @@ type Graph struct {
 	NullFilters []string
 	// EveryUpdate is that of the spec. Only the layout of a plan depends on it.
 	EveryUpdate bool
-	// NetsCopies is set by topology.WithNettedCopies.
+	// NetsCopies makes package netting ignore that a result only copies rows of a source's table. Such
+	// a result may then get net changes too; see topology.WithNettedCopies.
 	NetsCopies bool
 	// SQLRules is that of the spec. It is only stored; decisions depend on Settings.
 	SQLRules int
@@ -114,7 +121,7 @@ type SourceNode struct {
 	Rows *StageNode
 	// PreloadSetBy is the first operator that depends on Time.Preload.
 	PreloadSetBy string
-	// Awaited is physical.Source.Awaited.
+	// Awaited is true for a table that a lookup must have read to its end before it takes records.
 	Awaited bool
 	// Versions is true for time.versions: event_time.
 	Versions bool
@@ -192,11 +199,11 @@ type OperatorNode struct {
 	Merge *StageNode
 	// Sequence is the stage between the verb and Rows, for NeededSequence.
 	Sequence *StageNode
-	// Pairing is verb.Context.Pairing for a join without a shortcut.
+	// Pairing lets a join find its matches through an index. A shortcut may replace it. It may be nil.
 	Pairing *pairing.Plan
-	// NetColumns is verb.Context.NetColumns.
+	// NetColumns names the columns of a top that reach its sink with net changes; see shortcut/net.go.
 	NetColumns []string
-	// PrunedOutput, unless it is nil, is verb.Context.Output if no checkpoint can hold a result.
+	// PrunedOutput marks the result columns that may stay null, or is nil; see shortcut/unread.go.
 	PrunedOutput *row.Schema
 	// Subtotals is nil unless the operator copies rows for the grouping sets of a window.
 	Subtotals *Subtotals
@@ -237,7 +244,7 @@ type SinkNode struct {
 	Encodings map[string]*encode.Sink
 	// AwaitsMoves is true if the sink holds the deletion of a row that moves in a top.
 	AwaitsMoves bool
-	// Served is SinkSpec.View.
+	// Served is the section view of the sink, which declares the topic for HTTP reads.
 	Served verb.Arg
 
 	// destination is nil unless the sink has a destination without a field in SinkView.
@@ -297,7 +304,7 @@ type KeyChange struct {
 	Deletes bool
 	// Tagging is set before a verb with verb.Traits.LatestWins.
 	Tagging latest.Tagging
-	// MarksMoves is that of the operator.
+	// MarksMoves is true if the step marks the deletion of a row that only moves; see moves.go.
 	MarksMoves bool
 }
 
@@ -386,7 +393,7 @@ func (s *SourceNode) FormatName() string {
 // FieldName returns a name for a field of the source that is unique in the pipeline.
 func (s *SourceNode) FieldName(field string) string { return s.Name + "." + field }
 
-// OtherOrders returns Reordered and InKeyOrder.
+// OtherOrders returns the alternative graphs of g with another order of joins or of lookup records.
 func OtherOrders(g *Graph) []*Graph {
 	if g.InKeyOrder == nil {
 		return g.Reordered

@@ -7,6 +7,10 @@ import (
 
 // An intermediate topic is one that a sink of a job writes and a source of the same job reads. The
 // source gets the records once their checkpoint is committed, as another job would.
+//
+// With "INSERT INTO clean SELECT ... FROM raw" and a second query that reads clean, records leave
+// the job and come back. The graph has no edge for that. This file adds those edges, so that
+// package check can refuse a job that would feed itself or wait for itself.
 
 // IntermediateTopics lists those topics. Each comes after the ones for which its records may wait.
 func (g *Graph) IntermediateTopics() (topics []string) {

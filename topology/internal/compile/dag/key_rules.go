@@ -6,11 +6,16 @@ import (
 	"github.com/weirstream/weir/topology/expression"
 )
 
+// A key form is a version of the rules that turn the value of a key into bytes. In the old form 0,
+// {"a":1,"b":2} and {"b":2,"a":1} are two keys. In the canonical form 1, they are one.
+//
 // State is found by the bytes of its key. Key form 0 and key form 1 give different bytes for some
 // records: see expression.Program.Legacy. Stored keys cannot be converted, because rounded digits
 // are lost and the bytes do not tell a string from an object. So an operator keeps the key form
 // that its state was started with, and every expression that its keys derive from runs under the
 // rules of that form.
+//
+// ../doc.go defines "key form".
 
 // KeyRules chooses between the current and the legacy program of each expression of a plan.
 type KeyRules struct {

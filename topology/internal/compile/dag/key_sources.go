@@ -7,6 +7,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// An operator with state in the old key form must go on computing its keys by the old rules; see
+// key_rules.go. That includes the expressions upstream. With map: {k: value.address} and then key:
+// k, the map decides the bytes of the key. This file finds all such expressions.
+//
+// ../doc.go defines "key form".
+
 // KeySources returns the expressions that the state keys of o derive from, and whose results depend
 // on the key form.
 func (g *Graph) KeySources(o *OperatorNode) []*expression.Program {

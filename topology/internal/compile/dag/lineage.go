@@ -12,6 +12,17 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Many decisions depend on what lies upstream: which sources feed a window, or which stage stores
+// the table that a join reads. Each node derives those facts from its inputs when it is added to
+// the graph. For the filter in
+//
+//	shops (a table) -> filter: seats > 0
+//
+// Tables is [shops], Stores is [shops.rows], and Computed is false, because the values are
+// unchanged.
+//
+// ../doc.go defines "lookup", "final row" and "due time".
+
 // Lineage tells where the records of a stream come from. Streams share its slices.
 type Lineage struct {
 	// Streams names the sources whose records arrive without having been part of a table.
@@ -129,7 +140,8 @@ func (l *Lineage) storedBy(owner string) {
 	l.Stores, l.SinceStored = []string{owner + stepname.Rows}, []string{"rows"}
 }
 
-// DescribeTables returns the value of TableArg, or "" without a table. Checkpoints store the text.
+// DescribeTables tells what was done to the rows since their table, as in "rows, then filter seats
+// > 0". It returns "" without a table. Checkpoints store the text under TableArg.
 func (l *Lineage) DescribeTables() string { return strings.Join(l.SinceStored, "; ") }
 
 // Merged returns the Lineage of several streams together.
@@ -172,7 +184,8 @@ func StreamPolicy(o *OperatorNode) *ErrorPolicy {
 // writesTopic reports whether p, which may be nil, is dead_letter.
 func (p *ErrorPolicy) writesTopic() bool { return p != nil && p.Policy == DeadLetter }
 
-// deadLetters returns Lineage.DeadLetters for the results of o, given that of its inputs.
+// deadLetters reports whether on_error writes to a topic from o on. inherited tells that for its
+// inputs.
 func (o *OperatorNode) deadLetters(inherited bool) bool {
 	if policy := StreamPolicy(o); policy != nil {
 		return policy.writesTopic()

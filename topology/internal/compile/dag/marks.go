@@ -7,6 +7,12 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
+// The optimizer does not change the graph. It leaves notes for single steps, such as "total.key may
+// drop all columns but price". Package lower passes each note to its step. This file has the type
+// of those notes, the names of the steps that can have one, and the code that drops the columns.
+//
+// ../doc.go defines "in-flight record", "stage", "shortcut" and "stamp".
+
 // Marks are the decisions of package rewrite for one step. A rule removes no step, because a checkpoint
 // may have state or in-flight records for it.
 type Marks struct {
@@ -25,7 +31,8 @@ type Marks struct {
 	Stored [][]string
 }
 
-// Subtotals lets an UNNEST pre-aggregate its rows; see fuse.Sets.
+// Subtotals lets the UNNEST of a ROLLUP add up its rows before it copies them; see
+// shortcut/subtotals.go.
 type Subtotals struct {
 	// Window names the only reader, and By the columns that its key reads.
 	Window string
@@ -56,7 +63,8 @@ func (o *OperatorNode) StepsToVerb() (names []string) {
 	return append(names, o.Name)
 }
 
-// pruner returns verb.Context.Prune for a step with the frame f.
+// pruner returns the function that drops the unread columns in a step, or nil if the step keeps
+// all. f is the frame in which the step evaluates its expressions.
 func (ctx *OperatorContext) pruner(f *expression.Frame) prune.Func {
 	marks := &ctx.setup.Marks
 	// Within one instance, pruning pays only if it shortens a second scan.

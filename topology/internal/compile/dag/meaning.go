@@ -12,9 +12,12 @@ import (
 	"github.com/weirstream/weir/topology/internal/eval/edit"
 )
 
-// State by key goes on under the same key alone. A key expression may stay as it is and yield other
-// keys, where an operator before it makes something else of a name. So each stream knows what
-// operators have made of which names, in the words of the sources.
+// The meaning of an expression is its text with the definitions of the names that it reads. Behind
+// map: {shop: lower(store)}, the key shop means "lower(store)", and the key [shop, day] means
+// "[shop, day] where shop = lower(store)".
+//
+// An edit of that map changes the keys, although the key expression stays the same. Stored state
+// is valid only for the same keys, so checkpoints store the meaning of each key.
 //
 // The printers of this file are frozen: checkpoints store their results, and instances of different
 // releases compare them. Equal meanings prove equal keys, and package provenance decides about the others.

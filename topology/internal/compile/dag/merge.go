@@ -5,6 +5,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// The verb merge unites tables, as UNION ALL does. Two inputs may both have a row with the key 7,
+// so each key gets a tag for its input. The compiler must not import the verb, and reaches it
+// through this interface.
+
 // Merger is the verb.State of a verb that makes one table of several inputs. A step behind each input
 // computes the keys, so the operator has no key of its own.
 type Merger interface {

@@ -2,10 +2,16 @@ package dag
 
 import "slices"
 
-// findMoves sets SinkNode.AwaitsMoves and OperatorNode.MarksMoves.
+// A top may key its rows by position. When a row climbs from place 3 to place 2, it leaves one key
+// and enters another. If the sink has the row's own ID as its key, that would write a tombstone and
+// then the row again. To avoid the tombstone, the top marks such a deletion as a move, and the sink
+// holds it until the row returns. This file finds those tops and sinks.
 //
-// A table that sorts merges the two changes of a move itself. In a shared topic, a delayed tombstone
-// could delete the row of another input.
+// ../doc.go defines "top".
+
+// findMoves marks each sink that must hold the deletion of a moving row, and the tops before it. A
+// table that sorts merges the two changes of a move itself. A shared topic is left out, because a
+// delayed tombstone could delete the row of another input.
 func (g *Graph) findMoves() {
 	// Both have, by table, the tops whose rows move. Those in rekeyed are before a change of the key.
 	all, rekeyed := map[string][]string{}, map[string][]string{}

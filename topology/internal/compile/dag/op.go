@@ -1,6 +1,8 @@
 package dag
 
-// Op is the kind of a verb.
+// Op is the relational operation that a verb performs. The compiler decides by the Op and never by
+// the name of a verb, so a rule for Project covers both map and set. verbs.go gives each verb its
+// Op.
 type Op string
 
 // The kinds of verbs.

@@ -13,6 +13,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file is the contract between a plan and the subtask that runs it. A plan has a Builder for
+// each step. Each subtask calls it with an OperatorContext, which provides state, clocks and error
+// handling, and gets its own Operator. Package task then passes batches of records to that
+// operator.
+//
+// ../doc.go defines "stamp", "due time", "backlog" and "lookup".
+
 // Operator is one step of a chain.
 type Operator = verb.Operator
 
@@ -65,7 +72,7 @@ type OperatorContext struct {
 	TopicName  func(source int32) string
 	// Sources are the names of all sources.
 	Sources []string
-	// Late is Reject for the on_late policy.
+	// Late applies the on_late policy to a record. Its result means the same as that of Reject.
 	Late func(r *record.Record, cause error) error
 	// Stamp gives a record of the batch that a source has just delivered its due time, and advances
 	// the watermark of its partition. hasTime is false for a tombstone without an event time.
@@ -73,7 +80,8 @@ type OperatorContext struct {
 	// Early precedes Stamp for a record whose event time is more than Timing.ClockTolerance after its
 	// Kafka timestamp, which r still has. It may be nil.
 	Early func(r *record.Record, eventTime int64)
-	// DeadLetters is that of verb.Context.
+	// DeadLetters reports whether a record of a source becomes a dead letter if a function fails on
+	// it.
 	DeadLetters func(source int32) bool
 	// Retrier, Wake, NoRetries, Tracer and Notices are those of verb.Context.
 	Retrier   verb.Retrier
@@ -88,9 +96,9 @@ type OperatorContext struct {
 	Aligned bool
 	// Remote is true if the subtask sends records to other instances.
 	Remote bool
-	// Scans may be nil. It is not public API.
+	// Scans lets steps share one scan of a JSON value. It may be nil, and is not public API.
 	Scans *scanshare.Table
-	// Cutoffs may be nil. It is not public API.
+	// Cutoffs tells which windows have an incomplete input. It may be nil, and is not public API.
 	Cutoffs cutoff.ByOperator
 
 	// setup is set by Configure.

@@ -5,10 +5,16 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file decides which steps wait for the watermark. Waiting gives the order of time, but delays
+// each result. A count over a table ends with the same rows in any order, so it can take changes on
+// arrival. If a join reads that count as of some time, the count must sort after all.
+//
 // Event time and waiting for the watermark are separate facts. With time.order: on_demand, a step
 // whose final rows are the same in any order sorts its input only if a reader needs that order, or
 // if the input has waited already. Demand.Order carries the need toward the sources, and Pace
 // carries the result toward the sinks.
+//
+// ../doc.go defines "stage", "final row", "sorted copy" and "due time".
 
 // Pace tells when the records of a stream come out.
 type Pace struct {
@@ -26,7 +32,7 @@ type Pace struct {
 	// steps that serve the prompt readers.
 	Copied bool
 
-	// copyWaited is Waited for the copy.
+	// copyWaited is true if all records of the sorted copy have waited for the watermark.
 	copyWaited bool
 }
 
@@ -89,7 +95,7 @@ func (o *OperatorNode) waits() bool {
 // FollowsTime reports whether the results of the verb follow the order of time, and not that of arrival.
 func (o *OperatorNode) FollowsTime() bool { return o.waits() && !o.Pace.Immediate }
 
-// needsOrder returns what one side of o adds to Demand.Order of its input.
+// needsOrder reports whether one side of o must get its changes in the order of time.
 func (o *OperatorNode) needsOrder(side int) bool {
 	if !o.In.Timed || o.looksUp() && side == verb.Right {
 		return false
@@ -105,7 +111,7 @@ func (o *OperatorNode) timeInputs() []string {
 	return o.Inputs()
 }
 
-// spreadOrderSettings sets Pace.Fixed and Pace.OnDemand of all streams.
+// spreadOrderSettings passes the setting time.order of each source on to the operators behind it.
 func (g *Graph) spreadOrderSettings() {
 	for i := range g.Sources {
 		s := &g.Sources[i]

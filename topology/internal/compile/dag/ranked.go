@@ -1,5 +1,12 @@
 package dag
 
+// A top-3 keeps a list of three rows for each key. Its stage Rows would store the same rows again.
+// If each list is packed into one state entry, the top can lend its rows instead: it emits the old
+// row with each change, and the table stores nothing. Package borrowed reads such a table from a
+// checkpoint.
+//
+// ../doc.go defines "top" and "stage".
+
 // Lends reports whether the verb of o has the only copy of the rows in its table.
 func (o *OperatorNode) Lends() bool { return o.Rows != nil && o.Rows.State.Borrowed }
 

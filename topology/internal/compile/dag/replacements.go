@@ -2,6 +2,11 @@ package dag
 
 import "slices"
 
+// A left join first emits (order, null). When the match arrives, it deletes that result and inserts
+// (order, payment). If the sink has the order as its key, a consumer would see the row vanish for a
+// moment. So the join marks such a deletion, and the operator that sets the sink's key waits for
+// the replacement, at most until the next checkpoint barrier. This file finds those operators.
+
 // findReplacements sets AwaitsReplacements for each operator that gives the results of regular joins the key
 // of a sink, and MarksMoves for those joins. A table with event time merges the two changes itself.
 func (g *Graph) findReplacements() {

@@ -1,5 +1,9 @@
 package dag
 
+// One operator runs as several steps. The steps total.key, total.order and total.rows all have the
+// owner total, and the roles key, order and rows. Code should test the owner and the role, and not
+// parse the name of a step.
+
 // Owner is the source, operator or sink of the pipeline file that a step belongs to.
 type Owner struct {
 	// Kind is needed because a sink may have the name of a source or an operator.

@@ -8,6 +8,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/connect/csvtext"
 )
 
+// Formats such as Avro and Protobuf need a schema, which comes from a registry or a file. Inside
+// the job, their values are JSON: only sources and sinks know of the schema.
+
 // UsesSchemas reports whether a source or a sink has a format with schemas.
 func (g *Graph) UsesSchemas() bool {
 	return slices.ContainsFunc(g.Sources, func(s SourceNode) bool { return s.Decoding.HasSchema() }) ||

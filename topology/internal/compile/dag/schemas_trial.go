@@ -2,13 +2,17 @@ package dag
 
 import "github.com/weirstream/weir/internal/formats/schema/serde"
 
+// These methods show the schema settings of a compiled source or sink, such as the format avro and
+// its subject. Trial runs without Kafka need them to treat sample records as the job would, and a
+// destination needs them to decode its topic.
+
 // SchemaOptions returns the sections key_schema and schema. Their Format is empty if there is
 // nothing to encode. That of the keys may also be int64 or json.
 func (s *SourceView) SchemaOptions() (key, value serde.Options) {
 	return SourceOf(s).Decoding.Options()
 }
 
-// SchemaOptions is SourceView.SchemaOptions for a sink.
+// SchemaOptions returns the sections key_schema and schema of a sink.
 func (s *SinkView) SchemaOptions() (key, value serde.Options) { return SinkOf(s).Encoding.Options() }
 
 // SchemaWriters returns the loaded schemas of a sink. A writer is nil for a format without schemas.

@@ -7,6 +7,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// A shape describes the records of a stream: their format, columns and key, and whether they have
+// event time. An operator with from: [a, b] needs one shape for both. If a declares the JSON fields
+// id and price, and b only id, the union declares id. Rows must have the same columns in both.
+
 // ShapeOf returns the shape of the union of streams that one side of an operator reads.
 func (g *Graph) ShapeOf(streams []string) *format.Shape {
 	if last := len(streams) - 1; last > 0 {

@@ -10,6 +10,19 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
+// Package shortcut finds the shortcuts, and has an example of each. A Shortcut is of one of four
+// kinds, by the field that it sets:
+//
+//	SameAs  the operator does not run, because an equal one does
+//	RowsOf  a top stores nothing, because the table of its source has the same rows
+//	Skips   a join leaves out rows or pairs that cannot be in a result
+//	Fields  a join or a table stores only some fields
+//
+// An attempt is one run of the job, from a start or a recovery. migrate/setup chooses its
+// shortcuts.
+//
+// ../doc.go defines "lane" and "in-flight record".
+
 // Shortcut is a cheaper way to run an operator, which changes what the operator stores. A graph only
 // offers it. An attempt takes it if the operator starts empty, or has taken it before.
 type Shortcut struct {
@@ -95,7 +108,7 @@ func (list Shortcuts) Allow(s *Shortcut) bool {
 	return !slices.ContainsFunc(s.Needs, apart)
 }
 
-// Skipping returns build, which is that of one side of a join, behind the tests for that side.
+// Skipping wraps the builder of one side of a join, so that the step first drops the skipped rows.
 func (list Shortcuts) Skipping(join string, side int, build Builder) Builder {
 	return func(ctx OperatorContext) (Operator, error) {
 		operator, err := build(ctx)
@@ -112,7 +125,8 @@ func (list Shortcuts) Skipping(join string, side int, build Builder) Builder {
 	}
 }
 
-// Pairing returns build, which is that of a step of the join o, with its verb.Context.Pairing.
+// Pairing wraps the builder of a step of the join o, so that the step gets the plan for finding
+// matches. The plan of a shortcut replaces that of o.
 func (list Shortcuts) Pairing(o *OperatorNode, build Builder) Builder {
 	plan := o.Pairing
 	for _, s := range list {

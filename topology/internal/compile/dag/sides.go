@@ -11,6 +11,15 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A join has two inputs, called sides. In
+//
+//	{from: orders, key: shop, join: {with: shops, select: {city: right.city}}}
+//
+// orders is the left side and gets the key shop. shops is the right side and keeps its key. Each
+// side has a step of its own, which sets the key and marks the record with its side.
+//
+// ../doc.go defines "stage".
+
 // SideNode is one input of an operator with two.
 type SideNode struct {
 	From []string

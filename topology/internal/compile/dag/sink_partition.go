@@ -1,5 +1,9 @@
 package dag
 
+// Code outside the sink may need to know where a key goes. A correction, for example, must reach
+// the partition of the row that it replaces. With a hashing partitioner such as murmur2, the key
+// decides that. With round_robin, it does not.
+
 // KeepsKeysTogether reports whether all records of a key go to one partition.
 func (s *SinkView) KeepsKeysTogether() bool { return SinkOf(s).Encoding.KeepsKeysTogether() }
 

@@ -7,6 +7,10 @@ import (
 	"github.com/weirstream/weir/internal/remote/destination"
 )
 
+// Most sinks have one topic. A sink with topic_from computes the topic of each record, from among a
+// list or the matches of a pattern; that choice is its Route. These methods answer questions about
+// output topics for both kinds of sink.
+
 // Writes reports whether topic is the topic of s, or one that its topic_from may name.
 func (s *SinkView) Writes(topic string) bool {
 	return topic != "" && topic == s.Topic || s.Route.Permits(topic)
@@ -42,8 +46,9 @@ func (g *Graph) WritesRows(k *SinkNode) bool {
 	return writesRows(k, slices.Contains(g.Upserts, k.Name))
 }
 
-// IsReadAsRows is also true for a stream whose sink has the section view. That section must not change
-// what a running job writes, because other consumers may need each record.
+// IsReadAsRows reports whether views and repairs take the last record of each key as a row. Unlike
+// WritesRows, it is also true for a stream whose sink has the section view. That section must not
+// change what a running job writes, because other consumers may need each record.
 func (g *Graph) IsReadAsRows(k *SinkNode) bool {
 	return g.WritesRows(k) || writesRows(k, k.Served.Given())
 }

@@ -13,8 +13,16 @@ import (
 //
 // The graph has one node for both. The planner adds the sorted copy, and package migrate gives it
 // its state.
+//
+// A table of exchange rates may go to a sink, and also to a join that needs the rate at the time of
+// each order:
+//
+//	rates -+-> rates.rows, on arrival ----> sink (a prompt reader)
+//	       +-> its sorted copy, by time --> join with at: as_of
+//
+// ../doc.go defines "lookup".
 
-// findPromptReaders sets Pace.Prompt of all streams.
+// findPromptReaders marks the streams that some reader takes without a wait, as every sink does.
 func (g *Graph) findPromptReaders() {
 	mark := func(streams []string) {
 		for _, name := range streams {
@@ -43,7 +51,8 @@ func (o *OperatorNode) mayRunTwice() bool {
 	return o.AnyOrder() || !o.waits() && o.Op != Extension
 }
 
-// paceOperator completes the Pace of o, whose inputs have theirs.
+// paceOperator decides whether o works on arrival, sorts, or runs twice. Its inputs are decided
+// already.
 func (g *Graph) paceOperator(o *OperatorNode) {
 	prompt := *o
 	prompt.choosePace(g.haveWaited(o.timeInputs(), false), false)

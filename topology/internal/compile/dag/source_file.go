@@ -5,6 +5,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A source can be a file in place of a topic, as in countries: {file: countries.csv, key: code}.
+// Such a source sends no records and has no steps. A join looks rows up in it.
+
 // FileProperties describes the keys of a source whose values are in SourceSpec.File.
 func FileProperties() []verb.Property {
 	return []verb.Property{

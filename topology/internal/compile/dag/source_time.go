@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file has the section time of a source, such as time: {from: placed_at, disorder: 5s}. It
+// declares the keys, holds their compiled form, and builds the step that gives each record its
+// event time. check/source_time.go validates the section.
+
 // TimeProperty describes the key time of a source. SourceSpec.Time holds its value.
 func TimeProperty() verb.Property {
 	return verb.Property{
@@ -111,7 +115,8 @@ const (
 	DefaultIdle  = 10 * time.Second
 )
 
-// EstimatedTiming is that of a source without event time that feeds an operator with expiry.
+// EstimatedTiming returns the watermark settings for a source without event time that feeds an
+// operator with expiry. That watermark comes from Kafka timestamps.
 func EstimatedTiming() *Timing {
 	return &Timing{Ahead: DefaultAhead, Idle: time.Minute, FollowClock: true, Estimated: true, FiresTimers: true}
 }
@@ -140,7 +145,7 @@ func (g *Graph) ReadsAsOf(source string) bool {
 	})
 }
 
-// DescribeTime is Step.Does of the step that assigns event times. Instances compare it.
+// DescribeTime returns the description of the step that assigns event times. Instances compare it.
 func (s *SourceNode) DescribeTime() string {
 	from, t := "the Kafka timestamp", s.Time
 	if p := s.Extraction.Program; p != nil {

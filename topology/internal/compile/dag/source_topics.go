@@ -6,6 +6,9 @@ import (
 	"github.com/weirstream/weir/internal/broker/subscription"
 )
 
+// A source reads either one topic, or all that match a pattern such as 'orders\..*'. The compiler
+// does not ask Kafka, so callers pass in the topics that exist.
+
 // SetPattern compiles the topic pattern of s.
 func (s *SourceNode) SetPattern(text string) (err error) {
 	s.TopicPattern = text

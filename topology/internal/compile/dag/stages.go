@@ -10,6 +10,15 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A stage is a step with state that many verbs need, so the compiler adds it around the verb:
+//
+//	Order     before the verb; holds records until the watermark, and sorts them by time
+//	Merge     behind a foreign-key join; unites the results for a row's old and new foreign key
+//	Sequence  behind a verb that works on arrival; keeps the due times of each key ascending
+//	Rows      last; stores the last result of each key, and so turns the results into a table
+//
+// The stage Rows of the operator total is the step total.rows. check/stages.go chooses the stages.
+
 // StageNode is a keyed step that belongs to a source or an operator; see package stage.
 type StageNode struct {
 	// Suffix follows the name of the owner in the name of the stage.

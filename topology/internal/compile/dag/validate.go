@@ -11,9 +11,18 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
+// A value that is no valid JSON must go to on_error, but a separate check would parse each value
+// twice. So this file picks a step that parses (scans) the value anyway. In
+//
+//	orders -> filter: key != "test" -> map: {id: id}
+//
+// the map validates the records that it gets, and the filter only those that it drops.
+//
 // Every value of a JSON source is validated on each way that it takes, by a scan that the way needs
 // anyway if there is one. A key change or a filter that does not read the value leaves validation
 // to the next step if that step reads it, and validates only the records that it drops.
+//
+// ../doc.go defines "stamp".
 
 // Validation says which records a step validates.
 type Validation uint8
@@ -67,15 +76,16 @@ func (o *OperatorNode) scansForInput() bool {
 	return o.Key != nil && o.Key.Scope.ReadsValue() || o.verbLeadsToScan()
 }
 
-// StepSetup is what the plan tells a built-in step.
+// StepSetup has the decisions of the planner for one step. Package lower sets them with Configure,
+// and most become the fields of the same names in verb.Context, which describes them.
 type StepSetup struct {
 	KeyRules   *KeyRules
 	Validation Validation
 	// Objects is true for each source whose values must be objects. It is nil if none must.
 	Objects []bool
-	// Tables is that of step.Validator.
+	// Tables is true for each source that is a table.
 	Tables []bool
-	// Marks are those of the rules.
+	// Marks are the optimizer's notes for the step.
 	Marks Marks
 	// Pairing and WholeLists are those of verb.Context.
 	Pairing    *pairing.Plan
@@ -89,7 +99,7 @@ type StepSetup struct {
 	Immediate  bool
 	Stamps     bool
 	NetColumns []string
-	// PrunedOutput is that of the OperatorNode.
+	// PrunedOutput marks the result columns that may stay null. It may be nil.
 	PrunedOutput *row.Schema
 	// MarksMoves and AwaitsReplacements are those of verb.Context.
 	MarksMoves         bool

@@ -14,6 +14,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file runs when a subtask starts. It turns a node of the graph into an operator that
+// processes records. The subtask provides an OperatorContext, and a verb expects a verb.Context, so
+// most of the code translates one into the other. It also adds what each verb would otherwise
+// repeat: the validation of JSON, and the rejection of records without a key.
+
 // Build builds the operator of the node's verb for one subtask.
 func (o *OperatorNode) Build(ctx OperatorContext) (Operator, error) {
 	if o.In.Table && o.Compiled.Tables == verb.Changes {
@@ -178,6 +183,8 @@ func (k *KeyChange) Build(ctx OperatorContext) (Operator, error) {
 }
 
 // NewFrame returns a frame that knows the names of topics.
+//
+// A frame is the working memory in which one goroutine evaluates expressions over a record.
 func NewFrame(scope *expression.Scope, ctx OperatorContext) *expression.Frame {
 	f := scope.Frame(func(source int32) string {
 		if source < 0 {

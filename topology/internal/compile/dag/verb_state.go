@@ -8,6 +8,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A verb describes its state with a verb.State: a struct that tells the layout, and holds no data.
+// A checkpoint stores that struct as JSON, together with the arguments on which the state depends,
+// such as the size of a window. After an edit, package migrate compares both with the new ones. The
+// constants here are part of that stored format.
+
 // LayoutVerb is the verb whose state blueprints store as OperatorBlueprint.State, which every
 // version of Weir reads.
 const LayoutVerb = "aggregate"
@@ -18,10 +23,11 @@ const KindSeparator = "/"
 // InputArg is the entry of OperatorBlueprint.StateArgs that describes the operator's input.
 const InputArg = "the input"
 
-// SecondInputArg is InputArg for the second input.
+// SecondInputArg is the entry that describes the right input of a join.
 const SecondInputArg = "the second input"
 
-// StoredState holds OperatorBlueprint.StateSpec and OperatorBlueprint.StateArgs.
+// StoredState is the description of an operator's state for checkpoints. Spec is the JSON of its
+// verb.State. Args has the arguments that must stay the same, by their paths.
 type StoredState struct {
 	Spec []byte
 	Args map[string]string

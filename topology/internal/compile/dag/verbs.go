@@ -35,6 +35,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file lists the built-in verbs, and combines them with those that a Go program adds. Package
+// check looks up the keys of each operator here, so filter: price > 100 selects filter.Verb. To add
+// a verb, see docs/internals/adding-a-verb.md.
+
 // registration is a built-in verb with its kind of node in the logical plan.
 type registration struct {
 	verb verb.Verb

@@ -7,6 +7,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A table has two kinds of readers. A sink wants the current row of each key. A join with at: as_of
+// wants its versions: an order of 9:30 needs the exchange rate that was valid at 9:30. The two
+// differ if changes arrive out of order. This file finds out which kinds of readers each table has.
+
 // ForwardsChanges reports whether o turns the changes of a table into changes without storing them.
 func (o *OperatorNode) ForwardsChanges() bool { return o.PassesTable() && o.Out.Table && o.Rows == nil }
 
@@ -24,7 +28,7 @@ func (o *OperatorNode) ReadsVersions(side int) bool {
 	return o.joinsAsOf(side) || o.Out.Table && o.Demand.AsOf && !o.Demand.Current
 }
 
-// addVersionReader is the part of addReader for AsOf, Current and Windows.
+// addVersionReader notes whether one side of o reads versions, current rows, or changes by window.
 func (d *Demand) addVersionReader(o *OperatorNode, side int) {
 	d.AsOf = d.AsOf || o.joinsAsOf(side) || o.Out.Table && o.Demand.AsOf
 	d.Current = d.Current || !o.ReadsVersions(side)
@@ -38,7 +42,8 @@ func (o *OperatorNode) windowsChanges() bool {
 	return ok && state.WindowsChanges()
 }
 
-// HasVersions reports whether a stream has the changes for both kinds of stage.Readers.
+// HasVersions reports whether a stream comes from a table with time.versions: event_time. It then
+// has separate changes for both kinds of readers, and each reader must select its own.
 func (g *Graph) HasVersions(stream string) bool {
 	return slices.ContainsFunc(g.Stream(stream).Lineage.Stores, func(store string) bool {
 		s := g.Source(stepname.Owner(store))

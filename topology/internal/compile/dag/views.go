@@ -7,6 +7,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A view in this file is the public part of a node, and has nothing to do with SQL. SourceNode.View
+// hands out a copy with a hidden pointer to its node. SourceOf is the way back: it combines the
+// compiler's fields of that node with the public fields as the program has left them.
+//
 // Package topology exports the views of nodes, so every release must keep their exported fields and
 // methods. A program may copy a view, change its fields or write one as a literal.
 

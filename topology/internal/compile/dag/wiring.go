@@ -2,6 +2,11 @@ package dag
 
 import "cmp"
 
+// A Go program may change a compiled graph through its public fields, as by giving a sink another
+// From. The derived facts would then be stale: a column might be dropped although the sink now
+// needs it. Package topology compares the Wiring with that at compile time, and calls Rewire if it
+// differs.
+
 // Wiring lists the public fields of g that the facts about streams and the rules depend on. The
 // elements are comparable.
 func (g *Graph) Wiring() (wiring []any) {

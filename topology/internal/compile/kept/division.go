@@ -10,6 +10,14 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate"
 )
 
+// A repair ends with two states: the former one from before the repair, and the replayed one. This
+// file decides which of them each step restores. If the topic counts is kept:
+//
+//	clicks -> count -> counts  clicks and count restore the former state
+//	orders -> sum   -> totals  orders and sum restore the replayed state
+//
+// ../doc.go defines "transition".
+
 // Division tells which part of a pipeline continues from the former state.
 type Division struct {
 	// Topics are the kept outputs.
@@ -56,7 +64,7 @@ func (d Division) SharesState(b *blueprint.Blueprint) bool {
 	})
 }
 
-// feedingOthers is feeding for the topics that are not kept.
+// feedingOthers returns the sources and the operators whose records reach a topic that is not kept.
 func (d Division) feedingOthers(b *blueprint.Blueprint) map[string]bool {
 	var others []string
 	for _, k := range b.Sinks {

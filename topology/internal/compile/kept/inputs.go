@@ -10,6 +10,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/steps"
 )
 
+// A repair may leave a query alone if a replay would give the same results. Equal operators do not
+// prove that: the source may have another on_error, or a lookup file may have new content. This
+// file describes such inputs of a query. Its parameters called upstream are the set of the query's
+// sources and operators.
+//
+// ../doc.go defines "lookup".
+
 // Options describes the connector options and the error policies of the query of a topic. A stored
 // plan lacks them, so Unchanged cannot compare them.
 func Options(g *dag.Graph, topic string, upstream map[string]bool) string {

@@ -7,6 +7,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
 
+// A replay runs the whole plan, although the kept queries will continue from their former state. If
+// orders feeds both a replayed sum and a kept query that calls a service, the replay would repeat
+// each call for nothing. So the first step that only the kept query uses is muted, and all behind
+// it.
+//
+// ../doc.go defines "sorted copy".
+
 // Muted returns the targets of p whose records reach only kept topics and kept state. A replay
 // gives them no records, so that their steps neither fail nor call a service.
 func Muted(p *physical.Plan, d Division) map[physical.Target]bool {

@@ -12,6 +12,12 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/setup"
 )
 
+// A kept query skips the replay, and continues from its former state. That fails if the edit has
+// changed its key, for example, or if it shares a table with a query that is computed again. This
+// file finds such cases, and words the reason for the user.
+//
+// ../doc.go defines "key form".
+
 // Obstacle returns a kept topic whose query cannot continue from the state of before, and the
 // reason. Both are empty if all can. list is the comparison of before with the result of Continued.
 func (d Division) Obstacle(before, now *blueprint.Blueprint, list []migrate.Transition) (topic, reason string) {
@@ -35,6 +41,7 @@ type query struct {
 
 func (q *query) subject(step string) string { return blueprint.GraphOf(q.now).Names.Subject(step) }
 
+// otherInput finds a source that now delivers other records than the former state has seen.
 func (q *query) otherInput() string {
 	if g := blueprint.GraphOf(q.now); q.before.InMillis && (g.InMillis != nil || g.DigitsMatter) {
 		return "its stored timestamps have only three digits of a second"
@@ -48,6 +55,7 @@ func (q *query) otherInput() string {
 	return ""
 }
 
+// lostState finds a step whose former state does not simply continue in the new pipeline.
 func (q *query) lostState(list []migrate.Transition) string {
 	for i := range list {
 		t := &list[i]

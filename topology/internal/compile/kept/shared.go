@@ -14,6 +14,15 @@ import (
 
 // A step that serves a kept output and a replayed one continues from the replay. The functions in
 // this file find the steps for which that would disturb the kept output.
+//
+// Two queries can share their first steps:
+//
+//	orders -> by_shop -+-> top_shops  kept
+//	                   +-> by_city    replayed
+//
+// If the replay corrects a total of by_shop, the kept top_shops still has the old one.
+//
+// ../doc.go defines "in-flight record", "transition" and "lookup".
 
 // shared returns the sources and the operators of a kept topic that continue from the replay.
 func (d Division) shared(b *blueprint.Blueprint, topic string) []string {
@@ -79,6 +88,7 @@ func (d Division) SharedWait(b *blueprint.Blueprint, topic string) string {
 	return ""
 }
 
+// canWait reports whether a source or an operator can hold records at a checkpoint.
 func canWait(b *blueprint.Blueprint, name string) bool {
 	g := blueprint.GraphOf(b)
 	if o := g.Operator(name); o != nil {

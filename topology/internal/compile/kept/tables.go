@@ -13,6 +13,8 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
 
+// A rebuild need not read the topic of a table again, if its queries need only the current rows.
+//
 // A replay can begin with the job's rows of a table, and at the job's offsets in its topic. It then
 // restores a plan with nothing but that table:
 //
@@ -20,6 +22,8 @@ import (
 //	replay:  customers -> customers.rows -> per_country -> countries
 //
 // All readers are new in that comparison, so a backfill gives them the stored rows.
+//
+// ../doc.go defines "backfill" and "in-flight record".
 
 // OnlyTables returns a copy of a stored plan with only the given sources and their rows.
 func OnlyTables(stored *blueprint.Blueprint, sources []string) *blueprint.Blueprint {

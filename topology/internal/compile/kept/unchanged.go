@@ -11,6 +11,11 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/steps"
 )
 
+// A rebuild replays the queries that an edit has changed, and may keep the others. This file
+// compares two blueprints from each sink back to its sources, and follows only the fields that are
+// read. So if a shared view gets another formula for tax, a query that reads only its id is
+// unchanged.
+
 // Unchanged returns the topics for which both pipelines have the same query. The names of operators
 // do not count, and neither do the columns of a view that the query does not read.
 func Unchanged(before, now *blueprint.Blueprint) map[string]bool {

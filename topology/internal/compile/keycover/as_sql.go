@@ -13,12 +13,19 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// A key expression is written either in SQL or in the language of pipeline files. The code that
+// compares the keys of sinks after an edit works on SQL alone. This file translates the few forms
+// of which keys are usually made:
+//
+//	"shop-" + key  CONCAT('shop-', KEY()::STRING)
+//	{id: key}      KEY_OBJECT('id', KEY()::STRING)
+
 // AsSQL reads a stored key in either language as a SQL expression that gives the same value, or returns
 // nil. The bytes may differ, because only one language escapes characters such as < in JSON.
 func AsSQL(text string) *expr.Expr { return keyReader{}.read(text) }
 
-// Outline is AsSQL for a key that may read fields. A field without a type counts as a string, so the
-// result shows how the key is composed, and must not be evaluated.
+// Outline translates a key that may read fields into SQL, or returns nil. A field without a type
+// counts as a string, so the result shows how the key is composed, and must not be evaluated.
 func Outline(text string) *expr.Expr { return keyReader{readsFields: true}.read(text) }
 
 // EscapeAlike reports whether two stored keys write equal values as equal bytes.

@@ -1,5 +1,9 @@
 // Package keycover states the keys of a graph and its key expressions in the terms of package unique.
 // If two rows of a table got one key, the tombstone of the first would also delete the second.
+//
+// Take a table with the key [shop, day]. [LayoutOf] tells that this key has two parts, and [Reads]
+// tells which of them a new key keeps. ROW(KEY(2), KEY(1)) keeps both, so all rows stay apart.
+// KEY(1) merges the days of a shop.
 package keycover
 
 import (
@@ -47,7 +51,8 @@ func keptReads(e *expr.Expr) (reads []unique.Read) {
 // keepingCalls give different results for different arguments.
 var keepingCalls = []string{"list", "object", "pair", "expr.string", "weir.sha256", "weir.hmacSHA256", "weir.uuid5"}
 
-// keepsWholeKey is keptReads for the expressions of pipeline files, to which a key is one string.
+// keepsWholeKey reports whether n gives different results for different keys, as "shop-" + key
+// does. It is for the expressions of pipeline files, to which a key is one string.
 func keepsWholeKey(n scalar.Node) bool {
 	isText := func(n scalar.Node) bool {
 		c, isConstant := n.(scalar.Const)

@@ -12,6 +12,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 )
 
+// The layout of a key lists its parts, with their types where those are known. After key: [shop,
+// day], it has two parts. A top-3 by that key adds a third for the slot of each row. A new key
+// keeps the rows of a table apart if it keeps all parts. The zero unique.Key is a key whose parts
+// are unknown.
+//
+// ../doc.go defines "top".
+
 // LayoutOf returns the layout of the keys of a source or an operator.
 func LayoutOf(g *dag.Graph, stream string) unique.Key {
 	o := g.Operator(stream)

@@ -7,6 +7,11 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
+// If all sinks behind an aggregate write only the last row of each key in a checkpoint, its earlier
+// rows are wasted work. The step total.batch, between total and total.rows, merges them.
+// netting/batches.go chooses the aggregates. Some obstacles are known only when the job starts, so
+// the step may turn out to pass each row on.
+
 // batch adds the step that merges the rows of the aggregate o, if no output needs each of them.
 func (p *planner) batch(o *dag.OperatorNode, s *stream) *stream {
 	if !p.batched[o.Name] {

@@ -6,6 +6,12 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
 
+// A verb with branches emits all results into one stream, each marked with its branch. Each output
+// is then a step that selects its own:
+//
+//	split -+-> split.main   the results without a branch
+//	       +-> split.large  those of the branch large
+
 // allResults returns the key in planner.streams of an operator's results for all its outputs.
 func allResults(operator string) string { return operator + "." }
 

@@ -11,6 +11,11 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
 
+// A combiner pre-aggregates before records move to other subtasks. If a batch has 500 orders of one
+// shop, a count then sends one partial result in place of 500 records:
+//
+//	total.key -> total.combine -> (exchange by key) -> total
+
 // combine adds the combiner of o to each of its inputs, if records may move to other subtasks.
 func (p *planner) combine(o *dag.OperatorNode, inputs []*stream, v dag.Validation) {
 	c := o.Compiled.Combiner
@@ -35,7 +40,8 @@ func (p *planner) combiner(o *dag.OperatorNode, v dag.Validation) dag.Builder {
 	}, v, &o.In)
 }
 
-// partials returns the argument of physical.SetPartials for the verb of o.
+// partials returns the prefix under which a checkpoint files the in-flight partial results for o,
+// or "". It has a hash of their format, so that an edited aggregate cannot misread them.
 func partials(o *dag.OperatorNode) string {
 	if o.Compiled.Combiner == nil {
 		return ""

@@ -10,6 +10,14 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
+// on_error decides what becomes of a record that a step cannot process: the job fails, drops the
+// record, or writes it to a dead-letter topic. The policy follows the record from its source, so
+// one step may drop a bad click and fail on a bad payment.
+//
+// The planner notes the policies while it adds the steps. At the end, this file gives each step its
+// table of policies by source, and adds the edges to the dead-letter topics. A step rejects a
+// record. A topic refuses one, for example because it is too large.
+
 // rejecting is a step with the policies for the records that it cannot process.
 type rejecting struct {
 	step     int

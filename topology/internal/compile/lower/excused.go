@@ -11,7 +11,15 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
-// overExcusedTable is overTable with change.LiftExcused.
+// A map before a join may send extra deletions, for rows whose errors were excused before an edit;
+// dag/excused.go explains why. Only a join can ignore the deletion of a row that it never had. If
+// the map has other readers too, its results are split:
+//
+//	m -+-> m.for.joins   all changes
+//	   +-> m.for.others  without the extra deletions
+
+// overExcusedTable adapts a verb to the changes of a table, and adds the extra deletions. It builds
+// the verb a second time, with all errors excused, for the old rows on which the first one fails.
 func overExcusedTable(build dag.Builder, marked, keepsFormer bool) dag.Builder {
 	buildExcused := dag.Configure(build, func(s *dag.StepSetup) { s.Excused, s.General = true, true })
 

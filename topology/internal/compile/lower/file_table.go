@@ -7,6 +7,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
 
+// A join with a source such as {file: countries.csv} gets no records from its right side. It calls
+// a function that finds a row in the loaded file. The job loads its files after planning, so the
+// step reads Plan.Files only when it is built.
+
 // lookUpIn gives the step of a join the table of a file source, which has no stream and no steps.
 func (p *planner) lookUpIn(source string, st *physical.Step) {
 	plan, build := p.plan, st.New

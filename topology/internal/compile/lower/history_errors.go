@@ -2,6 +2,10 @@ package lower
 
 import "github.com/weirstream/weir/topology/internal/compile/dag"
 
+// An error in a row of a table normally waits for the checkpoint, and is forgotten if the row is
+// replaced first. That would be wrong for an exchange rate that is invalid from 9:00 to 9:01, if a
+// join reads rates as of each order: the orders of that minute would silently lack their rate.
+
 // reportErrorsOfHistories makes errors count at once before a join with at: as_of or a window over a table.
 // These read rows by time, so a replaced row still affects their results.
 func (p *planner) reportErrorsOfHistories() {
@@ -19,6 +23,8 @@ func (p *planner) reportErrorsOfHistories() {
 	}
 }
 
+// withoutHeldErrors builds a step without the place where errors wait, so each goes to on_error at
+// once.
 func withoutHeldErrors(build dag.Builder) dag.Builder {
 	return func(ctx dag.OperatorContext) (dag.Operator, error) {
 		ctx.Failing = nil

@@ -7,7 +7,11 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/netting"
 )
 
-// markNettedOutputs sets physical.Output.Netted, Tombstones and Announces.
+// Package netting decides for each sink, but several sinks can share a topic, which has one output.
+
+// markNettedOutputs tells each output what it may hold until a checkpoint. It holds all rows if
+// each of its sinks writes net changes, and otherwise at most some tombstones. An output for
+// PostgreSQL also announces each held tombstone at once, because a constraint may need that order.
 func (p *planner) markNettedOutputs() {
 	for i := range p.plan.Outputs {
 		o := &p.plan.Outputs[i]

@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A script can ask to drop the rows that have null in a NOT NULL column of a sink. SQL lowers that
+// to an ordinary filter. Unlike the rows that fail a WHERE, these are lost data, so the job counts
+// them and keeps examples for its notices.
+
 // countNulls returns the function that counts a row which one of dag.Graph.NullFilters has dropped.
 func countNulls(to *notice.Counters) func(*record.Record) {
 	return func(r *record.Record) {
@@ -19,7 +23,8 @@ func countNulls(to *notice.Counters) func(*record.Record) {
 	}
 }
 
-// countingNulls returns build, which is that of such a filter over a stream, with countNulls.
+// countingNulls wraps the builder of such a filter over a stream, so that each dropped row is
+// counted.
 func countingNulls(build dag.Builder) dag.Builder {
 	return func(ctx dag.OperatorContext) (dag.Operator, error) {
 		operator, err := build(ctx)

@@ -16,6 +16,18 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// The planner visits the graph from the sources to the sinks. For each node, it remembers a stream:
+// the place in the plan where the results come out. Three operations extend a stream:
+//
+//	append  adds a step to the same chain
+//	move    adds an edge to a new chain, unless the records are in the right subtasks already
+//	gather  brings several streams into one chain
+//
+// So key: shop with an aggregate is an append of the key step, a move, and an append of the verb. A
+// route tells which subtask gets each key group; see route.go.
+//
+// ../doc.go defines "sorted copy".
+
 // NewPlan lays a graph out over subtasks. With 0 groups it chooses their number. For widths,
 // see topology.NewPlanWithWidths.
 func NewPlan(
@@ -79,6 +91,7 @@ func refuseWithoutSecrets(dag.OperatorContext) (dag.Operator, error) {
 	return nil, errors.New("the pipeline was loaded without the secrets of its expressions, so it cannot run")
 }
 
+// layoutOf spreads the key groups over the subtasks. With 0 groups it chooses their number.
 func layoutOf(graph *dag.Graph, partitions Partitions, subtasks, groups int) (layout, error) {
 	_, outputs := graph.Topics()
 	inputs := graph.Inputs(partitions.Topics())
@@ -128,7 +141,7 @@ type planner struct {
 	written Partitions
 	// owner is the source, operator or sink whose steps are being added.
 	owner dag.Owner
-	// sortedInputs is OperatorNode.SortedInputs of the owner.
+	// sortedInputs names the inputs of which the owner reads the sorted copies.
 	sortedInputs []string
 	// nodes has the graph's source for each source of the plan.
 	nodes []*dag.SourceNode
@@ -258,6 +271,8 @@ func (p *planner) append(s *stream, st physical.Step) *stream {
 	return &next
 }
 
+// operator adds all steps of o: its key change, the exchange, the sort, the verb and the later
+// stages.
 func (p *planner) operator(o *dag.OperatorNode) {
 	p.owner = o.Owner()
 	if o.Sides != nil {
@@ -371,6 +386,7 @@ func override(policies map[int32]dag.ErrorPolicy, by dag.ErrorPolicy) map[int32]
 	return all
 }
 
+// rekey adds the step NAME.key. Its results are no longer in the subtasks of their keys.
 func (p *planner) rekey(name string, k *dag.KeyChange, in *stream, v dag.Validation) *stream {
 	build := p.setUp(p.marked(name+".key", k.Build), v, &in.shape)
 	if in.shape.Table && k.MarksMoves {

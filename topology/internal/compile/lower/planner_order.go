@@ -8,6 +8,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
 
+// dag/order.go has decided which operators wait for the watermark, and this file applies that to
+// their steps. If one reader of a table wants its changes at once and another by time, the table is
+// planned twice. The second set of steps is its sorted copy, whose names end with stepname.Sorted;
+// see dag/sorted_copy.go.
+//
+// ../doc.go defines "sorted copy".
+
 // operatorAndCopy adds the steps of o, and those of its sorted copy if it has one.
 func (p *planner) operatorAndCopy(o *dag.OperatorNode) {
 	add := func(node *dag.OperatorNode) {
@@ -95,7 +102,8 @@ func paceOperatorStep(st *physical.Step, o *dag.OperatorNode) {
 	}
 }
 
-// takeOnArrival sets verb.Context.Immediate for a step that is immediate or has no event time.
+// takeOnArrival makes a step process records without waiting, if it is immediate or has no event
+// time.
 func takeOnArrival(st *physical.Step, timed, immediate bool) {
 	if immediate {
 		st.Does += dag.OnArrivalSuffix

@@ -9,6 +9,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Each input of a join gets a step that sets the join key and marks the record's side. Both then go
+// to the subtask of that key, so the verb sees one stream:
+//
+//	orders -----> j.left  -+
+//	                       +-> (exchange by key) -> j
+//	shops.rows -> j.right -+
+
 // twoInputs plans an operator with two inputs: a step for each input, the exchange, and the verb.
 func (p *planner) twoInputs(o *dag.OperatorNode) {
 	var inputs []*stream

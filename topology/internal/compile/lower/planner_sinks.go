@@ -11,6 +11,13 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
+// Each partition of an output topic is written by exactly one subtask. A sink called out therefore
+// becomes these steps, of which it gets only those that it needs:
+//
+//	out.key -> out.attributes -> (exchange to the writer) -> out.omit -> out.encode -> topic
+//
+// The attributes are the headers, the timestamp and the partition.
+
 // sink routes each stream of a sink to the owners of the output's partitions, and encodes it there.
 func (p *planner) sink(k *dag.SinkNode) {
 	p.owner = dag.Owner{Kind: dag.SinkOwner, Name: k.Name}

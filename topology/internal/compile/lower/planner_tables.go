@@ -10,6 +10,13 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
+// A record of a table is a change with an old and a new row, but a verb such as filter knows only
+// single rows. An adapter runs the verb on both. For filter: seats > 0, the change from 5 seats to
+// 0 becomes a deletion. This file applies those adapters, and adds the small steps that some
+// readers of tables need in front.
+//
+// ../doc.go defines "backfill".
+
 // tagInput gives the rows of input i their keys, if o has a dag.Merger.
 func (p *planner) tagInput(o *dag.OperatorNode, i int, s *stream) *stream {
 	m := o.Merger()
@@ -45,7 +52,8 @@ func (p *planner) read(name, from string, versions bool) *stream {
 	})
 }
 
-// tableAdapter is change.Lift or change.Expand.
+// tableAdapter makes a verb work on changes: change.Lift for one result of a row, change.Expand for
+// several.
 type tableAdapter func(change.Errors, func(step.Reject) (dag.Operator, error)) (dag.Operator, error)
 
 func rowErrors(ctx *dag.OperatorContext) change.Errors {
@@ -59,7 +67,8 @@ func overTable(adapt tableAdapter, build dag.Builder) dag.Builder {
 	}
 }
 
-// verbOverTable is overTable for the verb of o.
+// verbOverTable adapts the verb of o to changes, with the planner's decisions about failing and
+// dropped rows.
 func (p *planner) verbOverTable(o *dag.OperatorNode, adapt tableAdapter, build dag.Builder) dag.Builder {
 	keepsFormer, dropsNulls := p.keepFormer[o.Name], slices.Contains(p.graph.NullFilters, o.Name)
 	return func(ctx dag.OperatorContext) (dag.Operator, error) {

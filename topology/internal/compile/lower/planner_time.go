@@ -12,6 +12,15 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file adds the steps that give records their place in time, and the stages that use it.
+//
+// Steps sort by due time, and break ties by a record's origin, so that each run has the same order.
+// At first, the origin is the source, partition and offset. That is no longer unique after a
+// flat_map makes three results of one record, or after two paths from one source meet. The steps
+// NAME.number and NAME.from.INPUT extend the origin in those cases.
+//
+// ../doc.go defines "due time".
+
 // sourceSteps adds the steps that give a source event time and make it a table.
 func (p *planner) sourceSteps(node *dag.SourceNode) {
 	p.owner = dag.Owner{Kind: dag.SourceOwner, Name: node.Name}

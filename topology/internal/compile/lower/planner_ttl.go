@@ -10,6 +10,17 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/pace"
 )
 
+// A TTL needs its records in roughly the order of time, which a backlog does not have. The need
+// reaches upstream. In
+//
+//	orders -> count by shop -> sum by city with a TTL of 1h
+//
+// the count must sort a backlog too, although it has no TTL. This file passes such needs from the
+// last step to the first, and gives each keyed step the result as a pace.Step. A step is flexible
+// if it can take a record of any time; a window is not.
+//
+// ../doc.go defines "backlog" and "lookup".
+
 // paceSteps gives each keyed step its pace.Step.
 func (p *planner) paceSteps() {
 	steps := p.plan.Steps
@@ -32,11 +43,11 @@ func (p *planner) paceSteps() {
 
 // demand is what some steps need of those before them.
 type demand struct {
-	// ttl is pace.Step.TTL.
+	// ttl is the shortest TTL of those steps in milliseconds, or 0.
 	ttl int64
 	// strict is true if a record can be late.
 	strict bool
-	// loads is pace.Step.Loads.
+	// loads is true if a lookup waits until its table has caught up.
 	loads bool
 }
 
@@ -82,7 +93,7 @@ func (p *planner) paceOf(st *physical.Step, d demand) (pace.Step, demand) {
 	return p.flexiblePace(st, o, d)
 }
 
-// flexiblePace is paceOf for a step of o that can take a record of any time.
+// flexiblePace returns the pace and the demand of a step of o that can take a record of any time.
 func (p *planner) flexiblePace(st *physical.Step, o *dag.OperatorNode, d demand) (pace.Step, demand) {
 	needs := o.Compiled.Traits.Pace
 	if needs.Order == pace.ByLife && d.ttl > 0 { // the intermediate results renew the keys of a later TTL
@@ -112,8 +123,9 @@ func groupsStream(o *dag.OperatorNode) bool {
 	return o.In.Timed && !o.In.Table && o.Sides == nil && !o.Compiled.Traits.DropsRepeats
 }
 
-// deduplicatesByBothTimes returns pace.Step.BothTimes. A source with time.order: always asks for event
-// time alone, but a union that is taken on arrival has no common one.
+// deduplicatesByBothTimes reports whether o forgets a key only after its TTL has passed both by
+// event time and by Kafka timestamps. A source with time.order: always asks for event time alone,
+// but a union that is taken on arrival has no common one.
 func deduplicatesByBothTimes(o *dag.OperatorNode) bool {
 	traits := &o.Compiled.Traits
 	mixes := len(o.Lineage.Sources) > 1 && (o.Compiled.Arrival || !o.In.Timed)

@@ -6,6 +6,15 @@ import (
 	"strings"
 )
 
+// A key belongs to the key group hash mod groups, and Kafka's clients put it into the partition
+// hash mod partitions. If the number of groups is a multiple of the partition count, the group
+// determines the partition. The subtask with the state of a key can then also write its partition,
+// which saves an exchange.
+//
+// With 12 input partitions, 4 output partitions and 2 subtasks, there are 192 groups, and common is
+// 4. Subtask 0 owns the groups and partitions that are 0 or 1 modulo 4. A route lists the subtask
+// of each group.
+
 // Partitions gives the number of partitions of each topic of a job.
 type Partitions map[string]int
 

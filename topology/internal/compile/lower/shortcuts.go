@@ -7,6 +7,12 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
+// The graph always has all operators. This file leaves out the steps that the chosen shortcuts make
+// needless. If b is the same as a, the readers of b get the results of a, and a filter that only
+// fed b goes too. Package shortcut shows such plans before and after.
+//
+// ../doc.go defines "stamp".
+
 // operators adds the steps of all operators that run.
 func (p *planner) operators() {
 	unneeded := p.unneeded()
@@ -69,8 +75,8 @@ func (p *planner) unneeded() map[string]bool {
 	return unneeded
 }
 
-// pruned returns build, which is that of the step where an input of a join or a table arrives, with
-// the fields that a shortcut keeps. They replace those of the step's marks.
+// pruned makes a step drop the fields that a shortcut does not store. build is the builder of the
+// step where one input of a join or a table arrives. The fields replace those of the step's marks.
 func (p *planner) pruned(step string, input int, in *format.Shape, build dag.Builder) dag.Builder {
 	taken := p.plan.Shortcuts()
 	s := taken.Pruning(step)

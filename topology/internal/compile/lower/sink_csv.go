@@ -13,6 +13,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A sink with format: csv converts each value to JSON, and writes the listed fields as one line.
+// With the columns id and city, {"city":"Oslo","id":7} becomes 7,Oslo. A tombstone stays a
+// tombstone.
+
 // encodeCSV adds the step that turns the values of a sink's input into CSV rows, which are strings.
 func (p *planner) encodeCSV(name string, k *dag.SinkNode, from format.Shape, s *stream) *stream {
 	build := func(ctx dag.OperatorContext) (dag.Operator, error) {

@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A sink with omit_key writes its records without a Kafka key. With key: shop, the orders of one
+// shop should still stay together and in order. So the key must choose the partition before it is
+// dropped.
+
 // omitKeyStep returns the step for omit_key. A record keeps the key group of its key, so the records of
 // one key still go to one partition, in order. The step only marks the key, which a compacted topic
 // still needs.

@@ -8,6 +8,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// With net changes, a sink writes only the last record of each key in a checkpoint: the counts 1,
+// 2, 3 become 3. The step sink.NAME.net holds those records. It has two possible places. If the
+// user asks for net changes, it sees the old rows of a table, and drops a row that ends as it
+// began. If package netting chooses them, it comes later, and sees only new rows and tombstones.
+
 // sinkChanges returns an input of a sink. The changes of a table are netted here, where they still
 // have their old rows. That needs no exchange, because one subtask has all changes of a row.
 func (p *planner) sinkChanges(k *dag.SinkNode, from string) *stream {

@@ -16,6 +16,16 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// An operator that only sorts for a sink holds finished records, so that they survive any edit; see
+// check/sink_sorted.go. For such an operator s, the steps are:
+//
+//	s.encode  makes the record for the topic, and wraps all of it into the value
+//	s.order   holds it until the watermark has passed
+//	s         unwraps it
+//
+// An edit may remove the sink while records wait. Their topic then stays in the plan as a former
+// output, which gets only those records.
+
 // sortsEncoded reports whether sortedSink plans o.
 func sortsEncoded(o *dag.OperatorNode) bool { return o.Order != nil && o.Order.State.Encoded != "" }
 

@@ -9,6 +9,12 @@ import (
 	"github.com/weirstream/weir/topology/internal/connect/topicroute"
 )
 
+// A sink with topic_from computes the topic of each record. One step marks the record with the
+// number of its topic, and each topic has a step that selects its own:
+//
+//	sink.out.topic -+-> out.to.orders-de -> (exchange, encoding) -> orders-de
+//	                +-> out.to.orders-fr -> (exchange, encoding) -> orders-fr
+
 // usualCounts is a multiple of the partition counts that topics usually have. The number of key
 // groups is fixed at a job's first start, when a sink's pattern may match no topic yet.
 const usualCounts = 480

@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
 
+// A source of the graph becomes one source of the plan for each topic that it reads, with the
+// subtask of each partition. All its topics share the steps that follow, such as orders.decode,
+// orders.time and orders.rows.
+
 // decodeStep leads the stream of a source through its decoder.
 func (p *planner) decodeStep(node *dag.SourceNode, s *stream) *stream {
 	d, forms := node.Decoding, p.plan.Forms()

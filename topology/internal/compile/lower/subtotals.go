@@ -7,8 +7,15 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
+// A ROLLUP copies each row once for each grouping set, with an UNNEST. The rule fold_before_sets
+// lets that step add up the rows of a batch first, and copy only the sums; see
+// shortcut/subtotals.go. This file builds the step from the UNNEST and the combiner of the window
+// behind it.
+//
 // dag.Subtotals apply only with aligned checkpoints. Otherwise a checkpoint could hold partial results
 // and copies without numbers, which an edited window cannot use.
+//
+// ../doc.go defines "shortcut".
 
 // withSubtotals returns the builder of an UNNEST that has s, given its plain builder.
 func (p *planner) withSubtotals(s *dag.Subtotals, build dag.Builder) dag.Builder {

@@ -7,6 +7,11 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
 
+// dag/validate.go picks the operator that validates each JSON value while it parses the value
+// anyway. This file passes that choice to the steps. It also covers the case without such an
+// operator: if a sink copies orders directly, the plan gets the step orders.validate, so that
+// broken JSON goes to on_error and not to the output.
+
 // setUp returns build with the plan's setup for a step that takes records of the given shape.
 func (p *planner) setUp(build dag.Builder, v dag.Validation, in *format.Shape) dag.Builder {
 	rules := p.plan.KeyRules()

@@ -28,6 +28,8 @@ import (
 //	total.revenue: new, for the stored keys, revenue = sum(price) covers only the records from
 //	      now on, so a value that combines it with an older aggregate mixes two periods; to
 //	      avoid that, reprocess the input with weir rebuild
+//
+// ../doc.go defines "transition".
 
 // Compare returns a Transition for each operator of now, and then for each removed operator.
 // sameKeys reports whether the user has declared that an operator's new key expression yields the

@@ -58,4 +58,6 @@
 //
 // A rule that is part of a larger decision, such as the plan of a backfill, is a constant of type
 // decision.Rule beside that code. It needs an example too.
+//
+// ../doc.go defines "backfill" and "transition".
 package migrate

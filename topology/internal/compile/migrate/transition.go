@@ -12,6 +12,12 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
 
+// Compare returns one Transition for each step. It serves two callers. weir plan prints its
+// Changes, such as "total: migrated, the state of each key is migrated". The restore carries out
+// its actions, which stay unexported so that they can change between releases.
+//
+// ../doc.go defines "backfill".
+
 // Transition is what becomes of one operator. It is the public form of decision.Transition, so each
 // release must keep its exported fields and methods.
 type Transition struct {
@@ -37,6 +43,7 @@ type Transition struct {
 	droppedWith []string
 }
 
+// publish copies a decision into its public form. Its History is not needed any more.
 func publish(t *decision.Transition) Transition {
 	return Transition{
 		From: t.From, To: t.To, Changes: t.Changes, Migration: t.Migration,
@@ -55,7 +62,7 @@ func Decision(t *Transition) *decision.Transition {
 	}
 }
 
-// Decisions is Decision for a list.
+// Decisions returns the internal form of each transition in a list.
 func Decisions(list []Transition) decision.List {
 	all := make(decision.List, len(list))
 	for i := range list {

@@ -6,6 +6,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
+// A count that gets 1,000 records of one key emits 1,000 rows. If every sink behind it writes only
+// the last row of a checkpoint, and no operator in between depends on the others, 999 of them are
+// wasted. This file finds such aggregates, from the sinks backward. lower/batch.go gives each a
+// step that merges its rows.
+//
+// ../doc.go defines "shortcut".
+
 // Batched returns the aggregates over streams whose intermediate rows can affect no output. taken are
 // the shortcuts of the plan.
 func (s Sinks) Batched(g *dag.Graph, taken dag.Shortcuts) map[string]bool {

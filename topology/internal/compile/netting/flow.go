@@ -10,6 +10,18 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file finds the streams that can have a transient row: one that is the right result for no
+// prefix of the input. There are two causes:
+//
+//	One record has several effects.  A transfer lowers one account and raises another, and the sum
+//	                                 of all accounts is wrong in between.
+//	Records overtake each other.     After a second change of the key, the records of a partition
+//	                                 reach an operator through different subtasks.
+//
+// The facts travel from the sources to the sinks, where Decide reads them.
+//
+// ../doc.go defines "due time" and "top".
+
 // flow tells how the records of a stream relate to those of the input partitions.
 type flow struct {
 	// topics are the inputs of the job that cause the records.
@@ -63,6 +75,7 @@ type operator struct {
 	rejoins bool
 }
 
+// addInput merges the flow of one more input into o.in.
 func (o *operator) addInput(f flow) {
 	in := &o.in
 	topics := dag.Union(in.topics, f.topics)
@@ -80,6 +93,7 @@ func (o *operator) addInput(f flow) {
 	in.rows = f.rows && len(o.Inputs()) == 1
 }
 
+// results returns the flow behind the operator.
 func (o *operator) results() flow {
 	out := o.in
 	out.several = out.several || o.multiplies()
@@ -125,6 +139,7 @@ func (o *operator) multiplies() bool {
 	return traits.Results != verb.OneAtMost && !isOneRow
 }
 
+// makesTransientRows reports whether the verb passes transient rows on, or causes its own.
 func (o *operator) makesTransientRows() bool {
 	c := &o.Compiled
 	switch {

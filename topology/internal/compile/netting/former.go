@@ -7,6 +7,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A map over a table may fail on a row that exists only for a moment, as total / n does while n is
+// 0 in the middle of an update. The failing row has no result, so the map would delete its former
+// result, and insert a new one right after. Keeping the former result until the checkpoint barrier
+// avoids that tombstone. This file finds the operators for which the delay is harmless.
+//
+// ../doc.go defines "final row" and "shortcut".
+
 // KeepFormerRows returns the operators that may put off the deletion of a failing row until the
 // barrier. Their input loses a row only by a deletion, and the delay changes no final row of any
 // reader. taken are the shortcuts of the plan.

@@ -37,6 +37,8 @@
 //	  sink.out.changes -> sink.out.net
 //	  sink.out.net -> out.encode
 //	  out.encode -> topic out
+//
+// ../doc.go defines "due time", "backlog" and "blueprint".
 package netting
 
 import (

@@ -8,6 +8,14 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
+// An update can reach a topic as a tombstone and then a row with the same key. A consumer sees the
+// row vanish, and a database may run a cascading delete. An output can therefore hold a tombstone
+// until the checkpoint, and drop it if the row returns. This file chooses for each topic:
+//
+//	HoldNone    no tombstone waits
+//	HoldFailed  only those wait whose row has failed in an expression
+//	HoldAll     all wait
+
 // HoldOf returns which tombstones of a topic wait, unless all its sinks write net changes.
 //
 // With at_least_once, only those of failing rows wait. A crash loses the held tombstones, and the

@@ -10,6 +10,16 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
+// After an edit, a table may have to send all its stored rows to a new reader. Its other readers
+// have those rows, and must not get them twice:
+//
+//	shops.rows -> open -+-> by_city     unchanged
+//	                    +-> by_country  new
+//
+// The scan here takes the route open, by_country. This file finds such routes in the plan.
+//
+// ../doc.go defines "stage" and "in-flight record".
+
 // SetBackfill makes the plan run a backfill, unless work is nil. It must be called before any step
 // is built. It adds no step and no edge, so in-flight records also fit the plan without the backfill.
 func (p *Plan) SetBackfill(work *backfill.Work) error {

@@ -14,6 +14,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A dead letter is a record that on_error or on_late writes to a topic for later inspection. It
+// keeps its key and value, and gets headers such as weir.error and weir.offset. The dead-letter
+// topic may refuse it too, for example because it is too large. FitDeadLetter then cuts it down, so
+// that one bad record does not stop the job.
+
 // The headers of a dead letter that are changed or added after it was made.
 const (
 	errorHeader = "weir.error"

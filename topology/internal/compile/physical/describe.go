@@ -9,6 +9,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
+// This file turns a plan into the output of weir plan: text, JSON or a Mermaid chart. A Plan has
+// functions and indexes, so Describe first makes a Description with only names.
+
 // Description is the serializable part of a plan, for people and programs to read.
 type Description struct {
 	Job      string              `json:"job"`

@@ -12,6 +12,20 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// A checkpoint can contain records that were on their way between two steps. It files them under a
+// name that tells the receiving step and what that step takes, such as
+//
+//	operator total by shop (shop string, price int)
+//	topic totals
+//
+// A restore looks the name up in the new plan. If an edit has changed the key or the columns, the
+// name is not found, and no step misreads the records. Package migrate/inflight may then add a
+// prefix that asks for a conversion; the other files destination_*.go handle those.
+//
+// This has nothing to do with the destination of a sink, such as PostgreSQL.
+//
+// ../doc.go defines "in-flight record".
+
 // Destination is the step or output that in-flight records are addressed to. Its name is the same
 // in every plan of a pipeline. The edges before it are not, because the number of subtasks decides
 // which consumers of a stream share an edge. A changed pipeline has the same name only if it can
@@ -149,8 +163,9 @@ func (d *Destination) Subtask(r *record.Record) (subtask int, sure bool) {
 // PartialsPrefix begins the name of a destination whose records include partial results.
 const PartialsPrefix = "partial results "
 
-// DestinationsOf is Destinations for the given records. If they include partial results, the name is
-// one that only a step which can merge those has. Held errors have a name of their own too.
+// DestinationsOf returns the names under which a checkpoint stores some records for targets.
+// Partial results of a combiner get a name that only a step which can merge them has. Held errors
+// have a name of their own too.
 func (p *Plan) DestinationsOf(targets []Target, records []record.Record) []string {
 	if failing.IsStored(records) {
 		return []string{p.errorsName(targets[0].Index)}
@@ -168,7 +183,8 @@ func (p *Plan) DestinationsOf(targets []Target, records []record.Record) []strin
 	return names
 }
 
-// partialsDestination is Destination for a name that begins with PartialsPrefix.
+// partialsDestination finds the step for stored partial results. ok is false if their format has
+// changed.
 func (p *Plan) partialsDestination(name string) (d Destination, ok bool) {
 	at := strings.Index(name, StepPrefix)
 	if at < 0 {

@@ -10,6 +10,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
+// When an expression fails on a row of a table, the error is held, because the row may be replaced
+// in a moment. A checkpoint can store held errors like in-flight records, under a name such as
+// "errors of ratio DIGESTS". After a plain restart, they must come back. After an edit that fixes
+// the expression, they must not stop the job. The digests in the name tell the two cases apart.
+//
+// ../doc.go defines "in-flight record".
+
 // ErrorsPrefix begins the name of a destination for the held errors of a step; see package failing.
 const ErrorsPrefix = "errors of "
 
@@ -49,8 +56,8 @@ func (p *Plan) feedsAny(targets []Target, steps map[int]bool) bool {
 	})
 }
 
-// errorsDestination is Destination for such a name, which every plan has. The index of its target is -1 if an
-// edit has changed the step, or recomputes its input with other steps. Such an edit may be the fix.
+// errorsDestination finds the step for stored errors. The index of its target is -1 if the errors
+// are obsolete: an edit has changed the step, or recomputes its input with other steps.
 func (p *Plan) errorsDestination(name string) Destination {
 	for i := range p.Steps {
 		if !strings.HasPrefix(name, p.errorsHead(i)) {

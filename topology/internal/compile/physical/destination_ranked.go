@@ -9,6 +9,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 )
 
+// The releases up to d4beb77 passed the rows of a top-N on as JSON objects, or in other wrappers.
+// Today they are typed rows. A checkpoint of such a release may have in-flight records in the old
+// form. Package released appends a description of that form to the name of their destination. This
+// file reads it back, and converts the records at the restore.
+//
+// ../doc.go defines "in-flight record" and "top".
+
 // formerRowsMark separates a destination from the description of its stored values.
 const formerRowsMark = "\nfrom the rows of a former ranking: "
 
@@ -24,7 +31,7 @@ func CutFormerRows(name string) (plain, added string) {
 	return plain, name[len(plain):]
 }
 
-// rankedDestination is Destination for the two parts of a result of WithFormerRows.
+// rankedDestination finds the step for the name plain, with the conversion that added describes.
 func (p *Plan) rankedDestination(plain, added string) (d Destination, ok bool) {
 	d, ok = p.Destination(plain)
 	d.Name, d.former = plain+added, new(packed.FormerRows)

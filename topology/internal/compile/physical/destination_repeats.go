@@ -13,6 +13,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// The releases up to d4beb77 made one call for SELECT token(), token(). Today the second call is an
+// operator of its own, called a repeat, with its own result column. In-flight records from such a
+// release lack that column. This file adds it at the restore, with the result of the first call.
+// Package released/internal/repeats does the same for stored state.
+//
+// ../doc.go defines "in-flight record".
+
 // RepeatsPrefix begins the results of LackingRepeats.
 const RepeatsPrefix = "without the calls "
 
@@ -22,7 +29,8 @@ func LackingRepeats(stored string, repeats []string) string {
 	return RepeatsPrefix + strings.Join(repeats, ",") + " " + stored
 }
 
-// repeatsDestination is Destination for a result of LackingRepeats.
+// repeatsDestination finds the step for a name from LackingRepeats. ok is true if the stored rows
+// lack nothing but the columns of the repeats.
 func (p *Plan) repeatsDestination(name string) (d Destination, ok bool) {
 	d = Destination{Name: name, plan: p}
 	repeats, was, _ := strings.Cut(strings.TrimPrefix(name, RepeatsPrefix), " ")
@@ -97,6 +105,7 @@ func CopyFirstResults(to *format.Shape, added []verb.Edit) func(stored []byte) (
 	}
 }
 
+// completeObject adds the fields of the repeats to a stored JSON object.
 func completeObject(writer edit.Writer, added []verb.Edit, stored []byte) ([]byte, error) {
 	values := make([]row.Value, len(added))
 	err := lazyjson.Members(stored, func(name, value []byte) (err error) {

@@ -9,6 +9,16 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
 
+// If an edit gives a source event time, the name of a step's input changes:
+//
+//	stored:  operator total by shop (price int)
+//	now:     operator total by shop (price int) with event time
+//
+// The in-flight records may still be usable. Package migrate/inflight decides that, and puts
+// RetimedPrefix before the stored name. This file then finds the step, and converts the rows.
+//
+// ../doc.go defines "in-flight record" and "lookup".
+
 // TimedMark follows the values in Step.Takes of a step whose input has event time.
 const TimedMark = " with event time"
 
@@ -16,7 +26,8 @@ const TimedMark = " with event time"
 // of a stream may then have other columns, because only a step with event time can buffer them.
 const RetimedPrefix = "retimed "
 
-// retimedDestination is Destination for a name that begins with RetimedPrefix.
+// retimedDestination finds the step that differs from a stored name in its event time, and at most
+// in its columns besides.
 func (p *Plan) retimedDestination(name string) (d Destination, ok bool) {
 	was := strings.TrimPrefix(name, RetimedPrefix)
 	untimed := strings.NewReplacer(TimedMark, "", UnsortedMark, "").Replace

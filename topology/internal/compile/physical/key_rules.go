@@ -6,7 +6,15 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/netting"
 )
 
-// KeyRules returns the key rules of p, which also have its graph. It is nil until SetKeyRules.
+// The graph alone does not describe the state of a job, because the job's history matters too. An
+// operator may still have the old key form, its rows may lack a column that an edit has added, or
+// it may have taken a shortcut. The restore sets such facts on the plan, and Blueprint writes them
+// into each new checkpoint.
+//
+// ../doc.go defines "blueprint", "key form" and "shortcut".
+
+// KeyRules tells which operators compute their keys in the old key form, and also has the graph of
+// p. It is nil until SetKeyRules.
 func (p *Plan) KeyRules() *dag.KeyRules { return p.keyRules }
 
 // SetKeyRules gives a new plan its key rules.

@@ -2,6 +2,12 @@ package physical
 
 import "github.com/weirstream/weir/topology/internal/compile/dag"
 
+// A lookup with lanes keeps a copy of its table in several subtasks. After rescaling, other lanes
+// may hold those copies, and each needs the changes of the table that were in flight.
+// Destination.Convert uses this function to find such a lookup, and then copies the changes.
+//
+// ../doc.go defines "lookup" and "sorted copy".
+
 // lanes returns nil unless d is the keyed step of a lookup with lanes, or its sorted copy.
 func (d *Destination) lanes() *dag.Lanes {
 	p, t := d.plan, d.Target

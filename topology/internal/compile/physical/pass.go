@@ -9,6 +9,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
+// Suppose that an edit changes the key of a lookup in which records wait. Those records need their
+// new keys, and may belong to other subtasks. The restore runs them through the new key step
+// itself, and stores the results as in-flight records. A Passage is the small runtime for that; see
+// migrate/inflight/forward.go.
+//
+// ../doc.go defines "in-flight record" and "lookup".
+
 // Passage takes records through stateless steps before the job runs. It ends at the next edges, because
 // only a record that is restored behind an edge is sure to precede the newer ones of all subtasks.
 type Passage struct {

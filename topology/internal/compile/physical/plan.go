@@ -13,6 +13,17 @@ import (
 	"github.com/weirstream/weir/topology/internal/connect/filetable"
 )
 
+// A plan for a count by shop has one source, two chains, one edge and one output:
+//
+//	chain 0:  source orders -> step total.key
+//	edge:     each record goes to the subtask that owns its key group
+//	chain 1:  step total -> step out.encode -> output
+//
+// Package topology exports these types. Functions such as SetPassive are no methods, so that they
+// stay out of the public API.
+//
+// ../doc.go defines "backfill" and "lookup".
+
 // Plan is the physical plan of a job: what each subtask runs, and how records move between subtasks. Every subtask runs
 // every chain, on its own share of the partitions and key groups. Sources, Steps, Edges and Outputs refer to each other
 // by index; the lists are in topological order.
@@ -166,7 +177,7 @@ const (
 	LookupJoin
 )
 
-// SetUsesFront sets the result of UsesFront.
+// SetUsesFront notes whether a step goes by how far Kafka has been read, besides the watermark.
 func SetUsesFront(s *Step, uses bool) { s.usesFront = uses }
 
 // UsesFront reports whether a step follows the record.Front of its sources.

@@ -7,6 +7,11 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
+// Suppose that orders feeds a sink and a slow service, and an edit changes the call while records
+// wait for it. The job reads those records from Kafka again. The sink has had them, so they must
+// take only the way to the call. This file finds the targets that they must skip.
+// migrate/inflight/reread.go decides which records are read again.
+//
 // An input record that is read again after an edit is addressed to its readers: the operators and sinks
 // that have not had it yet. Checkpoints never store these addresses.
 

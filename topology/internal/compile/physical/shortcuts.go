@@ -10,6 +10,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
+// A plan is first made without knowing the stored state. Two things depend on that state, and
+// change the steps: the shortcuts that the job can take, and the former outputs, which are topics
+// that an edit has removed while records waited for them. So the plan keeps the function of package
+// lower that has built it, and runs that again.
+//
+// ../doc.go defines "in-flight record" and "blueprint".
+
 // SetLayout gives a new plan the function that adds its sources, chains, steps, edges and outputs,
 // and calls it.
 func (p *Plan) SetLayout(layOut func()) {

@@ -7,6 +7,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A stored row tells only how its columns are stored, and a TIMESTAMP(3) looks like any integer. To
+// convert the row after an edit, the comparison needs the SQL type. This file walks upstream
+// through the steps that only copy a column, to the expression that has computed it.
+
 // Definition returns an expression that has the SQL type of a column of in. It is zero if the streams do
 // not state one type.
 func (in Input) Definition(column string) (definition steps.Tree) {
@@ -21,7 +25,8 @@ func (in Input) Definition(column string) (definition steps.Tree) {
 	return definition
 }
 
-// definitionIn is Definition for the results of o, which is nil for a source.
+// definitionIn returns the expression that computes a column of the results of o. o is nil for a
+// source.
 func definitionIn(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint, column string) steps.Tree {
 	if o == nil {
 		return steps.Tree{}

@@ -7,6 +7,11 @@ import (
 	"github.com/weirstream/weir/topology/expression"
 )
 
+// An edit may add COUNT(x) to an aggregate while records wait that lack x. The new accumulator can
+// skip them, but their rows then have the count 0, and a later total / count would fail. A new SUM
+// would be null, which the division passes on. This file predicts such outcomes, so that
+// migrate/waiting can tell whether skipping is safe.
+
 // Emptiness tells what becomes of a value while an accumulator has no records.
 type Emptiness uint8
 
@@ -42,6 +47,7 @@ func (f EmptyFields) Of(p *expression.Program) Emptiness {
 	return BecomesDefault
 }
 
+// ofSQL returns the worst outcome of e, given those of the fields that it reads.
 func (f EmptyFields) ofSQL(e *expr.Expr) Emptiness {
 	if e.Op == expr.Field {
 		return f[e.Name]

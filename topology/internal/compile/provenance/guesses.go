@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// If an edit changes a filter from price > 100 to price > 200, a count downstream continues, and
+// mixes both. The user should get a warning, even if a join lies in between. A wrong guess here
+// costs or adds a warning, and never any state.
+//
 // The results of a join, an aggregate or a flat_map have no exact term. Their terms list what they
 // depend on, so that a change before the operator still shows behind it.
 
@@ -55,7 +59,8 @@ func (r *tracer) joinOf(streams []string) *blueprint.OperatorBlueprint {
 	return r.pipeline.Operator(strings.TrimSuffix(streams[0], pairsSuffix))
 }
 
-// sideField is field for the pairs of a join. A missing right row makes its fields null.
+// sideField returns the Term of a field such as left.id. A missing right row makes its fields null,
+// so those also depend on which right rows exist.
 func (r *tracer) sideField(join *blueprint.OperatorBlueprint, path, as string) *Term {
 	side, name, _ := strings.Cut(path, ".")
 	inputs := blueprint.Sides(join)
@@ -81,7 +86,7 @@ func element(s *steps.Step, name string) steps.Tree {
 	return steps.Tree{Op: steps.Call, Name: list.Name, Args: []steps.Tree{list.Arg(0), list.Arg(1)}}
 }
 
-// guessSelection is selection for an operator that is neither a filter nor a projection.
+// guessSelection lists what decides which results o has, if o is neither a filter nor a projection.
 func (r *tracer) guessSelection(o *blueprint.OperatorBlueprint) *Term {
 	parts := []*Term{r.selection(o.From)}
 	switch {
@@ -100,7 +105,7 @@ func (r *tracer) guessSelection(o *blueprint.OperatorBlueprint) *Term {
 	return dependsOn(o.Step.Value(steps.JoinType).Text, parts...)
 }
 
-// guessResult is result for a field without an exact term.
+// guessResult lists what a field of the results of o depends on, if it has no exact term.
 func (r *tracer) guessResult(o *blueprint.OperatorBlueprint, name, as string) *Term {
 	switch s, c := o.Step, o.Step.Column(name); {
 	case s.OnlyEdits() && !c.Given():

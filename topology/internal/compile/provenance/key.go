@@ -14,6 +14,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// State can continue only under the same keys. The text of a key does not prove that: key: shop
+// gives other keys once a map upstream changes from shop: store to shop: lower(store). So this file
+// hashes the tree of the key, with the hash of its definition in place of each field, back to the
+// sources. Equal hashes prove equal keys. results.go has the rules for passing one operator.
+
 // Identity names how a value follows from the columns of the sources, with one digest for each way in
 // which records can get it. It is nil if that is unknown. It is never stored.
 type Identity []string
@@ -32,6 +37,7 @@ func derived(label string, parts ...Identity) Identity {
 	return Identity{digest.Of(fmt.Appendf(nil, "%q%v", label, parts))}
 }
 
+// either returns the identity of a value that can come in any of several ways, as behind a union.
 func either(ways ...Identity) Identity {
 	if slices.ContainsFunc(ways, Identity.unknown) {
 		return nil
@@ -111,6 +117,8 @@ func (l *Lineage) Key(step *blueprint.OperatorBlueprint) Identity {
 	return l.sideKey(step, verb.Left)
 }
 
+// sideKey returns the identity of the key that one side of o sets, or else of the one that it
+// receives.
 func (l *Lineage) sideKey(o *blueprint.OperatorBlueprint, side int) Identity {
 	streams := blueprint.Sides(o)[side]
 	switch key := o.Step.Keys[side]; {
@@ -197,6 +205,7 @@ func (l *Lineage) read(streams []string, p part) Identity {
 	return either(ways...)
 }
 
+// derive computes the identity of one part of a stream's records. Lineage.read caches it.
 func (l *Lineage) derive(stream string, p part) Identity {
 	switch o := l.plan.Operator(stream); {
 	case o == nil:

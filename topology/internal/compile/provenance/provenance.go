@@ -1,5 +1,14 @@
 // Package provenance follows the expressions of a plan back to the fields of its sources.
 // Two pipelines can then be compared whatever views, aliases and lookups lie on the way.
+//
+// Suppose that sum(p) behind map: {p: price} becomes sum(cost) behind map: {cost: price}. Both have
+// the [Term] "price of orders", so the stored sums continue. There are three kinds of answer:
+//
+//	an exact Term   proves equal values, but passes only maps, filters and lookups
+//	a guessed Term  passes all verbs, and is only good for warnings (guesses.go)
+//	an Identity     passes all verbs, and proves equal keys (key.go)
+//
+// ../doc.go defines "lookup".
 package provenance
 
 import (
@@ -96,6 +105,7 @@ func holds(wide, narrow string) bool {
 	return a != nil && b != nil && Holds(a.Type, b.Type)
 }
 
+// tracer builds one Term by walking from a stream towards the sources.
 type tracer struct {
 	pipeline *blueprint.Blueprint
 	steps    int
@@ -172,7 +182,7 @@ func (r *tracer) field(streams []string, name, as string) *Term {
 	})
 }
 
-// result is field for the results of one operator.
+// result returns the Term of one field in the results of o, or nil if that is unknown.
 func (r *tracer) result(o *blueprint.OperatorBlueprint, name, as string) *Term {
 	c, maps := o.Step.Column(name), o.Step.Kind == steps.Map
 	switch side, left := expression.SideOf(c.Tree.Copied()); {
@@ -200,6 +210,7 @@ func (r *tracer) source(name string) *Term {
 	return &Term{op: steps.Attribute, name: name + ":" + s.Format}
 }
 
+// selection returns the Term for the conditions that a record has passed on its way to the streams.
 func (r *tracer) selection(streams []string) *Term {
 	return r.union(streams, func(stream string) *Term {
 		o := r.pipeline.Operator(stream)

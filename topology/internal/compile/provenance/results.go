@@ -10,7 +10,13 @@ import (
 )
 
 // This file derives the identities of the results of one operator from those of its input.
+//
+// An identity is a hash of how a value follows from the sources; see key.go. It should cover no
+// more than it must. Behind map: {a: x, b: y}, the identity of a covers only x, so an edit of b
+// leaves state that is keyed by a valid. Where a step does not tell what a result depends on, the
+// identity covers all its options. nil means unknown, and equals nothing.
 
+// resultKey returns the identity of the key of the results of o.
 func (l *Lineage) resultKey(o *blueprint.OperatorBlueprint) Identity {
 	switch s := o.Step; {
 	case s.Partial && s.Kind != steps.Aggregate:
@@ -31,6 +37,7 @@ func (l *Lineage) resultKey(o *blueprint.OperatorBlueprint) Identity {
 
 func (l *Lineage) followsOrigins(s *steps.Step) bool { return s.Kind != steps.Added || !l.byArguments }
 
+// field returns the identity of one field of the results of o.
 func (l *Lineage) field(o *blueprint.OperatorBlueprint, p part) Identity {
 	s := o.Step
 	if s.Origins.Drops(p.name) { // the name may now stand for the key
@@ -84,6 +91,7 @@ func (l *Lineage) edited(o *blueprint.OperatorBlueprint, path edit.Path, id Iden
 	return id
 }
 
+// wholeResult returns the identity of the whole value of the results of o.
 func (l *Lineage) wholeResult(o *blueprint.OperatorBlueprint) Identity {
 	s, columns := o.Step, columnsOf(o.Step)
 	undeclared := func(c steps.Origin) bool { return !c.Tree.Known() }
@@ -139,6 +147,7 @@ func (l *Lineage) values(o *blueprint.OperatorBlueprint, list []steps.Value) Ide
 	return derived("values", parts...)
 }
 
+// wholeInput returns the identity of the whole values that o gets, from all its sides.
 func (l *Lineage) wholeInput(o *blueprint.OperatorBlueprint) Identity {
 	var parts []Identity
 	switch inputs := o.Step.Inputs; {

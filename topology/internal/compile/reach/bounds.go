@@ -12,6 +12,11 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// A rebuild with incomplete input must tell from the key of a row whether the row may be wrong. If
+// the records up to 9:20 are lost, their event time is at most 9:20. A column hour that rounds this
+// time down is at most 9:00, and so is a key made of that column. This file carries such upper
+// bounds through maps, lists and key changes.
+
 // bounds has the greatest values that the affected records can have, by the result of nameOf. A
 // null value is unknown.
 type bounds map[string]row.Value
@@ -136,7 +141,8 @@ func (b bounds) unnest(e *expr.Expr) bounds {
 	return out
 }
 
-// ofKey returns Reach.Column and Reach.Last. key may be nil.
+// ofKey returns a column of a key that has a bound, and that bound as text. column is "" unless the
+// key is an object, and last is "" without a bound. key may be nil.
 func (b bounds) ofKey(key *expr.Expr) (column, last string) {
 	if key == nil || !key.Calls("KEY_OBJECT") {
 		return "", textOf(b.of(key))

@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// This file derives the upper bound of an expression from that of its input. If ts is at most 9:20,
+// then FLOOR(ts TO HOUR) is at most 9:00: the expression never falls as ts rises, so evaluating it
+// at the bound is enough. HOUR(ts) falls at midnight, and so has no bound.
+
 var unknown row.Value
 
 // clockChange is the most by which a time zone puts its clocks back, in milliseconds.
@@ -61,6 +65,7 @@ func rises(e *expr.Expr) bool {
 
 func hasDate(t types.Type) bool { return t.IsTimestamp() || t.Kind == types.Date }
 
+// isSorted reports whether the texts of a DATE_FORMAT pattern sort as their times do.
 func isSorted(pattern string) bool {
 	return slices.ContainsFunc(sortedPatterns, func(whole string) bool {
 		rest, begins := strings.CutPrefix(whole, pattern)

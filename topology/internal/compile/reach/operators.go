@@ -10,6 +10,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file has a rule for each kind of operator. Suppose that the input up to 9:20 is lost:
+//
+//	a filter or a map               affects the results up to 9:20
+//	an hourly window                affects those up to 10:00
+//	a join within 5 minutes         affects those up to 9:25
+//	a total, a session, other joins can affect any result, which is an obstacle
+
 // windowed is the verb.State of an operator that may put the records of a stream into windows.
 type windowed interface{ StreamWindows() *window.Options }
 
@@ -21,7 +28,7 @@ type joinState interface {
 	Span() int64
 }
 
-// operator is tracer.of for an operator with one input.
+// operator returns the affected results of an operator with one input, or nil if there are none.
 func (t *tracer) operator(o *dag.OperatorNode, floor int64) *Reach {
 	move := o.Compiled.Retimes
 	r := t.union(o.From, floor)
@@ -104,7 +111,7 @@ func (r *Reach) window(operator string, w *window.Options) {
 	r.bounds[window.EndColumn] = row.OfInt(r.Time + 1)
 }
 
-// join is tracer.of for an operator with two inputs.
+// join returns the affected results of an operator with two inputs, or nil if there are none.
 func (t *tracer) join(o *dag.OperatorNode, floor int64) *Reach {
 	inputs := o.InputsBySide()
 	state, isJoin := o.Compiled.State.(joinState)

@@ -3,6 +3,10 @@
 // A replay that lacks those records still computes all other results exactly. The package follows
 // two kinds of upper bound through the graph: one for the timestamps of the affected results, and
 // one for each column that grows with time. An operator without a rule here is an obstacle.
+//
+// Suppose that Kafka has deleted the orders up to 9:20, and a rebuild computes hourly totals. The
+// windows up to 10:00 are affected, so the rebuild must leave their rows alone. All later windows
+// are exact. A total without a window has no such bound.
 package reach
 
 import (
@@ -26,7 +30,9 @@ type Reach struct {
 	Obstacle string
 	// Timeless is true if the results belong to no time, so that Time means nothing.
 	Timeless bool
-	// Column and Last are those of checkpoint.Horizon.
+	// Column names a column of the result's key that grows with time, such as window_start. Last is
+	// its greatest affected value, or "" if none is known. Column is "" if the whole key is that
+	// value.
 	Column, Last string
 
 	bounds bounds

@@ -7,6 +7,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/released/internal/repeats"
 )
 
+// An earlier release may have compiled the same script to other steps: a top and a map, for
+// example, where today one top does. Comparing those plans would report an edit that the user never
+// made. Convert first rewrites the stored plan into today's steps. The result also knows how to
+// rewrite the state to match; see state.go.
+//
+// ../doc.go defines "in-flight record" and "top".
+
 // Conversion has two plans that can be compared, and tells where a checkpoint has the entries and the
 // in-flight records of the stored one. The methods of the zero value change nothing.
 type Conversion struct {

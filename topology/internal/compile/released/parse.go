@@ -8,6 +8,11 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/released/internal/document"
 )
 
+// A checkpoint stores its plan as JSON with the member plan_version, which is absent in version 0.
+// Parse upgrades that JSON one version at a time, by the table in versions.go, and then decodes it
+// strictly. So the type Blueprint need not read old layouts, and a plan from a newer binary is
+// refused.
+
 // Parse reads a stored plan of any version up to the current one. It returns blueprint.ErrVersion for
 // anything unknown.
 func Parse(text []byte) (*blueprint.Blueprint, error) {

@@ -8,11 +8,20 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// After Convert, the stored plan may have steps that the checkpoint lacks. Today's top latest-top,
+// for example, may stand for the stored aggregate latest-last and its stage Order. Those two are
+// its holders. The methods here present the checkpoint as if it matched the converted plan. Each
+// applies the conversion of rankings first, and then that of repeated calls; the packages in
+// internal describe both.
+//
+// ../doc.go defines "stage", "in-flight record" and "top".
+
 // Holders returns the steps of the checkpoint from whose entries those of a step of Before are made. The
 // main one comes first.
 func (c Conversion) Holders(step string) []string { return c.rankings.Holders(c.repeats.Holder(step)) }
 
-// QueueHolders is Holders for waiting records. A repeated call copies only the rows of its holder.
+// QueueHolders returns the stored steps whose waiting records go to a step. A repeated call copies
+// only the rows of its holder, so it does not count.
 func (c Conversion) QueueHolders(step string) []string { return c.rankings.Holders(step) }
 
 // Rewrites reports whether the entries of a step differ from the stored ones.

@@ -7,6 +7,8 @@
 //
 // The version is part of a pipeline's revision, so binaries with different versions never run
 // subtasks of the same attempt.
+//
+// ../doc.go defines "in-flight record", "lane" and "lookup".
 package released
 
 import (

@@ -6,6 +6,12 @@ import (
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 )
 
+// This file makes the section "streams" of weir plan, and changes nothing in the graph. It lists
+// each step with its key, its order, and the place where each column was first computed:
+//
+//	total.key = key_by(orders): stream by shop, no event time
+//	  json: shop string (orders.shop)
+
 // results is what later lines of an explanation need to know about the results of a step.
 type results struct {
 	step  string
@@ -130,6 +136,7 @@ func (e *explainer) union(step string, streams []string) results {
 	return e.add("union", out, shape, false, inputs...)
 }
 
+// resultsOfVerb returns the results of the verb of o, in which a copied column keeps its origin.
 func resultsOfVerb(o *dag.OperatorNode, inputs []results) results {
 	others := madeBy(o.Name)
 	if o.Compiled.PassesValues && len(inputs) == 1 {

@@ -36,7 +36,7 @@ import (
 // After:
 //
 //	total.key <- orders
-//	    keeps only [price]
+//	    keeps only price
 //	total <- total.key
 func pruneExchange(g *dag.Graph, did func(step, what string)) {
 	needs := g.Needs(func(o *dag.OperatorNode, side int, results needed.Columns) needed.Columns {
@@ -115,7 +115,7 @@ func declareStored(g *dag.Graph) {
 // After:
 //
 //	total.key <- orders
-//	    keeps only [price]
+//	    keeps only price
 //	total.order <- total.key
 //	    sorts by time
 //	total <- total.order

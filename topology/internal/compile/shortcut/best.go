@@ -35,11 +35,11 @@ import (
 // After:
 //
 //	pairs-best-group.key <- orders
-//	    keeps only [price]
+//	    keeps only price
 //	pairs-best-group <- pairs-best-group.key
 //	pairs-join-best <- orders, pairs-best-group
-//	    skips the left rows whose l_price cannot be the max of their window (size 10000ms,
-//	      offset 0ms, between -1ms and 9999ms)
+//	    skips the left rows whose price cannot be the max of their window (size 10000ms, offset
+//	      0ms, between -1ms and 9999ms)
 func bestBeforeJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
 	j := g.asJoin(o)
 	if j == nil || len(o.From) > 1 || j.state.EmitsUnmatched(verb.Left) || j.state.EmitsUnmatched(verb.Right) {

@@ -7,6 +7,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
+// The rules must recognize a value under other names. In
+//
+//	orders -> map: {p: price} -> filter -> map: {l_p: p} -> join
+//
+// the column l_p of the join's input is the price of an order. A path is such a run of maps and
+// filters, and path.atStart translates l_p back to price.
+
 // columns has the expression of each column of a map. It is nil for one that is not SQL.
 type columns map[string]*expr.Expr
 
@@ -18,6 +25,7 @@ func columnsOf(o *dag.OperatorNode) columns {
 	return all
 }
 
+// canFail reports whether a column may cause an error. One that is not SQL always may.
 func (c columns) canFail() bool {
 	for _, e := range c {
 		if e == nil || e.CanFail() {

@@ -24,7 +24,7 @@ import (
 // After:
 //
 //	pairs-join-refunds <- orders, refunds
-//	    skips the left rows that fail (l_price > 100)
+//	    skips the left rows that fail (price > 100)
 func filterBeforeJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
 	j := g.asJoin(o)
 	for side := range o.Sides {

@@ -8,15 +8,19 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A dag.Graph links each operator only to its inputs. The rules also look downstream: a join may
+// skip the rows that a filter drops only if that filter is its only reader. This file adds those
+// links, and the tests by which the rules recognize a plain map or filter.
+
 // graph is a dag.Graph with what the rules look up.
 type graph struct {
 	*dag.Graph
 	// readers has the readers of each stream. nil stands for a sink.
 	readers map[string][]*dag.OperatorNode
-	// used has the columns whose values matter, and watched also those whose changes do. Both are nil
-	// without optimizer.prune_state.
+	// used has the columns whose values can affect a result. watched also has those whose mere change
+	// can, as by renewing a TTL. Both are nil without optimizer.prune_state.
 	used, watched *usage
-	// compared has the results of equal.
+	// compared caches whether two streams are computed in the same way; see share.go.
 	compared map[[2]string]bool
 }
 

@@ -11,6 +11,18 @@ import (
 	"github.com/weirstream/weir/topology/internal/verbs/join"
 )
 
+// Several rules need the conditions that a result of a join must meet. For
+//
+//	FROM orders JOIN refunds ON id = order_id AND amount > 0 WHERE price > 100
+//
+// this file collects amount > 0 from the join and price > 100 from the filter behind it, and tells
+// which side each one reads.
+//
+// A rule must not hide an error. In WHERE 10 / amount > 1 AND price > 100, testing the price first
+// would avoid a division by zero. So each condition notes whether something before it can fail.
+//
+// ../doc.go defines "backfill".
+
 // storingJoin is a join that stores several rows for a key.
 type storingJoin struct {
 	*dag.OperatorNode

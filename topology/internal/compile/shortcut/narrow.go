@@ -35,7 +35,7 @@ import (
 //
 //	shops.rows <- shops
 //	report-join-b <- shops.rows
-//	    skips the pairs that fail (`right.r_seats` > 100)
+//	    skips the pairs that fail (right.seats > 100)
 //	report-join-b.rows <- report-join-b
 //	report-group <- report-join-b.rows
 //	report-group.rows <- report-group

@@ -8,8 +8,16 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
-// netColumns returns verb.Context.NetColumns for a top that lends its rows. The maps between its table
-// and the sink may only copy, because a computation could fail for a row that the top leaves out.
+// A top may change one row several times in a row, although a sink with net changes writes only the
+// last state. If only copying maps lie between the two, the top may merge those changes itself. It
+// must know which of its columns the sink writes, such as the name and the place of each row. This
+// file finds them.
+//
+// ../doc.go defines "top".
+
+// netColumns returns the columns of the top o that reach its sink, or nil if the top must emit each
+// change. The maps between its table and the sink may only copy, because a computation could fail
+// for a row that the top leaves out.
 func (g *graph) netColumns(o *dag.OperatorNode) []string {
 	input := g.Operator(o.From[0])
 	if len(o.From) != 1 || !isMap(input) {
@@ -75,7 +83,8 @@ func (c copies) through(o *dag.OperatorNode, key []*expr.Expr) copies {
 	return next
 }
 
-// original returns copied.of for e. It refuses a nested value, whose different texts may be equal.
+// original returns the column of the top that e copies, or "" for a constant or a part of the key.
+// ok is false for any other e, and for a nested value, whose different texts may be equal.
 func (c copies) original(e *expr.Expr, key []*expr.Expr) (of string, ok bool) {
 	switch {
 	case e == nil || e.Type.IsNested():

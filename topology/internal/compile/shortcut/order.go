@@ -10,6 +10,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// The rule key_lookup in pairs.go sends each record to the subtask of its lookup key, so two
+// records with one Kafka key can overtake each other. A SUM behind the lookup does not care.
+// LAST_VALUE does, and so does a sink. This file tells the two cases apart.
+//
+// ../doc.go defines "final row" and "lookup".
+
 // orderMatters reports whether a final row may depend on the order in which the results of from arrive.
 // That includes the order in which a sink writes the records of a key.
 func (g *graph) orderMatters(from *dag.OperatorNode) bool {
@@ -72,6 +78,7 @@ func passesOrderOn(o *dag.OperatorNode) bool {
 	return merges || o.Op == dag.Join || !o.ByKey() && o.Rows == nil && o.Key == nil
 }
 
+// isRecomputable reports whether the current rows of its input tables determine the state of o.
 func isRecomputable(o *dag.OperatorNode) bool {
 	state, ok := o.Compiled.State.(interface{ Recomputable() bool })
 	return ok && state.Recomputable()

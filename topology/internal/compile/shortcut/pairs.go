@@ -17,6 +17,8 @@ import (
 // A join compares each record with all stored rows of the other side that have its key. That is
 // slow if the key has many rows, or if the join has no key and broadcasts one side. The three rules
 // here use the join's conditions to visit fewer rows. Each gives the join a pairing.Plan.
+//
+// ../doc.go defines "lookup" and "lane".
 
 // scanningJoin is a join that would compare a record with all stored rows of its key.
 type scanningJoin struct {
@@ -115,8 +117,7 @@ func (j *scanningJoin) offering(plan *pairing.Plan, lacks skip.Rows, off bool) o
 //
 //	shops.rows <- shops
 //	pairs-join-shops <- orders, shops.rows
-//	    finds its pairs through an index
-//	    finds its rows by [(`left.l_shop` = `right.r_code`)], in lanes
+//	    finds rows by (left.shop = right.code), and keeps the order
 func keyLookup(g *graph, o *dag.OperatorNode) []offer {
 	j := g.asScanningJoin(o)
 	if j == nil || !j.state.TakesKey() {
@@ -162,9 +163,12 @@ func keyLookup(g *graph, o *dag.OperatorNode) []offer {
 //
 // Without the rule, each new maximum below would update the result of the join for every shop.
 //
+// The hash in the plan is the generated name of that maximum.
+//
 // Example of compare_in_join:
 //
-//	INSERT INTO report SELECT id, seats FROM shops WHERE seats = (SELECT MAX(seats) FROM shops);
+//	INSERT INTO report SELECT id, seats FROM shops
+//	WHERE seats = (SELECT MAX(seats) FROM shops);
 //
 // Before:
 //
@@ -181,7 +185,7 @@ func keyLookup(g *graph, o *dag.OperatorNode) []offer {
 //	report-shops-group <- shops.rows
 //	report-shops-group.rows <- report-shops-group
 //	report-join-shops <- shops.rows, report-shops-group.rows
-//	    skips the pairs that fail (`left.l_seats` = `right.r_760ec5beef07`)
+//	    skips the pairs that fail (left.seats = right.760ec5beef07)
 //	report-join-shops.merge <- report-join-shops
 //	report-join-shops.rows <- report-join-shops.merge
 func compareInJoin(g *graph, o *dag.OperatorNode) (offers []offer) {

@@ -46,7 +46,8 @@ const readingMore = "reading another field of those rows, or adding a topic for 
 //
 //	both <- orders, refunds
 //	    sorts by time
-//	    stores only [id] [amount]
+//	    stores only id of input 1
+//	    stores only amount of input 2
 func pruneBeforeJoin(g *graph, o *dag.OperatorNode) []offer {
 	if o.Op != dag.Join || g.used == nil {
 		return nil
@@ -105,7 +106,7 @@ func (g *graph) joinsBefore(o *dag.OperatorNode) (joins []string) {
 // After:
 //
 //	shops.rows <- shops
-//	    stores only [city]
+//	    stores only city of input 1
 //	total <- shops.rows
 //	total.rows <- total
 func pruneTable(g *graph, s *dag.SourceNode) []offer {

@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// WHERE price > (SELECT AVG(price) FROM orders) joins all stored orders with one changing row. Each
+// new order changes the average, and so revises the result for every stored order. The rule
+// compare_in_join in pairs.go usually avoids that. Where it cannot, the user gets a warning.
+
 // warnOfRevisions warns of a comparison with a running aggregate that compareInJoin does not make cheap.
 func warnOfRevisions(g *graph, o *dag.OperatorNode) {
 	j := g.asScanningJoin(o)

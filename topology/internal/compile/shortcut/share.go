@@ -35,7 +35,7 @@ import (
 // After:
 //
 //	pairs-a-group.key <- orders
-//	    keeps only []
+//	    keeps no column
 //	pairs-a-group <- pairs-a-group.key
 //	pairs-join-b <- pairs-a-group
 func shareEqual(g *graph, o *dag.OperatorNode) []offer {

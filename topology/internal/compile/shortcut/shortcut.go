@@ -3,6 +3,10 @@
 // one description of its state, whichever rules apply; see docs/internals/compiler.md.
 //
 // The rules that skip rows read only expressions of the form sql("..."), whose types are all known.
+//
+// A join that skips rows, for example, has other state than one that stores all. So a job takes a
+// shortcut only for an operator that starts empty, or that has taken it before. The function of
+// each rule has an example with its plan before and after.
 package shortcut
 
 import (
@@ -88,6 +92,7 @@ func (r rule) apply(g *graph, found func([]offer)) {
 	}
 }
 
+// add appends a new offer to the graph, with a note for weir plan if a new job would take it.
 func add(g *dag.Graph, rule string, o offer) {
 	if slices.ContainsFunc(g.Shortcuts, func(s *dag.Shortcut) bool { return s.ID() == o.ID() }) {
 		return
@@ -102,7 +107,7 @@ func add(g *dag.Graph, rule string, o offer) {
 	g.Explanation.Rules = append(g.Explanation.Rules, note)
 }
 
-// describe returns dag.Note.Did.
+// describe tells in words what a shortcut does, for weir plan.
 func describe(s *dag.Shortcut) string {
 	switch {
 	case s.SameAs != "":

@@ -13,6 +13,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file serves the rule best_before_join in best.go. In "orders whose price is the MAX(price)
+// of their window", the join may skip an order that an earlier one beats. That is safe only if the
+// maximum is taken over those same orders, and counts each of them. The code here proves that.
+
 // summary is an aggregate that a join compares with the aggregate's own input:
 //
 //	input ── toRows ─────────────────────────────┬─ join

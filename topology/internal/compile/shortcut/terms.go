@@ -11,6 +11,15 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file turns the conditions of a join into something that an index can search. A term gives
+// each row a span of values, and two rows can match only if their spans overlap:
+//
+//	a.x = b.y                     left [x, x], right [y, y]
+//	a.n BETWEEN b.low AND b.high  left [n, n], right [low, high]
+//	a.x = b.x OR a.y = b.y        two terms, each with its own index
+//
+// A single inequality gives a term that is open at one end. pairs.go has the rules that use terms.
+
 // maxTerms limits the different alternatives of an OR that get an index each.
 const maxTerms = 8
 
@@ -133,6 +142,7 @@ func sameSpans(a, b pairing.Term) bool {
 	return a.OneSided == b.OneSided && a.Greater == b.Greater
 }
 
+// termsOfBounds makes one term of up to two inequalities. It returns nil if there is none.
 func termsOfBounds(bounds [2]*sideComparison) []pairing.Term {
 	if missing := slices.Index(bounds[:], nil); missing >= 0 {
 		c := bounds[1-missing]

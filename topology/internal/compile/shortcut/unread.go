@@ -32,7 +32,7 @@ import (
 // After:
 //
 //	report-from-top <- orders
-//	    emits only [price shop]
+//	    emits only price, shop
 //	report-from-top.rows <- report-from-top
 //	report-group <- report-from-top.rows
 //	report-group.rows <- report-group

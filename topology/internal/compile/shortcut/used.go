@@ -13,6 +13,15 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// The rules in prune.go drop stored columns, and this file tells them which. If a join selects note
+// and the map behind it drops note, that column is unused.
+//
+// An unused column can still matter. A pruned table emits no change if only that column changes,
+// and such a change may have renewed a TTL. So the walk runs twice: for the used columns, and for
+// the watched ones, whose changes matter. A rule is off where the two differ.
+//
+// ../doc.go defines "stage".
+
 // usage has the columns that can affect a result or an error. Unlike package rewrite, it follows a
 // column through the steps that copy it.
 type usage struct {
@@ -46,7 +55,8 @@ func (u *usage) byOperator(o *dag.OperatorNode, side int, results needed.Columns
 	return key.Union(u.byVerb(o, side, results))
 }
 
-// byVerb is byOperator without the steps before the verb.
+// byVerb returns the columns of one side that the verb alone uses, without its key and its stage
+// Order.
 func (u *usage) byVerb(o *dag.OperatorNode, side int, results needed.Columns) needed.Columns {
 	results = u.behindVerb(o, results)
 	switch {

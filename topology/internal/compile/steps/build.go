@@ -16,6 +16,14 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file describes an operator without knowing its verb. It walks the arguments, and sorts each
+// by the role that the verb gives it. For
+//
+//	{key: shop, aggregate: {n: count()}, ttl: 1h}
+//
+// shop goes to Keys, n to Columns, and ttl to Options, with a role that says that it affects only
+// timing. Secrets are left out, because checkpoints store the result.
+
 // Of describes an operator of g.
 func Of(g *dag.Graph, o *dag.OperatorNode) *Step {
 	s := &Step{
@@ -54,6 +62,7 @@ func Of(g *dag.Graph, o *dag.OperatorNode) *Step {
 	return s
 }
 
+// storedInputs describes the values of each input that the state of o may contain.
 func storedInputs(o *dag.OperatorNode) (inputs []keyed.Values) {
 	if _, stores := o.Stored.Args[dag.InputArg]; stores {
 		inputs = append(inputs, keyed.ValuesOf(&o.In))
@@ -105,6 +114,7 @@ func (b builder) addArguments() {
 	slices.SortFunc(b.step.Options, func(a, b Option) int { return cmp.Compare(a.Path, b.Path) })
 }
 
+// addSection adds the arguments of one section, and of those nested in it. prefix is its path.
 func (b builder) addSection(prefix string, inherited verb.Role, entries []verb.Arg, keys []verb.Property) {
 	for _, a := range entries {
 		key, path := args.Property(keys, a.Name), prefix+a.Name
@@ -132,6 +142,7 @@ func (b builder) addSection(prefix string, inherited verb.Role, entries []verb.A
 // timingKeys mean the same in all verbs with state.
 var timingKeys = []string{ordering.Option, "ttl", "final", expiry.DeadlineOption}
 
+// roleOf tells how an argument affects the results. verb.RoleNone keeps it out of the step.
 func (b builder) roleOf(path string, key *verb.Property, inherited verb.Role) verb.Role {
 	role, declared := b.verb.Roles[path]
 	abridger, abridges := b.node.Compiled.State.(dag.Abridger)
@@ -183,6 +194,7 @@ func (b builder) values(scalars []verb.Arg, role verb.Role) (values []Value) {
 	return values
 }
 
+// value describes one scalar argument: an expression, a formula, a duration or a plain text.
 func (b builder) value(a verb.Arg, role verb.Role) Value {
 	elsewhere := func(e dag.VerbExpression) bool { return e.Arg.Path != a.Path }
 	parts := slices.DeleteFunc(slices.Clone(b.node.Expressions), elsewhere)

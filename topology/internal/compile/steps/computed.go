@@ -6,6 +6,9 @@ import (
 	"github.com/weirstream/weir/topology/expression"
 )
 
+// Package reach evaluates parts of expressions at compile time, to learn that FLOOR(ts TO HOUR) is
+// at most 9:00 if ts is at most 9:20. It needs typed SQL trees for that, which this file provides.
+
 // Computed returns an expression of either language in a form that the compiler can evaluate in
 // parts. Outside of sql("..."), only the copy of a field has that form, and the result is otherwise nil.
 func (v Value) Computed() *expr.Expr {
@@ -15,7 +18,7 @@ func (v Value) Computed() *expr.Expr {
 	return SQL(v.Text)
 }
 
-// ComputedBy is Value.Computed for a program, which may be nil.
+// ComputedBy returns the SQL tree of a compiled expression, or nil if it has none. p may be nil.
 func ComputedBy(p *expression.Program) *expr.Expr {
 	if p == nil {
 		return nil

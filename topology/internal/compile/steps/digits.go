@@ -7,6 +7,11 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// An edit from TIMESTAMP(3) to TIMESTAMP(6) changes the type in each expression that reads the
+// column. Event time counts milliseconds, so a verb that sorts also gains the column as its first
+// tie-breaker, in the option then_by. The restore can convert stored records for that edit. This
+// file removes those differences from a step, so that a comparison finds only the other ones.
+
 // TiePath returns the path of the option that sorts the records of one millisecond.
 func (s *Step) TiePath() string { return string(s.Kind) + ".then_by" }
 

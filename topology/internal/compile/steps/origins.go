@@ -13,6 +13,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// State downstream depends only on the columns that its key reads. If that key is the result
+// last(A.shop) of a pattern, an edit of another result must not count as a new key. So a step
+// stores a tree for each of its results, called its origin, and package provenance follows those
+// trees. A verb that states no origin makes each result depend on all its arguments.
+
 // Origins tells what the parts of a step's results are computed from. A zero Tree is unknown.
 type Origins struct {
 	// Fields has the edited fields, or the columns of a row that Step.Columns does not define.
@@ -39,6 +44,7 @@ func (o Origins) Drops(field string) bool {
 	})
 }
 
+// origins returns the trees for the event time, the key and the fields that the operator makes.
 func (b builder) origins() (o Origins) {
 	if move := b.node.Compiled.Retimes; move != nil {
 		o.EventTime = node(Call, "wait "+move.Earlier.String(), b.operand(move.From, verb.RoleResults))
@@ -66,6 +72,7 @@ func (b builder) origins() (o Origins) {
 	return o
 }
 
+// origin returns the tree of one result from what its verb has declared, or the zero Tree.
 func (b builder) origin(name string, declared *verb.Origin) Tree {
 	switch {
 	case declared != nil && declared.Recipe != nil:
@@ -83,6 +90,7 @@ func (b builder) origin(name string, declared *verb.Origin) Tree {
 	return Tree{}
 }
 
+// editOrigin returns the tree of a field that the verb sets or drops.
 func (b builder) editOrigin(e verb.Edit) Tree {
 	switch {
 	case e.Value == nil:
@@ -132,6 +140,7 @@ func (b builder) allArguments() Tree {
 	return all
 }
 
+// recipe converts a built-in verb's own account of how it computes a result.
 func (b builder) recipe(r *recipe.Recipe) Tree {
 	switch {
 	case r.OnlyCompared:

@@ -1,5 +1,9 @@
 // Package steps is the typed form of the operators in a stored plan: the kind of each, its options, its
 // columns and its expression trees. It has no secrets.
+//
+// Comparing the texts of two pipelines would take each respelling for a change. A [Step] holds
+// trees, so filter: price>100 and filter: (price > 100) are the same. [Of] builds a step, and
+// package migrate compares steps with the methods in this file.
 package steps
 
 import (

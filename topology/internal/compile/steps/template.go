@@ -7,6 +7,10 @@ import (
 	"unicode/utf8"
 )
 
+// A verb from a Go program describes its results only in words, such as "median of price * 2". If
+// the user respells the expression as price*2, the words change, but the state is still valid. So
+// the description is stored as the constant "median of " and the tree of the expression.
+
 // template returns the tree of a description by an added verb: its own words as constants, and between
 // them the trees of the expressions that it quotes.
 //
@@ -45,6 +49,7 @@ func longestQuote(before, rest string, quotes []Value) (longest string) {
 	return longest
 }
 
+// splitsWord reports whether a cut between the two texts would fall inside a name or a number.
 func splitsWord(before, after string) bool {
 	inWord := func(r rune) bool { return r == '_' || unicode.IsLetter(r) || unicode.IsDigit(r) }
 	last, _ := utf8.DecodeLastRuneInString(before)

@@ -13,6 +13,14 @@ import (
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 )
 
+// SQL and the expressions of pipeline files have different syntax trees. This file converts both
+// into one small form that JSON can hold. total - 1 becomes:
+//
+//	{"op": "call", "name": "-", "args": [
+//	  {"op": "field", "name": "total"}, {"op": "const", "name": "int:1"}]}
+//
+// A guard only excuses the errors of an expression, so the tree leaves it out.
+
 // Tree is an expression of either language without its spelling and its guards. Checkpoints store it,
 // so other names for its nodes need a new plan version.
 type Tree struct {

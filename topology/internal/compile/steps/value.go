@@ -9,6 +9,9 @@ import (
 	"github.com/weirstream/weir/topology/expression"
 )
 
+// An edit should count only if it changes what an argument means. So a Value has a tree beside its
+// text, and two values with equal trees are the same: a+b and (a + b), or the durations 60s and 1m.
+
 // Value is a scalar of a pipeline file: an expression, a formula, a duration or a plain text.
 type Value struct {
 	// Name is the key of an entry in a map.
@@ -30,7 +33,8 @@ func (v Value) Given() bool { return v.Name != "" || v.Text != "" }
 // Same reports whether two values have one name, and mean the same over the same input.
 func (v Value) Same(w Value) bool { return v.Name == w.Name && v.Means(w) }
 
-// Means is Same without the names. The types in equal texts can only differ with the input.
+// Means reports whether two values give the same results, whatever their names. Equal texts always
+// do, because their types can only differ with the input.
 func (v Value) Means(w Value) bool {
 	return v.Text == w.Text || v.Tree.Known() && v.Tree.Equal(w.Tree) && v.Type == w.Type && v.Decimal == w.Decimal
 }

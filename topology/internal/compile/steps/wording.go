@@ -12,6 +12,10 @@ import (
 	"github.com/weirstream/weir/topology/expression"
 )
 
+// A stored plan has the expressions that the SQL front end has generated, which the user has never
+// seen. Messages about an edit pass through this file first. It turns sql("(price::BIGINT > 100)")
+// into price > 100, and a generated name such as sum$9dac62ce8162 into its formula.
+
 // Wording shows the expressions in a message as the author of a script would write them. No decision
 // depends on its results.
 type Wording struct {
@@ -71,6 +75,7 @@ func (w Wording) Unnamed(text string) string {
 	return w.expand(numberedName, text)
 }
 
+// expand replaces each generated name that matches names by its formula.
 func (w Wording) expand(names *regexp.Regexp, text string) string {
 	text = w.unwrap(text)
 	for range maxNesting {

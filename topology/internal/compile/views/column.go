@@ -7,6 +7,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 )
 
+// A view shows each column with a SQL type, and has a kind for it that decides how its values
+// compare: as numbers, 9 comes before 10, and as text after. This file derives both from the type
+// of a script, or from the static type in a pipeline file.
+
 // ofSQL returns a column of a SQL type. The zero type is unknown.
 func ofSQL(name string, t types.Type) viewdef.Column {
 	if !t.IsStorable() {

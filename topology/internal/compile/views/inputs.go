@@ -8,6 +8,11 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
+// A client that has written an input record may want to read a view that reflects it. For a running
+// count, it is enough that a checkpoint has passed the record's offset. For a window it is not,
+// because the result waits for the watermark. This file lists the sources of a view, each with the
+// reason for such a delay, if there is one.
+
 // inputsOf returns the sources that feed some streams.
 func inputsOf(g *dag.Graph, streams []string) (inputs []viewdef.Input) {
 	// delays has an entry for each stream that leads to streams.

@@ -18,7 +18,17 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// key describes the keys of a sink in a pipeline file. The fields are those of viewrows.Layout.
+// A view is read by the columns of its key. A SQL table declares those, but a pipeline file has
+// only a key expression. This file infers the columns from it:
+//
+//	key: shop                one column, shop
+//	key: [shop, lower(day)]  shop and key2
+//	key: {s: shop, d: day}   s and d
+//
+// The option view.key gives them other names.
+
+// key describes the keys of a sink. members has the name of each column within a composed key, and
+// is nil if the whole key is one column. cells has the members in the order of a CSV key.
 type key struct {
 	columns        []viewdef.Column
 	members, cells []string

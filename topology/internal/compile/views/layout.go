@@ -14,6 +14,12 @@ import (
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 )
 
+// A served view reads the records of a topic, and shows them as rows. A layout tells its decoder which
+// columns exist, and whether each is in the key or in the value. For a count by shop, the record
+// with the key berlin and the value {"n":3} becomes the row (shop, n).
+
+// layoutOf returns the layout for the topic of k: that of its SQL table, or else one inferred from
+// its inputs.
 func layoutOf(g *dag.Graph, k *dag.SinkNode) *viewrows.Layout {
 	l := &viewrows.Layout{ValueColumn: dag.WholeValue, ValueFormat: viewrows.JSON, CSV: k.CSV, Encoding: k.Encoding}
 	if t := g.Names.TableOf(k.Name); t != nil {

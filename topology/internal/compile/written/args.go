@@ -4,6 +4,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// An OperatorSpec holds its keys in two places. The oldest verbs have a field, such as Filter,
+// which is public API. All others, such as join, are in Args. Set and AllArgs hide that difference,
+// so that the compiler sees one list of arguments.
+
 // Set gives the operator a verb or an option. A key that has a field of its own in OperatorSpec
 // goes to that field, and any other is appended to Args.
 func (o *OperatorSpec) Set(a verb.Arg) {

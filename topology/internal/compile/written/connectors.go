@@ -9,11 +9,18 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A rebuild replays only the queries that have changed. A query also changes if its source gets
+// another on_error, or its sink another key format, and a blueprint does not show such options. The
+// digests in this file let a repair compare them; see kept.Options.
+//
+// ../doc.go defines "blueprint" and "key form".
+
 // Connectors has a digest of the options that decide what each source reads and each sink writes,
 // by name. It leaves out topics, event time and destinations.
 type Connectors struct {
-	// Sources leaves out the list of columns, so that a new column changes only the queries that read
-	// it. Rows has the columns that are converted before a row is stored.
+	// Sources has the options of each source without its columns, so that a new column changes only
+	// the queries that read it. Rows also covers the columns that are converted before a row is
+	// stored. Sinks covers the format, the key and the encoding.
 	Sources, Rows, Sinks map[string]string
 }
 

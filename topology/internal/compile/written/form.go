@@ -5,6 +5,14 @@ import (
 	"slices"
 )
 
+// One SQL script can give several pipelines. FROM a, b, c may also run as a, c, b, for example. The
+// SQL front end attaches each alternative to the Spec as a Form, and package check compiles them
+// all.
+//
+// A Go program may change the Spec in between, as by giving a sink another topic. InForm therefore
+// works like a three-way merge: it applies the differences between Form.Written and Form.Other to
+// the current Spec, and gives up at a conflict.
+
 // Form is another lowering of a script, which a job may run in place of the written one.
 type Form struct {
 	// Written has the sources, operators and sinks of the script. Other replaces them, and the facts
@@ -85,7 +93,8 @@ func replaced[T any](list, was, is []T, name func(T) string, merge func(own, was
 	return result, true
 }
 
-// PreferredFor is Preferred, unless a program has changed an operator, or the input or the key of a sink.
+// PreferredFor reports whether a new job should run f. It should not if a program has changed an
+// operator, or the input or the key of a sink, because Preferred was decided without that change.
 func (f *Form) PreferredFor(spec Spec) bool {
 	isRewired := func(was SinkSpec) bool {
 		return !slices.ContainsFunc(spec.Sinks, func(s SinkSpec) bool { return s.Name == was.Name && wiredAlike(&s, &was) })

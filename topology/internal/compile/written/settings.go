@@ -1,5 +1,9 @@
 package written
 
+// A pipeline that was made from SQL needs a few other defaults than one written by hand. Its
+// operators have generated names, for example, so state must follow a rename. The compiler never
+// asks where a pipeline came from. It reads these settings, which any file may set.
+
 // Settings are the keys of the section compiler.
 type Settings struct {
 	// FollowRenames lets a new operator take the state of a removed one that did the same.

@@ -2,6 +2,10 @@ package written
 
 import "github.com/weirstream/weir/topology/verb"
 
+// A sink can copy its topic to a destination, which a section such as postgres: {table: totals}
+// selects. Four such sections have a public field in SinkSpec, and later ones are in Sections.
+// These methods hide that difference.
+
 // Section returns the section of the destination with the given key.
 func (s *SinkSpec) Section(key string) verb.Arg {
 	if field := s.field(key); field != nil {

@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// These types mirror the sections sources, operators and sinks of a pipeline file. Expressions and
+// most options are still text. A nested section, such as time, is a verb.Arg: a tree of names and
+// texts. Package topology exports the types, so a Go program can build a Spec without a file.
+
 // Spec is a pipeline as it is written: the logical graph before anything is checked. Lists keep the order of the file.
 type Spec struct {
 	// Job is used to name the consumer group, the transactional IDs and the ledger.

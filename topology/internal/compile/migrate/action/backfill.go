@@ -9,6 +9,13 @@ import (
 )
 
 // These actions prepare a backfill, in which the job scans stored tables to compute their readers.
+//
+// Suppose that an edit changes a count over the table shops from key: city to key: country. The
+// table gets Backfill and MarkRows, so it sends each stored row once more. The count gets
+// Recompute, and starts empty. The actions called Keep... save the parts of a reader's state that
+// the table cannot provide again.
+//
+// ../../doc.go defines "final row" and "stage".
 
 // Backfill makes the job run Work. Each table that Work scans has this action.
 type Backfill struct{ Work *backfill.Work }
@@ -51,9 +58,10 @@ type InheritKeys struct {
 
 func (InheritKeys) effects() effects { return none }
 
-// KeepFinalRows takes the final rows of a step of package latest through a backfill, whose scan
-// lacks them. A key with only a final row ends, and the sinks keep that row. Any other key starts
-// again with its final row. The step and the table of its results share one such action.
+// KeepFinalRows saves the final rows of a last_row operator, which keeps the latest of the rows
+// that share a key. Its table no longer has those rows, so the scan lacks them. A key with only a
+// final row ends, and the sinks keep that row. Any other key starts again with its final row. The
+// step and the table of its results share one such action.
 type KeepFinalRows struct {
 	// Operator is the name in the pipeline. Step and Results are the stored step and its stage Rows.
 	Operator, Step, Results string
@@ -74,7 +82,8 @@ type FinalCarrier interface {
 	CarryFinal(in *keyed.Reshaping, stored []byte) (converted, result []byte, err error)
 }
 
-// KeepPlaces takes the order of the rows that share a key through a backfill.
+// KeepPlaces saves the order in which the rows that share a key have changed, so that the same row
+// wins after a backfill.
 type KeepPlaces struct {
 	// Aged is true if the clock changes.
 	Aged bool
@@ -82,7 +91,7 @@ type KeepPlaces struct {
 
 func (*KeepPlaces) effects() effects { return none }
 
-// KeepStream takes the stream of a join through a backfill.
+// KeepStream saves the stream records that a join has stored, while a backfill replaces its table.
 type KeepStream struct {
 	Join Rejoiner
 	Side int

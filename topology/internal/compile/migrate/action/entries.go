@@ -10,6 +10,12 @@ import (
 )
 
 // These actions concern the stored entries of a step. Package convert carries them out.
+//
+// An unchanged aggregate gets only Continue and Regroup, and can open its stored files as they are.
+// If an edit adds a sum, it also gets Migrate, and the restore rewrites each entry. The method
+// effects tells the restore such consequences in advance; see list.go.
+//
+// ../../doc.go defines "top" and "backfill".
 
 // Continue takes over the stored state, whose keys have the form KeyForm.
 type Continue struct{ KeyForm int }

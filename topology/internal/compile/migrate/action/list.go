@@ -5,6 +5,14 @@ import (
 	"slices"
 )
 
+// The comparison of two plans reads no state, so it can only leave instructions for the restore.
+// Each kind of instruction is a type, and the code that carries it out asks for that type:
+//
+//	actions = actions.With(action.Continue{KeyForm: 1})
+//	form := action.Get[action.Continue](actions).KeyForm
+//
+// ../../doc.go defines "in-flight record" and "transition".
+
 // Action is one thing that a restore does for a step. Only this package has such types.
 type Action interface{ effects() effects }
 

@@ -9,6 +9,12 @@ import (
 )
 
 // These actions concern records that are in flight, or will be. Package inflight carries them out.
+//
+// A record that waits in a step may have no place there after an edit: a lookup gets another key,
+// or the sort before a sink is removed. Reenter and Forward take such records out of the state, and
+// send them on as in-flight records. The other actions say where stored in-flight records go.
+//
+// ../../doc.go defines "in-flight record", "lookup" and "sorted copy".
 
 // RefuseInFlight leaves the in-flight records of a computed reader without a destination, because
 // the scan may not cover them.

@@ -3,6 +3,12 @@ package action
 import "github.com/weirstream/weir/internal/formats/cutoff"
 
 // These actions change how the new plan starts. Package setup carries them out.
+//
+// Stored state can restrict the plan that continues from it. A join that has skipped rows must keep
+// that shortcut, and a new source must not start behind the windows that have closed. None of these
+// actions touches a stored entry.
+//
+// ../../doc.go defines "shortcut" and "top".
 
 // ResumeClocks starts each new source of the step at the watermark that its state has reached.
 type ResumeClocks struct {

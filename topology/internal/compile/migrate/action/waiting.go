@@ -2,6 +2,16 @@ package action
 
 import "github.com/weirstream/weir/topology/internal/runtime/keyed"
 
+// A step with a TTL queues input records while it catches up on a backlog. Usually that queue is
+// empty, and the comparison of two plans cannot know. So it plans for the case that records wait:
+// it provides their conversion, or an obstacle such as "they lack the field note". The restore
+// fails for an obstacle only if it finds a record.
+//
+// A record is carried if it has outlived a change of its source's clock, and is processed before
+// all others. It is marked if accumulators that an edit has added must skip it.
+//
+// ../../doc.go defines "backlog", "stage" and "blueprint".
+
 // WaitingRecords takes the records of a blueprint.Backlog through an edit.
 type WaitingRecords struct {
 	// Step is the stored step that has them.
@@ -17,8 +27,9 @@ type WaitingRecords struct {
 	Moves bool
 	// Carried is true if their source gets another clock.
 	Carried bool
-	// Accumulators is accumulate.Fields.Match for an aggregate that has changed. Precede is true if
-	// its new accumulators skip all records, and not only those that an earlier edit has marked.
+	// Accumulators has, for each accumulator of a changed aggregate, the index of the stored one that
+	// it continues, or a negative number. Precede is true if the new accumulators skip all records,
+	// and not only those that an earlier edit has marked.
 	Accumulators []int
 	Precede      bool
 	// RefusesMarked is true if no record with such a mark can continue.

@@ -11,6 +11,15 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// The new state of a step can have several origins. All emits them in this order:
+//
+//	1. waiting records that move into its queue, as from a removed stage Order
+//	2. entries that an action derives, such as timers
+//	3. its own stored entries, converted one by one
+//	4. the keys of a sink's former table, for which a backfill may have to write tombstones
+//
+// ../../doc.go defines "backfill".
+
 // Walk passes the entries of a stored step to visit, in the order of their tables' names, key
 // groups and keys. Two walks may be open at a time.
 type Walk = func(step string, visit func(verb.Entry) error) error
@@ -85,7 +94,8 @@ func addEntries(a action.Action, step string, c *Converter, walk Walk, emit func
 	return nil
 }
 
-// translator returns the function that gives the key to list for a key of f, or nil for none.
+// translator returns the function that turns a key of the former table into the key to scan, or
+// into nil. A retired key is one that an unfinished backfill was about to delete from a topic.
 func translator(f action.InheritKeys) func(key []byte) []byte {
 	ordinary, retired := f.Keys.Start(f.Sink), f.Retired.Start(f.Sink)
 	return func(listed []byte) []byte {

@@ -13,6 +13,18 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// The comparison treats each stored step as if it had entries of its own, in today's layout. That
+// is untrue in three cases:
+//
+//	a borrowed table  its rows are in the lists of its top
+//	an omitted table  the old pipeline had no such table, but its rows follow from an aggregate
+//	a converted step  an earlier release has stored it in another layout, or under another name
+//
+// This file makes the entries of such steps while they are read, so that the rest of the package
+// need not know. The steps that really have the data are called holders.
+//
+// ../../doc.go defines "top".
+
 // Rewrites reports whether the stored entries of t must pass through a Converter even if the number
 // of key groups stays the same.
 func Rewrites(t *decision.Transition) bool {

@@ -17,6 +17,17 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Each stored entry passes three stations:
+//
+//	migration  changes its value, as by adding an empty sum beside a count
+//	regroup    computes its key group again, if the job now has 256 groups in place of 128
+//	marker     marks a row of a table as not yet scanned, if a backfill starts
+//
+// Each may do nothing. A "table" in an entry is a named part of the step's state, such as its
+// queue.
+//
+// ../../doc.go defines "backfill".
+
 // Converter turns the stored state of one operator into the state of the current pipeline. It
 // migrates values, and moves entries to another number of key groups. One goroutine uses it.
 type Converter struct {
@@ -30,7 +41,7 @@ type Converter struct {
 	regroupers map[string]verb.Regrouper
 	// marker prepares the converted entries of a table for a backfill. It may be nil.
 	marker *stage.Marker
-	// scratch is the argument of UseScratch.
+	// scratch is the directory for temporary files, or "" for that of the system.
 	scratch string
 }
 

@@ -7,6 +7,13 @@ import (
 	"github.com/weirstream/weir/internal/report/scriptnames"
 )
 
+// Some edits are fine for most checkpoints, and fail for one that was taken at a bad moment, such
+// as while a window was closing. Only the restore finds that out. These errors tell the user how to
+// get a better checkpoint. For a SQL job, package scriptnames calls Worded to replace the generated
+// name of a step by the words of the script.
+//
+// ../../doc.go defines "backlog".
+
 // RegroupError means that the key group of an entry cannot be determined.
 type RegroupError struct{ cause error }
 

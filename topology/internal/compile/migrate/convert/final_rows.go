@@ -11,6 +11,14 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A backfill computes a table again, and writes a tombstone for each former key that gets no row. A
+// final row has expired from the input, so the scan cannot bring it back, and its valid result
+// would be deleted from the sink. This file carries out action.KeepFinalRows, which prevents that
+// for a last_row operator. It runs twice: for the operator, and for the table of its results. Only
+// the table's Converter has a marker.
+//
+// ../../doc.go defines "backfill".
+
 // keySet has the digests of keys.
 type keySet map[[16]byte]bool
 
@@ -76,6 +84,8 @@ func spareWaiting(f *action.KeepFinalRows, e verb.Entry, spared keySet, isFinal 
 	return err
 }
 
+// carry emits one final row with its new columns: as a result for the table, or as an entry for the
+// operator.
 func carry(f *action.KeepFinalRows, final latest.Final, c *Converter, emit func(verb.Entry) error) error {
 	converted, result, err := f.Carrier.CarryFinal(f.Columns, final.Stored)
 	if err != nil {

@@ -6,6 +6,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// If two users share the email that is a sink's key, the one that changed last wins. A backfill
+// sends all rows again in another order, so the other user could win afterwards. The place of a row
+// is its position in the order of changes. This file saves the places while the rest of the
+// operator's state is dropped, so that each scanned row gets its place back.
+//
+// ../../doc.go defines "backfill".
+
 // keepPlaces emits the places of the rows of a stored step.
 func keepPlaces(k *action.KeepPlaces, step string, c *Converter, walk Walk, emit func(verb.Entry) error) error {
 	outdated, err := outdatedPlaces(step, walk)

@@ -7,6 +7,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Some edits need work for each stored key, although no new record may come for it. After a change
+// of WHERE, for example, a join must compare its stored rows again. The restore cannot emit
+// results. It adds a timer for each key instead, and the running job does the work when those fire.
+
 // wakeKeys emits the timers for the keys of a stored step.
 func wakeKeys(k action.WakeKeys, step string, c *Converter, walk Walk, emit func(verb.Entry) error) error {
 	timers := keyed.NewTimerWriter(c.to, c.mergeIntoQueue(emit))

@@ -11,6 +11,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file carries out an action.WaitingRecords for the input records in a stored queue. There are
+// three cases. If the records stay in their step, they get the new columns in place. If their stage
+// is removed, they move to the queue of the next step. If they do not fit, as when they lack a
+// column that is now read, the first one fails the restore. An empty queue always passes.
+
 // withWaitingRecords returns m with the conversion of the records that stay in their queue. w may
 // be nil.
 func withWaitingRecords(w *action.WaitingRecords, m verb.Migration) verb.Migration {
@@ -27,6 +32,8 @@ func rewriterOf(w *action.WaitingRecords) keyed.Rewrite {
 	return func(r *record.Record) ([]byte, error) { return rewrite(w, r) }
 }
 
+// rewrite returns the value of r with the new columns. It also updates the header that names the
+// accumulators which must skip r.
 func rewrite(w *action.WaitingRecords, r *record.Record) ([]byte, error) {
 	if w.Accumulators != nil || w.RefusesMarked {
 		skipped := accumulate.CutSkipped(r)

@@ -7,6 +7,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A Change is one line in the output of weir plan --against, and one element of its JSON:
+//
+//	total: incompatible, its state is keyed by shop, but the key is now city
+//
+// That line has the Operator, the Fate and the Reason. Programs decide by the flags, never by the
+// words.
+
 // Change says what becomes of an operator, or of one field of its state.
 type Change struct {
 	Operator string    `json:"operator"`

@@ -7,6 +7,12 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 )
 
+// The comparison works on an adapted copy of the stored plan. It may give the steps of an earlier
+// release today's names, or add a table total.rows whose rows can be made from the aggregate total.
+// The restore must see the checkpoint in the same way, so each transition carries these facts.
+//
+// ../../doc.go defines "transition".
+
 // Checkpoint describes the stored steps as the comparison has seen them. Some of those steps have
 // no files of their own, so package convert makes their entries from those of other steps.
 type Checkpoint struct {

@@ -9,11 +9,18 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
 )
 
+// Package match makes a Comparison with the pairs of steps. Package rules adds a first transition
+// for each pair, and the later phases revise those. If rules gives up a count with a new key, for
+// example, package recompute may replace that loss by a backfill.
+//
+// ../../doc.go defines "transition", "backfill" and "sorted copy".
+
 // Comparison has two plans, and the decisions so far. It passes from phase to phase.
 type Comparison struct {
 	// Before is the stored plan. It has the words of Now wherever both mean the same.
 	Before, Now *blueprint.Blueprint
-	// Stored is Before with the former arguments of the accumulators whose columns were renamed.
+	// Stored differs from Before in one way: an accumulator whose input column was renamed still has
+	// its stored argument, such as p, where Before has the new one, such as price.
 	Stored *blueprint.Blueprint
 	// RespelledKeys is true if a key of Now is a stored key in another spelling.
 	RespelledKeys bool

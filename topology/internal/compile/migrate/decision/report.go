@@ -7,6 +7,15 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// These methods add what the user reads about a step, from the harmless to the severe:
+//
+//	Report, Note  tell what happens, such as "its state is restored"
+//	Warn          tells of a surprising result; the job still starts
+//	Lose          reports a loss of state; the job starts only with --drop-state
+//	GiveUp        withdraws all earlier decisions, and reports the loss of the whole state
+//
+// ../../doc.go defines "backfill".
+
 // Rule is the name of a condition that an edit must meet for stored state to continue whole.
 type Rule string
 

@@ -9,6 +9,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 )
 
+// A transition has Changes for the user, and Actions for the restore. For an aggregate that was
+// renamed from old to total, From is old, To is total, the change says "kept", and the actions
+// include action.Continue. From is empty for a new step, and To for a removed one. Most methods
+// here read one action from the list.
+//
+// ../../doc.go defines "backfill".
+
 // Transition is what becomes of one step. Each phase of a comparison adds to it or replaces it.
 type Transition struct {
 	// These fields are public; see migrate.Transition. Changes[0] is about the step as a whole.
@@ -36,8 +43,9 @@ type History struct {
 	Remarked bool
 	// GivenUp is true after Transition.GiveUp.
 	GivenUp bool
-	// ApartFromPairs is the verdict on a join that only its stored pairing keeps from continuing,
-	// or on a broadcast lookup that only its unfinished recomputation does.
+	// ApartFromPairs is the transition that a join would have if it had not skipped pairs, or that a
+	// broadcast lookup would have without its unfinished backfill. It is nil unless that is the only
+	// obstacle. Package recompute can fall back on it.
 	ApartFromPairs *Transition
 }
 
@@ -59,7 +67,7 @@ func (t *Transition) Replace(actions ...action.Action) {
 	*t = Transition{From: t.From, To: t.To, Actions: actions, History: History{Broken: t.History.Broken}}
 }
 
-// StartEmpty is Replace for a step that keeps none of its entries.
+// StartEmpty withdraws all changes and actions, and lets the step start without its entries.
 func (t *Transition) StartEmpty(actions ...action.Action) {
 	t.Replace(actions...)
 	t.Empty = true

@@ -12,6 +12,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 )
 
+// An accumulator can continue if it gets the same values from the same records. Names do not
+// matter: total: sum(p) may become revenue: sum(price), if p was a copy of price. The table of the
+// aggregate's results must then rename its column too. This file answers those questions, with the
+// help of package provenance.
+//
+// ../../doc.go defines "top" and "stage".
+
 // Aggregates reports whether both steps have accumulators.
 func (p Pair) Aggregates() bool {
 	return blueprint.Accumulators(p.Was) != nil && blueprint.Accumulators(p.Is) != nil
@@ -39,7 +46,7 @@ func (p Pair) Argument(o *blueprint.OperatorBlueprint, text string) steps.Tree {
 	return steps.Parse(text).Tree
 }
 
-// SameKeyValues is SameValue for the keys of the operators.
+// SameKeyValues reports whether the keys of both operators are known to have the same values.
 func (p Pair) SameKeyValues() bool {
 	return provenance.KeyValue(p.Now, p.Is).Continues(provenance.KeyValue(p.Before, p.Was))
 }

@@ -9,6 +9,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 )
 
+// The clock of a source is where its times come from: a field, or the Kafka timestamp. An edit can
+// make the clock jump. If a topic with events of last year loses its event time, the next record is
+// a year later than the stored ones, and would end each TTL. This file detects such edits, and
+// those that remove a TTL.
+//
+// ../../doc.go defines "backfill" and "top".
+
 // StaysOnKafkaTime reports whether the step gets Kafka timestamps in both pipelines, so that its
 // clock does not jump when it stops sorting.
 func (p Pair) StaysOnKafkaTime() bool {

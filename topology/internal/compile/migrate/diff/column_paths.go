@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
 
+// Suppose that a join stores the rows of map: {id: id, net: total - tax}, and an edit changes the
+// formula of net. Paths reports a change. But if nothing reads net from the stored rows, they are
+// as good as new ones. This file repeats the comparison for only the columns that are read.
+
 // ColumnPaths compares how two versions of a pipeline compute single columns. A map that gains a
 // field has changed as a whole, but its other fields still mean the same.
 type ColumnPaths struct {
@@ -50,7 +54,8 @@ func (c *ColumnPaths) SameWhereRead(stored, current string, reshapings []*keyed.
 	return inputs != nil
 }
 
-// SameInputs is Paths.SameInputs for the columns in use.
+// SameInputs reports whether the stored streams a and the new streams b select their records alike,
+// and compute the columns in use alike.
 func (c *ColumnPaths) SameInputs(a, b []string, use needed.Columns) bool {
 	if same := c.whole.SameInputs(a, b); same || use.Names() == nil {
 		return same
@@ -83,6 +88,7 @@ func (c *ColumnPaths) SameStream(a, b, name string) bool {
 	return same
 }
 
+// sameOperator compares how x and y compute one column, and then the input columns that it needs.
 func (c *ColumnPaths) sameOperator(x, y *blueprint.OperatorBlueprint, name string) bool {
 	was, is := x.Step, y.Step
 	if !was.SameOptions(is) || !was.Column(name).Same(is.Column(name)) || x.Key != y.Key {

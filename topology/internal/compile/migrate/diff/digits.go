@@ -16,6 +16,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// A row holds a TIMESTAMP(3) as a number, and a time with more digits as text. So an edit to
+// TIMESTAMP(6) must convert the stored records. This file finds the columns and their conversions.
+//
 // When the precision of a timestamp changes, the stored records of a stream get the new type. The
 // rows of a table do so only if nothing reads that column, because readers must take back exactly
 // what they got.
@@ -49,7 +52,8 @@ func digitCast(was, is steps.Tree) (_ keyed.Cast, ok bool) {
 	}, from.Kind == to.Kind && (from.Fine || to.Fine)
 }
 
-// StoredDigitEdits is DigitEdits for the state of a step, whose rows may be retracted.
+// StoredDigitEdits returns the conversions of the timestamps in the state of a step. If its rows
+// can be retracted, that leaves out the columns that are read.
 func (p Pair) StoredDigitEdits(side int, stored, now keyed.Values) keyed.Edits {
 	if blueprint.GraphOf(p.Now) == nil || inspect.SortsResults(p.Is) {
 		return keyed.Edits{Renamed: map[string]string{}}
@@ -67,8 +71,8 @@ func (p Pair) StoredDigitEdits(side int, stored, now keyed.Values) keyed.Edits {
 	return edits
 }
 
-// formerTimes returns keyed.Edits.Renamed for a first row. It has its time in a column whose
-// generated name depends on the precision.
+// formerTimes returns the stored name of a deduplication's time column, by its new name. SQL
+// generates that name, and it depends on the precision.
 func formerTimes(p Pair) map[string]string {
 	names := map[string]string{}
 	was, is := candidatesOf(p.Before, p.Was), candidatesOf(p.Now, p.Is)

@@ -10,6 +10,15 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
+// State is found by its key, so it is useless once the same record gets another key. That can
+// happen in three ways:
+//
+//	the expression changes   key: shop becomes key: city
+//	its meaning changes      a map upstream now computes shop in another way
+//	a source's format does   key: value now reads the same bytes as a number
+//
+// Package match has already removed the differences that are only spelling.
+
 // KeyComparison tells whether an operator computes the keys that its stored state has.
 type KeyComparison struct {
 	// Differ is true if the keys are computed in another way.
@@ -46,7 +55,8 @@ func addsInput(small, large *blueprint.Blueprint, a, b *blueprint.OperatorBluepr
 	return GainsInput(small, large, a, b) && dag.AmongMeanings(a.KeyMeans, b.KeyMeans)
 }
 
-// GainsInput is addsInput without regard to keys.
+// GainsInput reports whether the operator b of large has all inputs of the operator a of small, and
+// more.
 func GainsInput(small, large *blueprint.Blueprint, a, b *blueprint.OperatorBlueprint) bool {
 	forward, back := Paths{From: small, To: large}, Paths{From: large, To: small}
 	return forward.SameInputs(a.From, b.From) && !back.SameInputs(b.From, a.From)

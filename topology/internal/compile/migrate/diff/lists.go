@@ -2,6 +2,9 @@ package diff
 
 import "slices"
 
+// The phases of the comparison use these helpers on lists of steps and columns. None changes its
+// arguments.
+
 // EachMatches reports whether each element of some has a match in all.
 func EachMatches[T any](some, all []T, match func(a, b T) bool) bool {
 	for _, a := range some {

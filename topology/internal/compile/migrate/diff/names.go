@@ -7,6 +7,9 @@ import (
 
 // A reason names steps, options and fields through these functions, so that a SQL job gets the
 // words of its script.
+//
+// The author of a script knows the view totals, and not its generated step totals-group.rows. A
+// removed view is known only to the stored plan, so the names come from both plans.
 
 // NamesOf returns the names of the steps of both plans. They are nil without a script.
 func NamesOf(before, now *blueprint.Blueprint) *scriptnames.Names {

@@ -7,6 +7,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 )
 
+// Most questions about an edit concern one step, but need both whole plans, because the answer lies
+// upstream or downstream. A Pair carries all four. Steps are paired by name, or by the option
+// previously after a rename.
+
 // Pair is a step of the new pipeline, and the stored step that it continues. Was may be nil.
 type Pair struct {
 	Before, Now *blueprint.Blueprint

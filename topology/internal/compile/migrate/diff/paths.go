@@ -8,6 +8,15 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A stored record was made by the steps before its operator, and will be read by the steps behind
+// it. The rules must know which of the two an edit has changed:
+//
+//	orders -> map -> join -> filter -> sink
+//	<- SameInputs -|      |- SameReaders ->
+//
+// Both tests go one way: each path of From must exist in To, which may have further ones. Swap the
+// plans for the other direction.
+
 // Paths compares the paths that records take through two versions of a pipeline. Two operators are
 // equal if their steps are, whatever their names, their option order and the order of their
 // fields.
@@ -23,6 +32,7 @@ type Paths struct {
 	known map[[2]string]bool
 }
 
+// remember returns the cached result for two names, and calls compute only the first time.
 func (p *Paths) remember(a, b string, compute func() bool) bool {
 	same, ok := p.known[[2]string{a, b}]
 	if !ok {
@@ -77,7 +87,8 @@ func (p *Paths) SameReaders(a, b string) bool {
 	})
 }
 
-// SameReader is SameReaders for the paths that begin with the operators a and b.
+// SameReader reports whether the operators a and b do the same, and each path from a to a sink also
+// leaves b.
 func (p *Paths) SameReader(a, b *blueprint.OperatorBlueprint) bool {
 	return p.SameOperator(a, b) && a.Key == b.Key && (p.endsAt(a) || p.SameReaders(a.Name, b.Name))
 }

@@ -12,6 +12,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/skip"
 )
 
+// With optimizer.prune_state, a step stores only what its pipeline needs. If a join has kept the
+// columns id and price, an edit cannot start to read note. If it has skipped the orders up to 100,
+// an edit cannot lower that limit. This file compares what the stored step has left out with what
+// the new one needs.
+//
+// ../../doc.go defines "shortcut" and "in-flight record".
+
 // WithShortcutFields returns a stored step and its successor in now. If a shortcut has pruned the
 // stored step, Kept of both has the fields of that shortcut.
 func WithShortcutFields(
@@ -36,7 +43,8 @@ func PrunedNeed(was, is *blueprint.OperatorBlueprint) string {
 	return DescribeNeed(was, is, scriptnames.Terms{})
 }
 
-// DescribeNeed is PrunedNeed with the given words for the fields.
+// DescribeNeed lists the columns that is needs and the records of was may lack, in the words of
+// terms.
 func DescribeNeed(was, is *blueprint.OperatorBlueprint, terms scriptnames.Terms) string {
 	var missing []string
 	for i, kept := range was.Kept {

@@ -6,9 +6,15 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 )
 
+// A rule for stored records can refuse an edit outright. That is right for a sort, which nearly
+// always holds records. It would be too strict for a step whose queue is nearly always empty. The
+// functions here tell the two apart.
+//
 // A step with event time describes its input even if it takes records on arrival. Its queue then
 // has records only in a backlog, or just after an edit has ended its sorting. Package waiting
 // judges those.
+//
+// ../../doc.go defines "backlog" and "sorted copy".
 
 // queuer is a verb.State that has input records nowhere but in its queue.
 type queuer interface {

@@ -5,6 +5,11 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
 )
 
+// A table runs twice if one reader wants its changes at once and another by time; see
+// dag/sorted_copy.go. An edit of the readers can therefore add or remove a set of state. For a
+// table of rates with a sink and a join as of some time, adding the join is GainsCopy. Removing the
+// join is LosesCopy, and removing the sink is BecomesCopy.
+
 // Copying tells how a change of the pipeline affects the sorted copy of a step.
 type Copying uint8
 

@@ -12,6 +12,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// If an edit changes a map from cents to euros, a sum behind it still fits its state, and adds
+// euros to the stored cents. The user may intend such an edit, so it is accepted with a warning.
+
 // warnOfChangedInputs warns of each accumulator that continues although the steps before it now
 // give it other records or other values. before must be as it was stored.
 func warnOfChangedInputs(before, now *blueprint.Blueprint, list decision.List) {

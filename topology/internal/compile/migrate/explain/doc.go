@@ -20,4 +20,6 @@
 //	      new records
 //	total.n: kept, the steps before it have changed, and n also includes what the former steps
 //	      gave it; to avoid that, reprocess the input with weir rebuild
+//
+// ../../doc.go defines "transition".
 package explain

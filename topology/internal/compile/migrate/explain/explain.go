@@ -13,6 +13,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This is the last phase of a comparison. The functions warnOf... report edits that are accepted
+// but may surprise. The functions advise... tell how to avoid a loss of state. Each has its example
+// in its own file.
+
 // Changes adds warnings and remedies, and words each change for the user. blocked is the result of
 // recompute.Plan. The remedies go from the most specific to the most general.
 func Changes(c *decision.Comparison, blocked recompute.Obstacles) {
@@ -32,6 +36,8 @@ func Changes(c *decision.Comparison, blocked recompute.Obstacles) {
 	}
 }
 
+// word sets the flags that mark a step as unchanged or stateless, and replaces generated SQL in its
+// reasons by the SQL that the user would write.
 func word(c *decision.Comparison, t *decision.Transition) {
 	was, is := c.Stored.Operator(t.From), c.Now.Operator(t.To)
 	own := &t.Changes[0]

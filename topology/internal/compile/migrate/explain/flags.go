@@ -10,6 +10,11 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
 )
 
+// The user accepts a loss of state with --drop-state=NAME. This file provides names for that flag
+// which the new pipeline alone does not show: the views of the stored script, and the names that
+// earlier releases gave to an operator. So --drop-state=latest-last still covers today's
+// latest-top.
+
 // StoredViews returns the views of the stored operators, for a result of Compare.
 func StoredViews(list decision.List) map[string]scriptnames.Place {
 	if len(list) == 0 || list[0].Checkpoint.Plan == nil {

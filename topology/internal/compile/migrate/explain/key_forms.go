@@ -7,6 +7,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// An operator keeps the rules by which its stored keys were written; see dag/key_rules.go. Under
+// the old rules, {"a":1,"b":2} and {"b":2,"a":1} are two keys, although a new job has one. The user
+// should know why two jobs of one file can differ.
+
 // KeyFormNotes returns a change for each operator that continues with key form 0 where that form
 // may matter. No state is lost by them.
 func KeyFormNotes(g *dag.Graph, transitions decision.List) []decision.Change {

@@ -14,6 +14,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Suppose that hourly windows have closed up to 10:00, and an edit adds a second source to them.
+// That source must start at the same watermark, or it would open those windows again. If it reads
+// its topic from the beginning, its whole history is late. This file warns of that before the job
+// starts.
+//
+// ../../doc.go defines "transition".
+
 // LateHistory returns a change for each source whose earlier records will be late, because the
 // source or one of its topics is new and starts with a watermark. before and positions are those of
 // the checkpoint, and transitions is the result of Compare. No state is lost by these changes.

@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Suppose that a job has counted orders for a year. An edit adds a count of refunds, and joins both
+// to get a ratio. The new count starts today, so the ratio is far too low, although no state is
+// lost.
+
 // warnOfMixedPeriods warns of each operator whose accumulators start empty in the middle of a
 // stream, if its results meet those of accumulators that continue. The verbs warn of their own new
 // fields.

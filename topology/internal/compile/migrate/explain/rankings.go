@@ -10,6 +10,12 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
 
+// A top-N over a stream stores whole rows, and cannot get them again. If its query has SELECT *, a
+// changed column of the source table can get the edit refused. The user would look at the unchanged
+// query and see no cause, so this file adds the cause and the fix to the message.
+//
+// ../../doc.go defines "top".
+
 // adviseFormerColumns names the changed columns of each refused ranking over a stream in a script.
 // With SELECT *, they change although the text of the query does not.
 func adviseFormerColumns(c *decision.Comparison) {

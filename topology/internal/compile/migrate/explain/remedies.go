@@ -13,6 +13,15 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/recompute"
 )
 
+// A refusal always offers --drop-state, which loses data. This file finds a better way for three
+// common edits:
+//
+//	a TTL is removed                 keep it, with a length of 100 years
+//	a source loses its event time    keep its WATERMARK
+//	a table would have to be reread  declare its topic a second time, for the new query alone
+//
+// ../../doc.go defines "transition".
+
 // adviseLongTTL sets Transition.Remedy for the state that a job loses because a TTL is gone. The
 // author of a script knows its tables, and not the names of its steps.
 func adviseLongTTL(before, now *blueprint.Blueprint, list decision.List) {

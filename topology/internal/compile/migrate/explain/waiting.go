@@ -9,6 +9,12 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
 )
 
+// Package waiting lets queued records survive some edits at a price. If an edit adds sum(tip) and
+// the records lack that column, for example, the new sum skips them. The comparison cannot see
+// whether any record waits, so these warnings begin with "if".
+//
+// ../../doc.go defines "backlog".
+
 // warnOfBacklogs tells where the results of an edit depend on whether records wait.
 func warnOfBacklogs(before *blueprint.Blueprint, list decision.List) {
 	for i := range list {

@@ -20,6 +20,13 @@ import (
 // A waiting record has no place in the new state if its step is removed without an heir, or gets
 // another key. The restore forwards such a record: it enters an operator of the new pipeline, gets
 // its key there, and becomes an in-flight record.
+//
+// Suppose that an edit removes the sort before a sink, while finished results wait in it. This file
+// reads them from the stored queue, sorts them on disk into their order, and addresses them to
+// their topic. forward_lookup.go does the same for the records in a lookup. An heir is a step that
+// takes over the queue of a removed one.
+//
+// ../../doc.go defines "lookup".
 
 // A batch of such records ends at either of these limits.
 const forwardedRecords, forwardedBytes = 1000, 1 << 20
@@ -91,7 +98,7 @@ func (f *forwarding) collect(waiting *spill.Sorter, e verb.Entry, sources []stri
 	return err
 }
 
-// spilledRecord returns the value of an item for drain.
+// spilledRecord encodes a record with its key and its origin, for the sort on disk.
 func spilledRecord(r *record.Record, sources []string) []byte {
 	var origin []byte
 	if r.Stamp != nil {

@@ -13,7 +13,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 )
 
-// The records of a key are compared in this order.
+// A savepoint may hold rows that wait for an upsert topic which the new pipeline no longer writes.
+// The old job may have run on after that savepoint, and written newer rows. Writing the waiting row
+// (7, open) now would overwrite its (7, paid). So this file sorts the waiting rows together with
+// the topic's later records by key, and drops the outdated ones.
+
+// laterRecord and waitingRow follow the key in a sort key, so the later records of a key come
+// first.
 const laterRecord, waitingRow byte = 0, 1
 
 // withoutReplaced drains waiting, and returns the rows that no later record of their key replaces.

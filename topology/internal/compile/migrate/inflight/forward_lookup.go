@@ -19,6 +19,15 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// If an edit changes a lookup from ON shop = code to ON branch = code, the records that wait in it
+// have the wrong keys. This file takes them out, and passes them through the lookup's new key step.
+// If no backfill can provide the table, its rows take the same way first.
+//
+// A record can be in three places: in the lookup's state, in flight at the receiver, or in flight
+// at the sender. Its age is a sort key that restores the original order across those.
+//
+// ../../doc.go defines "backfill" and "sorted copy".
+
 // Walk visits the stored in-flight records of the channels that wanted selects. Their sources are
 // those of the plan. received is false for a record that its sender has stored.
 type Walk = func(wanted func(record.Channel) bool, visit func(r record.Record, received bool) error) error
@@ -44,7 +53,8 @@ type reentering struct {
 	overtaken uint64
 }
 
-// reenter is Forward for a lookup. The table precedes the stream.
+// reenter emits the stored records of a lookup as in-flight records with new keys. The table
+// precedes the stream.
 func reenter(
 	p *physical.Plan, t *decision.Transition, now time.Time, dir string, walk convert.Walk, inFlight Walk,
 	emit func(physical.Target, []record.Record) error,
@@ -170,7 +180,8 @@ func (e *reentering) addRow(r record.Record, age []byte) error {
 	return e.sorted[verb.Right].Add(item)
 }
 
-// lastOfEachPlace returns the rows that remain after all items of addRow.
+// lastOfEachPlace applies the sorted changes of the table. It keeps the last change of each row,
+// unless that is a removal.
 func lastOfEachPlace(changes *spill.Sorter, dir string) (*spill.Sorter, error) {
 	rows := spill.NewSorter(dir)
 	var last spill.Item

@@ -14,6 +14,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// In-flight records are stored under a name such as "operator total by shop (price int)". After an
+// edit, comparing names can err in both directions. With key: value.shop the name differs, although
+// the records fit. If price changes from cents to euros both before and in the step, the name is
+// the same, although the step would misread them. This file corrects both.
+
 // Match returns a function for the destinations that the pipeline before has stored. That
 // function returns the name in p, which differs if the key of the step is spelled in another way,
 // and whether p would misread the records.

@@ -11,6 +11,14 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
 
+// In-flight records must share the fate of their step's state. If a step gets a copy of another's
+// state, it also needs a copy of the records on their way there. If a backfill computes a step from
+// its table, the scan includes the changes in flight, and those must not count twice. Redirect
+// edits the list of destinations accordingly. A name that no plan has keeps the restore from using
+// the records.
+//
+// ../../doc.go defines "backfill", "sorted copy" and "lookup".
+
 // Redirect returns the stored destinations of in-flight records after the actions of list. A
 // destination whose records can be neither replaced nor used gets a name that no plan has.
 func Redirect(list decision.List, destinations []string) []string {

@@ -17,6 +17,15 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/released"
 )
 
+// Suppose that records wait for a service, and an edit adds a column to the map before the call:
+//
+//	orders -+-> map -> call -> sink a
+//	        +-> count -> sink b
+//
+// The waiting records lack the column, but each knows its offset. So the job can read it from Kafka
+// again, and pass it through the new map. The count has had that record, and must not get it again.
+// This file proves that such a second reading is safe, and names the readers that it is for.
+
 // FormerPrefix turns the name of a destination into one that no plan has.
 const FormerPrefix = "the former "
 
@@ -94,6 +103,8 @@ func (r *Rereading) nodeOf(destination string) (n dag.Owner, found bool) {
 	return dag.Owner{Kind: dag.SinkOwner, Name: owner}, ofSink && flow{Blueprint: r.before}.sink(owner) != nil
 }
 
+// address returns the readers that must get the input records again, or the reason why that is
+// unsafe.
 func (r *Rereading) address(at waitingAt) ([]string, error) {
 	n, found := r.nodeOf(at.destination)
 	if !found {
@@ -139,8 +150,9 @@ func checkPath(f flow, n dag.Owner) error {
 	}
 }
 
-// addressBranch is address for a source with further readers. It prefers the nodes that store,
-// because an edit may rename or remove the nodes before those.
+// addressBranch returns the readers for the records that wait at n, if their source has further
+// readers. It prefers the nodes that store, because an edit may rename or remove the nodes before
+// those.
 func (r *Rereading) addressBranch(was, is flow, n dag.Owner) (addresses []string, err error) {
 	stored := was.firstStores(n)
 	cut, err := r.successors(was, is, stored)

@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 )
 
+// An in-flight record can sometimes be replaced by reading its input record again; see reread.go.
+// That is wrong behind an UNNEST, where the other elements of the record may be done already. A
+// floor is the offset of a partition below which no record may be read again.
+//
 // Records that still fit can wait through several edits. An edit that removes an UNNEST, or changes
 // filters, hides from the next edit why those records must not be read again. Floors keep that
 // fact.

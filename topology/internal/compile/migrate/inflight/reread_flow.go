@@ -8,6 +8,15 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
 )
 
+// These are the graph searches for reread.go. A cut is the set of nodes that are to get a record
+// again. In
+//
+//	orders -> valid -+-> map -> call -> sink a
+//	                 +-> count -> sink b
+//
+// with the cut {sink a}, the nodes valid, map and call lead toward the cut. The nodes valid, count
+// and sink b lie beside it.
+
 // flow is the part of a pipeline that the records of one source pass. Its nodes are operators and
 // sinks.
 type flow struct {

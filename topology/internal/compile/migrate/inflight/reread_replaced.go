@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
 
+// Suppose that records wait for the call enrich, and an edit replaces that operator by enrich2 with
+// the same input. Their destination is gone, but the records are exactly what enrich2 expects.
+// Giving them the new name is cheaper than reading their input from Kafka again.
+
 // Replacement returns the destination that takes the place of a removed operator without state, or
 // "". That is the only reader of the same unchanged stream, so the records need not be read again.
 // stored has all destinations of the checkpoint.

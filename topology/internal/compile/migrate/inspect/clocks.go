@@ -8,6 +8,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// An edit can change where the times of a source come from, so that they jump. What that does
+// depends on the step. A plain count does not care. A TTL would expire all keys, unless it can
+// start again. A window would get records for a time that it has closed. These functions tell which
+// kind a step is.
+//
+// ../../doc.go defines "top".
+
 // HasTTL reports whether the state of o describes a TTL. o may be nil.
 func HasTTL(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
 	if o == nil {

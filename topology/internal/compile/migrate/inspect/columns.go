@@ -11,6 +11,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A step may store more columns than anything reads. If a join stores (id, price, note) and selects
+// only the first two, an edit can change note without harm. StoredInputs gives the first list, and
+// ReadFromStored the second.
+//
+// ../../doc.go defines "blueprint".
+
 // InputArgs are the entries of OperatorBlueprint.StateArgs that describe the inputs, by side.
 var InputArgs = [...]string{dag.InputArg, dag.SecondInputArg}
 
@@ -23,7 +29,8 @@ func StoredInputs(o *blueprint.OperatorBlueprint, state verb.State) []keyed.Valu
 	return o.Step.Inputs
 }
 
-// DescribesInput reports whether the other rules count on records in the state of a step.
+// DescribesInput reports whether the blueprint describes the input records of a step as a part of
+// its state. The general rules for stored records then cover them.
 func DescribesInput(o *blueprint.OperatorBlueprint) bool {
 	_, described := o.StateArgs[dag.InputArg]
 	return described || o.StateKind == stage.Order

@@ -11,6 +11,16 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 )
 
+// Records that wait in a step were made by the old pipeline, so an edit must take care of them.
+// These functions tell from a blueprint which steps can have any. A stage Order comes in three
+// kinds:
+//
+//	it sorts by time           it nearly always holds records
+//	it passes them on arrival  it holds records only in a backlog, or just after an edit
+//	it sorts only for a sink   it holds encoded results, which fit any edit
+//
+// ../../doc.go defines "stage" and "blueprint".
+
 // waiter is a verb.State that tells whether records wait in it.
 type waiter interface {
 	Waiting() ordering.Waiting

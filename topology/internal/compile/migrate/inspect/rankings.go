@@ -10,6 +10,15 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// SQL uses the verb top with output: rows both for a top-N and for the last row of each key. Edits
+// treat them differently. A top-3 emits stored rows again when their ranks change, so those rows
+// need all columns. A last row is only ever replaced. Earlier releases computed some last rows with
+// an aggregate, and the edits that they accepted must still work.
+//
+// A slot is the last part of the key of a ranked row.
+//
+// ../../doc.go defines "top" and "backlog".
+
 // TopKind is the kind of state of the verb top.
 const TopKind = "top"
 

@@ -10,12 +10,19 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 )
 
+// State is of two kinds. A sum stores only results, so an edit of the steps before it affects only
+// new records. A join stores input records, which the new pipeline must still be able to read.
+// These functions tell what a step of a blueprint stores.
+//
+// ../../doc.go defines "shortcut" and "blueprint".
+
 // ownsState reports whether o is an operator that has state or stores its results.
 func ownsState(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
 	return stepname.Owner(o.Name) == o.Name && (o.HasState() || b.Operator(o.Name+stepname.Rows) != nil)
 }
 
-// OwnsEntries is ownsState, and is also true for an operator that only sorts.
+// OwnsEntries reports whether o is an operator that has state, stores its results, or only sorts
+// for its reader.
 func OwnsEntries(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
 	return ownsState(b, o) || SortsFor(b, o) != nil
 }
@@ -50,7 +57,8 @@ func OfferedShortcuts(b *blueprint.Blueprint) dag.Shortcuts {
 	return cmp.Or(blueprint.GraphOf(b), &dag.Graph{}).Shortcuts
 }
 
-// WithoutForm returns the part of a layout that a conversion keeps. l may be nil.
+// WithoutForm returns the layout of an aggregate without its storage version, so that layouts of
+// different releases can be compared. l may be nil.
 func WithoutForm(l *aggregate.Layout) *aggregate.Layout {
 	if l == nil {
 		return nil

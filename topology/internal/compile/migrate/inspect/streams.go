@@ -10,6 +10,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// These functions walk a blueprint, in which a step knows only the names of its inputs. Several
+// skip the steps that do not matter for a question. In orders -> filter -> join, the filter changes
+// no record, so BeforeSelections gives orders as the input of the join.
+//
+// ../../doc.go defines "sorted copy", "stage" and "blueprint".
+
 // SourcesOf returns the sources whose records reach an operator.
 func SourcesOf(b *blueprint.Blueprint, operator string) []string {
 	return blueprint.Skipping(b, []string{operator}, func(*blueprint.OperatorBlueprint) bool { return true })
@@ -127,7 +133,8 @@ func CopiedInputs(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) (steps
 	return steps
 }
 
-// OnlySorted is step.OnlySorted, also in a pipeline without copies.
+// OnlySorted reports whether a step runs once, and gets its changes in the order of time. Unlike
+// the stored flag, it is also right for a new pipeline without sorted copies.
 func OnlySorted(b *blueprint.Blueprint, step *blueprint.OperatorBlueprint) bool {
 	if g := blueprint.GraphOf(b); g != nil {
 		return g.OnlySorted(stepname.Owner(step.Name))

@@ -12,6 +12,15 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Only a stage Rows stores a table. Filters and maps pass its changes on, and store nothing. In
+//
+//	shops.rows -> filter -> map -> join
+//
+// a backfill of the join must therefore scan shops.rows. These functions find that stage, and
+// recognize the operators whose own state can provide rows.
+//
+// ../../doc.go defines "stage", "backfill" and "lookup".
+
 // TableOf returns the stage that stores the rows of a stream, or "" if the stream is no table.
 func TableOf(now *blueprint.Blueprint, stream string) string {
 	if o := blueprint.GraphOf(now).Operator(stream); o != nil && !o.Out.Table {
@@ -60,7 +69,8 @@ func RowHolderOf(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) stage
 	return nil
 }
 
-// WithFormulas returns verb.Compiled.WithFormulas of a step of now, or nil.
+// WithFormulas returns a description of an aggregate's state that can also compute its formulas,
+// such as sum(a) / count(). It returns nil if the step has none.
 func WithFormulas(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) verb.State {
 	g := blueprint.GraphOf(now)
 	if g == nil || g.Operator(o.Name) == nil {
@@ -69,7 +79,8 @@ func WithFormulas(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) verb
 	return g.Operator(o.Name).Compiled.WithFormulas
 }
 
-// Rekeyer is the verb.State of a join; see package join for its methods.
+// Rekeyer is the verb.State of a join whose stored records can get other keys. TakesKey is true for
+// a lookup without a key of its own. The other methods turn stored data back into input records.
 type Rekeyer interface {
 	TakesKey() bool
 	Unwrap(*record.Record) error

@@ -7,6 +7,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 )
 
+// These helpers word the messages about an edit. A column of a SQL job may have a generated name
+// such as sum$9dac62ce8162. Its formula is in one of the steps upstream, so the wording needs
+// those.
+
 // WordingOf returns the wording for the fields of a step of b.
 func WordingOf(b *blueprint.Blueprint, step string) steps.Wording {
 	return steps.NewWording(StepsUpTo(b, step))
@@ -21,7 +25,8 @@ func StepsUpTo(b *blueprint.Blueprint, step string) (list []*steps.Step) {
 	return list
 }
 
-// ReplacedWhen says when o no longer has the records that it has stored so far.
+// ReplacedWhen says when o no longer has the records that it has stored so far. The result
+// completes a sentence such as "the pipeline reads null from them until ...".
 func ReplacedWhen(o *blueprint.OperatorBlueprint) string {
 	switch o.StateKind {
 	case stage.Order:

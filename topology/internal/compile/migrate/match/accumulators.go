@@ -11,6 +11,11 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 )
 
+// An aggregate finds its stored accumulators by name and by the text of their calls. Texts can
+// mislead. If a view renames p to price, sum(p) and sum(price) are the same accumulator. If two
+// columns swap their names, one text stands for other values. This file compares the values in
+// terms of the sources, and edits the stored texts so that the verb reaches the right result.
+
 // matchAccumulators returns a copy of before in which each aggregate over a stream has the key and
 // the arguments of its successor, wherever those give the same values.
 func matchAccumulators(before, now *blueprint.Blueprint) *blueprint.Blueprint {
@@ -73,6 +78,8 @@ func rewordKeys(p diff.Pair, stored *blueprint.Blueprint) {
 // TiedToName ends the argument of a stored field that no field with another name may continue.
 const TiedToName = " tied to its name"
 
+// rewordedFields returns the stored accumulators. One that continues has the argument of its
+// successor. One whose text would match a field with other values ends with TiedToName.
 func rewordedFields(p diff.Pair) accumulate.Fields {
 	stored, current := blueprint.Accumulators(p.Was), blueprint.Accumulators(p.Is)
 	resets := slices.Contains(p.Before.Dropping, p.Is.Name)

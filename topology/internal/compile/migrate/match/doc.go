@@ -17,4 +17,6 @@
 // Transitions:
 //
 //	total: kept, it was renamed from old
+//
+// ../../doc.go defines "transition".
 package match

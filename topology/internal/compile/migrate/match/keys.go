@@ -14,6 +14,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// key: shop and key: value.shop give the same keys, but have different stored texts. Later phases
+// compare those texts. So this file proves with package provenance that two keys are equal, and
+// then overwrites the stored text with the new one, in a copy of the stored plan.
+
 // keyMatcher compares keys and event times in terms of the columns of the sources.
 type keyMatcher struct{ stored, current *provenance.Lineage }
 

@@ -19,6 +19,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A description of state quotes expressions, as in sum(a+b). If the user reformats that to sum(a +
+// b), the verb would see another accumulator. Each function match... here compares one part of two
+// steps by its trees. If they are equal, it copies the new text into a clone of the stored plan.
+
 // Released converts a plan that an earlier release may have stored, so that Plans can read it.
 func Released(stored, now *blueprint.Blueprint) released.Conversion {
 	sameSteps := func(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) bool {

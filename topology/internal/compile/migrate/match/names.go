@@ -11,6 +11,11 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 )
 
+// SQL names an operator after its view, so renaming the view totals to revenue turns totals-group
+// into revenue-group. That would look like one removed operator and one new one, and lose the
+// state. This file recognizes such a rename, and sets the option previously as a user would in a
+// pipeline file.
+
 // withFormerNames returns a copy of now in which an operator has Previously if it takes the place
 // of exactly one removed operator, and no other could. Without compiler.follow_renames, the name of
 // an operator is the identity of its state.

@@ -12,6 +12,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 )
 
+// A rollback replays from a savepoint with a corrected query, and a corrected sum should continue
+// from its saved value. If the sum has no alias, nothing names it in both versions but the way in
+// which its result is used, such as the output column that it fills.
+
 // matchByColumns sets the Successor of stored fields. SQL names an aggregate without an alias after
 // its call, so SUM(amount - discount) has neither the name nor the call of SUM(amount). Two such
 // fields match if no other unmatched field has the same function and is read in the same way.

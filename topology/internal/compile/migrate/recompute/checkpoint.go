@@ -12,6 +12,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 )
 
+// A step does not always find its entries under its own name. The table of a top may have stored
+// nothing, and borrow the top's rows. It can go on that way, unless a backfill must mark its rows
+// for a scan: then it needs its own copy. This last pass makes such choices, and
+// convert/checkpoint.go acts on them.
+//
+// ../../doc.go defines "top", "transition" and "backfill".
+
 // LocateEntries tells each transition how to read the checkpoint. conversion has made the plans of
 // c. Only the wording of the transitions may change afterwards.
 func LocateEntries(c *decision.Comparison, conversion released.Conversion) {

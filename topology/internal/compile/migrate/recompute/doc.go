@@ -21,4 +21,6 @@
 //	total.rows: computed, its rows are replaced, and passed on once they are complete
 //	out: computed, the topic out is rewritten from the rows of total, with a tombstone for each
 //	      key without a result
+//
+// ../../doc.go defines "backfill" and "transition".
 package recompute

@@ -14,6 +14,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Suppose that a table of sessions has a TTL, and a count reads it. An expired session leaves the
+// table, but stays in the count. A backfill would count only the remaining sessions, and silently
+// give a lower number. This file makes that a loss of state for an existing reader, and a warning
+// for a new one. final_rows.go has the readers that do not need expired rows.
+//
+// ../../doc.go defines "backfill", "final row" and "lookup".
+
 // A reader whose state includes expired rows cannot be computed again, because no table has them.
 const recomputedStateNeedsNoExpiredRows decision.Rule = "RecomputedStateNeedsNoExpiredRows"
 
@@ -60,7 +67,8 @@ func (p *planner) dropsExpired(o *dag.OperatorNode, stream string) bool {
 	return stored && !table.Pairs && p.kindOf(p.now, o.Name) == action.Lookup
 }
 
-// computeOrLose is compute, and reports a loss if the state of o has rows that the scan lacks.
+// computeOrLose plans the backfill of o from its inputs stored, and reports a loss if the state of
+// o includes rows that those no longer have.
 func (p *planner) computeOrLose(o *dag.OperatorNode, stored []string) error {
 	i := slices.IndexFunc(stored, p.lacksExpired)
 	if i < 0 || p.dropsExpired(o, stored[i]) {

@@ -16,8 +16,14 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A backfill lacks the rows that have expired from a table, which normally loses state; see
+// expired.go. This file has the exception, such as the last_row operator that gives a join with a
+// TTL the key of its sink.
+//
 // Some readers pass single rows on, and combine none. The results of their expired rows are in the
 // sinks, and stay there. The rows that can still change determine the rest of their state.
+//
+// ../../doc.go defines "backfill".
 
 // needsNoExpiredRows reports whether o is such a reader, and was one of the same table.
 func (p *planner) needsNoExpiredRows(o *dag.OperatorNode) bool {

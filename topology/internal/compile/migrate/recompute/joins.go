@@ -13,6 +13,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/skip"
 )
 
+// A backfill normally empties a reader, and fills it from tables. A regular join of orders with the
+// table shops cannot be emptied, because only the join has the past orders. If an edit changes just
+// the side of the shops, the join keeps its orders, drops the rest, and matches them with the
+// scanned shops again.
+//
+// ../../doc.go defines "backfill".
+
 // streamToKeep returns nil unless o is a join whose stream can continue and is completely stored.
 func (p *planner) streamToKeep(o *dag.OperatorNode) *action.KeepStream {
 	join, ok := o.Compiled.State.(action.Rejoiner)

@@ -16,6 +16,13 @@ import (
 )
 
 // Of the rows that share a key, the latest wins. These rules keep that order through an edit.
+//
+// A last_row operator gives a table the key of a sink, such as the email of a user. Two edits could
+// let the wrong user win. A backfill sends the rows in another order, so keepOrder saves their
+// places. A new event time makes stored and new times incomparable, so ageRows declares all stored
+// rows older.
+//
+// ../../doc.go defines "backfill".
 
 // keptLatest reports whether o keeps the latest row of each key, and has done so before.
 func (p *planner) keptLatest(o *dag.OperatorNode) bool {
@@ -97,6 +104,8 @@ func ageRows(before, now *blueprint.Blueprint, list decision.List) {
 	}
 }
 
+// ageLatest makes the rows of a last_row operator older than all new ones, also those that a
+// backfill saves.
 func ageLatest(t *decision.Transition) {
 	migrateFirst(t, latest.Age)
 	t.Note("its stored rows count as older than all new ones")

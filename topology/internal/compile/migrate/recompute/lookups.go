@@ -12,9 +12,15 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// The rule key_lookup stores the table of a lookup under the columns of its ON condition. The
+// records that wait for the table have those keys too. An edit from ON shop = code to ON shop =
+// city invalidates both.
+//
 // If an edit changes the keys under which a lookup stores its table, the records of its stream
 // enter it again. A scan provides the table, unless rows expire from it. The lookup's own rows then
 // enter again too.
+//
+// ../../doc.go defines "shortcut".
 
 // needsOwnRows reports whether o is a lookup that only gets another key, and may have rows that a
 // scan of its table would miss.
@@ -33,7 +39,8 @@ func (p *planner) losesOnlyHeld(t *decision.Transition) bool {
 	return broadcasts && !p.followsExpiry(p.before, t.From) && !slices.Contains(p.before.Dropping, t.To)
 }
 
-// rekey lets a lookup that needs its own rows continue as a broadcast would.
+// rekey withdraws the loss of a lookup. Its own rows and its waiting records enter it again, with
+// new keys.
 func (p *planner) rekey(o *dag.OperatorNode) {
 	t := p.list.To(o.Name)
 	again := p.newReentry(o, t)
@@ -62,6 +69,8 @@ func (p *planner) reenterStream(o *dag.OperatorNode, t *decision.Transition) *ac
 	return again
 }
 
+// newReentry returns the action that passes the stored records of the lookup o through its new key
+// steps.
 func (p *planner) newReentry(o *dag.OperatorNode, t *decision.Transition) *action.Reenter {
 	again := new(action.Reenter)
 	again.Join, _ = o.Compiled.State.(inspect.Rekeyer)
@@ -72,4 +81,6 @@ func (p *planner) newReentry(o *dag.OperatorNode, t *decision.Transition) *actio
 	return again
 }
 
+// scatters reports whether a stored shortcut has routed the stream by its lookup key, which loses
+// its order.
 func scatters(rows skip.Rows) bool { return rows.Copies != nil && !rows.InLanes }

@@ -14,6 +14,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// If an edit adds the column note to the input of a join, the stored rows get null there. Results
+// from those rows then have a null that the data never had. So the user must agree if the column is
+// read. If it is not, checkpoints remember it, because a later edit may start to read it.
+//
+// ../../doc.go defines "top".
+
 // A pipeline that reads a column which stored rows lack starts only with --accept-nulls.
 const storedRowsHaveTheColumnsInUse decision.Rule = "StoredRowsHaveTheColumnsInUse"
 

@@ -9,6 +9,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
 )
 
+// Suppose that the table shops feeds a count and a changed reader that needs the history of the
+// table. No backfill can compute that reader, so the table must start empty, and the count with it.
+// The user then sees three losses with one cause. This file finds the steps that fall together,
+// names the cause, and marks the count's loss as collateral.
+//
+// ../../doc.go defines "backfill".
+
 // Obstacle is an operator, or the input of a sink, that a backfill cannot compute.
 type Obstacle struct {
 	Stream string

@@ -14,9 +14,17 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A GROUP BY with a TTL can write straight to its sink. Adding HAVING needs the old row of each
+// group, to delete a group that no longer passes:
+//
+//	stored:  total ------------------------> sink
+//	now:     total -> total.rows -> having -> sink
+//
 // An aggregate or a top with a TTL has no stage Rows unless a reader needs its old rows. If an edit
 // adds that stage, the checkpoint is read as if it had the table. The restore makes the rows from
 // the entries of the operator, and the rules of a backfill apply as they do without a TTL.
+//
+// ../../doc.go defines "stage", "backfill", "top" and "transition".
 
 // addOmittedTables adds the omitted tables that the pipeline needs to the stored plan.
 func addOmittedTables(c *decision.Comparison) {
@@ -31,6 +39,7 @@ func addOmittedTables(c *decision.Comparison) {
 	c.Pairs = diff.PairsOf(c.Before, c.Now)
 }
 
+// addOmittedTable inserts one table into the stored plan, and lets the new table continue from it.
 func addOmittedTable(c *decision.Comparison, owner *decision.Transition, table *blueprint.OperatorBlueprint) {
 	state := inspect.StageStateOf(table)
 	state.Final, state.Borrowed = true, false // it lacks the expired rows

@@ -16,6 +16,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 )
 
+// A reader's state must reflect exactly the rows of its table, or it would later take back a row
+// that it never had. If a count over shops is new or has lost its state, there are two ways to get
+// there: a backfill sends it all rows of shops.rows, or the table starts empty too. This file tries
+// the first way on a copy of the transitions, and falls back to the second.
+//
+// ../../doc.go defines "backfill", "transition" and "stage".
+
 // reconcileTables makes the state of each reader agree with its tables. If a backfill cannot
 // compute a new or changed reader, its tables start empty with it. The result has those readers.
 func reconcileTables(before, now *blueprint.Blueprint, list decision.List) Obstacles {
@@ -46,7 +53,8 @@ func reconcileTables(before, now *blueprint.Blueprint, list decision.List) Obsta
 	return blocked
 }
 
-// bestBackfill is planBackfill with a refresh, unless that meets an obstacle.
+// bestBackfill plans a backfill that also refreshes outdated results. If that meets an obstacle, it
+// plans one for only the readers that cannot continue.
 func bestBackfill(before, now *blueprint.Blueprint, list decision.List) (decision.List, Obstacles) {
 	if planned, blocked := planBackfill(before, now, list, true); blocked == nil {
 		return planned, nil
@@ -111,6 +119,8 @@ func planBackfill(before, now *blueprint.Blueprint, list decision.List, refresh 
 	return p.list, blocked
 }
 
+// operator adds o to the backfill if it needs one. It returns an error if no backfill can compute
+// o.
 func (p *planner) operator(o *dag.OperatorNode) error {
 	var stored []string
 	intact, recomputed := p.continues(o) && !p.outdated(o), ""
@@ -189,7 +199,8 @@ func (p *planner) scan(stream string) string {
 	return stepname.Owner(table)
 }
 
-// scanAll is scan for several streams. It returns the reason for the fate of their reader.
+// scanAll adds the tables of several streams to the backfill. It returns the reason for the fate of
+// their reader.
 func (p *planner) scanAll(streams []string) string {
 	var names []string
 	for _, stream := range streams {
@@ -204,7 +215,8 @@ func (p *planner) sameTable(was, is string) bool {
 	return former != "" && former == p.list.To(inspect.TableOf(p.now, is)).From
 }
 
-// sameRows reports whether they also have the same rows.
+// sameRows reports whether a stored stream and a current one have the same rows: their table
+// continues, and the steps behind it are unchanged.
 func (p *planner) sameRows(was, is string) bool {
 	_, did := inspect.TablePath(p.before, was)
 	table, does := inspect.TablePath(p.now, is)

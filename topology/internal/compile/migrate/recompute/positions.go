@@ -11,8 +11,15 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/steps"
 )
 
+// A backfill normally computes one operator together with its own stage Rows. This file covers a
+// pattern in which the stage belongs to the next operator, called the store:
+//
+//	scores.rows -> top with output: changes -> map keyed by position, with table: true
+//
 // A top with output: changes emits a stream. If its only reader stores that stream by position, the
 // two operators together make a table of a table, and a backfill computes them as one.
+//
+// ../../doc.go defines "backfill", "stage" and "top".
 
 // positioner is a verb.State that tells whether its results are the positions of a table's ranking.
 type positioner interface {
@@ -43,6 +50,8 @@ func positionStore(verbs *dag.Registry, b *blueprint.Blueprint, name string) str
 	return store.Name
 }
 
+// keyedByPosition reports whether the key of store reads the position, and besides only the key of
+// the list.
 func keyedByPosition(store *dag.OperatorNode, column string) bool {
 	if store.Key == nil {
 		return false

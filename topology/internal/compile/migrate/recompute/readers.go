@@ -17,6 +17,16 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file plans the backfill of one reader. What it keeps depends on its kind:
+//
+//	a table maker, such as a count over a table  starts empty; its results are replaced
+//	a lookup                                     gets its table again; its waiting records stay
+//	a join of a stream with a table              keeps its stream; see joins.go
+//
+// Any other reader may depend on past changes, which no table stores, and is an obstacle.
+//
+// ../../doc.go defines "lookup", "backfill", "stage" and "shortcut".
+
 // A scan replaces the table of a lookup, but not the records of its stream that the lookup holds.
 const recomputedLookupKeepsItsStream decision.Rule = "RecomputedLookupKeepsItsStream"
 
@@ -158,6 +168,7 @@ func (p *planner) sameStreamSide(was, is *blueprint.OperatorBlueprint) bool {
 		inputs.SameInputs(wasLeft, left)
 }
 
+// keepHeldRecords returns the migration that drops all entries of a lookup but its queue.
 func keepHeldRecords(_, _ time.Time) verb.Migration {
 	queue := keyed.QueueTable().Name
 	return verb.Migration{Value: func(e verb.Entry) ([]byte, bool, error) { return e.Value, e.Table == queue, nil }}

@@ -10,6 +10,12 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
 )
 
+// Package rules has judged each step alone. The passes here look at steps together: a count whose
+// key has changed loses nothing if its table can fill it again, and an unchanged count cannot
+// continue if its table starts empty. The order of the passes matters.
+//
+// ../../doc.go defines "backfill", "sorted copy" and "transition".
+
 // Plan decides where each step gets its entries from: its own state, the stored rows of its tables,
 // or another step. It adds the transitions of removed steps and of sorted copies. The result has
 // the readers that no backfill can compute.
@@ -30,7 +36,8 @@ func Plan(c *decision.Comparison) Obstacles {
 	return blocked
 }
 
-// noteStoredSources adds the actions for the clocks of the sources, and for the cutoffs.
+// noteStoredSources notes which sources have fed each continuing step, so that package setup can
+// choose their watermarks. It also keeps the cutoffs, which mark the windows with incomplete input.
 func noteStoredSources(before, now *blueprint.Blueprint, list decision.List) {
 	for _, t := range list.Continuing() {
 		clocks := action.ResumeClocks{Sources: inspect.SourcesOf(before, t.From)}

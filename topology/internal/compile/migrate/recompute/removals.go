@@ -13,6 +13,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Removing a count over a stream destroys numbers that the job cannot get back, and may be an
+// accidental rename. It therefore needs --drop-state. Removing a count over a table that stays
+// needs no consent, because a backfill could compute it again.
+//
+// ../../doc.go defines "backfill", "stage" and "transition".
+
 // A step with state can be removed only if that state is obsolete, or follows from state that
 // stays.
 const removedStateIsRedundant decision.Rule = "RemovedStateIsRedundant"

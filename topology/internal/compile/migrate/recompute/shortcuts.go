@@ -17,6 +17,12 @@ import (
 
 // A blueprint describes each operator as if it had no shortcut, so all other rules judge it that
 // way.
+//
+// This file decides afterwards what becomes of the stored shortcuts. Suppose that two equal
+// subqueries a and b have run once, with all state under a. If they are still equal, that goes on.
+// If an edit adds a sum to b, then b starts with a copy of the entries of a.
+//
+// ../../doc.go defines "blueprint".
 
 // continueShortcuts notes the stored shortcuts that go on. An operator that can no longer share the
 // state of another gets a copy of it.
@@ -72,8 +78,8 @@ func staysShared(before *blueprint.Blueprint, list decision.List, s *dag.Shortcu
 	})
 }
 
-// rewritesForEdit is Rewrites without the conversion from an earlier form, which is the same for
-// all operators that share the entries.
+// rewritesForEdit reports whether the edit changes the entries of t. A conversion from an earlier
+// release does not count, because it is the same for all operators that share the entries.
 func rewritesForEdit(t *decision.Transition) bool {
 	if m := action.Get[action.Migrate](t.Actions); m.OnlyForm {
 		return t.Actions.Without(m).Rewrites()

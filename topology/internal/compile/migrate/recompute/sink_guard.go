@@ -13,6 +13,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/sinkkeys"
 )
 
+// A backfill writes a tombstone for each former key without a row. If the keys change from 7 to
+// {"id":7}, Kafka has two different keys, but PostgreSQL has one row. The tombstone for 7 could
+// then delete the new row. A guard lets only the tombstones through whose keys are written like the
+// new ones. That way of writing is called the notation.
+//
+// ../../doc.go defines "backfill".
+
 // guard returns the guard for the tombstones of a sink, and warns of it. A sink with its own key
 // needs none, because it computes the keys of rows and tombstones alike.
 func (p *planner) guard(in sinkInput) backfill.Guard {

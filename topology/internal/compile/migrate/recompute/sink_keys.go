@@ -14,10 +14,15 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/sinkkeys"
 )
 
+// Suppose that a sink has written the table all_shops, and now writes open_shops. Its topic still
+// has the closed shops, and the new table does not know their keys.
+//
 // A topic has at most the keys of the table that has written it. If an edit gives the topic another
 // table, or gives that table other keys, the restore adds the former keys to the scan of the new
 // table. The scan then writes a tombstone for each one without a row. Rows and tombstones of one
 // key come from one subtask, so they cannot overtake each other.
+//
+// ../../doc.go defines "backfill".
 
 // inherit adds the former keys of a topic to the scan of its table, and reports whether it can.
 func (p *planner) inherit(in sinkInput) bool {

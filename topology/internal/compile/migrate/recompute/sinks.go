@@ -14,6 +14,15 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A topic that mirrors a table must follow an edit too. If a filter changes from seats > 10 to
+// seats > 50, the topic still has the shops with 20 seats, and no change may ever come for them. So
+// the backfill writes all rows again, and a tombstone for each key without a result.
+//
+// That is not always safe: a tombstone could delete the row of another writer, and a service would
+// get each row again. This file decides for each input of a sink, and warns of what stays outdated.
+//
+// ../../doc.go defines "backfill" and "stage".
+
 // sinkInput is a table that a sink writes.
 type sinkInput struct {
 	*blueprint.SinkBlueprint
@@ -208,7 +217,9 @@ func (p *planner) halfWritten(topic string) bool {
 	})
 }
 
-// lastUnchanged returns backfill.Sink.Within for a stream that is written to a topic.
+// lastUnchanged returns the last operator before a stream that all former rows of the topic have
+// passed in the same way, or "". A row that it drops was never in the topic, and needs no
+// tombstone.
 func (p *planner) lastUnchanged(topic, stream string) string {
 	if p.halfWritten(topic) { // it may still have the rows of a pipeline before the stored one
 		return ""

@@ -11,9 +11,16 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A table runs twice if one reader wants its changes at once and another by time; see
+// dag/sorted_copy.go. The restore needs a transition for each of the two, and this file derives the
+// second from the first. A new copy, as for an added join with at: as_of, starts from the state of
+// the original.
+//
 // A step and its sorted copy have one description, so all rules judge them together. The sorted
 // copy is behind its original by the changes that wait in it. Each reader must therefore go on with
 // the state of the one that it has read so far.
+//
+// ../../doc.go defines "transition".
 
 // withSortedCopies returns list with a transition for each sorted copy that has state.
 func withSortedCopies(before, now *blueprint.Blueprint, list decision.List) (all decision.List) {

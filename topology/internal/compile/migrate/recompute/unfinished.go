@@ -14,6 +14,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 )
 
+// A job can stop in the middle of a backfill, when a count has seen half the rows of its table.
+// With the same pipeline, the scan goes on. After another edit, the two halves might follow
+// different rules, so the count is given up, and a new backfill starts from the beginning if it
+// can.
+//
+// ../../doc.go defines "backfill", "top" and "blueprint".
+
 // State that a backfill has half computed continues only in the same pipeline.
 const backfillEndsBeforeTheNextEdit decision.Rule = "BackfillEndsBeforeTheNextEdit"
 

@@ -10,6 +10,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 )
 
+// If the table shops has 100 rows and a count over it starts at 0, the next deletion gives -1. If
+// the table starts empty and the count stays at 100, each shop counts twice once it changes. This
+// file refuses both cases where no backfill has resolved them. OperatorBlueprint.Mirrors lists the
+// tables of a reader.
+//
+// ../../doc.go defines "backfill".
+
 // Without a backfill, a table and its readers either all keep their state or all start empty.
 const tableAndReadersStartTogether decision.Rule = "TableAndReadersStartTogether"
 
@@ -69,7 +76,8 @@ func refuseIncompleteTables(before, now *blueprint.Blueprint, list decision.List
 	}
 }
 
-// explainMissingRows sets Transition.Resuming of each table that loses its rows permanently.
+// explainMissingRows notes for each emptied table which sources and operators before it continue.
+// They do not send their earlier records again, so the table lacks those rows.
 func explainMissingRows(before, now *blueprint.Blueprint, list decision.List) {
 	for i := range list {
 		t := &list[i]

@@ -16,6 +16,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// An operator can put the rows of a table into windows by their time. After an edit, its open
+// windows can be filled again from the table, while the closed ones must stay closed. So the
+// restore keeps only which windows have closed, and a backfill provides the rest. That fails if the
+// table is not at the same point in time, or if the windows get other bounds.
+//
+// ../../doc.go defines "backfill".
+
 // Windows over a table are filled from its current rows, which must be those of the open windows.
 const tableHasTheRowsOfOpenWindows decision.Rule = "TableHasTheRowsOfOpenWindows"
 

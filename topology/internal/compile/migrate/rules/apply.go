@@ -10,6 +10,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
 )
 
+// This file runs the rules, in four rounds: the verdict on the state and the key, the rules of
+// OnStep, those of OnInputs, and the pairs of joins. It finds the rules by reflection, so that a
+// new rule is one new file, and the name of its method is the name in reports and in
+// ../testdata/rules.
+//
+// ../../doc.go defines "transition".
+
 // OnStep has the rules that need only the two plans. Each exported method is a rule.
 type OnStep struct{}
 

@@ -6,6 +6,12 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
 )
 
+// The shortcut own_key lets a top before a join store nothing, because the primary key of its
+// source keeps the rows apart. If an edit removes that primary_key, two rows may share a key, and
+// the top needs the rows that it has never stored.
+//
+// ../../doc.go defines "top", "backfill" and "shortcut".
+
 // BypassedOperatorStaysBypassed refuses an operator that has stored nothing, and must now run. A
 // backfill can then compute it from the table of its source.
 func (OnStep) BypassedOperatorStaysBypassed(p diff.Pair, _ *decision.Transition) string {

@@ -18,4 +18,6 @@
 // Transitions:
 //
 //	total: incompatible, its state is keyed by shop, but the key is now city
+//
+// ../../doc.go defines "transition".
 package rules

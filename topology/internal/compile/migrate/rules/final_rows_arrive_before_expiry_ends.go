@@ -9,6 +9,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
 )
 
+// When a key expires, its operator tells its table to forget the row, and to leave it in the sink.
+// After an edit removes the TTL, the table no longer knows that message. If one is still waiting or
+// in flight, it would delete a valid row from the sink. The rule makes the restore look for waiting
+// records, and refuses a top-N outright if the checkpoint has any in flight.
+//
+// ../../doc.go defines "top".
+
 // FinalRowsArriveBeforeExpiryEnds applies to the table of an operator that loses its TTL. That
 // table would take a restored record with stage.Forget for a tombstone.
 func (OnInputs) FinalRowsArriveBeforeExpiryEnds(p diff.Pair, t *decision.Transition) string {

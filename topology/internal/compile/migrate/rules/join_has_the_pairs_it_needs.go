@@ -11,6 +11,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A pair is a left and a right row that match. With the shortcut filter_in_join and WHERE seats >
+// 100, a join stores all rows, but only the pairs that pass. After an edit to seats > 50, pairs are
+// missing. The join can usually revise them: it compares its stored rows again after the start.
+// Otherwise its state is given up, and a backfill may compute it.
+//
+// ../../doc.go defines "backfill" and "shortcut".
+
 // A join that has skipped pairs either does not need them, or can form them from its stored rows.
 const joinHasThePairsItNeeds decision.Rule = "JoinHasThePairsItNeeds"
 
@@ -59,6 +66,7 @@ func reviserOf(p diff.Pair, b *blueprint.Blueprint, o *blueprint.OperatorBluepri
 	return join, ok && join.Revisable() && !p.Sorts(b, o)
 }
 
+// revise adds the actions by which a join forms its pairs again.
 func revise(t *decision.Transition, join action.Reviser) {
 	t.Do(action.Get[action.Migrate](t.Actions).After(join.RewindRecords), action.RevisePairs{Join: join})
 	t.Changes[0].Fate = verb.Migrated

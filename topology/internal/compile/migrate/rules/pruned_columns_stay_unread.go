@@ -10,6 +10,12 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
 
+// With optimizer.prune_state, a step stores only the columns that are read, and its blueprint lists
+// them as Kept. If the stored records have only id, an edit that also selects shop would silently
+// get null for it.
+//
+// ../../doc.go defines "blueprint".
+
 // PrunedColumnsStayUnread refuses stored records that may lack a column which the pipeline needs.
 func (OnStep) PrunedColumnsStayUnread(p diff.Pair, t *decision.Transition) string {
 	if p.QueuesOnlyBacklog() {

@@ -10,6 +10,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
 )
 
+// A table with a sorted copy emits each change twice: at once, and again when the watermark has
+// passed. Suppose that the original is at 10:05 and the copy at 10:00. A count that an edit moves
+// from the copy to the original would miss five minutes of changes. One that moves the other way
+// would get them twice.
+//
+// ../../doc.go defines "sorted copy" and "backfill".
+
 // ReaderKeepsItsSortOrder refuses the state of a step that has read either an original or its
 // sorted copy, and would now get the changes of the other. A backfill may then compute it again.
 func (r OnInputs) ReaderKeepsItsSortOrder(p diff.Pair, t *decision.Transition) string {

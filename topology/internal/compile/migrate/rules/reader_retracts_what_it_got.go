@@ -15,6 +15,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// When a row changes, a sum over a table subtracts the old row and adds the new one. If an edit
+// converts the stored price to another type, the sum may subtract another value than it once added,
+// and stay wrong forever. Converting a column that the reader never looks at is harmless.
+
 // ReaderRetractsWhatItGot refuses a table's reader if a converted row would give another result
 // than the stored row gave. The reader could not take that earlier result back.
 func (r OnInputs) ReaderRetractsWhatItGot(p diff.Pair, t *decision.Transition) string {
@@ -45,6 +49,7 @@ func seesNewTypes(p diff.Pair, side int, in *keyed.Reshaping) bool {
 	return len(in.Retyped) > 0
 }
 
+// hasStreamOnTheRight reports whether a reader is a join whose only table can be on its left side.
 func hasStreamOnTheRight(g *dag.Graph, reader string) bool {
 	if g == nil {
 		return false

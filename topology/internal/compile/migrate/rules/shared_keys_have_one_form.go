@@ -10,6 +10,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/setup"
 )
 
+// An operator keeps the rules by which its stored keys were written, and so do the expressions
+// upstream that feed its key; see dag/key_rules.go. Suppose that one map feeds an old operator with
+// form 0 and a newer one with form 1. That works while its expression gives the same bytes under
+// both rules. A respelling can end that, and the newer operator could then miss its stored keys.
+//
+// ../../doc.go defines "key form".
+
 // SharedKeysHaveOneForm refuses state in key form 1 that a respelled key would put under the rules
 // of form 0. The form matters for value.shop even if shop is declared as a string, and operators
 // that share such an expression must all have one form.

@@ -9,6 +9,12 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/skip"
 )
 
+// With the shortcut filter_before_join and WHERE price > 100, a join does not store the cheaper
+// orders. After an edit to price > 50, a refund would not find its order of 70. The rule does not
+// compare limits: the new pipeline must skip exactly the same rows.
+//
+// ../../doc.go defines "shortcut".
+
 // SkippedRowsStayUnneeded refuses the state of a join that has skipped rows which it may now need.
 func (OnStep) SkippedRowsStayUnneeded(p diff.Pair, _ *decision.Transition) string {
 	needed := diff.NeededSkips(p.Now, p.Was, p.Is)

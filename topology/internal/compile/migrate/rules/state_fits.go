@@ -13,6 +13,14 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file gives each step its first verdict, which the other rules can overrule. For a count by
+// shop:
+//
+//	no edit               kept
+//	a sum is added        migrated
+//	the key becomes city  incompatible
+//	it becomes a filter   dropped
+
 // The rules of the first verdict on a step.
 const (
 	// A step that has stored state still has state.
@@ -103,6 +111,7 @@ func describeContinued(t *decision.Transition, c *verbstate.Result, keys diff.Ke
 	}
 }
 
+// describeField adds the change of one field of the state, such as one accumulator.
 func describeField(t *decision.Transition, f verb.FieldChange) {
 	loses := f.Fate == verb.Dropped || f.Fate == verb.Incompatible
 	t.Changes = append(t.Changes, decision.Change{

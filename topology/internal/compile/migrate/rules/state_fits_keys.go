@@ -12,6 +12,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/steps"
 )
 
+// This file words the refusal for a changed key, and decides nothing. The simple case is "its state
+// is keyed by shop, but the key is now city". If the key reads the same and a map upstream has
+// changed, that sentence would name shop twice. The message then shows the changed formula.
+
 // changedKey describes two keys. It adds where their fields come from if only that tells them
 // apart.
 func changedKey(p diff.Pair) string {

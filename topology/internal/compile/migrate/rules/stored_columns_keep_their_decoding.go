@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Debezium can send a decimal as base64 or as plain text, and a source converts it before its table
+// stores the row. If an edit corrects that setting, new rows are right, but the stored ones keep
+// what the old setting made of them.
+
 // StoredColumnsKeepTheirDecoding warns of each column that a source now decodes in another way than
 // it did for its stored rows. It refuses nothing, because the usual edit only names the encoding
 // that those rows had anyway.

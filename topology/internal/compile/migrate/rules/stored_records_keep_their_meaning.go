@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
 )
 
+// Suppose that a map before a join changes price from cents to euros, and the map behind it drops
+// its division by 100. Each pipeline is right, but a stored order would come out 100 times too
+// high.
+//
 // Some state consists of whole records: those that wait for the watermark or for a match, and the
 // rows of a list or a table. The old pipeline has computed them, and the new one reads them. If
 // only the steps before the state have changed, they give the results of the old pipeline. If only
@@ -41,6 +45,7 @@ func newRecordPaths(before, now *blueprint.Blueprint) recordPaths {
 	}
 }
 
+// judge returns why the stored records of a step would be misread, or "".
 func (r recordPaths) judge(p diff.Pair, t *decision.Transition) string {
 	was, is := p.Was, p.Is
 	switch {

@@ -8,6 +8,12 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
 )
 
+// A source can copy facts about a record, such as its offset, into fields of the row. It does so
+// before its table stores the row. If an edit adds such a field, the stored rows lack it, and a
+// backfill cannot help, because it reads those same rows.
+//
+// ../../doc.go defines "backfill".
+
 // StoredRowsHaveTheirMetadata refuses the rows of a source that were stored without a field of its
 // key metadata. Only the topic has those values.
 func (OnStep) StoredRowsHaveTheirMetadata(p diff.Pair, _ *decision.Transition) string {

@@ -13,6 +13,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A source stores each row under its primary_key, or else under its Kafka key. If an edit changes
+// that key from [id] to [region, id], the next update would not find its old row, and the table
+// would have both. Often the edit only declares the columns that the Kafka key had anyway, which is
+// fine.
+
 // StoredRowsKeepTheirPrimaryKey makes the restore check the keys of each table whose source has
 // gained, lost or changed its primary_key. Only the stored rows tell whether their Kafka keys had
 // those columns. Only a Debezium source has that key, so the rule does not concern upsert-kafka.

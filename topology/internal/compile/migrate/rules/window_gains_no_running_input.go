@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
 )
 
+// Suppose that hourly windows over web orders have closed up to 10:00. An edit adds the shop
+// orders, which the job already reads for another query, and whose watermark is at 8:00. The window
+// of 9:00 would be written a second time, with only the shop orders.
+
 // WindowGainsNoRunningInput refuses the state of a window or a join that reads a further stream
 // which existed before. That stream has a watermark of its own, so its records could reopen closed
 // windows without being late. Records that wait in an operator upstream could also be missed, or

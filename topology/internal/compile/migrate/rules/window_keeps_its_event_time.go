@@ -13,6 +13,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
 )
 
+// The verb retime gives records another event time, and holds the watermark back by a wait. If an
+// edit raises that wait from one minute to one hour, the watermark behind it falls by 59 minutes.
+// Windows that were already written would get records again.
+
 // WindowKeepsItsEventTime refuses the state of a window or a join if a retime before it has
 // changed. The watermark is not stored, so a longer wait would set it back and reopen closed
 // windows.

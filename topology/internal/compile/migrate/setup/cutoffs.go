@@ -9,6 +9,11 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
 )
 
+// If a job starts to read at 9:20, its window from 9:00 to 10:00 has only a part of its records,
+// and would look like a quiet hour. A cutoff is the span of time for which the input is complete. A
+// window that reaches beyond it is skipped by default. This file derives the cutoff of each
+// operator from those of its sources.
+
 // windowed is implemented by the state of a verb that can have windows.
 type windowed interface{ HasWindows() bool }
 

@@ -1,3 +1,8 @@
 // Package setup carries out the actions that concern the start of the new plan: its watermarks,
 // cutoffs, key forms and shortcuts.
+//
+// These change no stored entry. They make the new plan behave as its state expects: a join that has
+// skipped rows keeps that shortcut, for example, and a new source does not reopen closed windows.
+//
+// ../../doc.go defines "shortcut" and "key form".
 package setup

@@ -9,7 +9,14 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
 
-// Feature implements a topology.StateFeature.
+// A state feature is a way of storing state that the pipeline file does not determine. Whether a
+// join takes a shortcut, for example, depends on whether it has started empty. All instances must
+// agree on that. So the coordinator calls Choose, sends the result of Uses to the workers, and each
+// worker calls Set.
+//
+// ../../doc.go defines "shortcut".
+
+// Feature has the operations for one state feature.
 type Feature struct {
 	// Continues reports whether the restored state has the feature.
 	Continues func(decision.List) bool

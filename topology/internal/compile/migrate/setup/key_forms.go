@@ -6,6 +6,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
 )
 
+// The rules that turn a key into bytes have two versions; see dag/key_rules.go. A count that has
+// stored {"b":2,"a":1} under the old rules would not find it as {"a":1,"b":2}. An operator that
+// starts empty asks for the new rules, except in a basic plan, which runs beside old binaries.
+
 // KeepKeyForms makes each operator that continues with stored state compute its keys as that state
 // has them. It must be called before any step is built.
 func KeepKeyForms(r *dag.KeyRules, transitions decision.List) {

@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
 )
 
+// If an edit adds the unread column note, stored rows get null there. A later edit that reads note
+// needs the user's consent, so each checkpoint lists such columns. recompute/nulls.go finds them,
+// and this file collects them for the new plan.
+
 // LackingAfter returns what the checkpoints after the result of Compare must remember. holds
 // reports whether a stored step may have entries. Old rows can move on to an empty step, so the
 // columns are forgotten only when all steps that lack one are empty.

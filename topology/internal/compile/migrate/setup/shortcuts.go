@@ -10,6 +10,14 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
 
+// The graph offers shortcuts, and this file chooses those that the job takes:
+//
+//	the operator has stored the shortcut  it goes on, because the state depends on it
+//	the operator starts empty             it takes the shortcut, unless that is off
+//	the operator has other state          it runs without, because the shortcut may not fit that
+//
+// ../../doc.go defines "in-flight record" and "transition".
+
 // continuesShortcut reports whether an operator continues with a stored shortcut.
 func continuesShortcut(list decision.List) bool {
 	return slices.ContainsFunc(list, func(t decision.Transition) bool {

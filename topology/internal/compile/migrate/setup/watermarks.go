@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
 )
 
+// A source that continues has its watermark in the checkpoint. A new source has none, and would
+// begin with its oldest records. If it feeds windows that have closed up to 10:00, those would open
+// again. So it starts at 10:00, and its earlier records are late.
+
 // StoredWatermarks returns the watermark of each source with event time in a checkpoint, which is
 // the lowest of its topics and partitions.
 func StoredWatermarks(positions []record.Position) map[string]int64 {

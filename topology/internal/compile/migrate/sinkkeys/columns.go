@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/keycover"
 )
 
+// This file splits the key of a sink, such as KEY_OBJECT('region', 'eu', 'id', KEY(1)), into its
+// columns. That matters if an edit changes 'eu' to 'us': no key of the new table gives a former key
+// of the topic.
+//
 // If a column of a sink's key is a constant, no row can have a former key with another value there.
 // The scan lists such a key as retired, and writes its tombstone without the key expression.
 
@@ -25,7 +29,8 @@ func Columns(key *expr.Expr) (names []string, values []*expr.Expr) {
 	return names, values
 }
 
-// matchKeyColumns is matchKeyParts for whole keys. A former key is retired if it meets one of the
+// matchKeyColumns matches two keys of a sink column by column. parts tells how each part of the new
+// table's key follows from the former key. A former key is retired if it meets one of the SQL
 // conditions in differs.
 func matchKeyColumns(was, is *expr.Expr) (parts []keyPart, differs []string, ok bool) {
 	formerNames, formerValues := Columns(was)

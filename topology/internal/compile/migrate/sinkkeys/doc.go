@@ -1,3 +1,9 @@
 // Package sinkkeys translates a key of a sink's former table into the key of its new table that has
 // the same key in the topic. A backfill can then delete the rows that only the former table had.
+//
+// Suppose that a topic has the key {"id":7}. The former table had that row under the key 7, and the
+// new table would have it under [7]. The backfill must look for [7], and write a tombstone if there
+// is no such row. [Translate] derives the expression that makes [7] of 7.
+//
+// ../../doc.go defines "backfill".
 package sinkkeys

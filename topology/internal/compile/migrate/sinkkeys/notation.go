@@ -7,6 +7,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 )
 
+// One key can be written in several ways. Kafka takes 7 and {"id":7} for two keys, but a database
+// behind the topic takes them for one row, so a tombstone for the old key could delete the new row.
+//
+//	key: {id: id}         by name
+//	key: id or [id, day]  by position
+//	key: key              as received
+
 // Notation is how a key gives its columns. It lets a repair tell before its replay that the keys
 // change from 7 to {"id":7}. Package notation compares the keys themselves.
 type Notation string

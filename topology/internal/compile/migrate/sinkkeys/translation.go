@@ -18,6 +18,16 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
+// A sink computes the key in the topic from the key of its table, which SQL reads with KEY(...).
+// This file solves "old expression = new expression" for the key of the new table:
+//
+//	was     KEY_OBJECT('id', KEY('id'))  the former table has the key {"id":7}
+//	is      KEY_OBJECT('id', KEY(1))     the new table has the key [7]
+//	result  ROW(KEY('id'))               makes [7] of {"id":7}
+//
+// matchKeyParts lays the two trees over each other, and composeKey builds the result from what lies
+// opposite each KEY.
+
 // Translation turns a key of a sink's former table into the key of its new table that has the same
 // key in the topic. The zero value leaves keys as they are.
 type Translation struct {
@@ -28,9 +38,9 @@ type Translation struct {
 	retires, written *Translation
 }
 
-// Translate solves the new key expression of a sink for the key of its table, which has the given
-// layout. If was is f(KEY('id')) and is is f(KEY(1)), the result is ROW(KEY('id')). only is the
-// result of onlyKey.
+// Translate returns the translation for the former and the new key expression of a sink, and
+// reports whether there is one. layout is that of the new table's key. only is the constant key of
+// a table with at most one row, or "".
 func Translate(was, is string, layout unique.Key, only string) (Translation, bool) {
 	if was == "" && is == "" {
 		return Translation{}, true
@@ -42,7 +52,8 @@ func Translate(was, is string, layout unique.Key, only string) (Translation, boo
 	return Solve(keycover.AsSQL(was), keycover.AsSQL(is), was, layout, only)
 }
 
-// Solve is Translate for checked expressions. inTopic gives the bytes that before has written.
+// Solve derives the translation from two parsed key expressions. inTopic is the expression that
+// gives the bytes which before has written.
 func Solve(before, now *expr.Expr, inTopic string, layout unique.Key, only string) (Translation, bool) {
 	if before == nil || now == nil {
 		return Translation{}, false

@@ -16,6 +16,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A stored row has its values by position, so it is unreadable once its input has other columns.
+// This file plans the conversion, called a reshaping. From (id, price) to (id, note, price), it
+// matches the columns by name, and gives note null. recompute/nulls.go later checks whether
+// anything reads that null.
+
 // reshapings returns the conversion of each input. It returns nil if no input needs one, or if one
 // cannot be converted.
 func (s *Result) reshapings(renamed map[string]string) (inputs []*keyed.Reshaping) {

@@ -22,11 +22,16 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Compare starts with the stored description of a step's state, and removes one difference from the
+// new description after another: the layout of an earlier release, event time, columns, arguments.
+// Each removal may add a migration of the entries. The verb then judges what is left: an aggregate
+// accepts a further sum, for example. A verb without such a method accepts no difference.
+
 // Result is the comparison of the states of two operators.
 type Result struct {
 	verb.Comparison
 	diff.Pair
-	// state is that of is.
+	// state describes the state of the new step.
 	state verb.State
 	// stored and args describe the state of was, after the changes that were accepted so far.
 	stored verb.State
@@ -35,7 +40,8 @@ type Result struct {
 	inputs []*keyed.Reshaping
 	// resort is set if the records that wait for the watermark need other sort keys.
 	resort keyed.Resort
-	// converts is false for a step of Blueprint.Unconverted. checks is Transition.ChecksValues.
+	// converts is false if the user has declined the conversion with --drop-state. checks is true if a
+	// stored value may not fit its new type.
 	converts, checks bool
 }
 
@@ -99,6 +105,8 @@ func (s *Result) AggregateMigration() func() *aggregate.Migration {
 	return func() *aggregate.Migration { return aggregate.NewMigration(from, to) }
 }
 
+// onlyFormDiffers reports whether an aggregate is unchanged, but has the storage version of an
+// earlier release.
 func (s *Result) onlyFormDiffers() bool {
 	from, to, ok := s.layouts()
 	return ok && from.Form != to.Form && reflect.DeepEqual(inspect.WithoutForm(s.Was.State), inspect.WithoutForm(to))
@@ -117,6 +125,7 @@ type argumentComparer interface {
 	CompareArgument(path, was, is string, terms scriptnames.Terms) (verb.Comparison, bool)
 }
 
+// compareArgs accepts each changed argument that the verb says it can continue with.
 func (s *Result) compareArgs() {
 	comparer, compares := s.state.(argumentComparer)
 	for _, path := range dag.SortedKeys(s.args) {

@@ -17,6 +17,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file words the refusal for state that does not fit. The plain form is:
+//
+//	top.n was "3" and is now "5"
+//
+// Some arguments are long generated texts, such as the list of all input columns. For those, the
+// message names only the part that differs.
+
 // changedArguments describes how the arguments that the state depends on differ from stored ones.
 // It returns "" if they do not.
 func changedArguments(p diff.Pair, stored map[string]string) string {

@@ -12,6 +12,11 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 )
 
+// In SQL, adding a window to one query gives its source event time, and so changes the description
+// of each other step behind that source. Such an edit should not cost the other queries their
+// state. This file accepts it, unless a step would compare stored times with those of another
+// clock.
+//
 // A step gains or loses event time with its source, or with the order of a join before it. Its
 // entries mean the same either way. Without event time, it releases the records that have waited in
 // it.

@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// The option then_by orders the records with equal event times, and each waiting record is stored
+// under a sort key with those values. This file lets such a step survive an edit from TIMESTAMP(3)
+// to TIMESTAMP(6), or back.
+//
 // Event time counts milliseconds, so a time with more digits is also the first entry of then_by.
 // That entry comes, goes or changes with the precision, and so must the sort keys of the waiting
 // records.
@@ -43,7 +47,8 @@ func (s *Result) matchTieOrder() {
 	}
 }
 
-// cutFineTime is steps.Step.Ties, but cuts off only the given column.
+// cutFineTime splits then_by into its first entry and the rest, if that entry is the given time
+// column. Otherwise cut is "", and rest has all entries.
 func cutFineTime(s *steps.Step, column string) (cut string, rest []steps.Value) {
 	cut, rest = s.Ties()
 	if cut != column {

@@ -12,9 +12,15 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A TTL compares the last use of a key with the times of new records. This file keeps that working
+// when an edit changes where those times come from, as for a topic that was loaded today with the
+// events of last year.
+//
 // When a source loses its event time, its Kafka timestamps may be far ahead of the stored times,
 // and would end each TTL at once. The TTL of the stored keys therefore starts again at the time of
 // the checkpoint. Their timers stay, because a timer that finds a later use sets itself again.
+//
+// ../../doc.go defines "final row".
 
 // restartTTL adds that migration if the step needs it. It reports whether the TTL is then safe from
 // the former clock, which it is not if sorted records still have those times.

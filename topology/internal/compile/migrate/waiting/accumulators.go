@@ -15,12 +15,18 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Suppose that an edit adds SUM(tip) beside COUNT(*), while records without the column tip wait in
+// a backlog. Had they been processed a moment earlier, the new sum would not have seen them either.
+// So each gets a mark, a header that tells the sum to skip it.
+//
 // Records that wait for an aggregate over a stream may not fit its new accumulators. They then
 // count as records from before the edit, which only the accumulators that continue take; see
 // accumulate.Skipped.
+//
+// ../../doc.go defines "stage" and "backlog".
 
-// matchFields completes w for the step of to, and lifts the obstacle of fit where that rule
-// applies.
+// matchFields notes in w how the accumulators of an aggregate have changed. It removes the obstacle
+// of w if the records can continue with a mark.
 func (r *planner) matchFields(w *action.WaitingRecords, to *decision.Transition, stored, input blueprint.Backlog) {
 	was, is := r.before.Operator(stepname.Owner(to.From)), r.now.Operator(stepname.Owner(to.To))
 	if was.State == nil || is.State == nil {

@@ -17,8 +17,15 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// backlogOf is blueprint.BacklogIn, and also describes the records in the stage before such a step.
-// Unread includes the columns that earlier edits have left null or outdated.
+// A step that takes records on arrival normally has an empty queue. It has records only in a
+// backlog, or if an earlier edit has just ended its sorting. Refusing each change of its input for
+// that would be too strict. These functions recognize such steps, so that their records are
+// converted if possible, and the restore fails only if it finds one that does not fit.
+//
+// ../../doc.go defines "backlog" and "stage".
+
+// backlogOf describes the records that can wait for a TTL in a step, or in the stage Order before
+// it. Unread includes the columns that earlier edits have left null or outdated.
 func backlogOf(b *blueprint.Blueprint, step string) (blueprint.Backlog, bool) {
 	backlog, found := blueprint.BacklogIn(b, step)
 	if !found && inspect.IsArrivalStage(b.Operator(step)) {
@@ -32,15 +39,19 @@ func (r *planner) pairOf(t *decision.Transition) diff.Pair {
 	return diff.NewPair(r.before, r.now, r.before.Operator(t.From), r.now.Operator(t.To))
 }
 
-// judgesStage reports whether the rules apply to a stage Order that sorts nothing.
+// judgesStage reports whether t is a stage Order that sorts nothing, and whose records this package
+// must judge.
 func (r *planner) judgesStage(t *decision.Transition) bool {
 	_, precedesBacklog := backlogOf(r.before, t.From)
 	return inspect.IsArrivalStage(r.before.Operator(t.From)) && (precedesBacklog || misfits(t))
 }
 
+// misfits reports whether the earlier phases have found a loss, or a column that would be read as
+// null.
 func misfits(t *decision.Transition) bool { return len(t.Losses())+len(t.Nulls()) > 0 }
 
-// leftovers is judge for a step with QueuesOnlyBacklog in which no record waits for a TTL.
+// leftovers plans the conversion of the records that remain from a time when the step still sorted.
+// It returns nil if they need none.
 func (r *planner) leftovers(t *decision.Transition) *action.WaitingRecords {
 	p := r.pairOf(t)
 	stored := blueprint.Backlog{Values: p.Was.Step.Inputs[0], Unread: blueprint.LackingOf(r.before)[t.From]}
@@ -55,8 +66,8 @@ func (r *planner) leftovers(t *decision.Transition) *action.WaitingRecords {
 	return w
 }
 
-// noteLacking adds the unread columns that are null or outdated in the records of w to those for
-// setup.LackingAfter.
+// noteLacking makes later checkpoints remember the unread columns that are null or outdated in the
+// records of w.
 func (r *planner) noteLacking(w *action.WaitingRecords, from, to *decision.Transition) {
 	if w.Obstacle != "" {
 		return

@@ -13,6 +13,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/pace"
 )
 
+// Suppose that records wait in a backlog with event times of last year, and an edit switches their
+// source to Kafka timestamps. Old and new records can no longer be sorted together. The restore can
+// carry the old ones: the step processes them first, and their TTL starts again. That is fine for a
+// count, and wrong if a window downstream needs their times. This file tells the cases apart.
+//
+// ../../doc.go defines "backlog".
+
 // getsOtherClock reports whether the stored records of a step and the input of o have different
 // clocks.
 func (r *planner) getsOtherClock(

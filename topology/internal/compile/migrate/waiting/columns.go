@@ -13,7 +13,15 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// reshapeBacklog is keyed.NewReshaping for the records that wait for an operator.
+// Waiting records have the columns of the old pipeline. If a view renames p to price, matching by
+// name would drop p and leave price null. This file follows both columns back to the source, and so
+// finds that one continues the other. It also finds the opposite: a column with the same name and
+// other values.
+//
+// ../../doc.go defines "backlog".
+
+// reshapeBacklog returns the conversion of waiting records to the columns of the new input, and
+// reports whether there is one.
 func reshapeBacklog(p diff.Pair, stored, input blueprint.Backlog) (*keyed.Reshaping, bool) {
 	if stored.Changes {
 		return p.StoredDigitEdits(verb.Left, stored.Values, input.Values).Reshaping(stored.Values, input.Values)

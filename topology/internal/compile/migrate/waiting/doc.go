@@ -19,4 +19,6 @@
 //
 //	total: kept, its state is restored
 //	total.order: dropped, total takes over any records that wait in it
+//
+// ../../doc.go defines "backlog" and "transition".
 package waiting

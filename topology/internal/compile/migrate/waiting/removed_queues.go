@@ -14,9 +14,18 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// If a source loses its event time, a count behind it no longer sorts:
+//
+//	stored:  orders -> total.order -> total
+//	now:     orders ----------------> total
+//
+// The records in total.order were read from Kafka, and have not been counted yet.
+//
 // When an edit removes a stage Order, its records move to the queue of the step that they were
 // waiting for. That step is the heir. It handles them in their order, before any newer record of
 // their key.
+//
+// ../../doc.go defines "stage", "backlog" and "transition".
 
 // heirOf returns the heir of a stored step, or nil.
 func (r *planner) heirOf(t *decision.Transition) *decision.Transition {
@@ -39,7 +48,8 @@ func (r *planner) heirOf(t *decision.Transition) *decision.Transition {
 	return r.heirBehind(owner)
 }
 
-// heirBehind is heirOf for the stage of an operator without state.
+// heirBehind returns the heir for an operator that only sorts, which is the over or the match
+// behind it, or nil.
 func (r *planner) heirBehind(sorter *blueprint.OperatorBlueprint) *decision.Transition {
 	reader := inspect.SortsFor(r.before, sorter)
 	if reader == nil || reader.KeyForm != blueprint.CanonicalKeyForm {

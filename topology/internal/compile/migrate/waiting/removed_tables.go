@@ -21,6 +21,15 @@ import (
 // An aggregate or a top with a TTL loses its stage Rows when no reader needs old rows any more, as
 // after the removal of HAVING. The operator still has the rows. If its readers have changed, it
 // emits them all again.
+//
+// This is the opposite of recompute/omitted_tables.go:
+//
+//	stored:  total -> total.rows -> having -> sink
+//	now:     total ------------------------> sink
+//
+// The sink lacks the groups that HAVING has dropped, and no table is left for a backfill.
+//
+// ../../doc.go defines "top", "stage" and "backfill".
 
 // dropResultTables accepts the removal of such stages.
 func (r *planner) dropResultTables() {
@@ -36,6 +45,8 @@ func (r *planner) dropResultTables() {
 	}
 }
 
+// dropResultTable withdraws the loss of the table t, if the topics of its owner stay complete
+// without it.
 func (r *planner) dropResultTable(t, owner *decision.Transition) {
 	was := r.before.Operator(t.From)
 	mayWait := inspect.WaitingIn(r.graph.Verbs, r.before, t.From) != ordering.Never

@@ -13,6 +13,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Suppose that a query sorts orders by time for the topic sorted, and an edit changes or removes
+// that query. The orders of the last seconds are still waiting, and will not be read again. This
+// file decides where they go: they stay in the stage, or the restore writes them first, to their
+// topic or to one that replaces it.
+//
 // A stage that sorts only for a sink holds finished records; see stage.State.Encoded. They are
 // results of the old pipeline, and need only their topic.
 
@@ -28,6 +33,7 @@ func (r *planner) forwardResults() {
 	}
 }
 
+// forwardResultsOf chooses the way for the waiting results of one stage.
 func (r *planner) forwardResultsOf(t *decision.Transition) {
 	p := diff.NewPair(r.before, r.now, r.before.Operator(t.From), r.now.Operator(t.To))
 	topic, sorter := inspect.TopicOfResults(r.before, t.From), stepname.Owner(t.From)
@@ -100,6 +106,7 @@ func (r *planner) continuesDelivery(step string, k *dag.SinkNode) bool {
 		inputs.SameInputs(r.before.Operator(stepname.Owner(step)).From, r.now.Operator(k.From[0]).From)
 }
 
+// forwardTo empties the stage, and makes the restore write its records to a topic.
 func (r *planner) forwardTo(t *decision.Transition, topic string) {
 	t.StartEmpty(&action.Forward{Step: t.From, Topic: topic, Upserts: blueprint.DeclaresUpserts(r.before, topic)})
 	t.Report(verb.Migrated, "any waiting records are written first, as the old pipeline has made them")

@@ -22,6 +22,14 @@ import (
 // readers after it. A reader that trades a path through the operator for a path around it therefore
 // misses the record. After the opposite trade it gets the record twice. A reader that only gains or
 // only loses a path gets what the old or the new pipeline would give it.
+//
+// Here an edit takes a sink off a deduplication, in which orders wait for the watermark:
+//
+//	stored:  orders -> unique -> sink
+//	now:     orders -+-> unique -> ...
+//	                 +-> sink
+//
+// ../../doc.go defines "transition" and "blueprint".
 
 // Rewired returns a warning for each sink and each continuing operator that will miss or repeat the
 // records that wait in another operator. before is the blueprint of the checkpoint, transitions is

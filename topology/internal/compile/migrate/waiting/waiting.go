@@ -17,6 +17,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// For each stored queue, this file asks three questions. Do the records have the columns that the
+// new pipeline reads? Are their times from the same clock? Will each reader still get them exactly
+// once? The answer is an action.WaitingRecords, with a conversion or with an obstacle such as "they
+// lack the field tip".
+//
+// ../../doc.go defines "backlog" and "stage".
+
 // planner decides what becomes of waiting records. It needs a plan with a graph.
 type planner struct {
 	before, now *blueprint.Blueprint
@@ -56,6 +63,7 @@ func keepOnlyRecords(t *decision.Transition, w *action.WaitingRecords, reason st
 	t.Report(verb.Kept, "%s", reason)
 }
 
+// convertQueues plans for each stored step what becomes of the input records that may wait in it.
 func (r *planner) convertQueues() {
 	affected := func(t decision.Transition) bool { return r.sorted(t.From) || r.heirOf(&t) != nil }
 	if slices.ContainsFunc(r.list, affected) {
@@ -82,11 +90,13 @@ func (r *planner) convertQueues() {
 	}
 }
 
+// sorted reports whether a stored step has sorted backlogs for a TTL.
 func (r *planner) sorted(step string) bool {
 	_, found := blueprint.BacklogIn(r.before, step)
 	return found
 }
 
+// findBypassed sets r.bypassed for the queues around which the edit moves a reader; see rewired.go.
 func (r *planner) findBypassed() {
 	wiring := newRewiring(r.before, r.now, r.list)
 	for _, t := range r.list {
@@ -189,6 +199,7 @@ func (r *planner) matchColumns(
 	}
 }
 
+// usesTimes reports whether the times of its records matter to o, or to a TTL behind it.
 func (r *planner) usesTimes(o *dag.OperatorNode) bool {
 	return r.graph.TTLOf(o) > 0 || o.Demand.Sorted || o.In.Timed
 }

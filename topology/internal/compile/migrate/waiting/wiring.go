@@ -8,6 +8,11 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 )
 
+// These are the graph searches for rewired.go, which finds the readers that would miss or repeat
+// waiting records. A reader gets a record once for each path. If a sink reads both orders and
+// unique, and unique reads orders, then the path count of orders is 2, and that of unique is 1. The
+// direct edge from orders is a bypass of unique.
+
 // wiring tells which streams the operators of a pipeline read. It has no stages.
 type wiring struct {
 	// operators lists each operator after its inputs.

@@ -1,4 +1,7 @@
 // Package document rewrites the JSON of a stored plan from one plan version to the next.
+//
+// An old plan may not fit today's Go types, so a conversion edits the members that it knows, and
+// leaves the text of all others alone. version1.go is an example.
 package document
 
 import (

@@ -11,6 +11,15 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/window"
 )
 
+// Version 0 stored some newer facts in ways that older binaries could still parse. The event times
+// of the sources, for example, were a fake operator:
+//
+//	version 0:  "operators": [{"name": "(event times 1)", "does": "{...}"}]
+//	version 1:  "event_times": {...}
+//
+// The form of a state is the version of its layout. Version 0 noted form 2 beside the description
+// of the state, and version 1 has it inside.
+
 // disguised has the members of a plan that version 0 stored as operators, by the names of those.
 var disguised = map[string]string{
 	"(event times 1)":        "event_times",

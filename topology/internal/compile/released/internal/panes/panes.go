@@ -1,4 +1,8 @@
 // Package panes converts the hopping windows of plan version 0 that have stored their panes without packs.
+//
+// A pane is the slice of time that overlapping windows share: a window of an hour that hops by ten
+// minutes has six. The old layout has one entry for each pane. Today, a window finds the panes of a
+// key through one entry, called a pack. The conversion keeps all entries, and adds the packs.
 package panes
 
 import (
@@ -36,6 +40,7 @@ type packer struct{ open, sealed spool }
 
 func (p *packer) useDir(dir string) { p.open.dir, p.sealed.dir = dir, dir }
 
+// note keeps an entry, and records its key in a spool if it is a pane.
 func (p *packer) note(e verb.Entry) (_ []byte, keep bool, err error) {
 	panes, err := window.OutsideOf(e)
 	switch {
@@ -48,6 +53,7 @@ func (p *packer) note(e verb.Entry) (_ []byte, keep bool, err error) {
 	return e.Value, true, err
 }
 
+// emitPacks merges the two spools, and emits one pack for each key.
 func (p *packer) emitPacks(emit func(verb.Entry) error) error {
 	defer p.open.close()
 	defer p.sealed.close()

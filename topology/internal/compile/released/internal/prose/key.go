@@ -16,6 +16,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// An old plan says that an aggregate is keyed by shop, with a meaning such as "lower(store)". It
+// does not say whether the aggregate sets that key or inherits it. This file assumes the first,
+// prints the meaning that would follow, and accepts the assumption if that equals the stored
+// meaning.
+
 // ownKey returns the key of o as an expression over its input, or the zero value if that is not certain.
 //
 // The prose does not show which operator has set a key. If an earlier one has, the names in the key may
@@ -55,7 +60,8 @@ func withoutRemarks(b *blueprint.Blueprint, means string) string {
 // maxFields limits the work for one meaning, whose size can double with each operator.
 const maxFields = 1024
 
-// printer is dag.MeaningOf for converted steps.
+// printer prints the meaning of an expression as dag.MeaningOf does, but from the steps of a stored
+// plan.
 type printer struct {
 	plan   *blueprint.Blueprint
 	fields int

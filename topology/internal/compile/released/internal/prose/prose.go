@@ -1,5 +1,9 @@
 // Package prose converts the plans of the releases up to d4beb77, which describe their operators in
 // prose, into typed steps.
+//
+// Such a plan has only a text like "map net: total - tax" for each operator. The comparison of two
+// plans needs a steps.Step, here one with the kind map and the column net. What cannot be parsed
+// stays one opaque option, so any change of that text counts as an edit.
 package prose
 
 import (
@@ -42,6 +46,8 @@ func convert(b *blueprint.Blueprint, verbs *dag.Registry) *blueprint.Blueprint {
 	return converted
 }
 
+// stepOf parses the description of one operator. The result is Partial: it lacks types, and may
+// lack keys.
 func stepOf(o *blueprint.OperatorBlueprint, verbs *dag.Registry) *steps.Step {
 	name, own, _ := strings.Cut(o.Does, " ")
 	s := &steps.Step{

@@ -19,6 +19,17 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// This file recognizes the steps that the releases up to d4beb77 have generated for a ranking:
+//
+//	one row for each key  top -> map top[0]
+//	several rows          top with output: changes -> map element
+//	several, in windows   top -> flat_map RANKED_ROWS -> map element
+//
+// The map is called the unwrapper, and the flat_map the splitter. Steps that differ from these
+// patterns are left alone. last_row.go recognizes the rankings that were aggregates.
+//
+// ../../../doc.go defines "top".
+
 // ranking is a top or an aggregate of a stored plan, with the map that has unwrapped its rows.
 type ranking struct {
 	// name is the operator with the state. unwrapper is empty if each reader has unwrapped its columns.

@@ -16,6 +16,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// An old ranking has emitted JSON objects such as {"id":7,"price":30}, and today's emits typed
+// rows. The steps behind it may have stored those objects. For one such step, this file changes the
+// description in the stored plan, and registers the conversion of its entries. A packed.FormerRows
+// has the old and the new form of the rows.
+
 // convertInput converts the records that wait for an operator with one input, and those that it stores.
 func (c *Conversion) convertInput(o *blueprint.OperatorBlueprint, rows packed.FormerRows) {
 	input, described := o.StateArgs[dag.InputArg]
@@ -41,7 +46,7 @@ func (c *Conversion) convertInput(o *blueprint.OperatorBlueprint, rows packed.Fo
 	}
 }
 
-// convertStage is convertInput for a stage, which the plan may lack.
+// convertStage converts the rows that a stage stores. It does nothing if the plan lacks the stage.
 func (c *Conversion) convertStage(step string, rows packed.FormerRows) {
 	o, state := c.plan.Operator(step), new(stage.State)
 	if o == nil || json.Unmarshal(o.StateSpec, state) != nil || state.Values.String() != rows.From.String() {
@@ -105,6 +110,7 @@ func keyReads(o *blueprint.OperatorBlueprint, column string) bool {
 	return steps.SQL(o.Key).Contains(func(e *expr.Expr) bool { return e.Op == expr.Field && e.Name == column })
 }
 
+// noteLacking records that the converted rows of a step have null in a column.
 func (c *Conversion) noteLacking(step, column string) {
 	lacking := blueprint.Lacking{}
 	maps.Copy(lacking, blueprint.LackingOf(c.plan))

@@ -15,6 +15,15 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// SQL gives the right table of a join its key with a top. In the releases up to d4beb77, that top
+// emitted JSON objects, so the join has stored objects, and its results had the type any for each
+// right column. Today both are typed:
+//
+//	stored:     (l_id int, r_city any)
+//	converted:  (l_id int, r_city string)
+//
+// ../../../doc.go defines "top".
+
 // convertJoin converts a join whose right table has got its key from a top. The results of the join
 // change too, because the columns of that side get their types.
 func (c *Conversion) convertJoin(o *blueprint.OperatorBlueprint, right packed.FormerRows) {

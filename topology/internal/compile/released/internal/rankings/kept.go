@@ -11,6 +11,12 @@ import (
 
 // In release d4beb77, a top could keep the table of its reader in packed lists. If the pipeline still has
 // both operators, each gets its own entries.
+//
+// A job can still run the pipeline file that an old EXPLAIN has written, with a top and a map that
+// has table: true. Its checkpoint may have the rows only once, in the top, with one entry for each
+// list. The table then has KeptBy. Today's operators cannot share rows in that way.
+//
+// ../../../doc.go defines "top".
 
 func isKept(o blueprint.OperatorBlueprint) bool { return o.KeptBy != "" }
 
@@ -24,6 +30,7 @@ func keptTable(b *blueprint.Blueprint, step string) *blueprint.OperatorBlueprint
 	return nil
 }
 
+// unpackKeptTables makes each such table and its top get their entries from the stored lists.
 func (c *Conversion) unpackKeptTables() {
 	for i := range c.plan.Operators {
 		table := &c.plan.Operators[i]

@@ -20,6 +20,17 @@ import (
 	"github.com/weirstream/weir/topology/internal/verbs/top"
 )
 
+// The releases up to d4beb77 computed some queries for the last row of each key with an aggregate:
+//
+//	stored:     latest-last.order -> latest-last, with max(ROW_VERSION(...)) -> map VERSION_ROW
+//	converted:  latest-top, with n: 1 and by: time desc, offset desc
+//
+// ROW_VERSION packs a row into a string that sorts by time and offset. This file recognizes such an
+// aggregate, and writes the description that the top would have had. last_row_entries.go converts
+// its state.
+//
+// ../../../doc.go defines "top" and "stage".
+
 // lastRow is an aggregate with the last row of each key. By time, it has one field, which is
 // max(ROW_VERSION(time, offset, name, value, ...)). By arrival, it has last(ARRAY(column)) for each column.
 type lastRow struct {

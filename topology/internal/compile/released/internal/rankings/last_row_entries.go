@@ -13,6 +13,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// last_row.go turns an old aggregate for the last row of each key into a top-1. This file converts
+// its state. For each key that has not expired, it unpacks the row from the accumulators, and
+// stores it as a list of one row, with the time and the offset by which the top ranks. Waiting
+// records and the remaining TTL of each key are kept.
+//
+// ../../../doc.go defines "top" and "stage".
+
 var errCorrupt = errors.New("the stored last row of a key is corrupt")
 
 // lastRows returns the entries of the top, given those of the aggregate and of its stage Order. The
@@ -54,6 +61,7 @@ func newLastRowWriter(r *ranking, out keyed.TimerWriter) *lastRowWriter {
 	return w
 }
 
+// add converts one stored entry of the aggregate.
 func (w *lastRowWriter) add(e verb.Entry) error {
 	if e.Table != aggregate.ValuesTable && !aggregate.OfKeyGroup(e.Table) {
 		return w.out.Keep(e)

@@ -11,6 +11,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/packed"
 )
 
+// State is found by the name of its step, so a converted step needs the name that SQL generates
+// today. An old aggregate latest-last becomes latest-top. If a later ranking of the query had that
+// name, it becomes latest-top-2. A rename must also reach the maps that tell where entries and
+// in-flight records come from.
+//
+// ../../../doc.go defines "in-flight record".
+
 // remove deletes a step, and leaves the references to it.
 func (c *Conversion) remove(step string) {
 	isStep := func(o blueprint.OperatorBlueprint) bool { return o.Name == step }

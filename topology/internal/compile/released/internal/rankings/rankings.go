@@ -5,6 +5,16 @@
 //
 // A converted row keeps its key, because its slot starts as its position. The state downstream and the
 // keys in topics therefore stay valid. The package spells out the words of those releases.
+//
+// For a top-1, the conversion is:
+//
+//	stored:     top, which emits a list -> map top[0], which emits a JSON object -> readers
+//	converted:  top with output: rows, which emits typed rows -> readers
+//
+// find.go recognizes the old steps, steps.go and last_row.go replace them, and readers.go converts
+// the rows that are stored downstream.
+//
+// ../../../doc.go defines "in-flight record", "top" and "sorted copy".
 package rankings
 
 import (
@@ -97,7 +107,7 @@ func jsonOf(part any) []byte {
 	return text
 }
 
-// sourceOf also serves a sorted copy, which is converted as its original is.
+// sourceOf tells where a step gets its entries from. A sorted copy is converted as its original is.
 func (c *Conversion) sourceOf(step string) source {
 	original := strings.TrimSuffix(step, stepname.Sorted)
 	if c == nil || c.sources[original].steps == nil {

@@ -17,6 +17,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A converted ranking emits typed rows in place of JSON objects or arrays. That affects the steps
+// behind it in two ways. Those that store the rows need a conversion, up to the first step that
+// makes new rows, such as a map. And the stored descriptions further on quote the old steps, as in
+// a key that means "shop of top[0]", which would look like an edit. This file corrects both.
+
 // convertReaders converts the rows of a stream in the operators that store them or pass them on.
 func (c *Conversion) convertReaders(stream string, rows packed.FormerRows) {
 	for _, o := range readersOf(c.plan, stream) {

@@ -16,6 +16,16 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file replaces the steps of one old ranking, which find.go has recognized:
+//
+//	stored:     best-top -> unwrapping map -> the map's stage Rows -> readers
+//	converted:  best-top ------------------> best-top.rows --------> readers
+//
+// An old plan describes its steps in prose, so the code edits those texts until they read as
+// today's.
+//
+// ../../../doc.go defines "top" and "stage".
+
 // convert replaces the steps of r by a top with its name.
 func (c *Conversion) convert(r *ranking) {
 	if r.last == nil {
@@ -43,6 +53,8 @@ func (c *Conversion) convert(r *ranking) {
 	c.convertReaders(r.name, r.read)
 }
 
+// convertTop adds output: rows to the description of a top, and packs its stored lists if today's
+// top does.
 func (c *Conversion) convertTop(r *ranking) {
 	o := c.plan.Operator(r.name)
 	by := o.StateArgs["top.by"]
@@ -147,6 +159,8 @@ func (c *Conversion) splitSequence(r *ranking) {
 	c.sources[sequence.Name] = source{[]string{sequence.Name, r.name}, convert}
 }
 
+// convertTable gives the table of a ranking its typed rows. A table that the top has kept now
+// borrows them.
 func (c *Conversion) convertTable(r *ranking, table *blueprint.OperatorBlueprint) {
 	var state stage.State
 	if json.Unmarshal(table.StateSpec, &state) != nil { // the comparison refuses it

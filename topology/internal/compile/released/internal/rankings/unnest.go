@@ -16,6 +16,11 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// In the releases up to d4beb77, an UNNEST emitted each element as a JSON object. Today it emits
+// typed rows. The UNNEST has no state, but a step behind it may have stored those objects, for
+// example while they wait for the watermark. They need the same conversion as the objects of an old
+// ranking.
+
 // unnestsRows is false in the plan of a release, which has neither typed steps nor that option.
 func unnestsRows(o blueprint.OperatorBlueprint) bool {
 	return o.Step != nil && o.Step.Value(flatmap.RowsOption).Given()

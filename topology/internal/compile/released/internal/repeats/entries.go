@@ -15,6 +15,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A call over a table stores its result with each row, so that it can take the row back without
+// calling again. A repeat, the second call of SELECT token(), token(), has no such rows in an old
+// checkpoint. This file makes them from those of the first call: (id 7, t "x") becomes (id 7, t
+// "x", t2 "x"). That is what the readers have got, so they can retract it.
+//
+// ../../../doc.go defines "in-flight record".
+
 // storedResults tells how the rows that a call stores over a table follow from a checkpoint without
 // repeats.
 type storedResults struct {
@@ -77,6 +84,8 @@ func (r *Added) Entries(step string, held keyed.Entries) keyed.Entries {
 	}
 }
 
+// migration adds the fields of the repeats to the holder's rows, and drops those that fail a filter
+// in between.
 func (s *storedResults) migration() verb.Migration {
 	complete := physical.CopyFirstResults(&s.call.Out, s.added)
 	if s.call.Name == s.holder.Name {

@@ -1,6 +1,13 @@
 // Package repeats converts the plans in which the releases up to d4beb77 made one call for
 // SELECT token(), token(). The second call is now an operator of its own, called a repeat. A checkpoint
 // without it is read as if the repeat had always run, and had always got the result of the first call.
+//
+// The stored plan gets the missing operator, so that the upgrade does not count as an edit:
+//
+//	stored:     call into t ------------------> map {a: t, b: t}
+//	converted:  call into t -> call into t2 -> map {a: t, b: t2}
+//
+// entries.go makes the state to match.
 package repeats
 
 import (
@@ -49,6 +56,7 @@ func Add(stored, now *blueprint.Blueprint, sameSteps SameSteps) (*blueprint.Blue
 	return rebased, r
 }
 
+// findRepeats lists the repeated calls of g that the stored plan lacks.
 func findRepeats(stored *blueprint.Blueprint, g *dag.Graph) *Added {
 	r := &Added{graph: g, first: map[string]string{}}
 	for i := range g.Operators {

@@ -14,6 +14,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 )
 
+// A description has the verb, its arguments, and then remarks on timing, as in
+//
+//	aggregate n: count(), kept for 1h, on arrival
+//
+// This file separates the remarks from the computation, because they change no field of a result.
+// fields.go splits the computation into columns.
+
 // orderOption matches the option order at the end of the description of an operator with state.
 var orderOption = regexp.MustCompile(`([;,] order: (arrival|event_time)|, on arrival)$`)
 

@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// An edit of one column should not count as a change of the others, so this file splits a stored
+// description by column. "map id: id, net: max(a, b)" has the formulas id and max(a, b). The text
+// has no escaping, so splitOutside skips the commas inside brackets and quotes.
+
 // Values reads the description of an input, such as "json values" or "the fields id int, name string".
 func Values(text string) (v keyed.Values, ok bool) {
 	list, isRow := strings.CutPrefix(text, "the fields ")
