@@ -43,6 +43,8 @@ func backlogsOf(b *Blueprint, g *dag.Graph) map[string]Backlog {
 
 // DescribeInput describes the records that reach an operator in the graph of b.
 func DescribeInput(b *Blueprint, o *dag.OperatorNode) (in Backlog) {
+	// skips is true if a source upstream decodes only some fields, so that a record may lack
+	// others.
 	skips := false
 	for _, s := range b.graph.Sources {
 		if !Reaches(b, s.Name, o.Inputs()) {
@@ -53,6 +55,7 @@ func DescribeInput(b *Blueprint, o *dag.OperatorNode) (in Backlog) {
 			in.Dated = append(in.Dated, s.Name)
 		}
 	}
+	// A join or a merge has several kinds of input, which its own state describes.
 	if o.Sides != nil || o.Merger() != nil {
 		return in
 	}
@@ -71,14 +74,18 @@ func DescribeInput(b *Blueprint, o *dag.OperatorNode) (in Backlog) {
 
 // BacklogIn describes the records that can wait in a step of b because of a TTL, if any can.
 func BacklogIn(b *Blueprint, step string) (Backlog, bool) {
-	if o := b.Operator(step); o != nil && o.State != nil { // any other sorted copy waits for the watermark
+	// The sorted copy of a running aggregate shares the entry of its original. Any other sorted
+	// copy waits for the watermark, and has no entry.
+	if o := b.Operator(step); o != nil && o.State != nil {
 		step = stepname.Owner(step)
 	}
 	backlog, found := b.Backlogs[step]
 	return backlog, found
 }
 
-// ShownTables returns the tables of a step of b, with a queue that can render the records of a backlog.
+// ShownTables returns the state tables of a step of b, for people who inspect state. The
+// description of the state lacks the format of queued records, so ShownTables adds that from the
+// Backlog.
 func ShownTables(b *Blueprint, step string, state verb.State) []verb.TableSpec {
 	all := state.Tables()
 	backlog, _ := BacklogIn(b, step)

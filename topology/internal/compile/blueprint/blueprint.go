@@ -48,9 +48,9 @@ type Blueprint struct {
 	Backfill *backfill.Work `json:"backfill,omitempty"`
 	// Backlogs has an entry for each step in which records can wait because of a TTL.
 	Backlogs map[string]Backlog `json:"backlogs,omitempty"`
-	// SQLRules is that of the spec.
+	// SQLRules is the version of the translation from SQL; see sql_rules.go.
 	SQLRules int `json:"sql_rules,omitempty"`
-	// Compiler is nil for the defaults.
+	// Compiler has the settings with which the pipeline was compiled. It is nil for the defaults.
 	Compiler *written.Settings `json:"compiler,omitempty"`
 	// Unconverted names the steps of a stored blueprint whose rows must not be converted, and whose
 	// windows must not get a type that a value may fail. Compare gives that state up.
@@ -242,6 +242,7 @@ func DeclaresUpserts(b *Blueprint, topic string) bool { return slices.Contains(b
 // VerbsOf returns the verbs of the graph of b. A parsed blueprint has the built-in ones.
 func VerbsOf(b *Blueprint) *dag.Registry { return cmp.Or(b.graph, &dag.Graph{}).Verbs }
 
+// tableKey returns the key expression of a sink that writes a table, or "".
 func tableKey(s *dag.SinkNode) string {
 	for _, in := range s.Inputs {
 		if in.Shape.Table && in.Key != nil {
@@ -292,6 +293,8 @@ func appendBlueprints(g *dag.Graph, list []OperatorBlueprint, o *dag.OperatorNod
 	}
 	rows := ofStage(o.Rows, o.Name, o.Previously, []string{o.Name})
 	rows.noteArrival(o.Pace.ImmediateRows)
+	// The rows follow from the state of the verb, as with a join of tables, or are stored only
+	// there, as with some tops. Neither step can then continue alone.
 	if o.Compiled.MakesTable || o.Lends() {
 		rows.Mirrors = []string{o.Name}
 	}
@@ -414,13 +417,16 @@ func (b *Blueprint) NoteClocks(positions []record.Position) {
 	for _, p := range positions {
 		source := subscription.SourceOf(p.Source)
 		b.timed[source] = b.timed[source] || p.Clock.Timed
+		// The partition has delivered an event time, but is not yet read to the end that it had at
+		// the job's first start.
 		if c := p.Clock; c.Timed && c.Greatest != record.NoTime && p.Offset < c.InitialEnd {
 			b.loading = dag.AppendNew(b.loading, source)
 		}
 	}
 }
 
-// HadEventTime reports whether a source of a stored blueprint had event time, if NoteClocks has told.
+// HadEventTime reports whether a source of a stored blueprint had event time. known is false unless
+// NoteClocks has given b a position of that source.
 func HadEventTime(b *Blueprint, source string) (timed, known bool) {
 	timed, known = b.timed[source]
 	return timed, known
@@ -440,8 +446,9 @@ func Reaches(b *Blueprint, origin string, streams []string) bool {
 	return slices.Contains(Skipping(b, streams, func(o *OperatorBlueprint) bool { return o.Name != origin }), origin)
 }
 
-// Skipping replaces each stream whose operator skip reports true for by the inputs of that operator.
-// It visits each stream once.
+// Skipping walks upstream from streams, past each operator for which skip is true. It returns the
+// sources and operators at which it stops. For orders -> filter -> map, skipping both operators
+// turns [map] into [orders].
 func Skipping(b *Blueprint, streams []string, skip func(*OperatorBlueprint) bool) (origins []string) {
 	all := slices.Clone(streams)
 	for i := 0; i < len(all); i++ {

@@ -47,7 +47,8 @@ func clocksOf(b *Blueprint, g *dag.Graph) map[string]clock {
 	return clocks
 }
 
-// ChangesEventTime reports whether such a source has event time in both pipelines, and not the same.
+// ChangesEventTime reports whether an edit gives a source another time.from or time.unit. It is
+// false unless that event time decides which row of a key is the latest, in both pipelines.
 func ChangesEventTime(before, now *Blueprint, source string) bool {
 	was, had := before.clocks[source]
 	is, has := now.clocks[source]
@@ -58,6 +59,8 @@ func ChangesEventTime(before, now *Blueprint, source string) bool {
 func kafkaTimesOf(g *dag.Graph) (names []string) {
 	for i := range g.Sources {
 		s := &g.Sources[i]
+		// The event time rejects no record: invalid times pass, and no operator can find a record
+		// late.
 		keepsAll := s.Time.IsEventTime() && s.Time.KeepsInvalid && g.LateFor(s.Name) == nil
 		if keepsAll && s.Extraction.Program == nil {
 			names = append(names, s.Name)

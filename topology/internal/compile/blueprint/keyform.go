@@ -42,7 +42,8 @@ func KeyFormOf(g *dag.Graph, stored *OperatorBlueprint) KeyForm {
 	return KeyForm{}
 }
 
-// Parse returns the keys that a text may stand for, the likeliest first.
+// Parse returns the keys that a text may stand for, the likeliest first. The text {"b":2,"a":1} may
+// be stored as it is, or as {"a":1,"b":2}.
 func (k KeyForm) Parse(text string) ([][]byte, error) {
 	literal := []byte(text)
 	if k.Type != row.Any && k.Type != row.String {

@@ -32,6 +32,8 @@ func columnPickers(o *dag.OperatorNode) (sources []string) {
 	return sources
 }
 
+// picksColumn reports whether p reads a member of value whose name is unknown. Inputs lists "value"
+// both for value[name] and for a use of the whole value, which AllOfValue rules out.
 func picksColumn(p *expression.Program) bool {
 	return slices.Contains(p.Inputs(), dag.WholeValue) && !dag.AllOfValue.MatchString(p.Source())
 }

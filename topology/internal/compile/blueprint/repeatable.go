@@ -36,6 +36,7 @@ func SetFloors(b *Blueprint, f Floors) { b.repeatable.Floors = f }
 // repeatableOf returns the zero value unless records can wait for a service. A graceful stop of any
 // other pipeline leaves no in-flight records.
 func repeatableOf(g *dag.Graph) (r repeatable) {
+	// Records wait for a service in an operator that calls it asynchronously, or retries a call.
 	if !slices.ContainsFunc(g.Operators, func(o dag.OperatorNode) bool { return o.Compiled.Async || o.Compiled.Retries }) {
 		return r
 	}
@@ -78,6 +79,7 @@ func Repeatable(b *Blueprint, operator string) bool {
 func Rereadable(before *Blueprint, g *dag.Graph, source string) bool {
 	was, had := before.repeatable.Sources[source]
 	is, has := streamClocks(g)[source]
+	// A nil clock is a stream without event time, which matches only another such stream.
 	if was == nil || is == nil {
 		return had && has && was == is
 	}

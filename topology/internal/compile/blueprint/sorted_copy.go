@@ -19,6 +19,8 @@ func noteSortedCopies(b *Blueprint, g *dag.Graph) {
 		owner := stepname.Owner(step.Name)
 
 		step.Copied = g.Stream(owner).Pace.Copied
+		// The stage Sequence orders results that were made on arrival. A copy that sorts may lack
+		// it.
 		if step.Copied && step.StateKind == stage.Sequence {
 			step.Copied = g.SortedCopy(g.Operator(owner)).Sequence != nil
 		}

@@ -49,7 +49,8 @@ func Clone(b *Blueprint) *Blueprint {
 	return &c
 }
 
-// Sides returns the inputs of o by side. The right one is nil unless o is a join.
+// Sides returns the inputs of o by side. The right one is nil unless o is a join, which is the only
+// operator that stores dag.SecondInputArg.
 func Sides(o *OperatorBlueprint) [2][]string {
 	if _, joins := o.StateArgs[dag.SecondInputArg]; !joins || len(o.From) < 2 {
 		return [2][]string{o.From}

@@ -50,6 +50,7 @@ func StateOf(r *dag.Registry, o *OperatorBlueprint) (verb.State, error) {
 	}
 	name, kind, _ := strings.Cut(o.StateKind, dag.KindSeparator)
 	v := r.Find(name)
+	// A stage is in no registry, so a stand-in verb decodes its state.
 	if stage.IsKind(o.StateKind) {
 		v = &verb.Verb{Property: verb.Property{Name: o.StateKind}, NewState: func() verb.State { return new(stage.State) }}
 	}
@@ -80,6 +81,7 @@ func Aggregates(o *OperatorBlueprint) bool {
 
 // Accumulators returns the fields of an aggregate over a stream, and nil for any other operator.
 func Accumulators(o *OperatorBlueprint) (fields accumulate.Fields) {
+	// An aggregate with Mirrors reads a table.
 	if o == nil || !Aggregates(o) || len(o.Mirrors) > 0 {
 		return nil
 	}

@@ -53,7 +53,9 @@ func (c *compilation) addBranches(o *dag.OperatorNode) {
 	compiled := verb.Compiled{PassesValues: true, Traits: verb.Traits{
 		Results: verb.OneAtMost, Idempotent: true, RejectsCleanly: true, PassesRecords: true, OpaqueValues: true,
 	}}
-	if o.Compiled.Tables == verb.RowByRow { // a record has one result at most, which needs no number
+	// RowByRow promises at most one result for each record. The branch inherits that, so that
+	// package lower adds no step to number its results.
+	if o.Compiled.Tables == verb.RowByRow {
 		compiled.Tables = verb.RowByRow
 	}
 	for i, a := range o.Compiled.Branches {
@@ -67,7 +69,8 @@ func (c *compilation) addBranches(o *dag.OperatorNode) {
 	}
 }
 
-// requireReaders reports the outputs of verb.Compiled.NeedReaders that nothing reads.
+// requireReaders reports each unread output whose records would be lost. The verb lists the outputs
+// that need a reader.
 func (c *compilation) requireReaders() {
 	if len(c.faults) > 0 { // the reader may be the operator at fault
 		return

@@ -37,7 +37,9 @@ func (c *copiedTypes) common(streams []string, name string, derive func(stream s
 		if _, ok := c.known[at]; !ok {
 			c.known[at] = derive(stream)
 		}
-		if c.known[at] == nil { // each further stream could lead to other names upstream
+		// One unknown type decides the result. Stopping here saves the search through the other
+		// streams.
+		if c.known[at] == nil {
 			return nil
 		}
 		types = append(types, c.known[at])
@@ -64,6 +66,8 @@ func (c *copiedTypes) keyType(streams []string) *schema.Type {
 		switch o := c.graph.Operator(stream); {
 		case o == nil && c.graph.Source(stream).Decoding != nil:
 			return c.graph.Source(stream).Decoding.KeyType
+		// The source has no decoder, or the verb may make its own keys (KeyMeans), as a join may
+		// too.
 		case o == nil, o.Compiled.KeyMeans != "", o.Sides != nil:
 			return nil
 		case o.Key != nil:
@@ -105,6 +109,7 @@ func (c *copiedTypes) inputType(o *dag.OperatorNode, name string) *schema.Type {
 func (c *copiedTypes) resultType(o *dag.OperatorNode, path string) *schema.Type {
 	column, _, _ := strings.Cut(path, ".")
 	switch {
+	// After key: shop and an aggregate, shop is not a column, but a name for the key.
 	case path == o.Out.Key.Name && o.Out.Fields.Index(path) < 0:
 		return c.keyType([]string{o.Name})
 	case o.Compiled.PassesValues:
@@ -119,13 +124,16 @@ func (c *copiedTypes) resultType(o *dag.OperatorNode, path string) *schema.Type 
 	return c.inputType(o, o.Outputs[i].Programs[0].Source()+path[len(column):])
 }
 
-// copies reports whether a result with the given meaning is one of the values of p.
+// copies reports whether a result with the given meaning is always one of the values of p, and so
+// has its type. For the expression at, that holds for at and max(at), but not for count(at).
 func copies(o *dag.OperatorNode, means string, p *expression.Program) bool {
 	argument := o.MeaningOf(p)
 	return means == argument || slices.ContainsFunc([]string{"min", "max", "first", "last"},
 		func(f string) bool { return means == f+"("+argument+")" })
 }
 
+// editedType is resultType for a verb that changes single fields. After set: {a: b}, the path a.x
+// has the type of b.x. A field that is dropped, or passed through a function, has no type.
 func (c *copiedTypes) editedType(o *dag.OperatorNode, path string) *schema.Type {
 	for _, e := range o.Compiled.Output.Edits {
 		below, edited := strings.CutPrefix(path+".", strings.Join(e.Path, ".")+".")

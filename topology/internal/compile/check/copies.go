@@ -14,6 +14,7 @@ import (
 func connectCopies(g *dag.Graph) {
 	for _, k := range g.SinksBySubject() {
 		connectCopy(g, k, false)
+		// A sink with a key expression does not copy the keys of its sources.
 		if !slices.ContainsFunc(k.Inputs, func(in dag.SinkInput) bool { return in.Key != nil }) {
 			connectCopy(g, k, true)
 		}

@@ -15,6 +15,9 @@ import (
 // ../doc.go defines "backfill".
 
 // dateRows tells an operator that keeps the latest row of each key, and its table, how to date a row.
+//
+// Unless the new keys are unique, each row also gets a hash of its former key (Origins), which
+// tells the rows of one key apart.
 func (v *verbCompilation) dateRows(from []string) {
 	in := v.graph.Merged(from)
 	v.node.Key.Tagging = latest.Tagging{Dating: in.Dating, Origins: !v.node.Compiled.Traits.UniqueKey}
@@ -28,13 +31,17 @@ func dateTables(g *dag.Graph, streams []string, byKey latest.Dating) {
 	for _, store := range g.Merged(streams).Stores {
 		owner := stepname.Owner(store)
 		rows := g.RowsOf(owner)
+		// A table that has dates already must not lose its ByKey to a nil one.
 		if rows == nil || rows.Dates != nil && byKey == nil {
 			continue
 		}
 
 		rows.Dates = &stage.Dates{ByKey: byKey}
+		// Such a verb computes each row from one row of another table, whose date it can take over.
 		if o := g.Operator(owner); o != nil && o.Compiled.Traits.StoresResults {
-			rows.Dates.Inherited = !o.Compiled.Async // a backlog drops internal headers
+			// The date travels in an internal header, which an asynchronous verb drops when it
+			// queues a record.
+			rows.Dates.Inherited = !o.Compiled.Async
 			dateTables(g, o.From, nil)
 		}
 	}

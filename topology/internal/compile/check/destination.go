@@ -36,7 +36,8 @@ func (c *compilation) destination(path string, s written.SinkSpec, sink *dag.Sin
 	}
 }
 
-// destinationKeys returns the keys of k. A graph that will not run needs no address.
+// destinationKeys returns the options that the section of k may have. SkipSecrets marks a graph
+// that will not run, so the options with the destination's address are then not required.
 func (c *compilation) destinationKeys(k kind.Kind) []verb.Property {
 	keys := slices.Clone(k.Keys)
 	for i := range keys {

@@ -18,6 +18,7 @@ import (
 // describeSink returns what a destination may know of a sink. valid is true if the sink has compiled.
 func (c *compilation) describeSink(sink *dag.SinkNode, valid bool) *kind.Sink {
 	s := &kind.Sink{Name: sink.Name, Topic: sink.Topic, FormatName: sink.FormatName(), Encoding: sink.Encoding}
+	// A destination calls KeysDelete if tombstones are meant to delete its rows.
 	s.KeysDelete = func() {
 		for _, in := range sink.Inputs {
 			if in.Key != nil {
@@ -69,6 +70,7 @@ func (c *compilation) readBackFields(sink *dag.SinkNode) (fields []schema.Field,
 			if at := kind.IndexOfField(fields, f.Name); at < 0 {
 				fields = append(fields, f)
 			} else if !reflect.DeepEqual(fields[at].Type, f.Type) {
+				// Two inputs disagree, so the field may have any type.
 				fields[at].Type = &schema.Type{}
 			}
 		}

@@ -44,6 +44,8 @@ func (v *verbCompilation) traceElements(made map[string]string) {
 func TracedColumns(g *dag.Graph, o *dag.OperatorNode, side int) (columns needed.Columns) {
 	writes := func(s dag.SinkNode) bool { return slices.Contains(s.From, o.Name) }
 	traces := g.Settings.TraceElements && o.Op == dag.TopN && !slices.ContainsFunc(g.Sinks, writes)
+	// With Ranked.Rows, a top emits each row as it is, without a list. If it emits lists, its
+	// columns can be followed only if no sink writes those lists whole.
 	if !traces && !o.Compiled.Traits.Ranked.Rows {
 		return o.NeededColumns(side)
 	}
@@ -80,6 +82,7 @@ func unpacksRow(o *dag.OperatorNode) bool {
 	if !isElement && !isFirstElement(p.Scalar().Root) {
 		return false
 	}
+	// A new key that reads the row needs columns too, which the reader's Demand does not list.
 	return o.Key == nil || !slices.ContainsFunc(p.Names(), needed.Columns{}.WithPaths(o.Key.Program.Paths()...).Has)
 }
 

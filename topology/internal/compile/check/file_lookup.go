@@ -19,6 +19,8 @@ func (c *compilation) checkFileLookup(path string, left *dag.SideNode, file *fil
 	if left.Key == nil || len(file.Key) == 0 {
 		return
 	}
+	// parts has the type of each element if the key is a list such as [country, zip], or else is
+	// nil.
 	parts, whole := left.Shape.Types.Elements(left.Key.Program.Unguarded().Scalar().Root), left.Key.Program.Type()
 	switch {
 	case len(file.Key) == 1:
@@ -33,6 +35,8 @@ func (c *compilation) checkFileLookup(path string, left *dag.SideNode, file *fil
 					"declare %[3]s: %[2]s in sources.%[4]s.fields", i+1, got, column, file.Name, want)
 			}
 		}
+	// The list has the wrong length, or the key is a value such as a number. A string may hold the
+	// text of a list, and so passes.
 	case parts != nil, whole != row.Any && whole != row.String:
 		c.fault(path, "matches no row of %s, expected a list with a part for each of %s",
 			file.Name, strings.Join(file.Key, ", "))

@@ -24,6 +24,9 @@ func rekeyed(in *format.Shape, key *dag.KeyChange) {
 }
 
 // makes records the lineage of the operator's output: the columns in made, and the key.
+//
+// The key also gets an entry under its own name, such as shop, unless a column has that name. A
+// name that means itself needs no entry.
 func (c *compilation) makes(o *dag.OperatorNode, made map[string]string) {
 	if made == nil {
 		made = map[string]string{}
@@ -40,7 +43,8 @@ func (c *compilation) makes(o *dag.OperatorNode, made map[string]string) {
 	o.Out.Made = made
 }
 
-// forgetKey removes what is known of the key of the results, if the verb may change it.
+// forgetKey drops the name and the type of the results' key if the verb makes its own keys. Such a
+// verb describes them in KeyMeans, as flat_map over a table does with "key and a position".
 func forgetKey(o *dag.OperatorNode) {
 	if o.Compiled.KeyMeans == "" {
 		return

@@ -20,6 +20,7 @@ func (v *verbCompilation) checkMerge(o written.OperatorSpec) bool {
 	}
 	var tables []bool
 	for _, name := range o.From {
+		// An input whose shape is unknown after an error counts as a table.
 		tables = append(tables, v.streams[name] == nil || v.streams[name].Table)
 	}
 	errorf := func(a verb.Arg, message string, values ...any) { v.fault(a.Path, message, values...) }

@@ -10,6 +10,8 @@ import "github.com/weirstream/weir/topology/internal/compile/written"
 // offerMillis attaches the graph that cuts timestamps, if the script has such a form and it
 // compiles.
 func (c *compilation) offerMillis() {
+	// DigitsMatter notes that the script has a second form, even if that form turns out to be
+	// unusable.
 	for _, g := range inAllOrders(c.graph) {
 		g.DigitsMatter = c.spec.InMillis != nil
 	}

@@ -108,6 +108,8 @@ func (c *compilation) keyChange(path, verbName, source string, in *format.Shape)
 	if source == "" || source == "key" {
 		return nil
 	}
+	// key: shop changes nothing if shop is already the name of the key. That name must not mean
+	// something else here: a column, a possible field of JSON, or the value itself.
 	if source == in.Key.Name && in.Fields.Index(source) < 0 && in.Format != format.JSON &&
 		(source != "value" || in.Format == format.Row) {
 		return nil
@@ -153,7 +155,9 @@ func (c *compilation) yields(
 	if node.Key != nil {
 		out.By = []string{node.Key.String()}
 	}
-	if f != format.JSON || !node.KeepsFields() || node.Key == nil { // otherwise the values still have the field
+	// If JSON passes through after key: shop, the name shop still means the field. In all other
+	// cases, it can stand for the key.
+	if f != format.JSON || !node.KeepsFields() || node.Key == nil {
 		out.Key = c.keyColumn(o, node)
 	}
 	return out
@@ -179,7 +183,9 @@ func (c *compilation) keyColumn(o written.OperatorSpec, node *dag.OperatorNode) 
 	return row.Column{Name: name, Type: t}
 }
 
-// carryKey adds the named key of rows to in as a column, which the key change k then fills.
+// carryKey keeps the former key of rows as a further column of in, which the key change k fills. A
+// row {n: 3} of an aggregate by shop becomes {n: 3, shop: "berlin"}. Nothing is added if the key
+// has no name, or is a column already.
 func (c *compilation) carryKey(path string, k *dag.KeyChange, in *format.Shape) {
 	if in.Format != format.Row || in.Key.Name == "" || in.Fields.Index(in.Key.Name) >= 0 {
 		return

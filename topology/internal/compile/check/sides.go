@@ -71,6 +71,7 @@ func (v *verbCompilation) resolveSides(left format.Shape, compiler *verb.Compile
 // and states that time. It returns 0 otherwise.
 func finalAfter(g *dag.Graph, stream string) time.Duration {
 	o := g.Operator(stream)
+	// Look past the filters and maps between the join and the stream.
 	for o != nil && o.Rows == nil && o.PassesTable() && len(o.From) == 1 {
 		o = g.Operator(o.From[0])
 	}
@@ -80,8 +81,9 @@ func finalAfter(g *dag.Graph, stream string) time.Duration {
 	return o.Compiled.TwoInputs.FinalAfter
 }
 
-// checkSides reports what an operator with two inputs cannot do with a table on its left, or
-// if it revises pairs.
+// checkSides checks a join that may have to take results back. That is a join with a table on its
+// left, or one whose results are a table with a row for each matching pair (ByPair). Its
+// expressions must give the same result when they run on a row again.
 func (v *verbCompilation) checkSides(path string) {
 	left := &v.node.Sides[verb.Left]
 	if two := v.node.Compiled.TwoInputs; !left.Shape.Table && (two == nil || !two.ByPair) {
@@ -113,7 +115,8 @@ func (v *verbCompilation) completeSides(path string) {
 		node.Stored.Args[dag.SecondInputArg] = node.Sides[verb.Right].Shape.String()
 	}
 
-	// A lookup preloads a table only so that its first rows do not wait for the watermark.
+	// A lookup (AwaitsTable) preloads a table only so that its first rows do not wait for the
+	// watermark. That is needless if they never wait.
 	onArrival := two.AwaitsTable && v.graph.LoadsOnArrival(node.Sides[verb.Right].From[0])
 	for _, name := range v.graph.Merged(node.Sides[verb.Right].From).Tables {
 		s := v.graph.Source(name)
@@ -127,11 +130,18 @@ func (v *verbCompilation) completeSides(path string) {
 	}
 }
 
+// broadcasts reports whether a join chooses its own keys, as a lookup with lanes does. It then
+// needs no option key.
 func broadcasts(node *dag.OperatorNode) bool {
 	return node.Compiled.TwoInputs != nil && node.Compiled.TwoInputs.Broadcast
 }
 
-// rekeyResults describes results that do not have the join key.
+// rekeyResults describes results that do not have the join key. With ByPair, a key names one row of
+// each side. Otherwise, a result has the key of its left record: an order that is joined by shop
+// keeps its order ID.
+//
+// A foreign-key join of tables (ByLeftKey) also gets the stage Merge. If an order moves to another
+// shop, its old and its new result may come from different subtasks, and that stage unites them.
 func rekeyResults(node *dag.OperatorNode) {
 	two := node.Compiled.TwoInputs
 	left, out := &node.Sides[verb.Left].Shape, &node.Out

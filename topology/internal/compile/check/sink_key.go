@@ -50,6 +50,8 @@ func (c *compilation) sinkKey(
 
 // keepsRowsApart reports whether each row of the table from, and its tombstone, gets a key of its own.
 func (c *compilation) keepsRowsApart(path, from string, key *dag.KeyChange) bool {
+	// A tombstone has only its key. An expression of fields or of now() could not find the row to
+	// delete.
 	isOther := func(name string) bool { return name != dag.RecordKey }
 	if slices.ContainsFunc(key.Program.Names(), isOther) || expression.Lint(key.Program.Written()).Clock {
 		return false

@@ -34,6 +34,8 @@ func encodeBeforeSorting(g *dag.Graph) {
 		stored.Format, stored.Fields = format.Raw, row.Schema{}
 		o.Order = dag.OrderStage(stored, o.Order.Arrival)
 
+		// Checkpoints note how the waiting records are encoded, and where they go. A later edit may
+		// change or remove the sink.
 		values := keyed.ValuesOf(new(in.Omission.Written(in.Shape)))
 		o.Order.State.Encoded = fmt.Sprintf("%s as %s, key format %q", values, k.FormatName(), k.Encoding.KeyFormat)
 		o.Order.State.Destination, o.Order.State.DeliveredTable = dag.DescribeDestination(k)
@@ -41,6 +43,8 @@ func encodeBeforeSorting(g *dag.Graph) {
 }
 
 // onlySorts reports whether o passes on all records of one stream as they are, in the order of time.
+//
+// It is false if o has any further task, such as dropping columns or validating JSON.
 func onlySorts(g *dag.Graph, o *dag.OperatorNode) bool {
 	if o.Order == nil || o.Key != nil || len(o.From) > 1 || o.In.Table || o.Rows != nil || o.Pace.Copied {
 		return false

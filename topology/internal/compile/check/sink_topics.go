@@ -113,6 +113,8 @@ func (c *compilation) schemasByTopic(path string, s written.SinkSpec, node *dag.
 	}
 }
 
+// namedAfterTopic reports whether a schema's subject in the registry contains the topic, as
+// orders-value does.
 func namedAfterTopic(o serde.Options) bool {
 	return schemas.IsFormat(o.Format) && o.Subject == "" && o.Strategy != serde.RecordStrategy
 }

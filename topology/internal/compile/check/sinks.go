@@ -21,8 +21,6 @@ import (
 // A sink such as {from: [a, b], topic: out, key: id, format: avro} has one topic and one encoding,
 // but its inputs may have different shapes. So the key, the headers and the conversion of values
 // are compiled once for each input. The files sink_*.go have the special cases.
-//
-// ../doc.go defines "key form".
 
 // sinks compiles the sinks.
 func (c *compilation) sinks() {
@@ -87,13 +85,14 @@ func (c *compilation) sinkInput(
 	node.Inputs = append(node.Inputs, input)
 }
 
-// omission compiles the key omit of a sink for one stream.
+// omission compiles the option omit, which lists the fields that a sink leaves out, for one stream.
 func (c *compilation) omission(path string, s written.SinkSpec, in *format.Shape) *encode.Omission {
 	omit := schemas.Get(verb.Arg{Path: path, Items: s.Encoding}, "omit")
 	return encode.CompileOmission(omit, *in, func(text string, values ...any) { c.fault(path+".omit", text, values...) })
 }
 
-// format reads the key format of a source or a sink. CSV and the formats with schemas are JSON inside the job.
+// format parses the option format of a source or a sink. CSV and the formats with schemas are JSON
+// inside the job.
 func (c *compilation) format(path, name string) (f format.Format, ok bool) {
 	if schemas.IsFormat(name) || name == csvtext.Name {
 		return format.JSON, true

@@ -23,6 +23,8 @@ func followChangeEvents(g *dag.Graph) {
 		s.Decoding.KeepsRows, s.Decoding.NeedsDeletes = s.Rows != nil, s.Demand.TableDeletes || s.Demand.SinkDeletes
 		s.Decoding.DatesDeletes = s.Decoding.IsTable() && s.DatesDeletes()
 
+		// beforeTable has the columns that are read before the table: those of the key and the
+		// event time.
 		var beforeTable needed.Columns
 		for _, column := range s.Decoding.PrimaryKey() {
 			beforeTable = beforeTable.WithPaths([]string{column})
@@ -32,13 +34,16 @@ func followChangeEvents(g *dag.Graph) {
 		}
 
 		used, hasTable := s.Demand.Columns.Union(beforeTable), s.Rows != nil
+		// An event may lack a column in two cases: nothing reads the column, or the table can
+		// supply its stored value in time.
 		s.Decoding.SetColumnUse(
 			func(column string) bool { return !used.Has(column) },
 			func(column string) bool { return hasTable && !beforeTable.Has(column) })
 	}
 }
 
-// lostDeletes warns about a table that is made from change events by a key of their rows.
+// lostDeletes warns about change events that are read as a stream, and made a table later. A delete
+// has no value, so key: email cannot give it a key, and its row would stay in that table.
 func (l *linter) lostDeletes(g *dag.Graph, s *dag.SourceNode) {
 	if !s.Decoding.IsTable() || s.Rows != nil {
 		return

@@ -14,8 +14,6 @@ import (
 // A source with a format such as Avro, or with a Debezium envelope, needs a step that turns its
 // records into plain JSON. Package decode compiles that step. This file adds what it has learned to
 // the shape of the source, such as the fields of the schema, so that expressions get their types.
-//
-// ../doc.go defines "key form".
 
 // sourceDecoding compiles the schemas, the key format and the envelope of a source. It reports
 // whether the fields of the source are known.
@@ -33,6 +31,8 @@ func (c *compilation) sourceDecoding(path string, s written.SourceSpec, node *da
 		}
 	}
 	node.Decoding = decode.Compile(c.schemas, spec)
+	// Made has the meaning of each name. Noting the decoding of keys and times there lets a later
+	// edit of it show as a change of the keys that depend on it.
 	if node.Decoding.DecodesKeys() {
 		node.Shape.Made = map[string]string{dag.RecordKey: node.Decoding.KeyMeans()}
 	}

@@ -46,6 +46,7 @@ func (c *compilation) fileSource(path string, s written.SourceSpec) bool {
 	} else if s.Format != "json" {
 		c.fault(path+".format", "a file needs format: csv or json; save a workbook as CSV UTF-8")
 	}
+	// Inside the job, the rows of a CSV file are JSON too.
 	s.Format = "json"
 	shape, ok := c.sourceShape(path, s)
 	file.Fields, file.Types, shape.Table = shape.Fields.Columns, shape.Types.Value, true

@@ -48,6 +48,8 @@ func (c *compilation) fillTopics() {
 			continue
 		}
 
+		// The default name of the topic identifies the rows. Two sources may share a topic only if
+		// they would fill it with the same rows.
 		own := s.Fill.Topic("", s.Name)
 		if slices.Contains(outputs, s.Topic) || cmp.Or(content[s.Topic], own) != own {
 			c.fault("sources."+s.Name+".topic", "the job also writes other records to %s; remove this key", s.Topic)

@@ -8,26 +8,37 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// A verb only states its needs, and this file adds the stages that meet them; dag/stages.go lists
-// those. A running count called total gets:
+// A verb only states its needs, and this file adds the stages Order, Sequence and Rows to meet
+// them. sides.go adds Merge. Package dag adjusts Order and Sequence once all readers are known. A
+// running count called total gets:
 //
 //	with event time:        total.order -> total
 //	with table: true too:   total.order -> total -> total.rows
 //
 // ../doc.go defines "final row".
 
-// addStages gives a compiled operator its stages, and tells what its results are.
+// addStages gives a compiled operator its stages. It also decides whether the results have event
+// time, and whether they are a table.
 func (v *verbCompilation) addStages(o written.OperatorSpec) {
 	node, compiled := v.node, &v.node.Compiled
+	// Results that come out at checkpoints follow no watermark.
 	node.Out.Timed = node.In.Timed && !compiled.EmitsAtBarriers
 	node.Out.Table = node.PassesTable()
+	// Both kinds of InOrder ask the compiler to sort the verb's input. That applies to a verb with
+	// state, and to a filter with order: event_time.
 	sorts := node.Keyed || node.Op == dag.Filter && ordering.InEventTime(o.Args)
 	if sorts && node.In.Timed && (compiled.Time == verb.InOrder || compiled.Time == verb.InOrderWithExpiry) {
 		in := node.In
 		in.By = node.Out.By
 		node.Order = dag.OrderStage(in, compiled.Arrival)
 	}
-	// Releases took the latest row on arrival in any case. Its earlier results may still wait downstream.
+	// With Supersedes, each result replaces the previous one of its key. On arrival, a count may
+	// emit 1 for 10:05 and then 2 for 10:00, and a reader that sorts would end with 1. The stage
+	// Sequence prevents that.
+	//
+	// A top that keeps only the latest record of a key (Ranked.Latest) gets the stage even if it
+	// sorts. Earlier releases always ran it on arrival, and their results may still wait
+	// downstream.
 	mayHaveArrived := node.In.Timed && compiled.Traits.Ranked.Latest
 	if (compiled.Arrival || mayHaveArrived) && compiled.Supersedes {
 		node.Sequence = dag.SequenceStage(node.Out)
@@ -36,14 +47,20 @@ func (v *verbCompilation) addStages(o written.OperatorSpec) {
 		node.Rows, node.Out.Table = dag.RowsStage(node.Out, stage.NewRows), true
 	}
 	handleExpiredRows(node)
+	// With table: false, the readers get only the new row of each change, or a tombstone.
 	if o.Table == "false" && node.Out.Table {
 		node.Unpacks, node.Out.Table, node.Out.Final = true, false, false
 	}
 }
 
-// handleExpiredRows tells whether the results of an operator become final, and lets its table drop them.
+// handleExpiredRows lets the stage Rows drop the rows that have expired in the verb, and sets
+// Out.Final. There are two ways to drop a row. NewForgettingRows tells no reader, so the readers
+// keep their copies. NewFinalRows sends a last change, so that they can free their state too.
+// Neither deletes the row from an output.
 func handleExpiredRows(node *dag.OperatorNode) {
 	compiled := &node.Compiled
+	// A join with ByPair has one result row for each matching pair. It forgets pairs if its rows
+	// expire.
 	if two := compiled.TwoInputs; two != nil && two.ByPair && node.Rows != nil {
 		node.Rows.State.Pairs = true
 		if state, ok := compiled.State.(forgetter); ok && state.Forgets() {
@@ -51,8 +68,11 @@ func handleExpiredRows(node *dag.OperatorNode) {
 		}
 	}
 
+	// A verb that works row by row, such as a map, passes the final rows of its input on.
 	node.Out.Final = compiled.MakesFinal || node.In.Final && compiled.Tables == verb.RowByRow
 	if node.Out.Final && node.Rows != nil {
+		// A release without final rows refuses a checkpoint with State.Final. The flag therefore
+		// stays off where such a release can read the state.
 		node.Rows.Build, node.Rows.State.Final = stage.NewFinalRows, !continuesWithoutFinalRows(node)
 	}
 }

@@ -30,7 +30,8 @@ func (c *compilation) boolean(path, text string) bool {
 	return text == "true"
 }
 
-// sourceTable makes a source a table.
+// sourceTable makes a source a table if it has table: true. Without that option, a source of change
+// events can imply it.
 func (c *compilation) sourceTable(path string, s written.SourceSpec, node *dag.SourceNode) {
 	if implied := s.Table == "" && node.Decoding.IsTable(); !c.boolean(path+".table", s.Table) && !implied {
 		return
@@ -44,6 +45,8 @@ func (c *compilation) sourceTable(path string, s written.SourceSpec, node *dag.S
 	}
 	graph, name := c.graph, node.Name
 	node.Rows = dag.RowsStage(node.Shape, func(ctx *verb.Context) (dag.Operator, error) {
+		// This runs when a subtask starts, so the needs of the readers are known. Demand.History is
+		// false if only lookups read the table, and those need no sorting.
 		source := graph.Source(name)
 		return stage.NewSourceRows(ctx, stage.SourceOptions{
 			Disorder: disorder, Arrival: ctx.Immediate || !source.Demand.History,
@@ -85,6 +88,8 @@ func (v *verbCompilation) checkTableUse(path string, o written.OperatorSpec) {
 // checkRowExpressions checks the expressions of an operator with one input. Their errors leave the
 // shape of its results known, so they cause no others downstream.
 func (c *compilation) checkRowExpressions(node *dag.OperatorNode) {
+	// checkSides covers joins. A verb with StoresResults takes back its stored result, and never
+	// evaluates the old row again.
 	if !node.In.Table || node.Sides != nil || node.Compiled.Traits.StoresResults {
 		return
 	}
@@ -96,6 +101,8 @@ func (c *compilation) checkRowExpressions(node *dag.OperatorNode) {
 // checkRowExpression refuses an expression over a table that may give another result when the row is
 // taken back than it gave when the row was new.
 func (c *compilation) checkRowExpression(path string, p *expression.Program) {
+	// Keep the attributes such as offset and timestamp, which belong to a change and not to its
+	// row.
 	names := slices.DeleteFunc(p.Names(), func(name string) bool {
 		return !expression.Attribute(name) || name == dag.RecordKey || name == dag.WholeValue
 	})

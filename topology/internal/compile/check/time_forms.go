@@ -16,12 +16,14 @@ import (
 const mixedTimes = "times of different forms would be compared as text; " +
 	"declare all of them with one type in the fields of their sources, such as timestamp(6), or use toMillis()"
 
-// warnOfMixedTimes is for the times of schemas, with which earlier releases run the pipeline.
+// warnOfMixedTimes warns that times of different forms are compared as text.
 func (c *compilation) warnOfMixedTimes(path string) {
 	c.graph.Warnings = append(c.graph.Warnings, written.Fault{Path: path, Message: mixedTimes})
 }
 
-// refusedAsText reports whether release 049076b refuses a comparison in an expression of the verb.
+// refusedAsText reports whether a comparison would be wrong as one of texts, as for timestamps with
+// different numbers of digits. Release 049076b refuses such a pipeline. No job depends on the
+// textual result, so the operands can be compared as times.
 func (v *verbCompilation) refusedAsText(sides expression.Comparison) bool {
 	return len(v.faults) == 0 && sides.Path != "" && textMismatch(copiedTypesOf(v.graph), v.node, sides) != ""
 }
@@ -33,7 +35,8 @@ func (v *verbCompilation) compares(a verb.Arg, e verb.Expression) {
 	v.requireOneForm(a, t)
 }
 
-// checkKeyForms reports keys that have several texts for one time.
+// checkKeyForms reports keys that have several texts for one time. For a join, it takes the keys of
+// both sides together.
 func (v *verbCompilation) checkKeyForms(path string) {
 	if !v.node.Keyed {
 		return

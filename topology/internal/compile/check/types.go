@@ -31,8 +31,10 @@ func sourceTypes(node *dag.SourceNode) (types scalar.Record) {
 func resultTypes(o *dag.OperatorNode) scalar.Record {
 	types := o.In.Types
 	switch two := o.Compiled.TwoInputs; {
+	// The verb makes its own keys, or a join has a key for each pair of rows.
 	case o.Compiled.KeyMeans != "", two != nil && two.ByPair:
 		types.Key = nil
+	// These joins give each result the key of its left record.
 	case two != nil && (two.ByLeftKey || two.Broadcast):
 		types.Key = o.Sides[verb.Left].Shape.Types.Key
 	case two != nil && !scalar.IsTime(types.Key): // an outer join also has the keys of the right side

@@ -14,8 +14,9 @@ import (
 // {id: id}, the source decodes only id. If no reader uses the column last(note) of an aggregate,
 // the aggregate stores it, but emits null.
 //
-// The results of this file are part of Step.Takes, which instances compare and checkpoints store. They
-// are therefore no rules: they cannot be turned off, and must not become more precise.
+// Both results go into the description of each step's input (physical.Step.Takes), which instances
+// compare and checkpoints store. So unlike the optimizer's rules, these passes cannot be turned
+// off, and must not become more precise.
 
 // markUnreadColumns lets aggregates leave the text columns null that nothing reads.
 func (c *compilation) markUnreadColumns() {
@@ -32,6 +33,8 @@ func (c *compilation) markUnreadColumns() {
 		return columns.Union(carried(o, results))
 	})
 	for _, o := range c.graph.Operators {
+		// The verb must allow null columns with Prune, and must have no table that stores its
+		// results.
 		if out := o.Compiled.Output; out == nil || !out.Prune || o.Rows != nil {
 			continue
 		}
@@ -43,8 +46,11 @@ func (c *compilation) markUnreadColumns() {
 	}
 }
 
-// skipUnreadFields lets each source with a schema decode only the fields that are read. A dead letter
-// needs all fields, and only the chain of the sources can decode them afterwards.
+// skipUnreadFields lets each source with a schema decode only the fields that are read.
+//
+// A dead letter needs all fields. The decoder can add them later (Completes), but only in the steps
+// that it calls directly, which form its chain. With dead letters, an operator that starts a new
+// chain therefore needs all fields.
 func (c *compilation) skipUnreadFields() {
 	deadLetters := c.keepsDeadLetters()
 	needs := c.graph.Needs(func(o *dag.OperatorNode, _ int, results needed.Columns) needed.Columns {

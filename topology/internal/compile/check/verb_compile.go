@@ -53,6 +53,8 @@ func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.Operat
 	node.Scope = expression.NewScope(node.In)
 	v.args = args.Check(v.errorf, verb.Arg{Path: path, Items: given}, v.definition.Properties())
 	node.Spec = checkedSpec(o, v.args)
+	// id tells whether each record can have a unique ID. Its Numberers are the flat_map operators
+	// upstream, which must number their results if the verb uses such IDs.
 	id := c.graph.Merged(o.From).Identity
 	compiler := &verb.Compiler{
 		Name: node.Name, Args: v.args, In: node.In, Expression: v.expression, Meaning: v.meaning, Errorf: v.errorf,
@@ -63,6 +65,8 @@ func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.Operat
 	}
 	node.Compiled = v.definition.Compile(compiler)
 	merges := v.checkMerge(o)
+	// A verb with state needs the option key, with three exceptions. A merge and a broadcast join
+	// compute their own keys. A verb that handles each row of a table alone keeps the row's key.
 	perRow := len(node.Edits()) > 0 || node.Compiled.Async || node.Compiled.Traits.StoresResults
 	editsRows := node.In.Table && perRow // each row keeps its key
 	node.Keyed = node.Compiled.State != nil
@@ -159,6 +163,7 @@ func (v *verbCompilation) expression(a verb.Arg) verb.Expression {
 	v.node.Scope.CompareAsTimes(v.refusedAsText)
 	program := v.compile(a.Path, v.node.Scope, a.Text)
 	if program == nil {
+		// The expression may be a part of the written value, as price is of sum(price).
 		if f := &v.faults[len(v.faults)-1]; f.Line == 1 {
 			f.Column += a.Offset
 		}
@@ -217,6 +222,7 @@ func (v *verbCompilation) describe() string {
 
 	does := args.Describe(v.node.Verb, shown)
 	for _, p := range v.node.Programs() {
+		// Leave out guards, the conditions under which SQL ignores an error; see dag/excused.go.
 		if p != nil && p != p.Unguarded() {
 			does = strings.ReplaceAll(does, p.Written(), p.Source())
 		}
@@ -251,6 +257,8 @@ func (v *verbCompilation) edited(o written.OperatorSpec, edits []verb.Edit) {
 		if len(e.Path) == 1 && !expression.Attribute(e.Path[0]) {
 			delete(made, e.Path[0])
 		}
+		// Dropping or masking a field that no record has is probably a typo, so the job watches for
+		// it.
 		if edit.NeedsField(e) {
 			node.Scope.ExpectPath(edit.Path(e.Path).String(), e.Path)
 		}
@@ -280,6 +288,8 @@ func (v *verbCompilation) objects(columns []verb.Column) map[string]row.Schema {
 // trace records the lineage of a result and returns its meaning.
 func (v *verbCompilation) trace(name string, origin *verb.Origin) string {
 	out := dag.OutputField{Name: name}
+	// The verb has not told what the result depends on. That may include the raw input value,
+	// unless the verb reads values only through its expressions.
 	if origin == nil || origin.Means == "" {
 		origin, out.ReadsValue = v.anyOrigin(name), !v.node.Compiled.OnlyExpressions
 	}

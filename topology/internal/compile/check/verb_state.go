@@ -27,6 +27,7 @@ func (v *verbCompilation) describeState() (err error) {
 	}
 	node.Stored.Args = map[string]string{}
 	args.Fixed(node.Stored.Args, "", v.args, v.definition.Properties())
+	// A running aggregate has a field of its own in the blueprint, and needs no JSON here.
 	if layout, ok := state.(*aggregate.Layout); ok && node.Verb == dag.LayoutVerb {
 		node.State = layout
 		return nil
@@ -42,9 +43,12 @@ func (v *verbCompilation) describeState() (err error) {
 		return fmt.Errorf("its State %#v reads back from JSON as %#v, "+
 			"expected a pointer to a struct with exported fields", state, decoded)
 	}
+	// The verb may store whole input values, so its state depends on their format and columns.
 	if !node.Compiled.OnlyExpressions {
 		node.Stored.Args[dag.InputArg] = node.In.String()
 	}
+	// The state also depends on the filters and maps since the input's table, because old rows pass
+	// them again when they are taken back.
 	if does := v.graph.Merged(node.Inputs()).DescribeTables(); does != "" {
 		node.Stored.Args[dag.TableArg] = does
 	}

@@ -17,6 +17,8 @@ import (
 
 // arrivalOrder warns about an operator whose results follow the order of a stream that has none: its
 // keys come from several partitions, and it has no event time.
+//
+// There is no warning if the user has chosen an order, or has not written the operator.
 func (l *linter) arrivalOrder(o *dag.OperatorNode) {
 	switch {
 	case o.In.Timed, o.In.Table, !o.Lineage.Rekeyed, !followsOrder(o):
@@ -38,6 +40,8 @@ func followsOrder(o *dag.OperatorNode) bool {
 // picksOnlyItsKey reports whether o picks only values that all records of a key share, as first(day)
 // does with the key [shop, day].
 func picksOnlyItsKey(o *dag.OperatorNode) bool {
+	// Picks lists the values whose order matters, such as day for first(day). nil means that the
+	// verb has no such list.
 	picks := o.Compiled.Traits.Pace.Picks
 	if picks == nil || o.Key == nil {
 		return false

@@ -11,6 +11,8 @@ package dag
 // It names no step in which they always wait for the watermark.
 func (g *Graph) BacklogStep(o *OperatorNode) string {
 	needs := o.Compiled.Traits.Pace
+	// Only a verb that can take a record of any time (Flexible) sorts a backlog. It does so for its
+	// own TTL, or for one downstream (Demand.Sorted).
 	if !o.Keyed || !needs.Flexible || o.Closes() || g.TTLOf(o) == 0 && !o.Demand.Sorted {
 		return ""
 	}
@@ -18,8 +20,11 @@ func (g *Graph) BacklogStep(o *OperatorNode) string {
 	switch role := g.SortingRole(o); {
 	case role == "":
 		return ""
-	case o.Order != nil && needs.TTL > 0: // see pace.Step.Resumes
+	// The verb has its own queue. Even if the stage Order sorts now, that queue may have records
+	// from before an edit.
+	case o.Order != nil && needs.TTL > 0:
 		return o.Name
+	// Live records wait here too, so the step's state describes them already.
 	case o.waits() && !o.Pace.Immediate:
 		return ""
 	case role == RoleOrder:

@@ -41,6 +41,7 @@ type carrier struct {
 
 // Apply implements step.Func.
 func (c *carrier) Apply(b *record.Batch, r *record.Record) (keep bool, err error) {
+	// A tombstone has no row to extend.
 	if r.Value == nil {
 		return c.rekey.Apply(b, r)
 	}
@@ -56,6 +57,7 @@ func (c *carrier) Apply(b *record.Batch, r *record.Record) (keep bool, err error
 	if c.buf, err = c.To.Append(c.buf[:0], c.values); err != nil {
 		return false, err
 	}
+	// The key expression is compiled for the old columns, so it runs before the value is replaced.
 	keep, err = c.rekey.Apply(b, r)
 	if keep && err == nil {
 		r.Value = format.Copy(b, c.buf)

@@ -15,8 +15,8 @@ import (
 //
 // the sink needs all results of the map, the map needs id, and so orders must provide id and price.
 
-// Needs returns the columns that the readers of each stream need. A sink needs all. reads returns
-// what an operator needs of one side if its own readers need results.
+// Needs returns the columns that the readers of each stream need. A sink needs all. reads gets the
+// columns that are needed of an operator's results, and returns those that it needs of one side.
 func (g *Graph) Needs(
 	reads func(o *OperatorNode, side int, results needed.Columns) needed.Columns,
 ) map[string]needed.Columns {
@@ -80,6 +80,7 @@ func (o *OperatorNode) Copies() map[string]Field {
 			continue
 		}
 		switch c, _ := out.Programs[0].Scalar().Root.(scalar.Column); {
+		// In a join, a field has a path of two names, such as right.name.
 		case o.Sides != nil && len(c.Path) == 2:
 			if side, _ := expression.SideOf(c.Name()); side >= 0 {
 				copies[out.Name] = Field{Input: side, Name: c.Path[1].Name}

@@ -26,8 +26,8 @@ func (o *OperatorNode) DeletesExcusedRows() bool {
 	return o.projectsForJoins() || o.SplitsExcusedRows()
 }
 
-// SplitsExcusedRows reports whether o computes a key for joins that can fail, and has other readers
-// too. Only the joins may then get the deletions of change.LiftExcused.
+// SplitsExcusedRows reports whether o is a map that computes a join key which can fail, and also
+// has readers other than joins. Only the joins may then get the extra deletions.
 func (o *OperatorNode) SplitsExcusedRows() bool {
 	if o.Op != Project || !o.ForwardsChanges() || o.Demand.onlyJoins {
 		return false
@@ -42,11 +42,13 @@ func (o *OperatorNode) TakesExcusedRows() bool { return o.Op == Join || o.projec
 
 // addJoinReader notes whether only joins read the stream so far, and which columns their keys need.
 func (d *Demand) addJoinReader(o *OperatorNode, side int) {
+	// d.read is false for the first reader.
 	d.onlyJoins = (d.onlyJoins || !d.read) && o.TakesExcusedRows()
 
 	if o.Op == Join && o.KeyOf(side) != nil {
 		d.joinKeys = d.joinKeys.WithPaths(o.KeyOf(side).Program.Paths()...)
 	}
+	// Follow the keys through a map: with map: {k: a + b} before a join by k, they need a and b.
 	if o.projectsForJoins() {
 		isNoKey := func(name string) bool { return !o.Demand.joinKeys.Has(name) }
 		d.joinKeys = d.joinKeys.Union(o.ReadColumns(side, isNoKey))

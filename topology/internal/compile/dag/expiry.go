@@ -54,8 +54,12 @@ func (g *Graph) SortingRole(o *OperatorNode) Role {
 	needs := o.Compiled.Traits.Pace
 
 	switch {
+	// A lookup never sorts. Neither does a verb that depends on the order of arrival, such as
+	// last(), if its input records replace each other regardless of time. Sorting could put a stale
+	// one last.
 	case o.looksUp(), needs.Order == pace.ByArrival && g.Merged(o.From).Superseding:
 		return ""
+	// The stage sorts if the TTL is that of a reader, or if it sorts all records anyway.
 	case o.Order != nil && (needs.TTL == 0 || o.waits() && !o.ordersOnDemand()):
 		return RoleOrder
 	}

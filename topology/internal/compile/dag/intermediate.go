@@ -70,8 +70,9 @@ func (g *Graph) recordEdges() map[string][]string {
 // intermediate topics.
 func (g *Graph) Feeding(streams []string) map[string]bool { return reachable(g.recordEdges(), streams) }
 
-// AwaitedBy returns the set of streams for which the writers of a topic may wait. A source also waits
-// for those that it meets, because it pauses when it is ahead of their watermarks. g must be complete.
+// AwaitedBy returns the set of streams for which the writers of a topic may wait. Besides all
+// streams upstream, that includes sources that feed a common operator with state, such as a join:
+// each pauses when it is ahead of the other's watermark. g must be complete.
 func (g *Graph) AwaitedBy(topic string) map[string]bool {
 	edges, inputs := g.recordEdges(), g.inputEdges()
 	for i := range g.Operators {

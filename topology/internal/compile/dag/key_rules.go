@@ -20,7 +20,8 @@ import (
 // KeyRules chooses between the current and the legacy program of each expression of a plan.
 type KeyRules struct {
 	Graph *Graph
-	// Basic is true for a basic plan, which runs beside binaries that have only the legacy rules.
+	// Basic is true for the plan of release 3763dbf, which has only form 0; see
+	// topology.NewBasicPlan.
 	Basic bool
 	// Canonical names the operators with key form 1, among those where the form matters.
 	Canonical []string
@@ -28,7 +29,8 @@ type KeyRules struct {
 	legacy []*expression.Program
 }
 
-// Program returns the program that a step runs for p. A nil receiver stands for a new job.
+// Program returns the program that a step runs for p: p itself, or its legacy version, which
+// follows key form 0. A nil receiver stands for a new job.
 func (r *KeyRules) Program(p *expression.Program) *expression.Program {
 	if r != nil && p != nil && (r.Basic && len(r.Canonical) == 0 || slices.Contains(r.legacy, p)) {
 		return p.Legacy()
@@ -50,6 +52,7 @@ func (r *KeyRules) Choose(wanted func(operator string) bool) {
 			r.Canonical = append(r.Canonical, o.Name)
 		}
 	}
+	// Move one operator at a time to form 0. Its expressions may force further operators to follow.
 	isLegacy := func(p *expression.Program) bool { return slices.Contains(r.legacy, p) }
 	for {
 		i := slices.IndexFunc(r.Canonical, func(name string) bool {

@@ -11,6 +11,10 @@ import (
 // key_rules.go. That includes the expressions upstream. With map: {k: value.address} and then key:
 // k, the map decides the bytes of the key. This file finds all such expressions.
 //
+// It follows names upstream. A name is a part of a record that an expression reads: a field such as
+// k or value.address, the key (RecordKey), or the entire value (WholeValue). Above, the key leads
+// to the name k, and k leads to value.address.
+//
 // ../doc.go defines "key form".
 
 // KeySources returns the expressions that the state keys of o derive from, and whose results depend
@@ -21,9 +25,12 @@ func (g *Graph) KeySources(o *OperatorNode) []*expression.Program {
 	}
 	t := keyTrace{wanted: map[string][]string{}}
 	t.input(o, RecordKey)
+	// A verb that reads values directly, and not only through expressions, may put any part of them
+	// into a state key.
 	if !o.Compiled.OnlyExpressions {
 		t.input(o, WholeValue)
 	}
+	// The result of any expression may become part of a state key, unless the verb rules that out.
 	for _, e := range o.Expressions {
 		if !slices.Contains(o.Compiled.NotInKeys, verb.Expression(e.Program)) {
 			t.input(o, t.add(e.Program)...)
@@ -52,7 +59,8 @@ func (t *keyTrace) add(programs ...*expression.Program) (names []string) {
 	return names
 }
 
-// input follows names as the verb of o sees them, after the operator's own key change.
+// input notes that the verb of o reads the given names, so that they are followed in its input
+// streams. If o has key: k, the name "key" stands for that expression, and k is followed instead.
 func (t *keyTrace) input(o *OperatorNode, names ...string) {
 	for side, streams := range o.InputsBySide() {
 		var wanted []string
@@ -60,7 +68,9 @@ func (t *keyTrace) input(o *OperatorNode, names ...string) {
 			switch key := o.KeyOf(side); {
 			case name == RecordKey && key != nil:
 				wanted = append(wanted, t.add(key.Program)...)
-			case name != RecordKey && o.Sides != nil: // it counts as both whole records
+			// A name in a join, such as left.city, is not traced to its side. To be safe, follow
+			// the whole value of each side, and below also its key.
+			case name != RecordKey && o.Sides != nil:
 				wanted = append(wanted, WholeValue)
 			default:
 				wanted = append(wanted, name)
@@ -75,12 +85,16 @@ func (t *keyTrace) input(o *OperatorNode, names ...string) {
 	}
 }
 
-// result follows a name in the results of o.
+// result collects the expressions with which o computes one name of its results, and follows the
+// names that they read.
 func (t *keyTrace) result(o *OperatorNode, name string) {
+	// After key: shop, readers can also read the key under the name shop.
 	if name == RecordKey || name == o.Out.Key.Name {
 		t.input(o, RecordKey)
 	}
-	if o.Compiled.KeyMeans != "" { // the new key and the value may both derive from the whole record
+	// KeyMeans is set if the verb makes its own keys, as a Go function may. Its keys and values can
+	// then derive from any part of the input record.
+	if o.Compiled.KeyMeans != "" {
 		t.input(o, RecordKey, WholeValue)
 	}
 	if o.KeepsFields() {

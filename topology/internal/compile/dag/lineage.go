@@ -101,13 +101,18 @@ func (g *Graph) AddOperator(o OperatorNode) {
 	}
 	l := &o.Lineage
 	l.DeadLetters, l.LateLetters = o.deadLetters(both.DeadLetters), both.LateLetters
+	// Each result of a running aggregate replaces the previous one (Supersedes). Without event
+	// time, nothing keeps the times of those results ascending.
 	l.Superseding = o.Rows == nil && (left.Superseding || o.Compiled.Supersedes && !o.Out.Timed)
+	// In a join that makes a table, a change of either side causes results.
 	if o.Compiled.MakesTable {
 		l.Sources = both.Sources
 	}
+	// The parts are unknown behind a join, and behind a verb that makes its own keys (KeyMeans).
 	if o.Compiled.KeyMeans == "" && o.Sides == nil {
 		l.KeyParts = left.KeyPartsAfter(o.Key, o.In.Types)
 	}
+	// A top with several rows for a key appends a number: [shop] becomes [shop, 2].
 	if o.Compiled.Traits.Ranked.Numbered {
 		if list := left.KeyPartsAfter(o.Key, o.In.Types); list != nil {
 			l.KeyParts = append(slices.Clip(list), scalar.OfStorage(row.Int))
@@ -173,7 +178,8 @@ func (g *Graph) Merged(streams []string) *Lineage {
 	return a
 }
 
-// StreamPolicy returns the on_error that o sets for its records from here on, or nil.
+// StreamPolicy returns the on_error that o sets for its records from here on, or nil. The verb
+// apply (FunctionErrors) sets none, because its on_error covers only its own function.
 func StreamPolicy(o *OperatorNode) *ErrorPolicy {
 	if o.Compiled.Traits.FunctionErrors {
 		return nil
@@ -218,6 +224,8 @@ func (l *Lineage) KeyPartsAfter(key *KeyChange, types scalar.Record) []*scalar.T
 	return types.Elements(e.Root)
 }
 
+// merged returns the identity of the union of two streams. If both come from one topic, a record
+// may arrive twice with the same offset, and is not unique.
 func (id Identity) merged(other Identity) Identity {
 	topics := Union(id.topics, other.topics)
 	repeats := len(topics) < len(id.topics)+len(other.topics)
@@ -226,7 +234,9 @@ func (id Identity) merged(other Identity) Identity {
 	return Identity{Unique: id.Unique && other.Unique && !repeats && !numbered, topics: topics}
 }
 
-// behind returns the identity of the results of o.
+// behind returns the identity of the results of o. A verb with at most one result for a record
+// keeps it. A flat_map (Elements) extends it by the index of each result. A table ends it, and so
+// does a verb with state behind a flat_map, which does not keep those indexes.
 func (id Identity) behind(o *OperatorNode) Identity {
 	replacesIndexes := o.Keyed && id.Numberers != nil
 	switch results := o.Compiled.Traits.Results; {

@@ -18,7 +18,8 @@ import (
 type Marks struct {
 	// Presorted is true if the input of a step that sorts arrives in order.
 	Presorted bool
-	// LendsStamps is true if the stamps of the results may end with their batch.
+	// LendsStamps is true if no reader keeps a stamp beyond its batch, so the step may reuse that
+	// memory.
 	LendsStamps bool
 	// Keep lists the only columns that a key change passes on, or that another step buffers. It is nil
 	// for all. Otherwise, In is the shape of the step's input.
@@ -67,7 +68,8 @@ func (o *OperatorNode) StepsToVerb() (names []string) {
 // all. f is the frame in which the step evaluates its expressions.
 func (ctx *OperatorContext) pruner(f *expression.Frame) prune.Func {
 	marks := &ctx.setup.Marks
-	// Within one instance, pruning pays only if it shortens a second scan.
+	// Pruning for an exchange (IfAligned) saves network traffic if records go to other instances.
+	// Otherwise it pays only if the receiver parses the value again, for the columns in Keep.
 	pays := ctx.Remote || len(marks.Keep) > 0
 	if marks.Keep == nil || marks.IfAligned && !(ctx.Aligned && pays) {
 		return nil

@@ -24,7 +24,9 @@ import (
 // The printers search the source text, so they also find names in string literals.
 // To learn what an expression reads, use scalar.Expr.Columns instead.
 
-// Meaning returns the lineage of a name in a stream.
+// Meaning returns what a field or the key of a stream stands for. Made has that text for the names
+// that operators have computed. If an operator has computed a whole JSON value, its field id means
+// "id of" that value. Any other name means itself.
 func Meaning(in *format.Shape, name string) string {
 	if made, ok := in.Made[name]; ok {
 		return made
@@ -133,15 +135,16 @@ func CutKeyType(source string) (key, typeName string) {
 	return source, ""
 }
 
-// WholeValue is the name under which expressions have all columns of a row. What else needs all of
-// them is noted like that.
+// WholeValue is the name under which expressions read the entire value of a record. In a list of
+// needed names, it stands for all columns.
 const WholeValue = "value"
 
 // MaxTextBytes limits a stored text that quotes those of its inputs. Such a text can double with each
 // operator, as with map: {a: a + b, b: a - b}.
 const MaxTextBytes = 1 << 20
 
-// DigestPrefix begins a text that Bounded has replaced. AllOfValue matches it, which is cautious.
+// DigestPrefix begins a text that Bounded has replaced. It contains the word value, so that the
+// lost text counts as reading the whole value.
 const DigestPrefix = " value with the digest "
 
 // Bounded returns text, or its digest if it is longer than MaxTextBytes. Different
@@ -153,8 +156,8 @@ func Bounded(text string) string {
 	return DigestPrefix + digest.Of([]byte(text))
 }
 
-// AmongMeanings reports whether a result of Either has each alternative of another one. It also splits
-// an expression with the operator or.
+// AmongMeanings reports whether each alternative in some is also in all, as with "a" and "a or b".
+// It cannot tell the separator OrElse from the operator or in an expression, and splits at both.
 func AmongMeanings(some, all string) bool {
 	alternatives := strings.Split(all, OrElse)
 	lacks := func(means string) bool { return !slices.Contains(alternatives, means) }

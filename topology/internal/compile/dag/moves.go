@@ -13,7 +13,8 @@ import "slices"
 // table that sorts merges the two changes of a move itself. A shared topic is left out, because a
 // delayed tombstone could delete the row of another input.
 func (g *Graph) findMoves() {
-	// Both have, by table, the tops whose rows move. Those in rekeyed are before a change of the key.
+	// all lists, for each table, the tops upstream whose rows can move. rekeyed lists those of them
+	// whose rows have since got another key, under which both halves of a move can meet.
 	all, rekeyed := map[string][]string{}, map[string][]string{}
 	for i := range g.Operators {
 		o := &g.Operators[i]
@@ -35,6 +36,7 @@ func (g *Graph) findMoves() {
 
 	for i := range g.Sinks {
 		k := &g.Sinks[i]
+		// A sink with net changes holds all changes anyway.
 		k.AwaitsMoves = len(k.From) == 1 && len(rekeyed[k.From[0]]) > 0 && !k.Encoding.NetChanges && !g.HasOtherWriters(k)
 		if !k.AwaitsMoves {
 			continue
@@ -52,7 +54,8 @@ func (o *OperatorNode) markMoves() {
 	}
 }
 
-// movesBetweenLists reports whether o is a top in which an update can give a row another list.
+// movesBetweenLists reports whether o is a top over a table in which an update can change a row's
+// key. In a top-3 by city, a shop that relocates leaves one list and enters another.
 func (o *OperatorNode) movesBetweenLists() bool {
 	ranked := o.Compiled.Traits.Ranked
 	return ranked.Rows && !ranked.OnlyRekeys && o.In.Table && o.Key != nil && !o.Key.Program.Constant()

@@ -55,7 +55,8 @@ type OperatorContext struct {
 	State func(name string) (Table, error)
 	// Owns says whether a key group belongs to the subtask.
 	Owns func(record.KeyGroup) bool
-	// Fronts promises that the operator gets watermarks with a record.Front. Only then does it sort a backlog.
+	// Fronts promises that watermarks also tell how far Kafka has been read; see record.Front. Only
+	// then does the operator sort a backlog.
 	Fronts bool
 	// WithoutKafka is true if the records come from files or a test. A TTL then ignores when they arrive.
 	WithoutKafka bool

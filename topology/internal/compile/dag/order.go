@@ -10,11 +10,11 @@ import (
 // arrival. If a join reads that count as of some time, the count must sort after all.
 //
 // Event time and waiting for the watermark are separate facts. With time.order: on_demand, a step
-// whose final rows are the same in any order sorts its input only if a reader needs that order, or
+// that ends with the same rows in any order sorts its input only if a reader needs that order, or
 // if the input has waited already. Demand.Order carries the need toward the sources, and Pace
 // carries the result toward the sinks.
 //
-// ../doc.go defines "stage", "final row", "sorted copy" and "due time".
+// ../doc.go defines "stage", "sorted copy" and "due time".
 
 // Pace tells when the records of a stream come out.
 type Pace struct {
@@ -49,7 +49,8 @@ type TimeNeutral interface {
 	WithEventTime(timed bool) verb.State
 }
 
-// AnyOrder reports whether the verb asks for no order, and has the same final rows in any.
+// AnyOrder reports whether o may take its input on arrival: the pipeline asks for no order, and the
+// verb ends with the same rows in any. It is also true with order: on_demand.
 func (o *OperatorNode) AnyOrder() bool {
 	c := &o.Compiled
 
@@ -59,9 +60,13 @@ func (o *OperatorNode) AnyOrder() bool {
 	case o.ordersOnDemand():
 		return true
 	case c.TwoInputs != nil:
+		// This is a join of two tables by key or foreign key. The others keep a row for each pair
+		// (ByPair), read a table as of a time (ReadsVersions), or are lookups (AwaitsTable).
 		two := c.TwoInputs
 		return o.Op == Join && c.MakesTable && !two.ByPair && !two.ReadsVersions && !two.AwaitsTable
 	case o.Op == Extension:
+		// The compiler cannot see into this verb, so its state must declare that time does not
+		// matter.
 		_, neutral := c.State.(TimeNeutral)
 		return neutral && c.MakesTable
 	}
@@ -84,6 +89,8 @@ func (o *OperatorNode) looksUp() bool {
 	if two != nil && two.AwaitsTable {
 		return true
 	}
+	// Among the joins of a stream with a table, only those that read it by time can find a record
+	// late.
 	return two != nil && !o.Compiled.ReportsLate && !o.Compiled.MakesTable && o.Sides[verb.Right].Shape.Table
 }
 
@@ -96,6 +103,9 @@ func (o *OperatorNode) waits() bool {
 func (o *OperatorNode) FollowsTime() bool { return o.waits() && !o.Pace.Immediate }
 
 // needsOrder reports whether one side of o must get its changes in the order of time.
+//
+// That has three causes: a source has time.order: always, a reader needs the order, or the verb
+// does.
 func (o *OperatorNode) needsOrder(side int) bool {
 	if !o.In.Timed || o.looksUp() && side == verb.Right {
 		return false
@@ -149,7 +159,9 @@ func (g *Graph) placeOrder() {
 	}
 }
 
-// choosePace sets what o does, given whether its readers need the order of time.
+// choosePace decides whether the verb of o and its stage Rows wait for the watermark. inputsWaited
+// is true if all input has waited already, so that sorting adds no delay. inOrder is true if a
+// reader needs the order of time.
 func (o *OperatorNode) choosePace(inputsWaited, inOrder bool) {
 	p := &o.Pace
 	p.Immediate = o.waits() && o.AnyOrder() && !inputsWaited && !inOrder
@@ -167,7 +179,9 @@ func (o *OperatorNode) choosePace(inputsWaited, inOrder bool) {
 	p.Waited = !p.ImmediateRows
 }
 
-// chooseStages gives an operator with order: on_demand the stages of arrival or of event_time.
+// chooseStages sets the stages of an operator with order: on_demand. On arrival, its stage Order
+// passes records on, and a stage Sequence orders the results. Otherwise Order sorts, and Sequence
+// is needless.
 func (o *OperatorNode) chooseStages() {
 	if o.Order != nil {
 		o.Order = OrderStage(o.Order.In, o.Pace.Immediate)

@@ -70,6 +70,7 @@ func stageOrdering(stage *StageNode, inOrder, onArrival bool) StepOrdering {
 // due time of its input record. A filter does. A window does not: its result is due at its end.
 func verbOrdering(o *OperatorNode, inOrder bool) StepOrdering {
 	c := &o.Compiled
+	// Unknown code, a verb on arrival, and an UNNEST that gives rows new keys promise no order.
 	if o.Op == Extension || c.Arrival || o.Pace.Immediate || o.ExpandsTable() {
 		return StepOrdering{In: inOrder}
 	}

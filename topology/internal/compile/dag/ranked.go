@@ -10,7 +10,9 @@ package dag
 // Lends reports whether the verb of o has the only copy of the rows in its table.
 func (o *OperatorNode) Lends() bool { return o.Rows != nil && o.Rows.State.Borrowed }
 
-// borrowRows lets the table of a top with packed lists store nothing, unless it must sort or date its rows.
+// borrowRows lets the table of a top with packed lists (CanLend) store nothing. The table still
+// needs its own entries if it notes when each row has changed (Dates), or if it may sort: for a TTL
+// downstream, in a sorted copy, or by event time.
 func (g *Graph) borrowRows() {
 	for i := range g.Operators {
 		o := &g.Operators[i]

@@ -11,6 +11,8 @@ import "slices"
 // of a sink, and MarksMoves for those joins. A table with event time merges the two changes itself.
 func (g *Graph) findReplacements() {
 	urgent := g.urgentTables()
+	// joins lists, for each table, the regular joins whose deletions reach it. A regular join has
+	// one result row for each matching pair (ByPair).
 	joins := map[string][]string{}
 	for i := range g.Operators {
 		o := &g.Operators[i]
@@ -19,6 +21,7 @@ func (g *Graph) findReplacements() {
 			upstream = Union(upstream, joins[input])
 		}
 
+		// LatestWins marks the verbs that give a table a new key, and keep the latest row of each.
 		o.AwaitsReplacements = o.Compiled.Traits.LatestWins && len(upstream) > 0 && !urgent[o.Name]
 		switch {
 		case o.AwaitsReplacements:

@@ -8,8 +8,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/connect/csvtext"
 )
 
-// Formats such as Avro and Protobuf need a schema, which comes from a registry or a file. Inside
-// the job, their values are JSON: only sources and sinks know of the schema.
+// Formats such as Avro and Protobuf need a schema, which comes from a registry or a file. Sources
+// decode such values to JSON, and sinks encode them again. The schema of a source also gives its
+// stream the columns and types against which expressions are compiled.
 
 // UsesSchemas reports whether a source or a sink has a format with schemas.
 func (g *Graph) UsesSchemas() bool {

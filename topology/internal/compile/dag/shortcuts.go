@@ -40,16 +40,19 @@ type Shortcut struct {
 	Test  skip.Test
 	Side  int
 	Scope *expression.Scope
-	// Pairing replaces that of the operator, even if Off is true. It comes with Skips, and without Test.
+	// Pairing is the plan by which the join finds its matches. It replaces OperatorNode.Pairing,
+	// even if Off is true. A shortcut with Pairing has Skips, and no Test.
 	Pairing *pairing.Plan
-	// Lanes comes with Skips.InLanes.
+	// Lanes is set for a join that stores a copy of its table once in each subtask that has a lane.
+	// Skips.InLanes then notes that for checkpoints.
 	Lanes *Lanes
 	// Fields lists, for each input, the only fields that are stored. A nil element stands for all.
 	Fields [][]string
 	// Follows names the joins upstream. If one of them takes a shortcut with Fields, the rows that
 	// arrive here lack fields too. This shortcut is then taken in any case, so that checkpoints say so.
 	Follows []string
-	// Needs has the pairs of operators that must run as one.
+	// Needs lists pairs of operators. The shortcut applies only if SameAs makes each pair run as
+	// one.
 	Needs [][2]string
 	// Off is true if no operator may start with the shortcut. A join that has it skips no more rows.
 	Off bool
@@ -63,7 +66,7 @@ type Lanes struct {
 	CopyChanges func(records []record.Record, lanes []string) []record.Record
 }
 
-// ID identifies the shortcut among the instances of one revision.
+// ID identifies the shortcut among the instances that run the same plan.
 func (s *Shortcut) ID() string {
 	if s.Fields != nil {
 		return s.Operator + " pruned"

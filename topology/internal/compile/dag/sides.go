@@ -93,8 +93,9 @@ func (o *OperatorNode) BuildSide(side int, input string) func(OperatorContext) (
 	}
 }
 
-// MergesOnArrival reports whether the stage Merge has event time and does not sort. A join with
-// at: latest never sorts, so its stage follows the stage Rows.
+// MergesOnArrival reports whether the stage Merge, which follows a foreign-key join, has event time
+// and does not sort. It usually does as the join does. A lookup never sorts, so there it does as
+// the stage Rows does.
 func (o *OperatorNode) MergesOnArrival() bool {
 	return o.Pace.Immediate || o.looksUp() && o.Pace.ImmediateRows
 }

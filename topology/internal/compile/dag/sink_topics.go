@@ -53,6 +53,9 @@ func (g *Graph) IsReadAsRows(k *SinkNode) bool {
 	return g.WritesRows(k) || writesRows(k, k.Served.Given())
 }
 
+// writesRows reports whether the records of k are rows by key. declared is true if the pipeline
+// says so, as with a primary key in SQL. They never are if the destination only appends, or if keys
+// are omitted or spread over partitions.
 func writesRows(k *SinkNode, declared bool) bool {
 	var target destination.Target
 	if _, compiled := DestinationOf(k); compiled != nil {
@@ -87,7 +90,8 @@ func (g *Graph) SinksBySubject() (sinks []*SinkNode) {
 	return sinks
 }
 
-// MatchedOutputs returns the topics of existing that the patterns of sinks add to those of Topics.
+// MatchedOutputs returns the topics of existing that a sink may write because they match its
+// pattern. Route.Among puts the sink's listed topics first, and those are left out.
 func (g *Graph) MatchedOutputs(existing []string) (topics []string) {
 	for i := range g.Sinks {
 		if s := &g.Sinks[i]; s.HasPattern() {

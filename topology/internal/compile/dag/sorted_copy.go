@@ -36,6 +36,8 @@ func (g *Graph) findPromptReaders() {
 	for i := range slices.Backward(g.Operators) {
 		o := &g.Operators[i]
 		for side, streams := range o.InputsBySide() {
+			// An operator that needs the order only for some readers can run a second time for its
+			// prompt ones.
 			if !o.needsOrder(side) || o.Pace.Prompt && o.mayRunTwice() {
 				mark(streams)
 			}
@@ -54,6 +56,8 @@ func (o *OperatorNode) mayRunTwice() bool {
 // paceOperator decides whether o works on arrival, sorts, or runs twice. Its inputs are decided
 // already.
 func (g *Graph) paceOperator(o *OperatorNode) {
+	// Plan o once for prompt readers and once for those that need order. Both versions run only if
+	// they differ, both have readers, and running twice is harmless.
 	prompt := *o
 	prompt.choosePace(g.haveWaited(o.timeInputs(), false), false)
 	if !o.needsOrder(verb.Left) {
@@ -91,7 +95,9 @@ func (g *Graph) SortedCopy(o *OperatorNode) *OperatorNode {
 	return &sorted
 }
 
-// SortedInputs returns the inputs of which o reads the sorted copies, where those exist.
+// SortedInputs returns the inputs of which o reads the sorted copies, where those exist. If o runs
+// twice, it stands for the prompt run and reads none; call this on its SortedCopy for the other
+// run.
 func (o *OperatorNode) SortedInputs() []string {
 	if o.Pace.Copied || !o.needsOrder(verb.Left) {
 		return nil

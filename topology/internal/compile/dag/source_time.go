@@ -129,6 +129,8 @@ type TimeExtraction struct {
 }
 
 // LateFor returns the first operator for which a record of a source can be late, or nil.
+//
+// Only records of a stream count, because the changes of a table are never late.
 func (g *Graph) LateFor(source string) *OperatorNode {
 	for i := range g.Operators {
 		if o := &g.Operators[i]; o.Compiled.ReportsLate && slices.Contains(g.Merged(o.Inputs()).Streams, source) {
@@ -180,6 +182,8 @@ func (s *SourceNode) DescribeTime() string {
 // BuildTime builds the step that assigns event times.
 func (s *SourceNode) BuildTime(ctx OperatorContext) (Operator, error) {
 	f := NewFrame(s.Extraction.Scope, ctx)
+	// The record keeps its Kafka timestamp beside the event time if a TTL or a lookup downstream
+	// needs it.
 	return ctx.each(&eventtime.Assigner{
 		From: s.Extraction.Program, Frame: f, Unit: s.Extraction.Unit, Ahead: s.Time.Ahead, Now: ctx.Now, Stamp: ctx.Stamp,
 		Tolerance: s.Time.ClockTolerance(), Early: ctx.Early, Notices: ctx.Notices, DatesDeletes: s.DatesDeletes(),

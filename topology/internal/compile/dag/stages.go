@@ -17,7 +17,9 @@ import (
 //	Sequence  behind a verb that works on arrival; keeps the due times of each key ascending
 //	Rows      last; stores the last result of each key, and so turns the results into a table
 //
-// The stage Rows of the operator total is the step total.rows. check/stages.go chooses the stages.
+// The stage Rows of the operator total is the step total.rows. Package check adds the stages, in
+// stages.go and sides.go for an operator. Once all readers are known, addSortingStages may add
+// Order for a TTL downstream, and chooseStages adjusts Order and Sequence for order: on_demand.
 
 // StageNode is a keyed step that belongs to a source or an operator; see package stage.
 type StageNode struct {
@@ -30,12 +32,13 @@ type StageNode struct {
 	// In is the shape of the records that the stage receives.
 	In    format.Shape
 	Build func(*verb.Context) (Operator, error)
-	// Dates is set for a table before a verb with verb.Traits.LatestWins.
+	// Dates makes a table store when each row has changed. It is set if a reader gives the rows a
+	// new key, and keeps the latest row of each.
 	Dates *stage.Dates
 }
 
-// OrderStage returns the stage before a verb. With arrival it stays in the plan, because its state may
-// have records that were buffered before the pipeline was changed.
+// OrderStage returns the stage Order. If arrival is true, the stage passes records on without
+// sorting. It still belongs in the plan, because its state may have records from before an edit.
 func OrderStage(in format.Shape, arrival bool) *StageNode {
 	s := &StageNode{
 		Suffix: stepname.Order, Role: RoleOrder, Does: "buffer records until the watermark has passed, and sort them",
@@ -56,7 +59,8 @@ func SequenceStage(in format.Shape) *StageNode {
 	}
 }
 
-// NeededSequence returns the stage that keeps the results of o in order, or nil if o needs none.
+// NeededSequence returns the stage Sequence of o, or nil. The stage is needless unless a later step
+// may sort the results by their stamps.
 func (o *OperatorNode) NeededSequence() *StageNode {
 	if !o.NeedsStamps() {
 		return nil
@@ -66,6 +70,7 @@ func (o *OperatorNode) NeededSequence() *StageNode {
 
 // RowsStage returns the stage that stores the rows of a table.
 func RowsStage(in format.Shape, build func(*verb.Context) (Operator, error)) *StageNode {
+	// The stage receives plain rows and tombstones. Only its results are changes.
 	in.Table = false
 	return &StageNode{
 		Suffix: stepname.Rows, Role: RoleRows, Does: "keep the last row of each key",
@@ -81,6 +86,7 @@ func (s *StageNode) Operator(ctx OperatorContext) (Operator, error) {
 
 	o, err := s.Build(c)
 	s.Dates.Attach(o)
+	// The top before this table stores the rows for it; see ranked.go.
 	if s.State.Borrowed {
 		stage.Borrow(o)
 	}
@@ -112,12 +118,15 @@ func (o *OperatorNode) InputsBySide() [][]string {
 // ByKey reports whether the verb of o or the stage before it has keyed state.
 func (o *OperatorNode) ByKey() bool { return o.Keyed || o.Order != nil }
 
-// UsesWatermarks reports whether the operator of the verb is given watermarks.
+// UsesWatermarks reports whether the verb itself gets watermarks. It does if it is asynchronous,
+// changes event times, or has state and handles time itself. With verb.InOrder, the stage Order
+// does that for it.
 func (o *OperatorNode) UsesWatermarks() bool {
 	return o.Compiled.Async || o.Compiled.Retimes != nil || o.Keyed && o.Compiled.Time != verb.InOrder
 }
 
-// PassesTable reports whether the verb of o turns the changes of a table into changes of a table.
+// PassesTable reports whether o reads a table and handles each row alone, as a filter or a map
+// does.
 func (o *OperatorNode) PassesTable() bool { return o.In.Table && o.Compiled.Tables == verb.RowByRow }
 
 // ExpandsTable reports whether the verb of o turns each row of a table into several rows.

@@ -43,14 +43,18 @@ func (s *SourceNode) HasRawJSON() bool {
 func (g *Graph) placeValidation() {
 	for i := range g.Sources {
 		s := &g.Sources[i]
+		// The source validates its values itself if it stores them in a table, or reads their event
+		// time.
 		s.Unvalidated = s.HasRawJSON() && s.Rows == nil && (s.Time == nil || !s.Extraction.Scope.ReadsValue())
 	}
 	unvalidated := func(stream string) bool { return g.Stream(stream).Unvalidated }
 	for i := range g.Operators {
 		switch o := &g.Operators[i]; {
 		case o.Sides != nil, !slices.ContainsFunc(o.From, unvalidated): // the step of each side validates
+		// The key change parses the value anyway, or no later step does.
 		case o.Key != nil && (o.Key.Scope.ReadsValue() || !o.verbLeadsToScan()):
 			o.KeyValidation = ValidateAll
+		// The verb does not parse the value, but its only reader leads to a step that does.
 		case !o.Scope.ReadsValue() && o.verbLeadsToScan():
 			o.KeyValidation, o.VerbValidation, o.Unvalidated = validateDropped, validateDropped, true
 		default:

@@ -21,18 +21,23 @@ import (
 
 // Build builds the operator of the node's verb for one subtask.
 func (o *OperatorNode) Build(ctx OperatorContext) (Operator, error) {
+	// The verb gets changes with an old and a new row, but on_error needs a plain row.
 	if o.In.Table && o.Compiled.Tables == verb.Changes {
 		ctx.Reject = change.RejectRows(ctx.Reject)
 	}
 	c, validates := ctx.verbContext(o.Verb, o.Tables, NewFrame(o.Scope, ctx)), false
 	validator := c.Validator
 	c.Output, c.Timed = o.Out.Fields, o.In.Timed
+	// Unread columns may stay null only if checkpoints store no in-flight records, which an edited
+	// reader might need whole.
 	if pruned := ctx.setup.PrunedOutput; pruned != nil && ctx.Aligned {
 		c.Output = *pruned
 	}
 	c.Cutoff = ctx.Cutoffs[o.Name]
 	c.OldRows, c.MarksMoves = o.Lends(), ctx.setup.MarksMoves
 	c.AwaitsReplacements = ctx.setup.AwaitsReplacements
+	// A verb that asks for the validator runs it itself. Any other gets a separate validation
+	// below.
 	c.Validator = func() *step.Validator {
 		validates = true
 		return validator()

@@ -52,4 +52,5 @@ func DecodeState(v *verb.Verb, kind string, spec []byte) (verb.State, error) {
 const TableArg = "the table"
 
 // Abridger is a verb.State with options that affect no stored value, in its operator or downstream.
+// Undescribed reports true for those, and the description of the operator leaves them out.
 type Abridger interface{ Undescribed(option string) bool }

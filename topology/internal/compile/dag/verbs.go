@@ -172,7 +172,9 @@ func (r *Registry) readOnlyVerbs() []verb.Verb {
 // the name of any later verb before that verb existed.
 var reservedVerbs = strings.Fields("filter map set flat_map route aggregate deduplicate join top process call")
 
-// Replaces reports whether an added verb uses the name of a built-in one, as its own or for an option.
+// Replaces reports whether an added verb displaces the built-in verb called name. It does so by
+// using that name, as its own or for an option. A program with its own verb merge thus keeps
+// working.
 func (r *Registry) Replaces(name string) bool {
 	return r != nil && !slices.Contains(reservedVerbs, name) &&
 		slices.ContainsFunc(r.added, func(added verb.Verb) bool { return args.Property(added.Properties(), name) != nil })
@@ -192,7 +194,8 @@ func (r *Registry) Find(name string) *verb.Verb {
 	return nil
 }
 
-// SelectedBy returns the verb that has one of the given keys as an option that selects it, or nil.
+// SelectedBy returns the verb that one of the given options implies, as drop implies set, or nil.
+// It is for an operator that names no verb.
 func (r *Registry) SelectedBy(given []verb.Arg) *verb.Verb {
 	for _, v := range r.readOnlyVerbs() {
 		for _, a := range given {

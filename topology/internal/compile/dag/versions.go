@@ -20,6 +20,8 @@ func (o *OperatorNode) joinsAsOf(side int) bool {
 	if o.Sides == nil || side != verb.Right {
 		return false
 	}
+	// A join that makes a table declares this. A join of a stream with a table reads by time if its
+	// records can be late.
 	return c.TwoInputs.ReadsVersions || c.ReportsLate && !c.MakesTable && o.Sides[side].Shape.Table
 }
 
@@ -51,8 +53,10 @@ func (g *Graph) HasVersions(stream string) bool {
 	})
 }
 
-// DatesDeletes reports whether a delete, for which time.from has no result, counts from its own time.
-// Joins and windows have the same rule, so that adding one does not change the results of the other.
+// DatesDeletes reports whether a delete in the table of s counts from its own timestamp. A
+// tombstone has no fields for time.from, so it otherwise gets the greatest event time of its
+// partition. Joins and windows have the same rule, so that adding one does not change the results
+// of the other.
 func (s *SourceNode) DatesDeletes() bool {
 	readByTime := s.Demand.AsOf || s.Demand.Windows
 	return s.Rows != nil && readByTime && s.Extraction.Program != nil && !s.UndatedDeletes

@@ -30,8 +30,9 @@ func (g *Graph) Wiring() (wiring []any) {
 	return wiring
 }
 
-// Redescribed reports whether a program has written Does of o, and whether it has described the key.
-// Only those words then tell what the operator computes.
+// Redescribed reports whether a Go program has replaced the description of o (Does), and that of
+// its key. Only those texts then tell what the operator computes. A node without a Spec, such as
+// one that the program has built, has no compiled description to compare with.
 func (o *OperatorNode) Redescribed() (does, key bool) {
 	if o.Spec == nil {
 		return true, o.KeyedBy != ""

@@ -26,8 +26,9 @@ type Division struct {
 	Owners []string
 }
 
-// Divide returns the division of b for the kept topics. incomplete are the sources that lack input.
-// An operator that also serves another output takes the replayed state if its input is complete.
+// Divide returns the division of b for the kept topics. incomplete names the sources whose old
+// records the replay cannot read, as after Kafka's retention. An operator that also serves another
+// output takes the replayed state, unless it reads such a source.
 func Divide(b *blueprint.Blueprint, topics, incomplete []string) Division {
 	d := Division{Topics: topics}
 	shared := d.feedingOthers(b)
@@ -98,8 +99,8 @@ func feeding(b *blueprint.Blueprint, topics ...string) map[string]bool {
 // Keeps reports whether a step restores the former state.
 func (d Division) Keeps(step string) bool { return slices.Contains(d.Owners, stepname.Owner(step)) }
 
-// Replayed returns the graph that is compared with the replayed state. A kept operator shares no
-// state with a replayed one there.
+// Replayed returns the graph that is compared with the replayed state. It lacks the shortcuts that
+// would run a kept operator and an equal replayed one as one (SameAs), because their states differ.
 func Replayed(g *dag.Graph, d Division) *dag.Graph {
 	apart := *g
 	apart.Shortcuts = slices.DeleteFunc(slices.Clone(g.Shortcuts), func(s *dag.Shortcut) bool {

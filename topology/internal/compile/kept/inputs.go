@@ -53,7 +53,8 @@ func OutsideInput(g *dag.Graph, upstream map[string]bool) string {
 	return ""
 }
 
-// runsOwnCode reports whether o is a function, a service or a verb of the user's.
+// runsOwnCode reports whether o runs the user's code: a Go function, an added verb, or a call to a
+// service. A call that only reads from its service does not count.
 func runsOwnCode(g *dag.Graph, o *dag.OperatorNode) bool {
 	traits := &o.Compiled.Traits
 	isFunction := traits.Nondeterminism != nil && traits.Nondeterminism.Kind == "function"

@@ -14,8 +14,9 @@ import (
 //
 // ../doc.go defines "sorted copy".
 
-// Muted returns the targets of p whose records reach only kept topics and kept state. A replay
-// gives them no records, so that their steps neither fail nor call a service.
+// Muted returns the targets of p (steps, edges and outputs) whose records reach only kept topics
+// and kept state. A replay gives them no records, so that their steps neither fail nor call a
+// service.
 func Muted(p *physical.Plan, d Division) map[physical.Target]bool {
 	if len(d.Topics) == 0 {
 		return nil
@@ -71,8 +72,9 @@ func (r *router) of(t physical.Target) reach {
 	return otherOutput
 }
 
-// ofStep counts replayed state as an output. The sorted copy of a shared table may have only kept
-// readers. The step for net changes has no state at a checkpoint.
+// ofStep returns the kinds of outputs behind a step. State that the replay must rebuild counts as
+// otherOutput, even if all its readers are kept, as with the sorted copy of a shared table. The
+// step for net changes is exempt, because it is empty at each checkpoint.
 func (r *router) ofStep(s *physical.Step) reach {
 	outputs := r.ofAll(s.Out)
 	if s.Keyed && s.Role != dag.RoleNet && !r.Keeps(s.Name) {

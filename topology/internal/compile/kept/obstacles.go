@@ -43,6 +43,8 @@ func (q *query) subject(step string) string { return blueprint.GraphOf(q.now).Na
 
 // otherInput finds a source that now delivers other records than the former state has seen.
 func (q *query) otherInput() string {
+	// The former job has cut timestamps to milliseconds, and the script has columns with more
+	// digits.
 	if g := blueprint.GraphOf(q.now); q.before.InMillis && (g.InMillis != nil || g.DigitsMatter) {
 		return "its stored timestamps have only three digits of a second"
 	}
@@ -59,6 +61,8 @@ func (q *query) otherInput() string {
 func (q *query) lostState(list []migrate.Transition) string {
 	for i := range list {
 		t := &list[i]
+		// From is the stored step and To the new one. Losses discard state, and Nulls are columns
+		// that the new pipeline reads but stored rows lack.
 		removed := t.To == "" && q.was[stepname.Owner(t.From)]
 		if !removed && !q.is[stepname.Owner(t.To)] {
 			continue
@@ -76,6 +80,8 @@ func (q *query) lostState(list []migrate.Transition) string {
 
 // sharedTable finds a replayed reader of a kept table. The table would later take back rows that
 // the reader has never had.
+//
+// Mirrors names the tables from which the state of an operator is made.
 func (q *query) sharedTable() string {
 	for _, o := range q.now.Operators {
 		i := slices.IndexFunc(o.Mirrors, func(table string) bool { return q.Keeps(table) && q.is[stepname.Owner(table)] })
@@ -101,6 +107,10 @@ func (q *query) replayedView() string {
 }
 
 // sharedKeyForm finds a replayed operator on which a kept one would force its key form.
+//
+// The replay starts empty, so its operators have form 1 (Canonical). A kept operator may then
+// return with form 0, which spreads to all that share a key expression with it. Their replayed
+// state would have the wrong keys.
 func (q *query) sharedKeyForm(list []migrate.Transition) string {
 	own, _ := q.Split(list)
 	own = slices.DeleteFunc(own, func(t migrate.Transition) bool { return !q.is[stepname.Owner(t.To)] })

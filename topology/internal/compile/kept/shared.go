@@ -34,6 +34,8 @@ func (d Division) shared(b *blueprint.Blueprint, topic string) []string {
 func (d Division) SharedTotals(b *blueprint.Blueprint, topic string) string {
 	g := blueprint.GraphOf(b)
 	for _, o := range causesOf(g, topic) {
+		// o is replayed, and has a table or running totals. With UniqueKey, it only gives rows a
+		// new key.
 		if !d.Keeps(o.Name) && o.Keyed && (o.Out.Table || o.State != nil) && !o.Compiled.Traits.UniqueKey {
 			return "it shares the rows of " + g.Names.Subject(o.Name) + " with a query that is computed again"
 		}
@@ -89,6 +91,8 @@ func (d Division) SharedWait(b *blueprint.Blueprint, topic string) string {
 }
 
 // canWait reports whether a source or an operator can hold records at a checkpoint.
+//
+// Records wait in a step that sorts, in a sorted copy, and in an asynchronous call.
 func canWait(b *blueprint.Blueprint, name string) bool {
 	g := blueprint.GraphOf(b)
 	if o := g.Operator(name); o != nil {
@@ -135,6 +139,7 @@ func (d Division) MayNeed(b *blueprint.Blueprint, destination string) bool {
 		}
 	}
 
+	// A destination names a topic, or a step followed by a description of its input.
 	_, described, _ := strings.Cut(destination, physical.StepPrefix)
 	step, _, _ := strings.Cut(described, " ")
 	owner := stepname.Owner(step)

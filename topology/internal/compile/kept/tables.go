@@ -69,11 +69,14 @@ func NeedsOnlyRows(now *blueprint.Blueprint, source string, list []migrate.Trans
 	return fillsSinks(g, scanned, work)
 }
 
-// followsFromRows reports whether a reader of a table needs none of its earlier changes. The last row
-// among several with one key depends on the order of those changes.
+// followsFromRows reports whether the backfill work can compute a reader from the current rows of
+// its table alone.
 func followsFromRows(o *dag.OperatorNode, work *backfill.Work) bool {
 	traits := &o.Compiled.Traits
 	switch {
+	// These need the history. With table: false (Unpacks), each change is a record. With
+	// StoresResults, a result may contain the time of its change. With LatestWins, the order of
+	// changes decides among rows that share a key.
 	case o.Unpacks, traits.StoresResults, traits.LatestWins && !traits.UniqueKey:
 		return false
 	case o.Keyed:

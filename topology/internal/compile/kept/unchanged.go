@@ -19,6 +19,8 @@ import (
 // Unchanged returns the topics for which both pipelines have the same query. The names of operators
 // do not count, and neither do the columns of a view that the query does not read.
 func Unchanged(before, now *blueprint.Blueprint) map[string]bool {
+	// Old releases describe operators only in prose. Give both blueprints comparable expression
+	// trees.
 	before, now = released.WithSteps(before, now)
 	q := queries{before: before, now: now, known: map[[3]string]bool{}}
 
@@ -54,6 +56,7 @@ func (q *queries) sameStreams(was, is []string, read fields) bool {
 // sameStream reports whether two streams have the same records, as far as the given fields tell.
 func (q *queries) sameStream(was, is string, read fields) bool {
 	a, b := q.before.Operator(was), q.now.Operator(is)
+	// A name without an operator is a source.
 	if a == nil || b == nil {
 		return was == is && sameSource(q.before, q.now, is)
 	}
@@ -71,7 +74,8 @@ func sameSource(before, now *blueprint.Blueprint, name string) bool {
 	return was != nil && is != nil && *was == *is && blueprint.DecodedKey(before, name) == blueprint.DecodedKey(now, name)
 }
 
-// sameStep includes the options that only concern timing, such as a TTL.
+// sameStep reports whether two steps have the same verb, columns, keys and options. Options that
+// only concern timing, such as a TTL, count too.
 func sameStep(was, is *steps.Step) bool {
 	return was.Kind == is.Kind && was.SameColumns(is) &&
 		slices.EqualFunc(was.Options, is.Options, steps.Option.Same) &&
@@ -100,9 +104,11 @@ func (f fields) project(s *steps.Step) *steps.Step {
 
 // before returns the fields of the input of s that the fields f of its results depend on.
 func (f fields) before(s *steps.Step) (read fields) {
+	// The step's expressions do not show all that it reads.
 	if s.ReadsAll || s.Hidden {
 		return fields{anyField}
 	}
+	// The step may pass fields on unchanged, as a filter does.
 	if s.Passes || s.Columns == nil {
 		read = slices.Clone(f)
 	}
@@ -121,6 +127,7 @@ func (f fields) before(s *steps.Step) (read fields) {
 // appendFields appends the fields that t reads. A field of a join counts for both sides.
 func appendFields(read fields, t steps.Tree) fields {
 	switch {
+	// An Unchecked tree has not been analyzed, and may read any field.
 	case t.Op == steps.Unchecked, t.Op == steps.Attribute && t.Name == dag.WholeValue:
 		read = append(read, anyField)
 	case t.Op == steps.Field, t.Op == steps.NamedKey:

@@ -28,7 +28,8 @@ func AsSQL(text string) *expr.Expr { return keyReader{}.read(text) }
 // counts as a string, so the result shows how the key is composed, and must not be evaluated.
 func Outline(text string) *expr.Expr { return keyReader{readsFields: true}.read(text) }
 
-// EscapeAlike reports whether two stored keys write equal values as equal bytes.
+// EscapeAlike reports whether two stored keys write equal values as equal bytes. They do if both
+// are SQL, or neither is.
 func EscapeAlike(a, b string) bool { return (steps.SQL(a) == nil) == (steps.SQL(b) == nil) }
 
 type keyReader struct{ readsFields bool }
@@ -97,7 +98,8 @@ func (r keyReader) call(name string, args []scalar.Node) string {
 	return name + "(" + strings.Join(texts, ", ") + ")"
 }
 
-// object sorts the members by name, as a key has them.
+// object returns the call of KEY_OBJECT for an object literal, with the members sorted by name as
+// in a key. It returns "" if a name is computed or repeated.
 func (r keyReader) object(pairs []scalar.Node) string {
 	members := map[string][]scalar.Node{}
 	for _, n := range pairs {

@@ -22,6 +22,7 @@ func Reads(p *expression.Program) []unique.Read {
 		return keptReads(e)
 	}
 	if keepsWholeKey(p.Scalar().Root) {
+		// A Read without a path stands for the whole key.
 		return []unique.Read{{}}
 	}
 	return nil

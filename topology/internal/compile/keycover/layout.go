@@ -27,6 +27,7 @@ func LayoutOf(g *dag.Graph, stream string) unique.Key {
 	}
 
 	two := o.Compiled.TwoInputs
+	// A foreign-key join and a broadcast join give each result the key of its left record.
 	keepsLeftKey := two != nil && (two.ByLeftKey || two.Broadcast)
 	switch {
 	case o.ExpandsTable(): // the parent's key and the position
@@ -35,6 +36,8 @@ func LayoutOf(g *dag.Graph, stream string) unique.Key {
 		return unique.List(unique.Key{}, unique.Key{})
 	case o.Compiled.Traits.Ranked.Numbered:
 		return ofRankedRows(g, o)
+	// The verb makes its own keys, or a join has a key for each pair of rows. Their parts are
+	// unknown.
 	case o.Compiled.KeyMeans != "", two != nil && two.ByPair:
 		return unique.Key{}
 	case o.Key != nil && !keepsLeftKey:
@@ -60,6 +63,8 @@ func ofRankedRows(g *dag.Graph, o *dag.OperatorNode) unique.Key {
 	return unique.Key{Parts: parts}
 }
 
+// ofSource returns the layout of a source's keys: the columns of its primary_key, or else the
+// declared type of its Kafka keys.
 func ofSource(s *dag.SourceNode) unique.Key {
 	columns := s.Decoding.PrimaryKey()
 	switch len(columns) {
@@ -76,6 +81,8 @@ func ofSource(s *dag.SourceNode) unique.Key {
 	return l
 }
 
+// ofProgram returns the layout that a key expression gives. [shop, day] has two parts, and a
+// constant has none.
 func ofProgram(key *expression.Program, in scalar.Record) unique.Key {
 	if e := key.SQL(); e != nil {
 		return ofSQL(e)

@@ -20,8 +20,10 @@ func (p *planner) batch(o *dag.OperatorNode, s *stream) *stream {
 
 	plan, rulesOff := p.plan, p.graph.Explanation.RulesOff // instances with and without rules have the same steps
 	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
-		// An intermediate row may be the only cause of a tombstone for a row that the state does not know.
-		// An unaligned barrier would overtake the rows that it releases.
+		// The topic may have rows that the state does not know, as after a savepoint is restored
+		// (OutputsAhead) or state is dropped (OutputsInherited). An intermediate row may be the
+		// only cause of their tombstones, so each must pass. Merging also needs aligned
+		// checkpoints, because an unaligned barrier would overtake the rows that it releases.
 		if plan.OutputsAhead || plan.OutputsInherited || plan.Backfill != nil || !ctx.Aligned || rulesOff {
 			return step.NewEach(step.Keep{}, ctx.Reject), nil
 		}

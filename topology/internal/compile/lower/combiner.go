@@ -19,6 +19,7 @@ import (
 // combine adds the combiner of o to each of its inputs, if records may move to other subtasks.
 func (p *planner) combine(o *dag.OperatorNode, inputs []*stream, v dag.Validation) {
 	c := o.Compiled.Combiner
+	// A stream on the main route is in the subtasks of its keys already.
 	moves := p.plan.Subtasks > 1 && slices.ContainsFunc(inputs, func(s *stream) bool { return s.route != mainRoute })
 	if c == nil || !c.Enabled || !moves {
 		return

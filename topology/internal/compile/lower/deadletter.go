@@ -27,7 +27,8 @@ type rejecting struct {
 	late bool
 	// ofFunction is the policy for the errors of the step's function, if that has one of its own.
 	ofFunction *dag.ErrorPolicy
-	// leftToCopy is true if the other copy of the step reports its records.
+	// leftToCopy is true in a sorted copy whose original rejects the same records. Only the
+	// original reports them, so that none becomes two dead letters.
 	leftToCopy bool
 }
 
@@ -82,6 +83,7 @@ func (p *planner) deadLetters() {
 	}
 	for _, r := range p.refusals {
 		rejections := p.rejections(r.policies, func(topic string) []physical.Target {
+			// A basic plan, which is that of release 3763dbf, has no edges for refused records.
 			if !p.checks {
 				return nil
 			}
@@ -92,8 +94,9 @@ func (p *planner) deadLetters() {
 	}
 }
 
-// rejections lists the policies in the order of Step.Rejections. route gives the way to a
-// dead-letter topic and is called once for each. If there is no way, the policy is to fail.
+// rejections lists the policies by source. Element 0 is for results that no single record has
+// caused (physical.NoSource, which is -1), and element i+1 is for source i. route gives the way to
+// a dead-letter topic. If there is no way, the policy is to fail.
 func (p *planner) rejections(
 	policies map[int32]dag.ErrorPolicy, route func(topic string) []physical.Target,
 ) []physical.Rejection {
@@ -114,7 +117,9 @@ func (p *planner) rejections(
 	return list
 }
 
-// dropOrFail returns a rejection without a dead letter. For Fail, it tells where that policy is set.
+// dropOrFail returns a rejection without a dead letter. For Fail, it notes where the user can
+// change that policy: at an operator (Overridden), or else at the source. A result without a source
+// lists the responsible ones in FailingSources.
 func (p *planner) dropOrFail(policy dag.Policy, source int, policies map[int32]dag.ErrorPolicy) physical.Rejection {
 	if policy != dag.Fail {
 		return physical.Rejection{Policy: policy}

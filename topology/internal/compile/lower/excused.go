@@ -20,6 +20,9 @@ import (
 
 // overExcusedTable adapts a verb to the changes of a table, and adds the extra deletions. It builds
 // the verb a second time, with all errors excused, for the old rows on which the first one fails.
+//
+// marked tags the extra deletions, so that splitExcused can tell them apart. keepsFormer lets the
+// former result of a row that now fails stay until the checkpoint.
 func overExcusedTable(build dag.Builder, marked, keepsFormer bool) dag.Builder {
 	buildExcused := dag.Configure(build, func(s *dag.StepSetup) { s.Excused, s.General = true, true })
 
@@ -57,7 +60,9 @@ func (p *planner) splitExcused(o *dag.OperatorNode, all *stream) *stream {
 	return take(o.Name+".for.others", "other readers", change.SelectExcused{})
 }
 
-// input returns the stream called from, as the operator that is being planned gets it.
+// input returns the stream called from, as the operator that is being planned gets it. That is the
+// sorted copy if the operator needs it, and has the extra deletions if the operator can ignore
+// them.
 func (p *planner) input(from string) *stream {
 	suffix := ""
 	if slices.Contains(p.sortedInputs, from) && p.graph.Stream(from).Pace.Copied {

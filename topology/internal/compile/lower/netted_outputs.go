@@ -16,6 +16,7 @@ func (p *planner) markNettedOutputs() {
 	for i := range p.plan.Outputs {
 		o := &p.plan.Outputs[i]
 		writesEach := func(k dag.SinkNode) bool { return k.Writes(o.Topic) && !p.netted.Nets(&k) }
+		// No sink writes a dead-letter topic, or the topic of a removed sink (Former).
 		o.Netted = !o.DeadLetter && !o.Former && !slices.ContainsFunc(p.graph.Sinks, writesEach)
 		o.Tombstones = p.netted.HoldOf(p.graph, o.Topic)
 		o.Announces = netting.FeedsPostgres(p.graph, o.Topic)

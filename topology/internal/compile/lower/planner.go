@@ -28,8 +28,9 @@ import (
 //
 // ../doc.go defines "sorted copy".
 
-// NewPlan lays a graph out over subtasks. With 0 groups it chooses their number. For widths,
-// see topology.NewPlanWithWidths.
+// NewPlan lays a graph out over subtasks. groups is the number of key groups, and 0 lets NewPlan
+// choose it. For a topic in widths, the job writes only that many partitions, although the topic
+// has grown. checks is false for a basic plan, which reproduces that of release 3763dbf.
 func NewPlan(
 	graph *dag.Graph, partitions, widths Partitions, subtasks, groups int, checks bool,
 ) (*physical.Plan, error) {
@@ -61,7 +62,8 @@ func NewPlan(
 
 // layOut fills the lists of the plan.
 func (p *planner) layOut() {
-	if p.checks { // the basic plan must still give the revisions of earlier releases
+	// A basic plan must keep the steps of its release, which had no netting.
+	if p.checks {
 		p.netted = netting.Decide(p.graph)
 		p.batched = p.netted.Batched(p.graph, p.plan.Shortcuts())
 		p.keepFormer = netting.KeepFormerRows(p.graph, p.plan.Shortcuts())
@@ -249,6 +251,9 @@ func (s *stream) values() string {
 }
 
 // append adds a step after s and returns the stream of its results.
+//
+// It completes Takes, the description of the step's input that instances compare and checkpoints
+// store.
 func (p *planner) append(s *stream, st physical.Step) *stream {
 	st.Owner = cmp.Or(st.Owner, p.owner)
 	st.Chain, st.Along = s.chain, p.route(s.route)
@@ -291,6 +296,8 @@ func (p *planner) operator(o *dag.OperatorNode) {
 		}
 	}
 	p.combine(o, in, verbValidation)
+	// A verb that computes a result for each row of a table needs a step where a backfill can
+	// enter.
 	perRow := o.Compiled.Async || o.Compiled.Traits.StoresResults
 	if perRow && o.In.Table && (len(o.Edits()) > 0 || o.Compiled.MakesTable && o.Key == nil) {
 		in[0] = p.entrance(o, in[0])
@@ -310,9 +317,11 @@ func (p *planner) operator(o *dag.OperatorNode) {
 	if !o.Compiled.PassesValues {
 		out.partial = ""
 	}
+	// The verb makes its own keys, so its results may belong to other subtasks.
 	if o.Compiled.KeyMeans != "" {
 		out.route = unrouted
 	}
+	// With branches, table: true applies only to the main output, which is selected later.
 	out.shape.Table = out.shape.Table && (len(o.Compiled.Branches) == 0 || o.PassesTable())
 	p.streams[o.Name] = p.results(o, p.splitExcused(o, p.mainOutput(o, out)))
 }
@@ -326,7 +335,9 @@ func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step 
 	if o.Keyed {
 		st.Takes = " by " + dag.KeyPhrase(o.KeyedBy, o.KeyMeans)
 	}
-	if o.Compiled.Traits.LatestWins { // this changes the revision, so no older binary shares the attempt
+	// Instances compare Does. These words keep a binary without that rule from running beside this
+	// one.
+	if o.Compiled.Traits.LatestWins {
 		st.Does += "; the latest row wins"
 	}
 	// A basic plan sends no watermarks for a pipeline that a binary without them can run.
@@ -366,6 +377,8 @@ func (p *planner) inputs(o *dag.OperatorNode) []*stream {
 	var inputs []*stream
 	for i, from := range o.From {
 		s := *p.input(from)
+		// A table may have separate changes for its versions and for its current rows. A filter or
+		// a map passes both on. Any other reader selects one kind.
 		if !o.ForwardsChanges() {
 			s = *p.read(o.Name, from, o.ReadsVersions(verb.Left))
 		}

@@ -30,8 +30,9 @@ func (p *planner) operatorAndCopy(o *dag.OperatorNode) {
 	p.withCopy(o.Name, func() { add(o) }, func() { add(p.graph.SortedCopy(o)) })
 }
 
-// withCopy plans an owner, and its sorted copy if it has one. A step of the copy leaves its failed
-// records to the original only if that fails for the same ones.
+// withCopy plans a source or an operator, and its sorted copy if it has one. A record that fails in
+// both should be reported once, so the copy drops it silently (leftToCopy). From the first step at
+// which the two may fail on different records, the copy reports its own.
 func (p *planner) withCopy(owner string, addOriginal, addCopy func()) {
 	addOriginal()
 	if !p.graph.Stream(owner).Pace.Copied {
@@ -89,6 +90,9 @@ func (p *planner) applyPace() {
 	}
 }
 
+// paceOperatorStep applies the Pace of o to one of its keyed steps. A passive step does not make
+// its sources wait for each other. A verb behind a stage Order needs no setting, because the stage
+// sorts for it.
 func paceOperatorStep(st *physical.Step, o *dag.OperatorNode) {
 	physical.SetPassive(st, o.IgnoresWatermarks())
 

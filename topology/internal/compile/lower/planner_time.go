@@ -29,6 +29,8 @@ func (p *planner) sourceSteps(node *dag.SourceNode) {
 	if node.Decoding != nil {
 		s = p.decodeStep(node, s)
 	}
+	// unchecked is the validation that is still due. The time step takes it over if it parses the
+	// value, and otherwise the table does.
 	if node.HasRawJSON() {
 		unchecked = dag.ValidateAll
 	}
@@ -71,6 +73,8 @@ func withStamps(build dag.Builder, stamps bool) dag.Builder {
 
 // results adds the steps behind the verb of o.
 func (p *planner) results(o *dag.OperatorNode, s *stream) *stream {
+	// A stateless verb such as flat_map can have several results with one origin. They need numbers
+	// if a reader derives IDs from the origin (Numbered), or sorts by it.
 	if !o.Keyed && (o.Compiled.Tables != verb.RowByRow || o.ExpandsTable()) && (o.Numbered || o.NeedsStamps()) {
 		number := func() stamper { return new(numberer).origin }
 		st := stampStep(o.Name+".number", dag.RoleNumber, "number the results of each record", number)

@@ -35,8 +35,13 @@ func (p *planner) paceSteps() {
 			continue
 		}
 
+		// With Merges, the results are correct only while all changes from one record have one due
+		// time.
 		paced.Merges = st.Owner.Kind == dag.OperatorOwner && merged[st.Owner.Name]
 		st.New = dag.Configure(st.New, func(s *dag.StepSetup) { s.Pace = paced })
+		// The front tells how far Kafka has been read. A step needs it to sort a backlog. A step
+		// for which no record can be late, here or downstream (Settles), also follows it besides
+		// the watermark.
 		physical.SetUsesFront(st, paced.TTL > 0 || paced.Settles && physical.NeedsWatermark(st) && p.hasEventTime(st))
 	}
 }
@@ -81,6 +86,7 @@ func (p *planner) paceOf(st *physical.Step, d demand) (pace.Step, demand) {
 	if o != nil && st.Role == dag.RoleSide && st.Timed { // a lookup wants the current rows of its table
 		return pace.Step{}, demand{loads: true}
 	}
+	// Any other step than a verb or its sort has no needs of its own, and passes the demand on.
 	if o == nil || st.Role != dag.RoleVerb && st.Role != dag.RoleOrder {
 		return pace.Step{TTL: d.ttl, Settles: !d.strict}, d
 	}
@@ -96,13 +102,18 @@ func (p *planner) paceOf(st *physical.Step, d demand) (pace.Step, demand) {
 // flexiblePace returns the pace and the demand of a step of o that can take a record of any time.
 func (p *planner) flexiblePace(st *physical.Step, o *dag.OperatorNode, d demand) (pace.Step, demand) {
 	needs := o.Compiled.Traits.Pace
-	if needs.Order == pace.ByLife && d.ttl > 0 { // the intermediate results renew the keys of a later TTL
+	// ByLife allows any order between two expiries of a key, which changes only intermediate
+	// results. Those results keep the keys of a later TTL alive, so then they must follow time.
+	if needs.Order == pace.ByLife && d.ttl > 0 {
 		needs.Order = pace.ByTime
 	}
+	// Without any demand, no later step depends on when this one removes an expired group.
 	retains := d == demand{} && groupsStream(o)
 	d.ttl = pace.Shortest(d.ttl, p.graph.TTLOf(o))
+	// The step's timers make rows final, by its own TTL or by one upstream.
 	finalizes := p.graph.TTLOf(o) > 0 && (o.Compiled.MakesFinal || o.Compiled.MakesTable) ||
 		d.ttl > 0 && o.Lineage.FinalTTL > 0
+	// calm has, for each side, the time after a change in which a row cannot become final.
 	var calm [2]int64
 	for side, streams := range o.InputsBySide() {
 		calm[side] = p.graph.Merged(streams).Calm

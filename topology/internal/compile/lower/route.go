@@ -46,6 +46,9 @@ func newLayout(inputs, outputs []int, subtasks int) (layout, error) {
 }
 
 // spread returns the layout with the given number of key groups.
+//
+// The main route follows as many topics as it can, outputs first. A topic is left out if common
+// would drop below the number of subtasks, because some subtask would then own no key group.
 func spread(groups int, inputs, outputs []int, subtasks int) layout {
 	l := layout{groups: groups, subtasks: subtasks, common: groups}
 	for _, n := range slices.Concat(outputs, inputs) {

@@ -14,6 +14,8 @@ import (
 // ../doc.go defines "stamp".
 
 // operators adds the steps of all operators that run.
+//
+// An operator that only sorts for a sink (sortsEncoded) is planned later, with that sink.
 func (p *planner) operators() {
 	unneeded := p.unneeded()
 	for i := range p.graph.Operators {
@@ -29,7 +31,8 @@ func (p *planner) operators() {
 	}
 }
 
-// bypass adds only the key change of o. Its reader then routes the rows.
+// bypass plans a top that stores nothing, because no two rows of its input table share a key. Only
+// its key change runs, and its reader moves the rows to their subtasks.
 func (p *planner) bypass(o *dag.OperatorNode) {
 	p.owner = o.Owner()
 	out := p.rekey(o.Name, o.Key, p.inputs(o)[0], o.KeyValidation)

@@ -12,9 +12,9 @@ import (
 // shop should still stay together and in order. So the key must choose the partition before it is
 // dropped.
 
-// omitKeyStep returns the step for omit_key. A record keeps the key group of its key, so the records of
-// one key still go to one partition, in order. The step only marks the key, which a compacted topic
-// still needs.
+// omitKeyStep returns the step for omit_key. A record keeps the key group of its key, so the
+// records of one key still go to one partition, in order. The step only marks the record with
+// SpareKeySide. The writer then drops the key, unless the topic is compacted and so requires one.
 func omitKeyStep(name string) physical.Step {
 	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
 		omit := func(_ *record.Batch, r *record.Record) (bool, error) {

@@ -28,25 +28,31 @@ func (p *planner) sinkChanges(k *dag.SinkNode, from string) *stream {
 // old rows, it also writes a row that ends as it began. The topic thus ends as it would with every
 // update, even if it has rows that the state does not know.
 func (p *planner) netByDefault(k *dag.SinkNode, s *stream) *stream {
-	if k.AwaitsMoves { // that step has the plain name, and keeps a row that only moves from being written
+	// sinkChanges has added a step sink.NAME.net for moving rows, so this one needs another name.
+	if k.AwaitsMoves {
 		return p.net(k.Name+".last", k, s)
 	}
 	return p.net(k.Name, k, s)
 }
 
 // isNet reports whether a table changes each row at most once in a checkpoint, and so needs no buffer.
+//
+// That holds behind a running aggregate that emits only at checkpoints, also after filters and
+// maps.
 func (p *planner) isNet(table string) bool {
 	o := p.graph.Operator(table)
 	for o != nil && o.PassesTable() {
 		o = p.graph.Operator(o.From[0])
 	}
-	if o == nil || o.Compiled.Time == verb.InOrderWithExpiry { // a key that starts again emits its former row
+	// With a TTL, a key that expires and starts again emits its former row too.
+	if o == nil || o.Compiled.Time == verb.InOrderWithExpiry {
 		return false
 	}
 	return o.Compiled.EmitsAtBarriers && o.Compiled.Traits.Results == verb.RunningRows
 }
 
-// net adds the step for net changes, or for dag.SinkNode.AwaitsMoves.
+// net adds the step that holds changes until the checkpoint. With AwaitsMoves, the step for a table
+// holds only the deletions of rows that move within a top; see dag/moves.go.
 func (p *planner) net(name string, k *dag.SinkNode, s *stream) *stream {
 	newStep, does := netchange.New, "hold the last change of each key until the checkpoint"
 	if k.AwaitsMoves && s.shape.Table {

@@ -26,7 +26,7 @@ import (
 // An edit may remove the sink while records wait. Their topic then stays in the plan as a former
 // output, which gets only those records.
 
-// sortsEncoded reports whether sortedSink plans o.
+// sortsEncoded reports whether o only sorts finished records for a sink.
 func sortsEncoded(o *dag.OperatorNode) bool { return o.Order != nil && o.Order.State.Encoded != "" }
 
 // sortedSink plans a sink together with the operator that sorts for it. The records are encoded before they wait.
@@ -73,6 +73,7 @@ func newUnwrapper(ctx dag.OperatorContext) (dag.Operator, error) {
 
 // wrapStep returns one step that does the work of all stateless steps of k.
 func (p *planner) wrapStep(name string, k *dag.SinkNode) physical.Step {
+	// Plan the sink's usual encoding steps in a scratch plan, to take their functions from there.
 	in, apart := k.Inputs[0], planner{graph: p.graph, plan: new(physical.Plan)}
 	apart.encode(k.Name, k, in, &stream{route: unrouted})
 
@@ -111,7 +112,8 @@ func functionsOf(steps []physical.Step, ctx dag.OperatorContext) (list []step.Fu
 	return list, nil
 }
 
-// wrapper replaces each value by the result of stage.AppendEncoded.
+// wrapper encodes a record for its topic, and packs the result into the value. The outer record
+// keeps its key and its time, by which it is routed and sorted.
 type wrapper struct {
 	sink       *encode.Sink
 	attributes step.Func

@@ -68,7 +68,8 @@ func (p *planner) routedSink(k *dag.SinkNode) {
 	}
 }
 
-// chooseTopic adds the step that evaluates topic_from. It needs the old rows of a table.
+// chooseTopic adds the step that evaluates topic_from. For a table, the step gets whole changes: if
+// a row moves from orders-de to orders-fr, only the old row tells which topic needs a tombstone.
 func (p *planner) chooseTopic(k *dag.SinkNode, from string, in *dag.SinkInput, shared topicroute.Options) *stream {
 	name := inputName(k, from)
 
@@ -84,6 +85,8 @@ func (p *planner) chooseTopic(k *dag.SinkNode, from string, in *dag.SinkInput, s
 		return topicroute.New(o), nil
 	}
 	does := "topic " + shared.Route.String()
+	// Instances compare their plans without the steps for the topics of a pattern. So this step
+	// must describe the encoding.
 	if k.CSV != nil {
 		does += fmt.Sprintf(", as %v %v", k.CSV, k.CSV.Columns) // a revision has no steps for the topics of a pattern
 	}

@@ -25,6 +25,8 @@ func (p *planner) decodeStep(node *dag.SourceNode, s *stream) *stream {
 		}
 
 		o.Scans = ctx.Scans
+		// The stored rows have their Kafka keys, so the source must go on using those despite its
+		// primary_key.
 		if slices.Contains(forms.KafkaKeys, node.Name+stepname.Rows) {
 			o.KeepKafkaKeys()
 		}
@@ -72,10 +74,13 @@ func (p *planner) sourcesOf(node *dag.SourceNode) (list []physical.Source) {
 	source.Filled = node.Fill != nil
 	source.DatesDeletes = node.DatesDeletes()
 	source.Writers = p.graph.SourcesWriting(node.Topic)
+	// A TTL downstream needs a watermark. Without event time, it is estimated from Kafka
+	// timestamps.
 	if node.Time == nil && p.checks && node.Demand.Expiry {
 		source.Time = dag.EstimatedTiming()
 	}
 	topics := node.Matching(p.partitions.Topics())
+	// The source names one topic, or its pattern has no match.
 	if len(topics) == 0 {
 		source.Owner = p.layout.owners(p.partitions[node.Topic])
 		return []physical.Source{source}

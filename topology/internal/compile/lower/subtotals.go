@@ -17,7 +17,8 @@ import (
 //
 // ../doc.go defines "shortcut".
 
-// withSubtotals returns the builder of an UNNEST that has s, given its plain builder.
+// withSubtotals returns the builder of an UNNEST that adds up rows before it copies them. It falls
+// back to the plain builder, build, if the UNNEST or the window's combiner does not support that.
 func (p *planner) withSubtotals(s *dag.Subtotals, build dag.Builder) dag.Builder {
 	window := p.graph.Operator(s.Window)
 	newCombiner := p.combiner(window, dag.ValidateNone)
@@ -38,7 +39,8 @@ func (p *planner) withSubtotals(s *dag.Subtotals, build dag.Builder) dag.Builder
 	}
 }
 
-// withoutNumbers returns the builder of the step that numbers the results of such an UNNEST.
+// withoutNumbers turns off the step that numbers the copies of each row, in a run with aligned
+// checkpoints. build is the usual builder of that step.
 func withoutNumbers(build dag.Builder) dag.Builder {
 	return func(ctx dag.OperatorContext) (dag.Operator, error) {
 		if ctx.Aligned {

@@ -16,7 +16,9 @@ import (
 func (p *planner) setUp(build dag.Builder, v dag.Validation, in *format.Shape) dag.Builder {
 	rules := p.plan.KeyRules()
 	var objects, tables []bool
-	if in.Made[dag.WholeValue] == "" { // values that an operator made still carry the index of their source
+	// A source with declared fields must deliver JSON objects. That does not apply once an operator
+	// has replaced the whole value, although the record still names its source.
+	if in.Made[dag.WholeValue] == "" {
 		for _, s := range p.nodes {
 			objects = append(objects, len(s.Shape.Fields.Columns) > 0)
 			tables = append(tables, s.Rows != nil)
@@ -45,6 +47,7 @@ func (p *planner) sinkStream(k *dag.SinkNode, from string, key *dag.KeyChange) *
 	if key != nil {
 		return p.rekey(name, key, s, v)
 	}
+	// A basic plan, which is that of release 3763dbf, has no step that only validates.
 	if v == dag.ValidateNone || !p.checks {
 		return s
 	}

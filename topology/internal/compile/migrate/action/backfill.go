@@ -46,13 +46,15 @@ const (
 	TableWindow
 )
 
-// InheritKeys adds the keys of a stored table to the scan of this one, which writes a tombstone for
-// each key without a row. A step has one such action for each topic.
+// InheritKeys removes stale rows from a topic that another table has written before the edit. The
+// scan of the step's table also visits the keys of the stored table Name, and writes a tombstone
+// for each key without a row. A step has one such action for each topic.
 type InheritKeys struct {
 	Name, Topic string
 	// FormerSink has written the topic, and Sink writes it now.
 	FormerSink, Sink string
-	// Keys translates the keys of the table, and Retired those that it lists as retired.
+	// Keys translates the keys of the stored table. Retired translates the keys that an unfinished
+	// backfill was about to delete from the topic.
 	Keys, Retired sinkkeys.Translation
 }
 
@@ -70,7 +72,8 @@ type KeepFinalRows struct {
 	Columns *keyed.Reshaping
 	// Unfinished is true if an earlier backfill may not have given a key its other rows yet.
 	Unfinished bool
-	// Strict refuses a final change that waits. Aged is true if the clock changes.
+	// Strict fails the restore if a change that makes a row final is still waiting. Aged makes the
+	// saved rows count as older than all new ones, because the edit changes where times come from.
 	Strict, Aged bool
 }
 
@@ -85,7 +88,8 @@ type FinalCarrier interface {
 // KeepPlaces saves the order in which the rows that share a key have changed, so that the same row
 // wins after a backfill.
 type KeepPlaces struct {
-	// Aged is true if the clock changes.
+	// Aged makes the stored rows count as older than all new ones, because the edit changes where
+	// times come from.
 	Aged bool
 }
 
@@ -110,7 +114,8 @@ type Rejoiner interface {
 	WakeUnmatched(e verb.Entry, timers keyed.TimerWriter) error
 }
 
-// KeepHeldRecords lets a computed lookup keep the records of its stream under their keys.
+// KeepHeldRecords saves the stream records that wait in a lookup, while a backfill replaces its
+// table.
 type KeepHeldRecords struct{}
 
 func (KeepHeldRecords) effects() effects { return none }
