@@ -22,16 +22,18 @@ type Continue struct{ KeyForm int }
 
 func (Continue) effects() effects { return none }
 
-// Regroup moves the entries if the number of key groups changes. Tables are those of the new step.
+// Regroup moves the entries if the number of key groups changes. Tables describes the named parts
+// of the new step's state, and how to find the key group of their entries.
 type Regroup struct{ Tables []verb.TableSpec }
 
 func (Regroup) effects() effects { return none }
 
 // Migrate passes each entry through a migration.
 type Migrate struct {
-	// Start is verb.Comparison.Migrate.
+	// Start returns a new migration. stored is when the state was stored.
 	Start func(stored, now time.Time) verb.Migration
-	// OnlyForm is true for an unchanged aggregate that an earlier release has stored.
+	// OnlyForm is true if the migration only upgrades the layout in which an earlier release has
+	// stored an unchanged aggregate.
 	OnlyForm bool
 }
 
@@ -84,8 +86,8 @@ type CopyEntries struct{}
 
 func (CopyEntries) effects() effects { return rewrites }
 
-// KeepBorrowing lets the stored table Step go on reading its rows from the lists of its top. Any
-// other borrowed table gets a copy of them.
+// KeepBorrowing concerns a borrowed table, which reads its rows from the state of the top before
+// it. The stored table Step goes on that way. Without this action, it gets a copy of the rows.
 type KeepBorrowing struct{ Step string }
 
 func (KeepBorrowing) effects() effects { return none }
@@ -95,7 +97,8 @@ type OutliveTop struct{}
 
 func (OutliveTop) effects() effects { return none }
 
-// AddListTimers gives the lists that a top has stored as Was the timers that Is needs.
+// AddListTimers adds the timers that a top needs after the edit to its stored lists of ranked rows.
+// Was and Is describe the stored and the new state of the top.
 type AddListTimers struct{ Was, Is inspect.RowRanker }
 
 func (AddListTimers) effects() effects { return rewrites }
@@ -105,7 +108,7 @@ type WakeKeys struct{ Table, Tag string }
 
 func (WakeKeys) effects() effects { return rewrites }
 
-// RevisePairs makes a join form its pairs again from the rows that it has stored.
+// RevisePairs makes a join match its stored left and right rows again, as after an edit of WHERE.
 type RevisePairs struct{ Join Reviser }
 
 func (RevisePairs) effects() effects { return none }
@@ -115,7 +118,7 @@ func (RevisePairs) effects() effects { return none }
 type Reviser interface {
 	// Recomputable reports whether a backfill could compute the join instead.
 	Recomputable() bool
-	// Revisable reports whether those rows suffice.
+	// Revisable reports whether the stored rows suffice to form the pairs again.
 	Revisable() bool
 	// RewindRecords returns the migration that prepares the stored queue.
 	RewindRecords() verb.Migration

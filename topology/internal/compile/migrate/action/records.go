@@ -16,8 +16,9 @@ import (
 //
 // ../../doc.go defines "in-flight record", "lookup" and "sorted copy".
 
-// RefuseInFlight leaves the in-flight records of a computed reader without a destination, because
-// the scan may not cover them.
+// RefuseInFlight is for a reader that a backfill computes. The in-flight records of such a reader
+// are normally dropped, because the scanned table already includes those changes. With this action,
+// the table may lack them, so the restore treats them as records without a destination.
 type RefuseInFlight struct{}
 
 func (RefuseInFlight) effects() effects { return none }
@@ -35,9 +36,11 @@ type Reenter struct {
 	Columns [2]*keyed.Reshaping
 	// Obstacle, if set, is the reason why no record of the stream can continue.
 	Obstacle string
-	// Scattered is true if the stream was routed by the lookup key. Only offsets then tell its order.
+	// Scattered is true if the stream was routed by the lookup key. Records with the same key of
+	// their own may then wait under different lookup keys, so only their offsets tell their order.
 	Scattered bool
-	// WithTable is false if a scan replaces the rows of the table.
+	// WithTable is true if the lookup's copy of the table enters again too. It is false if a
+	// backfill provides those rows.
 	WithTable bool
 }
 
@@ -51,7 +54,8 @@ type Forward struct {
 	Step, Topic string
 	// Upserts is true if the stored script has declared a primary key for the topic.
 	Upserts bool
-	// LosesSink is true if the second change of the step warns that the topic has no sink any more.
+	// LosesSink is true if Changes[1] of the step's transition warns that the topic has no sink any
+	// more.
 	LosesSink bool
 	// Former is the result of ToFormerTopic, or nil.
 	Former *FormerRows
@@ -70,9 +74,9 @@ type FormerRows struct {
 	Step, Topic string
 	// Upserts is true if the stored script has declared a primary key for the topic.
 	Upserts bool
-	// Later, unless it is nil, visits the upserts that the topic has got since the state was stored,
-	// in their order. Each replaces the rows of its key whose timestamps are at most upTo. No row has
-	// one below oldest.
+	// Later, unless it is nil, visits the upserts that the topic has got since the state was
+	// stored, in their order. Each upsert replaces the waiting rows of its key whose timestamps are
+	// at most upTo. oldest is the lowest timestamp of any waiting row.
 	Later func(oldest int64, visit func(r *record.Record, upTo int64) error) error
 	// Replaced counts the rows that Forward has left out because of those upserts.
 	Replaced int
@@ -90,5 +94,5 @@ func (f *FormerRows) Count(walk func(step string, visit func(verb.Entry) error) 
 	return n, err
 }
 
-// Discard gives the rows up.
+// Discard removes the action Forward from its list, so the rows are never written.
 func (f *FormerRows) Discard() { *f.owner = f.owner.Without(new(Forward)) }

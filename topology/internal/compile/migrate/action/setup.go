@@ -14,7 +14,8 @@ import "github.com/weirstream/weir/internal/formats/cutoff"
 type ResumeClocks struct {
 	// Sources are those whose records have reached the stored state.
 	Sources []string
-	// FromKafkaTime are those whose event time, if it is new, continues from their Kafka timestamps.
+	// FromKafkaTime is a subset of Sources. If such a source gains event time, its clock continues
+	// from the Kafka timestamps that the step has stored.
 	FromKafkaTime []string
 }
 
@@ -25,7 +26,9 @@ type ResetClocks struct{ Sources []string }
 
 func (ResetClocks) effects() effects { return none }
 
-// KeepCutoff keeps the stored cutoff of an operator whose first windows are incomplete.
+// KeepCutoff keeps the stored cutoff of an operator: the span of time for which its input is
+// complete. If the job began to read at 9:20, the window from 9:00 stays incomplete after a
+// restart.
 type KeepCutoff struct{ Cutoff *cutoff.Cutoff }
 
 func (KeepCutoff) effects() effects { return none }
@@ -40,7 +43,8 @@ type KeepShortcut struct{ ID string }
 
 func (KeepShortcut) effects() effects { return none }
 
-// RememberNulls makes later checkpoints list the unread Columns that stored rows lack.
+// RememberNulls makes later checkpoints list the unread Columns that stored rows lack. A later edit
+// that reads one of them then needs --accept-nulls.
 type RememberNulls struct{ Columns []string }
 
 func (RememberNulls) effects() effects { return none }

@@ -12,7 +12,7 @@ import "github.com/weirstream/weir/topology/internal/runtime/keyed"
 //
 // ../../doc.go defines "backlog", "stage" and "blueprint".
 
-// WaitingRecords takes the records of a blueprint.Backlog through an edit.
+// WaitingRecords describes what an edit does to the records in the queue of one stored step.
 type WaitingRecords struct {
 	// Step is the stored step that has them.
 	Step string
@@ -20,7 +20,8 @@ type WaitingRecords struct {
 	Obstacle string
 	// OnlyCarried limits the obstacle to the records that an earlier edit has carried.
 	OnlyCarried bool
-	// Columns is nil if the values stay as they are. Changes is that of the Backlog.
+	// Columns is nil if the values stay as they are. Changes is true if each record is a change of
+	// a table, with an old and a new row.
 	Columns *keyed.Reshaping
 	Changes bool
 	// Moves is true if the records need a new queue, because the restore drops theirs.
@@ -34,7 +35,8 @@ type WaitingRecords struct {
 	Precede      bool
 	// RefusesMarked is true if no record with such a mark can continue.
 	RefusesMarked bool
-	// Edited has the stored accumulators that get another call. A marked record may lack its argument.
+	// Edited has the stored accumulators whose call changes, as from sum(a) to sum(b). A marked
+	// record may lack the new argument, so it continues only if all of these skip it.
 	Edited []int
 }
 

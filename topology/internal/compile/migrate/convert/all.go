@@ -24,7 +24,7 @@ import (
 // groups and keys. Two walks may be open at a time.
 type Walk = func(step string, visit func(verb.Entry) error) error
 
-// All emits all entries with which the operator of t starts. c is a new Converter of t.
+// All emits all entries with which the operator of t starts. c must be an unused Converter of t.
 func All(t *decision.Transition, c *Converter, walk Walk, emit func(verb.Entry) error) error {
 	if err := refuseUnsentRows(t, walk); err != nil {
 		return err
@@ -72,6 +72,7 @@ func convertOwn(t *decision.Transition, c *Converter, walk Walk, emit func(verb.
 	}
 
 	return walk(t.Source(), func(e verb.Entry) error {
+		// The key has a final row. Without this entry, the backfill writes no tombstone for it.
 		if spared.has(e.Key) {
 			return nil
 		}
@@ -94,8 +95,11 @@ func addEntries(a action.Action, step string, c *Converter, walk Walk, emit func
 	return nil
 }
 
-// translator returns the function that turns a key of the former table into the key to scan, or
-// into nil. A retired key is one that an unfinished backfill was about to delete from a topic.
+// translator returns the function that turns a key of a sink's former table into a key for the scan
+// of its new table. That function returns nil for a key to leave out.
+//
+// The former table may also list retired keys, which an unfinished backfill was about to delete
+// from the topic of one sink. Only those of f.FormerSink concern this topic.
 func translator(f action.InheritKeys) func(key []byte) []byte {
 	ordinary, retired := f.Keys.Start(f.Sink), f.Retired.Start(f.Sink)
 	return func(listed []byte) []byte {

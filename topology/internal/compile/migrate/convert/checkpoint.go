@@ -71,7 +71,8 @@ func copiesBorrowed(t *decision.Transition, step string) bool {
 	return plan != nil && step != action.Get[action.KeepBorrowing](t.Actions).Step && borrowed.IsTable(plan, step)
 }
 
-// asCompared returns a Walk over the steps of t.Checkpoint.Plan. files has those of the checkpoint.
+// asCompared returns a Walk over the stored steps as the comparison has seen them, including the
+// three cases above. files visits the entries that the checkpoint really has.
 func asCompared(t *decision.Transition, c *Converter, files Walk) Walk {
 	plan, conversion := t.Checkpoint.Plan, t.Checkpoint.Conversion
 	walk := withOmitted(t.Checkpoint.Omitted, c, files)
@@ -86,6 +87,7 @@ func asCompared(t *decision.Transition, c *Converter, files Walk) Walk {
 			if inspect.RanksSeveral(plan, step) {
 				return lent(visit)
 			}
+			// The table of a top-1 may have stored rows of its own besides the borrowed ones.
 			entries = stage.WithOwnRows(lent, entries)
 		} else if top := action.Get[action.AddListTimers](t.Actions); top.Is != nil {
 			entries = top.Is.WithTimers(top.Was, entries, c.from, c.taken)

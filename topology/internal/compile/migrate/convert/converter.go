@@ -57,6 +57,8 @@ func New(t *decision.Transition, from, to int, stored, now time.Time) *Converter
 		maps.Copy(c.shared, c.migration.Initial)
 	}
 	c.migration = withWaitingRecords(t.Waiting(), c.migration)
+	// Queued records need new sort keys if their source gets another clock ("carried"), or with the
+	// action Resort. The queue is then rebuilt even if the key groups stay the same.
 	carries := t.Waiting().IsCarried() || slices.ContainsFunc(t.Inherited(), (*action.WaitingRecords).IsCarried)
 	if resort := action.Get[action.Resort](t.Actions).Keys; carries || resort != nil {
 		c.regroupers[keyed.QueueTable().Name] = keyed.Requeuing{Carries: carries, Resort: resort}.Regrouper(to)
@@ -91,7 +93,14 @@ func (c *Converter) convert(e verb.Entry, emit func(verb.Entry) error) error {
 	return migration.Apply(c.migration, e, func(e verb.Entry) error { return c.regroup(e, emit) })
 }
 
-// regroup emits a migrated entry for the new key groups.
+// regroup emits a migrated entry for the new key groups. Most entries belong to one record key, and
+// move to the group of that key. There are two other kinds.
+//
+// An entry with verb.MixedKeys has data of many keys, as in a queue. A Regrouper splits it.
+//
+// An entry with verb.GroupKey belongs to its whole group, as a clock does. From 128 groups to 256,
+// the entry of group 3 is copied to the groups 3 and 131. If the new number is no multiple of the
+// old one, the values of all groups are merged, and Finish gives the result to each group.
 func (c *Converter) regroup(e verb.Entry, emit func(verb.Entry) error) error {
 	if regrouper := c.regroupers[e.Table]; regrouper != nil {
 		return regrouper.Add(e, emit)
@@ -160,8 +169,8 @@ func (c *Converter) repeat(e verb.Entry, stride int, emit func(verb.Entry) error
 	return nil
 }
 
-// mergeIntoQueue returns emit for the entries of a further queue. One Regrouper merges its items
-// with the timers and the records that the step has of its own.
+// mergeIntoQueue returns a function that takes further entries for the step's queue, such as new
+// timers. It merges them with the step's own timers and records before they reach emit.
 func (c *Converter) mergeIntoQueue(emit func(verb.Entry) error) func(verb.Entry) error {
 	if table := keyed.QueueTable(); c.regroupers[table.Name] == nil {
 		c.regroupers[table.Name] = table.Regroup(c.to)

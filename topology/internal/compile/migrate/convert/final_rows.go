@@ -32,8 +32,13 @@ func digestOf(key []byte) (digest [16]byte) {
 
 func (s keySet) has(key []byte) bool { return len(s) > 0 && s[digestOf(key)] }
 
-// keepFinalRows emits the final rows for the step or for its results. It returns the keys that must
-// get no tombstones. f may be nil.
+// keepFinalRows emits the final rows for the operator or for its table. It returns the keys that
+// must get no tombstones. f may be nil.
+//
+// A final row is Alone if its key has no other row that can still change. Such a row only has to
+// stay in the sink, so it is not emitted. During an unfinished backfill, the other rows may be yet
+// to come, so Alone proves nothing. If f.Columns is nil, no row fits the new columns, and none is
+// emitted.
 func keepFinalRows(f *action.KeepFinalRows, c *Converter, walk Walk, emit func(verb.Entry) error) (keySet, error) {
 	spared := keySet{}
 	if f == nil {
@@ -63,12 +68,14 @@ func keepFinalRows(f *action.KeepFinalRows, c *Converter, walk Walk, emit func(v
 		return spared, err
 	}
 
+	// A message that makes a row final (stage.Forget) may also wait in the queue of the table.
 	return spared, walk(f.Results, func(e verb.Entry) error {
 		return spareWaiting(f, e, spared, func(r *record.Record) bool { return r.Side == stage.Forget })
 	})
 }
 
-// spareWaiting adds the keys whose final changes wait in a stored entry to spared.
+// spareWaiting adds the keys whose final changes wait in a stored entry to spared. With f.Strict,
+// such a change fails the restore, because the backfill would drop it.
 func spareWaiting(f *action.KeepFinalRows, e verb.Entry, spared keySet, isFinal func(*record.Record) bool) error {
 	waits := false
 	err := keyed.Pending(e, func(_ int64, r *record.Record) {

@@ -13,7 +13,8 @@ import (
 //
 // ../../doc.go defines "backfill".
 
-// keepPlaces emits the places of the rows of a stored step.
+// keepPlaces emits the places of the rows of a stored step. With k.Aged, the edit changes the
+// clock, so each place is made older than all new ones.
 func keepPlaces(k *action.KeepPlaces, step string, c *Converter, walk Walk, emit func(verb.Entry) error) error {
 	outdated, err := outdatedPlaces(step, walk)
 	if err != nil {
@@ -36,8 +37,9 @@ func keepPlaces(k *action.KeepPlaces, step string, c *Converter, walk Walk, emit
 	return saver.Finish()
 }
 
-// outdatedPlaces returns the places of the rows whose changes wait in a stored step. The backfill
-// drops those changes, so the rows go by the dates in their table.
+// outdatedPlaces returns the names of the rows for which a change waits in a stored step. Their
+// stored places are from before that change, which the backfill drops. Such a row is instead
+// ordered by the time that its table has stored with it.
 func outdatedPlaces(step string, walk Walk) (keySet, error) {
 	outdated := keySet{}
 	err := walk(step, func(e verb.Entry) error {

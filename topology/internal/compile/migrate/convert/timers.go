@@ -26,7 +26,7 @@ func wakeKeys(k action.WakeKeys, step string, c *Converter, walk Walk, emit func
 	return timers.Finish()
 }
 
-// wakeToRevise adds the timers of a revision to the queue of a stored join.
+// wakeToRevise adds the timers that make a stored join match its rows again.
 func wakeToRevise(a action.RevisePairs, step string, c *Converter, walk Walk, emit func(verb.Entry) error) error {
 	timers := keyed.NewTimerWriter(c.to, c.mergeIntoQueue(emit))
 	if err := walk(step, func(e verb.Entry) error { return a.Join.WakeToRevise(e, timers) }); err != nil {
@@ -35,8 +35,9 @@ func wakeToRevise(a action.RevisePairs, step string, c *Converter, walk Walk, em
 	return timers.Finish()
 }
 
-// keepStream emits the timers of a stored join. It fails if a record of the stream waits in the
-// join, because the restore drops the queue.
+// keepStream is for a join that keeps the rows of its stream while a backfill replaces its table.
+// It emits timers for the results of rows without a match, which no scanned row would trigger. It
+// fails if a record of the stream waits in the join, because the restore drops the queue.
 func keepStream(k *action.KeepStream, step string, c *Converter, walk Walk, emit func(verb.Entry) error) error {
 	timers := keyed.NewTimerWriter(c.to, emit)
 	err := walk(step, func(e verb.Entry) error {

@@ -34,6 +34,10 @@ func rewriterOf(w *action.WaitingRecords) keyed.Rewrite {
 
 // rewrite returns the value of r with the new columns. It also updates the header that names the
 // accumulators which must skip r.
+//
+// r has that header if it has already waited through an edit that added an accumulator. It may then
+// lack the argument of a call that this edit changes (w.Edited), so it is refused unless those
+// accumulators skip it. With w.Precede, every record gets the header.
 func rewrite(w *action.WaitingRecords, r *record.Record) ([]byte, error) {
 	if w.Accumulators != nil || w.RefusesMarked {
 		skipped := accumulate.CutSkipped(r)
@@ -72,6 +76,8 @@ func convertWaiting(w *action.WaitingRecords, c *Converter, walk Walk, emit func
 	return queue.Finish(merge)
 }
 
+// refuseEntry returns an error if e has a waiting record. Timers, for which r is nil, do not count.
+// With w.OnlyCarried, only the records from before an earlier change of the clock count.
 func refuseEntry(w *action.WaitingRecords, e verb.Entry) error {
 	waits := false
 	err := keyed.Pending(e, func(_ int64, r *record.Record) {

@@ -23,7 +23,8 @@ type Checkpoint struct {
 	Omitted    OmittedTables
 }
 
-// OmittedTable is a table that a checkpoint has only through its operator.
+// OmittedTable is a table that the old pipeline did not store, and whose rows the restore makes
+// from the state of its operator.
 type OmittedTable struct {
 	// Owner is the transition of that operator. State and Results describe it after the edit.
 	Owner   Transition
@@ -34,7 +35,8 @@ type OmittedTable struct {
 // OmittedTables has such tables by their names in the stored plan.
 type OmittedTables map[string]*OmittedTable
 
-// AsCompared returns a stored plan with the steps that the transitions name.
+// AsCompared returns the stored plan whose steps the transitions name. That is before itself,
+// unless the comparison has replaced or added steps. All transitions have the same adapted plan.
 func (l List) AsCompared(before *blueprint.Blueprint) *blueprint.Blueprint {
 	for _, t := range l {
 		if t.Checkpoint.Conversion.ReplacesSteps() || len(t.Checkpoint.Omitted) > 0 {

@@ -17,7 +17,8 @@ import (
 
 // Comparison has two plans, and the decisions so far. It passes from phase to phase.
 type Comparison struct {
-	// Before is the stored plan. It has the words of Now wherever both mean the same.
+	// Before is the stored plan. It has the spelling of Now wherever both mean the same, such as
+	// value.shop for shop.
 	Before, Now *blueprint.Blueprint
 	// Stored differs from Before in one way: an accumulator whose input column was renamed still has
 	// its stored argument, such as p, where Before has the new one, such as price.

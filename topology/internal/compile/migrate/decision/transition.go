@@ -18,7 +18,10 @@ import (
 
 // Transition is what becomes of one step. Each phase of a comparison adds to it or replaces it.
 type Transition struct {
-	// These fields are public; see migrate.Transition. Changes[0] is about the step as a whole.
+	// migrate.Transition publishes these fields. Changes[0] is about the step as a whole. Empty is
+	// true if no stored state continues, and KeyChanged if the key is the reason. For a table that
+	// starts empty, Resuming names the sources and operators before it that continue. Remedy tells
+	// the user how to avoid the losses.
 	From, To          string
 	Changes           []Change
 	Migration         func() *aggregate.Migration
@@ -39,13 +42,14 @@ type Transition struct {
 type History struct {
 	// Broken lists the rules that the edit breaks, even if a later phase has avoided the loss.
 	Broken []Rule
-	// Remarked is true if the reason of a step that continues tells more than that.
+	// Remarked is true if the reason says more than "its state is restored", as after a rename.
 	Remarked bool
 	// GivenUp is true after Transition.GiveUp.
 	GivenUp bool
-	// ApartFromPairs is the transition that a join would have if it had not skipped pairs, or that a
-	// broadcast lookup would have without its unfinished backfill. It is nil unless that is the only
-	// obstacle. Package recompute can fall back on it.
+	// ApartFromPairs is the transition from before GiveUp, for a step that has passed all rules but
+	// one. Either a shortcut of a join no longer fits, as when the join has skipped pairs of rows
+	// that are now needed, or the backfill of a broadcast lookup is unfinished. It is nil
+	// otherwise. Package recompute can fall back on it.
 	ApartFromPairs *Transition
 }
 
@@ -108,7 +112,8 @@ func (t *Transition) Inherited() (all []*action.WaitingRecords) {
 	return all
 }
 
-// Source returns the stored step whose entries t converts.
+// Source returns the stored step whose entries t converts. That is From, unless the step has shared
+// the state of an equal step.
 func (t *Transition) Source() string {
 	return cmp.Or(action.Get[action.ReadFrom](t.Actions).Step, t.From)
 }

@@ -30,14 +30,15 @@ func (p Pair) SameRecords() bool {
 	return is.Continues(was) || p.SameSteps()
 }
 
-// SameValue reports whether an expression of each operator is known to give the same values.
+// SameValue reports whether an expression of each operator is known to give the same values. An
+// empty text is the missing argument of a call such as count().
 func (p Pair) SameValue(was, is string) bool {
 	stored := provenance.Value(p.Before, p.Was.From, p.Argument(p.Was, was))
 	return was == "" && is == "" || provenance.Value(p.Now, p.Is.From, p.Argument(p.Is, is)).Continues(stored)
 }
 
-// Argument returns the tree of an accumulator of o. A stored one may have the spelling of the new
-// step.
+// Argument returns the expression tree for text, the argument of an accumulator of o. It also
+// searches the new step, because package match may have given a stored argument the new spelling.
 func (p Pair) Argument(o *blueprint.OperatorBlueprint, text string) steps.Tree {
 	parts := slices.Concat(o.Step.Parts, p.Is.Step.Parts)
 	if i := slices.IndexFunc(parts, func(v steps.Value) bool { return v.Text == text }); i >= 0 {
@@ -81,8 +82,11 @@ func RenamedResults(before, now *blueprint.Blueprint, was, is *blueprint.Operato
 }
 
 // SameResults reports whether each column of a stage Rows is either new, or the result of an
-// accumulator that continues with the same call. A successor counts too, because its readers have
-// changed only in its name.
+// accumulator that continues with the same call. A changed call counts too if package match has
+// named it as the Successor, which requires that its result is read in the same way.
+//
+// The columns must correspond to the accumulators one to one. A formula such as sum(a) / count()
+// gives false, because it may have changed although its accumulators have not.
 func SameResults(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) bool {
 	p, ok := resultOwners(before, now, was, is)
 	if !ok {
@@ -104,8 +108,9 @@ func SameResults(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBl
 	return true
 }
 
-// A top with the last row of each key emits a stored row again only for an edit. With top.latest or
-// a TTL, it accepts the edits of the aggregate that it has replaced.
+// The next two functions concern a top that keeps only the last row of each key, with top.latest or
+// a TTL. Earlier releases ran those queries as aggregates, so the top must accept the same edits,
+// such as a renamed column. inspect.EditsAsAggregate recognizes it.
 
 // ReadsLastRows reports whether the only input of the step is the table of such a top.
 func (p Pair) ReadsLastRows() bool {
@@ -114,7 +119,8 @@ func (p Pair) ReadsLastRows() bool {
 }
 
 // renamedRanked returns the stored name of each column that the map before such a top has renamed.
-// was and is may also be the table of the top.
+// was and is may also be the table of the top. A column counts as renamed if its name is gone, and
+// a column with a new name has the same values.
 func renamedRanked(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) map[string]string {
 	was, is = before.Operator(stepname.Owner(was.Name)), now.Operator(stepname.Owner(is.Name))
 	if !inspect.EditsAsAggregate(was) || !inspect.EditsAsAggregate(is) || len(was.From) != 1 || len(is.From) != 1 {

@@ -17,7 +17,8 @@ import (
 // ../../doc.go defines "backfill" and "top".
 
 // StaysOnKafkaTime reports whether the step gets Kafka timestamps in both pipelines, so that its
-// clock does not jump when it stops sorting.
+// clock does not jump when it stops sorting. A source with an Extraction.Program takes its times
+// from an expression instead. An unknown stored clock gives false.
 func (p Pair) StaysOnKafkaTime() bool {
 	g := blueprint.GraphOf(p.Now)
 	hadOther := func(source string) bool {
@@ -34,7 +35,8 @@ func (p Pair) StaysOnKafkaTime() bool {
 }
 
 // JumpsToKafkaTime reports whether Kafka timestamps replace the times of a source that had event
-// time.
+// time. It assumes that the source had event time, and does not check that. Nothing jumps if that
+// event time was the Kafka timestamp itself.
 func JumpsToKafkaTime(before, now *blueprint.Blueprint, source string) bool {
 	g := blueprint.GraphOf(now)
 	if g == nil || blueprint.SortsByKafkaTime(before, source) {
@@ -44,7 +46,8 @@ func JumpsToKafkaTime(before, now *blueprint.Blueprint, source string) bool {
 	return s != nil && !s.Time.IsEventTime()
 }
 
-// ChangedTimeForm returns a time of a step that its source now reads in another form, or "".
+// ChangedTimeForm returns a time field on whose text the state of a step depends, and whose
+// declared type has changed, as from three digits to six. The result is SOURCE.FIELD, or "".
 func ChangedTimeForm(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) string {
 	for _, field := range slices.Concat(was.Times, is.Times) {
 		source := stepname.Owner(field)
@@ -55,8 +58,8 @@ func ChangedTimeForm(before, now *blueprint.Blueprint, was, is *blueprint.Operat
 	return ""
 }
 
-// EndsTTL reports whether the edit removes the TTL of an aggregate or a top that can continue
-// without.
+// EndsTTL reports whether the edit removes the TTL of an aggregate or a top whose state can provide
+// the current row of each key.
 func (p Pair) EndsTTL() bool {
 	return inspect.HasTTL(p.Now, p.Was) && inspect.RowHolderOf(p.Now, p.Is) != nil && !inspect.KeysExpire(p.Is)
 }

@@ -31,7 +31,9 @@ func NewColumnPaths(whole *Paths) *ColumnPaths {
 const NoColumn = ""
 
 // SameWhereRead reports whether each column that the step current reads from the rows of the step
-// stored is either computed as before, or added by reshapings, which may be nil.
+// stored is either computed as before, or added by reshapings, which may be nil. If the columns of
+// a side are unknown, it compares whole records. It reports false if the step does not describe its
+// stored inputs.
 func (c *ColumnPaths) SameWhereRead(stored, current string, reshapings []*keyed.Reshaping) bool {
 	was, is := c.whole.From.Operator(stored), c.whole.To.Operator(current)
 	state, _ := blueprint.StateOf(blueprint.VerbsOf(c.whole.To), is) // the operator would not continue after an error
@@ -57,6 +59,7 @@ func (c *ColumnPaths) SameWhereRead(stored, current string, reshapings []*keyed.
 // SameInputs reports whether the stored streams a and the new streams b select their records alike,
 // and compute the columns in use alike.
 func (c *ColumnPaths) SameInputs(a, b []string, use needed.Columns) bool {
+	// Names is nil if all columns are in use. The comparison of whole records then decides.
 	if same := c.whole.SameInputs(a, b); same || use.Names() == nil {
 		return same
 	}
@@ -89,6 +92,8 @@ func (c *ColumnPaths) SameStream(a, b, name string) bool {
 }
 
 // sameOperator compares how x and y compute one column, and then the input columns that it needs.
+// For net = total - tax, those are total and tax, and any that y reads for its key or its options.
+// The formulas of its other columns do not count.
 func (c *ColumnPaths) sameOperator(x, y *blueprint.OperatorBlueprint, name string) bool {
 	was, is := x.Step, y.Step
 	if !was.SameOptions(is) || !was.Column(name).Same(is.Column(name)) || x.Key != y.Key {

@@ -17,7 +17,8 @@ import (
 )
 
 // A row holds a TIMESTAMP(3) as a number, and a time with more digits as text. So an edit to
-// TIMESTAMP(6) must convert the stored records. This file finds the columns and their conversions.
+// TIMESTAMP(6) must convert the stored records. A type with more than three digits is called Fine.
+// This file finds the columns and their conversions.
 //
 // When the precision of a timestamp changes, the stored records of a stream get the new type. The
 // rows of a table do so only if nothing reads that column, because readers must take back exactly
@@ -53,7 +54,8 @@ func digitCast(was, is steps.Tree) (_ keyed.Cast, ok bool) {
 }
 
 // StoredDigitEdits returns the conversions of the timestamps in the state of a step. If its rows
-// can be retracted, that leaves out the columns that are read.
+// can be retracted, that leaves out the columns that are read. A stage that sorts only for a sink
+// needs no conversion, because its records are already encoded.
 func (p Pair) StoredDigitEdits(side int, stored, now keyed.Values) keyed.Edits {
 	if blueprint.GraphOf(p.Now) == nil || inspect.SortsResults(p.Is) {
 		return keyed.Edits{Renamed: map[string]string{}}
@@ -96,9 +98,10 @@ func candidatesOf(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *bluep
 	return b.Operator(o.From[0])
 }
 
-// PrunedTimes returns the unread timestamps that in converts and that pruning has made null. They
-// count as added, because a time with three digits is never pruned, so the new plan would not show
-// that they lack.
+// PrunedTimes returns the timestamp columns that in converts, that nothing reads, and that the
+// stored step has pruned to null. The caller treats them as added columns, so that later edits know
+// of the nulls. The new plan alone would not show them, because a time with three digits is never
+// pruned.
 func (p Pair) PrunedTimes(side int, in *keyed.Reshaping) (columns []string) {
 	was, _ := WithShortcutFields(*p.Was, *p.Is, p.Now)
 	if side >= len(was.Kept) || was.Kept[side] == nil {

@@ -3,4 +3,9 @@
 //
 // Start with [Pair], which holds a stored step and its successor, and with [Paths], which tells
 // whether the steps before or behind them have changed.
+//
+// Several facts about a blueprint recur. Only a plan that was just compiled has a graph, so
+// blueprint.GraphOf is nil for a parsed one. The field Mirrors of a step names the steps from whose
+// stored rows its state is made. Copied is true if it has a sorted copy. A stored column is a pair
+// of its name and its type.
 package diff

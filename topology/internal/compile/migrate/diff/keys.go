@@ -27,7 +27,10 @@ type KeyComparison struct {
 	Reformatted string
 }
 
-// CompareKeys compares the keys of is, an operator of now, with those of was, which may be nil.
+// CompareKeys compares the keys of is, an operator of now, with those of was, which may be nil. Key
+// is the key expression, and KeyMeans is its meaning in terms of source fields. Older plans lack
+// KeyMeans. An added or removed input changes that text, but not the keys of the other inputs, so
+// it is no difference.
 func CompareKeys(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) KeyComparison {
 	if was == nil {
 		return KeyComparison{}
@@ -48,9 +51,9 @@ func CompareKeys(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBl
 // addsInput reports whether the operator b of large has the inputs of the operator a of small, with
 // their keys, and a further one.
 //
-// KeyMeans lists the keys of the inputs with dag.OrElse between them, which is also an operator of
-// expressions. The list is therefore evidence only if the graph shows that an input was added and
-// that no other has changed.
+// KeyMeans joins the keys of the inputs with the separator dag.OrElse. A single key expression can
+// contain that text too, and would look like two inputs. A longer list is therefore evidence only
+// if the graph shows that an input was added and that no other has changed.
 func addsInput(small, large *blueprint.Blueprint, a, b *blueprint.OperatorBlueprint) bool {
 	return GainsInput(small, large, a, b) && dag.AmongMeanings(a.KeyMeans, b.KeyMeans)
 }
@@ -62,8 +65,9 @@ func GainsInput(small, large *blueprint.Blueprint, a, b *blueprint.OperatorBluep
 	return forward.SameInputs(a.From, b.From) && !back.SameInputs(b.From, a.From)
 }
 
-// unlistedColumnsChanged reports whether the key of is may read changed columns that KeyMeans
-// omits. Only the steps upstream tell what such columns held.
+// unlistedColumnsChanged reports whether the key of is picks a column by a computed name, as in
+// value[kind], and the steps upstream have changed. KeyMeans cannot list the formula of such a
+// column, so it would hide the change.
 func unlistedColumnsChanged(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) bool {
 	if !dag.Mentions(is.KeyMeans, blueprint.ColumnPickers(now)) {
 		return false

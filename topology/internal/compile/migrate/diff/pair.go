@@ -8,8 +8,8 @@ import (
 )
 
 // Most questions about an edit concern one step, but need both whole plans, because the answer lies
-// upstream or downstream. A Pair carries all four. Steps are paired by name, or by the option
-// previously after a rename.
+// upstream or downstream. A Pair therefore holds the stored plan, the new plan, and the step in
+// each of them. Steps are paired by name, or by the option previously after a rename.
 
 // Pair is a step of the new pipeline, and the stored step that it continues. Was may be nil.
 type Pair struct {
@@ -31,8 +31,8 @@ func PairsOf(before, now *blueprint.Blueprint) (pairs []Pair) {
 	return pairs
 }
 
-// Owners returns the operators that the two steps belong to. They are nil for the stages of a
-// source.
+// Owners returns the pair of the operators that the two steps belong to, such as total for
+// total.rows. Its Was and Is are nil for the stages of a source.
 func (p Pair) Owners() Pair {
 	p.Was, p.Is = p.Before.Operator(stepname.Owner(p.Was.Name)), p.Now.Operator(stepname.Owner(p.Is.Name))
 	return p

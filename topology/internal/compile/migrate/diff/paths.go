@@ -62,6 +62,8 @@ func (p *Paths) SameOperator(a, b *blueprint.OperatorBlueprint) bool {
 	return a.Step.SameOptions(b.Step) && a.Step.SameColumns(b.Step)
 }
 
+// sameStream reports whether the same steps compute a and b. A name that is no operator is a
+// source, which must keep its name and its format.
 func (p *Paths) sameStream(a, b string) bool {
 	x, y := p.From.Operator(a), p.To.Operator(b)
 	if x == nil || y == nil {
@@ -93,6 +95,8 @@ func (p *Paths) SameReader(a, b *blueprint.OperatorBlueprint) bool {
 	return p.SameOperator(a, b) && a.Key == b.Key && (p.endsAt(a) || p.SameReaders(a.Name, b.Name))
 }
 
+// endsAt reports whether StopAtAggregates ends a path at o. A top that keeps the last row of each
+// key counts too if earlier releases ran it as an aggregate.
 func (p *Paths) endsAt(o *blueprint.OperatorBlueprint) bool {
 	return p.StopAtAggregates && (blueprint.Aggregates(o) || inspect.EditsAsAggregate(o))
 }
@@ -105,8 +109,13 @@ func (p *Paths) BothSidesChanged(a, b *blueprint.OperatorBlueprint) bool {
 	return aRight != nil && bRight != nil && !p.SameInputs(aLeft, bLeft) && !p.SameInputs(aRight, bRight)
 }
 
-// ReadAsBefore reports whether each path that the stored records of a take is also one of those of
-// b.
+// ReadAsBefore reports whether the records stored in a, a step of From, only take paths that those
+// in b, a step of To, take too. With the new plan as From, that means that the new pipeline reads
+// the stored records as the old one would have.
+//
+// The paths begin where a stored record goes next. The stages Rows and Merge hold results, so for
+// total.rows they begin at the readers of total. The stage Order and the operator itself hold
+// input, so for total.order they begin at total.
 func (p *Paths) ReadAsBefore(a, b *blueprint.OperatorBlueprint) bool {
 	switch a.StateKind {
 	case stage.Rows, stage.Merge:

@@ -19,8 +19,10 @@ import (
 //
 // ../../doc.go defines "shortcut" and "in-flight record".
 
-// WithShortcutFields returns a stored step and its successor in now. If a shortcut has pruned the
-// stored step, Kept of both has the fields of that shortcut.
+// WithShortcutFields returns copies of a stored step and of its successor in now whose fields Kept
+// can be compared. Kept lists the stored columns of each input, with nil for whole records. If a
+// shortcut has dropped further columns, was.Pruned has the true list. The successor then gets the
+// list that it would have with its own shortcut.
 func WithShortcutFields(
 	was, is blueprint.OperatorBlueprint, now *blueprint.Blueprint,
 ) (stored, successor *blueprint.OperatorBlueprint) {
@@ -78,7 +80,9 @@ func PrunedInFlight(before, now *blueprint.Blueprint, operator string) bool {
 	})
 }
 
-// NeededSkips returns the rows that was has skipped and that is may need.
+// NeededSkips returns the descriptions of the rows that the join was has not stored, and that is
+// may need. They are unneeded only if the new plan takes or offers a shortcut that skips exactly
+// the same.
 func NeededSkips(now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) (needed []*skip.Rows) {
 	for _, rows := range was.Skips {
 		same := func(s *dag.Shortcut) bool { return s.Operator == is.Name && s.Skips.Equal(rows) }

@@ -10,9 +10,9 @@ import (
 // always holds records. It would be too strict for a step whose queue is nearly always empty. The
 // functions here tell the two apart.
 //
-// A step with event time describes its input even if it takes records on arrival. Its queue then
-// has records only in a backlog, or just after an edit has ended its sorting. Package waiting
-// judges those.
+// The blueprint of a step with event time describes stored input records even if the step takes
+// them on arrival. The queue of such a step has records only in a backlog, or just after an edit
+// has ended its sorting. Package waiting judges those.
 //
 // ../../doc.go defines "backlog" and "sorted copy".
 
@@ -21,7 +21,8 @@ type queuer interface {
 	OnlyQueuesRecords()
 }
 
-// QueuesOnlyBacklog reports whether the stored step is a queuer that takes records on arrival.
+// QueuesOnlyBacklog reports whether the stored step is a queuer that takes records on arrival. A
+// step with a sorted copy does not qualify, because records wait in that copy.
 func (p Pair) QueuesOnlyBacklog() bool {
 	if p.Was == nil || !p.Was.Step.Arrival || p.Was.Copied || len(p.Was.Step.Inputs) != 1 {
 		return false

@@ -23,8 +23,10 @@ func StoredViews(list decision.List) map[string]scriptnames.Place {
 	return blueprint.ViewsOf(list[0].Checkpoint.Plan)
 }
 
-// releasedNames returns the name that the releases up to d4beb77 had for a last row by time with a
-// TTL.
+// releasedNames returns further names by which --drop-state covers t. The releases up to d4beb77
+// ran a query for the last row of each key as the aggregate VIEW-last, where today's plan has
+// VIEW-top. The old name counts only if the step starts empty, and neither plan has an operator of
+// that name.
 func releasedNames(c *decision.Comparison, t *decision.Transition) []string {
 	top := c.Now.Operator(stepname.Owner(t.To))
 	if !t.Empty || inspect.TopOf(top) == nil {

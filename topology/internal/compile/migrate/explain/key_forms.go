@@ -11,8 +11,9 @@ import (
 // the old rules, {"a":1,"b":2} and {"b":2,"a":1} are two keys, although a new job has one. The user
 // should know why two jobs of one file can differ.
 
-// KeyFormNotes returns a change for each operator that continues with key form 0 where that form
-// may matter. No state is lost by them.
+// KeyFormNotes returns a change for each operator that continues with key form 0 (the old rules).
+// It omits the operators without KeySources, whose keys are the same in both forms. These changes
+// lose no state.
 func KeyFormNotes(g *dag.Graph, transitions decision.List) []decision.Change {
 	var notes []decision.Change
 	for _, t := range transitions {

@@ -38,11 +38,16 @@ func LateHistory(
 		switch was := before.Source(s.Name); {
 		case !s.Time.IsEventTime() || s.Rows != nil: // the changes of a table are never late
 			continue
+		// This value is no time. It marks a source whose new event time continues from its Kafka
+		// timestamps.
 		case watermark == setup.AfterKafkaTime:
 			continue
 		case added && slices.ContainsFunc(positions, func(p record.Position) bool { return continuesFrom(s, p) }):
-			// It has offsets, so start does not apply.
-		case added && !s.Start.Latest && s.Extraction.Program != nil: // start goes by Kafka timestamps, which may be later
+			// The source continues from stored offsets, so the option start cannot skip anything.
+
+		// The event time comes from an expression, but the option start goes by Kafka timestamps.
+		// No start time is therefore sure to skip the late records.
+		case added && !s.Start.Latest && s.Extraction.Program != nil:
 			skip = "; to skip all that the topic has now, set start: latest"
 		case added && !s.Start.Latest && s.Start.At.UnixMilli() < watermark:
 			skip = "; to skip them, set start: " + eventtime.Format(watermark)

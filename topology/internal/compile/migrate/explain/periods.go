@@ -34,7 +34,8 @@ func warnOfMixedPeriods(before, now *blueprint.Blueprint, list decision.List) {
 }
 
 // startsMidStream reports whether an operator has empty accumulators and misses the earlier records
-// of a source. The reader of a table misses none, because it gets the stored rows.
+// of a source. The reader of a table (a step with Mirrors) misses none, because it gets the stored
+// rows.
 func startsMidStream(before, now *blueprint.Blueprint, t *decision.Transition) bool {
 	o := now.Operator(t.To)
 	if o == nil || o.Name != t.To { // it is removed, or a sorted copy
@@ -49,7 +50,8 @@ func startsMidStream(before, now *blueprint.Blueprint, t *decision.Transition) b
 }
 
 // olderAccumulators returns an operator that continues with its accumulators, and whose results
-// meet those of the given one. It returns "" if there is none.
+// meet those of the given one. It returns "" if there is none. Results meet in an operator with
+// several inputs, or in an over, which adds its own results to each input record.
 func olderAccumulators(now *blueprint.Blueprint, list decision.List, operator string) string {
 	for i := range now.Operators {
 		meeting := &now.Operators[i]

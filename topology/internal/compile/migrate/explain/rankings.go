@@ -17,7 +17,8 @@ import (
 // ../../doc.go defines "top".
 
 // adviseFormerColumns names the changed columns of each refused ranking over a stream in a script.
-// With SELECT *, they change although the text of the query does not.
+// With SELECT *, they change although the text of the query does not. The setting FollowRenames
+// serves to recognize a script.
 func adviseFormerColumns(c *decision.Comparison) {
 	if !blueprint.SettingsOf(c.Now).FollowRenames {
 		return
@@ -26,6 +27,8 @@ func adviseFormerColumns(c *decision.Comparison) {
 	for _, p := range c.Pairs {
 		t := c.List.To(p.Is.Name)
 		own := t.Changes[0]
+		// The columns are not the cause if the top only falls with another step (Collateral), has
+		// another key, or keeps just the last row and accepts the edits of an aggregate.
 		if !own.Loses || own.Collateral || t.KeyChanged || inspect.EditsAsAggregate(p.Is) {
 			continue
 		}
@@ -45,7 +48,7 @@ func adviseFormerColumns(c *decision.Comparison) {
 }
 
 // rankedColumns returns the columns that a ranking over a stream stores, without the generated
-// ones. The result is empty for any other operator, and for nil.
+// ones. The result is empty for any other operator, and for nil. A top with Mirrors ranks a table.
 func rankedColumns(o *blueprint.OperatorBlueprint) keyed.Values {
 	if inspect.TopOf(o) == nil || len(o.Mirrors) > 0 || len(o.Step.Inputs) == 0 {
 		return keyed.Values{}

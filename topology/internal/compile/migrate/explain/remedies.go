@@ -46,7 +46,8 @@ func adviseLongTTL(before, now *blueprint.Blueprint, list decision.List) {
 }
 
 // topicWithoutTTL returns a topic that the stored operator of t has written with a TTL, and that is
-// now written without that TTL. It returns "" if there is none.
+// now written without that TTL. It returns "" if there is none. A topic does not count if a new
+// operator with a TTL feeds it, as after a rename.
 func topicWithoutTTL(before, now *blueprint.Blueprint, t *decision.Transition) string {
 	if !inspect.HasTTL(now, before.Operator(t.From)) || inspect.HasTTL(now, now.Operator(t.To)) {
 		return ""
@@ -68,7 +69,8 @@ func topicWithoutTTL(before, now *blueprint.Blueprint, t *decision.Transition) s
 // only sources and sinks, which are the tables of a script.
 
 // adviseEventTime sets Transition.Remedy for the state that is lost with the event time of a
-// source.
+// source. It skips a step with History.GivenUp, whose state did fit until a further rule refused
+// it.
 func adviseEventTime(before, now *blueprint.Blueprint, list decision.List) {
 	if blueprint.GraphOf(now) == nil || !blueprint.SettingsOf(now).FollowRenames {
 		return
@@ -90,7 +92,9 @@ func adviseEventTime(before, now *blueprint.Blueprint, list decision.List) {
 }
 
 // adviseOwnInput sets Transition.Remedy for the tables that must be read again, unless another
-// remedy avoids that.
+// remedy avoids that. Such a table starts empty, while the sources and operators in its Resuming
+// continue and send no row again. The remedy names only the sinks behind the causes: the blocked
+// readers, and the emptied tables that lead to none of those.
 func adviseOwnInput(now *blueprint.Blueprint, list decision.List, blocked recompute.Obstacles) {
 	advised := slices.ContainsFunc(list, func(t decision.Transition) bool { return t.Remedy != "" })
 	if advised || !blueprint.SettingsOf(now).FollowRenames {
@@ -128,7 +132,8 @@ func sinksBehind(b *blueprint.Blueprint, streams []string) (names []string) {
 	return names
 }
 
-// ownInput words the remedy. resuming is as in Transition.
+// ownInput words the remedy. resuming names the sources and operators that continue before the
+// emptied tables. If it has an operator, the user must rename the sinks too.
 func ownInput(now *blueprint.Blueprint, resuming, sinks []string) string {
 	var sources []string
 	for _, s := range now.Sources {

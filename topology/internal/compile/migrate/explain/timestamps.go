@@ -33,6 +33,8 @@ func warnOfOtherTimestamps(before, now *blueprint.Blueprint, list decision.List)
 	last := &list[len(list)-1] // a source has no transition of its own
 	for i := range g.Sources {
 		s := &g.Sources[i]
+		// A source shows its event time if results have that time as their Kafka timestamp. With
+		// time.timestamp: keep (KeepsTimestamps), it has event time without showing it.
 		was, known := blueprint.ShowedEventTime(before, s.Name)
 		if !known || was == s.ShowsEventTime() {
 			continue

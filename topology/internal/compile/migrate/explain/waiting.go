@@ -15,7 +15,8 @@ import (
 //
 // ../../doc.go defines "backlog".
 
-// warnOfBacklogs tells where the results of an edit depend on whether records wait.
+// warnOfBacklogs tells where the results of an edit depend on whether records wait. Waiting records
+// are "carried" if their source gets another clock, and "skipped" if new accumulators ignore them.
 func warnOfBacklogs(before *blueprint.Blueprint, list decision.List) {
 	for i := range list {
 		t := &list[i]
@@ -33,8 +34,9 @@ func warnOfBacklogs(before *blueprint.Blueprint, list decision.List) {
 	}
 }
 
-// AdviseDrops adds the flag --drop-state to each warning of records for a former topic. dropName
-// returns the value of the flag for a step, which depends on the stored entries.
+// AdviseDrops adds the flag --drop-state to each warning of waiting results for a topic that has
+// lost its sink. That warning is always Changes[1]. dropName returns the value of the flag for a
+// step, which depends on the stored entries.
 func AdviseDrops(list decision.List, dropName func(step string) string) {
 	for _, t := range list {
 		if f := action.Get[*action.Forward](t.Actions); f != nil && f.LosesSink {

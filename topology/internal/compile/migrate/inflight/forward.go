@@ -43,8 +43,8 @@ type forwarding struct {
 }
 
 // Forward calls emit with the in-flight records that the waiting records of t become, oldest first.
-// They are valid during that call. p must have its features. dir is for a temporary file.
-// rejected counts the records that went to on_error.
+// They are valid during that call. The state features of p must already be chosen. dir is for a
+// temporary file. rejected counts the records that went to on_error.
 func Forward(
 	p *physical.Plan, t *decision.Transition, now time.Time, dir string, walk convert.Walk, inFlight Walk,
 	emit func(physical.Target, []record.Record) error,
@@ -71,8 +71,9 @@ func Forward(
 	return passage.Rejected, err
 }
 
-// prepare completes f for a plan. It returns the targets of the records, which count only without
-// an obstacle.
+// prepare sets f up for encoded results that go to topic, and returns the output of p for that
+// topic. If p has none, it sets f.obstacle. The target is then invalid, but collect fails before
+// any record gets there.
 func (f *forwarding) prepare(p *physical.Plan, topic string) []physical.Target {
 	groups := cmp.Or(p.FormerOutputs()[topic], p.Groups) // the key groups need not fit a former output
 	f.unwrap = func(r *record.Record) error { return stage.UnwrapEncoded(r, groups) }
@@ -83,7 +84,8 @@ func (f *forwarding) prepare(p *physical.Plan, topic string) []physical.Target {
 	return []physical.Target{d.Target}
 }
 
-// collect adds the records of a stored entry to waiting.
+// collect adds the records of a stored entry to waiting. Their sort key Place orders the records of
+// one key as they would have left the queue.
 func (f *forwarding) collect(waiting *spill.Sorter, e verb.Entry, sources []string) error {
 	found, err := keyed.QueuedIn(e, sources)
 	for _, q := range found {

@@ -23,8 +23,11 @@ import (
 const laterRecord, waitingRow byte = 0, 1
 
 // withoutReplaced drains waiting, and returns the rows that no later record of their key replaces.
-// If the last such record is one of the rows, another run from the same state has stopped there,
-// and the rows after it stay. f may be nil.
+// f may be nil.
+//
+// A later record normally replaces the waiting rows with timestamps up to its upTo. But suppose
+// that the rows A, B and C of one key wait, and the topic ends with B. Another run from the same
+// state has then written A and B and stopped, so C stays.
 func withoutReplaced(f *action.FormerRows, waiting *spill.Sorter, dir string, sources []string) (*spill.Sorter, error) {
 	if f == nil || f.Later == nil {
 		return waiting, nil
@@ -35,6 +38,8 @@ func withoutReplaced(f *action.FormerRows, waiting *spill.Sorter, dir string, so
 	}
 
 	kept := spill.NewSorter(dir)
+	// These describe the topic's last record for the current key. laterContent becomes nil once
+	// that record replaces no further row.
 	var laterKey, laterContent []byte
 	var upTo int64
 	return kept, byKey.Drain(func(item spill.Item) error {
@@ -59,7 +64,9 @@ func withoutReplaced(f *action.FormerRows, waiting *spill.Sorter, dir string, so
 	})
 }
 
-// sortByKey sorts the later records and the waiting rows by their keys in the topic.
+// sortByKey sorts the later records and the waiting rows by their keys in the topic. The key of an
+// item has the record's key, its kind and a counter. The value has a time, the content (a digest of
+// the value, and the timestamp), and for a waiting row the whole record.
 func sortByKey(f *action.FormerRows, waiting *spill.Sorter, dir string, sources []string) (*spill.Sorter, error) {
 	byKey := spill.NewSorter(dir)
 	var added uint64

@@ -23,8 +23,13 @@ import (
 // have the wrong keys. This file takes them out, and passes them through the lookup's new key step.
 // If no backfill can provide the table, its rows take the same way first.
 //
-// A record can be in three places: in the lookup's state, in flight at the receiver, or in flight
-// at the sender. Its age is a sort key that restores the original order across those.
+// The checkpoint has a record in the lookup's state, in flight at the receiver, or in flight at the
+// sender. The age of a record is a sort key that puts those three in this order, oldest first. It
+// normally restores the order of the stream.
+//
+// That fails if the stream is Scattered, which means that it was routed by the lookup key. Two
+// records of one customer may then wait under different shops. So source, partition and offset
+// decide, and the age only breaks ties.
 //
 // ../../doc.go defines "backfill" and "sorted copy".
 
@@ -63,6 +68,8 @@ func reenter(
 		Reenter: action.Get[*action.Reenter](t.Actions), stream: forwarding{step: t.From}, sources: physical.SourceNames(p),
 		sorted: [2]*spill.Sorter{spill.NewSorter(dir), spill.NewSorter(dir)},
 	}
+	// TakesInFlight is false if an obstacle keeps all records from continuing. The walk then only
+	// checks that none waits, and Redirect deals with those in flight.
 	if err := walk(t.From, e.addEntry); err != nil || !e.TakesInFlight() {
 		return 0, err
 	}
@@ -88,7 +95,9 @@ func reenter(
 	return passage.Rejected, err
 }
 
-// sideSteps returns the steps of the inputs of a join or of its sorted copy, from left to right.
+// sideSteps returns the steps through which the inputs enter a join or its sorted copy, from left
+// to right. For a lookup, the first takes the stream and the last takes the table. They precede the
+// join in p.Steps.
 func sideSteps(p *physical.Plan, join string) (steps []physical.Target) {
 	owner := dag.Owner{Kind: dag.OperatorOwner, Name: stepname.Owner(join)}
 	i := slices.IndexFunc(p.Steps, func(s physical.Step) bool { return s.Name == join && s.Owner == owner })
@@ -100,11 +109,14 @@ func sideSteps(p *physical.Plan, join string) (steps []physical.Target) {
 	return steps
 }
 
+// wants reports whether a channel leads into the stored lookup.
 func (e *reentering) wants(c record.Channel) bool {
 	return slices.ContainsFunc(c.Into, func(name string) bool { return namesKeyedStep(name, e.stream.step) })
 }
 
-// addEntry adds the held records and the rows in a stored entry.
+// addEntry adds the waiting records in a stored entry, and with WithTable also its rows of the
+// table. The age of a record ends with its position in the queue (q.Place). A stored row gets the
+// age zero, so that any change in flight replaces it.
 func (e *reentering) addEntry(entry verb.Entry) error {
 	held, err := keyed.QueuedIn(entry, e.sources)
 	for _, q := range held {
@@ -161,8 +173,11 @@ func (e *reentering) addRecord(r record.Record, age []byte) error {
 }
 
 // addRow adds a change of the table, as the insertion of its row. The item of a removal has no
-// value.
+// value. The place of a row identifies it in the stored lookup: it has the key under which the row
+// was stored, and the row's own key.
 func (e *reentering) addRow(r record.Record, age []byte) error {
+	// Unless the stream is Scattered, several lanes have a copy of the row. It must enter only
+	// once, so place is nil for the copies beyond the first lane, as it is after an error.
 	place, err := e.Join.UnwrapRow(&r, !e.Scattered)
 	if place == nil {
 		return err
@@ -180,8 +195,8 @@ func (e *reentering) addRow(r record.Record, age []byte) error {
 	return e.sorted[verb.Right].Add(item)
 }
 
-// lastOfEachPlace applies the sorted changes of the table. It keeps the last change of each row,
-// unless that is a removal.
+// lastOfEachPlace keeps the last change of each row, unless that is a removal. changes is sorted by
+// place and then by age; see addRow. An empty item at the end flushes the last row.
 func lastOfEachPlace(changes *spill.Sorter, dir string) (*spill.Sorter, error) {
 	rows := spill.NewSorter(dir)
 	var last spill.Item

@@ -19,9 +19,13 @@ import (
 // the records fit. If price changes from cents to euros both before and in the step, the name is
 // the same, although the step would misread them. This file corrects both.
 
-// Match returns a function for the destinations that the pipeline before has stored. That
-// function returns the name in p, which differs if the key of the step is spelled in another way,
-// and whether p would misread the records.
+// Match returns a function for the destinations that the pipeline before has stored. That function
+// returns the name in p, which differs if the key of the step is spelled in another way, and
+// whether p would misread the records.
+//
+// A name passes three corrections: for the spelling of the key, for the layout of an earlier
+// release, and for a gained or lost event time. Any suffix that describes the former rows is set
+// aside meanwhile. The destination of a step's held errors keeps its name.
 func Match(p *physical.Plan, before *blueprint.Blueprint) func(stored string) (name string, misreads bool) {
 	if p.KeyRules() == nil {
 		return func(stored string) (string, bool) { return stored, false }
@@ -76,10 +80,14 @@ func retimedDestination(p *physical.Plan, before, now *blueprint.Blueprint, stor
 		return stored
 	}
 
+	// The step loses event time, but the records still have theirs.
 	if !physical.GainsEventTime(&d) && misdatesTTL(before, now, owner.Name) {
 		return stored
 	}
 
+	// If the step gains event time, the records have only Kafka timestamps. That matters if they
+	// get sorted, because of time.order: always (Pace.Fixed) or for a reader (Demand.Order). The
+	// clock of a source must then continue from those timestamps.
 	stream := g.Stream(owner.Name)
 	sorts := owner.Kind != dag.SinkOwner && (stream.Pace.Fixed || stream.Demand.Order)
 	if sorts && physical.GainsEventTime(&d) &&
@@ -102,7 +110,8 @@ func misdatesTTL(before, now *blueprint.Blueprint, operator string) bool {
 }
 
 // misreadsInFlight reports whether the pipeline of p would misread in-flight records that the
-// pipeline before has left for the step of d.
+// pipeline before has left for the step of d. In general, that is so if both the steps that made
+// the records and the steps that read them have changed.
 func misreadsInFlight(
 	p *physical.Plan, before, now *blueprint.Blueprint, d physical.Destination,
 ) bool {
@@ -114,6 +123,8 @@ func misreadsInFlight(
 		return false
 	}
 	order := diff.NewPair(before, now, before.Operator(was.Name+stepname.Order), now.Operator(was.Name+stepname.Order))
+	// Records for a stage that sorts only for a sink are already encoded. They need such a stage
+	// again, with the same topic or the same encoding.
 	if inspect.SortsResults(order.Was) && p.Steps[d.Target.Index].Role != dag.RoleEncode {
 		return !inspect.SortsResults(order.Is) || order.RedirectsResults()
 	}
@@ -125,7 +136,8 @@ func misreadsInFlight(
 		return false
 	}
 	if inspect.FollowsSorter(before, was) && !inspect.FollowsSorter(now, is) {
-		return true // the records of that queue would overtake them
+		// The sort before the step ends. The newer records in its queue would overtake these.
+		return true
 	}
 	inputs := &diff.Paths{From: before, To: now, StopAtAggregates: true}
 	readers := &diff.Paths{From: now, To: before, StopAtAggregates: true}

@@ -28,8 +28,8 @@ func Redirect(list decision.List, destinations []string) []string {
 	return withSortedCopies(list, destinations)
 }
 
-// afterConversion returns the stored destinations of in-flight records after the conversion of
-// rankings.
+// afterConversion gives the destinations that an earlier release has stored today's names. All
+// transitions have the same Conversion.
 func afterConversion(list decision.List, destinations []string) []string {
 	if len(list) == 0 {
 		return destinations
@@ -37,8 +37,9 @@ func afterConversion(list decision.List, destinations []string) []string {
 	return diff.RenameAll(destinations, list[0].Checkpoint.Conversion.Destination)
 }
 
-// withSharers returns the stored destinations of in-flight records, and adds the operators that
-// have shared one of them and now run on their own.
+// withSharers adds a destination for each operator that has shared the state of another, and now
+// runs on its own. If b has shared a, the records for "operator a by shop" also go to "operator b
+// by shop".
 func withSharers(list decision.List, destinations []string) []string {
 	all := slices.Clone(destinations)
 	for _, name := range destinations {
@@ -53,11 +54,14 @@ func withSharers(list decision.List, destinations []string) []string {
 	return all
 }
 
-// afterBackfill returns the stored destinations of in-flight records after the start of a
-// backfill. It leaves out the operators that read only tables, because the scan covers those
-// records. It renames a lookup, so that the plan has no place for its records: they mix the stream
-// with outdated rows. It does the same for a reader whose records the scan may lack.
-// It leaves out a lookup whose records Forward takes over.
+// afterBackfill returns the stored destinations of in-flight records after the start of a backfill.
+//
+// It leaves out a computed reader of tables, because the scan includes the changes in flight. It
+// also leaves out a lookup whose records Forward takes over.
+//
+// Two kinds get FormerPrefix, so that the restore neither uses their records nor silently drops
+// them. One is any other computed lookup, whose records mix the stream with outdated rows. The
+// other is a reader with RefuseInFlight, whose records the scan may lack.
 func afterBackfill(list decision.List, destinations []string) (remaining []string) {
 	for _, name := range destinations {
 		i := slices.IndexFunc(list, func(t decision.Transition) bool {
@@ -79,8 +83,10 @@ func namesKeyedStep(destination, step string) bool {
 	return strings.HasPrefix(destination, physical.StepPrefix+step+" by ")
 }
 
-// withSortedCopies returns the stored destinations of in-flight records after steps have
-// gained or lost their sorted copies. The records go where the state goes.
+// withSortedCopies returns the stored destinations of in-flight records after steps have gained or
+// lost their sorted copies. The records go where the state goes. With GainsCopy, both steps get
+// them. With LosesCopy, those of the copy are dropped. With BecomesCopy, those of the copy replace
+// those of the original.
 func withSortedCopies(list decision.List, destinations []string) (now []string) {
 	for _, name := range destinations {
 		described, isStep := strings.CutPrefix(name, physical.StepPrefix)

@@ -67,12 +67,14 @@ func (r *Rereading) Precedes(destination, other string) bool {
 	return found && foundOther && slices.Contains(flow{Blueprint: r.before}.reach(among(nil), first), second)
 }
 
-// Addresses returns the destinations for the input record of an in-flight record, whose source
-// refers to the plan. The error tells why the input record cannot replace it.
+// Addresses returns the readers that must get the input record from which waiting was made.
+// waiting.Source is an index into the sources of the new plan, or negative if there is no such
+// record. The error tells why the input record cannot replace waiting.
 func (r *Rereading) Addresses(destination string, waiting *record.Record) (addresses []string, err error) {
 	if waiting.Source < 0 {
 		return nil, errComputed
 	}
+	// An earlier edit may have ruled out reading this offset again; see reread_floors.go.
 	if r.isBelowFloor(waiting) {
 		return nil, errEarlierEdit
 	}
@@ -85,6 +87,8 @@ func (r *Rereading) Addresses(destination string, waiting *record.Record) (addre
 }
 
 // nodeOf returns the stored operator or sink that the records for a destination have yet to enter.
+// found is false for a topic, and for a later step of an operator, such as total.rows, whose
+// records are already results.
 func (r *Rereading) nodeOf(destination string) (n dag.Owner, found bool) {
 	rest, isStep := strings.CutPrefix(strings.TrimPrefix(destination, FormerPrefix), physical.StepPrefix)
 	step, _, _ := strings.Cut(rest, " ")
@@ -120,6 +124,7 @@ func (r *Rereading) address(at waitingAt) ([]string, error) {
 	if err := checkPath(was, n); err != nil {
 		return nil, err
 	}
+	// If each path to a sink or to state leads through n, the record has had no effect yet.
 	if !slices.ContainsFunc(was.around(n), was.stores) {
 		return []string{physical.EveryReader}, nil
 	}
@@ -151,8 +156,8 @@ func checkPath(f flow, n dag.Owner) error {
 }
 
 // addressBranch returns the readers for the records that wait at n, if their source has further
-// readers. It prefers the nodes that store, because an edit may rename or remove the nodes before
-// those.
+// readers. These readers are called the cut. It prefers the first sink or operator with state on
+// each path from n, because an edit may rename or remove the stateless nodes before those.
 func (r *Rereading) addressBranch(was, is flow, n dag.Owner) (addresses []string, err error) {
 	stored := was.firstStores(n)
 	cut, err := r.successors(was, is, stored)
@@ -160,6 +165,8 @@ func (r *Rereading) addressBranch(was, is flow, n dag.Owner) (addresses []string
 		return nil, err
 	}
 
+	// If another path reaches one of those nodes or its topic, the record could get there twice. n
+	// itself must then be the cut, so it must still exist and lead to the same nodes.
 	if slices.ContainsFunc(stored, among(was.around(n))) || slices.ContainsFunc(cut, is.sharesTopic) {
 		if isSink(n) || is.Operator(n.Name) == nil || !slices.Equal(is.firstStores(n), cut) {
 			return nil, errShared
@@ -167,6 +174,9 @@ func (r *Rereading) addressBranch(was, is flow, n dag.Owner) (addresses []string
 		stored, cut = []dag.Owner{n}, []dag.Owner{n}
 	}
 
+	// The nodes toward the cut get the record again, so they must have no state. Those beside it
+	// lead to other sinks, and have had the record. The filters of only one group may change: if a
+	// split at price 100 moves to 200, neither branch might take an order of 150.
 	wasToward, wasBeside := was.sides(stored)
 	toward, beside := is.sides(cut)
 	if slices.ContainsFunc(toward, is.stores) || slices.ContainsFunc(wasBeside, was.sharesState) {

@@ -19,9 +19,12 @@ import (
 
 var errEarlierEdit = errors.New("an earlier edit has changed their path or their topic while they waited")
 
-// KeepFloors gives the plan the stored floors, and raises them to positions where this edit hides
-// an obstacle. kept has the destinations whose records stay in flight. skips is true if the start
-// may continue on a log that was replaced, where the offsets of those records name other ones.
+// KeepFloors gives the plan the stored floors. It raises those of a source to its offsets in
+// positions if the next edit could wrongly read its waiting records again.
+//
+// kept has the destinations whose records stay in flight. Without any, no floor is needed. skips is
+// true if the job may continue on a log that was replaced. As after a change of the topic, the
+// stored offsets then belong to other records.
 func (r *Rereading) KeepFloors(kept []string, positions []record.Position, skips bool) {
 	if len(kept) == 0 {
 		return
@@ -32,6 +35,7 @@ func (r *Rereading) KeepFloors(kept []string, positions []record.Position, skips
 		floors[source] = maps.Clone(offsets)
 	}
 
+	// later judges as the next edit would, which knows only the edited pipeline.
 	later := NewRereading(r.plan, r.edited, nil)
 	for i := range r.plan.Sources {
 		hidesObstacle := func(destination string) bool {

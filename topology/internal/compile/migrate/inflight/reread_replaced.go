@@ -15,7 +15,8 @@ import (
 
 // Replacement returns the destination that takes the place of a removed operator without state, or
 // "". That is the only reader of the same unchanged stream, so the records need not be read again.
-// stored has all destinations of the checkpoint.
+// stored has all destinations of the checkpoint. The result is "" if the new reader has in-flight
+// records of its own, which are older and must not be overtaken.
 func (r *Rereading) Replacement(destination string, stored []string) string {
 	n, found := r.nodeOf(destination)
 	if !found || isSink(n) || r.edited.Operator(n.Name) != nil {
@@ -38,7 +39,9 @@ func (r *Rereading) Replacement(destination string, stored []string) string {
 	return renamed
 }
 
-// nextReader returns the operator that gets exactly the records that was has got, or "".
+// nextReader returns the operator that gets exactly the records that was has got, or "". Each of
+// the two must be the only reader of the same unchanged stream. The new one must have no other
+// input, no key and no state, be no branch of another operator, and read no table.
 func (r *Rereading) nextReader(was *blueprint.OperatorBlueprint) string {
 	inputs := &diff.Paths{From: r.before, To: r.edited, StopAtAggregates: true}
 	if len(was.From) != 1 || was.HasState() || !inputs.SameInputs(was.From, was.From) ||

@@ -26,7 +26,8 @@ func HasTTL(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
 	return ok && expiring.HasTTL()
 }
 
-// KeysExpire reports whether o is an aggregate over a stream or a top whose keys expire.
+// KeysExpire reports whether o is an aggregate over a stream or a top whose keys expire. Only such
+// an aggregate has o.State, and Life is its TTL.
 func KeysExpire(o *blueprint.OperatorBlueprint) bool {
 	ranking := TopOf(o)
 	return o.State != nil && o.State.Life != nil || ranking != nil && ranking.HasTTL()
@@ -47,15 +48,18 @@ func CanRestartTTL(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) boo
 	return ok && r.RestartTTL(time.Time{}).Value != nil && (HasTTL(now, o) || ComparesTimes(now, o))
 }
 
-// ComparesTimes reports whether the results of o go wrong if the clock of its input jumps back.
+// ComparesTimes reports whether the results of o go wrong if the clock of its input jumps back. An
+// example is a deduplication whose keys expire.
 func ComparesTimes(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
 	state, _ := blueprint.StateOf(blueprint.VerbsOf(now), o) // Compare reports the error
 	measuring, ok := state.(interface{ MeasuresTime() bool })
 	return o.Step.ForgetsRepeats() || ok && measuring.MeasuresTime()
 }
 
-// ContinuesFromKafkaTime reports whether the event time of a source can continue from its Kafka
-// timestamps. That delays records, so the source must not serve a step for which they can be late.
+// ContinuesFromKafkaTime reports whether a source that gains event time can continue its clock from
+// the Kafka timestamps that it has reached. Records with earlier event times are then behind that
+// clock, so the source must feed no step for which they can be late, such as a window. It must also
+// have time.invalid: keep.
 func ContinuesFromKafkaTime(now *blueprint.Blueprint, source string) bool {
 	g := blueprint.GraphOf(now)
 	if g == nil {

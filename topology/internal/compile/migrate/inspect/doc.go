@@ -3,4 +3,7 @@
 //
 // The comparison must not import the verbs. To learn whether a step has a TTL, for example,
 // [HasTTL] decodes the step's description of its state, and calls a method if that has one.
+//
+// Many functions ignore an error from that decoding, because migrate.Compare reports it as a loss
+// of the step's state. blueprint.GraphOf is nil for a plan that was parsed and not compiled.
 package inspect

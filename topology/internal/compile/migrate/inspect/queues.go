@@ -26,7 +26,10 @@ type waiter interface {
 	Waiting() ordering.Waiting
 }
 
-// WaitingIn tells whether records may wait in an operator or a stage of b.
+// WaitingIn tells whether records may wait for the watermark in an operator or a stage of b.
+// UnlessArrival means that they do, and that the option order: arrival would release them.
+// Step.Arrival is true if the step already takes records on arrival, and Step.Immediate if it keeps
+// no result waiting either.
 func WaitingIn(r *dag.Registry, b *blueprint.Blueprint, name string) ordering.Waiting {
 	o, owner := b.Operator(name), b.Operator(stepname.Owner(name))
 	state, _ := blueprint.StateOf(r, o) // the operator would not continue after an error
@@ -47,6 +50,7 @@ func WaitingIn(r *dag.Registry, b *blueprint.Blueprint, name string) ordering.Wa
 }
 
 // WaitsBehind reports whether results of an operator of b may wait for the watermark in any step.
+// They may in any step with a sorted copy (Copied).
 func WaitsBehind(verbs *dag.Registry, b *blueprint.Blueprint, operator string) bool {
 	return slices.ContainsFunc(b.Operators, func(o blueprint.OperatorBlueprint) bool {
 		waits := o.Copied || WaitingIn(verbs, b, o.Name) != ordering.Never && !o.Step.Arrival
@@ -59,7 +63,8 @@ func IsArrivalStage(o *blueprint.OperatorBlueprint) bool {
 	return o != nil && o.StateKind == stage.Order && o.Step.Arrival && !o.Copied
 }
 
-// DrainsAtOnce reports whether a step is an aggregate in which no record waits for a TTL.
+// DrainsAtOnce reports whether a step is an aggregate in which no record waits for a TTL. Records
+// wait only if the TTL (Life) is measured in event time.
 func DrainsAtOnce(o *blueprint.OperatorBlueprint) bool {
 	return o.State != nil && (o.State.Life == nil || o.State.Life.By != aggregate.EventTime)
 }

@@ -15,7 +15,8 @@ import (
 // need all columns. A last row is only ever replaced. Earlier releases computed some last rows with
 // an aggregate, and the edits that they accepted must still work.
 //
-// A slot is the last part of the key of a ranked row.
+// The ranked rows of one key are a list. The key of such a row is that of its list, followed by a
+// slot, which tells the rows of the list apart.
 //
 // ../../doc.go defines "top" and "backlog".
 
@@ -61,14 +62,16 @@ func RanksSeveral(b *blueprint.Blueprint, step string) bool {
 }
 
 // EditsAsAggregate reports whether o is a top with the last row of each key, and with top.latest or
-// a TTL. It accepts the edits of the aggregate that it has replaced.
+// a TTL. Earlier releases ran those queries as aggregates, so the top must accept the same edits.
 func EditsAsAggregate(o *blueprint.OperatorBlueprint) bool {
 	s := TopOf(o)
 	return s != nil && s.EditsAsAggregate()
 }
 
-// ShowsNoStoredRow reports whether o EditsAsAggregate and has no table. In such a top, only a
-// backlog can wait.
+// ShowsNoStoredRow reports whether o is a top whose stored rows never reach a reader again, so that
+// a missing column in them does no harm. It keeps only the last row of each key, and has no table
+// that would emit the old row. It has no event time either, so records wait in it only in a
+// backlog.
 func ShowsNoStoredRow(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
 	return EditsAsAggregate(o) && !TopOf(o).HasEventTime() && b.Operator(o.Name+stepname.Rows) == nil
 }

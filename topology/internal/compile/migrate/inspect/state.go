@@ -35,13 +35,15 @@ func Accumulates(o *blueprint.OperatorBlueprint) bool {
 	return blueprint.Aggregates(o) || o.StateKind == OverKind
 }
 
-// recordStorer is a verb.State that tells whether it contains input records. Any other state may,
-// unless its verb sets verb.Compiled.OnlyExpressions.
+// recordStorer is a verb.State that tells whether it contains input records.
 type recordStorer interface {
 	StoresRecords() bool
 }
 
-// StoresRecords reports whether the state of o may contain input records.
+// StoresRecords reports whether the state of o may contain input records. If the state does not
+// tell, the blueprint does: it describes the input under dag.InputArg if the verb may use whole
+// values, and not only the results of its expressions. Each stage stores records except Sequence,
+// which has only times.
 func StoresRecords(r *dag.Registry, o *blueprint.OperatorBlueprint) bool {
 	if state, err := blueprint.StateOf(r, o); err == nil {
 		if s, ok := state.(recordStorer); ok {

@@ -96,7 +96,9 @@ func SortsFor(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *blueprint
 	return nil
 }
 
-// sortsByKeyOf reports whether the stage Order of sorter has the keys of reader.
+// sortsByKeyOf reports whether the stage Order of sorter has the keys of reader. An expression that
+// reads the record's key does not count, because sorter changes that key before reader evaluates
+// it.
 func sortsByKeyOf(b *blueprint.Blueprint, sorter, reader *blueprint.OperatorBlueprint) bool {
 	if sorter.Step.Partial { // a released plan has only the texts of keys
 		order := b.Operator(sorter.Name + stepname.Order)
@@ -111,7 +113,8 @@ func BeforeSorting(b *blueprint.Blueprint, streams []string) []string {
 	return blueprint.Skipping(b, streams, func(o *blueprint.OperatorBlueprint) bool { return SortsFor(b, o) != nil })
 }
 
-// FollowsSorter reports whether the input of o is an operator that only sorts for it.
+// FollowsSorter reports whether the input of o is an operator that only sorts for it. A sorter that
+// passes records on arrival does not count.
 func FollowsSorter(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
 	return slices.ContainsFunc(o.From, func(name string) bool {
 		input := b.Operator(name)
@@ -133,8 +136,9 @@ func CopiedInputs(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) (steps
 	return steps
 }
 
-// OnlySorted reports whether a step runs once, and gets its changes in the order of time. Unlike
-// the stored flag, it is also right for a new pipeline without sorted copies.
+// OnlySorted reports whether a step runs once, and gets its changes in the order of time. It asks
+// the graph if there is one, because a blueprint sets step.OnlySorted only if some step has a
+// sorted copy.
 func OnlySorted(b *blueprint.Blueprint, step *blueprint.OperatorBlueprint) bool {
 	if g := blueprint.GraphOf(b); g != nil {
 		return g.OnlySorted(stepname.Owner(step.Name))

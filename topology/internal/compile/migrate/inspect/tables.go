@@ -31,6 +31,8 @@ func TableOf(now *blueprint.Blueprint, stream string) string {
 }
 
 // TablePath returns the nearest stage Rows before a stream, and the stateless operators in between.
+// The operators are in upstream order, beginning with stream itself. table is "" if the way leads
+// to an operator with state or several inputs, or to a source that is no table.
 func TablePath(b *blueprint.Blueprint, stream string) (table string, steps []*blueprint.OperatorBlueprint) {
 	for b.Operator(stream+stepname.Rows) == nil {
 		o := b.Operator(stream)
@@ -53,8 +55,8 @@ func Expansions(b *blueprint.Blueprint, stream string) (n int) {
 	return n
 }
 
-// RowHolderOf returns the state of o if that can stand in for a table, and otherwise nil. o may be
-// nil.
+// RowHolderOf returns the state of o if the current row of each key can be made from it, as from
+// the accumulators of an aggregate. Otherwise it returns nil. o may be nil.
 func RowHolderOf(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) stage.RowHolder {
 	if o == nil {
 		return nil
@@ -80,7 +82,8 @@ func WithFormulas(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) verb
 }
 
 // Rekeyer is the verb.State of a join whose stored records can get other keys. TakesKey is true for
-// a lookup without a key of its own. The other methods turn stored data back into input records.
+// a broadcast lookup of a topic. Such a lookup has no join key, and copies its table to lanes, so a
+// shortcut can choose a key for it. The other methods turn stored data back into input records.
 type Rekeyer interface {
 	TakesKey() bool
 	Unwrap(*record.Record) error

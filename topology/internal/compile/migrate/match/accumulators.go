@@ -25,6 +25,7 @@ func matchAccumulators(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 	for i := range now.Operators {
 		is := &now.Operators[i]
 		p := diff.NewPair(before, now, blueprint.Predecessor(before, is.Name, is.Previously), is)
+		// A top that earlier releases ran as an aggregate may rename its key columns too.
 		if inspect.EditsAsAggregate(p.Was) && inspect.EditsAsAggregate(p.Is) && p.SameKeyValues() {
 			rewordKeys(p, &reworded)
 		}
@@ -33,6 +34,8 @@ func matchAccumulators(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 		}
 
 		fields := rewordedFields(p)
+		// Saved is true in a repair, where a corrected call may continue the saved value. Dropping
+		// names the operators whose state the user gives up.
 		if before.Saved && !slices.Contains(before.Dropping, is.Name) {
 			matchByColumns(p, fields)
 		}
@@ -47,6 +50,7 @@ func matchAccumulators(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 }
 
 // setArguments gives a copied operator the arguments of an edited result of blueprint.Accumulators.
+// They are in o.State for a plain aggregate, and otherwise in the JSON of o.StateSpec.
 func setArguments(o *blueprint.OperatorBlueprint, fields accumulate.Fields) {
 	if o.State != nil {
 		layout := *o.State
@@ -75,11 +79,17 @@ func rewordKeys(p diff.Pair, stored *blueprint.Blueprint) {
 	}
 }
 
-// TiedToName ends the argument of a stored field that no field with another name may continue.
+// TiedToName is appended to the argument of a stored accumulator. Its call then equals no new call,
+// so that no accumulator with another name continues it.
 const TiedToName = " tied to its name"
 
-// rewordedFields returns the stored accumulators. One that continues has the argument of its
-// successor. One whose text would match a field with other values ends with TiedToName.
+// rewordedFields returns the stored accumulators with edited arguments. If a new accumulator has
+// the same function and values, the stored one gets its argument: sum(p) becomes sum(price). The
+// one with the same name is preferred. Another name counts only if the aggregate gets the same
+// records, and the user does not drop its state.
+//
+// A stored a: sum(p) must not continue as b: sum(p) if p may now have other values, so it gets
+// TiedToName. That does not apply if the call keeps its name, or is part of a formula (UsedBy).
 func rewordedFields(p diff.Pair) accumulate.Fields {
 	stored, current := blueprint.Accumulators(p.Was), blueprint.Accumulators(p.Is)
 	resets := slices.Contains(p.Before.Dropping, p.Is.Name)

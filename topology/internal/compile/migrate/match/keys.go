@@ -26,7 +26,7 @@ func newKeyMatcher(before, now *blueprint.Blueprint) keyMatcher {
 }
 
 // match gives a stored step the description of the new key, as far as both are the same. It reports
-// whether that changes the description.
+// whether that changes the description. Key is the key expression, and KeyMeans is its meaning.
 //
 // The key must name the same fields. Stored records could otherwise lack the field, or have another
 // value in it. matchAccumulators follows renamed fields where no such record exists.
@@ -43,6 +43,9 @@ func (m keyMatcher) match(p diff.Pair) bool {
 		return false
 	}
 
+	// Any of three proofs suffices. The first traces both keys to the sources. The second traces a
+	// result of an added verb by its arguments, because the verb's own description may depend on
+	// spelling. The third is for a release that stored in full a meaning which is now a digest.
 	byArguments := keyMatcher{m.stored.ByArguments(), m.current.ByArguments()}
 	same := m.sameIdentity(p) || byArguments.sameIdentity(p) || released.Unabridged(was, is) && p.SameSteps()
 	if same {
@@ -59,7 +62,9 @@ func (m keyMatcher) sameIdentity(p diff.Pair) bool {
 		current.Within(stored) && diff.GainsInput(p.Now, p.Before, p.Is, p.Was)
 }
 
-// matchEventTime gives each stored step that sets the same event time as is the description of is.
+// matchEventTime copies is.Retimes, the text for the event time that is sets, to the stored step
+// that sets the same time. If no stored step has the name of is, it may be renamed, so all are
+// candidates.
 func (m keyMatcher) matchEventTime(stored *blueprint.Blueprint, is *blueprint.OperatorBlueprint) {
 	if is.Retimes == "" {
 		return
@@ -74,7 +79,7 @@ func (m keyMatcher) matchEventTime(stored *blueprint.Blueprint, is *blueprint.Op
 }
 
 // unreadAdditions returns the columns that the rows of each top have gained, and that nothing
-// reads.
+// reads. The comparison of keys ignores them.
 func unreadAdditions(before, now *blueprint.Blueprint) map[string][]string {
 	g, added := cmp.Or(blueprint.GraphOf(now), new(dag.Graph)), map[string][]string{}
 	for i := range g.Operators {

@@ -53,7 +53,9 @@ func Plans(before, now *blueprint.Blueprint) *decision.Comparison {
 	return c
 }
 
-// matchArguments matches the arguments that the state depends on.
+// matchArguments gives each stored option that the state depends on (StateArgs) its new text, if
+// both mean the same. The entry dag.TableArg is no option: it describes the steps between the
+// operator and its tables, so those steps are compared.
 func matchArguments(p diff.Pair) {
 	p.Was.StateArgs = maps.Clone(p.Was.StateArgs)
 	for path := range p.Was.StateArgs {
@@ -67,6 +69,8 @@ func matchArguments(p diff.Pair) {
 }
 
 // sameTableSteps reports whether the same steps lie between each input and its stored table.
+// Mirrors names the tables of an operator. An input without such a table must have had none before.
+// A table that no input leads back to cannot be compared, and gives false.
 func sameTableSteps(p diff.Pair) bool {
 	unseen := slices.Clone(p.Is.Mirrors)
 	same := slices.EqualFunc(p.Was.From, p.Is.From, func(was, is string) bool {
@@ -81,7 +85,8 @@ func sameTableSteps(p diff.Pair) bool {
 	return same && len(unseen) == 0 && len(p.Was.Mirrors) == len(p.Is.Mirrors)
 }
 
-// matchQuotes matches the expressions in the description of the state.
+// matchQuotes gives equal expressions one spelling in the descriptions of the stored and the new
+// state. It may change both: if the new state has a+b and then a + b, all become a+b.
 func matchQuotes(p diff.Pair) {
 	if p.Was.StateVerb() != p.Is.StateVerb() || p.Was.State == nil && bytes.Equal(p.Was.StateSpec, p.Is.StateSpec) {
 		return
@@ -166,7 +171,8 @@ func differsOnlyInQuotes(p diff.Pair) bool {
 		strings.NewReplacer(spellings...).Replace(string(p.Is.StateSpec)) == string(p.Was.StateSpec)
 }
 
-// matchSinkKeys matches the keys of the sinks that write tables.
+// matchSinkKeys gives the key expression of each stored sink of a table its new spelling. It
+// prefers the new sink with the same name to one that only has the same topic.
 func matchSinkKeys(stored, now *blueprint.Blueprint) {
 	for i, was := range stored.Sinks {
 		for _, is := range now.Sinks {

@@ -38,6 +38,7 @@ func withFormerNames(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 	named := *now
 	named.Operators = slices.Clone(now.Operators)
 	for _, p := range pairs {
+		// The rename is ambiguous if another pair has exactly one of the two operators.
 		if slices.ContainsFunc(pairs, func(q diff.Pair) bool { return (q.Was == p.Was) != (q.Is == p.Is) }) {
 			continue
 		}
@@ -74,6 +75,7 @@ func samePlace(p diff.Pair) bool {
 		return false
 	}
 
+	// Matching overwrites spellings, and this pair is only a candidate, so it works on copies.
 	p.Was, p.Is = new(*p.Was), new(*p.Is)
 	newKeyMatcher(p.Before, p.Now).match(p)
 	matchQuotes(p)

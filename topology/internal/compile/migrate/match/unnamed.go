@@ -16,9 +16,10 @@ import (
 // from its saved value. If the sum has no alias, nothing names it in both versions but the way in
 // which its result is used, such as the output column that it fills.
 
-// matchByColumns sets the Successor of stored fields. SQL names an aggregate without an alias after
-// its call, so SUM(amount - discount) has neither the name nor the call of SUM(amount). Two such
-// fields match if no other unmatched field has the same function and is read in the same way.
+// matchByColumns sets the Successor of stored accumulators: the name of the new one that continues
+// each. SQL names an aggregate without an alias after its call, so SUM(amount - discount) has
+// neither the name nor the call of SUM(amount). Two such fields match if no other unmatched field
+// has the same function and is read in the same way.
 func matchByColumns(p diff.Pair, stored accumulate.Fields) {
 	current := blueprint.Accumulators(p.Is)
 	sources := current.Match(stored)
@@ -47,7 +48,8 @@ func matchByColumns(p diff.Pair, stored accumulate.Fields) {
 func isGenerated(name string) bool { return strings.Contains(name, "$") }
 
 // useOf returns a text with the function of a field and the expressions that depend on it, or "" if
-// there are none. The text does not depend on the names of the aggregate's fields.
+// there are none. The text does not depend on the names of the aggregate's fields. Each name is
+// replaced by its function, and that of f by a text such as "this sum".
 func useOf(b *blueprint.Blueprint, aggregate *blueprint.OperatorBlueprint, f accumulate.Field) string {
 	functions := map[string]string{}
 	for _, other := range blueprint.Accumulators(aggregate) {

@@ -26,7 +26,9 @@ func LocateEntries(c *decision.Comparison, conversion released.Conversion) {
 	noteOmittedTables(c)
 }
 
-// noteRankings adds the actions for the tops and for the tables that borrow their rows.
+// noteRankings sets the Checkpoint of each transition, and adds the actions for the tops and for
+// the tables that borrow their rows. Such a table also needs its own copy if its top starts empty
+// (OutliveTop).
 func noteRankings(before, now *blueprint.Blueprint, conversion released.Conversion, list decision.List) {
 	for i := range list {
 		t := &list[i]

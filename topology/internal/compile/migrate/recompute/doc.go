@@ -2,6 +2,20 @@
 // table is computed from the stored rows, in a backfill. If that is impossible, the table and all
 // its readers start empty. [Plan] is the entry point.
 //
+// To scan a table is to send its stored rows again. To compute a reader is to make its state from
+// such a scan. These names of other packages recur:
+//
+// Mirrors, in a step of a blueprint, names the steps from which its state is made: shops.rows for a
+// count total over that table, and total for total.rows. Copied is true if the step has a sorted
+// copy. blueprint.GraphOf is nil for a plan that was parsed and not compiled, which gets no
+// backfill.
+//
+// An operator of the graph is Keyed if it has state. It Unpacks if its readers see its table as a
+// stream. It MakesFinal if it emits final rows.
+//
+// The field Backfill of the stored plan describes a backfill that is unfinished. A backfill gets
+// backfill.SecondVersion if it uses a feature that the first version of that description lacks.
+//
 // Here the stored counts have the wrong key. The table shops still has all rows, so nothing is
 // lost.
 //

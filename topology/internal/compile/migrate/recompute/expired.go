@@ -34,7 +34,8 @@ func (p *planner) lacksExpired(stream string) bool {
 	table := inspect.TableOf(p.now, stream)
 	rows := p.list.To(table).From
 
-	// Some tables have final rows although their description does not say so.
+	// State.Final, on which forgets relies, is not set for every table with final rows. So the
+	// operator that makes the table is asked too.
 	o := blueprint.GraphOf(p.now).Operator(stepname.Owner(table))
 	if rows != "" && o != nil && o.Compiled.MakesFinal && o.Rows != nil && !o.Rows.State.Final {
 		return true
@@ -61,7 +62,8 @@ func (p *planner) forgets(o *blueprint.OperatorBlueprint) bool {
 }
 
 // dropsExpired reports whether o is a lookup that has been told of each expired row of a stream,
-// and so lacks that row too. A regular join may have forgotten its pairs without a final change.
+// and so lacks that row too. A scan then loses nothing. That does not hold for the results of a
+// regular join (table.Pairs), which may expire without a message to the readers.
 func (p *planner) dropsExpired(o *dag.OperatorNode, stream string) bool {
 	table, stored := p.storedState(p.list.To(inspect.TableOf(p.now, stream)).From).(*stage.State)
 	return stored && !table.Pairs && p.kindOf(p.now, o.Name) == action.Lookup
@@ -79,6 +81,7 @@ func (p *planner) computeOrLose(o *dag.OperatorNode, stored []string) error {
 	}
 
 	table := stepname.Owner(inspect.TableOf(p.now, stored[i]))
+	// o could keep its state. The error makes bestBackfill try again without the optional refresh.
 	if p.refresh && p.continues(o) {
 		return fmt.Errorf("%s no longer has its expired rows", p.name(table))
 	}

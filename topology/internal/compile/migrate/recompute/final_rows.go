@@ -25,9 +25,14 @@ import (
 //
 // ../../doc.go defines "backfill".
 
-// needsNoExpiredRows reports whether o is such a reader, and was one of the same table.
+// needsNoExpiredRows reports whether o passes single rows on, and has done so for the same table
+// before the edit. It is either a last_row operator with an unchanged key, or one that only stores
+// a table (stage.TableState) and has no waiting changes. All its steps must have existed, and none
+// may have a sorted copy.
 func (p *planner) needsNoExpiredRows(o *dag.OperatorNode) bool {
 	table := inspect.TableOf(p.now, o.From[0])
+	// The table must keep its rows, or be the result of another such reader, which computeOpenRows
+	// has given RefuseInFlight.
 	if table == "" || p.tables[table] != keptTable && !action.Has[action.RefuseInFlight](p.list.To(table).Actions) {
 		return false
 	}
@@ -61,7 +66,8 @@ func (p *planner) waited(o *dag.OperatorNode) bool {
 	})
 }
 
-// computeOpenRows computes such a reader from the rows that have not expired.
+// computeOpenRows computes such a reader from the rows that have not expired. A change in flight
+// may be the last one of an expired row, so the scan cannot replace it.
 func (p *planner) computeOpenRows(o *dag.OperatorNode) error {
 	if err := p.compute(o, o.From); err != nil {
 		return err
@@ -77,6 +83,11 @@ func (p *planner) computeOpenRows(o *dag.OperatorNode) error {
 }
 
 // carryFinalRows lets o keep the final rows that share their keys with rows which can still change.
+// With UniqueKey, no rows share a key, so it does not matter whether they fit the new columns.
+//
+// If changes may wait in o, the last change of an expired row could be lost. Behind a table that
+// waits for the watermark itself, the restore checks for such a change. Otherwise, or if
+// Unconverted rules out that check, the edit counts as a loss.
 func (p *planner) carryFinalRows(o *dag.OperatorNode, carrier action.FinalCarrier) {
 	t, rows := p.list.To(o.Name), p.list.To(o.Name+stepname.Rows)
 	f := &action.KeepFinalRows{
@@ -104,8 +115,9 @@ func (p *planner) carryFinalRows(o *dag.OperatorNode, carrier action.FinalCarrie
 	}
 }
 
-// finalColumns returns the conversion of the final rows of o. It returns nil if a value could end
-// up in another column, or be lost with its name.
+// finalColumns returns the conversion of the final rows of o. It returns nil if a value may not fit
+// its new type (Checked), or could end up in another column. It also does if columns are both added
+// and removed, because that may be a rename, which would lose the values.
 func (p *planner) finalColumns(o *dag.OperatorNode) *keyed.Reshaping {
 	was, is := p.before.Operator(p.list.To(o.Name).From), p.now.Operator(o.Name)
 	were, are := was.Step.Inputs, is.Step.Inputs

@@ -20,7 +20,9 @@ import (
 //
 // ../../doc.go defines "backfill".
 
-// streamToKeep returns nil unless o is a join whose stream can continue and is completely stored.
+// streamToKeep returns the action that keeps the stream side of the join o, or nil. The join must
+// have stored every record of the stream with all columns that it now needs. So no row may expire,
+// and the edit must leave that side as it is.
 func (p *planner) streamToKeep(o *dag.OperatorNode) *action.KeepStream {
 	join, ok := o.Compiled.State.(action.Rejoiner)
 	if !ok || o.Unpacks || o.Compiled.MakesFinal {
@@ -45,7 +47,8 @@ func (p *planner) streamToKeep(o *dag.OperatorNode) *action.KeepStream {
 }
 
 // replaysStream reports whether o is a new join of a table with a stream that a rebuild reads from
-// its beginning. The current rows of the table then determine its results.
+// its beginning. The current rows of the table then determine its results. before.Saved is true in
+// a rebuild. No source of the stream may continue from stored offsets, unless it is a table.
 func (p *planner) replaysStream(o *dag.OperatorNode) bool {
 	join, ok := o.Compiled.State.(action.Rejoiner)
 	if !ok || !p.before.Saved || p.list.To(o.Name).From != "" || o.Compiled.MakesFinal {
@@ -78,7 +81,9 @@ func (p *planner) storesAlike(was, is *blueprint.OperatorBlueprint, side int) bo
 	return was.StateArgs[inspect.InputArgs[side]] == is.StateArgs[inspect.InputArgs[side]] && inputs.SameInputs(were, are)
 }
 
-// lacksPruned reports whether a join needs skipped rows, or pruned columns of one side.
+// lacksPruned reports whether a join needs skipped rows, or pruned columns of one side. Kept lists
+// the stored columns of each side. nil stands for whole records, and so takes the other side out of
+// the comparison.
 func (p *planner) lacksPruned(was, is *blueprint.OperatorBlueprint, side int) bool {
 	stored, successor := diff.WithShortcutFields(*was, *is, p.now)
 	stored.Kept = slices.Clone(stored.Kept)

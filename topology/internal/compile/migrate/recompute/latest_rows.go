@@ -19,8 +19,8 @@ import (
 //
 // A last_row operator gives a table the key of a sink, such as the email of a user. Two edits could
 // let the wrong user win. A backfill sends the rows in another order, so keepOrder saves their
-// places. A new event time makes stored and new times incomparable, so ageRows declares all stored
-// rows older.
+// places: their positions in the order of changes. A new event time makes stored and new times
+// incomparable, so ageRows declares all stored rows older.
 //
 // ../../doc.go defines "backfill".
 
@@ -31,7 +31,8 @@ func (p *planner) keptLatest(o *dag.OperatorNode) bool {
 		was.Step.SameResults(is.Step)
 }
 
-// mayShareKeys reports whether the results of o depend on the order of its rows.
+// mayShareKeys reports whether the results of o depend on the order of its rows. That is so for a
+// last_row operator (LatestWins) with a new key that is not known to be unique.
 func mayShareKeys(o *dag.OperatorNode) bool {
 	return o.Compiled.Traits.LatestWins && !o.Compiled.Traits.UniqueKey && o.Key != nil
 }
@@ -44,7 +45,9 @@ func (p *planner) keepOrder(o *dag.OperatorNode) {
 	}
 
 	t := p.list.To(o.Name)
-	stored := p.keptLatest(o) && !p.before.InFlight // the scan replaces changes that o has not seen
+	// With records in flight, the table may have changes that o has not seen. The stored places
+	// would then be outdated.
+	stored := p.keptLatest(o) && !p.before.InFlight
 	if stored {
 		t.Empty = false
 		t.Do(action.Regroup{Tables: o.Tables}, action.DropEntries(), new(action.KeepPlaces))
@@ -58,6 +61,8 @@ func (p *planner) keepOrder(o *dag.OperatorNode) {
 }
 
 // sameOrigins reports whether a key means the same row in a stored stream and in a current one.
+// Only then do the saved places apply. That holds for a table that keeps its rows. A recomputed
+// table must make its keys as before, from inputs for which the same holds.
 func (p *planner) sameOrigins(was, is string) bool {
 	table := inspect.TableOf(p.now, is)
 	if table == "" || !p.sameTable(was, is) {
@@ -94,6 +99,8 @@ func ageRows(before, now *blueprint.Blueprint, list decision.List) {
 			continue
 		}
 
+		// A table before a last_row operator stores the time of each row (Dates), which must age
+		// too.
 		if rows := g.RowsOf(owner); t.To == owner+stepname.Rows && rows != nil && rows.Dates != nil {
 			migrateFirst(t, stage.AgeDates)
 		}
@@ -117,7 +124,8 @@ func ageLatest(t *decision.Transition) {
 	}
 }
 
-// warnOfDatedPairs warns of the times that a join has stored with the records of a stream.
+// warnOfDatedPairs warns if o orders the results of a join by a time that is part of their keys
+// (Dating). That time comes from the stream records in the join, which ageRows does not change.
 func warnOfDatedPairs(t *decision.Transition, o *dag.OperatorNode) {
 	if mayShareKeys(o) && o.Key.Tagging.Dating != nil {
 		t.Warn("", verb.Kept, "the records that its join has stored keep their former timestamps; if one finds "+
@@ -125,9 +133,9 @@ func warnOfDatedPairs(t *decision.Transition, o *dag.OperatorNode) {
 	}
 }
 
-// changesClock reports whether the visible timestamps of a stream come from another clock. The loss
-// of an event time counts too, because the waiting records are then carried, and their versions
-// age.
+// changesClock reports whether the edit gives the records of a stream their timestamps from another
+// clock. The loss of an event time counts even if the results never showed that time, because the
+// waiting records then count as older than all new ones.
 func changesClock(before, now *blueprint.Blueprint, stream string) bool {
 	return slices.ContainsFunc(blueprint.GraphOf(now).Sources, func(s dag.SourceNode) bool {
 		had, known := blueprint.ShowedEventTime(before, s.Name)

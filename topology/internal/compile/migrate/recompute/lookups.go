@@ -20,10 +20,15 @@ import (
 // enter it again. A scan provides the table, unless rows expire from it. The lookup's own rows then
 // enter again too.
 //
+// This concerns broadcast lookups, which have no join key of their own; inspect.RekeyerOf is nil
+// for all others. If only the shortcut or an unfinished backfill has cost a lookup its state,
+// History.ApartFromPairs has the transition from before that loss.
+//
 // ../../doc.go defines "shortcut".
 
 // needsOwnRows reports whether o is a lookup that only gets another key, and may have rows that a
-// scan of its table would miss.
+// scan of its table would miss. During an unfinished backfill of o, its own rows are incomplete,
+// and cannot be used.
 func (p *planner) needsOwnRows(o *dag.OperatorNode, table string) bool {
 	t := p.list.To(o.Name)
 	if t.History.ApartFromPairs == nil || inspect.RekeyerOf(p.now, o.Name) == nil || p.before.Backfill.Computes(t.From) {
@@ -33,7 +38,8 @@ func (p *planner) needsOwnRows(o *dag.OperatorNode, table string) bool {
 }
 
 // losesOnlyHeld reports whether t is or was a broadcast lookup, and can start empty without consent
-// if it holds no record.
+// if it holds no record. No row of its table may have expired, because the scan would lack it. If
+// the user drops the state anyway (Dropping), the restore need not check for records.
 func (p *planner) losesOnlyHeld(t *decision.Transition) bool {
 	broadcasts := inspect.RekeyerOf(p.now, t.To) != nil || inspect.WasBroadcastLookup(p.now, p.before.Operator(t.From))
 	return broadcasts && !p.followsExpiry(p.before, t.From) && !slices.Contains(p.before.Dropping, t.To)
@@ -55,8 +61,9 @@ func (p *planner) rekey(o *dag.OperatorNode) {
 	t.Note("its stored rows get their new lookup keys")
 }
 
-// reenterStream describes the records that a computed lookup holds under keys which its table will
-// not get.
+// reenterStream returns the action that gives new keys to the records that wait in a computed
+// lookup. If they may lack a column that is now read, the action has an obstacle, and the restore
+// fails if it finds such a record.
 func (p *planner) reenterStream(o *dag.OperatorNode, t *decision.Transition) *action.Reenter {
 	again := p.newReentry(o, t)
 	if again.Join == nil || p.lacksPruned(p.before.Operator(t.From), p.now.Operator(t.To), verb.Left) {
@@ -82,5 +89,6 @@ func (p *planner) newReentry(o *dag.OperatorNode, t *decision.Transition) *actio
 }
 
 // scatters reports whether a stored shortcut has routed the stream by its lookup key, which loses
-// its order.
+// its order. Copies is set by key_lookup. With InLanes, the records have stayed in the lanes of
+// their own keys.
 func scatters(rows skip.Rows) bool { return rows.Copies != nil && !rows.InLanes }

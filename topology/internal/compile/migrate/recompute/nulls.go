@@ -24,7 +24,8 @@ import (
 const storedRowsHaveTheColumnsInUse decision.Rule = "StoredRowsHaveTheColumnsInUse"
 
 // announceNulls adds a change for each column that stored rows lack and the pipeline reads. It
-// notes the unread ones for setup.LackingAfter.
+// notes the unread ones for setup.LackingAfter. It skips a step that holds records only in a
+// backlog, which package waiting judges, and a top that never emits a stored row again.
 func announceNulls(before, now *blueprint.Blueprint, list decision.List) {
 	for i := range list {
 		t := &list[i]
@@ -38,7 +39,8 @@ func announceNulls(before, now *blueprint.Blueprint, list decision.List) {
 	}
 }
 
-// announceNullsOf handles one step. earlier has the columns that earlier changes have added.
+// announceNullsOf handles one step. earlier has the columns that its rows may lack because of
+// earlier edits. For a join, those names include the side, as in left.note.
 func announceNullsOf(t *decision.Transition, now *blueprint.Blueprint, earlier []string) {
 	is := now.Operator(t.To)
 	state, _ := blueprint.StateOf(blueprint.VerbsOf(now), is) // the step would start empty after an error
@@ -74,11 +76,12 @@ func announceNullsOf(t *decision.Transition, now *blueprint.Blueprint, earlier [
 	}
 }
 
-// An edit may put nulls into the rows of a top without consent, if the top shows no stored row. A
-// later edit can make a table of those rows. The plan therefore lists the columns under the name of
-// that table.
+// An edit may put nulls into the rows of a top without consent, if the top never emits a stored row
+// again. A later edit can make a table of those rows. The plan therefore lists the columns under
+// the name of that table.
 
-// noteHiddenNulls makes the plan remember such columns.
+// noteHiddenNulls makes the plan remember such columns. They are the added ones, and those in which
+// a value that does not fit the new type becomes null (Partial).
 func noteHiddenNulls(t *decision.Transition, before, now *blueprint.Blueprint) {
 	is := now.Operator(t.To)
 	if !t.Continues() || inspect.TopOf(is) == nil || now.Operator(t.To+stepname.Rows) != nil {

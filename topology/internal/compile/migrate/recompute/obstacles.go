@@ -35,7 +35,9 @@ func (o Obstacle) concerns(now *blueprint.Blueprint, step string) bool {
 	return o.Follows(now, step) || blueprint.Reaches(now, o.Stream, []string{stepname.Owner(step)})
 }
 
-// tiedSteps returns the steps whose state can only continue together with that of an obstacle.
+// tiedSteps returns the steps whose state can only continue together with that of an obstacle. A
+// reader is tied to its tables, and a table to all its readers, so the search repeats until it
+// finds no further step.
 func (all Obstacles) tiedSteps(now *blueprint.Blueprint) []blueprint.OperatorBlueprint {
 	tied := map[string]bool{}
 	for _, o := range all {
@@ -61,7 +63,8 @@ func (all Obstacles) tiedSteps(now *blueprint.Blueprint) []blueprint.OperatorBlu
 }
 
 // explain notes each cause at the first loss that it concerns, and sets Change.Collateral. planned
-// is the result of planBackfill that has met the obstacles.
+// is the result of planBackfill that has met the obstacles. A loss is collateral if its step is on
+// no path through an obstacle, and would have lost nothing in planned.
 func (all Obstacles) explain(now *blueprint.Blueprint, list, planned decision.List) {
 	for _, o := range all {
 		i := slices.IndexFunc(list, func(t decision.Transition) bool { return t.Changes[0].Loses && o.concerns(now, t.To) })

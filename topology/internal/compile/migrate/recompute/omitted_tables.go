@@ -42,7 +42,8 @@ func addOmittedTables(c *decision.Comparison) {
 // addOmittedTable inserts one table into the stored plan, and lets the new table continue from it.
 func addOmittedTable(c *decision.Comparison, owner *decision.Transition, table *blueprint.OperatorBlueprint) {
 	state := inspect.StageStateOf(table)
-	state.Final, state.Borrowed = true, false // it lacks the expired rows
+	// Final tells the planner that the table lacks the rows that have expired so far.
+	state.Final, state.Borrowed = true, false
 
 	stored := *table
 	stored.Name, stored.From = owner.From+stepname.Rows, []string{owner.From}
@@ -55,7 +56,9 @@ func addOmittedTable(c *decision.Comparison, owner *decision.Transition, table *
 	is := c.Now.Operator(owner.To)
 	holder := inspect.RowHolderOf(c.Now, is)
 	c.Omitted[stored.Name] = &decision.OmittedTable{State: holder, Results: state.Values}
-	if is.State != nil && is.State.Final { // only a timer removes an expired row from the table
+	// The aggregate must now tell the table when a key expires. That takes a timer for each stored
+	// key.
+	if is.State != nil && is.State.Final {
 		owner.Do(action.WakeKeys{Table: holder.KeysTable()})
 	}
 
@@ -68,6 +71,7 @@ func addOmittedTable(c *decision.Comparison, owner *decision.Transition, table *
 	if hasFormulas {
 		t.Do(action.TryFirst{})
 	}
+	// An accumulator that the same edit adds is empty in these rows. Reading it needs consent.
 	for _, field := range owner.EmptyFields() {
 		if hasFormulas || is.State != nil && inspect.ReadFromStored(c.Now, table, verb.Left).Has(field) {
 			t.Break(storedRowsHaveTheColumnsInUse, decision.Change{
@@ -107,8 +111,8 @@ func withOmittedTables(c *decision.Comparison, stored *blueprint.Blueprint) *blu
 	return plan
 }
 
-// noteOmittedTables lets the finished transitions read the omitted tables. A table that borrows its
-// rows needs a copy only for a scan.
+// noteOmittedTables lets the finished transitions read the omitted tables. A table that reads its
+// rows from its top (a borrowed one) is left out, unless a scan must mark those rows.
 func noteOmittedTables(c *decision.Comparison) {
 	for _, t := range c.List {
 		if table := c.Omitted[t.From+stepname.Rows]; table != nil && t.Continues() {

@@ -38,6 +38,8 @@ func reconcileTables(before, now *blueprint.Blueprint, list decision.List) Obsta
 		return nil
 	}
 
+	// Give up only the steps that are tied to an obstacle, and plan a backfill for the others. If
+	// that fails too, compute no operator at all.
 	spreadEmptiness(diff.NamesOf(before, now), list, blocked.tiedSteps(now))
 	rest, further := bestBackfill(before, now, list)
 	if further != nil {
@@ -121,6 +123,11 @@ func planBackfill(before, now *blueprint.Blueprint, list decision.List, refresh 
 
 // operator adds o to the backfill if it needs one. It returns an error if no backfill can compute
 // o.
+//
+// stored has the inputs whose tables will have rows, and recomputed is one whose table the backfill
+// replaces. o is intact if it keeps its state, and all its tables keep theirs. An operator without
+// state needs no backfill, but must not turn a recomputed table into a stream, whose readers would
+// take all rows for new events. If no input has rows, a table that o makes starts empty too.
 func (p *planner) operator(o *dag.OperatorNode) error {
 	var stored []string
 	intact, recomputed := p.continues(o) && !p.outdated(o), ""
@@ -155,7 +162,9 @@ func (p *planner) operator(o *dag.OperatorNode) error {
 	return nil
 }
 
-// parts returns the transitions of o and of the stages that store what it has made of its tables.
+// parts returns the transitions of the steps that a backfill computes together: o, and the stages
+// that store its results, such as total and total.rows. The stage Rows may belong to the next
+// operator; see positions.go.
 func (p *planner) parts(o *dag.OperatorNode) (parts []*decision.Transition) {
 	rows := ""
 	if store := p.storeOf(o); store != o {
@@ -170,6 +179,7 @@ func (p *planner) parts(o *dag.OperatorNode) (parts []*decision.Transition) {
 	return parts
 }
 
+// continues reports whether o has state, and all its parts keep theirs.
 func (p *planner) continues(o *dag.OperatorNode) bool {
 	return o.Keyed && !slices.ContainsFunc(p.parts(o), func(t *decision.Transition) bool { return !t.Continues() })
 }
@@ -181,7 +191,9 @@ func (p *planner) outdated(o *dag.OperatorNode) bool {
 		!was.Step.SameResults(p.now.Operator(o.Name).Step)
 }
 
-// scan adds the table of a stream to the backfill, and returns the name that users know it by.
+// scan adds the table of a stream to the backfill, and returns the name that users know it by. It
+// lists the stateless operators in between as Changed if they have not processed these rows before,
+// or have not finished doing so in an earlier backfill.
 func (p *planner) scan(stream string) string {
 	table, steps := inspect.TablePath(p.now, stream)
 	t := p.list.To(table)

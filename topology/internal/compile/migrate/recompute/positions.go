@@ -27,6 +27,8 @@ type positioner interface {
 }
 
 // positionStore returns the operator that stores the positions which the named one emits, or "".
+// The store must be the only reader, and a map with one input and a stage Rows. Its key can be
+// checked only in a plan with a graph.
 func positionStore(verbs *dag.Registry, b *blueprint.Blueprint, name string) string {
 	state, _ := blueprint.StateOf(verbs, b.Operator(name)) // an unknown state has no positions
 	ranking, ok := state.(positioner)
@@ -50,8 +52,8 @@ func positionStore(verbs *dag.Registry, b *blueprint.Blueprint, name string) str
 	return store.Name
 }
 
-// keyedByPosition reports whether the key of store reads the position, and besides only the key of
-// the list.
+// keyedByPosition reports whether the key of store reads column, which has the position in the
+// ranking. The only other thing that it may read is the key by which the top groups its rows.
 func keyedByPosition(store *dag.OperatorNode, column string) bool {
 	if store.Key == nil {
 		return false

@@ -35,7 +35,9 @@ type recomputer interface {
 	Recomputable() bool
 }
 
-// kindOf classifies the operator of b that is called name.
+// kindOf classifies the operator of b that is called name. Of the operators whose state follows
+// from the current rows of their tables, a table maker has a stage Rows that is made from that
+// state. The others are lookups.
 func (p *planner) kindOf(b *blueprint.Blueprint, name string) action.ReaderKind {
 	o := b.Operator(name)
 	if o == nil {
@@ -92,6 +94,7 @@ func (p *planner) computeTable(o *dag.OperatorNode, reason string) error {
 		if was != nil && was.HasState() && p.kindOf(p.before, makerOf(verbs, p.before, t.From)) != action.TableMaker {
 			return fmt.Errorf("the stored state of %s was not made from tables alone", p.name(t.From))
 		}
+		// If the state or the key did not fit, the message keeps that reason.
 		var cause string
 		if t.Empty && !t.History.GivenUp {
 			cause = "; " + t.Changes[0].Reason
@@ -105,7 +108,8 @@ func (p *planner) computeTable(o *dag.OperatorNode, reason string) error {
 	return nil
 }
 
-// replaceResults makes the table of the results of o a recomputed one.
+// replaceResults makes the table of the results of o a recomputed one. The table drops its rows,
+// but keeps their keys (MarkKeys), so that sinks get a tombstone for each key that has no new row.
 func (p *planner) replaceResults(o *dag.OperatorNode) {
 	store := p.computeStore(o)
 	rows := p.list.To(store.Name + stepname.Rows)
@@ -116,15 +120,19 @@ func (p *planner) replaceResults(o *dag.OperatorNode) {
 	p.scan(store.Name)
 }
 
-// computeLookup empties the copy of the table that o has. The records that it holds are kept if its
-// stream is unchanged, and are a loss otherwise. For a broadcast, the restore checks that there are
-// none.
+// computeLookup empties the copy of the table that o has. No scan can replace the records of the
+// stream that wait in o, so the cases of the switch decide on them, in this order:
+//
+// A new lookup has none. If the stream and the stored keys are unchanged, they stay in the queue.
+// If only their keys may differ, they enter the lookup again; see lookups.go. If they do not fit a
+// broadcast lookup, the restore checks that there are none. Otherwise they are a loss.
 func (p *planner) computeLookup(o *dag.OperatorNode, reason string) error {
 	t := p.list.To(o.Name)
 	was, is := p.before.Operator(t.From), p.now.Operator(t.To)
 	wasLookup := p.kindOf(p.before, t.From) == action.Lookup
 	for i := range blueprint.GraphOf(p.now).Sources {
-		// The lookup preloads the rest of such a source, which would overtake the changes read so far.
+		// A lookup reads an Awaited source to its end first. If the old job was still loading that
+		// source and o is new to it, the remaining rows would overtake the changes read so far.
 		s := &blueprint.GraphOf(p.now).Sources[i]
 		if s.Awaited && blueprint.Loading(p.before, s.Name) && looksUp(p.now, is, s.Name) &&
 			(!wasLookup || !looksUp(p.before, was, s.Name)) {
@@ -174,8 +182,9 @@ func keepHeldRecords(_, _ time.Time) verb.Migration {
 	return verb.Migration{Value: func(e verb.Entry) ([]byte, bool, error) { return e.Value, e.Table == queue, nil }}
 }
 
-// An operator with dag.Shortcut.RowsOf has an empty table. Whenever an edit needs its rows, a
-// backfill computes the operator from the table of the source.
+// An operator is bypassed if a shortcut lets it store nothing, because no two rows of its source
+// have the same key in it. Its table is then empty. Whenever an edit needs its rows, a backfill
+// computes the operator from the table of the source.
 
 // computeBypassed computes the bypassed operators among some streams, whose reader needs a scan.
 func (p *planner) computeBypassed(streams []string) error {

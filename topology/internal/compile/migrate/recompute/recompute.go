@@ -38,6 +38,10 @@ func Plan(c *decision.Comparison) Obstacles {
 
 // noteStoredSources notes which sources have fed each continuing step, so that package setup can
 // choose their watermarks. It also keeps the cutoffs, which mark the windows with incomplete input.
+//
+// A step with a TTL, or one that compares times, needs more. If its source gains event time, the
+// clock continues from the Kafka timestamps where it can. If its source loses event time, the
+// stored watermark is dropped.
 func noteStoredSources(before, now *blueprint.Blueprint, list decision.List) {
 	for _, t := range list.Continuing() {
 		clocks := action.ResumeClocks{Sources: inspect.SourcesOf(before, t.From)}

@@ -23,7 +23,9 @@ import (
 // stays.
 const removedStateIsRedundant decision.Rule = "RemovedStateIsRedundant"
 
-// addRemovals adds a transition for each stored step that no step continues.
+// addRemovals adds a transition for each stored step that no step continues. Suppose that a is
+// renamed to b, and the stored plan had a b too. That b is then replaced, which is reported only if
+// it had state.
 func addRemovals(c *decision.Comparison) {
 	taken, replaced := map[string]bool{}, map[string]string{}
 	for _, p := range c.Pairs {
@@ -80,7 +82,9 @@ func removal(
 }
 
 // sequenceIsObsolete reports whether a stored step is a stage Sequence that can go. The stage
-// stores only times, which keep a new row of a key behind the rows that still wait downstream.
+// stores only times, which keep a new row of a key behind the rows that still wait downstream. It
+// can go if the results no longer have event time, or if none can have waited downstream. It can
+// also go if the operator continues as its sorted copy, which never had the stage.
 func sequenceIsObsolete(stored *blueprint.OperatorBlueprint, before, now *blueprint.Blueprint) bool {
 	g := blueprint.GraphOf(now)
 	if g == nil || stored.StateKind != stage.Sequence {
@@ -120,6 +124,8 @@ func (p *planner) derived(step string) bool {
 		return false
 	}
 
+	// Go upstream to the sources, or to the tables that no backfill can compute. Each must be a
+	// table that continues.
 	origins := blueprint.Skipping(p.before, []string{stepname.Owner(step)}, func(o *blueprint.OperatorBlueprint) bool {
 		return computed(o) || p.before.Operator(o.Name+stepname.Rows) == nil
 	})

@@ -29,11 +29,15 @@ import (
 func continueShortcuts(before, now *blueprint.Blueprint, list decision.List) {
 	var kept dag.Shortcuts
 	for _, s := range inspect.OfferedShortcuts(now) {
+		// A computed lookup counts too, if the keys of its waiting records depend on s. A join that
+		// forms its pairs again is not bound by a shortcut that concerns only those pairs.
 		t := cmp.Or(list.Continued(s.Operator), setup.HoldingLookup(list, s))
 		if t == nil || setup.PairsAnew(list, s) {
 			continue
 		}
 
+		// SameAs names the operator whose state is shared. Allow rejects a conflict with the
+		// shortcuts so far: a join that serves two queries must omit nothing.
 		shares := s.SameAs != "" && kept.Allow(s) && staysShared(before, list, s)
 		if shares || hasOmitted(before.Operator(t.From), s) {
 			kept = append(kept, s)
@@ -58,7 +62,8 @@ func continueShortcuts(before, now *blueprint.Blueprint, list decision.List) {
 	}
 }
 
-// hasOmitted reports whether a stored step lacks the rows or the fields that s omits.
+// hasOmitted reports whether a stored step has used a shortcut like s: it has dropped columns
+// (Fields), stored nothing at all (RowsOf), or skipped the same rows (Skips).
 func hasOmitted(was *blueprint.OperatorBlueprint, s *dag.Shortcut) bool {
 	return s.Fields != nil && was.Pruned != nil || s.RowsOf != "" && was.Bypassed ||
 		slices.ContainsFunc(was.Skips, s.Skips.Equal)

@@ -20,8 +20,12 @@ import (
 //
 // ../../doc.go defines "backfill".
 
-// guard returns the guard for the tombstones of a sink, and warns of it. A sink with its own key
-// needs none, because it computes the keys of rows and tombstones alike.
+// guard returns the guard for the tombstones of a sink, and warns of it. Only a topic that goes to
+// PostgreSQL needs one. A sink with its own key (TableKey) does not, because it computes the keys
+// of rows and tombstones alike.
+//
+// The Example is a key in the new notation, for a subtask that has no row to learn it from. It is a
+// list such as [0,""] for several columns. For one column it is 0, which stands for any bare value.
 func (p *planner) guard(in sinkInput) backfill.Guard {
 	writers := inspect.SinksOfSameTopic(p.now, in.Name)
 	i := slices.IndexFunc(writers, func(s *dag.SinkNode) bool { return s.Postgres != nil })
@@ -43,7 +47,8 @@ func (p *planner) guard(in sinkInput) backfill.Guard {
 }
 
 // mayChangeNotation reports whether the scan may list keys that were made in another way than those
-// of its rows.
+// of its rows. That is also so if an unfinished backfill has needed a guard, because its keys may
+// still be listed.
 func (p *planner) mayChangeNotation(in sinkInput) bool {
 	return slices.ContainsFunc(p.before.Sinks, func(k blueprint.SinkBlueprint) bool {
 		return k.Topic == in.Topic && slices.ContainsFunc(k.From, func(stream string) bool {

@@ -24,7 +24,10 @@ import (
 //
 // ../../doc.go defines "backfill".
 
-// inherit adds the former keys of a topic to the scan of its table, and reports whether it can.
+// inherit adds the former keys of a topic to the scan of its table, and reports whether it can. The
+// topic must have one input before and after the edit. It must be neither chosen for each record
+// (Routed) nor delivered to a service. No flat_map may lie between either table and the sink,
+// because the keys of its results are not those of the table.
 func (p *planner) inherit(in sinkInput) bool {
 	streams := inspect.WrittenTo(p.before, in.Topic)
 	if len(streams) != 1 || in.shared || in.Routed || in.delivered || p.mixesKeys(in) {
@@ -62,7 +65,9 @@ func (p *planner) inherit(in sinkInput) bool {
 }
 
 // translateFormer returns the translation of the keys of a stored table, which a sink has written
-// with the key expression was.
+// with the key expression was. It turns each into the key of the new table that gives the same key
+// in the topic. was and in.TableKey are empty for a sink that writes the keys of its table as they
+// are. The zero Translation changes no key.
 func (p *planner) translateFormer(table, was string, in sinkInput) (sinkkeys.Translation, bool) {
 	layout, only := keycover.LayoutOf(blueprint.GraphOf(p.now), in.stream), p.onlyKey(in.table)
 	formerMaker, maker := p.before.Operator(stepname.Owner(table)), p.now.Operator(stepname.Owner(in.table))
@@ -94,6 +99,7 @@ func (p *planner) needsFormerKeys(in sinkInput) bool {
 }
 
 // listsFormerKeys reports whether an unfinished backfill may still have former keys of a topic.
+// inherit sets SecondVersion, so a backfill of the first version has none.
 func (p *planner) listsFormerKeys(topic string) bool {
 	return p.halfWritten(topic) && p.before.Backfill.Version == backfill.SecondVersion
 }
@@ -126,7 +132,9 @@ const keepsFormerKeys = "the topic %s keeps the keys that only its former input 
 
 const rebuildOrMove = "to avoid that, use weir rebuild or write to a new topic"
 
-// onlyKey returns the key expression of a table with at most one row, or "" for other tables.
+// onlyKey returns the key expression of a table whose key is a constant, as for a count without
+// GROUP BY. It returns "" for other tables. That includes a join and a verb with KeyMeans, whose
+// results may have other keys than the expression gives.
 func (p *planner) onlyKey(table string) string {
 	o := blueprint.GraphOf(p.now).Operator(stepname.Owner(table))
 	if o == nil || o.Key == nil || o.Compiled.TwoInputs != nil || o.Compiled.KeyMeans != "" {
@@ -138,8 +146,10 @@ func (p *planner) onlyKey(table string) string {
 	return ""
 }
 
-// translateRetired returns the translation of the keys that an unfinished backfill has retired for
-// the key expression was. The new table may have rows for them.
+// translateRetired returns the translation of the retired keys: those that an unfinished backfill
+// was about to delete from the topic, and that are listed as the topic has them. The new table may
+// have rows for them. was is the former key expression of the sink. They are translated only if one
+// of its columns is a constant.
 func (p *planner) translateRetired(was string, in sinkInput) (sinkkeys.Translation, bool) {
 	key := keycover.AsSQL(was)
 	if key == nil || in.TableKey == "" || !p.listsFormerKeys(in.Topic) {

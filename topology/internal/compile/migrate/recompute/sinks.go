@@ -23,7 +23,7 @@ import (
 //
 // ../../doc.go defines "backfill" and "stage".
 
-// sinkInput is a table that a sink writes.
+// sinkInput is a table that a sink writes. TableKey is the sink's own key expression, or "".
 type sinkInput struct {
 	*blueprint.SinkBlueprint
 	// stream is the input of the sink, and table is the stage that stores its rows.
@@ -38,7 +38,9 @@ type sinkInput struct {
 	inherits bool
 }
 
-// sink adds an input of a sink to the backfill, unless its topic has the right rows already.
+// sink adds an input of a sink to the backfill, unless its topic has the right rows already. A
+// table that starts empty has nothing to scan. An input that is no table counts as emptyTable too,
+// which is the zero value.
 func (p *planner) sink(k *blueprint.SinkBlueprint, stream string) error {
 	in := sinkInput{SinkBlueprint: k, stream: stream, table: inspect.TableOf(p.now, stream)}
 	if in.table != "" && p.tables[in.table] == emptyTable {
@@ -56,6 +58,7 @@ func (p *planner) sink(k *blueprint.SinkBlueprint, stream string) error {
 		return err
 	}
 	if p.misreadsFormerKeys(in) {
+		// The table forgets its former keys, so that they cause no wrong tombstones.
 		p.list.To(in.table).Do(action.DropEntries())
 	}
 
@@ -95,7 +98,8 @@ func (p *planner) checkTombstones(in sinkInput) error {
 }
 
 // whyOnlyChanges tells why a sink must not get the stored rows. Both results are empty if it gets
-// them.
+// them. In a shared topic, the scan could overwrite or delete the rows of another input. A service
+// would get each row a second time.
 func (p *planner) whyOnlyChanges(in sinkInput) (cause, remedy string) {
 	switch {
 	case in.replaces && in.shared:
@@ -163,7 +167,7 @@ func (p *planner) warn(in sinkInput, reason string, args ...any) {
 }
 
 // written reports whether the stored pipeline has written all rows of a stream to the topic of a
-// sink, under the same keys.
+// sink, under the same keys. That is not so while a backfill of the sink is unfinished.
 func (p *planner) written(sink *blueprint.SinkBlueprint, stream string) bool {
 	for _, k := range p.before.Sinks {
 		for _, was := range k.From {
@@ -238,7 +242,8 @@ func (p *planner) lastUnchanged(topic, stream string) string {
 }
 
 // losesElements reports whether the topic of a sink may have keys that a scan cannot find, because
-// flat_map made them of lists that have changed. within is backfill.Sink.Within.
+// flat_map made them of lists that have changed. within is the result of lastUnchanged. A flat_map
+// up to that operator still gives the same keys, so only later ones count.
 func (p *planner) losesElements(in sinkInput, within string) bool {
 	unchanged := inspect.Expansions(p.now, within)
 	expanded := func(former string) bool { return inspect.Expansions(p.before, former) > unchanged }

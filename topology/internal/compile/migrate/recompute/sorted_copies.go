@@ -30,7 +30,9 @@ func withSortedCopies(before, now *blueprint.Blueprint, list decision.List) (all
 			t.Do(action.FollowSortedCopy{How: how})
 		}
 
-		// A recomputed table keeps only the keys that its sinks have, which are those of the original.
+		// With BecomesCopy, only the sorted run remains, so the step reads the state of the copy. A
+		// recomputed table (MarkKeys) is the exception: it keeps only the keys that its sinks have,
+		// which are those of the original.
 		keepsRecords := t.Continues() || action.Has[*action.Reenter](t.Actions)
 		if how == diff.BecomesCopy && keepsRecords && t.Marking() != stage.MarkKeys {
 			t.From += stepname.Sorted
@@ -44,8 +46,8 @@ func withSortedCopies(before, now *blueprint.Blueprint, list decision.List) (all
 	return all
 }
 
-// ofSortedCopy returns the transition of the sorted copy. Losses and forms are those of the
-// original, which reports them.
+// ofSortedCopy returns the transition of the sorted copy of t. The copy gets the actions that
+// convert its entries. Only the original reports losses and carries the key form.
 func ofSortedCopy(t *decision.Transition, names *scriptnames.Names) decision.Transition {
 	c := decision.Transition{From: t.From, To: t.To + stepname.Sorted, Empty: t.Empty, Migration: t.Migration}
 	for _, a := range t.Actions {

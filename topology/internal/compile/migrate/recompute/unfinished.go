@@ -33,7 +33,8 @@ func resumeBackfill(before, now *blueprint.Blueprint, list decision.List) bool {
 		slices.ContainsFunc(diff.PairsOf(before, now), func(p diff.Pair) bool { return !diff.SameStep(p.Was, p.Is) }) {
 		return false
 	}
-	// A blueprint does not show table: false on the way to a sink.
+	// The texts are equal even if the edit has added table: false before a sink. That sink now
+	// reads a stream, and cannot take the scanned rows.
 	isStream := func(s backfill.Sink) bool { return inspect.TableOf(now, s.From) == "" }
 	differs := func(t decision.Transition) bool { return t.Empty || t.From != t.To }
 	if slices.ContainsFunc(work.Sinks, isStream) || slices.ContainsFunc(list, differs) {
@@ -48,7 +49,9 @@ func resumeBackfill(before, now *blueprint.Blueprint, list decision.List) bool {
 	return true
 }
 
-// pipelineText is the text of b without its steps, and without what a running job adds to it.
+// pipelineText returns a text by which to compare two pipelines. It omits the expression trees
+// (Step), which the caller compares separately, and the descriptions for people (Does). It also
+// omits what a running job chooses, such as key forms and shortcuts.
 func pipelineText(b *blueprint.Blueprint) string {
 	plain := blueprint.Blueprint{Sources: b.Sources, Operators: slices.Clone(b.Operators), Sinks: b.Sinks, Times: b.Times}
 	for i := range plain.Operators {
@@ -63,7 +66,9 @@ func pipelineText(b *blueprint.Blueprint) string {
 }
 
 // abandonBackfill gives up the state that the backfill of before has half computed. A new backfill
-// may then compute it again.
+// may then compute it again. A broadcast lookup remembers its former transition, so that
+// computeLookup can save its waiting records. A table that was only scanned keeps its rows, and
+// loses the marks of that scan.
 func abandonBackfill(before, now *blueprint.Blueprint, list decision.List) {
 	work := before.Backfill
 	for i := range list {
@@ -81,15 +86,18 @@ func abandonBackfill(before, now *blueprint.Blueprint, list decision.List) {
 	}
 }
 
-// halfComputed reports whether the backfill of before computes the state of a step.
+// halfComputed reports whether the backfill of before computes the state of a step. That includes
+// the stages with the results of a computed reader. A reader without state is a map that stores the
+// positions of a top; see positions.go.
 func halfComputed(before *blueprint.Blueprint, step string) bool {
 	work, owner := before.Backfill, stepname.Owner(step)
 	storesPositions := work.Computes(owner) && !before.Operator(owner).HasState()
 	return storesPositions || work.Computes(step) || slices.ContainsFunc(before.Operator(step).Mirrors, work.Computes)
 }
 
-// asRankedIn returns now with the stored layout of each ranking that takes its entries as they are.
-// A top may start to use slots, and its table may start to borrow.
+// asRankedIn returns a copy of now without two differences that come from an upgrade of Weir, and
+// must not count as an edit. A top may start to key its rows by slots in place of their positions.
+// Its table may start to read the rows from the top. Both take the stored entries as they are.
 func asRankedIn(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 	plan := *now
 	plan.Operators = slices.Clone(now.Operators)

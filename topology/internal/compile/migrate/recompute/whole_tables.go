@@ -32,7 +32,9 @@ func keepTablesWhole(before, now *blueprint.Blueprint, list decision.List) {
 
 // spreadEmptiness gives up the state on one side of a table if the other side starts empty. A
 // reader that starts empty would take back rows that it never had, and one that continues while the
-// table starts empty would keep rows that nobody takes back.
+// table starts empty would keep rows that nobody takes back. Each loss can cause further ones, so
+// it repeats until nothing changes. It exempts a reader that a backfill computes, and the table of
+// a top-1 (OutliveTop), in which the next record of a key replaces the row.
 func spreadEmptiness(names *scriptnames.Names, list decision.List, readers []blueprint.OperatorBlueprint) {
 	for changed := true; changed; {
 		changed = false

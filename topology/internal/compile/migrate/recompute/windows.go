@@ -29,7 +29,8 @@ const tableHasTheRowsOfOpenWindows decision.Rule = "TableHasTheRowsOfOpenWindows
 // refiller is the verb.State of windows over a table. It ignores the removal of a row that it never
 // had, so it can start empty while its table continues.
 type refiller interface {
-	// Refills reports whether the current rows of the table determine the open windows for now.
+	// Refills reports whether the current rows of the table determine the open windows of the new
+	// state, which now describes.
 	Refills(now verb.State) bool
 	// Emptying returns the migration that keeps only which windows have closed. Unless closing is nil,
 	// it fails with that error if the checkpoint was taken while a window was closing.
@@ -52,6 +53,8 @@ func (p *planner) refillWindows(o *dag.OperatorNode) {
 		return
 	}
 
+	// If the table has the right rows, the restore still fails for a window that was half closed.
+	// If not, the user must accept incomplete windows anyway, so there is no such check.
 	var closing error
 	lack := p.lackOfWindows(o, stored)
 	if lack == "" {
@@ -90,6 +93,8 @@ func (p *planner) storedState(step string) verb.State {
 }
 
 // lackOfWindows tells why the table of o may not have the rows of the open windows, or returns "".
+// For a step in Unconverted, the restore must not fail on an entry, so it cannot check for a
+// closing window.
 func (p *planner) lackOfWindows(o *dag.OperatorNode, stored refiller) string {
 	was := p.before.Operator(p.list.To(o.Name).From)
 	switch {
@@ -107,7 +112,8 @@ func (p *planner) lackOfWindows(o *dag.OperatorNode, stored refiller) string {
 	return ""
 }
 
-// wasSorted reports whether the stored table of a stream has waited for the watermark.
+// wasSorted reports whether the stored table of a stream has waited for the watermark. An Immediate
+// table has not, unless it had a sorted copy.
 func (p *planner) wasSorted(stream string) bool {
 	table := p.before.Operator(p.list.To(inspect.TableOf(p.now, stream)).From)
 	return table.Copied || !table.Step.Immediate

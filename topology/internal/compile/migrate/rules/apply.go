@@ -90,7 +90,8 @@ func (r namedCheck) rank() int {
 	return len(precedence)
 }
 
-// enforce gives up the state of each step at the first rule that returns a reason.
+// enforce gives up the state of each step at the first rule that returns a reason. A rule that only
+// adds a change, such as a warning, is recorded as broken, and the state continues.
 func enforce(c *decision.Comparison, rules []namedCheck) {
 	for i, p := range c.Pairs {
 		t := &c.List[i]

@@ -2,7 +2,10 @@
 // compares the state and the key. Each further rule has a file with its name, and can overrule that
 // verdict. Package recompute may still avoid the loss.
 //
-// Package migrate tells how to add a rule.
+// Package migrate tells how to add a rule. A rule returns the reason for a refusal, or "".
+//
+// The field Mirrors of a step names the stored tables that it reads. Copied is true if the step has
+// a sorted copy. blueprint.GraphOf is nil for a plan that was parsed and not compiled.
 //
 // Here the counts by shop cannot become counts by city, and a stream has no stored rows to count
 // again. ../testdata/rules has such an edit for each rule.

@@ -17,7 +17,7 @@ import (
 // ../../doc.go defines "top".
 
 // FinalRowsArriveBeforeExpiryEnds applies to the table of an operator that loses its TTL. That
-// table would take a restored record with stage.Forget for a tombstone.
+// table would mistake a restored message to forget a row for a tombstone.
 func (OnInputs) FinalRowsArriveBeforeExpiryEnds(p diff.Pair, t *decision.Transition) string {
 	if !p.EndsFinalRows() || !inspect.StageStateOf(p.Was).Final {
 		return ""
@@ -25,6 +25,8 @@ func (OnInputs) FinalRowsArriveBeforeExpiryEnds(p diff.Pair, t *decision.Transit
 	if p.Before.InFlight && inspect.RanksSeveral(p.Before, p.Was.Name) {
 		return "final rows may be in flight to it; " + decision.NeedsStop
 	}
+	// The restore fails if any record waits in the table. If the table has shared the state of
+	// another step, SameAs names the step with that queue.
 	refusal := &action.WaitingRecords{Step: cmp.Or(p.Was.SameAs, p.Was.Name), Obstacle: action.LacksTTL}
 	t.DoAlso(action.InheritWaiting{Records: refusal})
 	return ""

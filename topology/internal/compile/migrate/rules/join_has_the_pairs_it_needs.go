@@ -21,8 +21,9 @@ import (
 // A join that has skipped pairs either does not need them, or can form them from its stored rows.
 const joinHasThePairsItNeeds decision.Rule = "JoinHasThePairsItNeeds"
 
-// judgePairings applies that rule. It runs last, so that History.ApartFromPairs has passed all
-// other rules.
+// judgePairings applies that rule. When it gives a join up, it saves the transition so far in
+// History.ApartFromPairs, for package recompute to fall back on. It runs last, so that this
+// transition has passed all other rules.
 func judgePairings(c *decision.Comparison) {
 	for i, p := range c.Pairs {
 		verdict := c.List[i]
@@ -40,8 +41,12 @@ func judgePairings(c *decision.Comparison) {
 	}
 }
 
-// joinToRevise returns nil unless p is a join that is to revise its pairs. A join that loses that
-// ability uses it a last time, and so completes its pairs for any later edit.
+// joinToRevise returns the new state of a join that is to revise its pairs, or nil. The stored join
+// must have skipped pairs, and have been able to revise them. It does so if it now lacks pairs. It
+// also does if the edit ends that ability, so that no later edit finds pairs missing.
+//
+// Missing pairs are left to a backfill if the new join has a sorted copy, or if it sorts by time
+// and a backfill can compute it.
 func joinToRevise(p diff.Pair, lacksPairs bool) action.Reviser {
 	if !slices.ContainsFunc(p.Was.Skips, func(rows skip.Rows) bool { return rows.Pairs != "" }) {
 		return nil
@@ -58,8 +63,8 @@ func joinToRevise(p diff.Pair, lacksPairs bool) action.Reviser {
 	}
 }
 
-// reviserOf also reports whether an edit of b can revise the pairs of o. It cannot if o sorts by
-// time, because older results may then wait behind it.
+// reviserOf returns the state of the join o, and reports whether an edit of b can revise the pairs
+// of o. It cannot if o sorts by time, because older results may then wait behind it.
 func reviserOf(p diff.Pair, b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) (action.Reviser, bool) {
 	state, _ := blueprint.StateOf(blueprint.VerbsOf(p.Now), o) // it continues, so it is valid
 	join, ok := state.(action.Reviser)

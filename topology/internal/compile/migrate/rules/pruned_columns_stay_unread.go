@@ -17,6 +17,8 @@ import (
 // ../../doc.go defines "blueprint".
 
 // PrunedColumnsStayUnread refuses stored records that may lack a column which the pipeline needs.
+// It skips a step that holds records only in a backlog. That queue is usually empty, and package
+// waiting judges it.
 func (OnStep) PrunedColumnsStayUnread(p diff.Pair, t *decision.Transition) string {
 	if p.QueuesOnlyBacklog() {
 		return ""
@@ -30,7 +32,8 @@ func (OnStep) PrunedColumnsStayUnread(p diff.Pair, t *decision.Transition) strin
 }
 
 // amongStoredColumns limits Kept to the columns that converted rows take from the stored rows.
-// Pruning has lost nothing of an added column, and a removed column is not needed.
+// Pruning has lost nothing of an added column, and a removed column is not needed. The result has
+// the stored names of renamed columns. A nil list in Kept stands for all columns.
 func amongStoredColumns(is blueprint.OperatorBlueprint, inputs []*keyed.Reshaping) *blueprint.OperatorBlueprint {
 	kept := make([][]string, max(len(is.Kept), len(inputs)))
 	copy(kept, is.Kept)

@@ -8,15 +8,16 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 )
 
-// The table of a top-3 has one row for each list and slot. If an edit of the order empties the top,
-// it no longer knows that slots 2 and 3 are taken. Their old rows would stay in the table beside
-// the new ones. So the table must start empty too.
+// The table of a top-3 has up to three rows for each key, which are told apart by a number called
+// the slot. If an edit of the order empties the top, it no longer knows that slots 2 and 3 are
+// taken. Their old rows would stay in the table beside the new ones. So the table must start empty
+// too.
 //
 // ../../doc.go defines "backfill".
 
-// RankedTableKeepsItsTop refuses the table of a top over a stream that starts empty, because that
-// top would not free a slot. The next record of a key replaces the row of a top-1, and a backfill
-// those of a top over a table.
+// RankedTableKeepsItsTop refuses the table of a top that starts empty, because that top would never
+// delete the old rows. There are two exceptions. The table of a top-1 stays, because the next
+// record of a key replaces its only row. For a top over a table, a backfill replaces all rows.
 func (r OnInputs) RankedTableKeepsItsTop(p diff.Pair, t *decision.Transition) string {
 	owner := p.Owners().Is
 	ranker := inspect.TopOf(owner)

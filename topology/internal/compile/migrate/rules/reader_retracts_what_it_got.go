@@ -20,7 +20,9 @@ import (
 // and stay wrong forever. Converting a column that the reader never looks at is harmless.
 
 // ReaderRetractsWhatItGot refuses a table's reader if a converted row would give another result
-// than the stored row gave. The reader could not take that earlier result back.
+// than the stored row gave. The reader could not take that earlier result back. It checks two
+// conversions: that of the rows in the reader (t.Inputs), and that of the rows in each table
+// (table.Inputs).
 func (r OnInputs) ReaderRetractsWhatItGot(p diff.Pair, t *decision.Transition) string {
 	if stage.IsKind(p.Is.StateKind) {
 		return ""
@@ -41,7 +43,8 @@ func (r OnInputs) ReaderRetractsWhatItGot(p diff.Pair, t *decision.Transition) s
 }
 
 // seesNewTypes reports whether the state of a table's reader may depend on a column that in
-// retypes.
+// retypes. Normally any such column counts. Behind a top with the last row of each key, only the
+// columns that are read do.
 func seesNewTypes(p diff.Pair, side int, in *keyed.Reshaping) bool {
 	if p.ReadsLastRows() {
 		return slices.ContainsFunc(in.Retyped, inspect.ReadFromStored(p.Now, p.Is, side).Has)
@@ -64,6 +67,7 @@ func seesReshaping(g *dag.Graph, reader string, side int, in *keyed.Reshaping) b
 	if g == nil {
 		return true
 	}
+	// Names is nil if all columns are in use.
 	sees := func(use needed.Columns) bool {
 		return use.Names() == nil || slices.ContainsFunc(slices.Concat(in.Added, in.Removed, in.Retyped), use.Has)
 	}
@@ -73,6 +77,8 @@ func seesReshaping(g *dag.Graph, reader string, side int, in *keyed.Reshaping) b
 	}
 	looksUp := o.Sides != nil && !o.Compiled.MakesTable // a lookup stores rows, and retracts nothing
 	seen := !looksUp && sees(o.ReadColumns(side, nil))
+	// Walk upstream to the table. A filter keeps the fields, so what is read behind it still
+	// counts. A map makes new fields, so only what the map itself reads counts.
 	for o = g.Operator(o.InputsBySide()[side][0]); o != nil && o.Rows == nil; o = g.Operator(o.From[0]) {
 		seen = seen && o.KeepsFields() || sees(o.ReadColumns(verb.Left, nil))
 	}

@@ -25,10 +25,12 @@ func (r OnInputs) SharedKeysHaveOneForm(p diff.Pair, t *decision.Transition) str
 	if !r.respelledKeys || g == nil || t.KeyForm() != blueprint.CanonicalKeyForm {
 		return ""
 	}
+	// Without KeySources, the keys of the step are the same in both forms.
 	if o := g.Operator(t.To); o == nil || len(g.KeySources(o)) == 0 {
 		return ""
 	}
 
+	// Choose the forms as the restore would. Canonical lists the operators that get form 1.
 	forms := dag.KeyRules{Graph: g}
 	setup.KeepKeyForms(&forms, r.initial)
 	if slices.Contains(forms.Canonical, t.To) {

@@ -16,6 +16,8 @@ import (
 // ../../doc.go defines "shortcut".
 
 // SkippedRowsStayUnneeded refuses the state of a join that has skipped rows which it may now need.
+// Only input rows count (OfInput). Skipped results can be made again; see
+// join_has_the_pairs_it_needs.go.
 func (OnStep) SkippedRowsStayUnneeded(p diff.Pair, _ *decision.Transition) string {
 	needed := diff.NeededSkips(p.Now, p.Was, p.Is)
 	if i := slices.IndexFunc(needed, (*skip.Rows).OfInput); i >= 0 {

@@ -16,8 +16,10 @@ import (
 // is keyed by shop, but the key is now city". If the key reads the same and a map upstream has
 // changed, that sentence would name shop twice. The message then shows the changed formula.
 
-// changedKey describes two keys. It adds where their fields come from if only that tells them
-// apart.
+// changedKey words the difference between the stored key and the new one. If both read the same, it
+// names the changed columns where it can. Otherwise it adds the meanings (KeyMeans) to keys that
+// read the same or are bare names. For a stage of a top, it describes the changed key of the top
+// itself, which is the one that the user wrote.
 func changedKey(p diff.Pair) string {
 	if owners := p.Owners(); p.Is != owners.Is && inspect.TopOf(owners.Was) != nil && inspect.TopOf(owners.Is) != nil &&
 		owners.Was.KeyMeans != owners.Is.KeyMeans {

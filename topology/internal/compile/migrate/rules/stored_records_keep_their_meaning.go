@@ -20,7 +20,9 @@ import (
 // give the results of neither: a record may lack a field, or have it in another unit.
 
 // StoredRecordsKeepTheirMeaning refuses stored records that the pipeline would misread, and notes
-// any other change before an operator that continues.
+// any other change before an operator that continues. If the restore converts the stored timestamps
+// to a new precision (CastsStreams), that difference is harmless, so the plans are compared without
+// precisions.
 func (r OnInputs) StoredRecordsKeepTheirMeaning(p diff.Pair, t *decision.Transition) string {
 	if !p.CastsStreams(t.Inputs()) {
 		return r.paths.judge(p, t)
@@ -30,6 +32,8 @@ func (r OnInputs) StoredRecordsKeepTheirMeaning(p diff.Pair, t *decision.Transit
 }
 
 // recordPaths compares the paths to and from stored records. It caches its results for all steps.
+// inputs compares the steps before the state, and contents does so without the filters. columns
+// compares them for single columns. readers compares the steps behind the state.
 type recordPaths struct {
 	inputs, contents, readers *diff.Paths
 	columns                   *diff.ColumnPaths
@@ -50,8 +54,11 @@ func (r recordPaths) judge(p diff.Pair, t *decision.Transition) string {
 	was, is := p.Was, p.Is
 	switch {
 	case r.inputs.SameInputs(was.From, is.From):
+	// The step has no input records, only encoded results, or only a backlog, which package waiting
+	// judges.
 	case !inspect.StoresRecords(blueprint.VerbsOf(p.Now), was), inspect.SortsResults(was), p.QueuesOnlyBacklog():
 		t.Note("the steps before it have changed, which applies only to new records")
+	// The steps before it have changed, but the stored columns in use still mean the same.
 	case r.columns.SameWhereRead(t.From, t.To, t.Inputs()), diff.SameResults(p.Before, p.Now, was, is):
 	case r.contents.BothSidesChanged(was, is):
 		return "the steps before both of its sides have changed, so it would match old records with new ones; " +

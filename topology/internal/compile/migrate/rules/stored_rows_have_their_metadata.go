@@ -14,8 +14,8 @@ import (
 //
 // ../../doc.go defines "backfill".
 
-// StoredRowsHaveTheirMetadata refuses the rows of a source that were stored without a field of its
-// key metadata. Only the topic has those values.
+// StoredRowsHaveTheirMetadata refuses the rows of a source that were stored without a field that
+// its option metadata now lists. Only the topic has those values.
 func (OnStep) StoredRowsHaveTheirMetadata(p diff.Pair, _ *decision.Transition) string {
 	for _, field := range p.Is.Metadata {
 		if !slices.Contains(p.Was.Metadata, field) {

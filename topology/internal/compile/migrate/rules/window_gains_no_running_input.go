@@ -24,7 +24,8 @@ func (r OnInputs) WindowGainsNoRunningInput(p diff.Pair, _ *decision.Transition)
 		return ""
 	}
 
-	// stored maps each source and operator that continues to its name in the checkpoint.
+	// stored maps each source and operator that continues to its name in the checkpoint. existed
+	// has the same steps by their stored names, for the search in the stored plan.
 	stored, existed := map[string]string{}, map[string]string{}
 	for _, s := range p.Before.Sources {
 		stored[s.Name], existed[s.Name] = s.Name, s.Name

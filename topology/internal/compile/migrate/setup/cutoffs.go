@@ -18,7 +18,9 @@ import (
 type windowed interface{ HasWindows() bool }
 
 // Cutoffs returns the cutoffs of the operators with windows. One that continues with its state
-// keeps the stored cutoff. ofSource is called once for each source that feeds any other.
+// keeps the stored cutoff. So do stored windows over a table that a backfill fills again, which
+// have the action Migrate. The other operators derive theirs from ofSource, which is called at most
+// once for each source. An operator with complete input has no entry.
 func Cutoffs(g *dag.Graph, transitions decision.List, ofSource func(name string) cutoff.Cutoff) cutoff.ByOperator {
 	stored := cutoff.ByOperator{}
 	for _, t := range transitions {
@@ -101,7 +103,9 @@ func (s *streamCutoffs) isTable(name string) bool {
 	return s.graph.Source(name).Shape.Table
 }
 
-// of returns the cutoff of the results of a source or an operator.
+// of returns the cutoff of the results of a source or an operator. The cutoff shifts at a verb
+// whose results can be later than their records (a Delayer), and at one that gives records another
+// event time (Retimes).
 func (s *streamCutoffs) of(name string) cutoff.Cutoff {
 	c, known := s.known[name]
 	if known {
