@@ -16,6 +16,7 @@ import (
 // Batched returns the aggregates over streams whose intermediate rows can affect no output. taken are
 // the shortcuts of the plan.
 func (s Sinks) Batched(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
+	// With at_least_once, no result may wait for a checkpoint.
 	if g.EveryUpdate {
 		return nil
 	}
@@ -36,6 +37,7 @@ func (s Sinks) Batched(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
 	for i := range slices.Backward(g.Operators) {
 		o := &g.Operators[i]
 		if needsEveryRow[o.Name] {
+			// A shortcut may let an equal operator compute the results of o.
 			need(taken.RunsAs(o.Name))
 		}
 		if needsEveryRow[o.Name] || !readsOnlyCurrentRows(g, o) {
@@ -46,6 +48,8 @@ func (s Sinks) Batched(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
 	return batched
 }
 
+// isRunningTotal reports whether o is an aggregate in which each result replaces the previous one
+// of its key (Supersedes), and which does not already emit only at checkpoints.
 func isRunningTotal(o *dag.OperatorNode) bool {
 	return o.Op == dag.Aggregate && o.Compiled.Supersedes && !o.Compiled.EmitsAtBarriers
 }
@@ -55,7 +59,10 @@ func makesTimelessTable(g *dag.Graph, o *dag.OperatorNode) bool {
 	return o.Out.Table && !o.Out.Timed && !expires(g, o)
 }
 
-// readsOnlyCurrentRows reports whether the rows of o are the same however its tables got their rows.
+// readsOnlyCurrentRows reports whether the rows of o depend only on the current rows of its input
+// tables, and not on the changes that led there. That holds for a sum over a table. It does not
+// hold for the stored result of a call, or for a lookup (AwaitsTable). A verb that keeps the latest
+// row of each key (LatestWins) qualifies only if no two rows share a key.
 func readsOnlyCurrentRows(g *dag.Graph, o *dag.OperatorNode) bool {
 	traits := &o.Compiled.Traits
 	switch {

@@ -139,7 +139,8 @@ func (o *operator) multiplies() bool {
 	return traits.Results != verb.OneAtMost && !isOneRow
 }
 
-// makesTransientRows reports whether the verb passes transient rows on, or causes its own.
+// makesTransientRows reports whether the verb passes transient rows on, or causes its own. A verb
+// that emits only at checkpoints shows nothing in between.
 func (o *operator) makesTransientRows() bool {
 	c := &o.Compiled
 	switch {
@@ -149,19 +150,25 @@ func (o *operator) makesTransientRows() bool {
 		return true
 	case o.in.copied && o.unites():
 		return false
-	case c.TwoInputs != nil && c.MakesTable: // without ByPair, a result has one row of each side
+	// A join of tables can show half of an update if one record reaches both sides, or if each pair of
+	// rows has a key of its own (ByPair).
+	case c.TwoInputs != nil && c.MakesTable:
 		return o.rejoins || c.TwoInputs.ByPair
 	case o.In.Table:
 		return !o.keepsRowsApart()
+	// The results are a plain stream, in which no record replaces another.
 	case o.Rows == nil && !o.updatesRows():
 		return false
+	// One record has several results, and those are not totals of a key or a window.
 	case o.multiplies() && !c.Traits.Results.Summarize():
 		return true
 	}
 	return o.in.several || o.in.reordered && !o.FollowsTime()
 }
 
-// keepsRowsApart reports whether each key of the results depends on one key of the input table.
+// keepsRowsApart reports whether each key of the results depends on one key of the input table. A
+// new key qualifies if it is known to be unique, or if it reads only the old key and keeps
+// different keys distinct. From [shop, day], the key [day, shop] does, and shop does not.
 func (o *operator) keepsRowsApart() bool {
 	switch {
 	case len(o.From) > 1:

@@ -18,6 +18,7 @@ import (
 // barrier. Their input loses a row only by a deletion, and the delay changes no final row of any
 // reader. taken are the shortcuts of the plan.
 func KeepFormerRows(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
+	// urgent has the streams with a reader that needs each deletion at once. It spreads upstream.
 	urgent := map[string]bool{}
 	for i := range g.Sinks {
 		k := &g.Sinks[i]
@@ -38,9 +39,11 @@ func KeepFormerRows(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
 	return keep
 }
 
-// orderedTables returns the tables whose rows become those of PostgreSQL, where a constraint may need
-// a deletion in its place. That leaves out the right side of a join, in whose absence a left row
-// would be deleted without the mark of deletion.MarkFailed.
+// orderedTables returns the tables whose rows reach PostgreSQL. Their deletions must keep their
+// order: a UNIQUE constraint may accept a new row only after an old one is gone.
+//
+// The right side of a join is left out. Deleting a failed right row at once would delete the
+// results of its left rows, with tombstones that are not marked as caused by an error.
 func orderedTables(g *dag.Graph) map[string]bool {
 	ordered := map[string]bool{}
 	for i := range g.Sinks {
@@ -68,8 +71,9 @@ func expires(g *dag.Graph, o *dag.OperatorNode) bool {
 	return g.TTLOf(o) > 0 || o.Out.Final || o.Compiled.Time == verb.InOrderWithExpiry
 }
 
-// takesLateChanges reports whether o has the same final rows if a change is delayed, or merged with
-// the next one of its key.
+// takesLateChanges reports whether o ends up with the same rows if a change is delayed, or merged
+// with the next one of its key. It does not if it emits a stream, sorts its rows by time, or picks
+// the latest of several rows with one key.
 func takesLateChanges(g *dag.Graph, o *dag.OperatorNode) bool {
 	switch traits := &o.Compiled.Traits; {
 	case !o.Out.Table, traits.LatestWins && !traits.UniqueKey, o.Pace.Copied, o.Ordering.Rows.Sorts:

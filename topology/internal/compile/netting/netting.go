@@ -66,7 +66,8 @@ const (
 type Sinks struct {
 	// ByDefault has the names of those that write net changes.
 	ByDefault map[string]bool
-	// WithGaps has those that need only hold their tombstones, because each of their rows is true.
+	// WithGaps has those whose rows are all correct, but can vanish for a moment. They need only hold
+	// their tombstones.
 	WithGaps map[string]bool
 	// Obstacles has the others.
 	Obstacles map[string]Obstacle
@@ -112,7 +113,8 @@ func Decide(g *dag.Graph) Sinks {
 	return s
 }
 
-// obstacleOf returns "" if net changes can do no harm to k.
+// obstacleOf returns the reason why k must write every update, or "" if net changes can do no harm.
+// A sink that appends, for example, would lose records if only the last one of each key were kept.
 func obstacleOf(g *dag.Graph, k *dag.SinkNode) Obstacle {
 	switch {
 	case k.Encoding.EveryUpdate:
@@ -149,8 +151,9 @@ func downstream(g *dag.Graph, test func(*dag.OperatorNode) bool) map[string]bool
 	return found
 }
 
-// MergedByTime returns the streams whose rows are true only if all changes that a record causes have
-// one due time. That fails for a record whose time a quiet period has already released.
+// MergedByTime returns the streams that avoid transient rows only because a table sorts by time,
+// and merges all changes with one due time. That fails for a record that arrives after a quiet
+// period has moved the watermark past its time.
 func MergedByTime(g *dag.Graph) map[string]bool {
 	merged := map[string]bool{}
 	for name, f := range flowsOf(g) {

@@ -25,12 +25,15 @@ func (s Sinks) HoldOf(g *dag.Graph, topic string) deletion.Hold {
 	anyWriter := func(test func(*dag.SinkNode) bool) bool { return slices.ContainsFunc(writers, test) }
 
 	switch {
+	// A sink that appends has no row that could return.
 	case len(writers) == 0, anyWriter(func(k *dag.SinkNode) bool { return !g.WritesRows(k) }):
 		return deletion.HoldNone
+	// All writers must give the same records for the same input, and no row vanishes for a moment.
 	case !s.WithGaps[writers[0].Name] && !anyWriter(func(k *dag.SinkNode) bool { return !repeatsEachRecord(g, k) }):
 		return deletion.HoldNone
 	case g.EveryUpdate, anyWriter(func(k *dag.SinkNode) bool { return k.Encoding.EveryUpdate }):
 		return deletion.HoldFailed
+	// A row can vanish for a moment without any error, and no net changes hide that.
 	case s.WithGaps[writers[0].Name], FeedsPostgres(g, topic) && anyWriter(s.hasObstacle):
 		return deletion.HoldAll
 	}

@@ -60,7 +60,9 @@ func (p *Plan) setScan(table string) error {
 	}
 
 	o := p.keyRules.Graph.Operator(st.Owner.Name)
-	recomputed := p.Backfill.Computes(st.Owner.Name) && (o.Compiled.MakesTable || !o.Keyed) // not a lookup
+	// Recomputed marks a table that the backfill itself fills again. That excludes the results of a
+	// lookup, which has state but makes no table of its own.
+	recomputed := p.Backfill.Computes(st.Owner.Name) && (o.Compiled.MakesTable || !o.Keyed)
 	st.Backfill = &backfill.Scan{Recomputed: recomputed, Routes: routes}
 	return nil
 }
@@ -86,7 +88,10 @@ func (p *Plan) scanRoutes(stream string, targets []Target) (routes []backfill.Ro
 	return routes, nil
 }
 
-// routeThrough returns the route that begins with step i, if there is one.
+// routeThrough returns the route that begins with step i, which reads stream, if there is one. A
+// route ends at a sink or an operator that the backfill serves, and passes only stateless steps on
+// its way. It does not enter any other operator that has state or sets a key, or a step that turns
+// the table into a stream of changes.
 func (p *Plan) routeThrough(stream string, i int) ([]backfill.Route, error) {
 	st := &p.Steps[i]
 	switch {

@@ -58,7 +58,8 @@ const UnreadMark = " unread"
 const UnsortedMark = " in arrival order"
 
 // Fits reports whether in-flight records for the destination named was can go to the one named is.
-// Both must take the same input, and no column that is read now may have been pruned.
+// Both must take the same input, and no column that is read now may have been pruned. So rows
+// stored as (id int, note string) fit (id int, note string unread), but not the reverse.
 func Fits(was, is string) bool {
 	if !strings.HasSuffix(was, UnsortedMark) {
 		is = strings.TrimSuffix(is, UnsortedMark)
@@ -148,9 +149,11 @@ func (d *Destination) Subtask(r *record.Record) (subtask int, sure bool) {
 		o := &p.Outputs[d.Target.Index]
 		return int(o.Owner[group%int(o.Partitions)]), true
 	}
-	if d.Target.Index < 0 { // obsolete errors
+	// These are held errors that an edit has made obsolete, so no step gets them.
+	if d.Target.Index < 0 {
 		return 0, true
 	}
+	// Along has the subtask of each key group, if the input of the step is partitioned.
 	if along := p.Steps[d.Target.Index].Along; along != nil {
 		return int(along[group]), true
 	}
@@ -160,7 +163,8 @@ func (d *Destination) Subtask(r *record.Record) (subtask int, sure bool) {
 	return group % p.Subtasks, false
 }
 
-// PartialsPrefix begins the name of a destination whose records include partial results.
+// PartialsPrefix begins the name of a destination whose records include partial results. Those come
+// from a combiner, which pre-aggregates records before they change their subtask.
 const PartialsPrefix = "partial results "
 
 // DestinationsOf returns the names under which a checkpoint stores some records for targets.

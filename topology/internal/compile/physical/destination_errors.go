@@ -25,6 +25,7 @@ func (p *Plan) errorsName(step int) string {
 	return p.errorsHead(step) + digestOf(p.upstreamOf(step)...)
 }
 
+// errorsHead returns the part of errorsName that depends only on the step itself.
 func (p *Plan) errorsHead(step int) string {
 	return ErrorsPrefix + p.Steps[step].Name + " " + digestOf(&p.Steps[step])
 }

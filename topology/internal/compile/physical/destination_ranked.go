@@ -44,8 +44,9 @@ type enveloper interface {
 	ReshapeEnvelopes(inputs []*keyed.Reshaping) keyed.Rewrite
 }
 
-// rewriteFormerRows returns the conversion of the stored records, which belongs to one goroutine. It
-// returns nil if the step takes no such records.
+// rewriteFormerRows returns the conversion of the stored records, which belongs to one goroutine.
+// It returns nil if the step takes no such records. The Carrier tells what a record has around its
+// row, such as the envelope of a join's right side.
 func (d *Destination) rewriteFormerRows() keyed.Rewrite {
 	switch rows := d.former; rows.Carrier {
 	case packed.InRightSide:

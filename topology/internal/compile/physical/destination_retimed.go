@@ -35,6 +35,7 @@ func (p *Plan) retimedDestination(name string) (d Destination, ok bool) {
 	for i := range p.Steps {
 		s := &p.Steps[i]
 		is := s.destination()
+		// Chain 0 is fed directly by the sources, so no edge has records for it.
 		if s.Chain == 0 || strings.Contains(was, TimedMark) == strings.Contains(is, TimedMark) {
 			continue
 		}

@@ -36,6 +36,7 @@ func (p *Plan) Blueprint() *blueprint.Blueprint {
 		b.Operator(name).KeyForm = blueprint.CanonicalKeyForm
 	}
 	for _, name := range p.forms.KafkaKeys {
+		// The source declares a primary key, but its rows are still stored under their Kafka keys.
 		b.Operator(name).PrimaryKey = nil
 	}
 	blueprint.SetNetted(b, netting.Topics(p.keyRules.Graph))

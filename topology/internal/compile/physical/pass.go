@@ -79,6 +79,8 @@ func (p *Passage) pass(to Target, records []record.Record) error {
 	return p.Pass(p.plan.Steps[to.Index].Out, b.Records)
 }
 
+// operator returns the operator of a step, and builds it at its first use. It refuses a step that
+// has state or may hold records back.
 func (p *Passage) operator(step int) (_ dag.Operator, err error) {
 	switch s := &p.plan.Steps[step]; {
 	case s.Keyed, s.Async, s.Retries, s.Combiner:
@@ -94,6 +96,7 @@ func (p *Passage) operator(step int) (_ dag.Operator, err error) {
 // reject applies on_error. A dead letter becomes an in-flight record too.
 func (p *Passage) reject(s *Step, r *record.Record, cause error) error {
 	rejection := s.RejectionFor(r.Source, cause)
+	// LeftToCopy leaves the report to the step's other copy, on which a Passage cannot rely.
 	if rejection.Policy == dag.Fail || rejection.LeftToCopy {
 		return p.ctx.Reject(r, cause)
 	}

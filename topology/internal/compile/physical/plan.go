@@ -180,7 +180,7 @@ const (
 // SetUsesFront notes whether a step goes by how far Kafka has been read, besides the watermark.
 func SetUsesFront(s *Step, uses bool) { s.usesFront = uses }
 
-// UsesFront reports whether a step follows the record.Front of its sources.
+// UsesFront reports whether a step goes by how far its sources have read Kafka; see record.Front.
 func UsesFront(s *Step) bool { return s.usesFront }
 
 // SetPassive tells whether sources that share only this step can ignore each other's watermarks.

@@ -28,14 +28,16 @@ func IsReread(destinations []string) bool {
 	return len(destinations) > 0 && strings.HasPrefix(destinations[0], EveryReader)
 }
 
-// RereadRoute returns the targets in chain 0 that a record of a source must skip to reach only the given
-// addresses. ok is false if there is no such route. A record that has to wait anywhere loses its
-// address, so the ways must part before that.
+// RereadRoute returns the targets in chain 0 that a record of a source must skip to reach only the
+// given addresses. ok is false if there is no such route. A record loses its address at an edge or
+// in a step that holds it, so nothing can be skipped beyond those.
 func (p *Plan) RereadRoute(source int, addresses []string) (skipped map[Target]bool, ok bool) {
 	if slices.Contains(addresses, EveryReader) {
 		return nil, true
 	}
 
+	// A target strays if it is an output that has had the record. It leaves the route if no addressed
+	// reader lies at or behind it.
 	addressed := func(t Target) bool { return slices.Contains(addresses, ReaderAddress(p.ownerOf(t))) }
 	strays := func(t Target) bool { return t.Kind == ToOutput && !addressed(t) }
 	leavesRoute := func(t Target) bool { return !slices.ContainsFunc(p.reach([]Target{t}, addressed), addressed) }
@@ -51,12 +53,13 @@ func (p *Plan) RereadRoute(source int, addresses []string) (skipped map[Target]b
 		}
 	}
 
+	// A skipped target must not also lie behind a taken one, as a union may. It would miss the record.
 	behind := p.reach(taken, func(Target) bool { return false })
 	missed := slices.ContainsFunc(behind, func(t Target) bool { return skipped[t] })
 	return skipped, len(taken) > 0 && !missed && !slices.ContainsFunc(p.reach(taken, addressed), strays)
 }
 
-// ownerOf returns the zero value for an edge.
+// ownerOf returns the source, operator or sink to which a target belongs, or zero for an edge.
 func (p *Plan) ownerOf(t Target) dag.Owner {
 	switch t.Kind {
 	case ToStep:

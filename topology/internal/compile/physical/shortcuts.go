@@ -61,7 +61,9 @@ func (p *Plan) layOutAgain() {
 	_ = p.SetBackfill(p.Backfill) // it has succeeded before
 }
 
-// noteShortcuts records the shortcuts of p in its blueprint.
+// noteShortcuts records the shortcuts of p in its blueprint. A later restore learns from this what
+// the state lacks. The cases are an operator that shares the state of an equal one, a top that
+// stores nothing, a step that stores only some fields, and a join that skips rows.
 func (p *Plan) noteShortcuts(b *blueprint.Blueprint) {
 	for _, s := range p.shortcuts {
 		for i := range b.Operators {

@@ -31,6 +31,7 @@ func definitionIn(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint, column
 	if o == nil {
 		return steps.Tree{}
 	}
+	// A built-in verb that stores its input and computes no column, such as a top, keeps the types.
 	emitsStoredRows := o.Step.Kind != steps.Added && o.Step.Columns == nil && len(o.Step.Inputs) == 1
 	if emitsStoredRows || o.Step.PassesOn(column) {
 		return Input{b, o.From}.Definition(column)

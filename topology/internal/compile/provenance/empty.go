@@ -27,6 +27,7 @@ const (
 // EmptyFields has the Emptiness of each field.
 type EmptyFields map[string]Emptiness
 
+// affects reports whether a path reads an affected field. The empty path reads the whole value.
 func (f EmptyFields) affects(path []string) bool {
 	return len(path) == 0 || slices.ContainsFunc(path, func(name string) bool { return f[name] != Unaffected })
 }
@@ -62,8 +63,10 @@ func (f EmptyFields) ofSQL(e *expr.Expr) Emptiness {
 	switch {
 	case worst == Unaffected, worst == Failing, onlyOverflows(e):
 		return worst
+	// last is the outcome of the divisor. Only a default, such as the count 0, makes a division fail.
 	case e.Calls("/", "%") && (last != BecomesDefault || excludesZero(e.Args[1])):
 		return worst
+	// The operation cannot fail, but may turn a null into a value, as COALESCE(total, 0) does.
 	case e.Calls("NULLIF", "CASE OF"), !expr.OperationCanFail(e):
 		return BecomesDefault
 	case worst == BecomesDefault, expr.IsUserCall(e):

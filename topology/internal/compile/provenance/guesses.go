@@ -105,7 +105,9 @@ func (r *tracer) guessSelection(o *blueprint.OperatorBlueprint) *Term {
 	return dependsOn(o.Step.Value(steps.JoinType).Text, parts...)
 }
 
-// guessResult lists what a field of the results of o depends on, if it has no exact term.
+// guessResult lists what a field of the results of o depends on, if it has no exact term. as is the
+// SQL type with which the field is read, or "". A field that o computes depends on its expression.
+// Any other is taken for the input field of that name, unless o makes new rows without it.
 func (r *tracer) guessResult(o *blueprint.OperatorBlueprint, name, as string) *Term {
 	switch s, c := o.Step, o.Step.Column(name); {
 	case s.OnlyEdits() && !c.Given():

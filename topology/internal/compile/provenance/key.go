@@ -53,15 +53,16 @@ type Lineage struct {
 	plan *blueprint.Blueprint
 	// ignored has the input columns that affect nothing, by operator.
 	ignored map[string][]string
-	// shallow is true if a field stands for its name.
+	// shallow is true if fields are compared by name, and not followed to their definitions.
 	shallow bool
 	// byArguments is true if the Origins of added verbs are ignored.
 	byArguments bool
 	known       map[read]Identity
 }
 
-// part is a part of a record. With the op Attribute, it is the key or the whole value. With NamedKey, it
-// is a field or else the key of that name.
+// part is what an expression reads of a record. With the op Field, it is a field. With Attribute,
+// it is the key or the whole value. With NamedKey, it is a field or else the key: behind key: shop,
+// the name shop can read the key.
 type part struct {
 	op   steps.Op
 	name string
@@ -83,7 +84,8 @@ func NewLineage(b *blueprint.Blueprint, ignored map[string][]string) *Lineage {
 }
 
 // ByArguments returns a lineage in which each result of an added verb depends on all its arguments.
-// That proves keys equal where the verb's own description of a result keeps a spelling.
+// The verb's own description of a result is ignored. That description may change with a mere
+// respelling, as from a+b to a + b, and the arguments then still prove the keys equal.
 func (l *Lineage) ByArguments() *Lineage {
 	other := NewLineage(l.plan, l.ignored)
 	other.byArguments = true
@@ -103,7 +105,8 @@ func KeyExpression(b *blueprint.Blueprint, step *blueprint.OperatorBlueprint) Id
 	return l.Key(step)
 }
 
-// Key returns the identity of the key by which an operator or a stage stores its state.
+// Key returns the identity of the key by which an operator or a stage stores its state. A stage
+// Order has the key of its owner, and any other stage has that of its input.
 func (l *Lineage) Key(step *blueprint.OperatorBlueprint) Identity {
 	owner := l.plan.Operator(stepname.Owner(step.Name))
 	switch {
@@ -124,12 +127,14 @@ func (l *Lineage) sideKey(o *blueprint.OperatorBlueprint, side int) Identity {
 	switch key := o.Step.Keys[side]; {
 	case key.Given():
 		return l.tree(key.Typed(), nil, func(p part) Identity { return l.read(streams, p) })
+	// The plan of an old release may not show that o sets a key.
 	case o.Step.Partial:
 		return nil
 	}
 	return l.formerKey(streams)
 }
 
+// formerKey returns the identity of the key with which the records of the streams arrive.
 func (l *Lineage) formerKey(streams []string) Identity {
 	return l.read(streams, recordKey)
 }
@@ -137,7 +142,8 @@ func (l *Lineage) formerKey(streams []string) Identity {
 // scope returns the identity of a field, of the key or of the whole value, as an expression sees it.
 type scope func(part) Identity
 
-// scopeOf returns the scope of the verb of o.
+// scopeOf returns the scope of the verb of o. In a join, left.id reads one field of a side, and
+// left alone reads that side's whole value. A name without a side depends on both inputs.
 func (l *Lineage) scopeOf(o *blueprint.OperatorBlueprint) scope {
 	inputs := blueprint.Sides(o)
 	return func(p part) Identity {
@@ -166,7 +172,9 @@ func (l *Lineage) origin(o *blueprint.OperatorBlueprint, t steps.Tree) Identity 
 	return l.tree(t, nil, l.scopeOf(o))
 }
 
-// tree returns the identity of t, as far as it affects the member at the path below.
+// tree returns the identity of t. below is the path of the only member that is read from its
+// result. For address.city, the field address is looked up with the path [city], so that a step
+// which sets address.zip does not count.
 func (l *Lineage) tree(t steps.Tree, below []string, in scope) Identity {
 	var parts []Identity
 	var belowArgs []string
@@ -219,6 +227,8 @@ func (l *Lineage) derive(stream string, p part) Identity {
 	}
 }
 
+// ofSource returns the identity of a part of a source's records. It covers how the source decodes
+// its key and its declared times, because that changes the values.
 func (l *Lineage) ofSource(source string, p part) Identity {
 	switch {
 	case p.op != steps.Attribute:

@@ -41,13 +41,16 @@ const maxSteps = 1024
 // same types. A changed declaration shows in the stored type of an accumulator.
 func Value(b *blueprint.Blueprint, streams []string, e steps.Tree) *Term {
 	t := (&tracer{pipeline: b}).value(streams, e)
-	if t != nil && t.op == steps.Call && t.name == storedName { // it is no operand
+	// The mark storedName matters only for an operand, so it is dropped from the outermost term.
+	if t != nil && t.op == steps.Call && t.name == storedName {
 		return t.args[0]
 	}
 	return t
 }
 
-// KeyValue returns what the key of o computes from the records of the sources.
+// KeyValue returns what the key of o computes from the records of the sources. It walks upstream to
+// the operator that sets the key. The result is nil if it first meets a source, a union, a verb
+// that changes the key of its results, or an old release's step (Partial) with an unknown key.
 func KeyValue(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *Term {
 	for !o.Step.Keys[verb.Left].Given() {
 		if o.Step.Partial || len(o.From) != 1 {
@@ -141,6 +144,8 @@ func (r *tracer) union(streams []string, of func(stream string) *Term) *Term {
 	return call("union", terms...)
 }
 
+// value returns the Term of an expression over the streams, or nil if that is unknown. A cast that
+// changes no value, as from INT to BIGINT, is left out.
 func (r *tracer) value(streams []string, e steps.Tree) *Term {
 	switch {
 	case e.Op == steps.Field, e.Op == steps.NamedKey && r.guesses:
@@ -157,6 +162,8 @@ func (r *tracer) value(streams []string, e steps.Tree) *Term {
 	return known(t)
 }
 
+// readsBeyondFields reports whether the node e may read something that a Term cannot follow, such
+// as the key or the timestamp. The test for a tombstone is allowed.
 func readsBeyondFields(e steps.Tree) bool {
 	if e.Op == steps.Attribute {
 		return e.Name != "metadata" || e.Arg(0).Name != expr.Tombstone
@@ -182,7 +189,9 @@ func (r *tracer) field(streams []string, name, as string) *Term {
 	})
 }
 
-// result returns the Term of one field in the results of o, or nil if that is unknown.
+// result returns the Term of one field in the results of o, or nil if that is unknown. as is the
+// SQL type with which the field is read, or "". An exact term passes a step that only drops
+// records, a lookup that copies a left field, and a map.
 func (r *tracer) result(o *blueprint.OperatorBlueprint, name, as string) *Term {
 	c, maps := o.Step.Column(name), o.Step.Kind == steps.Map
 	switch side, left := expression.SideOf(c.Tree.Copied()); {

@@ -16,7 +16,9 @@ import (
 // leaves state that is keyed by a valid. Where a step does not tell what a result depends on, the
 // identity covers all its options. nil means unknown, and equals nothing.
 
-// resultKey returns the identity of the key of the results of o.
+// resultKey returns the identity of the key of the results of o. An empty Step.ResultKey means that
+// the verb keeps the key which it sees. A Partial step comes from an old release, whose plan does
+// not tell that.
 func (l *Lineage) resultKey(o *blueprint.OperatorBlueprint) Identity {
 	switch s := o.Step; {
 	case s.Partial && s.Kind != steps.Aggregate:
@@ -35,9 +37,12 @@ func (l *Lineage) resultKey(o *blueprint.OperatorBlueprint) Identity {
 	return derived("key", l.computation(o))
 }
 
+// followsOrigins reports whether to use what s declares about its results; see ByArguments.
 func (l *Lineage) followsOrigins(s *steps.Step) bool { return s.Kind != steps.Added || !l.byArguments }
 
-// field returns the identity of one field of the results of o.
+// field returns the identity of one field of the results of o. A name that the results lack may
+// read their key, as shop does behind a count by shop. It then depends on that key. A field without
+// a known origin depends on the whole result.
 func (l *Lineage) field(o *blueprint.OperatorBlueprint, p part) Identity {
 	s := o.Step
 	if s.Origins.Drops(p.name) { // the name may now stand for the key
@@ -76,7 +81,9 @@ func columnsOf(s *steps.Step) (columns []steps.Origin) {
 	return append(columns, s.Origins.Fields...)
 }
 
-// edited returns the identity of what is at path after the edits of o, given that before them.
+// edited returns the identity of the value at path after o has set or dropped fields. id is its
+// identity before that. For the path address, setting address replaces id, setting address.city
+// adds to id, and setting name leaves id alone.
 func (l *Lineage) edited(o *blueprint.OperatorBlueprint, path edit.Path, id Identity) Identity {
 	for _, e := range o.Step.Origins.Fields {
 		switch at := edit.Path(e.Path); {
@@ -120,7 +127,9 @@ func (l *Lineage) row(o *blueprint.OperatorBlueprint, columns []steps.Origin) Id
 	return derived("row", parts...)
 }
 
-// computation returns the identity of the verb and the options of an operator.
+// computation returns the identity of the verb and the options of an operator. It is nil if the
+// step may lack an option (Partial or Hidden). An option of a built-in verb that only decides which
+// results exist is left out, because it changes no value.
 func (l *Lineage) computation(o *blueprint.OperatorBlueprint) Identity {
 	if o.Step.Partial || o.Step.Hidden {
 		return nil

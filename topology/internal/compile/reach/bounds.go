@@ -24,6 +24,7 @@ type bounds map[string]row.Value
 // These prefixes keep the parts of the key and whole expressions apart from the names of fields.
 const keyPrefix, expressionPrefix = "\x00key ", "\x00expression "
 
+// nameOf returns the name under which bounds has a field, a part of the key or another expression.
 func nameOf(e *expr.Expr) string {
 	switch {
 	case e.Op == expr.Field:
@@ -45,7 +46,9 @@ func (b bounds) hasKey() bool {
 	return false
 }
 
-// setTime notes that e, which may be nil, is the event time.
+// setTime notes that e is the event time, and so is at most latest, in milliseconds. e may be nil.
+// A Fine timestamp has more than three digits and is held as text. Its bound is the last nanosecond
+// of that millisecond.
 func (b bounds) setTime(e *expr.Expr, latest int64) {
 	if e == nil || !e.Type.IsTimestamp() {
 		return
@@ -83,7 +86,8 @@ func (b bounds) merge(other bounds) bounds {
 	return both
 }
 
-// through returns the bounds of the results of an operator with one input.
+// through returns the bounds of the results of an operator with one input. A lost record can change
+// which rows a top emits for its key. So a top keeps only the bounds of the fields in that key.
 func (b bounds) through(o *dag.OperatorNode, s *steps.Step) bounds {
 	out := bounds{}
 	switch {
@@ -128,7 +132,8 @@ func (b bounds) keyFields(key *expr.Expr) bounds {
 	return out
 }
 
-// unnest returns the bounds of the rows that e lists. e may be nil.
+// unnest returns the bounds of the rows that e lists. e may be nil. The arguments of UNNEST_ROWS
+// are a list, a flag, and then the name and the value of each copied column.
 func (b bounds) unnest(e *expr.Expr) bounds {
 	if e == nil || !e.Calls("UNNEST_ROWS") {
 		return bounds{}

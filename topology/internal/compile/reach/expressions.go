@@ -43,6 +43,8 @@ func (b bounds) of(e *expr.Expr) row.Value {
 	if value.Kind() != row.IsInt {
 		return unknown
 	}
+	// Local time falls when daylight saving time ends: 2:59 comes before the second 2:10. So the bound
+	// also allows for the UTC offset that applied shortly before.
 	earlier := apply(e, row.OfInt(operand.Int()-clockChange))
 	return row.OfInt(max(value.Int(), earlier.Int()+clockChange))
 }
@@ -91,7 +93,8 @@ func apply(e *expr.Expr, operand row.Value) row.Value {
 	return value
 }
 
-// ofWindowList returns the greatest element in a list of the bounds of a record's windows.
+// ofWindowList returns the bound for the elements of a list with the starts of a record's hopping
+// windows, or with the ends of its cumulating windows. It is unknown for any other list.
 func (b bounds) ofWindowList(list *expr.Expr) row.Value {
 	if !list.Calls("HOP_STARTS", "CUMULATE_ENDS") {
 		return unknown

@@ -60,10 +60,15 @@ func (t *tracer) operator(o *dag.OperatorNode, floor int64) *Reach {
 	return r
 }
 
+// keepsKey reports whether the results of o have the key that its verb sees. A top that appends a
+// number to the key of each row (Numbered) does not keep it.
 func keepsKey(o *dag.OperatorNode, s *steps.Step) bool {
 	return s.ResultKey == "" && !o.Compiled.Traits.Ranked.Numbered
 }
 
+// retime applies an operator that gives records another event time. The new time is at most
+// move.Later after the old one, and the watermark is held back by move.Earlier. A bound for the
+// expression of the new time may narrow that.
 func (r *Reach) retime(move *verb.Retiming, in bounds) {
 	r.Wait += move.Earlier.Milliseconds()
 	r.Time += move.Later.Milliseconds()
@@ -74,7 +79,9 @@ func (r *Reach) retime(move *verb.Retiming, in bounds) {
 	r.bounds.setTime(e, r.Time)
 }
 
-// keyed applies an operator with state, whose input has the bounds in.
+// keyed applies an operator with state, whose input has the bounds in. The effect of a lost record
+// ends at the deadline of its key, or with its last window. Without either, the operator is an
+// obstacle, unless each result is just one row of an input table.
 func (r *Reach) keyed(o *dag.OperatorNode, s *steps.Step, in bounds) {
 	var windows *window.Options
 	if state, ok := o.Compiled.State.(windowed); ok {
@@ -116,6 +123,7 @@ func (t *tracer) join(o *dag.OperatorNode, floor int64) *Reach {
 	inputs := o.InputsBySide()
 	state, isJoin := o.Compiled.State.(joinState)
 	columns := steps.Of(t.graph, o).Columns
+	// A lookup in a complete table acts like a map: a lost record affects only its own results.
 	if isJoin && state.LooksUp() && t.union(inputs[verb.Right], record.NoTime) == nil {
 		r := t.union(inputs[verb.Left], floor)
 		if r != nil {

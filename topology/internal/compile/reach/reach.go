@@ -38,9 +38,9 @@ type Reach struct {
 	bounds bounds
 }
 
-// OfTopic returns nil if no result in a topic is affected. missing has the latest time of the
-// records in question by source, or record.EndOfTime. floor is such a time for all sources that are
-// no tables, or record.NoTime.
+// OfTopic returns the affected results in a topic, or nil if there are none. missing has, by
+// source, the latest time of a lost record, or record.EndOfTime if that is unknown. The records up
+// to floor also count as lost, in each source that is not a table. floor may be record.NoTime.
 func OfTopic(g *dag.Graph, topic string, missing map[string]int64, floor int64) (all *Reach) {
 	t := tracer{graph: g, missing: missing, known: map[question]*Reach{}}
 	for i := range g.Sinks {
@@ -57,7 +57,9 @@ func OfTopic(g *dag.Graph, topic string, missing map[string]int64, floor int64) 
 	return all
 }
 
-// written returns the reach of what a sink makes of one input.
+// written returns the reach of what a sink makes of one input. An affected row is recognized by its
+// key or by its timestamp. So a sink that replaces the timestamp is an obstacle, unless its key has
+// a bound.
 func written(r Reach, k *dag.SinkNode, in *dag.SinkInput) *Reach {
 	if in.Key != nil {
 		r.Column, r.Last = r.bounds.ofKey(steps.ComputedBy(in.Key.Program))
@@ -84,6 +86,7 @@ func merge(a, b *Reach) *Reach {
 		Time: max(a.Time, b.Time), Wait: max(a.Wait, b.Wait), Stateful: a.Stateful || b.Stateful,
 		Obstacle: cmp.Or(a.Obstacle, b.Obstacle), Timeless: a.Timeless || b.Timeless, bounds: a.bounds.merge(b.bounds),
 	}
+	// The bounds are compared as text, which needs equal lengths: "9" sorts after "10".
 	if a.Column == b.Column && len(a.Last) == len(b.Last) {
 		both.Column, both.Last = a.Column, max(a.Last, b.Last)
 	}

@@ -61,5 +61,6 @@ func WithSteps(stored, now *blueprint.Blueprint) (_, _ *blueprint.Blueprint) {
 	return prose.WithSteps(stored, now)
 }
 
-// Unabridged reports whether a release has stored the meaning of a key in full, of which is has a digest.
+// Unabridged reports whether the meaning of a key is a long text in was, and is shortened with a
+// digest in is. Old releases stored the full text, so the two can differ without an edit.
 func Unabridged(was, is *blueprint.OperatorBlueprint) bool { return prose.Unabridged(was, is) }

@@ -94,6 +94,7 @@ func (e *explainer) operator(o *dag.OperatorNode) {
 	e.verbs[o.Name] = e.add(string(o.Op), resultsOfVerb(o, inputs), &o.Out, o.Ordering.Verb.Out, inputs...)
 
 	out := e.rows(o.Rows, e.verbs[o.Name], o.Ordering.Rows.Out)
+	// The readers get the changes of the table as a stream.
 	if o.Unpacks {
 		changes := results{step: lastStep(e.graph, o.Name), origin: out.origin}
 		out = e.add("changes", changes, &o.Out, o.Ordering.Rows.Out, out)

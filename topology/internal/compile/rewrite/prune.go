@@ -56,6 +56,7 @@ func pruneExchange(g *dag.Graph, did func(step, what string)) {
 			continue
 		}
 
+		// An unaligned checkpoint would store the pruned records in flight, so the mark has IfAligned.
 		step := o.KeyStep(verb.Left)
 		mark(g, step, func(m *dag.Marks) { m.Keep, m.In, m.IfAligned = keep, g.ShapeOf(o.From), true })
 		several := "subtasks"
@@ -142,7 +143,7 @@ func pruneState(g *dag.Graph, did func(step, what string)) {
 func mayStore(o *dag.OperatorNode) bool { return o.Order != nil || o.TakesWholeValues() }
 
 // onlyStores reports whether the verb of o stores input values, and reads them only through
-// expressions. TopN also shows them.
+// expressions. A top does not qualify, because it also emits its stored rows.
 func onlyStores(o *dag.OperatorNode) bool {
 	return o.TakesWholeValues() && slices.Contains([]dag.Op{dag.Deduplicate, dag.Aggregate, dag.Join}, o.Op)
 }
@@ -157,10 +158,12 @@ func operatorReads(g *dag.Graph, o *dag.OperatorNode, side int, results needed.C
 }
 
 // verbReads returns the columns of one side that the verb needs if the readers of o need results.
-// Every expression counts, even if nothing reads its result, because it may fail.
+// Every expression counts, even if nothing reads its result, because it may fail. All columns count
+// if the compiler cannot see what the verb reads, or if it writes dead letters or late records.
 func verbReads(o *dag.OperatorNode, side int, results needed.Columns) (columns needed.Columns) {
 	passes := o.Compiled.PassesValues
-	comparesRows := o.In.Table && o.Op != dag.Join || passes && o.Rows != nil // a change between equal rows is dropped
+	// A table drops a change between equal rows, and pruning could make two different rows equal.
+	comparesRows := o.In.Table && o.Op != dag.Join || passes && o.Rows != nil
 	if o.Op == dag.Extension || o.TakesWholeValues() && !onlyStores(o) || o.WritesRejected() || comparesRows {
 		return needed.All()
 	}
@@ -195,6 +198,7 @@ func ReadBy(e *expression.Program, o *dag.OperatorNode, side int) (columns neede
 		case of != side:
 		case field == "" || field == dag.WholeValue:
 			return needed.All()
+		// left.key reads the record's key, unless the side has a column of that name.
 		case field != dag.RecordKey || in.Fields.Index(field) >= 0:
 			columns = columns.With(field)
 		}
@@ -215,7 +219,8 @@ func fieldsOf(e *expression.Program, in *format.Shape) (columns needed.Columns) 
 	return columns
 }
 
-// Kept returns the columns that pruned values of a shape have, or nil if nothing can be dropped.
+// Kept returns the columns that pruned values of a shape have, or nil if nothing can be dropped. A
+// typed row keeps an unread column if null would save little space there, as for a number.
 func Kept(shape *format.Shape, required needed.Columns) []string {
 	if shape.Format == format.JSON {
 		return required.Names()

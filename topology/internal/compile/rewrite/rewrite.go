@@ -86,6 +86,8 @@ func skipSort(g *dag.Graph, did func(step, what string)) {
 	for i := range g.Operators {
 		o := &g.Operators[i]
 		before := lastStep(g, o.From[0])
+		// The stage Order, the verb and the stage Rows can each sort. In is true if the input of that
+		// step is in order.
 		if o.Ordering.Order.Sorts {
 			order := o.Name + o.Order.Suffix
 			if o.Ordering.Order.In {

@@ -54,7 +54,8 @@ func bestBeforeJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
 	return offers
 }
 
-// bestOf returns a shortcut for each extreme of s that the rows of a side must reach.
+// bestOf returns a shortcut for each MAX or MIN of s that a row of side must reach to match. Only
+// integers and decimals qualify.
 func bestOf(g *graph, j *storingJoin, side int, s *summary) (offers []offer) {
 	compared := comparisons(g, j, side)
 	group, matched := groupOfRow(s, compared)
@@ -76,7 +77,10 @@ func bestOf(g *graph, j *storingJoin, side int, s *summary) (offers []offer) {
 
 		shortcut.Skips.Best = &skip.Best{Function: function, Field: c.row.Name, Group: namesOf(group), Windows: windows}
 		shortcut.Test = skip.Beaten{Value: programs[0], Least: function == "min", Group: programs[1:], Windows: windows}
+		// If the two inputs come from equal operators with state, those must run as one; see share.go.
 		shortcut.Needs = [][2]string{g.origins(s.toRows.start, s.toAggregate.start)}
+		// Skipping must hide no error. It also relies on the better row, which must count in the
+		// aggregate and must not expire.
 		shortcut.Off = j.needsAllRows(side) || j.state.HasTTL() || !s.countsEachRow(g) ||
 			slices.ContainsFunc(compared, func(c comparison) bool { return c.afterError })
 		offers = append(offers, offer{shortcut, "letting other rows match"})
@@ -84,7 +88,9 @@ func bestOf(g *graph, j *storingJoin, side int, s *summary) (offers []offer) {
 	return offers
 }
 
-// comparison is the condition "row op result" between fields of the two sides.
+// comparison is the condition "row op result", such as price >= most. row is a field of the side
+// whose rows may be skipped, and result is a field of the aggregate's side. afterError is true if
+// something that is computed before the condition can fail.
 type comparison struct {
 	row, result *expr.Expr
 	op          string
@@ -94,7 +100,8 @@ type comparison struct {
 // mirrored has the operator of each comparison for swapped operands.
 var mirrored = map[string]string{"=": "=", "<=": ">=", ">=": "<="}
 
-// comparisons returns those that each result of j meets. side has the rows.
+// comparisons returns the comparisons of two fields that each result of j meets. They come from the
+// join key and from the conditions. side is the one whose rows may be skipped.
 func comparisons(g *graph, j *storingJoin, side int) (all []comparison) {
 	add := func(c comparison) {
 		repeats := func(earlier comparison) bool { return same(earlier.row, c.row) && same(earlier.result, c.result) }
@@ -118,8 +125,9 @@ func comparisons(g *graph, j *storingJoin, side int) (all []comparison) {
 	return all
 }
 
-// groupOfRow returns the fields that tell the group of a row. ok is false if a row may also match the
-// result of another group.
+// groupOfRow returns the field of a row for each GROUP BY expression of s. For a maximum by shop,
+// the join must require that the row's shop equals the maximum's shop. Otherwise ok is false,
+// because a row that is beaten in its own shop could match the maximum of another.
 func groupOfRow(s *summary, compared []comparison) (fields []*expr.Expr, ok bool) {
 	for i, part := range s.key {
 		at := slices.IndexFunc(compared, func(c comparison) bool {
@@ -148,6 +156,7 @@ func windowsOf(g *graph, j *storingJoin, side int, s *summary) (w skip.Windows, 
 	}
 
 	w, ok = s.tumblingWindows()
+	// The join states its interval as seen from a left row, so a right row needs the mirror image.
 	w.Lower, w.Upper = j.state.Lower, j.state.Upper
 	if side == verb.Right {
 		w.Lower, w.Upper = -w.Upper, -w.Lower

@@ -35,7 +35,7 @@ func (c columns) canFail() bool {
 	return false
 }
 
-// fieldOf returns the field that e, which may be nil, only reads, or "".
+// fieldOf returns the name of the field if e is a bare field, and else "". e may be nil.
 func fieldOf(e *expr.Expr) string {
 	if e == nil || e.Op != expr.Field {
 		return ""
@@ -57,11 +57,13 @@ func keyParts(k *dag.KeyChange) (parts []*expr.Expr, ok bool) {
 }
 
 // same reports whether two expressions, which may be nil, are known to have one value for a record.
+// Equal texts are not enough for an expression that is not repeatable, such as a random number.
 func same(a, b *expr.Expr) bool { return a != nil && b != nil && a.Text == b.Text && a.Repeatable() }
 
 // path leads back from a stream through maps and filters.
 type path struct {
-	// steps begins with the last operator, and start is the input of the first.
+	// steps lists the operators against the flow of records: steps[0] is the furthest downstream.
+	// start names the stream that enters the path.
 	steps []*dag.OperatorNode
 	start string
 }
@@ -82,8 +84,11 @@ func (g *graph) longestPathTo(stream string) path {
 	return all[len(all)-1]
 }
 
-// atStart returns an expression over the end of p as one over its start. It returns nil unless the
-// value is computed in at most one place, and otherwise only copied.
+// atStart rewrites e, which reads the results of p, so that it reads the stream p.start. Behind
+// map: {p: price * 2} and map: {l_p: p}, it turns l_p into price * 2.
+//
+// Only a bare field can be followed through a map, and only if it keeps its type. So the result is
+// nil for l_p + 1, and for a value that is computed downstream of another map.
 func (p path) atStart(e *expr.Expr) *expr.Expr {
 	for _, o := range p.steps {
 		if !isMap(o) {
@@ -99,7 +104,9 @@ func (p path) atStart(e *expr.Expr) *expr.Expr {
 	return e
 }
 
-// computes reports whether each record that passes p has a value for e, which reads the start of p.
+// computes reports whether the first map that records pass in p has e as a column. A record for
+// which e fails then never leaves p. A column with a guard does not count, because a guard excuses
+// errors.
 func (p path) computes(e *expr.Expr) bool {
 	for _, o := range slices.Backward(p.steps) {
 		if isMap(o) {

@@ -69,7 +69,8 @@ func (g *graph) meet(a, b *dag.OperatorNode) bool {
 // arguments returns the verb and the options of o.
 func arguments(o *dag.OperatorNode) verb.Arg { return verb.Arg{Items: o.Spec.Args} }
 
-// isPlain reports whether o, which may be nil, only applies a stateless verb to one input.
+// isPlain reports whether o only applies a stateless verb to one input: it sets no key, has no
+// option table, and neither is nor has a branch. o may be nil.
 func isPlain(o *dag.OperatorNode) bool {
 	return o != nil && o.Spec != nil && len(o.From) == 1 && o.Key == nil && !o.ByKey() && o.Spec.Table == "" &&
 		len(o.Compiled.Branches) == 0

@@ -72,8 +72,9 @@ func (j *storingJoin) takesRows(side int) bool {
 	return !s.Shape.Table && s.Shape.Format == format.Row
 }
 
-// needsAllRows reports whether a row of a side can have an effect besides its results: an error in
-// its key or in select, or a step of the clock that a TTL without event time follows.
+// needsAllRows reports whether skipping a row of a side could be noticed, even if the row is in no
+// output. Its key may fail, and so may a column of select that is more than a copy. Without event
+// time, the row also advances the clock of the join's TTL.
 func (j *storingJoin) needsAllRows(side int) bool {
 	key := j.Sides[side].Key
 	return key != nil && key.Program.CanFail() || len(j.copies) < len(j.Outputs) || j.state.HasTTL() && !j.state.Ordered
@@ -95,7 +96,9 @@ type conditionList struct {
 	mayFail bool
 }
 
-// add appends c under other names, unless it reads anything that has none.
+// add appends c with its fields renamed, as from l_price to left.price. It omits c if rename
+// returns "" for a field, or if c is constant or not repeatable. An omitted condition that can fail
+// still sets afterError for the later ones.
 func (l *conditionList) add(c condition, rename func(string) string) {
 	if renamed := c.Renamed(rename); renamed != nil && c.Repeatable() && !c.Constant() {
 		l.all = append(l.all, condition{renamed, c.inOn, c.afterError || l.mayFail})
@@ -103,6 +106,8 @@ func (l *conditionList) add(c condition, rename func(string) string) {
 	l.mayFail = l.mayFail || c.CanFail()
 }
 
+// addParts adds each operand of the ANDs in p. An expression that is not SQL cannot be examined,
+// and counts as one that may fail.
 func (l *conditionList) addParts(p *expression.Program, inOn bool, rename func(string) string) {
 	if p.SQL() == nil {
 		l.mayFail = true
@@ -147,6 +152,7 @@ func (g *graph) conditionsOfReader(o *dag.OperatorNode, passesTables bool) []con
 	side := slices.IndexFunc(j.Sides, func(s dag.SideNode) bool { return slices.Contains(s.From, o.Name) })
 	list := g.conditionsOn(j, side)
 	for i := range list {
+		// That join may report a row as late, and skipping the row earlier would hide the report.
 		list[i].afterError = list[i].afterError || j.Compiled.ReportsLate
 	}
 	return list
@@ -155,8 +161,8 @@ func (g *graph) conditionsOfReader(o *dag.OperatorNode, passesTables bool) []con
 // conditionsOn returns the conditions without which a row of one side affects no result.
 func (g *graph) conditionsOn(j *storingJoin, side int) (list []condition) {
 	for _, c := range g.conditions(j) {
-		// A row that fails join.on may be a result on its own. A row that fails a later filter may keep
-		// a row of the other side from being one.
+		// An outer join has two exceptions. In a LEFT JOIN, a left row that fails ON is still emitted,
+		// with nulls. A right row that fails WHERE still keeps its left partner from being emitted so.
 		matters := c.inOn && j.state.EmitsUnmatched(side) || !c.inOn && j.state.EmitsUnmatched(1-side)
 
 		if own := ofSide(c.Expr, side); own != nil && !matters {
@@ -174,7 +180,8 @@ func (j *storingJoin) origin(field string) string {
 	return ""
 }
 
-// ofSide returns an expression over both sides as one over the rows of one side, or nil.
+// ofSide removes the name of a side from the fields of e: left.price > 100 becomes price > 100. It
+// returns nil if e reads anything but fields of that side.
 func ofSide(e *expr.Expr, side int) *expr.Expr {
 	return e.Renamed(func(name string) string {
 		if of, field := expression.SideOf(name); of == side {

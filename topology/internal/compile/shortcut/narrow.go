@@ -44,7 +44,8 @@ func filterInJoin(g *graph, o *dag.OperatorNode) []offer {
 	if j == nil || !j.state.PairsTables() {
 		return nil
 	}
-	// A join that has the shortcut and can no longer follow edits needs the offer for its last revision.
+	// A join that cannot form its pairs again after an edit must not start with the shortcut. It still
+	// gets the offer, turned off, because its stored state may have the shortcut already.
 	off := !j.followsEdits()
 	if !off && (!g.readersFollow(o) || g.seesLatePairs(o)) {
 		return nil
@@ -65,6 +66,7 @@ func filterInJoin(g *graph, o *dag.OperatorNode) []offer {
 	}
 
 	f.Terms = f.terms(conditions)
+	// If some conditions read only one side, the zero Term gives an index of the rows that pass them.
 	if f.Terms == nil && len(f.Filters) < len(texts) {
 		f.Terms = []pairing.Term{{}}
 	}
@@ -73,6 +75,7 @@ func filterInJoin(g *graph, o *dag.OperatorNode) []offer {
 }
 
 // hasInKey reports whether e equates a part of the left key with the same part of the right key.
+// Each pair meets such a condition, so testing it would save nothing.
 func (j *scanningJoin) hasInKey(e *expr.Expr) bool {
 	if !e.Calls("=") || j.Sides[verb.Left].Key == nil || j.Sides[verb.Right].Key == nil {
 		return false
@@ -90,7 +93,8 @@ func (j *scanningJoin) hasInKey(e *expr.Expr) bool {
 	return places[verb.Left] >= 0 && places[verb.Left] == places[verb.Right]
 }
 
-// addFilter adds a condition to the plan, and reports whether it compiles there.
+// addFilter adds a condition to the plan, and reports whether it compiles. A condition on one side,
+// such as right.seats > 100, tests rows. Any other tests pairs.
 func (f termFinder) addFilter(e *expr.Expr) bool {
 	for side, scope := range f.Sides {
 		if p := compileIn(scope, ofSide(e, side)); p != nil {
@@ -106,8 +110,10 @@ func (f termFinder) addFilter(e *expr.Expr) bool {
 	return p != nil
 }
 
-// seesLatePairs reports whether a reader could tell that a join has formed a pair only at an edit.
-// A service would get that pair as a change, and it would have another age among the rows of a key.
+// seesLatePairs reports whether a reader could tell that the join has formed a pair only when an
+// edit relaxed the condition. A sink that delivers to a service would post the pair as a new
+// change. A verb that keeps the latest of several rows with one key (LatestWins without UniqueKey)
+// would misjudge the age of the pair.
 func (g *graph) seesLatePairs(of *dag.OperatorNode) bool {
 	reached := map[string]bool{of.Name: true}
 	isReached := func(name string) bool { return reached[name] }

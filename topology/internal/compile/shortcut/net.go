@@ -31,7 +31,8 @@ func (g *graph) netColumns(o *dag.OperatorNode) []string {
 
 	key, _ := keyParts(o.Key)
 	if o.Compiled.Traits.Ranked.Numbered {
-		key = append(slices.Clip(key), expr.IntLiteral(1)) // it has the type of a slot
+		// The top appends a number to the key of each row. Only its type matters here, so 1 stands in.
+		key = append(slices.Clip(key), expr.IntLiteral(1))
 	}
 	last := o
 	for row != nil && isMap(g.onlyReader(last)) {

@@ -16,8 +16,11 @@ import (
 //
 // ../doc.go defines "final row" and "lookup".
 
-// orderMatters reports whether a final row may depend on the order in which the results of from arrive.
-// That includes the order in which a sink writes the records of a key.
+// orderMatters reports whether a final row may depend on the order in which the results of from
+// arrive. That includes the order in which a sink writes the records of a key.
+//
+// The disorder spreads downstream. It ends harmlessly at an operator that sorts by time, and at an
+// aggregate whose result is the same in any order.
 func (g *graph) orderMatters(from *dag.OperatorNode) bool {
 	shuffled := map[string]bool{from.Name: true}
 	isShuffled := func(name string) bool { return shuffled[name] }
@@ -35,8 +38,9 @@ func (g *graph) orderMatters(from *dag.OperatorNode) bool {
 	return slices.ContainsFunc(g.Sinks, func(k dag.SinkNode) bool { return slices.ContainsFunc(k.From, isShuffled) })
 }
 
-// followOffsets reports whether the offsets of the input records tell the order within some streams.
-// They do not if a stream is reached twice. seen has those that were reached so far.
+// followOffsets reports whether sorting the records of the streams by their source offsets restores
+// their order. That fails behind a table. It also fails if two paths lead from one stream, because
+// two records then share an offset. seen has the streams that were visited so far.
 func (g *graph) followOffsets(streams []string, seen map[string]bool) bool {
 	for _, name := range streams {
 		if seen[name] || g.RowsOf(name) != nil {
@@ -67,9 +71,10 @@ func foldsInAnyOrder(o *dag.OperatorNode) bool {
 	return o.State != nil && traits.Pace.Order != pace.ByArrival
 }
 
-// passesOrderOn reports whether the order of the input of o decides only the order of its results.
-// A step that only sets a key prepares the rows of a sink. A broadcast lookup may hold its records until
-// an edit has given it other readers.
+// passesOrderOn reports whether the order of the input of o decides only the order of its results,
+// as for a map. Two such operators still give false. A stateless operator that sets a key prepares
+// the rows of a sink, where the last row wins. A broadcast lookup (TakesKey) may hold its records
+// until an edit has given it readers that need their order.
 func passesOrderOn(o *dag.OperatorNode) bool {
 	if state, joins := o.Compiled.State.(*join.State); joins && state.TakesKey() {
 		return false

@@ -38,6 +38,7 @@ import (
 //	report-join-c.rows <- report-join-c.merge
 func ownKey(g *graph, o *dag.OperatorNode) []offer {
 	traits, reader := &o.Compiled.Traits, g.onlyReader(o)
+	// OnlyRekeys marks a top that passes each row unchanged, unless another row has the same key.
 	if !traits.Ranked.OnlyRekeys || traits.LatestWins || !o.Out.Table || reader == nil || reader.Op != dag.Join {
 		return nil
 	}
@@ -56,11 +57,13 @@ func ownKey(g *graph, o *dag.OperatorNode) []offer {
 		}
 	}
 
-	off := !g.readersFollow(o) // an edit could not remove the primary key
+	// An edit that removes the primary key ends the shortcut, and needs a backfill of the readers.
+	off := !g.readersFollow(o)
 	return []offer{{Shortcut: dag.Shortcut{Operator: o.Name, RowsOf: source.Name + stepname.Rows, Off: off}}}
 }
 
 // readersFollow reports whether a backfill can compute all state that is made from the table of o.
+// It also requires that no sink of those tables shares its topic with another writer.
 func (g *graph) readersFollow(o *dag.OperatorNode) bool {
 	tables := map[string]bool{o.Name: true}
 	replaced := func(name string) bool { return tables[name] }
@@ -80,7 +83,9 @@ func (g *graph) readersFollow(o *dag.OperatorNode) bool {
 	})
 }
 
-// takesScan reports whether the stored rows of its tables determine the state and the results of o.
+// takesScan reports whether a backfill can compute o again: the stored rows of its input tables
+// must determine its state and its results. They do not if o rejects late records, or emits the
+// changes of its table as a stream (Unpacks).
 func (g *graph) takesScan(o *dag.OperatorNode) bool {
 	follows := o.PassesTable() || isRecomputable(o) && !o.Compiled.ReportsLate
 	return follows && !o.Unpacks && !g.hindersScan(inputs(o))
@@ -89,7 +94,8 @@ func (g *graph) takesScan(o *dag.OperatorNode) bool {
 // isExact reports whether a field is read as t without rounding.
 func isExact(t types.Type) bool { return t.IsInteger() || t.Kind == types.String }
 
-// hindersScan reports whether one of the streams, or one before them, has final rows or a sorted copy.
+// hindersScan reports whether one of the streams, or one before them, has final rows or a sorted
+// copy. A final row has left the state, so a backfill would miss it.
 func (g *graph) hindersScan(streams []string) bool {
 	for i := 0; i < len(streams); i++ {
 		name := streams[i]

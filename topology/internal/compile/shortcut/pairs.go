@@ -23,7 +23,8 @@ import (
 // scanningJoin is a join that would compare a record with all stored rows of its key.
 type scanningJoin struct {
 	*storingJoin
-	// inOn has the parts of join.on, and later those conditions that follow the join.
+	// inOn has the operands of the ANDs in join.on. later has the conditions behind the join, such as
+	// those of WHERE.
 	inOn  []*expr.Expr
 	later []condition
 }
@@ -44,7 +45,8 @@ func (g *graph) asScanningJoin(o *dag.OperatorNode) *scanningJoin {
 		}
 		j.inOn = on.SQL().Conjuncts()
 	}
-	if len(j.copies) == len(j.Outputs) && !o.Unpacks { // select cannot fail
+	// Testing a later condition early hides no error of select if select only copies fields.
+	if len(j.copies) == len(j.Outputs) && !o.Unpacks {
 		j.later = slices.DeleteFunc(g.conditions(j.storingJoin), func(c condition) bool { return c.inOn })
 	}
 	return j
@@ -75,6 +77,8 @@ func indexJoins(g *graph) {
 
 		conditions := j.inOn
 		for _, c := range j.later {
+			// The index may use a later condition only if the join emits nothing but matches, and no table
+			// stores them. Leaving out a pair then changes no state.
 			if j.state.StreamsPairs() && !c.afterError {
 				conditions = append(conditions, c.Expr)
 			}
@@ -91,7 +95,8 @@ func indexJoins(g *graph) {
 	}
 }
 
-// offering returns the offer to run j with a plan, by which it lacks some rows.
+// offering returns the offer to run j with a plan. lacks tells checkpoints which rows or pairs the
+// state then omits. With off, only a join that has the shortcut already may take it.
 func (j *scanningJoin) offering(plan *pairing.Plan, lacks skip.Rows, off bool) offer {
 	lacks.Version, lacks.Side = skip.Version, dag.SideNames[verb.Right]
 	return offer{Shortcut: dag.Shortcut{Operator: j.Name, Skips: &lacks, Pairing: plan, Off: off}}
@@ -127,6 +132,7 @@ func keyLookup(g *graph, o *dag.OperatorNode) []offer {
 	f, equalities := newTermFinder(j.storingJoin), map[string]*sideComparison{}
 	var others []*expr.Expr
 	for _, e := range j.inOn {
+		// Rows with different keys are never compared, so an error in e or before it would vanish.
 		hidesErrors := e.CanFail() || slices.ContainsFunc(others, (*expr.Expr).CanFail)
 		if c := f.comparison(e); c != nil && c.equal && !hidesErrors {
 			equalities[e.Text] = c
@@ -153,6 +159,7 @@ func keyLookup(g *graph, o *dag.OperatorNode) []offer {
 	if g.orderMatters(o) || !g.followOffsets(o.Sides[verb.Left].From, map[string]bool{}) {
 		return []offer{lanes}
 	}
+	// A new lookup needs no lanes. The offer stays for a lookup that has stored its table in lanes.
 	lanes.Off = true
 	return []offer{j.offering(f.Plan, skip.Rows{Copies: &texts}, false), lanes}
 }
@@ -202,6 +209,8 @@ func compareInJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
 
 		off := !j.followsEdits() || c.afterError || offers != nil
 		offers = append(offers, j.offering(plan, skip.Rows{Pairs: c.Text}, off))
+		// Suppose that only price > average reads the average. A change of the average from 10 to 12 then
+		// matters only to the rows whose prices it crosses.
 		if j.inOn == nil && plan.Terms[0].OneSided && g.readsRightOnlyIn(j, c.Expr) {
 			crossings := *plan
 			crossings.OnlyCrossings = true
@@ -211,13 +220,17 @@ func compareInJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
 	return offers
 }
 
-// followsEdits reports whether j can revise its pairs after an edit of the conditions that follow it.
+// followsEdits reports whether j can form its pairs again after an edit of the conditions behind
+// it. Its stored rows must determine its results (Revisable). It must also take records on arrival,
+// and have no sorted copy.
 func (j *scanningJoin) followsEdits() bool {
 	onArrival := !j.state.HasEventTime() || j.Compiled.Arrival || j.Pace.Immediate
 	return j.state.Revisable() && onArrival && !j.Pace.Copied
 }
 
-// filtering returns the plan that has a comparison as its filter, or nil if there is none.
+// filtering returns the plan in which the left join tests the comparison e itself, or nil. A row
+// that loses its match gets nulls, and must then fail e behind the join. That rules out a right
+// operand such as COALESCE(right.n, 0).
 func (j *scanningJoin) filtering(e *expr.Expr) *pairing.Plan {
 	f := newTermFinder(j.storingJoin)
 	c := f.comparison(e)

@@ -54,6 +54,8 @@ func pruneBeforeJoin(g *graph, o *dag.OperatorNode) []offer {
 	}
 
 	fields := make([][]string, len(o.Sides))
+	// saves is true if fewer fields remain than prune_state alone would store. hides is true if a mere
+	// change of a dropped field matters, as by renewing a TTL. A nil list stands for all fields.
 	var saves, hides bool
 	for side := range o.Sides {
 		used := g.used.byVerb(o, side, g.used.streams[o.Name])

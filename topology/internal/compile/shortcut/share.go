@@ -76,6 +76,8 @@ func (g *graph) equal(a, b string) bool {
 }
 
 // origins follows two equal streams back to the stream that they share, or to operators with state.
+// Two equal operators with state may have stored different things, so their streams are only sure
+// to be equal if both run as one. Shortcut.Needs demands that.
 func (g *graph) origins(a, b string) [2]string {
 	for a != b && !g.Operator(a).Keyed {
 		a, b = g.Operator(a).From[0], g.Operator(b).From[0]
@@ -83,8 +85,9 @@ func (g *graph) origins(a, b string) [2]string {
 	return [2]string{a, b}
 }
 
-// isRepeatable reports whether o, which may be nil, makes a stream from nothing but one stream for
-// each side.
+// isRepeatable reports whether a second copy of o is known to give the same results. That takes a
+// built-in verb without branches or tables, one input for each side, and no SQL such as a random
+// number. o may be nil.
 func isRepeatable(o *dag.OperatorNode) bool {
 	if o == nil || o.Spec == nil || o.Op == dag.Extension || len(o.From) > 1 || len(o.Compiled.Branches) > 0 {
 		return false
@@ -108,7 +111,8 @@ func (g *graph) sameSpec(a, b *dag.OperatorNode) bool {
 		return sameArguments(x.Args, y.Args, nil)
 	}
 
-	// The names of the inputs order the records of one millisecond.
+	// The argument that names the right input may differ. But the names of the two inputs break ties
+	// within a millisecond, so they must sort the same way in both operators.
 	order := func(o *dag.OperatorNode) int { return strings.Compare(o.From[0], o.Sides[verb.Right].From[0]) }
 	second := arguments(a).Get(a.Verb).Get(g.Verbs.Find(a.Verb).Second.Name)
 	return order(a) == order(b) && sameArguments(x.Args, y.Args, &second)
@@ -124,7 +128,8 @@ func sameArguments(a, b []verb.Arg, except *verb.Arg) bool {
 
 // canServe reports whether first gives the readers of an equal operator all that they would get from it.
 func (g *graph) canServe(first, o *dag.OperatorNode) bool {
-	// A plan sends the results of a step to each target once.
+	// A sink (nil) or a union could read both operators. It would then get each result once instead of
+	// twice, because a plan sends the results of a step to each target once.
 	merges := func(reader *dag.OperatorNode) bool { return reader == nil || len(reader.From) > 1 }
 	if slices.ContainsFunc(g.readers[o.Name], merges) || o.Out.Format != format.Row || g.writesRejected(o) {
 		return false

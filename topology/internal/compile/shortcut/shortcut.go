@@ -38,7 +38,8 @@ var rules = []rule{
 	{name: "prune_before_join", find: pruneBeforeJoin},
 }
 
-// offer is a shortcut with the edits that it rules out. Such a shortcut needs optimizer.prune_state.
+// offer is a shortcut that a rule has found. rulesOut names the edits that would then cost the
+// operator its state, or is "". A shortcut that rules out an edit needs optimizer.prune_state.
 type offer struct {
 	dag.Shortcut
 	rulesOut string
@@ -53,6 +54,7 @@ func Offer(g *dag.Graph, options rewrite.Options) {
 	}
 
 	for i := range g.Operators {
+		// A top lends its rows if its table stores no copy of them.
 		if o := &g.Operators[i]; o.Lends() && !options.NoRules {
 			o.NetColumns = indexed.netColumns(o)
 		}

@@ -43,7 +43,8 @@ func foldBeforeSets(g *graph) {
 	}
 }
 
-// copiesRows reports whether o is an UNNEST of a constant, over a stream.
+// copiesRows reports whether o is an UNNEST of a constant, over a stream. No reader may need the
+// index of each copy (Numbered), and o must have no sorted copy.
 func copiesRows(o *dag.OperatorNode) bool {
 	if !isPlain(o) || o.Op != dag.Unnest || o.In.Table || o.Numbered || o.Pace.Copied || len(o.Expressions) != 1 {
 		return false
@@ -62,8 +63,9 @@ func mergesInAnyOrder(o *dag.OperatorNode) bool {
 	return isWindow && o.Compiled.Combiner != nil && o.Compiled.Combiner.Enabled && state.SharesPartials()
 }
 
-// treatsCopiesAlike reports whether columns determine the key of an aggregate, and all copies of a row
-// have the same arguments.
+// treatsCopiesAlike reports whether the key of the aggregate o reads only columns, and its
+// functions get the same arguments from each copy of a row. The copies differ only in the element
+// and the position that UNNEST adds, so no argument may read those.
 func treatsCopiesAlike(o *dag.OperatorNode) bool {
 	differs := func(e dag.VerbExpression) bool {
 		return !readsOnlyColumns(o, e.Program.SQL(), expr.PositionField, expr.ElementField)

@@ -23,12 +23,14 @@ import (
 //	input ── toAggregate ── aggregate ── toJoin ─┘
 type summary struct {
 	*dag.OperatorNode
+	// key has the GROUP BY expressions, and fields has the aggregate functions.
 	key                         []*expr.Expr
 	fields                      accumulate.Fields
 	toRows, toAggregate, toJoin path
 }
 
-// summaryFor returns the aggregate on the other side of j if it gets all rows of side, and else nil.
+// summaryFor returns the aggregate on the other side of j if it gets all rows of side, and else
+// nil. It walks upstream from the aggregate and from that side until it finds two equal streams.
 func (g *graph) summaryFor(j *storingJoin, side int) *summary {
 	toJoin := g.longestPathTo(j.Sides[1-side].From[0])
 	o := g.Operator(toJoin.start)
@@ -36,8 +38,11 @@ func (g *graph) summaryFor(j *storingJoin, side int) *summary {
 		return nil
 	}
 
+	// SQL writes GROUP BY a, b as the key ROW(a, b). isRow is false for any other key, whose parts are
+	// unknown.
 	key, isRow := keyParts(o.Key)
 	for _, toAggregate := range g.pathsTo(o.From[0]) {
+		// A filter before the aggregate could drop a row that the join gets.
 		if !isRow || slices.ContainsFunc(toAggregate.steps, isFilter) {
 			break
 		}
@@ -52,12 +57,14 @@ func (g *graph) summaryFor(j *storingJoin, side int) *summary {
 	return nil
 }
 
-// sameValue reports whether a field of the rows has the value of an expression of the aggregate.
+// sameValue reports whether ofRow, over the input of the join, and ofAggregate, over the input of
+// the aggregate, are the same value of their common input. Both l_price and p may copy price.
 func (s *summary) sameValue(ofRow, ofAggregate *expr.Expr) bool {
 	return same(s.toRows.atStart(ofRow), s.toAggregate.atStart(ofAggregate))
 }
 
-// extremeIn returns max or min if only a row with that value of its group meets c, and else "".
+// extremeIn returns "max" if c is like price = MAX(price) or price >= MAX(price), which only the
+// greatest price of a group meets. It returns "min" for the mirrored case, and else "".
 func (s *summary) extremeIn(c comparison) string {
 	for _, f := range s.fields {
 		reaches := f.Function == "max" && c.op != "<=" || f.Function == "min" && c.op != ">="
@@ -69,16 +76,23 @@ func (s *summary) extremeIn(c comparison) string {
 	return ""
 }
 
-// argumentOf returns nil unless the argument of f reads only fields. The aggregate changes the key.
+// argumentOf returns the argument of an aggregate function, such as price for MAX(price). It
+// returns nil if the argument is not SQL, or reads anything but fields. KEY(1), for example, is a
+// part of the group's key in the aggregate, and has another value on the way to the join.
 func argumentOf(f accumulate.Field) *expr.Expr {
 	if e := steps.SQL(f.Argument); e != nil {
+		// No name changes. Renamed serves as the test: it returns nil if e reads anything but fields.
 		return e.Renamed(func(field string) string { return field })
 	}
 	return nil
 }
 
-// countsEachRow reports whether each row that reaches the join on time stays in the aggregate. A row
-// that fails on its way there must not beat another.
+// countsEachRow reports whether each row that reaches the join on time also counts in the
+// aggregate. Suppose that an order with the price 9 fails on its way to the aggregate. The maximum
+// may then be 7, but the join has seen the 9 and skipped the 7.
+//
+// So no argument, no column of a map and no part of the key may fail for the aggregate alone. A SUM
+// beside the maximum could overflow, and a TTL could make the aggregate forget the 9.
 func (s *summary) countsEachRow(g *graph) bool {
 	if arguments(s.OperatorNode).Get("ttl").Given() {
 		return false
@@ -87,6 +101,7 @@ func (s *summary) countsEachRow(g *graph) bool {
 	// A field of a source may have the wrong type. An operator has checked the types of its results.
 	maker := g.Operator(s.toAggregate.start)
 	typed := isMap(maker) || maker != nil && maker.Op == dag.Aggregate
+	// An error is harmless if the path to the join computes e too, because both then lose the row.
 	succeeds := func(e *expr.Expr) bool { return e != nil && (typed && !e.CanFail() || s.toRows.computes(e)) }
 
 	for _, f := range s.fields {
@@ -97,6 +112,7 @@ func (s *summary) countsEachRow(g *graph) bool {
 	}
 
 	for i, o := range s.toAggregate.steps {
+		// The steps are listed against the flow of records, so those after index i are upstream of o.
 		before := path{steps: s.toAggregate.steps[i+1:]}
 		for _, e := range columnsOf(o) {
 			if !succeeds(before.atStart(e)) {
@@ -107,7 +123,8 @@ func (s *summary) countsEachRow(g *graph) bool {
 	return !slices.ContainsFunc(s.key, func(e *expr.Expr) bool { return !succeeds(s.toAggregate.atStart(e)) })
 }
 
-// tumblingWindows returns the windows of the aggregate, if they have one length and one result each.
+// tumblingWindows returns the windows of the aggregate, if they have one length and one result
+// each. Any window option other than size and offset rules that out.
 func (s *summary) tumblingWindows() (w skip.Windows, ok bool) {
 	millis := map[string]*int64{"size": &w.Size, "offset": &w.Offset}
 	for _, a := range arguments(s.OperatorNode).Get("window").Items {

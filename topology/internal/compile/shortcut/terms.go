@@ -42,7 +42,9 @@ type sideComparison struct {
 	greater int
 }
 
-// comparison returns nil unless e compares the sides in a way that spans can describe.
+// comparison returns nil unless e compares a value of the left side with one of the right side, in
+// a way that spans can describe. It puts the left operand first, so right.y > left.x becomes left.x
+// < right.y. Text qualifies only in an equality.
 func (f termFinder) comparison(e *expr.Expr) *sideComparison {
 	if e.Op != expr.Call || expr.Mirrored[e.Name] == "" || e.ComparesTextWithNumber() {
 		return nil
@@ -83,8 +85,12 @@ func compileIn(scope *expression.Scope, e *expr.Expr) *expression.Program {
 	return p
 }
 
-// terms returns the terms for conditions that are computed in order, or nil. It prefers an equality or
-// an OR to inequalities. It passes a condition that can fail only by using it, which hides no error.
+// terms returns the terms for conditions that must all hold, or nil. It prefers an equality or an
+// OR to inequalities.
+//
+// The conditions are computed in order, and the index must hide no error. An index on a later
+// condition would skip pairs for which an earlier one fails. So the search ends at a condition that
+// can fail, unless that condition becomes a part of the term.
 func (f termFinder) terms(conditions []*expr.Expr) []pairing.Term {
 	// bounds has, for each side, an inequality in which that side is the greater.
 	var bounds [2]*sideComparison

@@ -56,7 +56,8 @@ func (u *usage) byOperator(o *dag.OperatorNode, side int, results needed.Columns
 }
 
 // byVerb returns the columns of one side that the verb alone uses, without its key and its stage
-// Order.
+// Order. It returns all columns if the compiler cannot see into the verb (Extension), or if whole
+// records may go to a topic for dead letters or late records.
 func (u *usage) byVerb(o *dag.OperatorNode, side int, results needed.Columns) needed.Columns {
 	results = u.behindVerb(o, results)
 	switch {
@@ -83,7 +84,9 @@ func usedByExpressions(o *dag.OperatorNode, side int, results needed.Columns) (c
 	return columns
 }
 
-// behindVerb returns the results of the verb that are used if the readers of o use results.
+// behindVerb returns the result columns of the verb that are used. results are those that the
+// readers of o use. A stage Rows in between stores all columns, unless it belongs to a join. If the
+// readers get the table as a stream (Unpacks), they see a change of any column.
 func (u *usage) behindVerb(o *dag.OperatorNode, results needed.Columns) needed.Columns {
 	switch {
 	case u.changes && o.Unpacks:
@@ -97,6 +100,8 @@ func (u *usage) behindVerb(o *dag.OperatorNode, results needed.Columns) needed.C
 }
 
 // byTable returns the columns that the table of a source or a join uses if its readers use results.
+// Whole rows are needed for state reads and for dead letters. Each change matters if the table
+// dates its rows for a verb that keeps the latest one (Dates).
 func (u *usage) byTable(owner string, results needed.Columns) needed.Columns {
 	if u.stateReads || u.graph.Stream(owner).Lineage.DeadLetters || u.changes && u.graph.RowsOf(owner).Dates != nil {
 		return needed.All()
@@ -112,10 +117,12 @@ func storedColumns(marks dag.Marks, side int) needed.Columns {
 	return needed.Columns{}.With(marks.Stored[side]...)
 }
 
-// mayStorePruned reports whether the verb loses its stored input once an edit needs a dropped field.
-// Either it has a shortcut itself, or its state continues only with that of a step which has one.
+// mayStorePruned reports whether the verb may store input that lacks unused fields. That is safe
+// only if an edit which needs such a field also discards this state. A join notes its fields in a
+// shortcut of its own. An aggregate over a table continues only together with that table.
 func mayStorePruned(o *dag.OperatorNode, side int) bool {
-	if o.Op == dag.Join { // a backfill keeps the records that wait for a table
+	// The stream records that wait in a lookup survive a backfill, so they must keep their fields.
+	if o.Op == dag.Join {
 		return side == verb.Right || !o.Compiled.TwoInputs.AwaitsTable
 	}
 	return o.Op == dag.Aggregate && o.In.Table

@@ -39,6 +39,8 @@ func Of(g *dag.Graph, o *dag.OperatorNode) *Step {
 		s.Origins.Fields = append(s.Origins.Fields, Origin{Path: e.Path})
 	}
 
+	// A Go program may have replaced the description of the node or of its key. Only those words then
+	// tell what the operator computes.
 	ownDoes, ownKey := o.Redescribed()
 	if ownKey {
 		s.Keys[verb.Left] = Value{Text: dag.KeyPhrase(o.KeyedBy, o.KeyMeans)}
@@ -73,6 +75,8 @@ func storedInputs(o *dag.OperatorNode) (inputs []keyed.Values) {
 	return inputs
 }
 
+// resultKey tells which key the results of o have. A verb makes its own if it describes one
+// (KeyMeans), or if it is a join whose keys name a row of each side (ByPair).
 func resultKey(o *dag.OperatorNode) ResultKey {
 	switch two := o.Compiled.TwoInputs; {
 	case o.Compiled.KeyMeans != "", two != nil && two.ByPair:
@@ -101,6 +105,7 @@ func (b builder) addLabel(label Value) {
 	b.step.Options = append(b.step.Options, Option{Values: []Value{label}})
 }
 
+// addedLabel returns the label of an added verb: its own description, or else its name.
 func (b builder) addedLabel() Value {
 	does := b.node.Compiled.Does
 	if does == "" {
@@ -163,7 +168,8 @@ func (b builder) namesSecondInput(path string) bool {
 	return b.verb.Second != nil && path == b.verb.Name+"."+b.verb.Second.Name
 }
 
-// listsColumns reports whether each entry of a stands for one whole field of the results.
+// listsColumns reports whether each entry of a stands for one whole field of the results. That
+// holds for map: {a: x}, and not for a verb that sets a nested field such as a.b.
 func (b builder) listsColumns(a verb.Arg, role verb.Role) bool {
 	isPath := func(e verb.Edit) bool { return edit.Path(e.Path).String() != e.Path[0] }
 	named := role == verb.RoleColumns && len(a.Items) > 0 && a.Items[0].Name != ""
@@ -217,8 +223,9 @@ func (b builder) rightKeyPath() string {
 	return verb.Arg{Items: b.node.Spec.Args}.Get(b.verb.Name).Get(dag.RecordKey).Path
 }
 
-// expression describes a compiled expression. value.total has the type any, which matters only where
-// a verb may store it.
+// expression describes a compiled expression. The plain copy of a field gets no Type, so total and
+// value.total are normally the same. But value.total ignores the declared type of the field. It
+// therefore gets a Type where the verb may store the result in another form.
 func (b builder) expression(p *expression.Program, role verb.Role) Value {
 	v := valueOf(p)
 	read, isColumn := p.Unguarded().Scalar().Root.(scalar.Column)

@@ -15,7 +15,8 @@ import (
 // TiePath returns the path of the option that sorts the records of one millisecond.
 func (s *Step) TiePath() string { return string(s.Kind) + ".then_by" }
 
-// Ties splits that option. time is its first entry, if that is an ascending column with more than three digits.
+// Ties splits the option then_by. time names its first entry, if that is an ascending timestamp
+// column with more than three fractional digits. rest has the other entries.
 func (s *Step) Ties() (time string, rest []Value) {
 	entries := s.Option(s.TiePath()).Values
 	if len(entries) == 0 {
@@ -23,6 +24,7 @@ func (s *Step) Ties() (time string, rest []Value) {
 	}
 
 	t := entries[0].Tree
+	// "ts asc" is stored as a nameless call of a prefix, the expression and a suffix.
 	if t.Op == Call && t.Name == "" && strings.TrimSpace(t.Arg(2).Name) == "asc" {
 		t = t.Arg(1)
 	}

@@ -72,7 +72,9 @@ func (b builder) origins() (o Origins) {
 	return o
 }
 
-// origin returns the tree of one result from what its verb has declared, or the zero Tree.
+// origin returns the tree of one result from what its verb has declared, or the zero Tree. A
+// built-in verb may give a Recipe, which is a tree already. Otherwise Means describes the
+// computation in words, and From has the expressions that those quote.
 func (b builder) origin(name string, declared *verb.Origin) Tree {
 	switch {
 	case declared != nil && declared.Recipe != nil:
@@ -104,6 +106,8 @@ func (b builder) editOrigin(e verb.Edit) Tree {
 	return node(Call, function, b.operand(e.Value, verb.RoleResults))
 }
 
+// keyOrigin returns the tree of a key that a user's function or an added verb makes, or the zero
+// Tree.
 func (b builder) keyOrigin() Tree {
 	means, value := b.node.Compiled.KeyMeans, b.node.Compiled.Output.Origin
 	switch {
@@ -117,8 +121,9 @@ func (b builder) keyOrigin() Tree {
 	return Tree{}
 }
 
-// mayStore reports whether the step may have what a meaning quotes. An argument of a Hidden step may be
-// a credential, so the plan must have it already, in the meaning of a key.
+// mayStore reports whether the expressions in a meaning may be written to checkpoints. A Hidden
+// step has a verb that describes itself, and may leave out an argument because it is a credential.
+// Such a meaning is stored only if the plan shows it anyway, in the meaning of some key.
 func (b builder) mayStore(meaning string) bool {
 	quotes := func(o dag.OperatorNode) bool { return strings.Contains(o.KeyMeans, meaning) }
 	return !b.step.Hidden || slices.ContainsFunc(b.graph.Operators, quotes)

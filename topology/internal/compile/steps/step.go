@@ -165,7 +165,8 @@ func (s *Step) PassesOn(column string) bool {
 	return s.OnlyEdits() && !c.Given()
 }
 
-// Effective returns the options that affect the results, without those with an ignored role.
+// Effective returns the options that affect the results, without those with an ignored role. An
+// option with RoleSwitch affects them only by its presence, so its values are left out.
 func (s *Step) Effective(ignored ...verb.Role) (options []Option) {
 	for _, o := range s.Options {
 		if o.Role == verb.RoleSwitch {
@@ -217,6 +218,7 @@ func renameAll(values []Value, names map[string]string) (renamed []Value) {
 			return n, n.Op == Field && n.Name != ""
 		})
 		if !tree.Equal(v.Tree) {
+			// The text must change too, because Value.Means takes equal texts for equal values.
 			v.Text, v.Tree = "renamed "+v.Text, tree
 		}
 		renamed = append(renamed, v)

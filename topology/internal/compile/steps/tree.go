@@ -48,7 +48,7 @@ const (
 	Member Op = "member"
 	// Access marks its argument as read in a way that can give another value or error, such as a?.b.
 	Access Op = "access"
-	// Opaque marks its argument as a scalar.Opaque.
+	// Opaque marks its argument as run by the general interpreter, whose rules for types differ.
 	Opaque Op = "opaque"
 	Const  Op = "const"
 	Cast   Op = "cast"
@@ -131,6 +131,8 @@ func (t Tree) depth() int {
 	return below + 1
 }
 
+// treeOfProgram converts a compiled expression. A SQL tree shows a name that reads the key as a
+// field, so that node becomes a NamedKey.
 func treeOfProgram(p *expression.Program) Tree {
 	if p.SQL() == nil {
 		return treeOfScalar(p.Scalar().Root, false)
@@ -164,7 +166,8 @@ func treeOfSQL(e *expr.Expr) Tree {
 	return t
 }
 
-// treeOfScalar converts n, which may be nil. With opaque, value.total may differ from total.
+// treeOfScalar converts n, which may be nil. opaque is true if the general interpreter may run n.
+// There value.total ignores the declared type of total, so the two get different trees.
 func treeOfScalar(n scalar.Node, opaque bool) Tree {
 	switch n := n.(type) {
 	case scalar.Const:

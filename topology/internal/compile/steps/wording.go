@@ -86,7 +86,8 @@ func (w Wording) expand(names *regexp.Regexp, text string) string {
 	return text
 }
 
-// unwrap replaces each sql("...") by its SQL. Fields keep their types if only those tell two apart.
+// unwrap replaces each sql("...") by its SQL, without the types of fields. The types stay if two
+// expressions would otherwise look equal, as in "was n::INT and is now n::BIGINT".
 func (w Wording) unwrap(text string) string {
 	shown, sources := map[string]string{}, map[string]string{}
 	ambiguous := map[string]bool{}

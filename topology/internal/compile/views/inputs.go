@@ -61,7 +61,9 @@ func delayIn(g *dag.Graph, o *dag.OperatorNode) string {
 	return ""
 }
 
-// addIntermediateTopics adds the streams that reach a source of delays through its topic.
+// addIntermediateTopics follows the topics that the job both writes and reads. If a source in
+// delays reads such a topic, all streams that feed the topic are added, with that detour as their
+// delay.
 func addIntermediateTopics(g *dag.Graph, delays map[string]string) {
 	for _, s := range g.Sources {
 		if _, feeds := delays[s.Name]; !feeds {

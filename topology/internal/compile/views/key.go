@@ -63,7 +63,9 @@ func keyNames(k *dag.SinkNode) []string {
 	return names
 }
 
-// named gives the columns of k other names. The names of the members of an object may have any order.
+// named applies the names of view.key or postgres.key to k. If their number differs from that of
+// the inferred columns, they replace those columns. If all are members of an object key, they only
+// reorder its columns. Otherwise they rename the columns by position.
 func (k key) named(names []string) key {
 	columns := make([]viewdef.Column, len(names))
 	for i, name := range names {
@@ -90,7 +92,8 @@ func (k key) named(names []string) key {
 	return key{columns, k.members, k.cells}
 }
 
-// inferKey returns the key that all streams of a sink have.
+// inferKey returns the key that all streams of a sink have. If the streams disagree, the whole key
+// is one text column.
 func inferKey(g *dag.Graph, k *dag.SinkNode) key {
 	first := keyOfInput(g, k.From[0], &k.Inputs[0])
 	for i, from := range k.From {
@@ -101,6 +104,9 @@ func inferKey(g *dag.Graph, k *dag.SinkNode) key {
 	return first
 }
 
+// keyOfInput infers the key columns of one input, from the sink's key expression or else from that
+// of the stream. It tries an object, SQL's KEY_OBJECT, a list, and the known parts of the stream's
+// key. Any other key is one column.
 func keyOfInput(g *dag.Graph, from string, in *dag.SinkInput) key {
 	source, static, layout := in.Shape.KeyedBy(), in.Shape.Types.Key, keycover.LayoutOf(g, from)
 	if in.Key != nil {
@@ -214,6 +220,8 @@ func columnFor(in *dag.SinkInput, part scalar.Node, fallback string) string {
 	if in.Key != nil || shape.Format == format.Row && shape.Fields.Index(name) < 0 {
 		return name
 	}
+	// The key was set upstream, and a map may have redefined the field since. So compare both in terms
+	// of the sources.
 	inRow := unwrap(expression.Parse(dag.Meaning(shape, name)))
 	inKey := unwrap(expression.Parse(dag.Meaning(shape, dag.RecordKey)))
 	isSame := func(n scalar.Node) bool { return n != nil && reflect.DeepEqual(n, inRow) }

@@ -59,7 +59,9 @@ func addTable(l *viewrows.Layout, t *scriptnames.Table) {
 	l.Cells = l.Members
 }
 
-// addFields gives l the fields of all streams of a sink.
+// addFields gives l the fields of all streams of a sink. A field whose type differs between the
+// streams gets no type. The layout is Open unless all streams have typed rows, because other values
+// may have undeclared fields.
 func addFields(l *viewrows.Layout, k *dag.SinkNode) {
 	for _, in := range k.Inputs {
 		shape := in.Omission.Written(in.Shape)
@@ -106,7 +108,8 @@ func keepOneColumn(l *viewrows.Layout, f format.Format) {
 	l.Columns, l.ValueColumn, l.Open = []viewdef.Column{c}, c.Name, false
 }
 
-// addKey puts the columns of a key first, unless the values have them too.
+// addKey puts the columns of a key first, unless the values have them too. A column in both takes
+// its type from the value, or from the key if the value has none.
 func addKey(l *viewrows.Layout, k key) {
 	l.Key, l.Members, l.Cells = k.columns, k.members, k.cells
 	var added []viewdef.Column

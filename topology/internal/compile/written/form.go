@@ -63,8 +63,10 @@ func writeAlike(a, b SinkSpec) bool {
 	return reflect.DeepEqual(a, b)
 }
 
-// replaced applies the differences between was and is to a copy of list, and keeps its order. merge, if
-// set, applies them to an element that differs from was.
+// replaced merges three lists by name: was has the written form, is has the other form, and list
+// has the current Spec. An element that both forms have alike stays as list has it. Any other is
+// replaced, removed or added, and the order of list is kept. If a program has changed such an
+// element too, ok is false, unless merge resolves the conflict. merge may be nil.
 func replaced[T any](list, was, is []T, name func(T) string, merge func(own, was, is *T) bool) (result []T, ok bool) {
 	find := func(in []T, like T) *T {
 		if i := slices.IndexFunc(in, func(x T) bool { return name(x) == name(like) }); i >= 0 {

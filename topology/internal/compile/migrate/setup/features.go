@@ -29,7 +29,8 @@ type Feature struct {
 	Set func(p *physical.Plan, uses []string)
 }
 
-// KafkaKeys returns the feature whose uses are the steps that keep rows under their Kafka keys.
+// KafkaKeys returns the feature by which a source's table stays stored under its Kafka keys,
+// although the source has gained a primary_key. Uses names the steps of those tables.
 func KafkaKeys() Feature {
 	return Feature{
 		Continues: func(list decision.List) bool { return withKafkaKeys(list) != nil },

@@ -12,9 +12,12 @@ import (
 // needs the user's consent, so each checkpoint lists such columns. recompute/nulls.go finds them,
 // and this file collects them for the new plan.
 
-// LackingAfter returns what the checkpoints after the result of Compare must remember. holds
-// reports whether a stored step may have entries. Old rows can move on to an empty step, so the
-// columns are forgotten only when all steps that lack one are empty.
+// LackingAfter returns, by step, the columns that are null in old rows after the transitions in
+// list. For a top without a stage Rows, it also lists those that the stage would lack if an edit
+// added it.
+//
+// holds reports whether a stored step may have entries. Old rows can move on to an empty step, so
+// the columns are forgotten only when all steps that lack one are empty.
 func LackingAfter(list decision.List, holds func(step string) bool) blueprint.Lacking {
 	lacking, held := blueprint.Lacking{}, false
 	for i := range list {

@@ -41,8 +41,10 @@ func chooseShortcuts(p *physical.Plan, list decision.List, mayStart bool) {
 
 	var taken dag.Shortcuts
 	for _, s := range p.KeyRules().Graph.Shortcuts {
+		// If s shares the results of an equal operator (SameAs), both must be empty.
 		empty := !hasState[stepname.Owner(s.Operator)] && !hasState[s.SameAs] || PairsAnew(list, s)
 		starts := mayStart && !s.Off && empty && HoldingLookup(list, s) == nil && !hindersBypass(list, s) && taken.Allow(s)
+		// Force is true if a join upstream drops fields, so that the rows here lack them in any case.
 		if starts || slices.Contains(stored, s.ID()) || taken.Force(s) {
 			taken = append(taken, s)
 		}
@@ -50,8 +52,11 @@ func chooseShortcuts(p *physical.Plan, list decision.List, mayStart bool) {
 	p.TakeShortcuts(taken)
 }
 
-// hindersBypass reports whether s has RowsOf, and the stored state rules it out. Rows under Kafka
-// keys may share a primary key. An operator that has run may have entries and in-flight records.
+// hindersBypass reports whether the stored state rules out a bypass. That is the shortcut with
+// RowsOf, in which a top stores nothing because the primary key of its source is unique.
+//
+// A top that has run without the bypass may have entries and in-flight records. A source that still
+// stores its rows under Kafka keys may have two rows with one primary key.
 func hindersBypass(list decision.List, s *dag.Shortcut) bool {
 	return s.RowsOf != "" && slices.ContainsFunc(list, func(t decision.Transition) bool {
 		if t.To == s.Operator && t.From != "" {
@@ -61,7 +66,8 @@ func hindersBypass(list decision.List, s *dag.Shortcut) bool {
 	})
 }
 
-// PairsAnew reports whether s concerns only the pairs of a join, and those are formed again.
+// PairsAnew reports whether s only changes how a join finds its matches, and the restore makes that
+// join match its rows again. The join can then start with s although it has state.
 func PairsAnew(list decision.List, s *dag.Shortcut) bool {
 	t := list.Continued(s.Operator)
 	if s.Pairing == nil || t == nil {
@@ -71,8 +77,9 @@ func PairsAnew(list decision.List, s *dag.Shortcut) bool {
 		action.Has[*action.Reenter](t.Actions)
 }
 
-// HoldingLookup returns the transition of a computed lookup whose held records depend on whether it
-// takes s, or nil.
+// HoldingLookup returns the transition of the lookup of s if a backfill replaces its table while
+// its waiting records stay under their stored keys. Otherwise it returns nil. A shortcut with
+// Pairing can change those keys, so such a lookup must not start with one.
 func HoldingLookup(list decision.List, s *dag.Shortcut) *decision.Transition {
 	i := slices.IndexFunc(list, func(t decision.Transition) bool {
 		return t.To == s.Operator && action.Has[action.KeepHeldRecords](t.Actions)

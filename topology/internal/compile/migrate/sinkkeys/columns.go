@@ -55,7 +55,8 @@ func matchKeyColumns(was, is *expr.Expr) (parts []keyPart, differs []string, ok 
 	return parts, differs, true
 }
 
-// TopicKey returns the expression that reads a key with the given columns and writes it again.
+// TopicKey returns the SQL that reads a key as the topic has it, and builds the same key again. For
+// the column id, that is KEY_OBJECT('id', KEY('id')::BIGINT). The arguments come from Columns.
 func TopicKey(names []string, values []*expr.Expr) string {
 	if names == nil {
 		return "KEY()::" + values[0].Type.String()

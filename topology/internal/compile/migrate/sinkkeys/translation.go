@@ -52,8 +52,9 @@ func Translate(was, is string, layout unique.Key, only string) (Translation, boo
 	return Solve(keycover.AsSQL(was), keycover.AsSQL(is), was, layout, only)
 }
 
-// Solve derives the translation from two parsed key expressions. inTopic is the expression that
-// gives the bytes which before has written.
+// Solve derives the translation from the former and the new key expression of a sink, and reports
+// whether there is one. inTopic is the pipeline expression that turns a key of the former table
+// into its bytes in the topic. layout and only are as for Translate.
 func Solve(before, now *expr.Expr, inTopic string, layout unique.Key, only string) (Translation, bool) {
 	if before == nil || now == nil {
 		return Translation{}, false
@@ -65,8 +66,10 @@ func Solve(before, now *expr.Expr, inTopic string, layout unique.Key, only strin
 	text, ok := composeKey(parts, layout, 0)
 	switch {
 	case len(parts) == 0:
+		// The new expression never reads KEY, so only a table with one constant key fits.
 		text, ok = only, only != ""
 	case text == before.Text:
+		// The new table has the same keys as the topic.
 		text = inTopic
 	default:
 		text = AsExpression(text)
@@ -152,8 +155,9 @@ func matchKeyParts(was, is *expr.Expr) (parts []keyPart, ok bool) {
 	return parts, true
 }
 
-// composeKey returns the expression for the part of a key to which the first depth arguments of the
-// calls of KEY lead. Each of its columns must be read exactly once.
+// composeKey returns the SQL that builds the key of the new table from parts. If KEY(1) is a and
+// KEY(2) is b, that is ROW(a, b). Keys can nest, as in KEY(1, 'id'), and depth counts the arguments
+// that outer calls have followed. ok is false unless each column is read exactly once.
 func composeKey(parts []keyPart, layout unique.Key, depth int) (text string, ok bool) {
 	if len(parts) == 1 && len(parts[0].read.Args) == depth {
 		return parts[0].value.Text, hasOneForm(parts[0].read.Type, layout, depth)

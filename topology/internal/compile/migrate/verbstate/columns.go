@@ -29,9 +29,12 @@ func (s *Result) reshapings(renamed map[string]string) (inputs []*keyed.Reshapin
 		return nil
 	}
 	for side := range now {
+		// The edits begin with the timestamps whose precision changes.
 		edits := s.StoredDigitEdits(side, before[side], now[side])
 		maps.Copy(edits.Renamed, renamed)
 		edits.Unread = unreadColumns(s.Pair, side, now[side])
+		// Lenient turns an unread value that does not fit its new type into null, where the restore would
+		// otherwise fail. It applies to a top with the last row of each key, and to its readers.
 		edits.Lenient = inspect.EditsAsAggregate(s.Owners().Is) || s.ReadsLastRows()
 		in, ok := edits.Reshaping(before[side], now[side])
 		if !ok {
@@ -46,7 +49,8 @@ func (s *Result) reshapings(renamed map[string]string) (inputs []*keyed.Reshapin
 	return inputs
 }
 
-// unreadColumns returns the columns of one side whose stored values can affect no result.
+// unreadColumns returns the columns of one side whose stored values can affect no result. Those are
+// all columns for a top that never emits a stored row again, in either pipeline.
 func unreadColumns(p diff.Pair, side int, now keyed.Values) []string {
 	if len(now.Columns) == 0 {
 		return nil
@@ -63,7 +67,10 @@ func unreadColumns(p diff.Pair, side int, now keyed.Values) []string {
 // that. renamed has the stored names of columns, by their new names.
 func (s *Result) matchColumns(renamed map[string]string) {
 	st, isStage := s.state.(*stage.State)
-	if isStage && !st.Pairs && !st.Borrowed && len(s.Is.Mirrors) > 0 { // its rows must be computed again
+	// A stage that is made from other tables (Mirrors) is not converted, because its rows must be
+	// computed again. The exceptions are the results of a regular join (Pairs), and rows that the
+	// operator before the stage stores (Borrowed).
+	if isStage && !st.Pairs && !st.Borrowed && len(s.Is.Mirrors) > 0 {
 		return
 	}
 	r, ok := s.stored.(keyed.Reshaper)
@@ -89,6 +96,7 @@ func (s *Result) matchColumns(renamed map[string]string) {
 				c.Notes = append(c.Notes, fmt.Sprintf(text, strings.Join(columns, ", ")))
 			}
 		}
+		// A column that is both removed and added keeps its name, but loses its values.
 		added := diff.Without(in.Added, in.Removed)
 		note("they get null for %s", added)
 		note("they get null for %s, whose old values are unused and do not fit the new type", diff.Without(in.Added, added))

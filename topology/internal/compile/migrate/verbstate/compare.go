@@ -64,6 +64,7 @@ func Compare(p diff.Pair) *Result {
 		s.include(released.EntriesOf(was))
 		s.endFinalRows()
 		s.matchEventTime(p.Before, p.Now)
+		// Such a step normally stores no input record. Package waiting judges any that it has.
 		if p.QueuesOnlyBacklog() {
 			s.acceptArg(dag.InputArg)
 		} else if converts {
@@ -169,7 +170,9 @@ func (s *Result) ask(comparer verb.Comparer) verb.Comparison {
 	return comparer.Compare(s.stored)
 }
 
-// compareRest judges the differences that were not accepted so far.
+// compareRest judges the differences that were not accepted so far. A changed argument is always a
+// refusal, to which the verb may add its own reason. Otherwise the verb decides, or the two
+// descriptions must be equal if it cannot compare them.
 func (s *Result) compareRest() (c verb.Comparison) {
 	comparer, compares := s.state.(verb.Comparer)
 	checker, mayFail := s.state.(valueChecker)

@@ -22,6 +22,8 @@ import (
 // it.
 
 // matchEventTime accepts that the input has gained or lost event time, if the entries stay valid.
+// It does so by changing s.stored. An early return leaves any difference in place for compareRest.
+// Only a state that implements dag.TimeNeutral can make the switch.
 func (s *Result) matchEventTime(before, now *blueprint.Blueprint) {
 	s.markFormerClock()
 	restarted := s.restartTTL()
@@ -31,6 +33,8 @@ func (s *Result) matchEventTime(before, now *blueprint.Blueprint) {
 		return
 	}
 
+	// expires is true if the step has a TTL before and after the edit. sameClock is true if its stored
+	// times stay comparable with new ones, although its input loses its event times.
 	expires := inspect.HasTTL(now, s.Was) && !s.EndsTTL() && !s.endsJoinTTL()
 	losesTimes := stored.HasEventTime() && !inspect.CarriesEventTimes(now, s.Is.From)
 	sameClock := losesTimes && (restarted || s.StaysOnKafkaTime() || keepsClocks(s.Pair))
@@ -38,6 +42,7 @@ func (s *Result) matchEventTime(before, now *blueprint.Blueprint) {
 		return
 	}
 	continuous := sameClock || state.HasEventTime() && continuesClocks(before, now, s.Is.Name)
+	// The clock may jump back, which gives wrong results in a step that compares times.
 	if !continuous && inspect.ComparesTimes(now, s.Is) {
 		return
 	}
@@ -53,8 +58,9 @@ func (s *Result) matchEventTime(before, now *blueprint.Blueprint) {
 	s.matchDescribedInput()
 }
 
-// matchDescribedInput allows for verbs that describe their input only with event time, because only
-// then can they buffer it.
+// matchDescribedInput accepts that the description of the input appears among the arguments of the
+// state, or disappears. Some verbs have it only with event time, because only then do they buffer
+// input records.
 func (s *Result) matchDescribedInput() {
 	_, wasDescribed := s.args[dag.InputArg]
 	switch input, isDescribed := s.Is.StateArgs[dag.InputArg]; {

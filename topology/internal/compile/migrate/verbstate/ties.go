@@ -23,8 +23,8 @@ type resorter interface {
 	Resort(had bool, schema row.Schema, column string) keyed.Resort
 }
 
-// matchTieOrder accepts a then_by that differs only in such an entry, whose column s.inputs
-// converts.
+// matchTieOrder accepts a then_by that differs only in a leading time column whose precision
+// changes. It sets s.resort, which rewrites the sort keys of the waiting records.
 func (s *Result) matchTieOrder() {
 	state, sorts := s.state.(resorter)
 	if !sorts {

@@ -22,8 +22,9 @@ import (
 //
 // ../../doc.go defines "final row".
 
-// restartTTL adds that migration if the step needs it. It reports whether the TTL is then safe from
-// the former clock, which it is not if sorted records still have those times.
+// restartTTL adds the migration that restarts the TTL of all keys, if a source of the step switches
+// to Kafka timestamps. It reports whether it has done so and no old event time can reach the TTL
+// any more. Records that wait in this operator or upstream may still have such times.
 func (s *Result) restartTTL() bool {
 	stored, ok := s.stored.(inspect.TTLRestarter)
 	if !ok || !inspect.CanRestartTTL(s.Now, s.Was) || !inspect.CanRestartTTL(s.Now, s.Is) || !losesClock(s.Pair) {
@@ -55,6 +56,7 @@ func (s *Result) markFormerClock() {
 	jumps := func(name string) bool {
 		had, known := blueprint.HadEventTime(s.Before, name)
 		source := g.Source(name)
+		// Extraction.Program reads the event time from the record. It is nil for Kafka timestamps.
 		dated := source != nil && source.Time.IsEventTime() && source.Extraction.Program != nil
 		return known && !had && dated && !inspect.ContinuesFromKafkaTime(s.Now, name)
 	}
@@ -66,8 +68,11 @@ func (s *Result) markFormerClock() {
 	}
 }
 
-// survivesQueueOf reports whether the records that wait in a stored step cannot end the TTL of p
-// early. The changes of a table cannot, because a key over a table stays until its rows are final.
+// survivesQueueOf reports whether the records that wait in the stored step o cannot end the TTL of
+// p early. A join with a TTL gives its waiting records new times when that TTL restarts. The
+// changes of a table are harmless to a step that is made from tables (Mirrors), because its keys
+// stay until their rows are final. The step's own stage Rows lies behind the TTL. A step with a
+// sorted copy never counts as safe.
 func survivesQueueOf(p diff.Pair, o *blueprint.OperatorBlueprint) bool {
 	state, _ := blueprint.StateOf(blueprint.VerbsOf(p.Now), o) // Compare reports the error
 	if _, redates := state.(interface{ RedatesWaitingRecords() }); redates && inspect.HasTTL(p.Now, o) {

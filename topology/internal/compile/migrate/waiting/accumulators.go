@@ -29,6 +29,7 @@ import (
 // of w if the records can continue with a mark.
 func (r *planner) matchFields(w *action.WaitingRecords, to *decision.Transition, stored, input blueprint.Backlog) {
 	was, is := r.before.Operator(stepname.Owner(to.From)), r.now.Operator(stepname.Owner(to.To))
+	// Only an aggregate has State.
 	if was.State == nil || is.State == nil {
 		return
 	}
@@ -39,6 +40,8 @@ func (r *planner) matchFields(w *action.WaitingRecords, to *decision.Transition,
 	}
 
 	were, are := blueprint.Accumulators(was), blueprint.Accumulators(is)
+	// sources has the index of the stored accumulator that each one continues. It is negative for a
+	// new accumulator.
 	sources := are.Match(were)
 	if !slices.Equal(were, are) {
 		w.Accumulators = sources
@@ -61,6 +64,7 @@ func (r *planner) matchFields(w *action.WaitingRecords, to *decision.Transition,
 		}
 		w.Columns = columns
 	}
+	// Precede makes the new accumulators skip all waiting records.
 	w.Obstacle, w.Accumulators, w.Precede = "", sources, true
 }
 
@@ -79,8 +83,10 @@ func (r *planner) allowsSkipping(was, is *blueprint.OperatorBlueprint, sources [
 	return true
 }
 
-// mayFailIfEmpty reports whether an expression may fail for the result of an accumulator without
-// records.
+// mayFailIfEmpty reports whether an expression may fail on the result of an accumulator that has
+// skipped all records. A count is then 0, so total / n fails. Other functions count as null. The
+// search follows that value through the operators downstream. A formula within the aggregate
+// (UsedBy) is assumed to fail.
 func (r *planner) mayFailIfEmpty(aggregate string, field accumulate.Field) bool {
 	if field.UsedBy != "" {
 		return true

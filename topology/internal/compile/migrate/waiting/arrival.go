@@ -39,8 +39,9 @@ func (r *planner) pairOf(t *decision.Transition) diff.Pair {
 	return diff.NewPair(r.before, r.now, r.before.Operator(t.From), r.now.Operator(t.To))
 }
 
-// judgesStage reports whether t is a stage Order that sorts nothing, and whose records this package
-// must judge.
+// judgesStage reports whether t is a stage Order that passes records on as they arrive, and needs a
+// decision here. It does if it or its owner can queue a backlog, or if the edit does not fit its
+// records.
 func (r *planner) judgesStage(t *decision.Transition) bool {
 	_, precedesBacklog := backlogOf(r.before, t.From)
 	return inspect.IsArrivalStage(r.before.Operator(t.From)) && (precedesBacklog || misfits(t))
@@ -67,7 +68,9 @@ func (r *planner) leftovers(t *decision.Transition) *action.WaitingRecords {
 }
 
 // noteLacking makes later checkpoints remember the unread columns that are null or outdated in the
-// records of w.
+// records of w. If an edit adds the column tip and nothing reads it, the records continue with null
+// there. A second edit that reads tip must know that. from is the step that has stored the records,
+// and to is the step that gets them.
 func (r *planner) noteLacking(w *action.WaitingRecords, from, to *decision.Transition) {
 	if w.Obstacle != "" {
 		return

@@ -20,8 +20,8 @@ import (
 //
 // ../../doc.go defines "backlog".
 
-// getsOtherClock reports whether the stored records of a step and the input of o have different
-// clocks.
+// getsOtherClock reports whether a source of the waiting records switches between times from a
+// field and Kafka timestamps, and still feeds o. Backlog.Dated lists the sources of the first kind.
 func (r *planner) getsOtherClock(
 	was *blueprint.OperatorBlueprint, o *dag.OperatorNode, stored, input blueprint.Backlog,
 ) bool {
@@ -68,8 +68,9 @@ func (r *planner) guardNewReaders() {
 	}
 }
 
-// mayHaveCarried reports whether a TTL can have made records wait for a stored step. No release
-// carries any.
+// mayHaveCarried reports whether an earlier edit can have carried records in a stored step. That
+// takes a TTL that can restart, in the step's operator or upstream or downstream of it. A Partial
+// step comes from an old release, which carried no records.
 func (r *planner) mayHaveCarried(step string) bool {
 	owner := stepname.Owner(step)
 	return slices.ContainsFunc(r.before.Operators, func(o blueprint.OperatorBlueprint) bool {
@@ -79,7 +80,8 @@ func (r *planner) mayHaveCarried(step string) bool {
 }
 
 // needsTimes reports whether the results of o depend on the times of its records, other than by a
-// TTL.
+// TTL. Examples are a window (Closes), an operator that sets another event time (Retimes), and a
+// verb with state that cannot take a record of any time (not Flexible).
 func (r *planner) needsTimes(o *dag.OperatorNode) bool {
 	is := r.now.Operator(o.Name)
 	if inspect.ComparesTimes(r.now, is) {

@@ -23,6 +23,7 @@ import (
 // reshapeBacklog returns the conversion of waiting records to the columns of the new input, and
 // reports whether there is one.
 func reshapeBacklog(p diff.Pair, stored, input blueprint.Backlog) (*keyed.Reshaping, bool) {
+	// The changes of a table are converted as stored rows are, without the search for renames below.
 	if stored.Changes {
 		return p.StoredDigitEdits(verb.Left, stored.Values, input.Values).Reshaping(stored.Values, input.Values)
 	}
@@ -35,6 +36,7 @@ func reshapeBacklog(p diff.Pair, stored, input blueprint.Backlog) (*keyed.Reshap
 		return edits.Reshaping(stored.Values, input.Values)
 	}
 
+	// A new column that is read is a rename if a column that is gone had the same values.
 	gone := diff.Without(were, slices.Concat(are, stored.Unread))
 	for _, name := range diff.Without(are, slices.Concat(were, edits.Unread)) {
 		if i := slices.IndexFunc(gone, func(former string) bool { return continuesColumn(p, former, name) }); i >= 0 {
@@ -66,6 +68,7 @@ func redefines(p diff.Pair, columns *keyed.Reshaping, name string) bool {
 	if continuesColumn(p, columns.StoredName(name), name) {
 		return false
 	}
+	// The conversion handles another precision of a timestamp, so the comparison ignores it.
 	if _, isCast := columns.Casts[name]; isCast {
 		p = p.WithoutDigits()
 	}

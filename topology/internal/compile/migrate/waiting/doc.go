@@ -1,9 +1,13 @@
 // Package waiting takes the records that wait in stored steps through an edit. [Plan] is the entry
 // point.
 //
-// Records wait for a TTL only in a backlog or near an expiry; see blueprint.Backlog. No state is
-// given up for such records. The restore converts them, or fails if it finds one that cannot
-// continue.
+// A step with a TTL normally processes each record on arrival. It queues records in two cases:
+// while it catches up on a backlog, and when the key of a record is about to expire. In both, the
+// order of the records decides whether a key expires. The code calls this "waiting for a TTL", and
+// blueprint.Backlog describes such records.
+//
+// These queues are usually empty, so an edit that their records would not fit costs no state. The
+// restore converts the records that it finds, and fails only if one of them cannot continue.
 //
 // Here the source loses its event time, so the stage that has sorted its records goes away.
 //

@@ -27,7 +27,9 @@ import (
 //
 // ../../doc.go defines "stage", "backlog" and "transition".
 
-// heirOf returns the heir of a stored step, or nil.
+// heirOf returns the heir if t removes a stage Order, and nil if there is none. The heir is the
+// owner of the stage if the stage has queued backlogs, or if it has sorted for an aggregate (which
+// has State). Otherwise the heir may be a reader of the owner.
 func (r *planner) heirOf(t *decision.Transition) *decision.Transition {
 	was := r.before.Operator(t.From)
 	if t.To != "" || was == nil || was.StateKind != stage.Order {
@@ -49,7 +51,8 @@ func (r *planner) heirOf(t *decision.Transition) *decision.Transition {
 }
 
 // heirBehind returns the heir for an operator that only sorts, which is the over or the match
-// behind it, or nil.
+// behind it, or nil. That reader must have stored its keys in the current key form, and must no
+// longer sort by event time.
 func (r *planner) heirBehind(sorter *blueprint.OperatorBlueprint) *decision.Transition {
 	reader := inspect.SortsFor(r.before, sorter)
 	if reader == nil || reader.KeyForm != blueprint.CanonicalKeyForm {
@@ -75,8 +78,10 @@ func (r *planner) successor(step string) *decision.Transition {
 	return nil
 }
 
-// handOver gives the records of a removed stage to its heir. A stage that sorts nearly always has
-// records, so an obstacle leaves its removal a loss. For a backlog, the restore looks for records.
+// handOver gives the records of a removed stage to its heir. If they cannot move, the outcome
+// depends on the stage. One that waits for the watermark nearly always has records, so its removal
+// stays a loss. One that queues only backlogs is usually empty, so the edit is accepted, and the
+// restore fails if it finds a record.
 func (r *planner) handOver(t, heir *decision.Transition) {
 	records := r.judge(t, heir)
 	if records.Obstacle != "" && !r.sorted(t.From) {
@@ -85,7 +90,8 @@ func (r *planner) handOver(t, heir *decision.Transition) {
 	}
 
 	heir.DoAlso(action.InheritWaiting{Records: records})
-	if r.before.Operator(t.From).Copied { // the loss also stands for that of the sorted copy
+	// The reported loss stays, because it also covers the sorted copy of the stage.
+	if r.before.Operator(t.From).Copied {
 		return
 	}
 	t.Changes = nil
@@ -108,6 +114,8 @@ func (r *planner) sortedRecords(
 	}
 
 	stored.Unread = blueprint.LackingOf(r.before)[order.Name]
+	// Dated lists the sources whose times come from a field. Equal lists in stored and input tell
+	// getsOtherClock that the clock stays.
 	stored.Dated = inspect.SourcesOf(r.before, order.Name)
 	if inspect.CarriesEventTimes(r.now, heir.From) || diff.NewPair(r.before, r.now, order, heir).StaysOnKafkaTime() {
 		stored.Dated = input.Dated

@@ -31,7 +31,8 @@ import (
 //
 // ../../doc.go defines "top", "stage" and "backfill".
 
-// dropResultTables accepts the removal of such stages.
+// dropResultTables accepts the removal of each stage Rows whose owner continues and has keys that
+// expire. It accepts none if the checkpoint was taken during a backfill.
 func (r *planner) dropResultTables() {
 	for i := range r.list {
 		t := &r.list[i]
@@ -60,18 +61,21 @@ func (r *planner) dropResultTable(t, owner *decision.Transition) {
 
 	t.Changes = nil
 	t.Report(verb.Dropped, "it was removed from the pipeline, and its state follows from state that is kept")
-	if mayWait { // results arrive in order, so they seldom do
+	// Results reach the stage in order and seldom wait there, so a check at the restore is enough.
+	if mayWait {
 		check := &action.WaitingRecords{Step: cmp.Or(was.SameAs, was.Name), Obstacle: "the new pipeline lacks that step"}
 		owner.DoAlso(action.InheritWaiting{Records: check})
 		t.Note("the start checks that no row waits in it")
 	}
 }
 
-// resendRows makes an operator emit all its rows at the start. It reports false, and does nothing,
-// if that would not replace each row in its topics.
+// resendRows makes an operator emit all its rows at the start, by a timer for each key. It reports
+// false, and does nothing, if that would not replace each row in its topics. If a topic feeds a
+// service or has several inputs, it only warns, and reports true.
 func (r *planner) resendRows(owner *decision.Transition) bool {
 	is := r.now.Operator(owner.To)
 	holder := inspect.RowHolderOf(r.now, is)
+	// A new accumulator or a new column has no value yet in the stored rows.
 	lacksValues := owner.EmptyFields() != nil || readsHiddenNulls(owner, r.now)
 	if holder == nil || inspect.DrainsAtOnce(is) || lacksValues || !r.onlyMapsFollow(is.Name) {
 		return false
@@ -131,7 +135,8 @@ func readsHiddenNulls(t *decision.Transition, now *blueprint.Blueprint) bool {
 // not drop those timers. It must not add a table either, because the rows of a new table count as
 // written.
 
-// guardUnsentRows makes the restore of such an edit look for the timers.
+// guardUnsentRows makes the restore fail if it finds such a timer, when the edit adds the table
+// (Comparison.Omitted) or leaves the operator unable to run the timer.
 func guardUnsentRows(c *decision.Comparison) {
 	for _, t := range c.List.Continuing() {
 		was, is := c.Before.Operator(t.From), c.Now.Operator(t.To)

@@ -33,7 +33,13 @@ func (r *planner) forwardResults() {
 	}
 }
 
-// forwardResultsOf chooses the way for the waiting results of one stage.
+// forwardResultsOf decides where the waiting results of one stage go. The first case that fits
+// applies.
+//
+// Nothing is needed if the stage continues with its topic, or if it ends and the user has dropped
+// its state. If a sink still writes the old topic, the restore writes the results there. If only
+// the topic changes and not the encoding, they stay in the stage. Otherwise they are given up if
+// the user has asked for that, or else saved by forwardWithoutSink.
 func (r *planner) forwardResultsOf(t *decision.Transition) {
 	p := diff.NewPair(r.before, r.now, r.before.Operator(t.From), r.now.Operator(t.To))
 	topic, sorter := inspect.TopicOfResults(r.before, t.From), stepname.Owner(t.From)
@@ -53,12 +59,15 @@ func (r *planner) forwardResultsOf(t *decision.Transition) {
 	}
 }
 
-// forwardWithoutSink saves the records for a topic that the pipeline has lost. Nothing delivers
-// from there, so a destination that continues with a new topic takes them over.
+// forwardWithoutSink saves the records for a topic that no sink writes any more. Weir no longer
+// copies that topic to a destination such as PostgreSQL. So the records go to a new topic that
+// continues the delivery, if there is one. If the destination stays but cannot take them, they are
+// a loss. Otherwise they go to the old topic, with a warning.
 func (r *planner) forwardWithoutSink(t *decision.Transition, topic string) {
 	heirs := r.sameDestination(t.From)
 	continues := len(heirs) > 0
 	if !continues {
+		// Try all sinks that have a destination.
 		heirs = r.graph.ReadingBack()
 	}
 	for _, k := range heirs {

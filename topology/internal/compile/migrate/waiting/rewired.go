@@ -85,6 +85,8 @@ func (r *rewiring) readers(before, now *blueprint.Blueprint) []streamReader {
 	return all
 }
 
+// storedName returns the name that a stream of the new pipeline has in the checkpoint. A new
+// operator that reuses the name of a renamed one gets a prefix, which keeps the two apart.
 func (r *rewiring) storedName(name string) string {
 	if was, ok := r.stored[name]; ok {
 		return was
@@ -138,7 +140,9 @@ func (r *rewiring) moved(reader streamReader) bool {
 }
 
 // crossed returns the operators whose waiting records a reader misses, and those whose records it
-// repeats.
+// repeats. A reader misses them if it has fewer paths through the operator than before, and a new
+// edge around it. It repeats them if it has more paths through the operator, and has lost an edge
+// around it.
 func (r *rewiring) crossed(reader streamReader) (missed, repeated []string) {
 	was, is := r.before.pathCounts(reader.before), r.now.pathCounts(reader.now)
 	equal := func(a, b [2]string) bool { return a == b }
@@ -159,8 +163,10 @@ func (r *rewiring) crossed(reader streamReader) (missed, repeated []string) {
 	return missed, repeated
 }
 
-// sameShare reports whether the same share of the paths from each source among origins passes an
-// operator. That is so if a route splits all of a reader's input. was and is are its path counts.
+// sameShare reports whether the edit keeps the fraction of the paths from each source that pass an
+// operator. Reading both branches of a new route, for example, turns 1 of 2 paths into 2 of 4, and
+// changes no record. origins has the streams upstream of the operator. was and is are the reader's
+// path counts.
 func (r *rewiring) sameShare(operator string, origins, was, is map[string]float64) bool {
 	for name := range origins {
 		if isSource := r.before.inputs[name] == nil; isSource && was[operator]*is[name] != is[operator]*was[name] {
@@ -192,6 +198,8 @@ func (r *rewiring) warning(reader streamReader) string {
 	return fmt.Sprintf("%s %s; to avoid that, %s", reader.subject, effect, r.remedy(slices.Concat(missed, repeated)))
 }
 
+// remedy tells the user how to avoid the effect. holders are the operators with the waiting
+// records. ordering.Always means that no option makes an operator release them.
 func (r *rewiring) remedy(holders []string) string {
 	if slices.ContainsFunc(holders, func(name string) bool { return r.waiting[name] == ordering.Always }) {
 		return "keep the old wiring, or reprocess the input with weir rebuild"

@@ -31,8 +31,8 @@ type planner struct {
 	list        decision.List
 	// stored is before with the former arguments of its accumulators.
 	stored *blueprint.Blueprint
-	// bypassed has the reason against the records of a stored operator that a reader would miss or
-	// repeat.
+	// bypassed has an obstacle for each stored operator whose waiting records a reader would miss or
+	// get twice.
 	bypassed map[string]string
 }
 
@@ -82,6 +82,7 @@ func (r *planner) convertQueues() {
 			}
 		case r.before.Operator(t.From).StateKind == stage.Order:
 			r.orderStage(t)
+		// A backfill computes this step again, but cannot replace a change whose row has become final.
 		case action.Has[*action.KeepFinalRows](t.Actions):
 			convertOwnRecords(t, &action.WaitingRecords{Step: t.Source(), Obstacle: "its table may no longer have their rows"})
 		case !t.Empty: // the scan of a backfill replaces the changes that wait in a computed reader
@@ -119,7 +120,10 @@ func (r *planner) findBypassed() {
 	}
 }
 
-// orderStage handles a stage that both pipelines have, and that stores nothing but a backlog.
+// orderStage handles a stage Order that both pipelines have, and that stores nothing but a backlog.
+// If the edit does not fit its records, it first tries to convert them. Failing that, it replaces
+// the reported loss or null column by a check at the restore, because the stage is usually empty. A
+// stage with a sorted copy keeps its report.
 func (r *planner) orderStage(t *decision.Transition) {
 	if t.To == "" || r.successor(stepname.Owner(t.From)) == nil {
 		return
@@ -152,9 +156,12 @@ func (r *planner) judge(from, to *decision.Transition) *action.WaitingRecords {
 	if !isBacklog {
 		stored = r.sortedRecords(was, is, input)
 	}
+	// drains is true for an aggregate that queues nothing for a TTL, and so processes the records at
+	// once. Moves asks the restore to put them into a new queue.
 	drains := inspect.DrainsAtOnce(is)
 
 	w := &action.WaitingRecords{Step: from.Source(), Changes: stored.Changes, Moves: from != to || drains}
+	// The removed step has shared the state of an equal one, which therefore has the records.
 	if was.SameAs != "" && from.To == "" {
 		w.Step = was.SameAs
 	}
@@ -163,6 +170,7 @@ func (r *planner) judge(from, to *decision.Transition) *action.WaitingRecords {
 		r.matchFields(w, to, stored, input)
 	}
 
+	// Carried records have times of another clock, and run before all new ones; see clocks.go.
 	w.Carried = r.usesTimes(o) && r.getsOtherClock(was, o, stored, input)
 	switch {
 	case w.Carried && !(isBacklog && r.canCarry(was, o)):
@@ -186,6 +194,7 @@ func (r *planner) matchColumns(
 	w *action.WaitingRecords, from, to *decision.Transition, stored, input blueprint.Backlog,
 ) {
 	was, is := r.before.Operator(from.From), r.now.Operator(to.To)
+	// If the input is a part of the state's description, package verbstate has compared it already.
 	judged := from == to && inspect.DescribesInput(was) && inspect.DescribesInput(is) &&
 		!r.pairOf(from).QueuesOnlyBacklog()
 	if stored.Values.Format != "" && !judged {
@@ -233,6 +242,7 @@ func (r *planner) fit(
 			return nil, action.Lacks(diff.NamesOf(r.before, r.now).Terms(is.Name).Column(name))
 		}
 	}
+	// A source may skip the fields that nothing reads. Decoded, if set, lists those that it has kept.
 	undecoded := read
 	for _, name := range stored.Decoded {
 		undecoded = undecoded.Without(name)
@@ -241,6 +251,8 @@ func (r *planner) fit(
 		return nil, "they may lack a field that the old pipeline did not read"
 	}
 
+	// The columns exist, but must also mean the same. One of three proofs is enough: they have the
+	// same values in terms of the sources, the same steps compute them, or their reader is unchanged.
 	continues := !stored.Changes && continuesRecords(p, columns, read)
 	if len(columns.Casts) > 0 && !stored.Changes {
 		p = p.WithoutDigits()

@@ -98,6 +98,8 @@ type spool struct {
 	decoder *json.Decoder
 }
 
+// add notes some panes of a key. It merges those of one key in head, and writes head when the next
+// key begins.
 func (s *spool) add(panes *window.Outside) error {
 	if s.head == nil {
 		s.head = panes

@@ -26,6 +26,7 @@ import (
 // The prose does not show which operator has set a key. If an earlier one has, the names in the key may
 // stand for other columns by now. The stored meaning then differs from that over the input of o.
 func ownKey(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) steps.Value {
+	// OrElse separates the different keys that the inputs of a union have, so o has not set them.
 	if o.Key == "" || strings.Contains(o.Key, dag.OrElse) {
 		return steps.Value{}
 	}
@@ -82,6 +83,7 @@ func (p *printer) meaning(streams []string, text string) string {
 	return dag.Where(text, made)
 }
 
+// field returns the meaning of a field of the streams. For a union, it lists the alternatives.
 func (p *printer) field(streams []string, name string) string {
 	p.fields++
 	last := len(streams) - 1
@@ -100,6 +102,8 @@ func (p *printer) field(streams []string, name string) string {
 	return name
 }
 
+// result returns the meaning of a field in the results of o. It follows steps that only drop
+// records, maps, and the left fields that a join copies. Anything else sets p.lost.
 func (p *printer) result(o *blueprint.OperatorBlueprint, name string) string {
 	c := o.Step.Column(name)
 	side, left := expression.SideOf(c.Tree.Copied())
@@ -132,7 +136,8 @@ func fieldsIn(text string) []string {
 	return names
 }
 
-// Unabridged reports whether a release has stored the meaning of a key in full, of which is has a digest.
+// Unabridged reports whether the meaning of a key is a long text in was, and is shortened with a
+// digest in is. Old releases stored the full text, so the two can differ without an edit.
 func Unabridged(was, is *blueprint.OperatorBlueprint) bool {
 	return len(was.KeyMeans) > dag.MaxTextBytes && !strings.Contains(was.KeyMeans, dag.DigestPrefix) &&
 		strings.Contains(is.KeyMeans, dag.DigestPrefix)

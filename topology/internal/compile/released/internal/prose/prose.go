@@ -87,7 +87,8 @@ func stepOf(o *blueprint.OperatorBlueprint, verbs *dag.Registry) *steps.Step {
 	if o.HasState() {
 		add("description", verb.RoleTiming, steps.Value{Text: o.Does})
 	}
-	for _, path := range dag.SortedKeys(o.StateArgs) { // rest tells whether they affect the results
+	// An argument that affects the results is in the description too, so these count only as timing.
+	for _, path := range dag.SortedKeys(o.StateArgs) {
 		add(path, verb.RoleTiming, plainList(o.StateArgs[path])...)
 	}
 	return s

@@ -55,8 +55,9 @@ func emitsRows(o blueprint.OperatorBlueprint) bool {
 	return o.StateKind == topVerb && o.StateArgs[topOutput] == "rows"
 }
 
-// replaced returns the rankings of stored that now no longer has in their old form. A file from an earlier
-// EXPLAIN has them all.
+// replaced returns the old rankings of stored that need a conversion. A ranking needs none if now
+// still has it in its old form, as when the job runs a pipeline file that an old EXPLAIN has
+// written.
 func replaced(stored, now *blueprint.Blueprint) (found []*ranking) {
 	if !slices.ContainsFunc(now.Operators, emitsRows) {
 		return nil
@@ -95,7 +96,7 @@ func onlyReader(b *blueprint.Blueprint, operator, does string) string {
 	return readers[0].Name
 }
 
-// asTop returns nil unless o is a top whose reader makes a record of each row.
+// asTop returns the ranking if o is a top in one of the patterns above, and otherwise nil.
 func asTop(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *ranking {
 	r := &ranking{name: o.Name}
 	if o.StateKind != topVerb || json.Unmarshal(o.StateSpec, &r.state) != nil {
@@ -105,6 +106,7 @@ func asTop(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *ranking {
 	ties, place := cmp.Or(o.StateArgs["top.ties"], "row_number") != "row_number", o.StateArgs["top.place_as"]
 	s := &r.state
 	r.several = r.n > 1 || ties
+	// SQL gave its tops typed input, and output: changes exactly for several rows without a window.
 	if emitsRows(*o) || s.Input.Columns == nil || s.Changes != (r.several && s.Window == nil) {
 		return nil
 	}
@@ -120,6 +122,7 @@ func asTop(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *ranking {
 	r.results = r.read
 
 	r.findUnwrapper(b)
+	// A table directly behind a top-1 has stored the list, and not the unwrapped row.
 	if !r.several && b.Operator(o.Name+stepname.Rows) != nil {
 		r.results.Form, r.results.From = packed.InList, rowOf([2]string{top.ListColumn, row.Any.String()})
 	}
@@ -157,7 +160,8 @@ func (r *ranking) hasRowKeys(b *blueprint.Blueprint, o *blueprint.OperatorBluepr
 	return table.Key == formerRowKey(o)
 }
 
-// formerRowKey returns the key that SQL has given to one of several rows of a top, or "".
+// formerRowKey returns the key that SQL has given to one of several rows of a top, or "". It has
+// the parts of the top's key and then the position, as in ROW(KEY(1), position).
 func formerRowKey(o *blueprint.OperatorBlueprint) string {
 	list := steps.SQL(o.Key)
 	if list == nil || !list.Calls("ROW") {

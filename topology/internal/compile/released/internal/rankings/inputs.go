@@ -24,7 +24,8 @@ import (
 // convertInput converts the records that wait for an operator with one input, and those that it stores.
 func (c *Conversion) convertInput(o *blueprint.OperatorBlueprint, rows packed.FormerRows) {
 	input, described := o.StateArgs[dag.InputArg]
-	if described && input != rows.From.String() { // an edit has changed a call before it
+	// The step has stored other columns than expected, because an edit has changed a call before it.
+	if described && input != rows.From.String() {
 		return
 	}
 
@@ -75,8 +76,12 @@ func (c *Conversion) describeInput(o *blueprint.OperatorBlueprint, side int, row
 	o.Pruned = c.keptColumns(o, o.Pruned, side, rows.To)
 }
 
-// keptColumns converts the fields that pruning has left of one input. A row keeps each of its numbers,
-// so those that the stored records have lost count as added columns, unless they have served for the key.
+// keptColumns converts the list of the fields that pruning has left of one input. nil stands for
+// all.
+//
+// A pruned JSON object loses any unread field, but a typed row loses only the columns that save
+// space (prune.Shrinks). So an unread number joins the list, although the stored objects lack it.
+// It is noted as null in the old rows, unless the key reads it.
 func (c *Conversion) keptColumns(
 	o *blueprint.OperatorBlueprint, kept [][]string, side int, to keyed.Values,
 ) [][]string {

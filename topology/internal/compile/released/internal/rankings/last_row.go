@@ -85,7 +85,8 @@ func asLastRow(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *ranking 
 
 var mappedColumn = regexp.MustCompile(`(?s)(?:^map |, )(.+?): (` + sqlPattern + `)`)
 
-// columnsOf returns the columns of a map that SQL has written. It has none for any other operator, or nil.
+// columnsOf returns the columns of a map that SQL has generated. The result is empty if o is nil or
+// any other operator.
 func columnsOf(o *blueprint.OperatorBlueprint) keyed.Values {
 	if o == nil || mappedColumn.ReplaceAllString(o.Does, "") != "" {
 		return keyed.Values{}
@@ -132,7 +133,9 @@ func (c *Conversion) convertLastRow(r *ranking) {
 	r.state.ByOffset = readsOffset(o)
 }
 
-// byTime returns top.by for the aggregate o. That has ignored NULLS FIRST, so only now can tell of it.
+// byTime returns top.by for the aggregate o: time, offset and any UNNEST positions, all descending.
+// The old aggregate ignored NULLS FIRST, so the stored plan does not show it. The term for it is
+// added if a top over the same input has it in the new plan.
 func (r *ranking) byTime(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) string {
 	version := r.last.arguments[0].Args
 	by := written(version[0].Text) + " desc, " + written(version[1].Text) + " desc"

@@ -61,7 +61,9 @@ func newLastRowWriter(r *ranking, out keyed.TimerWriter) *lastRowWriter {
 	return w
 }
 
-// add converts one stored entry of the aggregate.
+// add converts one stored entry of the aggregate. The accumulators of a live key become a list,
+// with the rest of its TTL. The entries of a whole key group only tell w.live which keys have
+// expired. All others, such as waiting records, are kept as they are.
 func (w *lastRowWriter) add(e verb.Entry) error {
 	if e.Table != aggregate.ValuesTable && !aggregate.OfKeyGroup(e.Table) {
 		return w.out.Keep(e)
@@ -110,7 +112,9 @@ func (w *lastRowWriter) listOf(e verb.Entry, entry []byte) (verb.Entry, error) {
 	return w.packer.LastRow(e, value, by)
 }
 
-// rankOf returns the values of top.by. Only the version has the offset, in its last 16 hexadecimal digits.
+// rankOf returns the values of top.by for a row. result has the string of ROW_VERSION, and value is
+// the row unpacked from it. The row lacks the offset. That is in the last 16 hexadecimal digits of
+// the string's sort prefix, with the sign bit flipped so that it sorts as text.
 func (w *lastRowWriter) rankOf(result, value []byte) (by []row.Value, err error) {
 	const digits, sign = 16, 1 << 63
 	version, _ := w.from.Get(result, 0) // unwrap has read it

@@ -43,8 +43,8 @@ func (c *Conversion) rename(names map[string]string) {
 // numberedName matches the name that SQL gives a ranking. Further ones with that name get a number.
 var numberedName = regexp.MustCompile(`^(.*-)(top|last)(-\d+)?$`)
 
-// renameLastRows gives each last row by time the name that it has without a TTL, and numbers the rankings
-// of its query again. It returns the new names of found.
+// renameLastRows renames each former aggregate for the last row by time from QUERY-last to
+// QUERY-top, and numbers the rankings of its query again. It returns the new names of found.
 func (c *Conversion) renameLastRows(found []*ranking) (converted []string) {
 	byTime, queries := map[string]bool{}, map[string]bool{}
 	for _, r := range found {

@@ -81,7 +81,8 @@ func (c *Conversion) downstream(operators ...string) (steps []*blueprint.Operato
 	return steps
 }
 
-// unwrapColumns makes the readers of a last row by arrival read its columns without their arrays.
+// unwrapColumns edits the expressions behind a last row by arrival. The old aggregate wrapped each
+// column in an array, so its readers took the first item. They now read the column itself.
 func (c *Conversion) unwrapColumns(r *ranking) {
 	var reads []string
 	for _, array := range r.last.arguments {
@@ -112,7 +113,9 @@ func (c *Conversion) replaceBehind(operator string, pairs ...string) {
 	}
 }
 
-// renameCall follows the field of an unchanged call, whose name has a hash of its arguments.
+// renameCall gives the result field of a stored call the name that it has in the new plan, if
+// nothing else differs. That name has a hash of the arguments, whose text unwrapColumns has
+// changed.
 func (c *Conversion) renameCall(ranking string, was *blueprint.OperatorBlueprint) {
 	is := c.now.Operator(was.Name)
 	if is == nil {

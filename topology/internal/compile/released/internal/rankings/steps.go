@@ -70,6 +70,7 @@ func (c *Conversion) convertTop(r *ranking) {
 		return
 	}
 
+	// A packed top has one entry for each list. A top that has kept a table is packed already.
 	packer := func() *top.Packer { return r.state.NewPacker(!r.state.Several) }
 	switch {
 	case keptTable(c.stored, r.name) == nil:
@@ -118,7 +119,9 @@ func (c *Conversion) removeUnwrapper(r *ranking) {
 	}
 }
 
-// withRecordKey replaces one of the keys that a step lists. Behind a union, it lists that of each input.
+// withRecordKey replaces former by the plain record key in the description of a step's key, because
+// the new top makes that key itself. Behind a union, the description lists the key of each input,
+// sorted and without repeats.
 func withRecordKey(listed, former string) string {
 	if !strings.Contains(listed, former) {
 		return listed
@@ -132,7 +135,10 @@ func withRecordKey(listed, former string) string {
 // listedKey matches a key and the separator after it, which may also occur inside of SQL.
 var listedKey = regexp.MustCompile(`(?s)(?:` + sqlPattern + `|.+?)` + dag.OrElse)
 
-// splitSequence gives each row the last position that its list had in the stage Sequence.
+// splitSequence converts the stage Sequence, which keeps the results of each key in order. The old
+// stage had one entry for a whole list. Each row now has its own key, and gets a copy of that
+// entry. Ties can make a list longer than n, so the longest stored list may decide the number of
+// copies.
 func (c *Conversion) splitSequence(r *ranking) {
 	sequence := c.plan.Operator(r.name + stepname.Sequence)
 	if sequence == nil {

@@ -21,7 +21,8 @@ import (
 // example while they wait for the watermark. They need the same conversion as the objects of an old
 // ranking.
 
-// unnestsRows is false in the plan of a release, which has neither typed steps nor that option.
+// unnestsRows reports whether o is an UNNEST that emits typed rows. It is false in an old plan,
+// which has neither typed steps nor that option.
 func unnestsRows(o blueprint.OperatorBlueprint) bool {
 	return o.Step != nil && o.Step.Value(flatmap.RowsOption).Given()
 }

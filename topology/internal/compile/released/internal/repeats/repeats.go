@@ -35,7 +35,9 @@ type Added struct {
 // SameSteps reports whether equal steps lead from the sources to was in before, and to is in now.
 type SameSteps = func(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) bool
 
-// Add returns stored with the repeats of now whose readers have read the first result so far.
+// Add returns stored with the repeats of now whose readers have read the first result so far. It
+// adds none if a Go program has rewired the graph (Edited), or if the checkpoint was taken during a
+// backfill.
 func Add(stored, now *blueprint.Blueprint, sameSteps SameSteps) (*blueprint.Blueprint, *Added) {
 	g := blueprint.GraphOf(now)
 	if g == nil || g.Edited || stored.Backfill != nil {
@@ -93,9 +95,10 @@ func callsUpTo(g *dag.Graph, name string) (chain []*dag.OperatorNode) {
 	return chain
 }
 
-// affectedSteps returns the operators that read a repeat, and the calls before them. It reports whether
-// all of them are stored as they would be with one call. A reader with other state than the results of a
-// call may hold records that lack the field of a repeat.
+// affectedSteps returns the repeats, the operators that read them, and the calls and filters before
+// those. shared is true if the stored plan differs in these only by using the first call's result.
+// It is false if a reader has state and is not a call, because its stored records may lack the
+// field of a repeat.
 func (r *Added) affectedSteps(stored, now *blueprint.Blueprint) (names []string, shared bool) {
 	for i := range r.graph.Operators {
 		reader := &r.graph.Operators[i]
@@ -176,7 +179,8 @@ func (r *Added) withoutRepeats(v keyed.Values) keyed.Values {
 	return v
 }
 
-// matchReaders lets the steps further downstream refer to the tables and the fields of the repeats.
+// matchReaders updates two descriptions in the steps further downstream, where only the repeats
+// have changed them: the tables from which the state is made (Mirrors), and the meaning of the key.
 func (r *Added) matchReaders(rebased, now *blueprint.Blueprint, sameSteps SameSteps) {
 	holds := func(stored, table string) bool { return stored == r.Holder(table) }
 	for i := range now.Operators {

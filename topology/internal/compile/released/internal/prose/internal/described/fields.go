@@ -90,6 +90,7 @@ func (f *Fields) add(entries []string) bool {
 	return len(entries) > 0
 }
 
+// put adds a field. It reports false if the name is repeated, or is not a plain name.
 func (f *Fields) put(name, formula string) bool {
 	_, twice := f.Formulas[name]
 	f.Formulas[name] = formula
@@ -97,6 +98,7 @@ func (f *Fields) put(name, formula string) bool {
 	return !twice && plainName.MatchString(name)
 }
 
+// drop adds the fields of options such as "drop: {a, b}". It reports false for any other option.
 func (f *Fields) drop(options []string) bool {
 	for _, option := range options {
 		names := section(option, "drop")
@@ -122,6 +124,8 @@ func (f *Fields) addAggregates(entries []string) bool {
 	return f.add(entries[:end])
 }
 
+// addSelected divides the entries of a join or an over: select has the fields, between goes to
+// Selection, and all others go to Rest. It reports whether it could read the fields.
 func (f *Fields) addSelected(entries []string) bool {
 	for _, entry := range entries {
 		switch selected := section(entry, "select"); {
