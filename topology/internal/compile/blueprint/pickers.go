@@ -13,8 +13,8 @@ import (
 // shows. With key: value[name], nobody knows those columns before the job runs. For such a key,
 // migrate/diff compares all steps upstream instead. This file finds those expressions.
 
-// ColumnPickers returns the text of each expression that picks a column by a computed name. A
-// parsed blueprint has none.
+// ColumnPickers returns the texts of the expressions that columnPickers has found for b. They are
+// not stored, so a blueprint that was parsed from a checkpoint has none.
 func ColumnPickers(b *Blueprint) []string { return b.pickers }
 
 // columnPickers returns the expressions of o that pick a column of a row by a computed name, such as
@@ -33,7 +33,8 @@ func columnPickers(o *dag.OperatorNode) (sources []string) {
 }
 
 // picksColumn reports whether p reads a member of value whose name is unknown. Inputs lists "value"
-// both for value[name] and for a use of the whole value, which AllOfValue rules out.
+// both for value[name] and for a use of the whole value, which AllOfValue rules out. The result is
+// thus false for an expression that does both.
 func picksColumn(p *expression.Program) bool {
 	return slices.Contains(p.Inputs(), dag.WholeValue) && !dag.AllOfValue.MatchString(p.Source())
 }

@@ -9,18 +9,18 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// A step can skip work that no reader needs. A table need not sort its changes by time if only a
-// sink reads it, but it must if a window follows. This file collects such needs in one pass from
-// the sinks to the sources: each operator adds its own needs, and those of its readers, to its
-// inputs.
+// A step can skip work that no reader needs. With time.order: on_demand, a table need not sort its
+// changes by time if only a sink reads it, but it must if a window follows. This file collects such
+// needs from the sinks to the sources: each operator adds its own needs, and those of its readers,
+// to its inputs.
 //
-// ../doc.go defines "stamp", "backlog" and "top".
+// ../doc.go defines "stamp", "backlog" and "lookup".
 
 // Demand tells what the operators and sinks downstream need of a stream.
 type Demand struct {
 	// Columns are the top-level fields that can affect a result. A field that is merely stored cannot.
 	Columns needed.Columns
-	// Stamps is true if a keyed step orders the records by their stamps.
+	// Stamps is true if the records have event time and reach a keyed step, which may sort them.
 	Stamps bool
 	// KeepsStamps is true if the records reach code that may keep a stamp beyond its batch.
 	KeepsStamps bool
@@ -28,7 +28,8 @@ type Demand struct {
 	Order bool
 	// Lateness is true if a record, or a result that it causes, can be late for an operator.
 	Lateness bool
-	// Expiry is true if an operator removes state by an estimated watermark.
+	// Expiry is true if an operator expires state. A source without event time then estimates a
+	// watermark from Kafka timestamps.
 	Expiry bool
 	// Sorted is true if an operator may sort a backlog of the records for a TTL.
 	Sorted bool
@@ -38,7 +39,7 @@ type Demand struct {
 	// AsOf is true if the rows of a table reach a join with at: as_of. Current is true if they reach
 	// any other result.
 	AsOf, Current bool
-	// Windows is true if the rows of a table reach window_rows.
+	// Windows is true if the rows of a table reach the verb window_rows.
 	Windows bool
 	// TableDeletes and SinkDeletes are true if the tombstones are meant for a table or for a sink. A
 	// condition on the value drops those for a sink on purpose.
@@ -46,8 +47,9 @@ type Demand struct {
 
 	// lookup is true if the records reach a join with at: latest, which dates deletions by Kafka timestamps.
 	lookup bool
-	// read is true if the stream has a reader. scanned is true if it has only one, which leads to a
-	// scan of each value under the same on_error policy.
+	// read is true if the stream has a reader. scanned is true if it has only one, which has no
+	// on_error of its own, and parses each value or leads to a step that does. The validation of
+	// JSON can then be left to that reader; see validate.go.
 	read, scanned bool
 	// onlyJoins is true if all readers are joins, directly or behind projections of a table.
 	onlyJoins bool
@@ -106,6 +108,8 @@ func (g *Graph) LooksUpTopic(o *OperatorNode) bool {
 	return o.Sides != nil && o.Compiled.TwoInputs.AwaitsTable && g.File(o.Sides[verb.Right].From[0]) == nil
 }
 
+// leadsToLookup reports whether o or an operator downstream is a join with at: latest. Only a verb
+// with two inputs has Sides, and AwaitsTable marks such a join.
 func (o *OperatorNode) leadsToLookup() bool {
 	return o.Demand.lookup || o.Sides != nil && o.Compiled.TwoInputs.AwaitsTable
 }
@@ -117,7 +121,8 @@ func (d *Demand) addDeletes(o *OperatorNode) {
 }
 
 // needsHistory reports whether one side of o needs each change of a table, and not only its current
-// rows.
+// rows. Two readers do not: the right side of a join with at: latest, and a filter or a map that
+// passes the table on, without storing it, to readers that need no history.
 func (o *OperatorNode) needsHistory(side int) bool {
 	if o.Sides != nil {
 		return side == verb.Left || !o.Compiled.TwoInputs.AwaitsTable
@@ -154,6 +159,7 @@ func (o *OperatorNode) NeededColumns(side int) needed.Columns {
 }
 
 // PassedColumns returns those of the given columns that the results of o take over from its input.
+// Edits lists the fields that o sets or drops. A path of length 1 names a whole column.
 func (o *OperatorNode) PassedColumns(columns needed.Columns) needed.Columns {
 	if !o.KeepsFields() {
 		return needed.Columns{}
@@ -166,9 +172,11 @@ func (o *OperatorNode) PassedColumns(columns needed.Columns) needed.Columns {
 	return columns
 }
 
-// ReadColumns returns the columns of one side that o itself looks at. It omits the expressions whose
-// names skip reports true for. skip may be nil.
+// ReadColumns returns the columns of one side that o itself looks at. It omits the expressions
+// whose names skip reports true for, but never the key or the condition of a join. skip may be nil.
 func (o *OperatorNode) ReadColumns(side int, skip func(name string) bool) (columns needed.Columns) {
+	// Both flags declare that the verb reads values only through its expressions. Any other verb
+	// may read every column.
 	if onlyExpressions := o.Compiled.OnlyExpressions && o.Sides == nil; !onlyExpressions &&
 		!o.Compiled.Traits.OpaqueValues {
 		return needed.All()
@@ -196,7 +204,9 @@ func (o *OperatorNode) isCondition(p *expression.Program) bool {
 	return o.Sides != nil && !slices.ContainsFunc(o.Outputs, computed)
 }
 
-// pathsInto returns the paths into the values of one side that an expression of the verb reads.
+// pathsInto returns the paths into the values of one side that an expression of the verb reads. In
+// a join, left.price gives [price] for the left side, and nothing for the right. left.value gives
+// the empty path, which stands for the whole value.
 func (o *OperatorNode) pathsInto(side int, p *expression.Program) (paths [][]string) {
 	for _, path := range p.Paths() {
 		switch {

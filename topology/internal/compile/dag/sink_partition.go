@@ -8,7 +8,8 @@ package dag
 func (s *SinkView) KeepsKeysTogether() bool { return SinkOf(s).Encoding.KeepsKeysTogether() }
 
 // PartitionOf returns the partition to which the sink sends a key of its topic. known is false if
-// the bytes of the key do not decide that.
+// the bytes of the key do not decide that: with round_robin, for an empty key, and for a key with a
+// schema, which is partitioned by its text.
 func (s *SinkView) PartitionOf(key []byte, partitions int) (partition int32, known bool) {
 	return SinkOf(s).Encoding.PartitionOf(key, partitions)
 }

@@ -9,12 +9,18 @@ import (
 )
 
 // With net changes, a sink writes only the last record of each key in a checkpoint: the counts 1,
-// 2, 3 become 3. The step sink.NAME.net holds those records. It has two possible places. If the
-// user asks for net changes, it sees the old rows of a table, and drops a row that ends as it
-// began. If package netting chooses them, it comes later, and sees only new rows and tombstones.
+// 2, 3 become 3. The step sink.NAME.net holds those records. For a table, it has two possible
+// places. If the user asks for net changes, it sees the old rows, and drops a row that ends as it
+// began. If package netting chooses them, it comes later, and sees only new rows and tombstones. If
+// the user asks for them on a stream, planner_sinks.go or sink_sorted.go adds the step.
+//
+// A sink with AwaitsMoves also has a step that sees the old rows. A row that climbs from third to
+// second in a top is deleted and inserted again. If the sink's key is the ID of the row, the step
+// holds the deletion until the row returns, so that the topic gets no tombstone.
 
-// sinkChanges returns an input of a sink. The changes of a table are netted here, where they still
-// have their old rows. That needs no exchange, because one subtask has all changes of a row.
+// sinkChanges returns an input of a sink. It adds the step for moving rows, or for the net changes
+// of a table that the user has asked for, while the changes still have their old rows. That needs
+// no exchange, because one subtask has all changes of a row.
 func (p *planner) sinkChanges(k *dag.SinkNode, from string) *stream {
 	name := inputName(k, from)
 	s := p.read("sink."+name, from, false)
@@ -74,7 +80,8 @@ func (p *planner) net(name string, k *dag.SinkNode, s *stream) *stream {
 	})
 }
 
-// firstGroup returns the first key group of a subtask.
+// firstGroup returns the first key group of a subtask. The step stores all held changes that do not
+// fit in memory under that group.
 func firstGroup(ctx dag.OperatorContext) (first record.KeyGroup) {
 	for int(first) < ctx.Groups-1 && !ctx.Owns(first) {
 		first++

@@ -7,7 +7,8 @@ import (
 )
 
 // This file makes the section "streams" of weir plan, and changes nothing in the graph. It lists
-// each step with its key, its order, and the place where each column was first computed:
+// sources, verbs, unions, key changes, and the stages Order and Rows, but no sinks. Each has its
+// key, its order, and the place where each column was first computed:
 //
 //	total.key = key_by(orders): stream by shop, no event time
 //	  json: shop string (orders.shop)
@@ -35,7 +36,8 @@ func (r results) through(step string) results {
 type explainer struct {
 	graph *dag.Graph
 	lines []dag.ExplainedStream
-	// streams has the results of each source and operator, and verbs those of each verb.
+	// streams has the results of the last step of each source and operator. verbs has those of each
+	// verb, before its stage Rows.
 	streams, verbs map[string]results
 }
 
@@ -50,7 +52,8 @@ func explain(g *dag.Graph) []dag.ExplainedStream {
 	return e.lines
 }
 
-// add appends the line of one step.
+// add appends the line of one step, and returns out. ordered is true if the results are in the
+// order of time.
 func (e *explainer) add(op string, out results, shape *format.Shape, ordered bool, from ...results) results {
 	line := dag.ExplainedStream{
 		Name: out.step, Op: op, Format: shape.Format.String(),
@@ -70,6 +73,7 @@ func (e *explainer) add(op string, out results, shape *format.Shape, ordered boo
 
 func (e *explainer) source(s *dag.SourceNode) {
 	out := madeBy(s.Name)
+	// A file is a table from the start. A topic becomes one in the stage Rows.
 	out.table = s.File != nil
 	e.add("scan", out, &s.Shape, false)
 	e.streams[s.Name] = e.rows(s.Rows, out, s.Ordering.Rows.Out)
@@ -104,6 +108,8 @@ func (e *explainer) operator(o *dag.OperatorNode) {
 
 // input adds the steps between one side of o and its verb.
 func (e *explainer) input(o *dag.OperatorNode, side int) results {
+	// The compiler adds a node for each named output (branch) of a verb. It reads that verb
+	// directly.
 	if o.Branch {
 		return e.verbs[o.From[0]]
 	}
@@ -122,6 +128,7 @@ func (e *explainer) input(o *dag.OperatorNode, side int) results {
 	return in
 }
 
+// union adds a line that merges streams. A single stream needs none.
 func (e *explainer) union(step string, streams []string) results {
 	var inputs []results
 	for _, name := range streams {

@@ -5,12 +5,13 @@ import "github.com/weirstream/weir/internal/formats/cutoff"
 // These actions change how the new plan starts. Package setup carries them out.
 //
 // Stored state can restrict the plan that continues from it. A join that has skipped rows must keep
-// that shortcut, and a new source must not start behind the windows that have closed. None of these
-// actions touches a stored entry.
+// that shortcut, and the watermark of a new source must not reopen windows that have closed. None
+// of these actions touches a stored entry, so each method effects returns none.
 //
 // ../../doc.go defines "shortcut" and "top".
 
-// ResumeClocks starts each new source of the step at the watermark that its state has reached.
+// ResumeClocks starts each new source of the step at the greatest stored watermark of Sources,
+// because the step may have closed windows up to that time. A source's clock is its watermark.
 type ResumeClocks struct {
 	// Sources are those whose records have reached the stored state.
 	Sources []string
@@ -21,7 +22,8 @@ type ResumeClocks struct {
 
 func (ResumeClocks) effects() effects { return none }
 
-// ResetClocks drops the watermarks of Sources, whose Kafka timestamps replace their event time.
+// ResetClocks drops the stored watermarks of Sources. These sources lose their event time in the
+// edit, so a step with a TTL, or one that compares times, goes by their Kafka timestamps.
 type ResetClocks struct{ Sources []string }
 
 func (ResetClocks) effects() effects { return none }
@@ -49,8 +51,9 @@ type RememberNulls struct{ Columns []string }
 
 func (RememberNulls) effects() effects { return none }
 
-// RememberHiddenNulls makes later checkpoints list the Columns that would be null in the table of
-// a top, if an edit added that table.
+// RememberHiddenNulls is RememberNulls for a top without the stage Rows. If the top never emits a
+// stored row again, an edit may leave Columns null in those rows without consent. A later edit that
+// makes a table of the rows would show the nulls, so later checkpoints list the Columns.
 type RememberHiddenNulls struct{ Columns []string }
 
 func (RememberHiddenNulls) effects() effects { return none }

@@ -15,7 +15,7 @@ import (
 // earlier releases gave to an operator. So --drop-state=latest-last still covers today's
 // latest-top.
 
-// StoredViews returns the views of the stored operators, for a result of Compare.
+// StoredViews returns the views of the stored operators, for a result of migrate.Compare.
 func StoredViews(list decision.List) map[string]scriptnames.Place {
 	if len(list) == 0 || list[0].Checkpoint.Plan == nil {
 		return nil
@@ -24,9 +24,9 @@ func StoredViews(list decision.List) map[string]scriptnames.Place {
 }
 
 // releasedNames returns further names by which --drop-state covers t. The releases up to d4beb77
-// ran a query for the last row of each key as the aggregate VIEW-last, where today's plan has
-// VIEW-top. The old name counts only if the step starts empty, and neither plan has an operator of
-// that name.
+// ran some queries for the last row of each key as the aggregate VIEW-last, where today's plan has
+// VIEW-top. EditsAsAggregate recognizes those tops. The old name counts only if the step starts
+// empty, and neither plan has an operator of that name.
 func releasedNames(c *decision.Comparison, t *decision.Transition) []string {
 	top := c.Now.Operator(stepname.Owner(t.To))
 	if !t.Empty || inspect.TopOf(top) == nil {

@@ -17,8 +17,8 @@ import (
 // pipeline file.
 
 // withFormerNames returns a copy of now in which an operator has Previously if it takes the place
-// of exactly one removed operator, and no other could. Without compiler.follow_renames, the name of
-// an operator is the identity of its state.
+// of exactly one removed operator, and no other could. Without compiler.follow_renames, it returns
+// now itself, and only an explicit previously moves state to another name.
 func withFormerNames(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 	if !blueprint.SettingsOf(now).FollowRenames {
 		return now
@@ -66,6 +66,7 @@ func removedOwners(before, now *blueprint.Blueprint) (removed []*blueprint.Opera
 }
 
 // samePlace reports whether both operators do the same with the same records, for the same topic.
+// The new operator may have further accumulators if it is an aggregate.
 func samePlace(p diff.Pair) bool {
 	sharesTopic := func(k blueprint.SinkBlueprint) bool {
 		return blueprint.Reaches(p.Now, p.Is.Name, k.From) &&

@@ -18,8 +18,9 @@ import (
 // ../../doc.go defines "key form".
 
 // SharedKeysHaveOneForm refuses state in key form 1 that a respelled key would put under the rules
-// of form 0. The form matters for value.shop even if shop is declared as a string, and operators
-// that share such an expression must all have one form.
+// of form 0. To respell is to write the same key in another way, as value.shop for shop. If shop is
+// declared as a string, the expression shop has the same bytes in both forms. The form matters for
+// value.shop even then, so if one operator that uses it has form 0, all get form 0.
 func (r OnInputs) SharedKeysHaveOneForm(p diff.Pair, t *decision.Transition) string {
 	g := blueprint.GraphOf(p.Now)
 	if !r.respelledKeys || g == nil || t.KeyForm() != blueprint.CanonicalKeyForm {
@@ -30,7 +31,8 @@ func (r OnInputs) SharedKeysHaveOneForm(p diff.Pair, t *decision.Transition) str
 		return ""
 	}
 
-	// Choose the forms as the restore would. Canonical lists the operators that get form 1.
+	// Choose the forms as the restore would, from the verdicts before the rules of OnInputs
+	// (initial). Canonical lists the operators that get form 1.
 	forms := dag.KeyRules{Graph: g}
 	setup.KeepKeyForms(&forms, r.initial)
 	if slices.Contains(forms.Canonical, t.To) {

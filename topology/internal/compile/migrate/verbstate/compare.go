@@ -25,7 +25,7 @@ import (
 // Compare starts with the stored description of a step's state, and removes one difference from the
 // new description after another: the layout of an earlier release, event time, columns, arguments.
 // Each removal may add a migration of the entries. The verb then judges what is left: an aggregate
-// accepts a further sum, for example. A verb without such a method accepts no difference.
+// accepts a further sum, for example. A state that is no verb.Comparer accepts no such difference.
 
 // Result is the comparison of the states of two operators.
 type Result struct {
@@ -45,8 +45,8 @@ type Result struct {
 	converts, checks bool
 }
 
-// Compare tells what becomes of the state of was. Every difference is a refusal unless the verb
-// accepts it.
+// Compare tells what becomes of the state of p.Was. A difference is a refusal unless this package
+// converts the state for it, or the verb accepts it.
 func Compare(p diff.Pair) *Result {
 	r, was, is := blueprint.VerbsOf(p.Now), p.Was, p.Is
 	converts := !slices.Contains(p.Before.Unconverted, was.Name)
@@ -119,8 +119,8 @@ func (s *Result) layouts() (from, to *aggregate.Layout, ok bool) {
 	return from, to, from != nil && to != nil
 }
 
-// argumentComparer is a verb.State that can continue after a change of an argument which released
-// blueprints list among those that must stay the same.
+// argumentComparer is a verb.State that can continue after a change of an argument in StateArgs,
+// such as top.n. Released blueprints list it there, among the arguments that must stay the same.
 type argumentComparer interface {
 	// CompareArgument reports whether the argument at path may change, and with which effect.
 	CompareArgument(path, was, is string, terms scriptnames.Terms) (verb.Comparison, bool)
