@@ -8,22 +8,23 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// An aggregate normally stores only accumulators, so an edit may change its input freely. With a
-// TTL, it also queues input records while it catches up on a backlog, and a checkpoint may contain
-// those. This file describes them, so that migrate/waiting can convert them or refuse the edit.
+// An aggregate normally stores only accumulators, so an edit has no stored input records to
+// convert. With a TTL, it also queues input records while it catches up on a backlog, and a
+// checkpoint may contain those. This file describes them, so that migrate/waiting can convert them
+// or refuse the edit.
 
 // Backlog describes the records that can wait in a step because of a TTL. Such a step usually has none,
 // so this description is no part of its state, and may change freely.
 type Backlog struct {
-	// Values is zero for a step with several kinds of input, whose state describes them.
+	// Values has the format and the columns of the records. It is zero for a join or a merge.
 	Values keyed.Values `json:"values,omitzero"`
 	// Changes is true if the records are changes of a table, with an old and a new row.
 	Changes bool `json:"changes,omitempty"`
-	// Unread names the columns that an aggregate has left null.
+	// Unread names the columns that an aggregate upstream has left null because nothing read them.
 	Unread []string `json:"unread,omitempty"`
 	// Decoded, unless it is nil, names the only fields that a source is sure to have decoded.
 	Decoded []string `json:"decoded,omitzero"`
-	// Dated names the sources whose times come from a field.
+	// Dated names the sources upstream that have time.from.
 	Dated []string `json:"dated,omitempty"`
 }
 

@@ -53,7 +53,7 @@ type Blueprint struct {
 	// Compiler has the settings with which the pipeline was compiled. It is nil for the defaults.
 	Compiler *written.Settings `json:"compiler,omitempty"`
 	// Unconverted names the steps of a stored blueprint whose rows must not be converted, and whose
-	// windows must not get a type that a value may fail. Compare gives that state up.
+	// windows must not get a type that a value may fail. migrate.Compare discards that state.
 	Unconverted []string `json:"-"`
 	// Dropping names the operators whose state the user gives up. Compare then takes a new name of such
 	// an operator, or of one of its fields, as a request to start empty.
@@ -115,7 +115,8 @@ type OperatorBlueprint struct {
 	From []string `json:"from"`
 	// Does describes the operator for people.
 	Does string `json:"does"`
-	// Step is what Compare reads. Its type is internal. It is nil in a plan that a release has stored.
+	// Step has the expression trees that migrate.Compare reads. Its type is internal. It is nil in
+	// a plan that was stored without them; see stepsOf.
 	Step *steps.Step `json:"-"`
 	// Key is what the records are keyed by, and is empty for an operator without state. State
 	// describes the state of an aggregate.
@@ -177,7 +178,8 @@ type SinkBlueprint struct {
 	Topic  string   `json:"topic"`
 	From   []string `json:"from"`
 	Format string   `json:"format"`
-	// Deliver is true if the sink delivers. The endpoint may change, and is not stored.
+	// Deliver is true if the sink has the section deliver, which posts its records to a service.
+	// The endpoint may change, and is not stored.
 	Deliver bool `json:"deliver,omitempty"`
 	// TableKey is the key expression of a sink that writes a table, if it has one.
 	TableKey string `json:"table_key,omitempty"`
@@ -236,13 +238,15 @@ func GraphOf(b *Blueprint) *dag.Graph { return b.graph }
 // ViewsOf returns the place of each operator of b in its script.
 func ViewsOf(b *Blueprint) map[string]scriptnames.Place { return b.views }
 
-// DeclaresUpserts reports whether the script of b has a primary key for a topic. No release has stored that.
+// DeclaresUpserts reports whether the SQL script of b has a primary key for an output topic. It is
+// false for a plan that was stored without upsert_topics.
 func DeclaresUpserts(b *Blueprint, topic string) bool { return slices.Contains(b.upsertTopics, topic) }
 
 // VerbsOf returns the verbs of the graph of b. A parsed blueprint has the built-in ones.
 func VerbsOf(b *Blueprint) *dag.Registry { return cmp.Or(b.graph, &dag.Graph{}).Verbs }
 
-// tableKey returns the key expression of a sink that writes a table, or "".
+// tableKey returns the key expression that a sink itself applies to a table. It returns "" if there
+// is none, or if an operator sets that key for the sink; see check/sink_key.go.
 func tableKey(s *dag.SinkNode) string {
 	for _, in := range s.Inputs {
 		if in.Shape.Table && in.Key != nil {
@@ -344,6 +348,8 @@ type document struct {
 	NettedTopics []string                     `json:"netted_topics,omitempty"`
 }
 
+// decode parses a document, and copies its extra fields into the blueprint. It refuses unknown
+// fields.
 func decode(text []byte) (*Blueprint, error) {
 	s := document{Blueprint: new(Blueprint)}
 	d := json.NewDecoder(bytes.NewReader(text))
@@ -441,7 +447,8 @@ func Resumes(b *Blueprint, source string) bool {
 	return s != nil && s.File == "" || slices.Contains(b.removed, source)
 }
 
-// Reaches reports whether the results of a source or an operator reach one of the streams of b.
+// Reaches reports whether the results of a source or an operator reach one of the given streams. A
+// stream reaches itself.
 func Reaches(b *Blueprint, origin string, streams []string) bool {
 	return slices.Contains(Skipping(b, streams, func(o *OperatorBlueprint) bool { return o.Name != origin }), origin)
 }
@@ -464,7 +471,8 @@ func Skipping(b *Blueprint, streams []string, skip func(*OperatorBlueprint) bool
 	return origins
 }
 
-// Predecessor returns the operator of b that one of a later pipeline continues, or nil.
+// Predecessor returns the operator of b that an operator of a later pipeline continues, or nil.
+// name is the name of the later operator, and previously is its former name, or "".
 func Predecessor(b *Blueprint, name, previously string) *OperatorBlueprint {
 	was := b.Operator(name)
 	// After the first checkpoint with the new name, the old name has no state.
@@ -494,7 +502,8 @@ func (b *Blueprint) Source(name string) *SourceBlueprint {
 	return nil
 }
 
-// ofStage describes the state of the stage as that of an operator.
+// ofStage describes a stage as an element of Blueprint.Operators. previously is the former name of
+// its owner, or "".
 func ofStage(s *dag.StageNode, owner, previously string, from []string) OperatorBlueprint {
 	spec, _ := json.Marshal(s.State) // these types always marshal
 	b := OperatorBlueprint{

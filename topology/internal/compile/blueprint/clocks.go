@@ -12,7 +12,7 @@ import (
 // could count as newer than the rows that follow it. A blueprint therefore notes the clocks that
 // matter, and these functions compare them.
 
-// clock is the event time of a source. From is empty for the Kafka timestamp.
+// clock is the time.from and the time.unit of a source. Both are empty for the Kafka timestamp.
 type clock struct {
 	From string `json:"from,omitempty"`
 	Unit string `json:"unit,omitempty"`
@@ -25,11 +25,13 @@ func clockOf(s *dag.SourceNode) clock {
 	return clock{s.Extraction.Program.Source(), s.Extraction.Unit}
 }
 
+// equals reports whether two clocks have the same unit and, after parsing, the same expression.
 func (c clock) equals(other clock) bool {
 	return c == other || c.Unit == other.Unit && expression.SameSyntax(other.From)(c.From)
 }
 
-// clocksOf returns the clocks of the sources whose event times decide which row of a key is the latest.
+// clocksOf returns the clocks of the sources whose event times decide which row of a key is the
+// latest. Those sources feed a verb with LatestWins, such as last_row.
 func clocksOf(b *Blueprint, g *dag.Graph) map[string]clock {
 	var readers []string
 	for i := range g.Operators {
@@ -73,6 +75,7 @@ func kafkaTimesOf(g *dag.Graph) (names []string) {
 // timestamps. Its times then do not jump when it loses event time.
 func SortsByKafkaTime(b *Blueprint, source string) bool { return slices.Contains(b.kafkaTimes, source) }
 
+// keptTimestampsOf names the sources with time.timestamp: keep.
 func keptTimestampsOf(g *dag.Graph) (names []string) {
 	for i := range g.Sources {
 		if s := &g.Sources[i]; s.KeepsTimestamps {

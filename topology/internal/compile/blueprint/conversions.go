@@ -14,6 +14,8 @@ import (
 // conversions tells how the rows of the sources' tables were decoded, by step and column.
 type conversions map[string]map[string]dbcolumn.Conversion
 
+// conversionsIn collects the conversions of the sources that are tables. It returns nil if there
+// are none.
 func conversionsIn(g *dag.Graph) (all conversions) {
 	for _, s := range g.Sources {
 		if columns := s.Decoding.Conversions(); s.Rows != nil && len(columns) > 0 {

@@ -67,8 +67,8 @@ func (k KeyForm) Parse(text string) ([][]byte, error) {
 	return slices.CompactFunc(append([][]byte{literal}, spellings(value)...), bytes.Equal), nil
 }
 
-// spellings returns the key of a valid JSON value in key form 1, and then in key form 0 as an
-// expression that builds the value gives it.
+// spellings returns up to two keys for a valid JSON value. The first has key form 1. The second is
+// the key in form 0 of an expression that builds the value.
 func spellings(valid []byte) (keys [][]byte) {
 	v, _ := row.FromJSON(valid) // valid JSON can be read
 	if key, err := v.AppendCanonical(nil); err == nil {

@@ -3,13 +3,14 @@ package blueprint
 import "slices"
 
 // An earlier release may have had another name for a step, such as latest-last for latest-top.
-// Package released then renames the step in the stored blueprint. A name occurs in many places, and
-// this file must know all of them: add any new field that refers to a step.
+// Package released then renames the step in the stored blueprint. A name occurs in many fields, so
+// a new field that refers to a step may need a line here.
 //
 // ../doc.go defines "backfill".
 
-// RenameSteps applies renamed to each name of a step in b. Its operators, its sinks and its backfill
-// must not be shared with another blueprint.
+// RenameSteps applies renamed to the names of the steps of b, and to the references to them. It
+// does not change Previously, KeptBy, views, conversions or repeatable. It works in place, so b
+// must not share its operators, sinks or backfill with another blueprint.
 func RenameSteps(b *Blueprint, renamed func(step string) string) {
 	all := func(steps []string) (names []string) {
 		for _, step := range steps {

@@ -53,8 +53,8 @@ func repeatableOf(g *dag.Graph) (r repeatable) {
 	return r
 }
 
-// streamClocks returns the event time of each source that is a plain stream, or nil for one
-// without.
+// streamClocks has an entry for each source that is no table or file, and has no primary key. The
+// entry is nil if the source has no event time.
 func streamClocks(g *dag.Graph) map[string]*clock {
 	clocks := map[string]*clock{}
 	for i := range g.Sources {

@@ -12,8 +12,9 @@ import (
 // flat list in topological order: a stage such as total.rows is an element of its own, and a join
 // has its right side as the last name in From.
 
-// stepsOf returns the typed steps of b by name, for storing. It returns nil for a plan of a release
-// up to d4beb77, which has described its operators only in prose.
+// stepsOf returns the typed steps of b by name, for storing. It returns nil if any of them is
+// missing or partial. That is so for the releases up to d4beb77, which describe their operators
+// only in prose.
 func stepsOf(b *Blueprint) map[string]*steps.Step {
 	all := map[string]*steps.Step{}
 	for _, o := range b.Operators {

@@ -20,7 +20,8 @@ import (
 // HasState reports whether the operator has keyed state.
 func (o *OperatorBlueprint) HasState() bool { return o.State != nil || o.StateKind != "" }
 
-// StateVerb returns the verb that the operator's state belongs to.
+// StateVerb returns the kind of the operator's state: "aggregate" for a running aggregate, and
+// otherwise StateKind. That is the name of a stage or a verb, or has the form VERB/KIND.
 func (o *OperatorBlueprint) StateVerb() string {
 	if o.State != nil {
 		return dag.LayoutVerb

@@ -21,7 +21,8 @@ import (
 
 const maxBranches = 64
 
-// stepSuffixes follow the name of an operator in the names of its stages and steps.
+// stepSuffixes are the names that a branch cannot have, because a step such as OPERATOR.rows may
+// exist. The list does not have the suffixes of all steps.
 var stepSuffixes = []string{
 	"changes", "from", "key", "left", "main", "merge", "number", "order", "reject", "right", "rows",
 }
@@ -138,7 +139,8 @@ func (c *compilation) unknownBranch(path, name string) {
 	c.fault(path, "%s has no branch %q%s", owner, branch, args.OneOf(branch, names))
 }
 
-// SelectSide builds the operator that passes on only the results of one branch.
+// SelectSide builds the operator that passes on only the records with the given Side, and resets
+// that field. Side is the number of a branch or of a sink's topic here, and not a side of a join.
 func SelectSide(side uint8) func(dag.OperatorContext) (dag.Operator, error) {
 	return func(ctx dag.OperatorContext) (dag.Operator, error) {
 		return step.NewEach(verb.Func(func(_ *record.Batch, r *record.Record) (bool, error) {

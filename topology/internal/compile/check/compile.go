@@ -20,7 +20,8 @@ import (
 
 // This file runs the phase. Compile first builds the nodes, and then applies the checks that span
 // several of them. It collects all errors, so that the user can fix them in one go. Only a graph
-// without errors gets its derived facts, its optimizations and its alternative forms.
+// without errors gets its derived facts, its optimizations and its alternative forms, such as those
+// of reordered.go and millis.go.
 
 // Compile checks a spec with the verbs of r. It returns a graph, or else all validation errors.
 func Compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*dag.Graph, []written.Fault) {
@@ -86,11 +87,13 @@ type compilation struct {
 	// schemas loads the schemas of sources and sinks.
 	schemas *schemas.Resolver
 	// streams has the shapes of the sources and operators compiled so far. A shape is nil if an
-	// error left it unknown, so that one error does not cause others downstream.
+	// error left it unknown, so that one error does not cause others downstream. known has the
+	// names of all sources and operators of the spec, compiled or not.
 	streams map[string]*format.Shape
 	known   []string
 }
 
+// fault records a validation error at a path of the pipeline file.
 func (c *compilation) fault(path, message string, values ...any) {
 	c.faults = append(c.faults, written.Fault{Path: path, Message: fmt.Sprintf(message, values...)})
 }
@@ -115,6 +118,7 @@ func (c *compilation) names() {
 	}
 }
 
+// sources compiles each source, and adds it to the graph even if it has errors.
 func (c *compilation) sources() {
 	for _, s := range c.spec.Sources {
 		path := "sources." + s.Name
@@ -141,6 +145,8 @@ func (c *compilation) sources() {
 	}
 }
 
+// sourceShape returns the shape that the options format and fields declare. It reports false if the
+// format or the type of a field is invalid.
 func (c *compilation) sourceShape(path string, s written.SourceSpec) (format.Shape, bool) {
 	f, ok := c.format(path, s.Format)
 	shape := format.Shape{Format: f}
@@ -222,6 +228,8 @@ func (c *compilation) eachInput(path string, from []string) (shapes []*format.Sh
 	return shapes
 }
 
+// input returns the shape of a source, an operator or a branch, or nil after an error. It reports
+// an unknown name at path.
 func (c *compilation) input(path, name string) *format.Shape {
 	switch {
 	case slices.Contains(c.known, name), c.streams[name] != nil:

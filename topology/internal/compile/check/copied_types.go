@@ -133,7 +133,7 @@ func copies(o *dag.OperatorNode, means string, p *expression.Program) bool {
 }
 
 // editedType is resultType for a verb that changes single fields. After set: {a: b}, the path a.x
-// has the type of b.x. A field that is dropped, or passed through a function, has no type.
+// has the type of b.x. A field that is dropped, or passed through a function, has no source type.
 func (c *copiedTypes) editedType(o *dag.OperatorNode, path string) *schema.Type {
 	for _, e := range o.Compiled.Output.Edits {
 		below, edited := strings.CutPrefix(path+".", strings.Join(e.Path, ".")+".")

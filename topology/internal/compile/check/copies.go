@@ -9,8 +9,8 @@ import (
 // A source decodes Avro or Protobuf to JSON, and a sink encodes that JSON again. For a job that
 // only filters a topic, the detour must not change the records.
 
-// connectCopies finds the sinks that write the keys or the values of sources with a given schema.
-// Those sources then pass on what JSON cannot hold, so that a copy does not change a payload.
+// connectCopies finds the sinks with a schema that copy the keys or the values of sources. The
+// decoders of those sources then also pass on the details that JSON cannot hold.
 func connectCopies(g *dag.Graph) {
 	for _, k := range g.SinksBySubject() {
 		connectCopy(g, k, false)

@@ -9,12 +9,13 @@ import (
 
 // Suppose that a table of users goes to a sink with the key email, and two users have one address.
 // The row that changed last must win. A backfill scans the table in the order of its keys, so the
-// table must store when each row changed. That time is the row's date. Only the tables before such
-// an operator pay for it.
+// table must store when each row changed. That time is the row's date. A table stores dates only if
+// an operator downstream picks the latest row, as last_row does.
 //
 // ../doc.go defines "backfill".
 
-// dateRows tells an operator that keeps the latest row of each key, and its table, how to date a row.
+// dateRows makes the tables in from store dates. If the keys of their rows contain dates, it also
+// makes the operator's key change pass those on.
 //
 // Unless the new keys are unique, each row also gets a hash of its former key (Origins), which
 // tells the rows of one key apart.

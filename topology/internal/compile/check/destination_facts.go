@@ -81,8 +81,9 @@ func (c *compilation) readBackFields(sink *dag.SinkNode) (fields []schema.Field,
 	return fields, open
 }
 
-// decodedType returns the type of a stream's values after they have passed a schema. The stream's
-// type stays where the format only lacks it, as Protobuf lacks decimals.
+// decodedType returns the type that a reader gets if values of the type stream are encoded with the
+// schema type written. That is usually written. It is stream where written only stands in for that
+// type, as a Protobuf string does for a decimal.
 func decodedType(written, stream *schema.Type) *schema.Type {
 	if written == nil || stream == nil {
 		return written

@@ -18,9 +18,10 @@ import (
 //
 // ../doc.go defines "top".
 
-// traceElements gives each field of an unpacked list element a meaning of its own. The meaning of the
-// whole value quotes all fields, so a further column would change every key downstream.
-// Checkpoints store the wording.
+// traceElements gives each field of an unpacked list element a meaning of its own. The meaning of
+// the whole value quotes all fields, so a further column would change every key downstream. The
+// meanings go into made, by field. Checkpoints store their wording. Nothing is added without the
+// setting TraceElements.
 func (v *verbCompilation) traceElements(made map[string]string) {
 	node := v.node
 	if !v.graph.Settings.TraceElements || len(node.Expressions) != 1 || len(node.From) != 1 {

@@ -43,7 +43,8 @@ func (c *compilation) checkFileLookup(path string, left *dag.SideNode, file *fil
 	}
 }
 
-// columnType returns the type of the values in a column of a file.
+// columnType returns the type of the values in a column of a file. An undeclared column is a string
+// in CSV, and may have any type in JSON.
 func columnType(file *filetable.Source, column string) row.Type {
 	if t := scalar.Storage(file.TypeOf(column)); t != row.Any || file.CSV == nil {
 		return t

@@ -29,7 +29,8 @@ func (c *compilation) loops() {
 	}
 }
 
-// refuseReaders reports the sources of an output topic for which closesLoop is true.
+// refuseReaders reports an error at path for each source that reads topic, if closesLoop is true
+// for that source. patternLoops covers the sources with a pattern.
 func (c *compilation) refuseReaders(path, topic string, closesLoop func(source string) bool) {
 	for _, s := range c.spec.Sources {
 		if topic == s.Topic && topic != "" && closesLoop(s.Name) {
@@ -38,8 +39,9 @@ func (c *compilation) refuseReaders(path, topic string, closesLoop func(source s
 	}
 }
 
-// watermarkLoops refuses an intermediate topic whose writer would pause for the watermark of its reader.
-// The reader would then become idle, and its next records would be late. The graph must be complete.
+// watermarkLoops refuses a topic that the job both writes and reads, if the writer would pause for
+// the watermark of the reader; see dag/intermediate.go. The reader would then become idle, and its
+// next records would be late. Graph.Complete must have run.
 func (c *compilation) watermarkLoops() {
 	intermediate := c.graph.IntermediateTopics()
 	for _, s := range c.graph.Sources {

@@ -13,7 +13,8 @@ import (
 // "lower(store)". Checkpoints store the meaning of each key, so that an edit of that map shows as a
 // change of the key. These functions keep Made up to date; dag/meaning.go prints the texts.
 
-// rekeyed records the lineage of the new key in the shape.
+// rekeyed sets the meaning of the key of in to that of the new key. It copies Made, which other
+// shapes share.
 func rekeyed(in *format.Shape, key *dag.KeyChange) {
 	made := maps.Clone(in.Made)
 	if made == nil {
@@ -23,7 +24,7 @@ func rekeyed(in *format.Shape, key *dag.KeyChange) {
 	in.Made = made
 }
 
-// makes records the lineage of the operator's output: the columns in made, and the key.
+// makes sets o.Out.Made to the meanings in made, and adds that of the key.
 //
 // The key also gets an entry under its own name, such as shop, unless a column has that name. A
 // name that means itself needs no entry.

@@ -64,7 +64,8 @@ func (c *compilation) previously(path string, o written.OperatorSpec) {
 	}
 }
 
-// sorted returns the operators so that each comes after those that it reads. Those on a cycle are reported.
+// sorted returns the operators so that each comes after those that it reads. It reports the
+// operators on or behind a cycle, and leaves them out.
 func (c *compilation) sorted() []written.OperatorSpec {
 	var done []string
 	for _, s := range c.spec.Sources {
@@ -92,6 +93,8 @@ func (c *compilation) sorted() []written.OperatorSpec {
 	return list
 }
 
+// cycle reports one error for the operators that sorted could not place, and marks their shapes as
+// unknown.
 func (c *compilation) cycle(left []written.OperatorSpec) {
 	var names []string
 	for _, o := range left {
@@ -102,8 +105,8 @@ func (c *compilation) cycle(left []written.OperatorSpec) {
 		"that leads from sources to sinks", strings.Join(names, ", "))
 }
 
-// keyChange compiles a new key for the named verb, or for a sink if verbName is empty. It is nil where
-// the key stays what it is.
+// keyChange compiles a new key for the named verb, or for a sink if verbName is empty. source is
+// the text of the expression. The result is nil if the key does not change, and after an error.
 func (c *compilation) keyChange(path, verbName, source string, in *format.Shape) *dag.KeyChange {
 	if source == "" || source == "key" {
 		return nil
@@ -120,7 +123,8 @@ func (c *compilation) keyChange(path, verbName, source string, in *format.Shape)
 		return nil
 	}
 
-	// A null part matches nothing in a join, and deduplicate warns about it.
+	// With nullParts, a missing header in a list or an object becomes null, and not "". A null part
+	// matches nothing in a join, and deduplicate warns about it.
 	nullParts := verbName == "join" || verbName == "deduplicate"
 	return &dag.KeyChange{Scope: scope, Program: scope.AsKey(program, nullParts)}
 }
@@ -147,7 +151,7 @@ func (c *compilation) compile(path string, scope *expression.Scope, source strin
 	return nil
 }
 
-// yields returns the shape of an operator's results.
+// yields returns the shape of results with the given format and fields, under the key of node.
 func (c *compilation) yields(
 	o written.OperatorSpec, node *dag.OperatorNode, f format.Format, fields row.Schema,
 ) format.Shape {

@@ -84,7 +84,8 @@ func explainReordered(g, reordered *dag.Graph) {
 	}
 }
 
-// inAllOrders returns g and its graphs with other orders of joins or records, or nil if g is nil.
+// inAllOrders returns g and, recursively, its alternatives Reordered and InKeyOrder. It returns nil
+// if g is nil.
 func inAllOrders(g *dag.Graph) []*dag.Graph {
 	if g == nil {
 		return nil

@@ -11,10 +11,11 @@ import (
 )
 
 // Compiling only reads from a schema registry, so that validating a pipeline changes nothing there.
-// Registering the schemas of the sinks is therefore a call of its own. It covers the other orders
-// of the graph too, because the job may run any of them.
+// Registering the schemas of the sinks is therefore a call of its own. It also covers the graphs of
+// dag.OtherOrders, such as those with reordered joins, because the job may run any of them.
 
-// RegisterSchemas registers the schemas of the sinks. An error has a reason outside the pipeline.
+// RegisterSchemas registers the schemas of the sinks. The faults are mistakes in the pipeline. The
+// error has another cause, such as an unreachable registry.
 func RegisterSchemas(ctx context.Context, g *dag.Graph) ([]written.Fault, error) {
 	var c compilation
 	resolver := &schemas.Resolver{Errorf: c.errorf}
@@ -29,7 +30,7 @@ func RegisterSchemas(ctx context.Context, g *dag.Graph) ([]written.Fault, error)
 	return c.faults, resolver.Err
 }
 
-// errorf reports the first error at the path of a.
+// errorf records a fault at the path of a, unless that path has one already.
 func (c *compilation) errorf(a verb.Arg, message string, values ...any) {
 	if !slices.ContainsFunc(c.faults, func(f written.Fault) bool { return f.Path == a.Path }) {
 		c.fault(a.Path, message, values...)

@@ -26,6 +26,7 @@ import (
 //
 // ../doc.go defines "lookup".
 
+// newSide returns one input of a join. key is nil if its records keep their keys.
 func newSide(from []string, shape format.Shape, key *dag.KeyChange) dag.SideNode {
 	if key == nil {
 		return dag.SideNode{From: from, Shape: shape, Scope: expression.NewScope(shape)}
@@ -103,7 +104,9 @@ func (v *verbCompilation) checkSides(path string) {
 	}
 }
 
-// completeSides adds what differs for an operator with two inputs to a completed node.
+// completeSides finishes the node of a join. It sets the event time and the key of the results, and
+// adds the right side to the description of the state. It also tells the source tables of that side
+// whether the join waits for them (Awaited), and whether they are preloaded.
 func (v *verbCompilation) completeSides(path string) {
 	node, two := v.node, v.node.Compiled.TwoInputs
 	node.In.Timed = two.Timed
@@ -170,7 +173,7 @@ func rekeyResults(node *dag.OperatorNode) {
 	}
 }
 
-// withoutPreloading tells how a table is no longer preloaded.
+// withoutPreloading is the fix that the errors about a preloaded table suggest.
 const withoutPreloading = "end the preloading: remove preload: true, or for at: latest " +
 	"set time.order: on_demand on the table's sources"
 

@@ -47,8 +47,8 @@ func (c *compilation) sinkCSV(path string, s written.SinkSpec, node *dag.SinkNod
 	node.CSV = &d
 }
 
-// hasSchemaFields reports whether a schema gives the fields of a JSON stream. A new version of that
-// schema would move the columns.
+// hasSchemaFields reports whether a source of the stream has a format with a schema. A new version
+// of that schema could move the columns.
 func (c *compilation) hasSchemaFields(stream string) bool {
 	sources := c.graph.Stream(stream).Lineage.Sources
 	return slices.ContainsFunc(c.spec.Sources, func(s written.SourceSpec) bool {

@@ -48,7 +48,8 @@ func (c *compilation) sinkKey(
 	return key, in
 }
 
-// keepsRowsApart reports whether each row of the table from, and its tombstone, gets a key of its own.
+// keepsRowsApart reports whether each row of the table from, and its tombstone, gets a key of its
+// own. If that depends on undeclared parts of the table's key, it adds a warning and reports true.
 func (c *compilation) keepsRowsApart(path, from string, key *dag.KeyChange) bool {
 	// A tombstone has only its key. An expression of fields or of now() could not find the row to
 	// delete.

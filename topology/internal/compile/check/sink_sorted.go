@@ -20,8 +20,8 @@ import (
 // Records nearly always wait in a sort. Without the rewrite, an edit that adds a column would find
 // waiting rows that lack it. lower/sink_sorted.go lays the steps out.
 
-// encodeBeforeSorting makes each operator that only sorts for a sink hold the finished records of that sink.
-// Those need nothing of the pipeline that has made them, so they outlast any edit of it.
+// encodeBeforeSorting marks each operator that only sorts for a sink, so that it holds encoded
+// records. The sink must be its only reader, and have no other input, no key and no topic_from.
 func encodeBeforeSorting(g *dag.Graph) {
 	for i := range g.Sinks {
 		k := &g.Sinks[i]
@@ -53,7 +53,7 @@ func onlySorts(g *dag.Graph, o *dag.OperatorNode) bool {
 	return !prunes && o.VerbValidation == dag.ValidateNone && steps.Of(g, o).PassesAll()
 }
 
-// hasOtherReader reports whether k shares its first input.
+// hasOtherReader reports whether an operator or another sink also reads the first input of k.
 func hasOtherReader(g *dag.Graph, k *dag.SinkNode) bool {
 	reads := func(o dag.OperatorNode) bool { return slices.Contains(o.Inputs(), k.From[0]) }
 	writes := func(s dag.SinkNode) bool { return s.Name != k.Name && slices.Contains(s.From, k.From[0]) }

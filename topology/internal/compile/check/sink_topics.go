@@ -49,6 +49,7 @@ func (c *compilation) sinkTopics(path string, s written.SinkSpec) *topicroute.Ro
 	return nil
 }
 
+// checkRoute validates the listed topics of r, and compiles its pattern.
 func (c *compilation) checkRoute(path string, r *topicroute.Route) {
 	if len(r.Topics) > topicroute.MaxTopics || slices.Contains(r.Topics, "") {
 		c.fault(path+".topics", "expected at most %d names, and no empty one", topicroute.MaxTopics)

@@ -22,7 +22,7 @@ import (
 // but its inputs may have different shapes. So the key, the headers and the conversion of values
 // are compiled once for each input. The files sink_*.go have the special cases.
 
-// sinks compiles the sinks.
+// sinks compiles each sink, and adds it to the graph even if it has errors.
 func (c *compilation) sinks() {
 	for _, s := range c.spec.Sinks {
 		path, faults := "sinks."+s.Name, len(c.faults)
@@ -105,7 +105,8 @@ func (c *compilation) format(path, name string) (f format.Format, ok bool) {
 	return f, true
 }
 
-// sinkSchemas loads the schemas of a sink, for the types that all its inputs have.
+// sinkSchemas loads the schemas of a sink. If the values need a schema, all inputs must have the
+// same value type.
 func (c *compilation) sinkSchemas(path string, node *dag.SinkNode) {
 	var keys, values []*schema.Type
 	static := writtenTypes(&node.Inputs[0])

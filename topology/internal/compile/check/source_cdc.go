@@ -58,6 +58,8 @@ func (l *linter) lostDeletes(g *dag.Graph, s *dag.SourceNode) {
 	for i := range g.Operators {
 		o := &g.Operators[i]
 		for _, input := range o.Inputs() {
+			// A delete has only its key, so it gets no new key from an expression of the value
+			// alone.
 			names, reached := rekeyers[input]
 			if o.Key != nil && o.Key.Scope.ReadsValue() && !slices.Contains(o.Key.Program.Inputs(), dag.RecordKey) {
 				names = []string{o.Name}

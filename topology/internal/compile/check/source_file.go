@@ -18,8 +18,10 @@ import (
 )
 
 // A source such as countries: {file: countries.csv, key: code} is a table that joins look rows up
-// in. It has no topic and sends no records, so most keys of a source are errors here.
+// in. It has no topic and sends no records, so most options of a source are errors here.
 
+// defaultSettle and maxSettle apply to the option settle: the time for which a changed file must
+// stay the same before the job reads it.
 const defaultSettle, maxSettle = 2 * time.Second, time.Minute
 
 // fileFormats has the default format for each extension.
@@ -27,8 +29,8 @@ var fileFormats = map[string]string{
 	".csv": csvtext.Name, ".tsv": csvtext.Name, ".txt": csvtext.Name, ".json": "json", ".jsonl": "json", ".ndjson": "json",
 }
 
-// fileSource compiles a source with the key file, and reports whether s is one. It does not read the
-// file, so no result of the compiler depends on the content.
+// fileSource compiles a source with the option file, and reports whether s is one. It does not read
+// the file, so no result of the compiler depends on the content.
 func (c *compilation) fileSource(path string, s written.SourceSpec) bool {
 	keys := verb.Arg{Path: path, Items: slices.Concat(s.File, s.Decoding)}
 	file := &filetable.Source{Name: s.Name, Path: keys.Get("file").Text}
@@ -67,6 +69,7 @@ func (c *compilation) fileSource(path string, s written.SourceSpec) bool {
 	return true
 }
 
+// fileKey validates the option key, and sets file.Key to its columns.
 func (c *compilation) fileKey(key verb.Arg, file *filetable.Source) {
 	for _, column := range key.Items {
 		switch name := column.Text; {
@@ -82,7 +85,7 @@ func (c *compilation) fileKey(key verb.Arg, file *filetable.Source) {
 	}
 }
 
-// refuseTopicKeys reports the keys that only a source with a topic can have.
+// refuseTopicKeys reports the options that only a source with a topic can have.
 func (c *compilation) refuseTopicKeys(path string, s written.SourceSpec) {
 	refuse := func(name string, given bool) {
 		if given {

@@ -21,7 +21,7 @@ import (
 // dag/source_time.go describes each key. on_late has no default: if a record can be too late for a
 // window, the user must say what becomes of it.
 
-// sourceTime compiles the key time of a source.
+// sourceTime compiles the section time of a source, if it has one.
 func (c *compilation) sourceTime(path string, given verb.Arg, node *dag.SourceNode) {
 	if !given.Given() {
 		return
@@ -57,7 +57,8 @@ func (c *compilation) sourceTime(path string, given verb.Arg, node *dag.SourceNo
 	node.Shape.Timed = true
 }
 
-// duration reads a duration of whole milliseconds. It returns otherwise for an absent key.
+// duration parses a duration of whole milliseconds, and reports one below least. It returns
+// otherwise for an absent option.
 func (c *compilation) duration(a verb.Arg, otherwise, least time.Duration) time.Duration {
 	if !a.Given() {
 		return otherwise

@@ -24,8 +24,8 @@ func (v *verbCompilation) addStages(o written.OperatorSpec) {
 	// Results that come out at checkpoints follow no watermark.
 	node.Out.Timed = node.In.Timed && !compiled.EmitsAtBarriers
 	node.Out.Table = node.PassesTable()
-	// Both kinds of InOrder ask the compiler to sort the verb's input. That applies to a verb with
-	// state, and to a filter with order: event_time.
+	// InOrder and InOrderWithExpiry ask the compiler to sort the verb's input. That applies to a
+	// verb with state, and to a filter with order: event_time.
 	sorts := node.Keyed || node.Op == dag.Filter && ordering.InEventTime(o.Args)
 	if sorts && node.In.Timed && (compiled.Time == verb.InOrder || compiled.Time == verb.InOrderWithExpiry) {
 		in := node.In

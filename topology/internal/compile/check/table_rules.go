@@ -12,14 +12,15 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// When a row of a table changes, each reader takes back the effect of the old row, and adds that of
-// the new one. So it evaluates its expressions on the old row a second time, and must get the same
-// result. With filter: now() < expires, it might not, and a count behind the filter would drift.
-// This file makes a source a table, and refuses such uses of tables.
+// When a row of a table changes, a reader takes back the effect of the old row, and adds that of
+// the new one. So it usually evaluates its expressions on the old row a second time, and must get
+// the same result. With filter: now() < expires, it might not, and a count behind the filter would
+// drift. This file makes a source a table, and refuses such uses of tables.
 //
 // ../doc.go defines "due time".
 
-// asStream is the fix for whatever cannot be done with a table.
+// asStream is the fix that errors suggest for an unsupported use of a table: to read it as a
+// stream.
 const asStream = kind.AsStream
 
 // boolean checks a key whose value is true or false, and reports whether it is true.
@@ -56,7 +57,8 @@ func (c *compilation) sourceTable(path string, s written.SourceSpec, node *dag.S
 	node.Shape.Table = true
 }
 
-// checkTableUse reports what an operator cannot do with its input if that is a table.
+// checkTableUse reports what an operator cannot do with its input if that is a table. For a verb
+// that keeps the latest row of each new key, it also makes the table store dates; see dates.go.
 func (v *verbCompilation) checkTableUse(path string, o written.OperatorSpec) {
 	node := v.node
 	v.boolean(path+".table", o.Table)
@@ -116,7 +118,8 @@ func (c *compilation) checkRowExpression(path string, p *expression.Program) {
 }
 
 // refusePreloadedStreams reports each operator that measures time and reads the rows of a preloaded
-// table as a stream. Those rows are all due at record.Beginning, whatever their event times are.
+// table as a stream. The initial rows of such a table are all due at record.Beginning, whatever
+// their event times are; see sides.go.
 func (c *compilation) refusePreloadedStreams() {
 	if len(c.faults) > 0 {
 		return
@@ -135,7 +138,8 @@ func (c *compilation) refusePreloadedStreams() {
 	}
 }
 
-// preloadedBehind returns a preloaded table whose due times the records of a stream have, or nil.
+// preloadedBehind returns a preloaded table upstream whose due times the records of a stream have,
+// or nil.
 func (c *compilation) preloadedBehind(stream string) *dag.SourceNode {
 	for _, name := range c.graph.Stream(stream).Lineage.Sources {
 		if s := c.graph.Source(name); s.Time != nil && s.Time.Preload {

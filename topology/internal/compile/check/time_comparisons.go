@@ -14,7 +14,8 @@ import (
 // compile, and compare two texts. This file looks up the type that each compared field has in its
 // source, and reports such mistakes.
 
-// checkTimeComparisons reports each comparison of a timestamp with a constant that is not a time.
+// checkTimeComparisons reports each comparison of a timestamp with a constant that is not a time,
+// or with a value that would wrongly be compared as text.
 func (c *compilation) checkTimeComparisons() {
 	hasTypes := func(s dag.SourceNode) bool { return s.Decoding != nil }
 	if len(c.faults) > 0 || !slices.ContainsFunc(c.graph.Sources, hasTypes) {
@@ -43,8 +44,9 @@ func timeMismatches(g *dag.Graph) iter.Seq2[verb.Arg, string] {
 	}
 }
 
-// timeMismatch tells what is wrong with a comparison. A timestamp whose type comes only with the
-// records is compared as text, which is right only for the same zone and number of digits.
+// timeMismatch tells what is wrong with a comparison, or returns "". sides are its two operands. A
+// timestamp whose type comes only with the records is compared as text, which is right only for the
+// same zone and number of digits.
 func timeMismatch(c *copiedTypes, o *dag.OperatorNode, sides expression.Comparison) string {
 	if o.Scope.IsTime(sides.Path) || o.Scope.IsTime(sides.OtherPath) {
 		return schemas.NotATime(sides.Path, c.inputType(o, sides.Path), sides.Constant)

@@ -57,7 +57,8 @@ func resultTypes(o *dag.OperatorNode) scalar.Record {
 	return types
 }
 
-// originType returns the type that a verb gives a result, or that of the expression which it copies.
+// originType returns the type of a result column, or nil. origin is the verb's account of how it
+// computes the column. A column that only copies an expression has the type of that expression.
 func originType(o *dag.OperatorNode, origin *verb.Origin) *scalar.Type {
 	if origin == nil {
 		return nil

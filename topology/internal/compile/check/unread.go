@@ -18,7 +18,8 @@ import (
 // compare and checkpoints store. So unlike the optimizer's rules, these passes cannot be turned
 // off, and must not become more precise.
 
-// markUnreadColumns lets aggregates leave the text columns null that nothing reads.
+// markUnreadColumns marks the columns of aggregates that nothing reads, so that they may stay null.
+// Only strings and untyped columns are marked, and none in a pipeline with dead letters.
 func (c *compilation) markUnreadColumns() {
 	if c.keepsDeadLetters() {
 		return // a dead letter holds the operator's whole input value
@@ -46,7 +47,8 @@ func (c *compilation) markUnreadColumns() {
 	}
 }
 
-// skipUnreadFields lets each source with a schema decode only the fields that are read.
+// skipUnreadFields lets Avro and Protobuf sources decode only the fields that are read. A table and
+// a source with an envelope still decode all.
 //
 // A dead letter needs all fields. The decoder can add them later (Completes), but only in the steps
 // that it calls directly, which form its chain. With dead letters, an operator that starts a new
@@ -75,7 +77,8 @@ func evaluated(o *dag.OperatorNode) []*expression.Program {
 	return slices.DeleteFunc(o.Programs(), func(p *expression.Program) bool { return p == nil })
 }
 
-// carried returns the columns of its input that o stores, or passes on to readers that need results.
+// carried returns the input columns that o needs apart from its expressions, because it stores them
+// or passes them on. results are the columns that the readers of o need.
 func carried(o *dag.OperatorNode, results needed.Columns) needed.Columns {
 	switch passes := o.Compiled.PassesValues; {
 	case o.TakesWholeValues(), o.Order != nil, passes && o.Rows != nil:
@@ -101,6 +104,7 @@ func withFields(columns needed.Columns, exprs ...*expression.Program) needed.Col
 	return columns
 }
 
+// keepsDeadLetters reports whether the pipeline names any topic for dead letters or late records.
 func (c *compilation) keepsDeadLetters() bool {
 	return slices.ContainsFunc(c.spec.Sources, func(s written.SourceSpec) bool {
 		return s.DeadLetter != "" || s.LateTopic != ""

@@ -106,7 +106,8 @@ func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.Operat
 	return true
 }
 
-// chooseVerb returns the only verb among given. It reports an error and returns nil otherwise.
+// chooseVerb returns the only verb among given. Without one, an option may imply the verb, as drop
+// implies set. In any other case, it reports an error and returns nil.
 func (c *compilation) chooseVerb(path string, given []verb.Arg) *verb.Verb {
 	var names []string
 	for _, a := range given {
@@ -143,6 +144,7 @@ func (c *compilation) dropForeignOptions(path string, v *verb.Verb, given []verb
 	})
 }
 
+// hasFault reports whether this operator has an error at path already.
 func (v *verbCompilation) hasFault(path string) bool {
 	return slices.ContainsFunc(v.faults[v.firstFault:], func(f written.Fault) bool { return f.Path == path })
 }
@@ -173,6 +175,7 @@ func (v *verbCompilation) expression(a verb.Arg) verb.Expression {
 	return program
 }
 
+// meaning is the callback that gives a verb the meaning of one of its expressions.
 func (v *verbCompilation) meaning(e verb.Expression) string {
 	return v.node.MeaningOf(dag.ProgramOf(e))
 }
@@ -247,7 +250,8 @@ func (v *verbCompilation) output(o written.OperatorSpec, out *verb.Output) {
 	v.makes(v.node, made)
 }
 
-// edited sets the shape and the lineage of values that keep the fields which are not edited.
+// edited sets the shape and the meanings of the results for a verb such as set, which changes
+// single fields and keeps the others. An edit here is the change of one field.
 func (v *verbCompilation) edited(o written.OperatorSpec, edits []verb.Edit) {
 	node, made := v.node, edit.Note(v.node.In.Made, edits, v.meaning)
 	fields, objects := edit.Shape(&node.In, edits)
@@ -285,7 +289,9 @@ func (v *verbCompilation) objects(columns []verb.Column) map[string]row.Schema {
 	return objects
 }
 
-// trace records the lineage of a result and returns its meaning.
+// trace adds the result column called name to the node's Outputs, with the expressions that it is
+// computed from. origin is the verb's account of that, and may be nil. trace returns the column's
+// meaning.
 func (v *verbCompilation) trace(name string, origin *verb.Origin) string {
 	out := dag.OutputField{Name: name}
 	// The verb has not told what the result depends on. That may include the raw input value,

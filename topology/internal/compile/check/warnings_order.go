@@ -15,8 +15,9 @@ import (
 // orders records only within a partition, so two runs can end with different prices. A sum has no
 // such problem. This file warns of the first case.
 
-// arrivalOrder warns about an operator whose results follow the order of a stream that has none: its
-// keys come from several partitions, and it has no event time.
+// arrivalOrder warns about an operator whose results follow the order of a stream that has none:
+// after a key change, the records of a key may come from several partitions, and no event time
+// sorts them.
 //
 // There is no warning if the user has chosen an order, or has not written the operator.
 func (l *linter) arrivalOrder(o *dag.OperatorNode) {
@@ -52,7 +53,8 @@ func picksOnlyItsKey(o *dag.OperatorNode) bool {
 	return !slices.ContainsFunc(picks.Args, varies)
 }
 
-// keyParts returns the paths of the columns that a key has as they are.
+// keyParts returns the paths of the columns that a key contains unchanged. For [shop, lower(city)],
+// that is only shop.
 func keyParts(n scalar.Node) (paths []string) {
 	switch n := n.(type) {
 	case scalar.Column:

@@ -29,6 +29,7 @@ func (g *Graph) BacklogStep(o *OperatorNode) string {
 		return ""
 	case role == RoleOrder:
 		return o.Name + o.Order.Suffix
+	// These verbs do not sort a backlog themselves.
 	case !o.UsesWatermarks(), o.Compiled.Traits.StoresResults:
 		return ""
 	}

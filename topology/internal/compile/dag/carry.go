@@ -17,12 +17,13 @@ import (
 // KeyCarry makes the key that rows had before a key change their last column. A row of an aggregate
 // does not contain its key, so a verb that shows whole rows could not tell whose they are.
 type KeyCarry struct {
-	// Key reads the former key by its name.
+	// Key reads the former key by its name. From and To are the columns without and with that key.
 	Key      *expression.Program
 	From, To row.Schema
 }
 
-// around returns rekey, which runs in f, with the former key added to each row.
+// around wraps the key change rekey, so that each row also gets its former key. f is the frame in
+// which rekey evaluates expressions. A nil k returns rekey itself.
 func (k *KeyCarry) around(rekey step.Func, f *expression.Frame) step.Func {
 	if k == nil {
 		return rekey

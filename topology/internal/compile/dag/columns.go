@@ -53,7 +53,7 @@ func (o *OperatorNode) TakesWholeValues() bool {
 	return !o.Compiled.OnlyExpressions && !o.Branch || o.Sides != nil
 }
 
-// Field is a field of one side of an operator.
+// Field is a field of one side of an operator. Input is verb.Left or verb.Right.
 type Field struct {
 	Input int
 	Name  string

@@ -11,13 +11,13 @@ import (
 // A destination is a place outside Kafka to which a sink's topic is copied, such as a PostgreSQL
 // table. The compiler handles all of them as a kind.Compiled, through the two functions here.
 //
-// Four destinations have a released field in SinkView, which a program may read or change. A new
-// destination needs no field and no case in this file.
+// Four destinations have a field in the public type SinkView, which a Go program may read or
+// change. A new destination needs no field and no case in this file.
 
 // Delivery tells where the records of a sink's topic are posted.
 type Delivery = service.Delivery
 
-// SetDestination gives s the destination that the section with the given key selects.
+// SetDestination gives s a compiled destination. key is the name of its section, such as postgres.
 func SetDestination(s *SinkNode, key string, compiled kind.Compiled) {
 	switch c := compiled.(type) {
 	case service.Compiled:
@@ -34,7 +34,8 @@ func SetDestination(s *SinkNode, key string, compiled kind.Compiled) {
 	}
 }
 
-// DestinationOf returns the destination of s with its key, which is empty if s has none.
+// DestinationOf returns the destination of s, and the name of its section. key is empty if s has
+// none.
 func DestinationOf(s *SinkNode) (key string, compiled kind.Compiled) {
 	switch {
 	case s.Deliver != nil:

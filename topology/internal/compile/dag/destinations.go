@@ -34,7 +34,7 @@ func (r *Registry) WithDestinations(kinds ...custom.Kind) (*Registry, error) {
 	return &with, nil
 }
 
-// Destinations returns the added destinations. r may be nil.
+// Destinations returns the destinations that a Go program has added. r may be nil.
 func (r *Registry) Destinations() []custom.Kind {
 	if r == nil {
 		return nil
@@ -65,8 +65,10 @@ func (r *Registry) DestinationKinds() []kind.Kind {
 // RegistryWithKind returns a registry that treats k as a built-in destination. It is for tests.
 func RegistryWithKind(k kind.Kind) *Registry { return &Registry{kinds: []kind.Kind{k}} }
 
-// DescribeDestination returns a place that is equal for sinks which may deliver to the same one. table is the exact
-// name of a PostgreSQL table with the formats of its topic, or empty. Neither holds a secret.
+// DescribeDestination identifies the destination of s for checkpoints, without secrets. place is
+// its kind, such as "files", or "postgres totals" with a table. Sinks that may deliver to the same
+// destination have the same place. table is the exact name of a PostgreSQL table with the formats
+// of its topic, or else empty.
 func DescribeDestination(s *SinkNode) (place, table string) {
 	place, _ = DestinationOf(s)
 	if s.Postgres == nil {

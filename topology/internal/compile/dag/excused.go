@@ -37,7 +37,8 @@ func (o *OperatorNode) SplitsExcusedRows() bool {
 	})
 }
 
-// TakesExcusedRows reports whether o ignores the deletion of a row that it does not have.
+// TakesExcusedRows reports whether o may get the extra deletions: it is a join, or a map that leads
+// only to joins.
 func (o *OperatorNode) TakesExcusedRows() bool { return o.Op == Join || o.projectsForJoins() }
 
 // addJoinReader notes whether only joins read the stream so far, and which columns their keys need.
@@ -60,7 +61,8 @@ func (o *OperatorNode) projectsForJoins() bool {
 	return o.Op == Project && o.ForwardsChanges() && o.Demand.onlyJoins
 }
 
-// program returns the program that the step runs for e.
+// program returns the version of e that the step runs: that of its key form, and with all errors
+// excused if Excused is set.
 func (s StepSetup) program(e verb.Expression) *expression.Program {
 	p := s.KeyRules.Program(ProgramOf(e))
 	if s.Excused && p != nil {

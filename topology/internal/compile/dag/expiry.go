@@ -12,14 +12,17 @@ import (
 //
 // ../doc.go defines "backlog", "final row", "stage" and "top".
 
-// Closes reports whether o has results that only the watermark may cause, as a window has.
+// Closes reports whether o has results that only the watermark may cause, as a window has. A verb
+// for which records can be late (ReportsLate) counts. Any other does not if it can take a record of
+// any time (Flexible).
 func (o *OperatorNode) Closes() bool {
 	state, ok := o.Compiled.State.(interface{ Closes() bool })
 	return o.Compiled.ReportsLate || ok && state.Closes() && !o.Compiled.Traits.Pace.Flexible
 }
 
-// TTLOf returns the shortest TTL, in milliseconds, that makes the results of o depend on the order of
-// its input, or 0. For a join, that includes the TTLs after which the rows of a side are final.
+// TTLOf returns the shortest TTL, in milliseconds, that makes the results of o depend on the order
+// of its input, or 0. For a join other than a lookup, that includes the TTLs after which the rows
+// of a side are final.
 func (g *Graph) TTLOf(o *OperatorNode) int64 {
 	ttl := o.Compiled.Traits.Pace.TTL
 	if o.Sides == nil || o.looksUp() {

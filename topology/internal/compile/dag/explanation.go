@@ -79,6 +79,7 @@ func (e Explanation) Text() string {
 	return b.String()
 }
 
+// properties returns a text such as "stream by shop, no event time".
 func (s *ExplainedStream) properties() string {
 	kind, order := "stream", "no event time"
 	if s.Table {
@@ -92,6 +93,8 @@ func (s *ExplainedStream) properties() string {
 	return kind + " by " + s.Key + ", " + order
 }
 
+// values returns the format and the columns, as in "row: n int". A column that comes from elsewhere
+// has its Origin in parentheses.
 func (s *ExplainedStream) values() string {
 	text, separator := s.Format, ": "
 	for _, c := range s.Columns {

@@ -11,8 +11,8 @@ import (
 // all its compiled expressions. For {key: shop, aggregate: {revenue: sum(price)}}, those are the
 // key shop and the verb's expression price, from which the output field revenue is computed.
 
-// Programs returns the key of o and that of its right side, which may be nil, and then the expressions
-// of its verb.
+// Programs returns all expressions of o. The first two are the keys of the left and the right side,
+// and either may be nil. Those of the verb follow.
 func (o *OperatorNode) Programs() []*expression.Program {
 	list := make([]*expression.Program, 0, 2+len(o.Expressions))
 	for _, key := range []*KeyChange{o.Key, o.KeyOf(verb.Right)} {
@@ -69,7 +69,7 @@ func (o *OperatorNode) Edits() []verb.Edit {
 	return o.Compiled.Output.Edits
 }
 
-// OutputField is the lineage of a result of an operator's verb.
+// OutputField lists the expressions from which a verb computes one column of its results.
 type OutputField struct {
 	// Name is a column, or WholeValue.
 	Name     string

@@ -11,7 +11,8 @@ import (
 // A Go program that embeds Weir can register functions, which a pipeline then calls by name. The
 // definitions of the verbs contain those functions, so each registration builds the verbs again.
 
-// WithFunctions returns a registry in which the verb process can also run the given functions.
+// WithFunctions returns a registry in which the verbs process and apply can also run the given
+// functions.
 func (r *Registry) WithFunctions(functions ...invoke.Function) (*Registry, error) {
 	var with Registry
 	if r != nil {
@@ -33,5 +34,5 @@ func (r *Registry) WithFunctions(functions ...invoke.Function) (*Registry, error
 	return &with, nil
 }
 
-// BranchName matches the valid names of branches and functions.
+// BranchName matches the valid names of branches, functions and added destinations.
 var BranchName = regexp.MustCompile(`^[A-Za-z_][A-Za-z0-9_-]*$`)

@@ -12,7 +12,8 @@ import (
 // the job and come back. The graph has no edge for that. This file adds those edges, so that
 // package check can refuse a job that would feed itself or wait for itself.
 
-// IntermediateTopics lists those topics. Each comes after the ones for which its records may wait.
+// IntermediateTopics lists the topics that g both writes and reads. Each comes after the ones for
+// which its records may wait.
 func (g *Graph) IntermediateTopics() (topics []string) {
 	awaited := map[string]int{}
 	for _, s := range g.Sources {

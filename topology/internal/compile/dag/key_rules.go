@@ -39,7 +39,8 @@ func (r *KeyRules) Program(p *expression.Program) *expression.Program {
 }
 
 // Choose gives key form 1 to the operators for which wanted is true. An operator that shares an
-// expression with one of form 0 gets form 0 too, so its keys stay the same if the other is removed.
+// expression with one of form 0 gets form 0 too, because that expression runs in only one form. Its
+// keys then stay the same if the other is removed.
 func (r *KeyRules) Choose(wanted func(operator string) bool) {
 	r.Canonical, r.legacy = nil, nil
 	sources := map[string][]*expression.Program{}

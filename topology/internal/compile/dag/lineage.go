@@ -44,7 +44,7 @@ type Lineage struct {
 	Superseding bool
 	// FinalTTL is the shortest TTL that makes rows final, in milliseconds, or 0.
 	FinalTTL int64
-	// Calm is the time after a change in which a row does not become final.
+	// Calm is the time after a change in which a row does not become final, in milliseconds.
 	Calm int64
 	// KeyParts has the types of the parts of the key. It is nil if their number is unknown.
 	KeyParts []*scalar.Type
@@ -58,12 +58,14 @@ type Lineage struct {
 	Dating latest.Dating
 }
 
-// Identity tells whether the records of a stream can have idempotency keys.
+// Identity tells whether the records of a stream can have idempotency keys: IDs by which a service
+// recognizes a repeated call.
 type Identity struct {
 	// Unique is true if each record has a topic, partition, offset and indexes that no other has, and
 	// that a replay repeats.
 	Unique bool
 	// Numberers names the operators that must each add an index to the origin of their results.
+	// topics are those from which the records come.
 	Numberers []string
 	topics    []string
 }
@@ -137,10 +139,12 @@ func (g *Graph) AddOperator(o OperatorNode) {
 	g.Operators = append(g.Operators, o)
 }
 
+// joined returns Lineage.Joined for the results of o. left is the lineage of its left side.
 func (o *OperatorNode) joined(left *Lineage) bool {
 	return left.Joined || o.Sides != nil && !o.looksUp()
 }
 
+// storedBy notes that the rows come directly from the stage Rows of owner.
 func (l *Lineage) storedBy(owner string) {
 	l.Stores, l.SinceStored = []string{owner + stepname.Rows}, []string{"rows"}
 }
@@ -149,7 +153,8 @@ func (l *Lineage) storedBy(owner string) {
 // > 0". It returns "" without a table. Checkpoints store the text under TableArg.
 func (l *Lineage) DescribeTables() string { return strings.Join(l.SinceStored, "; ") }
 
-// Merged returns the Lineage of several streams together.
+// Merged returns the Lineage of several streams together. For more than one stream, Calm, KeyParts,
+// Splitters and Dating are zero. For one, the result is the stream's own Lineage, and not a copy.
 func (g *Graph) Merged(streams []string) *Lineage {
 	if len(streams) == 0 {
 		return new(Lineage)

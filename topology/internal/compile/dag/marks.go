@@ -7,9 +7,10 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
-// The optimizer does not change the graph. It leaves notes for single steps, such as "total.key may
-// drop all columns but price". Package lower passes each note to its step. This file has the type
-// of those notes, the names of the steps that can have one, and the code that drops the columns.
+// Package rewrite adds and removes no operators. It leaves notes for single steps, such as
+// "total.key may drop all columns but price". Package lower passes each note to its step. This file
+// has the type of those notes, the names of the steps that can have one, and the code that drops
+// the columns.
 //
 // ../doc.go defines "in-flight record", "stage", "shortcut" and "stamp".
 
@@ -25,7 +26,7 @@ type Marks struct {
 	// for all. Otherwise, In is the shape of the step's input.
 	Keep []string
 	In   *format.Shape
-	// IfAligned limits Keep to attempts whose checkpoints store no in-flight records.
+	// IfAligned limits Keep to runs with aligned checkpoints, which store no in-flight records.
 	IfAligned bool
 	// Stored lists, for each input, the only columns that the stored records are sure to have. The
 	// list and its elements are nil for all columns.

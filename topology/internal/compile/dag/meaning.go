@@ -44,7 +44,9 @@ var AllOfValue = regexp.MustCompile(`\bvalue\b\s*([^.\[?\s]|\?[^.]|$)`)
 // different keys, so a key must not become a decimal unnoticed.
 const AsDecimal = " as decimal"
 
-// MeaningOf returns the lineage of an expression over a stream.
+// MeaningOf returns the meaning of an expression over a stream of the shape in. It leaves out
+// guards (see excused.go), and includes what verbs such as set have done to the fields that p
+// reads.
 func MeaningOf(in *format.Shape, p *expression.Program) string {
 	p = p.Unguarded()
 	m := inSourceTerms(in, p) + edit.Describe(in.Made, p.Paths()...)
@@ -54,7 +56,8 @@ func MeaningOf(in *format.Shape, p *expression.Program) string {
 	return m
 }
 
-// inSourceTerms is an expression with the meanings of the names that operators have made.
+// inSourceTerms returns the text of p with the definitions of the computed names that it reads. An
+// expression that is a single name is replaced by its definition.
 func inSourceTerms(in *format.Shape, p *expression.Program) string {
 	names := p.Names()
 	rows := in.Format == format.Row && slices.Contains(names, WholeValue)
@@ -90,10 +93,11 @@ func Where(source string, made []string) string {
 	return source + " where " + strings.Join(slices.Compact(made), ", ")
 }
 
-// OrElse separates the lineages of a name whose records come from several paths.
+// OrElse separates the meanings of a name whose records come from several paths.
 const OrElse = " or "
 
-// Either returns the lineage of the names in the union of two streams.
+// Either returns Made for the union of two streams. A name that means x in one and y in the other
+// means "x or y".
 func Either(a, b *format.Shape) map[string]string {
 	made := map[string]string{}
 	for _, one := range []*format.Shape{a, b} {
@@ -106,7 +110,8 @@ func Either(a, b *format.Shape) map[string]string {
 	return made
 }
 
-// KeyPhrase names a key, and what it stands for where that is something else.
+// KeyPhrase returns a key with its meaning, as in "shop (lower(store))". It omits a meaning that is
+// empty or equal to the key.
 func KeyPhrase(key, means string) string {
 	if means == "" || means == key {
 		return key
@@ -114,7 +119,7 @@ func KeyPhrase(key, means string) string {
 	return fmt.Sprintf("%s (%s)", key, means)
 }
 
-// IsName says whether an expression is a single name.
+// IsName reports whether an expression is a single name.
 func IsName(source string) bool {
 	for i, r := range source {
 		letter := r == '_' || r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z'
@@ -171,7 +176,8 @@ func ReadsValue(means string, orPart bool) bool {
 	return AllOfValue.MatchString(means) || orPart && anyOfValue.MatchString(means)
 }
 
-// Mentions reports whether a meaning may derive from one of the expressions.
+// Mentions reports whether a meaning may derive from one of the expressions. A digest may hide any
+// of them.
 func Mentions(means string, expressions []string) bool {
 	return slices.ContainsFunc(expressions, func(source string) bool {
 		return strings.Contains(means, source) || strings.Contains(means, DigestPrefix)

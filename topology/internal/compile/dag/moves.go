@@ -47,6 +47,7 @@ func (g *Graph) findMoves() {
 	}
 }
 
+// markMoves makes the verb of o and its key change mark the deletions of moving rows.
 func (o *OperatorNode) markMoves() {
 	o.MarksMoves = true
 	if o.Key != nil {
@@ -55,7 +56,8 @@ func (o *OperatorNode) markMoves() {
 }
 
 // movesBetweenLists reports whether o is a top over a table in which an update can change a row's
-// key. In a top-3 by city, a shop that relocates leaves one list and enters another.
+// key. In a top-3 by city, a shop that relocates leaves one list and enters another. The top must
+// emit single rows (Rows), and do more than give them a new key (OnlyRekeys).
 func (o *OperatorNode) movesBetweenLists() bool {
 	ranked := o.Compiled.Traits.Ranked
 	return ranked.Rows && !ranked.OnlyRekeys && o.In.Table && o.Key != nil && !o.Key.Program.Constant()

@@ -1,8 +1,7 @@
 package dag
 
-// Op is the relational operation that a verb performs. The compiler decides by the Op and never by
-// the name of a verb, so a rule for Project covers both map and set. verbs.go gives each verb its
-// Op.
+// Op is the relational operation that a verb performs. Rules test the Op rather than the name of a
+// verb, so a rule for Project covers both map and set. verbs.go gives each verb its Op.
 type Op string
 
 // The kinds of verbs.

@@ -20,7 +20,7 @@ import (
 //
 // ../doc.go defines "stamp", "due time", "backlog" and "lookup".
 
-// Operator is one step of a chain.
+// Operator is the running instance of one step in one subtask.
 type Operator = verb.Operator
 
 // Timed is an Operator that uses watermarks.
@@ -36,7 +36,8 @@ type Parted interface {
 	ProcessPart(b *record.Batch, bytes int) (rest []record.Record, err error)
 }
 
-// Gated is an Operator behind a source that may need something before it can process a batch.
+// Gated is an Operator behind a source that may have to wait before it can process a batch, as a
+// decoder waits for a schema from the registry.
 type Gated interface {
 	Operator
 	// Ready reports whether Process can take the records. It never blocks. After false, the operator
@@ -53,7 +54,7 @@ type OperatorContext struct {
 	Groups int
 	// State opens the operator's keyed state. Names are unique within the operator.
 	State func(name string) (Table, error)
-	// Owns says whether a key group belongs to the subtask.
+	// Owns reports whether a key group belongs to the subtask.
 	Owns func(record.KeyGroup) bool
 	// Fronts promises that watermarks also tell how far Kafka has been read; see record.Front. Only
 	// then does the operator sort a backlog.
@@ -65,8 +66,9 @@ type OperatorContext struct {
 	LookupClock func() time.Duration
 	// Now is the wall clock.
 	Now func() time.Time
-	// Reject applies the on_error policy to a record that could not be processed: nil means that the record is dealt with
-	// (dropped, or on its way to the dead-letter topic within the same transaction), an error ends the attempt.
+	// Reject applies the on_error policy to a record that could not be processed. It returns nil if
+	// the record is dropped, or goes to the dead-letter topic in the same transaction. An error
+	// ends the attempt, which is the current run of the job.
 	Reject func(r *record.Record, cause error) error
 	// SourceName and TopicName give the names behind record.Record.Source.
 	SourceName func(source int32) string

@@ -18,8 +18,8 @@ import (
 
 // Pace tells when the records of a stream come out.
 type Pace struct {
-	// Fixed is true behind a source with time.order: always. OnDemand is true behind one with
-	// time.order: on_demand.
+	// Fixed is true behind a source with time.order: always, which is the default. OnDemand is true
+	// behind one with time.order: on_demand.
 	Fixed, OnDemand bool
 	// Waited is true if all records have waited for the watermark, so that sorting delays nothing.
 	Waited bool
@@ -73,7 +73,8 @@ func (o *OperatorNode) AnyOrder() bool {
 	return o.In.Table || o.Op == TopN && !o.expires()
 }
 
-// ordersOnDemand reports whether o has order: on_demand.
+// ordersOnDemand reports whether o has order: on_demand, and could sort: it has the stage Order, or
+// is a top with event time. This option of an operator is separate from time.order of a source.
 func (o *OperatorNode) ordersOnDemand() bool {
 	return (o.Order != nil || o.Op == TopN && o.In.Timed) && o.Spec != nil && ordering.OnDemand(o.Spec.Args)
 }
@@ -113,7 +114,8 @@ func (o *OperatorNode) needsOrder(side int) bool {
 	return o.Pace.Fixed || o.Demand.Order || o.waits() && !o.AnyOrder()
 }
 
-// timeInputs returns the streams whose watermarks reach the verb.
+// timeInputs returns the inputs that determine the times of the results of o: all but the table of
+// a lookup.
 func (o *OperatorNode) timeInputs() []string {
 	if o.looksUp() {
 		return o.From
@@ -203,6 +205,7 @@ func (o *OperatorNode) IgnoresWatermarks() bool {
 }
 
 // RowsOnArrival reports whether the table of a source with event time does not sort its changes.
+// That includes a table whose readers need only its current rows, and no History.
 func (s *SourceNode) RowsOnArrival() bool { return !s.Demand.History || s.Pace.ImmediateRows }
 
 // VersionsOf returns the source whose table one side of o reads by event time. It returns "" unless

@@ -7,8 +7,9 @@ import "slices"
 // moment. So the join marks such a deletion, and the operator that sets the sink's key waits for
 // the replacement, at most until the next checkpoint barrier. This file finds those operators.
 
-// findReplacements sets AwaitsReplacements for each operator that gives the results of regular joins the key
-// of a sink, and MarksMoves for those joins. A table with event time merges the two changes itself.
+// findReplacements sets AwaitsReplacements for the operators that wait, and MarksMoves for the
+// joins whose deletions they wait for. It leaves out urgentTables. It also leaves out tables with
+// event time, which merge the two changes themselves.
 func (g *Graph) findReplacements() {
 	urgent := g.urgentTables()
 	// joins lists, for each table, the regular joins whose deletions reach it. A regular join has

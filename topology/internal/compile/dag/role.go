@@ -50,7 +50,7 @@ const (
 	RoleReject     Role = "reject"     // encodes a rejected row for its dead letter
 )
 
-// Owner returns the Owner of the steps of o.
+// Owner returns the Owner of the steps of o. A branch belongs to the operator that declares it.
 func (o *OperatorNode) Owner() Owner {
 	if o.Branch {
 		return Owner{OperatorOwner, o.From[0]}

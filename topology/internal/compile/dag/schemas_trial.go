@@ -7,7 +7,7 @@ import "github.com/weirstream/weir/internal/formats/schema/serde"
 // destination needs them to decode its topic.
 
 // SchemaOptions returns the sections key_schema and schema. Their Format is empty if there is
-// nothing to encode. That of the keys may also be int64 or json.
+// nothing to decode. That of the keys may also be int64 or json.
 func (s *SourceView) SchemaOptions() (key, value serde.Options) {
 	return SourceOf(s).Decoding.Options()
 }

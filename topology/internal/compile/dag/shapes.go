@@ -57,7 +57,8 @@ func MergeShapes(a, b *format.Shape) *format.Shape {
 	return &both
 }
 
-// commonObjects returns the objects that both shapes have. One whose members differ may have any.
+// commonObjects returns the columns with JSON objects that both shapes have. If the members of an
+// object differ, it gets an empty schema, which allows any member.
 func commonObjects(a, b *format.Shape) map[string]row.Schema {
 	objects := map[string]row.Schema{}
 	for path, members := range a.Objects {

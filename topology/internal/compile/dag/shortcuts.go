@@ -23,8 +23,9 @@ import (
 //
 // ../doc.go defines "lane" and "in-flight record".
 
-// Shortcut is a cheaper way to run an operator, which changes what the operator stores. A graph only
-// offers it. An attempt takes it if the operator starts empty, or has taken it before.
+// Shortcut is a cheaper way to run an operator, which changes what the operator stores. A graph
+// only offers it. An attempt takes it if the operator starts empty, or has taken it before. Off,
+// Needs and Follows make exceptions.
 type Shortcut struct {
 	// Operator names an operator, or the step that stores the table of a source.
 	Operator string

@@ -42,7 +42,7 @@ func (s *SideNode) Describe() verb.Side {
 	return side
 }
 
-// KeyMeans returns the key of the side in the words of the sources.
+// KeyMeans returns the meaning of the key by which the side is joined.
 func (s *SideNode) KeyMeans() string {
 	if s.Key == nil {
 		return Meaning(&s.Shape, RecordKey)
@@ -61,7 +61,8 @@ func (r *Registry) InputsOf(o written.OperatorSpec) []string {
 	return names
 }
 
-// sidesMeaning describes an expression over both sides in the words of the sources.
+// sidesMeaning returns the meaning of an expression of a join. A name such as right.city gets the
+// meaning that city has in that side.
 func (o *OperatorNode) sidesMeaning(p *expression.Program) string {
 	both := format.Shape{Made: map[string]string{RecordKey: Meaning(&o.In, RecordKey)}}
 	for _, name := range p.Names() {

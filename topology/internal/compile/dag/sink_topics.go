@@ -75,7 +75,8 @@ func (s *SinkNode) ForTopic(topic string) *SinkNode {
 	return &one
 }
 
-// SinksBySubject returns the sinks. One whose topics have their own subjects is listed for each.
+// SinksBySubject returns the sinks, for work on their schemas. A sink whose topics have their own
+// subjects in the schema registry appears once for each topic, as ForTopic returns it.
 func (g *Graph) SinksBySubject() (sinks []*SinkNode) {
 	for i := range g.Sinks {
 		s := &g.Sinks[i]

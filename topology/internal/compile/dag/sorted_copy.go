@@ -87,7 +87,8 @@ func (g *Graph) haveWaited(streams []string, inOrder bool) bool {
 	})
 }
 
-// SortedCopy returns o as it is for the readers that need the order of time.
+// SortedCopy returns a copy of o with the Pace and the stages for readers that need the order of
+// time. It does not change the graph.
 func (g *Graph) SortedCopy(o *OperatorNode) *OperatorNode {
 	sorted := *o
 	sorted.Pace.Copied = false

@@ -8,7 +8,7 @@ import (
 // A source can be a file in place of a topic, as in countries: {file: countries.csv, key: code}.
 // Such a source sends no records and has no steps. A join looks rows up in it.
 
-// FileProperties describes the keys of a source whose values are in SourceSpec.File.
+// FileProperties describes the options of a file source. SourceSpec.File holds their values.
 func FileProperties() []verb.Property {
 	return []verb.Property{
 		{

@@ -102,7 +102,8 @@ type Timing struct {
 	KeepsInvalid bool
 }
 
-// IsEventTime reports whether results depend on the watermark. It is false for a nil Timing.
+// IsEventTime reports whether the source has event time. It is false for a nil or an estimated
+// Timing.
 func (t *Timing) IsEventTime() bool { return t != nil && !t.Estimated }
 
 // ClockTolerance is how far an event time may lie in the future before its clock counts as fast. A time
@@ -140,7 +141,9 @@ func (g *Graph) LateFor(source string) *OperatorNode {
 	return nil
 }
 
-// ReadsAsOf reports whether a join reads the rows of a source, or a table made of them, by event time.
+// ReadsAsOf reports whether the table of a source, or a table made of it, reaches an operator for
+// which records can be late. Such an operator reads rows by event time, as a join with at: as_of
+// does.
 func (g *Graph) ReadsAsOf(source string) bool {
 	return slices.ContainsFunc(g.Operators, func(o OperatorNode) bool {
 		return o.Compiled.ReportsLate && slices.Contains(g.Merged(o.Inputs()).Tables, source)

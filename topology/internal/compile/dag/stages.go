@@ -23,7 +23,8 @@ import (
 
 // StageNode is a keyed step that belongs to a source or an operator; see package stage.
 type StageNode struct {
-	// Suffix follows the name of the owner in the name of the stage.
+	// Suffix follows the name of the owner in the name of the stage. Does describes the stage for
+	// people.
 	Suffix, Does string
 	// Arrival is true for a stage Order that does not sort.
 	Arrival bool

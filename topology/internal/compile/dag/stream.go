@@ -1,8 +1,8 @@
 package dag
 
 // Stream is what is known about the results of a source or an operator, besides their format.Shape.
-// Each fact is derived once from the neighbouring streams. Never follow the paths of a graph instead:
-// each split and merge doubles their number.
+// Each fact is derived once from the neighboring streams. Never follow the paths of a graph
+// instead: each split and merge doubles their number.
 type Stream struct {
 	Lineage  Lineage
 	Demand   Demand
@@ -32,7 +32,8 @@ func (g *Graph) Operator(name string) *OperatorNode {
 	return nil
 }
 
-// Stream returns the stream with the given name. An unknown name, which is a fault, gives an empty one.
+// Stream returns the stream with the given name. An unknown name, which package check reports,
+// gives an empty one.
 func (g *Graph) Stream(name string) *Stream {
 	if s := g.Source(name); s != nil {
 		return &s.Stream

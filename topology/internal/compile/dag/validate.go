@@ -18,9 +18,9 @@ import (
 //
 // the map validates the records that it gets, and the filter only those that it drops.
 //
-// Every value of a JSON source is validated on each way that it takes, by a scan that the way needs
-// anyway if there is one. A key change or a filter that does not read the value leaves validation
-// to the next step if that step reads it, and validates only the records that it drops.
+// Each path from a JSON source validates the values for itself. A key change or a filter that does
+// not read the value leaves validation to the next step if that step reads it, and validates only
+// the records that it drops.
 //
 // ../doc.go defines "stamp".
 
@@ -94,7 +94,7 @@ type StepSetup struct {
 	// Pairing and WholeLists are those of verb.Context.
 	Pairing    *pairing.Plan
 	WholeLists bool
-	// General makes the step take the general path for all records.
+	// General turns off the fast paths of the step's expressions, as optimizer.rules: false does.
 	General bool
 	// Excused makes the verb run its expressions as expression.Program.Excused returns them.
 	Excused bool
@@ -125,7 +125,8 @@ func (ctx *OperatorContext) each(apply step.Func, f *expression.Frame) Operator 
 	return step.NewEach(ctx.setup.validator(f).Around(apply), ctx.Reject)
 }
 
-// NewValidation returns the operator that only validates the records of a scope.
+// NewValidation returns an operator that only validates records. scope describes their format and
+// fields.
 func NewValidation(ctx OperatorContext, scope *expression.Scope) Operator {
 	return ctx.each(step.Keep{}, NewFrame(scope, ctx))
 }

@@ -66,7 +66,8 @@ func (o *OperatorNode) Build(ctx OperatorContext) (Operator, error) {
 	return validateBefore(operator, ctx.each(step.Keep{}, NewFrame(expression.NewScope(o.In), ctx))), nil
 }
 
-// verbContext returns what a verb or a stage with the given tables is built with.
+// verbContext returns the context for building a verb or a stage. kind names it in errors. specs
+// lists the state tables that it may open, and f is the frame for its expressions.
 func (ctx *OperatorContext) verbContext(kind string, specs []verb.TableSpec, f *expression.Frame) *verb.Context {
 	var paced pace.Step
 	if ctx.Fronts {
@@ -111,8 +112,8 @@ func (k keyRequired) Ahead(records []record.Record) int {
 	return len(records)
 }
 
-// validateBefore returns operator with validate in front of it. The result must implement every
-// optional interface that operator implements.
+// validateBefore returns operator with validate in front of it. The result implements Timed and
+// Parted if operator does. It hides any other optional interface.
 func validateBefore(operator, validate Operator) Operator {
 	validated := validatedOperator{operator, validate}
 	timed, isTimed := operator.(Timed)
@@ -138,6 +139,7 @@ type advancer interface {
 	Advance(w record.Watermark, b *record.Batch) (verb.Progress, error)
 }
 
+// validatedOperator passes each batch through validate, and then through Operator.
 type validatedOperator struct {
 	Operator
 	validate Operator
@@ -151,6 +153,7 @@ func (v validatedOperator) Process(b *record.Batch) error {
 	return v.Operator.Process(b)
 }
 
+// validatedParted is a validatedOperator for an operator with chunked output.
 type validatedParted struct {
 	validatedOperator
 	parted Parted
@@ -177,7 +180,9 @@ func (ctx *OperatorContext) openTable(kind string, specs []verb.TableSpec, name 
 	return tables.Checked(t, spec, ctx.Groups, ctx.Owns), nil
 }
 
-// Build returns the operator that sets the key, for one subtask.
+// Build returns the operator that sets the key, for one subtask. If planned, the operator also
+// drops unread columns, keeps the former key (Carry), and passes on the date and the hash of that
+// key (Tagging).
 func (k *KeyChange) Build(ctx OperatorContext) (Operator, error) {
 	f := NewFrame(k.Scope, ctx)
 	rekey := &step.Rekey{Frame: f, Key: ctx.setup.KeyRules.Program(k.Program)}

@@ -73,6 +73,8 @@ func registrations(functions []invoke.Function) []registration {
 	}
 }
 
+// builtIn returns new definitions of the built-in verbs. process and apply can call the given
+// functions.
 func builtIn(functions []invoke.Function) (verbs []verb.Verb) {
 	for _, r := range registrations(functions) {
 		verbs = append(verbs, r.verb)
@@ -86,7 +88,7 @@ var (
 	sharedVerbs         = sync.OnceValue(func() []verb.Verb { return builtIn(nil) })
 )
 
-// OpOf returns the kind of node that the verb with the given name is registered with.
+// OpOf returns the Op of a built-in verb, and Extension for any other name.
 func OpOf(name string) Op {
 	for _, r := range sharedRegistrations() {
 		if r.verb.Name == name {
@@ -180,6 +182,7 @@ func (r *Registry) Replaces(name string) bool {
 		slices.ContainsFunc(r.added, func(added verb.Verb) bool { return args.Property(added.Properties(), name) != nil })
 }
 
+// hasOwnOrder reports whether v has an option called order that differs from the built-in one.
 func hasOwnOrder(v verb.Verb) bool {
 	p := args.Property(v.Properties(), ordering.Option)
 	return p != nil && !reflect.DeepEqual(*p, ordering.Property())
@@ -207,7 +210,8 @@ func (r *Registry) SelectedBy(given []verb.Arg) *verb.Verb {
 	return nil
 }
 
-// Names returns the names of the verbs that have a key, or of all verbs if key is empty.
+// Names returns the names of the verbs that accept the option called key, or of all verbs if key is
+// empty.
 func (r *Registry) Names(key string) (names []string) {
 	for _, v := range r.readOnlyVerbs() {
 		if key == "" || args.Property(v.Properties(), key) != nil {

@@ -30,7 +30,8 @@ func (o *OperatorNode) ReadsVersions(side int) bool {
 	return o.joinsAsOf(side) || o.Out.Table && o.Demand.AsOf && !o.Demand.Current
 }
 
-// addVersionReader notes whether one side of o reads versions, current rows, or changes by window.
+// addVersionReader updates AsOf, Current and Windows for one side of the reader o. If the results
+// of o are a table, the needs of its own readers count too.
 func (d *Demand) addVersionReader(o *OperatorNode, side int) {
 	d.AsOf = d.AsOf || o.joinsAsOf(side) || o.Out.Table && o.Demand.AsOf
 	d.Current = d.Current || !o.ReadsVersions(side)

@@ -20,6 +20,7 @@ type KeyView struct{ change *KeyChange }
 // String returns the expression.
 func (k *KeyView) String() string { return k.change.String() }
 
+// view returns the public form of k, or nil for nil.
 func (k *KeyChange) view() *KeyView {
 	if k == nil {
 		return nil
@@ -27,6 +28,7 @@ func (k *KeyChange) view() *KeyView {
 	return &KeyView{k}
 }
 
+// node returns the key change behind k, or nil for nil.
 func (k *KeyView) node() *KeyChange {
 	if k == nil {
 		return nil

@@ -41,6 +41,7 @@ func (o *OperatorNode) Redescribed() (does, key bool) {
 	return o.Does != compiled.Does, o.KeyedBy != compiled.KeyedBy || o.KeyMeans != compiled.KeyMeans
 }
 
+// policyOf returns the policy of p as a comparable value, or nil for nil.
 func policyOf(p *ErrorPolicy) any {
 	if p == nil {
 		return nil

@@ -40,6 +40,7 @@ func Divide(b *blueprint.Blueprint, topics, incomplete []string) Division {
 	return d
 }
 
+// readsAny reports whether stream is one of the sources, or lies downstream of one.
 func readsAny(b *blueprint.Blueprint, stream string, sources []string) bool {
 	return slices.ContainsFunc(sources, func(source string) bool { return blueprint.Reaches(b, source, []string{stream}) })
 }
@@ -109,8 +110,9 @@ func Replayed(g *dag.Graph, d Division) *dag.Graph {
 	return &apart
 }
 
-// Continued returns the graph that is compared with the former state. It has only the kept queries,
-// so that a change of another query cannot affect the verdict on a shared step.
+// Continued returns the graph that is compared with the former state. It has only the operators and
+// sinks of the kept queries, so that a change of another query cannot affect the verdict on a
+// shared step.
 func Continued(g *dag.Graph, d Division) *dag.Graph {
 	needed := feeding(blueprint.Of(g), d.Topics...)
 	unneeded := func(name string) bool { return !needed[stepname.Owner(name)] }

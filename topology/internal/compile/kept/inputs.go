@@ -17,8 +17,9 @@ import (
 //
 // ../doc.go defines "lookup".
 
-// Options describes the connector options and the error policies of the query of a topic. A stored
-// plan lacks them, so Unchanged cannot compare them.
+// Options describes the connector options and the error policies of the query of a topic. Connector
+// options are those of its sources and sinks. A stored plan lacks most of them, so Unchanged cannot
+// compare them.
 func Options(g *dag.Graph, topic string, upstream map[string]bool) string {
 	var parts []string
 	for i := range g.Sinks {

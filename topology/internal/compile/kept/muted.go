@@ -50,6 +50,7 @@ type router struct {
 	known map[physical.Target]reach
 }
 
+// ofAll returns the kinds of outputs behind any of the targets, and caches those of each in known.
 func (r *router) ofAll(targets []physical.Target) (outputs reach) {
 	for _, t := range targets {
 		if _, known := r.known[t]; !known {
@@ -60,6 +61,7 @@ func (r *router) ofAll(targets []physical.Target) (outputs reach) {
 	return outputs
 }
 
+// of returns the kinds of outputs behind one target, which is a step, an edge or an output.
 func (r *router) of(t physical.Target) reach {
 	switch {
 	case t.Kind == physical.ToStep:

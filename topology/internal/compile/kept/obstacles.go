@@ -31,7 +31,7 @@ func (d Division) Obstacle(before, now *blueprint.Blueprint, list []migrate.Tran
 	return "", ""
 }
 
-// query is that of one kept topic. Its methods return an obstacle, or "".
+// query is the part of a pipeline that feeds one kept topic. Its checks return an obstacle, or "".
 type query struct {
 	Division
 	before, now *blueprint.Blueprint
@@ -39,6 +39,7 @@ type query struct {
 	was, is map[string]bool
 }
 
+// subject returns the name of a step for messages to the user.
 func (q *query) subject(step string) string { return blueprint.GraphOf(q.now).Names.Subject(step) }
 
 // otherInput finds a source that now delivers other records than the former state has seen.
@@ -71,6 +72,7 @@ func (q *query) lostState(list []migrate.Transition) string {
 		if lost := append(t.Losses(), t.Nulls()...); len(lost) > 0 && (removed || q.Keeps(t.To)) {
 			return fmt.Sprintf("the state of %s does not fit: %s", q.subject(t.Name()), lost[0].Reason)
 		}
+		// The restore would send waiting records on, or scan a table.
 		if migrate.Forwards(t) || migrate.BackfillOf(list[i:i+1]) != nil {
 			return fmt.Sprintf("the stored records of %s would have to be processed again", q.subject(t.Name()))
 		}

@@ -30,7 +30,8 @@ func (d Division) shared(b *blueprint.Blueprint, topic string) []string {
 }
 
 // SharedTotals returns why the rows of a kept topic could disagree with the replayed state, or "".
-// If two queries read one view with totals, the replay may give that view other totals.
+// If two queries read one view with totals, the replay may give that view other totals. It also
+// objects to any step of b that has state and feeds no sink.
 func (d Division) SharedTotals(b *blueprint.Blueprint, topic string) string {
 	g := blueprint.GraphOf(b)
 	for _, o := range causesOf(g, topic) {
@@ -72,6 +73,7 @@ func causesOf(g *dag.Graph, topic string) (causes []*dag.OperatorNode) {
 	return causes
 }
 
+// feedsSink reports whether the results of the owner of step reach a sink.
 func feedsSink(b *blueprint.Blueprint, step string) bool {
 	return slices.ContainsFunc(b.Sinks, func(k blueprint.SinkBlueprint) bool {
 		return blueprint.Reaches(b, stepname.Owner(step), k.From)
@@ -120,8 +122,9 @@ func (d Division) Unused(b *blueprint.Blueprint) map[string]bool {
 	return unused
 }
 
-// Needed returns the transitions from a savepoint on which the replay depends. A kept query may no
-// longer fit that savepoint.
+// Needed returns list without the transitions of steps that serve only kept topics. list compares
+// saved, the plan of the savepoint at which the replay starts, with now. A kept query need not fit
+// that savepoint.
 func (d Division) Needed(saved, now *blueprint.Blueprint, list []migrate.Transition) []migrate.Transition {
 	wasUnused, isUnused := d.Unused(saved), d.Unused(now)
 	return slices.DeleteFunc(slices.Clone(list), func(t migrate.Transition) bool {

@@ -85,7 +85,9 @@ func followsFromRows(o *dag.OperatorNode, work *backfill.Work) bool {
 	return o.PassesTable()
 }
 
-// fillsSinks reports whether each sink of the scanned streams gets all rows, and needs nothing else.
+// fillsSinks reports whether the backfill work sends the rows to each sink of the scanned streams.
+// It is false if such a sink needs the original changes: it sets headers or timestamps, or its
+// topic is not read as rows by key.
 func fillsSinks(g *dag.Graph, scanned map[string]bool, work *backfill.Work) bool {
 	for i := range g.Sinks {
 		k := &g.Sinks[i]

@@ -44,11 +44,13 @@ type queries struct {
 	known map[[3]string]bool
 }
 
+// sameSink reports whether two sinks have the same format, the same TableKey and equal inputs.
 func (q *queries) sameSink(was, is blueprint.SinkBlueprint) bool {
 	sameKey := was.TableKey == is.TableKey || expression.SameSyntax(is.TableKey)(was.TableKey)
 	return sameKey && was.Format == is.Format && q.sameStreams(was.From, is.From, fields{anyField})
 }
 
+// sameStreams applies sameStream to two lists of streams, pair by pair.
 func (q *queries) sameStreams(was, is []string, read fields) bool {
 	return slices.EqualFunc(was, is, func(a, b string) bool { return q.sameStream(a, b, read) })
 }
@@ -69,6 +71,8 @@ func (q *queries) sameStream(was, is string, read fields) bool {
 	return q.known[key]
 }
 
+// sameSource reports whether both pipelines have the source, with the same topics or file, format
+// and decoding of keys. Options covers its other settings.
 func sameSource(before, now *blueprint.Blueprint, name string) bool {
 	was, is := before.Source(name), now.Source(name)
 	return was != nil && is != nil && *was == *is && blueprint.DecodedKey(before, name) == blueprint.DecodedKey(now, name)
@@ -92,7 +96,8 @@ func (f fields) has(name string) bool {
 	return slices.Contains(f, anyField) || slices.Contains(f, name)
 }
 
-// project removes the columns of a map that are not in f.
+// project returns a copy of a map step with only the columns in f. It returns any other step
+// unchanged.
 func (f fields) project(s *steps.Step) *steps.Step {
 	if s.Kind != steps.Map {
 		return s

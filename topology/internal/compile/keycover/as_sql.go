@@ -32,8 +32,11 @@ func Outline(text string) *expr.Expr { return keyReader{readsFields: true}.read(
 // are SQL, or neither is.
 func EscapeAlike(a, b string) bool { return (steps.SQL(a) == nil) == (steps.SQL(b) == nil) }
 
+// keyReader translates key expressions to SQL. With readsFields, each field becomes the placeholder
+// field::STRING. Otherwise a key that reads a field has no translation.
 type keyReader struct{ readsFields bool }
 
+// read parses text if it is SQL already, and otherwise translates it. It returns nil if it cannot.
 func (r keyReader) read(text string) *expr.Expr {
 	if e := steps.SQL(text); e != nil {
 		return e
@@ -86,6 +89,7 @@ func isText(n scalar.Node) bool {
 	return true
 }
 
+// call returns the SQL text name(args), or "" if an argument has no translation.
 func (r keyReader) call(name string, args []scalar.Node) string {
 	texts := make([]string, len(args))
 	for i, arg := range args {
@@ -118,6 +122,7 @@ func (r keyReader) object(pairs []scalar.Node) string {
 	return r.call("KEY_OBJECT", args)
 }
 
+// literal returns the SQL text of a string, an integer or a boolean, and "" for any other constant.
 func literal(c scalar.Const) string {
 	switch c.Type {
 	case row.String:

@@ -1,5 +1,6 @@
-// Package keycover states the keys of a graph and its key expressions in the terms of package unique.
-// If two rows of a table got one key, the tombstone of the first would also delete the second.
+// Package keycover describes the keys of tables and key expressions for package unique, which
+// decides whether a new key keeps all rows apart. If two rows of a table got one key, the tombstone
+// of the first would also delete the second.
 //
 // Take a table with the key [shop, day]. [LayoutOf] tells that this key has two parts, and [Reads]
 // tells which of them a new key keeps. ROW(KEY(2), KEY(1)) keeps both, so all rows stay apart.
@@ -49,7 +50,7 @@ func keptReads(e *expr.Expr) (reads []unique.Read) {
 	return reads
 }
 
-// keepingCalls give different results for different arguments.
+// keepingCalls give different results for different arguments, apart from hash collisions.
 var keepingCalls = []string{"list", "object", "pair", "expr.string", "weir.sha256", "weir.hmacSHA256", "weir.uuid5"}
 
 // keepsWholeKey reports whether n gives different results for different keys, as "shop-" + key

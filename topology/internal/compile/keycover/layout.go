@@ -48,7 +48,8 @@ func LayoutOf(g *dag.Graph, stream string) unique.Key {
 	return unique.Key{}
 }
 
-// ofRankedRows returns the parts of the key of a top, and then the slot.
+// ofRankedRows returns the layout for a top that numbers its rows: the parts of the top's key, and
+// then that number. It is unknown if those parts are.
 func ofRankedRows(g *dag.Graph, o *dag.OperatorNode) unique.Key {
 	list := LayoutOf(g, o.From[0])
 	if o.Key != nil {
@@ -93,6 +94,8 @@ func ofProgram(key *expression.Program, in scalar.Record) unique.Key {
 	return unique.Key{}
 }
 
+// ofSQL returns the layout of a key in SQL. ROW(a, b) has a part for each argument, and a constant
+// has none. The type decides for any other expression.
 func ofSQL(e *expr.Expr) unique.Key {
 	if e.Constant() || e.Type.Kind == types.Null {
 		return unique.List()

@@ -16,7 +16,8 @@ import (
 //
 //	total.key -> total.combine -> (exchange by key) -> total
 
-// combine adds the combiner of o to each of its inputs, if records may move to other subtasks.
+// combine adds the combiner of o to each of its inputs, if records may move to other subtasks. It
+// replaces the elements of inputs. v tells which JSON values the combiner validates.
 func (p *planner) combine(o *dag.OperatorNode, inputs []*stream, v dag.Validation) {
 	c := o.Compiled.Combiner
 	// A stream on the main route is in the subtasks of its keys already.

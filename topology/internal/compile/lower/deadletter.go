@@ -49,7 +49,8 @@ type refusing struct {
 	policies map[int32]dag.ErrorPolicy
 }
 
-// refusable notes that s reaches an output. Streams of one chain share the stricter policies.
+// refusable notes that s reaches an output. If several streams reach it from one chain, the
+// strictest policy of each source applies to all of them.
 func (p *planner) refusable(sink string, output int, s *stream) {
 	i := slices.IndexFunc(p.refusals, func(r refusing) bool { return r.output == output && r.chain == s.chain })
 	if i < 0 {
@@ -148,12 +149,14 @@ type deadLetterRoutes struct {
 	edges map[deadLetterKey]physical.Target
 }
 
+// deadLetterKey identifies an edge by the chain that it leaves and its dead-letter topic.
 type deadLetterKey struct {
 	from  int
 	topic string
 }
 
-// ofStep returns the rejections of a step. The policy Fail stops the job in either copy of a step.
+// ofStep returns the rejections of a step, by source. With leftToCopy, the step drops records
+// silently, unless their policy is Fail.
 func (d *deadLetterRoutes) ofStep(r rejecting, policies map[int32]dag.ErrorPolicy) []physical.Rejection {
 	if !r.leftToCopy {
 		route := func(topic string) []physical.Target { return []physical.Target{d.fromStep(r, topic)} }

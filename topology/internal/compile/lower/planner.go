@@ -89,6 +89,7 @@ func (p *planner) layOut() {
 	}
 }
 
+// refuseWithoutSecrets replaces the builder of each step in a plan that can only be inspected.
 func refuseWithoutSecrets(dag.OperatorContext) (dag.Operator, error) {
 	return nil, errors.New("the pipeline was loaded without the secrets of its expressions, so it cannot run")
 }
@@ -150,7 +151,8 @@ type planner struct {
 	// edges has the edges that lead to a new chain. A second consumer of the same records reuses
 	// them.
 	edges map[edgeKey]*stream
-	// rejects are the steps whose records a policy may send to a dead-letter topic.
+	// rejects has the steps that may reject records, with their policies. append adds an entry, so
+	// the last one is that of the newest step.
 	rejects []rejecting
 	// refusals are the streams that reach an output, whose topic may refuse a record.
 	refusals []refusing
@@ -161,12 +163,14 @@ type planner struct {
 	batched, keepFormer map[string]bool
 }
 
+// edgeKey identifies an edge that readers can share: the same records, sent by the same route.
 type edgeKey struct {
 	from  origin
 	route int
 }
 
-// origin is a source, step or edge that emits records.
+// origin is a source, step or edge that emits records, by its index in the plan. It is unrelated to
+// the origin in a record's stamp.
 type origin struct {
 	kind  originKind
 	index int
@@ -189,8 +193,8 @@ type stream struct {
 	made bool
 	// partial names the only fields that the values have, if a source has skipped the others.
 	partial string
-	// route tells how the records are distributed over subtasks: mainRoute, unrouted, or the
-	// partition count of an output that has its own route.
+	// route tells how the records are distributed over subtasks: mainRoute as keyed state is,
+	// unrouted in no known way, or the partition count of an output that has its own route.
 	route int
 	// policies has the on_error policy for the records of each source, and for physical.NoSource.
 	policies map[int32]dag.ErrorPolicy
@@ -209,6 +213,7 @@ func (p *planner) routeTo(topic string) int {
 	return mainRoute
 }
 
+// route returns the subtask of each key group for a value of stream.route, or nil for unrouted.
 func (p *planner) route(route int) []int32 {
 	switch route {
 	case unrouted:
@@ -326,7 +331,8 @@ func (p *planner) operator(o *dag.OperatorNode) {
 	p.streams[o.Name] = p.results(o, p.splitExcused(o, p.mainOutput(o, out)))
 }
 
-// verbStep returns the step of the verb of o.
+// verbStep returns the step of the verb of o. v tells which JSON values it validates. A verb that
+// knows only single rows gets an adapter if it reads a table; see planner_tables.go.
 func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step {
 	st := physical.Step{
 		Name: o.Name, Role: dag.RoleVerb, Does: o.Does, Keyed: o.Keyed,
@@ -391,6 +397,7 @@ func (p *planner) inputs(o *dag.OperatorNode) []*stream {
 	return inputs
 }
 
+// override returns a copy of policies in which each source has the policy by.
 func override(policies map[int32]dag.ErrorPolicy, by dag.ErrorPolicy) map[int32]dag.ErrorPolicy {
 	all := map[int32]dag.ErrorPolicy{}
 	for source := range policies {
@@ -484,6 +491,7 @@ func (p *planner) move(name string, s *stream, route int) *stream {
 	return moved
 }
 
+// chain adds an empty chain, and returns its index.
 func (p *planner) chain(name string) int {
 	p.plan.Chains = append(p.plan.Chains, physical.Chain{Name: name})
 	return len(p.plan.Chains) - 1

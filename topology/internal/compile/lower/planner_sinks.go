@@ -56,7 +56,8 @@ func (p *planner) write(name string, k *dag.SinkNode, in *dag.SinkInput, s *stre
 	p.endAt(k.Name, k.Topic, p.encode(name, k, *in, s))
 }
 
-// endAt gives encoded records to the output of a topic, and returns its index. They must be at its writers.
+// endAt gives encoded records to the output of a topic, and returns the index of that output. The
+// records must be in the subtasks that write their partitions already.
 func (p *planner) endAt(sink, topic string, s *stream) int {
 	output := p.output(sink, topic, false)
 	p.connect(s, physical.Target{Kind: physical.ToOutput, Index: output})
@@ -99,6 +100,8 @@ func (p *planner) attributes(name string, a *encode.Attributes, s *stream) *stre
 	return s
 }
 
+// schemaStep returns the encoding step for a sink whose keys or values have a schema. It first
+// converts the values to in.Format.
 func schemaStep(name string, k *dag.SinkNode, in *dag.SinkInput) physical.Step {
 	does := "write " + in.Shape.Format.String() + " as " + k.FormatName()
 	if f := k.Encoding.KeyFormat; f != "" {
@@ -115,6 +118,7 @@ func schemaStep(name string, k *dag.SinkNode, in *dag.SinkInput) physical.Step {
 		}}
 }
 
+// encodeStep returns the step that converts values without a schema, as from rows to JSON.
 func encodeStep(name string, from format.Shape, to format.Format) physical.Step {
 	does := "write " + from.Format.String() + " as " + to.String()
 	return physical.Step{Name: name, Role: dag.RoleEncode, Does: does,
@@ -127,8 +131,8 @@ func encodeStep(name string, from format.Shape, to format.Format) physical.Step 
 		}}
 }
 
-// output returns the index of the output that writes to topic: there is one for each topic, so that a partition has one
-// writer.
+// output returns the index of the output for topic, and adds the output at the first call. Sinks
+// with the same topic share it, so that each partition has one writer.
 func (p *planner) output(name, topic string, deadLetter bool) int {
 	i := slices.IndexFunc(p.plan.Outputs, func(o physical.Output) bool { return o.Topic == topic })
 	if i < 0 {

@@ -17,7 +17,7 @@ import (
 //
 // ../doc.go defines "backfill".
 
-// tagInput gives the rows of input i their keys, if o has a dag.Merger.
+// tagInput adds the step that tags the keys of input i, if o has the verb merge; see dag/merge.go.
 func (p *planner) tagInput(o *dag.OperatorNode, i int, s *stream) *stream {
 	m := o.Merger()
 	if m == nil {
@@ -35,7 +35,8 @@ func (p *planner) tagInput(o *dag.OperatorNode, i int, s *stream) *stream {
 }
 
 // read returns the stream called from for a reader of its versions, or else of its current rows.
-// name begins the name of the step that selects those changes.
+// The two differ only with time.versions: event_time; see dag/versions.go. read then adds the step
+// NAME.read.FROM, which selects one kind.
 func (p *planner) read(name, from string, versions bool) *stream {
 	s := p.input(from)
 	if !p.graph.HasVersions(from) {
@@ -56,6 +57,8 @@ func (p *planner) read(name, from string, versions bool) *stream {
 // several.
 type tableAdapter func(change.Errors, func(step.Reject) (dag.Operator, error)) (dag.Operator, error)
 
+// rowErrors returns the error handling for an adapter. Reject applies on_error. Failing, unless it
+// is nil, holds the error of a row until the checkpoint, in case the row is replaced first.
 func rowErrors(ctx *dag.OperatorContext) change.Errors {
 	return change.Errors{Reject: ctx.Reject, Failing: ctx.Failing}
 }
@@ -81,6 +84,8 @@ func (p *planner) verbOverTable(o *dag.OperatorNode, adapt tableAdapter, build d
 	}
 }
 
+// withReject returns build as a function of Reject, so that an adapter can intercept the verb's
+// errors.
 func withReject(ctx dag.OperatorContext, build dag.Builder) func(step.Reject) (dag.Operator, error) {
 	return func(reject step.Reject) (dag.Operator, error) {
 		ctx.Reject = reject

@@ -21,7 +21,8 @@ import (
 //
 // ../doc.go defines "due time".
 
-// sourceSteps adds the steps that give a source event time and make it a table.
+// sourceSteps adds the steps that decode a source, give it event time and make it a table, as far
+// as it needs them.
 func (p *planner) sourceSteps(node *dag.SourceNode) {
 	p.owner = dag.Owner{Kind: dag.SourceOwner, Name: node.Name}
 	s, unchecked := p.streams[node.Name], dag.ValidateNone
@@ -55,7 +56,8 @@ func (p *planner) sourceSteps(node *dag.SourceNode) {
 	p.withCopy(node.Name, finish, finish)
 }
 
-// stage leads s to a stage of the source or operator called owner.
+// stage moves s to the subtasks of its keys, and adds a stage of the source or operator called
+// owner. v tells which JSON values the stage validates. stamps is true if its results need stamps.
 func (p *planner) stage(owner string, node *dag.StageNode, s *stream, v dag.Validation, stamps bool) *stream {
 	name := owner + node.Suffix
 	in := *p.move(name, s, mainRoute)
@@ -67,11 +69,13 @@ func (p *planner) stage(owner string, node *dag.StageNode, s *stream, v dag.Vali
 	})
 }
 
+// withStamps returns a builder that tells the step whether its results need stamps.
 func withStamps(build dag.Builder, stamps bool) dag.Builder {
 	return dag.Configure(build, func(s *dag.StepSetup) { s.Stamps = stamps })
 }
 
-// results adds the steps behind the verb of o.
+// results adds the steps behind the verb of o. Those that it needs come in the order number,
+// sequence, batch, rows and changes.
 func (p *planner) results(o *dag.OperatorNode, s *stream) *stream {
 	// A stateless verb such as flat_map can have several results with one origin. They need numbers
 	// if a reader derives IDs from the origin (Numbered), or sorts by it.
@@ -146,6 +150,8 @@ type numberer struct {
 	index uint32
 }
 
+// origin is a stamper. It appends the origin of r, and then the index of r among the consecutive
+// records with that origin.
 func (n *numberer) origin(dst []byte, r *record.Record, sources []string) []byte {
 	dst = r.AppendOrigin(dst, sources)
 	n.index++

@@ -56,12 +56,14 @@ type demand struct {
 	loads bool
 }
 
-// readers has the demand of the steps that were visited.
+// readers has the demand of each visited step, by its index in the plan. That includes the demand
+// which the step passes on from its own readers.
 type readers struct {
 	plan *physical.Plan
 	of   []demand
 }
 
+// targets returns the combined demand of several targets.
 func (r *readers) targets(targets []physical.Target) (all demand) {
 	for _, t := range targets {
 		one := r.target(t)
@@ -70,6 +72,7 @@ func (r *readers) targets(targets []physical.Target) (all demand) {
 	return all
 }
 
+// target returns the demand of a step, or of the steps behind an edge. An output has none.
 func (r *readers) target(t physical.Target) demand {
 	if t.Kind == physical.ToStep {
 		return r.of[t.Index]
@@ -99,7 +102,8 @@ func (p *planner) paceOf(st *physical.Step, d demand) (pace.Step, demand) {
 	return p.flexiblePace(st, o, d)
 }
 
-// flexiblePace returns the pace and the demand of a step of o that can take a record of any time.
+// flexiblePace returns the pace and the demand of a step of o that can take a record of any time. d
+// is the demand of its readers. pace.Step describes each field.
 func (p *planner) flexiblePace(st *physical.Step, o *dag.OperatorNode, d demand) (pace.Step, demand) {
 	needs := o.Compiled.Traits.Pace
 	// ByLife allows any order between two expiries of a key, which changes only intermediate
@@ -144,6 +148,7 @@ func deduplicatesByBothTimes(o *dag.OperatorNode) bool {
 	return traits.DropsRepeats && traits.Pace.TTL > 0 && (!fixed || mixes)
 }
 
+// operatorOf returns the operator that owns st, or nil for the step of a source or a sink.
 func (p *planner) operatorOf(st *physical.Step) *dag.OperatorNode {
 	if st.Owner.Kind != dag.OperatorOwner {
 		return nil
@@ -151,6 +156,8 @@ func (p *planner) operatorOf(st *physical.Step) *dag.OperatorNode {
 	return p.graph.Operator(st.Owner.Name)
 }
 
+// hasEventTime reports whether st belongs to a source with event time, or to an operator whose
+// input has it.
 func (p *planner) hasEventTime(st *physical.Step) bool {
 	if o := p.operatorOf(st); o != nil {
 		return o.In.Timed

@@ -11,9 +11,9 @@ import (
 // determines the partition. The subtask with the state of a key can then also write its partition,
 // which saves an exchange.
 //
-// With 12 input partitions, 4 output partitions and 2 subtasks, there are 192 groups, and common is
-// 4. Subtask 0 owns the groups and partitions that are 0 or 1 modulo 4. A route lists the subtask
-// of each group.
+// With 12 input partitions, 4 output partitions and 2 subtasks, there are 192 groups, and
+// layout.common is 4. Subtask 0 owns the groups and partitions that are 0 or 1 modulo 4. A route
+// lists the subtask of each group.
 
 // Partitions gives the number of partitions of each topic of a job.
 type Partitions map[string]int
@@ -83,6 +83,7 @@ func gcd(a, b int) int {
 	return a
 }
 
+// list formats counts for an error message.
 func list(counts []int) string {
 	var s []string
 	for _, n := range counts {

@@ -16,8 +16,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// An operator that only sorts for a sink holds finished records, so that they survive any edit; see
-// check/sink_sorted.go. For such an operator s, the steps are:
+// An operator that only sorts for a sink holds finished records, so that an edit need not convert
+// them; see check/sink_sorted.go. For such an operator s, the steps are:
 //
 //	s.encode  makes the record for the topic, and wraps all of it into the value
 //	s.order   holds it until the watermark has passed
@@ -66,6 +66,7 @@ func (p *planner) formerOutputs() {
 	}
 }
 
+// newUnwrapper builds the step that restores the record which a wrapper has packed.
 func newUnwrapper(ctx dag.OperatorContext) (dag.Operator, error) {
 	unwrap := func(_ *record.Batch, r *record.Record) (bool, error) { return true, stage.UnwrapEncoded(r, ctx.Groups) }
 	return step.NewEach(verb.Func(unwrap), ctx.Reject), nil
@@ -96,6 +97,8 @@ func (p *planner) wrapStep(name string, k *dag.SinkNode) physical.Step {
 	return physical.Step{Name: name, Role: dag.RoleEncode, Does: does, New: build}
 }
 
+// functionsOf builds the steps, and returns the function that each applies to a record. Each step
+// must be a step.Each.
 func functionsOf(steps []physical.Step, ctx dag.OperatorContext) (list []step.Func, _ error) {
 	for i := range steps {
 		operator, err := steps[i].New(ctx)

@@ -35,8 +35,9 @@ func (l layout) withMatchedOutputs(g *dag.Graph, partitions Partitions, in, out 
 	return spread(groups, in, out, l.subtasks)
 }
 
-// routedSink plans a sink with topic_from. One step chooses the topic, and the records of each topic
-// then take the way of an ordinary sink.
+// routedSink plans a sink with topic_from. One step chooses the topic, and the records of each
+// topic then pass the steps of an ordinary sink. A topic whose partition count does not divide the
+// number of key groups is Unfit: it gets no steps, and choosing it is an error.
 func (p *planner) routedSink(k *dag.SinkNode) {
 	o := topicroute.Options{Route: k.Route, Unfit: map[string]error{}}
 	for _, topic := range k.Route.Among(p.partitions.Topics()) {

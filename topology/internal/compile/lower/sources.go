@@ -11,9 +11,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
 
-// A source of the graph becomes one source of the plan for each topic that it reads, with the
-// subtask of each partition. All its topics share the steps that follow, such as orders.decode,
-// orders.time and orders.rows.
+// Unless it is a file, a source of the graph becomes one source of the plan for each topic that it
+// reads, with the subtask of each partition. All its topics share the steps that follow, such as
+// orders.decode, orders.time and orders.rows.
 
 // decodeStep leads the stream of a source through its decoder.
 func (p *planner) decodeStep(node *dag.SourceNode, s *stream) *stream {
@@ -85,6 +85,8 @@ func (p *planner) sourcesOf(node *dag.SourceNode) (list []physical.Source) {
 		source.Owner = p.layout.owners(p.partitions[node.Topic])
 		return []physical.Source{source}
 	}
+	// spread counts the partitions that were assigned round-robin, so that the next topic goes on
+	// from there.
 	spread := 0
 	for _, topic := range topics {
 		n := p.partitions[topic]

@@ -12,7 +12,8 @@ import (
 // operator: if a sink copies orders directly, the plan gets the step orders.validate, so that
 // broken JSON goes to on_error and not to the output.
 
-// setUp returns build with the plan's setup for a step that takes records of the given shape.
+// setUp returns a builder that gives the step the plan's key rules, the validation v and the
+// setting WholeLists. in is the shape of the step's input.
 func (p *planner) setUp(build dag.Builder, v dag.Validation, in *format.Shape) dag.Builder {
 	rules := p.plan.KeyRules()
 	var objects, tables []bool
@@ -30,8 +31,9 @@ func (p *planner) setUp(build dag.Builder, v dag.Validation, in *format.Shape) d
 	})
 }
 
-// sinkStream returns the stream called from as a sink takes it, with its key change. The values of
-// a JSON source are validated by the key change, or else by a step that the source's sinks share.
+// sinkStream returns the stream called from as a sink takes it, with its net changes and its key
+// change. A table becomes rows and tombstones. The values of a JSON source are validated by the key
+// change, or else by a step that the source's sinks share.
 func (p *planner) sinkStream(k *dag.SinkNode, from string, key *dag.KeyChange) *stream {
 	name := inputName(k, from)
 	s, v := p.sinkChanges(k, from), dag.ValidateNone

@@ -13,7 +13,7 @@ import (
 // Suppose that an edit changes a count over the table shops from key: city to key: country. The
 // table gets Backfill and MarkRows, so it sends each stored row once more. The count gets
 // Recompute, and starts empty. The actions called Keep... save the parts of a reader's state that
-// the table cannot provide again.
+// the table cannot provide again. list.go explains the method effects.
 //
 // ../../doc.go defines "final row" and "stage".
 
@@ -68,7 +68,8 @@ type KeepFinalRows struct {
 	// Operator is the name in the pipeline. Step and Results are the stored step and its stage Rows.
 	Operator, Step, Results string
 	Carrier                 FinalCarrier
-	// Columns is nil if the rows cannot be converted.
+	// Columns converts the stored rows to the new input columns. It is nil if they cannot be
+	// converted.
 	Columns *keyed.Reshaping
 	// Unfinished is true if an earlier backfill may not have given a key its other rows yet.
 	Unfinished bool
@@ -96,6 +97,7 @@ type KeepPlaces struct {
 func (*KeepPlaces) effects() effects { return none }
 
 // KeepStream saves the stream records that a join has stored, while a backfill replaces its table.
+// Side is the side of the stream.
 type KeepStream struct {
 	Join Rejoiner
 	Side int
