@@ -31,9 +31,9 @@ import (
 //
 // ../doc.go defines "transition".
 
-// Compare returns a Transition for each operator of now, and then for each removed operator.
-// sameKeys reports whether the user has declared that an operator's new key expression yields the
-// same keys.
+// Compare returns a Transition for each step of now, and then for each removed step. A sorted copy
+// with state follows its original. sameKeys reports whether the user has declared that an
+// operator's new key expression yields the same keys.
 func Compare(before, now *blueprint.Blueprint, sameKeys func(operator string) bool) (list []Transition) {
 	for _, t := range Decide(before, now, sameKeys) {
 		list = append(list, publish(&t))

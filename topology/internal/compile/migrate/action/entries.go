@@ -11,9 +11,9 @@ import (
 
 // These actions concern the stored entries of a step. Package convert carries them out.
 //
-// An unchanged aggregate gets only Continue and Regroup, and can open its stored files as they are.
-// If an edit adds a sum, it also gets Migrate, and the restore rewrites each entry. The method
-// effects tells the restore such consequences in advance; see list.go.
+// An unchanged aggregate gets only Continue and Regroup from this file, and can open its stored
+// files as they are. If an edit adds a sum, it also gets Migrate, and the restore rewrites each
+// entry. The method effects tells the restore such consequences in advance; see list.go.
 //
 // ../../doc.go defines "top" and "backfill".
 
@@ -39,7 +39,8 @@ type Migrate struct {
 
 func (Migrate) effects() effects { return rewrites }
 
-// After returns m with another migration in front. m may be the zero value.
+// After returns m with the migration of first in front, so that m gets the results of that one. m
+// may be the zero value.
 func (m Migrate) After(first func() verb.Migration) Migrate {
 	start := func(stored, now time.Time) verb.Migration {
 		if m.Start == nil {
@@ -56,7 +57,8 @@ func DropEntries() Migrate {
 	return Migrate{Start: func(_, _ time.Time) verb.Migration { return verb.Migration{Value: drop} }}
 }
 
-// Reshape gives the stored rows of each input their new columns, as a part of Migrate.
+// Reshape describes how the stored rows of each input get their new columns. It only informs later
+// phases: the action Migrate does the work.
 type Reshape struct{ Inputs []*keyed.Reshaping }
 
 func (Reshape) effects() effects { return none }
@@ -76,7 +78,8 @@ type TryFirst struct{}
 
 func (TryFirst) effects() effects { return mayRefuse }
 
-// ReadFrom takes the entries of Step, whose state the step has shared so far.
+// ReadFrom takes the entries of the stored Step in place of the step's own. A shortcut has run the
+// two equal steps as one, and stored all entries under the name Step.
 type ReadFrom struct{ Step string }
 
 func (ReadFrom) effects() effects { return none }
@@ -97,13 +100,16 @@ type OutliveTop struct{}
 
 func (OutliveTop) effects() effects { return none }
 
-// AddListTimers adds the timers that a top needs after the edit to its stored lists of ranked rows.
-// Was and Is describe the stored and the new state of the top.
+// AddListTimers adds timers to the stored state of a top, as when the top gains a TTL and its keys
+// must start to expire. A list holds the ranked rows of one key. Was and Is describe the stored and
+// the new state of the top.
 type AddListTimers struct{ Was, Is inspect.RowRanker }
 
 func (AddListTimers) effects() effects { return rewrites }
 
-// WakeKeys gives each key in a stored table a timer that fires at the start.
+// WakeKeys gives each key in Table, a named part of the step's state, a timer that fires at the
+// start. Tag tells the operator what to do then: with stage.ResendTag, it emits the key's rows
+// again.
 type WakeKeys struct{ Table, Tag string }
 
 func (WakeKeys) effects() effects { return rewrites }
@@ -126,7 +132,8 @@ type Reviser interface {
 	WakeToRevise(e verb.Entry, timers keyed.TimerWriter) error
 }
 
-// RefuseUnsentRows refuses the edit if the previous edit has yet to write some rows.
+// RefuseUnsentRows refuses the edit if the step still has a timer with stage.ResendTag. An earlier
+// edit has set that timer to write a key's rows again, and this edit would lose it.
 type RefuseUnsentRows struct{}
 
 func (RefuseUnsentRows) effects() effects { return rewrites | mayRefuse }

@@ -37,7 +37,7 @@ type List []Action
 // With returns l with a in place of any action of the same type.
 func (l List) With(a Action) List { return l.Without(a).Plus(a) }
 
-// Plus returns l with a as a further action.
+// Plus returns l with a at its end, and keeps any other action of the same type.
 func (l List) Plus(a Action) List { return append(slices.Clip(l), a) }
 
 // Without returns l without the actions that have the type of a.
@@ -81,6 +81,7 @@ func All[A Action](l List) (all []A) {
 	return all
 }
 
+// find returns the first action of type A, and reports whether l has one.
 func find[A Action](l List) (zero A, found bool) {
 	for _, candidate := range l {
 		if a, ok := candidate.(A); ok {

@@ -17,8 +17,9 @@ import (
 // ../../doc.go defines "in-flight record", "lookup" and "sorted copy".
 
 // RefuseInFlight is for a reader that a backfill computes. The in-flight records of such a reader
-// are normally dropped, because the scanned table already includes those changes. With this action,
-// the table may lack them, so the restore treats them as records without a destination.
+// are normally dropped, because the scanned table already includes those changes. This action says
+// that the scan may lack them, as it lacks the last change of an expired row. The restore then
+// treats them as records without a destination.
 type RefuseInFlight struct{}
 
 func (RefuseInFlight) effects() effects { return none }
@@ -31,6 +32,7 @@ func (FollowSortedCopy) effects() effects { return none }
 
 // Reenter passes the records of a lookup into it again, and they get their new keys on the way.
 type Reenter struct {
+	// Join turns the stored data back into input records. It may be nil if Obstacle is set.
 	Join inspect.Rekeyer
 	// Columns has the conversion of the rows of each side, or nil.
 	Columns [2]*keyed.Reshaping
@@ -46,7 +48,8 @@ type Reenter struct {
 
 func (*Reenter) effects() effects { return forwards }
 
-// TakesInFlight reports whether the in-flight records of the lookup are included. e may be nil.
+// TakesInFlight reports whether the in-flight records of the lookup enter it again too, which they
+// do unless there is an Obstacle. e may be nil.
 func (e *Reenter) TakesInFlight() bool { return e != nil && e.Obstacle == "" }
 
 // Forward writes the finished results that wait in the stored Step to Topic.
@@ -63,7 +66,8 @@ type Forward struct {
 
 func (*Forward) effects() effects { return forwards }
 
-// ToFormerTopic notes that the plan no longer writes the topic. owner is the list that has f.
+// ToFormerTopic notes that the plan no longer writes the topic: it sets and returns f.Former. owner
+// is the list that has f, from which Discard can remove it.
 func (f *Forward) ToFormerTopic(owner *List) *FormerRows {
 	f.Former = &FormerRows{Step: f.Step, Topic: f.Topic, Upserts: f.Upserts, owner: owner}
 	return f.Former
@@ -84,7 +88,8 @@ type FormerRows struct {
 	owner *List
 }
 
-// Count returns the number of rows.
+// Count returns the number of rows in the queue of f.Step. walk visits the entries of a stored
+// step.
 func (f *FormerRows) Count(walk func(step string, visit func(verb.Entry) error) error) (n int, err error) {
 	err = walk(f.Step, func(e verb.Entry) error {
 		found, err := keyed.QueuedIn(e, nil)

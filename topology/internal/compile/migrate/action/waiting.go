@@ -20,8 +20,8 @@ type WaitingRecords struct {
 	Obstacle string
 	// OnlyCarried limits the obstacle to the records that an earlier edit has carried.
 	OnlyCarried bool
-	// Columns is nil if the values stay as they are. Changes is true if each record is a change of
-	// a table, with an old and a new row.
+	// Columns gives the records their new columns, and is nil if they need no conversion. Changes
+	// is true if each record is a change of a table, with an old and a new row.
 	Columns *keyed.Reshaping
 	Changes bool
 	// Moves is true if the records need a new queue, because the restore drops theirs.
@@ -40,11 +40,13 @@ type WaitingRecords struct {
 	Edited []int
 }
 
-// mayRefuse reports whether a record can make the restore fail. w may be nil.
+// mayRefuse reports whether a record can make the restore fail. Columns.Checked lists the columns
+// whose new type cannot hold every old value. w may be nil.
 func (w *WaitingRecords) mayRefuse() bool {
 	return w != nil && (w.Obstacle != "" || w.checksMarks() || w.Columns != nil && len(w.Columns.Checked) > 0)
 }
 
+// checksMarks reports whether the restore may refuse a marked record.
 func (w *WaitingRecords) checksMarks() bool { return w.RefusesMarked || w.Edited != nil }
 
 // IsCarried reports whether the records continue with another clock. w may be nil.
@@ -53,11 +55,14 @@ func (w *WaitingRecords) IsCarried() bool { return w != nil && w.Carried && w.Ob
 // IsSkipped reports whether the records continue, and new accumulators skip them. w may be nil.
 func (w *WaitingRecords) IsSkipped() bool { return w != nil && w.Precede && w.Obstacle == "" }
 
-// Rewrites reports whether each record must be converted or checked.
+// Rewrites reports whether the columns or the marks of the records must be converted or checked. An
+// Obstacle alone does not count.
 func (w *WaitingRecords) Rewrites() bool {
 	return w.Columns != nil || w.Accumulators != nil || w.checksMarks()
 }
 
+// ownEffects returns the effects of an action that holds w. They always include rewrites, whatever
+// Rewrites reports, because only the converter looks into the queue.
 func (w *WaitingRecords) ownEffects() effects {
 	if w.mayRefuse() {
 		return rewrites | mayRefuse

@@ -37,6 +37,8 @@ func All(t *decision.Transition, c *Converter, walk Walk, emit func(verb.Entry) 
 		}
 	}
 
+	// A step with InheritKeys is a scanned table, so c has a marker. List adds a key to that scan,
+	// in its group among the c.to new key groups.
 	for _, table := range action.All[action.InheritKeys](t.Actions) {
 		translate := translator(table)
 		list := func(former []byte) error {
@@ -53,7 +55,8 @@ func All(t *decision.Transition, c *Converter, walk Walk, emit func(verb.Entry) 
 	return c.Finish(emit)
 }
 
-// convertOwn converts the entries that the operator of t has stored itself.
+// convertOwn emits the first three kinds of entries in the list above. spared has the keys with
+// final rows; see final_rows.go.
 func convertOwn(t *decision.Transition, c *Converter, walk Walk, emit func(verb.Entry) error) error {
 	for _, records := range slices.Insert(t.Inherited(), 0, t.Waiting()) {
 		if err := convertWaiting(records, c, walk, emit); err != nil {
@@ -80,7 +83,8 @@ func convertOwn(t *decision.Transition, c *Converter, walk Walk, emit func(verb.
 	})
 }
 
-// addEntries emits the further entries that an action derives from those of a stored step.
+// addEntries emits the further entries that an action derives from those of a stored step: the
+// saved order of rows (places.go), or timers (timers.go). Other actions add nothing here.
 func addEntries(a action.Action, step string, c *Converter, walk Walk, emit func(verb.Entry) error) error {
 	switch a := a.(type) {
 	case *action.KeepPlaces:

@@ -32,7 +32,9 @@ func Rewrites(t *decision.Transition) bool {
 		t.Checkpoint.Omitted[t.From] != nil
 }
 
-// Restores reports whether the step starts with entries. holds tells whether a stored step has any.
+// Restores reports whether the checkpoint has any entries that the step must read: its own, those
+// of a step whose waiting records it takes over or checks, or those of a sink's former table. holds
+// tells whether a stored step has entries.
 func Restores(t *decision.Transition, holds func(step string) bool) bool {
 	has := func(step string) bool { return slices.ContainsFunc(holders(t, step), holds) }
 	waits := func(w *action.WaitingRecords) bool { return w != nil && has(w.Step) }
@@ -65,14 +67,16 @@ func holders(t *decision.Transition, step string) []string {
 	return conversion.Holders(step)
 }
 
-// copiesBorrowed reports whether t reads the rows of a stored table from the lists of its top.
+// copiesBorrowed reports whether step is a borrowed table whose rows the restore of t must copy
+// from the top. With the action KeepBorrowing for that step, they stay in the top.
 func copiesBorrowed(t *decision.Transition, step string) bool {
 	plan := t.Checkpoint.Plan
 	return plan != nil && step != action.Get[action.KeepBorrowing](t.Actions).Step && borrowed.IsTable(plan, step)
 }
 
 // asCompared returns a Walk over the stored steps as the comparison has seen them, including the
-// three cases above. files visits the entries that the checkpoint really has.
+// three cases above. It also adds the timers of AddListTimers. files visits the entries that the
+// checkpoint really has. c.from is the checkpoint's number of key groups, and c.taken is its time.
 func asCompared(t *decision.Transition, c *Converter, files Walk) Walk {
 	plan, conversion := t.Checkpoint.Plan, t.Checkpoint.Conversion
 	walk := withOmitted(t.Checkpoint.Omitted, c, files)
@@ -97,7 +101,8 @@ func asCompared(t *decision.Transition, c *Converter, files Walk) Walk {
 }
 
 // withOmitted returns a Walk that also has the omitted tables. It makes them from the converted
-// entries of their operators.
+// entries of their operators. SettledRows keeps only the rows, without versions and marks of a
+// scan.
 func withOmitted(all decision.OmittedTables, c *Converter, walk Walk) Walk {
 	return func(step string, visit func(verb.Entry) error) error {
 		table := all[step]

@@ -31,13 +31,17 @@ import (
 // Converter turns the stored state of one operator into the state of the current pipeline. It
 // migrates values, and moves entries to another number of key groups. One goroutine uses it.
 type Converter struct {
+	// from and to are the stored and the new number of key groups. taken is when the state was
+	// stored. tables describes the parts of the new state.
 	from, to  int
 	taken     time.Time
 	tables    []verb.TableSpec
 	migration verb.Migration
 	// shared holds the values that Finish gives to every key group.
 	shared verb.GroupValues
-	// regroupers holds the Regrouper of each table with verb.MixedKeys that has had an entry.
+	// regroupers holds the Regrouper of each table that is being rebuilt. A table with
+	// verb.MixedKeys gets one at its first entry if the key groups change. New and mergeIntoQueue
+	// can add one for the queue.
 	regroupers map[string]verb.Regrouper
 	// marker prepares the converted entries of a table for a backfill. It may be nil.
 	marker *stage.Marker
@@ -76,7 +80,7 @@ func (c *Converter) UseScratch(dir string) {
 }
 
 // Convert calls emit for each entry that e becomes. Entries must arrive in the order of their
-// tables' names, key groups and keys. A value that cannot be migrated gives a *MigrationError.
+// tables' names, key groups and keys. A value that cannot be migrated gives a *migration.Error.
 func (c *Converter) Convert(e verb.Entry, emit func(verb.Entry) error) error {
 	return c.convert(e, c.marking(emit))
 }
@@ -89,6 +93,7 @@ func (c *Converter) marking(emit func(verb.Entry) error) func(verb.Entry) error 
 	return func(e verb.Entry) error { return c.marker.Add(e, emit) }
 }
 
+// convert passes e through the migration and regroup, but not through the marker.
 func (c *Converter) convert(e verb.Entry, emit func(verb.Entry) error) error {
 	return migration.Apply(c.migration, e, func(e verb.Entry) error { return c.regroup(e, emit) })
 }
@@ -133,7 +138,8 @@ func (c *Converter) regroup(e verb.Entry, emit func(verb.Entry) error) error {
 	return nil
 }
 
-// Finish emits the entries that every key group gets. Call it after the last Convert.
+// Finish emits what the three stations have held back, and the entries that every key group gets.
+// Call it after the last Convert.
 func (c *Converter) Finish(emit func(verb.Entry) error) error {
 	if err := c.finish(c.marking(emit)); err != nil || c.marker == nil {
 		return err
@@ -141,6 +147,7 @@ func (c *Converter) Finish(emit func(verb.Entry) error) error {
 	return c.marker.Finish(emit)
 }
 
+// finish flushes the migration, then the regroupers that it feeds, and then the shared values.
 func (c *Converter) finish(emit func(verb.Entry) error) error {
 	if err := migration.Finish(c.migration, func(e verb.Entry) error { return c.regroup(e, emit) }); err != nil {
 		return err

@@ -8,9 +8,10 @@ import (
 )
 
 // Some edits are fine for most checkpoints, and fail for one that was taken at a bad moment, such
-// as while a window was closing. Only the restore finds that out. These errors tell the user how to
-// get a better checkpoint. For a SQL job, package scriptnames calls Worded to replace the generated
-// name of a step by the words of the script.
+// as while a window was closing. Only the restore finds that out. PrematureError and backlogError
+// tell the user how to get a better checkpoint. For a SQL job, package scriptnames calls Worded to
+// replace the generated name of a step by the words of the script. In the name OperatorDecides, the
+// operator is a person: the job needs an administrator.
 //
 // ../../doc.go defines "backlog".
 

@@ -14,12 +14,12 @@ import (
 // A backfill computes a table again, and writes a tombstone for each former key that gets no row. A
 // final row has expired from the input, so the scan cannot bring it back, and its valid result
 // would be deleted from the sink. This file carries out action.KeepFinalRows, which prevents that
-// for a last_row operator. It runs twice: for the operator, and for the table of its results. Only
-// the table's Converter has a marker.
+// for a last_row operator, which keeps the latest of the rows that share a key. It runs twice: for
+// the operator, and for the table of its results. Only the table's Converter has a marker.
 //
 // ../../doc.go defines "backfill".
 
-// keySet has the digests of keys.
+// keySet is a set of keys. It stores 16-byte digests, so that long keys need no more memory.
 type keySet map[[16]byte]bool
 
 // maxFinalKeys limits a keySet to about 600 MB.
@@ -45,6 +45,7 @@ func keepFinalRows(f *action.KeepFinalRows, c *Converter, walk Walk, emit func(v
 		return spared, nil
 	}
 
+	// The rows of one key may span several entries, which WalkMerged joins into one.
 	err := latest.WalkMerged(walk, f.Step, func(e verb.Entry) error {
 		final, found, err := latest.FinalIn(e)
 		switch {
@@ -92,7 +93,8 @@ func spareWaiting(f *action.KeepFinalRows, e verb.Entry, spared keySet, isFinal 
 }
 
 // carry emits one final row with its new columns: as a result for the table, or as an entry for the
-// operator.
+// operator. The row's Version decides which row of a key is the latest. With f.Aged, the edit
+// changes the clock, so that version is made older than all new ones.
 func carry(f *action.KeepFinalRows, final latest.Final, c *Converter, emit func(verb.Entry) error) error {
 	converted, result, err := f.Carrier.CarryFinal(f.Columns, final.Stored)
 	if err != nil {

@@ -14,7 +14,8 @@ import (
 // ../../doc.go defines "backfill".
 
 // keepPlaces emits the places of the rows of a stored step. With k.Aged, the edit changes the
-// clock, so each place is made older than all new ones.
+// clock, so each place is made older than all new ones. A name identifies one row, by its key and
+// its origin in the input table. WalkMerged joins the entries of each key, as PlacesIn requires.
 func keepPlaces(k *action.KeepPlaces, step string, c *Converter, walk Walk, emit func(verb.Entry) error) error {
 	outdated, err := outdatedPlaces(step, walk)
 	if err != nil {

@@ -11,7 +11,8 @@ import (
 // of WHERE, for example, a join must compare its stored rows again. The restore cannot emit
 // results. It adds a timer for each key instead, and the running job does the work when those fire.
 
-// wakeKeys emits the timers for the keys of a stored step.
+// wakeKeys emits a timer with k.Tag for each key in k.Table, a named part of the stored step's
+// state.
 func wakeKeys(k action.WakeKeys, step string, c *Converter, walk Walk, emit func(verb.Entry) error) error {
 	timers := keyed.NewTimerWriter(c.to, c.mergeIntoQueue(emit))
 	err := walk(step, func(e verb.Entry) error {
@@ -53,6 +54,7 @@ func keepStream(k *action.KeepStream, step string, c *Converter, walk Walk, emit
 }
 
 // refuseWaiting returns an error if a stored entry of a join has a waiting record of the side.
+// Timers, for which r is nil, do not count.
 func refuseWaiting(step string, side int, e verb.Entry) error {
 	waits := false
 	err := keyed.Pending(e, func(_ int64, r *record.Record) { waits = waits || r != nil && int(r.Side) == side })

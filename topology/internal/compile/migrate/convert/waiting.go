@@ -28,6 +28,8 @@ func withWaitingRecords(w *action.WaitingRecords, m verb.Migration) verb.Migrati
 	return migration.Chain(rewriterOf(w).Migration(nil), m)
 }
 
+// rewriterOf returns rewrite as a keyed.Rewrite, which can apply it to the records of a stored
+// queue.
 func rewriterOf(w *action.WaitingRecords) keyed.Rewrite {
 	return func(r *record.Record) ([]byte, error) { return rewrite(w, r) }
 }
@@ -58,8 +60,9 @@ func rewrite(w *action.WaitingRecords, r *record.Record) ([]byte, error) {
 	return value, nil
 }
 
-// convertWaiting fails for a record that meets the obstacle, and emits the queue of those that
-// move. w may be nil.
+// convertWaiting handles the last two cases above. With w.Obstacle, it fails if a record waits.
+// With w.Moves, it converts the records and merges them into the queue of the new step. w may be
+// nil.
 func convertWaiting(w *action.WaitingRecords, c *Converter, walk Walk, emit func(verb.Entry) error) error {
 	switch {
 	case w != nil && w.Obstacle != "":
@@ -89,8 +92,8 @@ func refuseEntry(w *action.WaitingRecords, e verb.Entry) error {
 	return err
 }
 
-// refuseUnsentRows fails if t would lose a row that the previous edit has yet to write. stored has
-// the entries before any conversion.
+// refuseUnsentRows carries out action.RefuseUnsentRows. A timer with ResendTag stands for rows that
+// an earlier edit has yet to write again. stored has the entries before any conversion.
 func refuseUnsentRows(t *decision.Transition, stored Walk) error {
 	if !action.Has[action.RefuseUnsentRows](t.Actions) {
 		return nil

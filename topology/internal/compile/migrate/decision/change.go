@@ -22,8 +22,8 @@ type Change struct {
 	Reason   string    `json:"reason"`
 	// Loses is true if the change discards state.
 	Loses bool `json:"loses_state"`
-	// Warning is true if records will be late, missed or repeated, although the job starts. A warning
-	// with a Field is about the stored entries of the operator.
+	// Warning is true if the job starts, but its results may surprise, as when records will be
+	// late. A warning with a Field is about the stored entries of the operator.
 	Warning bool `json:"warning,omitempty"`
 	// Nulls is true if the pipeline reads Field from stored rows that lack it. The start then needs
 	// --accept-nulls.

@@ -20,8 +20,9 @@ type Comparison struct {
 	// Before is the stored plan. It has the spelling of Now wherever both mean the same, such as
 	// value.shop for shop.
 	Before, Now *blueprint.Blueprint
-	// Stored differs from Before in one way: an accumulator whose input column was renamed still has
-	// its stored argument, such as p, where Before has the new one, such as price.
+	// Stored is Before without the last pass of package match, which follows renamed columns into
+	// the arguments and keys of aggregates. If p was renamed to price, Stored has sum(p), and
+	// Before has sum(price).
 	Stored *blueprint.Blueprint
 	// RespelledKeys is true if a key of Now is a stored key in another spelling.
 	RespelledKeys bool
@@ -39,7 +40,7 @@ func (c *Comparison) Name(step string) string { return diff.NamesOf(c.Before, c.
 // List has the transitions of all steps.
 type List []Transition
 
-// To returns the transition of a step that the new plan has.
+// To returns the transition of a step of the new plan. It panics for any other name.
 func (l List) To(step string) *Transition {
 	return &l[slices.IndexFunc(l, func(t Transition) bool { return t.To == step })]
 }

@@ -30,7 +30,7 @@ func (t *Transition) Report(fate verb.Fate, reason string, args ...any) {
 	t.Changes = append(t.Changes, Change{Operator: t.Name(), Fate: fate, Reason: fmt.Sprintf(reason, args...)})
 }
 
-// Note adds a remark to the change of the operator itself.
+// Note appends a remark to Changes[0], which is about the step as a whole and must exist.
 func (t *Transition) Note(remark string) {
 	t.Changes[0].Reason += "; " + remark
 	t.History.Remarked = true
@@ -69,7 +69,8 @@ func (t *Transition) Nulls() []Change {
 	return slices.DeleteFunc(slices.Clone(t.Changes), func(c Change) bool { return !c.Nulls })
 }
 
-// EmptyFields returns the fields of the step that have no value for its stored keys.
+// EmptyFields returns the fields that have no value for the step's stored keys: new or incompatible
+// fields of its state, such as an added sum, and the columns that its stored rows gain.
 func (t *Transition) EmptyFields() (fields []string) {
 	for _, c := range t.Changes {
 		if c.Field != "" && !c.Warning && (c.Fate == verb.New || c.Fate == verb.Incompatible) {

@@ -11,17 +11,18 @@ import (
 
 // A transition has Changes for the user, and Actions for the restore. For an aggregate that was
 // renamed from old to total, From is old, To is total, the change says "kept", and the actions
-// include action.Continue. From is empty for a new step, and To for a removed one. Most methods
-// here read one action from the list.
+// include action.Continue. From is empty for a new step, and To for a removed one. The methods from
+// Continues on are shorthands for reading the actions.
 //
 // ../../doc.go defines "backfill".
 
 // Transition is what becomes of one step. Each phase of a comparison adds to it or replaces it.
 type Transition struct {
-	// migrate.Transition publishes these fields. Changes[0] is about the step as a whole. Empty is
-	// true if no stored state continues, and KeyChanged if the key is the reason. For a table that
-	// starts empty, Resuming names the sources and operators before it that continue. Remedy tells
-	// the user how to avoid the losses.
+	// migrate.Transition publishes these fields. Changes[0] is about the step as a whole.
+	// Migration, if set, starts the migration of an aggregate's values. Empty is true if the step's
+	// stored entries are discarded, and KeyChanged if the key is the reason. Empty can be false for
+	// a new step, which has none. For a table that starts empty, Resuming names the sources and
+	// operators before it that continue. Remedy tells the user how to avoid the losses.
 	From, To          string
 	Changes           []Change
 	Migration         func() *aggregate.Migration
@@ -47,9 +48,10 @@ type History struct {
 	// GivenUp is true after Transition.GiveUp.
 	GivenUp bool
 	// ApartFromPairs is the transition from before GiveUp, for a step that has passed all rules but
-	// one. Either a shortcut of a join no longer fits, as when the join has skipped pairs of rows
-	// that are now needed, or the backfill of a broadcast lookup is unfinished. It is nil
-	// otherwise. Package recompute can fall back on it.
+	// one. It is thus the verdict "apart from the pairs" of a join. Either a shortcut of a join no
+	// longer fits, as when the join has skipped pairs of rows that are now needed, or the backfill
+	// of a broadcast lookup is unfinished. It is nil otherwise. Package recompute can fall back on
+	// it.
 	ApartFromPairs *Transition
 }
 
@@ -66,7 +68,7 @@ func (t *Transition) Do(actions ...action.Action) {
 // DoAlso adds an action of a type that a step can have several times.
 func (t *Transition) DoAlso(a action.Action) { t.Actions = t.Actions.Plus(a) }
 
-// Replace withdraws all changes and actions, and starts again with the given actions.
+// Replace resets t to the given actions. Only From, To and the list of broken rules stay.
 func (t *Transition) Replace(actions ...action.Action) {
 	*t = Transition{From: t.From, To: t.To, Actions: actions, History: History{Broken: t.History.Broken}}
 }
@@ -77,7 +79,8 @@ func (t *Transition) StartEmpty(actions ...action.Action) {
 	t.Empty = true
 }
 
-// Continues reports whether the step takes over stored state.
+// Continues reports whether the step has action.Continue. That is not the opposite of Empty: a
+// lookup that a backfill computes may keep only its queue, and then has neither.
 func (t *Transition) Continues() bool { return action.Has[action.Continue](t.Actions) }
 
 // KeyForm returns the form of the stored keys of a step that continues.
@@ -104,7 +107,8 @@ func (t *Transition) Waiting() *action.WaitingRecords {
 	return action.Get[action.ConvertWaiting](t.Actions).Records
 }
 
-// Inherited returns the conversions of all further waiting records.
+// Inherited returns the Records of each action.InheritWaiting, such as those of a removed stage
+// whose queue the step takes over.
 func (t *Transition) Inherited() (all []*action.WaitingRecords) {
 	for _, a := range action.All[action.InheritWaiting](t.Actions) {
 		all = append(all, a.Records)

@@ -24,7 +24,8 @@ func (p Pair) Aggregates() bool {
 	return blueprint.Accumulators(p.Was) != nil && blueprint.Accumulators(p.Is) != nil
 }
 
-// SameRecords reports whether both operators get the same records of the sources.
+// SameRecords reports whether both operators are known to get the same records of the sources. A
+// Selection describes which records reach a stream, whatever their columns are called.
 func (p Pair) SameRecords() bool {
 	was, is := provenance.Selection(p.Before, p.Was.From), provenance.Selection(p.Now, p.Is.From)
 	return is.Continues(was) || p.SameSteps()
@@ -37,8 +38,9 @@ func (p Pair) SameValue(was, is string) bool {
 	return was == "" && is == "" || provenance.Value(p.Now, p.Is.From, p.Argument(p.Is, is)).Continues(stored)
 }
 
-// Argument returns the expression tree for text, the argument of an accumulator of o. It also
-// searches the new step, because package match may have given a stored argument the new spelling.
+// Argument returns the expression tree for text, the argument of an accumulator of o. Step.Parts
+// has the compiled arguments. It also searches the new step, because package match may have given a
+// stored argument the new spelling.
 func (p Pair) Argument(o *blueprint.OperatorBlueprint, text string) steps.Tree {
 	parts := slices.Concat(o.Step.Parts, p.Is.Step.Parts)
 	if i := slices.IndexFunc(parts, func(v steps.Value) bool { return v.Text == text }); i >= 0 {
@@ -63,8 +65,9 @@ func resultOwners(before, now *blueprint.Blueprint, was, is *blueprint.OperatorB
 	return p, p.Aggregates()
 }
 
-// RenamedResults returns the stored name of each column of a stage Rows whose accumulator is
-// renamed.
+// RenamedResults maps the new name of each renamed column to its stored name, as in {revenue:
+// total}. It covers the stage Rows of an aggregate, and leaves other steps to renamedRanked. Match
+// gives the index of the stored accumulator that each new one continues, or -1.
 func RenamedResults(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) map[string]string {
 	p, ok := resultOwners(before, now, was, is)
 	if !ok {

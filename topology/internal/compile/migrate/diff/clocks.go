@@ -47,7 +47,8 @@ func JumpsToKafkaTime(before, now *blueprint.Blueprint, source string) bool {
 }
 
 // ChangedTimeForm returns a time field on whose text the state of a step depends, and whose
-// declared type has changed, as from three digits to six. The result is SOURCE.FIELD, or "".
+// declared type has changed, as from three digits to six. The result is SOURCE.FIELD, or "". Times
+// lists such fields in a step, and has their types in a plan.
 func ChangedTimeForm(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) string {
 	for _, field := range slices.Concat(was.Times, is.Times) {
 		source := stepname.Owner(field)
@@ -65,7 +66,8 @@ func (p Pair) EndsTTL() bool {
 }
 
 // EndsFinalRows reports whether the step is the table of an operator that loses its TTL, and only
-// sinks have kept its expired rows. A reader with state would lose them in its next backfill.
+// sinks have kept its expired rows. It reports false if the table had a sorted copy or a reader
+// with state. Such a reader would lose the expired rows in its next backfill.
 func (p Pair) EndsFinalRows() bool {
 	keepsExpired := func(o blueprint.OperatorBlueprint) bool { return slices.Contains(o.Mirrors, p.Was.Name) }
 	return p.Was.StateKind == stage.Rows && !p.Was.Copied && p.Owners().EndsTTL() &&

@@ -27,7 +27,8 @@ func NewColumnPaths(whole *Paths) *ColumnPaths {
 	return &ColumnPaths{whole: whole, known: map[[3]string]bool{}}
 }
 
-// NoColumn stands for the selection of the records, which matters even if no column is read.
+// NoColumn is a column name that no record has. Comparing it tells whether the same records pass,
+// which matters even if no column is read.
 const NoColumn = ""
 
 // SameWhereRead reports whether each column that the step current reads from the rows of the step
@@ -69,7 +70,8 @@ func (c *ColumnPaths) SameInputs(a, b []string, use needed.Columns) bool {
 	})
 }
 
-// writersOf replaces each stream that only passes a column on by its inputs.
+// writersOf goes upstream from streams to the sources and operators that can affect a column or
+// drop records. It skips a set of other columns, for example, and an operator that only sorts.
 func writersOf(column string, b *blueprint.Blueprint, streams []string) []string {
 	return blueprint.Skipping(b, streams, func(o *blueprint.OperatorBlueprint) bool {
 		return o.Step.PassesOn(column) || inspect.SortsFor(b, o) != nil

@@ -24,7 +24,9 @@ import (
 // rows of a table do so only if nothing reads that column, because readers must take back exactly
 // what they got.
 
-// DigitEdits returns the conversions of the timestamps in the records of one side of a stream.
+// DigitEdits returns a conversion for each timestamp column of one side whose precision changes.
+// now describes the new columns of that side. Definition gives the typed expression behind a
+// column.
 func (p Pair) DigitEdits(side int, now keyed.Values) keyed.Edits {
 	edits := keyed.Edits{Renamed: formerTimes(p), Casts: map[string]keyed.Cast{}}
 	was := provenance.Input{Pipeline: p.Before, Streams: blueprint.Sides(p.Was)[side]}
@@ -39,8 +41,8 @@ func (p Pair) DigitEdits(side int, now keyed.Values) keyed.Edits {
 	return edits
 }
 
-// digitCast reports whether two expressions are timestamps with other digits, and returns the
-// conversion.
+// digitCast returns the conversion from the type of was to that of is. ok is true if both are the
+// same kind of timestamp with different precisions, and at least one is Fine.
 func digitCast(was, is steps.Tree) (_ keyed.Cast, ok bool) {
 	if was.Type == is.Type {
 		return keyed.Cast{}, false
@@ -54,8 +56,9 @@ func digitCast(was, is steps.Tree) (_ keyed.Cast, ok bool) {
 }
 
 // StoredDigitEdits returns the conversions of the timestamps in the state of a step. If its rows
-// can be retracted, that leaves out the columns that are read. A stage that sorts only for a sink
-// needs no conversion, because its records are already encoded.
+// can be retracted, that leaves out the columns that are read, and those whose stored type stays
+// the same. A stage that sorts only for a sink needs no conversion, because its records are already
+// encoded.
 func (p Pair) StoredDigitEdits(side int, stored, now keyed.Values) keyed.Edits {
 	if blueprint.GraphOf(p.Now) == nil || inspect.SortsResults(p.Is) {
 		return keyed.Edits{Renamed: map[string]string{}}
@@ -125,7 +128,8 @@ func (p Pair) storesStream(side int) bool {
 	return o != nil && !o.VerbInput(side).Table && (sorts || !o.Out.Table)
 }
 
-// CastsStreams reports whether inputs convert timestamps, and leave none with its former precision.
+// CastsStreams reports whether the precision of a timestamp changes on some side, and each such
+// side is a stream whose element of inputs converts timestamps.
 func (p Pair) CastsStreams(inputs []*keyed.Reshaping) (casts bool) {
 	for side, in := range inputs {
 		if len(p.DigitEdits(side, in.To).Casts) == 0 {
@@ -140,7 +144,8 @@ func (p Pair) CastsStreams(inputs []*keyed.Reshaping) (casts bool) {
 }
 
 // WithoutDigits returns the pair in copies of both plans that have no precisions. Converted records
-// are judged in these copies, by the same rules as any other records.
+// are judged in these copies, by the same rules as any other records. The stored copy also gets the
+// time column of a deduplication under its new name.
 func (p Pair) WithoutDigits() Pair {
 	before, now := planWithoutDigits(p.Before), planWithoutDigits(p.Now)
 	for name, former := range formerTimes(p) {
@@ -152,6 +157,7 @@ func (p Pair) WithoutDigits() Pair {
 	return NewPair(before, now, before.Operator(p.Was.Name), now.Operator(p.Is.Name))
 }
 
+// planWithoutDigits returns a copy of b whose steps have no precisions of timestamps.
 func planWithoutDigits(b *blueprint.Blueprint) *blueprint.Blueprint {
 	b = blueprint.Clone(b)
 	for i, o := range b.Operators {

@@ -7,5 +7,5 @@
 // Several facts about a blueprint recur. Only a plan that was just compiled has a graph, so
 // blueprint.GraphOf is nil for a parsed one. The field Mirrors of a step names the steps from whose
 // stored rows its state is made. Copied is true if it has a sorted copy. A stored column is a pair
-// of its name and its type.
+// of its name and its type. A keyed.Reshaping converts stored rows to their new columns.
 package diff

@@ -77,8 +77,9 @@ func unlistedColumnsChanged(before, now *blueprint.Blueprint, was, is *blueprint
 	return a != nil && b != nil && !contents.SameInputs(a.From, b.From)
 }
 
-// reformatted names a source whose new format changes the keys of o, because the same bytes are now
-// another value. It returns "" if there is none.
+// reformatted returns a reason such as "the format of orders was string and is now json", if the
+// key of o reads the value of such a source. Otherwise it returns "". The formats raw and string
+// count as one.
 func reformatted(before, now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) string {
 	bytes := func(f string) bool { return f == format.Raw.String() || f == format.String.String() }
 	for _, was := range before.Sources {

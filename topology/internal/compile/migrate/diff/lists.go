@@ -15,7 +15,7 @@ func EachMatches[T any](some, all []T, match func(a, b T) bool) bool {
 	return true
 }
 
-// Without returns the names that others lacks.
+// Without returns the elements of names that are not in others.
 func Without(names, others []string) []string {
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(others, name) })
 }

@@ -11,7 +11,8 @@ import (
 // The author of a script knows the view totals, and not its generated step totals-group.rows. A
 // removed view is known only to the stored plan, so the names come from both plans.
 
-// NamesOf returns the names of the steps of both plans. They are nil without a script.
+// NamesOf returns the names of the steps of both plans. The result is nil without a script, and its
+// methods then return names unchanged.
 func NamesOf(before, now *blueprint.Blueprint) *scriptnames.Names {
 	g := blueprint.GraphOf(now)
 	if g == nil {

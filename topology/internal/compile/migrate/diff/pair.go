@@ -32,7 +32,7 @@ func PairsOf(before, now *blueprint.Blueprint) (pairs []Pair) {
 }
 
 // Owners returns the pair of the operators that the two steps belong to, such as total for
-// total.rows. Its Was and Is are nil for the stages of a source.
+// total.rows. Its Was and Is are nil for the stages of a source. p.Was must not be nil.
 func (p Pair) Owners() Pair {
 	p.Was, p.Is = p.Before.Operator(stepname.Owner(p.Was.Name)), p.Now.Operator(stepname.Owner(p.Is.Name))
 	return p
@@ -41,7 +41,8 @@ func (p Pair) Owners() Pair {
 // SameStep reports whether two operators do the same, whatever their names and inputs.
 func SameStep(a, b *blueprint.OperatorBlueprint) bool { return a.Step.Same(b.Step) }
 
-// SameSteps reports whether the same steps lead to both operators.
+// SameSteps reports whether equal steps lead from the sources to each side of both operators. It
+// does not compare the operators themselves; SameStep does.
 func (p Pair) SameSteps() bool {
 	forward, back := Paths{From: p.Before, To: p.Now}, Paths{From: p.Now, To: p.Before}
 	were, are := blueprint.Sides(p.Was), blueprint.Sides(p.Is)

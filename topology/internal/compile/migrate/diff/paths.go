@@ -29,6 +29,7 @@ type Paths struct {
 	// them.
 	SkipSelections bool
 	// known holds the results so far, by pair of names. The number of paths can be exponential.
+	// SameInputs and SameReaders share this cache, so use one Paths for only one of them.
 	known map[[2]string]bool
 }
 
@@ -45,8 +46,8 @@ func (p *Paths) remember(a, b string, compute func() bool) bool {
 	return same
 }
 
-// SameInputs reports whether each path from a source to one of the streams a also leads to one of
-// b.
+// SameInputs reports whether each of the streams a in From has a stream among b in To that equal
+// steps compute from the same sources. It ignores operators that only sort.
 func (p *Paths) SameInputs(a, b []string) bool {
 	if p.SkipSelections {
 		a, b = inspect.BeforeSelections(p.From, a), inspect.BeforeSelections(p.To, b)
@@ -54,7 +55,8 @@ func (p *Paths) SameInputs(a, b []string) bool {
 	return EachMatches(inspect.BeforeSorting(p.From, a), inspect.BeforeSorting(p.To, b), p.sameStream)
 }
 
-// SameOperator reports whether a and b have the same options and columns.
+// SameOperator reports whether a and b have the same options and columns. It ignores options that
+// affect only timing, and with SkipSelections those that only select records.
 func (p *Paths) SameOperator(a, b *blueprint.OperatorBlueprint) bool {
 	if p.SkipSelections {
 		return a.Step.SameOptions(b.Step, verb.RoleSelection) && a.Step.SameColumns(b.Step)
@@ -77,7 +79,8 @@ func (p *Paths) sameStream(a, b string) bool {
 	})
 }
 
-// SameReaders reports whether each path from the stream a to a sink also leaves the stream b.
+// SameReaders reports whether each reader of the stream a in From has an equal reader of b in To,
+// and so on down to the sinks. Two sinks are equal if they have the same topic and format.
 func (p *Paths) SameReaders(a, b string) bool {
 	return p.remember(a, b, func() bool {
 		operators, sinks := inspect.Readers(p.From, a)

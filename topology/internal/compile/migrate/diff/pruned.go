@@ -40,13 +40,13 @@ func WithShortcutFields(
 	return stored, successor
 }
 
-// PrunedNeed describes what is needs and the records of was may lack. It returns "" for nothing.
+// PrunedNeed is DescribeNeed with the names of the pipeline file, and not those of a script.
 func PrunedNeed(was, is *blueprint.OperatorBlueprint) string {
 	return DescribeNeed(was, is, scriptnames.Terms{})
 }
 
-// DescribeNeed lists the columns that is needs and the records of was may lack, in the words of
-// terms.
+// DescribeNeed lists the columns in is.Kept that was.Kept lacks, such as "note, tax", in the words
+// of terms. It returns "" if none is missing, and a phrase if the new step needs whole records.
 func DescribeNeed(was, is *blueprint.OperatorBlueprint, terms scriptnames.Terms) string {
 	var missing []string
 	for i, kept := range was.Kept {
@@ -80,9 +80,9 @@ func PrunedInFlight(before, now *blueprint.Blueprint, operator string) bool {
 	})
 }
 
-// NeededSkips returns the descriptions of the rows that the join was has not stored, and that is
-// may need. They are unneeded only if the new plan takes or offers a shortcut that skips exactly
-// the same.
+// NeededSkips returns the elements of was.Skips that the new plan neither takes nor offers as a
+// shortcut for is. Each describes something that the stored join has left out and may now need:
+// input rows, pairs of rows, or copies of a lookup's rows.
 func NeededSkips(now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) (needed []*skip.Rows) {
 	for _, rows := range was.Skips {
 		same := func(s *dag.Shortcut) bool { return s.Operator == is.Name && s.Skips.Equal(rows) }

@@ -16,7 +16,8 @@ import (
 //
 // ../../doc.go defines "backlog" and "sorted copy".
 
-// queuer is a verb.State that has input records nowhere but in its queue.
+// queuer is a verb.State that has input records nowhere but in its queue, as that of deduplicate
+// does.
 type queuer interface {
 	OnlyQueuesRecords()
 }
@@ -38,7 +39,8 @@ func (p Pair) Sorts(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool
 }
 
 // RedirectsResults reports whether a stage sorts only for a sink, and that sink has both another
-// topic and another encoding.
+// topic and another encoding. Its waiting results are already encoded, so they may not fit the new
+// topic.
 func (p Pair) RedirectsResults() bool {
 	return inspect.SortsResults(p.Was) && inspect.SortsResults(p.Is) &&
 		inspect.EncodingOf(p.Was) != inspect.EncodingOf(p.Is) &&

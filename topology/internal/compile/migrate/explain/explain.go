@@ -38,7 +38,8 @@ func Changes(c *decision.Comparison, blocked recompute.Obstacles) {
 
 // word sets the flags that mark a step as unchanged or stateless, and replaces generated SQL in its
 // reasons by the SQL that the user would write. It also removes match.TiedToName, an internal
-// suffix on the arguments of some stored accumulators.
+// suffix on the arguments of some stored accumulators. A stateless step has had no comparison of
+// keys, so word compares its key here.
 func word(c *decision.Comparison, t *decision.Transition) {
 	was, is := c.Stored.Operator(t.From), c.Now.Operator(t.To)
 	own := &t.Changes[0]

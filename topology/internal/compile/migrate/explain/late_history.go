@@ -32,6 +32,8 @@ func LateHistory(
 	stored := setup.StoredWatermarks(positions)
 	for i := range g.Sources {
 		s := &g.Sources[i]
+		// added is true if the edit gives s a starting watermark, as it does for a new source.
+		// timed is true if the checkpoint has a watermark for s.
 		watermark, added := starting[s.Name]
 		reached, timed := stored[s.Name]
 		subject, skip := "it starts at the watermark of the operators that it feeds", ""
@@ -64,11 +66,13 @@ func LateHistory(
 	return changes
 }
 
+// continuesFrom reports whether p is a stored offset of s, in a topic that s still reads.
 func continuesFrom(s *dag.SourceNode, p record.Position) bool {
 	return subscription.SourceOf(p.Source) == s.Name && s.Reads(p.Topic)
 }
 
-// lateFate says what becomes of a late record of s.
+// lateFate completes the sentence "records will be late ...". It names an operator for which
+// records of s can be late, and the policy on_late, if there are both.
 func lateFate(g *dag.Graph, s *dag.SourceNode) string {
 	if o := g.LateFor(s.Name); o != nil && s.OnLate != nil {
 		return fmt.Sprintf("for %s (on_late: %s)", g.Names.Step(o.Name), s.OnLate.Policy)

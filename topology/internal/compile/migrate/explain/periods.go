@@ -34,8 +34,8 @@ func warnOfMixedPeriods(before, now *blueprint.Blueprint, list decision.List) {
 }
 
 // startsMidStream reports whether an operator has empty accumulators and misses the earlier records
-// of a source. The reader of a table (a step with Mirrors) misses none, because it gets the stored
-// rows.
+// of a source, because that source resumes from stored offsets. The reader of a table (a step with
+// Mirrors) misses none, because it gets the stored rows.
 func startsMidStream(before, now *blueprint.Blueprint, t *decision.Transition) bool {
 	o := now.Operator(t.To)
 	if o == nil || o.Name != t.To { // it is removed, or a sorted copy

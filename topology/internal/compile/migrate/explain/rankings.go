@@ -48,7 +48,8 @@ func adviseFormerColumns(c *decision.Comparison) {
 }
 
 // rankedColumns returns the columns that a ranking over a stream stores, without the generated
-// ones. The result is empty for any other operator, and for nil. A top with Mirrors ranks a table.
+// ones, whose names have a $. The result is empty for any other operator, and for nil. A top with
+// Mirrors ranks a table.
 func rankedColumns(o *blueprint.OperatorBlueprint) keyed.Values {
 	if inspect.TopOf(o) == nil || len(o.Mirrors) > 0 || len(o.Step.Inputs) == 0 {
 		return keyed.Values{}

@@ -22,8 +22,9 @@ import (
 //
 // ../../doc.go defines "transition".
 
-// adviseLongTTL sets Transition.Remedy for the state that a job loses because a TTL is gone. The
-// author of a script knows its tables, and not the names of its steps.
+// adviseLongTTL sets Transition.Remedy for the state that a job loses because a TTL is gone. That
+// includes the losses downstream. The remedy names the query by its topic, because the author of a
+// script does not know the names of steps.
 func adviseLongTTL(before, now *blueprint.Blueprint, list decision.List) {
 	if blueprint.GraphOf(now) == nil {
 		return
@@ -65,8 +66,9 @@ func topicWithoutTTL(before, now *blueprint.Blueprint, t *decision.Transition) s
 	return ""
 }
 
-// With compiler.follow_renames, the names of operators need not be the user's. These remedies name
-// only sources and sinks, which are the tables of a script.
+// The next two remedies are for SQL jobs, which they recognize by the setting FollowRenames. The
+// names of operators are generated there, so the remedies name only sources and sinks, which are
+// the tables of a script.
 
 // adviseEventTime sets Transition.Remedy for the state that is lost with the event time of a
 // source. It skips a step with History.GivenUp, whose state did fit until a further rule refused
@@ -91,8 +93,8 @@ func adviseEventTime(before, now *blueprint.Blueprint, list decision.List) {
 	}
 }
 
-// adviseOwnInput sets Transition.Remedy for the tables that must be read again, unless another
-// remedy avoids that. Such a table starts empty, while the sources and operators in its Resuming
+// adviseOwnInput sets Transition.Remedy for the tables that must be read again, unless any step
+// already has a remedy. Such a table starts empty, while the sources and operators in its Resuming
 // continue and send no row again. The remedy names only the sinks behind the causes: the blocked
 // readers, and the emptied tables that lead to none of those.
 func adviseOwnInput(now *blueprint.Blueprint, list decision.List, blocked recompute.Obstacles) {
@@ -123,6 +125,7 @@ func adviseOwnInput(now *blueprint.Blueprint, list decision.List, blocked recomp
 	}
 }
 
+// sinksBehind returns the names of the sinks that any of streams reaches.
 func sinksBehind(b *blueprint.Blueprint, streams []string) (names []string) {
 	for _, sink := range b.Sinks {
 		if slices.ContainsFunc(streams, func(name string) bool { return blueprint.Reaches(b, name, sink.From) }) {

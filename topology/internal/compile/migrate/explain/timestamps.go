@@ -11,9 +11,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// A source with event time normally gives its results that time as their Kafka timestamp. In SQL, a
-// source gets event time once any query needs it. So adding a window can change the timestamps that
-// an untouched query writes, which matters to its consumers and to the retention of its topic.
+// Unless it has time.timestamp: keep, a source with event time gives its results that time as their
+// Kafka timestamp. In SQL, a source gets event time once any query needs it. So adding a window can
+// change the timestamps that an untouched query writes, which matters to its consumers and to the
+// retention of its topic.
 
 // The warnings of warnOfOtherTimestamps, each for a list of topics.
 const (

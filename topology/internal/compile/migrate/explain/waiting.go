@@ -17,6 +17,7 @@ import (
 
 // warnOfBacklogs tells where the results of an edit depend on whether records wait. Waiting records
 // are "carried" if their source gets another clock, and "skipped" if new accumulators ignore them.
+// A stage Order that sorts neither live records nor a backlog gets no warning.
 func warnOfBacklogs(before *blueprint.Blueprint, list decision.List) {
 	for i := range list {
 		t := &list[i]

@@ -17,14 +17,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// A waiting record has no place in the new state if its step is removed without an heir, or gets
-// another key. The restore forwards such a record: it enters an operator of the new pipeline, gets
-// its key there, and becomes an in-flight record.
+// A waiting record has no place in the new state if its step gets another key, or is removed while
+// no other step takes over its queue. The restore forwards such a record: it enters an operator of
+// the new pipeline, gets its key there, and becomes an in-flight record.
 //
 // Suppose that an edit removes the sort before a sink, while finished results wait in it. This file
 // reads them from the stored queue, sorts them on disk into their order, and addresses them to
-// their topic. forward_lookup.go does the same for the records in a lookup. An heir is a step that
-// takes over the queue of a removed one.
+// their topic. forward_lookup.go does the same for the records in a lookup.
 //
 // ../../doc.go defines "lookup".
 
@@ -43,8 +42,10 @@ type forwarding struct {
 }
 
 // Forward calls emit with the in-flight records that the waiting records of t become, oldest first.
-// They are valid during that call. The state features of p must already be chosen. dir is for a
-// temporary file. rejected counts the records that went to on_error.
+// They are valid during that call. t must have the action Reenter or Forward. The state features of
+// p, such as its shortcuts, must already be chosen; see setup/features.go. walk visits stored
+// entries, and inFlight stored in-flight records. dir is for a temporary file. rejected counts the
+// records that went to on_error.
 func Forward(
 	p *physical.Plan, t *decision.Transition, now time.Time, dir string, walk convert.Walk, inFlight Walk,
 	emit func(physical.Target, []record.Record) error,
@@ -73,7 +74,8 @@ func Forward(
 
 // prepare sets f up for encoded results that go to topic, and returns the output of p for that
 // topic. If p has none, it sets f.obstacle. The target is then invalid, but collect fails before
-// any record gets there.
+// any record gets there. A former output is a topic that p writes only for such results. Its number
+// of partitions takes the place of the number of key groups.
 func (f *forwarding) prepare(p *physical.Plan, topic string) []physical.Target {
 	groups := cmp.Or(p.FormerOutputs()[topic], p.Groups) // the key groups need not fit a former output
 	f.unwrap = func(r *record.Record) error { return stage.UnwrapEncoded(r, groups) }
@@ -121,7 +123,8 @@ func readCollected(value []byte, sources []string) (record.Record, error) {
 	return r, err
 }
 
-// drain passes on the collected records in batches.
+// drain empties waiting in sorted order, converts each record with makeInput, and calls pass with
+// batches. sources has the names of the plan's sources, by index.
 func (f *forwarding) drain(waiting *spill.Sorter, sources []string, pass func([]record.Record) error) error {
 	var batch []record.Record
 	size := 0
@@ -148,7 +151,8 @@ func (f *forwarding) drain(waiting *spill.Sorter, sources []string, pass func([]
 	return pass(batch)
 }
 
-// makeInput turns a stored record into an input of the operator.
+// makeInput applies f.unwrap and f.columns to a stored record. A tombstone has no columns to
+// convert.
 func (f *forwarding) makeInput(r *record.Record) (err error) {
 	if f.unwrap != nil {
 		if err := f.unwrap(r); err != nil {
@@ -169,6 +173,7 @@ func (f *forwarding) reject(_ *record.Record, cause error) error {
 	return convert.PrematureError{Operator: f.step, Obstacle: obstacle, Cause: redact.Wrap(cause)}
 }
 
+// refusal returns the error that asks for a checkpoint in which no record waits in f.step.
 func (f *forwarding) refusal(obstacle string) error {
 	return convert.PrematureError{Operator: f.step, Obstacle: obstacle}
 }

@@ -25,9 +25,9 @@ const laterRecord, waitingRow byte = 0, 1
 // withoutReplaced drains waiting, and returns the rows that no later record of their key replaces.
 // f may be nil.
 //
-// A later record normally replaces the waiting rows with timestamps up to its upTo. But suppose
-// that the rows A, B and C of one key wait, and the topic ends with B. Another run from the same
-// state has then written A and B and stopped, so C stays.
+// A later record normally replaces the waiting rows with timestamps up to upTo, a time that f.Later
+// gives with the record. But suppose that the rows A, B and C of one key wait, and the topic ends
+// with B. Another run from the same state has then written A and B and stopped, so C stays.
 func withoutReplaced(f *action.FormerRows, waiting *spill.Sorter, dir string, sources []string) (*spill.Sorter, error) {
 	if f == nil || f.Later == nil {
 		return waiting, nil
@@ -47,15 +47,19 @@ func withoutReplaced(f *action.FormerRows, waiting *spill.Sorter, dir string, so
 		at, n := binary.Varint(item.Value)
 		content, collected, _ := sized.Cut(item.Value[n:])
 		switch {
+		// A further later record of the same key.
 		case place[0] == laterRecord && laterContent != nil && bytes.Equal(key, laterKey):
 			laterContent, upTo = content, max(upTo, at)
 			return nil
+		// The first later record of a key.
 		case place[0] == laterRecord:
 			laterKey, laterContent, upTo = key, content, at
 			return nil
+		// A waiting row that nothing replaces. The key's following rows stay too.
 		case laterContent == nil || !bytes.Equal(key, laterKey) || at > upTo:
 			laterContent = nil
 			return kept.Add(spill.Item{Key: place, Value: collected})
+		// The row B of the example, which is the last one to drop.
 		case bytes.Equal(content, laterContent):
 			laterContent = nil
 		}

@@ -50,11 +50,12 @@ const rowAgeSize = 1 + 8
 // reentering collects the records of one stored lookup.
 type reentering struct {
 	*action.Reenter
-	// stream describes the left side.
+	// stream describes the left side. sources has the names of the plan's sources. sorted collects
+	// the records of each side on disk.
 	stream  forwarding
 	sources []string
 	sorted  [2]*spill.Sorter
-	// overtaken counts the in-flight records so far.
+	// overtaken counts the in-flight records so far, and so numbers their ages.
 	overtaken uint64
 }
 
@@ -141,6 +142,8 @@ func (e *reentering) addEntry(entry verb.Entry) error {
 	return err
 }
 
+// addInFlight adds an in-flight record of either side. Without WithTable, it drops a change of the
+// table, which the backfill includes.
 func (e *reentering) addInFlight(r record.Record, received bool) error {
 	e.overtaken++
 	age := binary.BigEndian.AppendUint64([]byte{atSender}, e.overtaken)
@@ -157,7 +160,8 @@ func (e *reentering) addInFlight(r record.Record, received bool) error {
 	return nil
 }
 
-// addRecord adds a record of the stream.
+// addRecord adds a record of the stream, under the sort key that the top of this file describes. It
+// fails if there is an Obstacle.
 func (e *reentering) addRecord(r record.Record, age []byte) error {
 	if e.Obstacle != "" {
 		return e.stream.refusal(e.Obstacle)

@@ -21,7 +21,8 @@ import (
 
 // Match returns a function for the destinations that the pipeline before has stored. That function
 // returns the name in p, which differs if the key of the step is spelled in another way, and
-// whether p would misread the records.
+// whether p would misread the records. A plan without KeyRules has no graph to compare, and changes
+// no name.
 //
 // A name passes three corrections: for the spelling of the key, for the layout of an earlier
 // release, and for a gained or lost event time. Any suffix that describes the former rows is set
@@ -52,7 +53,8 @@ func Match(p *physical.Plan, before *blueprint.Blueprint) func(stored string) (n
 	}
 }
 
-// withMatchedKey gives a destination of before the key that its step has in matched.
+// withMatchedKey rewrites the key in a destination, as from "operator total by shop" to "operator
+// total by value.shop". matched is the plan before with the spellings of the new plan.
 func withMatchedKey(name string, before, matched *blueprint.Blueprint) string {
 	keyed := func(o *blueprint.OperatorBlueprint) string {
 		return physical.StepPrefix + o.Name + " by " + dag.KeyPhrase(o.Key, o.KeyMeans)
@@ -67,7 +69,8 @@ func withMatchedKey(name string, before, matched *blueprint.Blueprint) string {
 
 // retimedDestination returns the name under which in-flight records reach a step that has gained or
 // lost event time. It returns stored if the step would sort or expire them by another clock, or
-// needs a column that they lack.
+// needs a column that they lack. The plan finds such a step under RetimedPrefix and the stored
+// name. Without one, the result is stored too.
 func retimedDestination(p *physical.Plan, before, now *blueprint.Blueprint, stored string) string {
 	d, ok := p.Destination(physical.RetimedPrefix + stored)
 	if !ok {
@@ -100,7 +103,8 @@ func retimedDestination(p *physical.Plan, before, now *blueprint.Blueprint, stor
 }
 
 // misdatesTTL reports whether in-flight records with event times would reach a TTL through an
-// operator that now gets Kafka timestamps.
+// operator that now gets Kafka timestamps. That TTL starts again on the new clock, by which their
+// times could be long past.
 func misdatesTTL(before, now *blueprint.Blueprint, operator string) bool {
 	jumps := func(source string) bool { return diff.JumpsToKafkaTime(before, now, source) }
 	restarts := func(o blueprint.OperatorBlueprint) bool {

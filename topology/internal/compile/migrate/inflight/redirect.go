@@ -39,7 +39,7 @@ func afterConversion(list decision.List, destinations []string) []string {
 
 // withSharers adds a destination for each operator that has shared the state of another, and now
 // runs on its own. If b has shared a, the records for "operator a by shop" also go to "operator b
-// by shop".
+// by shop". Any text before "operator" (partials) and after the name (takes) stays.
 func withSharers(list decision.List, destinations []string) []string {
 	all := slices.Clone(destinations)
 	for _, name := range destinations {
@@ -79,6 +79,7 @@ func afterBackfill(list decision.List, destinations []string) (remaining []strin
 	return remaining
 }
 
+// namesKeyedStep reports whether a destination begins with "operator STEP by ".
 func namesKeyedStep(destination, step string) bool {
 	return strings.HasPrefix(destination, physical.StepPrefix+step+" by ")
 }

@@ -33,6 +33,7 @@ const FormerPrefix = "the former "
 // them. An in-flight record must be all that its input record has caused on one path. The input
 // record then takes the corresponding paths of the edited pipeline, and no others.
 type Rereading struct {
+	// plan is the new plan, and edited is its blueprint. known caches the results of address.
 	plan   *physical.Plan
 	before *blueprint.Blueprint
 	edited *blueprint.Blueprint
@@ -53,14 +54,16 @@ var (
 		"so a record could fall between them")
 )
 
-// NewRereading returns the rules for a plan that continues from before.
+// NewRereading returns the Rereading for a plan p that continues from before with the transitions
+// in list.
 func NewRereading(p *physical.Plan, before *blueprint.Blueprint, list decision.List) *Rereading {
 	before = list.AsCompared(before)
 	before, edited := released.WithSteps(before, blueprint.Of(p.KeyRules().Graph))
 	return &Rereading{plan: p, before: before, edited: edited, list: list, known: map[waitingAt][]string{}}
 }
 
-// Precedes reports whether the records for one stored destination were on their way to another.
+// Precedes reports whether other belongs to the same stored operator or sink as destination, or to
+// one downstream.
 func (r *Rereading) Precedes(destination, other string) bool {
 	first, found := r.nodeOf(destination)
 	second, foundOther := r.nodeOf(other)
@@ -88,7 +91,8 @@ func (r *Rereading) Addresses(destination string, waiting *record.Record) (addre
 
 // nodeOf returns the stored operator or sink that the records for a destination have yet to enter.
 // found is false for a topic, and for a later step of an operator, such as total.rows, whose
-// records are already results.
+// records are already results. It is also false for the stage Order of an operator with a sorted
+// copy.
 func (r *Rereading) nodeOf(destination string) (n dag.Owner, found bool) {
 	rest, isStep := strings.CutPrefix(strings.TrimPrefix(destination, FormerPrefix), physical.StepPrefix)
 	step, _, _ := strings.Cut(rest, " ")
@@ -108,7 +112,8 @@ func (r *Rereading) nodeOf(destination string) (n dag.Owner, found bool) {
 }
 
 // address returns the readers that must get the input records again, or the reason why that is
-// unsafe.
+// unsafe. reread_flow.go has the searches in the stored flow (was) and the edited one (is).
+// RereadRoute checks that the plan can keep a record away from all other readers.
 func (r *Rereading) address(at waitingAt) ([]string, error) {
 	n, found := r.nodeOf(at.destination)
 	if !found {
@@ -139,7 +144,9 @@ func (r *Rereading) address(at waitingAt) ([]string, error) {
 	return addresses, nil
 }
 
-// checkPath returns an error unless one path leads to n, and a record may take that path again.
+// checkPath returns an error unless exactly one path leads from the source to n, and a record may
+// take that path again. It may not if an operator on it has state, or can make several results of
+// one record.
 func checkPath(f flow, n dag.Owner) error {
 	for {
 		switch inputs := f.inputsOf(n); {
@@ -156,8 +163,9 @@ func checkPath(f flow, n dag.Owner) error {
 }
 
 // addressBranch returns the readers for the records that wait at n, if their source has further
-// readers. These readers are called the cut. It prefers the first sink or operator with state on
-// each path from n, because an edit may rename or remove the stateless nodes before those.
+// readers. The returned readers are called the cut. addressBranch prefers the first sink or
+// operator with state on each path from n, because an edit may rename or remove the stateless nodes
+// before those.
 func (r *Rereading) addressBranch(was, is flow, n dag.Owner) (addresses []string, err error) {
 	stored := was.firstStores(n)
 	cut, err := r.successors(was, is, stored)
@@ -202,7 +210,9 @@ func (r *Rereading) sameSelections(were, are []string) bool {
 	return len(were) == len(are) && diff.EachMatches(were, are, continues) && diff.EachMatches(are, were, existed)
 }
 
-// successors returns the nodes of the edited pipeline that continue stored ones.
+// successors returns the nodes of the edited pipeline that continue stored ones. It fails if the
+// source no longer reaches one, if a sink has another topic, or if an operator has shared the state
+// of another.
 func (r *Rereading) successors(was, is flow, stored []dag.Owner) (nodes []dag.Owner, _ error) {
 	for _, n := range stored {
 		next := n

@@ -53,11 +53,13 @@ func (r *Rereading) KeepFloors(kept []string, positions []record.Position, skips
 	}
 }
 
+// allows reports whether the paths permit reading the records of at again. It ignores the floors.
 func (r *Rereading) allows(at waitingAt) bool {
 	_, obstacle := r.address(at)
 	return obstacle == nil
 }
 
+// raiseFloors raises the floor of each partition of a source to its offset in positions.
 func raiseFloors(floors blueprint.Floors, source string, positions []record.Position) {
 	if floors[source] == nil {
 		floors[source] = map[int32]int64{}
@@ -69,6 +71,7 @@ func raiseFloors(floors blueprint.Floors, source string, positions []record.Posi
 	}
 }
 
+// isBelowFloor reports whether a stored floor forbids reading the input record of waiting again.
 func (r *Rereading) isBelowFloor(waiting *record.Record) bool {
 	floor, found := blueprint.FloorsOf(r.before)[r.plan.Sources[waiting.Source].Name][waiting.Partition]
 	return found && waiting.Offset < floor

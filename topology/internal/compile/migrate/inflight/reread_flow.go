@@ -28,10 +28,12 @@ func operatorNode(name string) dag.Owner { return dag.Owner{Kind: dag.OperatorOw
 
 func isSink(n dag.Owner) bool { return n.Kind == dag.SinkOwner }
 
+// among returns a test for membership in nodes. among(nil) is false for every node.
 func among(nodes []dag.Owner) func(dag.Owner) bool {
 	return func(n dag.Owner) bool { return slices.Contains(nodes, n) }
 }
 
+// sink returns the sink with the given name, or nil.
 func (f flow) sink(name string) *blueprint.SinkBlueprint {
 	if i := slices.IndexFunc(f.Sinks, func(s blueprint.SinkBlueprint) bool { return s.Name == name }); i >= 0 {
 		return &f.Sinks[i]
@@ -42,6 +44,7 @@ func (f flow) sink(name string) *blueprint.SinkBlueprint {
 // stores reports whether a record has a lasting effect in a node.
 func (f flow) stores(n dag.Owner) bool { return isSink(n) || f.Operator(n.Name).HasState() }
 
+// readersOf returns the operators and sinks that read a stream directly.
 func (f flow) readersOf(stream string) (nodes []dag.Owner) {
 	operators, sinks := inspect.Readers(f.Blueprint, stream)
 	for _, o := range operators {
@@ -68,7 +71,8 @@ func (f flow) firstStores(n dag.Owner) []dag.Owner {
 	return slices.DeleteFunc(f.reach(f.stores, n), func(n dag.Owner) bool { return !f.stores(n) })
 }
 
-// around returns the nodes that records reach without entering one of cut.
+// around returns the nodes that the source's records reach without entering one of cut. Without a
+// cut, those are all nodes of the flow.
 func (f flow) around(cut ...dag.Owner) []dag.Owner {
 	return slices.DeleteFunc(f.reach(among(cut), f.readersOf(f.source)...), among(cut))
 }
@@ -88,7 +92,7 @@ func (f flow) sides(cut []dag.Owner) (toward, beside []dag.Owner) {
 	return toward, beside
 }
 
-// selections returns the names of the nodes that select records.
+// selections returns the names of the nodes that only pass or drop records, such as filters.
 func (f flow) selections(nodes []dag.Owner) (names []string) {
 	for _, n := range nodes {
 		if !isSink(n) && inspect.OnlySelects(f.Blueprint, f.Operator(n.Name)) {
@@ -118,5 +122,6 @@ func (f flow) sharesTopic(n dag.Owner) bool {
 	})
 }
 
-// sharesState reports whether the steps of another operator do the work of n.
+// sharesState reports whether a shortcut has run n as one with an equal operator, which SameAs
+// names.
 func (f flow) sharesState(n dag.Owner) bool { return !isSink(n) && f.Operator(n.Name).SameAs != "" }

@@ -14,9 +14,9 @@ import (
 // Giving them the new name is cheaper than reading their input from Kafka again.
 
 // Replacement returns the destination that takes the place of a removed operator without state, or
-// "". That is the only reader of the same unchanged stream, so the records need not be read again.
-// stored has all destinations of the checkpoint. The result is "" if the new reader has in-flight
-// records of its own, which are older and must not be overtaken.
+// "". nextReader has the conditions for its successor. stored has all destinations of the
+// checkpoint. The result is "" if the new reader has in-flight records of its own, which are older
+// and must not be overtaken.
 func (r *Rereading) Replacement(destination string, stored []string) string {
 	n, found := r.nodeOf(destination)
 	if !found || isSink(n) || r.edited.Operator(n.Name) != nil {

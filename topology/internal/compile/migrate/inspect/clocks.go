@@ -26,8 +26,8 @@ func HasTTL(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
 	return ok && expiring.HasTTL()
 }
 
-// KeysExpire reports whether o is an aggregate over a stream or a top whose keys expire. Only such
-// an aggregate has o.State, and Life is its TTL.
+// KeysExpire reports whether o has a TTL, and is an aggregate over a stream or a top with output:
+// rows. Only such an aggregate has o.State, and Life is its TTL.
 func KeysExpire(o *blueprint.OperatorBlueprint) bool {
 	ranking := TopOf(o)
 	return o.State != nil && o.State.Life != nil || ranking != nil && ranking.HasTTL()
@@ -41,7 +41,8 @@ type TTLRestarter interface {
 	RestartTTL(at time.Time) verb.Migration
 }
 
-// CanRestartTTL reports whether the TTL of the stored keys of o can start again.
+// CanRestartTTL reports whether the TTL of the stored keys of o can start again. The time for which
+// a deduplication remembers a key counts as a TTL here.
 func CanRestartTTL(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
 	state, _ := blueprint.StateOf(blueprint.VerbsOf(now), o) // Compare reports the error
 	r, ok := state.(TTLRestarter)
@@ -71,7 +72,8 @@ func ContinuesFromKafkaTime(now *blueprint.Blueprint, source string) bool {
 }
 
 // CarriesEventTimes reports whether the timestamps of streams are event times. That is also so
-// behind a join on arrival, whose results have no order of time.
+// behind a join on arrival, whose results have no order of time. The search therefore goes upstream
+// past each operator whose results are not Timed, and fails only at a source without event time.
 func CarriesEventTimes(now *blueprint.Blueprint, streams []string) bool {
 	g := blueprint.GraphOf(now)
 	if g == nil {

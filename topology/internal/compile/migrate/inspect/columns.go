@@ -20,8 +20,8 @@ import (
 // InputArgs are the entries of OperatorBlueprint.StateArgs that describe the inputs, by side.
 var InputArgs = [...]string{dag.InputArg, dag.SecondInputArg}
 
-// StoredInputs describes the values of each input that o stores. It returns nil if they are
-// unknown.
+// StoredInputs returns the format and the columns of each input of o, or nil if they are unknown.
+// state is the decoded state of o, which has that description for a stage.
 func StoredInputs(o *blueprint.OperatorBlueprint, state verb.State) []keyed.Values {
 	if s, ok := state.(*stage.State); ok {
 		return []keyed.Values{s.Values}
@@ -50,7 +50,7 @@ func ReadFromStored(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint, si
 	}
 }
 
-// ColumnNames returns the names of the columns in values.
+// ColumnNames returns the names of the columns in values, each of which is a pair of name and type.
 func ColumnNames(values keyed.Values) (names []string) {
 	for _, column := range values.Columns {
 		names = append(names, column[0])

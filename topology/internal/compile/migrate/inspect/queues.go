@@ -26,10 +26,10 @@ type waiter interface {
 	Waiting() ordering.Waiting
 }
 
-// WaitingIn tells whether records may wait for the watermark in an operator or a stage of b.
-// UnlessArrival means that they do, and that the option order: arrival would release them.
-// Step.Arrival is true if the step already takes records on arrival, and Step.Immediate if it keeps
-// no result waiting either.
+// WaitingIn tells whether records may wait for the watermark in an operator or a stage of b. The
+// result is Never, Always or UnlessArrival. The last means that they do, and that the option order:
+// arrival would release them. Step.Arrival is true if the step already takes records on arrival,
+// and Step.Immediate if it keeps no result waiting either.
 func WaitingIn(r *dag.Registry, b *blueprint.Blueprint, name string) ordering.Waiting {
 	o, owner := b.Operator(name), b.Operator(stepname.Owner(name))
 	state, _ := blueprint.StateOf(r, o) // the operator would not continue after an error
@@ -49,8 +49,8 @@ func WaitingIn(r *dag.Registry, b *blueprint.Blueprint, name string) ordering.Wa
 	return ordering.UnlessArrival
 }
 
-// WaitsBehind reports whether results of an operator of b may wait for the watermark in any step.
-// They may in any step with a sorted copy (Copied).
+// WaitsBehind reports whether results of an operator of b may wait for the watermark in a step
+// downstream. They may in any step with a sorted copy (Copied).
 func WaitsBehind(verbs *dag.Registry, b *blueprint.Blueprint, operator string) bool {
 	return slices.ContainsFunc(b.Operators, func(o blueprint.OperatorBlueprint) bool {
 		waits := o.Copied || WaitingIn(verbs, b, o.Name) != ordering.Never && !o.Step.Arrival
@@ -93,7 +93,8 @@ func EncodingOf(o *blueprint.OperatorBlueprint) string { return OrderStateOf(o).
 // results.
 func SortsResults(o *blueprint.OperatorBlueprint) bool { return EncodingOf(o) != "" }
 
-// TopicOfResults returns the topic of a stage that sorts only for a sink.
+// TopicOfResults returns the topic of a stage that sorts only for a sink. It returns "" unless
+// exactly one sink reads the stage's owner.
 func TopicOfResults(b *blueprint.Blueprint, step string) string {
 	if _, sinks := Readers(b, stepname.Owner(step)); len(sinks) == 1 {
 		return sinks[0].Topic

@@ -29,6 +29,7 @@ type RowRanker interface {
 	dag.TimeNeutral
 	// EmitsRows reports whether the top has output: rows.
 	EmitsRows() bool
+	// RanksSeveral reports whether a list can have more than one row.
 	RanksSeveral() bool
 	HasTTL() bool
 	// EditsAsAggregate reports whether the top never emits a stored row again, and has replaced an
@@ -37,9 +38,11 @@ type RowRanker interface {
 	// StartsSlots reports whether rows that had their positions as keys now keep them as slots, and
 	// nothing else has changed.
 	StartsSlots(was verb.State) bool
-	// NeedsTimers reports whether the entries that were stored as was continue only through
-	// WithTimers.
+	// NeedsTimers reports whether the entries that were stored as was need other timers, as when
+	// the top gains or loses a TTL.
 	NeedsTimers(was verb.State) bool
+	// WithTimers returns the stored entries with those timers. groups and taken are the
+	// checkpoint's number of key groups and its time.
 	WithTimers(was verb.State, stored keyed.Entries, groups int, taken time.Time) keyed.Entries
 }
 

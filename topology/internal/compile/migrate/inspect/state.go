@@ -16,7 +16,7 @@ import (
 //
 // ../../doc.go defines "shortcut" and "blueprint".
 
-// ownsState reports whether o is an operator that has state or stores its results.
+// ownsState reports whether o is an operator, and not a stage, and has state or a stage Rows.
 func ownsState(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool {
 	return stepname.Owner(o.Name) == o.Name && (o.HasState() || b.Operator(o.Name+stepname.Rows) != nil)
 }
@@ -54,13 +54,15 @@ func StoresRecords(r *dag.Registry, o *blueprint.OperatorBlueprint) bool {
 	return readsValues || stage.IsKind(o.StateKind) && o.StateKind != stage.Sequence
 }
 
-// OfferedShortcuts returns the shortcuts of the graph of b.
+// OfferedShortcuts returns the shortcuts that a job of b could take, whether or not it does. A
+// parsed plan has none.
 func OfferedShortcuts(b *blueprint.Blueprint) dag.Shortcuts {
 	return cmp.Or(blueprint.GraphOf(b), &dag.Graph{}).Shortcuts
 }
 
-// WithoutForm returns the layout of an aggregate without its storage version, so that layouts of
-// different releases can be compared. l may be nil.
+// WithoutForm returns the layout of an aggregate without its storage version (Form) and without
+// Shared, which tells how distinct values are stored, so that layouts of different releases can be
+// compared. l may be nil.
 func WithoutForm(l *aggregate.Layout) *aggregate.Layout {
 	if l == nil {
 		return nil

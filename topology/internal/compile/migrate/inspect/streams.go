@@ -80,7 +80,8 @@ func BeforeSelections(b *blueprint.Blueprint, streams []string) []string {
 }
 
 // SortsFor returns the only reader of o, if o does nothing but sort records by the key of that
-// reader.
+// reader. Such a sorter is a filter that passes all records, with a stage Order. For any other o,
+// the result is nil.
 func SortsFor(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *blueprint.OperatorBlueprint {
 	if !o.Step.PassesAll() || b.Operator(o.Name+stepname.Order) == nil {
 		return nil
@@ -123,6 +124,7 @@ func FollowsSorter(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) bool 
 }
 
 // CopiedInputs returns the nearest steps with state before an operator, if they have sorted copies.
+// For an input with a table, that step is the stage Rows, such as rates.rows.
 func CopiedInputs(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) (steps []string) {
 	stateless := func(o *blueprint.OperatorBlueprint) bool { return !ownsState(b, o) }
 	for _, name := range blueprint.Skipping(b, o.From, stateless) {

@@ -12,7 +12,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Only a stage Rows stores a table. Filters and maps pass its changes on, and store nothing. In
+// A backfill can scan only a stage Rows. Filters and maps pass its changes on, and store nothing.
+// In
 //
 //	shops.rows -> filter -> map -> join
 //
@@ -56,7 +57,8 @@ func Expansions(b *blueprint.Blueprint, stream string) (n int) {
 }
 
 // RowHolderOf returns the state of o if the current row of each key can be made from it, as from
-// the accumulators of an aggregate. Otherwise it returns nil. o may be nil.
+// the accumulators of an aggregate. Otherwise it returns nil. KeysTable names the part of the state
+// that lists the keys, and is "" if the state cannot provide rows. o may be nil.
 func RowHolderOf(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) stage.RowHolder {
 	if o == nil {
 		return nil
@@ -83,7 +85,9 @@ func WithFormulas(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) verb
 
 // Rekeyer is the verb.State of a join whose stored records can get other keys. TakesKey is true for
 // a broadcast lookup of a topic. Such a lookup has no join key, and copies its table to lanes, so a
-// shortcut can choose a key for it. The other methods turn stored data back into input records.
+// shortcut can choose a key for it. Unwrap turns a stored record of the stream back into an input
+// record. StoredRows returns the rows of the table in an entry. UnwrapRow is Unwrap for such a row,
+// and returns a place that identifies it.
 type Rekeyer interface {
 	TakesKey() bool
 	Unwrap(*record.Record) error
@@ -91,7 +95,8 @@ type Rekeyer interface {
 	UnwrapRow(r *record.Record, inLanes bool) (place []byte, _ error)
 }
 
-// RekeyerOf returns nil unless an operator of now is a broadcast lookup of a topic.
+// RekeyerOf returns the state of an operator of now that is a broadcast lookup of a topic, or else
+// nil.
 func RekeyerOf(now *blueprint.Blueprint, name string) Rekeyer {
 	if o := cmp.Or(blueprint.GraphOf(now), &dag.Graph{}).Operator(name); o != nil {
 		if join, ok := o.Compiled.State.(Rekeyer); ok && join.TakesKey() {
@@ -101,7 +106,8 @@ func RekeyerOf(now *blueprint.Blueprint, name string) Rekeyer {
 	return nil
 }
 
-// WasBroadcastLookup reports whether a stored operator, which may be nil, is a broadcast lookup of a topic.
+// WasBroadcastLookup reports whether a stored operator is a broadcast lookup of a topic. was may be
+// nil.
 func WasBroadcastLookup(now *blueprint.Blueprint, was *blueprint.OperatorBlueprint) bool {
 	if was == nil {
 		return false

@@ -11,12 +11,13 @@ import (
 // such as sum$9dac62ce8162. Its formula is in one of the steps upstream, so the wording needs
 // those.
 
-// WordingOf returns the wording for the fields of a step of b.
+// WordingOf returns the Wording that replaces generated names in the messages about a step of b.
 func WordingOf(b *blueprint.Blueprint, step string) steps.Wording {
 	return steps.NewWording(StepsUpTo(b, step))
 }
 
-// StepsUpTo returns the operator of a step, and then those before it.
+// StepsUpTo returns the expression trees of a step's owner, and then those of all operators
+// upstream.
 func StepsUpTo(b *blueprint.Blueprint, step string) (list []*steps.Step) {
 	blueprint.Skipping(b, []string{stepname.Owner(step)}, func(o *blueprint.OperatorBlueprint) bool {
 		list = append(list, o.Step)

@@ -50,7 +50,8 @@ func matchAccumulators(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 }
 
 // setArguments gives a copied operator the arguments of an edited result of blueprint.Accumulators.
-// They are in o.State for a plain aggregate, and otherwise in the JSON of o.StateSpec.
+// It copies their Successor too; see unnamed.go. They are in o.State for a plain aggregate, and
+// otherwise in the JSON of o.StateSpec.
 func setArguments(o *blueprint.OperatorBlueprint, fields accumulate.Fields) {
 	if o.State != nil {
 		layout := *o.State
@@ -70,7 +71,8 @@ func setArguments(o *blueprint.OperatorBlueprint, fields accumulate.Fields) {
 	o.StateSpec, _ = json.Marshal(spec)
 }
 
-// rewordKeys gives the stored operator and its stages the key of the new one.
+// rewordKeys gives the stored operator and its stages the key expression (Key) and the key's
+// meaning (KeyMeans) of the new operator.
 func rewordKeys(p diff.Pair, stored *blueprint.Blueprint) {
 	for i := range stored.Operators {
 		if o := &stored.Operators[i]; stepname.Owner(o.Name) == p.Was.Name {

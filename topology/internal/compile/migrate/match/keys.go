@@ -21,6 +21,8 @@ import (
 // keyMatcher compares keys and event times in terms of the columns of the sources.
 type keyMatcher struct{ stored, current *provenance.Lineage }
 
+// newKeyMatcher returns a keyMatcher with a Lineage for each plan, which traces expressions back to
+// the sources.
 func newKeyMatcher(before, now *blueprint.Blueprint) keyMatcher {
 	return keyMatcher{provenance.NewLineage(before, nil), provenance.NewLineage(now, unreadAdditions(before, now))}
 }
@@ -54,7 +56,9 @@ func (m keyMatcher) match(p diff.Pair) bool {
 	return same
 }
 
-// sameIdentity reports whether both steps have one key, apart from an added or a removed input.
+// sameIdentity reports whether both steps compute the same key from the sources, apart from an
+// added or a removed input. An identity lists the ways in which the inputs give the key, and Within
+// tests for a subset of those.
 func (m keyMatcher) sameIdentity(p diff.Pair) bool {
 	stored, current := m.stored.Key(p.Was), m.current.Key(p.Is)
 	return stored.Equal(current) ||

@@ -33,7 +33,7 @@ func Released(stored, now *blueprint.Blueprint) released.Conversion {
 
 // Plans finds the stored step, key and expressions that correspond to each new one. Verbs compare
 // the descriptions of their state by equality, so each stored part that matches gets the new
-// description.
+// description. Plans works on copies of both plans. The result has no transitions yet.
 func Plans(before, now *blueprint.Blueprint) *decision.Comparison {
 	c := &decision.Comparison{Now: blueprint.Clone(withFormerNames(before, now)), Stored: blueprint.Clone(before)}
 	keys := newKeyMatcher(before, c.Now)
@@ -86,7 +86,8 @@ func sameTableSteps(p diff.Pair) bool {
 }
 
 // matchQuotes gives equal expressions one spelling in the descriptions of the stored and the new
-// state. It may change both: if the new state has a+b and then a + b, all become a+b.
+// state. It may change both: if the new state has a+b and then a + b, all become a+b. A state that
+// is no quoter is left to differsOnlyInQuotes.
 func matchQuotes(p diff.Pair) {
 	if p.Was.StateVerb() != p.Is.StateVerb() || p.Was.State == nil && bytes.Equal(p.Was.StateSpec, p.Is.StateSpec) {
 		return
@@ -149,7 +150,8 @@ func quoterOf(p diff.Pair, o *blueprint.OperatorBlueprint) quoter {
 }
 
 // differsOnlyInQuotes reports whether an added verb is unchanged, and describes its state as before
-// except for the spelling of its expressions.
+// except for the spelling of its expressions. It puts the stored spellings into the JSON of the new
+// description (StateSpec), which must then equal the stored JSON.
 func differsOnlyInQuotes(p diff.Pair) bool {
 	if p.Is.Step.Kind != steps.Added || !diff.SameStep(p.Was, p.Is) {
 		return false

@@ -51,8 +51,8 @@ func withFormerNames(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 	return &named
 }
 
-// removedOwners returns the stored operators whose state no operator claims, and which the user has
-// not asked to drop.
+// removedOwners returns the stored operators with entries that no new operator claims by its name
+// or by previously. It leaves out those that the user has asked to drop (Dropping).
 func removedOwners(before, now *blueprint.Blueprint) (removed []*blueprint.OperatorBlueprint) {
 	for i := range before.Operators {
 		was := &before.Operators[i]
@@ -87,7 +87,8 @@ func samePlace(p diff.Pair) bool {
 	return (sameKey || p.SameKeyValues()) && p.SameRecords() && keepsAccumulators(p)
 }
 
-// keepsAccumulators reports whether the new aggregate computes all that the stored one has.
+// keepsAccumulators reports whether each stored accumulator has a new one with the same function
+// and the same input values.
 func keepsAccumulators(p diff.Pair) bool {
 	sameSteps := p.SameSteps()
 	stored, current := blueprint.Accumulators(p.Was), blueprint.Accumulators(p.Is)

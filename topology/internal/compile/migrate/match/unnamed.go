@@ -19,7 +19,8 @@ import (
 // matchByColumns sets the Successor of stored accumulators: the name of the new one that continues
 // each. SQL names an aggregate without an alias after its call, so SUM(amount - discount) has
 // neither the name nor the call of SUM(amount). Two such fields match if no other unmatched field
-// has the same function and is read in the same way.
+// has the same function and is read in the same way. At least one of the two names must be
+// generated. Match gives the index of the stored field that each new one continues, or -1.
 func matchByColumns(p diff.Pair, stored accumulate.Fields) {
 	current := blueprint.Accumulators(p.Is)
 	sources := current.Match(stored)
@@ -45,6 +46,7 @@ func matchByColumns(p diff.Pair, stored accumulate.Fields) {
 	}
 }
 
+// isGenerated reports whether SQL has made up a name, such as sum$9dac62ce8162.
 func isGenerated(name string) bool { return strings.Contains(name, "$") }
 
 // useOf returns a text with the function of a field and the expressions that depend on it, or "" if
@@ -63,7 +65,8 @@ func useOf(b *blueprint.Blueprint, aggregate *blueprint.OperatorBlueprint, f acc
 }
 
 // readersOf describes the conditions and columns that depend on some fields of a stream, as far as
-// only filters and maps follow. It first renames the fields of the stream.
+// only filters and maps follow. It first renames the stream's fields by names, and fields has the
+// names after that. Behind a map, it follows the columns that the map derives from those fields.
 func readersOf(b *blueprint.Blueprint, stream string, fields []string, names map[string]string) (readers []string) {
 	for i := range b.Operators {
 		o := &b.Operators[i]
@@ -90,6 +93,7 @@ func readersOf(b *blueprint.Blueprint, stream string, fields []string, names map
 	return readers
 }
 
+// readsAny reports whether the expression t reads one of fields.
 func readsAny(t steps.Tree, fields []string) bool {
 	return t.Op == steps.Field && slices.Contains(fields, t.Name) ||
 		slices.ContainsFunc(t.Args, func(arg steps.Tree) bool { return readsAny(arg, fields) })

@@ -19,8 +19,9 @@ import (
 //
 // ../../doc.go defines "top", "transition" and "backfill".
 
-// LocateEntries tells each transition how to read the checkpoint. conversion has made the plans of
-// c. Only the wording of the transitions may change afterwards.
+// LocateEntries tells each transition how to read the checkpoint. conversion is the result of
+// match.Released, which has adapted the stored plan if an earlier release wrote it. Only the
+// wording of the transitions may change afterwards.
 func LocateEntries(c *decision.Comparison, conversion released.Conversion) {
 	noteRankings(withOmittedTables(c, conversion.Before), conversion.Now, conversion, c.List)
 	noteOmittedTables(c)

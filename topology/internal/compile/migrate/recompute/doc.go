@@ -11,10 +11,14 @@
 // backfill.
 //
 // An operator of the graph is Keyed if it has state. It Unpacks if its readers see its table as a
-// stream. It MakesFinal if it emits final rows.
+// stream. It MakesFinal if it emits final rows. It MakesTable if its verb's results are a table, as
+// with a join of tables. The verb last_row gives a table another key, and keeps the latest of the
+// rows that share one.
 //
-// The field Backfill of the stored plan describes a backfill that is unfinished. A backfill gets
-// backfill.SecondVersion if it uses a feature that the first version of that description lacks.
+// Most functions are methods of the planner in planner.go. Its list has the transitions, in which
+// From is the stored name of a step, and To the new one. The field Backfill of the stored plan
+// describes a backfill that is unfinished. A backfill gets backfill.SecondVersion if it uses a
+// feature that the first version of that description lacks.
 //
 // Here the stored counts have the wrong key. The table shops still has all rows, so nothing is
 // lost.

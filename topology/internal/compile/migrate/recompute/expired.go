@@ -43,7 +43,8 @@ func (p *planner) lacksExpired(stream string) bool {
 	return p.forgets(p.before.Operator(rows)) || p.forgets(p.before.Operator(stepname.Owner(rows)))
 }
 
-// followsExpiry reports whether rows expire from a stream of b, or from a table that it is made of.
+// followsExpiry reports whether forgets is true for a stream of b, for an operator upstream, or for
+// a stage of those.
 func (p *planner) followsExpiry(b *blueprint.Blueprint, stream string) bool {
 	return slices.ContainsFunc(b.Operators, func(o blueprint.OperatorBlueprint) bool {
 		return blueprint.Reaches(b, stepname.Owner(o.Name), []string{stream}) && p.forgets(&o)
@@ -69,8 +70,8 @@ func (p *planner) dropsExpired(o *dag.OperatorNode, stream string) bool {
 	return stored && !table.Pairs && p.kindOf(p.now, o.Name) == action.Lookup
 }
 
-// computeOrLose plans the backfill of o from its inputs stored, and reports a loss if the state of
-// o includes rows that those no longer have.
+// computeOrLose plans the backfill of o. stored lists the inputs whose tables have rows. If the
+// state of o includes rows that have expired from those, it also reports a loss.
 func (p *planner) computeOrLose(o *dag.OperatorNode, stored []string) error {
 	i := slices.IndexFunc(stored, p.lacksExpired)
 	if i < 0 || p.dropsExpired(o, stored[i]) {

@@ -66,8 +66,9 @@ func (p *planner) waited(o *dag.OperatorNode) bool {
 	})
 }
 
-// computeOpenRows computes such a reader from the rows that have not expired. A change in flight
-// may be the last one of an expired row, so the scan cannot replace it.
+// computeOpenRows computes a reader for which needsNoExpiredRows holds, from the rows that have not
+// expired. A change in flight may be the last one of an expired row, so the scan cannot replace it.
+// A FinalCarrier, such as last_row, also saves its own final rows.
 func (p *planner) computeOpenRows(o *dag.OperatorNode) error {
 	if err := p.compute(o, o.From); err != nil {
 		return err
@@ -86,8 +87,9 @@ func (p *planner) computeOpenRows(o *dag.OperatorNode) error {
 // With UniqueKey, no rows share a key, so it does not matter whether they fit the new columns.
 //
 // If changes may wait in o, the last change of an expired row could be lost. Behind a table that
-// waits for the watermark itself, the restore checks for such a change. Otherwise, or if
-// Unconverted rules out that check, the edit counts as a loss.
+// waits for the watermark itself, the restore checks for such a change. Otherwise, or if the stored
+// plan lists the step as Unconverted, which forbids checks that can fail, the edit counts as a
+// loss.
 func (p *planner) carryFinalRows(o *dag.OperatorNode, carrier action.FinalCarrier) {
 	t, rows := p.list.To(o.Name), p.list.To(o.Name+stepname.Rows)
 	f := &action.KeepFinalRows{

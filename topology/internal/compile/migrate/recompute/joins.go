@@ -65,7 +65,8 @@ func (p *planner) replaysStream(o *dag.OperatorNode) bool {
 }
 
 // storesAlike reports whether two joins get the same rows on one side, and store them under the
-// same keys.
+// same keys. It reports false if the stored input had a sorted copy. StateArgs has the description
+// of each side's columns.
 func (p *planner) storesAlike(was, is *blueprint.OperatorBlueprint, side int) bool {
 	were, are := blueprint.Sides(was)[side], blueprint.Sides(is)[side]
 	if inspect.CopiedInputs(p.before, &blueprint.OperatorBlueprint{From: were}) != nil {
@@ -94,7 +95,9 @@ func (p *planner) lacksPruned(was, is *blueprint.OperatorBlueprint, side int) bo
 		slices.ContainsFunc(diff.NeededSkips(p.now, was, is), (*skip.Rows).OfInput)
 }
 
-// rejoin computes the results of o from its stored stream and the scan of its table.
+// rejoin computes the results of o from its stored stream and the scan of its table. It first
+// empties o and its stages, and then lets o continue with a migration that keeps only the stream.
+// reason is for the user.
 func (p *planner) rejoin(o *dag.OperatorNode, stream *action.KeepStream, reason string) {
 	for _, t := range p.parts(o) {
 		t.StartEmpty(action.Recompute{As: action.TableMaker})

@@ -37,8 +37,9 @@ func mayShareKeys(o *dag.OperatorNode) bool {
 	return o.Compiled.Traits.LatestWins && !o.Compiled.Traits.UniqueKey && o.Key != nil
 }
 
-// keepOrder lets the rows of a computed reader keep their places. It warns if the job lacks their
-// order.
+// keepOrder lets the rows of a computed reader keep their places. The reader must not be Empty for
+// that: the restore reads the places from its entries, and then drops the entries. keepOrder warns
+// if the job lacks the order.
 func (p *planner) keepOrder(o *dag.OperatorNode) {
 	if !mayShareKeys(o) {
 		return
@@ -134,8 +135,9 @@ func warnOfDatedPairs(t *decision.Transition, o *dag.OperatorNode) {
 }
 
 // changesClock reports whether the edit gives the records of a stream their timestamps from another
-// clock. The loss of an event time counts even if the results never showed that time, because the
-// waiting records then count as older than all new ones.
+// clock. A source "shows" its event time if results have that time as their Kafka timestamp. The
+// loss of an event time counts even if the results never showed that time, because the waiting
+// records then count as older than all new ones.
 func changesClock(before, now *blueprint.Blueprint, stream string) bool {
 	return slices.ContainsFunc(blueprint.GraphOf(now).Sources, func(s dag.SourceNode) bool {
 		had, known := blueprint.ShowedEventTime(before, s.Name)
@@ -146,7 +148,8 @@ func changesClock(before, now *blueprint.Blueprint, stream string) bool {
 	})
 }
 
-// migrateFirst puts a verb.Migration.Value before the migration of t.
+// migrateFirst makes the restore pass each entry of t through value, before any migration that t
+// already has. value returns the new value, and whether to keep the entry.
 func migrateFirst(t *decision.Transition, value func(verb.Entry) ([]byte, bool, error)) {
 	first := func() verb.Migration { return verb.Migration{Value: value} }
 	t.Do(action.Get[action.Migrate](t.Actions).After(first))

@@ -77,7 +77,8 @@ func (p *planner) reenterStream(o *dag.OperatorNode, t *decision.Transition) *ac
 }
 
 // newReentry returns the action that passes the stored records of the lookup o through its new key
-// steps.
+// steps. The conversions of their columns come from the transition before the loss, if there is
+// one.
 func (p *planner) newReentry(o *dag.OperatorNode, t *decision.Transition) *action.Reenter {
 	again := new(action.Reenter)
 	again.Join, _ = o.Compiled.State.(inspect.Rekeyer)

@@ -24,8 +24,9 @@ import (
 const storedRowsHaveTheColumnsInUse decision.Rule = "StoredRowsHaveTheColumnsInUse"
 
 // announceNulls adds a change for each column that stored rows lack and the pipeline reads. It
-// notes the unread ones for setup.LackingAfter. It skips a step that holds records only in a
-// backlog, which package waiting judges, and a top that never emits a stored row again.
+// notes the unread ones in action.RememberNulls, and the next edit gets them from
+// blueprint.LackingOf. It skips a step that holds records only in a backlog, which package waiting
+// judges, and a top that never emits a stored row again.
 func announceNulls(before, now *blueprint.Blueprint, list decision.List) {
 	for i := range list {
 		t := &list[i]
@@ -120,8 +121,9 @@ func earlierNulls(
 	return columns
 }
 
-// renameHiddenNulls gives those columns their new names in the stored plan, because the omitted
-// table of owner is made from converted rows.
+// renameHiddenNulls replaces the stored plan's list for the table of owner by the result of
+// earlierNulls. That table is an omitted one (omitted_tables.go), which is made from converted rows
+// and so has the new names.
 func renameHiddenNulls(c *decision.Comparison, owner *decision.Transition) {
 	lacking := blueprint.Lacking{}
 	maps.Copy(lacking, blueprint.LackingOf(c.Before))

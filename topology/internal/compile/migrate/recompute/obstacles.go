@@ -22,7 +22,7 @@ type Obstacle struct {
 	cause  error
 }
 
-// Obstacles lists all that keeps a backfill from computing its readers.
+// Obstacles lists the obstacles that one attempt to plan a backfill has met.
 type Obstacles []Obstacle
 
 // Follows reports whether the results of a step reach the obstacle.
@@ -30,7 +30,7 @@ func (o Obstacle) Follows(now *blueprint.Blueprint, step string) bool {
 	return blueprint.Reaches(now, stepname.Owner(step), []string{o.Stream})
 }
 
-// concerns reports whether a step lies on a path through the obstacle.
+// concerns reports whether a step belongs to the obstacle, or lies upstream or downstream of it.
 func (o Obstacle) concerns(now *blueprint.Blueprint, step string) bool {
 	return o.Follows(now, step) || blueprint.Reaches(now, o.Stream, []string{stepname.Owner(step)})
 }

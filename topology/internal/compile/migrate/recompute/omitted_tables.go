@@ -26,7 +26,9 @@ import (
 //
 // ../../doc.go defines "stage", "backfill", "top" and "transition".
 
-// addOmittedTables adds the omitted tables that the pipeline needs to the stored plan.
+// addOmittedTables adds a table to the stored plan for each operator with a TTL that continues and
+// gains a stage Rows. The operator must have had no sorted copy, and its state must be able to
+// provide the rows (RowHolderOf).
 func addOmittedTables(c *decision.Comparison) {
 	c.Omitted = decision.OmittedTables{}
 	for _, owner := range c.List.Continuing() {
@@ -40,6 +42,7 @@ func addOmittedTables(c *decision.Comparison) {
 }
 
 // addOmittedTable inserts one table into the stored plan, and lets the new table continue from it.
+// owner is the transition of the operator, and table is its new stage Rows.
 func addOmittedTable(c *decision.Comparison, owner *decision.Transition, table *blueprint.OperatorBlueprint) {
 	state := inspect.StageStateOf(table)
 	// Final tells the planner that the table lacks the rows that have expired so far.

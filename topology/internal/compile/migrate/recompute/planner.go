@@ -70,12 +70,14 @@ type tableFate uint8
 const (
 	// emptyTable starts empty, so its readers get all rows as changes.
 	emptyTable tableFate = iota
+	// keptTable continues with its stored rows, which a scan can send.
 	keptTable
 	// recomputedTable is the result of a computed reader. All its readers are computed too.
 	recomputedTable
 )
 
-// planner decides on a backfill. It visits each operator after its inputs.
+// planner decides on a backfill. It visits each operator after its inputs. It edits the transitions
+// in list, and collects the tables, readers and sinks of the backfill in work.
 type planner struct {
 	before, now *blueprint.Blueprint
 	list        decision.List
@@ -88,7 +90,8 @@ type planner struct {
 }
 
 // planBackfill returns a copy of list in which new and changed readers are computed from the stored
-// tables. That copy is valid only without obstacles.
+// tables. That copy is valid only without obstacles. refresh is as in planner. If now has no graph,
+// the result is list itself.
 func planBackfill(before, now *blueprint.Blueprint, list decision.List, refresh bool) (decision.List, Obstacles) {
 	if blueprint.GraphOf(now) == nil {
 		return list, nil
@@ -184,14 +187,15 @@ func (p *planner) continues(o *dag.OperatorNode) bool {
 	return o.Keyed && !slices.ContainsFunc(p.parts(o), func(t *decision.Transition) bool { return !t.Continues() })
 }
 
-// outdated reports whether the results of o, which continues, are to be refreshed.
+// outdated reports whether p.refresh applies to o, which continues: o makes a table of tables, and
+// now computes other results, as when a join selects another column.
 func (p *planner) outdated(o *dag.OperatorNode) bool {
 	was := p.before.Operator(p.list.To(o.Name).From)
 	return p.refresh && p.kindOf(p.now, o.Name) == action.TableMaker &&
 		!was.Step.SameResults(p.now.Operator(o.Name).Step)
 }
 
-// scan adds the table of a stream to the backfill, and returns the name that users know it by. It
+// scan adds the table of a stream to the backfill, and returns the table's owner, such as shops. It
 // lists the stateless operators in between as Changed if they have not processed these rows before,
 // or have not finished doing so in an earlier backfill.
 func (p *planner) scan(stream string) string {
@@ -236,4 +240,5 @@ func (p *planner) sameRows(was, is string) bool {
 		!p.list.To(table).RenamesColumns()
 }
 
+// name returns the words for a step in messages, which for a SQL job are those of its script.
 func (p *planner) name(step string) string { return diff.NamesOf(p.before, p.now).Step(step) }

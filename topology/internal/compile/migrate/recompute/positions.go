@@ -22,6 +22,7 @@ import (
 // ../../doc.go defines "backfill", "stage" and "top".
 
 // positioner is a verb.State that tells whether its results are the positions of a table's ranking.
+// column is the field of a result that has the position.
 type positioner interface {
 	Positions() (column string, ok bool)
 }
@@ -64,7 +65,8 @@ func keyedByPosition(store *dag.OperatorNode, column string) bool {
 	return slices.Contains(names, column) && !slices.ContainsFunc(names, isOther)
 }
 
-// makerOf returns the operator whose results a step of b stores, or else the owner of the step.
+// makerOf returns the owner of a step of b, such as total for total.rows. If that owner is a store,
+// it returns the top before it.
 func makerOf(verbs *dag.Registry, b *blueprint.Blueprint, step string) string {
 	owner := stepname.Owner(step)
 	o := b.Operator(owner)
@@ -75,7 +77,7 @@ func makerOf(verbs *dag.Registry, b *blueprint.Blueprint, step string) string {
 	return owner
 }
 
-// storeOf returns the operator whose stage Rows has the results of o.
+// storeOf returns the store behind o if o is such a top, and otherwise o itself.
 func (p *planner) storeOf(o *dag.OperatorNode) *dag.OperatorNode {
 	if store := positionStore(blueprint.VerbsOf(p.now), p.now, o.Name); store != "" {
 		return blueprint.GraphOf(p.now).Operator(store)
@@ -83,7 +85,8 @@ func (p *planner) storeOf(o *dag.OperatorNode) *dag.OperatorNode {
 	return o
 }
 
-// computeStore makes the store of o a reader of the backfill too, and returns it.
+// computeStore returns storeOf(o). If that is not o itself, it becomes a reader of the backfill
+// too.
 func (p *planner) computeStore(o *dag.OperatorNode) *dag.OperatorNode {
 	store := p.storeOf(o)
 	if store != o {

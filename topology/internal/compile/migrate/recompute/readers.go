@@ -23,7 +23,8 @@ import (
 //	a lookup                                     gets its table again; its waiting records stay
 //	a join of a stream with a table              keeps its stream; see joins.go
 //
-// Any other reader may depend on past changes, which no table stores, and is an obstacle.
+// windows.go handles windows over a table. Any other reader may depend on past changes, which no
+// table stores, and is an obstacle.
 //
 // ../../doc.go defines "lookup", "backfill", "stage" and "shortcut".
 
@@ -83,7 +84,9 @@ func (p *planner) compute(o *dag.OperatorNode, stored []string) error {
 	}
 }
 
-// computeTable empties the state of o. Its stage Rows keeps the keys, for the tombstones of sinks.
+// computeTable empties the state of a table maker o. Its stage Rows keeps the keys, for the
+// tombstones of sinks. It fails if readers would take the new results for events, or if a scan
+// cannot replace the stored state. reason is for the user.
 func (p *planner) computeTable(o *dag.OperatorNode, reason string) error {
 	if o.Unpacks {
 		return fmt.Errorf("%s passes its results on as a stream", p.name(o.Name))
@@ -159,12 +162,15 @@ func (p *planner) computeLookup(o *dag.OperatorNode, reason string) error {
 	return nil
 }
 
+// looksUp reports whether a source feeds the right side of o, which is the table of a lookup.
 func looksUp(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint, source string) bool {
 	_, right := inspect.JoinSides(o)
 	return blueprint.Reaches(b, source, right)
 }
 
-// sameStreamSide reports whether two lookups store the records of their streams alike.
+// sameStreamSide reports whether two lookups store the records of their streams alike: under the
+// same key, with the same columns (dag.InputArg), and behind the same steps. Kept[0] lists the
+// stream's columns that pruning has left.
 func (p *planner) sameStreamSide(was, is *blueprint.OperatorBlueprint) bool {
 	wasLeft, _ := inspect.JoinSides(was)
 	left, _ := inspect.JoinSides(is)

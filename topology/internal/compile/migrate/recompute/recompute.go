@@ -10,9 +10,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
 )
 
-// Package rules has judged each step alone. The passes here look at steps together: a count whose
-// key has changed loses nothing if its table can fill it again, and an unchanged count cannot
-// continue if its table starts empty. The order of the passes matters.
+// Package rules has judged whether the state of each step fits. The passes here look at steps
+// together: a count whose key has changed loses nothing if its table can fill it again, and an
+// unchanged count cannot continue if its table starts empty. The order of the passes matters.
 //
 // ../../doc.go defines "backfill", "sorted copy" and "transition".
 

@@ -27,6 +27,8 @@ const removedStateIsRedundant decision.Rule = "RemovedStateIsRedundant"
 // renamed to b, and the stored plan had a b too. That b is then replaced, which is reported only if
 // it had state.
 func addRemovals(c *decision.Comparison) {
+	// taken has the stored steps that need no transition of their own. In the example, replaced
+	// maps b to a.
 	taken, replaced := map[string]bool{}, map[string]string{}
 	for _, p := range c.Pairs {
 		if other := c.Before.Operator(p.Is.Name); other != nil && other != p.Was { // another operator had the name
@@ -107,7 +109,7 @@ func sequenceIsObsolete(stored *blueprint.OperatorBlueprint, before, now *bluepr
 		!inspect.WaitsBehind(g.Verbs, before, owner.Name)
 }
 
-// redundant reports whether the state of a removed step follows from state that continues.
+// redundant is derived for a caller without a planner. It reports false if now has no graph.
 func redundant(before, now *blueprint.Blueprint, list decision.List, step *blueprint.OperatorBlueprint) bool {
 	p := planner{before: before, now: now, list: list}
 	return blueprint.GraphOf(now) != nil && p.derived(step.Name)
@@ -136,7 +138,7 @@ func (p *planner) derived(step string) bool {
 }
 
 // leavesKeys reports whether a removed table has keys in a topic that the pipeline still writes,
-// and no scan takes them over.
+// and no scan takes them over to delete the stale ones; see sink_keys.go.
 func (p *planner) leavesKeys(step string) bool {
 	if p.before.Operator(step).StateKind != stage.Rows {
 		return false

@@ -15,8 +15,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/setup"
 )
 
-// A blueprint describes each operator as if it had no shortcut, so all other rules judge it that
-// way.
+// A blueprint describes each operator as if it had no shortcut, and notes the shortcuts in separate
+// fields, such as SameAs and Skips. Package rules has checked that nothing which a shortcut has
+// omitted is now needed.
 //
 // This file decides afterwards what becomes of the stored shortcuts. Suppose that two equal
 // subqueries a and b have run once, with all state under a. If they are still equal, that goes on.
@@ -45,6 +46,8 @@ func continueShortcuts(before, now *blueprint.Blueprint, list decision.List) {
 		}
 	}
 
+	// A step that has shared state either still does (RunsAs names the other operator), or must
+	// read its entries under the other's name.
 	for i := range list {
 		t := &list[i]
 		was, owner := before.Operator(t.From), stepname.Owner(t.To)
@@ -69,8 +72,9 @@ func hasOmitted(was *blueprint.OperatorBlueprint, s *dag.Shortcut) bool {
 		slices.ContainsFunc(was.Skips, s.Skips.Equal)
 }
 
-// staysShared reports whether all steps of both operators of s continue with the same stored
-// entries.
+// staysShared reports whether s.Operator can go on sharing the state of s.SameAs. Each of its steps
+// must have shared the state of its counterpart, as b.rows that of a.rows. Both must continue, and
+// the edit must rewrite neither.
 func staysShared(before *blueprint.Blueprint, list decision.List, s *dag.Shortcut) bool {
 	return !slices.ContainsFunc(list, func(t decision.Transition) bool {
 		if stepname.Owner(t.To) != s.Operator {

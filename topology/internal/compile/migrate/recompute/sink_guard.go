@@ -65,6 +65,8 @@ func (p *planner) mayChangeNotation(in sinkInput) bool {
 }
 
 // sameNotation reports whether a stored table and a current one are sure to write their keys alike.
+// They are if they compute the same key from the same source, or if both keys are objects with the
+// same names and types.
 func (p *planner) sameNotation(stored, current string) bool {
 	was, is := p.before.Operator(stored), p.now.Operator(current)
 	unchanged := diff.CompareKeys(p.before, p.now, was, is) == diff.KeyComparison{}
@@ -72,7 +74,8 @@ func (p *planner) sameNotation(stored, current string) bool {
 		sinkkeys.SameTypedColumns(was.Key, is.Key)
 }
 
-// firstSource follows the first input of each step, which is the left one of a join.
+// firstSource returns the source that lies upstream along the first input of each step, which is
+// the left one of a join.
 func firstSource(b *blueprint.Blueprint, stream string) string {
 	for o := b.Operator(stream); o != nil && len(o.From) > 0; o = b.Operator(stream) {
 		stream = o.From[0]
@@ -92,7 +95,8 @@ func exampleList(parts []*schema.Type) string {
 	return "[" + strings.Join(values, ",") + "]"
 }
 
-// exampleValue returns a JSON value in the notation of a scalar type, and "" for any other.
+// exampleValue returns the JSON text 0 for a scalar type that is written without quotes, and an
+// empty JSON string for one with quotes. It returns no text for any other type.
 func exampleValue(t *schema.Type) string {
 	if t == nil {
 		return ""

@@ -67,7 +67,8 @@ func (p *planner) inherit(in sinkInput) bool {
 // translateFormer returns the translation of the keys of a stored table, which a sink has written
 // with the key expression was. It turns each into the key of the new table that gives the same key
 // in the topic. was and in.TableKey are empty for a sink that writes the keys of its table as they
-// are. The zero Translation changes no key.
+// are. The zero Translation changes no key. The bool is false if there is no translation. layout
+// describes the parts of the new table's key.
 func (p *planner) translateFormer(table, was string, in sinkInput) (sinkkeys.Translation, bool) {
 	layout, only := keycover.LayoutOf(blueprint.GraphOf(p.now), in.stream), p.onlyKey(in.table)
 	formerMaker, maker := p.before.Operator(stepname.Owner(table)), p.now.Operator(stepname.Owner(in.table))
@@ -83,8 +84,9 @@ func (p *planner) translateFormer(table, was string, in sinkInput) (sinkkeys.Tra
 	return keys, ok
 }
 
-// sinksKeepAnyKey reports whether each sink of a table has a key such as "shop-" + key. The
-// tombstone of a former key can then delete no other row.
+// sinksKeepAnyKey reports whether each sink of a table turns different keys into different keys,
+// whatever their parts, as "shop-" + key does. The tombstone of a former key can then delete no
+// other row.
 func (p *planner) sinksKeepAnyKey(table string) bool {
 	ofTable := func(stream string) bool { return inspect.TableOf(p.now, stream) == table }
 	return !slices.ContainsFunc(p.now.Sinks, func(k blueprint.SinkBlueprint) bool {
@@ -93,7 +95,8 @@ func (p *planner) sinksKeepAnyKey(table string) bool {
 }
 
 // needsFormerKeys reports whether a topic may have keys that the stored rows of its table do not
-// show.
+// show. That is so if the table has not written the topic before, if a backfill was still deleting
+// keys, or if the key of the sink or of the table has changed.
 func (p *planner) needsFormerKeys(in sinkInput) bool {
 	return !in.replaces || p.listsFormerKeys(in.Topic) || p.changesKey(in) || p.misreadsFormerKeys(in)
 }

@@ -32,7 +32,8 @@ type sinkInput struct {
 	replaces, shared bool
 	// delivered is true if a service receives the topic.
 	delivered bool
-	// served is true if the topic is a declared view, which is wrong without all its rows.
+	// served is true if the topic is declared as a view for HTTP reads, which is wrong without all
+	// its rows.
 	served bool
 	// inherits is true if the scan of the table also has the former keys of the topic.
 	inherits bool
@@ -112,7 +113,9 @@ func (p *planner) whyOnlyChanges(in sinkInput) (cause, remedy string) {
 	return "", ""
 }
 
-// fill gives all rows of a stream to a sink.
+// fill makes the backfill write all rows of a stream to a sink. If the topic has former keys that
+// the scan knows, those without a result get tombstones. fill warns of the rows that stay outdated
+// or are delivered again.
 func (p *planner) fill(in sinkInput) {
 	sink, reason := backfill.Sink{Name: in.Name, From: in.stream}, "the topic %s is filled from the rows of %s"
 	within := ""
@@ -148,8 +151,9 @@ func (p *planner) fill(in sinkInput) {
 	}
 }
 
-// warnOfMovedRows warns a sink with topic_from, which finds the former topic of a row with the
-// current pipeline.
+// warnOfMovedRows warns a sink with topic_from (Routed), which chooses a topic for each row. The
+// sink computes a row's former topic with the new pipeline, so it misses a move that the edit
+// itself causes.
 func (p *planner) warnOfMovedRows(in sinkInput) {
 	wrote := func(was blueprint.SinkBlueprint) bool { return was.Routed || was.Name == in.Name }
 	if in.Routed && slices.ContainsFunc(p.before.Sinks, wrote) {
@@ -158,7 +162,8 @@ func (p *planner) warnOfMovedRows(in sinkInput) {
 	}
 }
 
-// warn adds a warning about an input of a sink.
+// warn adds a warning about an input of a sink. A sink has no transition, so that of its table gets
+// the warning.
 func (p *planner) warn(in sinkInput, reason string, args ...any) {
 	t := p.list.To(in.table)
 	t.Changes = append(t.Changes, decision.Change{
@@ -207,7 +212,8 @@ func (p *planner) misreadsFormerKeys(in sinkInput) bool {
 	})
 }
 
-// sameKeyLayout reports whether the keys of two stages Rows have the same parts.
+// sameKeyLayout reports whether two stages Rows have the same key expression, and their owners do
+// too.
 func (p *planner) sameKeyLayout(was, is *blueprint.OperatorBlueprint) bool {
 	did, does := p.before.Operator(stepname.Owner(was.Name)), p.now.Operator(stepname.Owner(is.Name))
 	return was.Key == is.Key && did.Key == does.Key

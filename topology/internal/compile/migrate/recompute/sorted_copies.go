@@ -46,8 +46,9 @@ func withSortedCopies(before, now *blueprint.Blueprint, list decision.List) (all
 	return all
 }
 
-// ofSortedCopy returns the transition of the sorted copy of t. The copy gets the actions that
-// convert its entries. Only the original reports losses and carries the key form.
+// ofSortedCopy returns the transition of the sorted copy of t. The copy gets only the types of
+// actions that the switch lists. A new copy reads the entries of the original, so it needs files of
+// its own (CopyEntries). Only the original reports losses and carries the key form.
 func ofSortedCopy(t *decision.Transition, names *scriptnames.Names) decision.Transition {
 	c := decision.Transition{From: t.From, To: t.To + stepname.Sorted, Empty: t.Empty, Migration: t.Migration}
 	for _, a := range t.Actions {

@@ -51,7 +51,8 @@ func resumeBackfill(before, now *blueprint.Blueprint, list decision.List) bool {
 
 // pipelineText returns a text by which to compare two pipelines. It omits the expression trees
 // (Step), which the caller compares separately, and the descriptions for people (Does). It also
-// omits what a running job chooses, such as key forms and shortcuts.
+// omits what a running job chooses, such as key forms and shortcuts, and the storage versions and
+// primary keys.
 func pipelineText(b *blueprint.Blueprint) string {
 	plain := blueprint.Blueprint{Sources: b.Sources, Operators: slices.Clone(b.Operators), Sinks: b.Sinks, Times: b.Times}
 	for i := range plain.Operators {
@@ -96,8 +97,9 @@ func halfComputed(before *blueprint.Blueprint, step string) bool {
 }
 
 // asRankedIn returns a copy of now without two differences that come from an upgrade of Weir, and
-// must not count as an edit. A top may start to key its rows by slots in place of their positions.
-// Its table may start to read the rows from the top. Both take the stored entries as they are.
+// must not count as an edit. A top may start to key its rows by slots, which stay the same when
+// ranks change, in place of their positions. Its table may start to read the rows from the top.
+// Both take the stored entries as they are.
 func asRankedIn(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 	plan := *now
 	plan.Operators = slices.Clone(now.Operators)

@@ -58,8 +58,8 @@ func spreadEmptiness(names *scriptnames.Names, list decision.List, readers []blu
 	}
 }
 
-// refuseIncompleteTables reports a table that starts empty behind a source or an operator that
-// continues.
+// refuseIncompleteTables gives up a new stage Rows whose source or operator continues. An example
+// is table: true on a source that resumes from its offsets: the table would lack all earlier rows.
 func refuseIncompleteTables(before, now *blueprint.Blueprint, list decision.List) {
 	for _, t := range list {
 		name := t.To + stepname.Rows
@@ -78,8 +78,8 @@ func refuseIncompleteTables(before, now *blueprint.Blueprint, list decision.List
 	}
 }
 
-// explainMissingRows notes for each emptied table which sources and operators before it continue.
-// They do not send their earlier records again, so the table lacks those rows.
+// explainMissingRows lists, in Resuming of each emptied table, the sources and operators before it
+// that continue. They do not send their earlier records again, so the table lacks those rows.
 func explainMissingRows(before, now *blueprint.Blueprint, list decision.List) {
 	for i := range list {
 		t := &list[i]

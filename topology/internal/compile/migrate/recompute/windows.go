@@ -37,12 +37,15 @@ type refiller interface {
 	Emptying(closing error) verb.Migration
 }
 
+// windowsTable reports whether o puts the rows of a table into windows.
 func windowsTable(o *dag.OperatorNode) bool {
 	_, ok := o.Compiled.State.(refiller)
 	return ok
 }
 
-// refillWindows fills the open windows of o from its table. A new operator starts empty.
+// refillWindows fills the open windows of o from its table. An operator that had no such windows
+// starts empty, with a warning. It gets no scan, and its action Recompute only lets the table keep
+// its rows.
 func (p *planner) refillWindows(o *dag.OperatorNode) {
 	t := p.list.To(o.Name)
 	stored, hadWindows := p.storedState(t.From).(refiller)

@@ -21,9 +21,11 @@ import (
 type OnStep struct{}
 
 // OnInputs has the rules that concern the input of a step, and may need the verdicts on other
-// steps. Each exported method is a rule. They run once all steps have passed the rules of OnStep.
+// steps. Each exported method is a rule. They run after the rules of OnStep have judged all steps.
 type OnInputs struct {
 	// list has the verdicts so far, and initial those before the first of these rules.
+	// respelledKeys is Comparison.RespelledKeys. paths is the cache of
+	// StoredRecordsKeepTheirMeaning.
 	list, initial decision.List
 	respelledKeys bool
 	paths         recordPaths
@@ -67,6 +69,7 @@ func Apply(c *decision.Comparison, sameKeys func(operator string) bool) {
 	judgePairings(c)
 }
 
+// namedCheck is a rule with the name of its method.
 type namedCheck struct {
 	name  decision.Rule
 	check checkFunc
@@ -83,6 +86,7 @@ func rulesOf(set any) (rules []namedCheck) {
 	return rules
 }
 
+// rank returns the position of r in precedence. The rules without one share the last rank.
 func (r namedCheck) rank() int {
 	if i := slices.Index(precedence, r.name); i >= 0 {
 		return i

@@ -12,8 +12,9 @@ import (
 //
 // ../../doc.go defines "top", "backfill" and "shortcut".
 
-// BypassedOperatorStaysBypassed refuses an operator that has stored nothing, and must now run. A
-// backfill can then compute it from the table of its source.
+// BypassedOperatorStaysBypassed refuses an operator that has stored nothing (Bypassed), if the new
+// plan neither takes nor offers that shortcut. A backfill can then compute it from the table of its
+// source.
 func (OnStep) BypassedOperatorStaysBypassed(p diff.Pair, _ *decision.Transition) string {
 	if p.Was.Bypassed && !p.Is.Bypassed && !inspect.OfferedShortcuts(p.Now).Bypass(p.Is.Name) {
 		return "it has not stored its rows, because they had the primary key of their source, and it now needs them"

@@ -6,6 +6,8 @@
 //
 // The field Mirrors of a step names the stored tables that it reads. Copied is true if the step has
 // a sorted copy. blueprint.GraphOf is nil for a plan that was parsed and not compiled.
+// Transition.Inputs has a keyed.Reshaping for each input, which converts stored rows to their new
+// columns.
 //
 // Here the counts by shop cannot become counts by city, and a stream has no stored rows to count
 // again. ../testdata/rules has such an edit for each rule.

@@ -17,7 +17,8 @@ import (
 // ../../doc.go defines "top".
 
 // FinalRowsArriveBeforeExpiryEnds applies to the table of an operator that loses its TTL. That
-// table would mistake a restored message to forget a row for a tombstone.
+// table would mistake a restored message to forget a row for a tombstone. Final is true for a
+// stored table that got such messages.
 func (OnInputs) FinalRowsArriveBeforeExpiryEnds(p diff.Pair, t *decision.Transition) string {
 	if !p.EndsFinalRows() || !inspect.StageStateOf(p.Was).Final {
 		return ""

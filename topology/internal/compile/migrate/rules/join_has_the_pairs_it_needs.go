@@ -42,8 +42,8 @@ func judgePairings(c *decision.Comparison) {
 }
 
 // joinToRevise returns the new state of a join that is to revise its pairs, or nil. The stored join
-// must have skipped pairs, and have been able to revise them. It does so if it now lacks pairs. It
-// also does if the edit ends that ability, so that no later edit finds pairs missing.
+// must have skipped pairs, and have been able to revise them. The join revises them if it now lacks
+// pairs. It also does if the edit ends that ability, so that no later edit finds pairs missing.
 //
 // Missing pairs are left to a backfill if the new join has a sorted copy, or if it sorts by time
 // and a backfill can compute it.
@@ -71,7 +71,8 @@ func reviserOf(p diff.Pair, b *blueprint.Blueprint, o *blueprint.OperatorBluepri
 	return join, ok && join.Revisable() && !p.Sorts(b, o)
 }
 
-// revise adds the actions by which a join forms its pairs again.
+// revise adds the actions by which a join forms its pairs again: a migration that prepares its
+// queue, and RevisePairs for the timers that do the work.
 func revise(t *decision.Transition, join action.Reviser) {
 	t.Do(action.Get[action.Migrate](t.Actions).After(join.RewindRecords), action.RevisePairs{Join: join})
 	t.Changes[0].Fate = verb.Migrated

@@ -31,9 +31,10 @@ func (OnStep) PrunedColumnsStayUnread(p diff.Pair, t *decision.Transition) strin
 	return ""
 }
 
-// amongStoredColumns limits Kept to the columns that converted rows take from the stored rows.
-// Pruning has lost nothing of an added column, and a removed column is not needed. The result has
-// the stored names of renamed columns. A nil list in Kept stands for all columns.
+// amongStoredColumns returns a copy of the new step whose Kept has only the columns that converted
+// rows take from the stored rows. Pruning has lost nothing of an added column, and a removed column
+// is not needed. The result has the stored names of renamed columns. A nil list in Kept stands for
+// all columns.
 func amongStoredColumns(is blueprint.OperatorBlueprint, inputs []*keyed.Reshaping) *blueprint.OperatorBlueprint {
 	kept := make([][]string, max(len(is.Kept), len(inputs)))
 	copy(kept, is.Kept)

@@ -52,7 +52,8 @@ func seesNewTypes(p diff.Pair, side int, in *keyed.Reshaping) bool {
 	return len(in.Retyped) > 0
 }
 
-// hasStreamOnTheRight reports whether a reader is a join whose only table can be on its left side.
+// hasStreamOnTheRight reports whether a reader is a join whose right input is no table. Any table
+// of that join is then on the left.
 func hasStreamOnTheRight(g *dag.Graph, reader string) bool {
 	if g == nil {
 		return false
@@ -61,8 +62,9 @@ func hasStreamOnTheRight(g *dag.Graph, reader string) bool {
 	return sides != nil && !sides[verb.Right].Shape.Table
 }
 
-// seesReshaping reports whether the state of a reader depends on a difference that in makes to the
-// stored table on one of its sides. That includes the steps between the table and the reader.
+// seesReshaping reports whether the state of a reader may depend on a column that the conversion in
+// adds, removes or retypes in the stored table of one side. That includes the steps between the
+// table and the reader. A Merger is a verb that makes one table of several inputs.
 func seesReshaping(g *dag.Graph, reader string, side int, in *keyed.Reshaping) bool {
 	if g == nil {
 		return true

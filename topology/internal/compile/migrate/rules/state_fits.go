@@ -65,7 +65,9 @@ func firstVerdict(p diff.Pair, declaredSameKeys bool) decision.Transition {
 	return t
 }
 
-// compareState compares two steps that both have state.
+// compareState compares two steps that both have state. A refusal of the verb comes before a
+// changed key. With declaredSameKeys, the user vouches that the keys are the same, so their
+// differences are ignored.
 func compareState(p diff.Pair, t *decision.Transition, declaredSameKeys bool) {
 	keys := diff.CompareKeys(p.Before, p.Now, p.Was, p.Is)
 	switch c := verbstate.Compare(p); {

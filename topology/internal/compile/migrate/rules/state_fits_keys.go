@@ -63,8 +63,9 @@ func keyInScript(p diff.Pair) string {
 	return strings.Join(names, ", ")
 }
 
-// changedKeyColumns describes the changed columns that the meaning of the key quotes, or returns
-// "".
+// changedKeyColumns returns a text such as "shop was lower(name) and is now upper(name)", or "". It
+// visits all operators upstream, and lists each changed column whose old and new formulas appear in
+// the meanings of the two keys.
 func changedKeyColumns(p diff.Pair) string {
 	var changes []string
 	blueprint.Skipping(p.Now, p.Is.From, func(is *blueprint.OperatorBlueprint) bool {

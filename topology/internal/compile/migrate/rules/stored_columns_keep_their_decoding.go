@@ -16,7 +16,8 @@ import (
 
 // StoredColumnsKeepTheirDecoding warns of each column that a source now decodes in another way than
 // it did for its stored rows. It refuses nothing, because the usual edit only names the encoding
-// that those rows had anyway.
+// that those rows had anyway. If the stored decoding is unknown, it warns only of a column with a
+// special encoding, such as a time in microseconds.
 func (OnStep) StoredColumnsKeepTheirDecoding(p diff.Pair, t *decision.Transition) string {
 	before, now := blueprint.ConversionsOf(p.Before, p.Was.Name), blueprint.ConversionsOf(p.Now, p.Is.Name)
 	for _, column := range slices.Sorted(maps.Keys(now)) {

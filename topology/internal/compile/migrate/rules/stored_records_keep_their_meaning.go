@@ -20,9 +20,9 @@ import (
 // give the results of neither: a record may lack a field, or have it in another unit.
 
 // StoredRecordsKeepTheirMeaning refuses stored records that the pipeline would misread, and notes
-// any other change before an operator that continues. If the restore converts the stored timestamps
-// to a new precision (CastsStreams), that difference is harmless, so the plans are compared without
-// precisions.
+// other changes of the steps before the state, unless the stored columns in use mean the same. If
+// the restore converts the stored timestamps to a new precision (CastsStreams), that difference is
+// harmless, so the plans are compared without precisions.
 func (r OnInputs) StoredRecordsKeepTheirMeaning(p diff.Pair, t *decision.Transition) string {
 	if !p.CastsStreams(t.Inputs()) {
 		return r.paths.judge(p, t)
@@ -39,6 +39,8 @@ type recordPaths struct {
 	columns                   *diff.ColumnPaths
 }
 
+// newRecordPaths returns the comparisons for two plans. readers goes from the new plan to the
+// stored one, because a removed reader does no harm, while an added one might.
 func newRecordPaths(before, now *blueprint.Blueprint) recordPaths {
 	inputs := &diff.Paths{From: before, To: now, StopAtAggregates: true}
 	return recordPaths{

@@ -14,8 +14,9 @@ import (
 // orders, which the job already reads for another query, and whose watermark is at 8:00. The window
 // of 9:00 would be written a second time, with only the shop orders.
 
-// WindowGainsNoRunningInput refuses the state of a window or a join that reads a further stream
-// which existed before. That stream has a watermark of its own, so its records could reopen closed
+// WindowGainsNoRunningInput concerns a step that treats the time before its watermark as complete
+// (ClosesTime), such as a window. It refuses the state if the step reads a further stream which
+// existed before. That stream has a watermark of its own, so its records could reopen closed
 // windows without being late. Records that wait in an operator upstream could also be missed, or
 // counted twice. A new source is safe, because it starts at the highest watermark of the sources
 // that fed the operator.

@@ -17,9 +17,10 @@ import (
 // edit raises that wait from one minute to one hour, the watermark behind it falls by 59 minutes.
 // Windows that were already written would get records again.
 
-// WindowKeepsItsEventTime refuses the state of a window or a join if a retime before it has
-// changed. The watermark is not stored, so a longer wait would set it back and reopen closed
-// windows.
+// WindowKeepsItsEventTime concerns a step that treats the time before its watermark as complete
+// (ClosesTime), such as a window. It refuses the state if a retime upstream is added, removed or
+// changed. The watermark behind a retime is not stored, so a longer wait would set it back and
+// reopen closed windows.
 func (OnInputs) WindowKeepsItsEventTime(p diff.Pair, t *decision.Transition) string {
 	retimes := func(o blueprint.OperatorBlueprint) bool { return o.Retimes != "" }
 	if !slices.ContainsFunc(p.Before.Operators, retimes) && !slices.ContainsFunc(p.Now.Operators, retimes) {
@@ -38,7 +39,8 @@ func (OnInputs) WindowKeepsItsEventTime(p diff.Pair, t *decision.Transition) str
 	return ""
 }
 
-// eventTimeOf describes all changes of the event time before an operator.
+// eventTimeOf returns a text by which to compare the retimes before an operator. The field Retimes
+// of each has its time expression and its wait.
 func eventTimeOf(b *blueprint.Blueprint, operator string) string {
 	var changes []string
 	blueprint.Skipping(b, []string{operator}, func(o *blueprint.OperatorBlueprint) bool {

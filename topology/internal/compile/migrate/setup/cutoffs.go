@@ -53,6 +53,7 @@ func Cutoffs(g *dag.Graph, transitions decision.List, ofSource func(name string)
 	return all
 }
 
+// hasWindows reports whether the verb of o groups its input into windows.
 func hasWindows(o *dag.OperatorNode) bool {
 	w, ok := o.Compiled.State.(windowed)
 	return ok && w.HasWindows()
@@ -77,15 +78,15 @@ func WithoutCutoff(g *dag.Graph, source string) (names []string) {
 	return names
 }
 
-// streamCutoffs follows the cutoffs of the sources through a graph.
+// streamCutoffs follows the cutoffs of the sources through a graph. known caches them by stream.
 type streamCutoffs struct {
 	graph    *dag.Graph
 	ofSource func(name string) cutoff.Cutoff
 	known    map[string]cutoff.Cutoff
 }
 
-// into returns the cutoff of the input of o. The table that a stream is joined with does not count:
-// the times of its rows are not those of the results.
+// into returns the span for which all inputs of o are complete. The table that a stream is joined
+// with does not count: the times of its rows are not those of the results.
 func (s *streamCutoffs) into(o *dag.OperatorNode) cutoff.Cutoff {
 	c := cutoff.None()
 	for _, name := range o.Inputs() {
@@ -96,6 +97,7 @@ func (s *streamCutoffs) into(o *dag.OperatorNode) cutoff.Cutoff {
 	return c
 }
 
+// isTable reports whether the results of a source or an operator are a table.
 func (s *streamCutoffs) isTable(name string) bool {
 	if o := s.graph.Operator(name); o != nil {
 		return o.Out.Table
