@@ -43,7 +43,7 @@ type Transition struct {
 	droppedWith []string
 }
 
-// publish copies a decision into its public form. Its History is not needed any more.
+// publish copies a decision into its public form. It omits the field History.
 func publish(t *decision.Transition) Transition {
 	return Transition{
 		From: t.From, To: t.To, Changes: t.Changes, Migration: t.Migration,
@@ -96,7 +96,8 @@ func (t *Transition) Converter(from, to int, stored, now time.Time) *convert.Con
 	return convert.New(Decision(t), from, to, stored, now)
 }
 
-// Forwards reports whether the restore must call inflight.Forward for t.
+// Forwards reports whether the restore must turn the waiting records of t into in-flight records,
+// with inflight.Forward.
 func Forwards(t *Transition) bool { return t.actions.Forwards() }
 
 // BackfillOf returns the backfill that the result of Compare requires, or nil.

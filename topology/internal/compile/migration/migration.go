@@ -16,7 +16,9 @@ func (e *Error) Error() string { return e.Cause.Error() }
 // Unwrap returns the cause.
 func (e *Error) Unwrap() error { return e.Cause }
 
-// Apply emits the migrated entry, unless m drops it.
+// Apply emits the migrated entry, unless m drops it. An entry belongs to one named table of the
+// step's state. Targets, or else Renamed, can send it to other tables, and Apply then emits it once
+// for each.
 func Apply(m verb.Migration, e verb.Entry, emit func(verb.Entry) error) error {
 	if m.Value != nil {
 		value, keep, err := m.Value(e)

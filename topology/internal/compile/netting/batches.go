@@ -62,7 +62,8 @@ func makesTimelessTable(g *dag.Graph, o *dag.OperatorNode) bool {
 // readsOnlyCurrentRows reports whether the rows of o depend only on the current rows of its input
 // tables, and not on the changes that led there. That holds for a sum over a table. It does not
 // hold for the stored result of a call, or for a lookup (AwaitsTable). A verb that keeps the latest
-// row of each key (LatestWins) qualifies only if no two rows share a key.
+// row of each key (LatestWins) qualifies only if no two rows share a key. A verb that the compiler
+// cannot see into (Extension) qualifies only if it unites tables (Merger).
 func readsOnlyCurrentRows(g *dag.Graph, o *dag.OperatorNode) bool {
 	traits := &o.Compiled.Traits
 	switch {

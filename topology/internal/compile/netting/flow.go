@@ -45,7 +45,8 @@ type flow struct {
 	gaps bool
 }
 
-// flowsOf returns the flow of each stream.
+// flowsOf returns the flow of each stream. A source that reads a file has the zero flow.
+// Graph.NetsCopies turns the fact copied off.
 func flowsOf(g *dag.Graph) map[string]flow {
 	flows := map[string]flow{}
 	for i := range g.Sources {
@@ -121,15 +122,19 @@ func (o *operator) mapsRows() bool {
 	return o.PassesTable() && !o.ExpandsTable() && o.Key == nil && len(o.From) == 1
 }
 
-// unites reports whether the results are the rows of all inputs, each under a key of its own.
+// unites reports whether the results are the rows of all inputs, each under a key of its own. A
+// Merger is a verb that makes one table of several.
 func (o *operator) unites() bool { return o.Merger() != nil && o.Key == nil }
 
-// updatesRows reports whether the verb has one changing result for each key. The top of a window has not.
+// updatesRows reports whether the verb has one changing result for each key. Supersedes means that
+// each result replaces the previous one. A top with windows (Closes) does not count.
 func (o *operator) updatesRows() bool {
 	return o.Compiled.Supersedes && (o.Op != dag.TopN || !o.Closes())
 }
 
-// multiplies reports whether one record can have several results.
+// multiplies reports whether one record can have several results. A running total (RunningRows) has
+// one result. So has a top that emits rows without a number in their key, because it keeps one row
+// for each key.
 func (o *operator) multiplies() bool {
 	if o.In.Table && o.Key != nil { // a row that moves changes two keys
 		return true

@@ -15,8 +15,8 @@ import (
 // ../doc.go defines "final row" and "shortcut".
 
 // KeepFormerRows returns the operators that may put off the deletion of a failing row until the
-// barrier. Their input loses a row only by a deletion, and the delay changes no final row of any
-// reader. taken are the shortcuts of the plan.
+// barrier. Their input loses a row only by a deletion, and the delay does not change the rows with
+// which any reader ends up. taken are the shortcuts of the plan.
 func KeepFormerRows(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
 	// urgent has the streams with a reader that needs each deletion at once. It spreads upstream.
 	urgent := map[string]bool{}
@@ -60,20 +60,23 @@ func orderedTables(g *dag.Graph) map[string]bool {
 	return ordered
 }
 
-// expiringTables returns the operators at which or before which state expires.
+// expiringTables returns the operators at which or before which state expires. That includes a join
+// whose rows become final at some age (FinalAfter).
 func expiringTables(g *dag.Graph) map[string]bool {
 	return downstream(g, func(o *dag.OperatorNode) bool {
 		return expires(g, o) || o.Compiled.TwoInputs != nil && o.Compiled.TwoInputs.FinalAfter > 0
 	})
 }
 
+// expires reports whether o drops state over time: it has a TTL, its rows become final, or its verb
+// declares an expiry of its own.
 func expires(g *dag.Graph, o *dag.OperatorNode) bool {
 	return g.TTLOf(o) > 0 || o.Out.Final || o.Compiled.Time == verb.InOrderWithExpiry
 }
 
 // takesLateChanges reports whether o ends up with the same rows if a change is delayed, or merged
-// with the next one of its key. It does not if it emits a stream, sorts its rows by time, or picks
-// the latest of several rows with one key.
+// with the next one of its key. It does not if it emits a stream, has a sorted copy, sorts its rows
+// by time, or picks the latest of several rows with one key.
 func takesLateChanges(g *dag.Graph, o *dag.OperatorNode) bool {
 	switch traits := &o.Compiled.Traits; {
 	case !o.Out.Table, traits.LatestWins && !traits.UniqueKey, o.Pace.Copied, o.Ordering.Rows.Sorts:

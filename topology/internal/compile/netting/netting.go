@@ -51,7 +51,9 @@ import (
 // row is one that the result has for no prefix of the input partitions.
 type Obstacle string
 
-// The obstacles. weir plan prints these names.
+// The obstacles. weir plan prints these names. EveryUpdate is an option of the sink, and
+// AtLeastOnce is the guarantee of the job. TopicFrom is a sink that computes its topic. ReadBack is
+// a topic that a source of the same job reads.
 const (
 	EveryUpdate Obstacle = "every_update"
 	AtLeastOnce Obstacle = "at_least_once"
@@ -87,7 +89,8 @@ func Topics(g *dag.Graph) (topics []string) {
 	return topics
 }
 
-// Decide examines the sinks of a complete graph.
+// Decide finds the sinks that can get transient rows or gaps, and chooses how each hides them. g
+// must be complete.
 func Decide(g *dag.Graph) Sinks {
 	s := Sinks{ByDefault: map[string]bool{}, WithGaps: map[string]bool{}, Obstacles: map[string]Obstacle{}}
 	flows := flowsOf(g)

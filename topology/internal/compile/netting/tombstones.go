@@ -18,8 +18,8 @@ import (
 
 // HoldOf returns which tombstones of a topic wait, unless all its sinks write net changes.
 //
-// With at_least_once, only those of failing rows wait. A crash loses the held tombstones, and the
-// replay may not have the transient rows that they were to delete.
+// With at_least_once (Graph.EveryUpdate), at most those of failing rows wait. A crash loses the
+// held tombstones, and the replay may not have the transient rows that they were to delete.
 func (s Sinks) HoldOf(g *dag.Graph, topic string) deletion.Hold {
 	writers := writersOf(g, topic)
 	anyWriter := func(test func(*dag.SinkNode) bool) bool { return slices.ContainsFunc(writers, test) }
@@ -40,9 +40,9 @@ func (s Sinks) HoldOf(g *dag.Graph, topic string) deletion.Hold {
 	return deletion.HoldFailed
 }
 
-// repeatsEachRecord reports whether k writes only to Kafka, and gets all changes in the order of event
-// time. The same input must then give the same records, and a held tombstone would make them depend on
-// the checkpoints.
+// repeatsEachRecord reports whether k does not write to PostgreSQL, and gets all changes in the
+// order of event time. The same input must then give the same records, and a held tombstone would
+// make them depend on the checkpoints.
 func repeatsEachRecord(g *dag.Graph, k *dag.SinkNode) bool {
 	upstream := g.Feeding(k.From)
 	isUntimed := func(in dag.SinkInput) bool { return !in.Shape.Timed }
@@ -52,6 +52,7 @@ func repeatsEachRecord(g *dag.Graph, k *dag.SinkNode) bool {
 		!slices.ContainsFunc(g.Sources, sortsOnDemand) && !slices.ContainsFunc(g.Operators, takesArrivals)
 }
 
+// hasObstacle reports whether k can get transient rows or gaps, and must write them; see Obstacle.
 func (s Sinks) hasObstacle(k *dag.SinkNode) bool { return s.Obstacles[k.Name] != "" }
 
 // FeedsPostgres reports whether a sink copies a topic to PostgreSQL.
@@ -59,7 +60,9 @@ func FeedsPostgres(g *dag.Graph, topic string) bool {
 	return slices.ContainsFunc(writersOf(g, topic), func(k *dag.SinkNode) bool { return k.Postgres != nil })
 }
 
-// TombstonesOf describes the tombstones in a topic for which FeedsPostgres is true.
+// TombstonesOf describes the tombstones in a topic for which FeedsPostgres is true. It tells
+// whether they can stem from transient rows or from failing rows, whether all are held, and whether
+// the topic has several writers.
 func (s Sinks) TombstonesOf(g *dag.Graph, topic string) destination.Tombstones {
 	fallible := downstream(g, canFailOnRows)
 	getsFailingRows := func(k *dag.SinkNode) bool {

@@ -21,7 +21,9 @@ import (
 // ../doc.go defines "stage" and "in-flight record".
 
 // SetBackfill makes the plan run a backfill, unless work is nil. It must be called before any step
-// is built. It adds no step and no edge, so in-flight records also fit the plan without the backfill.
+// is built. It adds no step and no edge, so in-flight records also fit the plan without the
+// backfill. It fails if the plan lacks a table to scan, unless a shortcut has removed that table
+// (Bypass).
 func (p *Plan) SetBackfill(work *backfill.Work) error {
 	p.Backfill = work
 	if work == nil {
@@ -67,7 +69,8 @@ func (p *Plan) setScan(table string) error {
 	return nil
 }
 
-// scanRoutes returns the routes from the targets of a stream to the readers of the backfill.
+// scanRoutes returns the routes from the targets of a stream to the readers of the backfill. It
+// fails if a route would cross an edge between two chains.
 func (p *Plan) scanRoutes(stream string, targets []Target) (routes []backfill.Route, err error) {
 	for _, t := range targets {
 		var found []backfill.Route
@@ -91,7 +94,8 @@ func (p *Plan) scanRoutes(stream string, targets []Target) (routes []backfill.Ro
 // routeThrough returns the route that begins with step i, which reads stream, if there is one. A
 // route ends at a sink or an operator that the backfill serves, and passes only stateless steps on
 // its way. It does not enter any other operator that has state or sets a key, or a step that turns
-// the table into a stream of changes.
+// the table into a stream of changes. Repeats marks an unchanged step, which has already applied
+// on_error to the rows.
 func (p *Plan) routeThrough(stream string, i int) ([]backfill.Route, error) {
 	st := &p.Steps[i]
 	switch {

@@ -98,7 +98,9 @@ func FitDeadLetter(letter *record.Record, reason record.RefusalReason, now time.
 	return false
 }
 
-// shrink cuts the largest of the value, the key and the record's own headers.
+// shrink cuts the largest of the value, the key and the record's own headers. A value or a key
+// loses at least half of its bytes, and the headers are dropped together. It reports false if all
+// three are empty.
 func shrink(letter *record.Record) bool {
 	own := ownHeaders(letter)
 	headerBytes := 0

@@ -49,7 +49,7 @@ type SourceDescription struct {
 	To      []string `json:"to"`
 }
 
-// StepDescription is one operator.
+// StepDescription describes one step. Does is its summary, and To names its targets.
 type StepDescription struct {
 	Name  string   `json:"name"`
 	Does  string   `json:"does"`
@@ -135,6 +135,8 @@ func (p *Plan) describeRejection(r Rejection) string {
 	return strings.Join(append([]string{r.Policy.String()}, p.targets(r.To)...), " ")
 }
 
+// describeRejections returns the policy of each source in words. It omits the sources whose policy
+// is to fail.
 func (p *Plan) describeRejections(list []Rejection) (bySource map[string]string) {
 	for source := range p.Sources {
 		r := rejectionOf(list, int32(source)) //nolint:gosec // some hundreds
@@ -215,7 +217,7 @@ func partitions(readers [][]int) string {
 	return strings.Join(parts, ", ")
 }
 
-// Mermaid writes the description as a flow chart.
+// Mermaid returns the description as a flow chart in the Mermaid language.
 func (d Description) Mermaid() string {
 	var b strings.Builder
 	b.WriteString("flowchart LR\n")
@@ -244,6 +246,9 @@ func (Description) MermaidDatabase(topic, label string) string {
 	return fmt.Sprintf("  %[1]s --> db_%[1]s[(\"%[2]s\")]\n", nodeID("topic "+topic), quoteMermaid(label))
 }
 
+// mermaidLinks writes the arrows of the chart. The target "chain NAME" is not a node, so its arrows
+// go to each input of that chain that comes from the sender's chain. Dead letters get dotted
+// arrows.
 func (d Description) mermaidLinks(b *strings.Builder) {
 	link := func(from string, to []string) {
 		for _, t := range to {

@@ -72,6 +72,7 @@ func Fits(was, is string) bool {
 	})
 }
 
+// destination returns the name under which a checkpoint stores the in-flight records for s.
 func (s *Step) destination() string { return StepPrefix + s.Name + s.Takes }
 
 // Destinations returns the names of the steps and outputs that targets lead to, following edges.
@@ -125,7 +126,8 @@ func (p *Plan) Destination(name string) (d Destination, ok bool) {
 	return d, i >= 0 && d.Chain > 0
 }
 
-// writes returns the first chain that hands records to an output, or -1 if none does.
+// writes returns a chain that hands records to an output, or -1 if none does. It prefers one in
+// which an edge leads directly to the output.
 func (p *Plan) writes(t Target) int {
 	for _, e := range p.Edges {
 		if slices.Contains(e.Out, t) {
@@ -169,7 +171,7 @@ const PartialsPrefix = "partial results "
 
 // DestinationsOf returns the names under which a checkpoint stores some records for targets.
 // Partial results of a combiner get a name that only a step which can merge them has. Held errors
-// have a name of their own too.
+// have a name of their own too; see destination_errors.go.
 func (p *Plan) DestinationsOf(targets []Target, records []record.Record) []string {
 	if failing.IsStored(records) {
 		return []string{p.errorsName(targets[0].Index)}

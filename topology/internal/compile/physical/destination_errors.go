@@ -20,7 +20,8 @@ import (
 // ErrorsPrefix begins the name of a destination for the held errors of a step; see package failing.
 const ErrorsPrefix = "errors of "
 
-// errorsName returns such a name. It has a digest of the step, and then one of the steps before it.
+// errorsName returns the destination for the held errors of a step. It has a digest of the step,
+// and then one of the steps before it.
 func (p *Plan) errorsName(step int) string {
 	return p.errorsHead(step) + digestOf(p.upstreamOf(step)...)
 }
@@ -30,6 +31,7 @@ func (p *Plan) errorsHead(step int) string {
 	return ErrorsPrefix + p.Steps[step].Name + " " + digestOf(&p.Steps[step])
 }
 
+// digestOf hashes the names, the summaries and the input descriptions of steps.
 func digestOf(steps ...*Step) string {
 	var texts []string
 	for _, s := range steps {
@@ -50,7 +52,7 @@ func (p *Plan) upstreamOf(step int) (steps []*Step) {
 	return steps
 }
 
-// feedsAny reports whether one of the steps is the next behind targets.
+// feedsAny reports whether targets lead to one of the steps, directly or through edges alone.
 func (p *Plan) feedsAny(targets []Target, steps map[int]bool) bool {
 	return slices.ContainsFunc(targets, func(t Target) bool {
 		return t.Kind == ToStep && steps[t.Index] || t.Kind == ToEdge && p.feedsAny(p.Edges[t.Index].Out, steps)

@@ -39,7 +39,8 @@ func (p *Plan) rankedDestination(plain, added string) (d Destination, ok bool) {
 	return d, ok && d.rewriteFormerRows() != nil
 }
 
-// enveloper is the verb.State of an operator whose sides wrap their rows.
+// enveloper is the verb.State of a join. The step before each side wraps a row in an envelope, and
+// ReshapeEnvelopes converts the row inside.
 type enveloper interface {
 	ReshapeEnvelopes(inputs []*keyed.Reshaping) keyed.Rewrite
 }

@@ -73,7 +73,8 @@ func StepOf(destination string) string {
 	return step
 }
 
-// formerRow returns the columns that a row had before the added repeats.
+// formerRow returns the columns that a row had before the added repeats. Each verb.Edit in added
+// sets the result column of one repeat, which Path[0] names.
 func formerRow(current row.Schema, added []verb.Edit) row.Schema {
 	isAdded := func(c row.Column) bool {
 		return slices.ContainsFunc(added, func(e verb.Edit) bool { return e.Path[0] == c.Name })

@@ -52,7 +52,9 @@ func (p *Plan) retimedDestination(name string) (d Destination, ok bool) {
 	return Destination{Name: name, plan: p}, false
 }
 
-// reshaping returns nil unless two destinations of a stream differ only in which columns they take.
+// reshaping returns the conversion of rows from the destination was to the destination is. It
+// returns nil unless the names differ only in their lists of columns, and no column changes its
+// type.
 func reshaping(was, is string) *keyed.Reshaping {
 	formerStep, former := cutColumns(was)
 	step, current := cutColumns(is)
@@ -67,7 +69,8 @@ func reshaping(was, is string) *keyed.Reshaping {
 	return r
 }
 
-// cutColumns splits a name that ends with the columns of a row. step is "" for any other name.
+// cutColumns splits a name such as "operator total (price int)" before its columns. step is "" if
+// the name does not end with columns, or if one of them is pruned.
 func cutColumns(name string) (step string, row keyed.Values) {
 	at := strings.LastIndex(name, " (")
 	if at < 0 || !strings.HasSuffix(name, ")") {
@@ -97,7 +100,8 @@ func AddedColumns(d *Destination) []string {
 }
 
 // Convert returns stored records with the columns that the destination takes. It leaves records as
-// they are, because other destinations may share them. A lookup may get several copies of a record.
+// they are, because other destinations may share them. A lookup with lanes may get several copies
+// of a record; see lanes.go.
 func (d *Destination) Convert(records []record.Record) []record.Record {
 	if d.former != nil {
 		records = rewritten(records, d.rewriteFormerRows())

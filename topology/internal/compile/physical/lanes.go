@@ -6,7 +6,7 @@ import "github.com/weirstream/weir/topology/internal/compile/dag"
 // may hold those copies, and each needs the changes of the table that were in flight.
 // Destination.Convert uses this function to find such a lookup, and then copies the changes.
 //
-// ../doc.go defines "lookup" and "sorted copy".
+// ../doc.go defines "lookup", "lane" and "sorted copy".
 
 // lanes returns nil unless d is the keyed step of a lookup with lanes, or its sorted copy.
 func (d *Destination) lanes() *dag.Lanes {

@@ -19,7 +19,7 @@ import (
 // Passage takes records through stateless steps before the job runs. It ends at the next edges, because
 // only a record that is restored behind an edge is sure to precede the newer ones of all subtasks.
 type Passage struct {
-	// Rejected counts the records that went to on_error.
+	// Rejected counts the records that on_error has dropped or made into dead letters.
 	Rejected int
 
 	plan      *Plan
@@ -43,7 +43,7 @@ func NewPassage(
 	return &Passage{plan: p, ctx: ctx, operators: map[int]dag.Operator{}, arrive: arrive}
 }
 
-// SourceNames returns the names behind record.Record.Source.
+// SourceNames returns the names of the sources, indexed by record.Record.Source.
 func SourceNames(p *Plan) (names []string) {
 	for i := range p.Sources {
 		names = append(names, p.Sources[i].Name)
@@ -61,6 +61,8 @@ func (p *Passage) Pass(targets []Target, records []record.Record) error {
 	return nil
 }
 
+// pass runs records through one step and on to its targets. At an edge or an output, it calls
+// arrive instead.
 func (p *Passage) pass(to Target, records []record.Record) error {
 	if to.Kind != ToStep {
 		return p.arrive(to, records)

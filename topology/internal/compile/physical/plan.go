@@ -19,7 +19,7 @@ import (
 //	edge:     each record goes to the subtask that owns its key group
 //	chain 1:  step total -> step out.encode -> output
 //
-// Package topology exports these types. Functions such as SetPassive are no methods, so that they
+// Package topology exports these types. Functions such as SetPassive are not methods, so that they
 // stay out of the public API.
 //
 // ../doc.go defines "backfill" and "lookup".
@@ -48,8 +48,8 @@ type Plan struct {
 	// OutputsAhead is true if the outputs may have newer rows than the state: without transactions, or
 	// after the restore of a savepoint. The job sets it before it builds the steps.
 	OutputsAhead bool
-	// OutputsInherited is true if they may have rows from another job, from dropped state, or from a run
-	// without transactions.
+	// OutputsInherited is true if the outputs may have rows from another job, from dropped state,
+	// or from a run without transactions.
 	OutputsInherited bool
 	// Files has the table of each source with a file. The job sets it before it builds the steps.
 	Files map[string]*filetable.Table
@@ -144,7 +144,8 @@ type Step struct {
 	Async bool
 	// Retries is true if the operator uses a verb.Retrier. Records can then wait for it in any chain.
 	Retries bool
-	// Gated is true if the operator implements Gated. The step is then the only target of a source.
+	// Gated is true if the operator implements dag.Gated: it may have to wait for something before
+	// it can process a batch. The step is then the only target of a source.
 	Gated bool
 	// Partial is true if the step's input may lack fields that a source has skipped. A dead letter then
 	// needs Gated.Complete.
@@ -222,6 +223,8 @@ func (s *Step) RejectionFor(source int32, cause error) Rejection {
 	return s.Rejection(source)
 }
 
+// rejectionOf returns the element for a source from a list in the order of Step.Rejections. Without
+// such an element, the policy is to fail.
 func rejectionOf(list []Rejection, source int32) Rejection {
 	if at := int(source) - NoSource; at >= 0 && at < len(list) {
 		return list[at]
@@ -257,14 +260,15 @@ type Output struct {
 	Netted bool
 	// Tombstones tells which tombstones wait, unless Netted is true.
 	Tombstones deletion.Hold
-	// Announces is true if each of those is also written at once, as a provisional one. A database may
-	// need the order between different keys.
+	// Announces is true if each waiting tombstone is also written at once, marked as provisional. A
+	// database may need the order between different keys.
 	Announces bool
 	// Refusals has an entry for each chain that writes results here.
 	Refusals []Refusal
 }
 
-// AwaitsSettled reports whether all rows or all tombstones of o wait for a settled barrier.
+// AwaitsSettled reports whether all rows or all tombstones of o wait for a settled barrier. A
+// checkpoint barrier is settled once all results of the records before it have arrived.
 func (o *Output) AwaitsSettled() bool { return o.Netted || o.Tombstones == deletion.HoldAll }
 
 // Refusal says what becomes of the results of one chain that an output's topic does not take.
@@ -309,5 +313,6 @@ type Target struct {
 // NoSource is the source index of results that no single record caused.
 const NoSource = -1
 
-// Forms returns the chosen state forms. The steps share them, and read them when they are built.
+// Forms returns the choices about stored state that the pipeline does not determine, such as the
+// tables that keep their Kafka keys. The steps read them when they are built.
 func (p *Plan) Forms() *dag.StateForms { return &p.forms }

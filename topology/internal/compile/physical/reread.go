@@ -23,7 +23,8 @@ func ReaderAddress(reader dag.Owner) string {
 	return EveryReader + " " + string(reader.Kind) + " " + reader.Name
 }
 
-// IsReread reports whether the destinations of a channel are such addresses.
+// IsReread reports whether the destinations of some in-flight records are EveryReader or come from
+// ReaderAddress. It tests only the first.
 func IsReread(destinations []string) bool {
 	return len(destinations) > 0 && strings.HasPrefix(destinations[0], EveryReader)
 }
@@ -70,7 +71,8 @@ func (p *Plan) ownerOf(t Target) dag.Owner {
 	return dag.Owner{}
 }
 
-// mayHold reports whether a target in chain 0 may pass a record on in a later turn.
+// mayHold reports whether a target in chain 0 may keep a record beyond the current batch. Edges and
+// outputs always count.
 func (p *Plan) mayHold(t Target) bool {
 	if t.Kind != ToStep {
 		return true

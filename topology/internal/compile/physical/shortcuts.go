@@ -11,7 +11,7 @@ import (
 )
 
 // A plan is first made without knowing the stored state. Two things depend on that state, and
-// change the steps: the shortcuts that the job can take, and the former outputs, which are topics
+// change the layout: the shortcuts that the job can take, and the former outputs, which are topics
 // that an edit has removed while records waited for them. So the plan keeps the function of package
 // lower that has built it, and runs that again.
 //
@@ -49,6 +49,8 @@ func (p *Plan) SetFormerOutputs(partitions map[string]int) {
 	}
 }
 
+// layOutAgain rebuilds the chains, steps, edges and outputs. The sources keep all but their
+// targets.
 func (p *Plan) layOutAgain() {
 	sources := p.Sources // the job may have changed their names and their starts
 	p.Sources, p.Chains, p.Steps, p.Edges, p.Outputs = nil, nil, nil, nil, nil

@@ -9,7 +9,7 @@ import (
 
 // A stored row tells only how its columns are stored, and a TIMESTAMP(3) looks like any integer. To
 // convert the row after an edit, the comparison needs the SQL type. This file walks upstream
-// through the steps that only copy a column, to the expression that has computed it.
+// through the steps that pass a column on unchanged, to the expression that has computed it.
 
 // Definition returns an expression that has the SQL type of a column of in. It is zero if the streams do
 // not state one type.
@@ -26,7 +26,8 @@ func (in Input) Definition(column string) (definition steps.Tree) {
 }
 
 // definitionIn returns the expression that computes a column of the results of o. o is nil for a
-// source.
+// source. The result is then zero. A column that only copies a field, such as left.ts in a join, is
+// followed into that input.
 func definitionIn(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint, column string) steps.Tree {
 	if o == nil {
 		return steps.Tree{}

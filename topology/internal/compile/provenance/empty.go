@@ -32,7 +32,8 @@ func (f EmptyFields) affects(path []string) bool {
 	return len(path) == 0 || slices.ContainsFunc(path, func(name string) bool { return f[name] != Unaffected })
 }
 
-// Of returns the Emptiness of the result of p. Only the operations of SQL pass a null on.
+// Of returns the Emptiness of the result of p. Only SQL is examined in detail. Any other expression
+// that reads an affected field gives Failing if it can fail, and else BecomesDefault.
 func (f EmptyFields) Of(p *expression.Program) Emptiness {
 	if !slices.ContainsFunc(p.Paths(), f.affects) {
 		return Unaffected

@@ -14,8 +14,9 @@ import (
 // mixes both. The user should get a warning, even if a join lies in between. A wrong guess here
 // costs or adds a warning, and never any state.
 //
-// The results of a join, an aggregate or a flat_map have no exact term. Their terms list what they
-// depend on, so that a change before the operator still shows behind it.
+// The results of an aggregate, a flat_map or a join have no exact term, except for the left fields
+// that a lookup copies. Their terms list what they depend on, so that a change before the operator
+// still shows behind it.
 
 // Input is the input of an operator.
 type Input struct {
@@ -35,6 +36,8 @@ func (in Input) HasOtherValues(was Input, e steps.Tree) bool {
 
 func (in Input) tracer() *tracer { return &tracer{pipeline: in.Pipeline, guesses: true} }
 
+// differs reports whether two terms show a change. Two unknown terms do not, but a known and an
+// unknown one do.
 func differs(is, was *Term) bool { return (was != nil || is != nil) && !is.Continues(was) }
 
 // dependsOn returns a term that differs if one of its known parts does.
@@ -43,6 +46,7 @@ func dependsOn(name string, parts ...*Term) *Term {
 	return call("results "+name, slices.DeleteFunc(parts, unknown)...)
 }
 
+// joins reports whether o has a second input.
 func joins(o *blueprint.OperatorBlueprint) bool { return blueprint.Sides(o)[verb.Right] != nil }
 
 // pairsSuffix follows the name of a join in the name of the stream that its expressions read. That
@@ -70,9 +74,9 @@ func (r *tracer) sideField(join *blueprint.OperatorBlueprint, path, as string) *
 	return dependsOn(side, r.field(inputs[verb.Right], name, as), r.selection(inputs[verb.Right]))
 }
 
-// element returns the expression on which a field of the results of a flat_map depends, or with an empty
-// name, their number. UNNEST_ROWS takes a list, a flag, and the name and the value of each column that
-// it copies.
+// element returns the expression on which a field of the results of a flat_map depends, or, for an
+// empty name, the one that decides how many results there are. UNNEST_ROWS takes a list, a flag,
+// and the name and the value of each column that it copies.
 func element(s *steps.Step, name string) steps.Tree {
 	list := s.Own().Tree
 	if list.Op != steps.Call || list.Name != "UNNEST_ROWS" {

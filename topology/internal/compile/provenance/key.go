@@ -17,10 +17,12 @@ import (
 // State can continue only under the same keys. The text of a key does not prove that: key: shop
 // gives other keys once a map upstream changes from shop: store to shop: lower(store). So this file
 // hashes the tree of the key, with the hash of its definition in place of each field, back to the
-// sources. Equal hashes prove equal keys. results.go has the rules for passing one operator.
+// sources. Equal hashes prove that equal source records get equal keys. results.go has the rules
+// for passing one operator.
 
-// Identity names how a value follows from the columns of the sources, with one digest for each way in
-// which records can get it. It is nil if that is unknown. It is never stored.
+// Identity names how a value follows from the columns of the sources, with one digest for each way
+// in which records can get it. Behind a union of map: {k: a} and map: {k: b}, k has two ways. It is
+// nil if that is unknown. It is never stored.
 type Identity []string
 
 // Equal reports whether both identities are known, and the same.
@@ -29,7 +31,8 @@ func (id Identity) Equal(other Identity) bool { return id != nil && slices.Equal
 // Within reports whether id is known, and other has each of its ways.
 func (id Identity) Within(other Identity) bool { return either(id, other).Equal(other) }
 
-// derived returns the identity of a computation.
+// derived returns the identity of the computation called label over parts. It is unknown if any
+// part is.
 func derived(label string, parts ...Identity) Identity {
 	if slices.ContainsFunc(parts, Identity.unknown) {
 		return nil
@@ -201,6 +204,8 @@ func (l *Lineage) tree(t steps.Tree, below []string, in scope) Identity {
 	return derived(fmt.Sprintf("%s %q %s", t.Op, t.Name, t.Type), parts...)
 }
 
+// read returns the identity of one part of the records in a union of streams, and caches it for
+// each stream.
 func (l *Lineage) read(streams []string, p part) Identity {
 	var ways []Identity
 	for _, stream := range streams {

@@ -80,7 +80,8 @@ func (t *Term) Continues(was *Term) bool {
 	return sameType && slices.EqualFunc(t.args, was.args, (*Term).Continues)
 }
 
-// Holds reports whether wide has each value of narrow, in the same stored form.
+// Holds reports whether wide has each value of narrow, in the same stored form. BIGINT holds INT.
+// DECIMAL(12, 2) holds DECIMAL(10, 2), but not DECIMAL(10, 1).
 func Holds(wide, narrow types.Type) bool {
 	switch {
 	case wide.IsInteger() && narrow.IsInteger():
@@ -124,11 +125,13 @@ func known(t *Term) *Term {
 	return t
 }
 
+// call returns the Term of a function over args, or nil if one of them is unknown.
 func call(name string, args ...*Term) *Term {
 	return known(&Term{op: steps.Call, name: name, args: args})
 }
 
-// union returns the Term for the records of all streams.
+// union combines the Terms that of gives for the streams. It returns nil once the tracer has
+// exceeded maxSteps.
 func (r *tracer) union(streams []string, of func(stream string) *Term) *Term {
 	r.steps++
 	if r.steps > maxSteps {
@@ -211,6 +214,8 @@ func (r *tracer) result(o *blueprint.OperatorBlueprint, name, as string) *Term {
 	return nil
 }
 
+// source returns the Term for the records of a source, which covers its name and its format. It
+// returns nil for an unknown source.
 func (r *tracer) source(name string) *Term {
 	s := r.pipeline.Source(name)
 	if s == nil {

@@ -98,7 +98,9 @@ func (l *Lineage) edited(o *blueprint.OperatorBlueprint, path edit.Path, id Iden
 	return id
 }
 
-// wholeResult returns the identity of the whole value of the results of o.
+// wholeResult returns the identity of the whole value of the results of o. It prefers the origins
+// that the step declares. Without those, it covers the options and the columns, and the whole input
+// if the verb may read any field (ReadsAll).
 func (l *Lineage) wholeResult(o *blueprint.OperatorBlueprint) Identity {
 	s, columns := o.Step, columnsOf(o.Step)
 	undeclared := func(c steps.Origin) bool { return !c.Tree.Known() }
@@ -119,6 +121,7 @@ func (l *Lineage) wholeResult(o *blueprint.OperatorBlueprint) Identity {
 	return derived("results", parts...)
 }
 
+// row returns the identity of a whole row, from the names and the origins of its columns.
 func (l *Lineage) row(o *blueprint.OperatorBlueprint, columns []steps.Origin) Identity {
 	var parts []Identity
 	for _, c := range columns {
@@ -148,6 +151,7 @@ func (l *Lineage) computation(o *blueprint.OperatorBlueprint) Identity {
 	return derived(string(o.Step.Kind), parts...)
 }
 
+// values returns one identity for a list of columns, or for the values of an option.
 func (l *Lineage) values(o *blueprint.OperatorBlueprint, list []steps.Value) Identity {
 	var parts []Identity
 	for _, v := range list {
@@ -156,7 +160,9 @@ func (l *Lineage) values(o *blueprint.OperatorBlueprint, list []steps.Value) Ide
 	return derived("values", parts...)
 }
 
-// wholeInput returns the identity of the whole values that o gets, from all its sides.
+// wholeInput returns the identity of the whole values that o gets, from all its sides. If o has one
+// input and stores typed rows, the identity omits the columns in l.ignored, and does not depend on
+// the order of the others.
 func (l *Lineage) wholeInput(o *blueprint.OperatorBlueprint) Identity {
 	var parts []Identity
 	switch inputs := o.Step.Inputs; {

@@ -37,6 +37,7 @@ func nameOf(e *expr.Expr) string {
 
 func isKey(name string, _ row.Value) bool { return strings.HasPrefix(name, keyPrefix) }
 
+// hasKey reports whether some part of the key has a known bound.
 func (b bounds) hasKey() bool {
 	for name, value := range b {
 		if isKey(name, value) && !value.IsNull() {
@@ -63,7 +64,8 @@ func (b bounds) setTime(e *expr.Expr, latest int64) {
 	}
 }
 
-// setKey replaces the bounds of the key. e may be nil.
+// setKey replaces the bounds of the key by those of the new key e. Only a key of the form ROW(a, b)
+// gets any: KEY(1) has the bound of a, and KEY(2) that of b. e may be nil.
 func (b bounds) setKey(e *expr.Expr) {
 	before := maps.Clone(b)
 	maps.DeleteFunc(b, isKey)
@@ -75,7 +77,8 @@ func (b bounds) setKey(e *expr.Expr) {
 	}
 }
 
-// merge returns the bounds of two streams together.
+// merge returns the bounds of two streams together. It keeps only the integer bounds that both
+// have.
 func (b bounds) merge(other bounds) bounds {
 	both := bounds{}
 	for name, value := range b {
@@ -110,6 +113,7 @@ func (b bounds) through(o *dag.OperatorNode, s *steps.Step) bounds {
 	return out
 }
 
+// project returns the bounds of the columns that a map or a join computes.
 func (b bounds) project(columns []steps.Value) bounds {
 	out := bounds{}
 	for _, c := range columns {

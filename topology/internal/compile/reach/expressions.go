@@ -23,7 +23,7 @@ const clockChange = 2 * 60 * 60 * 1000
 // sortedPatterns give texts that sort as their times do. So does each prefix that ends with a field.
 var sortedPatterns = []string{"yyyy-MM-dd HH:mm:ss.SSS", "yyyy-MM-dd'T'HH:mm:ss.SSS", "yyyyMMddHHmmss"}
 
-// of returns the greatest value of e in an affected record. e may be nil.
+// of returns an upper bound for e in the affected records, or unknown. e may be nil.
 func (b bounds) of(e *expr.Expr) row.Value {
 	if e == nil {
 		return unknown
@@ -49,7 +49,8 @@ func (b bounds) of(e *expr.Expr) row.Value {
 	return row.OfInt(max(value.Int(), earlier.Int()+clockChange))
 }
 
-// rises reports whether e depends only on a time in its first argument, and never falls as that rises.
+// rises reports whether e depends only on a time in its first argument, and never falls as that
+// rises. TO_LOCAL counts although it can fall, because bounds.of corrects for that.
 func rises(e *expr.Expr) bool {
 	varies := func(arg *expr.Expr) bool { return !arg.Constant() }
 	if len(e.Args) == 0 || !hasDate(e.Args[0].Type) || slices.ContainsFunc(e.Args[1:], varies) {

@@ -29,6 +29,7 @@ type joinState interface {
 }
 
 // operator returns the affected results of an operator with one input, or nil if there are none.
+// floor is as for OfTopic.
 func (t *tracer) operator(o *dag.OperatorNode, floor int64) *Reach {
 	move := o.Compiled.Retimes
 	r := t.union(o.From, floor)
@@ -80,8 +81,8 @@ func (r *Reach) retime(move *verb.Retiming, in bounds) {
 }
 
 // keyed applies an operator with state, whose input has the bounds in. The effect of a lost record
-// ends at the deadline of its key, or with its last window. Without either, the operator is an
-// obstacle, unless each result is just one row of an input table.
+// ends at the deadline of its key (top.until or final_at), or with its last window. Without either,
+// the operator is an obstacle, unless each result is just one row of an input table.
 func (r *Reach) keyed(o *dag.OperatorNode, s *steps.Step, in bounds) {
 	var windows *window.Options
 	if state, ok := o.Compiled.State.(windowed); ok {
@@ -108,6 +109,8 @@ func (r *Reach) keyed(o *dag.OperatorNode, s *steps.Step, in bounds) {
 	}
 }
 
+// window extends r to the last window that can contain an affected record, and sets the bounds of
+// the window's start and end. Sessions have no such end, and are an obstacle.
 func (r *Reach) window(operator string, w *window.Options) {
 	r.bounds[window.StartColumn] = row.OfInt(w.LastStart(r.Time))
 	r.Time = w.LastResult(r.Time)

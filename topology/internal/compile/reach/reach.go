@@ -2,7 +2,8 @@
 //
 // A replay that lacks those records still computes all other results exactly. The package follows
 // two kinds of upper bound through the graph: one for the timestamps of the affected results, and
-// one for each column that grows with time. An operator without a rule here is an obstacle.
+// one for each column that grows with time. An operator with state that has no rule here is an
+// obstacle, which means that later results may be affected too.
 //
 // Suppose that Kafka has deleted the orders up to 9:20, and a rebuild computes hourly totals. The
 // windows up to 10:00 are affected, so the rebuild must leave their rows alone. All later windows
@@ -97,7 +98,7 @@ func merge(a, b *Reach) *Reach {
 type tracer struct {
 	graph   *dag.Graph
 	missing map[string]int64
-	// known has values that are never changed.
+	// known caches the results of tracer.of. Callers must not change them.
 	known map[question]*Reach
 }
 
@@ -126,7 +127,8 @@ func (t *tracer) of(stream string, floor int64) *Reach {
 	return r
 }
 
-// union returns a reach that the caller may change, or nil.
+// union returns the merged reach of the streams, or nil. The result is a copy, which the caller may
+// change.
 func (t *tracer) union(streams []string, floor int64) (all *Reach) {
 	for _, name := range streams {
 		all = merge(all, t.of(name, floor))
@@ -141,6 +143,8 @@ func (t *tracer) union(streams []string, floor int64) (all *Reach) {
 	return &own
 }
 
+// source returns the reach of the lost records of s, or nil if it has none. A table with lost rows
+// is an obstacle, and so are lost records with unknown times.
 func (t *tracer) source(s *dag.SourceNode, floor int64) *Reach {
 	latest, lacks := t.missing[s.Name]
 	switch {

@@ -43,10 +43,14 @@ func Convert(stored, now *blueprint.Blueprint, sameSteps SameSteps) Conversion {
 	return c
 }
 
+// convertRankings replaces the old steps of each top-N by today's top.
 func convertRankings(c *Conversion) { c.Before, c.rankings = rankings.Convert(c.Before, c.Now) }
 
+// deriveStepsFromProse parses descriptions such as "filter total > 0" into typed steps.
 func deriveStepsFromProse(c *Conversion) { c.Before, c.Now = WithSteps(c.Before, c.Now) }
 
+// addRepeatedCalls adds an operator for the second call in SELECT token(), token(), for which old
+// releases made one call.
 func addRepeatedCalls(c *Conversion) {
 	c.WithoutRepeats = c.Before
 	c.Before, c.repeats = repeats.Add(c.Before, c.Now, c.sameSteps)

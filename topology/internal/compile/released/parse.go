@@ -42,7 +42,8 @@ func VersionOf(text []byte) (int, error) {
 	return plan.Version, err
 }
 
-// KeepsMillis reports whether the job of a stored plan cuts its timestamps to milliseconds.
+// KeepsMillis reports whether the job of a stored plan cuts its timestamps to milliseconds. Each
+// job of version 0 does. A later plan has InMillis if its job does.
 func KeepsMillis(text []byte) bool {
 	b, err := Parse(text)
 	if err != nil {

@@ -62,8 +62,9 @@ func EntriesOf(o *blueprint.OperatorBlueprint) verb.Comparison {
 	return verb.Comparison{}
 }
 
-// Unpacker returns what makes the entries of a step from the packed lists of the top called holder. b is
-// a result of Parse, of any version. Unpacker returns nil for a step with its own entries.
+// Unpacker returns the decoder for a step whose rows are stored in the lists of a top, with one
+// entry for each list. holder names that top. b is a result of Parse, of any version. The decoder
+// is nil for a step that needs none.
 func Unpacker(b *blueprint.Blueprint, step string, groups int) (_ *top.Unpacker, holder string, err error) {
 	return rankings.Unpacker(b, step, groups)
 }

@@ -34,7 +34,8 @@ type version struct {
 
 // versions has an element for each plan version. A released element never changes its meaning.
 //
-// An operator converts its own entries if that takes its private encoding. The comments name those files.
+// An operator converts its own entries if that takes its private encoding. The comments name those
+// files. Each element converts from its version to the next.
 var versions = [...]version{
 	// Releases 3763dbf, 049076b, 23b9540 and d4beb77. Their plans have no version, and describe the
 	// operators only in prose.

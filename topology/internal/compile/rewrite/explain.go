@@ -41,6 +41,7 @@ type explainer struct {
 	streams, verbs map[string]results
 }
 
+// explain returns the lines for all sources and operators, in the order of the graph.
 func explain(g *dag.Graph) []dag.ExplainedStream {
 	e := explainer{graph: g, streams: map[string]results{}, verbs: map[string]results{}}
 	for i := range g.Sources {
@@ -71,6 +72,7 @@ func (e *explainer) add(op string, out results, shape *format.Shape, ordered boo
 	return out
 }
 
+// source adds the lines of a source and of its stage Rows, if it has one.
 func (e *explainer) source(s *dag.SourceNode) {
 	out := madeBy(s.Name)
 	// A file is a table from the start. A topic becomes one in the stage Rows.
@@ -90,6 +92,7 @@ func (e *explainer) rows(stage *dag.StageNode, in results, ordered bool) results
 	return e.add("materialize", out, &stage.In, ordered, in)
 }
 
+// operator adds the lines of o: the steps before its verb, the verb, and the steps behind it.
 func (e *explainer) operator(o *dag.OperatorNode) {
 	var inputs []results
 	for side := range o.InputsBySide() {

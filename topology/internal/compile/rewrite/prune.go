@@ -94,8 +94,9 @@ func declareStored(g *dag.Graph) {
 	}
 }
 
-// pruneState drops the columns that Marks.Stored lacks, at the first step of an operator. A key change
-// scans the value anyway and precedes the exchange. Another step prunes only what it sorts.
+// pruneState drops the columns that Marks.Stored lacks, at the first step of an operator. That is
+// the key change if there is one, because it scans the value anyway and precedes the exchange
+// between subtasks. Otherwise the storing step prunes, but only if it sorts.
 //
 // Below, the orders that wait for the watermark in total.order have only their price.
 //
@@ -149,7 +150,7 @@ func onlyStores(o *dag.OperatorNode) bool {
 }
 
 // operatorReads returns the columns of one side that the key and the verb of o need together.
-// results are the columns that the readers of o need.
+// results are the columns that the readers of o need. A side that is a table needs all its columns.
 func operatorReads(g *dag.Graph, o *dag.OperatorNode, side int, results needed.Columns) needed.Columns {
 	if o.VerbInput(side).Table {
 		return needed.All()
@@ -206,7 +207,8 @@ func ReadBy(e *expression.Program, o *dag.OperatorNode, side int) (columns neede
 	return columns
 }
 
-// fieldsOf returns the columns that an expression over one input reads.
+// fieldsOf returns the columns that an expression over one input reads. An attribute such as
+// timestamp is not a column.
 func fieldsOf(e *expression.Program, in *format.Shape) (columns needed.Columns) {
 	for _, name := range e.Names() {
 		if name == "" || name == dag.WholeValue {

@@ -14,7 +14,7 @@ type Options struct {
 	PruneTables bool
 }
 
-// rule marks steps of a graph, and calls did for each.
+// rule marks steps of a graph. It calls did for each, with a text for weir plan.
 type rule struct {
 	name  string
 	apply func(g *dag.Graph, did func(step, what string))
@@ -26,7 +26,8 @@ var rules = []rule{
 	{"prune_state", pruneState},
 }
 
-// Apply runs each rule once. It sets g.Marks and g.Explanation.
+// Apply sets g.Marks, which tell package lower how to build each step, and g.Explanation, which
+// weir plan prints. It runs each rule once, unless o.NoRules is set.
 func Apply(g *dag.Graph, o Options) {
 	g.Marks = map[string]dag.Marks{}
 	g.Explanation = dag.Explanation{Streams: explain(g), Rules: []dag.Note{}, RulesOff: o.NoRules}

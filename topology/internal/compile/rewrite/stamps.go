@@ -7,8 +7,8 @@ import "github.com/weirstream/weir/topology/internal/compile/dag"
 // after the batch. That is safe in sort -> aggregate -> sink. It is not before a call to a service,
 // which keeps its records while it waits, or before code that the compiler cannot see into.
 
-// lendStamps marks the steps whose results reach no code that may keep a stamp beyond its batch. That
-// is true for most steps, so the plan does not list them.
+// lendStamps marks the steps whose results reach no code that may keep a stamp beyond its batch.
+// That is true for most steps, so weir plan does not list them.
 func lendStamps(g *dag.Graph) {
 	lend := func(step string, kept bool) {
 		mark(g, step, func(m *dag.Marks) { m.LendsStamps = !kept })

@@ -100,8 +100,8 @@ type comparison struct {
 // mirrored has the operator of each comparison for swapped operands.
 var mirrored = map[string]string{"=": "=", "<=": ">=", ">=": "<="}
 
-// comparisons returns the comparisons of two fields that each result of j meets. They come from the
-// join key and from the conditions. side is the one whose rows may be skipped.
+// comparisons returns the comparisons (=, <= or >=) of two fields that each result of j meets. They
+// come from the join key and from the conditions. side is the one whose rows may be skipped.
 func comparisons(g *graph, j *storingJoin, side int) (all []comparison) {
 	add := func(c comparison) {
 		repeats := func(earlier comparison) bool { return same(earlier.row, c.row) && same(earlier.result, c.result) }
@@ -141,13 +141,16 @@ func groupOfRow(s *summary, compared []comparison) (fields []*expr.Expr, ok bool
 	return fields, true
 }
 
-// readsKeyPart reports whether e, which may be nil, is the part of the key with the index i.
+// readsKeyPart reports whether e is KEY(i+1), because SQL counts the parts of a key from 1. e may
+// be nil.
 func readsKeyPart(e *expr.Expr, i int) bool {
 	return e != nil && e.Op == expr.Part && e.Name == "KEY" && len(e.Args) == 1 && e.Args[0].Name == strconv.Itoa(i+1)
 }
 
 // windowsOf returns the windows within which rows compete. They are those of the aggregate in an
-// interval join. In a regular join, the rows must be the results of windows themselves.
+// interval join. In a regular join, the rows must be the results of windows themselves (FinalRows),
+// and the aggregate must be a running one (RunningRows). Only rows with the same event time then
+// compete.
 func windowsOf(g *graph, j *storingJoin, side int, s *summary) (w skip.Windows, ok bool) {
 	if !j.state.HasInterval() {
 		maker := g.Operator(g.longestPathTo(s.toRows.start).start)

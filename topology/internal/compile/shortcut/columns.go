@@ -14,7 +14,8 @@ import (
 // the column l_p of the join's input is the price of an order. A path is such a run of maps and
 // filters, and path.atStart translates l_p back to price.
 
-// columns has the expression of each column of a map. It is nil for one that is not SQL.
+// columns has the expression of each column of a map. The expression is nil for a column that is
+// not SQL.
 type columns map[string]*expr.Expr
 
 func columnsOf(o *dag.OperatorNode) columns {
@@ -79,6 +80,7 @@ func (g *graph) pathsTo(stream string) []path {
 	return all
 }
 
+// longestPathTo returns the whole run of maps and filters that ends with a stream.
 func (g *graph) longestPathTo(stream string) path {
 	all := g.pathsTo(stream)
 	return all[len(all)-1]

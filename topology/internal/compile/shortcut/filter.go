@@ -5,8 +5,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/skip"
 )
 
-// filterBeforeJoin tests the conditions on one side before a join stores the row. They also stay
-// where they are written.
+// filterBeforeJoin tests the conditions on one side before a join stores the row. The original
+// conditions still run too. The shortcut is off if the early test could hide an error (afterError);
+// see join.go.
 //
 // Below, a cheap order can never be in a result, so the join need not store it. An edit that lowers
 // the limit would miss those orders, which is why the rule needs prune_state.

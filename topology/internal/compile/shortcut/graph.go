@@ -39,7 +39,7 @@ func newGraph(of *dag.Graph) *graph {
 	return g
 }
 
-// inputs lists a stream twice if both sides of o read it.
+// inputs returns the streams that o reads. It lists a stream twice if both sides read it.
 func inputs(o *dag.OperatorNode) []string { return slices.Concat(o.InputsBySide()...) }
 
 // onlyReader returns the operator that alone reads the results of o, or nil.
@@ -70,12 +70,13 @@ func (g *graph) meet(a, b *dag.OperatorNode) bool {
 func arguments(o *dag.OperatorNode) verb.Arg { return verb.Arg{Items: o.Spec.Args} }
 
 // isPlain reports whether o only applies a stateless verb to one input: it sets no key, has no
-// option table, and neither is nor has a branch. o may be nil.
+// option table, and neither is nor has a branch, which is a named output of a verb. o may be nil.
 func isPlain(o *dag.OperatorNode) bool {
 	return o != nil && o.Spec != nil && len(o.From) == 1 && o.Key == nil && !o.ByKey() && o.Spec.Table == "" &&
 		len(o.Compiled.Branches) == 0
 }
 
+// isFilter reports whether o is a plain filter, whose condition is o.Expressions[0]. o may be nil.
 func isFilter(o *dag.OperatorNode) bool {
 	return isPlain(o) && o.Op == dag.Filter && len(o.Expressions) == 1
 }

@@ -23,7 +23,8 @@ import (
 //
 // ../doc.go defines "backfill".
 
-// storingJoin is a join that stores several rows for a key.
+// storingJoin is a join with the facts that the rules need. One from asJoin stores the rows of a
+// stream. One from anyJoin may be of any kind.
 type storingJoin struct {
 	*dag.OperatorNode
 	state *join.State
@@ -33,7 +34,8 @@ type storingJoin struct {
 	passesTables bool
 }
 
-// asJoin returns nil if o, which may be nil, is no join that stores the rows of a stream.
+// asJoin returns o as a join that keeps the rows of a stream for later matches, or nil. o may be
+// nil.
 func (g *graph) asJoin(o *dag.OperatorNode) *storingJoin {
 	if j := anyJoin(o); j != nil && j.state.StoresStreams() {
 		return j
@@ -41,7 +43,7 @@ func (g *graph) asJoin(o *dag.OperatorNode) *storingJoin {
 	return nil
 }
 
-// anyJoin returns nil if o, which may be nil, is no join.
+// anyJoin returns o as a join of any kind, or nil. o may be nil.
 func anyJoin(o *dag.OperatorNode) *storingJoin {
 	if o == nil {
 		return nil
@@ -118,8 +120,10 @@ func (l *conditionList) addParts(p *expression.Program, inOn bool, rename func(s
 	}
 }
 
-// conditions returns those of join.on, of the filters that follow j, and of the next join. Their fields
-// have names such as left.id. The search ends at the SELECT of a view, which a later query may read too.
+// conditions returns those of join.on, of the filters that follow j, and of the next join. Their
+// fields have names such as left.id. The search ends at a stream with several readers. It passes
+// one map, and only if a join reads that map directly. So it ends at the SELECT of a view, which a
+// later query may read too.
 func (g *graph) conditions(j *storingJoin) []condition {
 	var list conditionList
 	if on := j.on(); on != nil {

@@ -44,8 +44,9 @@ func filterInJoin(g *graph, o *dag.OperatorNode) []offer {
 	if j == nil || !j.state.PairsTables() {
 		return nil
 	}
-	// A join that cannot form its pairs again after an edit must not start with the shortcut. It still
-	// gets the offer, turned off, because its stored state may have the shortcut already.
+	// A join that cannot form its pairs again after an edit (see pairs.go) must not start with the
+	// shortcut. It still gets the offer, turned off, because its stored state may have the shortcut
+	// already.
 	off := !j.followsEdits()
 	if !off && (!g.readersFollow(o) || g.seesLatePairs(o)) {
 		return nil

@@ -53,7 +53,8 @@ func (g *graph) netColumns(o *dag.OperatorNode) []string {
 	return names
 }
 
-// goesOnlyToNetSink reports whether the only reader of o writes net changes to one topic.
+// goesOnlyToNetSink reports whether the only reader of o is a sink with a fixed topic, for which
+// the user has asked for net changes. Those that package netting chooses do not count.
 func (g *graph) goesOnlyToNetSink(o *dag.OperatorNode) bool {
 	return len(g.readers[o.Name]) == 1 && slices.ContainsFunc(g.Sinks, func(k dag.SinkNode) bool {
 		return slices.Contains(k.From, o.Name) && k.Encoding.NetChanges && k.Route == nil
@@ -86,6 +87,7 @@ func (c copies) through(o *dag.OperatorNode, key []*expr.Expr) copies {
 
 // original returns the column of the top that e copies, or "" for a constant or a part of the key.
 // ok is false for any other e, and for a nested value, whose different texts may be equal.
+// JSON_TIME only formats a time, and counts as a copy. key has the parts of the row's key.
 func (c copies) original(e *expr.Expr, key []*expr.Expr) (of string, ok bool) {
 	switch {
 	case e == nil || e.Type.IsNested():

@@ -14,10 +14,10 @@ import (
 // records with one Kafka key can overtake each other. A SUM behind the lookup does not care.
 // LAST_VALUE does, and so does a sink. This file tells the two cases apart.
 //
-// ../doc.go defines "final row" and "lookup".
+// ../doc.go defines "lookup".
 
-// orderMatters reports whether a final row may depend on the order in which the results of from
-// arrive. That includes the order in which a sink writes the records of a key.
+// orderMatters reports whether the eventual output may depend on the order in which the results of
+// from arrive. That includes the order in which a sink writes the records of a key.
 //
 // The disorder spreads downstream. It ends harmlessly at an operator that sorts by time, and at an
 // aggregate whose result is the same in any order.
@@ -62,7 +62,9 @@ func keepsOffsets(o *dag.OperatorNode) bool {
 	return o.Compiled.Traits.Results == verb.OneAtMost && !o.Keyed && o.Order == nil
 }
 
-// foldsInAnyOrder reports whether o is an aggregate without a function such as last.
+// foldsInAnyOrder reports whether o is an aggregate whose result does not depend on the order of
+// its input. Over a stream, it must have no function such as last (ByArrival). Over a table, the
+// current rows must determine its state.
 func foldsInAnyOrder(o *dag.OperatorNode) bool {
 	traits := &o.Compiled.Traits
 	if o.In.Table {

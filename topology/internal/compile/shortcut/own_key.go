@@ -91,7 +91,8 @@ func (g *graph) takesScan(o *dag.OperatorNode) bool {
 	return follows && !o.Unpacks && !g.hindersScan(inputs(o))
 }
 
-// isExact reports whether a field is read as t without rounding.
+// isExact reports whether t is an integer or a string. Other types may round, and so give two
+// primary keys the same value.
 func isExact(t types.Type) bool { return t.IsInteger() || t.Kind == types.String }
 
 // hindersScan reports whether one of the streams, or one before them, has final rows or a sorted

@@ -29,7 +29,9 @@ type scanningJoin struct {
 	later []condition
 }
 
-// asScanningJoin returns nil unless o is such a join of typed rows, with a repeatable condition.
+// asScanningJoin returns o as a scanningJoin, or nil. The join must be able to use an index or a
+// filter, both sides must have typed rows, and any join.on must be SQL that gives the same result
+// each time.
 func (g *graph) asScanningJoin(o *dag.OperatorNode) *scanningJoin {
 	state, isJoin := o.Compiled.State.(*join.State)
 	untyped := func(s dag.SideNode) bool { return s.Shape.Format != format.Row }
@@ -103,8 +105,9 @@ func (j *scanningJoin) offering(plan *pairing.Plan, lacks skip.Rows, off bool) o
 }
 
 // keyLookup replaces the broadcast of a lookup by the key that its equalities give. Records with
-// different lookup keys can then overtake each other. Where that matters, the lookup gets lanes.
-// An edit can make it matter, so it also gets them if offsets cannot tell the order of its held records.
+// different lookup keys can then overtake each other. Where that matters, the lookup gets lanes. A
+// later edit can make the order matter, and the waiting records are then sorted by their offsets.
+// So the lookup also gets lanes if that would not restore their order; see order.go.
 //
 // Below, code is not the key of shops, so each order would be compared with all shops.
 //

@@ -72,7 +72,8 @@ func pruneBeforeJoin(g *graph, o *dag.OperatorNode) []offer {
 	return []offer{{s, readingMore}}
 }
 
-// joinsBefore returns the joins whose results reach o.
+// joinsBefore returns the joins whose results reach o. If one of them drops fields, o must take its
+// own shortcut too (Shortcut.Follows), so that checkpoints show what its rows lack.
 func (g *graph) joinsBefore(o *dag.OperatorNode) (joins []string) {
 	streams := inputs(o)
 	for i := range slices.Backward(g.Operators) {

@@ -33,7 +33,8 @@ func warnOfRevisions(g *graph, o *dag.OperatorNode) {
 	})
 }
 
-// isRunningAggregate reports whether a stream has the rows of an aggregate without a window.
+// isRunningAggregate reports whether a stream has the rows of an aggregate without a window. It
+// looks upstream through plain stateless operators, such as maps.
 func (g *graph) isRunningAggregate(stream string) bool {
 	o := g.Operator(stream)
 	for isPlain(o) {

@@ -118,7 +118,8 @@ func (g *graph) sameSpec(a, b *dag.OperatorNode) bool {
 	return order(a) == order(b) && sameArguments(x.Args, y.Args, &second)
 }
 
-// sameArguments compares all values but that of except, which is among a or nil.
+// sameArguments reports whether two lists of arguments have the same names and texts. It ignores
+// the value of except, which is an argument within a, or nil.
 func sameArguments(a, b []verb.Arg, except *verb.Arg) bool {
 	return slices.EqualFunc(a, b, func(x, y verb.Arg) bool {
 		ignored := except != nil && x.Path == except.Path
@@ -126,7 +127,9 @@ func sameArguments(a, b []verb.Arg, except *verb.Arg) bool {
 	})
 }
 
-// canServe reports whether first gives the readers of an equal operator all that they would get from it.
+// canServe reports whether first gives the readers of an equal operator all that they would get
+// from it. Both must emit the same typed columns with the same timing, and neither may have a
+// sorted copy. o must write no dead letters or late records.
 func (g *graph) canServe(first, o *dag.OperatorNode) bool {
 	// A sink (nil) or a union could read both operators. It would then get each result once instead of
 	// twice, because a plan sends the results of a step to each target once.
@@ -143,7 +146,8 @@ func (g *graph) canServe(first, o *dag.OperatorNode) bool {
 		reflect.DeepEqual(g.marks(first), g.marks(o))
 }
 
-// marks returns what package rewrite has decided for the steps of o.
+// marks returns what package rewrite has decided for the steps of o. It clears the input shape
+// (In), so that only the decisions are compared.
 func (g *graph) marks(o *dag.OperatorNode) (all []dag.Marks) {
 	for _, step := range o.StepsToVerb() {
 		marks := g.Marks[step]

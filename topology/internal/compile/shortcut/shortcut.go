@@ -1,12 +1,13 @@
-// Package shortcut holds the optimizer's rules that change what operators store. A rule leaves the
-// graph as it is, and offers a dag.Shortcut. A script therefore has one lowering, one revision and
-// one description of its state, whichever rules apply; see docs/internals/compiler.md.
+// Package shortcut holds the optimizer's rules that change what operators store. Such a rule leaves
+// the operators as they are, and offers a dag.Shortcut. A script therefore has one lowering, one
+// revision and one description of its state, whichever rules apply; see docs/internals/compiler.md.
 //
 // The rules that skip rows read only expressions of the form sql("..."), whose types are all known.
 //
-// A join that skips rows, for example, has other state than one that stores all. So a job takes a
-// shortcut only for an operator that starts empty, or that has taken it before. The function of
-// each rule has an example with its plan before and after.
+// A join that skips rows, for example, has other state than one that stores all. So a job normally
+// takes a shortcut only for an operator that starts empty, or that has taken it before;
+// migrate/setup/shortcuts.go has the exceptions. The function of each rule has an example with its
+// plan before and after.
 package shortcut
 
 import (
@@ -45,8 +46,10 @@ type offer struct {
 	rulesOut string
 }
 
-// Offer sets g.Shortcuts, and explains those that a new job takes. The options only turn shortcuts
-// off, because stored state may still depend on them.
+// Offer sets g.Shortcuts, and explains those that a new job takes. NoRules only marks a shortcut as
+// Off, because stored state may still depend on it. The rules in prune.go offer nothing without
+// PruneState. Offer also applies the optimizations that change no state, such as indexJoins,
+// directly to the operators.
 func Offer(g *dag.Graph, options rewrite.Options) {
 	indexed := newGraph(g)
 	if options.PruneState {

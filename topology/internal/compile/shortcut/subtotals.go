@@ -53,8 +53,9 @@ func copiesRows(o *dag.OperatorNode) bool {
 	return list.UnnestColumns() != nil && list.SQL().Args[0].Constant() && list.SQL().Repeatable()
 }
 
-// mergesInAnyOrder reports whether o, which may be nil, is a window that takes partial results at once,
-// and reads the origin of no record.
+// mergesInAnyOrder reports whether o is a window that can merge pre-aggregated results (Combiner)
+// without sorting them first. One such result must be able to serve several keys (SharesPartials).
+// o may be nil.
 func mergesInAnyOrder(o *dag.OperatorNode) bool {
 	if o == nil || len(o.From) != 1 || o.Order != nil || o.TakesWholeValues() || o.Pace.Copied {
 		return false

@@ -72,7 +72,7 @@ func (f termFinder) comparison(e *expr.Expr) *sideComparison {
 	return c
 }
 
-// compileIn returns nil if e is nil, or does not compile in the scope.
+// compileIn compiles e in a scope. It returns nil if e is nil or does not compile there.
 func compileIn(scope *expression.Scope, e *expr.Expr) *expression.Program {
 	if e == nil {
 		return nil
@@ -118,7 +118,8 @@ func (f termFinder) terms(conditions []*expr.Expr) []pairing.Term {
 	return termsOfBounds(bounds)
 }
 
-// alternatives returns the terms of an OR, or nil if e is none or an operand has none.
+// alternatives returns the terms of all operands of an OR. It returns nil if e is not an OR, if an
+// operand has no term, or if there are more than maxTerms.
 func (f termFinder) alternatives(e *expr.Expr) (all []pairing.Term) {
 	if !e.Calls("OR") {
 		return nil

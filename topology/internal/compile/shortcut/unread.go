@@ -10,8 +10,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// pruneRanked lets each top that lends its rows emit null for the columns that no later step reads or
-// stores. The top still stores whole rows, so this is no shortcut, and an edit can read any column.
+// pruneRanked lets a top that lends its rows emit null for the columns that no later step reads or
+// stores. It applies if at least one column is read, and at most half of them. The top still stores
+// whole rows, so this is no shortcut, and an edit can read any column.
 //
 // A top lends its rows if its table stores no copy of them; see dag/ranked.go. Below, the sum needs
 // only two columns of the ranked orders.

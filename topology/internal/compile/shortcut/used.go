@@ -26,7 +26,8 @@ import (
 // column through the steps that copy it.
 type usage struct {
 	graph *dag.Graph
-	// changes adds the columns whose changes matter, and stateReads those that a state read must find.
+	// changes adds the columns whose changes matter, and stateReads keeps the rows of tables whole
+	// for users who read the state of the job.
 	changes, stateReads bool
 	// streams has what the readers of each stream use.
 	streams map[string]needed.Columns
@@ -109,7 +110,8 @@ func (u *usage) byTable(owner string, results needed.Columns) needed.Columns {
 	return results
 }
 
-// storedColumns returns the columns that a checkpoint promises for one side of a step without a shortcut.
+// storedColumns returns the columns that one side of a step stores under the rule prune_state
+// alone; see rewrite/prune.go. Without a mark, those are all columns.
 func storedColumns(marks dag.Marks, side int) needed.Columns {
 	if marks.Stored == nil || marks.Stored[side] == nil {
 		return needed.All()

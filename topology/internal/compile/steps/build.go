@@ -87,6 +87,8 @@ func resultKey(o *dag.OperatorNode) ResultKey {
 	return ""
 }
 
+// valueOf returns the text and the tree of a compiled expression. It omits any guard, which only
+// excuses errors.
 func valueOf(p *expression.Program) Value {
 	p = p.Unguarded()
 	return Value{Text: p.Source(), Tree: storable(treeOfProgram(p)), Decimal: p.UsesDecimals()}
@@ -114,6 +116,8 @@ func (b builder) addedLabel() Value {
 	return Value{Text: does, Tree: template(does, b.quotes(b.expressions(), verb.Expression.Source))}
 }
 
+// addArguments adds the arguments of the operator as options and columns. It sorts the options, so
+// that their order in the file does not matter.
 func (b builder) addArguments() {
 	b.addSection("", verb.RoleResults, b.node.Spec.Args, b.verb.Properties())
 	slices.SortFunc(b.step.Options, func(a, b Option) int { return cmp.Compare(a.Path, b.Path) })
@@ -148,6 +152,8 @@ func (b builder) addSection(prefix string, inherited verb.Role, entries []verb.A
 var timingKeys = []string{ordering.Option, "ttl", "final", expiry.DeadlineOption}
 
 // roleOf tells how an argument affects the results. verb.RoleNone keeps it out of the step.
+// inherited is the role of the enclosing section. An Abridger names the options that affect no
+// stored value.
 func (b builder) roleOf(path string, key *verb.Property, inherited verb.Role) verb.Role {
 	role, declared := b.verb.Roles[path]
 	abridger, abridges := b.node.Compiled.State.(dag.Abridger)
@@ -164,6 +170,8 @@ func (b builder) roleOf(path string, key *verb.Property, inherited verb.Role) ve
 	return inherited
 }
 
+// namesSecondInput reports whether path is an argument such as join.with. Renaming that input must
+// not change the step.
 func (b builder) namesSecondInput(path string) bool {
 	return b.verb.Second != nil && path == b.verb.Name+"."+b.verb.Second.Name
 }
@@ -176,6 +184,7 @@ func (b builder) listsColumns(a verb.Arg, role verb.Role) bool {
 	return (named || role == verb.RoleDrops) && !slices.ContainsFunc(b.node.Edits(), isPath)
 }
 
+// addColumns adds a column for each entry. A dropped field gets only its name.
 func (b builder) addColumns(entries []verb.Arg, role verb.Role) {
 	for _, c := range b.values(entries, role) {
 		if role == verb.RoleDrops {
@@ -188,6 +197,7 @@ func (b builder) addColumns(entries []verb.Arg, role verb.Role) {
 	}
 }
 
+// values describes the entries of a list or a map, each under its name.
 func (b builder) values(scalars []verb.Arg, role verb.Role) (values []Value) {
 	for _, a := range scalars {
 		v := b.value(a, role)
@@ -219,6 +229,8 @@ func (b builder) value(a verb.Arg, role verb.Role) Value {
 	return Value{Text: implied.Described(a.Text)}
 }
 
+// rightKeyPath returns the path of the argument that sets the key of the second input, such as
+// join.key.
 func (b builder) rightKeyPath() string {
 	return verb.Arg{Items: b.node.Spec.Args}.Get(b.verb.Name).Get(dag.RecordKey).Path
 }

@@ -9,8 +9,8 @@ import (
 // Package reach evaluates parts of expressions at compile time, to learn that FLOOR(ts TO HOUR) is
 // at most 9:00 if ts is at most 9:20. It needs typed SQL trees for that, which this file provides.
 
-// Computed returns an expression of either language in a form that the compiler can evaluate in
-// parts. Outside of sql("..."), only the copy of a field has that form, and the result is otherwise nil.
+// Computed returns v as a typed SQL tree. v must have the form sql("..."), or be the plain copy of
+// a field. Otherwise the result is nil.
 func (v Value) Computed() *expr.Expr {
 	if field := v.Tree.Copied(); field != "" {
 		return expr.New(expr.Field, field, types.Of(types.Null))

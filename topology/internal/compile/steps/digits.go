@@ -62,7 +62,8 @@ func withoutDigits(values []Value) []Value {
 	return values
 }
 
-// withoutDigits removes the precisions from t. A cast that cuts milliseconds stays.
+// withoutDigits removes the precisions from t. A cast to fewer than three digits stays, because it
+// changes the milliseconds.
 func (t Tree) withoutDigits() Tree {
 	result := t.SQLType()
 	switch {
@@ -88,8 +89,10 @@ func (t Tree) castsTime() bool {
 	return t.Op == Cast && t.SQLType().IsTimestamp() && t.SQLType().Precision >= 3 && t.Arg(0).SQLType().IsTimestamp()
 }
 
-// FormerTime returns the removed column of was that a new column of s replaces with another precision, or "".
-// Of several columns with that time, only the one with the most digits counts.
+// FormerTime returns the removed column of was that a new column of s replaces with another
+// precision, or "". Of several columns with that time, only the one with the most digits counts. If
+// was has a = CAST(ts AS TIMESTAMP(3)), and s has b = CAST(ts AS TIMESTAMP(6)) instead, the column
+// b gives a.
 func (s *Step) FormerTime(was *Step, column string) string {
 	is := s.Column(column).Tree
 	if was.Column(column).Given() || !is.SQLType().IsTimestamp() {

@@ -15,8 +15,9 @@ import (
 
 // State downstream depends only on the columns that its key reads. If that key is the result
 // last(A.shop) of a pattern, an edit of another result must not count as a new key. So a step
-// stores a tree for each of its results, called its origin, and package provenance follows those
-// trees. A verb that states no origin makes each result depend on all its arguments.
+// stores a tree for each of its results, called its origin (unrelated to the origin in a stamp),
+// and package provenance follows those trees. A verb that states no origin makes each result depend
+// on all its arguments.
 
 // Origins tells what the parts of a step's results are computed from. A zero Tree is unknown.
 type Origins struct {
@@ -35,6 +36,7 @@ type Origin struct {
 	Tree Tree     `json:"tree,omitzero"`
 }
 
+// dropped is the origin of a field that the step removes.
 var dropped = node(Const, "dropped")
 
 // Drops reports whether the step removes a field of the value.
@@ -92,7 +94,8 @@ func (b builder) origin(name string, declared *verb.Origin) Tree {
 	return Tree{}
 }
 
-// editOrigin returns the tree of a field that the verb sets or drops.
+// editOrigin returns the tree of a field that the verb sets or drops. e.Through names a function
+// that the value passes through, as in the verb apply.
 func (b builder) editOrigin(e verb.Edit) Tree {
 	switch {
 	case e.Value == nil:
@@ -170,6 +173,8 @@ func (b builder) recipe(r *recipe.Recipe) Tree {
 	return t
 }
 
+// operand returns the tree of an expression with its stored type, or the zero Tree if e is not a
+// compiled program. role is as for builder.expression.
 func (b builder) operand(e verb.Expression, role verb.Role) Tree {
 	p, _ := e.(*expression.Program)
 	if p == nil {
@@ -182,6 +187,7 @@ func (b builder) operand(e verb.Expression, role verb.Role) Tree {
 	return t
 }
 
+// meaning returns the text of e in terms of source fields.
 func (b builder) meaning(e verb.Expression) string { return b.node.MeaningOf(dag.ProgramOf(e)) }
 
 func (b builder) expressions() (list []verb.Expression) {

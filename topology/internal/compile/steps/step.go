@@ -69,7 +69,8 @@ type Step struct {
 	Arrival   bool `json:"arrival,omitempty"`
 	Immediate bool `json:"immediate,omitempty"`
 
-	// Partial is true for a step that was converted from a release. A zero element of Keys is then unknown.
+	// Partial is true for a step that was parsed from the prose of an old release's plan. A zero
+	// element of Keys is then unknown.
 	Partial bool `json:"-"`
 }
 
@@ -124,7 +125,8 @@ func (s *Step) Column(name string) Value {
 	return Value{}
 }
 
-// Quoted returns the value of an expression that the description of the step's state quotes.
+// Quoted returns the Value of the step that has the given text. The description of a state has only
+// such texts, as for the argument of a sum. If the step has no tree for it, Quoted parses the text.
 func (s *Step) Quoted(text string) Value {
 	hasText := func(v Value) bool { return strings.TrimSpace(v.Text) == strings.TrimSpace(text) }
 	for _, list := range append([]Option{{Values: s.Parts}, {Values: s.Columns}}, s.Options...) {
@@ -190,7 +192,8 @@ func (s *Step) SameColumns(t *Step) bool {
 	return len(s.Columns) == len(t.Columns) && !slices.ContainsFunc(s.Columns, differs)
 }
 
-// SameResults reports whether two steps make the same values of the same records, whenever they do so.
+// SameResults reports whether two steps have the same kind, Effective options and columns, in the
+// same order. It compares neither their timing nor the field Keys.
 func (s *Step) SameResults(t *Step) bool {
 	return s.SameOptions(t) && slices.EqualFunc(s.Columns, t.Columns, Value.Same)
 }
@@ -211,6 +214,7 @@ func (s *Step) Renamed(names map[string]string) *Step {
 	return &renamed
 }
 
+// renameAll returns copies of values whose trees read the fields under their new names.
 func renameAll(values []Value, names map[string]string) (renamed []Value) {
 	for _, v := range values {
 		tree := v.Tree.Replace(func(n Tree) (Tree, bool) {

@@ -14,8 +14,8 @@ import (
 // template returns the tree of a description by an added verb: its own words as constants, and between
 // them the trees of the expressions that it quotes.
 //
-// A text that occurs more often than quotes has it may also be a word of the verb. The whole description
-// is then one constant.
+// If the only expression is max, "max of max" does not show which word is the quote. So a
+// description that has a text more often than quotes does becomes one constant.
 func template(description string, quotes []Value) Tree {
 	t, unused := node(Call, "description"), slices.Clone(quotes)
 	start := 0

@@ -65,7 +65,8 @@ func (t Tree) Equal(u Tree) bool {
 	return t.Op == u.Op && t.Name == u.Name && t.Type == u.Type && slices.EqualFunc(t.Args, u.Args, Tree.Equal)
 }
 
-// Copied returns the field that t only names, or "".
+// Copied returns the name of the field if t is a bare field outside of SQL, and otherwise "". A SQL
+// field does not count, because it is read as a stated type.
 func (t Tree) Copied() string {
 	if t.Op != Field || t.Type != "" {
 		return ""
@@ -91,7 +92,8 @@ func (t Tree) Replace(with func(Tree) (Tree, bool)) Tree {
 	return t
 }
 
-// OverSides returns t as an expression of a join, in which a member of a side is one field.
+// OverSides returns t as an expression of a join, in which a member of a side is one field. The
+// Member id of the Field left becomes the Field left.id.
 func (t Tree) OverSides() Tree {
 	return t.Replace(func(n Tree) (Tree, bool) {
 		if n.Op != Member || !slices.Contains(dag.SideNames[:], n.Arg(0).Copied()) {
@@ -146,6 +148,8 @@ func treeOfProgram(p *expression.Program) Tree {
 	})
 }
 
+// treeOfSQL converts a typed SQL expression. An implied conversion gets the name of its explicit
+// form, so that both have the same tree.
 func treeOfSQL(e *expr.Expr) Tree {
 	t := Tree{Op: Call, Name: e.Name, Type: e.Type.String()}
 	switch e.Op {
@@ -182,6 +186,8 @@ func treeOfScalar(n scalar.Node, opaque bool) Tree {
 	return Tree{}
 }
 
+// treeOfCall converts a call in the language of pipeline files. It unwraps a guard and sql("...").
+// opaque is as for treeOfScalar.
 func treeOfCall(c scalar.Call, opaque bool) Tree {
 	t := node(Call, c.Fn)
 	switch {
@@ -208,6 +214,8 @@ var columnOps = map[scalar.Kind]Op{
 	scalar.Variable: Variable,
 }
 
+// treeOfColumn converts a path. a.b becomes the Member b of the Field a. opaque is as for
+// treeOfScalar.
 func treeOfColumn(c scalar.Column, opaque bool) Tree {
 	t := node(columnOps[c.Kind], c.Name())
 	for i, step := range c.Path {

@@ -10,7 +10,8 @@ import (
 )
 
 // An edit should count only if it changes what an argument means. So a Value has a tree beside its
-// text, and two values with equal trees are the same: a+b and (a + b), or the durations 60s and 1m.
+// text, and two values with equal trees and types are the same: a+b and (a + b), or the durations
+// 60s and 1m.
 
 // Value is a scalar of a pipeline file: an expression, a formula, a duration or a plain text.
 type Value struct {
@@ -39,7 +40,7 @@ func (v Value) Means(w Value) bool {
 	return v.Text == w.Text || v.Tree.Known() && v.Tree.Equal(w.Tree) && v.Type == w.Type && v.Decimal == w.Decimal
 }
 
-// Typed returns one tree for all that Means compares.
+// Typed returns one tree that covers Tree, Type and Decimal. A plain text becomes a constant.
 func (v Value) Typed() Tree {
 	switch {
 	case !v.Tree.Known():

@@ -55,7 +55,8 @@ var (
 // maxNesting limits how often a formula replaces a name inside of another formula.
 const maxNesting = 3
 
-// Message returns text without sql("...") and without generated names.
+// Message returns text without sql("..."), and with the known formulas in place of hashed names.
+// Unnamed handles names such as EXPR$1.
 func (w Wording) Message(text string) string { return w.expand(hashedName, text) }
 
 // Formula returns the SQL for a field that is named by a hash. Other names stay.
@@ -131,6 +132,8 @@ func (w Wording) plainSQL(e *expr.Expr) string {
 	return text
 }
 
+// untyped returns e for display, without the types of fields and without casts that widen an
+// integer. KEY(1) becomes "key column 1".
 func (w Wording) untyped(e *expr.Expr) *expr.Expr {
 	switch {
 	case e.Op == expr.Field:

@@ -37,7 +37,8 @@ var sqlKinds = map[schema.Kind]types.Kind{
 	schema.Timestamp: types.TimestampLTZ, schema.LocalTimestamp: types.Timestamp,
 }
 
-// ofStatic returns a column of a static type, which may be nil. It is named as in SQL, if SQL has it.
+// ofStatic returns a column for a type that the compiler has inferred in a pipeline file. The
+// column gets the matching SQL type, if there is one. t may be nil.
 func ofStatic(name string, t *scalar.Type) viewdef.Column {
 	switch {
 	case t == nil:

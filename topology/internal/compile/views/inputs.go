@@ -13,7 +13,8 @@ import (
 // because the result waits for the watermark. This file lists the sources of a view, each with the
 // reason for such a delay, if there is one.
 
-// inputsOf returns the sources that feed some streams.
+// inputsOf returns the sources that feed some streams, each with its delay. It omits sources that
+// read a file.
 func inputsOf(g *dag.Graph, streams []string) (inputs []viewdef.Input) {
 	// delays has an entry for each stream that leads to streams.
 	delays := map[string]string{}
@@ -43,7 +44,9 @@ func inputsOf(g *dag.Graph, streams []string) (inputs []viewdef.Input) {
 	return inputs
 }
 
-// delayIn tells why o may keep a record beyond a settled checkpoint, or returns "".
+// delayIn tells why the effect of a record on o may still be missing after a checkpoint has passed
+// the record, or returns "". The causes are the watermark, and a verb with state that retries or
+// runs asynchronously. The built-in verb apply (FunctionErrors) does not count as such a verb.
 func delayIn(g *dag.Graph, o *dag.OperatorNode) string {
 	name := o.Name
 	if g.Names != nil {

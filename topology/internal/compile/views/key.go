@@ -42,10 +42,12 @@ func wholeKey(c viewdef.Column) key {
 	return key{columns: []viewdef.Column{c}}
 }
 
+// listKey returns a composed key without cells, such as [a, b].
 func listKey(columns []viewdef.Column) key {
 	return key{columns: columns, members: viewdef.NamesOf(columns)}
 }
 
+// objectKey returns a composed key whose cells are in the order of columns.
 func objectKey(columns []viewdef.Column) key {
 	k := listKey(columns)
 	k.cells = k.members
@@ -131,6 +133,8 @@ func keyOfInput(g *dag.Graph, from string, in *dag.SinkInput) key {
 	return wholeKey(ofStatic(columnFor(in, root, dag.RecordKey), static))
 }
 
+// unwrap returns the syntax tree inside an Opaque node, which marks an expression for the general
+// interpreter. It returns any other node as it is.
 func unwrap(n scalar.Node) scalar.Node {
 	if opaque, ok := n.(scalar.Opaque); ok {
 		return opaque.Syntax
@@ -146,6 +150,7 @@ func elementsOf(n scalar.Node) []scalar.Node {
 	return nil
 }
 
+// ofKeyObject returns the key of KEY_OBJECT('a', x, 'b', y), which has the columns a and b.
 func ofKeyObject(e *expr.Expr) key {
 	var columns []viewdef.Column
 	for i := 1; i < len(e.Args); i += 2 {
@@ -154,7 +159,9 @@ func ofKeyObject(e *expr.Expr) key {
 	return objectKey(columns)
 }
 
-// ofObject returns the zero key unless n is an object with constant names, which a key has sorted.
+// ofObject returns the key of an object such as {s: shop, d: day}. Its cells are sorted by name, as
+// the members of a written key are. It returns the zero key unless n is an object with constant
+// names.
 func ofObject(n scalar.Node) key {
 	object, _ := n.(scalar.Call)
 	if object.Fn != "object" {
@@ -175,6 +182,8 @@ func ofObject(n scalar.Node) key {
 	return k
 }
 
+// ofList returns the key of a list, whose elements have the types in static. A computed or repeated
+// element is named by its position, as in key2.
 func ofList(in *dag.SinkInput, elements []scalar.Node, static []*scalar.Type) key {
 	var columns []viewdef.Column
 	for i, element := range elements {

@@ -77,7 +77,7 @@ func addFields(l *viewrows.Layout, k *dag.SinkNode) {
 	}
 }
 
-// keepCells leaves l the columns of its CSV rows.
+// keepCells replaces the columns of l by those that the sink writes as CSV, in that order.
 func keepCells(l *viewrows.Layout) {
 	fields := l.Columns
 	l.Columns, l.Open = nil, false
@@ -90,7 +90,7 @@ func keepCells(l *viewrows.Layout) {
 	}
 }
 
-// keepOneColumn leaves l the column of a value that has a format without fields.
+// keepOneColumn replaces the columns of l by a single one, for a format without fields such as raw.
 func keepOneColumn(l *viewrows.Layout, f format.Format) {
 	c := ofSQL(dag.WholeValue, types.Of(types.String))
 	if !l.Open && len(l.Columns) == 1 {

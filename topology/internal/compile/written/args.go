@@ -9,7 +9,8 @@ import (
 // so that the compiler sees one list of arguments.
 
 // Set gives the operator a verb or an option. A key that has a field of its own in OperatorSpec
-// goes to that field, and any other is appended to Args.
+// goes to that field, and any other is appended to Args. A map of a single expression becomes one
+// entry without a name.
 func (o *OperatorSpec) Set(a verb.Arg) {
 	for _, f := range o.fields() {
 		switch {
@@ -34,6 +35,7 @@ type specField struct {
 	named *[]NamedText
 }
 
+// fields lists the keys that have a field in o, each with a pointer to that field.
 func (o *OperatorSpec) fields() []specField {
 	return []specField{
 		{key: "filter", text: &o.Filter}, {key: "map", named: &o.Map}, {key: "flat_map", text: &o.FlatMap},

@@ -13,7 +13,7 @@ import (
 // another on_error, or its sink another key format, and a blueprint does not show such options. The
 // digests in this file let a repair compare them; see kept.Options.
 //
-// ../doc.go defines "blueprint" and "key form".
+// ../doc.go defines "blueprint" and "repair".
 
 // Connectors has a digest of the options that decide what each source reads and each sink writes,
 // by name. It leaves out topics, event time and destinations.
@@ -47,7 +47,8 @@ func ConnectorsOf(spec *Spec) Connectors {
 	return c
 }
 
-// describeSource returns the options for all columns, and the converted columns.
+// describeSource returns the words for the digests of s. options has the settings that affect all
+// columns. converted has the fields with a declared type, and the entries of null_unless.
 func describeSource(s *SourceSpec) (options, converted []string) {
 	options = []string{s.Format, s.Table, s.OnError, s.Start.String()}
 	for _, field := range s.Fields {
@@ -68,6 +69,8 @@ func describeSource(s *SourceSpec) (options, converted []string) {
 	return options, converted
 }
 
+// appendArgs flattens nested arguments into words. The number of items keeps different nestings
+// apart.
 func appendArgs(words []string, args []verb.Arg) []string {
 	for _, arg := range args {
 		words = append(words, arg.Name, arg.Text, strconv.Itoa(len(arg.Items)))

@@ -13,10 +13,10 @@ import (
 // works like a three-way merge: it applies the differences between Form.Written and Form.Other to
 // the current Spec, and gives up at a conflict.
 
-// Form is another lowering of a script, which a job may run in place of the written one.
+// Form is another pipeline for the same script, which a job may run in place of the written one.
 type Form struct {
-	// Written has the sources, operators and sinks of the script. Other replaces them, and the facts
-	// about the script.
+	// Written has the sources, operators and sinks of the script. Other replaces them, and also
+	// Places, Names and the further forms.
 	Written, Other Spec
 	// Preferred is true if the form saves work, and no row, key or error can tell it from the written one.
 	// In Spec.InKeyOrder, it is true if even a running job takes the form.
@@ -47,7 +47,8 @@ func InForm(spec Spec, f *Form) (_ Spec, ok bool) {
 }
 
 // rewired gives a sink that a program has changed the input and the key of another form. It reports
-// false if the program has changed those, or if the forms differ in more.
+// false if the program has changed those, or if the forms differ in more. own is the current sink,
+// was is its written form, and is is its other form.
 func rewired(own, was, is *SinkSpec) bool {
 	if was == nil || is == nil || !writeAlike(*was, *is) || !wiredAlike(own, was) {
 		return false
@@ -105,6 +106,7 @@ func (f *Form) PreferredFor(spec Spec) bool {
 		!slices.ContainsFunc(f.Written.Sinks, isRewired)
 }
 
+// wiredAlike reports whether two sinks have the same inputs and the same key.
 func wiredAlike(a, b *SinkSpec) bool { return a.Key == b.Key && slices.Equal(a.From, b.From) }
 
 // KeepsTopics reports whether both forms have the same sources, and sinks that write alike.

@@ -1,8 +1,8 @@
 package written
 
 // A pipeline that was made from SQL needs a few other defaults than one written by hand. Its
-// operators have generated names, for example, so state must follow a rename. The compiler never
-// asks where a pipeline came from. It reads these settings, which any file may set.
+// operators have generated names, for example, so state must follow a rename. These settings select
+// that behavior, and any file may set them.
 
 // Settings are the keys of the section compiler.
 type Settings struct {
@@ -10,18 +10,21 @@ type Settings struct {
 	FollowRenames bool `json:"follow_renames,omitempty"`
 	// KeepKafkaKeys lets a stored table keep its Kafka keys when its source gains a primary_key.
 	KeepKafkaKeys bool `json:"keep_kafka_keys,omitempty"`
-	// TraceElements gives each field of an unpacked list element a meaning of its own.
+	// TraceElements gives each field of an unpacked list element a meaning of its own, so that an
+	// edit of one field does not count as a change of the others.
 	TraceElements bool `json:"trace_elements,omitempty"`
 	// AllowNoSinks accepts a pipeline that writes nothing.
 	AllowNoSinks bool `json:"allow_no_sinks,omitempty"`
 	// ShareOperators lets equal operators of one query run once.
 	ShareOperators bool `json:"share_operators,omitempty"`
-	// WholeLists bounds a list with the highest limit only by its bytes.
+	// WholeLists applies to an aggregate function that collects a list, and asks for the highest
+	// allowed number of values. Only the size in bytes then limits that list.
 	WholeLists bool `json:"whole_lists,omitempty"`
 }
 
-// SettingsOr returns given, or the defaults for a value of optimizer.sql_rules if given is nil. Released
-// files and checkpoints state their settings only by that number. Nothing else may depend on it.
+// SettingsOr returns given, or the defaults for a value of optimizer.sql_rules if given is nil.
+// Released files and checkpoints state their settings only by that number. Other code should ask
+// the settings, and not that number.
 func SettingsOr(given *Settings, sqlRules int) Settings {
 	switch {
 	case given != nil:

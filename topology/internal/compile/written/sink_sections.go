@@ -23,7 +23,7 @@ func (s *SinkSpec) SetSection(section verb.Arg) {
 	s.Sections = append(s.Sections, section)
 }
 
-// field returns the released field for a key, or nil. A new destination needs none.
+// field returns the field of SinkSpec for a destination, or nil if its section belongs in Sections.
 func (s *SinkSpec) field(key string) *verb.Arg {
 	return map[string]*verb.Arg{
 		"deliver": &s.Deliver, "postgres": &s.Postgres, "files": &s.Files, "destination": &s.Destination,

@@ -13,11 +13,13 @@ import (
 
 // These types mirror the sections sources, operators and sinks of a pipeline file. Expressions and
 // most options are still text. A nested section, such as time, is a verb.Arg: a tree of names and
-// texts. Package topology exports the types, so a Go program can build a Spec without a file.
+// texts. Package topology exports the types, so a Go program can build a Spec without a file. It
+// also has the definitions of the allowed keys that the comments below name, such as TimeProperty.
 
 // Spec is a pipeline as it is written: the logical graph before anything is checked. Lists keep the order of the file.
 type Spec struct {
-	// Job is used to name the consumer group, the transactional IDs and the ledger.
+	// Job is used to name the consumer group, the transactional IDs and the ledger, which is the
+	// topic that logs commits.
 	Job       string
 	Sources   []SourceSpec
 	Operators []OperatorSpec
@@ -80,7 +82,8 @@ type SourceSpec struct {
 	Fill verb.Arg
 }
 
-// OperatorSpec is one step, with exactly one verb: Filter, Map, FlatMap, Aggregate, or one in Args.
+// OperatorSpec is one operator. A valid one has exactly one verb: Filter, Map, FlatMap, Aggregate,
+// or one in Args.
 type OperatorSpec struct {
 	Name string
 	// Previously is the operator's former name. The operator inherits the state stored under it.

@@ -20,8 +20,8 @@ import (
 type Feature struct {
 	// Continues reports whether the restored state has the feature.
 	Continues func(decision.List) bool
-	// Choose gives the feature to the operators that have stored it, and with mayStart to the empty
-	// ones.
+	// Choose gives the feature to the operators that have stored it, and mayStart allows it for the
+	// empty ones too. KafkaKeys ignores mayStart, because an empty table can use its primary key.
 	Choose func(p *physical.Plan, transitions decision.List, mayStart bool)
 	// Uses names the results of Choose.
 	Uses func(*physical.Plan) []string
@@ -40,6 +40,7 @@ func KafkaKeys() Feature {
 	}
 }
 
+// withKafkaKeys names the continuing tables that stay stored under their Kafka keys.
 func withKafkaKeys(transitions decision.List) (steps []string) {
 	for _, t := range transitions.Continuing() {
 		if action.Has[action.KeepKafkaKeys](t.Actions) {
@@ -61,6 +62,7 @@ func shortcutIDs(p *physical.Plan) (ids []string) {
 	return ids
 }
 
+// setShortcuts makes p take exactly those shortcuts of its graph that ids lists.
 func setShortcuts(p *physical.Plan, ids []string) {
 	offered := slices.Clone(p.KeyRules().Graph.Shortcuts)
 	unused := func(s *dag.Shortcut) bool { return !slices.Contains(ids, s.ID()) }

@@ -16,8 +16,8 @@ import (
 // list. For a top without a stage Rows, it also lists those that the stage would lack if an edit
 // added it.
 //
-// holds reports whether a stored step may have entries. Old rows can move on to an empty step, so
-// the columns are forgotten only when all steps that lack one are empty.
+// holds reports whether a stored step may have entries. The result is nil if all steps that lack a
+// column are empty. One empty step is not enough, because old rows can still move on to it.
 func LackingAfter(list decision.List, holds func(step string) bool) blueprint.Lacking {
 	lacking, held := blueprint.Lacking{}, false
 	for i := range list {

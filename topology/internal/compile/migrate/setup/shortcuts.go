@@ -26,7 +26,8 @@ func continuesShortcut(list decision.List) bool {
 }
 
 // chooseShortcuts makes p take the stored shortcuts that go on. With mayStart, it also takes those
-// of the operators that start empty.
+// of the operators that start empty, unless they conflict with the stored state or with a shortcut
+// that is already taken (Allow).
 func chooseShortcuts(p *physical.Plan, list decision.List, mayStart bool) {
 	var stored []string
 	hasState := map[string]bool{}
@@ -66,8 +67,8 @@ func hindersBypass(list decision.List, s *dag.Shortcut) bool {
 	})
 }
 
-// PairsAnew reports whether s only changes how a join finds its matches, and the restore makes that
-// join match its rows again. The join can then start with s although it has state.
+// PairsAnew reports whether s only changes how a join finds its matches (Pairing), and the restore
+// makes that join match its rows again. The join can then start with s although it has state.
 func PairsAnew(list decision.List, s *dag.Shortcut) bool {
 	t := list.Continued(s.Operator)
 	if s.Pairing == nil || t == nil {

@@ -34,7 +34,8 @@ const AfterKafkaTime = record.EndOfTime - 1
 // the stored positions. Such a source may feed an operator that continues with its state, and that
 // operator may have closed windows up to the watermark of any source that fed it before. A source
 // that feeds only new operators is left out: it starts as in a new job. One that loses its event
-// time before a TTL starts at record.NoTime. The result is never nil.
+// time (action.ResetClocks) starts at record.NoTime, although it has a stored watermark. The result
+// is never nil.
 func StartingWatermarks(
 	b *blueprint.Blueprint, transitions decision.List, positions []record.Position,
 ) map[string]int64 {

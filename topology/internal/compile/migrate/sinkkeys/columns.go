@@ -14,9 +14,10 @@ import (
 // of the topic.
 //
 // If a column of a sink's key is a constant, no row can have a former key with another value there.
-// The scan lists such a key as retired, and writes its tombstone without the key expression.
+// The backfill lists such a key as retired, and writes its tombstone without the key expression.
 
-// Columns returns the values in the key of a sink, and their quoted names. A raw key has no name.
+// Columns returns the values in the key of a sink, and their quoted names. A key that is not a
+// KEY_OBJECT gives one value and no names.
 func Columns(key *expr.Expr) (names []string, values []*expr.Expr) {
 	if key.Op != expr.Call || key.Name != "KEY_OBJECT" || len(key.Args)%2 != 0 {
 		return nil, []*expr.Expr{key}
@@ -69,8 +70,9 @@ func TopicKey(names []string, values []*expr.Expr) string {
 	return "KEY_OBJECT(" + strings.Join(members, ", ") + ")"
 }
 
-// SameTypedColumns reports whether two key expressions give objects with the same names and known
-// types.
+// SameTypedColumns reports whether two key expressions give objects with the same names and types,
+// in the same order. All integer types count as one. The result is false if a key has no typed SQL
+// form.
 func SameTypedColumns(was, is string) bool {
 	before, now := keycover.AsSQL(was), keycover.AsSQL(is)
 	if before == nil || now == nil {

@@ -25,7 +25,8 @@ const (
 	asReceived Notation = "as received"
 )
 
-// NotationOf returns the notation of the keys that an expression gives.
+// NotationOf returns the notation of the keys that an expression gives. It tries the outline first,
+// which is the structure of the key in SQL, and then the syntax of pipeline files.
 func NotationOf(key string) Notation {
 	if outline := keycover.Outline(key); outline != nil {
 		if names, _ := Columns(outline); names != nil {

@@ -39,8 +39,9 @@ type Translation struct {
 }
 
 // Translate returns the translation for the former and the new key expression of a sink, and
-// reports whether there is one. layout is that of the new table's key. only is the constant key of
-// a table with at most one row, or "".
+// reports whether there is one. layout has the parts and the types of the new table's key. only is
+// the constant key of a table with at most one row, or "". There is none if only one expression is
+// SQL, because the two languages may write one value as different bytes (EscapeAlike).
 func Translate(was, is string, layout unique.Key, only string) (Translation, bool) {
 	if was == "" && is == "" {
 		return Translation{}, true
@@ -157,7 +158,8 @@ func matchKeyParts(was, is *expr.Expr) (parts []keyPart, ok bool) {
 
 // composeKey returns the SQL that builds the key of the new table from parts. If KEY(1) is a and
 // KEY(2) is b, that is ROW(a, b). Keys can nest, as in KEY(1, 'id'), and depth counts the arguments
-// that outer calls have followed. ok is false unless each column is read exactly once.
+// that outer calls have followed. ok is false unless each column is read exactly once, and passes
+// hasOneForm.
 func composeKey(parts []keyPart, layout unique.Key, depth int) (text string, ok bool) {
 	if len(parts) == 1 && len(parts[0].read.Args) == depth {
 		return parts[0].value.Text, hasOneForm(parts[0].read.Type, layout, depth)
@@ -192,7 +194,9 @@ func composeKey(parts []keyPart, layout unique.Key, depth int) (text string, ok 
 }
 
 // hasOneForm reports whether a value that is read from a key determines its bytes in that key.
-// Otherwise a translated key could miss its row, and its tombstone would delete that row.
+// Otherwise a translated key could miss its row, and its tombstone would delete that row. Without a
+// known type in layout, only two cases qualify: a whole key that is read as a string, and a column
+// of primary_key (IsColumn) that is read as a string or an integer.
 func hasOneForm(read types.Type, layout unique.Key, depth int) bool {
 	if layout.Type.Kind != types.Invalid {
 		return layout.Type == read && !read.IsNested()
@@ -204,7 +208,8 @@ func hasOneForm(read types.Type, layout unique.Key, depth int) bool {
 }
 
 // Start returns the function that translates a key. Its result is valid until the next call. It is
-// nil for a key that the sink could not have written.
+// nil for a key that the sink could not have written. A key that the new table cannot have is
+// returned as a retired key of sink; see columns.go.
 func (k Translation) Start(sink string) func(key []byte) []byte {
 	translate := k.evaluator()
 	if k.retires == nil {

@@ -22,7 +22,8 @@ import (
 // anything reads that null.
 
 // reshapings returns the conversion of each input. It returns nil if no input needs one, or if one
-// cannot be converted.
+// cannot be converted. renamed is as for matchColumns. A timestamp that pruning has left null
+// counts as an added column (PrunedTimes).
 func (s *Result) reshapings(renamed map[string]string) (inputs []*keyed.Reshaping) {
 	before, now := inspect.StoredInputs(s.Was, s.stored), inspect.StoredInputs(s.Is, s.state)
 	if len(before) != len(now) {
@@ -110,7 +111,8 @@ func (s *Result) matchColumns(renamed map[string]string) {
 	s.matchTieOrder()
 }
 
-// qualified returns the names of columns as an expression of the operator has them.
+// qualified returns the names of columns as an expression of the operator has them. In a join,
+// price becomes left.price or right.price.
 func qualified(inputs []*keyed.Reshaping, side int, names []string) []string {
 	if len(inputs) == 1 {
 		return names

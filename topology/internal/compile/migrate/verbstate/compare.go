@@ -33,7 +33,7 @@ type Result struct {
 	diff.Pair
 	// state describes the state of the new step.
 	state verb.State
-	// stored and args describe the state of was, after the changes that were accepted so far.
+	// stored and args describe the state of Pair.Was, after the changes that were accepted so far.
 	stored verb.State
 	args   map[string]string
 	// inputs has the conversion of the stored rows of each input, or is nil if they need none.
@@ -64,7 +64,8 @@ func Compare(p diff.Pair) *Result {
 		s.include(released.EntriesOf(was))
 		s.endFinalRows()
 		s.matchEventTime(p.Before, p.Now)
-		// Such a step normally stores no input record. Package waiting judges any that it has.
+		// A step that takes records on arrival normally stores none of them. Package waiting judges
+		// any that it has.
 		if p.QueuesOnlyBacklog() {
 			s.acceptArg(dag.InputArg)
 		} else if converts {
@@ -113,6 +114,8 @@ func (s *Result) onlyFormDiffers() bool {
 	return ok && from.Form != to.Form && reflect.DeepEqual(inspect.WithoutForm(s.Was.State), inspect.WithoutForm(to))
 }
 
+// layouts returns the stored and the new description of an aggregate's state. ok is false unless
+// both are an aggregate.Layout.
 func (s *Result) layouts() (from, to *aggregate.Layout, ok bool) {
 	from, _ = s.stored.(*aggregate.Layout)
 	to, _ = s.state.(*aggregate.Layout)
@@ -198,7 +201,7 @@ func (s *Result) compareRest() (c verb.Comparison) {
 	return c
 }
 
-// include adds a change that applies after those so far.
+// include merges c into s. The first refusal wins, and the migration of c runs after those so far.
 func (s *Result) include(c verb.Comparison) {
 	s.Refusal, s.Fields = cmp.Or(s.Refusal, c.Refusal), append(s.Fields, c.Fields...)
 	s.Notes, s.Warnings = append(s.Notes, c.Notes...), append(s.Warnings, c.Warnings...)
@@ -212,4 +215,5 @@ func (s *Result) include(c verb.Comparison) {
 	}
 }
 
+// needsMigration reports whether the change of a field affects its stored values.
 func needsMigration(f verb.FieldChange) bool { return f.Fate != verb.Kept && f.Fate != verb.New }

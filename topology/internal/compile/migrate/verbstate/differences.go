@@ -46,8 +46,9 @@ func changedArguments(p diff.Pair, stored map[string]string) string {
 	return strings.Join(changes, "; ")
 }
 
-// changedArgument describes the change of one argument. It returns "" if the two texts do that
-// best.
+// changedArgument describes a change of the input columns, of the steps between a table and its
+// reader (TableArg), or of the order of a top. It returns "" if it has no better words than the
+// plain form.
 func changedArgument(p diff.Pair, path, was, is string) string {
 	stored, current := p.Was.Step.Inputs, p.Is.Step.Inputs
 	switch side := slices.Index(inspect.InputArgs[:], path); {
@@ -124,7 +125,8 @@ func changedState(stored, state verb.State, terms scriptnames.Terms) string {
 	return "its state has another layout: " + changedArgs(membersOf(stored), membersOf(state), terms)
 }
 
-// membersOf returns the values in the JSON of a state, by their paths.
+// membersOf returns the values in the JSON of a state, by their paths. {"window":{"size":5}} gives
+// "5" under window.size.
 func membersOf(state verb.State) map[string]string {
 	members := map[string]string{}
 	var add func(path string, text json.RawMessage)

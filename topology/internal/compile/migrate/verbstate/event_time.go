@@ -74,15 +74,17 @@ func (s *Result) matchDescribedInput() {
 }
 
 // needsEventTimes reports whether the entries are unusable once the input carries no event times.
-// Kafka timestamps may be far ahead of the stored times, and would end each TTL at once.
+// Kafka timestamps may be far ahead of the stored times, and would end each TTL at once. The
+// records that wait in the step must also fit its new input. matchEventTime defines expires and
+// sameClock.
 func (s *Result) needsEventTimes(expires, sameClock bool) bool {
 	usesTimes := expires || !ignoresClock(s.Pair)
 	mayWait := expires || !s.Was.Step.Arrival
 	return usesTimes && !sameClock || mayWait && !readsWaitingRecords(s.Pair)
 }
 
-// ignoresClock reports whether only a TTL would compare the stored times of a step with new ones.
-// The table of an operator's results follows that operator.
+// ignoresClock reports whether only a TTL would compare the stored times of a step with new ones. A
+// stage Rows that sorts gets the answer of its owner.
 func ignoresClock(p diff.Pair) bool {
 	o := p.Was
 	if o.Step.Arrival || o.Step.OnlySelects() {
@@ -113,7 +115,8 @@ func readsWaitingRecords(p diff.Pair) bool {
 }
 
 // continuesClocks reports whether no source of an operator jumps from Kafka timestamps to event
-// time.
+// time. A source does not jump if it counts Kafka timestamps until both agree
+// (ContinuesFromKafkaTime).
 func continuesClocks(before, now *blueprint.Blueprint, operator string) bool {
 	g := blueprint.GraphOf(now)
 	return g != nil && !slices.ContainsFunc(inspect.SourcesOf(now, operator), func(name string) bool {

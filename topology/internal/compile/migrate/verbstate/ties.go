@@ -24,7 +24,8 @@ type resorter interface {
 }
 
 // matchTieOrder accepts a then_by that differs only in a leading time column whose precision
-// changes. It sets s.resort, which rewrites the sort keys of the waiting records.
+// changes. It sets s.resort, which rewrites the sort keys of the waiting records. The candidates
+// are the columns that the conversion of the input casts.
 func (s *Result) matchTieOrder() {
 	state, sorts := s.state.(resorter)
 	if !sorts {

@@ -43,6 +43,8 @@ func (s *Result) restartTTL() bool {
 
 // markFormerClock makes the stored rows of a join count as earlier than all new ones, if a source
 // jumps to event time. That time may be more than a TTL behind, and the rows would then not meet.
+// The method RedatesWaitingRecords identifies the state of a join, and RestartTTL with the zero
+// time marks its rows.
 func (s *Result) markFormerClock() {
 	stored, isJoin := s.stored.(interface {
 		inspect.TTLRestarter
@@ -72,7 +74,7 @@ func (s *Result) markFormerClock() {
 // p early. A join with a TTL gives its waiting records new times when that TTL restarts. The
 // changes of a table are harmless to a step that is made from tables (Mirrors), because its keys
 // stay until their rows are final. The step's own stage Rows lies behind the TTL. A step with a
-// sorted copy never counts as safe.
+// sorted copy (Copied) never counts as safe.
 func survivesQueueOf(p diff.Pair, o *blueprint.OperatorBlueprint) bool {
 	state, _ := blueprint.StateOf(blueprint.VerbsOf(p.Now), o) // Compare reports the error
 	if _, redates := state.(interface{ RedatesWaitingRecords() }); redates && inspect.HasTTL(p.Now, o) {
@@ -112,8 +114,8 @@ func (s *Result) endsJoinTTL() bool {
 	return isJoin && !inspect.HasTTL(s.Now, s.Is) && readsWaitingRecords(s.Pair)
 }
 
-// endFinalRows accepts that the rows of a table whose operator loses its TTL no longer become
-// final.
+// endFinalRows clears Final in the stored description of a table whose operator loses its TTL. Its
+// rows no longer become final, and that difference must not cause a refusal.
 func (s *Result) endFinalRows() {
 	if stored, ok := s.stored.(*stage.State); ok && s.EndsFinalRows() {
 		stored.Final = false

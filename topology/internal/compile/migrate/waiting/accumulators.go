@@ -26,7 +26,9 @@ import (
 // ../../doc.go defines "stage" and "backlog".
 
 // matchFields notes in w how the accumulators of an aggregate have changed. It removes the obstacle
-// of w if the records can continue with a mark.
+// of w if the records can continue with a mark. to is the step that gets the records. stored
+// describes them, and input describes the new records. RefusesMarked makes the restore fail for a
+// record that an earlier edit has marked.
 func (r *planner) matchFields(w *action.WaitingRecords, to *decision.Transition, stored, input blueprint.Backlog) {
 	was, is := r.before.Operator(stepname.Owner(to.From)), r.now.Operator(stepname.Owner(to.To))
 	// Only an aggregate has State.
@@ -69,7 +71,7 @@ func (r *planner) matchFields(w *action.WaitingRecords, to *decision.Transition,
 }
 
 // allowsSkipping reports whether each accumulator that continues reads a stored record as it did
-// before, and whether the others may be empty in a row.
+// before, and no expression can fail while a new one is empty. sources is as in matchFields.
 func (r *planner) allowsSkipping(was, is *blueprint.OperatorBlueprint, sources []int) bool {
 	were := blueprint.Accumulators(r.stored.Operator(was.Name))
 	for i, field := range blueprint.Accumulators(is) {

@@ -35,6 +35,7 @@ func backlogOf(b *blueprint.Blueprint, step string) (blueprint.Backlog, bool) {
 	return backlog, found
 }
 
+// pairOf returns the stored and the new step of t, with their blueprints.
 func (r *planner) pairOf(t *decision.Transition) diff.Pair {
 	return diff.NewPair(r.before, r.now, r.before.Operator(t.From), r.now.Operator(t.To))
 }
@@ -52,7 +53,7 @@ func (r *planner) judgesStage(t *decision.Transition) bool {
 func misfits(t *decision.Transition) bool { return len(t.Losses())+len(t.Nulls()) > 0 }
 
 // leftovers plans the conversion of the records that remain from a time when the step still sorted.
-// It returns nil if they need none.
+// It returns nil if they fit as they are. If they cannot be converted, the result has an Obstacle.
 func (r *planner) leftovers(t *decision.Transition) *action.WaitingRecords {
 	p := r.pairOf(t)
 	stored := blueprint.Backlog{Values: p.Was.Step.Inputs[0], Unread: blueprint.LackingOf(r.before)[t.From]}

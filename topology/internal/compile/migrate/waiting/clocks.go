@@ -33,7 +33,8 @@ func (r *planner) getsOtherClock(
 
 // canCarry reports whether o and its readers can take the records of a backlog before all others;
 // see keyed.Carrier. No reader may need their event times, or still await earlier results of the
-// stored step.
+// stored step. If the checkpoint has in-flight records (InFlight), each reader with state is
+// assumed to await some.
 func (r *planner) canCarry(was *blueprint.OperatorBlueprint, o *dag.OperatorNode) bool {
 	owner := stepname.Owner(was.Name)
 	if r.followsUnsortedJoin(o) || r.hasOrderedReader(o.Name) && inspect.WaitsBehind(r.graph.Verbs, r.before, owner) {
@@ -46,8 +47,8 @@ func (r *planner) canCarry(was *blueprint.OperatorBlueprint, o *dag.OperatorNode
 	})
 }
 
-// guardNewReaders makes the restore look for records that an earlier edit has carried, in the steps
-// before each new or changed operator that needs their times.
+// guardNewReaders makes the restore fail if it finds a record that an earlier edit has carried,
+// upstream of a new or changed operator that needs the times of its records.
 func (r *planner) guardNewReaders() {
 	var readers []string
 	for _, t := range r.list {

@@ -21,7 +21,8 @@ import (
 // ../../doc.go defines "backlog".
 
 // reshapeBacklog returns the conversion of waiting records to the columns of the new input, and
-// reports whether there is one.
+// reports whether there is one. The conversion also covers timestamps whose precision changes
+// (DigitEdits).
 func reshapeBacklog(p diff.Pair, stored, input blueprint.Backlog) (*keyed.Reshaping, bool) {
 	// The changes of a table are converted as stored rows are, without the search for renames below.
 	if stored.Changes {

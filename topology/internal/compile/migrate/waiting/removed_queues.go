@@ -21,7 +21,7 @@ import (
 //
 // The records in total.order were read from Kafka, and have not been counted yet.
 //
-// When an edit removes a stage Order, its records move to the queue of the step that they were
+// When an edit removes a stage Order, its records can move to the queue of the step that they were
 // waiting for. That step is the heir. It handles them in their order, before any newer record of
 // their key.
 //
@@ -29,7 +29,8 @@ import (
 
 // heirOf returns the heir if t removes a stage Order, and nil if there is none. The heir is the
 // owner of the stage if the stage has queued backlogs, or if it has sorted for an aggregate (which
-// has State). Otherwise the heir may be a reader of the owner.
+// has State). Otherwise the heir may be a reader of the owner. A stage without backlogs has no heir
+// if it has a sorted copy (Copied) or takes records on arrival.
 func (r *planner) heirOf(t *decision.Transition) *decision.Transition {
 	was := r.before.Operator(t.From)
 	if t.To != "" || was == nil || was.StateKind != stage.Order {

@@ -31,8 +31,8 @@ import (
 //
 // ../../doc.go defines "top", "stage" and "backfill".
 
-// dropResultTables accepts the removal of each stage Rows whose owner continues and has keys that
-// expire. It accepts none if the checkpoint was taken during a backfill.
+// dropResultTables tries dropResultTable for each removed stage Rows whose owner continues and has
+// keys that expire. It tries none if the checkpoint was taken during a backfill.
 func (r *planner) dropResultTables() {
 	for i := range r.list {
 		t := &r.list[i]
@@ -46,8 +46,8 @@ func (r *planner) dropResultTables() {
 	}
 }
 
-// dropResultTable withdraws the loss of the table t, if the topics of its owner stay complete
-// without it.
+// dropResultTable withdraws the loss of the table t, if the readers of its owner are unchanged or
+// resendRows accepts the edit. The loss stays if rows may wait in a sorted copy of t.
 func (r *planner) dropResultTable(t, owner *decision.Transition) {
 	was := r.before.Operator(t.From)
 	mayWait := inspect.WaitingIn(r.graph.Verbs, r.before, t.From) != ordering.Never
@@ -108,7 +108,8 @@ func (r *planner) onlyMapsFollow(operator string) bool {
 }
 
 // keepsKeys reports whether the topic of k is new, or has the rows of a stored operator under the
-// keys that k gives them.
+// keys that k gives them. It is false for a sink that computes its topic (Route), and if a stored
+// step has turned one row into several (Expansions).
 func (r *planner) keepsKeys(k *dag.SinkNode, operator string) bool {
 	sameKey := func(stored string) bool { return stored == "" }
 	if key := k.Inputs[0].Key; key != nil {
@@ -136,7 +137,8 @@ func readsHiddenNulls(t *decision.Transition, now *blueprint.Blueprint) bool {
 // written.
 
 // guardUnsentRows makes the restore fail if it finds such a timer, when the edit adds the table
-// (Comparison.Omitted) or leaves the operator unable to run the timer.
+// (Comparison.Omitted) or leaves the operator unable to run the timer. DrainsAtOnce is true for an
+// aggregate without a TTL in event time.
 func guardUnsentRows(c *decision.Comparison) {
 	for _, t := range c.List.Continuing() {
 		was, is := c.Before.Operator(t.From), c.Now.Operator(t.To)

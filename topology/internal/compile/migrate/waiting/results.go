@@ -21,10 +21,11 @@ import (
 // A stage that sorts only for a sink holds finished records; see stage.State.Encoded. They are
 // results of the old pipeline, and need only their topic.
 
-// Results that are encoded for a topic must still reach that topic, and the destination behind it.
+// waitingResultsReachTheirDestination is the rule that encoded results must still reach that topic,
+// and the destination behind it.
 const waitingResultsReachTheirDestination decision.Rule = "WaitingResultsReachTheirDestination"
 
-// forwardResults saves the records of each such stage that does not continue with its topic.
+// forwardResults calls forwardResultsOf for each stored stage that sorts encoded results.
 func (r *planner) forwardResults() {
 	for i := range r.list {
 		if t := &r.list[i]; inspect.SortsResults(r.before.Operator(t.From)) {
@@ -92,8 +93,9 @@ func (r *planner) forwardWithoutSink(t *decision.Transition, topic string) {
 	action.Get[*action.Forward](t.Actions).LosesSink = true
 }
 
-// sameDestination returns the sinks that may deliver to the place that a stored stage sorts for.
-// Only the place of a PostgreSQL sink has a name, so another sink must also have a new topic.
+// sameDestination returns the sinks that may deliver to the place that a stored stage sorts for. A
+// sink without a PostgreSQL table counts only if its topic is new, because its description does not
+// identify its destination.
 func (r *planner) sameDestination(step string) []*dag.SinkNode {
 	was := inspect.OrderStateOf(r.before.Operator(step)).Destination
 	return slices.DeleteFunc(r.graph.ReadingBack(), func(k *dag.SinkNode) bool {

@@ -18,10 +18,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// A record that waits in an operator has reached the readers beside that operator, but not the
-// readers after it. A reader that trades a path through the operator for a path around it therefore
-// misses the record. After the opposite trade it gets the record twice. A reader that only gains or
-// only loses a path gets what the old or the new pipeline would give it.
+// A record that waits in an operator has reached the other readers of that operator's input, but
+// not the readers downstream of the operator. A reader that trades a path through the operator for
+// a path around it therefore misses the record. After the opposite trade it gets the record twice.
+// A reader that only gains or only loses a path gets what the old or the new pipeline would give
+// it.
 //
 // Here an edit takes a sink off a deduplication, in which orders wait for the watermark:
 //
@@ -56,7 +57,8 @@ func Rewired(
 	return changes
 }
 
-// rewiring compares the wiring of two pipelines. Both use the names of the checkpoint.
+// rewiring compares the wiring of two pipelines. Both use the names of the checkpoint. waiting
+// tells, by operator, when records wait in it.
 type rewiring struct {
 	before, now wiring
 	// current maps the stored name of each continuing operator to its new name. stored is the inverse.
@@ -77,6 +79,8 @@ func newRewiring(before, now *blueprint.Blueprint, transitions decision.List) *r
 	return r
 }
 
+// readers returns the inputs of the continuing operators and the output topics. All their streams
+// have the names of the checkpoint.
 func (r *rewiring) readers(before, now *blueprint.Blueprint) []streamReader {
 	all := slices.Concat(r.operatorReaders(before, now), sinkReaders(before, now))
 	for i := range all {
@@ -98,11 +102,14 @@ func (r *rewiring) storedName(name string) string {
 }
 
 // streamReader is an output topic or one input of an operator, with its streams in both pipelines.
+// subject is how a warning refers to it.
 type streamReader struct {
 	name, subject string
 	before, now   []string
 }
 
+// operatorReaders returns two readers for each continuing operator, one for each side. The right
+// one has no streams unless the operator has two inputs.
 func (r *rewiring) operatorReaders(before, now *blueprint.Blueprint) (readers []streamReader) {
 	for i := range now.Operators {
 		is := &now.Operators[i]

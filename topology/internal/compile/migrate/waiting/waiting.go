@@ -91,7 +91,7 @@ func (r *planner) convertQueues() {
 	}
 }
 
-// sorted reports whether a stored step has sorted backlogs for a TTL.
+// sorted reports whether a stored step can queue a backlog for a TTL. Its queue may be empty.
 func (r *planner) sorted(step string) bool {
 	_, found := blueprint.BacklogIn(r.before, step)
 	return found
@@ -147,7 +147,8 @@ func (r *planner) orderStage(t *decision.Transition) {
 }
 
 // judge returns how the records of one stored step reach a step of the pipeline. It returns nil if
-// they need nothing beyond the migration of that step.
+// they need nothing beyond the migration of that step. from and to differ if the records of a
+// removed stage move to its heir; see removed_queues.go.
 func (r *planner) judge(from, to *decision.Transition) *action.WaitingRecords {
 	was, is := r.before.Operator(from.From), r.now.Operator(to.To)
 	o := r.graph.Operator(stepname.Owner(to.To))
@@ -221,12 +222,16 @@ func (r *planner) hasOrderedReader(operator string) bool {
 	})
 }
 
+// waitsForWatermark reports whether o has state and event time, and does not take its records on
+// arrival. Arrival is set by the verb, and Immediate by the compiler where no reader needs the
+// order.
 func waitsForWatermark(o *dag.OperatorNode) bool {
 	return o.Keyed && o.In.Timed && !o.Compiled.Arrival && !o.Pace.Immediate
 }
 
 // fit returns the conversion of the stored records of an operator, which is nil if they need none,
-// or the reason why there is no such conversion.
+// or the reason why there is no such conversion. stored describes those records, and input
+// describes the records of the new pipeline.
 func (r *planner) fit(
 	was, is *blueprint.OperatorBlueprint, stored, input blueprint.Backlog,
 ) (_ *keyed.Reshaping, obstacle string) {
@@ -268,4 +273,5 @@ func (r *planner) fit(
 	return nil, ""
 }
 
+// name returns the name of a step for messages.
 func (r *planner) name(step string) string { return diff.NamesOf(r.before, r.now).Step(step) }

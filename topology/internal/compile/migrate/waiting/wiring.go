@@ -9,7 +9,7 @@ import (
 )
 
 // These are the graph searches for rewired.go, which finds the readers that would miss or repeat
-// waiting records. A reader gets a record once for each path. If a sink reads both orders and
+// waiting records. A reader can get a record once for each path. If a sink reads both orders and
 // unique, and unique reads orders, then the path count of orders is 2, and that of unique is 1. The
 // direct edge from orders is a bypass of unique.
 
@@ -50,7 +50,8 @@ func (w wiring) pathCounts(streams []string, stops ...string) map[string]float64
 }
 
 // bypass returns the edges on which records get from origins to a reader of streams without passing
-// the operator avoid. An edge is a stream and its operator, or "" for the reader.
+// the operator avoid. origins has the path counts of the streams upstream of avoid. An edge is
+// {from, to}, where to is "" for the reader.
 func (w wiring) bypass(origins map[string]float64, avoid string, streams []string) (edges [][2]string) {
 	reached := map[string]bool{}
 	connect := func(inputs []string, to string) {

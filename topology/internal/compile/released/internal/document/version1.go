@@ -20,7 +20,7 @@ import (
 // The form of a state is the version of its layout. Version 0 noted form 2 beside the description
 // of the state, and version 1 has it inside.
 
-// disguised has the members of a plan that version 0 stored as operators, by the names of those.
+// disguised maps the name of each fake operator of version 0 to its member in version 1.
 var disguised = map[string]string{
 	"(event times 1)":        "event_times",
 	"(incomplete windows 1)": "incomplete_windows",
@@ -57,8 +57,10 @@ func ToVersion1(plan Object) error {
 // describeSecondForm gives each interval join and each hopping window the description of form 2.
 // Version 0 described form 1, and had the member state_form if the entries were in form 2.
 //
-// The entries of a join in form 1 are those of form 2 with empty logs, so they stay as they are.
-// A running aggregate gets the description of its stored form, which aggregate.Layout.Compare converts.
+// The entries of a join in form 1 are those of form 2 with empty logs, so they stay as they are. A
+// running aggregate gets the description of its stored form, which aggregate.Layout.Compare
+// converts. A hopping window (Merges) in form 1 gets the state_form panes.Unpacked, so that the
+// restore converts its entries.
 func describeSecondForm(o Object) error {
 	var kind string
 	var form int

@@ -40,7 +40,8 @@ type packer struct{ open, sealed spool }
 
 func (p *packer) useDir(dir string) { p.open.dir, p.sealed.dir = dir, dir }
 
-// note keeps an entry, and records its key in a spool if it is a pane.
+// note keeps an entry, and records its key in a spool if it is a pane. A window.Outside describes
+// panes of one key that are stored outside of its pack.
 func (p *packer) note(e verb.Entry) (_ []byte, keep bool, err error) {
 	panes, err := window.OutsideOf(e)
 	switch {
@@ -118,7 +119,8 @@ func (s *spool) add(panes *window.Outside) error {
 	return s.encoder.Encode(complete)
 }
 
-// create unlinks the file at once, so that neither an error nor a kill leaves it behind.
+// create opens the temporary file. It unlinks the file at once, so that a later error or kill does
+// not leave it behind.
 func (s *spool) create() (err error) {
 	if s.file, err = os.CreateTemp(s.dir, "weir-panes-"); err != nil {
 		return err
@@ -147,6 +149,7 @@ func (s *spool) rewind() error {
 	return s.advance()
 }
 
+// advance reads the next key into head, which becomes nil at the end of the file.
 func (s *spool) advance() error {
 	s.head = new(window.Outside)
 	err := s.decoder.Decode(s.head)
@@ -157,6 +160,7 @@ func (s *spool) advance() error {
 	return err
 }
 
+// emitHead emits the pack of the current key, and advances to the next key.
 func (s *spool) emitHead(emit func(verb.Entry) error) error {
 	if err := emit(s.head.Pack()); err != nil {
 		return err

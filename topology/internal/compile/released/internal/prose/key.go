@@ -44,7 +44,8 @@ func ownKey(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) steps.Value 
 	return key
 }
 
-// withoutRemarks removes from a stored meaning what the declarations of the sources have added.
+// withoutRemarks removes the parts of a stored meaning that printer does not print: the notes on
+// decimals, on the left value of a join, and on the time formats that sources declare.
 func withoutRemarks(b *blueprint.Blueprint, means string) string {
 	remarks := []string{dag.AsDecimal, " where left = left.value"}
 	for field, form := range b.Times {
@@ -70,6 +71,8 @@ type printer struct {
 	lost bool
 }
 
+// meaning returns an expression over the streams in terms of source fields. Behind map: {n: a + b},
+// n > 1 gives "n > 1 where n = a + b".
 func (p *printer) meaning(streams []string, text string) string {
 	if dag.IsName(text) {
 		return p.field(streams, text)
@@ -145,8 +148,8 @@ func Unabridged(was, is *blueprint.OperatorBlueprint) bool {
 
 var word = regexp.MustCompile(`\w+`)
 
-// SameWords reports whether the meanings of two keys have the same words. former has the stored names of
-// the fields that is calls differently.
+// SameWords reports whether the meanings of two keys have the same set of words. former maps the
+// new name of each renamed field to its stored name.
 func SameWords(was, is *blueprint.OperatorBlueprint, former map[string]string) bool {
 	wordsOf := func(means string) map[string]bool {
 		words := map[string]bool{}

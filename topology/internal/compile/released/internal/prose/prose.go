@@ -33,6 +33,8 @@ func WithSteps(before, now *blueprint.Blueprint) (_, _ *blueprint.Blueprint) {
 	return convert(before, verbs), convert(now, verbs)
 }
 
+// convert returns a copy of b whose steps are all parsed from prose. The keys need a second pass,
+// because ownKey reads the steps upstream.
 func convert(b *blueprint.Blueprint, verbs *dag.Registry) *blueprint.Blueprint {
 	converted := blueprint.Clone(b)
 	for i := range converted.Operators {
@@ -94,6 +96,7 @@ func stepOf(o *blueprint.OperatorBlueprint, verbs *dag.Registry) *steps.Step {
 	return s
 }
 
+// column parses the formula of one result column of a verb of the given kind.
 func column(kind steps.Kind, name, text string) steps.Value {
 	v := steps.Parse(text)
 	switch kind {
@@ -106,6 +109,7 @@ func column(kind steps.Kind, name, text string) steps.Value {
 	return v
 }
 
+// plainList splits a text such as "0s, 1h" into values that are not expressions.
 func plainList(text string) (values []steps.Value) {
 	for element := range strings.SplitSeq(text, ", ") {
 		values = append(values, steps.Plain(element))
@@ -113,7 +117,8 @@ func plainList(text string) (values []steps.Value) {
 	return values
 }
 
-// storedInputs returns nil if the description of an input cannot be read.
+// storedInputs returns the format and the columns of each input that the state of o may contain. It
+// returns nil if one of those descriptions cannot be read.
 func storedInputs(o *blueprint.OperatorBlueprint) (inputs []keyed.Values) {
 	for _, arg := range []string{dag.InputArg, dag.SecondInputArg} {
 		if text, stores := o.StateArgs[arg]; stores {

@@ -40,7 +40,7 @@ type ranking struct {
 	several bool
 	// results describes the rows in the table of the ranking, and read the rows that its readers got.
 	results, read packed.FormerRows
-	// state is that of the new top.
+	// state describes the state of the new top, and n is its option top.n.
 	state top.State
 	n     int
 	// last is nil if the operator is a top.
@@ -49,8 +49,10 @@ type ranking struct {
 
 const topVerb, topOutput = "top", "top.output"
 
+// objects describes values that are JSON objects.
 var objects = keyed.Values{Format: format.JSON.String()}
 
+// emitsRows reports whether o is a top in today's form, with output: rows.
 func emitsRows(o blueprint.OperatorBlueprint) bool {
 	return o.StateKind == topVerb && o.StateArgs[topOutput] == "rows"
 }
@@ -132,10 +134,13 @@ func asTop(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *ranking {
 	return r
 }
 
+// readsOffset reports whether the order of the top o includes the Kafka offset.
 func readsOffset(o *blueprint.OperatorBlueprint) bool {
 	return strings.Contains(o.StateArgs["top.by"], "METADATA('offset')")
 }
 
+// findUnwrapper sets r.unwrapper, and r.splitter for several rows in windows. r.unwrapper stays
+// empty if the readers of the top fit none of the patterns.
 func (r *ranking) findUnwrapper(b *blueprint.Blueprint) {
 	switch {
 	case !r.several:
@@ -174,6 +179,7 @@ func formerRowKey(o *blueprint.OperatorBlueprint) string {
 	return written("ROW(" + strings.Join(append(parts, "position::BIGINT"), ", ") + ")")
 }
 
+// rowOf describes typed rows. Each column is a name and a type.
 func rowOf(columns ...[2]string) keyed.Values {
 	return keyed.Values{Format: format.Row.String(), Columns: columns}
 }

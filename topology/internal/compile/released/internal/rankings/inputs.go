@@ -21,7 +21,9 @@ import (
 // description in the stored plan, and registers the conversion of its entries. A packed.FormerRows
 // has the old and the new form of the rows.
 
-// convertInput converts the records that wait for an operator with one input, and those that it stores.
+// convertInput converts the records that wait for an operator with one input, and those that it
+// stores. A state that is a keyed.Reshaper converts its own entries. In any other, only the waiting
+// records are converted.
 func (c *Conversion) convertInput(o *blueprint.OperatorBlueprint, rows packed.FormerRows) {
 	input, described := o.StateArgs[dag.InputArg]
 	// The step has stored other columns than expected, because an edit has changed a call before it.
@@ -111,6 +113,7 @@ func (c *Conversion) keptColumns(
 	return kept
 }
 
+// keyReads reports whether the SQL key of o reads a column.
 func keyReads(o *blueprint.OperatorBlueprint, column string) bool {
 	return steps.SQL(o.Key).Contains(func(e *expr.Expr) bool { return e.Op == expr.Field && e.Name == column })
 }

@@ -25,7 +25,9 @@ import (
 // ../../../doc.go defines "top".
 
 // convertJoin converts a join whose right table has got its key from a top. The results of the join
-// change too, because the columns of that side get their types.
+// change too, because the columns of that side get their types. The Carrier tells what surrounds a
+// row in each place: the envelope of the right side, an update for the stage Merge, or a change of
+// a table.
 func (c *Conversion) convertJoin(o *blueprint.OperatorBlueprint, right packed.FormerRows) {
 	state := new(join.State)
 	if o.StateKind != "join" || json.Unmarshal(o.StateSpec, state) != nil {
@@ -53,8 +55,9 @@ func (c *Conversion) convertJoin(o *blueprint.OperatorBlueprint, right packed.Fo
 	c.convertReaders(o.Name, results)
 }
 
-// joinResults describes the results of a join that selects all columns of both sides. It also returns that
-// part of its description.
+// joinResults describes the results of a join that selects all columns of both sides. selection is
+// the text that the description of such a join contains, as in "select: {l_id: left.l_id, r_city:
+// right.r_city}".
 func joinResults(left, right keyed.Values) (results packed.FormerRows, selection string) {
 	results = packed.FormerRows{
 		Form: packed.InAnyColumns,

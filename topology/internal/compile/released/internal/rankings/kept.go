@@ -14,10 +14,12 @@ import (
 //
 // A job can still run the pipeline file that an old EXPLAIN has written, with a top and a map that
 // has table: true. Its checkpoint may have the rows only once, in the top, with one entry for each
-// list. The table then has KeptBy. Today's operators cannot share rows in that way.
+// list. The table then has KeptBy. Today, only a top's own stage Rows can do without a copy, which
+// is called borrowing the rows.
 //
 // ../../../doc.go defines "top".
 
+// isKept reports whether o is a table whose rows only a top has stored.
 func isKept(o blueprint.OperatorBlueprint) bool { return o.KeptBy != "" }
 
 // keptTable returns the table that a top has kept, if step is that top or that table, and otherwise nil.

@@ -35,7 +35,7 @@ import (
 // max(ROW_VERSION(time, offset, name, value, ...)). By arrival, it has last(ARRAY(column)) for each column.
 type lastRow struct {
 	layout *aggregate.Layout
-	// arguments has that of each field.
+	// arguments has the argument of each aggregate function: the call of ROW_VERSION or ARRAY.
 	arguments []*expr.Expr
 	// nullsFirst is true if top.by begins with a term for the rows without a time.
 	nullsFirst bool
@@ -44,7 +44,7 @@ type lastRow struct {
 // positionsField orders the rows that UNNEST has made of one record.
 const positionsField = "positions$"
 
-// asLastRow returns nil unless o is such an aggregate.
+// asLastRow returns the ranking if o is an aggregate as lastRow describes it, and otherwise nil.
 func asLastRow(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *ranking {
 	if o.State == nil || o.State.Time || len(o.From) != 1 || !numberedName.MatchString(o.Name) {
 		return nil
@@ -83,6 +83,7 @@ func asLastRow(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *ranking 
 	return r
 }
 
+// mappedColumn matches one NAME: sql("...") in the description of a map.
 var mappedColumn = regexp.MustCompile(`(?s)(?:^map |, )(.+?): (` + sqlPattern + `)`)
 
 // columnsOf returns the columns of a map that SQL has generated. The result is empty if o is nil or
@@ -153,14 +154,17 @@ func (r *ranking) byTime(now *blueprint.Blueprint, o *blueprint.OperatorBlueprin
 	return by
 }
 
+// hasPositions reports whether the first column that ROW_VERSION packs is positionsField.
 func (l *lastRow) hasPositions() bool {
 	version := l.arguments[0].Args
 	return len(version) > 3 && version[2].Name == positionsField
 }
 
+// keptFor matches the TTL in the description of an aggregate.
 var keptFor = regexp.MustCompile(`, kept for (\w+)(?:, [a-z ]+)*$`)
 
-// timing returns the end of the description of the top that replaces the aggregate o.
+// timing returns the end of the description of the top that replaces the aggregate o. For ", kept
+// for 1h", that is "; ttl: 1h".
 func timing(o *blueprint.OperatorBlueprint) string {
 	var options []string
 	if ttl := keptFor.FindStringSubmatch(o.Does); ttl != nil {

@@ -41,10 +41,12 @@ func (r *ranking) lastRows(stored []keyed.Entries, groups int) keyed.Entries {
 type lastRowWriter struct {
 	*ranking
 	out keyed.TimerWriter
-	// live leaves out the expired keys, and gives the others the layout current.
+	// live leaves out the expired keys, and converts the others to today's layout of an aggregate,
+	// which is in the field current.
 	live    *aggregate.Migration
 	current aggregate.Layout
-	// wrapped makes a result of the aggregate, with the columns from. unwrap turns it into those of to.
+	// wrapped turns the JSON of the accumulators into a result row of the aggregate, whose schema
+	// is from. unwrap turns that into the original input row, whose schema is to.
 	wrapped  *packed.Objects
 	from, to row.Schema
 	unwrap   func([]byte) ([]byte, error)

@@ -40,7 +40,8 @@ func (c *Conversion) rename(names map[string]string) {
 	}
 }
 
-// numberedName matches the name that SQL gives a ranking. Further ones with that name get a number.
+// numberedName matches the name that SQL gives a ranking. For latest-top-2, the groups are
+// "latest-", "top" and "-2".
 var numberedName = regexp.MustCompile(`^(.*-)(top|last)(-\d+)?$`)
 
 // renameLastRows renames each former aggregate for the last row by time from QUERY-last to

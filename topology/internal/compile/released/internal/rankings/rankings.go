@@ -3,8 +3,9 @@
 // top.output: rows, and makes the entries and the in-flight records fit that plan. It does the same for
 // the objects of an UNNEST, which have become rows too.
 //
-// A converted row keeps its key, because its slot starts as its position. The state downstream and the
-// keys in topics therefore stay valid. The package spells out the words of those releases.
+// A converted row keeps its key, because its old position in the list becomes its slot, the number
+// that today's top appends to the key. The state downstream and the keys in topics therefore stay
+// valid. The package spells out the words of those releases.
 //
 // For a top-1, the conversion is:
 //
@@ -49,10 +50,13 @@ func (s source) entries(stored []keyed.Entries, groups int) keyed.Entries {
 	return s.convert(stored, groups)
 }
 
-// Conversion is a stored plan with converted rankings. The methods of a nil value change nothing.
+// Conversion is a stored plan with converted rankings. stored is the original, plan is the
+// converted copy, and now is the new pipeline. The exported methods accept a nil value, and then
+// change nothing.
 type Conversion struct {
 	stored, plan, now *blueprint.Blueprint
-	// sources has an element for each changed step of plan.
+	// sources tells, by step of plan, where its entries come from. Unchanged steps have an element
+	// too.
 	sources map[string]source
 	// receivers has, by stored step, the step of plan that gets its in-flight records.
 	receivers map[string]string
@@ -62,7 +66,8 @@ type Conversion struct {
 	calls map[string][]string
 }
 
-// Convert returns stored without the rankings that now has replaced, and without kept tables.
+// Convert returns stored with today's steps in place of its old rankings, UNNESTs and kept tables
+// (kept.go). If there are none, it returns stored itself and a nil Conversion.
 func Convert(stored, now *blueprint.Blueprint) (*blueprint.Blueprint, *Conversion) {
 	found, unnests := replaced(stored, now), retypedUnnests(stored, now)
 	if found == nil && unnests == nil && !slices.ContainsFunc(stored.Operators, isKept) {
@@ -81,6 +86,8 @@ func Convert(stored, now *blueprint.Blueprint) (*blueprint.Blueprint, *Conversio
 	return c.plan, c
 }
 
+// newConversion returns a conversion in which each step still has its own entries and in-flight
+// records. It copies the parts of stored that will be edited.
 func newConversion(stored, now *blueprint.Blueprint) *Conversion {
 	plan := *stored
 	plan.Operators, plan.Sinks = copyOf(stored.Operators), copyOf(stored.Sinks)
@@ -145,7 +152,8 @@ func (c *Conversion) Entries(step string, stored Stored, groups int) keyed.Entri
 	return s.entries(all, groups)
 }
 
-// Destination returns the name that a stored destination of in-flight records has in the converted plan.
+// Destination returns the name that a stored destination of in-flight records has in the converted
+// plan. It replaces the step, the key and the columns in that name; see physical/destination.go.
 func (c *Conversion) Destination(stored string) string {
 	if at := strings.Index(stored, physical.StepPrefix); at > 0 && strings.HasPrefix(stored, physical.PartialsPrefix) {
 		return stored[:at] + c.Destination(stored[at:])

@@ -22,7 +22,8 @@ import (
 // makes new rows, such as a map. And the stored descriptions further on quote the old steps, as in
 // a key that means "shop of top[0]", which would look like an edit. This file corrects both.
 
-// convertReaders converts the rows of a stream in the operators that store them or pass them on.
+// convertReaders converts the rows of a stream in the operators that store them or pass them on. A
+// join is converted only if the stream feeds its right side and not its left.
 func (c *Conversion) convertReaders(stream string, rows packed.FormerRows) {
 	for _, o := range readersOf(c.plan, stream) {
 		if sides := blueprint.Sides(o); sides[verb.Right] != nil {
@@ -131,6 +132,7 @@ func (c *Conversion) renameCall(ranking string, was *blueprint.OperatorBlueprint
 	}
 }
 
+// callField matches the generated result field in the description of a call.
 var callField = regexp.MustCompile(`\binto: (\w+_[0-9a-f]{12})`)
 
 // adoptKeys gives the steps behind the rankings the meanings of their keys in the new pipeline, if the same
@@ -162,7 +164,7 @@ func (c *Conversion) adoptKeys(rankings []string) {
 	}
 }
 
-// unfiltered returns the inputs of o before their filters.
+// unfiltered returns the inputs of o, with each filter replaced by the streams that feed it.
 func unfiltered(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) (inputs []string) {
 	filters := func(o *blueprint.OperatorBlueprint) bool { return strings.HasPrefix(o.Does, "filter ") }
 	for _, name := range o.From {

@@ -71,6 +71,7 @@ func (c *Conversion) convertTop(r *ranking) {
 	}
 
 	// A packed top has one entry for each list. A top that has kept a table is packed already.
+	// Normalized gives the stored rows the values that the former readers got.
 	packer := func() *top.Packer { return r.state.NewPacker(!r.state.Several) }
 	switch {
 	case keptTable(c.stored, r.name) == nil:
@@ -83,8 +84,10 @@ func (c *Conversion) convertTop(r *ranking) {
 	}
 }
 
+// sqlPattern matches one expression of the form sql("...").
 const sqlPattern = `sql\("(?:[^"\\]|\\.)*"\)`
 
+// tieOptions matches the options that precede output in the description of a top.
 var tieOptions = regexp.MustCompile(`^, ties: \w+, place_as: [^,;]+`)
 
 var (
@@ -165,8 +168,8 @@ func (c *Conversion) splitSequence(r *ranking) {
 	c.sources[sequence.Name] = source{[]string{sequence.Name, r.name}, convert}
 }
 
-// convertTable gives the table of a ranking its typed rows. A table that the top has kept now
-// borrows them.
+// convertTable gives the table of a ranking its typed rows. A table that the top has kept (kept.go)
+// becomes Borrowed: it still stores no rows, and uses those of the top.
 func (c *Conversion) convertTable(r *ranking, table *blueprint.OperatorBlueprint) {
 	var state stage.State
 	if json.Unmarshal(table.StateSpec, &state) != nil { // the comparison refuses it

@@ -43,7 +43,8 @@ func retypedUnnests(stored, now *blueprint.Blueprint) (names []string) {
 	return names
 }
 
-// unnestedColumns returns nil unless o writes the objects of an UNNEST.
+// unnestedColumns returns the columns of the JSON objects that an old UNNEST emits. It returns nil
+// for any other operator.
 func unnestedColumns(o *blueprint.OperatorBlueprint) []row.Column {
 	list, isFlatMap := strings.CutPrefix(o.Does, "flat_map ")
 	if !isFlatMap || unnestsRows(*o) {
@@ -52,7 +53,8 @@ func unnestedColumns(o *blueprint.OperatorBlueprint) []row.Column {
 	return expression.UnnestColumns(steps.SQL(list))
 }
 
-// convertUnnest gives o the option unnest_output: rows.
+// convertUnnest gives o the option unnest_output: rows. It also updates the readers whose state
+// quotes the description of o (TableArg), and converts the objects that are stored downstream.
 func (c *Conversion) convertUnnest(o *blueprint.OperatorBlueprint) {
 	shape := format.Shape{Format: format.Row, Fields: row.Schema{Columns: unnestedColumns(o)}}
 	rows := packed.FormerRows{Form: packed.InObject, From: objects, To: keyed.ValuesOf(&shape)}

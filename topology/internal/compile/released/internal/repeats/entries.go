@@ -108,7 +108,7 @@ func (s *storedResults) migration() verb.Migration {
 	})
 }
 
-// conditionOf returns the test of a filter. A row for which the filter fails has not passed it.
+// conditionOf returns the test of a filter. An error in the condition counts as false.
 func (s *storedResults) conditionOf(filter *dag.OperatorNode) func(*record.Record) bool {
 	complete := physical.CopyFirstResults(&filter.In, s.added)
 	frame := filter.Scope.Frame(func(int32) string { return "" })

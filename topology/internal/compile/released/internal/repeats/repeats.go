@@ -73,7 +73,8 @@ func findRepeats(stored *blueprint.Blueprint, g *dag.Graph) *Added {
 	return r
 }
 
-// resultField returns the field that gets the result of the function of o, or "" if o calls none.
+// resultField returns the field that gets the result of the function of o, or "" if o calls none. A
+// call edits one field, and Through names its function.
 func resultField(o *dag.OperatorNode) string {
 	if edits := o.Edits(); len(edits) == 1 && edits[0].Through != "" {
 		return edits[0].Path[0]
@@ -121,6 +122,7 @@ func (r *Added) affectedSteps(stored, now *blueprint.Blueprint) (names []string,
 	})
 }
 
+// reads reports whether an expression of the verb of o reads the result field of a repeat.
 func (r *Added) reads(o *dag.OperatorNode) bool {
 	isRepeat := func(field string) bool { return r.first[field] != "" }
 	return slices.ContainsFunc(o.Expressions, func(e dag.VerbExpression) bool {
@@ -156,7 +158,8 @@ func (r *Added) insert(stored, now *blueprint.Blueprint, affected []string) *blu
 	return rebased
 }
 
-// addColumns gives a stored step the description of the state of is, if only the repeats tell them apart.
+// addColumns adds the columns of the repeats to the description of the state of was. It changes
+// nothing if the columns of was and is differ in more than those.
 func (r *Added) addColumns(was, is *blueprint.OperatorBlueprint) {
 	o := r.graph.Operator(stepname.Owner(is.Name))
 	shape := &o.In
@@ -174,6 +177,7 @@ func (r *Added) addColumns(was, is *blueprint.OperatorBlueprint) {
 	was.StateSpec = bytes.ReplaceAll(was.StateSpec, had, has)
 }
 
+// withoutRepeats returns v without the result columns of the repeats.
 func (r *Added) withoutRepeats(v keyed.Values) keyed.Values {
 	v.Columns = slices.DeleteFunc(slices.Clone(v.Columns), func(c [2]string) bool { return r.first[c[0]] != "" })
 	return v

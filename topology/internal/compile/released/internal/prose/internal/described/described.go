@@ -73,7 +73,8 @@ func withoutDeadline(o *blueprint.OperatorBlueprint) string {
 // Applies reports whether o has the verb apply.
 func Applies(o *blueprint.OperatorBlueprint) bool { return strings.HasPrefix(o.Does, "apply; ") }
 
-// Option returns the value of a key of the verb, or "".
+// Option returns the value of one option in the description of o, or "". For "deduplicate within:
+// 1h", the key within gives "1h".
 func Option(o *blueprint.OperatorBlueprint, key string) string {
 	_, arguments, _ := strings.Cut(Computation(o), " ")
 	for _, section := range splitOutside(arguments, "; ") {

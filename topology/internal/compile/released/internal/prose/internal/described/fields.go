@@ -45,8 +45,8 @@ type Fields struct {
 }
 
 // FieldsOf divides the description of a map, a set, an aggregate, a join or an over. For any other
-// description, and for one that it cannot divide with certainty, Rest is the whole Computation. That
-// includes an over if verbs has a program's own verb with that name.
+// description, and for one that it cannot divide with certainty, Rest is the whole Computation. An
+// over is not divided either if a Go program has replaced that verb.
 func FieldsOf(o *blueprint.OperatorBlueprint, verbs *dag.Registry) Fields {
 	does, over := Computation(o), o.StateKind == "over" && !verbs.Replaces("over")
 	sections := splitOutside(does, "; ")
