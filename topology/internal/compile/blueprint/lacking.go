@@ -5,10 +5,11 @@ package blueprint
 // nulls. So each checkpoint remembers such columns, and the second edit needs --accept-nulls.
 
 // Lacking lists, by step, the columns that were added after some of its rows were stored, and that
-// no pipeline has read since. The columns of a join begin with "left." or "right.".
+// no pipeline has read since. For the records of a backlog, it also lists unread columns whose
+// definition has changed. The columns of a join begin with "left." or "right.".
 type Lacking map[string][]string
 
-// LackingOf returns the columns that the rows stored with b lack.
+// LackingOf returns the unread columns that are null or outdated in the rows stored with b.
 func LackingOf(b *Blueprint) Lacking { return b.lacking }
 
 // SetLacking makes b list the columns that its stored rows lack.

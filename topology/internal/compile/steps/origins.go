@@ -17,11 +17,18 @@ import (
 // last(A.shop) of a pattern, an edit of another result must not count as a new key. So a step
 // stores a tree for each of its results, called its origin (unrelated to the origin in a stamp),
 // and package provenance follows those trees. A verb that states no origin makes each result depend
-// on all its arguments.
+// on all its arguments, except for the columns that Step.Columns defines.
+//
+// node(Call, NAME, ...) is often a mere label here: these trees are compared, and not evaluated.
+// Kind Added marks the step of an added verb. Such a step is also Hidden if the verb writes its own
+// description, which may leave out a credential.
+//
+// ../doc.go defines "added verb" (under "verb") and "meaning".
 
 // Origins tells what the parts of a step's results are computed from. A zero Tree is unknown.
 type Origins struct {
-	// Fields has the edited fields, or the columns of a row that Step.Columns does not define.
+	// Fields has the fields that the verb sets or drops. If the verb builds a new row instead, it
+	// has the columns that Step.Columns does not define, or all columns for an added verb.
 	Fields []Origin `json:"fields,omitempty"`
 	// Value is for a result that is no row.
 	Value Tree `json:"value,omitzero"`
@@ -74,21 +81,25 @@ func (b builder) origins() (o Origins) {
 	return o
 }
 
-// origin returns the tree of one result from what its verb has declared, or the zero Tree. A
-// built-in verb may give a Recipe, which is a tree already. Otherwise Means describes the
-// computation in words, and From has the expressions that those quote.
+// origin returns the tree of the result name from what its verb has declared. A built-in verb may
+// give a Recipe. Otherwise Means describes the computation in words, such as "median of price", and
+// From has the expressions in those words, here price. The zero Tree means that the origin is
+// unknown, or must not be stored.
 func (b builder) origin(name string, declared *verb.Origin) Tree {
 	switch {
 	case declared != nil && declared.Recipe != nil:
 		return b.recipe(declared.Recipe)
 	case !b.mayStore(dag.Meaning(&b.node.Out, name)):
 	case declared == nil || declared.Means == "":
+		// The Options of a Hidden step may be incomplete, so the tree lists the arguments.
 		if b.step.Hidden {
 			return node(Call, name, b.allArguments(), node(Attribute, dag.WholeValue), node(Attribute, dag.RecordKey))
 		}
 	case len(declared.From) == 1 && declared.Means == b.meaning(declared.From[0]):
+		// The result is a plain copy of one expression.
 		return b.operand(declared.From[0], verb.RoleColumns)
 	case b.step.Kind == Added:
+		// "median of price" becomes the constant "median of " and the tree of price.
 		return template(declared.Means, b.quotes(declared.From, b.meaning))
 	}
 	return Tree{}
@@ -118,15 +129,16 @@ func (b builder) keyOrigin() Tree {
 	case value != nil && value.Recipe != nil: // one function makes the key and the value
 		return node(Call, dag.RecordKey, b.recipe(value.Recipe))
 	case b.step.Kind == Added && b.mayStore(means):
+		// The description of the key may quote an expression of the verb, or the input key.
 		former := Value{Text: b.node.In.Made[dag.RecordKey], Tree: node(Attribute, dag.RecordKey)}
 		return template(means, append(b.quotes(b.expressions(), b.meaning), former))
 	}
 	return Tree{}
 }
 
-// mayStore reports whether the expressions in a meaning may be written to checkpoints. A Hidden
-// step has a verb that describes itself, and may leave out an argument because it is a credential.
-// Such a meaning is stored only if the plan shows it anyway, in the meaning of some key.
+// mayStore reports whether the expressions in a meaning may be written to checkpoints. Those of a
+// Hidden step may contain a credential. They are stored only if the plan shows them anyway, in the
+// meaning of some key.
 func (b builder) mayStore(meaning string) bool {
 	quotes := func(o dag.OperatorNode) bool { return strings.Contains(o.KeyMeans, meaning) }
 	return !b.step.Hidden || slices.ContainsFunc(b.graph.Operators, quotes)
@@ -134,6 +146,7 @@ func (b builder) mayStore(meaning string) bool {
 
 // allArguments returns the tree of all arguments of a Hidden step, except for its secrets.
 func (b builder) allArguments() Tree {
+	// b is a copy, so this collects the arguments in a scratch step that is not Hidden.
 	b.step = &Step{Kind: Added}
 	b.addArguments()
 
@@ -148,7 +161,9 @@ func (b builder) allArguments() Tree {
 	return all
 }
 
-// recipe converts a built-in verb's own account of how it computes a result.
+// recipe converts a built-in verb's own account of how it computes a result. r is an expression
+// over the input, an input field, a formula over named operands, or a function of such operands.
+// Each operand is another recipe.
 func (b builder) recipe(r *recipe.Recipe) Tree {
 	switch {
 	case r.OnlyCompared:
@@ -174,7 +189,9 @@ func (b builder) recipe(r *recipe.Recipe) Tree {
 }
 
 // operand returns the tree of an expression with its stored type, or the zero Tree if e is not a
-// compiled program. role is as for builder.expression.
+// compiled program. role is RoleColumns if the value may be stored as a result, so that even the
+// type of a copied field can matter. It is RoleResults if the value only influences the results. In
+// a join, left.id becomes one field.
 func (b builder) operand(e verb.Expression, role verb.Role) Tree {
 	p, _ := e.(*expression.Program)
 	if p == nil {
@@ -190,6 +207,7 @@ func (b builder) operand(e verb.Expression, role verb.Role) Tree {
 // meaning returns the text of e in terms of source fields.
 func (b builder) meaning(e verb.Expression) string { return b.node.MeaningOf(dag.ProgramOf(e)) }
 
+// expressions returns the compiled expressions in the arguments of the operator.
 func (b builder) expressions() (list []verb.Expression) {
 	for _, e := range b.node.Expressions {
 		list = append(list, e.Program)

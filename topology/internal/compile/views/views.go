@@ -1,5 +1,10 @@
-// Package views describes the upsert topics of a compiled graph as views, and checks the section view
-// of its sinks. Checkpoints store nothing of this, so another index or name is no change of the job.
+// Package views describes the outputs that a job serves over HTTP. A view is an upsert topic read
+// as a table: the last record of each key is a row. If the sink totals writes a count by shop as a
+// table, a client can ask the view totals for the current count of one shop.
+//
+// The optional section "view:" of a sink (SinkNode.Served) adds settings such as indexes and
+// aliases, and [Check] validates it. Checkpoints do not store that section, so another index or
+// alias does not affect the stored state.
 package views
 
 import (
@@ -9,7 +14,8 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
-// Of returns the views of g in the order of its sinks.
+// Of returns the views of g in the order of its sinks. Sinks that write the same SQL table and
+// topic share one view. An alias is dropped if a view or an earlier alias has that name.
 func Of(g *dag.Graph) (views []viewdef.View) {
 	taken := map[string]bool{}
 	for i := range g.Sinks {
@@ -43,6 +49,7 @@ func claim(taken map[string]bool, names []string) (free []string) {
 	return free
 }
 
+// nameOf returns the name of the SQL table that k writes, or else the name of k.
 func nameOf(g *dag.Graph, k *dag.SinkNode) string {
 	if t := g.Names.TableOf(k.Name); t != nil {
 		return t.Name
@@ -50,7 +57,7 @@ func nameOf(g *dag.Graph, k *dag.SinkNode) string {
 	return k.Name
 }
 
-// obstacle tells why the topic of k is no view. It returns "" for a view.
+// obstacle returns the reason why the topic of k cannot be a view, or "" if it can.
 func obstacle(g *dag.Graph, k *dag.SinkNode) string {
 	switch {
 	case k.Route != nil:
@@ -67,6 +74,8 @@ func obstacle(g *dag.Graph, k *dag.SinkNode) string {
 	return ""
 }
 
+// describe returns the view of the topic of k. The columns and settings come from k alone. Sinks
+// and Inputs cover all sinks that write the topic.
 func describe(g *dag.Graph, k *dag.SinkNode, name string) viewdef.View {
 	l := layoutOf(g, k)
 	v := viewdef.View{

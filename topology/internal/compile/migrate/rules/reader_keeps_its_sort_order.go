@@ -20,10 +20,10 @@ import (
 // ReaderKeepsItsSortOrder refuses the state of a step that has read either an original or its
 // sorted copy, and would now get the changes of the other. A backfill may then compute it again.
 //
-// A step with OnlySorted reads the copy. One with Copied has run twice, so it has state for both.
-// The state is refused if the input keeps both runs and the reader changes or adds one. It is also
-// refused if the run that it has read ends: the original with BecomesCopy, or the copy with
-// LosesCopy.
+// A step with OnlySorted reads the copy. One with Copied has run twice, so it has state for both,
+// and this rule never refuses it. Another reader is refused if the input keeps both runs, and the
+// reader switches to the other run or now reads both. It is also refused if the run that it has
+// read ends: the original with BecomesCopy, or the copy with LosesCopy.
 func (r OnInputs) ReaderKeepsItsSortOrder(p diff.Pair, t *decision.Transition) string {
 	was, is := p.Before.Operator(stepname.Owner(t.From)), p.Now.Operator(stepname.Owner(t.To))
 	if was == nil || is == nil || was.Copied {

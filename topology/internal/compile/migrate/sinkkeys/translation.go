@@ -27,21 +27,29 @@ import (
 //
 // matchKeyParts lays the two trees over each other, and composeKey builds the result from what lies
 // opposite each KEY.
+//
+// A key expression is in the language of pipeline files, where sql("...") embeds SQL. It is "" if
+// the sink writes the keys of its table unchanged.
+//
+// A former key is retired if no row of the new table can give its key in the topic, as after a
+// constant column changes from 'eu' to 'us'. The backfill writes a tombstone for such a key.
 
 // Translation turns a key of a sink's former table into the key of its new table that has the same
 // key in the topic. The zero value leaves keys as they are.
 type Translation struct {
 	scope   *expression.Scope
 	program *expression.Program
-	// retires tells whether the new table cannot have a key, and written then gives that key as the
-	// topic has it. Both are nil if each key has a translation.
+	// retires evaluates to true for a retired key, and written gives that key as the topic has it.
+	// Both are nil if no key can be retired.
 	retires, written *Translation
 }
 
 // Translate returns the translation for the former and the new key expression of a sink, and
-// reports whether there is one. layout has the parts and the types of the new table's key. only is
-// the constant key of a table with at most one row, or "". There is none if only one expression is
-// SQL, because the two languages may write one value as different bytes (EscapeAlike).
+// reports whether there is one. There is none if just one expression is SQL, because the two
+// languages may write one value as different bytes (EscapeAlike).
+//
+// layout has the parts and the types of the new table's key. If that key is constant, as for a
+// count without GROUP BY, the parameter only is its pipeline expression. Otherwise it is "".
 func Translate(was, is string, layout unique.Key, only string) (Translation, bool) {
 	if was == "" && is == "" {
 		return Translation{}, true
@@ -60,6 +68,7 @@ func Solve(before, now *expr.Expr, inTopic string, layout unique.Key, only strin
 	if before == nil || now == nil {
 		return Translation{}, false
 	}
+	// This applies matchKeyParts to each column. differs has the SQL conditions that retire a key.
 	parts, differs, ok := matchKeyColumns(before, now)
 	if !ok {
 		return Translation{}, false
@@ -89,8 +98,10 @@ func Solve(before, now *expr.Expr, inTopic string, layout unique.Key, only strin
 	return keys, decides && writes
 }
 
-// TranslateToTopicKeys is Translate for a sink that writes the keys of its table as they are. is
-// computes those keys, and must give the columns that was has given.
+// TranslateToTopicKeys is Translate for a sink that loses its key expression, was. The parameter is
+// holds the key expression of the operator that makes the new table. Both must give the same
+// columns and types. The new table then has the keys of the topic, so the translation evaluates
+// was.
 func TranslateToTopicKeys(was, is string) (Translation, bool) {
 	before, now := keycover.AsSQL(was), keycover.Outline(is)
 	if before == nil || now == nil || before.Op != now.Op || before.Name != now.Name {
@@ -106,14 +117,17 @@ func TranslateToTopicKeys(was, is string) (Translation, bool) {
 	return translateBy(was)
 }
 
-// TranslateFromTopicKeys is Translate for a sink that has written the keys of its table as they
-// were. was has computed those keys.
+// TranslateFromTopicKeys is Translate for a sink that gains a key expression, is. The parameter was
+// holds the key expression of the operator that made the former table, whose keys the topic has
+// unchanged.
 func TranslateFromTopicKeys(was, is string, layout unique.Key, only string) (Translation, bool) {
 	written := keycover.Outline(was)
 	if written == nil || !keycover.EscapeAlike(was, is) {
 		return Translation{}, false
 	}
 
+	// was reads the fields of a record, but a translation gets only a key. So build an expression
+	// that reads the same columns from the key, such as KEY_OBJECT('id', KEY('id')::BIGINT).
 	before := keycover.AsSQL(AsExpression(TopicKey(Columns(written))))
 	if before == nil || before.Op != written.Op || before.Name != written.Name {
 		return Translation{}, false
@@ -134,7 +148,9 @@ func AsExpression(sql string) string { return "sql(" + strconv.Quote(sql) + ")" 
 // keyPart is a call of KEY on the new table, and its value in terms of the former key.
 type keyPart struct{ read, value *expr.Expr }
 
-// matchKeyParts reports whether was equals is, with some expression in place of each call of KEY.
+// matchKeyParts reports whether the tree was equals the tree is, with some expression in place of
+// each call of KEY. The type of the call must hold the values of that expression, or both must be
+// integers. parts pairs each call with its expression.
 func matchKeyParts(was, is *expr.Expr) (parts []keyPart, ok bool) {
 	if read := provenance.Unwidened(is); read.Op == expr.Part && read.Name == "KEY" {
 		value := provenance.Unwidened(was)
@@ -207,9 +223,9 @@ func hasOneForm(read types.Type, layout unique.Key, depth int) bool {
 	return read.IsInteger() && layout.IsColumn
 }
 
-// Start returns the function that translates a key. Its result is valid until the next call. It is
-// nil for a key that the sink could not have written. A key that the new table cannot have is
-// returned as a retired key of sink; see columns.go.
+// Start returns the function that translates a key. The result of that function is valid until its
+// next call, and is nil if an expression fails on the key. For a retired key, the result is the key
+// in the topic, marked with the name of the sink (backfill.AppendRetired).
 func (k Translation) Start(sink string) func(key []byte) []byte {
 	translate := k.evaluator()
 	if k.retires == nil {
