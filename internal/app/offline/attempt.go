@@ -66,7 +66,8 @@ func newAttempt(j *Job, counts topology.Partitions) (*attempt, error) {
 	a := &attempt{job: j, plan: plan, next: 1, waker: task.NewWaker()}
 	limit := 1 << 20
 	if o.Random != nil {
-		limit = 1 << (4 * o.Random.IntN(5))
+		emptyBatch := new(exchange.Mesh).Take()
+		limit = emptyBatch.Bytes + 1<<(4*o.Random.IntN(5))
 	}
 	mesh := exchange.NewMesh(exchange.MeshOptions{
 		Edges: len(plan.Edges), Subtasks: plan.Subtasks, Limit: limit, Wake: func(int) {},
