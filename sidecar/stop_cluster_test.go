@@ -131,6 +131,7 @@ func TestASpareKeepsItsVoteForTheLastCheckpoint(t *testing.T) {
 	g.awaitWorkers(g.members...)
 	spare, leader := g.role(admin.RoleWorker), g.role(admin.RoleCoordinator)
 	g.setService(spare, false)
+	g.produce(100) // subtasks move only while records wait
 	g.awaitWorkers(leader)
 	leader.ready()
 	g.produce(100)
