@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -26,11 +27,21 @@ func movesDuring(t *testing.T, seed uint64, hang time.Duration, down outage) boo
 	for i := range 3 {
 		random := rand.New(rand.NewPCG(seed, uint64(i)))
 		time.Sleep(time.Duration(random.Int64N(int64(time.Second))))
-		service := topology.Service{Name: "fees", Probe: func(ctx context.Context) error {
+		var drawing sync.Mutex // a monitor probes again while a slow probe runs
+		draw := func() (fails bool, after time.Duration) {
+			drawing.Lock()
+			defer drawing.Unlock()
 			if !down(i, time.Since(began), random) {
+				return false, 0
+			}
+			return true, time.Duration(random.Int64N(int64(hang)))
+		}
+		service := topology.Service{Name: "fees", Probe: func(ctx context.Context) error {
+			fails, after := draw()
+			if !fails {
 				return nil
 			}
-			return errors.Join(errors.New("down"), sleep.For(ctx, time.Duration(random.Int64N(int64(hang)))))
+			return errors.Join(errors.New("down"), sleep.For(ctx, after))
 		}}
 
 		m := probe.New([]topology.Service{service}, 10*time.Second, slog.New(slog.DiscardHandler))
