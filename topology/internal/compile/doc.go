@@ -42,6 +42,52 @@
 //	shortcut     An optimization that changes what an operator stores; see dag/shortcuts.go.
 //	meaning      An expression in terms of source fields, such as "n > 1 where n = a + b".
 //	key form     The version of the rules that turn a key into bytes; see dag/key_rules.go.
+//	last_row     The verb that gives a table a new key. If several rows get the same key, as two
+//	             users with one email do, the row that has changed last is the result.
+//	branch       A further, named output of a verb such as route, as in from: split.large.
+//	guard        A condition under which SQL ignores an error; see dag/excused.go.
+//	subtask      One parallel copy of the plan. Keys are hashed into key groups, and each subtask
+//	             has the state of some groups.
+//	attempt      One run of the job, from a start or a recovery.
+//
+// # Kinds of joins
+//
+// Here orders and refunds are streams, and shops and cities are tables with the key id. The last
+// column has the flag of verb.TwoInputs by which the compiler recognizes the kind.
+//
+//	lookup       orders JOIN shops FOR SYSTEM_TIME AS OF PROCTIME() ON shop = id    AwaitsTable
+//	as-of        orders JOIN shops FOR SYSTEM_TIME AS OF ts ON shop = id
+//	interval     orders JOIN refunds, with a limit on the time between the two
+//	foreign-key  shops JOIN cities ON city = cities.id                              ByLeftKey
+//	regular      shops a JOIN shops b ON a.city = b.city                            ByPair
+//
+// A regular join stores both sides, and has a result for each pair, which is a left and a right row
+// that match. It has ByPair only if its results are a table. A broadcast lookup does not find its
+// rows by the key of their table, as with ON shop = code, so it copies the table to its lanes. A
+// lookup or an as-of join with a table on its left side has ByLeftKey too.
+//
+// # What a verb declares
+//
+// The compiler seldom asks for the name of a verb. It tests what the verb has declared in
+// o.Compiled and o.Compiled.Traits, where o is an operator of the graph. Package verb defines all
+// flags. These are the frequent ones, each with an example:
+//
+//	PassesValues     Each result has the unchanged value of a record: filter.
+//	OnlyExpressions  The verb reads a value only through its expressions, and stores none: map.
+//	RowByRow         The verb can run on the old and the new row of a change separately: filter.
+//	MakesTable       Each result is a row of a table, or a tombstone: a join of two tables.
+//	MakesFinal       Some results declare a row final: an aggregate with final: true.
+//	Supersedes       Each result replaces the previous one of its key: a running count.
+//	Arrival          The verb does not wait for the watermark: order: arrival.
+//	ReportsLate      A record can be too late for the verb: a window.
+//	Async            The verb waits for replies in the background: a call to a service.
+//	KeyMeans         The verb makes its own keys, which this text describes: merge.
+//	LatestWins       The latest row of each key is the result: last_row.
+//	UniqueKey        With LatestWins, no two rows get the same key, so their order is irrelevant.
+//	StoresResults    The verb computes a result once for each row of a table, and stores it.
+//
+// The operator itself is Keyed if its verb has state. It Unpacks if its readers get its table as a
+// stream, with table: false. Its shapes In and Out are Timed if the records have event time.
 //
 // # Terms for time
 //
@@ -51,6 +97,7 @@
 //	             record was behind the watermark of its partition.
 //	origin       The tie-breaker between equal due times: source, partition and offset at first.
 //	stamp        A due time and an origin, attached to a record.
+//	clock        Where the times of a source come from: a field, or the Kafka timestamp.
 //	on arrival   Without waiting for the watermark.
 //	backlog      Input that has piled up in Kafka. A step with a TTL sorts it by time, although
 //	             the step takes live records on arrival.
@@ -71,6 +118,21 @@
 //	                  Its destination names the step or the topic that gets it after a restore.
 //	repair            A rebuild or a rollback: the job replays its input and corrects its outputs.
 //	release           A published version of Weir, named by its commit, such as d4beb77.
+//
+// These fields of a step in a blueprint recur in the comparison:
+//
+//	Mirrors    The steps from which its state is made, such as shops.rows for a count of shops.
+//	StateArgs  The arguments on which its state depends, such as top.n.
+//	Copied     The step has a sorted copy.
+//	SameAs     The equal step that has run in its place, and has its entries.
+//	Kept       The only columns that it has stored of each input. nil stands for all.
+//
+// # Generated SQL
+//
+// The SQL front end embeds expressions in a pipeline as sql("..."), where each field states its
+// type: sql("price::BIGINT > 100"). GROUP BY shop, day becomes the key ROW(shop, day), and later
+// steps read its parts as KEY(1) and KEY(2). KEY_OBJECT('id', x) makes the key {"id":7} for a sink.
+// In the tree of an expression, KEY has the op expr.Part, which reads a part of the record.
 //
 // # Examples
 //

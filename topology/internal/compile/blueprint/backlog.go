@@ -12,6 +12,9 @@ import (
 // convert. With a TTL, it also queues input records while it catches up on a backlog, and a
 // checkpoint may contain those. This file describes them, so that migrate/waiting can convert them
 // or refuse the edit.
+//
+// For a sum of price by shop, the description may say that the records are rows of (shop, price).
+// An edit that also reads note then knows that they lack it.
 
 // Backlog describes the records that can wait in a step because of a TTL. Such a step usually has none,
 // so this description is no part of its state, and may change freely.

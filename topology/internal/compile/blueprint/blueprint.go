@@ -24,9 +24,16 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/skip"
 )
 
-// Of makes a blueprint from a graph, Text stores it, and ParseCurrent reads it back. Package
-// topology exports the type, so many later fields are unexported, and have functions in place of
-// methods. The type document lists all that is stored.
+// At a restart, the old pipeline file is gone. If it had key: shop and the new one has key: city,
+// only the blueprint in the checkpoint shows that the stored counts no longer fit. doc.go prints
+// one.
+//
+// Of makes a blueprint from a graph, Text stores it, and ParseCurrent reads it back. The type
+// document lists all that is stored. Before a comparison, the restore adds facts that are not
+// stored, through the methods Note... and fields such as InFlight.
+//
+// Package topology exports the type. So many fields are unexported, and have functions in place of
+// methods, which keeps them out of the public API.
 //
 // ../doc.go defines "lane", "shortcut", "backfill" and "sorted copy".
 
@@ -52,18 +59,20 @@ type Blueprint struct {
 	SQLRules int `json:"sql_rules,omitempty"`
 	// Compiler has the settings with which the pipeline was compiled. It is nil for the defaults.
 	Compiler *written.Settings `json:"compiler,omitempty"`
-	// Unconverted names the steps of a stored blueprint whose rows must not be converted, and whose
-	// windows must not get a type that a value may fail. migrate.Compare discards that state.
+	// Unconverted names stored steps that the user drops with --drop-state, and whose conversion
+	// could fail or leave nulls. Such a start must succeed, so migrate.Compare discards that state
+	// instead of converting it.
 	Unconverted []string `json:"-"`
 	// Dropping names the operators whose state the user gives up. Compare then takes a new name of such
 	// an operator, or of one of its fields, as a request to start empty.
 	Dropping []string `json:"-"`
 	// InFlight tells a stored blueprint that its checkpoint has in-flight records.
 	InFlight bool `json:"-"`
-	// Saved tells a stored blueprint that a rebuild starts from it. An aggregate of SQL then continues
-	// with another argument even if it has no alias.
+	// Saved is true if a repair replays from the state that is stored with this blueprint. A
+	// corrected SUM(a - b) may then continue the saved SUM(a); see migrate/match/unnamed.go.
 	Saved bool `json:"-"`
-	// Cutoffs tells which windows have an incomplete input.
+	// Cutoffs tells which windows have an incomplete input, as the hour from 9:00 has if the job
+	// began to read at 9:20; see migrate/setup/cutoffs.go.
 	Cutoffs cutoff.ByOperator `json:"-"`
 
 	// graph is nil in a parsed blueprint.
@@ -256,7 +265,8 @@ func tableKey(s *dag.SinkNode) string {
 	return ""
 }
 
-// appendBlueprints appends the descriptions of o and of its stages.
+// appendBlueprints appends the descriptions of o and of its stages, in the order in which records
+// pass them, such as total.order, total and total.rows.
 func appendBlueprints(g *dag.Graph, list []OperatorBlueprint, o *dag.OperatorNode) []OperatorBlueprint {
 	if o.Order != nil {
 		order := ofStage(o.Order, o.Name, o.Previously, o.From)
@@ -275,6 +285,8 @@ func appendBlueprints(g *dag.Graph, list []OperatorBlueprint, o *dag.OperatorNod
 	if len(o.Stored.Args) > 0 {
 		stored.StateArgs = o.Stored.Args
 	}
+	// Each verb with state has a Spec, except for a running aggregate over a stream; see
+	// verb_state.go.
 	if o.Stored.Spec != nil {
 		stored.StateKind, stored.StateSpec = o.Verb, o.Stored.Spec
 		if kind := o.Compiled.StateKind; kind != "" {

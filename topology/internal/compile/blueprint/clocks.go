@@ -57,7 +57,8 @@ func ChangesEventTime(before, now *Blueprint, source string) bool {
 	return had && has && !was.equals(is)
 }
 
-// kafkaTimesOf names the sources whose event time only sorts them by their Kafka timestamps.
+// kafkaTimesOf names the sources whose event time is their Kafka timestamp, and rejects no record.
+// Such an event time only sorts, so an edit can remove it without a jump of the clock.
 func kafkaTimesOf(g *dag.Graph) (names []string) {
 	for i := range g.Sources {
 		s := &g.Sources[i]

@@ -90,8 +90,9 @@ func (c *copiedTypes) nameType(streams []string, name string) *schema.Type {
 	return nil
 }
 
-// inputType returns the source type of an expression of the verb of o, if that only names a field
-// or the key.
+// inputType returns the source type of the expression name, as the verb of o sees it. It is nil
+// unless the expression is a bare field or the key. In a join, right.at is the field at of the
+// right side. After key: shop, the expression key has the type of shop.
 func (c *copiedTypes) inputType(o *dag.OperatorNode, name string) *schema.Type {
 	switch side, path := expression.SideOf(name); {
 	case o.Sides != nil && side >= 0:
@@ -117,6 +118,8 @@ func (c *copiedTypes) resultType(o *dag.OperatorNode, path string) *schema.Type 
 	case o.Compiled.Output.Edits != nil:
 		return c.editedType(o, path)
 	}
+	// The verb builds new rows. With map: {placed: order}, the path placed.at has the type of
+	// order.at.
 	i := slices.IndexFunc(o.Outputs, func(out dag.OutputField) bool { return out.Name == column })
 	if i < 0 || len(o.Outputs[i].Programs) != 1 || !copies(o, o.Out.Made[column], o.Outputs[i].Programs[0]) {
 		return nil

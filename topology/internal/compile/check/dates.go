@@ -14,11 +14,12 @@ import (
 //
 // ../doc.go defines "backfill".
 
-// dateRows makes the tables in from store dates. If the keys of their rows contain dates, it also
-// makes the operator's key change pass those on.
+// dateRows prepares the input of an operator that picks the latest row of each new key. It makes
+// the tables in from store dates, and tells the operator's key change what to attach to each row.
 //
-// Unless the new keys are unique, each row also gets a hash of its former key (Origins), which
-// tells the rows of one key apart.
+// The key change destroys two things. The results of a regular join may have their date inside
+// their key, from which Dating reads it; see dag/dating.go. And only the former key tells two users
+// with one email apart, so Origins attaches a hash of that key.
 func (v *verbCompilation) dateRows(from []string) {
 	in := v.graph.Merged(from)
 	v.node.Key.Tagging = latest.Tagging{Dating: in.Dating, Origins: !v.node.Compiled.Traits.UniqueKey}

@@ -14,6 +14,10 @@ import (
 // A destination reads a sink's topic back, and needs the types of what it will find there. A
 // Parquet file, for example, needs a type for each column. Destinations cannot import the compiler,
 // so this file sums a sink up as a kind.Sink.
+//
+// For map: {id: id, placed: at} over an Avro source, it may find an integer id and a timestamp
+// placed. Such rows have no other fields. JSON that is passed on may have any, which is called
+// open.
 
 // describeSink returns what a destination may know of a sink. valid is true if the sink has compiled.
 func (c *compilation) describeSink(sink *dag.SinkNode, valid bool) *kind.Sink {

@@ -16,6 +16,10 @@ import (
 // query would then seem to change all others, and the edit would be refused. This file follows
 // single columns through such lists.
 //
+// For an UNNEST of the items of an order, the result column shop gets a meaning that quotes only
+// the order's shop. A count by shop then keeps its state if an edit also selects the note of the
+// order.
+//
 // ../doc.go defines "top".
 
 // traceElements gives each field of an unpacked list element a meaning of its own. The meaning of
@@ -32,6 +36,7 @@ func (v *verbCompilation) traceElements(made map[string]string) {
 		for field, source := range node.Scope.UnnestSources(p) {
 			made[field] = recipe.UnnestMeans(field, node.MeaningOf(source))
 		}
+	// This is map: top[0] behind a top, which takes the best row out of its list.
 	case node.Op == dag.Project && before != nil && before.Op == dag.TopN && isFirstElement(p.Scalar().Root):
 		for _, c := range before.In.Fields.Columns {
 			made[c.Name] = "top of " + dag.Meaning(&before.In, c.Name)
@@ -39,9 +44,11 @@ func (v *verbCompilation) traceElements(made map[string]string) {
 	}
 }
 
-// TracedColumns returns the columns of one side that can affect a result. For a top, those are its
-// own expressions and the columns that its readers take from the ranked rows, as far as that is
-// known.
+// TracedColumns returns the input columns of one side of o that can affect a result. An edit may
+// change the other columns of stored rows.
+//
+// A top emits whole rows, so it seems to need all columns. But if it ranks by price and its reader
+// takes only the id, the result is id and price. Other operators get their NeededColumns.
 func TracedColumns(g *dag.Graph, o *dag.OperatorNode, side int) (columns needed.Columns) {
 	writes := func(s dag.SinkNode) bool { return slices.Contains(s.From, o.Name) }
 	traces := g.Settings.TraceElements && o.Op == dag.TopN && !slices.ContainsFunc(g.Sinks, writes)
@@ -71,7 +78,8 @@ func TracedColumns(g *dag.Graph, o *dag.OperatorNode, side int) (columns needed.
 	return columns
 }
 
-// unpacksRow reports whether a reader of a top only makes one ranked row the value of its record.
+// unpacksRow reports whether o is map: top[0] or map: element, which make one ranked row the value
+// of the record. The columns that the readers of o need are then columns of that row.
 func unpacksRow(o *dag.OperatorNode) bool {
 	if o.Op != dag.Project || len(o.Expressions) != 1 || o.Out.Format != format.JSON || o.KeepsFields() {
 		return false

@@ -33,6 +33,7 @@ func (c *compilation) requireTablesForFinalRows() {
 		}
 	}
 	for i := range c.graph.Operators {
+		// A map with table: true may read such a stream, because its stage Rows makes it a table.
 		if o := &c.graph.Operators[i]; o.Op != dag.Project || o.Rows == nil {
 			refuse(o.Name, o.Inputs())
 		}
@@ -42,9 +43,9 @@ func (c *compilation) requireTablesForFinalRows() {
 	}
 }
 
-// continuesWithoutFinalRows reports whether a release without final changes reads the state of o's
-// table correctly. That lets a SQL job with a join into an upsert topic go back to such a release,
-// until its first rows expire.
+// continuesWithoutFinalRows reports whether a release that knows no final rows can read the table
+// of o. That holds for the pairs of a regular join, and for the results of last_row. Their
+// description then omits the flag Final, which such a release would refuse; see stages.go.
 func continuesWithoutFinalRows(o *dag.OperatorNode) bool {
 	return o.Rows.State.Pairs || o.Compiled.Traits.LatestWins
 }
@@ -66,7 +67,9 @@ type valueKeeper interface{ KeepsAllValues() (functions []string) }
 // forgetter is a verb.State that tells whether rows expire from its table.
 type forgetter interface{ Forgets() bool }
 
-// warnOfUnboundedState names the state that a TTL leaves unbounded.
+// warnOfUnboundedState warns of three kinds of state that grow despite a TTL. A function such as
+// COUNT(DISTINCT x) keeps the values of final rows. The table of an operator without final: true
+// keeps its expired keys. So does a reader of a join without final: true.
 func (c *compilation) warnOfUnboundedState() {
 	for i := range c.graph.Operators {
 		o := &c.graph.Operators[i]

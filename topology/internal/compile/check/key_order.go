@@ -55,7 +55,12 @@ func (c *compilation) offerKeyOrder() {
 	}
 }
 
-// compileInKeyOrder returns nil if a lookup of the form would remain a broadcast, whose table has a limit.
+// compileInKeyOrder compiles the second form of the script, or returns nil if that is unusable.
+//
+// The form writes each lookup as a broadcast, and relies on the rule key_lookup to find its rows by
+// key (a shortcut with Pairing). It is unusable if the rule misses one, because the table of a
+// plain broadcast has a size limit. It is also unusable if it would read or write its topics
+// differently.
 func (c *compilation) compileInKeyOrder(form *written.Form) *dag.Graph {
 	spec, ok := written.InForm(c.spec, form)
 	if !ok || !form.KeepsTopics() {

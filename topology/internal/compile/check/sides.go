@@ -59,6 +59,7 @@ func (v *verbCompilation) resolveSides(left format.Shape, compiler *verb.Compile
 	node.Scope = expression.NewJoinScope(left, *right)
 	compiler.Sides = [2]verb.Side{node.Sides[verb.Left].Describe(), node.Sides[verb.Right].Describe()}
 	for i := range node.Sides {
+		// In a chain of joins, this one learns when the results of the previous one stop changing.
 		compiler.Sides[i].FinalAfter = finalAfter(v.graph, node.Sides[i].From[0])
 	}
 	if file := v.graph.File(with.Text); file != nil {
@@ -113,6 +114,7 @@ func (v *verbCompilation) completeSides(path string) {
 	for _, text := range two.Warnings {
 		v.graph.Warnings = append(v.graph.Warnings, written.Fault{Path: path + "." + node.Verb, Message: text})
 	}
+	// An edit of the key or the columns of the right side must show as a change of the state too.
 	node.KeyMeans += ", matched with " + node.Sides[verb.Right].KeyMeans()
 	if node.Stored.Args != nil {
 		node.Stored.Args[dag.SecondInputArg] = node.Sides[verb.Right].Shape.String()
@@ -148,6 +150,7 @@ func broadcasts(node *dag.OperatorNode) bool {
 func rekeyResults(node *dag.OperatorNode) {
 	two := node.Compiled.TwoInputs
 	left, out := &node.Sides[verb.Left].Shape, &node.Out
+	// After key: shop, the name shop has stood for the join key, which the results no longer have.
 	if out.Fields.Index(out.Key.Name) < 0 {
 		delete(out.Made, out.Key.Name)
 	}

@@ -20,6 +20,8 @@ func followChangeEvents(g *dag.Graph) {
 		if !s.Decoding.FromDebezium() {
 			continue
 		}
+		// The decoder learns whether a table stores the rows, whether a delete must reach a table
+		// or a sink, and whether a delete needs its own time (see dag/versions.go).
 		s.Decoding.KeepsRows, s.Decoding.NeedsDeletes = s.Rows != nil, s.Demand.TableDeletes || s.Demand.SinkDeletes
 		s.Decoding.DatesDeletes = s.Decoding.IsTable() && s.DatesDeletes()
 
@@ -66,6 +68,7 @@ func (l *linter) lostDeletes(g *dag.Graph, s *dag.SourceNode) {
 			}
 			switch {
 			case !reached || !o.PassesTombstones():
+			// The deletes pass on. The warning is due at the first operator that stores a table.
 			case o.Rows == nil:
 				rekeyers[o.Name] = dag.Union(rekeyers[o.Name], names)
 			default:

@@ -41,6 +41,7 @@ func (v *verbCompilation) addStages(o written.OperatorSpec) {
 	// downstream.
 	mayHaveArrived := node.In.Timed && compiled.Traits.Ranked.Latest
 	if (compiled.Arrival || mayHaveArrived) && compiled.Supersedes {
+		// The plan leaves the stage out if no later step sorts; see NeededSequence.
 		node.Sequence = dag.SequenceStage(node.Out)
 	}
 	if compiled.MakesTable || o.Table == "true" && !node.Out.Table {

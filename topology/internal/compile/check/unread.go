@@ -28,6 +28,7 @@ func (c *compilation) markUnreadColumns() {
 		for _, e := range evaluated(o) {
 			columns = columns.With(e.Names()...)
 		}
+		// The inputs of a union must keep equal columns, so none of them may be marked.
 		if len(o.From) > 1 || columns.Has(dag.WholeValue) { // merged rows must be alike
 			return needed.All()
 		}
@@ -77,8 +78,9 @@ func evaluated(o *dag.OperatorNode) []*expression.Program {
 	return slices.DeleteFunc(o.Programs(), func(p *expression.Program) bool { return p == nil })
 }
 
-// carried returns the input columns that o needs apart from its expressions, because it stores them
-// or passes them on. results are the columns that the readers of o need.
+// carried returns the input columns that o needs although none of its expressions reads them.
+// results are the columns that the readers of o need. A filter passes those on, and a map needs
+// none. An operator that may store whole records, in its verb or in a stage, needs all.
 func carried(o *dag.OperatorNode, results needed.Columns) needed.Columns {
 	switch passes := o.Compiled.PassesValues; {
 	case o.TakesWholeValues(), o.Order != nil, passes && o.Rows != nil:

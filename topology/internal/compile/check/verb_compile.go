@@ -31,7 +31,9 @@ type verbCompilation struct {
 	firstFault int
 }
 
-// verb compiles what the operator does, and reports whether that succeeded.
+// verb compiles the key and the verb of one operator into node, and reports whether that succeeded.
+// The key comes first, because the expressions of the verb see the new key. After the verb's
+// Compile, the checks run. Only a valid operator then gets its output shape and its stages.
 func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.OperatorNode) bool {
 	given := o.AllArgs()
 	v := verbCompilation{compilation: c, node: node, definition: c.chooseVerb(path, given)}
@@ -43,6 +45,7 @@ func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.Operat
 	node.Op = dag.OpOf(node.Verb)
 	before := node.In
 	if node.Key = c.keyChange(path, node.Verb, o.Key, &node.In); node.Key != nil {
+		// The verb shows whole rows, so their former key becomes a column; see dag/carry.go.
 		if v.definition.CarriesKey {
 			c.carryKey(path, node.Key, &node.In)
 		}
@@ -53,8 +56,9 @@ func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.Operat
 	node.Scope = expression.NewScope(node.In)
 	v.args = args.Check(v.errorf, verb.Arg{Path: path, Items: given}, v.definition.Properties())
 	node.Spec = checkedSpec(o, v.args)
-	// id tells whether each record can have a unique ID. Its Numberers are the flat_map operators
-	// upstream, which must number their results if the verb uses such IDs.
+	// A call to a service sends an ID by which the service recognizes a retry. The ID comes from
+	// the record's offset, which all results of a flat_map share. So if the verb UsesIDs, each
+	// flat_map upstream (Numberers) must number its results.
 	id := c.graph.Merged(o.From).Identity
 	compiler := &verb.Compiler{
 		Name: node.Name, Args: v.args, In: node.In, Expression: v.expression, Meaning: v.meaning, Errorf: v.errorf,
@@ -180,7 +184,9 @@ func (v *verbCompilation) meaning(e verb.Expression) string {
 	return v.node.MeaningOf(dag.ProgramOf(e))
 }
 
-// complete fills in the node from what the verb has compiled. An error is a defect of the verb.
+// complete sets the output shape, the description and the state of the node. The shape has three
+// cases: the verb passes values on (filter), edits single fields (set), or makes new values (map).
+// An error means that the declarations of the verb contradict each other.
 func (v *verbCompilation) complete(o written.OperatorSpec) error {
 	node, compiled := v.node, &v.node.Compiled
 	switch {
@@ -275,7 +281,8 @@ func (v *verbCompilation) edited(o written.OperatorSpec, edits []verb.Edit) {
 	v.makes(node, made)
 }
 
-// objects returns the known members of each column that only copies an object, by their paths.
+// objects returns the known members of each column that only copies an object. After map: {buyer:
+// right} behind a join, buyer has the members of right, so buyer.name keeps its type.
 func (v *verbCompilation) objects(columns []verb.Column) map[string]row.Schema {
 	objects := map[string]row.Schema{}
 	for _, c := range columns {

@@ -5,8 +5,17 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// streamsThatCannotWait warns of each lookup whose stream comes from a source that also feeds the table
-// of a lookup. Such a source is never held, because it would wait for itself.
+// streamsThatCannotWait warns of each lookup that can miss a row which was just written.
+//
+// A lookup normally holds back the source of its stream until its table has caught up, so that an
+// order finds a shop that was created just before. But suppose that each order looks up the total
+// of its shop, which is computed from the same orders:
+//
+//	orders -+--------------------> lookup
+//	        +-> total by shop ---> its table
+//
+// Holding orders back would stall that table too. So a source that feeds the table of any lookup is
+// never held.
 func (l *linter) streamsThatCannotWait(g *dag.Graph) {
 	var lookups []*dag.OperatorNode
 	var tables []string
@@ -20,6 +29,7 @@ func (l *linter) streamsThatCannotWait(g *dag.Graph) {
 	feedsTable := g.Feeding(tables)
 	for _, o := range lookups {
 		remedy := "declare its topic a second time, and read the input of this lookup from there"
+		// A second source would not help, because it would feed a table through this very lookup.
 		if feedsTable[o.Name] {
 			remedy = "write the result of this lookup to a topic, and look that topic up"
 		}

@@ -171,6 +171,8 @@ func (l *linter) rankedUpdates(graph *dag.Graph, spec written.Spec, node *dag.Op
 	}
 }
 
+// operator checks the keys and the expressions of one operator. It passes the sampled members on if
+// the results keep the fields of the input.
 func (l *linter) operator(o *written.OperatorSpec, node *dag.OperatorNode) {
 	var members []string
 	for _, from := range o.From {
@@ -260,6 +262,9 @@ func (l *linter) constant(path, source string, u expression.Usage) {
 
 // hidesField reports whether the record variable name hides a declared field or a column that may
 // hold something else.
+//
+// A name such as timestamp or offset reads the Kafka record, even if the value has such a field.
+// That is harmless if the column is a copy of that variable, as after map: {offset: offset}.
 func hidesField(in *format.Shape, name string) bool {
 	readsColumn := name == in.Key.Name && name != dag.WholeValue
 	copied := in.Format == format.Row && in.Made[name] == name && name != dag.WholeValue

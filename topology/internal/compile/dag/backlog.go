@@ -9,15 +9,20 @@ package dag
 
 // BacklogStep returns the step of o in which records wait only because of a TTL, or "" if it has none.
 // It names no step in which they always wait for the watermark.
+//
+// The result is total if the verb has a queue of its own, as a count with a TTL has. It is
+// total.order for a count without one, which sorts only because a reader has a TTL.
 func (g *Graph) BacklogStep(o *OperatorNode) string {
 	needs := o.Compiled.Traits.Pace
-	// Only a verb that can take a record of any time (Flexible) sorts a backlog. It does so for its
-	// own TTL, or for one downstream (Demand.Sorted).
+	// Only a verb with state that can take a record of any time (Flexible) sorts a backlog. A
+	// window (Closes) always waits for the watermark. The TTL may be that of o, or of a reader
+	// (Demand.Sorted).
 	if !o.Keyed || !needs.Flexible || o.Closes() || g.TTLOf(o) == 0 && !o.Demand.Sorted {
 		return ""
 	}
 
 	switch role := g.SortingRole(o); {
+	// o must keep the order of arrival, as a lookup must; see expiry.go.
 	case role == "":
 		return ""
 	// The verb has its own queue. Even if the stage Order sorts now, that queue may have records

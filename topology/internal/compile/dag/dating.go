@@ -5,10 +5,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// When several rows get the same key in a sink, the latest row must win. The results of some joins
-// have the time of their input records encoded in their keys. A latest.Dating is the function that
-// reads that time from a key. This file finds the function for each table, and check/dates.go hands
-// it to the operator that picks the latest row.
+// When several rows get the same key in a sink, the latest row must win. Take orders JOIN shops
+// with a sink keyed by customer: the customer's last order should win, even if the shop of an older
+// one has changed since.
+//
+// The key of each result of that join identifies its pair, and so contains the time of the order. A
+// latest.Dating is the function that reads that time from a key. This file finds the function for
+// each table, and check/dates.go hands it to the operator that picks the latest row.
 
 // dater is the verb.State of an operator with two inputs whose keys tell the times of its results.
 type dater interface {

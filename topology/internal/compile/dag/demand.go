@@ -74,6 +74,8 @@ func (g *Graph) Complete() {
 			}
 		}
 	}
+	// The order matters. placeOrder needs all stages, findOrderings and borrowRows need its result,
+	// and findMoves needs the orderings.
 	g.addSortingStages()
 	g.findNeededColumns()
 	g.placeOrder()
@@ -84,7 +86,10 @@ func (g *Graph) Complete() {
 	g.placeValidation()
 }
 
-// addReader adds the needs of one side of o, whose own Demand is complete.
+// addReader adds the needs of the reader o to d, the demand on one of its input streams. The Demand
+// of o itself must be complete. Most lines have one form: the stream must provide something if an
+// earlier reader needs it, if o does, or if the readers of o do. hasTTL is true if a TTL applies to
+// o.
 func (d *Demand) addReader(o *OperatorNode, side int, hasTTL bool) {
 	c := &o.Compiled
 	d.Stamps = d.Stamps || o.In.Timed && (o.ByKey() || o.NeedsStamps())
@@ -100,6 +105,7 @@ func (d *Demand) addReader(o *OperatorNode, side int, hasTTL bool) {
 		d.addDeletes(o)
 	}
 	d.addJoinReader(o, side)
+	// Only a sole reader can take over the validation, so a second reader resets scanned.
 	d.scanned, d.read = !d.read && o.scansForInput(), true
 }
 
@@ -114,7 +120,8 @@ func (o *OperatorNode) leadsToLookup() bool {
 	return o.Demand.lookup || o.Sides != nil && o.Compiled.TwoInputs.AwaitsTable
 }
 
-// addDeletes adds the needs of o, which passes tombstones on.
+// addDeletes notes where the tombstones go that o passes on: to a table, or to a sink. A filter on
+// the value, such as price > 100, drops tombstones on purpose, so a sink behind it expects none.
 func (d *Demand) addDeletes(o *OperatorNode) {
 	d.TableDeletes = d.TableDeletes || o.Demand.TableDeletes || o.Rows != nil
 	d.SinkDeletes = d.SinkDeletes || o.Demand.SinkDeletes && !(o.Compiled.Traits.Filters && o.Scope.ReadsValue())
@@ -133,10 +140,13 @@ func (o *OperatorNode) needsHistory(side int) bool {
 // PassesTombstones reports whether a tombstone in the input of o is one in its results.
 func (o *OperatorNode) PassesTombstones() bool { return o.Compiled.Tables == verb.RowByRow }
 
-// NeedsStamps reports whether the results of the verb of o need stamps.
+// NeedsStamps reports whether a later step may sort the results of the verb of o, and so needs
+// their stamps. That is the stage Rows of o, or a keyed step downstream.
 func (o *OperatorNode) NeedsStamps() bool { return o.Out.Timed && (o.Rows != nil || o.Demand.Stamps) }
 
-// KeepsStamps reports whether the verb of o or a reader may keep a stamp beyond its batch.
+// KeepsStamps reports whether o or a reader may keep a pointer to a stamp after its batch, as a
+// call does while it waits for its reply. The memory of stamps cannot be reused then; see
+// rewrite/stamps.go.
 func (o *OperatorNode) KeepsStamps() bool {
 	return o.Op == Extension || o.Compiled.Async || o.Demand.KeepsStamps
 }

@@ -7,17 +7,18 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// A guard is a condition that excuses the error of an expression: if the query would drop the row
-// anyway, the value becomes null, and the row does not go to on_error. SQL uses guards for values
-// that it computes ahead of their conditions, such as the key of a join.
+// In a join with ON kind = 'shop' AND CAST(code AS INT) = shops.id, the cast gives the join key, so
+// it runs before kind is tested. A row of another kind may have the code 'n/a', and must not fail.
+// So kind = 'shop' becomes a guard of the cast: if the cast fails for a row that the guard
+// excludes, the error is excused, and the value is null.
 //
-// A join may have stored such an excused row. Suppose that an edit removes the guard, and the row
-// is then deleted. The map before the join now fails on the old row, so the join would never get
-// the deletion. The map therefore computes a failing old row again with all errors excused, and
-// deletes that result.
+// A join may have stored such an excused row. Suppose that a map before the join computes the cast,
+// an edit removes the guard, and the row is then deleted. The map now fails on the old row, so the
+// join would never get the deletion. The map therefore computes a failing old row again with all
+// errors excused, and deletes that result.
 //
-// The join may never have had that row. It ignores such a deletion, but a count would go wrong.
-// This file finds the maps that send these deletions, and the readers that may get them.
+// The join may never have had that row. It ignores such an extra deletion, but a count would go
+// wrong. This file finds the maps that send these deletions, and the readers that may get them.
 // lower/excused.go adds the steps.
 
 // DeletesExcusedRows reports whether o sends the extra deletions. Its present guards do not matter,

@@ -23,6 +23,9 @@ func (o *OperatorNode) Closes() bool {
 // TTLOf returns the shortest TTL, in milliseconds, that makes the results of o depend on the order
 // of its input, or 0. For a join other than a lookup, that includes the TTLs after which the rows
 // of a side are final.
+//
+// Suppose that a join reads a count with a TTL of one hour. A row of the other side matches a count
+// before that expires, and not afterwards. So the join depends on that hour too.
 func (g *Graph) TTLOf(o *OperatorNode) int64 {
 	ttl := o.Compiled.Traits.Pace.TTL
 	if o.Sides == nil || o.looksUp() {
@@ -52,7 +55,9 @@ func (o *OperatorNode) calm(inherited int64) int64 {
 	return 0
 }
 
-// SortingRole returns the step of o that sorts a backlog for a TTL, or "" if none may.
+// SortingRole tells which step of o would sort a backlog for a TTL: the stage Order (RoleOrder),
+// the verb with its own queue (RoleVerb), or neither (""). It does not tell whether any TTL needs
+// that.
 func (g *Graph) SortingRole(o *OperatorNode) Role {
 	needs := o.Compiled.Traits.Pace
 
@@ -69,8 +74,9 @@ func (g *Graph) SortingRole(o *OperatorNode) Role {
 	return RoleVerb
 }
 
-// addSortingStages gives the stage Order to each aggregate that must sort a backlog and has no queue.
-// With event time, it has that stage already.
+// addSortingStages gives the stage Order to each aggregate without a TTL and without event time
+// that feeds an operator with a TTL (Demand.Sorted). Such an aggregate must sort a backlog for that
+// reader, and has no queue of its own. The stage passes live records on at once.
 func (g *Graph) addSortingStages() {
 	for i := range g.Operators {
 		o := &g.Operators[i]

@@ -33,6 +33,14 @@ import (
 // has the fields that package topology exports, and SourceNode adds those that only the compiler
 // may use. Operators and sinks have the same pairs; see views.go.
 //
+// The nodes also hold what later phases decide, so most fields belong to one feature, and its file
+// explains them. Start with Name, From, Key, Compiled, In and Out of an operator. In
+//
+//	total: {from: orders, key: shop, aggregate: {n: count()}}
+//
+// Key is the compiled expression shop, Compiled is what the verb aggregate has returned, and Out
+// describes rows with the column n.
+//
 // ../doc.go defines "shortcut", "top" and "lookup".
 
 // Graph is a checked pipeline: every name is resolved, every expression compiled. Operators are in topological order.
@@ -43,17 +51,20 @@ type Graph struct {
 	Sinks     []SinkNode
 
 	Verbs *Registry
-	// Places, Names, Upserts and NullFilters are those of the spec.
+	// Places and Names give messages the lines and the names of a SQL script. Upserts names the
+	// sinks with a PRIMARY KEY, and NullFilters the filters that enforce NOT NULL.
 	Places      map[string]string
 	Names       *scriptnames.Names
 	Upserts     []string
 	NullFilters []string
-	// EveryUpdate is that of the spec. Only the layout of a plan depends on it.
+	// EveryUpdate is true if no result may wait for a checkpoint, as with at_least_once. Only the
+	// layout of a plan depends on it.
 	EveryUpdate bool
 	// NetsCopies makes package netting ignore that a result only copies rows of a source's table. Such
 	// a result may then get net changes too; see topology.WithNettedCopies.
 	NetsCopies bool
-	// SQLRules is that of the spec. It is only stored; decisions depend on Settings.
+	// SQLRules is the version of the translation from SQL. It is only stored; decisions depend on
+	// Settings.
 	SQLRules int
 	Settings written.Settings
 	// Connectors lets a repair tell whether a source or a sink has other options.
@@ -69,19 +80,22 @@ type Graph struct {
 	// Marks has the decisions of the rules, by the name of the step. Explanation describes them.
 	Marks       map[string]Marks
 	Explanation Explanation
-	// InMillis is the graph of Spec.InMillis, or nil. IsInMillis is true in that graph.
-	// DigitsMatter is true if the spec has such a form, even one that cannot be applied.
+	// InMillis is an alternative graph that cuts timestamps to milliseconds, or nil; see
+	// check/millis.go. IsInMillis is true in that graph. DigitsMatter is true if the script has
+	// such a form, even one that cannot be applied.
 	InMillis                 *Graph
 	IsInMillis, DigitsMatter bool
 	// Shortcuts are those that an attempt may take.
 	Shortcuts Shortcuts
-	// Reordered has the graphs of Spec.Reordering. JoinOrder identifies each of them, and is empty otherwise.
+	// Reordered has alternative graphs with other orders of the joins; see check/reordered.go.
+	// JoinOrder identifies each of them, and is empty otherwise.
 	Reordered []*Graph
 	JoinOrder string
 	// Preferred is true in the one that a new job runs, and MovesOn in those that reorder a join with ON.
 	Preferred, MovesOn bool
-	// InKeyOrder is the graph of Spec.InKeyOrder, or nil. In that graph, OrderedLookups names the lookups that
-	// differ, and Preferred is true if even a running job takes it.
+	// InKeyOrder is an alternative graph whose lookups keep the order of each Kafka key, or nil;
+	// see check/key_order.go. In that graph, OrderedLookups names the lookups that differ, and
+	// Preferred is true if even a running job takes it.
 	InKeyOrder     *Graph
 	OrderedLookups []string
 	// Unordered is the graph whose InKeyOrder this one is, or nil.
@@ -207,8 +221,10 @@ type OperatorNode struct {
 	PrunedOutput *row.Schema
 	// Subtotals is nil unless the operator copies rows for the grouping sets of a window.
 	Subtotals *Subtotals
-	// MarksMoves is true for a top before a sink with AwaitsMoves, and for a join before an operator with
-	// AwaitsReplacements, which is that of verb.Context.
+	// MarksMoves is true if the operator marks each deletion after which the row returns. A top
+	// does so for a row that changes its rank (moves.go), and a join for a result that it replaces
+	// (replacements.go). AwaitsReplacements is true for the operator that holds those of a join
+	// back.
 	MarksMoves, AwaitsReplacements bool
 }
 

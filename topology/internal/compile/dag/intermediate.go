@@ -74,6 +74,10 @@ func (g *Graph) Feeding(streams []string) map[string]bool { return reachable(g.r
 // AwaitedBy returns the set of streams for which the writers of a topic may wait. Besides all
 // streams upstream, that includes sources that feed a common operator with state, such as a join:
 // each pauses when it is ahead of the other's watermark. g must be complete.
+//
+// Suppose that a job writes clean from raw, and also joins raw with clean. The source raw may then
+// pause for the watermark of clean, which cannot advance without raw. The result for the topic
+// clean contains its own source, which shows the cycle.
 func (g *Graph) AwaitedBy(topic string) map[string]bool {
 	edges, inputs := g.recordEdges(), g.inputEdges()
 	for i := range g.Operators {

@@ -124,9 +124,12 @@ func (g *Graph) AddOperator(o OperatorNode) {
 		l.Splitters = left.Splitters
 	}
 	if o.PassesTable() && len(o.Compiled.Branches) > 0 {
+		// o splits a table into branches, which must not meet again in one topic; see
+		// check/branches.go.
 		l.Splitters = append([]string{o.Name}, l.Splitters...)
 	}
 	switch {
+	// The results are a table that o stores, a table that o only passes on, or a stream.
 	case o.Out.Table && o.Rows != nil:
 		l.Tables = both.Tables
 		l.storedBy(o.Name)
@@ -218,6 +221,8 @@ func (g *Graph) FailsOnError(o *OperatorNode) bool {
 }
 
 // KeyPartsAfter returns KeyParts after a key change over records of the given types. key may be nil.
+//
+// The key [shop, day] has two parts. A single field with a known type has one.
 func (l *Lineage) KeyPartsAfter(key *KeyChange, types scalar.Record) []*scalar.Type {
 	if key == nil {
 		return l.KeyParts

@@ -12,6 +12,10 @@ import "slices"
 // findMoves marks each sink that must hold the deletion of a moving row, and the tops before it. A
 // table that sorts merges the two changes of a move itself. A shared topic is left out, because a
 // delayed tombstone could delete the row of another input.
+//
+// In orders -> top 3 by shop -> last_row by order ID -> sink, the top is in all for both operators,
+// and in rekeyed for last_row. Without last_row, the two changes would have different keys in the
+// topic, and the sink could not merge them.
 func (g *Graph) findMoves() {
 	// all lists, for each table, the tops upstream whose rows can move. rekeyed lists those of them
 	// whose rows have since got another key, under which both halves of a move can meet.

@@ -14,6 +14,10 @@ import (
 // if the input has waited already. Demand.Order carries the need toward the sources, and Pace
 // carries the result toward the sinks.
 //
+// A step that could sort, and takes its input on arrival instead, is called immediate. With shops
+// -> count by city -> sink and on_demand, both shops.rows and the count are immediate. A reader
+// that wants results at once, as that sink does, is called prompt.
+//
 // ../doc.go defines "stage", "sorted copy" and "due time".
 
 // Pace tells when the records of a stream come out.
@@ -55,6 +59,7 @@ func (o *OperatorNode) AnyOrder() bool {
 	c := &o.Compiled
 
 	switch {
+	// Without state, there is nothing to decide. A window and order: event_time must sort.
 	case !o.Keyed || o.Spec == nil || c.ReportsLate || ordering.InEventTime(o.Spec.Args):
 		return false
 	case o.ordersOnDemand():
@@ -70,6 +75,8 @@ func (o *OperatorNode) AnyOrder() bool {
 		_, neutral := c.State.(TimeNeutral)
 		return neutral && c.MakesTable
 	}
+	// A reader of a table ends with the results of the current rows. A top ends with the best rows,
+	// unless a TTL removes some of them in between.
 	return o.In.Table || o.Op == TopN && !o.expires()
 }
 
@@ -147,6 +154,8 @@ func (g *Graph) placeOrder() {
 
 	for i := range g.Sources {
 		if s := &g.Sources[i]; s.Rows != nil && s.Time != nil {
+			// A table with both kinds of reader runs twice. The original then serves the prompt
+			// ones.
 			s.Pace.Copied = s.OrderOnDemand && s.Demand.Order && s.Pace.Prompt
 			s.Pace.ImmediateRows = s.OrderOnDemand && !s.Demand.Order || s.Pace.Copied
 			s.Pace.Waited = !s.Pace.ImmediateRows
@@ -210,6 +219,9 @@ func (s *SourceNode) RowsOnArrival() bool { return !s.Demand.History || s.Pace.I
 
 // VersionsOf returns the source whose table one side of o reads by event time. It returns "" unless
 // each change of that side is caused by a change of the source with the same due time.
+//
+// For rates -> filter -> join with at: as_of, that is rates. It is "" if another join, a window or
+// an operator whose state expires lies in between, because those have changes of their own.
 func (g *Graph) VersionsOf(o *OperatorNode, side int) string {
 	if !o.joinsAsOf(side) {
 		return ""

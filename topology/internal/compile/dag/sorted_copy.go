@@ -45,7 +45,9 @@ func (g *Graph) findPromptReaders() {
 	}
 }
 
-// mayRunTwice reports whether o needs no order itself, and has no effect but its one output.
+// mayRunTwice reports whether o can have a sorted copy. Its verb must accept records on arrival,
+// which time.order: always (Pace.Fixed) rules out. A call to a service must not be made twice, and
+// an operator with branches is never copied.
 func (o *OperatorNode) mayRunTwice() bool {
 	if o.Pace.Fixed || o.Branch || len(o.Compiled.Branches) > 0 || o.Compiled.Async {
 		return false
@@ -119,7 +121,9 @@ func (g *Graph) CopyHasOtherRows(name string) bool {
 	return false
 }
 
-// OnlySorted reports whether a source or an operator runs once, and does what a sorted copy would.
+// OnlySorted reports whether a source or an operator runs once, in the order of time. That is the
+// table rates above, once an edit has removed the sink. It then continues with the state of its
+// former sorted copy.
 func (g *Graph) OnlySorted(name string) bool {
 	if o := g.Operator(name); o != nil {
 		return o.SortedInputs() != nil

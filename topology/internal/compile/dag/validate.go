@@ -91,25 +91,29 @@ type StepSetup struct {
 	Tables []bool
 	// Marks are the optimizer's notes for the step.
 	Marks Marks
-	// Pairing and WholeLists are those of verb.Context.
+	// Pairing tells a join how to find its matches; see shortcut/pairs.go. WholeLists is the
+	// setting of that name in written.Settings.
 	Pairing    *pairing.Plan
 	WholeLists bool
 	// General turns off the fast paths of the step's expressions, as optimizer.rules: false does.
 	General bool
 	// Excused makes the verb run its expressions as expression.Program.Excused returns them.
 	Excused bool
-	// Pace, Immediate, Stamps, NetColumns, Lookup and LookupKeys are those of verb.Context.
+	// Pace tells how the step sorts a backlog; see lower/planner_ttl.go. Immediate makes it take
+	// its records on arrival, and Stamps makes it stamp its results. shortcut/net.go explains
+	// NetColumns.
 	Pace       pace.Step
 	Immediate  bool
 	Stamps     bool
 	NetColumns []string
 	// PrunedOutput marks the result columns that may stay null. It may be nil.
 	PrunedOutput *row.Schema
-	// MarksMoves and AwaitsReplacements are those of verb.Context.
+	// moves.go and replacements.go explain MarksMoves and AwaitsReplacements.
 	MarksMoves         bool
 	AwaitsReplacements bool
-	Lookup             func(key []byte) []byte
-	LookupKeys         func() []string
+	// Lookup and LookupKeys give a join the rows and the keys of a file; see lower/file_table.go.
+	Lookup     func(key []byte) []byte
+	LookupKeys func() []string
 }
 
 // validator returns the validator of a step that runs its expressions in f, or nil if it needs none.

@@ -34,6 +34,8 @@ func (o *OperatorNode) Build(ctx OperatorContext) (Operator, error) {
 		c.Output = *pruned
 	}
 	c.Cutoff = ctx.Cutoffs[o.Name]
+	// A top whose table stores nothing must emit the old rows itself (ranked.go). moves.go and
+	// replacements.go explain the other two flags.
 	c.OldRows, c.MarksMoves = o.Lends(), ctx.setup.MarksMoves
 	c.AwaitsReplacements = ctx.setup.AwaitsReplacements
 	// A verb that asks for the validator runs it itself. Any other gets a separate validation
@@ -70,6 +72,8 @@ func (o *OperatorNode) Build(ctx OperatorContext) (Operator, error) {
 // lists the state tables that it may open, and f is the frame for its expressions.
 func (ctx *OperatorContext) verbContext(kind string, specs []verb.TableSpec, f *expression.Frame) *verb.Context {
 	var paced pace.Step
+	// A step can tell a backlog from live input only if it learns how far Kafka has been read
+	// (Fronts). With the zero pace.Step, it sorts no backlog.
 	if ctx.Fronts {
 		paced = ctx.setup.Pace
 		paced.WithoutKafka = ctx.WithoutKafka
@@ -180,9 +184,9 @@ func (ctx *OperatorContext) openTable(kind string, specs []verb.TableSpec, name 
 	return tables.Checked(t, spec, ctx.Groups, ctx.Owns), nil
 }
 
-// Build returns the operator that sets the key, for one subtask. If planned, the operator also
-// drops unread columns, keeps the former key (Carry), and passes on the date and the hash of that
-// key (Tagging).
+// Build returns the operator that sets the key, for one subtask. Three optional wrappers surround
+// the key expression. One drops unread columns (marks.go). Carry keeps the former key as a column
+// (carry.go). Tagging attaches what last_row needs to pick the latest row (check/dates.go).
 func (k *KeyChange) Build(ctx OperatorContext) (Operator, error) {
 	f := NewFrame(k.Scope, ctx)
 	rekey := &step.Rekey{Frame: f, Key: ctx.setup.KeyRules.Program(k.Program)}

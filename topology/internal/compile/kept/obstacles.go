@@ -80,10 +80,8 @@ func (q *query) lostState(list []migrate.Transition) string {
 	return ""
 }
 
-// sharedTable finds a replayed reader of a kept table. The table would later take back rows that
-// the reader has never had.
-//
-// Mirrors names the tables from which the state of an operator is made.
+// sharedTable finds a replayed reader of a kept table. If the kept table has 100 rows and the
+// replay gives a count only 60 of them, deleting one of the other 40 would make that count wrong.
 func (q *query) sharedTable() string {
 	for _, o := range q.now.Operators {
 		i := slices.IndexFunc(o.Mirrors, func(table string) bool { return q.Keeps(table) && q.is[stepname.Owner(table)] })
@@ -95,8 +93,9 @@ func (q *query) sharedTable() string {
 	return ""
 }
 
-// replayedView finds a kept reader of a table that the replay computes. The reader would keep the
-// former rows, and the table would take back the corrected ones. The rows of a source stay the same.
+// replayedView finds the opposite case: a kept reader of a table that the replay computes. If the
+// replay corrects a total from 10 to 12, a kept sum that has added 10 would later subtract 12. The
+// table of a source is exempt, because its rows stay the same.
 func (q *query) replayedView() string {
 	isReplayed := func(table string) bool { return !q.Keeps(table) && q.now.Source(stepname.Owner(table)) == nil }
 	for _, o := range q.now.Operators {

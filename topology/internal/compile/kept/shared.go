@@ -82,6 +82,10 @@ func feedsSink(b *blueprint.Blueprint, step string) bool {
 
 // SharedWait returns why a kept topic needs a pause of the former pipeline, or "". Without one, a
 // shared step may hold a result that the replay passes on while the kept query gets no records.
+//
+// Suppose that an order waits in a shared sort when the former state is stored. The kept query has
+// not had that order. The replay may release it while the kept query is muted (muted.go), so the
+// order would never reach the kept topic.
 func (d Division) SharedWait(b *blueprint.Blueprint, topic string) string {
 	g := blueprint.GraphOf(b)
 	for _, name := range d.shared(b, topic) {
@@ -134,6 +138,8 @@ func (d Division) Needed(saved, now *blueprint.Blueprint, list []migrate.Transit
 
 // MayNeed reports whether a kept query may need the in-flight records for a destination of the stored
 // plan b. It is false only for the steps and the topics that are known to belong to other queries.
+//
+// It errs toward true, because dropping a needed record would lose data.
 func (d Division) MayNeed(b *blueprint.Blueprint, destination string) bool {
 	needed := feeding(b, d.Topics...)
 	for _, o := range b.Operators {

@@ -47,6 +47,8 @@ func IsStepOf(destination string, sources []string) bool {
 // NeedsOnlyRows reports whether the stored rows of a source determine the results of all its
 // readers. list is the comparison of now with a result of OnlyTables.
 func NeedsOnlyRows(now *blueprint.Blueprint, source string, list []migrate.Transition) bool {
+	// A warning about a field concerns its stored values, as when the source now decodes a decimal
+	// in another way. Only reading the topic again corrects those.
 	misreadsColumn := func(c decision.Change) bool { return c.Warning && c.Field != "" }
 	for i := range list {
 		if t := &list[i]; len(t.Losses())+len(t.Nulls()) > 0 || slices.ContainsFunc(t.Changes, misreadsColumn) {

@@ -108,6 +108,8 @@ func (f fields) project(s *steps.Step) *steps.Step {
 }
 
 // before returns the fields of the input of s that the fields f of its results depend on.
+//
+// For map: {id: id, net: total - tax} and f = [id], project has removed net, so the result is [id].
 func (f fields) before(s *steps.Step) (read fields) {
 	// The step's expressions do not show all that it reads.
 	if s.ReadsAll || s.Hidden {

@@ -32,7 +32,9 @@ type rejecting struct {
 	leftToCopy bool
 }
 
-// describeVerb notes which other kinds of rejections the verb of o has.
+// describeVerb notes two further reasons for which the verb of o may reject a record. A window
+// rejects late records, which follow on_late. The verb apply has an on_error that covers only its
+// own function.
 func (r *rejecting) describeVerb(o *dag.OperatorNode) {
 	r.late = o.Compiled.ReportsLate
 	if o.Compiled.Traits.FunctionErrors {
@@ -85,7 +87,7 @@ func (p *planner) deadLetters() {
 	for _, r := range p.refusals {
 		rejections := p.rejections(r.policies, func(topic string) []physical.Target {
 			// A basic plan, which is that of release 3763dbf, has no edges for refused records.
-			if !p.checks {
+			if !p.full {
 				return nil
 			}
 			return []physical.Target{routes.edge(r.chain, topic)}

@@ -17,6 +17,10 @@ import (
 //
 //	m -+-> m.for.joins   all changes
 //	   +-> m.for.others  without the extra deletions
+//
+// For a join by CAST(code AS INT), a row with the code 'n/a' may have been stored with a null key,
+// because WHERE would drop it anyway. After an edit of WHERE, the cast fails on that row. The extra
+// deletion still removes it from the join.
 
 // overExcusedTable adapts a verb to the changes of a table, and adds the extra deletions. It builds
 // the verb a second time, with all errors excused, for the old rows on which the first one fails.

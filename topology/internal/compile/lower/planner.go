@@ -30,9 +30,9 @@ import (
 
 // NewPlan lays a graph out over subtasks. groups is the number of key groups, and 0 lets NewPlan
 // choose it. For a topic in widths, the job writes only that many partitions, although the topic
-// has grown. checks is false for a basic plan, which reproduces that of release 3763dbf.
+// has grown. full is false for a basic plan, which reproduces that of release 3763dbf.
 func NewPlan(
-	graph *dag.Graph, partitions, widths Partitions, subtasks, groups int, checks bool,
+	graph *dag.Graph, partitions, widths Partitions, subtasks, groups int, full bool,
 ) (*physical.Plan, error) {
 	if subtasks < 1 {
 		return nil, errors.New("a plan needs at least one subtask")
@@ -46,13 +46,13 @@ func NewPlan(
 	}
 
 	plan := &physical.Plan{Job: graph.Job, Groups: l.groups, Subtasks: subtasks, Owners: l.main()}
-	plan.SetKeyRules(&dag.KeyRules{Graph: graph, Basic: !checks})
-	plan.KeyRules().Choose(func(string) bool { return checks })
+	plan.SetKeyRules(&dag.KeyRules{Graph: graph, Basic: !full})
+	plan.KeyRules().Choose(func(string) bool { return full })
 
 	partitions = maps.Clone(partitions) // the plan may be laid out again
 	plan.SetLayout(func() {
 		p := planner{
-			graph: graph, partitions: partitions, written: maps.Clone(written), layout: l, checks: checks, plan: plan,
+			graph: graph, partitions: partitions, written: maps.Clone(written), layout: l, full: full, plan: plan,
 			streams: map[string]*stream{}, edges: map[edgeKey]*stream{},
 		}
 		p.layOut()
@@ -63,7 +63,7 @@ func NewPlan(
 // layOut fills the lists of the plan.
 func (p *planner) layOut() {
 	// A basic plan must keep the steps of its release, which had no netting.
-	if p.checks {
+	if p.full {
 		p.netted = netting.Decide(p.graph)
 		p.batched = p.netted.Batched(p.graph, p.plan.Shortcuts())
 		p.keepFormer = netting.KeepFormerRows(p.graph, p.plan.Shortcuts())
@@ -156,8 +156,8 @@ type planner struct {
 	rejects []rejecting
 	// refusals are the streams that reach an output, whose topic may refuse a record.
 	refusals []refusing
-	// checks is false for a basic plan; see topology.NewBasicPlan.
-	checks bool
+	// full is false for a basic plan; see topology.NewBasicPlan.
+	full bool
 	// netted, batched and keepFormer are the decisions of package netting.
 	netted              netting.Sinks
 	batched, keepFormer map[string]bool
@@ -191,7 +191,9 @@ type stream struct {
 	shape   format.Shape
 	// made is true if an operator wrote some or all of the values, rather than a topic's producer.
 	made bool
-	// partial names the only fields that the values have, if a source has skipped the others.
+	// partial is a text such as " with the fields [id] of orders" if a source has decoded only
+	// those. It goes into Step.Takes, so that no step which needs more fields gets such in-flight
+	// records.
 	partial string
 	// route tells how the records are distributed over subtasks: mainRoute as keyed state is,
 	// unrouted in no known way, or the partition count of an output that has its own route.
@@ -263,6 +265,7 @@ func (p *planner) append(s *stream, st physical.Step) *stream {
 	st.Owner = cmp.Or(st.Owner, p.owner)
 	st.Chain, st.Along = s.chain, p.route(s.route)
 	st.Takes, st.Partial = st.Takes+s.values(), s.partial != ""
+	// Chain 0 is fed directly by the sources. Only the later chains get records through an edge.
 	if s.shape.Timed && s.chain > 0 {
 		st.Takes += physical.TimedMark
 	}
@@ -311,6 +314,7 @@ func (p *planner) operator(o *dag.OperatorNode) {
 	if o.ByKey() {
 		route = mainRoute
 	}
+	// State needs its records in the subtask of their key. An asynchronous verb must begin a chain.
 	all := p.gather(o.Name, in, route, o.Compiled.Async)
 	if o.Order != nil {
 		all, verbValidation = p.stage(o.Name, o.Order, all, verbValidation, o.NeedsStamps()), dag.ValidateNone
@@ -347,10 +351,13 @@ func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step 
 		st.Does += "; the latest row wins"
 	}
 	// A basic plan sends no watermarks for a pipeline that a binary without them can run.
-	st.Timed = o.UsesWatermarks() && (p.checks || o.In.Timed || o.Compiled.Time != verb.InOrderWithExpiry)
+	st.Timed = o.UsesWatermarks() && (p.full || o.In.Timed || o.Compiled.Time != verb.InOrderWithExpiry)
 	st.EventTime, st.Async = o.Out.Timed, o.Compiled.Async
 	physical.SetPartials(&st, partials(o))
 	st.Retries = o.Compiled.Retries
+	// A top may merge changes for its sink (shortcut/net.go), and a top or a map may leave unread
+	// columns null (shortcut/unread.go). Whether a backfill runs is known only when the step is
+	// built.
 	if o.Lends() || o.PrunedOutput != nil {
 		st.New = dag.Configure(st.New, func(setup *dag.StepSetup) {
 			if p.plan.Backfill == nil { // a scanned table stores its rows, and the sink treats them differently
@@ -364,6 +371,8 @@ func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step 
 		})
 	}
 	switch {
+	// At most one wrapper applies. subtotals.go, planner_tables.go, excused.go and null_filters.go
+	// explain them.
 	case o.Subtotals != nil:
 		st.New = p.withSubtotals(o.Subtotals, st.New)
 	case o.ExpandsTable():
@@ -435,6 +444,7 @@ func (p *planner) gather(name string, inputs []*stream, route int, ownChain bool
 	chain := p.chain(name)
 	var moved []*stream
 	for _, s := range inputs {
+		// A stream that is in the right subtasks already needs only a local edge.
 		by := route
 		if s.route == route {
 			by = unrouted

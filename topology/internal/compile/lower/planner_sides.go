@@ -20,6 +20,7 @@ import (
 func (p *planner) twoInputs(o *dag.OperatorNode) {
 	var inputs []*stream
 	st := p.verbStep(o, dag.ValidateNone)
+	// The optimizer may have given the join an index or a filter; see shortcut/pairs.go.
 	st.New = p.plan.Shortcuts().Pairing(o, st.New)
 	st.Lookup = p.lookupPart(o, physical.LookupJoin)
 	for side := range o.Sides {
@@ -40,6 +41,7 @@ func (p *planner) twoInputs(o *dag.OperatorNode) {
 	out := p.append(&all, st)
 	p.rejects[len(p.rejects)-1].describeVerb(o)
 	out.shape, out.made = o.Out, true
+	// The results of these joins do not have the join key, so they may belong to other subtasks.
 	if two := o.Compiled.TwoInputs; two.ByLeftKey || two.ByPair || two.Broadcast {
 		out.route = unrouted
 	}
@@ -58,6 +60,8 @@ func (p *planner) side(o *dag.OperatorNode, side int, from string) *stream {
 		s.policies = override(s.policies, *o.OnError)
 	}
 	name, key, v := o.Name+"."+dag.SideNames[side], dag.RecordKey, dag.ValidateNone
+	// The step also drops the rows and the columns that the join need not store, before they
+	// travel.
 	build := p.plan.Shortcuts().Skipping(o.Name, side, o.BuildSide(side, from))
 	build = p.plan.Shortcuts().Pairing(o, build)
 	build = p.marked(name, p.pruned(o.Name, side, &node.Shape, build))
@@ -79,7 +83,8 @@ func (p *planner) side(o *dag.OperatorNode, side int, from string) *stream {
 		Timed: o.Compiled.TwoInputs.Watermarks[side], New: p.setUp(build, v, &node.Shape),
 		VersionsOf: p.graph.VersionsOf(o, side), Lookup: p.lookupPart(o, part),
 	})
-	// The step also gives a key to a record without one.
+	// Only a table that keeps its key is sure to stay in its subtasks. The step gives a key to a
+	// stream record without one, and a broadcast join chooses its own keys.
 	if node.Key != nil || !node.Shape.Table || o.Compiled.TwoInputs.Broadcast {
 		out.route = unrouted
 	}

@@ -116,6 +116,9 @@ func (p *planner) unpack(name string, table *stream) *stream {
 
 // nameInput puts the name of an input in front of the origins of its records, if o merges inputs
 // whose order matters. The origins of a source's records begin with its name already.
+//
+// If an order passes two maps a and b, and both feed o, its two results have the same due time and
+// origin. With the names in front, the one from a always sorts first.
 func (p *planner) nameInput(o *dag.OperatorNode, from string, s *stream) *stream {
 	sources := !slices.ContainsFunc(o.From, func(name string) bool { return p.graph.Source(name) == nil })
 	if len(o.From) == 1 || sources || !o.In.Timed || !o.ByKey() && !o.NeedsStamps() {

@@ -50,7 +50,7 @@ func (p *planner) paceSteps() {
 type demand struct {
 	// ttl is the shortest TTL of those steps in milliseconds, or 0.
 	ttl int64
-	// strict is true if a record can be late.
+	// strict is true if a record can be too late for one of them, as for a window.
 	strict bool
 	// loads is true if a lookup waits until its table has caught up.
 	loads bool
@@ -94,6 +94,7 @@ func (p *planner) paceOf(st *physical.Step, d demand) (pace.Step, demand) {
 		return pace.Step{TTL: d.ttl, Settles: !d.strict}, d
 	}
 
+	// A stateless operator with a stage Order only sorts, so it takes a record of any time too.
 	flexible := (o.Compiled.Traits.Pace.Flexible || !o.Keyed && o.Order != nil) && !o.Closes()
 	d.strict = d.strict || o.Closes() || o.Keyed && o.In.Timed && !flexible
 	if !flexible {
@@ -102,12 +103,17 @@ func (p *planner) paceOf(st *physical.Step, d demand) (pace.Step, demand) {
 	return p.flexiblePace(st, o, d)
 }
 
-// flexiblePace returns the pace and the demand of a step of o that can take a record of any time. d
-// is the demand of its readers. pace.Step describes each field.
+// flexiblePace returns the pace and the demand of a flexible step of o. d is the demand of its
+// readers. In the example above, the count gets the TTL of 1h from d. Of its two steps, only
+// count.order gets Sorts, because SortingRole names that stage.
+//
+// Resumes is for a verb with a TTL whose stage Order does the sorting. The verb's own queue may
+// still have records from before an edit, which it must sort. pace.Step describes the other fields.
 func (p *planner) flexiblePace(st *physical.Step, o *dag.OperatorNode, d demand) (pace.Step, demand) {
 	needs := o.Compiled.Traits.Pace
-	// ByLife allows any order between two expiries of a key, which changes only intermediate
-	// results. Those results keep the keys of a later TTL alive, so then they must follow time.
+	// With ByLife, a verb needs no exact order: a count ends the same as long as each record falls
+	// between the same two expiries of its key. Its intermediate results do differ. Those keep the
+	// keys of a later TTL alive, so with such a reader it must sort fully.
 	if needs.Order == pace.ByLife && d.ttl > 0 {
 		needs.Order = pace.ByTime
 	}

@@ -54,6 +54,9 @@ func (p *planner) serving(o *dag.OperatorNode) *dag.OperatorNode {
 
 // unneeded returns the operators that take the results of another, and the stateless ones that only
 // feed them.
+//
+// It walks from the sinks backward. read has the streams with a reader that runs, and lostReader
+// those with a reader that does not. An operator that never had a reader stays.
 func (p *planner) unneeded() map[string]bool {
 	unneeded, read, lostReader := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	for i := range p.graph.Sinks {

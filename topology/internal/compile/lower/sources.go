@@ -69,6 +69,8 @@ func (p *planner) sourcesOf(node *dag.SourceNode) (list []physical.Source) {
 	source := physical.Source{
 		Name: node.Name, Topic: node.Topic, Start: node.Start, Time: node.Time, Table: node.Rows != nil,
 	}
+	// The code that reads Kafka sees only the plan, so it gets these facts about the readers of the
+	// source. physical.Source defines each.
 	source.ReadAsOf, source.Awaited = p.graph.ReadsAsOf(node.Name), node.Awaited
 	source.MayBeLate = node.Demand.Lateness
 	source.Filled = node.Fill != nil
@@ -76,7 +78,7 @@ func (p *planner) sourcesOf(node *dag.SourceNode) (list []physical.Source) {
 	source.Writers = p.graph.SourcesWriting(node.Topic)
 	// A TTL downstream needs a watermark. Without event time, it is estimated from Kafka
 	// timestamps.
-	if node.Time == nil && p.checks && node.Demand.Expiry {
+	if node.Time == nil && p.full && node.Demand.Expiry {
 		source.Time = dag.EstimatedTiming()
 	}
 	topics := node.Matching(p.partitions.Topics())

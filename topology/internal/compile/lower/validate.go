@@ -50,7 +50,7 @@ func (p *planner) sinkStream(k *dag.SinkNode, from string, key *dag.KeyChange) *
 		return p.rekey(name, key, s, v)
 	}
 	// A basic plan, which is that of release 3763dbf, has no step that only validates.
-	if v == dag.ValidateNone || !p.checks {
+	if v == dag.ValidateNone || !p.full {
 		return s
 	}
 	name = from + ".validate"

@@ -20,6 +20,10 @@ import (
 //
 // The facts travel from the sources to the sinks, where Decide reads them.
 //
+// In orders -> count by shop -> count of shops by n, the first count is exact after each order. The
+// second gets two changes for one order: a shop leaves n = 1, and enters n = 2. So its results are
+// transient. A gap is milder: each row is right, but a key has none for a moment.
+//
 // ../doc.go defines "due time" and "top".
 
 // flow tells how the records of a stream relate to those of the input partitions.
@@ -80,6 +84,7 @@ type operator struct {
 func (o *operator) addInput(f flow) {
 	in := &o.in
 	topics := dag.Union(in.topics, f.topics)
+	// If two inputs share a topic, as in a self-join, one record arrives twice.
 	o.rejoins = o.rejoins || len(topics) < len(in.topics)+len(f.topics)
 
 	in.topics = topics
@@ -87,6 +92,7 @@ func (o *operator) addInput(f flow) {
 	in.exchanged = in.exchanged || f.exchanged
 	in.reordered = in.reordered || f.reordered || f.exchanged && o.Key != nil
 	in.onArrival = in.onArrival || f.onArrival || o.Compiled.Arrival
+	// A gap stays a gap behind a filter or a map. A count would turn it into a wrong number.
 	in.transient = in.transient || f.transient || f.gaps && !o.mapsRows()
 	in.merged = in.merged || f.merged
 	in.gaps = in.gaps || f.gaps
@@ -168,6 +174,8 @@ func (o *operator) makesTransientRows() bool {
 	case o.multiplies() && !c.Traits.Results.Summarize():
 		return true
 	}
+	// What remains has one changing row for each key of a stream, such as a running total. It has
+	// the two causes above. Sorting by time removes the second.
 	return o.in.several || o.in.reordered && !o.FollowsTime()
 }
 

@@ -112,6 +112,8 @@ func (p *Plan) routeThrough(stream string, i int) ([]backfill.Route, error) {
 		return []backfill.Route{{Step: i}}, nil
 	case st.Keyed || st.Role == dag.RoleKey || st.Role == dag.RoleSide:
 		return nil, nil
+	// Behind this step, the records belong to its stream. The backfill lists its sinks and its
+	// changed steps by such names.
 	case st.Role == dag.RoleVerb:
 		stream = st.Owner.Name
 	case st.Role == dag.RoleBranch:

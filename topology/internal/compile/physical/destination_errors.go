@@ -15,6 +15,10 @@ import (
 // "errors of ratio DIGESTS". After a plain restart, they must come back. After an edit that fixes
 // the expression, they must not stop the job. The digests in the name tell the two cases apart.
 //
+// Take a map with total / n, and a row with n = 0. If an edit changes the map, the first digest
+// differs, and the error is dropped. If it changes only a step before the map, the second differs.
+// The error is then dropped only if a backfill sends the rows again.
+//
 // ../doc.go defines "in-flight record".
 
 // ErrorsPrefix begins the name of a destination for the held errors of a step; see package failing.

@@ -14,6 +14,9 @@ import (
 // form. Package released appends a description of that form to the name of their destination. This
 // file reads it back, and converts the records at the restore.
 //
+// A stored {"id":7,"price":30}, for example, becomes the row (7, 30). A destination is the name of
+// the step that is to get the records; see destination.go.
+//
 // ../doc.go defines "in-flight record" and "top".
 
 // formerRowsMark separates a destination from the description of its stored values.
@@ -56,6 +59,7 @@ func (d *Destination) rewriteFormerRows() keyed.Rewrite {
 			return state.ReshapeEnvelopes(rows.Inputs())
 		}
 		return nil
+	// The record is a result of a foreign-key join, on its way to the stage Merge.
 	case packed.InUpdate:
 		return stage.ReshapeUpdates(rows.Inputs()[0])
 	default:

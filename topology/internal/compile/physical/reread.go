@@ -32,6 +32,10 @@ func IsReread(destinations []string) bool {
 // RereadRoute returns the targets in chain 0 that a record of a source must skip to reach only the
 // given addresses. ok is false if there is no such route. A record loses its address at an edge or
 // in a step that holds it, so nothing can be skipped beyond those.
+//
+// In the example, the search from orders takes the way to the call, and skips the first step of the
+// sink. If the two ways parted only behind an edge, the sink would get the record again, so ok
+// would be false.
 func (p *Plan) RereadRoute(source int, addresses []string) (skipped map[Target]bool, ok bool) {
 	if slices.Contains(addresses, EveryReader) {
 		return nil, true

@@ -90,7 +90,9 @@ func element(s *steps.Step, name string) steps.Tree {
 	return steps.Tree{Op: steps.Call, Name: list.Name, Args: []steps.Tree{list.Arg(0), list.Arg(1)}}
 }
 
-// guessSelection lists what decides which results o has, if o is neither a filter nor a projection.
+// guessSelection returns a term for all that decides which results o has: the conditions upstream,
+// the type and the ON of a join, the list of a flat_map, and options such as the interval of a
+// join. It is for the operators that have no exact term.
 func (r *tracer) guessSelection(o *blueprint.OperatorBlueprint) *Term {
 	parts := []*Term{r.selection(o.From)}
 	switch {
@@ -114,12 +116,15 @@ func (r *tracer) guessSelection(o *blueprint.OperatorBlueprint) *Term {
 // Any other is taken for the input field of that name, unless o makes new rows without it.
 func (r *tracer) guessResult(o *blueprint.OperatorBlueprint, name, as string) *Term {
 	switch s, c := o.Step, o.Step.Column(name); {
+	// A set leaves this field alone.
 	case s.OnlyEdits() && !c.Given():
 		return r.field(o.From, name, as)
 	case as == "" && (s.OnlyEdits() || s.Kind == steps.Map):
 		return r.value(o.From, c.Tree)
 	case s.Kind == steps.FlatMap:
 		return dependsOn("", r.value(o.From, element(s, name)))
+	// The new rows lack the field, as with shop behind a count by shop, where the name reads the
+	// key.
 	case !c.Given() && s.Columns != nil && !s.PassesOn(""):
 		return dependsOn("")
 	case !c.Given():

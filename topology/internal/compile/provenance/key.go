@@ -175,14 +175,17 @@ func (l *Lineage) origin(o *blueprint.OperatorBlueprint, t steps.Tree) Identity 
 	return l.tree(t, nil, l.scopeOf(o))
 }
 
-// tree returns the identity of t. below is the path of the only member that is read from its
-// result. For address.city, the field address is looked up with the path [city], so that a step
-// which sets address.zip does not count.
+// tree returns the identity of the expression t: a hash of its outermost node and of the identities
+// of its arguments. in provides the identity of each field that t reads.
+//
+// below is the path of the only member that is read from the result of t. For address.city, the
+// field address is looked up with the path [city], so a step that sets address.zip does not count.
 func (l *Lineage) tree(t steps.Tree, below []string, in scope) Identity {
 	var parts []Identity
 	var belowArgs []string
 	switch {
 	case l.shallow:
+	// A plain copy adds nothing to the hash, so a field keeps its identity through a rename.
 	case t.Copied() != "":
 		return in(part{steps.Field, t.Name, below})
 	case t.Op == steps.Member:
@@ -195,6 +198,7 @@ func (l *Lineage) tree(t steps.Tree, below []string, in scope) Identity {
 		parts = append(parts, in(recordKey))
 	case t.Op == steps.Attribute && t.Name == dag.WholeValue:
 		parts = append(parts, in(wholeValue))
+	// The expression may read any field, so nothing can be proved.
 	case t.Op == steps.Unchecked:
 		return nil
 	}

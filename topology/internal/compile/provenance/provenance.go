@@ -187,6 +187,7 @@ func (r *tracer) field(streams []string, name, as string) *Term {
 		if o := r.pipeline.Operator(stream); o != nil {
 			return r.result(o, name, as)
 		}
+		// The declared form of a time, such as timestamp(6), changes the values of the field.
 		declared := name + ":" + r.pipeline.Times[stream+"."+name]
 		return known(&Term{op: steps.Field, name: declared, result: as, args: []*Term{r.source(stream)}})
 	})
@@ -202,8 +203,10 @@ func (r *tracer) result(o *blueprint.OperatorBlueprint, name, as string) *Term {
 		return r.field(o.From, name, as)
 	case side == verb.Left && left != "" && r.lookup(o) != nil:
 		return r.field(blueprint.Sides(o)[verb.Left], left, as)
+	// The map computes the column in SQL, and the reader's type holds each of its values.
 	case maps && c.Tree.Type != "" && holds(as, c.Tree.Type):
 		return r.value(o.From, c.Tree)
+	// The map only renames a field, as map: {p: price} does.
 	case maps && c.Tree.Copied() != "" && c.Type == "":
 		return r.field(o.From, c.Tree.Name, as)
 	case r.guesses:

@@ -15,6 +15,9 @@ import (
 // more than it must. Behind map: {a: x, b: y}, the identity of a covers only x, so an edit of b
 // leaves state that is keyed by a valid. Where a step does not tell what a result depends on, the
 // identity covers all its options. nil means unknown, and equals nothing.
+//
+// The origin of a result is the expression tree from which a step computes it; see
+// steps/origins.go.
 
 // resultKey returns the identity of the key of the results of o. An empty Step.ResultKey means that
 // the verb keeps the key which it sees. A Partial step comes from an old release, whose plan does
@@ -25,10 +28,13 @@ func (l *Lineage) resultKey(o *blueprint.OperatorBlueprint) Identity {
 		return nil
 	case s.ResultKey == "":
 		return l.sideKey(o, verb.Left)
+	// An order that is joined by shop gets its order ID back.
 	case s.ResultKey == steps.LeftKey:
 		return l.formerKey(blueprint.Sides(o)[verb.Left])
 	case l.shallow:
 		return derived(string(s.Kind))
+	// These make their keys by a fixed rule, such as the old key and a position, whatever they
+	// select.
 	case s.Kind == steps.Join, s.Kind == steps.FlatMap:
 		return derived(string(s.Kind), l.Key(o))
 	case s.Origins.Key.Known() && l.followsOrigins(s):
@@ -48,6 +54,7 @@ func (l *Lineage) field(o *blueprint.OperatorBlueprint, p part) Identity {
 	if s.Origins.Drops(p.name) { // the name may now stand for the key
 		return derived("implicit "+p.name, l.resultKey(o))
 	}
+	// A filter or a set keeps the field of its input, unless it edits that field.
 	if s.Passes {
 		return l.edited(o, append([]string{p.name}, p.below...), l.read(o.From, p))
 	}
@@ -60,6 +67,7 @@ func (l *Lineage) field(o *blueprint.OperatorBlueprint, p part) Identity {
 		return l.origin(o, columns[i].Tree)
 	case i < 0 && columns != nil: // the named key
 		return derived("implicit "+p.name, l.resultKey(o))
+	// The verb computes its value as a whole, so each field depends on that computation.
 	case s.Origins.Value.Known() && p.op == steps.Field:
 		return derived("field "+p.name, l.wholeResult(o))
 	}

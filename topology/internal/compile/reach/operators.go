@@ -38,6 +38,8 @@ func (t *tracer) operator(o *dag.OperatorNode, floor int64) *Reach {
 	}
 
 	s := steps.Of(t.graph, o)
+	// With a key such as the hour of the order, the bound of that key tells which rows are
+	// affected.
 	if key := s.Keys[verb.Left]; key.Given() {
 		e := key.Computed()
 		r.Column, r.Last = r.bounds.ofKey(e)
@@ -94,11 +96,13 @@ func (r *Reach) keyed(o *dag.OperatorNode, s *steps.Step, in bounds) {
 	}
 
 	switch end := in.of(deadline.Computed()); {
+	// The affected keys are final at that deadline, so their last result comes just before it.
 	case end.Kind() == row.IsInt:
 		r.Time = max(r.Time, end.Int()-1)
 	case windows != nil && !deadline.Given():
 		r.window(o.Name, windows)
 	case o.Compiled.Traits.LatestWins && o.In.Table: // each result is one row of the input
+	// The key has a time, as with GROUP BY FLOOR(ts TO HOUR), but nothing ever closes an old hour.
 	case r.bounds.hasKey():
 		r.block("a late record can change any old key of " + o.Name + ", which weir.final_windows prevents for windows")
 	case o.Op == dag.Deduplicate:
@@ -147,7 +151,9 @@ func (t *tracer) join(o *dag.OperatorNode, floor int64) *Reach {
 		return r
 	}
 
-	// A missing record also affects its partners, so the columns need the bounds of all records so far.
+	// If an order of 9:20 is lost, its refund of 9:25 has a wrong result too, although no refund is
+	// lost. So the bounds of the columns treat all records of both sides up to that time as
+	// affected.
 	r.Time += state.Span()
 	partners := r.Time + t.union(o.Inputs(), r.Time).Wait
 	r.bounds = ofSides(t.union(inputs[verb.Left], partners), t.union(inputs[verb.Right], partners)).project(columns)

@@ -59,6 +59,7 @@ func pruneExchange(g *dag.Graph, did func(step, what string)) {
 		// An unaligned checkpoint would store the pruned records in flight, so the mark has IfAligned.
 		step := o.KeyStep(verb.Left)
 		mark(g, step, func(m *dag.Marks) { m.Keep, m.In, m.IfAligned = keep, g.ShapeOf(o.From), true })
+		// Dropping all columns pays only if records cross the network; see pruner in dag/marks.go.
 		several := "subtasks"
 		if len(keep) == 0 {
 			several = "instances"

@@ -42,6 +42,7 @@ import (
 //	      0ms, between -1ms and 9999ms)
 func bestBeforeJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
 	j := g.asJoin(o)
+	// An outer join also emits the rows without a match, so it is left alone.
 	if j == nil || len(o.From) > 1 || j.state.EmitsUnmatched(verb.Left) || j.state.EmitsUnmatched(verb.Right) {
 		return nil
 	}
@@ -151,6 +152,10 @@ func readsKeyPart(e *expr.Expr, i int) bool {
 // interval join. In a regular join, the rows must be the results of windows themselves (FinalRows),
 // and the aggregate must be a running one (RunningRows). Only rows with the same event time then
 // compete.
+//
+// In the example, the interval is about as long as a window, so nearly each order can match only
+// the maximum of its own window. With an interval of two windows, an order that is beaten in its
+// own window could still equal the maximum of the next, and nothing could be skipped.
 func windowsOf(g *graph, j *storingJoin, side int, s *summary) (w skip.Windows, ok bool) {
 	if !j.state.HasInterval() {
 		maker := g.Operator(g.longestPathTo(s.toRows.start).start)

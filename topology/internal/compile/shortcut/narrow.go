@@ -48,6 +48,8 @@ func filterInJoin(g *graph, o *dag.OperatorNode) []offer {
 	// shortcut. It still gets the offer, turned off, because its stored state may have the shortcut
 	// already.
 	off := !j.followsEdits()
+	// After an edit to seats > 50, the readers get the missing pairs late, and perhaps from a
+	// backfill. The rule applies only if they can take both.
 	if !off && (!g.readersFollow(o) || g.seesLatePairs(o)) {
 		return nil
 	}

@@ -13,6 +13,10 @@ import (
 // must know which of its columns the sink writes, such as the name and the place of each row. This
 // file finds them.
 //
+// For a top 3 of players by score with a sink of (place, name), the sink's columns need only the
+// name from the top's input. To merge changes is to leave out the rows that a later change
+// replaces. Net changes are the last change of each key in a checkpoint; see package netting.
+//
 // ../doc.go defines "top".
 
 // netColumns returns the columns of the top o that reach its sink, or nil if the top must emit each
@@ -24,6 +28,7 @@ func (g *graph) netColumns(o *dag.OperatorNode) []string {
 		return nil
 	}
 
+	// Start with each input column as a copy of itself, and follow those through the maps behind o.
 	row := copies{}
 	for name, value := range columnsOf(input) {
 		row[name] = copied{value, name}

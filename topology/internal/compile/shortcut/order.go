@@ -41,6 +41,9 @@ func (g *graph) orderMatters(from *dag.OperatorNode) bool {
 // followOffsets reports whether sorting the records of the streams by their source offsets restores
 // their order. That fails behind a table. It also fails if two paths lead from one stream, because
 // two records then share an offset. seen has the streams that were visited so far.
+//
+// That matters for a later edit which makes the order relevant. The records that wait in the lookup
+// are then spread over its keys, and only their offsets tell which came first.
 func (g *graph) followOffsets(streams []string, seen map[string]bool) bool {
 	for _, name := range streams {
 		if seen[name] || g.RowsOf(name) != nil {

@@ -62,8 +62,9 @@ func ownKey(g *graph, o *dag.OperatorNode) []offer {
 	return []offer{{Shortcut: dag.Shortcut{Operator: o.Name, RowsOf: source.Name + stepname.Rows, Off: off}}}
 }
 
-// readersFollow reports whether a backfill can compute all state that is made from the table of o.
-// It also requires that no sink of those tables shares its topic with another writer.
+// readersFollow reports whether a backfill can compute all state that is made from the table
+// of o. No sink of those tables may share its topic, because a tombstone of the backfill could
+// delete the row of the other writer.
 func (g *graph) readersFollow(o *dag.OperatorNode) bool {
 	tables := map[string]bool{o.Name: true}
 	replaced := func(name string) bool { return tables[name] }

@@ -40,6 +40,7 @@ func (g *graph) asScanningJoin(o *dag.OperatorNode) *scanningJoin {
 	}
 
 	j := &scanningJoin{storingJoin: anyJoin(o)}
+	// For an inner join of two tables, a condition also counts if it follows a further join by key.
 	j.passesTables = state.PairsTables()
 	if on := j.on(); on != nil {
 		if on.SQL() == nil || !on.SQL().Repeatable() {
@@ -128,6 +129,7 @@ func (j *scanningJoin) offering(plan *pairing.Plan, lacks skip.Rows, off bool) o
 //	    finds rows by (left.shop = right.code), and keeps the order
 func keyLookup(g *graph, o *dag.OperatorNode) []offer {
 	j := g.asScanningJoin(o)
+	// TakesKey is true for a broadcast lookup whose table is no file.
 	if j == nil || !j.state.TakesKey() {
 		return nil
 	}
@@ -155,6 +157,9 @@ func keyLookup(g *graph, o *dag.OperatorNode) []offer {
 	}
 	f.Terms = f.terms(others)
 
+	// The variant with lanes keeps each record with its own key, and copies the table. The other
+	// variant stores each row once. Copies tells checkpoints by which equalities the rows are
+	// stored.
 	ordered := *f.Plan
 	ordered.KeepsOrder = true
 	lanes := j.offering(&ordered, skip.Rows{Copies: &texts, InLanes: true}, false)
@@ -200,6 +205,7 @@ func keyLookup(g *graph, o *dag.OperatorNode) []offer {
 //	report-join-shops.rows <- report-join-shops.merge
 func compareInJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
 	j := g.asScanningJoin(o)
+	// TakesFilter is true for a left join with a table, by foreign key or as a regular join.
 	if j == nil || !j.state.TakesFilter() {
 		return nil
 	}
@@ -224,8 +230,8 @@ func compareInJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
 }
 
 // followsEdits reports whether j can form its pairs again after an edit of the conditions behind
-// it. Its stored rows must determine its results (Revisable). It must also take records on arrival,
-// and have no sorted copy.
+// it; see migrate/rules/join_has_the_pairs_it_needs.go. No stored row may expire (Revisable).
+// Neither j nor a copy of it may sort by time, because older results could then wait behind it.
 func (j *scanningJoin) followsEdits() bool {
 	onArrival := !j.state.HasEventTime() || j.Compiled.Arrival || j.Pace.Immediate
 	return j.state.Revisable() && onArrival && !j.Pace.Copied

@@ -150,6 +150,10 @@ func sameSpans(a, b pairing.Term) bool {
 }
 
 // termsOfBounds makes one term of up to two inequalities. It returns nil if there is none.
+//
+// For a.n >= b.low AND a.n <= b.high, the first has the greater left side. It gives the upper end
+// of the left span (n), and the lower end of the right span (low). The second gives the other two
+// ends.
 func termsOfBounds(bounds [2]*sideComparison) []pairing.Term {
 	if missing := slices.Index(bounds[:], nil); missing >= 0 {
 		c := bounds[1-missing]

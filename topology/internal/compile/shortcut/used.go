@@ -41,8 +41,8 @@ func (g *graph) findUsage(options rewrite.Options) {
 	g.watched.streams = g.Needs(g.watched.byOperator)
 }
 
-// hidesChanges reports whether a step or a state read would miss a change if only the used columns
-// were kept.
+// hidesChanges reports whether some column is watched and not used. Dropping it would hide a change
+// from a step, or from a user who reads the state.
 func hidesChanges(used, watched needed.Columns) bool {
 	return used.IsEmpty() != watched.IsEmpty() || !slices.Equal(used.Names(), watched.Names())
 }
@@ -50,6 +50,8 @@ func hidesChanges(used, watched needed.Columns) bool {
 // byOperator returns the columns of one side that o uses if its readers use results.
 func (u *usage) byOperator(o *dag.OperatorNode, side int, results needed.Columns) needed.Columns {
 	key := rewrite.ReadByKey(u.graph, o, side)
+	// The stage Order stores the records first, and must get all columns that checkpoints list for
+	// it.
 	if o.Order != nil {
 		return key.Union(storedColumns(u.graph.Marks[o.Name+stepname.Order], side))
 	}

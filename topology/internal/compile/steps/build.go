@@ -53,6 +53,7 @@ func Of(g *dag.Graph, o *dag.OperatorNode) *Step {
 		return s
 	}
 	if g.Verbs.IsAdded(o.Verb) {
+		// A verb that writes its own description may do so to hide a credential; see roleOf.
 		s.Kind, s.Hidden = Added, o.Compiled.Does != ""
 		b.addLabel(b.addedLabel())
 	}
@@ -215,14 +216,18 @@ func (b builder) value(a verb.Arg, role verb.Role) Value {
 	elsewhere := func(e dag.VerbExpression) bool { return e.Arg.Path != a.Path }
 	parts := slices.DeleteFunc(slices.Clone(b.node.Expressions), elsewhere)
 	switch {
+	// parts are the expressions that the verb has compiled from a. Here a is one, as price > 100
+	// is.
 	case len(parts) == 1 && parts[0].Arg.Text == a.Text:
 		return b.expression(parts[0].Program, role)
 	case role == verb.RoleColumns || role == verb.RoleFormulas:
 		return b.formula(a, parts)
 	case len(parts) > 0:
 		return b.withModifiers(a, parts)
+	// The compiler, and not the verb, has compiled the key of a join's right side.
 	case b.step.Keys[verb.Right].Given() && a.Path == b.rightKeyPath():
 		return b.step.Keys[verb.Right]
+	// These operators have durations, for which 60s must equal 1m.
 	case b.node.Keyed, b.node.Compiled.Retimes != nil:
 		return Plain(a.Text)
 	}
@@ -248,7 +253,9 @@ func (b builder) expression(p *expression.Program, role verb.Role) Value {
 	return v
 }
 
-// formula describes a text such as sum(a) / sum(b), with the checked trees of its compiled parts.
+// formula describes a text such as sum(a) / sum(b), of which the verb has compiled only the parts a
+// and b. It parses the whole text, and replaces each part by its compiled tree, which has the
+// types.
 func (b builder) formula(a verb.Arg, parts []dag.VerbExpression) Value {
 	v := ParseFormula(implied.Described(a.Text))
 	var written []Tree

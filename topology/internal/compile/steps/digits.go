@@ -35,6 +35,9 @@ func (s *Step) Ties() (time string, rest []Value) {
 }
 
 // WithoutDigits returns a copy of s whose options and columns are the same for all precisions of timestamps.
+//
+// The columns CAST(ts AS TIMESTAMP(3)) and CAST(ts AS TIMESTAMP(6)) both become ts, and then_by
+// loses a leading time column with more than three digits.
 func (s *Step) WithoutDigits() *Step {
 	plain := *s
 	plain.Columns, plain.Options = withoutDigits(s.Columns), nil
@@ -68,6 +71,7 @@ func (t Tree) withoutDigits() Tree {
 	result := t.SQLType()
 	switch {
 	case !result.IsTimestamp(), t.Op == Cast && result.Precision < 3 && t.Arg(0).SQLType().Kind != types.Date:
+	// The cast changes only the precision.
 	case t.Op == Cast && t.Arg(0).SQLType().Kind == result.Kind:
 		return t.Arg(0).withoutDigits()
 	default:

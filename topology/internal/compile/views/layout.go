@@ -42,6 +42,7 @@ func layoutOf(g *dag.Graph, k *dag.SinkNode) *viewrows.Layout {
 func addTable(l *viewrows.Layout, t *scriptnames.Table) {
 	for _, c := range t.Columns {
 		l.Columns = append(l.Columns, ofSQL(c.Name, c.Type))
+		// With the format raw, one column is the whole value of the record.
 		if c.Name != t.RawColumn {
 			continue
 		}
@@ -52,10 +53,12 @@ func addTable(l *viewrows.Layout, t *scriptnames.Table) {
 	}
 	for _, c := range t.Key {
 		l.Key = append(l.Key, ofSQL(c.Name, c.Type))
+		// A bare key is a single value such as 7. Any other has named members, as {"id":7} has.
 		if !t.BareKey {
 			l.Members = append(l.Members, c.Member)
 		}
 	}
+	// Cells is the order of the members in a key that is written as CSV.
 	l.Cells = l.Members
 }
 

@@ -12,6 +12,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file defines and validates the section view of a sink, which SinkNode.Served holds:
+//
+//	out: {from: total, topic: totals, view: {key: shop, indexes: ["city, n"], aliases: [sales]}}
+//
+// Clients can then read the topic as out or as sales, and find rows by shop, or by city and n.
+
 // maxIndexes limits the indexes of a view, and maxColumns the columns of an index or of view.key.
 const maxIndexes, maxColumns = 16, 16
 
@@ -50,6 +56,7 @@ func texts(list verb.Arg) (texts []string) {
 	return texts
 }
 
+// indexesOf returns the columns of each index. The text "city, n" is one index with two columns.
 func indexesOf(k *dag.SinkNode) (indexes [][]string) {
 	for _, text := range texts(k.Served.Get("indexes")) {
 		var columns []string
@@ -75,6 +82,7 @@ func Check(g *dag.Graph) []written.Fault {
 	return c.faults
 }
 
+// checker collects the errors of all sections view.
 type checker struct {
 	graph *dag.Graph
 	// taken has the names of the sinks, and the aliases so far.
@@ -86,6 +94,7 @@ func (c *checker) errorf(path, format string, values ...any) {
 	c.faults = append(c.faults, written.Fault{Path: path, Message: fmt.Sprintf(format, values...)})
 }
 
+// section validates the section of one sink. A SQL table declares its key, so that needs no check.
 func (c *checker) section(path string, k *dag.SinkNode) {
 	if reason := obstacle(c.graph, k); reason != "" {
 		c.errorf(path, "%s", reason)
@@ -104,6 +113,8 @@ func (c *checker) section(path string, k *dag.SinkNode) {
 	c.retention(path+".retention", k)
 }
 
+// key validates view.key. Several names must match the parts of the sink's key, if those are known.
+// A single name is always allowed, because it can stand for the whole key.
 func (c *checker) key(path string, k *dag.SinkNode) {
 	names := texts(k.Served.Get("key"))
 	c.columnList(path, names)
@@ -112,6 +123,8 @@ func (c *checker) key(path string, k *dag.SinkNode) {
 	}
 }
 
+// indexes validates view.indexes. In an Open view, rows may have undeclared fields, so any name is
+// allowed.
 func (c *checker) indexes(path string, k *dag.SinkNode) {
 	indexes := indexesOf(k)
 	if len(indexes) > maxIndexes {
@@ -132,6 +145,7 @@ func (c *checker) indexes(path string, k *dag.SinkNode) {
 	}
 }
 
+// columnList reports a list of columns that is too long, or has an empty or a repeated name.
 func (c *checker) columnList(path string, names []string) {
 	switch distinct := slices.Compact(slices.Sorted(slices.Values(names))); {
 	case len(names) > maxColumns:

@@ -53,8 +53,9 @@ type InheritKeys struct {
 	Name, Topic string
 	// FormerSink has written the topic, and Sink writes it now.
 	FormerSink, Sink string
-	// Keys translates the keys of the stored table. Retired translates the keys that an unfinished
-	// backfill was about to delete from the topic.
+	// Keys turns a key of the stored table into one of the new table, such as 7 into [7]; see
+	// package sinkkeys. Retired does so for the keys that an unfinished backfill was about to
+	// delete from the topic.
 	Keys, Retired sinkkeys.Translation
 }
 
@@ -64,6 +65,10 @@ func (InheritKeys) effects() effects { return none }
 // that share a key. Its table no longer has those rows, so the scan lacks them. A key with only a
 // final row ends, and the sinks keep that row. Any other key starts again with its final row. The
 // step and the table of its results share one such action.
+//
+// Suppose that two users share an email, which is the sink's key, and the newer one has expired.
+// The scan brings only the older one, which would wrongly win. ../convert/final_rows.go has the
+// code.
 type KeepFinalRows struct {
 	// Operator is the name in the pipeline. Step and Results are the stored step and its stage Rows.
 	Operator, Step, Results string

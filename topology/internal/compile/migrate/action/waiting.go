@@ -7,8 +7,12 @@ import "github.com/weirstream/weir/topology/internal/runtime/keyed"
 // it provides their conversion, or an obstacle such as "they lack the field note". The restore
 // fails for an obstacle only if it finds a record.
 //
-// A record is carried if it has outlived a change of its source's clock, and is processed before
-// all others. It is marked if accumulators that an edit has added must skip it.
+// Two kinds of waiting record show traces of an edit, which the next edit must respect:
+//
+//	carried  Its source has got another clock, so it cannot be sorted among the new records. The
+//	         step processes it before all of those; see ../waiting/clocks.go.
+//	marked   An edit has added SUM(tip), and the record lacks tip. A header tells the new sum to
+//	         skip it; see ../waiting/accumulators.go.
 //
 // ../../doc.go defines "backlog", "stage" and "blueprint".
 
@@ -28,9 +32,10 @@ type WaitingRecords struct {
 	Moves bool
 	// Carried is true if their source gets another clock.
 	Carried bool
-	// Accumulators has, for each accumulator of a changed aggregate, the index of the stored one that
-	// it continues, or a negative number. Precede is true if the new accumulators skip all records,
-	// and not only those that an earlier edit has marked.
+	// Accumulators has, for each accumulator of a changed aggregate, the index of the stored one
+	// that it continues, or a negative number. Adding a sum behind a count gives [0, -1]. With
+	// Precede, the restore marks all records. Otherwise it only updates the marks of an earlier
+	// edit.
 	Accumulators []int
 	Precede      bool
 	// RefusesMarked is true if no record with such a mark can continue.

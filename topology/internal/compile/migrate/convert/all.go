@@ -30,6 +30,7 @@ func All(t *decision.Transition, c *Converter, walk Walk, emit func(verb.Entry) 
 		return err
 	}
 
+	// From here on, walk also has the steps without files of their own; see checkpoint.go.
 	walk = asCompared(t, c, walk)
 	if !t.Empty && t.From != "" {
 		if err := convertOwn(t, c, walk, emit); err != nil {
@@ -104,6 +105,9 @@ func addEntries(a action.Action, step string, c *Converter, walk Walk, emit func
 //
 // The former table may also list retired keys, which an unfinished backfill was about to delete
 // from the topic of one sink. Only those of f.FormerSink concern this topic.
+//
+// A key is retired if no row can have it any more, as after a constant in the sink's key has
+// changed from 'eu' to 'us'.
 func translator(f action.InheritKeys) func(key []byte) []byte {
 	ordinary, retired := f.Keys.Start(f.Sink), f.Retired.Start(f.Sink)
 	return func(listed []byte) []byte {

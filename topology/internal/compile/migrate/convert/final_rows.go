@@ -14,8 +14,14 @@ import (
 // A backfill computes a table again, and writes a tombstone for each former key that gets no row. A
 // final row has expired from the input, so the scan cannot bring it back, and its valid result
 // would be deleted from the sink. This file carries out action.KeepFinalRows, which prevents that
-// for a last_row operator, which keeps the latest of the rows that share a key. It runs twice: for
-// the operator, and for the table of its results. Only the table's Converter has a marker.
+// for a last_row operator. Take users with a TTL, and a sink with the key email:
+//
+//	an email has only an expired user  the key is spared: it gets no tombstone
+//	it has a live user too             the expired row is also carried into the new state, where
+//	                                   it competes with the scanned row
+//
+// The code runs twice: for the operator, and for the table of its results. c.marker tells the two
+// apart, because only a table has entries to mark for the scan.
 //
 // ../../doc.go defines "backfill".
 
@@ -57,6 +63,8 @@ func keepFinalRows(f *action.KeepFinalRows, c *Converter, walk Walk, emit func(v
 			return spareWaiting(f, e, spared, func(r *record.Record) bool { return change.IsFinal(r.Value) })
 		}
 
+		// A final row that has rivals and cannot be converted is forgotten, so the scan decides on
+		// its key.
 		if final.Alone || f.Columns != nil {
 			spared[digestOf(final.Key)] = true
 		}

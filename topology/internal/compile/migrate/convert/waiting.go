@@ -34,12 +34,13 @@ func rewriterOf(w *action.WaitingRecords) keyed.Rewrite {
 	return func(r *record.Record) ([]byte, error) { return rewrite(w, r) }
 }
 
-// rewrite returns the value of r with the new columns. It also updates the header that names the
-// accumulators which must skip r.
+// rewrite returns the value of r with the new columns, and updates its mark. The mark is a header
+// that lists the accumulators which must skip r, as an added SUM(tip) must skip a record without
+// tip. With w.Precede, this edit marks each record.
 //
-// r has that header if it has already waited through an edit that added an accumulator. It may then
-// lack the argument of a call that this edit changes (w.Edited), so it is refused unless those
-// accumulators skip it. With w.Precede, every record gets the header.
+// A mark from an earlier edit is translated to the new positions of the accumulators. Such a record
+// still has the values of an older pipeline. So it is refused if a call that this edit changes
+// (w.Edited) would read it.
 func rewrite(w *action.WaitingRecords, r *record.Record) ([]byte, error) {
 	if w.Accumulators != nil || w.RefusesMarked {
 		skipped := accumulate.CutSkipped(r)

@@ -47,11 +47,13 @@ type History struct {
 	Remarked bool
 	// GivenUp is true after Transition.GiveUp.
 	GivenUp bool
-	// ApartFromPairs is the transition from before GiveUp, for a step that has passed all rules but
-	// one. It is thus the verdict "apart from the pairs" of a join. Either a shortcut of a join no
-	// longer fits, as when the join has skipped pairs of rows that are now needed, or the backfill
-	// of a broadcast lookup is unfinished. It is nil otherwise. Package recompute can fall back on
-	// it.
+	// ApartFromPairs is the transition that a join would have if its way of finding pairs still
+	// fitted. Suppose that an edit changes only the ON of a broadcast lookup. Its stored keys are
+	// then wrong, so its state is given up. This field shows package recompute that the records are
+	// otherwise valid, and only need new keys.
+	//
+	// It is set for a join whose shortcut no longer fits, and for a broadcast lookup with an
+	// unfinished backfill. It is nil otherwise.
 	ApartFromPairs *Transition
 }
 

@@ -84,12 +84,13 @@ func RenamedResults(before, now *blueprint.Blueprint, was, is *blueprint.Operato
 	return renamed
 }
 
-// SameResults reports whether each column of a stage Rows is either new, or the result of an
-// accumulator that continues with the same call. A changed call counts too if package match has
-// named it as the Successor, which requires that its result is read in the same way.
+// SameResults reports whether the stored results of an aggregate, in its stage Rows, still mean the
+// same although steps before them have changed. That holds if each column is new, or comes from an
+// accumulator that continues with the same call. In a repair, a corrected call counts too
+// (Successor; see ../match/unnamed.go).
 //
-// The columns must correspond to the accumulators one to one. A formula such as sum(a) / count()
-// gives false, because it may have changed although its accumulators have not.
+// A formula such as sum(a) / count() gives false, because it may have changed although its
+// accumulators have not.
 func SameResults(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) bool {
 	p, ok := resultOwners(before, now, was, is)
 	if !ok {

@@ -68,6 +68,9 @@ func (p Pair) EndsTTL() bool {
 // EndsFinalRows reports whether the step is the table of an operator that loses its TTL, and only
 // sinks have kept its expired rows. It reports false if the table had a sorted copy or a reader
 // with state. Such a reader would lose the expired rows in its next backfill.
+//
+// An example is a count with a TTL that feeds only HAVING and a sink. Its expired groups stay in
+// the topic, and its table can continue as an ordinary one.
 func (p Pair) EndsFinalRows() bool {
 	keepsExpired := func(o blueprint.OperatorBlueprint) bool { return slices.Contains(o.Mirrors, p.Was.Name) }
 	return p.Was.StateKind == stage.Rows && !p.Was.Copied && p.Owners().EndsTTL() &&

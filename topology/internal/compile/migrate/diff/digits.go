@@ -76,8 +76,9 @@ func (p Pair) StoredDigitEdits(side int, stored, now keyed.Values) keyed.Edits {
 	return edits
 }
 
-// formerTimes returns the stored name of a deduplication's time column, by its new name. SQL
-// generates that name, and it depends on the precision.
+// formerTimes returns the stored name of a deduplication's time column, by its new name. For the
+// first row of each key by ts, SQL puts a map before the verb, and generates a name for the time in
+// it. That name depends on the precision, so the column would otherwise count as removed and added.
 func formerTimes(p Pair) map[string]string {
 	names := map[string]string{}
 	was, is := candidatesOf(p.Before, p.Was), candidatesOf(p.Now, p.Is)
@@ -101,10 +102,12 @@ func candidatesOf(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *bluep
 	return b.Operator(o.From[0])
 }
 
-// PrunedTimes returns the timestamp columns that in converts, that nothing reads, and that the
-// stored step has pruned to null. The caller treats them as added columns, so that later edits know
-// of the nulls. The new plan alone would not show them, because a time with three digits is never
-// pruned.
+// PrunedTimes returns the timestamp columns that are null in the stored rows of one side, although
+// the new plan would not show that. in is the conversion of those rows.
+//
+// Pruning drops an unread TIMESTAMP(6), which is text, but keeps a TIMESTAMP(3), which is a number.
+// After an edit from 6 to 3, the column would seem to be stored. The caller therefore treats it as
+// an added column, so that a later edit which reads it learns of the nulls.
 func (p Pair) PrunedTimes(side int, in *keyed.Reshaping) (columns []string) {
 	was, _ := WithShortcutFields(*p.Was, *p.Is, p.Now)
 	if side >= len(was.Kept) || was.Kept[side] == nil {
@@ -128,8 +131,9 @@ func (p Pair) storesStream(side int) bool {
 	return o != nil && !o.VerbInput(side).Table && (sorts || !o.Out.Table)
 }
 
-// CastsStreams reports whether the precision of a timestamp changes on some side, and each such
-// side is a stream whose element of inputs converts timestamps.
+// CastsStreams reports whether the edit changes a precision, and the restore converts the records
+// of each side that this affects. Each such side must be a stream. inputs has the planned
+// conversions. The caller may then compare the plans WithoutDigits.
 func (p Pair) CastsStreams(inputs []*keyed.Reshaping) (casts bool) {
 	for side, in := range inputs {
 		if len(p.DigitEdits(side, in.To).Casts) == 0 {

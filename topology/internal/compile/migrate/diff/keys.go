@@ -54,6 +54,9 @@ func CompareKeys(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBl
 // KeyMeans joins the keys of the inputs with the separator dag.OrElse. A single key expression can
 // contain that text too, and would look like two inputs. A longer list is therefore evidence only
 // if the graph shows that an input was added and that no other has changed.
+//
+// If a count by k reads only map: {k: a}, its key means "a". With map: {k: b} as a second input, it
+// means "a or b", and the stored keys are still valid.
 func addsInput(small, large *blueprint.Blueprint, a, b *blueprint.OperatorBlueprint) bool {
 	return GainsInput(small, large, a, b) && dag.AmongMeanings(a.KeyMeans, b.KeyMeans)
 }

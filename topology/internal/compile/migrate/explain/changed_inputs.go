@@ -48,8 +48,9 @@ func warnOfChangedInputs(before, now *blueprint.Blueprint, list decision.List) {
 	}
 }
 
-// withFormerLookups returns now without the order of its lookups, if before lacks that order. Both forms
-// give the same records.
+// withFormerLookups returns now in the form of the script that the stored job has run. A script can
+// have a second form whose lookups keep the order of each Kafka key; see check/key_order.go. Its
+// steps differ, but give the same records, so a job that switches to it should get no warning.
 func withFormerLookups(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 	g := blueprint.GraphOf(now)
 	if g == nil || g.Unordered == nil {
@@ -63,7 +64,8 @@ func withFormerLookups(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 	return blueprint.Of(g.Unordered)
 }
 
-// combinesRecords reports whether one result of o can depend on records of different periods.
+// combinesRecords reports whether one result of o can mix records from before and after the edit.
+// That holds for an aggregate, an over, and a top over a stream.
 func combinesRecords(o *blueprint.OperatorBlueprint) bool {
 	return inspect.Accumulates(o) || o.StateVerb() == inspect.TopKind && len(o.Mirrors) == 0
 }

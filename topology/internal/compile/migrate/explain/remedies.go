@@ -86,6 +86,8 @@ func adviseEventTime(before, now *blueprint.Blueprint, list decision.List) {
 		}
 
 		state, _ := blueprint.StateOf(blueprint.VerbsOf(now), before.Operator(t.From)) // Compare reports the error
+		// The step had event time, and its input no longer has it. That is the likely cause of the
+		// loss.
 		if stored, ok := state.(dag.TimeNeutral); ok && stored.HasEventTime() {
 			t.Remedy = cmp.Or(t.Remedy, "keep the event time of the tables: keep their WATERMARK, and "+
 				"SET 'weir.event_time' = 'declared' (in a pipeline file, keep time)")
@@ -93,10 +95,13 @@ func adviseEventTime(before, now *blueprint.Blueprint, list decision.List) {
 	}
 }
 
-// adviseOwnInput sets Transition.Remedy for the tables that must be read again, unless any step
-// already has a remedy. Such a table starts empty, while the sources and operators in its Resuming
-// continue and send no row again. The remedy names only the sinks behind the causes: the blocked
-// readers, and the emptied tables that lead to none of those.
+// adviseOwnInput sets Transition.Remedy for the tables that start empty although their input is not
+// read again (Resuming). It yields to any other remedy.
+//
+// Suppose that a new query needs the history of shops, so no backfill can compute it: it is
+// blocked. shops.rows must then start empty, and an old query over shops loses its state too. The
+// advice is to declare the topic again for the new query alone. So it names only the sinks behind
+// the causes: the blocked readers, and the emptied tables that lead to none of those.
 func adviseOwnInput(now *blueprint.Blueprint, list decision.List, blocked recompute.Obstacles) {
 	advised := slices.ContainsFunc(list, func(t decision.Transition) bool { return t.Remedy != "" })
 	if advised || !blueprint.SettingsOf(now).FollowRenames {

@@ -43,6 +43,8 @@ func withoutReplaced(f *action.FormerRows, waiting *spill.Sorter, dir string, so
 	var laterKey, laterContent []byte
 	var upTo int64
 	return kept, byKey.Drain(func(item spill.Item) error {
+		// sortByKey describes the item. place begins with the kind, and its counter restores the
+		// order.
 		key, place, _ := sized.Cut(item.Key)
 		at, n := binary.Varint(item.Value)
 		content, collected, _ := sized.Cut(item.Value[n:])

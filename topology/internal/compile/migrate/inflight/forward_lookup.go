@@ -121,6 +121,7 @@ func (e *reentering) wants(c record.Channel) bool {
 func (e *reentering) addEntry(entry verb.Entry) error {
 	held, err := keyed.QueuedIn(entry, e.sources)
 	for _, q := range held {
+		// The origin breaks ties in a later sort, so the record takes it along.
 		if origin := q.HeldOrigin(); origin != "" {
 			q.Stamp = &record.Stamp{Due: q.Due(), Origin: origin}
 		}
@@ -201,6 +202,10 @@ func (e *reentering) addRow(r record.Record, age []byte) error {
 
 // lastOfEachPlace keeps the last change of each row, unless that is a removal. changes is sorted by
 // place and then by age; see addRow. An empty item at the end flushes the last row.
+//
+// If the lookup has stored shop 7 in Oslo, and a move to Rome is in flight, only the row with Rome
+// enters. Each row enters as an insertion, so with a new key by city, both versions would otherwise
+// stay.
 func lastOfEachPlace(changes *spill.Sorter, dir string) (*spill.Sorter, error) {
 	rows := spill.NewSorter(dir)
 	var last spill.Item

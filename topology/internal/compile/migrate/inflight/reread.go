@@ -166,6 +166,9 @@ func checkPath(f flow, n dag.Owner) error {
 // readers. The returned readers are called the cut. addressBranch prefers the first sink or
 // operator with state on each path from n, because an edit may rename or remove the stateless nodes
 // before those.
+//
+// In the example above, n is the call, and the cut is sink a. The map and the call lie toward the
+// cut, and the count and sink b beside it.
 func (r *Rereading) addressBranch(was, is flow, n dag.Owner) (addresses []string, err error) {
 	stored := was.firstStores(n)
 	cut, err := r.successors(was, is, stored)

@@ -10,12 +10,14 @@ import (
 )
 
 // An in-flight record can sometimes be replaced by reading its input record again; see reread.go.
-// That is wrong behind an UNNEST, where the other elements of the record may be done already. A
-// floor is the offset of a partition below which no record may be read again.
+// The stored plan tells whether that is safe, but a record can outlive the plan that has made it:
 //
-// Records that still fit can wait through several edits. An edit that removes an UNNEST, or changes
-// filters, hides from the next edit why those records must not be read again. Floors keep that
-// fact.
+//	1. An UNNEST makes three records of offset 40. Two are done, and one waits for a service.
+//	2. An edit removes the UNNEST. The waiting record still fits, and goes on waiting.
+//	3. A second edit sees no UNNEST. It would read offset 40 again, and repeat finished work.
+//
+// So the first edit stores a floor: the offset of a partition below which no record may be read
+// again.
 
 var errEarlierEdit = errors.New("an earlier edit has changed their path or their topic while they waited")
 

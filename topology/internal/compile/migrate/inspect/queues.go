@@ -63,8 +63,9 @@ func IsArrivalStage(o *blueprint.OperatorBlueprint) bool {
 	return o != nil && o.StateKind == stage.Order && o.Step.Arrival && !o.Copied
 }
 
-// DrainsAtOnce reports whether a step is an aggregate in which no record waits for a TTL. Records
-// wait only if the TTL (Life) is measured in event time.
+// DrainsAtOnce reports whether a step is a running aggregate that never queues records, because it
+// has no TTL (Life) in event time. If an edit leaves records in its queue, it processes them before
+// any new one.
 func DrainsAtOnce(o *blueprint.OperatorBlueprint) bool {
 	return o.State != nil && (o.State.Life == nil || o.State.Life.By != aggregate.EventTime)
 }

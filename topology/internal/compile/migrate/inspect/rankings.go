@@ -35,8 +35,8 @@ type RowRanker interface {
 	// EditsAsAggregate reports whether the top never emits a stored row again, and has replaced an
 	// aggregate.
 	EditsAsAggregate() bool
-	// StartsSlots reports whether rows that had their positions as keys now keep them as slots, and
-	// nothing else has changed.
+	// StartsSlots reports whether the only change from was is in the number that ends each row's
+	// key. That was the row's rank, and is now a slot, which stays the same when the rank changes.
 	StartsSlots(was verb.State) bool
 	// NeedsTimers reports whether the entries that were stored as was need other timers, as when
 	// the top gains or loses a TTL.

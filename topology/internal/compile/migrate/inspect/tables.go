@@ -83,15 +83,16 @@ func WithFormulas(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) verb
 	return g.Operator(o.Name).Compiled.WithFormulas
 }
 
-// Rekeyer is the verb.State of a join whose stored records can get other keys. TakesKey is true for
-// a broadcast lookup of a topic. Such a lookup has no join key, and copies its table to lanes, so a
-// shortcut can choose a key for it. Unwrap turns a stored record of the stream back into an input
-// record. StoredRows returns the rows of the table in an entry. UnwrapRow is Unwrap for such a row,
-// and returns a place that identifies it.
+// Rekeyer is the verb.State of a join whose stored records can get other keys, as after an edit
+// from ON shop = code to ON branch = code; see ../inflight/forward_lookup.go.
 type Rekeyer interface {
+	// TakesKey is true for a broadcast lookup of a topic, for which a shortcut can choose a key.
 	TakesKey() bool
+	// Unwrap turns a stored record of the stream back into an input record.
 	Unwrap(*record.Record) error
+	// StoredRows returns the rows of the table in an entry.
 	StoredRows(verb.Entry) ([]record.Record, error)
+	// UnwrapRow is Unwrap for such a row. The result identifies the row in the stored lookup.
 	UnwrapRow(r *record.Record, inLanes bool) (place []byte, _ error)
 }
 

@@ -95,6 +95,8 @@ const TiedToName = " tied to its name"
 func rewordedFields(p diff.Pair) accumulate.Fields {
 	stored, current := blueprint.Accumulators(p.Was), blueprint.Accumulators(p.Is)
 	resets := slices.Contains(p.Before.Dropping, p.Is.Name)
+	// With followsValues, equal values let an accumulator continue under another name. With
+	// followsTexts, nothing upstream has changed, so equal texts are sure to mean equal values.
 	followsValues := !resets && p.SameRecords()
 	followsTexts := !resets && p.SameSteps()
 

@@ -66,9 +66,9 @@ func (m keyMatcher) sameIdentity(p diff.Pair) bool {
 		current.Within(stored) && diff.GainsInput(p.Now, p.Before, p.Is, p.Was)
 }
 
-// matchEventTime copies is.Retimes, the text for the event time that is sets, to the stored step
-// that sets the same time. If no stored step has the name of is, it may be renamed, so all are
-// candidates.
+// matchEventTime treats the verb retime as match treats a key. If a stored step sets the same event
+// time as the step is, it gets the new text for that time (Retimes). Windows downstream would
+// otherwise refuse a mere respelling. If no stored step has the same name, all are candidates.
 func (m keyMatcher) matchEventTime(stored *blueprint.Blueprint, is *blueprint.OperatorBlueprint) {
 	if is.Retimes == "" {
 		return
@@ -83,7 +83,8 @@ func (m keyMatcher) matchEventTime(stored *blueprint.Blueprint, is *blueprint.Op
 }
 
 // unreadAdditions returns the columns that the rows of each top have gained, and that nothing
-// reads. The comparison of keys ignores them.
+// reads. The results of a top depend on its whole rows. Adding a column note would thus seem to
+// change the key of each step behind the top, unless the comparison ignores that column.
 func unreadAdditions(before, now *blueprint.Blueprint) map[string][]string {
 	g, added := cmp.Or(blueprint.GraphOf(now), new(dag.Graph)), map[string][]string{}
 	for i := range g.Operators {

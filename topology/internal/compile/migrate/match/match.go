@@ -22,6 +22,9 @@ import (
 // A description of state quotes expressions, as in sum(a+b). If the user reformats that to sum(a +
 // b), the verb would see another accumulator. Each function match... here compares one part of two
 // steps by its trees. If they are equal, it copies the new text into a clone of the stored plan.
+//
+// To quote an expression is to contain its text. Only the verb knows where its description does so,
+// which is why matchQuotes asks it through the method Requote.
 
 // Released converts a plan that an earlier release may have stored, so that Plans can read it.
 func Released(stored, now *blueprint.Blueprint) released.Conversion {

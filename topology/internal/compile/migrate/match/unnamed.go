@@ -15,6 +15,9 @@ import (
 // A rollback replays from a savepoint with a corrected query, and a corrected sum should continue
 // from its saved value. If the sum has no alias, nothing names it in both versions but the way in
 // which its result is used, such as the output column that it fills.
+//
+// For SELECT SUM(amount) / 100 AS euros, the use is roughly "euros = this sum / 100". It is the
+// same for SUM(amount - discount) / 100 AS euros, so the second sum continues the first.
 
 // matchByColumns sets the Successor of stored accumulators: the name of the new one that continues
 // each. SQL names an aggregate without an alias after its call, so SUM(amount - discount) has

@@ -41,6 +41,7 @@ func noteRankings(before, now *blueprint.Blueprint, conversion released.Conversi
 		if note := conversion.Note(t.From); note != "" {
 			t.Note(note)
 		}
+		// A scan notes its progress in the entries of the table, so a scanned table needs its own.
 		switch scans := t.Marking() == stage.MarkRows || t.Marking() == stage.MarkKeys; {
 		case !borrowed.IsTable(before, t.From):
 		case borrowed.IsTable(now, t.To) && !scans && !action.Has[action.OutliveTop](t.Actions):
@@ -49,6 +50,8 @@ func noteRankings(before, now *blueprint.Blueprint, conversion released.Conversi
 			t.Note("it gets its own copy of the rows in " + diff.NamesOf(before, now).Step(stepname.Owner(t.From)))
 		}
 		was, is := inspect.TopOf(before.Operator(t.From)), inspect.TopOf(now.Operator(t.To))
+		// If a top gains a TTL, for example, each stored key needs a timer, or it would never
+		// expire.
 		if was != nil && is != nil && is.NeedsTimers(was) {
 			t.Do(action.AddListTimers{Was: was, Is: is})
 		}

@@ -82,7 +82,8 @@ func (p *planner) computeOrLose(o *dag.OperatorNode, stored []string) error {
 	}
 
 	table := stepname.Owner(inspect.TableOf(p.now, stored[i]))
-	// o could keep its state. The error makes bestBackfill try again without the optional refresh.
+	// o could keep its state, and is computed only to bring its stored results up to date. That is
+	// not worth a loss. The error makes bestBackfill plan again without such readers.
 	if p.refresh && p.continues(o) {
 		return fmt.Errorf("%s no longer has its expired rows", p.name(table))
 	}
@@ -90,6 +91,7 @@ func (p *planner) computeOrLose(o *dag.OperatorNode, stored []string) error {
 		return err
 	}
 	t := p.list.To(o.Name)
+	// A new reader has never had the expired rows, so it loses nothing.
 	if was := p.before.Operator(t.From); was == nil || !was.HasState() {
 		t.Report(decision.Computed, "it does not get the rows of %s that have expired", p.name(table))
 		t.Changes[len(t.Changes)-1].Warning = true

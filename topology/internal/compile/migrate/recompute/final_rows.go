@@ -16,12 +16,17 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// A backfill lacks the rows that have expired from a table, which normally loses state; see
-// expired.go. This file has the exception, such as the last_row operator that gives a join with a
-// TTL the key of its sink.
+// A backfill lacks the rows that have expired from a table, so a count over that table would lose
+// them; see expired.go. This file has the readers that lose nothing, because they pass single rows
+// on:
 //
-// Some readers pass single rows on, and combine none. The results of their expired rows are in the
-// sinks, and stay there. The rows that can still change determine the rest of their state.
+//	join with a TTL -> map -> last_row by the sink's key -> sink
+//
+// After an edit of the map, the scan gives last_row the open rows, which are those that have not
+// expired. The results of the expired rows are in the sink, and only have to stay there.
+//
+// Two things can go wrong. The last change of an expired row may still be on its way, and no scan
+// can repeat it. And an expired row may share its key with an open one, so last_row must keep it.
 //
 // ../../doc.go defines "backfill".
 
@@ -41,7 +46,7 @@ func (p *planner) needsNoExpiredRows(o *dag.OperatorNode) bool {
 		stored := p.before.Operator(t.From)
 		return stored == nil || stored.Copied || p.now.Operator(t.To).Copied
 	}
-	if slices.ContainsFunc(p.parts(o), unfit) {
+	if slices.ContainsFunc(p.stepsOf(o), unfit) {
 		return false
 	}
 
@@ -55,13 +60,13 @@ func (p *planner) needsNoExpiredRows(o *dag.OperatorNode) bool {
 
 	_, stores := o.Compiled.State.(*stage.TableState)
 	_, stored := p.storedState(was.Name).(*stage.TableState)
-	return stores && stored && !p.waited(o)
+	return stores && stored && !p.mayHoldChanges(o)
 }
 
-// waited reports whether changes may wait in the stored state of o. Such a change may be the last
-// one of a row that the table no longer has.
-func (p *planner) waited(o *dag.OperatorNode) bool {
-	return slices.ContainsFunc(p.parts(o), func(t *decision.Transition) bool {
+// mayHoldChanges reports whether changes may wait in the stored state of o. Such a change may be
+// the last one of a row that the table no longer has.
+func (p *planner) mayHoldChanges(o *dag.OperatorNode) bool {
+	return slices.ContainsFunc(p.stepsOf(o), func(t *decision.Transition) bool {
 		return inspect.WaitingIn(blueprint.VerbsOf(p.now), p.before, t.From) != ordering.Never
 	})
 }
@@ -74,7 +79,7 @@ func (p *planner) computeOpenRows(o *dag.OperatorNode) error {
 		return err
 	}
 
-	for _, t := range p.parts(o) {
+	for _, t := range p.stepsOf(o) {
 		t.Do(action.RefuseInFlight{})
 	}
 	if carrier, ok := o.Compiled.State.(action.FinalCarrier); ok {
@@ -83,13 +88,9 @@ func (p *planner) computeOpenRows(o *dag.OperatorNode) error {
 	return nil
 }
 
-// carryFinalRows lets o keep the final rows that share their keys with rows which can still change.
-// With UniqueKey, no rows share a key, so it does not matter whether they fit the new columns.
-//
-// If changes may wait in o, the last change of an expired row could be lost. Behind a table that
-// waits for the watermark itself, the restore checks for such a change. Otherwise, or if the stored
-// plan lists the step as Unconverted, which forbids checks that can fail, the edit counts as a
-// loss.
+// carryFinalRows makes the restore drop the state of o, except for the final rows that share their
+// keys with open rows; see ../convert/final_rows.go. It reports a loss for each of the two problems
+// above that it cannot rule out.
 func (p *planner) carryFinalRows(o *dag.OperatorNode, carrier action.FinalCarrier) {
 	t, rows := p.list.To(o.Name), p.list.To(o.Name+stepname.Rows)
 	f := &action.KeepFinalRows{
@@ -100,13 +101,16 @@ func (p *planner) carryFinalRows(o *dag.OperatorNode, carrier action.FinalCarrie
 	t.Do(action.Regroup{Tables: o.Tables}, action.DropEntries(), f)
 	rows.Do(f)
 
+	// With UniqueKey, no rows share a key, so no final row has to fit the new columns.
 	if f.Columns == nil && !o.Compiled.Traits.UniqueKey {
 		t.Lose(recomputedStateNeedsNoExpiredRows, verb.Incompatible,
 			"it would forget the expired rows that share a key with other rows, because they do not fit the new columns")
 	}
 
 	switch {
-	case !p.waited(o):
+	case !p.mayHoldChanges(o):
+	// The table has waited for the watermark itself, so its changes seldom wait again in o. The
+	// restore checks that none does. With --drop-state (Unconverted), no check may fail.
 	case p.wasSorted(o.From[0]) && !slices.Contains(p.before.Unconverted, t.From):
 		f.Strict = true
 		t.Do(action.CheckValues{})

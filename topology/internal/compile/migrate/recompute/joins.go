@@ -30,6 +30,7 @@ func (p *planner) streamToKeep(o *dag.OperatorNode) *action.KeepStream {
 	}
 
 	from := p.list.To(o.Name).From
+	// ok is true if both the stored and the new join keep all records of the stream on that side.
 	side, ok := join.RejoinedSide(p.storedState(from))
 	if !ok {
 		return nil
@@ -99,7 +100,7 @@ func (p *planner) lacksPruned(was, is *blueprint.OperatorBlueprint, side int) bo
 // empties o and its stages, and then lets o continue with a migration that keeps only the stream.
 // reason is for the user.
 func (p *planner) rejoin(o *dag.OperatorNode, stream *action.KeepStream, reason string) {
-	for _, t := range p.parts(o) {
+	for _, t := range p.stepsOf(o) {
 		t.StartEmpty(action.Recompute{As: action.TableMaker})
 		t.Report(decision.Computed, "%s, and from the records that it has stored", reason)
 	}
@@ -110,6 +111,7 @@ func (p *planner) rejoin(o *dag.OperatorNode, stream *action.KeepStream, reason 
 		action.Continue{KeyForm: p.before.Operator(t.From).KeyForm},
 		action.Regroup{Tables: o.Tables},
 		action.ResumeClocks{Sources: inspect.SourcesOf(p.before, t.From)},
+		// A record in flight may be an order, which no scan would bring back.
 		action.RefuseInFlight{},
 		stream,
 	)

@@ -61,9 +61,12 @@ func (p *planner) keepOrder(o *dag.OperatorNode) {
 	}
 }
 
-// sameOrigins reports whether a key means the same row in a stored stream and in a current one.
-// Only then do the saved places apply. That holds for a table that keeps its rows. A recomputed
-// table must make its keys as before, from inputs for which the same holds.
+// sameOrigins reports whether each row has the same key in the stored stream was and in the current
+// stream is. A saved place names its row by that key, such as the ID of the user, so only then does
+// it apply.
+//
+// That holds for a table that keeps its rows. A recomputed table, such as the results of a join,
+// must make its keys as before, from inputs for which the same holds.
 func (p *planner) sameOrigins(was, is string) bool {
 	table := inspect.TableOf(p.now, is)
 	if table == "" || !p.sameTable(was, is) {
@@ -77,6 +80,7 @@ func (p *planner) sameOrigins(was, is string) bool {
 	did, does := p.before.Operator(makerOf(verbs, p.before, former)), p.now.Operator(makerOf(verbs, p.now, table))
 	were, are := did.From, does.From
 	stream := action.Get[*action.KeepStream](p.list.To(does.Name).Actions)
+	// A join that keeps its stored stream also keeps the keys of that side. Compare only the table.
 	if stream != nil { // its rows keep their identities
 		were, are = blueprint.Sides(did)[1-stream.Side], blueprint.Sides(does)[1-stream.Side]
 	}

@@ -12,17 +12,18 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// The rule key_lookup stores the table of a lookup under the columns of its ON condition. The
-// records that wait for the table have those keys too. An edit from ON shop = code to ON shop =
-// city invalidates both.
+// The rule key_lookup stores the table of a broadcast lookup under the columns of its ON condition.
+// The stream records that wait in the lookup have such keys too. An edit from ON shop = code to ON
+// branch = city makes all those keys wrong, so package rules gives the state up.
 //
-// If an edit changes the keys under which a lookup stores its table, the records of its stream
-// enter it again. A scan provides the table, unless rows expire from it. The lookup's own rows then
-// enter again too.
+// This file avoids that loss. The waiting records reenter: the restore passes them through the new
+// key step; see ../inflight/forward_lookup.go. The table comes back in one of two ways:
 //
-// This concerns broadcast lookups, which have no join key of their own; inspect.RekeyerOf is nil
-// for all others. If only the shortcut or an unfinished backfill has cost a lookup its state,
-// History.ApartFromPairs has the transition from before that loss.
+//	from a scan                 normally; see reenterStream
+//	from the lookup's own copy  if rows expire from the table, so a scan may lack some; see rekey
+//
+// History.ApartFromPairs is the transition from before the loss. It is set only if the stored
+// records have passed all other rules. inspect.RekeyerOf is nil for all but broadcast lookups.
 //
 // ../../doc.go defines "shortcut".
 
@@ -37,9 +38,12 @@ func (p *planner) needsOwnRows(o *dag.OperatorNode, table string) bool {
 	return p.lacksExpired(table) || p.followsExpiry(p.now, table)
 }
 
-// losesOnlyHeld reports whether t is or was a broadcast lookup, and can start empty without consent
-// if it holds no record. No row of its table may have expired, because the scan would lack it. If
-// the user drops the state anyway (Dropping), the restore need not check for records.
+// losesOnlyHeld reports whether t is or was a broadcast lookup that would lose only its waiting
+// records by starting empty. Usually none waits, so the edit is accepted, and the restore checks
+// that.
+//
+// It is false if rows of the table may have expired, because the scan would lack them. It is also
+// false with --drop-state (Dropping), where the start must not fail.
 func (p *planner) losesOnlyHeld(t *decision.Transition) bool {
 	broadcasts := inspect.RekeyerOf(p.now, t.To) != nil || inspect.WasBroadcastLookup(p.now, p.before.Operator(t.From))
 	return broadcasts && !p.followsExpiry(p.before, t.From) && !slices.Contains(p.before.Dropping, t.To)

@@ -64,6 +64,7 @@ func announceNullsOf(t *decision.Transition, now *blueprint.Blueprint, earlier [
 			}
 
 			switch added := t.Inputs() != nil && t.Inputs()[side].Lacks(name); {
+			// The stored rows have this column.
 			case !added && !slices.Contains(earlier, stored):
 			case !read.Has(name):
 				t.Do(action.RememberNulls{Columns: append(action.Get[action.RememberNulls](t.Actions).Columns, field)})
@@ -81,8 +82,12 @@ func announceNullsOf(t *decision.Transition, now *blueprint.Blueprint, earlier [
 // again. A later edit can make a table of those rows. The plan therefore lists the columns under
 // the name of that table.
 
-// noteHiddenNulls makes the plan remember such columns. They are the added ones, and those in which
-// a value that does not fit the new type becomes null (Partial).
+// noteHiddenNulls makes the plan remember such columns. Suppose that a query for the last order of
+// each shop gains the column note. Each new order replaces the stored one, so nobody sees its null.
+// If a second edit counts those rows by note, the nulls show.
+//
+// The columns are the added ones, and those in which a value that does not fit the new type becomes
+// null (Partial).
 func noteHiddenNulls(t *decision.Transition, before, now *blueprint.Blueprint) {
 	is := now.Operator(t.To)
 	if !t.Continues() || inspect.TopOf(is) == nil || now.Operator(t.To+stepname.Rows) != nil {

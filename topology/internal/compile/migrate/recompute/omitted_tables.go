@@ -48,6 +48,7 @@ func addOmittedTable(c *decision.Comparison, owner *decision.Transition, table *
 	// Final tells the planner that the table lacks the rows that have expired so far.
 	state.Final, state.Borrowed = true, false
 
+	// The pretended stored table is the new one, under the stored name of its operator.
 	stored := *table
 	stored.Name, stored.From = owner.From+stepname.Rows, []string{owner.From}
 	stored.Previously, stored.Mirrors, stored.Copied = "", nil, false
@@ -85,8 +86,9 @@ func addOmittedTable(c *decision.Comparison, owner *decision.Transition, table *
 	}
 }
 
-// assumeSinkKeys gives the stored sinks of an omitted table the keys that their topics have now. A
-// plan describes the key of a sink only behind a table.
+// assumeSinkKeys copies the key expression of each new sink to the stored sink of the same topic,
+// if that reads the omitted table. The stored sink has read a stream, for which a plan notes no
+// key. Without the copy, the key would seem to have changed.
 func assumeSinkKeys(c *decision.Comparison, table string) {
 	ofTable := func(stream string) bool {
 		found, _ := inspect.TablePath(c.Before, stream)

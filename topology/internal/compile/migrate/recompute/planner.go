@@ -126,12 +126,9 @@ func planBackfill(before, now *blueprint.Blueprint, list decision.List, refresh 
 
 // operator adds o to the backfill if it needs one. It returns an error if no backfill can compute
 // o.
-//
-// stored has the inputs whose tables will have rows, and recomputed is one whose table the backfill
-// replaces. o is intact if it keeps its state, and all its tables keep theirs. An operator without
-// state needs no backfill, but must not turn a recomputed table into a stream, whose readers would
-// take all rows for new events. If no input has rows, a table that o makes starts empty too.
 func (p *planner) operator(o *dag.OperatorNode) error {
+	// stored has the inputs whose tables will have rows, and recomputed is one whose table the
+	// backfill replaces. o is intact if it keeps its state, and all its tables keep theirs.
 	var stored []string
 	intact, recomputed := p.continues(o) && !p.outdated(o), ""
 	for _, input := range o.Inputs() {
@@ -150,25 +147,30 @@ func (p *planner) operator(o *dag.OperatorNode) error {
 
 	readsOnlyKept := len(stored) > 0 && recomputed == ""
 	switch {
+	// The readers of a stream would take all recomputed rows for new events.
 	case !o.Keyed && recomputed != "" && (o.Unpacks || !o.PassesTable()):
 		return fmt.Errorf("%s reads the changes of %s as a stream", p.name(o.Name), p.name(recomputed))
+	// There is no state to compute.
 	case !o.Keyed || intact:
+	// windows.go and lookups.go explain the next two cases.
 	case readsOnlyKept && windowsTable(o):
 		p.refillWindows(o)
 	case readsOnlyKept && p.needsOwnRows(o, stored[0]):
 		p.rekey(o)
+	// This is the usual backfill, as for a count with a new key.
 	case len(stored) > 0:
 		return p.computeOrLose(o, stored)
+	// No input table has rows, so the table of the results starts empty too.
 	case o.Compiled.MakesTable:
 		p.tables[o.Name+stepname.Rows] = emptyTable
 	}
 	return nil
 }
 
-// parts returns the transitions of the steps that a backfill computes together: o, and the stages
+// stepsOf returns the transitions of the steps that a backfill computes together: o, and the stages
 // that store its results, such as total and total.rows. The stage Rows may belong to the next
 // operator; see positions.go.
-func (p *planner) parts(o *dag.OperatorNode) (parts []*decision.Transition) {
+func (p *planner) stepsOf(o *dag.OperatorNode) (parts []*decision.Transition) {
 	rows := ""
 	if store := p.storeOf(o); store != o {
 		rows = store.Name + stepname.Rows
@@ -182,9 +184,9 @@ func (p *planner) parts(o *dag.OperatorNode) (parts []*decision.Transition) {
 	return parts
 }
 
-// continues reports whether o has state, and all its parts keep theirs.
+// continues reports whether o has state, and all its steps keep theirs.
 func (p *planner) continues(o *dag.OperatorNode) bool {
-	return o.Keyed && !slices.ContainsFunc(p.parts(o), func(t *decision.Transition) bool { return !t.Continues() })
+	return o.Keyed && !slices.ContainsFunc(p.stepsOf(o), func(t *decision.Transition) bool { return !t.Continues() })
 }
 
 // outdated reports whether p.refresh applies to o, which continues: o makes a table of tables, and
@@ -198,6 +200,9 @@ func (p *planner) outdated(o *dag.OperatorNode) bool {
 // scan adds the table of a stream to the backfill, and returns the table's owner, such as shops. It
 // lists the stateless operators in between as Changed if they have not processed these rows before,
 // or have not finished doing so in an earlier backfill.
+//
+// The list matters for errors: an unchanged map has already sent its failing rows to on_error, and
+// must not report them again.
 func (p *planner) scan(stream string) string {
 	table, steps := inspect.TablePath(p.now, stream)
 	t := p.list.To(table)

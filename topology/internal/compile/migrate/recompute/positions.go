@@ -19,6 +19,9 @@ import (
 // A top with output: changes emits a stream. If its only reader stores that stream by position, the
 // two operators together make a table of a table, and a backfill computes them as one.
 //
+// The top emits records such as "position 2 is now Ann". The map stores the last one of each
+// position, so its table is the current ranking.
+//
 // ../../doc.go defines "backfill", "stage" and "top".
 
 // positioner is a verb.State that tells whether its results are the positions of a table's ranking.

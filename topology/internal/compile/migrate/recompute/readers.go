@@ -92,7 +92,7 @@ func (p *planner) computeTable(o *dag.OperatorNode, reason string) error {
 		return fmt.Errorf("%s passes its results on as a stream", p.name(o.Name))
 	}
 	verbs := blueprint.VerbsOf(p.now)
-	for _, t := range p.parts(o) {
+	for _, t := range p.stepsOf(o) {
 		was := p.before.Operator(t.From)
 		if was != nil && was.HasState() && p.kindOf(p.before, makerOf(verbs, p.before, t.From)) != action.TableMaker {
 			return fmt.Errorf("the stored state of %s was not made from tables alone", p.name(t.From))
@@ -123,12 +123,8 @@ func (p *planner) replaceResults(o *dag.OperatorNode) {
 	p.scan(store.Name)
 }
 
-// computeLookup empties the copy of the table that o has. No scan can replace the records of the
-// stream that wait in o, so the cases of the switch decide on them, in this order:
-//
-// A new lookup has none. If the stream and the stored keys are unchanged, they stay in the queue.
-// If only their keys may differ, they enter the lookup again; see lookups.go. If they do not fit a
-// broadcast lookup, the restore checks that there are none. Otherwise they are a loss.
+// computeLookup empties the copy of the table that o has, for a scan to fill it again. No scan can
+// replace the records of the stream that wait in o, so most of the code decides on those.
 func (p *planner) computeLookup(o *dag.OperatorNode, reason string) error {
 	t := p.list.To(o.Name)
 	was, is := p.before.Operator(t.From), p.now.Operator(t.To)
@@ -144,15 +140,20 @@ func (p *planner) computeLookup(o *dag.OperatorNode, reason string) error {
 	}
 	regroup := action.Regroup{Tables: o.Tables}
 	switch {
+	// The lookup is new, so no record waits in it.
 	case was == nil || !was.HasState():
 		t.Changes = nil
+	// Only the table has changed, so the records stay in the queue.
 	case wasLookup && t.History.ApartFromPairs == nil && diff.NeededSkips(p.now, was, is) == nil &&
 		p.sameStreamSide(was, is):
 		t.Replace(regroup, action.Migrate{Start: keepHeldRecords}, action.KeepHeldRecords{})
+	// The records are valid, but their keys may differ, as after an edit of ON; see lookups.go.
 	case wasLookup && (t.History.ApartFromPairs != nil || p.sameStreamSide(was, is)):
 		t.Replace(regroup, action.DropEntries(), p.reenterStream(o, t))
+	// The records would not fit, so the restore checks that there are none.
 	case wasLookup && p.losesOnlyHeld(t):
 		t.Replace(regroup, action.DropEntries(), &action.Reenter{Obstacle: action.Misread})
+	// The records are lost. A step that does not continue has reported its loss already.
 	case t.Continues():
 		t.GiveUp(recomputedLookupKeepsItsStream,
 			"both its stream and its table have changed, and it may hold records of the stream")

@@ -83,10 +83,12 @@ func removal(
 	return t
 }
 
-// sequenceIsObsolete reports whether a stored step is a stage Sequence that can go. The stage
-// stores only times, which keep a new row of a key behind the rows that still wait downstream. It
-// can go if the results no longer have event time, or if none can have waited downstream. It can
-// also go if the operator continues as its sorted copy, which never had the stage.
+// sequenceIsObsolete reports whether a stored step is a stage Sequence that can go.
+//
+// A count on arrival may emit 1 for 10:05, and then 2 for 10:00. The stage remembers 10:05, so that
+// a reader which sorts gets the 2 last. Those times are needless if the results no longer have
+// event time, or if no earlier result can be waiting downstream. They are also needless if the
+// operator continues as its sorted copy, which never had the stage.
 func sequenceIsObsolete(stored *blueprint.OperatorBlueprint, before, now *blueprint.Blueprint) bool {
 	g := blueprint.GraphOf(now)
 	if g == nil || stored.StateKind != stage.Sequence {
@@ -109,15 +111,16 @@ func sequenceIsObsolete(stored *blueprint.OperatorBlueprint, before, now *bluepr
 		!inspect.WaitsBehind(g.Verbs, before, owner.Name)
 }
 
-// redundant is derived for a caller without a planner. It reports false if now has no graph.
+// redundant calls followsFromTables for a caller without a planner. It reports false if now has no
+// graph.
 func redundant(before, now *blueprint.Blueprint, list decision.List, step *blueprint.OperatorBlueprint) bool {
 	p := planner{before: before, now: now, list: list}
-	return blueprint.GraphOf(now) != nil && p.derived(step.Name)
+	return blueprint.GraphOf(now) != nil && p.followsFromTables(step.Name)
 }
 
-// derived reports whether a stored step has only what a backfill can compute again from the tables
-// that continue. Removing it then loses nothing.
-func (p *planner) derived(step string) bool {
+// followsFromTables reports whether a stored step has only what a backfill can compute again from
+// the tables that continue. Removing it then loses nothing.
+func (p *planner) followsFromTables(step string) bool {
 	verbs := blueprint.VerbsOf(p.now)
 	computed := func(o *blueprint.OperatorBlueprint) bool {
 		return p.kindOf(p.before, makerOf(verbs, p.before, o.Name)) == action.TableMaker

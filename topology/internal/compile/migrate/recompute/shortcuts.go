@@ -30,8 +30,9 @@ import (
 func continueShortcuts(before, now *blueprint.Blueprint, list decision.List) {
 	var kept dag.Shortcuts
 	for _, s := range inspect.OfferedShortcuts(now) {
-		// A computed lookup counts too, if the keys of its waiting records depend on s. A join that
-		// forms its pairs again is not bound by a shortcut that concerns only those pairs.
+		// Only stored state binds an operator to a shortcut. That includes a lookup which keeps
+		// just its waiting records (HoldingLookup), because their keys depend on s. A join that
+		// matches its rows again anyway (PairsAnew) is free to choose.
 		t := cmp.Or(list.Continued(s.Operator), setup.HoldingLookup(list, s))
 		if t == nil || setup.PairsAnew(list, s) {
 			continue
@@ -59,6 +60,8 @@ func continueShortcuts(before, now *blueprint.Blueprint, list decision.List) {
 		case t.Continues():
 			t.Do(action.ReadFrom{Step: was.SameAs}, action.CopyEntries{})
 			t.Note("it gets its own copy of the state of " + diff.NamesOf(before, now).Step(was.SameAs))
+		// The step does not continue, but an action may still read its entries, such as waiting
+		// records.
 		default:
 			t.Do(action.ReadFrom{Step: was.SameAs})
 		}

@@ -24,8 +24,11 @@ import (
 //
 // ../../doc.go defines "backfill".
 
-// inherit adds the former keys of a topic to the scan of its table, and reports whether it can. The
-// topic must have one input before and after the edit. It must be neither chosen for each record
+// inherit adds the former keys of a topic to the scan of its table, and reports whether it can.
+// Each key without a row gets a tombstone, so inherit declines wherever that could delete a valid
+// row.
+//
+// The topic must have one input before and after the edit, and be neither chosen for each record
 // (Routed) nor delivered to a service. No flat_map may lie between either table and the sink,
 // because the keys of its results are not those of the table.
 func (p *planner) inherit(in sinkInput) bool {
@@ -74,10 +77,13 @@ func (p *planner) translateFormer(table, was string, in sinkInput) (sinkkeys.Tra
 	formerMaker, maker := p.before.Operator(stepname.Owner(table)), p.now.Operator(stepname.Owner(in.table))
 	keys, ok := sinkkeys.Translate(was, in.TableKey, layout, only)
 	switch {
+	// A key such as "shop-" + key is unchanged, and works for the keys of any table.
 	case was == in.TableKey && p.sinksKeepAnyKey(in.table):
 		return sinkkeys.Translation{}, true
+	// The key expression moves from the sink into the operator that makes the table.
 	case !ok && in.TableKey == "" && maker != nil:
 		return sinkkeys.TranslateToTopicKeys(was, maker.Key)
+	// The key expression moves the other way.
 	case !ok && was == "" && formerMaker != nil:
 		return sinkkeys.TranslateFromTopicKeys(formerMaker.Key, in.TableKey, layout, only)
 	}
@@ -149,10 +155,13 @@ func (p *planner) onlyKey(table string) string {
 	return ""
 }
 
-// translateRetired returns the translation of the retired keys: those that an unfinished backfill
-// was about to delete from the topic, and that are listed as the topic has them. The new table may
-// have rows for them. was is the former key expression of the sink. They are translated only if one
-// of its columns is a constant.
+// translateRetired returns the translation of the retired keys. was is the former key expression of
+// the sink.
+//
+// Suppose that an edit has changed a constant in that key from 'eu' to 'us'. No row can have an
+// 'eu' key any more, so its backfill lists those keys as retired, in the form that the topic has.
+// If a second edit returns to 'eu' before that backfill ends, they have rows again, and must become
+// keys of the new table. A key without a constant column has retired nothing.
 func (p *planner) translateRetired(was string, in sinkInput) (sinkkeys.Translation, bool) {
 	key := keycover.AsSQL(was)
 	if key == nil || in.TableKey == "" || !p.listsFormerKeys(in.Topic) {

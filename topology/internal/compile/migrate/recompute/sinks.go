@@ -21,6 +21,14 @@ import (
 // That is not always safe: a tombstone could delete the row of another writer, and a service would
 // get each row again. This file decides for each input of a sink, and warns of what stays outdated.
 //
+// The outcomes are:
+//
+//	nothing       the topic has the right rows already (hasAllRows)
+//	filled        the scan writes all rows, as for a new sink (fill)
+//	rewritten     the scan also writes tombstones, as for the filter above (fill)
+//	only changes  the topic gets no scan, and the user a warning (whyOnlyChanges)
+//	an obstacle   a tombstone could delete a valid row (checkTombstones)
+//
 // ../../doc.go defines "backfill" and "stage".
 
 // sinkInput is a table that a sink writes. TableKey is the sink's own key expression, or "".
@@ -47,7 +55,7 @@ func (p *planner) sink(k *blueprint.SinkBlueprint, stream string) error {
 	if in.table != "" && p.tables[in.table] == emptyTable {
 		p.warnOfFormerKeys(in)
 	}
-	if p.tables[in.table] == emptyTable || p.written(k, stream) {
+	if p.tables[in.table] == emptyTable || p.hasAllRows(k, stream) {
 		return nil
 	}
 	writers := inspect.SinksOfSameTopic(p.now, k.Name)
@@ -171,9 +179,9 @@ func (p *planner) warn(in sinkInput, reason string, args ...any) {
 	})
 }
 
-// written reports whether the stored pipeline has written all rows of a stream to the topic of a
+// hasAllRows reports whether the stored pipeline has written all rows of a stream to the topic of a
 // sink, under the same keys. That is not so while a backfill of the sink is unfinished.
-func (p *planner) written(sink *blueprint.SinkBlueprint, stream string) bool {
+func (p *planner) hasAllRows(sink *blueprint.SinkBlueprint, stream string) bool {
 	for _, k := range p.before.Sinks {
 		for _, was := range k.From {
 			if k.Topic == sink.Topic && k.TableKey == sink.TableKey && p.before.Backfill.Sink(k.Name, was) == nil &&
@@ -189,7 +197,7 @@ func (p *planner) written(sink *blueprint.SinkBlueprint, stream string) bool {
 // gets only later changes, so that a job from a savepoint writes the same records as the original.
 func (p *planner) onlyMoved(in sinkInput) bool {
 	return slices.ContainsFunc(p.before.Sinks, func(was blueprint.SinkBlueprint) bool {
-		return was.Name == in.Name && was.TableKey == in.TableKey && p.written(&was, in.stream)
+		return was.Name == in.Name && was.TableKey == in.TableKey && p.hasAllRows(&was, in.stream)
 	})
 }
 
@@ -202,6 +210,9 @@ func (p *planner) changesKey(in sinkInput) bool {
 
 // misreadsFormerKeys reports whether a sink computes its key from that of a table whose key has
 // changed. The tombstone of a former key could then delete a new row.
+//
+// Suppose that the sink writes KEY(1), and the table's key changes from [shop] to [shop, 'eu']. The
+// former key [7] has no row now, but its tombstone would get the same key 7 as the new row.
 func (p *planner) misreadsFormerKeys(in sinkInput) bool {
 	was := p.before.Operator(p.list.To(in.table).From)
 	if was == nil || p.tables[in.table] != recomputedTable || p.sameKeyLayout(was, p.now.Operator(in.table)) {
@@ -230,6 +241,9 @@ func (p *planner) halfWritten(topic string) bool {
 // lastUnchanged returns the last operator before a stream that all former rows of the topic have
 // passed in the same way, or "". A row that it drops was never in the topic, and needs no
 // tombstone.
+//
+// In shops -> filter: open -> filter: seats > 50, after an edit of the second filter, that is the
+// first. Closed shops then get no tombstones.
 func (p *planner) lastUnchanged(topic, stream string) string {
 	if p.halfWritten(topic) { // it may still have the rows of a pipeline before the stored one
 		return ""

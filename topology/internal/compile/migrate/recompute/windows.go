@@ -21,6 +21,10 @@ import (
 // restore keeps only which windows have closed, and a backfill provides the rest. That fails if the
 // table is not at the same point in time, or if the windows get other bounds.
 //
+// Take an hourly count over a table of orders, and an edit of the filter before it at 10:20. The
+// scan counts the orders from 10:00 again. It also brings those of 9:30, which the operator
+// ignores.
+//
 // ../../doc.go defines "backfill".
 
 // Windows over a table are filled from its current rows, which must be those of the open windows.
@@ -107,6 +111,7 @@ func (p *planner) lackOfWindows(o *dag.OperatorNode, stored refiller) string {
 		return "they are sessions or have other bounds"
 	case p.lacksExpired(o.From[0]):
 		return "the table no longer has its expired rows"
+	// A table on arrival may have replaced a row that an open window has yet to count.
 	case !p.wasSorted(o.From[0]):
 		return "the table is ahead of the watermark"
 	case slices.Contains(p.before.Unconverted, was.Name):

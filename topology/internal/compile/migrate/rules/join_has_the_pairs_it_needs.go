@@ -41,12 +41,8 @@ func judgePairings(c *decision.Comparison) {
 	}
 }
 
-// joinToRevise returns the new state of a join that is to revise its pairs, or nil. The stored join
-// must have skipped pairs, and have been able to revise them. The join revises them if it now lacks
-// pairs. It also does if the edit ends that ability, so that no later edit finds pairs missing.
-//
-// Missing pairs are left to a backfill if the new join has a sorted copy, or if it sorts by time
-// and a backfill can compute it.
+// joinToRevise returns the new state of a join that is to revise its pairs, or nil. lacksPairs is
+// true if the new pipeline may need pairs that the stored join has skipped.
 func joinToRevise(p diff.Pair, lacksPairs bool) action.Reviser {
 	if !slices.ContainsFunc(p.Was.Skips, func(rows skip.Rows) bool { return rows.Pairs != "" }) {
 		return nil
@@ -54,10 +50,13 @@ func joinToRevise(p diff.Pair, lacksPairs bool) action.Reviser {
 
 	_, could := reviserOf(p, p.Before, p.Was)
 	switch join, can := reviserOf(p, p.Now, p.Is); {
+	// The stored join cannot revise, the new one has a sorted copy, or there is no need.
 	case !could, p.Is.Copied && lacksPairs, can && !lacksPairs:
 		return nil
 	case lacksPairs && p.Sorts(p.Now, p.Is) && join.Recomputable(): // a window takes new rows only from a backfill
 		return nil
+	// Either pairs are missing, or this is the last chance to form them: after an edit that adds a
+	// TTL, for example, the join can no longer revise.
 	default:
 		return join
 	}

@@ -35,6 +35,9 @@ func (OnStep) PrunedColumnsStayUnread(p diff.Pair, t *decision.Transition) strin
 // rows take from the stored rows. Pruning has lost nothing of an added column, and a removed column
 // is not needed. The result has the stored names of renamed columns. A nil list in Kept stands for
 // all columns.
+//
+// If the new step needs id and note, and the edit adds note to its input, the result has only id.
+// recompute/nulls.go deals with note.
 func amongStoredColumns(is blueprint.OperatorBlueprint, inputs []*keyed.Reshaping) *blueprint.OperatorBlueprint {
 	kept := make([][]string, max(len(is.Kept), len(inputs)))
 	copy(kept, is.Kept)

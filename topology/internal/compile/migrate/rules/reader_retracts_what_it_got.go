@@ -24,11 +24,14 @@ import (
 // conversions: that of the rows in the reader (t.Inputs), and that of the rows in each table
 // (table.Inputs).
 func (r OnInputs) ReaderRetractsWhatItGot(p diff.Pair, t *decision.Transition) string {
+	// A stage only stores rows, and computes nothing from their columns.
 	if stage.IsKind(p.Is.StateKind) {
 		return ""
 	}
 	g := blueprint.GraphOf(p.Now)
 	for n, name := range p.Is.Mirrors {
+		// Mirrors lists only the inputs that are tables, so n is not always the side. The only
+		// table of a lookup is on the right.
 		side := min(len(p.Is.From)-len(p.Is.Mirrors)+n, verb.Right) // the tables are the last inputs
 		if hasStreamOnTheRight(g, t.To) {
 			side = verb.Left

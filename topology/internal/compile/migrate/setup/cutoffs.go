@@ -108,6 +108,9 @@ func (s *streamCutoffs) isTable(name string) bool {
 // of returns the cutoff of the results of a source or an operator. The cutoff shifts at a verb
 // whose results can be later than their records (a Delayer), and at one that gives records another
 // event time (Retimes).
+//
+// If the input is complete from 9:20, the results of hourly windows are complete only from the
+// window that begins at 10:00. A second window over those results must know that.
 func (s *streamCutoffs) of(name string) cutoff.Cutoff {
 	c, known := s.known[name]
 	if known {

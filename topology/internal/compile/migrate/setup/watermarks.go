@@ -41,6 +41,7 @@ func StartingWatermarks(
 ) map[string]int64 {
 	stored, starting := StoredWatermarks(positions), map[string]int64{}
 	for _, t := range transitions {
+		// reached is the latest time up to which this step may have closed windows.
 		reached := record.NoTime
 		for _, name := range action.Get[action.ResumeClocks](t.Actions).Sources {
 			if watermark, timed := stored[name]; timed {
@@ -52,6 +53,7 @@ func StartingWatermarks(
 		}
 		for _, name := range inspect.SourcesOf(b, t.To) {
 			_, resumes := stored[name]
+			// A new source that feeds several steps starts at the highest of their times.
 			if other, known := starting[name]; !resumes && (!known || other < reached) {
 				starting[name] = reached
 			}

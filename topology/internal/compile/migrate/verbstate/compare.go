@@ -61,6 +61,8 @@ func Compare(p diff.Pair) *Result {
 	case was.StateVerb() != is.StateVerb():
 		s.Refusal = fmt.Sprintf("its state belongs to the verb %s, and its verb is now %s", was.StateVerb(), is.StateVerb())
 	default:
+		// Each call removes one kind of difference. ttl.go, event_time.go and columns.go have
+		// examples.
 		s.include(released.EntriesOf(was))
 		s.endFinalRows()
 		s.matchEventTime(p.Before, p.Now)

@@ -14,12 +14,16 @@ import (
 
 // In SQL, adding a window to one query gives its source event time, and so changes the description
 // of each other step behind that source. Such an edit should not cost the other queries their
-// state. This file accepts it, unless a step would compare stored times with those of another
-// clock.
+// state, and neither should the opposite edit.
 //
-// A step gains or loses event time with its source, or with the order of a join before it. Its
-// entries mean the same either way. Without event time, it releases the records that have waited in
-// it.
+// The danger is a jump of the clock, as for a topic that was loaded today with the events of last
+// year. If it loses event time, the clock jumps ahead, and would expire all keys. A TTL therefore
+// starts again; see ttl.go. If it gains event time, the clock may jump back. A step that compares
+// times, such as a deduplication within an hour, is then refused.
+//
+// A step also loses event time if a join before it stops sorting. The records then still carry
+// their event times, so nothing jumps. Without event time, a step releases the records that have
+// waited in it.
 
 // matchEventTime accepts that the input has gained or lost event time, if the entries stay valid.
 // It does so by changing s.stored. An early return leaves any difference in place for compareRest.
@@ -41,12 +45,15 @@ func (s *Result) matchEventTime(before, now *blueprint.Blueprint) {
 	if losesTimes && s.needsEventTimes(expires, sameClock) {
 		return
 	}
+	// The clock is continuous if it stays, or if the new event time goes on from the Kafka
+	// timestamps.
 	continuous := sameClock || state.HasEventTime() && continuesClocks(before, now, s.Is.Name)
 	// The clock may jump back, which gives wrong results in a step that compares times.
 	if !continuous && inspect.ComparesTimes(now, s.Is) {
 		return
 	}
 
+	// The verb has the last word. It returns nil if its results depend on the stored times.
 	adapted := stored.WithEventTime(state.HasEventTime())
 	if adapted == nil {
 		return

@@ -26,6 +26,9 @@ type resorter interface {
 // matchTieOrder accepts a then_by that differs only in a leading time column whose precision
 // changes. It sets s.resort, which rewrites the sort keys of the waiting records. The candidates
 // are the columns that the conversion of the input casts.
+//
+// From TIMESTAMP(3) to TIMESTAMP(6), then_by: [id] becomes [ts, id]. former is then "", column is
+// ts, and the rest is [id] in both.
 func (s *Result) matchTieOrder() {
 	state, sorts := s.state.(resorter)
 	if !sorts {

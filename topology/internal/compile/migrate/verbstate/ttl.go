@@ -41,10 +41,13 @@ func (s *Result) restartTTL() bool {
 	})
 }
 
-// markFormerClock makes the stored rows of a join count as earlier than all new ones, if a source
-// jumps to event time. That time may be more than a TTL behind, and the rows would then not meet.
-// The method RedatesWaitingRecords identifies the state of a join, and RestartTTL with the zero
-// time marks its rows.
+// markFormerClock handles the opposite jump for a join, from Kafka timestamps to event time. A
+// stored order has today's timestamp, and its refund now gets an event time of last year. They are
+// more than a TTL apart, and would not match. So the stored rows are marked as earlier than all new
+// ones.
+//
+// Only the state of a join has the method RedatesWaitingRecords. Its RestartTTL with the zero time
+// sets that mark.
 func (s *Result) markFormerClock() {
 	stored, isJoin := s.stored.(interface {
 		inspect.TTLRestarter
@@ -70,17 +73,18 @@ func (s *Result) markFormerClock() {
 	}
 }
 
-// survivesQueueOf reports whether the records that wait in the stored step o cannot end the TTL of
-// p early. A join with a TTL gives its waiting records new times when that TTL restarts. The
-// changes of a table are harmless to a step that is made from tables (Mirrors), because its keys
-// stay until their rows are final. The step's own stage Rows lies behind the TTL. A step with a
-// sorted copy (Copied) never counts as safe.
+// survivesQueueOf reports whether the records that wait in the stored step o are harmless to the
+// restarted TTL of p. Such a record still has its event time of last year, so a key that it creates
+// would expire at once. A step with a sorted copy (Copied) never counts as harmless.
 func survivesQueueOf(p diff.Pair, o *blueprint.OperatorBlueprint) bool {
 	state, _ := blueprint.StateOf(blueprint.VerbsOf(p.Now), o) // Compare reports the error
+	// A join with a TTL gives its waiting records new times when that TTL restarts.
 	if _, redates := state.(interface{ RedatesWaitingRecords() }); redates && inspect.HasTTL(p.Now, o) {
 		return !o.Copied
 	}
 
+	// The step's own stage Rows lies behind the TTL. And a reader of tables (Mirrors) keeps its
+	// keys until their rows are final, whatever times the changes have.
 	isOwnTable := o.Name == p.Was.Name+stepname.Rows
 	ofTable := o.StateKind == stage.Rows || len(o.Mirrors) > 0
 	return !o.Copied && (isOwnTable || ofTable && len(p.Was.Mirrors) > 0)

@@ -17,11 +17,11 @@ import (
 
 // Suppose that an edit adds SUM(tip) beside COUNT(*), while records without the column tip wait in
 // a backlog. Had they been processed a moment earlier, the new sum would not have seen them either.
-// So each gets a mark, a header that tells the sum to skip it.
+// So the edit need not be refused. Each record gets a mark, a header that tells the sum to skip it,
+// and the count still takes it; see accumulate.Skipped.
 //
-// Records that wait for an aggregate over a stream may not fit its new accumulators. They then
-// count as records from before the edit, which only the accumulators that continue take; see
-// accumulate.Skipped.
+// A mark names accumulators by position. If the record still waits at the next edit, that edit must
+// update the mark, or refuse the record.
 //
 // ../../doc.go defines "stage" and "backlog".
 
@@ -57,6 +57,8 @@ func (r *planner) matchFields(w *action.WaitingRecords, to *decision.Transition,
 	}
 
 	columns, converts := reshapeBacklog(diff.NewPair(r.before, r.now, was, is), stored, input)
+	// The code above is for the marks of earlier edits. New marks are needed only if the records do
+	// not fit as they are.
 	if w.Obstacle == "" || !converts || !r.allowsSkipping(was, is, sources) {
 		return
 	}
@@ -118,11 +120,13 @@ func (r *planner) mayFailIfEmpty(aggregate string, field accumulate.Field) bool 
 	return false
 }
 
-// refillStage moves the records of a stage Order into a new queue of that stage, if they fit its
-// owner or can count as records from before the edit. It reports whether it does.
+// refillStage saves the records of a stage Order whose input has changed so much that the earlier
+// phases report a loss or a null column. It reports whether it can. The records must fit the owner
+// of the stage after a conversion, or with marks. The restore then drops the stage's entries, and
+// puts the records into a new queue.
 func (r *planner) refillStage(t *decision.Transition) bool {
 	stored, isBacklog := backlogOf(r.before, t.From)
-	w := cmp.Or(r.judge(t, t), &action.WaitingRecords{Step: t.Source()})
+	w := cmp.Or(r.planRecords(t, t), &action.WaitingRecords{Step: t.Source()})
 	if w.Obstacle != "" || !isBacklog {
 		return false
 	}
@@ -130,7 +134,7 @@ func (r *planner) refillStage(t *decision.Transition) bool {
 	owners := r.pairOf(t).Owners()
 	input := blueprint.DescribeInput(r.now, r.graph.Operator(owners.Is.Name))
 	w.Moves = true
-	w.Columns, w.Obstacle = r.fit(owners.Was, owners.Is, stored, input)
+	w.Columns, w.Obstacle = r.conversionOf(owners.Was, owners.Is, stored, input)
 	r.matchFields(w, t, stored, input)
 	if w.Obstacle != "" {
 		return false

@@ -22,6 +22,10 @@ import (
 // that would be too strict. These functions recognize such steps, so that their records are
 // converted if possible, and the restore fails only if it finds one that does not fit.
 //
+// For example, a first edit gives a deduplication order: arrival, and the job stops again before it
+// has released all sorted records. Those are its leftovers. A second edit that reads a new column
+// is accepted, and fails only if any remain.
+//
 // ../../doc.go defines "backlog" and "stage".
 
 // backlogOf describes the records that can wait for a TTL in a step, or in the stage Order before
@@ -40,10 +44,10 @@ func (r *planner) pairOf(t *decision.Transition) diff.Pair {
 	return diff.NewPair(r.before, r.now, r.before.Operator(t.From), r.now.Operator(t.To))
 }
 
-// judgesStage reports whether t is a stage Order that passes records on as they arrive, and needs a
-// decision here. It does if it or its owner can queue a backlog, or if the edit does not fit its
-// records.
-func (r *planner) judgesStage(t *decision.Transition) bool {
+// isAffectedStage reports whether t is a stage Order that passes records on as they arrive, and
+// needs a decision here. It does if it or its owner can queue a backlog, or if the edit does not
+// fit its records.
+func (r *planner) isAffectedStage(t *decision.Transition) bool {
 	_, precedesBacklog := backlogOf(r.before, t.From)
 	return inspect.IsArrivalStage(r.before.Operator(t.From)) && (precedesBacklog || misfits(t))
 }
@@ -60,7 +64,7 @@ func (r *planner) leftovers(t *decision.Transition) *action.WaitingRecords {
 	input := blueprint.DescribeInput(r.now, r.graph.Operator(stepname.Owner(t.To)))
 
 	w := &action.WaitingRecords{Step: t.Source()}
-	w.Columns, w.Obstacle = r.fit(p.Was, p.Is, stored, input)
+	w.Columns, w.Obstacle = r.conversionOf(p.Was, p.Is, stored, input)
 	r.noteLacking(w, t, t)
 	if w.Obstacle == "" && !w.Rewrites() {
 		return nil
@@ -79,6 +83,7 @@ func (r *planner) noteLacking(w *action.WaitingRecords, from, to *decision.Trans
 	o := r.graph.Operator(stepname.Owner(to.To))
 	is := r.now.Operator(o.Name)
 	columns := cmp.Or(w.Columns, new(keyed.Reshaping))
+	// A top with only the last row of each key converts its queue in its own migration.
 	if to.Inputs() != nil && inspect.ShowsNoStoredRow(r.now, is) {
 		columns = to.Inputs()[0]
 	}
@@ -87,6 +92,8 @@ func (r *planner) noteLacking(w *action.WaitingRecords, from, to *decision.Trans
 	owners := r.pairOf(to).Owners()
 	onlyBacklog := !o.In.Table && o.Sides == nil && r.storesOnlyBacklog(to)
 	for _, c := range o.In.Fields.Columns {
+		// A column is null if this edit or an earlier one has added it. It is outdated if its
+		// formula changes (redefines).
 		isNull := columns.Lacks(c.Name) || slices.Contains(earlier, columns.StoredName(c.Name))
 		if !read.Has(c.Name) && (isNull || onlyBacklog && redefines(owners, columns, c.Name)) {
 			lacking := action.Get[action.RememberNulls](to.Actions).Columns

@@ -49,6 +49,9 @@ func (r *planner) canCarry(was *blueprint.OperatorBlueprint, o *dag.OperatorNode
 
 // guardNewReaders makes the restore fail if it finds a record that an earlier edit has carried,
 // upstream of a new or changed operator that needs the times of its records.
+//
+// Suppose that one edit carries the records before a count, and the next adds a window behind that
+// count. If a carried record still waits, the window would get a time of the former clock.
 func (r *planner) guardNewReaders() {
 	var readers []string
 	for _, t := range r.list {
@@ -85,6 +88,8 @@ func (r *planner) mayHaveCarried(step string) bool {
 // verb with state that cannot take a record of any time (not Flexible).
 func (r *planner) needsTimes(o *dag.OperatorNode) bool {
 	is := r.now.Operator(o.Name)
+	// Such a step measures the time between records. That is harmless only if it is no
+	// deduplication, takes its records on arrival, and has a TTL that can start again.
 	if inspect.ComparesTimes(r.now, is) {
 		return is.Step.ForgetsRepeats() || waitsForWatermark(o) || !inspect.CanRestartTTL(r.now, is)
 	}

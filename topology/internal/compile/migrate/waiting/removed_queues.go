@@ -27,10 +27,7 @@ import (
 //
 // ../../doc.go defines "stage", "backlog" and "transition".
 
-// heirOf returns the heir if t removes a stage Order, and nil if there is none. The heir is the
-// owner of the stage if the stage has queued backlogs, or if it has sorted for an aggregate (which
-// has State). Otherwise the heir may be a reader of the owner. A stage without backlogs has no heir
-// if it has a sorted copy (Copied) or takes records on arrival.
+// heirOf returns the heir if t removes a stage Order, and nil if there is none.
 func (r *planner) heirOf(t *decision.Transition) *decision.Transition {
 	was := r.before.Operator(t.From)
 	if t.To != "" || was == nil || was.StateKind != stage.Order {
@@ -41,18 +38,23 @@ func (r *planner) heirOf(t *decision.Transition) *decision.Transition {
 	switch _, err := blueprint.StateOf(nil, was); {
 	case err != nil, owner == nil:
 		return nil
-	case r.sorted(was.Name):
+	// The stage has sorted only backlogs, and its owner takes those over.
+	case r.queuesBacklog(was.Name):
 		return r.successor(owner.Name)
 	case was.Copied, was.Step.Arrival: // see RemovedArrivalSteps
 		return nil
+	// The owner is a running aggregate, as in the example above.
 	case owner.State != nil:
 		return r.successor(owner.Name)
 	}
 	return r.heirBehind(owner)
 }
 
-// heirBehind returns the heir for an operator that only sorts, which is the over or the match
-// behind it, or nil. That reader must have stored its keys in the current key form, and must no
+// heirBehind returns the heir for an operator that only sorts, or nil. SQL can put such an operator
+// before the verbs over and match, for OVER and MATCH_RECOGNIZE. Both have a queue that can take
+// its records.
+//
+// The stage has its keys in the current key form, so the reader must too. The reader must also no
 // longer sort by event time.
 func (r *planner) heirBehind(sorter *blueprint.OperatorBlueprint) *decision.Transition {
 	reader := inspect.SortsFor(r.before, sorter)
@@ -84,8 +86,8 @@ func (r *planner) successor(step string) *decision.Transition {
 // stays a loss. One that queues only backlogs is usually empty, so the edit is accepted, and the
 // restore fails if it finds a record.
 func (r *planner) handOver(t, heir *decision.Transition) {
-	records := r.judge(t, heir)
-	if records.Obstacle != "" && !r.sorted(t.From) {
+	records := r.planRecords(t, heir)
+	if records.Obstacle != "" && !r.queuesBacklog(t.From) {
 		t.Note("its records cannot move on, because " + records.Obstacle)
 		return
 	}

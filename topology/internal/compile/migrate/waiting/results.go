@@ -34,22 +34,19 @@ func (r *planner) forwardResults() {
 	}
 }
 
-// forwardResultsOf decides where the waiting results of one stage go. The first case that fits
-// applies.
-//
-// Nothing is needed if the stage continues with its topic, or if it ends and the user has dropped
-// its state. If a sink still writes the old topic, the restore writes the results there. If only
-// the topic changes and not the encoding, they stay in the stage. Otherwise they are given up if
-// the user has asked for that, or else saved by forwardWithoutSink.
+// forwardResultsOf decides where the waiting results of one stage go.
 func (r *planner) forwardResultsOf(t *decision.Transition) {
 	p := diff.NewPair(r.before, r.now, r.before.Operator(t.From), r.now.Operator(t.To))
 	topic, sorter := inspect.TopicOfResults(r.before, t.From), stepname.Owner(t.From)
 	dropped := slices.Contains(r.before.Dropping, t.From) || slices.Contains(r.before.Dropping, sorter)
 
 	switch {
+	// The stage continues with its topic, or it ends and the user has dropped its state.
 	case t.Continues() && inspect.TopicOfResults(r.now, t.To) == topic, !t.Continues() && dropped:
+	// Some sink still writes the old topic, as after the removal of ORDER BY.
 	case inspect.WrittenTo(r.now, topic) != nil:
 		r.forwardTo(t, topic)
+	// Only the topic changes, and not the encoding, so the results stay in the stage.
 	case t.Continues() && !p.RedirectsResults():
 		t.Note("any records that wait for the topic " + topic + " go to the new topic")
 	case dropped:

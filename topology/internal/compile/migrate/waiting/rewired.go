@@ -150,6 +150,9 @@ func (r *rewiring) moved(reader streamReader) bool {
 // repeats. A reader misses them if it has fewer paths through the operator than before, and a new
 // edge around it. It repeats them if it has more paths through the operator, and has lost an edge
 // around it.
+//
+// In the example, the sink had one path through unique, and now has none. Its edge from orders is
+// new. So it misses the orders that wait in unique.
 func (r *rewiring) crossed(reader streamReader) (missed, repeated []string) {
 	was, is := r.before.pathCounts(reader.before), r.now.pathCounts(reader.now)
 	equal := func(a, b [2]string) bool { return a == b }
@@ -160,7 +163,7 @@ func (r *rewiring) crossed(reader streamReader) (missed, repeated []string) {
 		origins := r.before.pathCounts(r.before.inputs[name])
 		had, has := r.before.bypass(origins, name, reader.before), r.now.bypass(origins, name, reader.now)
 		switch {
-		case r.sameShare(name, origins, was, is):
+		case r.sameFraction(name, origins, was, is):
 		case is[name] < was[name] && !diff.EachMatches(has, had, equal):
 			missed = append(missed, name)
 		case is[name] > was[name] && !diff.EachMatches(had, has, equal):
@@ -170,11 +173,11 @@ func (r *rewiring) crossed(reader streamReader) (missed, repeated []string) {
 	return missed, repeated
 }
 
-// sameShare reports whether the edit keeps the fraction of the paths from each source that pass an
+// sameFraction reports whether the edit keeps the fraction of the paths from each source that pass an
 // operator. Reading both branches of a new route, for example, turns 1 of 2 paths into 2 of 4, and
 // changes no record. origins has the streams upstream of the operator. was and is are the reader's
 // path counts.
-func (r *rewiring) sameShare(operator string, origins, was, is map[string]float64) bool {
+func (r *rewiring) sameFraction(operator string, origins, was, is map[string]float64) bool {
 	for name := range origins {
 		if isSource := r.before.inputs[name] == nil; isSource && was[operator]*is[name] != is[operator]*was[name] {
 			return false

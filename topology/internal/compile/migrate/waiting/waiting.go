@@ -22,6 +22,12 @@ import (
 // once? The answer is an action.WaitingRecords, with a conversion or with an obstacle such as "they
 // lack the field tip".
 //
+// Take a count by shop with a TTL, and an edit of the map before it. If the edit adds a column that
+// nothing reads, the waiting records get null there. If it changes the source's time column to the
+// Kafka timestamp, clocks.go decides. If it moves a sink around the count, rewired.go does.
+//
+// convertQueues picks the case for each step, and planRecords asks the three questions.
+//
 // ../../doc.go defines "backlog" and "stage".
 
 // planner decides what becomes of waiting records. It needs a plan with a graph.
@@ -65,34 +71,37 @@ func keepOnlyRecords(t *decision.Transition, w *action.WaitingRecords, reason st
 
 // convertQueues plans for each stored step what becomes of the input records that may wait in it.
 func (r *planner) convertQueues() {
-	affected := func(t decision.Transition) bool { return r.sorted(t.From) || r.heirOf(&t) != nil }
+	affected := func(t decision.Transition) bool { return r.queuesBacklog(t.From) || r.heirOf(&t) != nil }
 	if slices.ContainsFunc(r.list, affected) {
 		r.findBypassed()
 	}
 
 	for i := range r.list {
 		switch t := &r.list[i]; {
+		// The edit removes a stage Order; see removed_queues.go.
 		case r.heirOf(t) != nil:
 			r.handOver(t, r.heirOf(t))
-		case r.judgesStage(t):
-			r.orderStage(t)
-		case !r.sorted(t.From):
+		case r.isAffectedStage(t):
+			r.planOrderStage(t)
+		// No TTL makes records wait here, but some may remain from an earlier edit; see arrival.go.
+		case !r.queuesBacklog(t.From):
 			if !t.Empty && r.pairOf(t).QueuesOnlyBacklog() {
 				convertOwnRecords(t, r.leftovers(t))
 			}
 		case r.before.Operator(t.From).StateKind == stage.Order:
-			r.orderStage(t)
+			r.planOrderStage(t)
 		// A backfill computes this step again, but cannot replace a change whose row has become final.
 		case action.Has[*action.KeepFinalRows](t.Actions):
 			convertOwnRecords(t, &action.WaitingRecords{Step: t.Source(), Obstacle: "its table may no longer have their rows"})
 		case !t.Empty: // the scan of a backfill replaces the changes that wait in a computed reader
-			convertOwnRecords(t, r.judge(t, t))
+			convertOwnRecords(t, r.planRecords(t, t))
 		}
 	}
 }
 
-// sorted reports whether a stored step can queue a backlog for a TTL. Its queue may be empty.
-func (r *planner) sorted(step string) bool {
+// queuesBacklog reports whether a stored step can queue a backlog for a TTL. Its queue may be
+// empty.
+func (r *planner) queuesBacklog(step string) bool {
 	_, found := blueprint.BacklogIn(r.before, step)
 	return found
 }
@@ -101,7 +110,7 @@ func (r *planner) sorted(step string) bool {
 func (r *planner) findBypassed() {
 	wiring := newRewiring(r.before, r.now, r.list)
 	for _, t := range r.list {
-		if owner := stepname.Owner(t.From); r.sorted(t.From) && wiring.current[owner] != "" {
+		if owner := stepname.Owner(t.From); r.queuesBacklog(t.From) && wiring.current[owner] != "" {
 			wiring.waiting[owner] = ordering.Always
 		}
 		if heir := r.heirOf(&t); heir != nil {
@@ -120,11 +129,11 @@ func (r *planner) findBypassed() {
 	}
 }
 
-// orderStage handles a stage Order that both pipelines have, and that stores nothing but a backlog.
-// If the edit does not fit its records, it first tries to convert them. Failing that, it replaces
-// the reported loss or null column by a check at the restore, because the stage is usually empty. A
-// stage with a sorted copy keeps its report.
-func (r *planner) orderStage(t *decision.Transition) {
+// planOrderStage handles a stage Order that both pipelines have, and that stores nothing but a
+// backlog. If the edit does not fit its records, it first tries to convert them. Failing that, it
+// replaces the reported loss or null column by a check at the restore, because the stage is usually
+// empty. A stage with a sorted copy keeps its report, because records do wait in that copy.
+func (r *planner) planOrderStage(t *decision.Transition) {
 	if t.To == "" || r.successor(stepname.Owner(t.From)) == nil {
 		return
 	}
@@ -134,7 +143,7 @@ func (r *planner) orderStage(t *decision.Transition) {
 
 	switch losses := t.Losses(); {
 	case !t.Empty:
-		convertOwnRecords(t, r.judge(t, t))
+		convertOwnRecords(t, r.planRecords(t, t))
 		if nulls := t.Nulls(); len(nulls) > 0 && !r.before.Operator(t.From).Copied {
 			column := r.pairOf(t).Terms().Column(nulls[0].Field)
 			convertOwnRecords(t, &action.WaitingRecords{Step: t.Source(), Obstacle: action.Lacks(column)})
@@ -146,10 +155,10 @@ func (r *planner) orderStage(t *decision.Transition) {
 	}
 }
 
-// judge returns how the records of one stored step reach a step of the pipeline. It returns nil if
-// they need nothing beyond the migration of that step. from and to differ if the records of a
-// removed stage move to its heir; see removed_queues.go.
-func (r *planner) judge(from, to *decision.Transition) *action.WaitingRecords {
+// planRecords returns how the records of one stored step reach a step of the pipeline. It returns
+// nil if they need nothing beyond the migration of that step. from and to differ if the records of
+// a removed stage move to the next step; see removed_queues.go.
+func (r *planner) planRecords(from, to *decision.Transition) *action.WaitingRecords {
 	was, is := r.before.Operator(from.From), r.now.Operator(to.To)
 	o := r.graph.Operator(stepname.Owner(to.To))
 	input := blueprint.DescribeInput(r.now, o)
@@ -176,8 +185,11 @@ func (r *planner) judge(from, to *decision.Transition) *action.WaitingRecords {
 	switch {
 	case w.Carried && !(isBacklog && r.canCarry(was, o)):
 		w.Obstacle = "their times are those of another clock"
+	// The edit removes the TTL for which the records wait, and the new step would not release them.
 	case isBacklog && !drains && r.pairOf(to).EndsTTL():
 		w.Obstacle = action.LacksTTL
+	// Such an aggregate does not hold the watermark back for its queue, so a window behind it could
+	// close before it has their results.
 	case drains && o.Out.Timed && r.hasOrderedReader(o.Name):
 		w.Obstacle = "the watermark could overtake their results"
 	}
@@ -199,9 +211,9 @@ func (r *planner) matchColumns(
 	judged := from == to && inspect.DescribesInput(was) && inspect.DescribesInput(is) &&
 		!r.pairOf(from).QueuesOnlyBacklog()
 	if stored.Values.Format != "" && !judged {
-		w.Columns, w.Obstacle = r.fit(r.before.Operator(stepname.Owner(to.From)), is, stored, input)
+		w.Columns, w.Obstacle = r.conversionOf(r.before.Operator(stepname.Owner(to.From)), is, stored, input)
 	} else if inspect.ShowsNoStoredRow(r.now, is) { // its migration converts the records
-		_, w.Obstacle = r.fit(was, is, stored, input)
+		_, w.Obstacle = r.conversionOf(was, is, stored, input)
 		if to.Inputs() != nil && len(to.Inputs()[0].Partial) > 0 {
 			w.Obstacle = "their values of " + r.pairOf(to).Terms().Column(to.Inputs()[0].Partial[0]) +
 				" may not fit the new type"
@@ -229,10 +241,10 @@ func waitsForWatermark(o *dag.OperatorNode) bool {
 	return o.Keyed && o.In.Timed && !o.Compiled.Arrival && !o.Pace.Immediate
 }
 
-// fit returns the conversion of the stored records of an operator, which is nil if they need none,
-// or the reason why there is no such conversion. stored describes those records, and input
-// describes the records of the new pipeline.
-func (r *planner) fit(
+// conversionOf returns the conversion of the stored records of an operator, which is nil if they
+// need none, or the reason why there is no such conversion. stored describes those records, and
+// input describes the records of the new pipeline.
+func (r *planner) conversionOf(
 	was, is *blueprint.OperatorBlueprint, stored, input blueprint.Backlog,
 ) (_ *keyed.Reshaping, obstacle string) {
 	p := diff.NewPair(r.before, r.now, was, is)

@@ -85,6 +85,7 @@ func stepOf(o *blueprint.OperatorBlueprint, verbs *dag.Registry) *steps.Step {
 		add("apply.args", verb.RoleResults, steps.Parse(arguments))
 		rest.Text = strings.Replace(rest.Text, "args: "+arguments, "", 1)
 	}
+	// The text that was not parsed becomes one option, so any change of it counts as an edit.
 	add("", verb.RoleResults, rest)
 	if o.HasState() {
 		add("description", verb.RoleTiming, steps.Value{Text: o.Does})

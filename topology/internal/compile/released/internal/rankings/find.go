@@ -28,6 +28,10 @@ import (
 // The map is called the unwrapper, and the flat_map the splitter. Steps that differ from these
 // patterns are left alone. last_row.go recognizes the rankings that were aggregates.
 //
+// A ranking is a query with ROW_NUMBER or the like, such as the three dearest orders of each shop.
+// The old top emitted them inside a list or a wrapper, and further steps took the rows out. Today's
+// top emits the rows itself.
+//
 // ../../../doc.go defines "top".
 
 // ranking is a top or an aggregate of a stored plan, with the map that has unwrapped its rows.
@@ -113,10 +117,13 @@ func asTop(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *ranking {
 		return nil
 	}
 
+	// r.state was read from the old description. From here on, it describes today's top.
 	if s.Window == nil {
 		s.EmitRows(r.n, ties, place != "")
 		s.ByOffset = readsOffset(o)
 	}
+	// The readers got JSON objects with the input columns, and with the rank if the query selects
+	// it.
 	r.read = packed.FormerRows{Form: packed.InObject, From: objects, To: s.Input}
 	if place != "" {
 		r.read.To.Columns = append(slices.Clip(s.Input.Columns), [2]string{place, row.Int.String()})
@@ -128,6 +135,7 @@ func asTop(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *ranking {
 	if !r.several && b.Operator(o.Name+stepname.Rows) != nil {
 		r.results.Form, r.results.From = packed.InList, rowOf([2]string{top.ListColumn, row.Any.String()})
 	}
+	// A top whose order is not in SQL, or whose rows have other keys, was written by hand.
 	if r.unwrapper == "" || !terms.MatchString(o.StateArgs["top.by"]) || !r.hasRowKeys(b, o) {
 		return nil
 	}

@@ -9,13 +9,16 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// In release d4beb77, a top could keep the table of its reader in packed lists. If the pipeline still has
-// both operators, each gets its own entries.
+// In release d4beb77, a top could store the rows for the table of the next operator:
 //
-// A job can still run the pipeline file that an old EXPLAIN has written, with a top and a map that
-// has table: true. Its checkpoint may have the rows only once, in the top, with one entry for each
-// list. The table then has KeptBy. Today, only a top's own stage Rows can do without a copy, which
-// is called borrowing the rows.
+//	best, a top -> ranked, a map with table: true
+//
+// The checkpoint then has the rows only in best, packed into one entry for each list. ranked.rows
+// has no entries, and names best in KeptBy. It is called a kept table.
+//
+// A job still has both operators if it runs the pipeline file that an old EXPLAIN has written.
+// Today, only a top's own stage Rows can do without a copy, which is called borrowing the rows. So
+// this file unpacks the lists, and gives each of the two steps its own entries.
 //
 // ../../../doc.go defines "top".
 

@@ -45,6 +45,10 @@ type lastRow struct {
 const positionsField = "positions$"
 
 // asLastRow returns the ranking if o is an aggregate as lastRow describes it, and otherwise nil.
+//
+// It also sets r.results, the form of the aggregate's results, and r.read, the form that its
+// readers got. They differ by time, where a map has unpacked the string of ROW_VERSION into a JSON
+// object.
 func asLastRow(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *ranking {
 	if o.State == nil || o.State.Time || len(o.From) != 1 || !numberedName.MatchString(o.Name) {
 		return nil
@@ -115,6 +119,8 @@ func (c *Conversion) convertLastRow(r *ranking) {
 		r.state.Timed = json.Unmarshal(o.StateSpec, &waiting) == nil && waiting.Timed
 	}
 
+	// A top sorts in its own queue. So it takes over the waiting and the in-flight records of the
+	// stage.
 	c.remove(order)
 	c.receivers[order] = r.name
 	if backlog, sorts := c.plan.Backlogs[order]; sorts {
@@ -124,6 +130,7 @@ func (c *Conversion) convertLastRow(r *ranking) {
 	c.sources[r.name] = source{[]string{r.name, order}, r.lastRows}
 
 	o := c.plan.Operator(r.name)
+	// By arrival, all rows have the same rank, and latest: true lets the newest win.
 	by, options := written("1"), ", latest: true"
 	if !r.state.Latest {
 		by, options = r.byTime(c.now, o), ""

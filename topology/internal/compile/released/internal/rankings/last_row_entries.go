@@ -83,6 +83,8 @@ func (w *lastRowWriter) add(e verb.Entry) error {
 		return err
 	}
 
+	// With a TTL (Life), the entry also tells when its key was last used. The top gets that time,
+	// and the last millisecond of the key's life.
 	use := expiry.ReadUse(entry)
 	if !use.Dated() {
 		return nil

@@ -49,6 +49,9 @@ func (c *Conversion) convertReaders(stream string, rows packed.FormerRows) {
 }
 
 // withResults adds the columns that the call of a function adds to its rows.
+//
+// If a function behind the ranking adds the field t, the steps behind the call have stored t too. A
+// JSON object lists no columns, so only the new form needs it then.
 func withResults(rows packed.FormerRows, call *dag.OperatorNode) packed.FormerRows {
 	for _, column := range keyed.ValuesOf(&call.Out).Columns {
 		if call.In.Fields.Index(column[0]) >= 0 {
@@ -66,6 +69,7 @@ func withResults(rows packed.FormerRows, call *dag.OperatorNode) packed.FormerRo
 func (c *Conversion) convertCall(o *blueprint.OperatorBlueprint, results packed.FormerRows) {
 	c.convertReaders(o.Name, results)
 
+	// The readers get changes with an old and a new row, but the stage Rows gets plain rows.
 	results.Carrier = ""
 	c.convertStage(o.Name+stepname.Rows, results)
 }
@@ -137,6 +141,9 @@ var callField = regexp.MustCompile(`\binto: (\w+_[0-9a-f]{12})`)
 
 // adoptKeys gives the steps behind the rankings the meanings of their keys in the new pipeline, if the same
 // steps compute those keys. The stored meanings quote the former steps.
+//
+// A count by shop behind a top-1 has stored a meaning like "shop of top[0]". Its keys are the same
+// today, so it gets the new text. Filters are ignored, because they change no key.
 func (c *Conversion) adoptKeys(rankings []string) {
 	stored, current := prose.WithSteps(c.plan, c.now)
 	known := map[[2]string]bool{}

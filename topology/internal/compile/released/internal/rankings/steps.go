@@ -26,7 +26,8 @@ import (
 //
 // ../../../doc.go defines "top" and "stage".
 
-// convert replaces the steps of r by a top with its name.
+// convert replaces the steps of r by one top with the name r.name. It converts the operator,
+// removes what has unwrapped its rows, and then converts its stages and its readers.
 func (c *Conversion) convert(r *ranking) {
 	if r.last == nil {
 		c.convertTop(r)
@@ -48,6 +49,7 @@ func (c *Conversion) convert(r *ranking) {
 	table := c.plan.Operator(r.name + stepname.Rows)
 	if table != nil {
 		c.convertTable(r, table)
+		// Behind a table, the readers have got each row as a part of a change.
 		r.read.Carrier = packed.InChange
 	}
 	c.convertReaders(r.name, r.read)
@@ -104,6 +106,10 @@ func directions(by string) (descending []bool) {
 }
 
 // removeUnwrapper gives the readers and the table of the unwrapper to the top.
+//
+// Three texts downstream mention the unwrapper, and would look like an edit: the right input of a
+// join, the list of steps since a reader's table (dag.TableArg), and the key that the unwrapper has
+// set.
 func (c *Conversion) removeUnwrapper(r *ranking) {
 	unwrapped, table := "rows, then "+c.plan.Operator(r.unwrapper).Does, r.name+stepname.Rows
 	rowKey := formerRowKey(c.plan.Operator(r.name))
@@ -185,6 +191,8 @@ func (c *Conversion) convertTable(r *ranking, table *blueprint.OperatorBlueprint
 		table.KeyMeans = top.RowKeyMeans(c.plan.Operator(r.name).KeyMeans)
 	}
 
+	// sent describes the records in flight from the top to its table. A top with the only copy of
+	// the rows sends whole changes, and its table has no entries to convert.
 	sent := r.results
 	if state.Borrowed {
 		sent.Carrier = packed.InChange

@@ -100,6 +100,9 @@ func callsUpTo(g *dag.Graph, name string) (chain []*dag.OperatorNode) {
 // those. shared is true if the stored plan differs in these only by using the first call's result.
 // It is false if a reader has state and is not a call, because its stored records may lack the
 // field of a repeat.
+//
+// In the example, names has both calls and the map. With t in place of t2, the new map equals the
+// stored one, so shared is true.
 func (r *Added) affectedSteps(stored, now *blueprint.Blueprint) (names []string, shared bool) {
 	for i := range r.graph.Operators {
 		reader := &r.graph.Operators[i]
@@ -204,6 +207,9 @@ func (r *Added) matchReaders(rebased, now *blueprint.Blueprint, sameSteps SameSt
 }
 
 // fitsRows reports whether the rows that need a conversion are stored with all columns but the repeats.
+//
+// They are not if the same restart also changes the columns before the call. entries.go would then
+// misread them.
 func (r *Added) fitsRows(stored *blueprint.Blueprint) bool {
 	for i := range r.graph.Operators {
 		s := r.resultsOf(r.graph.Operators[i].Name + stepname.Rows)
