@@ -161,6 +161,7 @@ servers:
 	tests/suites/registry/registry.sh fetch
 	tests/suites/debezium/debezium.sh fetch
 	tests/postgrestest/postgres.sh fetch
+	tests/mysqltest/mysql.sh fetch
 	tests/duckdbtest/duckdb.sh
 
 # Each release starts only once or twice here, so its class archive would cost more than it saves.

@@ -39,7 +39,7 @@ func (d *document) ignores(path string) bool { return d.local && d.inDeployment(
 
 // Local is a pipeline for a trial run on this machine. It lacks the sections cluster, http,
 // kafka.tls, kafka.sasl, kafka.properties, kafka_clusters, checkpoint.s3, schema_registry, savepoints
-// and tracing, the start of each source, and postgres, files and destination of each sink.
+// and tracing, the start of each source, and postgres, mysql, files and destination of each sink.
 type Local struct {
 	// Config is the configuration without those sections. Positions refer to the original file.
 	Config *Config

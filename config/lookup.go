@@ -17,8 +17,10 @@ func (d *document) requireLookupURL(section verb.Arg, n *yaml.Node, path string)
 		return
 	}
 
-	database := section.Get("postgres")
-	if database.Given() && database.Get("url").Text == "" && section.Get("stand_in").Text == "" {
-		d.fault(n, path+".postgres.url", "is missing, expected postgres://USER:PASSWORD@HOST:PORT/DATABASE")
+	for _, key := range []string{"postgres", "mysql"} {
+		database := section.Get(key)
+		if database.Given() && database.Get("url").Text == "" && section.Get("stand_in").Text == "" {
+			d.fault(n, path+"."+key+".url", "is missing, expected %s://USER:PASSWORD@HOST:PORT/DATABASE", key)
+		}
 	}
 }

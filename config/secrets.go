@@ -37,7 +37,7 @@ func (d *document) secrets(n *yaml.Node, path string) []verb.Arg {
 }
 
 var lookupAddress = regexp.MustCompile(
-	`^(operators\.[^.]+\.lookup|sources\.[^.]+\.fill)\.postgres\.(url|username|password)$`)
+	`^(operators\.[^.]+\.lookup|sources\.[^.]+\.fill)\.(postgres|mysql)\.(url|username|password)$`)
 
 // isAddress reports whether path is a key of a destination or a lookup that only a running job needs.
 func (d *document) isAddress(path string) bool {

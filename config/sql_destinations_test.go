@@ -52,7 +52,8 @@ func TestAScriptReachesDestinations(t *testing.T) {
 		t.Errorf("the files are %+v", f)
 	}
 	for _, c := range [][3]string{
-		{"jdbc:postgresql", "jdbc:mysql", "job.sql:4:3: this is not a PostgreSQL URL"},
+		{"jdbc:postgresql", "jdbc:oracle", "job.sql:4:3: Weir reaches only PostgreSQL, MySQL and MariaDB"},
+		{"'username'", "'weir.mysql.create'", "write 'weir.postgres.create'"},
 		{"1/shop", "1/shop?targetServerType=slave", "accepts no writes; remove targetServerType"},
 		{"1/shop", "1/shop?target_session_attrs=standby", "accepts no writes; remove target_session_attrs"},
 		{"1/shop", "1/shop?readOnly=true", "accepts no writes; remove readOnly"},

@@ -150,11 +150,17 @@ func (d Database) try(ctx context.Context, statements string) (rows []string, er
 // Await waits until a query returns the rows of want, in any order.
 func (d Database) Await(query string, want ...string) {
 	d.t.Helper()
-	ctx, cancel := context.WithTimeout(d.t.Context(), patience)
+	AwaitRows(d.t, func(query string) ([]string, error) { return d.try(d.t.Context(), query) }, query, want)
+}
+
+// AwaitRows is Database.Await for any database, whose queries run performs.
+func AwaitRows(t testing.TB, run func(query string) ([]string, error), query string, want []string) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
 	defer cancel()
 	sorted := slices.Sorted(slices.Values(want))
 	for {
-		got, err := d.try(d.t.Context(), query)
+		got, err := run(query)
 		slices.Sort(got)
 		if err == nil && slices.Equal(got, sorted) {
 			return
@@ -164,7 +170,7 @@ func (d Database) Await(query string, want ...string) {
 			for i < min(len(got), len(sorted)) && got[i] == sorted[i] {
 				i++
 			}
-			d.t.Fatalf("%s: got %d rows (%v), want %d; from the first difference on, got %q, want %q",
+			t.Fatalf("%s: got %d rows (%v), want %d; from the first difference on, got %q, want %q",
 				query, len(got), err, len(sorted), got[i:min(i+5, len(got))], sorted[i:min(i+5, len(sorted))])
 		}
 	}

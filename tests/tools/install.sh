@@ -4,7 +4,7 @@
 #   tests/tools/install.sh helm kubectl
 #
 # With micromamba, a pinned version from conda-forge goes into the cache. Without micromamba, the
-# program must be on the PATH. Chromium, Prometheus, PgBouncer and QEMU come from the PATH or from Debian.
+# program must be on the PATH. Chromium, MariaDB, Prometheus, PgBouncer and QEMU come from the PATH or from Debian.
 #
 # Environment: WEIR_CACHE is the directory of downloads (default: .cache in the project).
 set -euo pipefail
@@ -90,6 +90,7 @@ for program; do
 	kube-apiserver | kube-controller-manager) from_conda "$program" kubernetes-server 1.34.3 ;;
 	kubectl) from_conda "$program" kubernetes-client 1.34.3 ;;
 	lychee) from_conda "$program" lychee 0.23.0 ;;
+	mariadbd) from_debian "$program" mariadb-server-core sbin ;;
 	mdbook) from_conda "$program" mdbook 0.5.2 ;;
 	mysqld) from_conda "$program" mysql-server 9.6.0 ;;
 	pgbouncer) from_debian "$program" pgbouncer sbin ;;

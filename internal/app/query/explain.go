@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/sql/lower"
 	"github.com/weirstream/weir/topology"
 )
@@ -127,6 +128,7 @@ var plainKeys = []string{
 	"topic", "topic_pattern", "start", "on_error", "dead_letter", "time", "on_late", "late_topic", "schema", "key_schema",
 	"decimals", "timestamp", "partitioner",
 	"postgres.table", "postgres.key", "postgres.create", "postgres.rejects", "postgres.batch", "postgres.timeout",
+	"mysql.table", "mysql.key", "mysql.create", "mysql.rejects", "mysql.batch", "mysql.timeout",
 	"files.path", "files.format", "files.roll.every", "files.roll.size", "files.on_refused",
 }
 
@@ -138,11 +140,11 @@ func mayBeSecret(path, value string) bool {
 		// A URL with credentials.
 		return true
 	case parts[0] == "operators" && parts[2] == "lookup":
-		return parts[3] == "postgres" && parts[4] != "table"
+		return connector.IsDatabase(parts[3]) && parts[4] != "table"
 	case parts[0] == "operators": // an option of a function, whose URL may have a token in its path
 		return parts[2] == "apply" && (parts[3] == "url" || parts[3] == "headers")
 	case parts[0] == "sources" && parts[2] == "fill":
-		return len(parts) > 4 && parts[3] == "postgres" && parts[4] != "table"
+		return len(parts) > 4 && connector.IsDatabase(parts[3]) && parts[4] != "table"
 	case parts[0] == "sources", parts[0] == "sinks":
 		return !slices.Contains(plainKeys, parts[2]) && !slices.Contains(plainKeys, strings.Join(parts[2:], "."))
 	}

@@ -252,7 +252,7 @@ func (s *session) compile(local *lower.Local) (*lower.Pipeline, *config.Config, 
 func (s *session) reportFault(p *lower.Pipeline, f config.Fault, strict bool) {
 	at, found := p.Locate(f.Key)
 	switch message, _, _ := strings.Cut(f.Message, " (at character "); {
-	case !strict && strings.Contains(f.Key, ".lookup.postgres."):
+	case !strict && (strings.Contains(f.Key, ".lookup.postgres.") || strings.Contains(f.Key, ".lookup.mysql.")):
 		s.report.Warnf(at, "%s: %s", f.Key, message)
 	case f.Key == "", strings.HasPrefix(f.Key, "operators"):
 		s.report.Errorf(at, "%s", message)

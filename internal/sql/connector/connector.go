@@ -176,7 +176,7 @@ var (
 		"metadata", "required", "encoding",
 	}
 	sinkKeys = []string{
-		"deliver", "postgres", "files", "destination", "headers", "headers_from", "omit_key", "timestamp",
+		"deliver", Postgres, MySQL, "files", "destination", "headers", "headers_from", "omit_key", "timestamp",
 		"excess_digits",
 		"partitioner", "emit", "topic_from", "topics",
 	}

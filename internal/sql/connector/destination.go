@@ -18,6 +18,8 @@ const (
 // Destination describes a table with the connector JDBC or Filesystem.
 type Destination struct {
 	Connector string
+	// Database is Postgres or MySQL, for JDBC.
+	Database string
 	// Parquet and CSV tell the format of files.
 	Parquet, CSV bool
 	// Fill is below the key fill of a source that reads all rows.
@@ -76,10 +78,12 @@ func (o *options) need(key, example string) syntax.Option {
 func (t *Table) jdbc(def *syntax.CreateTable, o *options) {
 	url := o.need("url", "jdbc:postgresql://HOST:5432/DATABASE")
 	url.Value = strings.TrimPrefix(url.Value, "jdbc:")
-	database := []Setting{setting(url, "postgres.url"), setting(o.need("table-name", "totals"), "postgres.table")}
+	section := o.database(url)
+	t.Destination.Database = section
+	database := []Setting{setting(url, section+".url"), setting(o.need("table-name", "totals"), section+".table")}
 	for _, key := range []string{"username", "password"} {
 		if option, ok := o.take(key); ok {
-			database = append(database, setting(option, "postgres."+key))
+			database = append(database, setting(option, section+"."+key))
 		}
 	}
 	t.Sink = append(t.Sink, database...)

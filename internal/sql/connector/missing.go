@@ -29,22 +29,6 @@ func (o *options) connector(def *syntax.CreateTable) string {
 	return ""
 }
 
-// jdbcDriver matches a JDBC URL up to the name of its driver.
-var jdbcDriver = regexp.MustCompile(`^\s*jdbc:(\w+):`)
-
-// RequirePostgres reports a table whose JDBC URL is that of another database.
-func RequirePostgres(def *syntax.CreateTable, report *syntax.Report) {
-	var url syntax.Option
-	for _, option := range def.Options {
-		if option.Key == "url" {
-			url = option
-		}
-	}
-	if m := jdbcDriver.FindStringSubmatch(peek(url)); m != nil && m[1] != "postgresql" && m[1] != "postgres" {
-		report.Errorf(url.Pos, "this is not a PostgreSQL URL, and Weir reaches no other database; %s", onTopic(def, false))
-	}
-}
-
 var notInTopics = regexp.MustCompile(`[^\w.-]`)
 
 // onTopic returns the advice to replace a table by one on a topic. It quotes none of the options.

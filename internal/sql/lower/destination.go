@@ -10,7 +10,7 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// columnTypes has the types of files.fields and postgres.fields, apart from decimals.
+// columnTypes has the types of the key fields of a destination, apart from decimals.
 var columnTypes = map[types.Kind]string{
 	types.Boolean: "bool", types.TinyInt: "int", types.SmallInt: "int", types.Int: "int", types.BigInt: "int",
 	types.Double: "float", types.String: "string", types.Date: "date", types.Timestamp: "local_timestamp",
@@ -36,7 +36,7 @@ func (l *lowering) destination(sink section, out *relation.Output) {
 	// Several statements may insert into one table. The first sink reads their topic back.
 	first := l.Outputs[slices.IndexFunc(l.Outputs, func(o *relation.Output) bool { return o.Target == t })] == out
 	sink.apply(slices.DeleteFunc(slices.Clone(t.Sink), func(s connector.Setting) bool {
-		return !first && (s.Path[0] == "postgres" || s.Path[0] == "files")
+		return !first && (connector.IsDatabase(s.Path[0]) || s.Path[0] == "files")
 	}))
 	if job := l.root.index("job"); job >= 0 && sink.index("topic") < 0 {
 		sink.setOption("topic", l.Root.Content[job+1].Value+"-"+itemName(t.Name))
@@ -52,18 +52,19 @@ func (l *lowering) destination(sink section, out *relation.Output) {
 		for _, name := range t.Destination.Columns {
 			key = append(key, name.Text)
 		}
-		sink.sub("postgres").setList("key", key...)
+		sink.sub(t.Destination.Database).setList("key", key...)
 	}
 	if first && t.Destination.Connector == connector.JDBC {
-		l.requirePostgres(t)
-		declareColumns(sink.sub("postgres"), t)
+		l.requireKnownDatabase(t)
+		declareColumns(sink.sub(t.Destination.Database), t)
 	}
 }
 
-// requirePostgres reports a jdbc table of another database. EXPLAIN has only the warning of package config.
-func (l *lowering) requirePostgres(t *tabledef.Table) {
+// requireKnownDatabase reports a jdbc table of another database. EXPLAIN has only the
+// warning of package config.
+func (l *lowering) requireKnownDatabase(t *tabledef.Table) {
 	if !l.Script.Explain {
-		connector.RequirePostgres(t.Definition, l.report)
+		connector.RequireKnownDatabase(t.Definition, l.report)
 	}
 }
 

@@ -13,7 +13,7 @@ import (
 // fill writes the section with which a source gets all rows of a filesystem or a jdbc table.
 func (l *lowering) fill(s section, t *tabledef.Table) {
 	l.checkFill(t)
-	l.requirePostgres(t)
+	l.requireKnownDatabase(t)
 	s.apply(t.Destination.Fill)
 	s.apply(t.Dialect)
 	if key := t.KeyNames(); key != nil {

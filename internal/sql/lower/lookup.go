@@ -96,10 +96,10 @@ func (l *lowering) lookupTable(verb section, k *relation.Lookup) {
 	if k.Table.File != "" {
 		verb.set("stand_in", "{}")
 		settings = slices.DeleteFunc(slices.Clone(settings), func(s connector.Setting) bool {
-			return s.Path[0] == "postgres" && s.Path[1] != "table"
+			return connector.IsDatabase(s.Path[0]) && s.Path[1] != "table"
 		})
 	} else {
-		l.requirePostgres(k.Table)
+		l.requireKnownDatabase(k.Table)
 	}
 	verb.apply(settings)
 

@@ -64,7 +64,8 @@ var plainOptions = strings.Fields(`
 	properties.security.protocol properties.sasl.mechanism
 	pipeline.name parallelism.default execution.checkpointing.interval
 	table.exec.state.ttl table.exec.source.idle-timeout table.exec.mini-batch.enabled table.local-time-zone
-	weir.on_error weir.dead_letter weir.on_late weir.late_topic weir.time.follow weir.postgres.create`)
+	weir.on_error weir.dead_letter weir.on_late weir.late_topic weir.time.follow weir.postgres.create
+	weir.mysql.create`)
 
 var (
 	// plainValue matches no URL, no login and no default of a variable.

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,6 +16,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/testhook/testrun"
+	"github.com/weirstream/weir/tests/mysqltest"
 	"github.com/weirstream/weir/tests/postgrestest"
 )
 
@@ -52,28 +52,15 @@ func TestLivePostgreSQL(t *testing.T) {
 
 func TestLiveMySQL(t *testing.T) {
 	requireLive(t)
-	port := startMySQL(t)
+	port := mysqltest.Start(t, mysqltest.MySQL, "--default-time-zone=+00:00").Port
 	p := newPlan(t, mySQL, map[string]string{
 		"connector.class": "io.debezium.connector.mysql.MySqlConnector", "database.include.list": "shop",
 		"database.port": port, "database.user": "root", "database.password": "",
 		"schema.history.internal": "io.debezium.relational.history.MemorySchemaHistory",
 	})
-	p.URL = "jdbc:mysql://127.0.0.1:" + port + "/shop?user=root&createDatabaseIfNotExist=true"
+	p.URL = "jdbc:mysql://127.0.0.1:" + port + "/shop?user=root"
 	p.Changes = append(p.Changes, "TRUNCATE emptied")
 	replay(t, mySQL, p.record(t, mySQL))
-}
-
-func startMySQL(t *testing.T) (port string) {
-	free, err := net.Listen("tcp", "127.0.0.1:0")
-	check(t, err)
-	_, port, err = net.SplitHostPort(free.Addr().String())
-	check(t, err)
-	free.Close()
-
-	_, out := postgrestest.Serve(t, "./mysql.sh", port)
-	_, err = out.ReadString('\n')
-	check(t, err)
-	return port
 }
 
 func newPlan(t *testing.T, d database, connector map[string]string) *plan {

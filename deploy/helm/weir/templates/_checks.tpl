@@ -167,7 +167,7 @@ Names such as X-Routing-Key, author or X-Auth-Method only resemble those of cred
   {{- end }}
 {{- end }}
 {{- $pipeline := fromYaml .Values.pipeline }}
-{{- range $verb, $section := dict "call" "operators" "deliver" "sinks" "postgres" "sinks" "destination" "sinks" }}
+{{- range $verb, $section := dict "call" "operators" "deliver" "sinks" "postgres" "sinks" "mysql" "sinks" "destination" "sinks" }}
   {{- if kindIs "map" (get $pipeline $section) }}
     {{- range $name, $node := get $pipeline $section }}
       {{- if and (kindIs "map" $node) (kindIs "map" (get $node $verb)) }}
@@ -207,7 +207,7 @@ Names such as X-Routing-Key, author or X-Auth-Method only resemble those of cred
 {{- end }}
 {{- $login := regexFind `://[^/?]*@` $url }}
 {{- /* The user of a database is no secret. That of a service may be a token. */}}
-{{- if and (hasSuffix ".postgres" $path) (regexMatch `^://[^:]*@$` $login) }}{{ $login = "" }}{{ end }}
+{{- if and (regexMatch `\.(postgres|mysql)$` $path) (regexMatch `^://[^:]*@$` $login) }}{{ $login = "" }}{{ end }}
 {{- with $login }}{{ $parts = append $parts (regexReplaceAll `^://(\$\{[^}]*\}|[^:$]*):` . "") }}{{ end }}
 {{- range $parts }}
   {{- if include "weir.isLiteral" . }}

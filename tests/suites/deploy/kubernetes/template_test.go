@@ -40,6 +40,7 @@ func TestTheChartRefusesLiteralSecrets(t *testing.T) {
 		`sinks: {out: {postgres: {url: "postgres://weir:HUSH@db/shop"}}}`,
 		`sinks: {out: {postgres: {url: "postgres://weir@db/shop?password=HUSH"}}}`,
 		`sinks: {out: {postgres: {url: "postgres://weir@db/shop", password: HUSH}}}`,
+		`sinks: {out: {mysql: {url: "mysql://weir:HUSH@db/shop"}}}`,
 		`sinks: {out: {destination: {name: a, options: {token: HUSH}}}}`,
 		deliver(`url: "http://${USER}:HUSH@shop/"`),
 		deliver(`url: "http://shop/?a=${A}&api_key=HUSH"`),

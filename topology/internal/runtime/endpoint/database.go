@@ -1,15 +1,25 @@
 package endpoint
 
 import (
+	"github.com/weirstream/weir/internal/remote/mysql"
 	"github.com/weirstream/weir/internal/remote/postgres"
 	"github.com/weirstream/weir/topology/verb"
 )
 
 // PostgresProperties returns the keys that tell how to reach a database, followed by further ones.
 func PostgresProperties(further []verb.Property) []verb.Property {
+	return databaseProperties("postgres", further)
+}
+
+// MySQLProperties is PostgresProperties for MySQL and MariaDB.
+func MySQLProperties(further []verb.Property) []verb.Property {
+	return databaseProperties("mysql", further)
+}
+
+func databaseProperties(scheme string, further []verb.Property) []verb.Property {
 	return append([]verb.Property{
 		{Name: "url", Required: true, Changeable: true, Secret: true, Doc: "The URL of the database, " +
-			"`postgres://USER:PASSWORD@HOST:PORT/DATABASE`. Weir never prints or stores it."},
+			"`" + scheme + "://USER:PASSWORD@HOST:PORT/DATABASE`. Weir never prints or stores it."},
 		{Name: "username", Changeable: true, Secret: true,
 			Doc: "The user, in place of the one in url. It needs no percent-encoding."},
 		{Name: "password", Changeable: true, Secret: true,
@@ -29,4 +39,14 @@ func ParsePostgres(c *verb.Compiler, section verb.Arg) postgres.URL {
 		c.Errorf(given, "%v", err)
 	}
 	return url.With("user", section.Get("username").Text).With("password", section.Get("password").Text)
+}
+
+// ParseMySQL is ParsePostgres for MySQL and MariaDB.
+func ParseMySQL(c *verb.Compiler, section verb.Arg) mysql.URL {
+	given := section.Get("url")
+	url, err := mysql.ParseURL(given.Text)
+	if err != nil && given.Given() {
+		c.Errorf(given, "%v", err)
+	}
+	return url.WithLogin(section.Get("username").Text, section.Get("password").Text)
 }

@@ -1,0 +1,152 @@
+// Package mydial opens the connections to MySQL and MariaDB, for sinks and for lookups.
+package mydial
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"net"
+	"strings"
+	"time"
+
+	driver "github.com/go-sql-driver/mysql"
+
+	"github.com/weirstream/weir/internal/remote/mysql"
+)
+
+const (
+	// closeWait limits the time for the last message of a connection.
+	closeWait = time.Second
+	// probeTimeout limits a Probe.
+	probeTimeout = 5 * time.Second
+)
+
+// Conn is one session. It never reconnects.
+type Conn struct {
+	*sql.Conn
+	// MariaDB is false for MySQL.
+	MariaDB bool
+	// MaxPacket is the server's limit for one message, in bytes.
+	MaxPacket int
+	// Zone is the session's zone: the offset that the zone of the URL had at the start. An offset needs
+	// no zone tables on the server, and has no ambiguous hour.
+	Zone *time.Location
+
+	urlZone *time.Location
+	pool    *sql.DB
+	socket  net.Conn
+}
+
+// Connect opens a session for work that may take timeout. settings are further assignments, such as
+// "wait_timeout = 30". Connect reads the certificates each time. Its errors have no secret.
+func Connect(ctx context.Context, url mysql.URL, timeout time.Duration, settings ...string) (*Conn, error) {
+	if url.IsZero() { // the driver would connect to a default server
+		return nil, errors.New("mysql.url is missing, because the pipeline was compiled without its secrets")
+	}
+	s, limit := url.Reveal(), timeout
+	if s.ConnectTimeout > 0 {
+		limit = min(limit, s.ConnectTimeout)
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+
+	c := &Conn{urlZone: s.Zone, Zone: time.FixedZone("", currentOffset(s.Zone))}
+	err := c.open(ctx, &s)
+	if err == nil {
+		err = c.configure(ctx, timeout, settings)
+	}
+	if err != nil {
+		c.Close()
+		return nil, connectError{s.Address, err}
+	}
+	return c, nil
+}
+
+func (c *Conn) open(ctx context.Context, s *mysql.Settings) (err error) {
+	config := driver.NewConfig()
+	config.Addr, config.DBName = s.Address, s.Database
+	config.User, config.Passwd = s.User, s.Password
+	config.ConnectionAttributes = "program_name:weir"
+	config.Logger = &driver.NopLogger{}
+	config.ClientFoundRows = true // an update to the same value still counts its row
+	config.MaxAllowedPacket = 0   // the driver asks the server
+	config.DialFunc = c.dial
+	config.AllowFallbackToPlaintext = s.TLS == mysql.Preferred
+	if config.TLS, err = tlsConfig(s); err != nil {
+		return err
+	}
+
+	connector, err := driver.NewConnector(config)
+	if err != nil {
+		return err
+	}
+	c.pool = sql.OpenDB(connector)
+	c.Conn, err = c.pool.Conn(ctx)
+	return err
+}
+
+func (c *Conn) dial(ctx context.Context, network, address string) (_ net.Conn, err error) {
+	c.socket, err = new(net.Dialer).DialContext(ctx, network, address)
+	return c.socket, err
+}
+
+// configure replaces the defaults of the server that could change a result.
+func (c *Conn) configure(ctx context.Context, timeout time.Duration, further []string) error {
+	// The server goes on waiting for a lock after its client has gone.
+	lockSeconds := int64((timeout + time.Second - 1) / time.Second)
+	settings := append([]string{
+		"NAMES utf8mb4", "autocommit = 1", "completion_type = 0", "sql_select_limit = 18446744073709551615",
+		"sql_mode = 'STRICT_ALL_TABLES,NO_AUTO_VALUE_ON_ZERO,NO_ENGINE_SUBSTITUTION'",
+		"time_zone = '" + time.Now().In(c.Zone).Format("-07:00") + "'",
+		fmt.Sprintf("innodb_lock_wait_timeout = %d, lock_wait_timeout = %[1]d", lockSeconds),
+	}, further...)
+	for _, set := range []string{strings.Join(settings, ", "), "SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED"} {
+		if _, err := c.ExecContext(ctx, "SET "+set); err != nil {
+			return err
+		}
+	}
+
+	const facts = "SELECT VERSION() LIKE '%MariaDB%', @@max_allowed_packet"
+	return c.QueryRowContext(ctx, facts).Scan(&c.MariaDB, &c.MaxPacket)
+}
+
+func currentOffset(zone *time.Location) int {
+	_, seconds := time.Now().In(zone).Zone()
+	return seconds
+}
+
+// ZoneIsCurrent reports whether the zone of the URL still has the offset of the session.
+func (c *Conn) ZoneIsCurrent() bool { return currentOffset(c.urlZone) == currentOffset(c.Zone) }
+
+// Close ends the session.
+func (c *Conn) Close() {
+	limit := time.AfterFunc(closeWait, c.cut)
+	defer limit.Stop()
+
+	// The socket is closed even if one of these fails.
+	if c.Conn != nil {
+		_ = c.Conn.Close()
+	}
+	if c.pool != nil {
+		_ = c.pool.Close()
+	}
+}
+
+// cut closes the socket, which ends each read and write.
+func (c *Conn) cut() {
+	if c.socket != nil {
+		_ = c.socket.Close() // the driver may have closed it
+	}
+}
+
+// Probe opens a session and closes it. It returns nil if the server answers, even with an error.
+func Probe(ctx context.Context, url mysql.URL) error {
+	c, err := Connect(ctx, url, probeTimeout)
+	if err == nil {
+		c.Close()
+	} else if Number(err) == 0 {
+		return err
+	}
+	return nil
+}

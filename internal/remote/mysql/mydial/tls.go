@@ -1,0 +1,55 @@
+package mydial
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/weirstream/weir/internal/remote/mysql"
+)
+
+// tlsConfig returns nil for a connection without TLS. The driver adds the name of the host.
+func tlsConfig(s *mysql.Settings) (*tls.Config, error) {
+	if s.TLS == mysql.Disabled {
+		return nil, nil
+	}
+	config := &tls.Config{InsecureSkipVerify: s.TLS != mysql.VerifyIdentity}
+
+	if s.CAFile != "" {
+		text, err := os.ReadFile(s.CAFile)
+		if err != nil {
+			return nil, fmt.Errorf("sslrootcert cannot be read: %w", err)
+		}
+		config.RootCAs = x509.NewCertPool()
+		if !config.RootCAs.AppendCertsFromPEM(text) {
+			return nil, errors.New("sslrootcert has no certificate, expected a file in PEM")
+		}
+	}
+	if s.CertFile != "" {
+		pair, err := tls.LoadX509KeyPair(s.CertFile, s.KeyFile)
+		if err != nil {
+			return nil, fmt.Errorf("sslcert and sslkey must be unencrypted files in PEM: %w", err)
+		}
+		config.Certificates = []tls.Certificate{pair}
+	}
+	if s.TLS == mysql.VerifyCA {
+		config.VerifyConnection = func(state tls.ConnectionState) error {
+			return verifyChain(state.PeerCertificates, config.RootCAs)
+		}
+	}
+	return config, nil
+}
+
+// verifyChain checks the server's certificate, but not its name.
+func verifyChain(chain []*x509.Certificate, roots *x509.CertPool) error {
+	options := x509.VerifyOptions{Roots: roots, Intermediates: x509.NewCertPool()}
+	for _, issuer := range chain[1:] {
+		options.Intermediates.AddCert(issuer)
+	}
+	if _, err := chain[0].Verify(options); err != nil {
+		return &tls.CertificateVerificationError{UnverifiedCertificates: chain, Err: err}
+	}
+	return nil
+}

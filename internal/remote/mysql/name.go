@@ -1,0 +1,50 @@
+package mysql
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/weirstream/weir/internal/remote/postgres"
+)
+
+// maxNameLength is the most characters in the name of a database, a table or a column.
+const maxNameLength = 64
+
+// ParseName reads TABLE or DATABASE.TABLE. Both parts are taken literally.
+func ParseName(text string) (postgres.Name, error) {
+	database, table, qualified := strings.Cut(text, ".")
+	switch {
+	case !qualified:
+		return postgres.Name{Table: text}, CheckIdentifier(text)
+	case strings.Contains(table, "."):
+		return postgres.Name{}, errors.New("has several dots, expected TABLE or DATABASE.TABLE")
+	}
+	if err := CheckIdentifier(database); err != nil {
+		return postgres.Name{}, err
+	}
+	return postgres.Name{Schema: database, Table: table}, CheckIdentifier(table)
+}
+
+// CheckIdentifier returns an error unless MySQL can store name unchanged.
+func CheckIdentifier(name string) error {
+	isForbidden := func(r rune) bool { return r == 0 || r == utf8.RuneError || r > 0xFFFF }
+	if name == "" || utf8.RuneCountInString(name) > maxNameLength || strings.HasSuffix(name, " ") ||
+		strings.ContainsFunc(name, isForbidden) {
+		return fmt.Errorf("%q is not a name in MySQL, expected 1 to %d characters without NUL, emoji or a final space",
+			name, maxNameLength)
+	}
+	return nil
+}
+
+// Quote returns an identifier in SQL.
+func Quote(name string) string { return "`" + strings.ReplaceAll(name, "`", "``") + "`" }
+
+// QuoteTable returns the name of a table in SQL. An empty database stands for that of the URL.
+func QuoteTable(database, table string) string {
+	if database == "" {
+		return Quote(table)
+	}
+	return Quote(database) + "." + Quote(table)
+}

@@ -1,0 +1,136 @@
+package mysql
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/zone"
+)
+
+var (
+	flag = []string{"true", "false"}
+
+	// effective has the parameters that Weir reads, each with its valid values or with nil for any.
+	effective = map[string][]string{
+		"user": nil, "password": nil, "connectTimeout": nil,
+		"serverTimezone": nil, "connectionTimeZone": nil, "timezone": nil,
+		"zeroDateTimeBehavior": {"EXCEPTION", "CONVERT_TO_NULL", "convertToNull"},
+
+		"sslMode": tlsModeNames(), "useSSL": flag, "requireSSL": flag, "verifyServerCertificate": flag,
+		"trustServerCertificate": flag, "disableSslHostnameVerification": flag,
+		"sslrootcert": nil, "serverSslCert": nil, "sslcert": nil, "sslkey": nil,
+	}
+
+	// ignored has the parameters that tune a Java driver. Weir always uses utf8mb4, reconnects, batches,
+	// and reads a column as its declared type. An entry with a value applies only to that value.
+	ignored = strings.Fields(`useUnicode characterEncoding characterSetResults connectionCollation charset
+		autoReconnect autoReconnectForPools failOverReadOnly maxReconnects initialTimeout interactiveClient
+		rewriteBatchedStatements useBulkStmts allowMultiQueries useAffectedRows useCompression maxAllowedPacket
+		useServerPrepStmts cachePrepStmts prepStmtCacheSize prepStmtCacheSqlLimit cacheCallableStmts
+		cacheResultSetMetadata cacheServerConfiguration useLocalSessionState useLocalTransactionState
+		elideSetAutoCommits maintainTimeStats useCursorFetch defaultFetchSize netTimeoutForStreamingResults
+		socketTimeout tcpKeepAlive tcpNoDelay tcpRcvBuf tcpSndBuf connectionAttributes permitMysqlScheme
+		tinyInt1isBit transformedBitIsBoolean yearIsDateType jdbcCompliantTruncation
+		useTimezone useLegacyDatetimeCode useJDBCCompliantTimezoneShift forceConnectionTimeZoneToSession
+		preserveInstants treatMysqlDatetimeAsTimestamp useInformationSchema useOldAliasMetadataBehavior
+		nullCatalogMeansCurrent nullDatabaseMeansCurrent nullNamePatternMatchesAll createDatabaseIfNotExist
+		allowLoadLocalInfile allowLocalInfile allowUrlInLocalInfile autoDeserialize logger profileSQL logSlowQueries
+		allowPublicKeyRetrieval=true enabledTLSProtocols=TLSv1.2 tlsVersions=TLSv1.2
+		enabledTLSProtocols=TLSv1.2,TLSv1.3 tlsVersions=TLSv1.2,TLSv1.3`)
+
+	// refused has the fix for each known parameter that must not be ignored.
+	refused = map[string]string{
+		"trustCertificateKeyStoreUrl":  exportCA,
+		"trustStore":                   exportCA,
+		"clientCertificateKeyStoreUrl": exportKey,
+		"keyStore":                     exportKey,
+		"allowPublicKeyRetrieval":      verifyServer,
+		"serverRSAPublicKeyFile":       verifyServer,
+		"sessionVariables":             "remove it, and set a zone with serverTimezone",
+		"socketFactory":                "connect through a proxy",
+	}
+)
+
+const (
+	exportCA     = "export the CA as PEM, and name it with sslrootcert=FILE"
+	exportKey    = "export the certificate and its key as PEM, and name them with sslcert=FILE&sslkey=FILE"
+	verifyServer = "remove it, and authenticate the server with sslMode=VERIFY_IDENTITY"
+)
+
+// parameters has the decoded values of a query. Names and choices are spelled as in effective.
+type parameters map[string]string
+
+func parseParameters(query string) (parameters, error) {
+	given := parameters{}
+	for n, text := range strings.Split(query, "&") {
+		name, value, hasValue := strings.Cut(text, "=")
+		switch {
+		case text == "":
+		case !hasValue:
+			return nil, errEscape
+		case spelling(ignored, name) == "" && spelling(ignored, text) == "":
+			if err := given.add(name, unescape(value), n+1); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return given, nil
+}
+
+// spelling returns the entry of list that equals text in any case, or "".
+func spelling(list []string, text string) string {
+	if i := slices.IndexFunc(list, func(entry string) bool { return strings.EqualFold(entry, text) }); i >= 0 {
+		return list[i]
+	}
+	return ""
+}
+
+func (p parameters) add(name, value string, position int) error {
+	for known, choices := range effective {
+		switch {
+		case !strings.EqualFold(known, name):
+			continue
+		case choices == nil:
+			p[known] = value
+		case spelling(choices, value) == "":
+			return fmt.Errorf("has an unsupported %s, expected one of %s", known, strings.Join(choices, ", "))
+		default:
+			p[known] = spelling(choices, value)
+		}
+		return nil
+	}
+
+	for known, fix := range refused {
+		if strings.EqualFold(known, name) {
+			return fmt.Errorf("has a value of %s that is not supported; %s", known, fix)
+		}
+	}
+	// The name may be a part of the password.
+	return fmt.Errorf("has an unsupported parameter at position %d after the ?; remove it", position)
+}
+
+func (p parameters) settings(scheme string) (Settings, error) {
+	location, err := zone.Load(cmp.Or(p["connectionTimeZone"], p["serverTimezone"], p["timezone"], "UTC"))
+	if err != nil {
+		return Settings{}, errors.New("has an unknown time zone, expected one such as UTC, Asia/Shanghai or GMT%2B8")
+	}
+	millis, err := strconv.ParseUint(cmp.Or(p["connectTimeout"], "0"), 10, 32)
+	if err != nil {
+		return Settings{}, errors.New("has an invalid connectTimeout, expected a number of milliseconds")
+	}
+	if (p["sslcert"] == "") != (p["sslkey"] == "") {
+		return Settings{}, errors.New("has only one of sslcert and sslkey, expected both")
+	}
+
+	return Settings{
+		User: p["user"], Password: p["password"],
+		TLS: p.tlsMode(scheme), CAFile: p.caFile(), CertFile: p["sslcert"], KeyFile: p["sslkey"],
+		Zone: location, ConnectTimeout: time.Duration(millis) * time.Millisecond,
+		NullsZeroDates: cmp.Or(p["zeroDateTimeBehavior"], "EXCEPTION") != "EXCEPTION",
+	}, nil
+}

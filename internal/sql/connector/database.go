@@ -1,0 +1,68 @@
+package connector
+
+import (
+	"regexp"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// The sections of a pipeline file that name a table in a database.
+const (
+	Postgres = "postgres"
+	MySQL    = "mysql"
+)
+
+// IsDatabase reports whether key is one of those sections.
+func IsDatabase(key string) bool { return key == Postgres || key == MySQL }
+
+// databases has the section for each scheme of a URL.
+var databases = map[string]string{"postgresql": Postgres, "postgres": Postgres, "mysql": MySQL, "mariadb": MySQL}
+
+// urlScheme matches a URL up to its scheme.
+var urlScheme = regexp.MustCompile(`^\s*(jdbc:)?(\w+):`)
+
+// database returns the section for a jdbc table. The URL decides. A plan or a test may lack the
+// variable with the URL, and then goes by the other options.
+func (o *options) database(url syntax.Option) string {
+	if m := urlScheme.FindStringSubmatch(peek(url)); m != nil && databases[m[2]] != "" {
+		o.refuseOtherDatabases(databases[m[2]])
+		return databases[m[2]]
+	}
+
+	for _, option := range o.rest {
+		class := strings.Split(peek(option), ".") // such as com.mysql.cj.jdbc.Driver
+		if option.Key == "driver" && len(class) > 1 && databases[class[1]] == MySQL {
+			return MySQL
+		}
+	}
+	if o.hasPrefix("weir." + MySQL + ".") {
+		return MySQL
+	}
+	return Postgres
+}
+
+func (o *options) refuseOtherDatabases(section string) {
+	for _, other := range []string{Postgres, MySQL} {
+		if other == section {
+			continue
+		}
+		for _, option := range o.takePrefix("weir." + other + ".") {
+			o.report.Errorf(option.Pos, "the URL is that of another database; write %s",
+				QuoteKey("weir."+section+"."+option.Key))
+		}
+	}
+}
+
+// RequireKnownDatabase reports a table whose JDBC URL is that of a database that Weir cannot reach.
+func RequireKnownDatabase(def *syntax.CreateTable, report *syntax.Report) {
+	var url syntax.Option
+	for _, option := range def.Options {
+		if option.Key == "url" {
+			url = option
+		}
+	}
+	if m := urlScheme.FindStringSubmatch(peek(url)); m != nil && m[1] != "" && databases[m[2]] == "" {
+		report.Errorf(url.Pos, "Weir reaches only PostgreSQL, MySQL and MariaDB; %s", onTopic(def, false))
+	}
+}
