@@ -1,13 +1,14 @@
 package offline
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Lookup is an operator of a topology.Spec that reads a PostgreSQL table.
+// Lookup is an operator of a topology.Spec that reads a database table.
 type Lookup struct {
 	Operator, Table string
 	section         *verb.Arg
@@ -17,8 +18,9 @@ type Lookup struct {
 func Lookups(spec *topology.Spec) (list []Lookup) {
 	for _, o := range spec.Operators {
 		for i, a := range o.Args {
-			if table := a.Get("postgres").Get("table"); a.Name == "lookup" && table.Given() {
-				list = append(list, Lookup{Operator: o.Name, Table: table.Text, section: &o.Args[i]})
+			table := cmp.Or(a.Get("postgres").Get("table").Text, a.Get("mysql").Get("table").Text)
+			if a.Name == "lookup" && table != "" {
+				list = append(list, Lookup{Operator: o.Name, Table: table, section: &o.Args[i]})
 			}
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/internal/app/offline"
 )
 
-// parseLookups reads the key lookups, which has the rows of each PostgreSQL table. A test never reads
+// parseLookups reads the key lookups, which has the rows of each database table. A test never reads
 // the real table. line is where a missing table is reported.
 func (p *parser) parseLookups(given entry, line int) {
 	lookups := offline.Lookups(&p.pipeline.spec)
@@ -21,7 +21,7 @@ func (p *parser) parseLookups(given entry, line int) {
 	if given.given() {
 		for _, e := range p.entries(given.value, given.name) {
 			if !slices.Contains(tables, e.name) {
-				p.unknown(e, "a PostgreSQL table that the pipeline looks up", tables)
+				p.unknown(e, "a database table that the pipeline looks up", tables)
 			}
 			rows[e.name] = p.parseRows(e)
 		}
@@ -31,7 +31,7 @@ func (p *parser) parseLookups(given entry, line int) {
 		if lines, ok := rows[l.Table]; ok {
 			l.StandIn(lines)
 		} else if l.Connects() {
-			p.fault(line, "%s reads PostgreSQL; give the rows of its table, as in lookups: {%s: [{id: 1}]}",
+			p.fault(line, "%s reads a database; give the rows of its table, as in lookups: {%s: [{id: 1}]}",
 				l.Operator, l.Table)
 		}
 	}

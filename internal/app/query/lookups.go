@@ -14,7 +14,7 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// maxStandInBytes limits the rows of a file that stands in for a PostgreSQL table.
+// maxStandInBytes limits the rows of a file that stands in for a database table.
 const maxStandInBytes = 256 << 20
 
 // standInForDatabase compiles c again with the rows of the files that replace jdbc tables.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/formats/rowfile"
-	"github.com/weirstream/weir/internal/remote/postgres/pglookup"
+	"github.com/weirstream/weir/internal/remote/dblookup"
 )
 
 // Input describes the rows. One of Rows, Files and Table is set.
@@ -21,7 +21,7 @@ type Input struct {
 	// Rows are JSON objects.
 	Rows  []string
 	Files *Files
-	Table *pglookup.Options
+	Table *dblookup.Options
 	// Key has the columns that form the key of a record, which is a JSON object.
 	Key []string
 	// Strict is true if the source would fail at a row that is not JSON. Read then fails there.
@@ -34,7 +34,7 @@ func (in *Input) String() string {
 	case in.Files != nil:
 		return in.Files.Path
 	case in.Table != nil:
-		return "PostgreSQL table " + in.Table.Name.String()
+		return in.Table.Title()
 	}
 	return "constant rows"
 }
@@ -100,7 +100,7 @@ func (in *Input) each(ctx context.Context, visit func(rowfile.Row) error) error 
 		return visit(rowfile.Row{File: name, Line: count, Value: object})
 	}
 	if in.Table != nil {
-		return pglookup.Scan(ctx, in.Table, visitObject)
+		return dblookup.Scan(ctx, in.Table, visitObject)
 	}
 
 	for _, text := range in.Rows {

@@ -15,6 +15,7 @@ func (l *lowering) fill(s section, t *tabledef.Table) {
 	l.checkFill(t)
 	l.requireKnownDatabase(t)
 	s.apply(t.Destination.Fill)
+	listLocalTimes(s, t, t.Fields)
 	s.apply(t.Dialect)
 	if key := t.KeyNames(); key != nil {
 		s.setList("key", slices.Sorted(slices.Values(key))...)

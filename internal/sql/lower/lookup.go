@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/tabledef"
 	"github.com/weirstream/weir/internal/sql/types"
 )
@@ -102,6 +103,7 @@ func (l *lowering) lookupTable(verb section, k *relation.Lookup) {
 		l.requireKnownDatabase(k.Table)
 	}
 	verb.apply(settings)
+	listLocalTimes(verb, k.Table, k.Columns())
 
 	var unpadded []string
 	for _, c := range k.Columns() {
@@ -114,6 +116,20 @@ func (l *lowering) lookupTable(verb section, k *relation.Lookup) {
 		verb.setList("unpadded", unpadded...)
 	}
 	verb.set("prefix", relation.LookupPrefix)
+}
+
+// listLocalTimes names the TIMESTAMP columns of a table in MySQL. The zone of the URL sets them apart
+// from those of TIMESTAMP_LTZ.
+func listLocalTimes(reader section, t *tabledef.Table, columns []syntax.ColumnDef) {
+	var names []string
+	for _, c := range columns {
+		if c.Type.Kind == types.Timestamp {
+			names = append(names, c.Name.Text)
+		}
+	}
+	if names != nil && t.Destination.Database == connector.MySQL {
+		reader.sub(connector.MySQL).setList("local_times", names...)
+	}
 }
 
 // lookupType returns a type of lookup.columns. The expressions convert it to the exact SQL type.

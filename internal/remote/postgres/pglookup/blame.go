@@ -5,6 +5,8 @@ import (
 	"context"
 	"fmt"
 	"strings"
+
+	"github.com/weirstream/weir/internal/remote/dblookup"
 )
 
 // A search for a working key reads the keys of sampleRows rows, and tries up to sampleKeys of them.
@@ -16,7 +18,7 @@ func (c *conn) blame(ctx context.Context, s *statement, failed []input, keys int
 	if len(failed) == 0 || !mayBeOfRow(cause) || keys == 1 && !c.isAtFault(ctx, s, failed[0]) {
 		return cause
 	}
-	return KeyError{describe(cause)}
+	return dblookup.KeyError{Cause: describe(cause)}
 }
 
 func (c *conn) rememberHit(in input) {

@@ -3,7 +3,6 @@ package pglookup
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/remote/dblookup"
 	"github.com/weirstream/weir/internal/remote/postgres"
 	"github.com/weirstream/weir/internal/remote/postgres/pgdial"
 	"github.com/weirstream/weir/internal/report/nearest"
@@ -53,7 +53,7 @@ func readCatalog(ctx context.Context, pg *pgconn.PgConn, table postgres.Name) (*
 		return nil, err
 	}
 	if len(rows) == 0 {
-		return nil, errors.New("the table does not exist; create it, or correct its name, its schema or the database")
+		return nil, dblookup.ErrNoTable
 	}
 
 	c := &catalog{

@@ -3,45 +3,10 @@ package pglookup
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 
-	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/remote/dblookup"
 )
-
-// MaxConditions limits Options.Conditions.
-const MaxConditions = 32
-
-// Decided has a bit for each of Options.Conditions that the server has checked.
-type Decided uint32
-
-// Has reports whether the server has checked condition i.
-func (d Decided) Has(i int) bool { return d>>i&1 == 1 }
-
-// The operations of an Expr without Args.
-const (
-	// Column reads the column Name.
-	Column = "column"
-	// Constant has its value in Text, in the form of a part of a Key.
-	Constant = "constant"
-	// Argument is the part of a Key at Index.
-	Argument = "argument"
-)
-
-// Expr is a condition on the rows of a key, or an operand of one.
-type Expr struct {
-	// Op is Column, Constant, Argument, or an operator that Supports accepts.
-	Op   string
-	Args []*Expr
-	// Kind is the declared type.
-	Kind  schema.Kind
-	Name  string
-	Text  []byte
-	Index int
-	// Repeated marks a condition that the caller checks again by its own rules. The server gets it only
-	// if it has the same rules.
-	Repeated bool
-}
 
 // operators has the SQL of each operator. The last operand of IN is the list, and that of LIKE is
 // the escape character.
@@ -53,23 +18,16 @@ var operators = map[string]string{
 	"LIKE": "%s LIKE %s ESCAPE %s", "ILIKE": "%s ILIKE %s ESCAPE %s",
 }
 
-// Supports reports whether an Expr can have a SQL operator.
-func Supports(operator string) bool { return operators[operator] != "" }
-
-func (e *Expr) hasArguments() bool {
-	return e.Op == Argument || slices.ContainsFunc(e.Args, (*Expr).hasArguments)
-}
-
 // render returns the SQL of e, and adds its parameters to s. beside is the column that e is compared
 // with, if any. It reports false if the server cannot compute e from the columns that the table has.
-func (s *statement) render(e *Expr, beside column) (sql string, ok bool) {
+func (s *statement) render(e *dblookup.Expr, beside column) (sql string, ok bool) {
 	switch e.Op {
-	case Column:
+	case dblookup.Column:
 		c, err := s.catalog.column(e.Name)
 		return c.sql(), err == nil && c.holds(e.Kind)
-	case Constant:
+	case dblookup.Constant:
 		return literal(e.Text, beside.operandType(e.Kind))
-	case Argument:
+	case dblookup.Argument:
 		return s.addParameter(e.Index, beside.operandType(e.Kind)), true
 	}
 
@@ -101,10 +59,10 @@ func apply(operator string, texts []string) string {
 
 // comparedColumn returns the column whose type the values among the operands of e get. It reports
 // false for the collations with which the server accepts e, but fails at the first row.
-func (c *catalog) comparedColumn(e *Expr) (first column, ok bool) {
+func (c *catalog) comparedColumn(e *dblookup.Expr) (first column, ok bool) {
 	collation := ""
 	for _, arg := range e.Args {
-		if arg.Op != Column {
+		if arg.Op != dblookup.Column {
 			continue
 		}
 

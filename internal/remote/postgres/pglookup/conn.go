@@ -14,22 +14,22 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"github.com/weirstream/weir/internal/remote/dblookup"
 	"github.com/weirstream/weir/internal/remote/postgres/pgdial"
 )
 
 // conn is a connection with its plan.
 type conn struct {
-	pg *pgconn.PgConn
+	pg      *pgconn.PgConn
+	options *dblookup.Options
 	// plan is nil before the first use.
 	plan *plan
 	// lastHit has the parts of a recent key that had a row, or is nil.
 	lastHit [][]byte
-	// expiry closes the connection while it is idle.
-	expiry *time.Timer
 }
 
-func dial(ctx context.Context, o *Options) (*pgconn.PgConn, error) {
-	pg, err := pgdial.Connect(ctx, o.URL, o.Timeout, func(config *pgconn.Config) {
+func (d Database) dial(ctx context.Context, o *dblookup.Options) (*pgconn.PgConn, error) {
+	pg, err := pgdial.Connect(ctx, d.URL, o.Timeout, func(config *pgconn.Config) {
 		// The zone decides which key equals a timestamp without a zone.
 		maps.DeleteFunc(config.RuntimeParams, func(name, _ string) bool { return strings.EqualFold(name, "TimeZone") })
 		config.RuntimeParams["TimeZone"] = "UTC"
@@ -37,20 +37,23 @@ func dial(ctx context.Context, o *Options) (*pgconn.PgConn, error) {
 	if err != nil {
 		return nil, err
 	}
-	pg.Frontend().SetMaxBodyLen(maxBytes)
+	pg.Frontend().SetMaxBodyLen(dblookup.MaxBytes)
 	return pg, nil
 }
 
-// find asks for each key with the first statement whose parameters can hold it. A key that none can
+// Close implements dblookup.Conn.
+func (c *conn) Close() { pgdial.Close(c.pg) }
+
+// Find asks for each key with the first statement whose parameters can hold it. A key that none can
 // hold, such as an unknown label of an enum, has no rows.
-func (c *conn) find(ctx context.Context, o *Options, keys []Key) (_ []Result, err error) {
+func (c *conn) Find(ctx context.Context, keys []dblookup.Key) (_ []dblookup.Result, err error) {
 	if c.plan == nil || time.Since(c.plan.made) > planTime {
-		if c.plan, err = newPlan(ctx, c.pg, o); err != nil {
+		if c.plan, err = newPlan(ctx, c.pg, c.options); err != nil {
 			return nil, err
 		}
 	}
 
-	results, pending := make([]Result, len(keys)), slices.Clone(keys)
+	results, pending := make([]dblookup.Result, len(keys)), slices.Clone(keys)
 	for n, s := range c.plan.statements {
 		var inputs []input
 		for position, key := range pending {
@@ -67,10 +70,10 @@ func (c *conn) find(ctx context.Context, o *Options, keys []Key) (_ []Result, er
 			return nil, c.blame(ctx, s, inputs, len(keys), err)
 		}
 		for i, in := range valid {
-			results[in.position] = Result{Rows: rows[i], Decided: s.decided}
+			results[in.position] = dblookup.Result{Rows: rows[i], Decided: s.decided}
 			pending[in.position] = nil
 		}
-		if i := slices.IndexFunc(rows, func(found []Row) bool { return len(found) > 0 }); i >= 0 {
+		if i := slices.IndexFunc(rows, func(found []dblookup.Row) bool { return len(found) > 0 }); i >= 0 {
 			c.rememberHit(valid[i])
 		}
 	}
@@ -78,7 +81,7 @@ func (c *conn) find(ctx context.Context, o *Options, keys []Key) (_ []Result, er
 }
 
 // queryValid returns the inputs that the server can parse, and their rows.
-func (c *conn) queryValid(ctx context.Context, s *statement, inputs []input) ([]input, [][]Row, error) {
+func (c *conn) queryValid(ctx context.Context, s *statement, inputs []input) ([]input, [][]dblookup.Row, error) {
 	rows, cause := c.query(ctx, s, inputs)
 	if !mayBeOfKey(cause) {
 		return inputs, rows, cause
@@ -109,11 +112,8 @@ func (c *conn) appendValid(ctx context.Context, s *statement, dst, inputs []inpu
 	return c.appendValid(ctx, s, dst, inputs[half:])
 }
 
-// cellOverhead is the memory of a value besides its text.
-const cellOverhead = 24
-
 // query leaves the connection unusable after an error that is not the server's.
-func (c *conn) query(ctx context.Context, s *statement, inputs []input) ([][]Row, error) {
+func (c *conn) query(ctx context.Context, s *statement, inputs []input) ([][]dblookup.Row, error) {
 	sql, err := c.plan.form(ctx, c.pg, s, inputs)
 	if err != nil {
 		return nil, err
@@ -121,31 +121,31 @@ func (c *conn) query(ctx context.Context, s *statement, inputs []input) ([][]Row
 
 	result := c.pg.ExecParams(ctx, sql, s.arrays(inputs), nil, nil, nil)
 	if s.isOutdated(result.FieldDescriptions()) {
-		return nil, errors.New("the type of a column has changed")
+		return nil, dblookup.ErrTypeChanged
 	}
 
-	rows := make([][]Row, len(inputs))
-	for count, size := 1, 0; result.NextRow(); count++ {
+	rows := make([][]dblookup.Row, len(inputs))
+	var size dblookup.Size
+	for result.NextRow() {
 		values := result.Values()
 		position, err := strconv.Atoi(string(values[0]))
 		if err != nil || position < 1 || position > len(inputs) {
-			return nil, errors.New("the server has returned a row for an unknown key")
+			return nil, dblookup.ErrUnknownKey
 		}
 
-		row := make(Row, len(s.columns))
+		row := make(dblookup.Row, len(s.columns))
 		for i, value := range values[1 : 1+len(row)] {
 			row[i] = bytes.Clone(value)
-			size += len(value) + cellOverhead
 		}
-		if count > maxRows || size > maxBytes {
-			return nil, ErrTooLarge
+		if err := size.Add(row); err != nil {
+			return nil, err
 		}
 		rows[position-1] = append(rows[position-1], row)
 	}
 
 	_, err = result.Close()
 	if errors.As(err, new(*pgproto3.ExceededMaxBodyLenErr)) {
-		return nil, ErrTooLarge
+		return nil, dblookup.ErrTooLarge
 	}
 	return rows, err
 }

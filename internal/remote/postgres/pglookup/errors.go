@@ -1,16 +1,14 @@
 package pglookup
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"github.com/weirstream/weir/internal/formats/duration"
+	"github.com/weirstream/weir/internal/remote/dblookup"
 	"github.com/weirstream/weir/internal/remote/postgres/pgdial"
 	"github.com/weirstream/weir/internal/report/redact"
 )
@@ -49,31 +47,6 @@ func mayBeOfRow(err error) bool {
 	return slices.ContainsFunc(rowStates, func(class string) bool { return hasState(err, class) })
 }
 
-// KeyError is returned by Find if the server cannot compute the rows of one of the keys.
-type KeyError struct{ Cause error }
-
-// Error implements error.
-func (e KeyError) Error() string { return "the query fails for this key: " + e.Cause.Error() }
-
-// Unwrap returns the cause.
-func (e KeyError) Unwrap() error { return e.Cause }
-
-// IsOfKeys reports whether Find may succeed with fewer keys. If there was one key, it is at fault.
-func IsOfKeys(err error) bool { return errors.Is(err, ErrTooLarge) || errors.As(err, new(KeyError)) }
-
-// timeoutError is a query that has taken too long. limit is 0 if the server has ended it.
-type timeoutError struct{ limit time.Duration }
-
-func (e timeoutError) Error() string {
-	const advice = "look for a lock on the table, or create an index on the columns of the key"
-	if e.limit == 0 {
-		return "the server has canceled the query; " + advice
-	}
-	return fmt.Sprintf("no result within the timeout of %v; if the server is up, %s", duration.Format(e.limit), advice)
-}
-
-func (timeoutError) Unwrap() error { return context.DeadlineExceeded }
-
 // describe adds the fix to an error of the server, and marks a message that may quote a key.
 func describe(err error) error {
 	e, ok := errors.AsType[*pgconn.PgError](err)
@@ -84,7 +57,7 @@ func describe(err error) error {
 	message := errors.New(pgdial.Shorten(e.Message))
 	switch {
 	case e.Code == queryCanceled:
-		return timeoutError{}
+		return dblookup.TimeoutError{}
 	case e.Code == undefinedFunction:
 		return fmt.Errorf("%w; declare each column of the key with the type that it has in the table", message)
 	case e.Code == noPrivilege:

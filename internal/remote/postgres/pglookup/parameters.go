@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"regexp"
 	"unicode/utf8"
+
+	"github.com/weirstream/weir/internal/remote/dblookup"
 )
 
 // parameter is an array with the part at index of each Key.
@@ -22,7 +24,7 @@ type input struct {
 }
 
 // textsOf reports false if key lacks a part, or has one that its parameter cannot hold.
-func (s *statement) textsOf(key Key) (texts [][]byte, ok bool) {
+func (s *statement) textsOf(key dblookup.Key) (texts [][]byte, ok bool) {
 	texts = make([][]byte, len(s.parameters))
 	for i, p := range s.parameters {
 		if p.index >= len(key) {

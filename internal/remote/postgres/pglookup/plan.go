@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/weirstream/weir/internal/remote/dblookup"
 )
 
 // planTime is how long a plan is used. A new index, collation or label of an enum counts after it.
@@ -31,7 +33,7 @@ type batchSize struct {
 	bits int
 }
 
-func newPlan(ctx context.Context, pg *pgconn.PgConn, o *Options) (*plan, error) {
+func newPlan(ctx context.Context, pg *pgconn.PgConn, o *dblookup.Options) (*plan, error) {
 	c, err := readCatalog(ctx, pg, o.Name)
 	if err != nil {
 		return nil, err

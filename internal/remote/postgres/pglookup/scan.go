@@ -6,21 +6,14 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/weirstream/weir/internal/remote/dblookup"
 	"github.com/weirstream/weir/internal/remote/postgres"
 	"github.com/weirstream/weir/internal/remote/postgres/pgdial"
 )
 
-// Scan calls visit with each row of a table, as a JSON object of o.Columns. The rows are those of one
-// moment, in no particular order. o.Timeout limits only the connecting. An error of visit ends the scan.
-func Scan(ctx context.Context, o *Options, visit func(object []byte) error) error {
-	if err := scan(ctx, o, visit); err != nil {
-		return fmt.Errorf("PostgreSQL table %s: %w", o.Name, describe(err))
-	}
-	return nil
-}
-
-func scan(ctx context.Context, o *Options, visit func(object []byte) error) error {
-	pg, err := dial(ctx, o)
+// Scan implements dblookup.Database.
+func (d Database) Scan(ctx context.Context, o *dblookup.Options, visit func(object []byte) error) error {
+	pg, err := d.dial(ctx, o)
 	if err != nil {
 		return err
 	}
@@ -45,7 +38,7 @@ func scan(ctx context.Context, o *Options, visit func(object []byte) error) erro
 	return err
 }
 
-func (c *catalog) scanStatement(o *Options) (string, error) {
+func (c *catalog) scanStatement(o *dblookup.Options) (string, error) {
 	var selected []string
 	for _, f := range o.Columns {
 		read, err := c.column(f.Name)

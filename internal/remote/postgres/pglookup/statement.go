@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/weirstream/weir/internal/remote/dblookup"
 )
 
 // statement is the SQL of a lookup. A row of its result has the position of a key, from 1, the
@@ -19,11 +21,11 @@ type statement struct {
 	selected   string
 	parameters []parameter
 	conditions []string
-	decided    Decided
+	decided    dblookup.Decided
 }
 
 // newStatement returns the statement that compares only the key.
-func newStatement(c *catalog, o *Options) (*statement, error) {
+func newStatement(c *catalog, o *dblookup.Options) (*statement, error) {
 	s := &statement{catalog: c}
 	for i, f := range o.Key {
 		compared, err := c.column(f.Name)
@@ -55,10 +57,12 @@ func newStatement(c *catalog, o *Options) (*statement, error) {
 
 // narrowed returns s with the conditions that the server accepts: either those with arguments, or
 // those without. It returns s itself if there are none.
-func (s *statement) narrowed(ctx context.Context, pg *pgconn.PgConn, all []*Expr, arguments bool) (*statement, error) {
+func (s *statement) narrowed(
+	ctx context.Context, pg *pgconn.PgConn, all []*dblookup.Expr, arguments bool,
+) (*statement, error) {
 	accepted := s
 	for i, e := range all {
-		if e.hasArguments() != arguments || e.Repeated && !s.catalog.agrees(e, false) {
+		if e.HasArguments() != arguments || e.Repeated && !s.catalog.agrees(e, false) {
 			continue
 		}
 
@@ -106,7 +110,7 @@ func (s *statement) perKey() string { return s.text(" OFFSET 0") }
 
 func (s *statement) text(fence string) string {
 	return fmt.Sprintf("SELECT k.n, r.* FROM %s, LATERAL (SELECT %s FROM %s AS t WHERE %s%s) AS r LIMIT %d",
-		s.keys(), s.selected, s.catalog.table, strings.Join(s.conditions, " AND "), fence, maxRows+1)
+		s.keys(), s.selected, s.catalog.table, strings.Join(s.conditions, " AND "), fence, dblookup.MaxRows+1)
 }
 
 // isOutdated reports whether the fields of a result show that a column has another type by now.

@@ -44,7 +44,7 @@ func CheckLookup(b *clause.Builder, q clause.Context, def *syntax.Join, left, ri
 		addKeysOfWhere(b, q, k, j, names)
 	}
 	if k.By == nil {
-		b.Errorf(def.Pos, "a lookup in PostgreSQL needs a key; "+
+		b.Errorf(def.Pos, "a lookup in a database needs a key; "+
 			"use = between a column of %s, unchanged, and a value of the same type", right.Alias)
 		return nil
 	}
@@ -67,7 +67,7 @@ func checkLookupClause(b *clause.Builder, def *syntax.Join, left, right *clause.
 	RequireNewAlias(b, def.Pos, left, right.Alias)
 	for _, column := range right.Table.Columns {
 		if column.Metadata != "" {
-			b.Errorf(column.Name.Pos, "a row of PostgreSQL has no metadata; remove the column %s", column.Name.Text)
+			b.Errorf(column.Name.Pos, "a row of a database has no metadata; remove the column %s", column.Name.Text)
 		}
 	}
 
@@ -81,7 +81,7 @@ func checkLookupClause(b *clause.Builder, def *syntax.Join, left, right *clause.
 
 	at, columns := b.Bind(left.Names, asOf), left.Names.Columns
 	if !at.Has(expr.HasError) && !relation.IsProcTime(at, columns) {
-		b.Errorf(asOf.Pos, "PostgreSQL has only the current rows of %s; write FOR SYSTEM_TIME AS OF PROCTIME()",
+		b.Errorf(asOf.Pos, "a database has only the current rows of %s; write FOR SYSTEM_TIME AS OF PROCTIME()",
 			right.Table.Name)
 	}
 }
@@ -135,7 +135,7 @@ func lacksKey(k *relation.Lookup, name string) bool {
 }
 
 // addKeysOfWhere makes keys of the equalities in WHERE. WHERE must not compare their strings again,
-// because PostgreSQL takes different strings for equal, such as a uuid in upper and in lower case.
+// because a database takes different strings for equal, such as a uuid in upper and in lower case.
 func addKeysOfWhere(b *clause.Builder, q clause.Context, k *relation.Lookup, j *relation.Join, names *clause.Scope) {
 	for _, e := range syntax.SplitAnd(q.Where) {
 		q.Where = e

@@ -50,11 +50,11 @@ func create(ctx context.Context, cluster *kafka.Cluster, topic string) error {
 	return cluster.AwaitTopic(ctx, topic)
 }
 
-// maxBrokenScans limits the copies that PostgreSQL may interrupt. Each leaves aborted rows in a topic
+// maxBrokenScans limits the copies that the database may interrupt. Each leaves aborted rows in a topic
 // without retention, so endless attempts would fill the disks of the brokers.
 const maxBrokenScans = 3
 
-// brokenScanError is an error of PostgreSQL after the first row.
+// brokenScanError is an error of the database after the first row.
 type brokenScanError struct{ error }
 
 // Copier fills the topics of a job over its attempts. The zero value is ready.
@@ -81,7 +81,7 @@ func (c *Copier) Run(ctx context.Context, s *settings.Settings, report func(stri
 		return err
 	}
 	return finalError{fmt.Errorf("%w; %d copies have failed halfway, and each leaves its rows on the brokers; "+
-		"fix the cause in PostgreSQL, and start the job again", err, c.brokenScans)}
+		"fix the cause in the database, and start the job again", err, c.brokenScans)}
 }
 
 func fillAll(ctx context.Context, s *settings.Settings, report func(string)) error {

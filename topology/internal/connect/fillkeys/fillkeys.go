@@ -11,9 +11,8 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/rowfile"
 	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/remote/dblookup"
 	"github.com/weirstream/weir/internal/remote/fill"
-	"github.com/weirstream/weir/internal/remote/postgres"
-	"github.com/weirstream/weir/internal/remote/postgres/pglookup"
 	"github.com/weirstream/weir/topology/internal/runtime/args"
 	"github.com/weirstream/weir/topology/internal/runtime/endpoint"
 	"github.com/weirstream/weir/topology/verb"
@@ -23,25 +22,20 @@ const connectTimeout = 30 * time.Second
 
 // Property describes the section.
 func Property() verb.Property {
-	database := endpoint.PostgresProperties([]verb.Property{
-		{Name: "table", Required: true, Doc: "The table or the view, as TABLE or SCHEMA.TABLE."},
-	})
-	database[0].Required = false // a plan leaves out a URL whose variable is not set
-
 	return verb.Property{
 		Name: "fill", Form: verb.Section,
 		Doc: "Rows that the job writes to the topic once, before it reads them. The source then needs no topic.",
-		Keys: []verb.Property{
+		Keys: slices.Concat([]verb.Property{
 			{Name: "rows", Form: verb.Strings, Doc: "The rows, each as the text of a JSON object."},
 			{Name: "path", Doc: "Local file or directory, with JSON unless columns is set. " +
 				"A relative path starts at the working directory."},
-			{Name: "postgres", Form: verb.Section, Keys: database, Doc: "PostgreSQL table to read."},
+		}, endpoint.TableProperties(), []verb.Property{
 			{Name: "columns", Form: verb.Map, Doc: "The columns of the table, or those of CSV files in order, " +
 				"each with string or any. An empty CSV cell is null unless its column has string."},
 			{Name: "key", Form: verb.Strings, Doc: "Columns that form the key of each record, as a JSON object."},
 			{Name: "partition_by", Form: verb.Strings, Doc: "Columns whose values come from directories NAME=VALUE."},
 			{Name: "csv", Form: verb.Section, Keys: csvKeys(), Doc: "The dialect of CSV files."},
-		},
+		}),
 	}
 }
 
@@ -67,14 +61,14 @@ func Compile(c *verb.Compiler, section verb.Arg) *fill.Input {
 	case section.Get("rows").Given():
 		applicable = []string{"rows", "key"}
 		in.Rows = rows(c, section.Get("rows"))
-	case section.Get("postgres").Given():
-		applicable = []string{"postgres", "key", "columns"}
+	case endpoint.TableSection(section).Given():
+		applicable = []string{endpoint.TableSection(section).Name, "key", "columns"}
 		in.Table = table(c, section)
 	case section.Get("path").Given():
 		applicable = []string{"path", "key", "columns", "partition_by", "csv"}
 		in.Files = files(c, section)
 	default:
-		c.Errorf(section, "needs rows, path or postgres")
+		c.Errorf(section, "needs rows, path, postgres or mysql")
 		return in
 	}
 
@@ -115,14 +109,9 @@ func columns(c *verb.Compiler, list verb.Arg) (all []rowfile.Column) {
 	return all
 }
 
-func table(c *verb.Compiler, section verb.Arg) *pglookup.Options {
-	database := section.Get("postgres")
-	name, err := postgres.ParseName(database.Get("table").Text)
-	if err != nil {
-		c.Errorf(database.Get("table"), "%v", err)
-	}
-
-	o := &pglookup.Options{URL: endpoint.ParsePostgres(c, database), Name: name, Timeout: connectTimeout}
+func table(c *verb.Compiler, section verb.Arg) *dblookup.Options {
+	o := endpoint.ParseTable(c, section)
+	o.Timeout = connectTimeout
 	for _, column := range columns(c, section.Get("columns")) {
 		field := schema.Field{Name: column.Name, Type: &schema.Type{Kind: schema.Any}}
 		if column.IsText {
@@ -130,7 +119,7 @@ func table(c *verb.Compiler, section verb.Arg) *pglookup.Options {
 		}
 		o.Columns = append(o.Columns, field)
 	}
-	return o
+	return &o
 }
 
 func files(c *verb.Compiler, section verb.Arg) *fill.Files {

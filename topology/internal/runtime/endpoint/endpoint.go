@@ -1,6 +1,5 @@
 // Package endpoint has the keys of a pipeline file that tell how to reach a service. The verb call
-// and the sink option deliver share them. The verb lookup and the sink option postgres share those
-// of a database.
+// and the sink option deliver share them. Lookups, fills and sinks share those of a database.
 package endpoint
 
 import (

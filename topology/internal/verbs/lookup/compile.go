@@ -11,8 +11,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/weirstream/weir/internal/formats/schema"
-	"github.com/weirstream/weir/internal/remote/postgres"
-	"github.com/weirstream/weir/internal/remote/postgres/pglookup"
+	"github.com/weirstream/weir/internal/remote/dblookup"
 	"github.com/weirstream/weir/internal/remote/service"
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
@@ -34,7 +33,7 @@ const (
 
 // lookup is one compiled operator.
 type lookup struct {
-	table pglookup.Options
+	table dblookup.Options
 	// by has an expression for each of table.Key.
 	by, keep []verb.Expression
 	// found describes a row of the table. result has the kept fields, and then the same columns.
@@ -67,7 +66,7 @@ func compile(vc *verb.Compiler) verb.Compiled {
 		return c.compiled(out, &store{finder: rows, lookup: c.lookup})
 	}
 
-	database := &store{finder: pglookup.New(c.table), lookup: c.lookup}
+	database := &store{finder: dblookup.New(c.table), lookup: c.lookup}
 	compiled := c.compiled(out, database)
 	compiled.Probe = database.Probe
 	return compiled
@@ -83,7 +82,7 @@ func newCompiler(vc *verb.Compiler) *compiler {
 		c.Errorf(c.Args.Get("key"), "the input is a table, whose rows keep their keys; remove key, and use lookup.by")
 	}
 
-	c.readDatabase(section.Get("postgres"))
+	c.readDatabase()
 	c.readColumns()
 	c.readKey()
 	c.readCache(section.Get("cache"))
@@ -91,7 +90,7 @@ func newCompiler(vc *verb.Compiler) *compiler {
 }
 
 func (c *compiler) compiled(out *verb.Output, rows *store) verb.Compiled {
-	limits := call.FetchLimits{Batch: defaultBatch, Fetches: pglookup.Connections, Timeout: c.table.Timeout}
+	limits := call.FetchLimits{Batch: defaultBatch, Fetches: dblookup.Connections, Timeout: c.table.Timeout}
 	if batch := c.section.Get("batch"); batch.Given() {
 		limits.Batch = int(c.Int(batch, 1, maxBatch))
 	}
@@ -101,9 +100,9 @@ func (c *compiler) compiled(out *verb.Output, rows *store) verb.Compiled {
 		Output: out, OnlyExpressions: true, Async: true, Does: c.describe(),
 		Traits: verb.Traits{Idempotent: true, RejectsCleanly: !c.overTable, Nondeterminism: &verb.Nondeterminism{
 			Kind: Name, Cause: c.section,
-			Text: fmt.Sprintf("A record gets the rows that the PostgreSQL table %s has when it is looked up, "+
+			Text: fmt.Sprintf("A record gets the rows that the %s has when it is looked up, "+
 				"so a replay can find other rows. A join by event time with a topic of the table's changes is "+
-				"repeatable.", c.table.Name),
+				"repeatable.", c.table.Title()),
 		}},
 		New: func(ctx *verb.Context) (verb.Operator, error) {
 			e, err := newEnricher(ctx, l)
@@ -113,7 +112,7 @@ func (c *compiler) compiled(out *verb.Output, rows *store) verb.Compiled {
 			return fetcher.New(ctx, e)
 		},
 	}
-	compiled.Traits.Label = "PostgreSQL lookup"
+	compiled.Traits.Label = c.table.Database.Label() + " lookup"
 	compiled.Traits.OnlyReads = true
 	if c.unique || c.collects {
 		compiled.Traits.Results = verb.OneAtMost
@@ -130,15 +129,8 @@ func (c *compiler) describe() string {
 	return args.Describe("look up in "+c.table.Name.String(), verb.Arg{Items: shared})
 }
 
-func (c *compiler) readDatabase(database verb.Arg) {
-	table := database.Get("table")
-	name, err := postgres.ParseName(table.Text)
-	if err != nil && table.Given() {
-		c.Errorf(table, "%v", err)
-	}
-
-	c.table.Name = name
-	c.table.URL = endpoint.ParsePostgres(c.Compiler, database)
+func (c *compiler) readDatabase() {
+	c.table = endpoint.ParseTable(c.Compiler, c.section)
 	c.table.Timeout = service.DefaultTimeout
 	if timeout := c.section.Get("timeout"); timeout.Given() {
 		c.table.Timeout = c.Duration(timeout, time.Second)
@@ -148,7 +140,7 @@ func (c *compiler) readDatabase(database verb.Arg) {
 func (c *compiler) readColumns() {
 	for _, a := range c.section.Get("columns").Items {
 		t, err := parseColumnType(a.Text)
-		if err := cmp.Or(err, postgres.CheckIdentifier(a.Name)); err != nil {
+		if err := cmp.Or(err, c.table.Database.CheckColumn(a.Name)); err != nil {
 			c.Errorf(a, "%v", err)
 		}
 

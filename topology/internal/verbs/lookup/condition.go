@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"github.com/weirstream/weir/internal/formats/schema"
-	"github.com/weirstream/weir/internal/remote/postgres/pglookup"
+	"github.com/weirstream/weir/internal/remote/dblookup"
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/record"
@@ -26,12 +26,12 @@ type conditions struct {
 // condition is checked by Weir, unless the database has decided it.
 type condition struct {
 	*expression.Program
-	// offered is the index in pglookup.Options.Conditions, or notOffered.
+	// offered is the index in dblookup.Options.Conditions, or notOffered.
 	offered int
 }
 
-// notOffered is an index that no pglookup.Decided has.
-const notOffered = pglookup.MaxConditions
+// notOffered is an index that no dblookup.Decided has.
+const notOffered = dblookup.MaxConditions
 
 // reads reports whether the condition may read a field.
 func (c condition) reads(field string) bool {
@@ -108,7 +108,7 @@ func (c *compiler) compileSQL(e *expr.Expr) (*expression.Program, error) {
 // offer asks the database to check e, which may be nil. It returns condition.offered.
 func (c *compiler) offer(e *expr.Expr) int {
 	hasDatabase := !c.section.Get("stand_in").Given()
-	if !hasDatabase || !e.Contains(c.isColumn) || len(c.table.Conditions) == pglookup.MaxConditions {
+	if !hasDatabase || !e.Contains(c.isColumn) || len(c.table.Conditions) == dblookup.MaxConditions {
 		return notOffered
 	}
 
@@ -133,7 +133,7 @@ func (c *compiler) isColumn(e *expr.Expr) bool {
 }
 
 // translate returns nil if the database cannot compute e.
-func (c *compiler) translate(e *expr.Expr) *pglookup.Expr {
+func (c *compiler) translate(e *expr.Expr) *dblookup.Expr {
 	switch {
 	case e.Type.IsNested(), e.Type.IsInterval(), e.ComparesTextWithNumber():
 		return nil
@@ -143,27 +143,27 @@ func (c *compiler) translate(e *expr.Expr) *pglookup.Expr {
 		return c.translateColumn(e)
 	case e.Op == expr.Cast && types.Widens(e.Args[0].Type, e.Type):
 		return c.translate(e.Args[0])
-	case e.Op == expr.Call && pglookup.Supports(e.Name):
+	case e.Op == expr.Call && c.table.Database.Supports(e.Name):
 		return c.translateCall(e)
 	}
 	return nil
 }
 
-func (c *compiler) translateColumn(e *expr.Expr) *pglookup.Expr {
+func (c *compiler) translateColumn(e *expr.Expr) *dblookup.Expr {
 	declared := c.table.Columns[c.result.Fields.Index(e.Name)-len(c.keep)]
 	if declared.Type.Kind != kinds[e.Type.Kind] {
 		return nil
 	}
-	return &pglookup.Expr{Op: pglookup.Column, Name: declared.Name, Kind: declared.Type.Kind}
+	return &dblookup.Expr{Op: dblookup.Column, Name: declared.Name, Kind: declared.Type.Kind}
 }
 
-func (c *compiler) translateCall(e *expr.Expr) *pglookup.Expr {
+func (c *compiler) translateCall(e *expr.Expr) *dblookup.Expr {
 	operands := e.Args
 	if e.Calls("LIKE", "ILIKE") && len(operands) == 2 {
 		operands = append(slices.Clip(operands), expr.StringLiteral("")) // no escape character
 	}
 
-	call := &pglookup.Expr{Op: e.Name}
+	call := &dblookup.Expr{Op: e.Name}
 	for _, operand := range operands {
 		call.Args = append(call.Args, c.translate(operand))
 	}
@@ -174,7 +174,7 @@ func (c *compiler) translateCall(e *expr.Expr) *pglookup.Expr {
 }
 
 // translateValue takes an expression that reads no column. Weir computes it.
-func (c *compiler) translateValue(e *expr.Expr) *pglookup.Expr {
+func (c *compiler) translateValue(e *expr.Expr) *dblookup.Expr {
 	p, err := c.compileSQL(e)
 	if err != nil || !e.Repeatable() {
 		return nil
@@ -183,7 +183,7 @@ func (c *compiler) translateValue(e *expr.Expr) *pglookup.Expr {
 	kind := kinds[e.Type.Kind]
 	if !e.Constant() {
 		c.arguments = append(c.arguments, p)
-		return &pglookup.Expr{Op: pglookup.Argument, Kind: kind, Index: len(c.by) + len(c.arguments) - 1}
+		return &dblookup.Expr{Op: dblookup.Argument, Kind: kind, Index: len(c.by) + len(c.arguments) - 1}
 	}
 
 	frame := c.scope.Frame(nil)
@@ -193,7 +193,7 @@ func (c *compiler) translateValue(e *expr.Expr) *pglookup.Expr {
 		return nil
 	}
 	text, _ := cutArgument(encoded)
-	return &pglookup.Expr{Op: pglookup.Constant, Kind: kind, Text: text}
+	return &dblookup.Expr{Op: dblookup.Constant, Kind: kind, Text: text}
 }
 
 // An encoded argument starts with one of these bytes. A part follows hasValue.

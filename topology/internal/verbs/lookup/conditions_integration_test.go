@@ -15,7 +15,7 @@ import (
 	"github.com/weirstream/weir/tests/postgrestest"
 )
 
-func jdbcTable(db postgrestest.Database, name, columns, options string) string {
+func jdbcTable(db sqlServer, name, columns, options string) string {
 	return fmt.Sprintf("CREATE TABLE d (%s) WITH ('connector' = 'jdbc', 'url' = '%s', 'table-name' = '%s', "+
 		"'weir.lookup.timeout' = '5m'%s);", columns, db.URL(), name, options)
 }

@@ -4,14 +4,14 @@ import (
 	"encoding/binary"
 	"fmt"
 
-	"github.com/weirstream/weir/internal/remote/postgres/pglookup"
+	"github.com/weirstream/weir/internal/remote/dblookup"
 	"github.com/weirstream/weir/topology/internal/connect/schemas"
 	"github.com/weirstream/weir/topology/row"
 )
 
 // foundRow is a part of an answer.
 type foundRow struct {
-	decided pglookup.Decided
+	decided dblookup.Decided
 	// unreadable has, in two bytes each, the columns whose values do not fit their declared types.
 	// They are null in values. They fail a record only if a condition reads them or the row matches.
 	unreadable []byte
@@ -19,7 +19,7 @@ type foundRow struct {
 	values []byte
 }
 
-func (l *lookup) encodeRow(cells pglookup.Row, decided pglookup.Decided) ([]byte, error) {
+func (l *lookup) encodeRow(cells dblookup.Row, decided dblookup.Decided) ([]byte, error) {
 	var unreadable []byte
 	values := make([]row.Value, len(cells))
 	for i, f := range l.table.Columns {
@@ -36,7 +36,7 @@ func (l *lookup) encodeRow(cells pglookup.Row, decided pglookup.Decided) ([]byte
 }
 
 func decodeRow(encoded []byte) (r foundRow) {
-	r.decided = pglookup.Decided(binary.BigEndian.Uint32(encoded))
+	r.decided = dblookup.Decided(binary.BigEndian.Uint32(encoded))
 	r.unreadable, r.values = cutPart(encoded[4:])
 	return r
 }

@@ -15,7 +15,7 @@ import (
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/app/offline"
-	"github.com/weirstream/weir/internal/remote/postgres/pglookup"
+	"github.com/weirstream/weir/internal/remote/dblookup"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
@@ -37,26 +37,26 @@ const hugeID = -1
 
 func (*database) Close() {}
 
-func (d *database) Find(_ context.Context, keys []pglookup.Key) ([]pglookup.Result, error) {
+func (d *database) Find(_ context.Context, keys []dblookup.Key) ([]dblookup.Result, error) {
 	switch {
 	case d.down.Load():
 		return nil, errors.New("the server is down")
 	case d.most > 0 && len(keys) > d.most:
 		time.Sleep(6 * time.Second) // of the bubble's clock, so that some fetches end early
-		return nil, pglookup.ErrTooLarge
+		return nil, dblookup.ErrTooLarge
 	}
 	d.queries.Add(1)
 	d.keys.Add(int64(len(keys)))
 
-	rows := make([]pglookup.Result, len(keys))
+	rows := make([]dblookup.Result, len(keys))
 	for i, key := range keys {
 		id, _ := strconv.Atoi(string(key[0]))
 		if id == hugeID {
 			d.hugeQueries.Add(1)
-			return nil, pglookup.ErrTooLarge
+			return nil, dblookup.ErrTooLarge
 		}
 		for n := id%3 - 1; n >= 0; n-- {
-			rows[i].Rows = append(rows[i].Rows, pglookup.Row{key[0], fmt.Append(nil, n)})
+			rows[i].Rows = append(rows[i].Rows, dblookup.Row{key[0], fmt.Append(nil, n)})
 		}
 	}
 	return rows, nil
@@ -256,6 +256,9 @@ func TestMistakes(t *testing.T) {
 	for want, edit := range map[string][2]string{
 		"postgres.url: is missing":      {`url: "postgres://127.0.0.1:1/d", `, ""},
 		"postgres.url: has a reserved":  {"//", "//u:hunter2/@"},
+		"mysql.url: is not the URL":     {"postgres: {", "mysql: {"},
+		"mysql.url: is missing":         {`postgres: {url: "postgres://127.0.0.1:1/d", `, "mysql: {"},
+		"either postgres or mysql":      {"by:", "mysql: {url: 'mysql://127.0.0.1:1/d', table: t}, by:"},
 		"by.other: other needs a type":  {"id: c", "other: c"},
 		"columns.n: \"integer\" is not": {"n: int", "n: integer"},
 		"keep.n: is also the name":      {"at: at", "n: at"},

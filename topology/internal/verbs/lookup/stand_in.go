@@ -7,14 +7,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/remote/dblookup"
 	"github.com/weirstream/weir/internal/remote/postgres"
-	"github.com/weirstream/weir/internal/remote/postgres/pglookup"
 	"github.com/weirstream/weir/topology/internal/connect/schemas"
 	"github.com/weirstream/weir/topology/row"
 )
 
 // standIn is a finder with fixed rows, by their encoded keys.
-type standIn map[string][]pglookup.Row
+type standIn map[string][]dblookup.Row
 
 // object is a line of the key stand_in.
 type object map[string]json.RawMessage
@@ -27,7 +27,7 @@ func (o object) cell(name string) []byte {
 	return o[postgres.Fold(name)]
 }
 
-func newStandIn(table *pglookup.Options, text string) (standIn, error) {
+func newStandIn(table *dblookup.Options, text string) (standIn, error) {
 	s := standIn{}
 	lines := json.NewDecoder(strings.NewReader(text))
 	for n := 1; lines.More(); n++ {
@@ -42,7 +42,7 @@ func newStandIn(table *pglookup.Options, text string) (standIn, error) {
 	return s, nil
 }
 
-func (s standIn) add(table *pglookup.Options, members object) error {
+func (s standIn) add(table *dblookup.Options, members object) error {
 	var key []byte
 	for _, f := range table.Key {
 		v, err := row.FromJSON(members.cell(f.Name))
@@ -56,7 +56,7 @@ func (s standIn) add(table *pglookup.Options, members object) error {
 		}
 	}
 
-	var cells pglookup.Row
+	var cells dblookup.Row
 	for _, f := range table.Columns {
 		cells = append(cells, members.cell(f.Name))
 	}
@@ -65,13 +65,13 @@ func (s standIn) add(table *pglookup.Options, members object) error {
 }
 
 // Find implements finder.
-func (s standIn) Find(_ context.Context, keys []pglookup.Key) (results []pglookup.Result, _ error) {
+func (s standIn) Find(_ context.Context, keys []dblookup.Key) (results []dblookup.Result, _ error) {
 	for _, key := range keys {
 		var encoded []byte
 		for _, part := range key {
 			encoded = appendPart(encoded, part)
 		}
-		results = append(results, pglookup.Result{Rows: slices.Clone(s[string(encoded)])})
+		results = append(results, dblookup.Result{Rows: slices.Clone(s[string(encoded)])})
 	}
 	return results, nil
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/weirstream/weir/internal/remote/postgres/pglookup"
+	"github.com/weirstream/weir/internal/remote/dblookup"
 )
 
 // An answer starts with one of these bytes.
@@ -24,9 +24,9 @@ var noRows = []byte{hasRows}
 
 func errorAnswer(err error) []byte { return append([]byte{hasError}, err.Error()...) }
 
-// finder is a *pglookup.Table or its stand-in.
+// finder is a *dblookup.Table or its stand-in.
 type finder interface {
-	Find(ctx context.Context, keys []pglookup.Key) ([]pglookup.Result, error)
+	Find(ctx context.Context, keys []dblookup.Key) ([]dblookup.Result, error)
 	Close()
 }
 
@@ -59,7 +59,7 @@ func (s *store) Fetch(ctx context.Context, encoded [][]byte) (answers [][]byte, 
 		switch {
 		case err == nil:
 			count *= 2
-		case !pglookup.IsOfKeys(err):
+		case !dblookup.IsOfKeys(err):
 			return nil, err
 		case count > 1:
 			count = max(count/8, 1)
@@ -79,10 +79,10 @@ func (s *store) Fetch(ctx context.Context, encoded [][]byte) (answers [][]byte, 
 	}
 }
 
-func (s *store) decode(encoded [][]byte) []pglookup.Key {
-	keys := make([]pglookup.Key, len(encoded))
+func (s *store) decode(encoded [][]byte) []dblookup.Key {
+	keys := make([]dblookup.Key, len(encoded))
 	for i, rest := range encoded {
-		keys[i] = make(pglookup.Key, len(s.by))
+		keys[i] = make(dblookup.Key, len(s.by))
 		for n := range keys[i] {
 			keys[i][n], rest = cutPart(rest)
 		}
@@ -96,8 +96,8 @@ func (s *store) decode(encoded [][]byte) []pglookup.Key {
 }
 
 // answer sorts the rows, so that their order does not depend on the plan of the query.
-func (s *store) answer(result pglookup.Result) []byte {
-	slices.SortFunc(result.Rows, func(a, b pglookup.Row) int { return slices.CompareFunc(a, b, bytes.Compare) })
+func (s *store) answer(result dblookup.Result) []byte {
+	slices.SortFunc(result.Rows, func(a, b dblookup.Row) int { return slices.CompareFunc(a, b, bytes.Compare) })
 
 	answer := []byte{hasRows}
 	for _, cells := range result.Rows {

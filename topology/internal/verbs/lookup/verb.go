@@ -1,4 +1,4 @@
-// Package lookup defines the verb lookup, which joins each record with the rows of a PostgreSQL table.
+// Package lookup defines the verb lookup, which joins each record with the rows of a database table.
 //
 // Package call batches the records, keeps their order, holds the watermark back and waits for the end
 // of an outage. This package supplies the keys, the cache and the results.
@@ -8,7 +8,6 @@
 package lookup
 
 import (
-	"github.com/weirstream/weir/topology/internal/runtime/args"
 	"github.com/weirstream/weir/topology/internal/runtime/endpoint"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
 	"github.com/weirstream/weir/topology/verb"
@@ -19,18 +18,11 @@ const Name = "lookup"
 
 // Verb returns the definition.
 func Verb() verb.Verb {
-	database := endpoint.PostgresProperties([]verb.Property{{
-		Name: "table", Required: true, Doc: "The table or view to read, as `TABLE` or `SCHEMA.TABLE`. " +
-			"If there is none of exactly this name, one in lower case is used.",
-	}})
-	args.Property(database, "url").Required = false // package config knows whether its variable may be unset
-
 	newState := func() verb.State { return new(stage.TableState) }
 	return verb.Verb{Compile: compile, NewState: newState, Roles: roles(), Property: verb.Property{
 		Name: Name, Form: verb.Section,
-		Doc: "Joins each record with the rows that a PostgreSQL table has for it at that moment.",
-		Keys: []verb.Property{
-			{Name: "postgres", Form: verb.Section, Required: true, Keys: database, Doc: "The database and the table."},
+		Doc: "Joins each record with the rows that a database table has for it at that moment.",
+		Keys: append(endpoint.TableProperties(), []verb.Property{
 			{Name: "columns", Form: verb.Map, Required: true,
 				Doc: "Type of each column to read, such as `int` or `timestamp`. Each becomes a field of the result."},
 			{Name: "by", Form: verb.Map, Required: true,
@@ -57,7 +49,7 @@ func Verb() verb.Verb {
 			{Name: "timeout", Changeable: true, Doc: "The limit for one query, at least 1s; 10s by default."},
 			{Name: "stand_in", Changeable: true, Doc: "JSON objects, one on each line, that replace the table in " +
 				"a trial. Weir then makes no connection."},
-		},
+		}...),
 	}}
 }
 
@@ -72,10 +64,10 @@ func cacheProperties() []verb.Property {
 }
 
 // localKeys only tell how an instance gets the rows, so instances that differ in them run the same pipeline.
-var localKeys = []string{"postgres", "cache", "batch", "timeout", "stand_in", "prefilter", "unpadded"}
+var localKeys = []string{"postgres", "mysql", "cache", "batch", "timeout", "stand_in", "prefilter", "unpadded"}
 
 func roles() verb.Roles {
-	all := verb.Roles{Name + ".postgres.table": verb.RoleResults}
+	all := verb.Roles{Name + ".postgres.table": verb.RoleResults, Name + ".mysql.table": verb.RoleResults}
 	for _, key := range localKeys {
 		all[Name+"."+key] = verb.RoleNone
 	}

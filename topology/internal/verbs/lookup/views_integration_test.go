@@ -8,8 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/config"
-	"github.com/weirstream/weir/internal/app/offline"
 	"github.com/weirstream/weir/tests/postgrestest"
 )
 
@@ -74,14 +72,7 @@ func testFailingKeys(t *testing.T, db postgrestest.Database) {
 		"casts": {good, 1}, "calls": {good, 1}, "sums": {good, 1}, "broken": {"22P02", 0}, "divided": {"22012", 0},
 		"first": {`"id":3,`, 2}, "filtered": {`"id":3,`, 1}, "recovered": {"", 0},
 	} {
-		pipeline := plain(fmt.Sprintf("postgres: {url: %q, table: %s}, timeout: 5m, keep: {i: offset}, by: {id: k}, "+
-			"columns: {id: int, age: int}", db.URL(), view))
-		pipeline = strings.Replace(pipeline, "format: json", "format: json, on_error: dead_letter, dead_letter: dead", 1)
-		c, err := config.Parse("job.yaml", []byte(header+pipeline), nil)
-		must(t, err)
-		job, err := offline.Start(offline.Options{Graph: c.Graph})
-		must(t, err)
-
+		job := startWithDeadLetters(t, db.URL(), view)
 		got := lookUp(t, job, "1", "2", "3")
 		if dead := len(job.Output("dead")); !strings.Contains(got, want.text) || dead != want.dead {
 			t.Errorf("%s gives %s and %d dead letters, want %v", view, got, dead, want)

@@ -1,21 +1,11 @@
-// Package pglookup reads the rows of a PostgreSQL table that have given keys. Scan reads all rows.
-//
-// One statement serves a whole batch. Each part of the key is one array parameter, and each row comes
-// back with the position of its key. PostgreSQL therefore decides which values are equal. A connection
-// keeps no prepared statement and no open transaction, so it also works through a pooler.
-package pglookup
+package dblookup
 
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
-
-	"github.com/weirstream/weir/internal/formats/schema"
-	"github.com/weirstream/weir/internal/remote/postgres"
-	"github.com/weirstream/weir/internal/remote/postgres/pgdial"
 )
 
 const (
@@ -23,39 +13,7 @@ const (
 	Connections = 4
 	// idleTime is how long an unused connection stays open.
 	idleTime = time.Minute
-	// maxRows and maxBytes limit the result of one Find.
-	maxRows, maxBytes = 100_000, 16 << 20
 )
-
-// ErrTooLarge is returned by Find if the keys have too many rows together.
-var ErrTooLarge = errors.New("the key has more than 100,000 rows or 16 MiB; look it up by further columns")
-
-// Options describe a lookup.
-type Options struct {
-	URL  postgres.URL
-	Name postgres.Name
-	// Key has the columns to compare, and Columns those to read.
-	Key, Columns []schema.Field
-	// Unpadded names the columns that Find reads without the padding of char(n).
-	Unpadded []string
-	// Conditions narrow the rows of a key, as far as the server can check them.
-	Conditions []*Expr
-	// Timeout limits one Find.
-	Timeout time.Duration
-}
-
-// Key has the text of each of Options.Key. The arguments of the conditions may follow, with nil for
-// NULL.
-type Key [][]byte
-
-// Row has the JSON text of each column, and nil for NULL.
-type Row [][]byte
-
-// Result has the rows of a key. The caller must check the conditions that are not in Decided.
-type Result struct {
-	Rows    []Row
-	Decided Decided
-}
 
 // Table is a pool of connections for one lookup. Any goroutine may use it.
 type Table struct {
@@ -66,6 +24,13 @@ type Table struct {
 		sync.Mutex
 		idle []*conn
 	}
+}
+
+// conn is a connection of the pool.
+type conn struct {
+	Conn
+	// expiry closes the connection while it is idle.
+	expiry *time.Timer
 }
 
 // New returns a Table, which connects when it is used.
@@ -82,9 +47,9 @@ func (t *Table) Find(ctx context.Context, keys []Key) ([]Result, error) {
 	case err == nil, errors.Is(err, ErrTooLarge):
 		return rows, err
 	case errors.Is(ctx.Err(), context.DeadlineExceeded):
-		err = timeoutError{t.options.Timeout}
+		err = TimeoutError{t.options.Timeout}
 	}
-	return nil, fmt.Errorf("PostgreSQL table %s: %w", t.options.Name, describe(err))
+	return nil, t.options.describe(err)
 }
 
 func (t *Table) find(ctx context.Context, keys []Key) ([]Result, error) {
@@ -103,18 +68,18 @@ func (t *Table) find(ctx context.Context, keys []Key) ([]Result, error) {
 		}
 	}
 
-	pg, err := dial(ctx, &t.options)
+	opened, err := t.options.Database.Connect(ctx, &t.options)
 	if err != nil {
 		return nil, err
 	}
-	return t.findWith(ctx, &conn{pg: pg}, keys)
+	return t.findWith(ctx, &conn{Conn: opened}, keys)
 }
 
 // findWith uses c, and then closes it or returns it to the pool.
 func (t *Table) findWith(ctx context.Context, c *conn, keys []Key) ([]Result, error) {
-	rows, err := c.find(ctx, &t.options, keys)
+	rows, err := c.Find(ctx, keys)
 	if err != nil && !errors.As(err, new(KeyError)) {
-		pgdial.Close(c.pg)
+		c.Close()
 		return nil, err
 	}
 
@@ -151,13 +116,13 @@ func (t *Table) expire(c *conn) {
 	t.mu.Unlock()
 
 	if i >= 0 {
-		pgdial.Close(c.pg)
+		c.Close()
 	}
 }
 
 // Close closes the idle connections. The table stays usable.
 func (t *Table) Close() {
 	for c := t.take(); c != nil; c = t.take() {
-		pgdial.Close(c.pg)
+		c.Close()
 	}
 }

@@ -1,0 +1,74 @@
+// Package dblookup reads the rows of a table that have given keys, or all its rows. It has the pool
+// of connections, the limits and the errors that all databases share. Packages pglookup and mylookup
+// implement Database.
+package dblookup
+
+import (
+	"context"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/remote/postgres"
+)
+
+// Database is a server and its dialect. Any goroutine may use it.
+type Database interface {
+	// Label names the system, such as PostgreSQL.
+	Label() string
+	// CheckColumn returns an error unless a column can have the name.
+	CheckColumn(name string) error
+	// Supports reports whether an Expr can have a SQL operator.
+	Supports(operator string) bool
+	// Connect opens a connection for one lookup.
+	Connect(ctx context.Context, o *Options) (Conn, error)
+	// Scan implements the function Scan.
+	Scan(ctx context.Context, o *Options, visit func(object []byte) error) error
+	// Describe adds the fix to an error of the server, and marks a message that may quote a key.
+	Describe(err error) error
+}
+
+// Conn is a connection. After any error but a KeyError, only Close is called.
+type Conn interface {
+	// Find implements Table.Find. A key that its column cannot hold has no rows.
+	Find(ctx context.Context, keys []Key) ([]Result, error)
+	Close()
+}
+
+// Options describe a lookup.
+type Options struct {
+	Database Database
+	Name     postgres.Name
+	// Key has the columns to compare, and Columns those to read.
+	Key, Columns []schema.Field
+	// Unpadded names the columns that Find reads without the padding of char(n).
+	Unpadded []string
+	// Conditions narrow the rows of a key, as far as the server can check them.
+	Conditions []*Expr
+	// Timeout limits one Find.
+	Timeout time.Duration
+}
+
+// Title names the table in a message.
+func (o *Options) Title() string { return o.Database.Label() + " table " + o.Name.String() }
+
+// Key has the text of each of Options.Key. The arguments of the conditions may follow, with nil for
+// NULL.
+type Key [][]byte
+
+// Row has the JSON text of each column, and nil for NULL.
+type Row [][]byte
+
+// Result has the rows of a key. The caller must check the conditions that are not in Decided.
+type Result struct {
+	Rows    []Row
+	Decided Decided
+}
+
+// Scan calls visit with each row of a table, as a JSON object of o.Columns. The rows are those of one
+// moment, in no particular order. o.Timeout limits only the connecting. An error of visit ends the scan.
+func Scan(ctx context.Context, o *Options, visit func(object []byte) error) error {
+	if err := o.Database.Scan(ctx, o, visit); err != nil {
+		return o.describe(err)
+	}
+	return nil
+}

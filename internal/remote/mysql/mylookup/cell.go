@@ -1,0 +1,77 @@
+package mylookup
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/formats/schema"
+)
+
+// unreadable is no JSON, so a row with this cell is a record error.
+const unreadable = "<not UTF-8>"
+
+// cell returns a value of the driver as JSON, or nil for NULL.
+func (c column) cell(value any) []byte {
+	if value == nil {
+		return nil
+	}
+	text, isBytes := value.([]byte)
+	if !isBytes {
+		text = fmt.Append(nil, value)
+	}
+
+	isJSON := false
+	switch c.family {
+	case integers, decimals, floats:
+		text, isJSON = c.number(text), true
+	case documents:
+		isJSON = true
+	case texts:
+		if !utf8.Valid(text) {
+			return []byte(unreadable)
+		}
+		isJSON = c.declared == schema.Any && json.Valid(text) // MariaDB stores JSON as text
+	case binaries:
+		text = base64.StdEncoding.AppendEncode(nil, text)
+	case dates:
+		if c.nullsZeroDates && bytes.HasPrefix(text, []byte("0000-00-00")) {
+			return nil
+		}
+		text = c.date(text)
+	}
+
+	if isJSON && c.declared != schema.String {
+		return bytes.TrimSpace(text)
+	}
+	return lazyjson.AppendQuoted(nil, text)
+}
+
+func (c column) number(text []byte) []byte {
+	if c.declared == schema.Bool && c.family == integers { // BOOLEAN is a TINYINT
+		return strconv.AppendBool(nil, string(text) != "0")
+	}
+	for len(text) > 1 && text[0] == '0' && text[1] != '.' { // the padding of ZEROFILL
+		text = text[1:]
+	}
+	return text
+}
+
+// date moves a time to its zone. A DATE and an invalid time, such as the zero date, stay as they are.
+func (c column) date(text []byte) []byte {
+	t, err := time.ParseInLocation(time.DateTime, string(text), c.serverZone)
+	switch {
+	case err != nil:
+		return text
+	case c.clockZone == nil:
+		return t.UTC().AppendFormat(nil, time.RFC3339Nano)
+	}
+	layout := strings.TrimSuffix(time.DateTime+"."+strings.Repeat("0", min(c.scale, 6)), ".")
+	return t.In(c.clockZone).AppendFormat(nil, layout)
+}

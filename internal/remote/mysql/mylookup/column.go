@@ -1,0 +1,135 @@
+package mylookup
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/remote/mysql"
+)
+
+// family is a group of the server's types whose values are read and compared alike.
+type family int
+
+const (
+	texts family = iota
+	integers
+	decimals
+	floats
+	dates
+	timesOfDay
+	binaries
+	documents
+)
+
+// families has the driver's names of the types, without UNSIGNED. Any other type is text.
+var families = map[string]family{
+	"TINYINT": integers, "SMALLINT": integers, "MEDIUMINT": integers, "INT": integers, "BIGINT": integers,
+	"YEAR": integers, "BIT": integers, "DECIMAL": decimals, "FLOAT": floats, "DOUBLE": floats,
+	"DATE": dates, "DATETIME": dates, "TIMESTAMP": dates, "TIME": timesOfDay, "JSON": documents,
+	"BINARY": binaries, "VARBINARY": binaries, "TINYBLOB": binaries, "BLOB": binaries, "MEDIUMBLOB": binaries,
+	"LONGBLOB": binaries, "GEOMETRY": binaries, "VECTOR": binaries,
+}
+
+// columnType is the type of a column on the server.
+type columnType struct {
+	typeName string
+	family   family
+	// scale is the number of digits after the point, for a decimal or a time.
+	scale int
+}
+
+// readTypes returns the type of each field. It also checks that the user may read them.
+func (c *conn) readTypes(ctx context.Context) (types []columnType, _ error) {
+	var names []string
+	for _, f := range c.fields {
+		names = append(names, mysql.Quote(f.Name))
+	}
+	rows, err := c.session.QueryContext(ctx, "SELECT "+strings.Join(names, ", ")+" FROM "+c.table+" LIMIT 0")
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+
+	described, err := rows.ColumnTypes()
+	if err != nil {
+		return nil, err
+	}
+	for _, t := range described {
+		name := strings.TrimPrefix(t.DatabaseTypeName(), "UNSIGNED ")
+		_, scale, _ := t.DecimalSize()
+		types = append(types, columnType{name, families[name], int(scale)})
+	}
+	rows.Next() // unlike Close, this observes ctx while it waits for the end of the result
+	return types, rows.Err()
+}
+
+// column converts the values of one column between the server and Weir.
+type column struct {
+	columnType
+	// name is quoted.
+	name     string
+	declared schema.Kind
+
+	// serverZone is the zone of the times that the server sends and receives.
+	serverZone *time.Location
+	// clockZone is the zone whose clock times Weir gets, or nil for instants.
+	clockZone      *time.Location
+	nullsZeroDates bool
+}
+
+func (d Database) newColumn(f schema.Field, t columnType, sessionZone *time.Location) column {
+	c := column{
+		columnType: t, name: mysql.Quote(f.Name), declared: f.Type.Kind,
+		serverZone: d.URL.Zone(), nullsZeroDates: d.URL.Reveal().NullsZeroDates,
+	}
+
+	if t.family == binaries && c.declared == schema.String { // VARBINARY is a usual type for exact keys
+		c.family = texts
+	}
+
+	isLocal := c.declared == schema.String || c.declared == schema.Date || slices.Contains(d.LocalTimes, f.Name)
+	switch {
+	case t.typeName == "TIMESTAMP" && isLocal:
+		c.serverZone, c.clockZone = sessionZone, d.URL.Zone()
+	case t.typeName == "TIMESTAMP":
+		c.serverZone = sessionZone
+	case t.typeName == "DATE", isLocal: // the value stays as it is, even in an hour that the zone skips
+		c.serverZone, c.clockZone = time.UTC, time.UTC
+	}
+	return c
+}
+
+var numberKinds = []schema.Kind{schema.String, schema.Int, schema.Decimal, schema.Float}
+
+// keyKinds has the declared types with which a column can be a part of the key.
+var keyKinds = map[family][]schema.Kind{
+	texts: {schema.String, schema.Int, schema.Date}, binaries: {schema.Bytes},
+	integers: append([]schema.Kind{schema.Bool}, numberKinds...), decimals: numberKinds, floats: numberKinds,
+	dates: {schema.String, schema.Date, schema.Timestamp}, timesOfDay: {schema.String, schema.Time},
+}
+
+func (c column) checkKey() error {
+	switch {
+	case c.family == documents:
+		return fmt.Errorf("the JSON column %s cannot be a key; compare a generated column", c.name)
+	case !slices.Contains(keyKinds[c.family], c.declared):
+		return fmt.Errorf("the column %s is %s; declare each column of the key with the type that it has in the table",
+			c.name, c.typeName)
+	}
+	return nil
+}
+
+func selectList(columns []column) string {
+	list := make([]string, len(columns))
+	for i, c := range columns {
+		list[i] = c.name
+		if c.typeName == "BIT" { // it would arrive as bytes
+			list[i] = "CAST(" + c.name + " AS UNSIGNED)"
+		}
+	}
+	return strings.Join(list, ", ")
+}

@@ -1,0 +1,159 @@
+package mylookup
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"math/bits"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/remote/dblookup"
+	"github.com/weirstream/weir/internal/remote/mysql/mydial"
+)
+
+// statementKeys is the most keys in one statement. The server opens the table once for each.
+const statementKeys = 64
+
+// conn implements dblookup.Conn.
+type conn struct {
+	session *mydial.Conn
+	// table is quoted.
+	table  string
+	fields []schema.Field
+	// types has the type that each of fields had at the start of the session.
+	types        []columnType
+	key, columns []column
+	// prepared has the statements by their text. There are at most eight, and they end with the session.
+	prepared map[string]*sql.Stmt
+}
+
+// request is a key that the columns can hold.
+type request struct {
+	parameters []any
+	result     *dblookup.Result
+}
+
+// Close implements dblookup.Conn.
+func (c *conn) Close() { c.session.Close() }
+
+// Find implements dblookup.Conn.
+func (c *conn) Find(ctx context.Context, keys []dblookup.Key) ([]dblookup.Result, error) {
+	if !c.session.ZoneIsCurrent() { // a view may use NOW()
+		return nil, errors.New("the offset of the time zone has changed")
+	}
+
+	results := make([]dblookup.Result, len(keys))
+	requests, err := c.requests(keys, results)
+	if err != nil {
+		return nil, err
+	}
+	var size dblookup.Size
+	for some := range slices.Chunk(requests, statementKeys) {
+		if err := c.queryComparable(ctx, some, &size); err != nil {
+			return nil, c.blame(ctx, some, len(keys), err)
+		}
+	}
+
+	// This comes last, so it also notices an ALTER TABLE between two statements.
+	types, err := c.readTypes(ctx)
+	if err == nil && !slices.Equal(types, c.types) {
+		return nil, dblookup.ErrTypeChanged
+	}
+	return results, err
+}
+
+func (c *conn) requests(keys []dblookup.Key, results []dblookup.Result) (requests []request, _ error) {
+	size := 0
+	for i, key := range keys {
+		r := request{result: &results[i]}
+		for n, compared := range c.key {
+			size += len(key[n])
+			if value, ok := compared.parameter(string(key[n])); ok {
+				r.parameters = append(r.parameters, value)
+			}
+		}
+		if len(r.parameters) == len(c.key) {
+			requests = append(requests, r)
+		}
+	}
+	if size > c.session.MaxPacket/2 {
+		return nil, dblookup.KeyError{Cause: errors.New("it exceeds half of the server's max_allowed_packet")}
+	}
+	return requests, nil
+}
+
+// queryComparable leaves out the keys that the server cannot convert for their columns, such as an
+// emoji for utf8mb3. One such key fails its whole statement.
+func (c *conn) queryComparable(ctx context.Context, requests []request, size *dblookup.Size) error {
+	err := c.query(ctx, requests, size)
+	switch {
+	case !slices.Contains(conversionErrors, mydial.Number(err)):
+		return err
+	case len(requests) == 1: // the key is the cause only if the statement works without it
+		return c.query(ctx, nil, size)
+	}
+
+	half := len(requests) / 2
+	if err := c.queryComparable(ctx, requests[:half], size); err != nil {
+		return err
+	}
+	return c.queryComparable(ctx, requests[half:], size)
+}
+
+// query sets the results of the requests. It adds null keys up to a power of two, so that a few
+// statements serve all batches.
+func (c *conn) query(ctx context.Context, requests []request, size *dblookup.Size) error {
+	count := 1 << bits.Len(uint(max(len(requests), 1)-1))
+	parameters := make([]any, count*len(c.key))
+	for i, r := range requests {
+		copy(parameters[i*len(c.key):], r.parameters)
+		r.result.Rows = nil
+	}
+
+	return c.each(ctx, c.statement(count), parameters, func(values []any) error {
+		position, ok := values[0].(int64)
+		if !ok || position < 0 || position >= int64(len(requests)) {
+			return dblookup.ErrUnknownKey
+		}
+		row, result := c.row(values[1:]), requests[position].result
+		result.Rows = append(result.Rows, row)
+		return size.Add(row)
+	})
+}
+
+func (c *conn) statement(keys int) string {
+	var equalities, selects []string
+	for _, compared := range c.key {
+		equalities = append(equalities, compared.equality())
+	}
+	rest := selectList(c.columns) + " FROM " + c.table + " WHERE " + strings.Join(equalities, " AND ")
+	for position := range keys {
+		selects = append(selects, fmt.Sprintf("SELECT %d, %s", position, rest))
+	}
+	return strings.Join(selects, " UNION ALL ")
+}
+
+// each visits the rows of a statement. An error of visit ends the session.
+func (c *conn) each(ctx context.Context, statement string, parameters []any, visit func([]any) error) (err error) {
+	if c.prepared[statement] == nil {
+		if c.prepared[statement], err = c.session.PrepareContext(ctx, statement); err != nil {
+			return err
+		}
+	}
+	rows, err := c.prepared[statement].QueryContext(ctx, parameters...)
+	if err != nil {
+		return err
+	}
+	return mydial.EachRow(ctx, c.session, rows, visit)
+}
+
+func (c *conn) row(values []any) dblookup.Row {
+	row := make(dblookup.Row, len(c.columns))
+	for i, read := range c.columns {
+		row[i] = read.cell(values[i])
+	}
+	return row
+}

@@ -1,0 +1,113 @@
+// Package mylookup reads the rows of a table in MySQL or MariaDB, by their keys or all at once.
+//
+// A statement has one SELECT for each key, which returns the position of that key:
+//
+//	SELECT 0, name FROM t WHERE k = ? UNION ALL SELECT 1, name FROM t WHERE k = ?
+//
+// The server therefore decides which texts are equal, such as ann and ANN. Each parameter has the
+// type of its column, because the server would take '7up' for the number 7. All statements are
+// prepared, because the text protocol rounds a FLOAT to six digits.
+package mylookup
+
+import (
+	"context"
+	"database/sql"
+	"fmt"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/remote/dblookup"
+	"github.com/weirstream/weir/internal/remote/mysql"
+	"github.com/weirstream/weir/internal/remote/mysql/mydial"
+	"github.com/weirstream/weir/internal/report/redact"
+)
+
+// Database implements dblookup.Database.
+type Database struct {
+	URL mysql.URL
+	// LocalTimes names the columns that are read and compared as clock times in the zone of the URL.
+	// Other times are instants.
+	LocalTimes []string
+}
+
+// Label implements dblookup.Database.
+func (Database) Label() string { return "MySQL" }
+
+// CheckColumn implements dblookup.Database.
+func (Database) CheckColumn(name string) error { return mysql.CheckIdentifier(name) }
+
+// Supports implements dblookup.Database. The server compares only the key.
+func (Database) Supports(string) bool { return false }
+
+// Describe implements dblookup.Database.
+func (Database) Describe(err error) error { return describe(err) }
+
+// Connect implements dblookup.Database.
+func (d Database) Connect(ctx context.Context, o *dblookup.Options) (dblookup.Conn, error) {
+	c, err := d.open(ctx, o)
+	if err != nil {
+		return nil, err
+	}
+
+	// The server would finish each query that has timed out, so retries would pile up.
+	limit := fmt.Sprintf("SET max_execution_time = %d", o.Timeout.Milliseconds())
+	if c.session.MariaDB {
+		limit = fmt.Sprintf("SET max_statement_time = %f", o.Timeout.Seconds())
+	}
+	if _, err := c.session.ExecContext(ctx, limit); err != nil {
+		c.Close()
+		return nil, err
+	}
+	return c, nil
+}
+
+// Scan implements dblookup.Database.
+func (d Database) Scan(ctx context.Context, o *dblookup.Options, visit func(object []byte) error) error {
+	c, err := d.open(ctx, o, "net_write_timeout = 3600") // visit may wait for Kafka
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+
+	return c.each(ctx, "SELECT "+selectList(c.columns)+" FROM "+c.table, nil, func(values []any) error {
+		var object []byte
+		for i, cell := range c.row(values) {
+			if cell == nil {
+				cell = []byte("null")
+			}
+			object = lazyjson.AppendQuoted(append(object, ','), []byte(o.Columns[i].Name))
+			object = append(append(object, ':'), cell...)
+		}
+		object[0] = '{'
+		return visit(append(object, '}'))
+	})
+}
+
+func (d Database) open(ctx context.Context, o *dblookup.Options, settings ...string) (*conn, error) {
+	session, err := mydial.Connect(ctx, d.URL, o.Timeout, settings...)
+	if err != nil {
+		return nil, redact.Text(err) // Describe must not take it for the error of a query
+	}
+
+	c := &conn{
+		session: session, table: mysql.QuoteTable(o.Name.Schema, o.Name.Table), fields: o.Columns,
+		prepared: map[string]*sql.Stmt{},
+	}
+	if c.types, err = c.readTypes(ctx); err != nil {
+		c.Close()
+		return nil, err
+	}
+
+	byName := map[string]column{}
+	for i, f := range o.Columns {
+		byName[f.Name] = d.newColumn(f, c.types[i], session.Zone)
+		c.columns = append(c.columns, byName[f.Name])
+	}
+	for _, f := range o.Key {
+		if err := byName[f.Name].checkKey(); err != nil {
+			c.Close()
+			return nil, err
+		}
+		c.key = append(c.key, byName[f.Name])
+	}
+	return c, nil
+}

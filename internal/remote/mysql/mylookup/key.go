@@ -1,0 +1,110 @@
+package mylookup
+
+import (
+	"cmp"
+	"encoding/base64"
+	"fmt"
+	"math"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/formats/timetext"
+)
+
+const (
+	// maxDigits is the greatest precision of a DECIMAL.
+	maxDigits = 65
+	// firstYear is the least value of a YEAR, apart from 0.
+	firstYear = 1901
+)
+
+// equality returns the condition that c equals a parameter.
+func (c column) equality() string {
+	if c.family == decimals { // a text could be compared as a double
+		return fmt.Sprintf("%s = CAST(? AS DECIMAL(%d, %d))", c.name, maxDigits, c.scale)
+	}
+	return c.name + " = ?"
+}
+
+// parameter converts a part of a key. It reports false if the column cannot hold the value, which the
+// server would round or cut.
+func (c column) parameter(text string) (_ any, ok bool) {
+	switch c.family {
+	case integers:
+		return c.integerParameter(text)
+	case decimals:
+		parts := decimalParts.FindStringSubmatch(text)
+		return text, parts != nil && len(parts[1]) <= maxDigits-c.scale && len(parts[2]) <= c.scale
+	case floats:
+		return c.floatParameter(text)
+	case dates:
+		return c.dateParameter(text)
+	case timesOfDay:
+		parts := timeParts.FindStringSubmatch(text)
+		return text, parts != nil && len(parts[1]) <= c.scale
+	case binaries:
+		decoded, err := base64.StdEncoding.DecodeString(text)
+		return decoded, err == nil
+	}
+	return text, utf8.ValidString(text)
+}
+
+var (
+	// decimalParts matches the significant digits before and after the point.
+	decimalParts = regexp.MustCompile(`^[-+]?0*(\d+?)(?:\.(\d*?)0*)?$`)
+	// timeParts matches a TIME, which has up to 838 hours, and the significant digits of its fraction.
+	timeParts = regexp.MustCompile(`^-?(?:[0-7]?\d?\d|8[0-2]\d|83[0-8]):[0-5]\d(?::[0-5]\d(?:\.(\d*?)0*)?)?$`)
+)
+
+func (c column) integerParameter(text string) (_ any, ok bool) {
+	if c.declared == schema.Bool {
+		return text == "true", true
+	}
+
+	n, err := strconv.ParseInt(text, 10, 64)
+	switch {
+	case err != nil:
+		large, err := strconv.ParseUint(text, 10, 64)
+		return large, err == nil
+	case c.typeName == "YEAR": // the server takes 26 for 2026
+		return n, n == 0 || n >= firstYear
+	}
+	return n, n >= 0 || c.typeName != "BIT"
+}
+
+func (c column) floatParameter(text string) (_ any, ok bool) {
+	bits := 64
+	if c.typeName == "FLOAT" {
+		bits = 32
+	}
+	f, err := strconv.ParseFloat(text, bits)
+	return f, err == nil && !math.IsNaN(f) && !math.IsInf(f, 0)
+}
+
+func (c column) dateParameter(text string) (_ any, ok bool) {
+	t, hasOffset, ok := timetext.Parse(text)
+	if c.declared != schema.String || !hasOffset { // a declared timestamp has a Z even if it is local
+		given := t
+		t = withZone(given, cmp.Or(c.clockZone, time.UTC))
+		ok = ok && withZone(t, time.UTC).Equal(given) // the zone may skip that time
+	}
+	t = t.In(c.serverZone)
+
+	text = t.Format(time.DateTime + ".999999999")
+	_, fraction, _ := strings.Cut(text, ".")
+	ok = ok && t.Year() >= 1 && t.Year() <= 9999 && len(fraction) <= c.scale
+	if c.typeName == "DATE" {
+		day, isMidnight := strings.CutSuffix(text, " 00:00:00")
+		return day, ok && isMidnight
+	}
+	return text, ok && (c.typeName != "TIMESTAMP" || t.Unix() > 0)
+}
+
+// withZone returns the instant at which the clocks of zone show the same as t.
+func withZone(t time.Time, zone *time.Location) time.Time {
+	return time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), t.Nanosecond(), zone)
+}
