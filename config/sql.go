@@ -252,7 +252,9 @@ func (d *document) inScript(f Fault) Fault {
 		return d.script.fault(*syntax.Errorf(at, "the policy 'dead_letter' needs a topic; add 'weir.%s' = 'TOPIC'", option))
 	}
 	moved := d.script.fault(syntax.Error{Pos: at, Message: f.Message})
-	if !strings.HasPrefix(f.Key, "operators.") { // the other keys are options that the author wrote
+	if parts[0] == "sinks" && strings.HasSuffix(f.Key, "."+connector.RetentionKey) {
+		moved.Message = "'" + connector.RetentionOption + "' " + f.Message
+	} else if !strings.HasPrefix(f.Key, "operators.") { // the other keys are options that the author wrote
 		moved.Key = f.Key
 	}
 	return moved

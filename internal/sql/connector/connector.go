@@ -184,14 +184,13 @@ var (
 
 // ownKeys takes the options weir.KEY. Package config reports the unknown ones.
 func (t *Table) ownKeys(o *options) {
+	t.viewRetention(o)
 	for _, own := range o.takePrefix("weir.") {
 		if own.Key == "primary_key" { // package lower reads it
 			own.Value = peek(own)
 		}
 		s := setting(own, own.Key)
 		switch key := s.Path[0]; {
-		case own.Key == "view.retention":
-			t.Sink = append(t.Sink, s)
 		case slices.Contains(derivedKeys, key):
 			o.report.Errorf(own.Pos, "'weir.%s' follows from the columns and the other options; remove it", own.Key)
 		case slices.Contains(sourceKeys, key):

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/report/nearest"
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
@@ -29,4 +30,34 @@ func WithViewDefaults(given []syntax.Option, report *syntax.Report) []syntax.Opt
 	add(JSON, "key.format")
 	add(JSON, "value.format", "format")
 	return all
+}
+
+// RetentionKey is the key of a sink that RetentionOption sets.
+const RetentionKey, RetentionOption = "view.retention", "weir.view.retention"
+
+// viewRetention takes RetentionOption. As with a TTL, '0' keeps all rows.
+func (t *Table) viewRetention(o *options) {
+	if given, ok := o.take(RetentionOption); ok {
+		given.Value = Duration(given, o.report)
+		if given.Value != Forever {
+			t.Sink = append(t.Sink, setting(given, RetentionKey))
+		}
+	}
+
+	isTypo := func(key string) bool {
+		return strings.HasPrefix(key, "weir.view.") && nearest.Match(key, []string{RetentionOption}) != ""
+	}
+	for _, typo := range o.takeFunc(isTypo) {
+		o.report.Errorf(typo.Pos, "%s", UnknownKey(typo.Key, []string{RetentionOption}))
+	}
+}
+
+// RetentionPos returns the place of RetentionOption, and reports whether the table has a retention.
+func (t *Table) RetentionPos() (at syntax.Pos, found bool) {
+	for _, s := range t.Sink {
+		if strings.Join(s.Path, ".") == RetentionKey {
+			return s.Pos, true
+		}
+	}
+	return at, false
 }

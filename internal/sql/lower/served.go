@@ -32,6 +32,9 @@ func describeServed(l *lowering) {
 	for _, index := range l.Script.Indexes {
 		addIndex(l, index)
 	}
+	for _, t := range l.Script.Tables {
+		warnOfUnusedRetention(l, t)
+	}
 
 	l.Tables = map[string]*scriptnames.Table{}
 	for _, out := range l.served {
@@ -43,6 +46,20 @@ func describeServed(l *lowering) {
 		if out.Target.Definition.OfView || out.indexes != nil || out.sink.index("view") >= 0 {
 			out.writeSection()
 		}
+	}
+}
+
+// warnOfUnusedRetention warns of a retention that no written table has, not even through LIKE. That is
+// no error, because the job that writes a table may share its definition with the jobs that read it.
+func warnOfUnusedRetention(l *lowering, t *tabledef.Table) {
+	at, given := t.RetentionPos()
+	uses := func(o *relation.Output) bool {
+		own, found := o.Target.RetentionPos()
+		return found && own == at
+	}
+	if given && l.Local == nil && !slices.ContainsFunc(l.Script.Inserts, uses) {
+		l.report.WarnOnce(at, "'"+connector.RetentionOption+"' is ignored, because the job does not write "+t.Name+
+			"; set it on the MATERIALIZED VIEW")
 	}
 }
 

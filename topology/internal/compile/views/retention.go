@@ -37,11 +37,11 @@ func timeColumns(l *viewrows.Layout) (names []string) {
 }
 
 func (c *checker) retention(path string, k *dag.SinkNode) {
-	text := k.Served.Get("retention").Text
-	if text == "" {
+	arg := k.Served.Get("retention")
+	if !arg.Given() {
 		return
 	}
-	l := layoutOf(c.graph, k)
+	text, l := arg.Text, layoutOf(c.graph, k)
 	switch period, err := duration.Parse(text); {
 	case err != nil:
 		c.errorf(path, "%v", err)

@@ -63,6 +63,8 @@ func TestViewsOfScripts(t *testing.T) {
 		{served + "SELECT id, c FROM orders o LEFT JOIN t ON o.shop = t.shop", "v![id] orders t"},
 		{served + "SELECT shop, window_start w, window_end, COUNT(*) c" + windows, "v![shop w] clicks~"},
 		{kept + "SELECT shop, window_start w, window_end" + windows, "v![shop w]{2h0m0s [w window_end]} clicks~"},
+		{strings.Replace(kept, "2h", "30 d", 1) + "SELECT DISTINCT ts FROM clicks", "v![ts]{720h0m0s [ts]} clicks"},
+		{strings.Replace(kept, "2h", "0", 1) + counts, "v![shop] clicks"},
 		{kept + "SELECT DISTINCT CAST(ts AS DATE) d FROM clicks", "v![d]{2h0m0s [d]} clicks"},
 		{served + "SELECT window_end, shop, COUNT(*) c" + windows, "v![window_end shop] clicks~"},
 		{
@@ -108,6 +110,16 @@ func TestAnAggregateOverAStreamIsAViewOnceItIsDeclared(t *testing.T) {
 	}
 }
 
+func TestARetentionOnASourceGetsAWarning(t *testing.T) {
+	const source = "CREATE TABLE s WITH ('weir.view.retention' = '1 d') LIKE clicks;"
+	local, err := load(t, tables+source+kept+"SELECT DISTINCT ts FROM s")
+	must(t, err)
+	got := fmt.Sprint(local.Warnings(nil))
+	if !strings.Contains(got, "the job does not write s;") || strings.Contains(got, "does not write v") {
+		t.Errorf("the warnings are %s", got)
+	}
+}
+
 func TestMistakes(t *testing.T) {
 	const mapped = "map: {n: n}"
 	for _, c := range [][2]string{
@@ -127,7 +139,11 @@ func TestMistakes(t *testing.T) {
 		{tables + "CREATE MATERIALIZED VIEW v WITH ('connector' = 'print') AS " + counts, "'upsert-kafka' or 'jdbc'"},
 		{tables + "CREATE MATERIALIZED VIEW v WITH ('topc' = 'v') AS " + counts, "needs the option 'topic'"},
 		{tables + "CREATE MATERIALIZED VIEW w WITH ('topic' = 'v') AS " + counts + served + counts, "a topic of its own"},
-		{tables + kept + counts, "needs a time in the key of the view, which is (shop)"},
+		{tables + kept + counts, ": 'weir.view.retention' needs a time in the key of the view, which is (shop)"},
+		{tables + strings.Replace(kept, "2h", "", 1) + counts, "'weir.view.retention' is not a duration"},
+		{tables + strings.Replace(kept, "2h", "30", 1) + counts, "'weir.view.retention' is 30ms, expected 1s"},
+		{tables + strings.Replace(kept, "retention", "retension", 1) + counts, "did you mean weir.view.retention?"},
+		{yamlView(mapped, "view: {retention: ''}"), "sinks.v.view.retention: "},
 		{yamlView(mapped, "view: {retention: soon}"), "is not a duration"},
 		{yamlView(mapped, "view: {retention: 0s}"), "remove it to keep all rows"},
 		{tables + plain, "a MATERIALIZED VIEW with a topic"},
