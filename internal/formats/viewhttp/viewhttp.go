@@ -22,10 +22,18 @@ func FailsOver(r *http.Request) bool { return r.Header.Get(FailoverHeader) == "1
 // WantsStream reports whether a request accepts server-sent events.
 func WantsStream(r *http.Request) bool { return strings.Contains(r.Header.Get("Accept"), EventStream) }
 
+// mayBeEventSource reports whether r asks for a stream, and is from none of Weir's clients. Those of
+// release 28af074 lack FailoverHeader. Its SDKs send a Content-Type, and its Go client sends Go's
+// User-Agent. A browser's EventSource does neither.
+func mayBeEventSource(r *http.Request) bool {
+	ofRelease := r.Header.Get("Content-Type") != "" || strings.HasPrefix(r.UserAgent(), "Go-http-client/")
+	return WantsStream(r) && !FailsOver(r) && !ofRelease
+}
+
 // Refusal returns the response for an error, which is one line of JSON. An EventSource never connects
 // again after a status other than 200, so it gets a temporary error as the only event of a stream.
 func Refusal(r *http.Request, status int, text []byte) (sent int, mediaType string, body []byte) {
-	if status == http.StatusServiceUnavailable && WantsStream(r) && !FailsOver(r) {
+	if status == http.StatusServiceUnavailable && mayBeEventSource(r) {
 		return http.StatusOK, EventStream, fmt.Appendf(nil, Reconnect+"event: refused\ndata: %s\n\n", text)
 	}
 	return status, "application/json", append(text, '\n')

@@ -51,14 +51,16 @@ func TestARollWaitsOnlyForALoadThatCanEnd(t *testing.T) {
 
 func TestAStreamOfALoadingViewCanConnectAgain(t *testing.T) {
 	in := newJob(t).instance()
-	for _, c := range []struct{ query, failover, want string }{
-		{"timeout=0", "", "200 retry: 1000\n\nevent: refused\ndata: {\"reason\":\"loading\""},
-		{"timeout=1m", "1", `503 {"reason":"loading"`},
-		{"m=1", "", `400 {"reason":"bad_request"`},
+	for _, c := range []struct{ query, header, value, want string }{
+		{"timeout=0", "User-Agent", "Mozilla/5.0", "200 retry: 1000\n\nevent: refused\ndata: {\"reason\":\"loading\""},
+		{"timeout=0", "User-Agent", "Go-http-client/1.1", `503 {"reason":"loading"`},
+		{"timeout=0", "Content-Type", "application/json", `503 {"reason":"loading"`},
+		{"timeout=1m", viewhttp.FailoverHeader, "1", `503 {"reason":"loading"`},
+		{"m=1", "User-Agent", "Mozilla/5.0", `400 {"reason":"bad_request"`},
 	} {
 		r, w := httptest.NewRequest(http.MethodGet, root+"/v?"+c.query, nil), httptest.NewRecorder()
 		r.Header.Set("Accept", viewhttp.EventStream)
-		r.Header.Set(viewhttp.FailoverHeader, c.failover)
+		r.Header.Set(c.header, c.value)
 		began := time.Now()
 		in.ServeHTTP(w, r)
 		if got := fmt.Sprint(w.Code, " ", w.Body); !strings.HasPrefix(got, c.want) || time.Since(began) >= maxTimeout {
