@@ -123,7 +123,8 @@ paths:
                 description: >-
                   Server-sent events, whose data x-events describes. Collect reset and changes, and
                   apply them at checkpoint. Discard them if the connection ends first. The event refused
-                  replaces the status 503, unless the request has the header Weir-Failover with the value 1.
+                  replaces the status 503, unless the request has the header Weir-Failover with the value 1,
+                  a Content-Type, or the User-Agent of Go.
               x-events:
                 reset: {$ref: "#/components/schemas/Reset"}
                 changes: {$ref: "#/components/schemas/Changes"}
@@ -192,6 +193,7 @@ components:
         epoch: {type: string, description: "It changes if the job starts with a new ledger, and numbers its checkpoints again."}
         age_ms: {type: integer, format: int64, minimum: 0, description: The age of the checkpoint.}
         incomplete: {type: string, description: Why the reply may lack an effect or a row.}
+        behind: {type: boolean, description: Asks a client that sends the header Weir-Failover to go on with another instance.}
     Row:
       type: object
       description: The values by column. A number may have more digits than a 64-bit float holds.

@@ -22,6 +22,8 @@ type stamp struct {
 	Epoch      string
 	AgeMillis  int64 `json:"age_ms"`
 	Incomplete string
+	// Behind is true if another instance may have a later checkpoint.
+	Behind bool
 }
 
 func (s stamp) asOf() AsOf {

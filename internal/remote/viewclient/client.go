@@ -97,9 +97,11 @@ func (c *Client) Describe(ctx context.Context) ([]Description, error) {
 
 // request is a GET, or a POST if it has a body.
 type request struct {
-	base, view string
-	query      url.Values
-	body       []byte
+	// instance is an index of Client.bases.
+	instance int64
+	view     string
+	query    url.Values
+	body     []byte
 	// wait is the timeout in query.
 	wait time.Duration
 }
@@ -124,6 +126,9 @@ func (c *Client) callOnce(ctx context.Context, r request, reply any) error {
 	}
 	if err := json.Unmarshal(text, reply); err != nil {
 		return fmt.Errorf("the job's reply cannot be read: %w", err)
+	}
+	if rows, ok := reply.(*rowsReply); ok && rows.Behind {
+		c.leave(r.instance)
 	}
 	return nil
 }
@@ -160,7 +165,7 @@ func (c *Client) open(ctx context.Context, r request, mediaType string) (io.Read
 }
 
 func (c *Client) prepare(ctx context.Context, r request) (*http.Request, error) {
-	method, target := http.MethodGet, r.base
+	method, target := http.MethodGet, c.bases[r.instance]
 	if r.body != nil {
 		method = http.MethodPost
 	}

@@ -52,6 +52,7 @@ func (e event) changes() ([]rawChange, error) {
 
 // stream is a connection with events. It fails if the instance is silent for too long.
 type stream struct {
+	instance int64
 	body     io.ReadCloser
 	lines    *bufio.Scanner
 	watchdog *time.Timer
@@ -76,7 +77,7 @@ func (c *Client) openStreamOnce(ctx context.Context, r request) (*stream, error)
 		return nil, err
 	}
 
-	s := &stream{body: body, watchdog: watchdog, cancel: cancel}
+	s := &stream{instance: r.instance, body: body, watchdog: watchdog, cancel: cancel}
 	s.lines = bufio.NewScanner(s)
 	s.lines.Buffer(nil, maxBytes)
 	return s, nil

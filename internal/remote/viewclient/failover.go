@@ -27,25 +27,24 @@ const (
 // It returns the last 503 in preference to other errors.
 func (c *Client) failOver(ctx context.Context, r request, send func(request) error) (err error) {
 	deadline, pause := time.Now().Add(cmp.Or(r.wait, defaultWait)), minRoundPause
-	at, count := c.preferred.Load(), int64(len(c.bases))
+	r.instance = c.preferred.Load()
 	var unavailable error
 	for round := 1; ; round++ {
-		for range count {
-			r.base = c.bases[at]
+		for range c.bases {
 			err = send(r)
 			refusal := refusalOf(err)
 			if !isTemporary(err) && refusal.Reason != "unknown_view" { // a roll may be adding the view
 				return err
 			}
 
-			at = (at + 1) % count
-			c.preferred.Store(at)
+			r.instance = c.leave(r.instance)
 			if ctx.Err() != nil || refusal.Reason == "timeout" {
 				return err
 			}
 			if refusal.Status == http.StatusServiceUnavailable {
 				unavailable = err
 			}
+			r.waitUntil(deadline)
 		}
 
 		left := time.Until(deadline) - pause
@@ -56,9 +55,21 @@ func (c *Client) failOver(ctx context.Context, r request, send func(request) err
 			return err
 		}
 		pause = min(2*pause, maxRoundPause)
-		if r.wait > 0 {
-			r.query.Set("timeout", left.String())
-		}
+		r.waitUntil(deadline)
+	}
+}
+
+// leave makes requests begin with the instance after the given one, and returns its index.
+func (c *Client) leave(instance int64) int64 {
+	next := (instance + 1) % int64(len(c.bases))
+	c.preferred.Store(next)
+	return next
+}
+
+// waitUntil shortens the timeout in the query, if it has one.
+func (r request) waitUntil(deadline time.Time) {
+	if r.wait > 0 {
+		r.query.Set("timeout", max(time.Until(deadline), 0).String())
 	}
 }
 

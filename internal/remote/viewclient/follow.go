@@ -95,6 +95,9 @@ func (f *follower[R]) connect(ctx context.Context) error {
 
 	for {
 		update, err := f.view.readUpdate(s)
+		if isTemporary(err) && ctx.Err() == nil {
+			f.view.client.leave(s.instance) // an instance that is behind ends its streams
+		}
 		if err != nil || !f.yield(update, nil) {
 			return err
 		}

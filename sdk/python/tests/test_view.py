@@ -31,6 +31,9 @@ class Scripted(BaseHTTPRequestHandler):
 
 class TestView(unittest.TestCase):
     def scripted(self, name: str, before: str = "") -> View:
+        return View("a/b", url=before + self.listen(name), token="secret")
+
+    def listen(self, name: str) -> str:
         server = HTTPServer(("127.0.0.1", 0), Scripted)
         server.script, server.requests = SCRIPTS[name], []
         threading.Thread(target=server.serve_forever, args=[0.01]).start()
@@ -41,7 +44,7 @@ class TestView(unittest.TestCase):
         self.addCleanup(self.assertEqual, server.requests, expected)
         self.addCleanup(server.server_close)
         self.addCleanup(server.shutdown)
-        return View("a/b", url=f"{before}http://127.0.0.1:{server.server_port}", token="secret")
+        return f"http://127.0.0.1:{server.server_port}"
 
     def test_get(self) -> None:
         view = self.scripted("get")
@@ -57,6 +60,13 @@ class TestView(unittest.TestCase):
             view = self.scripted("failover", f"http://127.0.0.1:{stopped.getsockname()[1]}, ")
             self.assertEqual(view.get("a"), Row(7, 300, None, None))
             self.assertRaisesRegex(ViewError, "timeout", view.get, "a")
+
+    def test_behind(self) -> None:
+        view = self.scripted("second", self.listen("behind") + ",")
+        self.assertEqual(view.get("a"), Row(7, 300, None, None))
+        updates = view.follow()
+        with self.assertLogs("weir_sdk"):
+            self.assertEqual([next(updates).resume, next(updates).resume], ["r1", "r2"])
 
     def test_pages(self) -> None:
         view = self.scripted("pages")

@@ -28,7 +28,10 @@ class Instances:
 
         def send(endpoint: Endpoint, left: float) -> Any:
             limit = [] if timeout is None else [("timeout", f"{round(left * 1000)}ms")]
-            return endpoint.call(query + limit, body, left)
+            reply = endpoint.call(query + limit, body, left)
+            if reply.get("behind"):
+                self._leave(endpoint)
+            return reply
 
         return self._fail_over(send, DEFAULT_WAIT if timeout is None else timeout)
 
@@ -36,12 +39,25 @@ class Instances:
         """Yield the events of the first stream that has one."""
 
         def send(endpoint: Endpoint, _left: float) -> tuple[Event, Iterator[Event]]:
-            events = endpoint.events(query)
+            events = self._events_of(endpoint, query)
             return next(events), events
 
         first, rest = self._fail_over(send, DEFAULT_WAIT)
         yield first
         yield from rest
+
+    def _events_of(self, endpoint: Endpoint, query: Query) -> Iterator[Event]:
+        try:
+            yield from endpoint.events(query)
+        except OSError:
+            self._leave(endpoint)  # an instance that is behind ends its streams
+            raise
+
+    def _leave(self, endpoint: Endpoint) -> int:
+        """Begin requests with the route after endpoint, and return its index."""
+        following = (self._endpoints.index(endpoint) + 1) % len(self._endpoints)
+        self._preferred = following
+        return following
 
     def _fail_over(self, send: Callable[[Endpoint, float], T], left: float) -> T:
         """Try each route in turn. After a 503, go on until no seconds are left."""
@@ -57,8 +73,8 @@ class Instances:
                 reason = last.reason if isinstance(last, ViewError) else ""
                 if not is_temporary(last) and reason != "unknown_view":  # a roll may be adding it
                     raise last
-                at = (at + 1) % len(self._endpoints)
-                self._preferred = at
+                at = self._leave(self._endpoints[at])
+                left = max(deadline - time.monotonic(), 0)
                 if reason == "timeout":
                     raise last
                 if isinstance(last, ViewError) and last.status == 503:

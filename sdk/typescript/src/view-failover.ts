@@ -24,15 +24,33 @@ export class Instances {
 
   /** Returns a reply, as decodeDigits reads it. */
   call(request: ViewRequest): Promise<unknown> {
-    return this.#failOver(request, (endpoint, leftMs) => {
+    return this.#failOver(request, async (endpoint, leftMs) => {
       const limit: Query = request.timeoutMs === undefined ? [] : [["timeout", `${leftMs}ms`]];
-      return endpoint.call({ ...request, query: [...request.query, ...limit] });
+      const reply = await endpoint.call({ ...request, query: [...request.query, ...limit] });
+      if ((reply as { behind?: boolean }).behind) this.#leave(endpoint);
+      return reply;
     });
   }
 
   /** Returns the events of the first stream that opens. */
   events(request: ViewRequest): Promise<AsyncGenerator<ServerEvent>> {
-    return this.#failOver(request, (endpoint) => endpoint.events(request));
+    return this.#failOver(request, async (endpoint) => this.#leaveAtEnd(endpoint, await endpoint.events(request)));
+  }
+
+  /** An instance that is behind ends its streams. */
+  async *#leaveAtEnd(endpoint: Endpoint, events: AsyncGenerator<ServerEvent>): AsyncGenerator<ServerEvent> {
+    try {
+      yield* events;
+    } catch (error) {
+      this.#leave(endpoint);
+      throw error;
+    }
+  }
+
+  /** Begins requests with the route after endpoint, and returns its index. */
+  #leave(endpoint: Endpoint): number {
+    this.#preferred = (this.#endpoints.indexOf(endpoint) + 1) % this.#endpoints.length;
+    return this.#preferred;
   }
 
   /** Tries each route in turn. After a 503, it goes on until the timeout. */
@@ -46,8 +64,8 @@ export class Instances {
       } catch (error) {
         const refusal = error instanceof ViewError ? error : undefined;
         if (!isTemporary(error) && refusal?.reason !== "unknown_view") throw error; // a roll may be adding it
-        at = (at + 1) % count;
-        this.#preferred = at;
+        at = this.#leave(this.#endpoints[at]!);
+        left = Math.max(Math.floor(deadline - performance.now()), 0);
         if (refusal?.reason === "timeout") throw error;
         if (refusal?.status === 503) unavailable = error;
         if (tries % count > 0) continue;

@@ -19,7 +19,7 @@ interface Exchange {
   reply: string[];
 }
 
-type Script = "get" | "pages" | "follow" | "failover";
+type Script = "get" | "pages" | "follow" | "failover" | "behind" | "second";
 
 const file = new URL("../../../protocol/view-exchanges.json", import.meta.url);
 const scripts = JSON.parse(readFileSync(file, "utf8")) as Record<Script, Exchange[]>;
@@ -31,6 +31,10 @@ const sorted = (query?: string) => [...new URLSearchParams(query)].sort();
 const at = (checkpoint: number) => ({ checkpoint, ageMs: 300, incomplete: undefined });
 
 async function serve(t: TestContext, script: Exchange[], options: ViewOptions = {}, before = "") {
+  return new View("a/b", { url: before + (await listen(t, script)), token: "secret", ...options });
+}
+
+async function listen(t: TestContext, script: Exchange[]) {
   const requests: unknown[] = [];
   const server = createServer((request, response) => {
     void text(request).then((body) => {
@@ -49,8 +53,7 @@ async function serve(t: TestContext, script: Exchange[], options: ViewOptions = 
     const expected = script.map((e) => ["/api/v1/views/a%2Fb", "Bearer secret", sorted(e.query), e.body]);
     assert.deepEqual(requests, expected);
   });
-  const url = `${before}http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  return new View("a/b", { url, token: "secret", ...options });
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
 await test("get", async (t) => {
@@ -73,6 +76,15 @@ await test("failover", async (t) => {
   const view = await serve(t, scripts.failover, {}, `http://localhost:${(broken.address() as AddressInfo).port}, `);
   assert.deepEqual(await view.get("a"), { ...at(7), row: null });
   await assert.rejects(view.get("a"), { reason: "timeout" });
+});
+
+await test("a client leaves an instance that is behind", async (t) => {
+  const view = await serve(t, scripts.second, { log: () => undefined }, `${await listen(t, scripts.behind)},`);
+  assert.deepEqual(await view.get("a"), { ...at(7), row: null });
+  const updates = view.follow();
+  assert.equal((await updates.next()).value?.resume, "r1");
+  assert.equal((await updates.next()).value?.resume, "r2");
+  await updates.return();
 });
 
 await test("pages", async (t) => {

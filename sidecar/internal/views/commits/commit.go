@@ -27,6 +27,8 @@ type Commit struct {
 	recomputed []backfill.Sink
 	// confirmed is the last moment at which the job had nothing newer, in Unix milliseconds.
 	confirmed atomic.Int64
+	// superseded is when the instance first heard of a later commit, or nil.
+	superseded atomic.Pointer[time.Time]
 }
 
 // newCommit takes the previous commit, which may be nil.
@@ -53,6 +55,14 @@ func (c *Commit) confirm(at time.Time) { c.confirmed.Store(max(c.confirmed.Load(
 
 // Age returns the time since the checkpoint was last known to have all results of the job.
 func (c *Commit) Age() time.Duration { return max(time.Since(time.UnixMilli(c.confirmed.Load())), 0) }
+
+// Superseded returns how long the instance has known that a later checkpoint is committed, or 0.
+func (c *Commit) Superseded() time.Duration {
+	if at := c.superseded.Load(); at != nil {
+		return time.Since(*at)
+	}
+	return 0
+}
 
 func (c *Commit) topicID(topic string) record.TopicID {
 	if i := slices.IndexFunc(c.Outputs, func(t checkpoint.Topic) bool { return t.Topic == topic }); i >= 0 {
@@ -89,7 +99,7 @@ func (c *Commit) Cut(v *viewdef.View) Cut {
 }
 
 // Position returns the sum of the ends. It orders the cuts of a topic, and equal positions have
-// equal rows.
+// equal records.
 func (c *Cut) Position() (sum int64) {
 	for _, end := range c.Ends {
 		sum += end

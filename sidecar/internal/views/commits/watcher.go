@@ -149,6 +149,9 @@ func (w *Watcher) advance(ctx context.Context, ref checkpoint.Ref) error {
 	if ref.Location == "" || current != nil && ref.Checkpoint <= current.Checkpoint {
 		return nil
 	}
+	if current != nil {
+		current.superseded.CompareAndSwap(nil, new(time.Now()))
+	}
 
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()

@@ -11,11 +11,22 @@ import (
 // changeOverhead is the memory of a Change beside its rows. A reader copies chunkBytes at a time.
 const changeOverhead, chunkBytes = 128, 256 << 10
 
+// Mark identifies the rows of a view on every instance. Neither field decreases in a replica.
+type Mark struct {
+	// Position is that of a cut. Horizon is the time before which rows have expired, or 0.
+	Position, Horizon int64
+}
+
+// exceeds reports whether m includes records or expiries that other lacks.
+func (m Mark) exceeds(other Mark) bool {
+	return m.Position > other.Position || m.Horizon > other.Horizon
+}
+
 // Change replaces a row. One of the rows may be nil.
 type Change struct {
 	Old, New []byte
-	// position is that of the cut for which the record was read.
-	position int64
+	// mark has the position of the cut for which the record was read.
+	mark Mark
 }
 
 func (c *Change) bytes() int { return cap(c.Old) + cap(c.New) + changeOverhead }
@@ -28,14 +39,15 @@ type changelog struct {
 		sync.Mutex
 		changes fifo.Queue[Change]
 		bytes   int
-		// dropped counts the changes before the queue. All those after the position floor are in it.
-		dropped, floor int64
+		// dropped counts the changes before the queue. All those after floor are in it.
+		dropped int64
+		floor   Mark
 	}
 }
 
-func newChangelog(position int64, limit func() int) *changelog {
+func newChangelog(floor Mark, limit func() int) *changelog {
 	l := &changelog{limit: limit}
-	l.mu.floor = position
+	l.mu.floor = floor
 	return l
 }
 
@@ -48,19 +60,20 @@ func (l *changelog) add(c Change) {
 		oldest, _ := l.mu.changes.Pop()
 		l.mu.bytes -= oldest.bytes()
 		l.mu.dropped++
-		l.mu.floor = oldest.position
+		l.mu.floor = oldest.mark
 	}
 }
 
-// between returns the changes after the position from, up to and including the position to.
-func (l *changelog) between(from, to int64) *Changes {
+// between returns the changes after the mark from, up to and including the mark to.
+func (l *changelog) between(from, to Mark) *Changes {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	all := l.mu.changes.All()
-	after := func(position int64) int64 {
-		return l.mu.dropped + int64(sort.Search(len(all), func(i int) bool { return all[i].position > position }))
+	after := func(m Mark) int64 {
+		return l.mu.dropped + int64(sort.Search(len(all), func(i int) bool { return all[i].mark.exceeds(m) }))
 	}
-	return &Changes{log: l, next: after(from), end: after(to), Expired: from > to || from < min(l.mu.floor, to)}
+	expired := from.exceeds(to) || from != to && l.mu.floor.exceeds(from)
+	return &Changes{log: l, next: after(from), end: after(to), Expired: expired}
 }
 
 // Changes reads a part of a view's changes. It holds no memory of those that it has yet to return.

@@ -11,6 +11,7 @@
 // replaced by a new one, and its last Version is served meanwhile.
 //
 // Some brokers leave offsets unused. Those are no gaps if the topic's compaction lag covers them.
+// Trimmed offsets are no gap if the replica has seen that they held only markers (passMarkers).
 //
 // # Snapshots
 //
@@ -27,6 +28,7 @@
 //
 // # Retention
 //
-// Each replica deletes its expired rows on its own. Two versions with the same position can therefore
-// differ, but only in expired rows.
+// The horizon of a Version follows from the newest row and the time of the checkpoint. A replica
+// deletes all rows before the horizon, and only then publishes the Version. So all instances have the
+// same rows at a checkpoint. A stream resumes from a Mark, which includes the horizon.
 package follow

@@ -15,8 +15,8 @@ import (
 )
 
 const (
-	// A sweep begins when the horizon has moved by the retention divided by sweepsPerPeriod.
-	sweepsPerPeriod = 10
+	// The horizon moves in steps of the retention divided by stepsPerPeriod. Each step scans the view.
+	stepsPerPeriod = 10
 	// never is the time of a row that has none. Sums of a few such times do not overflow.
 	never = math.MaxInt64 / 8
 )
@@ -25,23 +25,26 @@ const (
 type expiry struct {
 	viewdef.Retention
 	snapshots.Times
-	// now is the time of the checkpoint that the replica is reading.
+	// now is the latest time of the checkpoints that the replica has begun to read.
 	now int64
-	// swept is the horizon at the start of the last sweep. from is the key at which that sweep goes on, or nil.
+	// swept is the horizon of the last sweep. It is 0 without a retention.
 	swept int64
-	from  []byte
 	// dropped counts the rows and records that have expired since the last report.
 	dropped int64
 	values  [][]byte
 }
 
 func newExpiry(r viewdef.Retention) expiry {
-	return expiry{Retention: r, swept: -never, values: make([][]byte, len(r.Columns))}
+	return expiry{Retention: r, values: make([][]byte, len(r.Columns))}
 }
 
 // horizon returns the time before which rows have expired. It follows the newest row, because a time may
-// be in any zone. It also follows the clock, so that one row from the future cannot empty the view.
-func (e *expiry) horizon() int64 { return min(e.Newest, e.now) - e.Period.Milliseconds() }
+// be in any zone. It also follows the checkpoint, so that a row from the future cannot empty the view.
+func (e *expiry) horizon() int64 {
+	period := e.Period.Milliseconds()
+	exact := min(e.Newest, e.now) - period
+	return exact - exact%(period/stepsPerPeriod)
+}
 
 func (e *expiry) timeOf(row []byte) int64 {
 	_ = lazyjson.Fields(row, e.Columns, e.values) // a decoder returns valid JSON
@@ -63,7 +66,11 @@ func parseMillis(text string) int64 {
 }
 
 // admit returns the row of a record with the given timestamp, or nil if the row has expired.
-func (e *expiry) admit(row []byte, timestamp time.Time) []byte {
+//
+// A published replica leaves the rows after its last horizon to sweep. A client may have such a row
+// from a checkpoint that this instance has skipped, and then needs the deletion.
+func (r *replica) admit(row []byte, timestamp time.Time) []byte {
+	e := &r.expiry
 	if e.Period == 0 || row == nil {
 		return row
 	}
@@ -72,58 +79,60 @@ func (e *expiry) admit(row []byte, timestamp time.Time) []byte {
 	if at != never {
 		e.Newest = max(e.Newest, at)
 	}
-	if at < e.horizon() {
+
+	horizon := e.swept
+	if r.log == nil {
+		horizon = e.horizon()
+	}
+	if at < horizon {
 		e.dropped++
 		return nil
 	}
 	return row
 }
 
-// sweep looks for expired rows among at least count further rows, if a sweep is due or under way.
-// Streams get the deletions as changes at position.
-func (r *replica) sweep(ctx context.Context, count, position int64) error {
+// sweep deletes all expired rows, at the end of a load and after each step of the horizon. Streams
+// get the deletions as changes at position.
+func (r *replica) sweep(ctx context.Context, position int64) error {
 	e := &r.expiry
-	if e.from == nil {
-		if e.Period == 0 || e.horizon()-e.swept < e.Period.Milliseconds()/sweepsPerPeriod {
-			return nil
-		}
-		e.swept, e.from = e.horizon(), []byte{}
+	if e.Period == 0 || r.log != nil && e.horizon() == e.swept {
+		return nil
 	}
 
-	for ; count > 0 && e.from != nil; count -= batchRows {
-		deletions, err := e.nextExpired(r.index)
+	e.swept = e.horizon()
+	for from := []byte{}; from != nil; {
+		deletions, next, err := e.findExpired(r.index, from)
 		if err != nil {
 			return err
 		}
 		if err := r.apply(ctx, deletions, position); err != nil {
 			return err
 		}
+		from = next
 	}
-	if e.from == nil && e.dropped > 0 {
+	if e.dropped > 0 {
 		r.logger.Info("a view has dropped rows beyond its retention", "rows", e.dropped)
 		e.dropped = 0
 	}
 	return nil
 }
 
-// nextExpired advances the sweep by batchRows rows.
-func (e *expiry) nextExpired(x *index.Index) (deletions []index.Write, err error) {
+// findExpired examines batchRows rows, beginning at the key from. next is nil at the end of the view.
+func (e *expiry) findExpired(x *index.Index, from []byte) (deletions []index.Write, next []byte, err error) {
 	rows := x.Snapshot()
 	defer rows.Release()
-	var next []byte
 	scanned := 0
-	err = rows.Scan(e.from, func(key, row []byte) (bool, error) {
+	err = rows.Scan(from, func(key, row []byte) (bool, error) {
 		if scanned == batchRows {
 			next = bytes.Clone(key)
 			return false, nil
 		}
 		scanned++
-		if e.timeOf(row) < e.horizon() {
+		if e.timeOf(row) < e.swept {
 			deletions = append(deletions, index.Write{Key: bytes.Clone(key)})
 		}
 		return true, nil
 	})
-	e.from = next
 	e.dropped += int64(len(deletions))
-	return deletions, err
+	return deletions, next, err
 }

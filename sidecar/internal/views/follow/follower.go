@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -72,9 +71,12 @@ func (v *View) Run(ctx context.Context, o Options) {
 		err := f.advance(ctx, known)
 		var unusable snapshotError
 		switch {
-		case err == nil || ctx.Err() != nil:
+		case ctx.Err() != nil:
+		case err == nil:
+			f.passMarkers(ctx, known.Commit)
 		case errors.As(err, &unusable):
-			f.Logger.Warn("a view cannot use a snapshot; loading again without it", "error", err)
+			f.Logger.Warn("a view cannot use a snapshot; loading again without it",
+				"file", unusable.snapshot.Name(), "error", err)
 			f.saver.rejected.Store(unusable.snapshot)
 			f.skipsSnapshots = !errors.Is(unusable.error, checkpoint.ErrNotFound) // another has just replaced it
 			f.discard()
@@ -155,14 +157,13 @@ func (f *follower) publish(ctx context.Context, cut commits.Cut) (err error) {
 	}
 
 	r := f.replica
-	backlog := cut.Position() - r.position()
 	if err := r.read(ctx, cut); err != nil {
 		return err
 	}
 	if r.log == nil {
 		cut, err = f.finishLoad(ctx, cut)
 	} else {
-		err = r.sweep(ctx, 2*backlog, cut.Position()) // a stream gets changes only with a new position
+		err = r.sweep(ctx, cut.Position())
 	}
 	if err != nil {
 		return err
@@ -171,7 +172,7 @@ func (f *follower) publish(ctx context.Context, cut commits.Cut) (err error) {
 	rows := r.index.Snapshot()
 	f.view.set(State{Version: &Version{
 		Cut: cut, Rows: rows, Incomplete: r.incomplete(cut, f.Revisions, *f.retention.Load()), log: r.log,
-		header: r.header(cut, rows.Len()),
+		Mark: r.markAt(cut.Position()), header: r.header(cut, rows.Len()),
 	}})
 	r.index.PurgeIfDue()
 	f.retry.Reset()
@@ -244,6 +245,7 @@ func (f *follower) newReplica(ctx context.Context, cut commits.Cut) (err error) 
 		topic: &scan.Topic{Name: def.Topic, ID: cut.TopicID}, next: make([]int64, len(cut.Ends)), began: time.Now(),
 		lag: f.lagFromNow(ctx, def.Topic), anchors: make([]snapshots.Anchor, len(cut.Ends)),
 		expiry: newExpiry(def.Retention), run: cut.Run, checked: time.Now(),
+		markers: markers{ends: make([]int64, len(cut.Ends))},
 	}
 	f.view.setLoaded(0)
 	f.view.set(State{Version: f.view.State().Version})
@@ -270,11 +272,11 @@ func (f *follower) finishLoad(ctx context.Context, cut commits.Cut) (_ commits.C
 		return cut, err
 	}
 
-	if err := r.sweep(ctx, math.MaxInt64, cut.Position()); err != nil {
+	if err := r.sweep(ctx, cut.Position()); err != nil {
 		return cut, err
 	}
 
-	r.log = newChangelog(cut.Position(), f.ChangeBytes)
+	r.log = newChangelog(r.markAt(cut.Position()), f.ChangeBytes)
 	f.skipsSnapshots = false
 	f.view.setLoaded(1)
 	f.Logger.Info("a view is loaded", "checkpoint", cut.Checkpoint, "took", time.Since(r.began).Round(time.Millisecond),

@@ -71,6 +71,7 @@ func (r *replica) noteGaps(ctx context.Context, cursor *scan.Cursor, partitions 
 	}
 	for p := range int32(partitions) {
 		found := cursor.Gaps(p)
+		found.Trimmed = found.Trimmed && cursor.Position(p) > r.markers.ends[p]
 		if found.Compacted <= r.next[p] && !found.Trimmed {
 			continue
 		}

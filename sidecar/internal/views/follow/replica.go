@@ -51,6 +51,7 @@ type replica struct {
 	indexed bool
 	log     *changelog
 	gaps    gaps
+	markers markers
 	// lag is the compaction lag of the topic when the replica began.
 	lag scan.Lag
 	// malformed counts the records that are no rows. firstMalformed is the place of the first.
@@ -80,6 +81,8 @@ func (r *replica) position() (sum int64) {
 	return sum
 }
 
+func (r *replica) markAt(position int64) Mark { return Mark{position, r.expiry.swept} }
+
 // read applies the records below the cut.
 func (r *replica) read(ctx context.Context, cut commits.Cut) error {
 	if err := r.recheckAnchors(ctx, cut.Run); err != nil {
@@ -90,7 +93,7 @@ func (r *replica) read(ctx context.Context, cut commits.Cut) error {
 		spans[p] = scan.Span{From: r.next[p], To: end}
 	}
 	target := cut.Position()
-	r.expiry.now = cut.Created.UnixMilli()
+	r.expiry.now = max(r.expiry.now, cut.Created.UnixMilli())
 	if r.indexed && target-r.position() <= largeRead {
 		return r.readSpans(ctx, spans, target)
 	}
@@ -125,6 +128,7 @@ func (r *replica) readSpans(ctx context.Context, spans []scan.Span, target int64
 		if r.log == nil {
 			r.noteLoaded(r.position(), target)
 		}
+		cursor = r.afterTrim(cursor, spans)
 	}
 	return nil
 }
@@ -160,7 +164,7 @@ func (r *replica) decodeAll(ctx context.Context, records []*scan.Record) ([]inde
 
 		if change.Key != nil {
 			key = r.view.Schema.AppendKey(key[:0], change.Key)
-			row := r.expiry.admit(change.Row, fetched.Timestamp)
+			row := r.admit(change.Row, fetched.Timestamp)
 			writes = append(writes, index.Write{Key: bytes.Clone(key), Row: row})
 		}
 		r.next[fetched.Partition] = fetched.Offset + 1
@@ -176,7 +180,7 @@ func (r *replica) apply(ctx context.Context, writes []index.Write, target int64)
 	if r.indexed {
 		return r.index.Apply(ctx, writes, func(old, row []byte) {
 			if r.log != nil && !bytes.Equal(old, row) {
-				r.log.add(Change{Old: old, New: row, position: target})
+				r.log.add(Change{Old: old, New: row, mark: r.markAt(target)})
 			}
 		})
 	}

@@ -73,6 +73,13 @@ func (s *saver) isRejected(info snapshots.Info) bool {
 	return rejected != nil && *rejected == info
 }
 
+// replacesRejected reports whether no known snapshot is newer than the rejected one. The instance then
+// does not wait for the coordinator, which considers that snapshot valid.
+func (s *saver) replacesRejected() bool {
+	rejected := s.rejected.Load()
+	return rejected != nil && !s.known.Created.After(rejected.Created)
+}
+
 func (s *saver) run(ctx context.Context) {
 	retry := backoff.Delay{Min: minSavePause, Max: maxSavePause}
 	for {
@@ -117,7 +124,7 @@ func (s *saver) isDue(v *Version) bool {
 		return false
 	}
 	tolerated, maxAge := v.header.Rows+s.Slack, maxSnapshotAge
-	if !s.Coordinates() {
+	if !s.Coordinates() && !s.replacesRejected() {
 		tolerated, maxAge = 2*tolerated, 2*maxAge
 	}
 	toLoad := v.Position()

@@ -28,6 +28,7 @@ type Options struct {
 // Version is a view at a committed checkpoint. It is immutable.
 type Version struct {
 	commits.Cut
+	Mark Mark
 	Rows *index.Snapshot
 	// Incomplete tells why the rows may differ from the job's results, or is empty.
 	Incomplete string
@@ -36,8 +37,8 @@ type Version struct {
 	header snapshots.Header
 }
 
-// Since returns the changes that lead from an earlier position to v. It does not need v.Rows.
-func (v *Version) Since(position int64) *Changes { return v.log.between(position, v.Position()) }
+// Since returns the changes that lead from an earlier mark to v. It does not need v.Rows.
+func (v *Version) Since(from Mark) *Changes { return v.log.between(from, v.Mark) }
 
 // State describes a view at one moment.
 type State struct {

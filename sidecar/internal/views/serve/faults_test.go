@@ -107,6 +107,30 @@ func TestAViewFarBehindKeepsTheRowsThatKafkaHasTrimmed(t *testing.T) {
 	wantRows(t, in.reach(j.commit(burst()...)).Rows, row{ID: "a", N: 1}, row{ID: "c", N: 1})
 }
 
+func TestATrimCausesALoadOnlyIfItMayHideARecord(t *testing.T) {
+	a, b := row{ID: "a", N: 1}, row{ID: "b", N: 1}
+	for _, hidden := range [][]row{nil, {{ID: "a", N: deleted}}} {
+		j := newJob(t)
+		first, second := j.commit(a), j.commit()
+		first.Written.Topics[0].Ends[1] = 1 // a job's cut ends before the marker
+		second.Written.Topics[0].Ends[1] = 1
+		j.txn.Begin().Write(j.topic, b.record()).Abort()
+		end := j.commit(hidden...).Written.Topics[0].Ends[1]
+		in := j.instance()
+		in.reach(first)
+		in.reach(second) // the follower has read the markers in between
+		if err := j.kafka.DeleteRecords(j.topic, 1, end); err != nil {
+			t.Fatal(err)
+		}
+
+		got := in.reach(j.commit(b))
+		wantRows(t, got.Rows, []row{a, b}[len(hidden):]...)
+		if (got.Incomplete == "") != (hidden == nil) {
+			t.Errorf("with the hidden rows %v, incomplete is %q", hidden, got.Incomplete)
+		}
+	}
+}
+
 func TestADamagedTopicIsReported(t *testing.T) {
 	j := newJob(t)
 	j.commit(row{ID: "a", N: 1}, row{ID: "xx", N: 1})

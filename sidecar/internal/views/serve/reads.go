@@ -24,7 +24,7 @@ func (s *Server) get(w http.ResponseWriter, q *request, segments []string) error
 		return refuse(badRequest, "%v", err)
 	}
 
-	a, err := s.await(q)
+	a, err := s.awaitReply(w, q)
 	if err != nil {
 		return err
 	}
@@ -47,7 +47,7 @@ func (s *Server) getMany(w http.ResponseWriter, q *request) error {
 	if err != nil {
 		return err
 	}
-	a, err := s.await(q)
+	a, err := s.awaitReply(w, q)
 	if err != nil {
 		return err
 	}
@@ -128,7 +128,7 @@ func (s *Server) list(w http.ResponseWriter, q *request) error {
 		return refuse(badRequest, "page: the filters, the order or the view have changed; start with the first page")
 	}
 
-	a, err := s.await(q)
+	a, err := s.awaitReply(w, q)
 	if err != nil {
 		return err
 	}

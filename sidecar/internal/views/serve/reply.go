@@ -105,6 +105,8 @@ type answer struct {
 	*follow.Version
 	// incomplete also covers the records that the request has waited for.
 	incomplete string
+	// behind asks the client to go on with another instance.
+	behind bool
 }
 
 // head returns an unclosed object with the members that all replies have.
@@ -113,6 +115,9 @@ func (a answer) head() []byte {
 	b = strconv.AppendInt(b, int64(a.Checkpoint), 10)
 	b = appendString(b, "epoch", a.Epoch)
 	b = strconv.AppendInt(append(b, `,"age_ms":`...), a.Age().Milliseconds(), 10)
+	if a.behind {
+		b = append(b, `,"behind":true`...)
+	}
 	return appendString(b, "incomplete", a.incomplete)
 }
 

@@ -1,6 +1,9 @@
 package serve
 
 import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -37,6 +40,42 @@ func TestOldWindowsLeaveAView(t *testing.T) {
 	wantRows(t, j.start(keepADay).reach(last).Rows, c, future, timeless)
 	if got := j.start().reach(last).Rows; len(got) != 7 {
 		t.Errorf("without the retention, the rows are %v", got)
+	}
+}
+
+// Each checkpoint reaches one instance, which may have restarted. Some checkpoints only move the clock.
+func TestAllInstancesAndFollowersExpireTheSameRows(t *testing.T) {
+	j, random := newSnapshotJob(t), rand.New(rand.NewPCG(1, 2))
+	steady, others := j.start(keepADay), []*instance{j.start(keepADay), j.start(keepADay)}
+	c, now := newClient(t, ""), time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	var written []row
+	for range 60 {
+		now = now.Add(time.Duration(random.IntN(3)) * time.Hour)
+		former := len(written)
+		for range random.IntN(3) {
+			at := now.Add(time.Duration([]int{-25, -23, 0, 5}[random.IntN(4)]) * time.Hour)
+			written = append(written, row{ID: fmt.Sprint(len(written)), Pad: at.Format(time.DateTime)})
+		}
+		m := j.commit(written[former:]...)
+		m.Created = now
+		want := steady.reach(m).Rows
+		for _, r := range written {
+			if r.Pad >= now.Add(-24*time.Hour).Format(time.DateTime) && !slices.Contains(want, r) {
+				t.Fatalf("%v has expired at %v", r, now)
+			}
+		}
+
+		i := random.IntN(len(others))
+		if random.IntN(5) == 0 {
+			others[i].Close()
+			others[i] = j.start(keepADay)
+		}
+		wantRows(t, others[i].reach(m).Rows, want...)
+		c.connect(others[i])
+		wantRows(t, c.reach(m.Checkpoint), want...)
+	}
+	if len(c.rows) > len(written)/2 || len(c.resets) > 20 {
+		t.Errorf("%d of %d rows are left, after %d resets", len(c.rows), len(written), len(c.resets))
 	}
 }
 

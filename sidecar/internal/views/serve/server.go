@@ -15,6 +15,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/formats/viewdef"
@@ -62,6 +63,8 @@ type Server struct {
 	followers        sync.WaitGroup
 	// started counts the views that have a follower.
 	started atomic.Int64
+	// hinted is when a reply last had the field behind, or nil.
+	hinted atomic.Pointer[time.Time]
 
 	limits
 

@@ -31,6 +31,8 @@ type snapshotJob struct {
 	// replaced changes the rows of key z, as if Kafka had other records at their offsets.
 	replaced atomic.Bool
 	decoding string
+	// coordinatorLeft makes all instances workers.
+	coordinatorLeft atomic.Bool
 }
 
 func newSnapshotJob(t *testing.T, settings ...string) *snapshotJob {
@@ -68,7 +70,7 @@ func (j *snapshotJob) start(edits ...func(*Options)) *instance {
 		o.Views[0].NewDecoder = func() viewdef.Decoder { return j }
 		o.Views[0].Decoding = j.decoding
 		o.Snapshots = follow.Snapshots{
-			Store: j.store, Slack: 20, Coordinates: func() bool { return true },
+			Store: j.store, Slack: 20, Coordinates: func() bool { return !j.coordinatorLeft.Load() },
 			NewDirectory: func() (index.Directory, error) {
 				dir, err := os.MkdirTemp(scratch, "")
 				return directory(dir), err
@@ -144,6 +146,24 @@ func TestADoubtfulSnapshotIsReplaced(t *testing.T) {
 			}
 			j.awaitSnapshot(path)
 		})
+	}
+}
+
+func TestAWorkerNamesAndReplacesADamagedSnapshot(t *testing.T) {
+	j := newSnapshotJob(t)
+	m := j.commit(history()[70:]...) // too few for the first snapshot of a worker
+	j.start().reach(m)
+	path := j.awaitSnapshot("")
+	j.check(os.Truncate(path, 60))
+
+	j.coordinatorLeft.Store(true)
+	var logged bytes.Buffer
+	worker := j.start(func(o *Options) { o.Logger = slog.New(slog.NewTextHandler(&logged, nil)) })
+	worker.reach(m)
+	j.awaitSnapshot(path)
+	worker.Close()
+	if !strings.Contains(logged.String(), "file=views/"+filepath.Base(path)+" ") {
+		t.Errorf("the log does not name %s:\n%s", path, &logged)
 	}
 }
 

@@ -22,7 +22,7 @@ type stream struct {
 	*events
 	request *request
 	plan    *query.Plan
-	limits  *limits
+	server  *Server
 	// at describes the client's copy. It is zero if the client has none.
 	at token
 }
@@ -50,7 +50,7 @@ func (s *Server) follow(w http.ResponseWriter, q *request) error {
 	defer q.view.streams.Add(-1)
 	e, end := openEvents(q.Context(), s.serving, w)
 	defer end()
-	t := &stream{events: e, request: q, plan: plan, limits: &s.limits, at: at}
+	t := &stream{events: e, request: q, plan: plan, server: s, at: at}
 	for a.Version != nil {
 		t.advance(a)
 		a.Rows.Release()
@@ -69,13 +69,16 @@ func (t *stream) next(sent *follow.Version) answer {
 		select {
 		case <-state.Outdated:
 		case <-time.After(heartbeat - time.Since(t.written)):
+			if t.server.shouldLeave(t.request, sent) {
+				return answer{}
+			}
 			t.keepAlive()
 		case <-t.ctx.Done():
 		}
 	}
 	if t.open() {
 		if v := t.request.view.Acquire().Version; v != nil {
-			return answer{v, v.Incomplete}
+			return answer{Version: v, incomplete: v.Incomplete}
 		}
 	}
 	return answer{}
@@ -92,18 +95,18 @@ func (t *stream) advance(a answer) {
 	case !t.replay(a.Version):
 		t.reset(a, "expired")
 	}
-	t.at = token{floor: a.floor(), Scope: scope, Position: a.Position()}
+	t.at = token{floor: a.floor(), Scope: scope, Position: a.Mark.Position, Horizon: a.Mark.Horizon}
 	t.sendWithID("checkpoint", t.at.encode(), append(a.head(), '}'))
 }
 
 // replay sends the changes up to v, and reports whether all were still there.
 func (t *stream) replay(v *follow.Version) bool {
-	changes := *v.Since(t.at.Position)
+	changes := *v.Since(t.at.mark())
 	if changes.Expired {
 		return false
 	}
 
-	wanted := t.request.view.touched.candidates(v, t.at.Position, t.plan.Filter)
+	wanted := t.request.view.touched.candidates(v, t.at.mark(), t.plan.Filter)
 	for done := 0; wanted.anyFrom(done) && t.open(); {
 		start, count := changes, 0
 		t.sendChanges(func() [][]byte {
@@ -156,10 +159,10 @@ func (t *stream) reset(a answer, why string) {
 }
 
 func (t *stream) scan(a answer, start []byte) (index.Page, error) {
-	if !t.acquire(t.limits.scans, 1) {
+	if !t.acquire(t.server.scans, 1) {
 		return index.Page{}, t.ctx.Err()
 	}
-	defer t.limits.scans.Release(1)
+	defer t.server.scans.Release(1)
 	return a.Rows.List(t.plan, start, index.Limits{Rows: maxRows, Scanned: maxScanned, Bytes: eventBytes})
 }
 
@@ -174,8 +177,8 @@ func (t *stream) change(keyed, row []byte) []byte {
 // memory, and calls collect again afterward.
 func (t *stream) sendChanges(collect func() [][]byte) {
 	data := changesEvent(collect())
-	if budget := t.limits.largeEvents; len(data) > smallEvent {
-		size := min(int64(len(data)), t.limits.maxEventBytes)
+	if budget := t.server.largeEvents; len(data) > smallEvent {
+		size := min(int64(len(data)), t.server.maxEventBytes)
 		if !budget.TryAcquire(size) {
 			if !t.acquire(budget, size) {
 				return

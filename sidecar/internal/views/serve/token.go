@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/weirstream/weir/internal/formats/digest"
+	"github.com/weirstream/weir/sidecar/internal/views/follow"
 )
 
 // tokenVersion must rise if the meaning of a token or the encoding of package sortkey changes.
@@ -14,11 +15,14 @@ const tokenVersion = 1
 // token lets a client continue a list or a stream on any instance.
 type token struct {
 	floor
-	// Scope is a digest of all that gives Start and Position their meaning.
+	// Scope is a digest of all that gives Start, Position and Horizon their meaning.
 	Scope    string `json:"s"`
 	Start    []byte `json:"k,omitempty"`
 	Position int64  `json:"p,omitempty"`
+	Horizon  int64  `json:"h,omitempty"`
 }
+
+func (t token) mark() follow.Mark { return follow.Mark{Position: t.Position, Horizon: t.Horizon} }
 
 func (a answer) floor() floor { return floor{a.Epoch, a.Checkpoint} }
 

@@ -21,9 +21,9 @@ type touchedCache struct {
 	entries []*touched
 }
 
-// touched has the hashes of some columns in the changes from a position up to a version.
+// touched has the hashes of some columns in the changes from a mark up to a version.
 type touched struct {
-	from    int64
+	from    follow.Mark
 	to      weak.Pointer[follow.Version]
 	columns []string
 
@@ -57,7 +57,7 @@ func (c candidates) anyFrom(number int) bool {
 const maxCandidates = 512
 
 // candidates selects among to.Since(from).
-func (c *touchedCache) candidates(to *follow.Version, from int64, filter *query.Filter) candidates {
+func (c *touchedCache) candidates(to *follow.Version, from follow.Mark, filter *query.Filter) candidates {
 	columns, hashes := filter.Equality()
 	if len(columns) == 0 {
 		return candidates{all: true}
@@ -79,7 +79,7 @@ func (c *touchedCache) candidates(to *follow.Version, from int64, filter *query.
 	return candidates{all: t.expired, numbers: numbers}
 }
 
-func (c *touchedCache) entry(from int64, to weak.Pointer[follow.Version], columns []string) *touched {
+func (c *touchedCache) entry(from follow.Mark, to weak.Pointer[follow.Version], columns []string) *touched {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, t := range c.entries {

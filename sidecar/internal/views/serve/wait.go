@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/weirstream/weir/internal/formats/viewhttp"
 	"github.com/weirstream/weir/sidecar/internal/views/follow"
@@ -31,8 +32,12 @@ func (s *Server) await(q *request) (answer, error) {
 	ctx, cancel := context.WithTimeout(q.Context(), q.timeout)
 	defer cancel()
 	for last := false; err != nil && !last; {
+		if state.Version != nil && s.shouldLeave(q, state.Version) {
+			return a, refuse(unavailable, "%v", err)
+		}
 		select {
 		case <-state.Outdated:
+		case <-time.After(behindPoll):
 		case <-ctx.Done():
 			last = true
 		case <-s.serving.Done():
@@ -60,7 +65,7 @@ func (q *request) accept(state follow.State, last bool) (answer, error) {
 
 	lacks, incomplete := q.compare(v, last)
 	if lacks == "" {
-		return answer{v, incomplete}, nil
+		return answer{Version: v, incomplete: incomplete}, nil
 	}
 	v.Rows.Release()
 	if state.Err != nil {

@@ -45,6 +45,11 @@ func (i Info) file() checkpoint.ViewFile {
 	return checkpoint.ViewFile{Created: i.Created, Label: label}
 }
 
+// Name returns the name of the file below the job's directory in the checkpoint store.
+func (i Info) Name() string {
+	return fmt.Sprintf("views/%013d-%s", i.Created.UnixMilli(), i.file().Label)
+}
+
 // Digest returns a short digest of plain values and of the version of the format.
 func Digest(values ...any) string { return digest.Of(fmt.Appendf([]byte(magic), "%v", values))[:16] }
 

@@ -1,0 +1,84 @@
+package follow
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/internal/broker/scan"
+	"github.com/weirstream/weir/sidecar/internal/views/commits"
+)
+
+// A replica reads the markers once in markerPoll, within markerTimeout.
+const markerPoll, markerTimeout = 5 * time.Second, 10 * time.Second
+
+// markers describes the offsets after a replica's position that hold no record for it.
+//
+// A cut ends after the last record of a partition, but each transaction leaves a marker in every
+// partition. So the log of a quiet partition can come to start after the cut, although the replica
+// has read all of its records.
+type markers struct {
+	// ends has the end of those offsets in each partition. A read does not skip to it, because a log
+	// that loses its end uses the offsets again.
+	ends   []int64
+	polled time.Time
+}
+
+// passMarkers advances markers.ends if that is due. It rests while the job is idle.
+func (f *follower) passMarkers(ctx context.Context, last *commits.Commit) {
+	r := f.replica
+	if r == nil || time.Since(r.markers.polled) < markerPoll || r.markers.polled.Sub(last.Learned) > time.Minute {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, markerTimeout)
+	defer cancel()
+	if err := r.readMarkers(ctx); err != nil {
+		f.Logger.Debug("a view cannot read the transaction markers of its topic", "error", err)
+	}
+	r.markers.polled = time.Now()
+}
+
+// readMarkers makes one fetch.
+func (r *replica) readMarkers(ctx context.Context) error {
+	now, err := r.client.Describe(ctx, r.topic.Name)
+	if err != nil {
+		return err
+	}
+	spans := make([]scan.Span, min(len(r.next), len(now.Spans)))
+	for p := range spans {
+		spans[p] = scan.Span{From: max(r.next[p], r.markers.ends[p]), To: now.Spans[p].To}
+	}
+	cursor := r.client.Cursor(r.topic, spans)
+	records, err := cursor.Next(ctx)
+	if err != nil {
+		return err
+	}
+
+	r.lag.RuleOut(ctx, cursor)
+	for _, fetched := range records {
+		spans[fetched.Partition].To = min(spans[fetched.Partition].To, fetched.Offset)
+	}
+	for p := range int32(len(spans)) {
+		if found := cursor.Gaps(p); !found.Trimmed && found.Compacted == 0 {
+			r.markers.ends[p] = min(cursor.Position(p), spans[p].To)
+		}
+	}
+	return nil
+}
+
+// afterTrim returns the cursor for the rest of spans. A cursor that has passed a trim is replaced,
+// because it could not report another one.
+func (r *replica) afterTrim(cursor *scan.Cursor, spans []scan.Span) *scan.Cursor {
+	rest, trimmed := slices.Clone(spans), false
+	for p := range int32(len(rest)) {
+		rest[p].From = cursor.Position(p)
+		if cursor.Gaps(p).Trimmed {
+			trimmed = true
+			r.markers.ends[p] = max(r.markers.ends[p], rest[p].From) // noteGaps has accepted this trim
+		}
+	}
+	if !trimmed {
+		return cursor
+	}
+	return r.client.Cursor(r.topic, rest)
+}
