@@ -31,4 +31,7 @@
 // The horizon of a Version follows from the newest row and the time of the checkpoint. A replica
 // deletes all rows before the horizon, and only then publishes the Version. So all instances have the
 // same rows at a checkpoint. A stream resumes from a Mark, which includes the horizon.
+//
+// The newest row counts even after its deletion. Once compaction has removed it, a load without a
+// snapshot has an earlier horizon until an equally new row arrives. A stream that moves there is reset.
 package follow

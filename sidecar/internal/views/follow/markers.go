@@ -1,6 +1,7 @@
 package follow
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -9,8 +10,8 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/views/commits"
 )
 
-// A replica reads the markers once in markerPoll, within markerTimeout.
-const markerPoll, markerTimeout = 5 * time.Second, 10 * time.Second
+// A replica reads the markers once in markerPoll, within markerTimeout. A commit waits meanwhile.
+const markerPoll, markerTimeout = 5 * time.Second, time.Second
 
 // markers describes the offsets after a replica's position that hold no record for it.
 //
@@ -30,7 +31,7 @@ func (f *follower) passMarkers(ctx context.Context, last *commits.Commit) {
 	if r == nil || time.Since(r.markers.polled) < markerPoll || r.markers.polled.Sub(last.Learned) > time.Minute {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, markerTimeout)
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(f.MarkerTimeout, markerTimeout))
 	defer cancel()
 	if err := r.readMarkers(ctx); err != nil {
 		f.Logger.Debug("a view cannot read the transaction markers of its topic", "error", err)

@@ -3,6 +3,7 @@ package follow
 import (
 	"log/slog"
 	"sync"
+	"time"
 
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/sidecar/internal/views/commits"
@@ -23,6 +24,8 @@ type Options struct {
 	ChangeBytes func() int
 	Snapshots   Snapshots
 	Logger      *slog.Logger
+	// MarkerTimeout replaces markerTimeout unless it is 0.
+	MarkerTimeout time.Duration
 }
 
 // Version is a view at a committed checkpoint. It is immutable.

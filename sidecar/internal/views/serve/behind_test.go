@@ -44,7 +44,9 @@ func TestClientsLeaveAnInstanceThatIsBehind(t *testing.T) {
 	stuck.reach(first)
 	next, stop := iter.Pull2(clientOf(stuck, healthy).Follow(ctx, nil, ""))
 	defer stop()
-	next()
+	if _, err, _ := next(); err != nil {
+		t.Fatal(err)
+	}
 
 	second := j.commit(row{ID: "b", N: 1})
 	healthy.reach(second)

@@ -116,7 +116,7 @@ func TestATrimCausesALoadOnlyIfItMayHideARecord(t *testing.T) {
 		second.Written.Topics[0].Ends[1] = 1
 		j.txn.Begin().Write(j.topic, b.record()).Abort()
 		end := j.commit(hidden...).Written.Topics[0].Ends[1]
-		in := j.instance()
+		in := j.instance(func(o *Options) { o.markerTimeout = maxTimeout })
 		in.reach(first)
 		in.reach(second) // the follower has read the markers in between
 		if err := j.kafka.DeleteRecords(j.topic, 1, end); err != nil {

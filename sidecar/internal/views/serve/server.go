@@ -49,6 +49,8 @@ type Options struct {
 	NewDirectory func() (index.Directory, error)
 	Snapshots    follow.Snapshots
 	Logger       *slog.Logger
+	// markerTimeout is that of follow.Options. Only tests set it.
+	markerTimeout time.Duration
 }
 
 // Server serves the views of a job. Any goroutine may use it.
@@ -129,7 +131,7 @@ func (s *Server) followOptions(memory *index.Memory) follow.Options {
 	return follow.Options{
 		Kafka: s.opts.Kafka, Commits: s.commits, Revisions: s.opts.Revisions(), Logger: s.opts.Logger,
 		ChangeBytes: func() int { return int(s.opts.CacheBytes / changeShare / s.started.Load()) },
-		Snapshots:   s.opts.Snapshots,
+		Snapshots:   s.opts.Snapshots, MarkerTimeout: s.opts.markerTimeout,
 		NewIndex: func(schema *query.Schema) (*index.Index, error) {
 			dir, err := s.opts.NewDirectory()
 			if err != nil {
