@@ -152,22 +152,26 @@ func (e *RecordError) text(cause string) string {
 	}
 	fix := fmt.Sprintf("the policy%s is to fail: fix the pipeline, or set on_error to dead_letter or drop", policy)
 	fix += e.whichSources()
+	topic := "" // it ends the text, because the key fails of a test may quote the other parts
 	switch late := errors.As(e.Cause, new(deadletter.LateError)); {
 	case errors.Is(e.Cause, errDeadLetterRefused):
 		fix = "fix the dead-letter topic, or name another one"
 	case late && e.Place != "":
 		fix = "'weir.on_late' of its table is 'fail': set it to 'dead_letter' or 'drop'; " +
 			"a longer WATERMARK delay helps only records that are read later"
+		topic = "; 'dead_letter' needs a topic in 'weir.late_topic'"
 	case late:
 		fix = "on_late of its source is fail: set it to dead_letter or drop; " +
 			"a greater time.disorder helps only records that are read later"
 	case e.Place != "" && errors.As(e.Cause, new(deadletter.FunctionError)):
 		fix = "fix the function, or set 'on_error' in CREATE FUNCTION to 'dead_letter' or 'drop'"
+		topic = "; 'dead_letter' needs a topic in the function's option 'dead_letter'"
 	case e.Place != "":
 		fix = "fix the query, or set 'weir.on_error' in CREATE TABLE to 'dead_letter' or 'drop'" + e.whichSources()
+		topic = "; 'dead_letter' needs a topic in 'weir.dead_letter'"
 	}
-	return fmt.Sprintf("%s%s cannot be processed: %s; %s; the next start comes to this record again",
-		e.heading(), where, cause, fix)
+	return fmt.Sprintf("%s%s cannot be processed: %s; %s; the next start comes to this record again%s",
+		e.heading(), where, cause, fix, topic)
 }
 
 // heading returns a text such as "job.sql:12: totals, column share: ", or "" outside a script.

@@ -70,6 +70,7 @@ func TestThePolicyOfAFunctionCoversOnlyItsOwnErrors(t *testing.T) {
 		} else {
 			expect(ofFunction, ofTable, "table "+strings.TrimSuffix(c.value, "}"))
 			expect("'drop'", "'fail'", "set 'weir.on_error' in CREATE TABLE")
+			expect("'drop'", "'fail'", "a topic in 'weir.dead_letter'")
 			expect("'fail'", "'drop'", "")
 		}
 	}
