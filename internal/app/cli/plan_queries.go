@@ -23,10 +23,13 @@ var (
 func queriesText(d topology.Description, c *config.Config) string {
 	var b strings.Builder
 	for _, item := range summarizedItems(d, c.Spec) {
-		title := strings.TrimSuffix(item.View+": "+item.Clause, ": ")
+		clause := strings.TrimSpace(item.Summary.Outer + " " + item.Clause)
+		title := strings.TrimSuffix(item.View+": "+clause, ": ")
 		fmt.Fprintf(&b, "%s (line %d)\n", title, item.Line)
 		s := item.Summary
-		for _, line := range [][2]string{{"stores", s.Stores}, {"how long", s.Lifetime}, {"writes", s.Writes}} {
+		for _, line := range [][2]string{
+			{"stores", s.Stores}, {"how long", s.Lifetime}, {"writes", s.Writes}, {"no match", s.Unmatched},
+		} {
 			if line[1] != "" {
 				fmt.Fprintf(&b, "  %-9s %s\n", line[0], line[1])
 			}

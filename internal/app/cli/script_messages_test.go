@@ -87,3 +87,23 @@ func TestValidationSaysWhatToWrite(t *testing.T) {
 		}
 	}
 }
+
+func TestPlanDescribesOuterJoins(t *testing.T) {
+	tables, _, _ := strings.Cut(shopScript, "CREATE VIEW")
+	for join, want := range map[string]string{
+		"LEFT JOIN shops":  "a row of orders is written with nulls, and replaced when",
+		"RIGHT JOIN shops": "a row of shops is written with nulls, and replaced when",
+		"FULL JOIN shops":  "a row of either side is written with nulls, and replaced when",
+
+		"LEFT JOIN shops FOR SYSTEM_TIME AS OF PROCTIME()": "a row of orders is written with nulls\n",
+	} {
+		script := tables + "CREATE MATERIALIZED VIEW v WITH ('topic' = 'v') AS SELECT town, COUNT(*) AS n FROM orders " +
+			join + " ON shop = id GROUP BY town"
+		_, out, errOut := weir(t, "plan", fileWithText(t, "job.sql", script), "--output=queries",
+			"--partitions=orders=1,shops=1,v=1")
+		title, _, _ := strings.Cut(join, " shops")
+		if !strings.Contains(out, "v: "+title) || !strings.Contains(out, want) {
+			t.Errorf("%s gives\n%s%s", join, out, errOut)
+		}
+	}
+}

@@ -98,7 +98,7 @@ var sqlNotices = map[notice.Cause]string{
 		"whose key has expired. Raise the TTL, or cover the delay with the WATERMARK and 'scan.watermark.idle-timeout'.",
 	notice.Dropped: "%s dropped %s with an error. To keep such records, give the table 'weir.on_error' = 'dead_letter' " +
 		"and a topic in 'weir.dead_letter'.",
-	notice.Unmatched: "%s dropped %s without a match. An outer join, such as LEFT JOIN, keeps such records.",
+	notice.Unmatched: "%s dropped %s without a match. LEFT JOIN keeps those of the left side, and FULL JOIN all.",
 	notice.TopCut:    "%s saw %s that other rows outrank or replace. That is normal for a top-N or a last row.",
 	notice.Epoch: "%s read %s with an event time in 1970, probably seconds read as milliseconds. If so, " +
 		convertSeconds + ".",

@@ -53,7 +53,12 @@ type Item struct {
 }
 
 // Summary tells a reader what a clause stores, for how long, and when it writes its results.
-type Summary struct{ Stores, Lifetime, Writes string }
+type Summary struct {
+	Stores, Lifetime, Writes string
+	// Outer is LEFT, RIGHT or FULL for an outer join. Unmatched tells what becomes of a row without
+	// a match there.
+	Outer, Unmatched string
+}
 
 // Origin is the part of a script that a field comes from.
 type Origin struct {

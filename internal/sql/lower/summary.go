@@ -116,9 +116,27 @@ func (s summarizer) ofRank(about *scriptnames.Summary, r *relation.Relation) {
 	}
 }
 
+// keptSide names the side whose rows an outer join keeps without a match. It is "" for other joins.
+func keptSide(j *relation.Join) string {
+	switch j.Type {
+	case syntax.Left:
+		return cmp.Or(j.Left.Alias, "the subquery")
+	case syntax.Full:
+		return "either side"
+	}
+	return ""
+}
+
 func (s summarizer) ofJoin(about *scriptnames.Summary, r *relation.Relation) {
 	j := r.Join
 	about.Stores = "the rows of both sides"
+	if side := keptSide(j); side != "" {
+		about.Outer = strings.ToUpper(j.WrittenType)
+		about.Unmatched = "a row of " + side + " is written with nulls"
+		if j.Kind == relation.Regular || j.Kind == relation.Tables {
+			about.Unmatched += ", and replaced when a match arrives"
+		}
+	}
 	switch j.Kind {
 	case relation.Regular:
 		about.Stores = fmt.Sprintf("the rows of both sides, with %s on the right", cmp.Or(j.Right.Alias, j.Alias))

@@ -30,6 +30,8 @@ type Join struct {
 	Kind        JoinKind
 	Type        string
 	Left, Right *Side
+	// WrittenType is Type before the sides were swapped.
+	WrittenType string
 	// Alias is that of the right side as it is written.
 	Alias string
 	// Between holds the right event time minus the left one.

@@ -16,7 +16,7 @@ func Check(b *clause.Builder, q clause.Context, def *syntax.Join, left, right *c
 	earlier := len(b.Errors)
 	j := &relation.Join{
 		Type: def.Type, Alias: right.Alias, Left: clause.NewSide(left, "l_", def.Pos),
-		Right: clause.NewSide(right, "r_", def.Pos),
+		Right: clause.NewSide(right, "r_", def.Pos), WrittenType: def.Type,
 	}
 	written := [2]*relation.Side{j.Left, j.Right}
 	on, names := using(b, def, written)
