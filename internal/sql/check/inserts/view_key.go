@@ -30,11 +30,14 @@ func keyOfTable(r *relation.Relation) (columns []int, reason string) {
 	}
 
 	equal := analysis.EqualitiesOf(r)
-	for _, part := range r.Key {
+	for _, part := range slices.Backward(r.Key) { // the reason names the position in a top-N first
 		isPart := func(e *expr.Expr) bool { return expr.SameText(e, part.FromKey) }
 		holds := func(c relation.Column) bool { return slices.ContainsFunc(equal.KeyPartsIn(r.Key, c), isPart) }
 		i := slices.IndexFunc(r.Columns, holds)
 		if i < 0 {
+			if other := analysis.IdentifyingColumns(r); other != nil {
+				return other, ""
+			}
 			return nil, "no column has this part of its key: " + part.Name
 		}
 		columns = append(columns, i)

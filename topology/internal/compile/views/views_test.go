@@ -22,6 +22,8 @@ CREATE TABLE t (shop STRING PRIMARY KEY, c BIGINT)
 	kept    = "CREATE MATERIALIZED VIEW v WITH ('topic' = 'v', 'weir.view.retention' = '2h') AS "
 	counts  = "SELECT shop, COUNT(*) c FROM clicks GROUP BY shop;"
 	plain   = "CREATE MATERIALIZED VIEW v AS " + counts
+	shops   = " FROM (SELECT DISTINCT shop FROM orders) s"
+	best    = " LATERAL (SELECT id, n FROM orders WHERE shop = s.shop ORDER BY n LIMIT 2)"
 	windows = " FROM TUMBLE(clicks, ts, INTERVAL '1' HOUR) GROUP BY shop, window_start, window_end"
 )
 
@@ -79,6 +81,9 @@ func TestViewsOfScripts(t *testing.T) {
 			"CREATE MATERIALIZED VIEW v (a, b, PRIMARY KEY (a)) WITH ('topic' = 'v') AS SELECT shop, ts FROM clicks",
 			"v![a] clicks",
 		},
+		{served + "SELECT n, id FROM orders ORDER BY n LIMIT 3", "v![id] orders"},
+		{served + "SELECT shop, n, id" + shops + "," + best, "v![id] orders"},
+		{served + "SELECT shop, n, id" + shops + " LEFT JOIN" + best + " b ON TRUE", "v![shop id] orders"},
 		{served + counts + "INSERT INTO t SELECT * FROM v", "v![shop] clicks; t[shop] clicks"},
 		{plain + "INSERT INTO t SELECT * FROM v", "t=v[shop] clicks"},
 		{plain + "CREATE INDEX ON v (c); INSERT INTO t SELECT shop, c FROM v", "t=v![shop]+[c] clicks"},
@@ -125,6 +130,9 @@ func TestMistakes(t *testing.T) {
 	for _, c := range [][2]string{
 		{tables + served + "SELECT shop FROM clicks", "v needs a key, but its rows are a stream; select the columns"},
 		{tables + served + "SELECT shop FROM orders", "no column has this part of its key: id;"},
+		{tables + served + "SELECT shop, n" + shops + "," + best, "ROW_NUMBER();"},
+		{tables + served + "SELECT id, n" + shops + " LEFT JOIN" + best + " b ON TRUE", "v needs a key"},
+		{tables + served + "SELECT shop, ts FROM clicks ORDER BY shop LIMIT 2", "ROW_NUMBER();"},
 		{tables + served + "SELECT window_start, COUNT(*) c" + windows, "v needs a key"},
 		{tables + served + "SELECT COUNT(*) c FROM orders", "'all' AS id"},
 		{tables + served + "SELECT id, n, n FROM orders", "has a column n already"},

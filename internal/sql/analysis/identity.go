@@ -1,0 +1,92 @@
+package analysis
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// The key of a top-N ends with the position of a row, which a query may leave out. The three best
+// products of each shop still differ in (shop, product), if that is the key of the ranked rows.
+// This file finds such keys, also through the join of a LATERAL subquery.
+
+// readSet has the texts of expressions that read the records of one relation.
+type readSet map[string]bool
+
+// IdentifyingColumns returns the indexes of columns in which no two rows of r agree, or nil. None of
+// them is needless, and earlier columns are preferred.
+func IdentifyingColumns(r *relation.Relation) (columns []int) {
+	known := readSet{}
+	for _, c := range r.Columns {
+		known[c.Read.Text] = true
+	}
+	if !known.identifies(r) {
+		return nil
+	}
+
+	for i, c := range slices.Backward(r.Columns) {
+		delete(known, c.Read.Text)
+		if !known.identifies(r) {
+			known[c.Read.Text] = true
+			columns = append(columns, i)
+		}
+	}
+	return columns
+}
+
+// identifies reports whether no two current rows of r agree in all known values.
+func (known readSet) identifies(r *relation.Relation) bool {
+	given := slices.DeleteFunc(slices.Clone(r.Columns), func(c relation.Column) bool {
+		return c.Read == nil || !known[c.Read.Text]
+	})
+	switch {
+	case !r.Updating:
+		return false
+	case r.Key.IsAmong(given):
+		return true
+	case r.Query != nil && r.Query.Group == nil:
+		in := readSet{}
+		for _, c := range given {
+			in[c.Value.Text] = true
+		}
+		return in.identifies(r.Query.Input)
+	case r.Rank != nil && r.Rank.Kind == relation.Top: // it keeps the fields of its input
+		return known.identifies(r.Rank.Input)
+	case r.Join != nil && (r.Join.Kind == relation.Regular || r.Join.Kind == relation.Tables):
+		return known.identifiesPairs(r.Join)
+	}
+	return false
+}
+
+// identifiesPairs is identifies for a join. It is false unless that is an inner or a left join.
+func (known readSet) identifiesPairs(j *relation.Join) bool {
+	if j.Type != syntax.Inner && j.Type != syntax.Left {
+		return false
+	}
+
+	implied := maps.Clone(known)
+	for _, c := range slices.Concat(j.Equal, j.KeyParts) {
+		switch {
+		case !interchangeable(c.Left.Type, c.Right.Type):
+		case known[c.Left.Text]:
+			implied[c.Right.Text] = true
+		case known[c.Right.Text] && j.Type == syntax.Inner:
+			implied[c.Left.Text] = true
+		}
+	}
+	hasOneMatch := j.Kind == relation.Tables
+	return implied.identifiesSide(j.Left) && (hasOneMatch || implied.identifiesSide(j.Right))
+}
+
+func (known readSet) identifiesSide(side *relation.Side) bool {
+	in := readSet{}
+	for _, c := range side.Used {
+		if known[expr.Stored(c.Value, expr.Field, c.Field).Text] {
+			in[c.Value.Text] = true
+		}
+	}
+	return in.identifies(side.Input)
+}
