@@ -113,7 +113,7 @@ func (b *Binder) Bind(names Resolver, e *syntax.Expr) *expr.Expr {
 		warnOfNullComparison(b, e)
 		warnOfGroupReference(b, e)
 		if bound = b.shorthand(names, e); bound == nil {
-			bound = b.call(names, e)
+			bound = withTruncation(e, b.call(names, e))
 		}
 	case e.Kind == syntax.ArrayQuery:
 		bound = bindArrayQuery(b, names, e)
@@ -154,6 +154,7 @@ func (b *Binder) Storable(e *expr.Expr) *expr.Expr {
 }
 
 func (b *Binder) explicitCast(e *syntax.Expr, arg *expr.Expr) *expr.Expr {
+	WarnOfLostFraction(b, arg, e.Type)
 	if b.Digits != nil {
 		e = new(*e)
 		e.Type = e.Type.Holding(arg.Type)
@@ -183,10 +184,10 @@ func (b *Binder) explicitCast(e *syntax.Expr, arg *expr.Expr) *expr.Expr {
 func (b *Binder) call(names Resolver, e *syntax.Expr) *expr.Expr {
 	f := function.Find(e.Text)
 	switch {
-	case needsOver(e):
-		return bindOver(b, names, e)
 	case f == nil && function.Missing(e.Text) != "":
 		return b.Refuse(e.Pos, e.Text, function.Missing(e.Text))
+	case needsOver(e):
+		return bindOver(b, names, e)
 	case f == nil:
 		return b.Fail(e.Pos, "unknown function %s%s", e.Text, function.Hint(e.Text))
 	case e.Listing != nil:
@@ -204,6 +205,7 @@ func (b *Binder) call(names Resolver, e *syntax.Expr) *expr.Expr {
 	for i, arg := range e.Args {
 		args[i] = b.Bind(names, arg)
 	}
+	warnOfTruncatedArguments(b, e, args)
 	return b.inZone(b.Apply(e.Pos, e.Text, args...))
 }
 

@@ -45,6 +45,9 @@ type Expr struct {
 	// Column is the name of the column that the expression is a reference to, if any.
 	Column string
 	Traits Traits
+	// Truncation is set for an integer that comes from AVG or a division, also through the column of
+	// a view. Only warnings use it.
+	Truncation *Truncation
 	// Weight is the length that Text would have with the expressions of views in place of their columns.
 	// Those count up to MaxInherited.
 	Weight int
@@ -115,6 +118,7 @@ func New(op Op, name string, t types.Type, args ...*Expr) *Expr {
 		e.Traits |= abridged
 		name = explicit
 	}
+	e.Truncation = inheritedTruncation(e)
 	e.Text = e.print(name, texts)
 	e.Weight += len(e.Text)
 	return e
@@ -145,6 +149,7 @@ func Stored(e *Expr, op Op, name string, args ...*Expr) *Expr {
 	read := New(op, name, e.Type, args...)
 	read.Weight += min(e.Weight, MaxInherited)
 	read.Traits |= e.Traits & (FromClock | FromRemainder)
+	read.Truncation = e.Truncation
 	return read
 }
 

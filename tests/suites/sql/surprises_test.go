@@ -56,3 +56,28 @@ func TestAComparisonWithNullWarns(t *testing.T) {
 		}
 	}
 }
+
+func TestALostFractionWarnsWhereOneIsExpected(t *testing.T) {
+	const average, quotient = "AVG(CAST(n AS DOUBLE))", "CAST(n AS DOUBLE) / 2"
+	const tables = "CREATE TABLE t (n INT); CREATE TABLE o (x DOUBLE) WITH ('connector' = 'print');"
+	for _, c := range [][2]string{
+		{"SELECT ROUND(AVG(n), 2) FROM t", average},
+		{"SELECT ROUND(COALESCE(AVG(n), 0) / 2) FROM t", average},
+		{"SELECT ROUND(AVG(n) OVER (ORDER BY PROCTIME()), 1) FROM t", average},
+		{"SELECT ROUND(a, 1) FROM (SELECT AVG(n) a FROM t)", average},
+		{"SELECT CAST(AVG(n) AS DECIMAL(9,2)) FROM t", average},
+		{"SELECT COUNT(*) FROM t HAVING AVG(n) > 1.2", average},
+		{"INSERT INTO o SELECT AVG(n) FROM t", average},
+		{"SELECT CEIL(n / 2) FROM t", quotient},
+		{"SELECT n / 2 * 100.0 FROM t", quotient},
+		{"SELECT ROUND(SUM(t.n) / COUNT(*) * 100, 1) FROM t", "CAST(SUM(t.n) AS DOUBLE) / COUNT(*)"},
+		{"SELECT ROUND(" + average + ", 2), AVG(n), ROUND(AVG(n), -1), TRUNCATE(AVG(n)) * 1.5 FROM t", ""},
+		{"SELECT n / 10 * 10, 100.0 * n / 2, FLOOR(n / 2), CAST(n / 2 AS DECIMAL(9,0)) FROM t", ""},
+	} {
+		got := ask(t, tables+c[0], map[string]string{"t": `{"n":1}`}, query.Options{Final: true})
+		warnings := strings.Count(got, "drops the fraction")
+		if warnings != min(len(c[1]), 1) || !strings.Contains(got, c[1]) || strings.Contains(got, "Error") {
+			t.Errorf("%s: %s", c[0], got)
+		}
+	}
+}

@@ -195,6 +195,7 @@ func (g *grouping) columns(columns []relation.Column) {
 	}
 	for i, c := range columns {
 		columns[i].Value = g.Place(c.Value.Pos, cmp.Or(own[i], g.rewrite(c.Value)))
+		columns[i].Value.Truncation = c.Value.Truncation
 	}
 }
 

@@ -3,6 +3,7 @@ package inserts
 import (
 	"slices"
 
+	"github.com/weirstream/weir/internal/sql/bind"
 	"github.com/weirstream/weir/internal/sql/check/clause"
 	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/sql/expr"
@@ -107,6 +108,7 @@ func assign(b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *relation.
 	}
 	for n, i := range targets {
 		assigned[i] = r.Columns[n]
+		bind.WarnOfLostFraction(b.Binder, assigned[i].Value, t.Columns[i].Type)
 		if value, def := assigned[i].Value, t.Columns[i]; !value.Fits(def.Type) && !value.Has(expr.HasError) {
 			b.Errorf(value.Pos, "this is of type %s, and goes into the column %s of type %s; reorder the columns, or use CAST",
 				value.Type, def.Name.Text, def.Type)
