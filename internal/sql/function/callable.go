@@ -9,8 +9,7 @@ var wordName = regexp.MustCompile(`^\w+$`)
 
 // Callable returns Names without the symbols, the phrases and the functions that only EXPLAIN prints.
 func Callable() []string {
-	hidden := generated().Functions
 	return slices.DeleteFunc(Names(), func(name string) bool {
-		return !wordName.MatchString(name) || slices.ContainsFunc(hidden, func(f Function) bool { return f.Name == name })
+		return !wordName.MatchString(name) || Find(name).isGenerated
 	})
 }

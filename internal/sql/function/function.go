@@ -26,6 +26,8 @@ type Function struct {
 	ReadsTimes string
 
 	result rule
+	// isGenerated marks a function that the compiler writes, and that Weir does not suggest to users.
+	isGenerated bool
 }
 
 // Arg is what the checker knows of an argument.

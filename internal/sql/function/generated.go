@@ -6,7 +6,15 @@ import (
 )
 
 func generated() Group {
-	return Group{"Functions that EXPLAIN prints", "", append([]Function{{
+	functions := generatedFunctions()
+	for i := range functions {
+		functions[i].isGenerated = true
+	}
+	return Group{"Functions that EXPLAIN prints", "", functions}
+}
+
+func generatedFunctions() []Function {
+	return append([]Function{{
 		Name: "ROW", Params: "[value...]", result: gives(types.Row),
 		Doc:     "In a pipeline file, a key, which is a JSON array",
 		Example: "ROW('a', NULL)", Gives: `["a",null]`,
@@ -52,5 +60,5 @@ func generated() Group {
 		Name: "WINDOW_START", Params: "time, int, int", result: gives(types.Timestamp),
 		Doc:     "The start of the window with a size and an offset in milliseconds",
 		Example: "WINDOW_START(TO_TIMESTAMP_LTZ(2500), 1000, 100)", Gives: "1970-01-01 00:00:02.100",
-	}}, append(rowFunctions(), groupFunctions()...)...)}
+	}}, append(rowFunctions(), groupFunctions()...)...)
 }

@@ -41,7 +41,7 @@ func Missing(name string) string {
 		return "declare a column TIMESTAMP_LTZ(3) METADATA FROM 'timestamp' for the time of the record"
 	}
 
-	for _, lack := range Lacks() {
+	for _, lack := range slices.Concat(Lacks(), Foreign()) {
 		if !slices.Contains(strings.Fields(lack.Names), name) {
 			continue
 		}
@@ -56,8 +56,8 @@ func Missing(name string) string {
 // Hint returns ", did you mean NAME?" for an unknown function, or "". It suggests only names that a
 // user would call, and none that is less than half or more than twice as long.
 func Hint(name string) string {
-	hidden := slices.Concat(operators().Functions, generated().Functions)
-	candidates := slices.DeleteFunc(Names(), func(known string) bool {
+	hidden := operators().Functions
+	candidates := slices.DeleteFunc(Callable(), func(known string) bool {
 		isHidden := slices.ContainsFunc(hidden, func(f Function) bool { return f.Name == known })
 		return isHidden || 2*len(known) < len(name) || len(known) > 2*len(name)
 	})

@@ -62,6 +62,8 @@ var (
 	unsupportedAfterCall = []construct{{"WITHIN GROUP|IGNORE NULLS|RESPECT NULLS", "", useOver}}
 	unsupportedInCall    = []construct{
 		{"ORDER BY", "ORDER BY in a call", useTop},
+		{"=>", "a lambda or a named argument", "pass arguments by position; for the elements of an array, " +
+			"write a subquery such as ARRAY(SELECT x * 2 FROM UNNEST(xs) AS u(x) WHERE x > 0)"},
 		{"RETURNING|DEFAULT|NULL ON|ERROR ON", "", "use CAST and COALESCE around the call"},
 	}
 	unsupportedTypes = []construct{

@@ -28,6 +28,10 @@ func (p *parser) createFunction() []Statement {
 	if !p.is("AS") {
 		p.signature(f)
 	}
+	if p.is("RETURN") || p.is("LANGUAGE SQL") || p.is("BEGIN") || p.is("AS (") {
+		p.unsupported("a function with a body in SQL", "write the expression in the query, or name it once in a view: "+
+			"CREATE VIEW v AS SELECT *, expression AS "+QuoteName(f.Name.Text)+" FROM t")
+	}
 	if p.is("AS") || p.is("LANGUAGE") && !p.is("LANGUAGE GO") {
 		p.unsupported("a function from a class or a module", "run its code in a service, and state its types, as in "+
 			"CREATE FUNCTION "+QuoteName(f.Name.Text)+"(x STRING) RETURNS STRING WITH ('url' = 'http://127.0.0.1:8080/f'); "+

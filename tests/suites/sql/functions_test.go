@@ -21,7 +21,7 @@ func TestAdviceForAMissingFunctionGivesAValue(t *testing.T) {
 		return finalRowsOver(t, "id INT, s STRING", `{"id":1,"s":{"name":"a"}}`,
 			"SELECT ("+expression+") IS NOT NULL AS ok FROM t")
 	}
-	for _, lack := range function.Lacks() {
+	for _, lack := range append(function.Lacks(), function.Foreign()...) {
 		for name := range strings.FieldsSeq(lack.Names) {
 			if got := answer(name + "()"); !strings.Contains(got, lack.Advice) || !strings.Contains(got, lack.Example) {
 				t.Errorf("%s gives %s", name, got)
@@ -79,6 +79,25 @@ func TestPricesInTextAreComparedByValue(t *testing.T) {
 		got := finalRowsOver(t, "k INT, s STRING, n INT", lines, "SELECT COUNT(*) c FROM "+text)
 		if !strings.Contains(got, want) {
 			t.Errorf("%s gives %s, want %s", text, got, want)
+		}
+	}
+}
+
+func TestFormsOfOtherDialectsGetAdvice(t *testing.T) {
+	const declared = "CREATE FUNCTION twice(x INT) RETURNS INT "
+	for _, c := range [][2]string{
+		{declared + "RETURN 2 * x", "expression AS twice FROM t"},
+		{declared + "LANGUAGE SQL RETURN 2 * x", "expression AS twice FROM t"},
+		{declared + "AS (2 * x)", "expression AS twice FROM t"},
+		{"SELECT ML_FORECAST(n) OVER (ORDER BY PROCTIME()) FROM t", "CREATE FUNCTION"},
+		{"SELECT COLLECT_LIST(n) OVER (PARTITION BY s) FROM t", "ARRAY_AGG(s)"},
+		{"SELECT TRANSFORM(ARRAY[n], x => x + 1) FROM t", "ARRAY(SELECT"},
+		{"SELECT DATE_FORMAT(NOW(), 'HH z') FROM t", "write Z"},
+		{"SELECT UNIX_TIMESTAMP(s, 'yyyy-MM-dd z') FROM t", "REPLACE(text, 'UTC', '+0000')"},
+		{"SELECT UNIX_TIMESTAMP(REPLACE(s, 'UTC', '+0000'), 'yyyy-MM-dd Z', 'Asia/Tokyo') u FROM t", `{"u":86400}`},
+	} {
+		if got := finalRowsOver(t, "n INT, s STRING", `{"n":1,"s":"1970-01-02 UTC"}`, c[0]); !strings.Contains(got, c[1]) {
+			t.Errorf("%s gives %s, want %s", c[0], got, c[1])
 		}
 	}
 }

@@ -101,10 +101,7 @@ func matchingNames(word string, names []string) (found []string) {
 
 // matchingKeywords returns keywords and functions in the case of word.
 func matchingKeywords(word string) (found []string) {
-	for _, keyword := range append(syntax.Keywords(), function.Names()...) {
-		if keyword == function.SelectedValues { // the compiler writes it, and it would compete with SELECT
-			continue
-		}
+	for _, keyword := range append(syntax.Keywords(), function.Callable()...) {
 		if rest, ok := strings.CutPrefix(strings.ToUpper(keyword), strings.ToUpper(word)); ok &&
 			!strings.Contains(rest, " ") {
 			if word != strings.ToUpper(word) {

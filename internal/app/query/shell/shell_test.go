@@ -37,7 +37,7 @@ func TestCompletion(t *testing.T) {
 		"sel": "select", "SELECT * FROM ": "SELECT * FROM orders", "SELECT SUM(tot": "SELECT SUM(total",
 		"SELECT o.s":     "SELECT o.shop",
 		"SELECT `Unit P": "SELECT `Unit Price`", "SELECT COALES": "SELECT COALESCE",
-		"SELECT sho": "SELECT shop|show", "": " ",
+		"SELECT sho": "SELECT shop|show", "": " ", "SELECT json_e": "SELECT json_exists",
 	} {
 		if head, words := new(completer).complete(t.Context(), withOrders(io.Discard), "", line, ""); head+
 			strings.Join(words, "|") != want {

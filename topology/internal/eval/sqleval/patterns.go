@@ -45,6 +45,8 @@ func translatePattern(e *expr.Expr, source string) (_ string, err error) {
 			return "%Y"
 		case isFraction(piece) && e.Type.IsTime(): // the parser takes any number of digits
 			return "%L"
+		case directives[piece] == "" && err == nil && strings.ContainsAny(piece, zoneLetters):
+			err = fmt.Errorf("%s: %.10q is not supported in a pattern; %s", e.Name, piece, zoneAdvice(e))
 		case directives[piece] == "" && err == nil:
 			err = fmt.Errorf("%s: %.10q is not supported in a pattern, expected one such as yyyy-MM-dd HH:mm:ss.SSS",
 				e.Name, piece)
@@ -52,6 +54,19 @@ func translatePattern(e *expr.Expr, source string) (_ string, err error) {
 		return directives[piece]
 	})
 	return pattern, err
+}
+
+// zoneLetters are Java's pattern letters for the name or the offset of a zone.
+const zoneLetters = "zvVOxXZ"
+
+// zoneAdvice tells what the call e can use in place of such a letter. Weir reads no names, because
+// one such as CST stands for several zones.
+func zoneAdvice(e *expr.Expr) string {
+	const offsets = "write Z for an offset such as +0100, or XXX for +01:00"
+	if e.Type.Kind == types.String {
+		return offsets
+	}
+	return offsets + "; to read the name of a zone, replace it by its offset, as in REPLACE(text, 'UTC', '+0000')"
 }
 
 // hasOldPatterns reports whether Flink computes e with SimpleDateFormat, where S and u differ.

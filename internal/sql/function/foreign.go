@@ -1,0 +1,65 @@
+package function
+
+// Foreign lists functions of ksqlDB and of hosted versions of Flink. The manual leaves them out,
+// because the error for each one has its advice.
+func Foreign() []Lack {
+	const (
+		renamed = "use the function that Flink has"
+		masked  = `REGEXP_REPLACE(REGEXP_REPLACE(REGEXP_REPLACE(REGEXP_REPLACE(` +
+			`s, '\p{Lu}', 'X'), '\p{Ll}', 'x'), '\d', 'n'), '[^Xxn]', '-')`
+		hide = "replace a part of the string"
+	)
+	return []Lack{
+		{"MASK", "replace each class of characters", masked},
+		{"MASK_KEEP_LEFT", hide, "RPAD(LEFT(s, 4), CHAR_LENGTH(s), '*')"},
+		{"MASK_KEEP_RIGHT", hide, "LPAD(RIGHT(s, 4), CHAR_LENGTH(s), '*')"},
+		{"MASK_LEFT", hide, "LPAD(SUBSTRING(s, 5), CHAR_LENGTH(s), '*')"},
+		{"MASK_RIGHT", hide, "REGEXP_REPLACE(s, '(?s).{1,4}$', '****')"},
+		{"UCASE", renamed, "UPPER(s)"},
+		{"LCASE", renamed, "LOWER(s)"},
+		{"SPLIT_TO_MAP", "split at regular expressions", "STR_TO_MAP(s, ',', '=')"},
+		{"TO_BYTES", "use ENCODE, UNHEX or FROM_BASE64", "ENCODE(s, 'UTF-8')"},
+		{"FROM_BYTES", "use DECODE, HEX or TO_BASE64", "DECODE(X'61', 'UTF-8')"},
+		{"TRUNC", renamed, "TRUNCATE(1.25, 1)"},
+
+		{"HISTOGRAM", "COLLECT gives a map from each value to its count", "COLLECT(s)"},
+		{"COLLECT_LIST", renamed, "ARRAY_AGG(s)"},
+		{"COLLECT_SET", renamed, "ARRAY_AGG(DISTINCT s)"},
+		{"COUNT_DISTINCT", renamed, "COUNT(DISTINCT s)"},
+		{"EARLIEST_BY_OFFSET", renamed, "FIRST_VALUE(s)"},
+		{"LATEST_BY_OFFSET", renamed, "LAST_VALUE(s)"},
+		{"STDDEV_SAMPLE", "use STDDEV_SAMP", ""},
+		{"TOPK TOPKDISTINCT", "rank the rows with QUALIFY ROW_NUMBER() OVER (PARTITION BY k ORDER BY x DESC) <= 3", ""},
+
+		{"ARRAY_LENGTH", renamed, "CARDINALITY(ARRAY[1, 2])"},
+		{"SLICE", renamed, "ARRAY_SLICE(ARRAY[1, 2, 3], 1, 2)"},
+		{"AS_MAP", renamed, "MAP_FROM_ARRAYS(ARRAY['a'], ARRAY[1])"},
+		{"ENTRIES", renamed, "MAP_ENTRIES(MAP['a', 1])"},
+		{"EXPLODE", "write FROM t CROSS JOIN UNNEST(t.items) AS u(item)", ""},
+		{"AS_VALUE", "select the column itself, because a value has the key columns too", ""},
+
+		{"EXTRACTJSONFIELD", "use JSON_QUERY for an object or an array, and else JSON_VALUE", "JSON_VALUE(s, '$.name')"},
+		{"IS_JSON_STRING", renamed, "s IS JSON"},
+		{"TO_JSON_STRING", renamed, "JSON_STRING(s)"},
+		{
+			"URL_EXTRACT_HOST URL_EXTRACT_PATH URL_EXTRACT_PROTOCOL URL_EXTRACT_QUERY URL_EXTRACT_FRAGMENT",
+			"name the part HOST, PATH, PROTOCOL, QUERY or REF", "PARSE_URL('http://example.com', 'HOST')",
+		},
+		{"URL_EXTRACT_PARAMETER", "use urlQuery", "urlQuery('/a?q=1', 'q')"},
+		{"URL_ENCODE_PARAM", renamed, "URL_ENCODE(s)"},
+		{"URL_DECODE_PARAM", renamed, "URL_DECODE(s)"},
+
+		{"FORMAT_TIMESTAMP FORMAT_DATE", renamed, "DATE_FORMAT(NOW(), 'yyyy-MM-dd')"},
+		{"TIMESTAMPTOSTRING", renamed, "DATE_FORMAT(TO_TIMESTAMP_LTZ(1500, 3), 'yyyy-MM-dd')"},
+		{"PARSE_TIMESTAMP", renamed, "TO_TIMESTAMP('31.01.2026 08:00', 'dd.MM.yyyy HH:mm')"},
+		{"STRINGTOTIMESTAMP", "read the time, and convert it", "toMillis(TO_TIMESTAMP('31.01.2026', 'dd.MM.yyyy'))"},
+		{"PARSE_DATE", renamed, "TO_DATE('31.01.2026', 'dd.MM.yyyy')"},
+		{"DATEADD DATESUB TIMEADD TIMESUB TIMESTAMPSUB", "add or subtract an interval", "NOW() - INTERVAL '1' DAY"},
+
+		{
+			"ML_FORECAST ML_DETECT_ANOMALIES",
+			"run the model in your service, declare it with CREATE FUNCTION, and pass it the recent values: " +
+				"f(ARRAY_AGG(x) OVER (ORDER BY ts ROWS 99 PRECEDING)); see docs/build/sql-user-functions.md", "",
+		},
+	}
+}
