@@ -150,3 +150,25 @@ func rowsAfterLostOrder(t *testing.T, before, after string, lead time.Duration) 
 	put("d", 403, 2, 7)
 	return job.finish()
 }
+
+// The times of s are Kafka timestamps in both scripts, and d has no event time in either.
+func TestInFlightRecordsReachATTLWhoseClockStays(t *testing.T) {
+	table := "CREATE TABLE d (id INT PRIMARY KEY, x INT) " + upserts + "'d'); INSERT"
+	script := strings.NewReplacer("INSERT", table, clockWatermark, "").Replace(clockTables) +
+		"counted SELECT x, LAST_VALUE(v) FROM s JOIN d FOR SYSTEM_TIME AS OF pt ON id = k GROUP BY x"
+	was := startRuleJob(t, byKafkaTime+script, offline.Options{}).Plan()
+	is := startRuleJob(t, script, offline.Options{}).Plan()
+	positions := []record.Position{{Source: "s"}, {Source: "d"}}
+	positions[0].Clock.Timed = true
+	before := was.Blueprint()
+	before.NoteClocks(positions)
+
+	for _, edge := range was.Edges {
+		for _, stored := range was.Destinations(edge.Out) {
+			name, misreads := is.MatchInFlight(before)(stored)
+			if _, fits := is.Destination(name); !fits || misreads {
+				t.Errorf("the records for %s are refused", stored)
+			}
+		}
+	}
+}

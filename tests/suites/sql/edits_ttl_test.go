@@ -10,6 +10,7 @@ import (
 
 	"github.com/weirstream/weir/internal/app/offline"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
 )
 
 const (
@@ -255,5 +256,30 @@ func TestANewTableUnderATTLNamesAKeyWhoseFormulaFails(t *testing.T) {
 	b.payAtHour(1, 7, -10)
 	if err := b.Restart(edited); !strings.Contains(fmt.Sprint(err), `needs the row of the key "7": ratio`) {
 		t.Errorf("got %v, want a refusal", err)
+	}
+}
+
+func TestAnEditUnderATTLNamesEachTopicThatLacksRows(t *testing.T) {
+	const head = `
+version: 1
+job: sums
+sources: {payments: {topic: payments, format: json}}
+operators:
+  sums: {from: payments, key: payer, aggregate: {n: sum(amount)}, ttl: 1h`
+	before := load(t, "job.yaml", head+`, table: true, final: true}
+  high: {from: sums, filter: n > 2}
+sinks: {res: {from: high, topic: res}}`)
+	after := load(t, "job.yaml", head+`}
+sinks: {res: {from: sums, topic: res}, both: {from: [sums, payments], topic: both}}`)
+
+	var changes []topology.Change
+	transitions := topology.Compare(before.Graph.Blueprint(), after.Graph.Blueprint(), func(string) bool { return false })
+	for _, each := range transitions {
+		changes = append(changes, each.Changes...)
+	}
+	for _, topic := range []string{"both", "res"} {
+		if !strings.Contains(fmt.Sprint(changes), "the topic "+topic+" gets a row only when it changes") {
+			t.Errorf("no warning names %s: %v", topic, changes)
+		}
 	}
 }

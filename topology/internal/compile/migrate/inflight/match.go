@@ -106,7 +106,10 @@ func retimedDestination(p *physical.Plan, before, now *blueprint.Blueprint, stor
 // operator that now gets Kafka timestamps. That TTL starts again on the new clock, by which their
 // times could be long past.
 func misdatesTTL(before, now *blueprint.Blueprint, operator string) bool {
-	jumps := func(source string) bool { return diff.JumpsToKafkaTime(before, now, source) }
+	jumps := func(source string) bool {
+		had, known := blueprint.HadEventTime(before, source)
+		return (had || !known) && diff.JumpsToKafkaTime(before, now, source)
+	}
 	restarts := func(o blueprint.OperatorBlueprint) bool {
 		return inspect.CanRestartTTL(now, &o) && blueprint.Reaches(now, operator, []string{o.Name})
 	}

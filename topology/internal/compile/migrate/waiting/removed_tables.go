@@ -89,14 +89,26 @@ func (r *planner) resendRows(owner *decision.Transition) bool {
 
 	for _, k := range sinks {
 		if k.Deliver != nil || len(k.From) > 1 || len(inspect.SinksOfSameTopic(r.now, k.Name)) > 1 {
-			owner.Warn("", verb.Kept, "the topic "+k.Topic+" has a service or several inputs, "+
-				"so a row is written only when it changes; to write all rows, use weir rebuild")
+			warnOfUnsentRows(owner, sinks, k.Topic)
 			return true
 		}
 	}
 	owner.Do(action.WakeKeys{Table: holder.KeysTable(), Tag: stage.ResendTag})
 	owner.Note("it writes the rows of all keys that have not expired again")
 	return true
+}
+
+// warnOfUnsentRows warns of each topic of sinks. An operator emits to all its readers, so the topic
+// obstacle, which must not get the rows again, keeps them from the others too.
+func warnOfUnsentRows(owner *decision.Transition, sinks []dag.SinkNode, obstacle string) {
+	var topics []string
+	for _, k := range sinks {
+		topics = dag.AppendNew(topics, k.Topic)
+	}
+	for _, topic := range topics {
+		owner.Warn("", verb.Kept, "the topic "+topic+" gets a row only when it changes, because "+obstacle+
+			" has a service or several inputs; to write all rows, use weir rebuild")
+	}
 }
 
 // onlyMapsFollow reports whether each result of an operator reaches its sinks, under its own key.
