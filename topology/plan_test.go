@@ -109,7 +109,7 @@ func TestDescriptionForPrograms(t *testing.T) {
 	}
 	chart := p.Describe().Mermaid()
 	for _, want := range []string{
-		"flowchart LR\n", "n_views --> n_valid\n", "n_valid -. on error .-> ", "--> n_topic_page_counts\n",
+		"flowchart LR\n", "n_views --> n_valid\n", "n_valid -. on error .-> ", "--> n_topic_20page_2dcounts\n",
 	} {
 		if !strings.Contains(chart, want) {
 			t.Errorf("no %q in\n%s", want, chart)

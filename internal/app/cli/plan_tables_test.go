@@ -22,7 +22,7 @@ sinks:
 	}
 	for output, want := range map[string]string{
 		"text":    `out: topic b -> upsert into table "t" by (id), rejects to "r"`,
-		"mermaid": `n_topic_b --> db_n_topic_b[("upsert into table #quot;t#quot;`,
+		"mermaid": `n_topic_20b --> db_n_topic_20b[("upsert into table #quot;t#quot;`,
 		"json":    `"table": "\"t\""`,
 	} {
 		_, out, errOut := weir(t, "plan", file, "--partitions", "a=1,b=1", "-o", output)

@@ -87,3 +87,13 @@ func TestATrialRunOmitsARegisteredDestination(t *testing.T) {
 		t.Errorf("the trial has the destination:\n%s", local.File)
 	}
 }
+
+func TestADestinationOutlastsTheRegistrationOfFunctions(t *testing.T) {
+	registry, err := withQueue().WithFunctions()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := config.ParseWith("p.yaml", pipeline("queue: {name: q, url: u}"), registry); err != nil {
+		t.Error(err)
+	}
+}

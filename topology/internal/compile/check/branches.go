@@ -22,7 +22,8 @@ import (
 const maxBranches = 64
 
 // stepSuffixes are the names that a branch cannot have, because a step such as OPERATOR.rows may
-// exist. The list does not have the suffixes of all steps.
+// exist. Other suffixes, such as batch and sorted, are free: no built-in verb with branches has such
+// a step. The list must not grow, because released pipelines may use any other name.
 var stepSuffixes = []string{
 	"changes", "from", "key", "left", "main", "merge", "number", "order", "reject", "right", "rows",
 }

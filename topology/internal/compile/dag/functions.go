@@ -16,7 +16,8 @@ import (
 func (r *Registry) WithFunctions(functions ...invoke.Function) (*Registry, error) {
 	var with Registry
 	if r != nil {
-		with = Registry{added: r.added, functions: slices.Clone(r.functions), destinations: r.destinations}
+		with = *r
+		with.functions = slices.Clone(r.functions)
 	}
 	for _, f := range functions {
 		switch {

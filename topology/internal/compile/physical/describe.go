@@ -288,12 +288,16 @@ func (d Description) mermaidLinks(b *strings.Builder) {
 
 func quoteMermaid(s string) string { return strings.ReplaceAll(s, `"`, "#quot;") }
 
-// nodeID makes a name into an identifier of a flow chart.
+// nodeID makes a name into an identifier of a flow chart. It escapes all bytes but letters and
+// digits, so that a-b and a_b are two nodes.
 func nodeID(name string) string {
-	return "n_" + strings.Map(func(r rune) rune {
-		if r >= '0' && r <= '9' || r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' {
-			return r
+	id := []byte("n_")
+	for _, c := range []byte(name) {
+		if c >= '0' && c <= '9' || c >= 'a' && c <= 'z' || c >= 'A' && c <= 'Z' {
+			id = append(id, c)
+		} else {
+			id = fmt.Appendf(id, "_%02x", c)
 		}
-		return '_'
-	}, name)
+	}
+	return string(id)
 }
