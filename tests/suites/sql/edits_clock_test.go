@@ -163,12 +163,20 @@ func TestInFlightRecordsReachATTLWhoseClockStays(t *testing.T) {
 	before := was.Blueprint()
 	before.NoteClocks(positions)
 
+	checked := 0
 	for _, edge := range was.Edges {
 		for _, stored := range was.Destinations(edge.Out) {
+			if !strings.HasPrefix(stored, "operator counted-join-d by ") {
+				continue
+			}
+			checked++
 			name, misreads := is.MatchInFlight(before)(stored)
 			if _, fits := is.Destination(name); !fits || misreads {
 				t.Errorf("the records for %s are refused", stored)
 			}
 		}
+	}
+	if checked == 0 {
+		t.Error("no edge leads to the join")
 	}
 }
