@@ -32,7 +32,7 @@ func WithNettedCopies(g *Graph) *Graph {
 	return &with
 }
 
-// TombstonesOf describes the tombstones that g writes to the topic of a PostgreSQL sink.
+// TombstonesOf describes the tombstones that g writes to the topic of a database sink.
 func TombstonesOf(g *Graph, topic string) destination.Tombstones {
 	return netting.Decide(g.inner()).TombstonesOf(g.inner(), topic)
 }
@@ -49,7 +49,7 @@ var obstacleTexts = map[netting.Obstacle]string{
 		"If they never write the same key, " + askForNetChanges,
 	netting.TopicFrom: "With topic_from, every update is written, because it may delete a former row from some topic. " +
 		"If the topics have only rows of this job, " + askForNetChanges,
-	netting.Postgres: "PostgreSQL gets every update, because a constraint or a trigger may need their order. " +
+	netting.Database: "gets every update, because a constraint or a trigger may need their order. " +
 		"It gets no transient DELETE, unless the job warns of its table. " +
 		"If the table has only its primary key, " + askForNetChanges,
 	netting.ReadBack: "The topic gets every update, because the job reads it again. " +
@@ -58,7 +58,7 @@ var obstacleTexts = map[netting.Obstacle]string{
 
 // TransientRows lists the sinks that can write a row that the result
 // has for no prefix of the input partitions. The kinds are every_update, at_least_once, appends,
-// shared_topic, topic_from, postgres, read_back and quiet_period.
+// shared_topic, topic_from, postgres, mysql, read_back and quiet_period.
 func TransientRows(g *Graph) []Exception {
 	var list exceptions
 	obstacles := netting.Decide(g.inner()).Obstacles
@@ -66,7 +66,12 @@ func TransientRows(g *Graph) []Exception {
 	isMerged := func(stream string) bool { return merged[stream] }
 	for i := range g.Sinks {
 		name := g.Sinks[i].Name
-		list.addIf(obstacles[name] != "", string(obstacles[name]), "sinks."+name, obstacleTexts[obstacles[name]])
+		kind, text := string(obstacles[name]), obstacleTexts[obstacles[name]]
+		if obstacles[name] == netting.Database {
+			target := DestinationOf(&g.Sinks[i])
+			kind, text = target.Key, target.Label+" "+text
+		}
+		list.addIf(kind != "", kind, "sinks."+name, text)
 		list.addIf(slices.ContainsFunc(g.Sinks[i].From, isMerged), "quiet_period", "sinks."+name,
 			"A change can be split if a quiet period has already released its time. The notice split_by_quiet tells when.")
 	}

@@ -74,9 +74,9 @@ func (u *TopicUse) addSink(k *dag.SinkNode) string {
 		u.DecodesKeys = true
 		parts = append(parts, schema.Text())
 	}
-	if k.Postgres != nil {
+	if table := dag.TargetOf(k).Table; table != nil {
 		u.DecodesKeys = true
-		for _, column := range k.Postgres.Key {
+		for _, column := range table.Key {
 			parts = append(parts, column.Name)
 			if t := column.Type; t != nil {
 				parts = append(parts, fmt.Sprint(t.Kind, t.Scale))
@@ -86,9 +86,9 @@ func (u *TopicUse) addSink(k *dag.SinkNode) string {
 	return strings.Join(parts, " ")
 }
 
-// describeNotations returns "" unless k writes to PostgreSQL. A declared primary key has only one notation.
+// describeNotations returns "" unless k writes to a database. A declared primary key has only one notation.
 func describeNotations(k *dag.SinkNode, declared bool) (text string) {
-	if k.Postgres == nil || declared {
+	if !dag.WritesDatabase(k) || declared {
 		return ""
 	}
 

@@ -48,12 +48,5 @@ func (r *Registry) DestinationKinds() []kind.Kind { return r.inner().Destination
 // DestinationOf describes the destination of a sink. The result is zero for a sink that only writes
 // its topic. It is for Weir's own packages.
 func DestinationOf(s *SinkNode) destination.Target {
-	key, compiled := dag.DestinationOf(new(dag.SinkOf(s)))
-	if compiled == nil {
-		return destination.Target{}
-	}
-
-	target := compiled.Describe()
-	target.Key = key
-	return target
+	return dag.TargetOf(new(dag.SinkOf(s)))
 }

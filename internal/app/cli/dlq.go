@@ -143,7 +143,7 @@ The command refuses, with exit status 3, unless --accept names each risk that ap
 --again also writes the records that count as redriven. It needs --to, and starts over if it is repeated.
 The exit status is 1 if some selected dead letters could not be redriven.
 
-With --sink, the command moves the records in postgres.rejects to the table of that sink instead. It leaves out a
+With --sink, the command moves the records in the table of rejects to the table of that sink instead. It leaves out a
 record if a newer one has its key. If the topic cannot tell that any more, the record needs --accept overwrites.`,
 		Example: `  weir dlq redrive job.sql --dry-run
   weir dlq redrive job.sql --cause 3f9a1c07e2
@@ -153,7 +153,7 @@ record if a newer one has its key. If the topic cannot tell that any more, the r
 	cmd.Flags().StringSliceVar(&o.Causes, "cause", nil,
 		"only the dead letters with these causes, by their IDs in weir dlq list")
 	cmd.Flags().StringVar(&o.To, "to", "", "write the records to this topic instead; they then count as redriven")
-	cmd.Flags().StringVar(&d.sink, "sink", "", "redrive the table of rejects of this PostgreSQL sink instead")
+	cmd.Flags().StringVar(&d.sink, "sink", "", "redrive the table of rejects of this database sink instead")
 	cmd.Flags().BoolVar(&o.Again, "again", false,
 		"also write the records that count as redriven; needs --to with a topic that the job does not read")
 	cmd.Flags().StringSliceVar(&o.Accept, "accept", nil, "risks to accept: "+strings.Join(dlq.Risks(), ", "))

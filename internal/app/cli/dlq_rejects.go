@@ -17,10 +17,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// sinksWithRejects returns the names of the sinks that have postgres.rejects.
+// sinksWithRejects returns the names of the sinks that have a table of rejects.
 func sinksWithRejects(g *topology.Graph) (names []string) {
 	for _, s := range g.ReadingBack() {
-		if s.Postgres != nil && s.Postgres.Rejects.Table != "" {
+		if topology.DestinationOf(s).Table.HasRejects() {
 			names = append(names, s.Name)
 		}
 	}
@@ -37,9 +37,9 @@ func (d *dlqCommand) checkSink(cmd *cobra.Command) error {
 
 	switch names := sinksWithRejects(d.conf.Graph); {
 	case len(names) == 0:
-		return errors.New("--sink needs a sink with postgres.rejects, and the pipeline has none")
+		return errors.New("--sink needs a sink with postgres.rejects or mysql.rejects, and the pipeline has none")
 	case !slices.Contains(names, d.sink):
-		return fmt.Errorf("--sink %q is not a sink with postgres.rejects, expected %s",
+		return fmt.Errorf("--sink %q is not a sink with postgres.rejects or mysql.rejects, expected %s",
 			d.sink, strings.Join(names, ", "))
 	}
 	return nil

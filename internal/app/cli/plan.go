@@ -105,9 +105,13 @@ func writePlan(w io.Writer, d topology.Description, c *config.Config, output str
 			Net          []topology.Exception `json:"net_exceptions,omitempty"`
 			Transient    []topology.Exception `json:"transient_rows,omitempty"`
 			Postgres     []plannedTable       `json:"postgres,omitempty"`
+			MySQL        []plannedTable       `json:"mysql,omitempty"`
 			Destinations []plannedDestination `json:"destinations,omitempty"`
 			FileTables   []plannedFileTable   `json:"file_tables,omitempty"`
-		}{d, e, exceptions, net, transient, tables, others, plannedFileTables(c.Graph)})
+		}{
+			d, e, exceptions, net, transient, tablesIn("postgres", tables), tablesIn("mysql", tables),
+			others, plannedFileTables(c.Graph),
+		})
 	case "mermaid":
 		_, err := io.WriteString(w, shownPlan(d).Mermaid()+tablesMermaid(d, tables)+destinationsMermaid(d, others))
 		return err

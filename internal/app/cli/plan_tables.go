@@ -2,35 +2,38 @@ package cli
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/topology"
 )
 
-// plannedTable is the PostgreSQL table of a sink. It is not part of topology.Description, because
-// instances compare that, and postgres may change in a rolling restart.
+// plannedTable is the database table of a sink. It is not part of topology.Description, because
+// instances compare that, and the table may change in a rolling restart.
 type plannedTable struct {
 	Sink    string   `json:"sink"`
 	Topic   string   `json:"topic"`
 	Table   string   `json:"table"`
 	Key     []string `json:"key,omitempty"`
 	Rejects string   `json:"rejects,omitempty"`
+	// section is the key of the sink that has the table, such as postgres.
+	section string
 }
 
 func plannedTables(g *topology.Graph) (list []plannedTable) {
 	for _, s := range g.Sinks {
-		if s.Postgres == nil {
+		target := topology.DestinationOf(&s)
+		spec := target.Table
+		if spec == nil {
 			continue
 		}
-		t := plannedTable{Sink: s.Name, Topic: s.Topic, Table: s.Postgres.Table.String()}
-		for _, f := range s.Postgres.Key {
-			t.Key = append(t.Key, f.Name)
-		}
-		if rejects := s.Postgres.Rejects; rejects.Table != "" {
-			t.Rejects = rejects.String()
+		t := plannedTable{Sink: s.Name, Topic: s.Topic, Table: spec.Table.String(), Key: spec.KeyNames(), section: target.Key}
+		if spec.HasRejects() {
+			t.Rejects = spec.Rejects.String()
 		}
 		list = append(list, t)
 	}
+	slices.SortStableFunc(list, func(a, b plannedTable) int { return strings.Compare(a.section, b.section) })
 	return list
 }
 
@@ -45,14 +48,17 @@ func (t plannedTable) action() string {
 	return text
 }
 
-// tablesText is empty for a pipeline without postgres.
+func tablesIn(section string, list []plannedTable) []plannedTable {
+	return slices.DeleteFunc(slices.Clone(list), func(t plannedTable) bool { return t.section != section })
+}
+
+// tablesText has a heading for each kind of database.
 func tablesText(list []plannedTable) string {
-	if len(list) == 0 {
-		return ""
-	}
 	var b strings.Builder
-	b.WriteString("\npostgres\n")
-	for _, t := range list {
+	for i, t := range list {
+		if i == 0 || list[i-1].section != t.section {
+			fmt.Fprintf(&b, "\n%s\n", t.section)
+		}
 		fmt.Fprintf(&b, "  %s: topic %s -> %s\n", t.Sink, t.Topic, t.action())
 	}
 	return b.String()

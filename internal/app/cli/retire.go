@@ -38,7 +38,7 @@ interruption, run it again.`,
 	fileFlag(cmd)
 	f := cmd.Flags()
 	f.BoolVar(&c.options.Outputs, "outputs", false,
-		"also remove the output and dead-letter topics, and their offsets in PostgreSQL")
+		"also remove the output and dead-letter topics, and their offsets in a database")
 	f.BoolVar(&c.options.Savepoints, "savepoints", false, "also remove the savepoints")
 	f.BoolVar(&c.dryRun, "dry-run", false, "only list")
 	f.BoolVar(&c.yes, "yes", false, "do not ask for confirmation")

@@ -44,7 +44,7 @@ func newTopicsCreate() *cobra.Command {
 		Use:   "create FILE",
 		Short: "Create the missing topics of a pipeline",
 		Long: `Creates the inputs, sinks, dead-letter topics and late topics that do not exist. Existing topics are never changed.
-A topic that holds only tables, or whose sink has postgres.key, gets cleanup.policy=compact. A SQL table with a
+A topic that holds only tables, or whose sink upserts a table, gets cleanup.policy=compact. A SQL table with a
 PRIMARY KEY counts as a table, even if a stream feeds it. A compacted output also gets three days as its
 min.compaction.lag.ms, which is the time within which weir rollback can correct all its rows.
 If the cluster refuses that default, the command warns and creates the topic without it.

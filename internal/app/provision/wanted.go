@@ -135,6 +135,6 @@ func holdsOnlyTables(g *topology.Graph, topic string, upserts []string) bool {
 // compacted topic can fill that table again.
 func isUpserted(g *topology.Graph, topic string) bool {
 	return slices.ContainsFunc(g.Sinks, func(s topology.SinkNode) bool {
-		return s.Topic == topic && s.Postgres != nil && len(s.Postgres.Key) > 0
+		return s.Topic == topic && len(topology.DestinationOf(&s).Table.KeyNames()) > 0
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"log/slog"
 
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 	"github.com/weirstream/weir/internal/remote/files"
 	"github.com/weirstream/weir/internal/remote/tracing"
 	"github.com/weirstream/weir/record"
@@ -30,6 +31,11 @@ type Target struct {
 	Keyed bool
 	// NeedsAllKeys is true if a fill halts when the topic has lost its beginning. Otherwise it warns.
 	NeedsAllKeys bool
+
+	// Table is nil unless the destination is a table of a database. Such a table decodes the keys, and
+	// its constraints may need every change in order. Open then returns a KeyMerger, a Retirer and a
+	// sqltable.Redriver.
+	Table *sqltable.Spec
 
 	// Probe returns an error if this instance gets no answer from the destination. It may be nil.
 	Probe func(context.Context) error

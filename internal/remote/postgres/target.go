@@ -10,48 +10,45 @@ import (
 	"unicode/utf8"
 
 	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 )
-
-// OffsetsTable is the table that holds the offsets. It is in the schema of the sink's table.
-const OffsetsTable = "weir_offsets"
-
-// ClustersTable is the table that holds the Kafka cluster of each topic. It is beside OffsetsTable.
-const ClustersTable = "weir_clusters"
 
 // maxNameBytes is the length at which PostgreSQL silently cuts a name.
 const maxNameBytes = 63
 
-// Target is the compiled key postgres of a sink.
+// Target is the compiled key postgres of a sink: a URL and the fields of a sqltable.Spec. It does not
+// embed that type, because topology.SinkNode has published these fields.
 type Target struct {
-	URL   URL
-	Table Name
-	// Rejects is the table for refused records. If it is zero, such a record blocks its partition.
-	Rejects Name
-	// Key has the columns that take the record's key. Without any, the sink appends.
-	Key []schema.Field
-	// KeyFormat is json, int32 or int64. With any other, the keys arrive as text.
-	KeyFormat string
-	// TextKey is true if the pipeline computes the keys as strings, which only look like JSON by chance.
-	TextKey bool
-	// Fields are the known fields of the values. Open is true if a value may have others.
-	Fields []schema.Field
-	Open   bool
-	// Declared is true if sources have declared Fields. Any other field then needs no column.
-	Declared bool
-	// CutsTimes permits dropping the micro- and nanoseconds that a timestamp column cannot keep.
-	CutsTimes bool
-	// Create permits creating Table and adding columns to it.
-	Create bool
-	// SeveralClusters permits writing a table that has records of a topic of the same name in another
-	// Kafka cluster.
-	SeveralClusters bool
-	// Batch is the greatest number of records in a transaction, and Timeout limits its duration.
-	Batch   int
-	Timeout time.Duration
+	URL            URL
+	Table, Rejects Name
+	Key, Fields    []schema.Field
+	KeyFormat      string
+	Batch          int
+	Timeout        time.Duration
+
+	TextKey, Open, Declared, CutsTimes, Create, SeveralClusters bool
 }
 
-// Name is the name of a table. An empty Schema stands for the search path.
-type Name struct{ Schema, Table string }
+// NewTarget returns the target for a table in the database at url.
+func NewTarget(url URL, s *sqltable.Spec) *Target {
+	return &Target{
+		URL: url, Table: s.Table, Rejects: s.Rejects, Key: s.Key, KeyFormat: s.KeyFormat, TextKey: s.TextKey,
+		Fields: s.Fields, Open: s.Open, Declared: s.Declared, CutsTimes: s.CutsTimes, Create: s.Create,
+		SeveralClusters: s.SeveralClusters, Batch: s.Batch, Timeout: s.Timeout,
+	}
+}
+
+// Spec returns a copy of t without the URL.
+func (t *Target) Spec() *sqltable.Spec {
+	return &sqltable.Spec{
+		Table: t.Table, Rejects: t.Rejects, Key: t.Key, KeyFormat: t.KeyFormat, TextKey: t.TextKey,
+		Fields: t.Fields, Open: t.Open, Declared: t.Declared, CutsTimes: t.CutsTimes, Create: t.Create,
+		SeveralClusters: t.SeveralClusters, Batch: t.Batch, Timeout: t.Timeout,
+	}
+}
+
+// Name is the name of a table.
+type Name = sqltable.Name
 
 // ParseName reads TABLE or SCHEMA.TABLE. Both parts are taken literally.
 func ParseName(text string) (Name, error) {
@@ -73,31 +70,6 @@ func ParseName(text string) (Name, error) {
 	return Name{Schema: parts[0], Table: parts[1]}, nil
 }
 
-// String returns the name in SQL.
-func (n Name) String() string {
-	if n.Schema == "" {
-		return Quote(n.Table)
-	}
-	return Quote(n.Schema) + "." + Quote(n.Table)
-}
-
-// Folded returns the table that n stands for in SQL without quotes.
-func (n Name) Folded() Name { return Name{Schema: Fold(n.Schema), Table: Fold(n.Table)} }
-
-// Fold returns the name that PostgreSQL stores for an identifier without quotes.
-func Fold(name string) string { return string(AppendFolded(nil, []byte(name))) }
-
-// AppendFolded appends name with its ASCII letters in lower case.
-func AppendFolded(dst, name []byte) []byte {
-	for _, c := range name {
-		if c >= 'A' && c <= 'Z' {
-			c += 'a' - 'A'
-		}
-		dst = append(dst, c)
-	}
-	return dst
-}
-
 // CheckColumn returns an error unless a table can have a column of that name.
 func CheckColumn(name string) error {
 	switch name {
@@ -115,5 +87,8 @@ func CheckIdentifier(name string) error {
 	return nil
 }
 
+// Fold returns the name that PostgreSQL stores for an identifier without quotes.
+func Fold(name string) string { return sqltable.Fold(name) }
+
 // Quote returns an identifier in SQL.
-func Quote(name string) string { return `"` + strings.ReplaceAll(name, `"`, `""`) + `"` }
+func Quote(name string) string { return sqltable.Quote(name) }

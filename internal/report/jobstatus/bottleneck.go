@@ -174,7 +174,7 @@ func slowDelivery(s *Status) *Diagnosis {
 	lags, to := map[string]int64{}, map[string]string{}
 	for _, d := range s.Deliveries {
 		lags[d.Sink] += d.Lag - d.Buffered
-		noun := map[string]string{"": "service", "postgres": "database", "files": "storage"}[d.Destination]
+		noun := destinationNouns[d.Destination]
 		to[d.Sink] = cmp.Or(noun, "destination")
 	}
 	for _, n := range nodesOf(s) {

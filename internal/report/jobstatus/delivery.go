@@ -5,7 +5,7 @@ type Delivery struct {
 	Sink      string `json:"sink"`
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
-	// Destination is postgres, files or destination, and empty for a service.
+	// Destination is postgres, mysql, files or destination, and empty for a service.
 	Destination string `json:"destination,omitempty"`
 	// Cursor is the next offset to deliver. Lag is its distance from the last stable offset. They are
 	// -1 and 0 until a database has reported its stored offset.
@@ -27,3 +27,6 @@ type Delivery struct {
 	// Refused is the ID of the record on which the destination fails, if one record blocks the partition.
 	Refused string `json:"refused,omitempty"`
 }
+
+// destinationNouns has the kind of system behind each built-in destination.
+var destinationNouns = map[string]string{"": "service", "postgres": "database", "mysql": "database", "files": "storage"}

@@ -204,7 +204,7 @@ func explainInputNotice(n Notice, cause notice.Cause, subject string) string {
 		return fmt.Sprintf("%s found %s with several rows, and passed on only the latest row of each. To keep all rows, "+
 			"add the columns that tell them apart to the key of the sink.", subject, counted(n.Count, "key"))
 	case notice.DeleteDropped:
-		return fmt.Sprintf("%s dropped %s, whose rows stay in PostgreSQL. A tombstone has no fields; "+
+		return fmt.Sprintf("%s dropped %s, whose rows stay in the database. A tombstone has no fields; "+
 			"remove the sink's key, or compute it from the record's key.", subject, counted(n.Count, "tombstone"))
 	case notice.KeyMoved:
 		return fmt.Sprintf("%s read %s whose key is also in another partition, as happens after partitions are added. "+

@@ -107,7 +107,7 @@ var sqlNotices = map[notice.Cause]string{
 		"Check the names of the columns, or leave such records out with WHERE.",
 	notice.RankedAsText: `%[1]s ranks numbers as text, so "9" is greater than "10". ` +
 		`Give the column a numeric type, or use CAST.`,
-	notice.DeleteDropped: "%s dropped %s without a value, whose rows stay in PostgreSQL. " +
+	notice.DeleteDropped: "%s dropped %s without a value, whose rows stay in the database. " +
 		"Such a tombstone lacks the columns of the PRIMARY KEY. Read the topic with 'upsert-kafka' to apply deletes.",
 	notice.KeyMoved: "%s read %s whose key is also in another partition, as happens after partitions are added. " +
 		"The later Kafka timestamp wins, but a deleted row can come back. If the topic has tombstones, " +

@@ -149,9 +149,9 @@ func blockedSink(s *Status) *Diagnosis {
 	}
 
 	for _, d := range s.Deliveries {
-		// Every request to PostgreSQL has a timeout, and an added partition waits there on purpose
+		// Every request to a database has a timeout, and an added partition waits there on purpose
 		// until the backlog of the older ones is written.
-		if d.WaitSeconds >= hangingSinkSeconds && d.Destination != "postgres" {
+		if d.WaitSeconds >= hangingSinkSeconds && destinationNouns[d.Destination] != "database" {
 			text := fmt.Sprintf("Sink %s has delivered nothing of partition %d for %v, and is %d offsets behind.",
 				d.Sink, d.Partition, rounded(d.WaitSeconds), d.Lag)
 			return &Diagnosis{Level: Blocked, Node: sinkID(s, d.Sink), Text: text, Advice: "Check its destination."}

@@ -8,6 +8,7 @@ import (
 	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
 )
 
 // AwaitDurable is AwaitEnd that also waits for the partitions that are stuck.
@@ -36,10 +37,10 @@ func (g *Group) AwaitDurable(ctx context.Context, cluster *kafka.Cluster) error 
 	return nil
 }
 
-// CompleteTables runs g, in place of Run, until PostgreSQL has all committed results. The offsets in the
+// CompleteTables runs g, in place of Run, until each database has all committed results. The offsets in the
 // database fence any other writer.
 func (g *Group) CompleteTables(ctx context.Context, cluster *kafka.Cluster) error {
-	g.readers = slices.DeleteFunc(g.readers, func(r *reader) bool { return r.sink.Postgres == nil })
+	g.readers = slices.DeleteFunc(g.readers, func(r *reader) bool { return topology.DestinationOf(r.sink).Table == nil })
 
 	ctx, stop := context.WithCancel(ctx)
 	go func() {

@@ -6,25 +6,25 @@ import (
 
 	"github.com/weirstream/weir/internal/broker/scan"
 	"github.com/weirstream/weir/internal/remote/destination"
-	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
 
-// Redrive writes the rejected records of a sink with postgres.rejects again.
+// Redrive writes the rejected records of a sink with a table of rejects again.
 func Redrive(
-	ctx context.Context, client *scan.Client, sink *topology.SinkNode, o postgres.RedriveOptions,
-) (postgres.RedriveReport, error) {
+	ctx context.Context, client *scan.Client, sink *topology.SinkNode, o sqltable.RedriveOptions,
+) (sqltable.RedriveReport, error) {
 	topic, err := client.Describe(ctx, sink.Topic)
 	if err != nil {
-		return postgres.RedriveReport{}, err
+		return sqltable.RedriveReport{}, err
 	}
 
 	to := topology.DestinationOf(sink).Open(destination.Env{Logger: slog.New(slog.DiscardHandler)})
 	defer to.Close()
 
 	log := &topicLog{client: client, topic: topic, decoder: schemasOf(sink.SchemaWriters()).newDecoder()}
-	return to.(postgres.Redriver).Redrive(ctx, record.Position{Topic: topic.Name, TopicID: topic.ID}, log, o)
+	return to.(sqltable.Redriver).Redrive(ctx, record.Position{Topic: topic.Name, TopicID: topic.ID}, log, o)
 }
 
 // topicLog reads a sink's topic outside a job.
@@ -34,7 +34,7 @@ type topicLog struct {
 	decoder *decoder
 }
 
-// Read implements postgres.Log.
+// Read implements sqltable.Log.
 func (l *topicLog) Read(ctx context.Context, partition int32, from, to int64, visit func(*record.Record)) error {
 	spans := scan.Only(partition, scan.Span{From: from, To: to})
 	return l.client.Each(ctx, l.topic, spans, func(fetched *scan.Record) error {

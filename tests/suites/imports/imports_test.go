@@ -97,7 +97,7 @@ var leaves = map[string][]string{
 		"internal/remote/viewclient",
 	},
 	"internal/app/trialschema":    {"record", "topology", "config", "internal/tool/embedded", "internal/formats/schema"},
-	"internal/remote/destination": {"record", "internal/remote/files"},
+	"internal/remote/destination": {"record", "internal/remote/files", "internal/formats/schema"},
 	"internal/remote/postgres": {
 		"record", "internal/formats/schema", "internal/remote/destination", "internal/remote/dblookup",
 	},

@@ -50,7 +50,7 @@ func Digest(s *settings.Settings) (string, error) {
 func withProvisionalSinks(p *topology.Plan, g *topology.Graph) string {
 	sum := plans.Digest(p, g)
 	for i := range g.Sinks {
-		if k := &g.Sinks[i]; k.Postgres != nil && topology.TombstonesOf(g, k.Topic).AllHeld {
+		if k := &g.Sinks[i]; topology.DestinationOf(k).Table != nil && topology.TombstonesOf(g, k.Topic).AllHeld {
 			sum = digest.Of([]byte(sum + " announces " + k.Name))
 		}
 	}

@@ -130,7 +130,7 @@ func (o Orders) Describe(r *checkpoint.Repair) string {
 		return fmt.Sprintf("replaying for a repair: %d input offsets are left, and %d rows are held back",
 			r.Remaining, sum.Pending)
 	case awaitsDatabase(r):
-		return "correcting the outputs: the topics are corrected, and the repair waits for PostgreSQL"
+		return "correcting the outputs: the topics are corrected, and the repair waits for the database"
 	}
 	return fmt.Sprintf("correcting the outputs: %d offsets and %d keys are left; %d rows are changed and %d deleted",
 		sum.Unread, sum.Pending, sum.Changed, sum.Deleted)

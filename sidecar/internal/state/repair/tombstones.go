@@ -72,7 +72,7 @@ func (t *Tracker) AwaitDatabases(g *topology.Graph) *Databases {
 		return d
 	}
 	for _, sink := range g.ReadingBack() {
-		if sink.Postgres != nil {
+		if topology.DestinationOf(sink).Table != nil {
 			d.sinks[sink.Topic] = sink
 			t.setEffect(sink.Topic, effectUnknown)
 		}
@@ -106,7 +106,7 @@ func (d *Databases) Check(ctx context.Context, log *slog.Logger) (needsCheckpoin
 		effect, err := effectOn(ctx, sink, d.ends[c.Topic])
 		if err != nil {
 			if ctx.Err() == nil {
-				d.failing.Warn(log, "the repair cannot query PostgreSQL; retrying", "sink", sink.Name, "error", err)
+				d.failing.Warn(log, "the repair cannot query the database; retrying", "sink", sink.Name, "error", err)
 			}
 			return false
 		}

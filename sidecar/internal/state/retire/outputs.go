@@ -131,7 +131,7 @@ func (p *Plan) addDestination(ctx context.Context, sink *topology.SinkNode, topi
 	p.Items = append(p.Items, Item{
 		Kind: "destination", Name: target.Label + " of sink " + sink.Name, Kept: "Weir removes no delivered results",
 	})
-	if sink.Postgres == nil {
+	if target.Table == nil {
 		return nil
 	}
 

@@ -1,6 +1,7 @@
 package dag
 
 import (
+	"github.com/weirstream/weir/internal/remote/destination"
 	"github.com/weirstream/weir/topology/internal/destinations/files"
 	"github.com/weirstream/weir/topology/internal/destinations/kind"
 	"github.com/weirstream/weir/topology/internal/destinations/postgres"
@@ -49,3 +50,18 @@ func DestinationOf(s *SinkNode) (key string, compiled kind.Compiled) {
 	}
 	return s.destinationKey, s.destination
 }
+
+// TargetOf returns the properties of the destination of s. They are zero if s has none.
+func TargetOf(s *SinkNode) destination.Target {
+	key, compiled := DestinationOf(s)
+	if compiled == nil {
+		return destination.Target{}
+	}
+
+	target := compiled.Describe()
+	target.Key = key
+	return target
+}
+
+// WritesDatabase reports whether the destination of s is a table of a database.
+func WritesDatabase(s *SinkNode) bool { return TargetOf(s).Table != nil }

@@ -67,13 +67,13 @@ func RegistryWithKind(k kind.Kind) *Registry { return &Registry{kinds: []kind.Ki
 
 // DescribeDestination identifies the destination of s for checkpoints, without secrets. place is
 // its kind, such as "files", or "postgres totals" with a table. Sinks that may deliver to the same
-// destination have the same place. table is the exact name of a PostgreSQL table with the formats
+// destination have the same place. table is the exact name of a database table with the formats
 // of its topic, or else empty.
 func DescribeDestination(s *SinkNode) (place, table string) {
 	place, _ = DestinationOf(s)
-	if s.Postgres == nil {
+	if !WritesDatabase(s) {
 		return place, ""
 	}
-	name := s.Postgres.Table
+	name := TargetOf(s).Table.Table
 	return place + " " + name.Folded().Table, name.String() + " from " + s.FormatName() + "/" + s.Encoding.KeyFormat
 }

@@ -19,6 +19,6 @@ func (p *planner) markNettedOutputs() {
 		// No sink writes a dead-letter topic, or the topic of a removed sink (Former).
 		o.Netted = !o.DeadLetter && !o.Former && !slices.ContainsFunc(p.graph.Sinks, writesEach)
 		o.Tombstones = p.netted.HoldOf(p.graph, o.Topic)
-		o.Announces = netting.FeedsPostgres(p.graph, o.Topic)
+		o.Announces = netting.FeedsDatabase(p.graph, o.Topic)
 	}
 }

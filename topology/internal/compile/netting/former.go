@@ -39,7 +39,7 @@ func KeepFormerRows(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
 	return keep
 }
 
-// orderedTables returns the tables whose rows reach PostgreSQL. Their deletions must keep their
+// orderedTables returns the tables whose rows reach a database. Their deletions must keep their
 // order: a UNIQUE constraint may accept a new row only after an old one is gone.
 //
 // The right side of a join is left out. Deleting a failed right row at once would delete the
@@ -48,7 +48,7 @@ func orderedTables(g *dag.Graph) map[string]bool {
 	ordered := map[string]bool{}
 	for i := range g.Sinks {
 		for _, input := range g.Sinks[i].From {
-			ordered[input] = ordered[input] || g.Sinks[i].Postgres != nil
+			ordered[input] = ordered[input] || dag.WritesDatabase(&g.Sinks[i])
 		}
 	}
 	for i := range slices.Backward(g.Operators) {

@@ -60,7 +60,7 @@ const (
 	Appends     Obstacle = "appends"
 	SharedTopic Obstacle = "shared_topic"
 	TopicFrom   Obstacle = "topic_from"
-	Postgres    Obstacle = "postgres"
+	Database    Obstacle = "database"
 	ReadBack    Obstacle = "read_back"
 )
 
@@ -130,8 +130,8 @@ func obstacleOf(g *dag.Graph, k *dag.SinkNode) Obstacle {
 		return SharedTopic
 	case k.Route != nil:
 		return TopicFrom
-	case k.Postgres != nil:
-		return Postgres
+	case dag.WritesDatabase(k):
+		return Database
 	case slices.ContainsFunc(g.Sources, func(s dag.SourceNode) bool { return s.Reads(k.Topic) }):
 		return ReadBack
 	}

@@ -34,13 +34,13 @@ func (s Sinks) HoldOf(g *dag.Graph, topic string) deletion.Hold {
 	case g.EveryUpdate, anyWriter(func(k *dag.SinkNode) bool { return k.Encoding.EveryUpdate }):
 		return deletion.HoldFailed
 	// A row can vanish for a moment without any error, and no net changes hide that.
-	case s.WithGaps[writers[0].Name], FeedsPostgres(g, topic) && anyWriter(s.hasObstacle):
+	case s.WithGaps[writers[0].Name], FeedsDatabase(g, topic) && anyWriter(s.hasObstacle):
 		return deletion.HoldAll
 	}
 	return deletion.HoldFailed
 }
 
-// repeatsEachRecord reports whether k does not write to PostgreSQL, and gets all changes in the
+// repeatsEachRecord reports whether k does not write to a database, and gets all changes in the
 // order of event time. The same input must then give the same records, and a held tombstone would
 // make them depend on the checkpoints.
 func repeatsEachRecord(g *dag.Graph, k *dag.SinkNode) bool {
@@ -48,19 +48,19 @@ func repeatsEachRecord(g *dag.Graph, k *dag.SinkNode) bool {
 	isUntimed := func(in dag.SinkInput) bool { return !in.Shape.Timed }
 	sortsOnDemand := func(s dag.SourceNode) bool { return upstream[s.Name] && s.OrderOnDemand }
 	takesArrivals := func(o dag.OperatorNode) bool { return upstream[o.Name] && o.Compiled.Arrival }
-	return k.Postgres == nil && !slices.ContainsFunc(k.Inputs, isUntimed) &&
+	return !dag.WritesDatabase(k) && !slices.ContainsFunc(k.Inputs, isUntimed) &&
 		!slices.ContainsFunc(g.Sources, sortsOnDemand) && !slices.ContainsFunc(g.Operators, takesArrivals)
 }
 
 // hasObstacle reports whether k can get transient rows or gaps, and must write them; see Obstacle.
 func (s Sinks) hasObstacle(k *dag.SinkNode) bool { return s.Obstacles[k.Name] != "" }
 
-// FeedsPostgres reports whether a sink copies a topic to PostgreSQL.
-func FeedsPostgres(g *dag.Graph, topic string) bool {
-	return slices.ContainsFunc(writersOf(g, topic), func(k *dag.SinkNode) bool { return k.Postgres != nil })
+// FeedsDatabase reports whether a sink copies a topic to a database.
+func FeedsDatabase(g *dag.Graph, topic string) bool {
+	return slices.ContainsFunc(writersOf(g, topic), dag.WritesDatabase)
 }
 
-// TombstonesOf describes the tombstones in a topic for which FeedsPostgres is true. It tells
+// TombstonesOf describes the tombstones in a topic for which FeedsDatabase is true. It tells
 // whether they can stem from transient rows or from failing rows, whether all are held, and whether
 // the topic has several writers.
 func (s Sinks) TombstonesOf(g *dag.Graph, topic string) destination.Tombstones {

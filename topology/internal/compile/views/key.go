@@ -54,13 +54,11 @@ func objectKey(columns []viewdef.Column) key {
 	return k
 }
 
-// keyNames returns view.key, or else postgres.key.
+// keyNames returns view.key, or else the key of the sink's database table.
 func keyNames(k *dag.SinkNode) []string {
 	names := texts(k.Served.Get("key"))
-	if names == nil && k.Postgres != nil {
-		for _, column := range k.Postgres.Key {
-			names = append(names, column.Name)
-		}
+	if names == nil {
+		return dag.TargetOf(k).Table.KeyNames()
 	}
 	return names
 }

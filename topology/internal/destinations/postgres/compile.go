@@ -5,6 +5,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/fixedwidth"
 	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 	"github.com/weirstream/weir/internal/remote/postgres"
 	"github.com/weirstream/weir/topology/internal/destinations/kind"
 	"github.com/weirstream/weir/topology/internal/runtime/endpoint"
@@ -87,11 +88,11 @@ func parsePostgres(c *verb.Compiler, given verb.Arg) *postgres.Target {
 	return t
 }
 
-func parseTableName(c *verb.Compiler, a verb.Arg) postgres.Name {
+func parseTableName(c *verb.Compiler, a verb.Arg) sqltable.Name {
 	name, err := postgres.ParseName(a.Text)
 	if a.Given() && err != nil {
 		c.Errorf(a, "%v", err)
-	} else if table := postgres.Fold(name.Table); table == postgres.OffsetsTable || table == postgres.ClustersTable {
+	} else if table := sqltable.Fold(name.Table); table == sqltable.OffsetsTable || table == sqltable.ClustersTable {
 		c.Errorf(a, "%s holds the offsets of the sinks, expected another name", name.Table)
 	}
 	return name

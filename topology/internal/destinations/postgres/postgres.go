@@ -54,9 +54,9 @@ type Compiled struct{ *postgres.Target }
 func (t Compiled) Describe() destination.Target {
 	upserts := len(t.Key) > 0
 	described := destination.Target{
-		Label: "PostgreSQL", MemoryBytes: memoryBytes,
+		Label: "PostgreSQL", MemoryBytes: memoryBytes, Table: t.Spec(),
 		Batch: t.Batch, Atomic: true, Keyed: upserts, NeedsAllKeys: upserts,
-		Open:  func(env destination.Env) destination.Destination { return pgsink.New(t.Target, env) },
+		Open:  func(env destination.Env) destination.Destination { return pgsink.New(t.URL, t.Spec(), env) },
 		Probe: func(ctx context.Context) error { return pgdial.Probe(ctx, t.URL) },
 	}
 	if !upserts {

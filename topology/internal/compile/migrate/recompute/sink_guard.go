@@ -21,23 +21,24 @@ import (
 // ../../doc.go defines "backfill".
 
 // guard returns the guard for the tombstones of a sink, and warns of it. Only a topic that goes to
-// PostgreSQL needs one. A sink with its own key (TableKey) does not, because it computes the keys
+// a database needs one. A sink with its own key (TableKey) does not, because it computes the keys
 // of rows and tombstones alike.
 //
 // The Example is a key in the new notation, for a subtask that has no row to learn it from. It is a
 // list such as [0,""] for several columns. For one column it is 0, which stands for any bare value.
 func (p *planner) guard(in sinkInput) backfill.Guard {
 	writers := inspect.SinksOfSameTopic(p.now, in.Name)
-	i := slices.IndexFunc(writers, func(s *dag.SinkNode) bool { return s.Postgres != nil })
+	i := slices.IndexFunc(writers, dag.WritesDatabase)
 	if i < 0 || in.TableKey != "" || !p.mayChangeNotation(in) {
 		return backfill.Guard{}
 	}
 
-	p.warn(in, "PostgreSQL may keep rows that %s no longer has, because a former key gets a tombstone only if the new "+
+	target := dag.TargetOf(writers[i])
+	p.warn(in, "%s may keep rows that %s no longer has, because a former key gets a tombstone only if the new "+
 		`keys are known to have its form, such as 7 or {"id":7}; to avoid that, write to a new topic and table`,
-		p.name(in.stream))
+		target.Label, p.name(in.stream))
 	parts := blueprint.GraphOf(p.now).Stream(in.stream).Lineage.KeyParts
-	if len(writers[i].Postgres.Key) > 1 {
+	if len(target.Table.Key) > 1 {
 		return backfill.Guard{On: true, Example: exampleList(parts)}
 	}
 	if exampleValue(writers[i].Inputs[0].Shape.Types.Key) != "" {

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
-	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 	"github.com/weirstream/weir/internal/remote/postgres/pgdial"
 	"github.com/weirstream/weir/internal/report/redact"
 	"github.com/weirstream/weir/record"
@@ -150,7 +150,7 @@ func (b *batch) setFields(t *table, row []cell, value []byte) error {
 		}
 
 		var folded [64]byte
-		if i, ok := t.byFolded[string(postgres.AppendFolded(folded[:0], name))]; ok {
+		if i, ok := t.byFolded[string(sqltable.AppendFolded(folded[:0], name))]; ok {
 			b.otherCase = append(b.otherCase, member{column: i, name: string(name), value: value})
 			return nil
 		}

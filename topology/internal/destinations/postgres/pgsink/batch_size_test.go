@@ -4,12 +4,12 @@ import (
 	"bytes"
 	"testing"
 
-	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 	"github.com/weirstream/weir/record"
 )
 
 func TestRejectedRecordsCountTowardsTheSizeOfABatch(t *testing.T) {
-	to := tableOf(&postgres.Target{Rejects: postgres.Name{Table: "rejects"}}, "text")
+	to := tableOf(&sqltable.Spec{Rejects: sqltable.Name{Table: "rejects"}}, "text")
 	large := bytes.Repeat([]byte("x"), maxBatchBytes/2)
 	for _, r := range []record.Record{{Value: large}, {Key: large, Value: []byte("x")}} {
 		var b batch

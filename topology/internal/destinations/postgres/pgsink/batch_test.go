@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/formats/schema"
-	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 	"github.com/weirstream/weir/record"
 )
 
@@ -21,7 +21,7 @@ func fields(kind schema.Kind, names ...string) (list []schema.Field) {
 }
 
 // tableOf returns a table whose columns have the names of their types.
-func tableOf(target *postgres.Target, types ...string) *table {
+func tableOf(target *sqltable.Spec, types ...string) *table {
 	t := &table{target: target, byName: map[string]int{}}
 	for _, name := range types {
 		c := column{name: name, columnType: scalarType(strings.TrimPrefix(name, "_"), -1)}
@@ -59,7 +59,7 @@ func TestKeysBecomeColumns(t *testing.T) {
 		{"text int8", "", `{"int8":1,"text":"a","more":2}`, `{}`, "such a list"},
 	} {
 		names := strings.Fields(c.columns)
-		to := tableOf(&postgres.Target{Key: fields(schema.String, names...), KeyFormat: c.format}, names...)
+		to := tableOf(&sqltable.Spec{Key: fields(schema.String, names...), KeyFormat: c.format}, names...)
 		var b batch
 		if err := b.fill(to, []record.Record{{Key: []byte(c.key), Value: []byte(c.value)}}); err != nil {
 			if !strings.HasSuffix(err.Error(), c.want) {
@@ -84,7 +84,7 @@ func TestFieldsFindTheirColumns(t *testing.T) {
 		{"jsonb", "", `{"jsonb":"7"}`, `"7"` + "\n"},
 		{"jsonb", "", `{"jsonb":"[7]"}`, "[7]\n"},
 	} {
-		target := &postgres.Target{Open: true, Fields: fields(schema.String, strings.Fields(c.known)...)}
+		target := &sqltable.Spec{Open: true, Fields: fields(schema.String, strings.Fields(c.known)...)}
 		var b batch
 		to := tableOf(target, strings.Fields(c.columns)...)
 		if err := b.fill(to, []record.Record{{Value: []byte(c.value)}}); err != nil {
@@ -98,14 +98,14 @@ func TestFieldsFindTheirColumns(t *testing.T) {
 }
 
 func TestAComputedKeyIsTakenLiterally(t *testing.T) {
-	to := tableOf(&postgres.Target{Key: fields(schema.String, "text"), TextKey: true}, "text")
+	to := tableOf(&sqltable.Spec{Key: fields(schema.String, "text"), TextKey: true}, "text")
 	if to.namesItsColumn([]byte(`{"text":"a"}`)) {
 		t.Error("the key would change the row of the key a")
 	}
 }
 
 func TestChangesShareStatements(t *testing.T) {
-	to := tableOf(&postgres.Target{Key: fields(schema.String, "text")}, "text")
+	to := tableOf(&sqltable.Spec{Key: fields(schema.String, "text")}, "text")
 	var records []record.Record
 	for _, key := range []byte("abacb") {
 		records = append(records, record.Record{Key: []byte{key}, Value: []byte("{}")})
@@ -134,7 +134,7 @@ func TestChangesShareStatements(t *testing.T) {
 func TestOnlyAnUndeclaredFieldNeedsNoColumn(t *testing.T) {
 	for _, declared := range []bool{false, true} {
 		var b batch
-		to := tableOf(&postgres.Target{Open: true, Declared: declared}, "text")
+		to := tableOf(&sqltable.Spec{Open: true, Declared: declared}, "text")
 		err := b.fill(to, []record.Record{{Value: []byte(`{"text":"a","note":1}`)}})
 		if (err == nil) != declared || (b.leftOut == "note") != declared {
 			t.Errorf("declared %t: left out %q, %v", declared, b.leftOut, err)
@@ -145,7 +145,7 @@ func TestOnlyAnUndeclaredFieldNeedsNoColumn(t *testing.T) {
 func TestABatchEndsAtItsSize(t *testing.T) {
 	large := record.Record{Value: []byte(`{"text":"` + strings.Repeat("x", maxBatchBytes/2) + `"}`)}
 	var b batch
-	if err := b.fill(tableOf(&postgres.Target{}, "text"), []record.Record{large, large, large}); err != nil ||
+	if err := b.fill(tableOf(&sqltable.Spec{}, "text"), []record.Record{large, large, large}); err != nil ||
 		b.taken != 2 {
 		t.Errorf("took %d records, %v", b.taken, err)
 	}
@@ -154,7 +154,7 @@ func TestABatchEndsAtItsSize(t *testing.T) {
 func FuzzARecordIsOneRow(f *testing.F) {
 	f.Add([]byte(`["a\t",1]`), []byte("{\"_text\":[[\"\\n\\\"\",null]],\"jsonb\":{\n},\"date\":0,\"bytea\":\"AA==\"}"))
 	f.Add([]byte(`{"text":"","int8":1.0}`), []byte(`{"timestamp":"2026-01-01T00:00:00.5+01:00","time":"1:2:3.4"}`))
-	to := tableOf(&postgres.Target{Open: true, Key: fields(schema.String, "text", "int8")},
+	to := tableOf(&sqltable.Spec{Open: true, Key: fields(schema.String, "text", "int8")},
 		"text", "int8", "_text", "jsonb", "date", "bytea", "timestamp", "time")
 	f.Fuzz(func(t *testing.T, key, value []byte) {
 		var b batch

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/schema"
-	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 	"github.com/weirstream/weir/tests/postgrestest"
 )
 
@@ -30,7 +30,7 @@ func BenchmarkAgainstCopy(b *testing.B) {
 			db.Query(`DROP TABLE IF EXISTS t, copied;
 				CREATE TABLE t (id bigint ` + c.constraint + `, customer text, amount numeric(12,2), at timestamptz, details jsonb);
 				CREATE TABLE copied (LIKE t INCLUDING ALL)`)
-			d, conn := open(b, db.URL(), postgres.Target{Key: c.key}), db.Connect()
+			d, conn := open(b, db.URL(), sqltable.Spec{Key: c.key}), db.Connect()
 			d.succeeds()
 			var text bytes.Buffer
 			for i := range b.N {

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/formats/schema"
-	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 )
 
 func testBadRows(t *testing.T, db database) {
@@ -18,7 +18,7 @@ func testBadRows(t *testing.T, db database) {
 		db.Query(`DROP TABLE IF EXISTS t, rejects;
 			CREATE TABLE t (id serial PRIMARY KEY, code text, q tsquery, n smallint UNIQUE);
 			CREATE TRIGGER f BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION f()`)
-		d := open(t, db.URL(), postgres.Target{Key: key, Rejects: rejects}).add("1", `{"n":1}`)
+		d := open(t, db.URL(), sqltable.Spec{Key: key, Rejects: rejects}).add("1", `{"n":1}`)
 		d.add("2", `{"q":"a b"}`, `{"code":"45000"}`, `{"code":"42501"}`)
 		d.add("2", `{"n":1}`, `{"n":99999}`, `{"n":2}`).succeeds()
 		wantRows(t, db, "SELECT n FROM t ORDER BY n; SELECT count(*) FROM rejects", "1", "2", "5")
@@ -43,7 +43,7 @@ func testBadTables(t *testing.T, db database) {
 		},
 	} {
 		db.Query("DROP TABLE IF EXISTS t, weir_offsets; CREATE TABLE t (n int, " + c.definition)
-		d := open(t, db.URL(), postgres.Target{Rejects: rejects}).add("", `{"n":1}`, `{"n":2}`)
+		d := open(t, db.URL(), sqltable.Spec{Rejects: rejects}).add("", `{"n":1}`, `{"n":2}`)
 		d.fails(c.want)
 
 		db.Query(c.repair)
@@ -55,8 +55,8 @@ func testBadTables(t *testing.T, db database) {
 func testSpecialColumns(t *testing.T, db database) {
 	db.Query(`CREATE TABLE myItems (id bigint GENERATED ALWAYS AS IDENTITY, itemCode text PRIMARY KEY,
 		inStock int NOT NULL, twice int GENERATED ALWAYS AS (2 * inStock) STORED)`)
-	d := open(t, db.Pooled().URL(), postgres.Target{
-		Table: postgres.Name{Table: "myItems"}, Create: true, Rejects: rejects,
+	d := open(t, db.Pooled().URL(), sqltable.Spec{
+		Table: sqltable.Name{Table: "myItems"}, Create: true, Rejects: rejects,
 		Key: fields(schema.String, "itemCode"), Fields: fields(schema.Int, "id", "inStock", "twice"),
 	})
 
@@ -70,7 +70,7 @@ func testMissingPartition(t *testing.T, db database) {
 		db.Query(`DROP TABLE IF EXISTS t, rejects;
 			CREATE TABLE t (n int PRIMARY KEY CHECK (n <> 2)) PARTITION BY LIST (n);
 			CREATE TABLE first PARTITION OF t FOR VALUES IN (1, 2)`)
-		d := open(t, db.URL(), postgres.Target{Key: key, Rejects: rejects})
+		d := open(t, db.URL(), sqltable.Spec{Key: key, Rejects: rejects})
 		d.add("1", `{"n":1}`).add("2", `{"n":2}`).add("3", `{"n":3}`).fails("add that partition")
 		wantRows(t, db, "TABLE t", "1")
 

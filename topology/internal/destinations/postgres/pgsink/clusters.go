@@ -8,7 +8,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"github.com/weirstream/weir/internal/remote/destination"
-	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 	"github.com/weirstream/weir/record"
 )
 
@@ -17,8 +17,8 @@ import (
 const clustersColumns = `topic_id text NOT NULL, cluster_id text NOT NULL, ledger_id text NOT NULL,
 	PRIMARY KEY (topic_id, cluster_id, ledger_id)`
 
-func clustersName(of postgres.Name) postgres.Name {
-	return postgres.Name{Schema: of.Schema, Table: postgres.ClustersTable}
+func clustersName(of sqltable.Name) sqltable.Name {
+	return sqltable.Name{Schema: of.Schema, Table: sqltable.ClustersTable}
 }
 
 // SetOrigin implements destination.OriginAware.

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 	"github.com/weirstream/weir/record"
 )
 
@@ -81,20 +81,20 @@ func (o offsets) hasUnknownRows(ctx context.Context) (bool, error) {
 
 // original is a table that has records of a topic. It may have been dropped since.
 type original struct {
-	name postgres.Name
+	name sqltable.Name
 	// offset is the sum over the partitions.
 	offset int64
 }
 
 // findOriginal returns the table that has read furthest in the topic of p, or the zero value.
 func (o offsets) findOriginal(ctx context.Context, p record.Position) (best original, _ error) {
-	schemas, err := o.conn.query(ctx, otherSchemasQuery, postgres.OffsetsTable, "")
+	schemas, err := o.conn.query(ctx, otherSchemasQuery, sqltable.OffsetsTable, "")
 	if err != nil {
 		return best, err
 	}
 
 	for _, s := range schemas {
-		store := postgres.Name{Schema: s[0], Table: postgres.OffsetsTable}
+		store := sqltable.Name{Schema: s[0], Table: sqltable.OffsetsTable}
 		rows, err := o.conn.query(ctx, "SELECT table_name, sum(next_offset) FROM "+store.String()+
 			" WHERE split_part(topic, '@', 1) = $1 AND topic_id = $2 GROUP BY 1 ORDER BY 1", p.Topic, p.TopicID)
 		if err != nil {
@@ -103,7 +103,7 @@ func (o offsets) findOriginal(ctx context.Context, p record.Position) (best orig
 
 		for _, r := range rows {
 			if offset, _ := strconv.ParseInt(r[1], 10, 64); offset > best.offset {
-				best = original{postgres.Name{Schema: s[0], Table: r[0]}, offset}
+				best = original{sqltable.Name{Schema: s[0], Table: r[0]}, offset}
 			}
 		}
 	}
@@ -128,7 +128,7 @@ func (o offsets) refuseCopy(ctx context.Context, from original, first record.Pos
 	if from.offset == 0 {
 		return fmt.Errorf("table %s has rows but no offsets, and may be a copy, because the job has delivered the topic "+
 			"before; empty it to have it filled again, or copy its rows of %s as they were at the time of the copy; "+
-			"if it has no row from the topic, run: %s", o.of, postgres.OffsetsTable, begin)
+			"if it has no row from the topic, run: %s", o.of, sqltable.OffsetsTable, begin)
 	}
 	return fmt.Errorf("table %s has rows but no offsets, and may be a copy of %s; empty it to have it filled again; "+
 		"if it was copied after the sink's last write, run: %s; if it has no row from the topic, run: %s",

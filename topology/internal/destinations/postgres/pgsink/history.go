@@ -5,7 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 
-	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 	"github.com/weirstream/weir/record"
 )
 
@@ -14,7 +14,7 @@ import (
 // Retention and compaction remove the records of a key from its oldest on. So if a rejected record
 // is still there and none of its key follows, the sink has written nothing newer.
 type history struct {
-	log   postgres.Log
+	log   sqltable.Log
 	table *table
 	// start is the first record that matters. read has the offset up to which each partition is read.
 	start place
@@ -43,7 +43,7 @@ type version struct {
 }
 
 // newHistory returns a history of the keys of rejects, which are sorted by place.
-func newHistory(log postgres.Log, t *table, rejects []reject) *history {
+func newHistory(log sqltable.Log, t *table, rejects []reject) *history {
 	h := &history{log: log, table: t, start: rejects[0].place, last: map[string]*version{}}
 	h.read = map[int32]int64{h.start.partition: h.start.offset}
 	for _, r := range rejects {

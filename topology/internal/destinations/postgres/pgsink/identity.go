@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 )
 
 // The offsets of a table that has lost its name to another one are kept under NAME.OID. No sink has
@@ -84,13 +84,13 @@ func (o offsets) followMove(ctx context.Context) error {
 		return err
 	}
 
-	schemas, err := o.conn.query(ctx, otherSchemasQuery, postgres.OffsetsTable, o.of.Schema)
+	schemas, err := o.conn.query(ctx, otherSchemasQuery, sqltable.OffsetsTable, o.of.Schema)
 	if err != nil {
 		return err
 	}
 
 	for _, s := range schemas {
-		other := postgres.Name{Schema: s[0], Table: postgres.OffsetsTable}
+		other := sqltable.Name{Schema: s[0], Table: sqltable.OffsetsTable}
 		found, err := o.areIn(ctx, other)
 		if err != nil {
 			return err
@@ -102,12 +102,12 @@ func (o offsets) followMove(ctx context.Context) error {
 	return nil
 }
 
-func (o offsets) areIn(ctx context.Context, store postgres.Name) (bool, error) {
+func (o offsets) areIn(ctx context.Context, store sqltable.Name) (bool, error) {
 	rows, err := o.conn.query(ctx, "SELECT 1 FROM "+store.String()+" WHERE relation = $1::regclass LIMIT 1", o.of)
 	return len(rows) > 0, err
 }
 
-func (o offsets) takeFrom(ctx context.Context, other postgres.Name) error {
+func (o offsets) takeFrom(ctx context.Context, other sqltable.Name) error {
 	if err := o.freeName(ctx); err != nil {
 		return err
 	}

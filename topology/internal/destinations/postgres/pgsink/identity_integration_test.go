@@ -10,15 +10,15 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/remote/destination"
-	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 	"github.com/weirstream/weir/record"
 )
 
 func testMovedTable(t *testing.T, db database) {
 	db.Query("CREATE SCHEMA a; CREATE SCHEMA b; CREATE SCHEMA c")
 	in := func(s, table string) *driver {
-		name := postgres.Name{Schema: s, Table: table}
-		return open(t, db.URL(), postgres.Target{Table: name, Create: true, Fields: fields(schema.Int, "n"), Batch: 1})
+		name := sqltable.Name{Schema: s, Table: table}
+		return open(t, db.URL(), sqltable.Spec{Table: name, Create: true, Fields: fields(schema.Int, "n"), Batch: 1})
 	}
 	values := []string{`{"n":1}`, `{"n":2}`, `{"n":3}`, `{"n":4}`}
 	in("a", "t").add("", values[:1]...).succeeds()
@@ -44,7 +44,7 @@ func testMovedTable(t *testing.T, db database) {
 
 func testCopiedTable(t *testing.T, db database) {
 	in := func(s, table string) *driver {
-		return open(t, db.URL(), postgres.Target{Table: postgres.Name{Schema: s, Table: table}}).add("", `{"n":1}`)
+		return open(t, db.URL(), sqltable.Spec{Table: sqltable.Name{Schema: s, Table: table}}).add("", `{"n":1}`)
 	}
 	db.Query("CREATE SCHEMA a; CREATE SCHEMA b; CREATE TABLE a.t (n int)")
 	in("a", "t").succeeds()
@@ -85,7 +85,7 @@ func (d deliveredTopics) Add(_ context.Context, p record.Position) error {
 func testLostOffsets(t *testing.T, db database) {
 	notes := deliveredTopics{}
 	start := func() *driver {
-		d := open(t, db.URL(), postgres.Target{}).add("", `{"n":1}`)
+		d := open(t, db.URL(), sqltable.Spec{}).add("", `{"n":1}`)
 		d.sink.deliveries = notes
 		return d
 	}
@@ -114,7 +114,7 @@ func (d *driver) from(cluster string, ledger, topic byte) *driver {
 
 func testTwoClusters(t *testing.T, db database) {
 	db.Query("CREATE TABLE t (n int)")
-	job := func(several bool) *driver { return open(t, db.URL(), postgres.Target{SeveralClusters: several}) }
+	job := func(several bool) *driver { return open(t, db.URL(), sqltable.Spec{SeveralClusters: several}) }
 	const other = "another job or Kafka cluster"
 
 	eu := job(false).from("eu", 1, 1).add("", `{"n":1}`)
@@ -154,14 +154,14 @@ func testReleasedOffsets(t *testing.T, db database) {
 		CREATE USER limited PASSWORD 'p'; GRANT INSERT ON t TO limited;
 		GRANT SELECT, INSERT, UPDATE, DELETE ON weir_offsets TO limited`)
 
-	open(t, db.URLFor("limited:p"), postgres.Target{}).from("eu", 1, 1).add("", `{"n":1}`, `{"n":2}`).succeeds()
+	open(t, db.URLFor("limited:p"), sqltable.Spec{}).from("eu", 1, 1).add("", `{"n":1}`, `{"n":2}`).succeeds()
 
 	db.Query(`CREATE FUNCTION deny() RETURNS event_trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'no DDL'; END $$;
 		CREATE EVENT TRIGGER deny ON ddl_command_start EXECUTE FUNCTION deny()`)
-	open(t, db.URL(), postgres.Target{}).from("eu", 1, 1).add("", `{"n":1}`, `{"n":2}`).succeeds()
+	open(t, db.URL(), sqltable.Spec{}).from("eu", 1, 1).add("", `{"n":1}`, `{"n":2}`).succeeds()
 	db.Query("DROP EVENT TRIGGER deny")
 
-	open(t, db.URL(), postgres.Target{}).from("eu", 1, 1).add("", `{"n":1}`, `{"n":2}`, `{"n":3}`).succeeds()
+	open(t, db.URL(), sqltable.Spec{}).from("eu", 1, 1).add("", `{"n":1}`, `{"n":2}`, `{"n":3}`).succeeds()
 	wantRows(t, db, "TABLE t; TABLE weir_offsets", "1", "2", "3", "t|out|0|3|-1|"+id+"|t|1")
 	wantRows(t, db, "SELECT topic_id, cluster_id, ledger_id FROM weir_clusters", id+"|eu|"+id)
 }
@@ -170,7 +170,7 @@ func testReleasedOffsets(t *testing.T, db database) {
 func testWholeKeys(t *testing.T, db database) {
 	db.Query(`CREATE TABLE t (n int, id varchar(20) PRIMARY KEY);
 		INSERT INTO t VALUES (0, '{"id":"a"}'), (0, '{"id":"b"}')`)
-	d := open(t, db.Pooled().URL(), postgres.Target{Key: fields(schema.String, "id"), Rejects: rejects})
+	d := open(t, db.Pooled().URL(), sqltable.Spec{Key: fields(schema.String, "id"), Rejects: rejects})
 	var log strings.Builder
 	d.sink.logger = slog.New(slog.NewTextHandler(&log, nil))
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/schema"
-	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 )
 
 // matchFields gives the known fields and the parts of the key their columns. A field without a
@@ -56,12 +56,12 @@ func (t *table) belongsToOther(i int, f schema.Field, fields []schema.Field) boo
 func (t *table) indexFoldedNames() {
 	counts := map[string]int{}
 	for _, c := range t.columns {
-		counts[postgres.Fold(c.name)]++
+		counts[sqltable.Fold(c.name)]++
 	}
 
 	t.byFolded = map[string]int{}
 	for i, c := range t.columns {
-		if folded := postgres.Fold(c.name); counts[folded] == 1 || folded == c.name {
+		if folded := sqltable.Fold(c.name); counts[folded] == 1 || folded == c.name {
 			t.byFolded[folded] = i
 		}
 	}
@@ -72,6 +72,6 @@ func (t *table) find(name string) (int, bool) {
 	if i, ok := t.byName[name]; ok {
 		return i, true
 	}
-	i, ok := t.byFolded[postgres.Fold(name)]
+	i, ok := t.byFolded[sqltable.Fold(name)]
 	return i, ok
 }

@@ -7,7 +7,7 @@ import (
 	"strconv"
 
 	"github.com/weirstream/weir/internal/remote/destination"
-	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 	"github.com/weirstream/weir/record"
 )
 
@@ -23,13 +23,13 @@ const ofPartition = " WHERE table_name = $1 AND relation = $2::regclass AND topi
 // offsets accesses the rows of weir_offsets that belong to one table.
 type offsets struct {
 	conn *conn
-	of   postgres.Name
+	of   sqltable.Name
 	// topic is the stored name of the topic. Only the methods for partitions need it.
 	topic string
 }
 
-func offsetsName(of postgres.Name) postgres.Name {
-	return postgres.Name{Schema: of.Schema, Table: postgres.OffsetsTable}
+func offsetsName(of sqltable.Name) sqltable.Name {
+	return sqltable.Name{Schema: of.Schema, Table: sqltable.OffsetsTable}
 }
 
 func (o offsets) name() string { return offsetsName(o.of).String() }

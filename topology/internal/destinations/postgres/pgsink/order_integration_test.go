@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/formats/schema"
-	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 )
 
 // dependentTables define a table t (id, n), and may write to or replace the table other.
@@ -47,8 +47,8 @@ func testChangesApplyInOrder(t *testing.T, db database) {
 			db.Query(fmt.Sprintf("CREATE SCHEMA %s; SET search_path = %[1]s; CREATE TABLE other (n int); %s",
 				s, definition))
 		}
-		d := open(t, db.URL(), postgres.Target{
-			Table: postgres.Name{Schema: written}, Key: fields(schema.Int, "id"), Rejects: rejects,
+		d := open(t, db.URL(), sqltable.Spec{
+			Table: sqltable.Name{Schema: written}, Key: fields(schema.Int, "id"), Rejects: rejects,
 		})
 
 		session := db.Connect()
@@ -94,7 +94,7 @@ func testChangesApplyInOrder(t *testing.T, db database) {
 // Row 3 moves from parent 1 to parent 2 before 1 is deleted, so its child 4 stays.
 func testCascadeSparesMovedRows(t *testing.T, db database) {
 	db.Query(dependentTables["cascade"] + "; INSERT INTO t VALUES (1, NULL), (2, NULL), (3, 1), (4, 3)")
-	open(t, db.URL(), postgres.Target{Key: fields(schema.Int, "id")}).add("3", `{"n":2}`).add("1", "-").succeeds()
+	open(t, db.URL(), sqltable.Spec{Key: fields(schema.Int, "id")}).add("3", `{"n":2}`).add("1", "-").succeeds()
 	wantRows(t, db, "TABLE t ORDER BY id", "2|NULL", "3|2", "4|3")
 }
 

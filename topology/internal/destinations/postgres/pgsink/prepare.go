@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 	"github.com/weirstream/weir/internal/remote/postgres"
 )
 
@@ -19,7 +20,7 @@ const lockNumber = "2003134834"
 const definitionLock = "SELECT pg_advisory_xact_lock(" + lockNumber + ")"
 
 // prepare creates the missing tables and columns, and checks that the sink can write its table.
-func prepare(ctx context.Context, c *conn, target *postgres.Target, logger *slog.Logger) (*table, error) {
+func prepare(ctx context.Context, c *conn, target *sqltable.Spec, logger *slog.Logger) (*table, error) {
 	d := definer{c, logger}
 	t, err := readTable(ctx, c, target)
 	if target.Create && errors.Is(err, errNoTable) {
@@ -61,7 +62,7 @@ type definer struct {
 }
 
 // ensureTable looks for the table first, because IF NOT EXISTS needs the privilege to create one.
-func (d definer) ensureTable(ctx context.Context, name postgres.Name, columns string) error {
+func (d definer) ensureTable(ctx context.Context, name sqltable.Name, columns string) error {
 	if rows, err := d.conn.query(ctx, "SELECT 1 WHERE to_regclass($1) IS NOT NULL", name); err != nil || len(rows) > 0 {
 		return err
 	}
@@ -86,7 +87,7 @@ func (d definer) run(ctx context.Context, sql string) error {
 	return nil
 }
 
-func tableDefinition(target *postgres.Target) string {
+func tableDefinition(target *sqltable.Spec) string {
 	parts := columnDefinitions(knownFields(target))
 	if len(target.Key) > 0 {
 		parts = append(parts, "PRIMARY KEY ("+fieldNames(target.Key)+")")

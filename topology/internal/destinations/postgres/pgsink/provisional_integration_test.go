@@ -10,7 +10,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/deletion"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/remote/destination"
-	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 )
 
 // addProvisional appends a tombstone that is provisional in the given topic.
@@ -39,7 +39,7 @@ func testProvisionalTombstones(t *testing.T, db database) {
 		db.Query(`DROP TABLE IF EXISTS t, parent, weir_offsets;
 			CREATE TABLE parent (id int PRIMARY KEY); INSERT INTO parent VALUES (1), (2);
 			CREATE TABLE t (id int PRIMARY KEY, n int, own bool DEFAULT false);` + definition)
-		d := open(t, db.URL(), postgres.Target{Key: fields(schema.Int, "id"), Fields: fields(schema.Int, "n")})
+		d := open(t, db.URL(), sqltable.Spec{Key: fields(schema.Int, "id"), Fields: fields(schema.Int, "n")})
 		var log strings.Builder
 		d.sink.logger = slog.New(slog.NewTextHandler(&log, nil))
 		d.sink.tombstones = destination.Tombstones{Transient: true, AllHeld: true}
@@ -71,7 +71,7 @@ func testWarningsOfDeletes(t *testing.T, db database) {
 		"at_least_once":       {Transient: true},
 		"an expression fails": {OfErrors: true},
 	} {
-		d := open(t, db.URL(), postgres.Target{Key: fields(schema.String, "id")})
+		d := open(t, db.URL(), sqltable.Spec{Key: fields(schema.String, "id")})
 		var log strings.Builder
 		d.sink.logger = slog.New(slog.NewTextHandler(&log, nil))
 		d.sink.tombstones = tombstones
@@ -84,17 +84,17 @@ func testWarningsOfDeletes(t *testing.T, db database) {
 
 func testMissingParent(t *testing.T, db database) {
 	db.Query("CREATE TABLE parent (id int PRIMARY KEY); CREATE TABLE t (id int PRIMARY KEY, n int REFERENCES parent)")
-	open(t, db.URL(), postgres.Target{Key: fields(schema.Int, "id")}).add("1", `{"n":7}`).fails("set postgres.rejects")
+	open(t, db.URL(), sqltable.Spec{Key: fields(schema.Int, "id")}).add("1", `{"n":7}`).fails("set postgres.rejects")
 }
 
 // The right side of row 1 fails while it gives up the value 7, so the correction follows row 2.
 func testFormerValue(t *testing.T, db database) {
 	db.Query("CREATE TABLE t (id int PRIMARY KEY, n int UNIQUE)")
-	blocked := open(t, db.URL(), postgres.Target{Key: fields(schema.Int, "id")})
+	blocked := open(t, db.URL(), sqltable.Spec{Key: fields(schema.Int, "id")})
 	blocked.sink.tombstones.OfErrors = true
 	blocked.add("1", `{"n":7}`).add("2", `{"n":7}`).add("1", `{"n":8}`).fails("on the right side of a join")
 
-	d := open(t, db.URL(), postgres.Target{Key: fields(schema.Int, "id"), Rejects: rejects})
+	d := open(t, db.URL(), sqltable.Spec{Key: fields(schema.Int, "id"), Rejects: rejects})
 	d.log = blocked.log
 	d.succeeds()
 	(&partitions{drivers: []*driver{d}}).redrives(options{}, report{Written: 1})

@@ -8,7 +8,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/remote/destination"
-	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/tests/postgrestest"
 )
@@ -17,7 +17,7 @@ import (
 func TestARecreatedTopicWaitsForItsOlderPartitions(t *testing.T) {
 	db := postgrestest.Start(t).Create(t)
 	db.Query("CREATE TABLE t (id int PRIMARY KEY)")
-	d := open(t, db.URL(), postgres.Target{Key: fields(schema.Int, "id")})
+	d := open(t, db.URL(), sqltable.Spec{Key: fields(schema.Int, "id")})
 	d.partition, d.ends = 1, []int64{0, 0}
 	d.add("7", "{}").succeeds()
 

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 	"github.com/weirstream/weir/record"
 )
 
@@ -20,13 +20,13 @@ var (
 // redrive is one call of Sink.Redrive.
 type redrive struct {
 	sink    *Sink
-	options postgres.RedriveOptions
+	options sqltable.RedriveOptions
 	topicID record.TopicID
 	table   *table
 	store   rejectStore
 	// history is that of the current page.
 	history *history
-	report  postgres.RedriveReport
+	report  sqltable.RedriveReport
 }
 
 // progress is how far the writers of a table have got.
@@ -37,14 +37,14 @@ type progress struct {
 	shared bool
 }
 
-var _ postgres.Redriver = (*Sink)(nil)
+var _ sqltable.Redriver = (*Sink)(nil)
 
 // Redrive moves the rejected records of a topic to the sink's table, each in one transaction. That
 // transaction locks the table's offsets, so no writer can apply a newer record between the check for
 // one and the commit. The report is valid also beside an error.
 func (s *Sink) Redrive(
-	ctx context.Context, topic record.Position, log postgres.Log, o postgres.RedriveOptions,
-) (postgres.RedriveReport, error) {
+	ctx context.Context, topic record.Position, log sqltable.Log, o sqltable.RedriveOptions,
+) (sqltable.RedriveReport, error) {
 	d := &redrive{sink: s, options: o, topicID: topic.TopicID}
 	err := s.use(ctx, ctx, func(ctx context.Context, c *conn) error { return d.open(ctx, c, topic) })
 	if err != nil {
@@ -88,7 +88,7 @@ func (d *redrive) open(ctx context.Context, c *conn, topic record.Position) (err
 }
 
 // nextPage also reads the history of the page, so that little is left to read while writers wait.
-func (d *redrive) nextPage(ctx context.Context, log postgres.Log, after place) (page []reject, err error) {
+func (d *redrive) nextPage(ctx context.Context, log sqltable.Log, after place) (page []reject, err error) {
 	err = d.sink.use(ctx, ctx, func(ctx context.Context, c *conn) (err error) {
 		page, err = d.store.page(ctx, c, after)
 		return err

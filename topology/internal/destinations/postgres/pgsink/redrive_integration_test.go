@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/formats/schema"
-	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 	"github.com/weirstream/weir/record"
 )
 
@@ -33,8 +33,8 @@ func (p *partitions) Read(_ context.Context, partition int32, from, to int64, vi
 }
 
 type (
-	options = postgres.RedriveOptions
-	report  = postgres.RedriveReport
+	options = sqltable.RedriveOptions
+	report  = sqltable.RedriveReport
 )
 
 func (p *partitions) redrives(o options, want report) {
@@ -54,7 +54,7 @@ const (
 
 func testRedrive(t *testing.T, db database) {
 	db.Query(strictTable)
-	target := postgres.Target{Key: fields(schema.Int, "id"), Rejects: rejects, Batch: 1}
+	target := sqltable.Spec{Key: fields(schema.Int, "id"), Rejects: rejects, Batch: 1}
 	d := open(t, db.URL(), target)
 	d.add("1", `{"n":11}`).add("2", `{"n":12}`).add(`{"id":2}`, `{"n":2}`).add("3", `{"n":13}`, "-")
 	d.add("4", `{"n":4}`, `{"n":14}`, `{"n":24}`).add("5", `{"n":"x"}`).add("6", `{"n":16}`).succeeds()
@@ -79,7 +79,7 @@ func testRedrive(t *testing.T, db database) {
 
 func testRedriveOfAppends(t *testing.T, db database) {
 	db.Query(strictTable + "; ALTER TABLE t ADD CONSTRAINT odd CHECK (n % 2 = 1)")
-	d := open(t, db.URL(), postgres.Target{Rejects: rejects}).add("", `{"n":11}`, `{"n":1}`, `{"n":2}`)
+	d := open(t, db.URL(), sqltable.Spec{Rejects: rejects}).add("", `{"n":11}`, `{"n":1}`, `{"n":2}`)
 	d.succeeds()
 	log := &partitions{drivers: []*driver{d}}
 
@@ -101,7 +101,7 @@ func testRedriveOfAppends(t *testing.T, db database) {
 // The writer applies a newer record just before the redrive locks the offsets.
 func testRedriveBesideAWriter(t *testing.T, db database) {
 	db.Query(strictTable)
-	d := open(t, db.URL(), postgres.Target{Key: fields(schema.Int, "id"), Rejects: rejects}).add("1", `{"n":11}`)
+	d := open(t, db.URL(), sqltable.Spec{Key: fields(schema.Int, "id"), Rejects: rejects}).add("1", `{"n":11}`)
 	d.succeeds()
 	db.Query(relaxTable)
 

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/formats/schema"
-	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 	"github.com/weirstream/weir/record"
 )
 
@@ -21,7 +21,7 @@ func TestOnlyWholeCentsFitAScaleOfTwo(t *testing.T) {
 }
 
 func TestAnUpsertWithoutAKeyIsRefused(t *testing.T) {
-	to := tableOf(&postgres.Target{Key: fields(schema.String, "text")}, "text")
+	to := tableOf(&sqltable.Spec{Key: fields(schema.String, "text")}, "text")
 	if err := new(batch).fill(to, []record.Record{{Value: []byte("{}")}}); !errors.Is(err, errNoKey) {
 		t.Errorf("got %v, want %v", err, errNoKey)
 	}

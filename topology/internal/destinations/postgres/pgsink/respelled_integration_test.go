@@ -12,7 +12,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/deletion"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/remote/destination"
-	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 )
 
 const someUUID = "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11"
@@ -24,7 +24,7 @@ func (d *driver) addRepeated(key string) *driver {
 }
 
 // openHeld returns a driver for text keys, from a job that holds all tombstones, and its log.
-func openHeld(t *testing.T, address string, target postgres.Target) (*driver, *strings.Builder) {
+func openHeld(t *testing.T, address string, target sqltable.Spec) (*driver, *strings.Builder) {
 	target.Key, target.Fields = fields(schema.String, "id"), fields(schema.Int, "n")
 	d := open(t, address, target)
 	d.sink.tombstones = destination.Tombstones{Transient: true, AllHeld: true}
@@ -49,7 +49,7 @@ func testRespelledKeys(t *testing.T, db database) {
 	} {
 		name := fmt.Sprint("t", i)
 		db.Query(fmt.Sprintf("CREATE TABLE %s (id %s PRIMARY KEY, n int %s)", name, c.column, c.unique))
-		d, log := openHeld(t, db.URL(), postgres.Target{Table: postgres.Name{Table: name}})
+		d, log := openHeld(t, db.URL(), sqltable.Spec{Table: sqltable.Name{Table: name}})
 		job := respellingJob{driver: d, keys: c.keys, random: rand.New(rand.NewPCG(uint64(i), 0))}
 		for range 25 {
 			job.checkpoint()
@@ -106,7 +106,7 @@ func (j *respellingJob) checkpoint() {
 
 func testStandardKeys(t *testing.T, db database) {
 	db.Query("CREATE TABLE t (id uuid PRIMARY KEY, n int, own bool DEFAULT false)")
-	d, log := openHeld(t, db.URL(), postgres.Target{})
+	d, log := openHeld(t, db.URL(), sqltable.Spec{})
 	d.add(someUUID, `{"n":1}`).succeeds()
 	db.Query("UPDATE t SET own = true")
 	d.addProvisional(someUUID, "out").succeeds()

@@ -11,6 +11,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/remote/destination"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 	"github.com/weirstream/weir/internal/remote/postgres"
 	"github.com/weirstream/weir/internal/report/seldom"
 )
@@ -20,7 +21,8 @@ const maxTableAge = 5 * time.Second
 
 // Sink is a destination.Destination whose writers are destination.Resumers.
 type Sink struct {
-	target *postgres.Target
+	target *sqltable.Spec
+	url    postgres.URL
 	logger *slog.Logger
 	// topic and tombstones are those of destination.Env.
 	topic      string
@@ -40,9 +42,9 @@ type Sink struct {
 }
 
 // New returns a Sink. It does no I/O.
-func New(target *postgres.Target, env destination.Env) *Sink {
+func New(url postgres.URL, target *sqltable.Spec, env destination.Env) *Sink {
 	s := &Sink{
-		target: target, logger: env.Logger, topic: env.Topic, tombstones: env.Tombstones,
+		url: url, target: target, logger: env.Logger, topic: env.Topic, tombstones: env.Tombstones,
 		deliveries: env.Deliveries, idle: make(chan *conn, maxConnections),
 	}
 	for range maxConnections {
@@ -84,7 +86,7 @@ func (s *Sink) use(ctx, requests context.Context, f func(context.Context, *conn)
 	requests, cancel := context.WithTimeout(requests, s.target.Timeout)
 	defer cancel()
 	if c.pg == nil || c.pg.IsClosed() {
-		if err := c.connect(requests, s.target.URL); err != nil {
+		if err := c.connect(requests, s.url); err != nil {
 			return err
 		}
 	}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/remote/destination"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 	"github.com/weirstream/weir/internal/remote/postgres"
 	"github.com/weirstream/weir/internal/report/redact"
 	"github.com/weirstream/weir/record"
@@ -67,18 +68,18 @@ type driver struct {
 	starts    []int64
 }
 
-var rejects = postgres.Name{Table: "rejects"}
+var rejects = sqltable.Name{Table: "rejects"}
 
 // open returns a driver for the table t, unless target names another.
-func open(t testing.TB, url string, target postgres.Target) *driver {
+func open(t testing.TB, url string, target sqltable.Spec) *driver {
 	t.Helper()
-	var err error
-	if target.URL, err = postgres.ParseURL(url); err != nil {
+	parsed, err := postgres.ParseURL(url)
+	if err != nil {
 		t.Fatal(err)
 	}
 	target.Table.Table, target.Open = cmp.Or(target.Table.Table, "t"), target.Fields == nil
 	target.Batch, target.Timeout = cmp.Or(target.Batch, 10_000), cmp.Or(target.Timeout, 5*time.Minute)
-	s := New(&target, destination.Env{Topic: "out", Logger: slog.New(slog.DiscardHandler)})
+	s := New(parsed, &target, destination.Env{Topic: "out", Logger: slog.New(slog.DiscardHandler)})
 	t.Cleanup(s.Close)
 	return &driver{
 		t: t, writer: s.Writer(0).(destination.Resumer), ends: []int64{0}, sink: s, topicID: record.TopicID{1},
@@ -156,7 +157,7 @@ func testWholeCheckpoints(t *testing.T, db database) {
 	for batch, size := range map[int]int{4: 1, 100: maxBatchBytes / 4} {
 		name := fmt.Sprint("t", batch)
 		db.Query("CREATE TABLE " + name + " (v text)")
-		d := open(t, db.URL(), postgres.Target{Table: postgres.Name{Table: name}, Batch: batch})
+		d := open(t, db.URL(), sqltable.Spec{Table: sqltable.Name{Table: name}, Batch: batch})
 		for range 7 {
 			d.add("", fmt.Sprintf(`{"v":%q}`, strings.Repeat("x", size)))
 		}
@@ -226,7 +227,7 @@ func testValues(t *testing.T, db database) {
 	db.Query(`CREATE DOMAIN cents numeric(9,2); CREATE DOMAIN code varchar(3); CREATE TYPE mood AS ENUM ('good');
 		ALTER DATABASE "values" SET timezone = 'Pacific/Honolulu'`)
 	for name, key := range map[string][]schema.Field{"appended": nil, "upserted": fields(schema.Int, "id")} {
-		d := open(t, db.URL(), postgres.Target{Table: postgres.Name{Table: name}, Key: key, Rejects: rejects})
+		d := open(t, db.URL(), sqltable.Spec{Table: sqltable.Name{Table: name}, Key: key, Rejects: rejects})
 		var columns, queries string
 		for i, c := range cases {
 			columns += fmt.Sprintf(", c%d %s", i, c.column)
@@ -250,8 +251,8 @@ func testValues(t *testing.T, db database) {
 
 func testCreate(t *testing.T, db database) {
 	db.Query(`CREATE SCHEMA "My shop"`)
-	target := postgres.Target{
-		Table: postgres.Name{Schema: "My shop", Table: `it's "100%s"; --`}, Create: true,
+	target := sqltable.Spec{
+		Table: sqltable.Name{Schema: "My shop", Table: `it's "100%s"; --`}, Create: true,
 		Key: fields(schema.Int, "order"), Fields: fields(schema.Decimal, `a"$1`),
 	}
 	first := open(t, db.URL(), target).add("1", `{"a\"$1":1.50}`)
@@ -280,7 +281,7 @@ func testChecks(t *testing.T, db database) {
 		"CREATE TABLE t (id int UNIQUE, n int); CREATE TABLE rejects (a int)": "check the table of rejects",
 	} {
 		db.Query("DROP TABLE IF EXISTS t, rejects; " + definition)
-		open(t, db.URL(), postgres.Target{
+		open(t, db.URL(), sqltable.Spec{
 			Key: fields(schema.Int, "id"), Fields: fields(schema.Int, "n"), Rejects: rejects,
 		}).fails(want)
 	}
@@ -289,7 +290,7 @@ func testChecks(t *testing.T, db database) {
 func testUpserts(t *testing.T, db database) {
 	db.Query(`CREATE TABLE t (a text, b int, n int, PRIMARY KEY (b, a)) PARTITION BY LIST (a);
 		CREATE TABLE rest PARTITION OF t DEFAULT`)
-	d := open(t, db.URL(), postgres.Target{Key: fields(schema.String, "a", "b"), Batch: 64})
+	d := open(t, db.URL(), sqltable.Spec{Key: fields(schema.String, "a", "b"), Batch: 64})
 	random, model := rand.New(rand.NewPCG(1, 2)), map[string]string{}
 	for range 10 {
 		for n := range 100 {
@@ -315,7 +316,7 @@ func testUpserts(t *testing.T, db database) {
 func testGrownTopic(t *testing.T, db database) {
 	db.Query("CREATE TABLE t (id int PRIMARY KEY, n int)")
 	partition := func(p int32) *driver {
-		d := open(t, db.URL(), postgres.Target{Key: fields(schema.Int, "id")})
+		d := open(t, db.URL(), sqltable.Spec{Key: fields(schema.Int, "id")})
 		d.partition, d.ends = p, []int64{1, 1, 1, 1}
 		return d.add("7", fmt.Sprintf(`{"n":%d}`, p))
 	}
@@ -335,7 +336,7 @@ func testGrownTopic(t *testing.T, db database) {
 
 func testUnevenGrowth(t *testing.T, db database) {
 	db.Query("CREATE TABLE t (id int PRIMARY KEY)")
-	d := open(t, db.URL(), postgres.Target{Key: fields(schema.Int, "id")})
+	d := open(t, db.URL(), sqltable.Spec{Key: fields(schema.Int, "id")})
 	restart := func(partitions int) *driver {
 		d.at, d.ends = record.Position{}, make([]int64, partitions)
 		return d.add(fmt.Sprint(partitions), "{}")
@@ -352,7 +353,7 @@ func testUnevenGrowth(t *testing.T, db database) {
 func testDefaults(t *testing.T, db database) {
 	db.Query(`CREATE TABLE t (id int PRIMARY KEY, n int, kind text DEFAULT 'new', ` +
 		`twice int GENERATED ALWAYS AS (2 * n) STORED)`)
-	d := open(t, db.URL(), postgres.Target{Key: fields(schema.Int, "id")})
+	d := open(t, db.URL(), sqltable.Spec{Key: fields(schema.Int, "id")})
 	d.add("1", `{"n":1,"kind":"a"}`, `{"unknown":null}`).add("2", `{"kind":null}`).add("3", `{"kind":"c"}`).succeeds()
 	d.add("3", "-", `{"n":3}`).succeeds()
 	wantRows(t, db, "SELECT * FROM t ORDER BY id", "1|NULL|a|NULL", "2|NULL|NULL|NULL", "3|3|new|6")
@@ -360,7 +361,7 @@ func testDefaults(t *testing.T, db database) {
 
 func testBlocking(t *testing.T, db database) {
 	db.Query("CREATE TABLE t (s text CONSTRAINT short CHECK (length(s) < 2))")
-	d := open(t, db.URL(), postgres.Target{})
+	d := open(t, db.URL(), sqltable.Spec{})
 	d.add("", `{"s":"a"}`, "-", `{"s":"b"}`, `{"s":"HUSH"}`, `{"s":"c","HUSH":1}`, `{"s":"\u0000"}`, `{"s":"d"}`)
 	d.fails(`violates check constraint "short"`)
 	if e, ok := errors.AsType[*destination.Error](d.try()); !ok || !e.Refused || d.at.Offset != 3 {
@@ -378,7 +379,7 @@ func testBlocking(t *testing.T, db database) {
 
 func testRejects(t *testing.T, db database) {
 	db.Query("CREATE TABLE t (n int UNIQUE DEFERRABLE INITIALLY DEFERRED)")
-	d := open(t, db.URL(), postgres.Target{Rejects: rejects})
+	d := open(t, db.URL(), sqltable.Spec{Rejects: rejects})
 	d.add("k", `{"n":1}`, "\x00\xff", `{"n":2}`, `{"n":1}`, "", `{"n":3}`).succeeds()
 	wantRows(t, db, "SELECT record_offset, encode(value, 'escape'), left(error, 33) FROM rejects ORDER BY 1",
 		`1|\000\377|the value is not a JSON object`, `3|{"n":1}|PostgreSQL reports SQLSTATE 23505`,
@@ -394,7 +395,7 @@ func testRejects(t *testing.T, db database) {
 func testLostCommits(t *testing.T, db database) {
 	db.Query("CREATE TABLE t (n int)")
 	proxy := db.Proxied()
-	d := open(t, proxy.URL(), postgres.Target{Rejects: rejects})
+	d := open(t, proxy.URL(), sqltable.Spec{Rejects: rejects})
 	proxy.Arm(postgrestest.LoseCommit)
 	d.add("", `{"n":1}`).fails("")
 	d.succeeds()
@@ -409,11 +410,11 @@ func testLostCommits(t *testing.T, db database) {
 func testStalledWriter(t *testing.T, db database) {
 	db.Query("CREATE TABLE t (n int)")
 	proxy := db.Proxied()
-	old := open(t, proxy.URL(), postgres.Target{Timeout: time.Hour}).add("", `{"n":1}`)
+	old := open(t, proxy.URL(), sqltable.Spec{Timeout: time.Hour}).add("", `{"n":1}`)
 	awaitStall, ended := proxy.Arm(postgrestest.StallCopy), make(chan error, 1)
 	go func() { ended <- old.try() }()
 	awaitStall()
-	next := open(t, db.URL(), postgres.Target{Timeout: 2 * time.Second}).add("", `{"n":1}`, `{"n":2}`)
+	next := open(t, db.URL(), sqltable.Spec{Timeout: 2 * time.Second}).add("", `{"n":1}`, `{"n":2}`)
 	for began := time.Now(); next.try() != nil; {
 		if time.Since(began) > time.Minute {
 			next.succeeds()
@@ -430,7 +431,7 @@ func testStalledWriter(t *testing.T, db database) {
 func testOtherSessionsSurvive(t *testing.T, db database) {
 	db.Query("CREATE TABLE t (n int)")
 	pooled := db.Pooled()
-	open(t, pooled.URL(), postgres.Target{}).add("", `{"n":1}`).succeeds()
+	open(t, pooled.URL(), sqltable.Spec{}).add("", `{"n":1}`).succeeds()
 	other := pooled.Connect()
 	if err := other.Exec(t.Context(), "BEGIN; SET application_name = weir; UPDATE weir_offsets SET next_offset = 2").
 		Close(); err != nil {
@@ -438,7 +439,7 @@ func testOtherSessionsSurvive(t *testing.T, db database) {
 	}
 	db.Await(`SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND backend_xid IS NOT NULL
 		AND xact_start < clock_timestamp() - interval '2s'`, "1")
-	d := open(t, pooled.URL(), postgres.Target{Timeout: 2 * time.Second}).add("", `{"n":1}`, `{"n":2}`)
+	d := open(t, pooled.URL(), sqltable.Spec{Timeout: 2 * time.Second}).add("", `{"n":1}`, `{"n":2}`)
 	for began := time.Now(); sqlState(d.try()) != lockNotAvailable; {
 		if time.Since(began) > time.Minute {
 			t.Fatal("the writer does not wait for the lock")
@@ -457,7 +458,7 @@ func testDeadlock(t *testing.T, db database) {
 			RETURN NEW;
 		END $$;
 		CREATE TRIGGER f BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION f()`)
-	d := open(t, db.URL(), postgres.Target{Rejects: rejects})
+	d := open(t, db.URL(), sqltable.Spec{Rejects: rejects})
 	d.add("", `{"n":1}`).fails("40P01")
 	d.add("", `{"n":2}`).succeeds()
 	wantRows(t, db, "SELECT n FROM t; SELECT error FROM rejects", "1", "PostgreSQL reports SQLSTATE P0001: not two")
@@ -465,7 +466,7 @@ func testDeadlock(t *testing.T, db database) {
 
 func testRestoreGetsItsLocks(t *testing.T, db database) {
 	db.Query("CREATE TABLE t (n int)")
-	d, restore, ended := open(t, db.URL(), postgres.Target{}), db.Connect(), make(chan error, 1)
+	d, restore, ended := open(t, db.URL(), sqltable.Spec{}), db.Connect(), make(chan error, 1)
 	d.succeeds()
 	run := func(sql string) {
 		if err := restore.Exec(t.Context(), sql).Close(); err != nil {
@@ -489,7 +490,7 @@ func testSlowTable(t *testing.T, db database) {
 			RETURN NULL;
 		END $$;
 		CREATE TRIGGER f AFTER INSERT ON t REFERENCING NEW TABLE added EXECUTE FUNCTION f()`)
-	d := open(t, db.URL(), postgres.Target{}).add("", slices.Repeat([]string{`{"n":1}`}, 4)...)
+	d := open(t, db.URL(), sqltable.Spec{}).add("", slices.Repeat([]string{`{"n":1}`}, 4)...)
 	d.fails(queryCanceled)
 	d.succeeds()
 	wantRows(t, db, "SELECT count(*) FROM t", "4")
@@ -497,7 +498,7 @@ func testSlowTable(t *testing.T, db database) {
 
 func testReplacedTable(t *testing.T, db database) {
 	db.Query("CREATE TABLE t (n int)")
-	d := open(t, db.URL(), postgres.Target{}).add("", `{"n":1}`)
+	d := open(t, db.URL(), sqltable.Spec{}).add("", `{"n":1}`)
 	d.succeeds()
 	db.Query("DROP TABLE t; CREATE TABLE t (n int)")
 	d.add("", `{"n":2}`).isFenced()
@@ -513,7 +514,7 @@ func testReplacedTable(t *testing.T, db database) {
 	d.add("", `{"n":3}`).fails("")
 	followAdvice(d)
 	db.Query("ALTER TABLE t RENAME TO u")
-	renamed := open(t, db.URL(), postgres.Target{Table: postgres.Name{Table: "u"}})
+	renamed := open(t, db.URL(), sqltable.Spec{Table: sqltable.Name{Table: "u"}})
 	renamed.log = d.log
 	followAdvice(renamed)
 	wantRows(t, db, "SELECT n FROM u ORDER BY n", "1", "2", "3")
@@ -525,8 +526,8 @@ func testCompetingWriters(t *testing.T, db database) {
 	for name, key := range map[string][]schema.Field{"appended": nil, "upserted": fields(schema.Int, "n")} {
 		var writers sync.WaitGroup
 		for i := range 3 {
-			d := open(t, url, postgres.Target{
-				Table: postgres.Name{Table: name}, Key: key, Fields: fields(schema.Int, "n"), Create: true,
+			d := open(t, url, sqltable.Spec{
+				Table: sqltable.Name{Table: name}, Key: key, Fields: fields(schema.Int, "n"), Create: true,
 				Rejects: rejects, Batch: 5 + i,
 			})
 			for n := range 100 {
@@ -555,12 +556,12 @@ func testPassword(t *testing.T, db database) {
 		CREATE USER writer PASSWORD 'HUSH@'; GRANT INSERT ON t TO writer;
 		GRANT SELECT, INSERT, UPDATE, DELETE ON weir_offsets TO writer`)
 	url, file := db.URLFor("writer:HUSH%40"), filepath.Join(t.TempDir(), "pgpass")
-	open(t, url+"&port=HUSH", postgres.Target{}).fails("postgres.url is invalid")
-	open(t, url+"&sslmode=verify-ca&sslrootcert="+file, postgres.Target{}).fails(file)
-	open(t, db.URLFor("writer:HUSH"), postgres.Target{}).fails("28P01")
-	open(t, url, postgres.Target{}).add("", `{"n":1}`).succeeds()
+	open(t, url+"&port=HUSH", sqltable.Spec{}).fails("postgres.url is invalid")
+	open(t, url+"&sslmode=verify-ca&sslrootcert="+file, sqltable.Spec{}).fails(file)
+	open(t, db.URLFor("writer:HUSH"), sqltable.Spec{}).fails("28P01")
+	open(t, url, sqltable.Spec{}).add("", `{"n":1}`).succeeds()
 
-	d := open(t, db.URLFor("writer")+"&passfile="+file, postgres.Target{}).add("", `{"n":1}`, `{"n":2}`)
+	d := open(t, db.URLFor("writer")+"&passfile="+file, sqltable.Spec{}).add("", `{"n":1}`, `{"n":2}`)
 	d.fails("28P01")
 	if err := os.WriteFile(file, []byte("*:*:*:writer:HUSH@\n"), 0o600); err != nil {
 		t.Fatal(err)

@@ -8,14 +8,14 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/schema"
-	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 )
 
 // table describes the sink's table as the catalog had it. It does not change once it is shared.
 type table struct {
-	target *postgres.Target
+	target *sqltable.Spec
 	// name always has a schema.
-	name postgres.Name
+	name sqltable.Name
 	// read is a time before the catalog was read.
 	read time.Time
 	// byName, byFolded and key hold indexes into columns. byName is by the exact name of a field.
@@ -72,7 +72,7 @@ WHERE t.typtype <> 'd' AND t.typcategory <> 'A' ORDER BY num`
 var errNoTable = errors.New("the table does not exist; create it, or set create: true")
 
 // readTable reads the catalog. It returns errNoTable if there is no such table.
-func readTable(ctx context.Context, c *conn, target *postgres.Target) (*table, error) {
+func readTable(ctx context.Context, c *conn, target *sqltable.Spec) (*table, error) {
 	t := &table{target: target, name: target.Table, read: time.Now(), byName: map[string]int{}}
 	rows, err := c.query(ctx, tableQuery, target.Table, target.Table.Folded())
 	switch {
@@ -84,7 +84,7 @@ func readTable(ctx context.Context, c *conn, target *postgres.Target) (*table, e
 		return nil, errors.New("a view, a foreign table or an unlogged table can lose rows whose offset is committed; " +
 			"expected an ordinary or a partitioned table")
 	}
-	t.name = postgres.Name{Schema: rows[0][0], Table: rows[0][3]}
+	t.name = sqltable.Name{Schema: rows[0][0], Table: rows[0][3]}
 	t.rowSecurity = rows[0][2] == "t"
 
 	rows, err = c.query(ctx, columnsQuery, t.name)
@@ -124,7 +124,7 @@ func (t *table) missing() []schema.Field {
 }
 
 // knownFields returns the parts of the key, followed by the other known fields of the values.
-func knownFields(target *postgres.Target) []schema.Field {
+func knownFields(target *sqltable.Spec) []schema.Field {
 	all := slices.Clone(target.Key)
 	for _, f := range target.Fields {
 		if !hasField(target.Key, f.Name) {

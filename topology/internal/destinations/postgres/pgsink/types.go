@@ -49,7 +49,7 @@ type columnType struct {
 	isText bool
 	// scale is the number of digits that the column keeps after the point.
 	scale int
-	// cutsTimes is postgres.Target.CutsTimes for timestampClass.
+	// cutsTimes is sqltable.Spec.CutsTimes for timestampClass.
 	cutsTimes bool
 	// jsonText applies to jsonClass.
 	jsonText jsonText

@@ -1,0 +1,56 @@
+// Package sqltable describes the table that a sink writes, in any database. It does no I/O.
+package sqltable
+
+import (
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+)
+
+// OffsetsTable is the table that holds the offsets. It is in the schema of the sink's table.
+const OffsetsTable = "weir_offsets"
+
+// ClustersTable is the table that holds the Kafka cluster of each topic. It is beside OffsetsTable.
+const ClustersTable = "weir_clusters"
+
+// Spec is the compiled section of a sink, without the address of the database.
+type Spec struct {
+	Table Name
+	// Rejects is the table for refused records. If it is zero, such a record blocks its partition.
+	Rejects Name
+	// Key has the columns that take the record's key. Without any, the sink appends.
+	Key []schema.Field
+	// KeyFormat is json, int32 or int64. With any other, the keys arrive as text.
+	KeyFormat string
+	// TextKey is true if the pipeline computes the keys as strings, which only look like JSON by chance.
+	TextKey bool
+	// Fields are the known fields of the values. Open is true if a value may have others.
+	Fields []schema.Field
+	Open   bool
+	// Declared is true if sources have declared Fields. Any other field then needs no column.
+	Declared bool
+	// CutsTimes permits dropping the micro- and nanoseconds that a timestamp column cannot keep.
+	CutsTimes bool
+	// Create permits creating Table and adding columns to it.
+	Create bool
+	// SeveralClusters permits writing a table that has records of a topic of the same name in another
+	// Kafka cluster.
+	SeveralClusters bool
+	// Batch is the greatest number of records in a transaction, and Timeout limits its duration.
+	Batch   int
+	Timeout time.Duration
+}
+
+// HasRejects reports whether refused records go to a table. s may be nil.
+func (s *Spec) HasRejects() bool { return s != nil && s.Rejects.Table != "" }
+
+// KeyNames returns the names of the key columns. s may be nil.
+func (s *Spec) KeyNames() (names []string) {
+	if s == nil {
+		return nil
+	}
+	for _, f := range s.Key {
+		names = append(names, f.Name)
+	}
+	return names
+}
