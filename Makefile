@@ -90,7 +90,7 @@ RACE_TEST = CGO_ENABLED=1 $(GO) test -race -trimpath -vet=off -tags pebblegozstd
 RACE_PACKAGES := ./txsink ./raftcoord ./consumer ./exchange ./task ./admin ./internal/report/jobstatus ./sidecar/control ./sidecar/coordinator ./sidecar/internal/... \
 	./statestore/lookup ./statestore/multiget ./statestore/internal/... ./topology/internal/verbs/call ./internal/report/observe \
 	./internal/broker/kafka ./internal/remote/peer ./internal/broker/rendezvous ./internal/formats/schema/registry ./internal/remote/service ./internal/remote/tracing \
-	./internal/remote/files/... ./topology/internal/destinations/postgres/pgsink ./topology/internal/destinations/service ./internal/remote/store/kafkastore
+	./internal/remote/files/... ./topology/internal/destinations/database/sqlsink ./topology/internal/destinations/service ./internal/remote/store/kafkastore
 # Of the packages with slow tests, each part that has goroutines runs once: whole jobs, the background work of a store, and calls.
 RACE_JOBS := TestJobOnFake|TestClusterOnFake|TestUnalignedCheckpointsPassASlowOperator|TestAClusterAddsAPartitionWithEventTime
 RACE_JOBS := $(RACE_JOBS)|TestJoinsWithTablesContinueAtAnotherParallelism|TestEachPartitionIsDeliveredByOneInstance|TestSubtasksFollowTheService
@@ -331,7 +331,7 @@ bench-guard: ## what a record costs on each hot path, against the least that it 
 
 .PHONY: bench-postgres
 bench-postgres: ## appends and upserts of the PostgreSQL sink against COPY and Debezium's JDBC sink; the machine should be idle
-	$(GO) test -tags integration -run '^$$' -bench AgainstCopy -benchtime 1000000x -count 3 ./topology/internal/destinations/postgres/pgsink
+	$(GO) test -tags integration -run '^$$' -bench AgainstCopy -benchtime 1000000x -count 3 ./topology/internal/destinations/database/sqlsink
 	$(GO) test -tags integration -run '^$$' -bench Upserts -benchtime 3x ./tests/suites/debezium
 
 .PHONY: bench-reads

@@ -4,9 +4,9 @@ import (
 	"github.com/weirstream/weir/internal/remote/custom"
 	"github.com/weirstream/weir/internal/remote/destination"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/destinations/database"
 	"github.com/weirstream/weir/topology/internal/destinations/files"
 	"github.com/weirstream/weir/topology/internal/destinations/kind"
-	"github.com/weirstream/weir/topology/internal/destinations/postgres"
 	"github.com/weirstream/weir/topology/internal/destinations/program"
 	"github.com/weirstream/weir/topology/internal/destinations/service"
 	"github.com/weirstream/weir/topology/verb"
@@ -18,7 +18,7 @@ func DeliverProperty() verb.Property {
 }
 
 // PostgresProperty describes the key postgres of a sink. SinkSpec.Postgres holds its value.
-func PostgresProperty() verb.Property { return postgres.Kind().Property }
+func PostgresProperty() verb.Property { return database.PostgresKind().Property }
 
 // FilesProperty describes the key files of a sink. SinkSpec.Files holds its value.
 func FilesProperty() verb.Property { return files.Kind().Property }

@@ -7,6 +7,7 @@ import (
 	"net"
 	"sync"
 	"sync/atomic"
+	"testing"
 	"time"
 )
 
@@ -26,6 +27,7 @@ const (
 // Proxy passes connections without TLS on to a database. The embedded Database is its own address.
 type Proxy struct {
 	Database
+	read  Protocol
 	armed atomic.Pointer[armedFault]
 }
 
@@ -35,11 +37,28 @@ type armedFault struct {
 }
 
 // Proxied returns a proxy for the database.
-func (d Database) Proxied() *Proxy {
+func (d Database) Proxied() *Proxy { return d.proxy(readPostgres) }
+
+// Message is a request of a client.
+type Message struct {
+	Bytes []byte
+	// MayStall is true for a message that StallCopy withholds.
+	HasRows, IsCommit, MayStall bool
+}
+
+// Protocol reads one message of a connection.
+type Protocol func(client io.Reader, isFirst bool) (Message, error)
+
+// ProxyFor returns a proxy for another kind of server on loopback. Only its Port and Arm apply.
+func ProxyFor(t testing.TB, port string, read Protocol) *Proxy {
+	return Database{t: t, Port: port}.proxy(read)
+}
+
+func (d Database) proxy(read Protocol) *Proxy {
 	d.t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	check(d.t, err)
-	p := &Proxy{Database: d}
+	p := &Proxy{Database: d, read: read}
 	_, p.Port, _ = net.SplitHostPort(listener.Addr().String())
 	var running sync.WaitGroup
 	running.Go(func() {
@@ -99,28 +118,40 @@ func (p *Proxy) relay(client net.Conn, address string) {
 // forward passes the client's messages on. It reports whether the server's connection must stay
 // open until the server responds or closes it.
 func (p *Proxy) forward(client, server net.Conn) (keep bool) {
-	const copyDone = 'c'
 	copied := false
-	for header := 4; ; header = 5 { // the first message has no type
-		m, err := readMessage(client, header)
+	for isFirst := true; ; isFirst = false {
+		m, err := p.read(client, isFirst)
 		if err != nil {
 			return false
 		}
-		isCommit := m[0] == 'Q' && string(m[header:]) == "COMMIT\x00"
 		switch {
-		case m[0] == copyDone && p.hits(StallCopy):
+		case m.MayStall && p.hits(StallCopy):
 			return true
-		case isCommit && copied && p.hits(LoseCommit):
+		case m.IsCommit && copied && p.hits(LoseCommit):
 			return false
-		case isCommit && copied && p.hits(LoseCommitResponse):
+		case m.IsCommit && copied && p.hits(LoseCommitResponse):
 			client.Close()
 			keep = true
 		}
-		copied = m[0] == copyDone || copied && !isCommit
-		if _, err := server.Write(m); err != nil || keep {
+		copied = m.HasRows || copied && !m.IsCommit
+		if _, err := server.Write(m.Bytes); err != nil || keep {
 			return keep
 		}
 	}
+}
+
+func readPostgres(client io.Reader, isFirst bool) (Message, error) {
+	header := 5
+	if isFirst { // that message has no type
+		header = 4
+	}
+	m, err := readMessage(client, header)
+	if err != nil {
+		return Message{}, err
+	}
+	endsCopy := m[0] == 'c'
+	isCommit := m[0] == 'Q' && string(m[header:]) == "COMMIT\x00"
+	return Message{Bytes: m, HasRows: endsCopy, MayStall: endsCopy, IsCommit: isCommit}, nil
 }
 
 // readMessage reads a message whose header ends with its length.

@@ -17,7 +17,7 @@ packages:
   - ./internal/remote/destination
   - ./internal/remote/files/filesink
   - ./internal/remote/files/parquetfile
-  - ./topology/internal/destinations/postgres/pgsink
+  - ./topology/internal/destinations/database/sqlsink
   - ./topology/internal/destinations/service
 
 # The files whose tests run, with the build tag integration. They need Python, PostgreSQL and DuckDB, but no Kafka.
@@ -47,7 +47,7 @@ tests:
   - sidecar/internal/deliver/*_test.go
   - sidecar/internal/deliver/*/*_test.go
   - internal/remote/files/*/*_test.go
-  - topology/internal/destinations/postgres/pgsink/*_test.go
+  - topology/internal/destinations/database/sqlsink/*_test.go
   - topology/internal/destinations/service/*_test.go
   - sidecar/deliver*_test.go
   - sidecar/destinations*_test.go

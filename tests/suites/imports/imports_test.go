@@ -137,10 +137,12 @@ var homes = map[string][]string{
 	"github.com/hashicorp/raft-wal": {"raftcoord"},
 	"github.com/hashicorp/go-hclog": {"raftcoord"},
 	"github.com/jackc": {
-		"topology/internal/destinations/postgres/pgsink", "internal/remote/postgres/pgdial",
+		"topology/internal/destinations/database/sqlsink", "internal/remote/postgres/pgdial",
 		"internal/remote/postgres/pglookup", "tests",
 	},
-	"github.com/go-sql-driver":           {"internal/remote/mysql/mydial", "tests"},
+	"github.com/go-sql-driver": {
+		"topology/internal/destinations/database/sqlsink", "internal/remote/mysql/mydial", "tests",
+	},
 	"github.com/parquet-go":              {"internal/remote/files/parquetfile"},
 	"github.com/spf13/viper":             {"config"},
 	"github.com/minio/minio-go":          {"internal/remote/store/s3store"},

@@ -3,9 +3,9 @@
 package destinations
 
 import (
+	"github.com/weirstream/weir/topology/internal/destinations/database"
 	"github.com/weirstream/weir/topology/internal/destinations/files"
 	"github.com/weirstream/weir/topology/internal/destinations/kind"
-	"github.com/weirstream/weir/topology/internal/destinations/postgres"
 	"github.com/weirstream/weir/topology/internal/destinations/program"
 	"github.com/weirstream/weir/topology/internal/destinations/service"
 )
@@ -14,7 +14,8 @@ import (
 func BuiltIn() []kind.Kind {
 	return []kind.Kind{
 		service.Kind(),
-		postgres.Kind(),
+		database.PostgresKind(),
+		database.MySQLKind(),
 		files.Kind(),
 		program.Kind(),
 	}

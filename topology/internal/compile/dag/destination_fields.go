@@ -2,9 +2,9 @@ package dag
 
 import (
 	"github.com/weirstream/weir/internal/remote/destination"
+	"github.com/weirstream/weir/topology/internal/destinations/database"
 	"github.com/weirstream/weir/topology/internal/destinations/files"
 	"github.com/weirstream/weir/topology/internal/destinations/kind"
-	"github.com/weirstream/weir/topology/internal/destinations/postgres"
 	"github.com/weirstream/weir/topology/internal/destinations/program"
 	"github.com/weirstream/weir/topology/internal/destinations/service"
 )
@@ -23,7 +23,7 @@ func SetDestination(s *SinkNode, key string, compiled kind.Compiled) {
 	switch c := compiled.(type) {
 	case service.Compiled:
 		s.Deliver = c.Delivery
-	case postgres.Compiled:
+	case database.Postgres:
 		s.Postgres = c.Target
 	case files.Compiled:
 		s.Files = c.Target
@@ -42,7 +42,7 @@ func DestinationOf(s *SinkNode) (key string, compiled kind.Compiled) {
 	case s.Deliver != nil:
 		return "deliver", service.Compiled{Delivery: s.Deliver}
 	case s.Postgres != nil:
-		return "postgres", postgres.Compiled{Target: s.Postgres}
+		return "postgres", database.Postgres{Target: s.Postgres}
 	case s.Files != nil:
 		return "files", files.Compiled{Target: s.Files}
 	case s.Destination != nil:

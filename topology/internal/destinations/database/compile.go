@@ -1,0 +1,126 @@
+package database
+
+import (
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/fixedwidth"
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
+	"github.com/weirstream/weir/topology/internal/destinations/kind"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+const (
+	defaultBatch, maxBatch     = 10_000, 100_000
+	defaultTimeout, maxTimeout = 30 * time.Second, time.Hour
+)
+
+func (d dialect) compile(c *kind.Compiler, given verb.Arg, sink *kind.Sink) *sqltable.Spec {
+	t := d.parse(c.Values, given)
+	t.KeyFormat, t.CutsTimes = sink.Encoding.KeyFormat, sink.Encoding.CutsTimes
+	checkRecords(c.Values, given, sink)
+	if sink.Types == nil {
+		return t
+	}
+
+	written := sink.Types.Fields
+	t.Open = sink.Types.Open
+	t.Fields = kind.WithColumns(c.Values, written, given.Get("fields"))
+	t.Declared = sink.Types.Declared(t.Fields)
+
+	t.TextKey = sink.Types.TextKey
+	for i, part := range keyPartTypes(c.Values, given.Get("key"), sink) {
+		t.Key[i].Type = keyColumnType(t, t.Key[i].Name, sink.Types.Key, part)
+	}
+	if len(t.Key) > 0 {
+		sink.KeysDelete()
+	}
+
+	d.checkCreatedTypes(c.Values, given.Get("fields"), t, written)
+	checkSingleKeyColumn(c.Values, given.Get("key"), written, sink)
+	d.checkLimits(c.Values, given, t)
+	for _, f := range t.Fields {
+		if err := d.checkColumn(f.Name); err != nil {
+			c.Errorf(given, "the field %v; rename it with a map", err)
+		}
+	}
+	if t.Create && t.Open && len(t.Fields) == 0 && !sink.Types.UsesSchemas {
+		c.Errorf(given.Get("create"), "no field of the values is known; declare the source's fields, "+
+			"choose fields with a map, or create the table yourself")
+	}
+	return t
+}
+
+func (d dialect) parse(c *verb.Compiler, given verb.Arg) *sqltable.Spec {
+	t := &sqltable.Spec{
+		Table: d.parseTableName(c, given.Get("table")), Rejects: d.parseTableName(c, given.Get("rejects")),
+		Create: given.Get("create").Text == "true", Batch: defaultBatch, Timeout: defaultTimeout,
+		SeveralClusters: given.Get("several_clusters").Text == "true",
+	}
+	if rejects := given.Get("rejects"); rejects.Given() && t.Rejects == t.Table {
+		c.Errorf(rejects, "names the sink's own table, expected another one")
+	}
+	if batch := given.Get("batch"); batch.Given() {
+		t.Batch = int(c.Int(batch, 1, maxBatch))
+	}
+	if timeout := given.Get("timeout"); timeout.Given() {
+		t.Timeout = c.Duration(timeout, time.Second)
+		if t.Timeout > maxTimeout {
+			c.Errorf(timeout, "%s is too long, expected at most 1h", timeout.Text)
+		}
+	}
+	key := given.Get("key")
+	for _, column := range key.Items {
+		if err := d.checkColumn(column.Text); err != nil {
+			c.Errorf(key, "%v", err)
+		} else if kind.IndexOfField(t.Key, column.Text) >= 0 {
+			c.Errorf(key, "has the column %s twice, expected once", column.Text)
+		}
+		t.Key = append(t.Key, schema.Field{Name: column.Text})
+	}
+	return t
+}
+
+func (d dialect) parseTableName(c *verb.Compiler, a verb.Arg) sqltable.Name {
+	name, err := d.parseName(a.Text)
+	if a.Given() && err != nil {
+		c.Errorf(a, "%v", err)
+	} else if table := sqltable.Fold(name.Table); table == sqltable.OffsetsTable || table == sqltable.ClustersTable {
+		c.Errorf(a, "%s holds the offsets of the sinks, expected another name", name.Table)
+	}
+	return name
+}
+
+// checkRecords checks that the records of the sink's topic can become rows.
+func checkRecords(c *verb.Compiler, given verb.Arg, sink *kind.Sink) {
+	sink.RequireObjects(c.Errorf, given)
+	switch key := given.Get("key"); {
+	case len(key.Items) == 0 && sink.WritesTable():
+		c.Errorf(key, "is missing, but the sink writes a table; name the columns that take its key, or %s",
+			kind.AsStream)
+	case len(key.Items) > 0 && !sink.Encoding.KeepsKeysTogether():
+		c.Errorf(key, "needs the records of one key in one partition; set the sink's partitioner to murmur2 or crc32")
+	case len(key.Items) > 0 && (sink.Encoding.KeyFormat == "csv" || sink.Encoding.KeyFormat == "bytes"):
+		c.Errorf(key, "cannot be read from key_format %s; use key_format json", sink.Encoding.KeyFormat)
+	case len(key.Items) > 1 && fixedwidth.IsFormat(sink.Encoding.KeyFormat):
+		c.Errorf(key, "has several columns, expected one for key_format %s", sink.Encoding.KeyFormat)
+	}
+}
+
+// keyColumnType returns the type of the field with the column's name, or else that of the key's
+// part. Without either it returns a string, which takes the text of any key.
+func keyColumnType(t *sqltable.Spec, column string, key, part *schema.Type) *schema.Type {
+	candidates := []*schema.Type{(&schema.Type{Fields: t.Fields}).Field(column), key.Field(column), part}
+	if fixedwidth.IsInteger(t.KeyFormat) {
+		key = &schema.Type{Kind: schema.Int}
+	}
+	if len(t.Key) == 1 {
+		candidates = append(candidates, key)
+	}
+	for _, known := range candidates {
+		if known != nil && known.Kind != schema.Any && known.Kind != schema.Record {
+			return known
+		}
+	}
+	return &schema.Type{Kind: schema.String}
+}

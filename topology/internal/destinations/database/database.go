@@ -1,0 +1,57 @@
+// Package database has the destinations that write a table of PostgreSQL, MySQL or MariaDB. Their
+// statements and connections are in package sqlsink.
+package database
+
+import (
+	"github.com/weirstream/weir/internal/remote/destination"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// memoryBytes is for four connections, each with a batch of 2 MiB as rows, as parameters and as a
+// message.
+const memoryBytes = 4 * 3 * 2 << 20
+
+// dialect has the rules of a database for the definition of a table.
+type dialect struct {
+	parseName                 func(string) (sqltable.Name, error)
+	checkColumn               func(string) error
+	maxColumns, maxKeyColumns int
+	// hasArrays is false if a list becomes JSON.
+	hasArrays bool
+}
+
+var addressKeys = []string{"url", "username", "password"}
+
+// tableProperties returns the keys of a section apart from the address.
+func tableProperties(tableDoc string) []verb.Property {
+	return []verb.Property{
+		{Name: "table", Required: true, Doc: tableDoc},
+		{Name: "key", Form: verb.Strings,
+			Doc: "The columns that take the record's key. With them the sink upserts and deletes; without them it appends."},
+		{Name: "create", Enum: []string{"true", "false"},
+			Doc: "Whether Weir creates the table and adds a column for each known field; false by default."},
+		{
+			Name: "fields", Form: verb.Map, Doc: "Type of each known field to change or to add, " +
+				"such as `timestamp`. `create` uses it for a new column.",
+		},
+		{Name: "rejects", Doc: "The table for refused records. Without it, a refused record blocks its partition."},
+		{Name: "several_clusters", Enum: []string{"true", "false"},
+			Doc: "Whether topics of this name in several Kafka clusters may write the table; false by default."},
+		{Name: "batch", Doc: "Most records in one transaction, from 1 to 100000; 10000 by default."},
+		{Name: "timeout", Doc: "The limit for one transaction, from 1s to 1h; 30s by default."},
+	}
+}
+
+// describe gives no summary, because weir plan has a section for tables.
+func describe(label string, t *sqltable.Spec) destination.Target {
+	upserts := len(t.Key) > 0
+	described := destination.Target{
+		Label: label, MemoryBytes: memoryBytes, Table: t,
+		Batch: t.Batch, Atomic: true, Keyed: upserts, NeedsAllKeys: upserts,
+	}
+	if !upserts {
+		described.AppendsTo = t.Table.String()
+	}
+	return described
+}

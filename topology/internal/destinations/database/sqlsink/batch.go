@@ -1,0 +1,253 @@
+package sqlsink
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
+	"github.com/weirstream/weir/internal/report/redact"
+	"github.com/weirstream/weir/record"
+)
+
+const (
+	// maxBatchBytes is the memory after which a batch takes no further record.
+	maxBatchBytes = 2 << 20
+	// cellBytes is the size of a cell, and rejectionBytes that of an insert without its record.
+	cellBytes, rejectionBytes = 12, 512
+)
+
+var (
+	errNotObject = errors.New("the value is not a JSON object")
+	errNoFields  = errors.New("the value has no field for any column")
+)
+
+// cell is the value of one column in one row. start and end are indexes into batch.text.
+type cell struct {
+	start, end uint32
+	state      cellState
+}
+
+// member is a field whose name differs in case from its column. A field with the exact name has
+// precedence.
+type member struct {
+	column int
+	name   string
+	value  []byte
+}
+
+type cellState uint8
+
+const (
+	absent cellState = iota
+	hasNull
+	hasText
+)
+
+// batch holds the records of one transaction as rows.
+type batch struct {
+	// taken counts the records, including the rejected and the skipped ones.
+	taken int
+	text  []byte
+	// cells has a cell for each column of the table, row after row.
+	cells    []cell
+	runs     []run
+	rejected []rejection
+	// otherBytes is the memory for rejected and for the columns of runs.
+	otherBytes int
+	// hasOtherSpelling is true if a key lacks the standard spelling.
+	hasOtherSpelling bool
+	// leftOut is the name of an undeclared field that has no column, or "".
+	leftOut string
+	// generated is the name of a generated column whose field was left out, or "".
+	generated string
+	// wholeKeys has the keys that useWholeKeys looks for. usedWholeKeys is true if it has found one.
+	wholeKeys     []wholeKey
+	usedWholeKeys bool
+	// askedWhole has the keys whose value repeats them whole in the field of the key column.
+	askedWhole map[string]bool
+	// otherCase is the buffer of setFields.
+	otherCase []member
+	// written is the buffer of addToRun.
+	written []int
+}
+
+// run is a sequence of changes that write the same columns, and so fit one statement.
+type run struct {
+	// columns is nil while the run has only tombstones.
+	columns []int
+	changes []change
+}
+
+type change struct {
+	// row is the index of the row's first cell.
+	row       int
+	tombstone bool
+}
+
+func (b *batch) reset() { *b = batch{text: b.text[:0], cells: b.cells[:0], written: b.written} }
+
+// fill replaces the batch with the first of records. Without a table of rejects, it stops before a
+// record that does not fit the table. If that is the first record, fill returns the reason.
+func (b *batch) fill(t *table, records []record.Record) error {
+	b.reset()
+	for i := 0; i < len(records) && len(b.text)+cellBytes*len(b.cells)+b.otherBytes < maxBatchBytes; i++ {
+		switch refusal := b.add(t, &records[i]); {
+		case refusal == nil:
+			b.taken++
+		case t.hasRejects():
+			b.reject(&records[i], refusal)
+		case i == 0:
+			return refusal
+		default:
+			return nil
+		}
+	}
+	return nil
+}
+
+func (b *batch) reject(r *record.Record, cause error) {
+	b.rejected = append(b.rejected, rejection{r, cause})
+	b.otherBytes += rejectionBytes + len(r.Key) + len(r.Value)
+	b.taken++
+}
+
+func (b *batch) add(t *table, r *record.Record) error {
+	c := change{row: len(b.cells), tombstone: r.Value == nil}
+	if c.tombstone && (len(t.key) == 0 || t.skips(r)) {
+		return nil
+	}
+	b.cells = append(b.cells, make([]cell, len(t.columns))...)
+	row := b.cells[c.row:]
+	if !c.tombstone {
+		if err := b.setFields(t, row, r.Value); err != nil {
+			return err
+		}
+	}
+	if len(t.key) > 0 {
+		if err := b.setKey(t, row, r.Key); err != nil {
+			return err
+		}
+	}
+	if t.mergesKeys && !b.admit(t, row, r) {
+		return nil
+	}
+	return b.addToRun(t, c)
+}
+
+func (b *batch) setFields(t *table, row []cell, value []byte) error {
+	value = lazyjson.Trim(value)
+	if len(value) == 0 || value[0] != '{' {
+		return errNotObject
+	}
+
+	b.otherCase = b.otherCase[:0]
+	err := lazyjson.Members(value, func(name, value []byte) error {
+		if i, ok := t.byName[string(name)]; ok {
+			return b.setCell(&t.columns[i], &row[i], value)
+		}
+
+		var folded [64]byte
+		if i, ok := t.byFolded[string(sqltable.AppendFolded(folded[:0], name))]; ok {
+			b.otherCase = append(b.otherCase, member{column: i, name: string(name), value: value})
+			return nil
+		}
+		return b.leaveOut(t, name, value)
+	})
+	if err != nil {
+		return err
+	}
+
+	for _, m := range b.otherCase {
+		if row[m.column].state == absent {
+			err = b.setCell(&t.columns[m.column], &row[m.column], m.value)
+		} else {
+			err = b.leaveOut(t, []byte(m.name), m.value)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (b *batch) setCell(c *column, to *cell, value []byte) error {
+	switch {
+	case c.generated:
+		b.generated = c.name
+	case isNull(value):
+		*to = cell{state: hasNull}
+	default:
+		text, err := c.appendValue(b.text, value)
+		if err != nil {
+			return c.describe(err)
+		}
+		*to = b.keep(text)
+	}
+	return nil
+}
+
+// leaveOut handles a field without a column. It returns an error if the field needs one.
+func (b *batch) leaveOut(t *table, name, value []byte) error {
+	switch {
+	case isNull(value):
+	case !t.target.Declared:
+		field := redact.Wrap(errors.New(shorten(string(name))))
+		return fmt.Errorf("%w: this field has no writable column in table %s; add the column", field, t.name)
+	case b.leftOut == "":
+		b.leftOut = shorten(string(name))
+	}
+	return nil
+}
+
+// keep returns a cell for the text that was appended to b.text.
+func (b *batch) keep(appended []byte) cell {
+	c := cell{start: uint32(len(b.text)), end: uint32(len(appended)), state: hasText}
+	b.text = appended
+	return c
+}
+
+func (b *batch) textOf(c cell) []byte { return b.text[c.start:c.end] }
+
+// describe adds the column to an error. It returns nil for nil.
+func (c *column) describe(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("column %q (%s): %w", c.name, c.declared, err)
+}
+
+func (b *batch) addToRun(t *table, c change) error {
+	b.written = b.written[:0]
+	for i := range t.columns {
+		if t.columns[i].always || b.cells[c.row+i].state != absent {
+			b.written = append(b.written, i)
+		}
+	}
+	if len(b.written) == 0 {
+		return errNoFields
+	}
+	if n := len(b.runs); n == 0 ||
+		!c.tombstone && b.runs[n-1].columns != nil && !slices.Equal(b.runs[n-1].columns, b.written) {
+		b.runs = append(b.runs, run{})
+	}
+	last := &b.runs[len(b.runs)-1]
+	if last.columns == nil && !c.tombstone {
+		last.columns = slices.Clone(b.written)
+		b.otherBytes += 8 * len(b.written)
+	}
+	last.changes = append(last.changes, c)
+	return nil
+}
+
+// parameter returns the text of a cell. It is nil only for NULL.
+func (b *batch) parameter(c cell) []byte {
+	switch {
+	case c.state != hasText:
+		return nil
+	case c.start == c.end:
+		return []byte{}
+	}
+	return b.textOf(c)
+}

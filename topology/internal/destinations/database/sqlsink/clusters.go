@@ -1,0 +1,92 @@
+package sqlsink
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/weirstream/weir/internal/remote/destination"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
+	"github.com/weirstream/weir/record"
+)
+
+// clustersName names the table that tells a recreated topic from its namesake in another Kafka cluster.
+// The table is optional, so that a user without privileges for it can still write.
+func clustersName(of sqltable.Name) sqltable.Name {
+	return sqltable.Name{Schema: of.Schema, Table: sqltable.ClustersTable}
+}
+
+// SetOrigin implements destination.OriginAware.
+func (s *Sink) SetOrigin(o destination.Origin) { s.origin = o }
+
+// recordCluster stores the cluster of a topic. It reports whether the user may use weir_clusters.
+func (s *Sink) recordCluster(ctx context.Context, c *conn, t *table, topic record.TopicID) (bool, error) {
+	if s.origin.Cluster == "" || topic.IsZero() {
+		return false, nil
+	}
+
+	name := clustersName(t.name)
+	err := definer{c, s.logger}.ensureTable(ctx, name, s.dialect.clustersColumns)
+	if err == nil { // checks the privilege to read
+		_, err = c.query(ctx, "SELECT * FROM "+name.String()+" LIMIT 0")
+	}
+	if err == nil {
+		_, err = c.query(ctx, "INSERT INTO "+name.String()+` (topic_id, cluster_id, ledger_id)
+			VALUES ($1, $2, $3) `+s.dialect.keepExisting, topic, s.origin.Cluster, s.origin.Ledger)
+	}
+
+	switch {
+	case err == nil:
+		return true, nil
+	case s.dialect.classify(err) != denied || s.target.SeveralClusters:
+		return false, fmt.Errorf("access %s: %w", name, err)
+	}
+
+	s.lackingClusters.Do(func() {
+		s.logger.Warn("a topic of the same name in another Kafka cluster would be taken for a recreated one; "+
+			"create the table, and grant SELECT and INSERT on it, in MySQL also UPDATE",
+			"table", name.String(), "error", err)
+	})
+	return false, nil
+}
+
+// ofTopic selects the offsets of the topics called $3 in all clusters. Those of the first cluster
+// are stored under TOPIC, and the others under TOPIC@TOPIC_ID. No name in Kafka has an @.
+func (o offsets) ofTopic() string {
+	return o.ofTable() + " AND " + o.conn.dialect().topicName + " = $3"
+}
+
+// knownTopic returns the name under which the topic of p has offsets, or "".
+func (o offsets) knownTopic(ctx context.Context, p record.Position) (string, error) {
+	rows, err := o.query(ctx, "SELECT min(topic) FROM "+o.name()+o.ofTopic()+" AND topic_id = $4", p.Topic, p.TopicID)
+	if err != nil {
+		return "", err
+	}
+	return rows[0][0], nil
+}
+
+// chooseTopic returns the name for the offsets of a topic whose ID the table has not seen. If the
+// name has offsets already, the caller of Resume reports a recreated topic.
+func (s *Sink) chooseTopic(ctx context.Context, o offsets, p record.Position) (string, error) {
+	rows, err := o.query(ctx, `SELECT topic, cluster_id, (cluster_id, ledger_id) = ($4, $5) AS own
+		FROM `+o.name()+" JOIN "+clustersName(o.of).String()+
+		" USING (topic_id)"+o.ofTopic()+" ORDER BY own DESC, cluster_id = $4 DESC, topic LIMIT 1",
+		p.Topic, s.origin.Cluster, s.origin.Ledger)
+	if err != nil || len(rows) == 0 {
+		return p.Topic, err
+	}
+
+	name, cluster := rows[0][0], rows[0][1]
+	switch {
+	case isTrue(rows[0][2]):
+		return name, nil
+	case s.target.SeveralClusters:
+		return p.Topic + "@" + p.TopicID.String(), nil
+	case s.origin.AcceptsLoss: // the job has moved, or its ledger was recreated too
+		return name, nil
+	}
+	return "", fmt.Errorf("table %s has the records of a topic %s of another job or Kafka cluster (cluster ID %s); "+
+		"if this topic has other records, set %[7]s.several_clusters: true to add them; "+
+		"if it replaces that topic, which no job writes any more, restart with --accept-loss=%[2]s; "+
+		"if it is a copy, empty the table and run: DELETE FROM %[4]s WHERE table_name = %s AND topic = %s",
+		o.of, p.Topic, cluster, o.shownName(), o.literal(o.of.Table), o.literal(name), s.dialect.section)
+}

@@ -1,0 +1,136 @@
+package sqlsink
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
+	"github.com/weirstream/weir/record"
+)
+
+// noteTimeout limits a request to the checkpoint store.
+const noteTimeout = time.Minute
+
+// noteDelivery tells resume whether the job has appended the topic before, and then notes that it does.
+// The note is read before the offsets and written after them, so that the first start of another
+// instance is not taken for an earlier delivery.
+func (s *Sink) noteDelivery(ctx context.Context, first record.Position, resume func(delivered bool) error) error {
+	if s.deliveries == nil || len(s.target.Key) > 0 {
+		return resume(false)
+	}
+
+	reading, cancelRead := context.WithTimeout(ctx, noteTimeout)
+	defer cancelRead()
+	delivered, err := s.deliveries.Has(reading, first)
+	if err != nil {
+		return err
+	}
+	if err := resume(delivered); err != nil || delivered {
+		return err
+	}
+
+	writing, cancelWrite := context.WithTimeout(ctx, noteTimeout)
+	defer cancelWrite()
+	return s.deliveries.Add(writing, first)
+}
+
+// checkUnknownRows precedes the first append to a table. A table with rows but no offsets may be a
+// copy, if the job has delivered the topic before, or another table of the database has its records.
+// Only an administrator knows whether it is one, and when it was made.
+func (w *writer) checkUnknownRows(ctx context.Context, c *conn, t *table, first record.Position, delivered bool) error {
+	stored := w.offsets(c, t)
+	if len(t.key) > 0 {
+		return nil
+	}
+	if unknown, err := stored.hasUnknownRows(ctx); err != nil || !unknown {
+		return err
+	}
+
+	from, err := stored.findOriginal(ctx, first)
+	if err != nil {
+		return fmt.Errorf("look for other tables with the records of the topic: %w", err)
+	}
+	if from.offset > 0 || delivered {
+		return stored.refuseCopy(from, first, w.partitions)
+	}
+
+	w.sink.logger.Warn("appending the whole topic to a table that has rows but no offsets; "+
+		"rows that came from this topic will be there twice", "table", t.name.String(), "topic", w.topic)
+	return nil
+}
+
+// hasUnknownRows reports whether the table has rows but no offsets. It looks for the rows first,
+// because another writer stores its offset before its rows.
+func (o offsets) hasUnknownRows(ctx context.Context) (bool, error) {
+	filled, err := o.hasRows(ctx)
+	if err != nil { // the user may not read the table
+		filled, err = o.conn.mayHaveRows(ctx, o.of)
+	}
+	if err != nil || !filled {
+		return false, err
+	}
+
+	found, err := hasAny(o.query(ctx, "SELECT 1 FROM "+o.name()+o.ofTable()+" LIMIT 1"))
+	return !found, err
+}
+
+// original is a table that has records of a topic. It may have been dropped since.
+type original struct {
+	name sqltable.Name
+	// offset is the sum over the partitions.
+	offset int64
+}
+
+// findOriginal returns the table that has read furthest in the topic of p, or the zero value.
+func (o offsets) findOriginal(ctx context.Context, p record.Position) (best original, _ error) {
+	schemas, err := o.conn.offsetSchemas(ctx, o.of)
+	if err != nil {
+		return best, err
+	}
+
+	for _, s := range schemas {
+		store := sqltable.Name{Schema: s[0], Table: sqltable.OffsetsTable}
+		rows, err := o.conn.query(ctx, "SELECT table_name, sum(next_offset) FROM "+store.String()+
+			" WHERE "+o.conn.dialect().topicName+" = $1 AND topic_id = $2 GROUP BY 1 ORDER BY 1",
+			p.Topic, p.TopicID)
+		if err != nil {
+			return best, err
+		}
+
+		for _, r := range rows {
+			if offset, _ := strconv.ParseInt(r[1], 10, 64); offset > best.offset {
+				best = original{sqltable.Name{Schema: s[0], Table: r[0]}, offset}
+			}
+		}
+	}
+	return best, nil
+}
+
+// refuseCopy returns an error with a statement for each decision of the administrator. from is zero
+// if the database has no original.
+func (o offsets) refuseCopy(from original, first record.Position, partitions int) error {
+	d := o.conn.dialect()
+	name, relation := d.literal(o.of.Table), o.withRelation(d.literal(o.of.String())+", ")
+	proceed := fmt.Sprintf("INSERT INTO %s SELECT %s, topic, %s, next_offset, leader_epoch, topic_id, %s"+
+		"partitions FROM %s WHERE table_name = %s",
+		o.shownName(), name, d.quote("partition"), relation,
+		d.quoteTable(offsetsName(from.name)), d.literal(from.name.Table))
+	begin := fmt.Sprintf("INSERT INTO %s VALUES (%s, '%s', %d, %d, %d, '%s', %s%d)", o.shownName(), name,
+		o.topic, first.Partition, first.Offset, first.LeaderEpoch, first.TopicID, relation, partitions)
+
+	if from.offset == 0 {
+		return fmt.Errorf("table %s has rows but no offsets, and may be a copy, because the job has delivered the topic "+
+			"before; empty it to have it filled again, or copy its rows of %s as they were at the time of the copy; "+
+			"if it has no row from the topic, run: %s", o.of, sqltable.OffsetsTable, begin)
+	}
+	return fmt.Errorf("table %s has rows but no offsets, and may be a copy of %s; empty it to have it filled again; "+
+		"if it was copied after the sink's last write, run: %s; if it has no row from the topic, run: %s",
+		o.of, from.name, proceed, begin)
+}
+
+func (o offsets) hasRows(ctx context.Context) (bool, error) {
+	rows, err := o.conn.query(ctx, "SELECT 1 FROM "+o.of.String()+" LIMIT 1")
+	return len(rows) > 0, err
+}

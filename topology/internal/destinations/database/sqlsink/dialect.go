@@ -1,0 +1,88 @@
+package sqlsink
+
+import (
+	"errors"
+	"strings"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
+	"github.com/weirstream/weir/internal/report/clip"
+	"github.com/weirstream/weir/internal/report/printable"
+)
+
+// dialect has the words and the statements in which databases differ. It does no I/O.
+type dialect struct {
+	// label names the database in messages. section is the key of the sink, such as postgres.
+	label, section string
+	// These define the sink's own tables. The columns have the same names in each dialect.
+	offsetsColumns, rejectsColumns, clustersColumns string
+	// hasRelation is true if the offsets identify their table also by the column relation.
+	hasRelation bool
+	// repeatsKeys is true if one upsert may change a row several times.
+	repeatsKeys bool
+
+	// topicName is an expression for the column topic up to any @.
+	topicName string
+	// keepExisting ends an INSERT into the offsets or the clusters that may find its row there.
+	keepExisting string
+	addColumn    string
+	// pageQuery is the query of rejectStore.page, with %s for the table. It never ends a page inside an
+	// offset, which a recreated topic can use twice.
+	pageQuery string
+	// amongRejects is the condition that a row is one of reject.rows, which is $1.
+	amongRejects string
+	// hexValue is an expression for the column value in hexadecimal.
+	hexValue string
+
+	// quote and literal write a name and a text for a session with default settings.
+	quote, literal func(string) string
+	// columnType returns the type of a new column. keyParts is 0 for a column outside the key.
+	columnType func(field *schema.Type, keyParts int) string
+	classify   func(error) failure
+}
+
+func (d *dialect) quoteTable(n sqltable.Name) string {
+	if n.Schema == "" {
+		return d.quote(n.Table)
+	}
+	return d.quote(n.Schema) + "." + d.quote(n.Table)
+}
+
+// escapedLiteral returns a text in SQL, for a server that takes a backslash as an escape.
+func escapedLiteral(text string) string {
+	return "'" + strings.NewReplacer("'", "''", `\`, `\\`).Replace(text) + "'"
+}
+
+// codec turns the values for a column into cells. It refuses a value that the server would alter.
+type codec interface {
+	// appendText takes a scalar without quotes.
+	appendText(t *columnType, dst, text []byte) ([]byte, error)
+	appendBytes(dst, raw []byte) ([]byte, error)
+	// checkDocument takes valid JSON.
+	checkDocument(text []byte) error
+}
+
+// failure is the class of an error.
+type failure uint8
+
+const (
+	otherFailure failure = iota
+	// tooSlow means that the server has ended a statement, which may succeed with fewer rows.
+	tooSlow
+	// denied means that the server does not permit a statement.
+	denied
+	// badRow and the later classes mean that a row of the batch is the cause.
+	badRow
+	missingParent
+	takenValue
+)
+
+// isRefusal reports whether one of the rows of a transaction was refused.
+func (d *dialect) isRefusal(err error) bool { return d.classify(err) >= badRow }
+
+var errNoPartition = errors.New("the table has no partition for a row; add that partition, or a DEFAULT one")
+
+// maxQuotedBytes limits the part of a message that comes from a record.
+const maxQuotedBytes = 1024
+
+func shorten(text string) string { return printable.Text(clip.Middle(text, maxQuotedBytes)) }

@@ -1,0 +1,144 @@
+//go:build integration
+
+package sqlsink
+
+import (
+	"cmp"
+	"errors"
+	"log/slog"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/weirstream/weir/internal/remote/destination"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
+	"github.com/weirstream/weir/internal/remote/mysql"
+	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/report/redact"
+	"github.com/weirstream/weir/record"
+)
+
+// driver passes a log to one writer, as package deliver does.
+type driver struct {
+	t      testing.TB
+	writer destination.Resumer
+	log    []record.Record
+	// at is zero before the writer has resumed.
+	at record.Position
+	// partition is the index of the log in ends.
+	partition int32
+	ends      []int64
+	sink      *Sink
+	topicID   record.TopicID
+	starts    []int64
+}
+
+var rejects = sqltable.Name{Table: "rejects"}
+
+// open returns a driver for the table t, unless target names another.
+func open(t testing.TB, url string, target sqltable.Spec) *driver {
+	t.Helper()
+	target.Table.Table, target.Open = cmp.Or(target.Table.Table, "t"), target.Fields == nil
+	target.Batch, target.Timeout = cmp.Or(target.Batch, 10_000), cmp.Or(target.Timeout, 5*time.Minute)
+	s := sinkAt(t, url, &target)
+	t.Cleanup(s.Close)
+	return &driver{
+		t: t, writer: s.Writer(0).(destination.Resumer), ends: []int64{0}, sink: s, topicID: record.TopicID{1},
+	}
+}
+
+// add appends records to the log. The value "-" is a tombstone.
+func (d *driver) add(key string, values ...string) *driver {
+	for _, value := range values {
+		r := record.Record{Offset: int64(len(d.log)), Key: []byte(key)}
+		if value != "-" {
+			r.Value = []byte(value)
+		}
+		d.log = append(d.log, r)
+	}
+	return d
+}
+
+// try writes the rest of the log. After destination.ErrMoved, the next call resumes.
+func (d *driver) try() error {
+	ctx := d.t.Context()
+	if d.at.Topic == "" {
+		first := record.Position{Topic: "out", TopicID: d.topicID, Partition: d.partition, LeaderEpoch: -1}
+		at, err := d.writer.Resume(ctx, first, d.ends)
+		if err != nil {
+			return err
+		}
+		d.at = at
+	}
+	end := d.at
+	end.Offset = int64(len(d.log))
+	for {
+		done, err := d.writer.Write(ctx, ctx, destination.Batch{Records: d.log[d.at.Offset:], Next: end, Starts: d.starts})
+		if errors.Is(err, destination.ErrMoved) {
+			d.at = record.Position{}
+		}
+		if err != nil {
+			return err
+		}
+		d.at = done.Cursor
+		if d.at == end {
+			return nil
+		}
+	}
+}
+
+func (d *driver) succeeds() {
+	d.t.Helper()
+	if err := d.try(); err != nil {
+		d.t.Fatal(err)
+	}
+}
+
+func (d *driver) fails(text string) {
+	d.t.Helper()
+	if err := d.try(); err == nil || !strings.Contains(err.Error(), text) || strings.Contains(redact.Error(err), "HUSH") {
+		d.t.Fatalf("got %v, want an error with %q and no secret", err, text)
+	}
+}
+
+func (d *driver) isFenced() {
+	d.t.Helper()
+	d.fails(destination.ErrMoved.Error())
+}
+
+func wantRows(t *testing.T, db querier, query string, want ...string) {
+	t.Helper()
+	if got := db.Query(query); !slices.Equal(got, want) {
+		t.Errorf("%s\n got %q\nwant %q", query, got, want)
+	}
+}
+
+func sinkAt(t testing.TB, address string, target *sqltable.Spec) *Sink {
+	env := destination.Env{Topic: "out", Logger: slog.New(slog.DiscardHandler)}
+	if url, err := mysql.ParseURL(address); err == nil {
+		return MySQL(url, target, env)
+	}
+	url, err := postgres.ParseURL(address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return Postgres(url, target, env)
+}
+
+// logged returns the log of the sink from now on.
+func (d *driver) logged() *strings.Builder {
+	log := new(strings.Builder)
+	d.sink.logger = slog.New(slog.NewTextHandler(log, nil))
+	return log
+}
+
+// succeedsInTime retries for a minute.
+func (d *driver) succeedsInTime() {
+	d.t.Helper()
+	for began := time.Now(); d.try() != nil; {
+		if time.Since(began) > time.Minute {
+			d.succeeds()
+		}
+	}
+}

@@ -1,0 +1,100 @@
+package sqlsink
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
+	"github.com/weirstream/weir/record"
+)
+
+// history finds the last record of some keys in the topic.
+//
+// Retention and compaction remove the records of a key from its oldest on. So if a rejected record
+// is still there and none of its key follows, the sink has written nothing newer.
+type history struct {
+	log   sqltable.Log
+	table *table
+	// start is the first record that matters. read has the offset up to which each partition is read.
+	start place
+	read  map[int32]int64
+	// last has an entry for each key of interest. It is nil until a record of the key is found.
+	last    map[string]*version
+	scratch batch
+}
+
+// place locates a record in the topic.
+type place struct {
+	partition int32
+	offset    int64
+}
+
+// follows orders two records of one key. A key moves only to a higher partition.
+func (p place) follows(other place) bool {
+	return p.partition > other.partition || p.partition == other.partition && p.offset > other.offset
+}
+
+// version is a record of a key.
+type version struct {
+	place
+	// digest is the SHA-256 of the value in hexadecimal, and "" for a tombstone.
+	digest string
+}
+
+// newHistory returns a history of the keys of rejects, which are sorted by place.
+func newHistory(log sqltable.Log, t *table, rejects []reject) *history {
+	h := &history{log: log, table: t, start: rejects[0].place, last: map[string]*version{}}
+	h.read = map[int32]int64{h.start.partition: h.start.offset}
+	for _, r := range rejects {
+		if row, ok := h.rowOf(r.key); ok {
+			h.last[row] = nil
+		}
+	}
+	return h
+}
+
+// rowOf identifies the row of a key. It fails for an invalid key, and if the sink appends.
+func (h *history) rowOf(key []byte) (string, bool) {
+	if len(h.table.key) == 0 {
+		return "", false
+	}
+
+	h.scratch.reset()
+	if h.scratch.add(h.table, &record.Record{Key: key}) != nil {
+		return "", false
+	}
+	return string(h.scratch.appendKey(nil, h.table, change{})), true
+}
+
+// readUpTo continues reading to the given offset of each partition.
+func (h *history) readUpTo(ctx context.Context, ends map[int32]int64) error {
+	for partition, end := range ends {
+		if len(h.last) == 0 || partition < h.start.partition || end <= h.read[partition] {
+			continue
+		}
+
+		err := h.log.Read(ctx, partition, h.read[partition], end, func(r *record.Record) { h.note(partition, r) })
+		if err != nil {
+			return err
+		}
+		h.read[partition] = end
+	}
+	return nil
+}
+
+func (h *history) note(partition int32, r *record.Record) {
+	row, _ := h.rowOf(r.Key)
+	at := place{partition, r.Offset}
+	last, wanted := h.last[row]
+	if !wanted || last != nil && last.follows(at) {
+		return
+	}
+
+	found := &version{place: at}
+	if r.Value != nil {
+		sum := sha256.Sum256(r.Value)
+		found.digest = hex.EncodeToString(sum[:])
+	}
+	h.last[row] = found
+}

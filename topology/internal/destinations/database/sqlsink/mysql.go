@@ -1,0 +1,53 @@
+package sqlsink
+
+import (
+	"context"
+
+	"github.com/weirstream/weir/internal/remote/destination"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
+	"github.com/weirstream/weir/internal/remote/mysql"
+)
+
+// These are stored formats. A topic has up to 249 characters, to which @TOPIC_ID may be added.
+const (
+	myTopicColumns   = "table_name varchar(80) NOT NULL, topic varchar(300) NOT NULL, `partition` int NOT NULL, "
+	myOffsetsColumns = myTopicColumns + "next_offset bigint unsigned NOT NULL, leader_epoch int NOT NULL, " +
+		"topic_id varchar(64) NOT NULL, partitions int NOT NULL, PRIMARY KEY (table_name, topic, `partition`)"
+	myRejectsColumns = myTopicColumns + "record_offset bigint NOT NULL, error longtext NOT NULL, `key` longblob, " +
+		"value longblob, rejected_at datetime(6) NOT NULL DEFAULT CURRENT_TIMESTAMP(6), " +
+		"id bigint AUTO_INCREMENT PRIMARY KEY, INDEX (table_name, topic, `partition`, record_offset)"
+	myClustersColumns = "topic_id varchar(64) NOT NULL, cluster_id varchar(255) NOT NULL, " +
+		"ledger_id varchar(64) NOT NULL, PRIMARY KEY (topic_id, cluster_id, ledger_id)"
+)
+
+// myPageQuery groups by the digest of a key, because the server compares only the start of a blob.
+const myPageQuery = `SELECT p, o, digest, "key" IS NOT NULL, hex("key"), ids FROM (
+	SELECT records.*, rank() OVER w AS n, sum(size) OVER w - sum(size) OVER (PARTITION BY p, o) AS bytes FROM (
+		SELECT "partition" AS p, record_offset AS o, sha2(value, 256) AS digest, min(id) AS id,
+			group_concat(id) AS ids, coalesce(max(length("key")), 0) AS size FROM %s
+		WHERE table_name = $1 AND topic = $2 AND ("partition", record_offset) > ($3, $4)
+		GROUP BY 1, 2, 3, sha2("key", 256)
+	) records WINDOW w AS (ORDER BY p, o)
+) numbered JOIN %[1]s stored_rejects USING (id) WHERE n <= $5 AND bytes < $6 ORDER BY 1, 2`
+
+// MySQL returns a Sink for a table in MySQL or MariaDB. It does no I/O.
+func MySQL(url mysql.URL, target *sqltable.Spec, env destination.Env) *Sink {
+	return newSink(myDialect, target, env, func(ctx context.Context, rows *batch) (session, error) {
+		return connectMySQL(ctx, url, target.Timeout, rows)
+	})
+}
+
+var myDialect = &dialect{
+	label: "MySQL", section: "mysql",
+	offsetsColumns: myOffsetsColumns, rejectsColumns: myRejectsColumns, clustersColumns: myClustersColumns,
+	repeatsKeys: true,
+
+	topicName:    "substring_index(topic, '@', 1)",
+	keepExisting: "ON DUPLICATE KEY UPDATE topic_id = topic_id",
+	addColumn:    "ADD COLUMN",
+	pageQuery:    myPageQuery,
+	amongRejects: "find_in_set(id, $1)",
+	hexValue:     "hex(value)",
+
+	quote: mysql.Quote, literal: escapedLiteral, classify: classifyMySQL, columnType: myType,
+}

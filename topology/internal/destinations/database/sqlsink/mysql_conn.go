@@ -1,0 +1,193 @@
+package sqlsink
+
+import (
+	"context"
+	"crypto/sha256"
+	"database/sql"
+	"errors"
+	"fmt"
+	"math"
+	"regexp"
+	"strconv"
+	"time"
+
+	"github.com/weirstream/weir/internal/remote/mysql"
+	"github.com/weirstream/weir/internal/remote/mysql/mydial"
+)
+
+// myMode has ANSI_QUOTES for the statements that the dialects share.
+const myMode = "sql_mode = 'ANSI_QUOTES,STRICT_ALL_TABLES,NO_AUTO_VALUE_ON_ZERO,NO_ENGINE_SUBSTITUTION'"
+
+// maxPrepared limits the prepared statements of a session.
+const maxPrepared = 32
+
+// mySession is a session of MySQL or MariaDB.
+//
+// The server ends a session that is silent for the timeout, and so frees the offset of a paused writer.
+// An idle session is therefore replaced before it gets that old.
+type mySession struct {
+	my *mydial.Conn
+	// zone is that of the URL. A DATETIME has the time of a clock there.
+	zone     *time.Location
+	timeout  time.Duration
+	batch    *batch
+	prepared map[string]*sql.Stmt
+	// lastUsed is the end of the last request.
+	lastUsed time.Time
+	broken   bool
+}
+
+func connectMySQL(ctx context.Context, url mysql.URL, timeout time.Duration, rows *batch) (session, error) {
+	limits := fmt.Sprintf("wait_timeout = %d, net_read_timeout = %[1]d, net_write_timeout = %[1]d, "+
+		"innodb_lock_wait_timeout = %d, lock_wait_timeout = %[2]d", wholeSeconds(timeout), wholeSeconds(timeout/6))
+	my, err := mydial.Connect(ctx, url, timeout, myMode, limits, "sql_safe_updates = 0")
+	if err != nil {
+		return nil, err
+	}
+
+	c := &mySession{my: my, zone: url.Zone(), timeout: timeout, batch: rows, prepared: map[string]*sql.Stmt{}}
+	readOnly, err := c.query(ctx, "SELECT @@read_only") // which does not stop an administrator's writes
+	if err == nil && readOnly[0][0] != "0" && readOnly[0][0] != "OFF" {
+		err = errors.New("the server has read_only set; put the address of the primary into the URL")
+	}
+	if err != nil {
+		c.close()
+		return nil, err
+	}
+	return c, nil
+}
+
+func wholeSeconds(d time.Duration) int { return int(math.Ceil(d.Seconds())) }
+
+func (*mySession) dialect() *dialect { return myDialect }
+
+func (c *mySession) isClosed() bool {
+	return c.broken || time.Since(c.lastUsed) > c.timeout*3/4 || !c.my.ZoneIsCurrent()
+}
+
+func (c *mySession) close() {
+	c.broken = true
+	c.my.Close()
+}
+
+// ended notes the result of a request, and returns it.
+func (c *mySession) ended(err error) error {
+	c.lastUsed = time.Now()
+	c.broken = c.broken || err != nil && mydial.Number(err) == 0
+	return err
+}
+
+// exec runs a statement without parameters.
+func (c *mySession) exec(ctx context.Context, text string) error {
+	_, err := c.my.ExecContext(ctx, text)
+	return c.ended(err)
+}
+
+func (c *mySession) query(ctx context.Context, text string, args ...any) ([][]string, error) {
+	text, args = positional(text, args)
+	rows, err := c.my.Query(ctx, text, args...)
+	return rows, c.ended(err)
+}
+
+func (c *mySession) change(ctx context.Context, text string, args ...any) (found bool, err error) {
+	text, args = positional(text, args)
+	result, err := c.execPrepared(ctx, text, args)
+	if err != nil {
+		return false, err
+	}
+	n, err := result.RowsAffected() // with clientFoundRows, an unchanged row counts too
+	return n > 0, err
+}
+
+// numberedParameter also matches a quoted name, which may contain a $.
+var numberedParameter = regexp.MustCompile(`"[^"]*"|\$\d+`)
+
+// positional replaces each $N with a ?, and returns the arguments in that order.
+func positional(text string, args []any) (string, []any) {
+	var ordered []any
+	text = numberedParameter.ReplaceAllStringFunc(text, func(match string) string {
+		if match[0] == '"' {
+			return match
+		}
+		n, _ := strconv.Atoi(match[1:]) // digits in the sink's own statement
+		switch arg := args[n-1]; arg.(type) {
+		case int, int32, int64, []byte:
+			ordered = append(ordered, arg)
+		default:
+			ordered = append(ordered, fmt.Sprint(arg))
+		}
+		return "?"
+	})
+	return text, ordered
+}
+
+func (c *mySession) execPrepared(ctx context.Context, text string, args []any) (sql.Result, error) {
+	s, err := c.prepare(ctx, text)
+	if err != nil {
+		return nil, err
+	}
+	result, err := s.ExecContext(ctx, args...)
+	return result, c.ended(err)
+}
+
+func (c *mySession) prepare(ctx context.Context, text string) (*sql.Stmt, error) {
+	if s := c.prepared[text]; s != nil {
+		return s, nil
+	}
+	if len(c.prepared) == maxPrepared {
+		for _, s := range c.prepared {
+			_ = s.Close() // the next request notices a broken connection
+		}
+		clear(c.prepared)
+	}
+
+	s, err := c.my.PrepareContext(ctx, text)
+	if err == nil {
+		c.prepared[text] = s
+	}
+	return s, c.ended(err)
+}
+
+// transact rolls back after every error, because most errors leave the transaction open.
+func (c *mySession) transact(ctx context.Context, t *table, p purpose, body func() error) error {
+	if p != writing {
+		// The name of a lock has at most 64 characters, and applies to the whole server.
+		lock := fmt.Sprintf("'weir.%.16x'", sha256.Sum256([]byte(t.name.Schema)))
+		if err := c.lock(ctx, lock); err != nil {
+			return err
+		}
+		defer c.release(ctx, "DO release_lock("+lock+")")
+	}
+
+	err := c.exec(ctx, "BEGIN")
+	if err == nil {
+		err = body()
+	}
+	if err == nil {
+		err = c.exec(ctx, "COMMIT")
+	}
+	if err != nil {
+		c.release(ctx, "ROLLBACK")
+	}
+	if mydial.Number(err) == myStatementBinlog {
+		return fmt.Errorf("%w; set the server's binlog_format to ROW", err)
+	}
+	return err
+}
+
+func (c *mySession) lock(ctx context.Context, name string) error {
+	rows, err := c.query(ctx, "SELECT get_lock("+name+", @@lock_wait_timeout)")
+	if err == nil && !isTrue(rows[0][0]) {
+		return fmt.Errorf("timed out waiting for the lock %s, which a starting writer or a redrive holds", name)
+	}
+	return err
+}
+
+// release runs a statement that frees locks. If that fails, the end of the connection frees them.
+func (c *mySession) release(ctx context.Context, text string) {
+	if c.exec(ctx, text) != nil {
+		c.close()
+	}
+}
+
+func (*mySession) checkDeferred(context.Context) error { return nil }

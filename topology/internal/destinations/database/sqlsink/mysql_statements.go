@@ -1,0 +1,182 @@
+package sqlsink
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
+)
+
+const (
+	// myInsertRows and myDeleteRows limit the rows of a statement. A DELETE tests each row against each key.
+	myInsertRows, myDeleteRows = 512, 64
+	// myMaxParameters limits the memory of a prepared statement in the server. The protocol allows 65,535.
+	myMaxParameters = 8192
+	// myPacketBytes and myParameterBytes are upper bounds for a request and a parameter without their texts.
+	myPacketBytes, myParameterBytes = 64, 12
+)
+
+// myStatement is a statement that repeats a part for each row.
+type myStatement struct {
+	before, row, separator, after string
+	// columns has the column of each parameter in row.
+	columns []int
+	maxRows int
+}
+
+func (s myStatement) text(rows int) string {
+	return s.before + strings.Repeat(s.row+s.separator, rows-1) + s.row + s.after
+}
+
+// myInsert returns an upsert if the sink has a key.
+func myInsert(t *table, columns []int) myStatement {
+	s := myStatement{
+		before: fmt.Sprintf("INSERT INTO %s (%s) VALUES ", t.name, t.names(columns)),
+		row:    "(" + strings.TrimSuffix(strings.Repeat("?,", len(columns)), ",") + ")",
+
+		separator: ",", columns: columns, maxRows: myInsertRows,
+	}
+	if len(t.key) == 0 {
+		return s
+	}
+
+	updates := []string{keyGuard(t)}
+	for _, i := range columns {
+		if !slices.Contains(t.key, i) {
+			updates = append(updates, fmt.Sprintf("%s = VALUES(%[1]s)", sqltable.Quote(t.columns[i].name)))
+		}
+	}
+	s.after = " ON DUPLICATE KEY UPDATE " + strings.Join(updates, ", ")
+	return s
+}
+
+// myDelete compares a text twice: by its collation to use the index, and by its bytes to spare other keys.
+func myDelete(t *table) myStatement {
+	s := myStatement{before: fmt.Sprintf("DELETE FROM %s WHERE ", t.name), separator: " OR ", maxRows: myDeleteRows}
+	var same []string
+	for _, i := range t.key {
+		c := &t.columns[i]
+		name := sqltable.Quote(c.name)
+		s.columns = append(s.columns, i)
+		switch {
+		case c.class == numericClass: // a decimal and a text would be compared as doubles
+			same = append(same, fmt.Sprintf("%s = CAST(? AS DECIMAL(65, %d))", name, c.scale))
+		case myCodecOf(c).collation != "":
+			same = append(same, name+" = ?", "CAST(CONVERT("+name+" USING utf8mb4) AS BINARY) = CAST(? AS BINARY)")
+			s.columns = append(s.columns, i)
+		default:
+			same = append(same, name+" = ?")
+		}
+	}
+	s.row = strings.Join(same, " AND ")
+	return s
+}
+
+// writeRows waits for the result of each statement. A deadlock ends the transaction, and a statement
+// that was sent behind it would commit alone.
+func (c *mySession) writeRows(ctx context.Context, t *table) error {
+	deleting := myDelete(t)
+	for _, r := range c.batch.runs {
+		inserting := myInsert(t, r.columns)
+		groups := slices.Values([][]change{r.changes})
+		if len(t.key) > 0 {
+			groups = c.batch.groups(t, t.grouping, r.changes)
+		}
+
+		for group := range groups {
+			s := inserting
+			if group[0].tombstone {
+				s = deleting
+			}
+			if err := c.apply(ctx, t, s, group); err != nil {
+				return ofMyRows(t, err)
+			}
+		}
+	}
+	return nil
+}
+
+// apply runs s for all changes, in as many requests as the limits need.
+func (c *mySession) apply(ctx context.Context, t *table, s myStatement, changes []change) error {
+	var args []any
+	for rest := changes; len(rest) > 0; {
+		n := c.fittingRows(s, rest)
+		if n == 0 {
+			return errTooLarge
+		}
+
+		args = args[:0]
+		for _, next := range rest[:n] {
+			for _, i := range s.columns {
+				arg, err := c.parameter(t, &t.columns[i], c.batch.cells[next.row+i])
+				if err != nil {
+					return t.columns[i].describe(err)
+				}
+				args = append(args, arg)
+			}
+		}
+		if _, err := c.execPrepared(ctx, s.text(n), args); err != nil {
+			return err
+		}
+		rest = rest[n:]
+	}
+	return nil
+}
+
+// fittingRows returns how many of the first changes go into one request. That is 0 or a power of
+// two, so that a few prepared statements serve all batches.
+func (c *mySession) fittingRows(s myStatement, changes []change) (rows int) {
+	size := myPacketBytes + len(s.before) + len(s.after)
+	for n := 1; n <= min(len(changes), s.maxRows, myMaxParameters/len(s.columns)); n++ {
+		size += len(s.row) + len(s.separator)
+		for _, i := range s.columns {
+			size += myParameterBytes + len(c.batch.textOf(c.batch.cells[changes[n-1].row+i]))
+		}
+		if size > c.my.MaxPacket {
+			break
+		}
+		if n >= 2*rows {
+			rows = n
+		}
+	}
+	return rows
+}
+
+// parameter returns a cell with the type of its column. As a text, 1 would be 49 in a BIT column.
+func (c *mySession) parameter(t *table, of *column, value cell) (any, error) {
+	my, text := myCodecOf(of), c.batch.textOf(value)
+	replacesNull := of.notNull && my.name == "timestamp" || my.autoIncrement && len(t.key) > 0
+	switch {
+	case value.state != hasText && replacesNull:
+		return nil, errReplacedNull
+	case value.state != hasText:
+		return nil, nil
+	case of.class == intClass:
+		return parseInteger(text)
+	case of.class == floatClass:
+		return strconv.ParseFloat(string(text), my.floatBits())
+	case my.name == "timestamp":
+		at, err := time.Parse(myTimeLayout, string(text))
+		return at.In(c.my.Zone).Format(myTimeLayout), err
+	}
+	return c.batch.parameter(value), nil
+}
+
+func (c *mySession) writeRejects(ctx context.Context, t *table, topic string, partition int32) error {
+	for _, r := range c.batch.rejected {
+		reason := strings.ToValidUTF8(r.cause.Error(), "?")
+		args := []any{t.name.Table, topic, partition, r.record.Offset, reason, r.record.Key, r.record.Value}
+		texts := len(t.name.Table) + len(topic) + len(reason) + len(r.record.Key) + len(r.record.Value)
+		if myPacketBytes+myParameterBytes*len(args)+texts > c.my.MaxPacket {
+			return errTooLarge
+		}
+		if _, err := c.change(ctx, t.rejectStatement(), args...); err != nil {
+			return ofMyRows(t, err)
+		}
+	}
+	return nil
+}

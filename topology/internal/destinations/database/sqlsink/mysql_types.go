@@ -1,0 +1,114 @@
+package sqlsink
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+)
+
+var myClasses = map[string]class{
+	"tinyint": intClass, "smallint": intClass, "mediumint": intClass, "int": intClass, "bigint": intClass,
+	"bit": intClass, "year": intClass, "float": floatClass, "double": floatClass, "decimal": numericClass,
+	"binary": bytesClass, "varbinary": bytesClass, "tinyblob": bytesClass, "blob": bytesClass,
+	"mediumblob": bytesClass, "longblob": bytesClass, "json": jsonClass,
+	"datetime": timestampClass, "timestamp": timestampClass, "date": dateClass, "time": timeClass,
+}
+
+// myCodec describes a column of MySQL, and checks its values.
+type myCodec struct {
+	// name is the type without its arguments, such as varchar.
+	name string
+	// collation is empty unless the column has text.
+	collation string
+	// length counts characters for char and varchar, and bytes for other types.
+	length int64
+	// labels is nil unless the type is enum or set.
+	labels        []string
+	autoIncrement bool
+	// zone is mySession.zone.
+	zone *time.Location
+	// field is the kind of the column's field, if that is known.
+	field schema.Kind
+	inKey bool
+}
+
+func myCodecOf(c *column) *myCodec { return c.codec.(*myCodec) }
+
+var (
+	myLabel        = regexp.MustCompile(`'((?:[^']|'')*)'`)
+	myLabelEscapes = strings.NewReplacer("''", "'", `\\`, `\`, `\n`, "\n", `\r`, "\r", `\0`, "\x00")
+)
+
+// columnType interprets a type of the catalog, such as enum('a','b'). scale may be empty.
+func (m *myCodec) columnType(declared, scale string) columnType {
+	t := columnType{declared: declared, cast: m.name, class: myClasses[m.name], scale: anyScale, codec: m}
+	if digits, err := strconv.Atoi(scale); err == nil {
+		t.scale = digits
+	}
+	for _, match := range myLabel.FindAllStringSubmatch(declared, -1) {
+		m.labels = append(m.labels, myLabelEscapes.Replace(match[1]))
+	}
+
+	switch {
+	case t.class == intClass:
+		t.cast, t.takesBool = "bigint", true
+	case t.class == bytesClass, m.collation != "":
+		t.cast = "text"
+	}
+	return t
+}
+
+// adaptToField tells a column the kind of its field. A binary column takes a string as it is, not
+// as base64, because varbinary is a usual type for exact keys.
+func adaptToField(c *column, field schema.Kind) {
+	myCodecOf(c).field = field
+	if c.class == bytesClass && field == schema.String {
+		c.class = otherClass
+	}
+}
+
+func (m *myCodec) floatBits() int {
+	if m.name == "float" {
+		return 32
+	}
+	return 64
+}
+
+// myTypes has datetime also for instants, because timestamp ends in 2038.
+var myTypes = map[schema.Kind]string{
+	schema.Bool: "boolean", schema.Int: "bigint", schema.Float: "double", schema.String: "longtext",
+	schema.Bytes: "longblob", schema.UUID: "char(36)", schema.Timestamp: "datetime(6)",
+	schema.LocalTimestamp: "datetime(6)", schema.Date: "date", schema.Time: "time(6)",
+}
+
+// myKeyCharacters is the length of an index in utf8mb4. The parts of a key get equal shares.
+const myKeyCharacters = 768
+
+const myMaxScale = 30
+
+// myType implements dialect.columnType.
+func myType(t *schema.Type, keyParts int) string {
+	name := cmp.Or(myTypes[t.Kind], "json")
+	switch {
+	case t.Kind == schema.Decimal && t.Precision > 0:
+		return fmt.Sprintf("decimal(65,%d)", min(max(t.Scale, 0), myMaxScale))
+	case t.Kind == schema.Decimal:
+		return fmt.Sprintf("decimal(65,%d)", myMaxScale)
+	case t.Scale > maxTimeScale:
+		name = "longtext"
+	}
+
+	switch {
+	case keyParts > 0 && name == "longblob":
+		return fmt.Sprintf("varbinary(%d)", utf8.UTFMax*myKeyCharacters/keyParts)
+	case keyParts > 0 && (name == "longtext" || name == "json"):
+		return fmt.Sprintf("varchar(%d)", myKeyCharacters/keyParts)
+	}
+	return name
+}

@@ -1,0 +1,211 @@
+package sqlsink
+
+import (
+	"bytes"
+	"errors"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+)
+
+// Even in strict mode, MySQL stores 1.5 as 2 in an int, 26 as 2026 in a year, and the second label of
+// an enum for 2. This file refuses such values. It leaves ranges and character sets to the server.
+
+const myTimeLayout = "2006-01-02 15:04:05.999999"
+
+// These errors quote no value.
+var (
+	errNotInteger  = errors.New("the value is not an integer of 64 bits; use a decimal column, or round in the pipeline")
+	errNotNumber   = errors.New("the value is not a finite number in the range of the column; " + widenColumn)
+	errShortYear   = errors.New("the server would add a century to the year; write four digits")
+	errNotClock    = errors.New("the value is not a time of day, expected HH:MM:SS")
+	errSkippedTime = errors.New("the time does not exist in the time zone of the URL; use a datetime column")
+	errNotUTF8     = errors.New("the text is not UTF-8; use a varbinary or blob column")
+	errCut         = errors.New("the text would be cut; " + widenColumn)
+	errLastSpace   = errors.New("the text would lose its trailing space; use a varchar column, or trim the text")
+	errPadded      = errors.New("the value would be padded with zeros; use a varbinary column")
+	errNotLabel    = errors.New("the value is not spelled and ordered as the labels of the column; " +
+		"add the label, or change the value in the pipeline")
+	errRepeatedTime = errors.New("the time zone of the URL repeats this hour, so two keys would be one; " +
+		"use a timestamp column")
+	errJSONNumber = errors.New("a number in the document would be rounded to a double; " +
+		"use a longtext column, or write the number as a string")
+)
+
+var myClock = regexp.MustCompile(`^-?\d{1,3}:\d\d(:\d\d(\.\d+)?)?$`)
+
+func (m *myCodec) appendText(t *columnType, dst, text []byte) ([]byte, error) {
+	switch {
+	case t.class == intClass:
+		return m.appendInteger(dst, text)
+	case t.isNumber():
+		return append(dst, text...), m.checkNumber(t, text)
+	case t.isInstant():
+		return m.appendTime(t, dst, text)
+	case t.class == timeClass && !myClock.Match(text):
+		return nil, errNotClock
+	case t.class == timeClass && fractionDigits(text) > t.scale:
+		return nil, errRounded
+	case m.collation != "":
+		return append(dst, text...), m.checkText(text)
+	}
+	return m.appendBytes(dst, text)
+}
+
+func (m *myCodec) appendBytes(dst, raw []byte) ([]byte, error) {
+	if m.name == "binary" && int64(len(raw)) < m.length {
+		return nil, errPadded
+	}
+	return append(dst, raw...), nil
+}
+
+func (m *myCodec) appendInteger(dst, text []byte) ([]byte, error) {
+	digits := trimFraction(text)
+	switch string(text) {
+	case "true":
+		digits = []byte("1")
+	case "false":
+		digits = []byte("0")
+	}
+
+	value, err := parseInteger(digits)
+	switch n, _ := value.(int64); {
+	case err != nil:
+		return nil, errNotInteger
+	case m.name == "year" && n > 0 && n < 100:
+		return nil, errShortYear
+	case m.name == "bit" && n < 0:
+		return nil, errNotNumber
+	}
+	return append(dst, digits...), nil
+}
+
+// parseInteger returns an int64, or a uint64 for a larger number.
+func parseInteger(text []byte) (any, error) {
+	if n, err := strconv.ParseInt(string(text), 10, 64); err == nil {
+		return n, nil
+	}
+	return strconv.ParseUint(string(text), 10, 64)
+}
+
+// numberCharacters are those of a decimal number. strconv also reads NaN and hexadecimal digits.
+const numberCharacters = "+-.0123456789eE"
+
+func (m *myCodec) checkNumber(t *columnType, text []byte) error {
+	_, err := strconv.ParseFloat(string(text), m.floatBits())
+	switch {
+	case err != nil, len(bytes.Trim(text, numberCharacters)) > 0:
+		return errNotNumber
+	case t.scale != anyScale && !fitsScale(text, t.scale), t.class == floatClass && !fitsFloat(text, m.floatBits()):
+		return errRounded
+	}
+	return nil
+}
+
+// fitsFloat reports whether the nearest float has all digits of a number. That holds for 0.1, but
+// not for 16777217 in 32 bits.
+func fitsFloat(number []byte, bits int) bool {
+	f, err := strconv.ParseFloat(string(number), bits)
+	digits := significantDigits(string(number))
+	return err == nil && (digits == significantDigits(strconv.FormatFloat(f, 'e', -1, bits)) ||
+		digits == significantDigits(strconv.FormatFloat(f, 'e', len(digits)-1, 64)))
+}
+
+func significantDigits(number string) string {
+	mantissa, _, _ := strings.Cut(strings.ToLower(number), "e")
+	return strings.Trim(strings.Replace(mantissa, ".", "", 1), "+-0")
+}
+
+// appendTime appends a timestamp in UTC, and a datetime as the time of a clock in m.zone.
+func (m *myCodec) appendTime(t *columnType, dst, text []byte) ([]byte, error) {
+	at, isInstant, err := t.exactTime(text)
+	isLocal := m.field == schema.LocalTimestamp || m.field == schema.Date || !isInstant && m.field != schema.Timestamp
+	switch {
+	case err != nil:
+		return nil, err
+	case t.class == dateClass:
+		return at.AppendFormat(dst, time.DateOnly), nil
+	case m.name == "datetime" && !isLocal:
+		at = at.In(m.zone)
+		if m.inKey && !m.instantOf(at).Equal(at) {
+			return nil, errRepeatedTime
+		}
+	case m.name == "timestamp" && isLocal:
+		zoned := m.instantOf(at)
+		if zoned.Format(myTimeLayout) != at.Format(myTimeLayout) {
+			return nil, errSkippedTime
+		}
+		at = zoned.UTC()
+	}
+
+	if at.Year() < 1 || at.Year() > 9999 {
+		return nil, errNotTime
+	}
+	return at.AppendFormat(dst, myTimeLayout), nil
+}
+
+// instantOf returns an instant at which a clock in m.zone shows the time of at.
+func (m *myCodec) instantOf(at time.Time) time.Time {
+	return time.Date(at.Year(), at.Month(), at.Day(), at.Hour(), at.Minute(), at.Second(), at.Nanosecond(), m.zone)
+}
+
+func (m *myCodec) checkText(text []byte) error {
+	mayBeLong := int64(len(text)) > m.length
+	countsCharacters := m.name == "char" || m.name == "varchar"
+	switch {
+	case !utf8.Valid(text):
+		return errNotUTF8
+	case m.labels != nil && !m.hasLabels(string(text)):
+		return errNotLabel
+	case m.labels != nil:
+		return nil
+	case m.name == "char" && bytes.HasSuffix(text, []byte(" ")):
+		return errLastSpace
+	case mayBeLong && (!countsCharacters || int64(utf8.RuneCount(text)) > m.length):
+		return errCut
+	}
+	return nil
+}
+
+// hasLabels reports whether an enum or a set returns text unchanged.
+func (m *myCodec) hasLabels(text string) bool {
+	if m.name == "enum" {
+		return slices.Contains(m.labels, text)
+	}
+	later := m.labels
+	for label := range strings.SplitSeq(text, ",") {
+		i := slices.Index(later, label)
+		if i < 0 {
+			return text == ""
+		}
+		later = later[i+1:]
+	}
+	return true
+}
+
+// checkDocument refuses a number that MySQL's type json would round. MariaDB keeps the text.
+func (m *myCodec) checkDocument(text []byte) error {
+	if m.name != "json" {
+		return m.checkText(text)
+	}
+	for i, inString := 0, false; i < len(text); i++ {
+		switch c := text[i]; {
+		case c == '\\':
+			i++
+		case c == '"':
+			inString = !inString
+		case !inString && (c == '-' || c >= '0' && c <= '9'):
+			end := len(text) - len(bytes.TrimLeft(text[i:], numberCharacters))
+			if _, err := parseInteger(text[i:end]); err != nil && !fitsFloat(text[i:end], 64) {
+				return errJSONNumber
+			}
+			i = end - 1
+		}
+	}
+	return nil
+}

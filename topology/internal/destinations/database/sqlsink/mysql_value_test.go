@@ -1,0 +1,30 @@
+package sqlsink
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+)
+
+// The reference finds the numbers with package json.
+func FuzzNumbersOfADocument(f *testing.F) {
+	f.Add(`{"1e999\\":[true,-0.10,1e2,"\"1e999"]}`)
+	f.Add(`[1,12345678901234567.89]`)
+	f.Fuzz(func(t *testing.T, text string) {
+		if !json.Valid([]byte(text)) {
+			return
+		}
+		fits := true
+		tokens := json.NewDecoder(strings.NewReader(text))
+		tokens.UseNumber()
+		for token, err := tokens.Token(); err == nil; token, err = tokens.Token() {
+			if n, ok := token.(json.Number); ok {
+				_, notInteger := parseInteger([]byte(n))
+				fits = fits && (notInteger == nil || fitsFloat([]byte(n), 64))
+			}
+		}
+		if err := (&myCodec{name: "json"}).checkDocument([]byte(text)); (err == nil) != fits {
+			t.Errorf("%s gives %v", text, err)
+		}
+	})
+}

@@ -1,0 +1,117 @@
+package sqlsink
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+
+	"github.com/weirstream/weir/internal/remote/destination"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
+	"github.com/weirstream/weir/record"
+)
+
+// offsets accesses the rows of weir_offsets that belong to one table.
+type offsets struct {
+	conn session
+	of   sqltable.Name
+	// topic is the stored name of the topic. Only the methods for partitions need it.
+	topic string
+}
+
+func offsetsName(of sqltable.Name) sqltable.Name {
+	return sqltable.Name{Schema: of.Schema, Table: sqltable.OffsetsTable}
+}
+
+func (o offsets) name() string { return offsetsName(o.of).String() }
+
+// shownName is name for a statement that an administrator runs.
+func (o offsets) shownName() string { return o.conn.dialect().quoteTable(offsetsName(o.of)) }
+
+func (o offsets) literal(text string) string { return o.conn.dialect().literal(text) }
+
+// withRelation returns a part of a statement, or "" if the offsets lack the column relation.
+func (o offsets) withRelation(part string) string {
+	if o.conn.dialect().hasRelation {
+		return part
+	}
+	return ""
+}
+
+// ofTable selects the rows of the table in a statement for query.
+func (o offsets) ofTable() string {
+	return " WHERE table_name = $1" + o.withRelation(" AND relation = $2::regclass")
+}
+
+func (o offsets) ofPartition() string { return o.ofTable() + ` AND topic = $3 AND "partition" = $4` }
+
+// query runs a statement in which $1 is table_name and $2 is relation.
+func (o offsets) query(ctx context.Context, sql string, more ...any) ([][]string, error) {
+	rows, err := o.conn.query(ctx, sql, append([]any{o.of.Table, o.of}, more...)...)
+	if err != nil {
+		return nil, fmt.Errorf("access %s: %w", o.name(), err)
+	}
+	return rows, nil
+}
+
+func moved(from record.Position) error {
+	return fmt.Errorf("partition %d is not at offset %d: %w", from.Partition, from.Offset, destination.ErrMoved)
+}
+
+// load returns the stored position of the partition of p, or destination.ErrMoved if there is none.
+func (o offsets) load(ctx context.Context, p record.Position) (record.Position, error) {
+	rows, err := o.query(ctx, "SELECT next_offset, leader_epoch, topic_id FROM "+o.name()+o.ofPartition(),
+		o.topic, p.Partition)
+	if err != nil {
+		return p, err
+	}
+	if len(rows) == 0 {
+		return p, moved(p)
+	}
+	offset, badOffset := strconv.ParseInt(rows[0][0], 10, 64)
+	epoch, badEpoch := strconv.ParseInt(rows[0][1], 10, 32)
+	stored := p
+	stored.Offset, stored.LeaderEpoch = offset, int32(epoch)
+	if err := errors.Join(badOffset, badEpoch, stored.TopicID.UnmarshalText([]byte(rows[0][2]))); err != nil {
+		return p, fmt.Errorf("%s has an invalid row for partition %d: %w", o.name(), p.Partition, err)
+	}
+	return stored, nil
+}
+
+// start stores first unless the partition has a position, and returns the stored one. It waits for
+// a writer that holds the row, so try load first.
+func (o offsets) start(ctx context.Context, first record.Position, partitions int) (record.Position, error) {
+	_, err := o.query(ctx, "INSERT INTO "+o.name()+" (table_name, "+o.withRelation("relation, ")+
+		`topic, "partition", next_offset, leader_epoch, topic_id, partitions) `+
+		"VALUES ($1, "+o.withRelation("$2, ")+"$3, $4, $5, $6, $7, $8) "+o.conn.dialect().keepExisting,
+		o.topic, first.Partition, first.Offset, first.LeaderEpoch, first.TopicID, partitions)
+	if err != nil {
+		return first, err
+	}
+	return o.load(ctx, first)
+}
+
+// verify returns destination.ErrMoved unless want is stored.
+func (o offsets) verify(ctx context.Context, want record.Position) error {
+	stored, err := o.load(ctx, want)
+	if err == nil && stored != want {
+		return moved(want)
+	}
+	return err
+}
+
+// move replaces from with to, and locks the row. It returns destination.ErrMoved unless from is stored.
+func (o offsets) move(ctx context.Context, from, to record.Position, partitions int) error {
+	found, err := o.conn.change(ctx,
+		"UPDATE "+o.name()+" SET next_offset = $7, topic_id = $8, leader_epoch = $9, partitions = $10"+
+			o.ofPartition()+" AND next_offset = $5 AND topic_id = $6",
+		o.of.Table, o.of, o.topic, from.Partition, from.Offset, from.TopicID,
+		to.Offset, to.TopicID, to.LeaderEpoch, partitions)
+	if err != nil {
+		return fmt.Errorf("access %s: %w", o.name(), err)
+	}
+	if !found {
+		return moved(from)
+	}
+	return nil
+}

@@ -1,0 +1,72 @@
+package sqlsink
+
+import (
+	"context"
+	"strings"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/remote/destination"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
+	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/remote/postgres/pgdial"
+)
+
+// pgOffsetsColumns is a stored format. relation tells a table from an earlier one of the same name.
+// Unlike an oid, a regclass survives pg_dump. partitions is the topic's count at the last write.
+const pgOffsetsColumns = `table_name text NOT NULL, topic text NOT NULL, partition integer NOT NULL,
+	next_offset bigint NOT NULL CHECK (next_offset >= 0), leader_epoch integer NOT NULL, topic_id text NOT NULL,
+	relation regclass NOT NULL, partitions integer NOT NULL, PRIMARY KEY (table_name, topic, partition)`
+
+// pgRejectsColumns is a stored format. Keys and values are bytea, which takes any record.
+const pgRejectsColumns = `table_name text NOT NULL, topic text NOT NULL, partition integer NOT NULL,
+	record_offset bigint NOT NULL, error text NOT NULL, key bytea, value bytea,
+	rejected_at timestamptz NOT NULL DEFAULT now()`
+
+// pgClustersColumns is a stored format.
+const pgClustersColumns = `topic_id text NOT NULL, cluster_id text NOT NULL, ledger_id text NOT NULL,
+	PRIMARY KEY (topic_id, cluster_id, ledger_id)`
+
+const pgPageQuery = `SELECT partition, record_offset, digest, key IS NOT NULL, encode(key, 'hex'), tids FROM (
+	SELECT *, rank() OVER w AS n, sum(length(key)) OVER (w RANGE UNBOUNDED PRECEDING EXCLUDE GROUP) AS bytes FROM (
+		SELECT partition, record_offset, encode(sha256(value), 'hex') AS digest, key, array_agg(ctid) AS tids FROM %s
+		WHERE table_name = $1 AND topic = $2 AND (partition, record_offset) > ($3, $4) GROUP BY 1, 2, 3, 4
+	) records WINDOW w AS (ORDER BY partition, record_offset)
+) numbered WHERE n <= $5 AND coalesce(bytes, 0) < $6 ORDER BY 1, 2`
+
+// Postgres returns a Sink for a table in PostgreSQL. It does no I/O.
+func Postgres(url postgres.URL, target *sqltable.Spec, env destination.Env) *Sink {
+	return newSink(pgDialect, target, env, func(ctx context.Context, rows *batch) (session, error) {
+		pg, err := pgdial.Connect(ctx, url, target.Timeout, func(config *pgconn.Config) {
+			config.ValidateConnect = pgconn.ValidateConnectTargetSessionAttrsReadWrite
+		})
+		if err != nil {
+			return nil, err
+		}
+		return &pgSession{pg: pg, timeout: target.Timeout, batch: rows}, nil
+	})
+}
+
+var pgDialect = &dialect{
+	label: "PostgreSQL", section: "postgres",
+	offsetsColumns: pgOffsetsColumns, rejectsColumns: pgRejectsColumns, clustersColumns: pgClustersColumns,
+	hasRelation: true,
+
+	topicName:    "split_part(topic, '@', 1)",
+	keepExisting: "ON CONFLICT DO NOTHING",
+	addColumn:    "ADD COLUMN IF NOT EXISTS",
+	pageQuery:    pgPageQuery,
+	amongRejects: "ctid = ANY ($1::tid[])",
+	hexValue:     "encode(value, 'hex')",
+
+	quote: postgres.Quote, literal: pgLiteral, classify: classifyPG,
+	columnType: func(field *schema.Type, _ int) string { return pgType(field) },
+}
+
+func pgLiteral(text string) string {
+	if strings.Contains(text, `\`) {
+		return "E" + escapedLiteral(text)
+	}
+	return escapedLiteral(text)
+}

@@ -1,0 +1,51 @@
+package sqlsink
+
+import (
+	"context"
+	"errors"
+	"fmt"
+)
+
+// lockNumber names the advisory locks. It is "weir" in ASCII.
+const lockNumber = "2003134834"
+
+// definitionLock makes instances define tables one at a time, because concurrent statements fail
+// despite IF NOT EXISTS.
+const definitionLock = "SELECT pg_advisory_xact_lock(" + lockNumber + ")"
+
+// lockStatement keeps the table from being replaced after its offset is checked. It waits only for
+// the first lock. A restore locks the tables in its own order, and a deadlock could abort it.
+func (t *table) lockStatement() string {
+	others := offsetsName(t.name).String()
+	if t.hasRejects() {
+		others += ", " + t.target.Rejects.String()
+	}
+	return fmt.Sprintf("LOCK TABLE ONLY %s IN ROW EXCLUSIVE MODE; LOCK TABLE %s IN ROW EXCLUSIVE MODE NOWAIT",
+		t.name, others)
+}
+
+// writerMark is a lock that excludes nobody. It identifies the transaction of a writer, which the
+// name of the application cannot: other clients may share the URL or a pooled session.
+const writerMark = "SELECT pg_advisory_xact_lock_shared(" + lockNumber + ", 1)"
+
+// evictStalled ends the sessions of other writers that hold an offset of the table and wait for
+// their client. It spares a transaction that is younger than the timeout.
+func (o pgOffsets) evictStalled(ctx context.Context) error {
+	_, err := o.query(ctx, "SELECT pg_terminate_backend(a.pid) FROM pg_stat_activity a JOIN "+o.name()+
+		` o ON o.xmax = a.backend_xid
+		WHERE o.table_name = $1 AND o.relation = $2::regclass AND a.usename = session_user
+		AND a.pid IN (SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND (classid, objid, objsubid) = (`+
+		lockNumber+`, 1, 2))
+		AND a.wait_event_type = 'Client'
+		AND a.xact_start < clock_timestamp() - $3 * interval '1 millisecond'`, o.session.timeout.Milliseconds())
+	return err
+}
+
+// evictAfter calls evictStalled if err is a timeout of a lock. The server's own timeouts do not
+// interrupt a COPY that waits for its client.
+func (o pgOffsets) evictAfter(ctx context.Context, err error) error {
+	if sqlState(err) == lockNotAvailable {
+		return errors.Join(err, o.evictStalled(ctx))
+	}
+	return err
+}

@@ -1,0 +1,233 @@
+package sqlsink
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"github.com/weirstream/weir/internal/remote/postgres"
+)
+
+// Constants of PostgreSQL's protocol.
+const (
+	binaryFormat = 1
+	textOID      = 25
+	nullLength   = math.MaxUint32
+)
+
+func (c *pgSession) writeRows(ctx context.Context, t *table) error {
+	return ofRows(c.writeRuns(ctx, t))
+}
+
+func (c *pgSession) writeRuns(ctx context.Context, t *table) error {
+	if err := useWholeKeys(ctx, c, t); err != nil {
+		return err
+	}
+
+	p := &pipeline{conn: c}
+	for _, r := range c.batch.runs {
+		var err error
+		switch {
+		case len(t.key) > 0:
+			err = queueChanges(ctx, p, t, r)
+		case t.rowSecurity: // which COPY does not support
+			err = p.add(ctx, t.insertStatement(r.columns), r.changes)
+		default:
+			c.wire = c.batch.appendCopyData(c.wire[:0], r)
+			sql := fmt.Sprintf("COPY %s (%s) FROM STDIN", t.name, t.names(r.columns))
+			_, err = c.pg.CopyFrom(ctx, bytes.NewReader(c.wire), sql)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return p.flush(ctx)
+}
+
+// queueChanges adds the upserts and deletes of a run to p.
+func queueChanges(ctx context.Context, p *pipeline, t *table, r run) error {
+	deleting := []statement{t.deleteStatement()}
+	upserting := []statement{t.insertStatement(r.columns)}
+	grouping := t.grouping
+	if check, needed := t.identityCheck(r.columns); needed {
+		upserting = append(upserting, check)
+		grouping = max(grouping, inOrder)
+	}
+
+	for group := range p.conn.batch.groups(t, grouping, r.changes) {
+		statements := upserting
+		if group[0].tombstone {
+			statements = deleting
+		}
+		for _, s := range statements {
+			if err := p.add(ctx, s, group); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// copyEscapes has the letter that follows a backslash, for the bytes that COPY would interpret.
+var copyEscapes = [256]byte{'\\': '\\', '\t': 't', '\n': 'n', '\r': 'r'}
+
+// appendCopyData appends the rows of r in the text format of COPY.
+func (b *batch) appendCopyData(dst []byte, r run) []byte {
+	for _, c := range r.changes {
+		for _, i := range r.columns {
+			value := b.cells[c.row+i]
+			if value.state != hasText {
+				dst = append(dst, `\N`...)
+			}
+			text, from := b.textOf(value), 0
+			for at, char := range text {
+				if letter := copyEscapes[char]; letter != 0 {
+					dst, from = append(append(dst, text[from:at]...), '\\', letter), at+1
+				}
+			}
+			dst = append(append(dst, text[from:]...), '\t')
+		}
+		dst[len(dst)-1] = '\n'
+	}
+	return dst
+}
+
+// appendTextArray appends one column in the binary format of a text[].
+func (b *batch) appendTextArray(dst []byte, changes []change, column int) []byte {
+	const dimensions, mayHaveNulls, lowerBound = 1, 1, 1
+	for _, n := range []uint32{dimensions, mayHaveNulls, textOID, uint32(len(changes)), lowerBound} {
+		dst = binary.BigEndian.AppendUint32(dst, n)
+	}
+	for _, c := range changes {
+		if value := b.cells[c.row+column]; value.state == hasText {
+			dst = append(binary.BigEndian.AppendUint32(dst, value.end-value.start), b.textOf(value)...)
+		} else {
+			dst = binary.BigEndian.AppendUint32(dst, nullLength)
+		}
+	}
+	return dst
+}
+
+// statement has one parameter for each of columns. That is a text in the form for one row, whose
+// plan the server can reuse, and a text[] in the form for many.
+type statement struct {
+	columns   []int
+	one, many string
+}
+
+// statement puts a query that turns the parameters into typed rows between before and after.
+func (t *table) statement(columns []int, before, after string) statement {
+	var values, casts, arrays []string
+	for n, i := range columns {
+		c := &t.columns[i]
+		values = append(values, fmt.Sprintf("$%d::text::%s", n+1, c.cast))
+		casts = append(casts, "batch."+postgres.Quote(c.name)+"::"+c.cast)
+		arrays = append(arrays, fmt.Sprintf("$%d::text[]", n+1))
+	}
+
+	return statement{
+		columns: columns,
+		one:     before + "SELECT " + strings.Join(values, ", ") + after,
+		many: fmt.Sprintf("%sSELECT %s FROM unnest(%s) AS batch(%s)%s",
+			before, strings.Join(casts, ", "), strings.Join(arrays, ", "), t.names(columns), after),
+	}
+}
+
+// insertStatement returns an upsert if the sink has a key.
+func (t *table) insertStatement(columns []int) statement {
+	insert := fmt.Sprintf("INSERT INTO %s AS target (%s) OVERRIDING SYSTEM VALUE ", t.name, t.names(columns))
+	if len(t.key) == 0 {
+		return t.statement(columns, insert, "")
+	}
+
+	var updates []string
+	for _, i := range columns {
+		if !slices.Contains(t.key, i) && !t.columns[i].fixedIdentity {
+			name := postgres.Quote(t.columns[i].name)
+			updates = append(updates, name+" = excluded."+name)
+		}
+	}
+
+	action := "NOTHING"
+	if len(updates) > 0 {
+		action = "UPDATE SET " + strings.Join(updates, ", ")
+	}
+	return t.statement(columns, insert, fmt.Sprintf(" ON CONFLICT (%s) DO %s", t.names(t.key), action))
+}
+
+func (t *table) deleteStatement() statement {
+	return t.statement(t.key, fmt.Sprintf("DELETE FROM %s WHERE (%s) IN (", t.name, t.names(t.key)), ")")
+}
+
+// identityCheck returns a query for a row whose identity column, which an upsert cannot update,
+// differs from its record.
+func (t *table) identityCheck(written []int) (_ statement, needed bool) {
+	columns := slices.Clone(t.key)
+	var differences []string
+	for _, i := range written {
+		if c := &t.columns[i]; c.fixedIdentity && !slices.Contains(t.key, i) {
+			columns = append(columns, i)
+			differences = append(differences, fmt.Sprintf("target.%s <> wanted.%[1]s", postgres.Quote(c.name)))
+		}
+	}
+	if differences == nil {
+		return statement{}, false
+	}
+
+	join := fmt.Sprintf(") AS wanted(%s) JOIN %s AS target USING (%s) WHERE %s",
+		t.names(columns), t.name, t.names(t.key), strings.Join(differences, " OR "))
+	return t.statement(columns, "SELECT 1 FROM (", join), true
+}
+
+// useWholeKeys points the changes of c.batch at the rows that exist under their whole keys. It locks
+// those rows, so that an administrator can convert the keys while the job runs.
+func useWholeKeys(ctx context.Context, c *pgSession, t *table) error {
+	b := c.batch
+	if len(b.wholeKeys) == 0 {
+		return nil
+	}
+
+	texts := make([]string, len(b.wholeKeys))
+	for i, k := range b.wholeKeys {
+		texts[i] = string(b.textOf(k.text))
+	}
+	list, err := json.Marshal(texts)
+	if err != nil {
+		return err
+	}
+
+	column := &t.columns[t.key[0]]
+	find := fmt.Sprintf(`SELECT k.n - 1 FROM json_array_elements_text($1::json) WITH ORDINALITY AS k(whole, n)
+		JOIN %s AS t ON t.%s = k.whole::%s FOR KEY SHARE OF t`, t.name, postgres.Quote(column.name), column.cast)
+	rows, err := c.query(ctx, find, string(list))
+	if err != nil {
+		return err
+	}
+
+	for _, r := range rows {
+		i, _ := strconv.Atoi(r[0]) // an ordinality
+		b.cells[b.wholeKeys[i].cell] = b.wholeKeys[i].text
+	}
+	b.usedWholeKeys = len(rows) > 0
+	return nil
+}
+
+func (c *pgSession) writeRejects(ctx context.Context, t *table, topic string, partition int32) error {
+	var inserts pgconn.Batch
+	sql, formats := t.rejectStatement(), []int16{5: binaryFormat, 6: binaryFormat}
+	for _, r := range c.batch.rejected {
+		inserts.ExecParams(sql, [][]byte{
+			[]byte(t.name.Table), []byte(topic), strconv.AppendInt(nil, int64(partition), 10),
+			strconv.AppendInt(nil, r.record.Offset, 10), []byte(r.cause.Error()), r.record.Key, r.record.Value,
+		}, nil, formats, nil)
+	}
+	return ofRows(c.pg.ExecBatch(ctx, &inserts).Close())
+}

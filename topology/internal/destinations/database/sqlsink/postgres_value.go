@@ -1,0 +1,107 @@
+package sqlsink
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/hex"
+	"errors"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+)
+
+// maxDimensions is the limit of PostgreSQL for arrays.
+const maxDimensions = 6
+
+// shape has the length of the lists at each depth of an array. It has scalarLength at the depth of
+// the scalars, and 0 where nothing was seen yet. PostgreSQL 15 silently reshapes some uneven arrays.
+type shape [maxDimensions + 1]int
+
+const scalarLength = -1
+
+func (s *shape) note(depth, length int) error {
+	if s[depth] != 0 && s[depth] != length || depth > 0 && length == 0 {
+		return errDimensions
+	}
+	s[depth] = length
+	return nil
+}
+
+func (t *columnType) appendArray(dst, list []byte, depth int, seen *shape) ([]byte, error) {
+	if depth == maxDimensions {
+		return nil, errDimensions
+	}
+	dst = append(dst, '{')
+	var text []byte
+	length := 0
+	err := lazyjson.Elements(list, func(element []byte) (err error) {
+		length++
+		if length > 1 {
+			dst = append(dst, ',')
+		}
+		switch {
+		case element[0] == '[' && t.class != jsonClass:
+			dst, err = t.appendArray(dst, element, depth+1, seen)
+			return err
+		case isNull(element):
+			dst = append(dst, "NULL"...)
+		default:
+			text, err = t.appendScalar(text[:0], element)
+			dst = appendElement(dst, text)
+		}
+		return cmp.Or(err, seen.note(depth+1, scalarLength))
+	})
+	return append(dst, '}'), cmp.Or(err, seen.note(depth, length))
+}
+
+func appendElement(dst, text []byte) []byte {
+	dst = append(dst, '"')
+	for _, c := range text {
+		if c == '"' || c == '\\' {
+			dst = append(dst, '\\')
+		}
+		dst = append(dst, c)
+	}
+	return append(dst, '"')
+}
+
+var (
+	errNUL        = errors.New("the text has a NUL character, which PostgreSQL cannot store")
+	errDimensions = errors.New("the nested lists are empty, unequal in shape, or more than 6 deep; use a jsonb column")
+)
+
+// pgCodec writes the text format of PostgreSQL.
+type pgCodec struct{}
+
+func (c pgCodec) appendText(t *columnType, dst, text []byte) ([]byte, error) {
+	switch {
+	case bytes.IndexByte(text, 0) >= 0:
+		return nil, errNUL
+	case t.class == intClass:
+		return append(dst, trimFraction(text)...), nil
+	case t.isInstant():
+		return c.appendInstant(t, dst, text)
+	case t.class == numericClass && t.scale != anyScale && !fitsScale(text, t.scale),
+		t.class == timeClass && fractionDigits(text) > t.scale:
+		return nil, errRounded
+	}
+	return append(dst, text...), nil
+}
+
+func (pgCodec) appendBytes(dst, raw []byte) ([]byte, error) {
+	return hex.AppendEncode(append(dst, `\x`...), raw), nil
+}
+
+func (pgCodec) checkDocument([]byte) error { return nil }
+
+// appendInstant writes a time in UTC, so that neither the session's zone nor its DateStyle matters.
+func (pgCodec) appendInstant(t *columnType, dst, text []byte) ([]byte, error) {
+	if string(text) == "infinity" || string(text) == "-infinity" {
+		return append(dst, text...), nil
+	}
+	at, _, err := t.exactTime(text)
+	if err != nil {
+		return nil, err
+	}
+	return at.AppendFormat(dst, time.RFC3339Nano), nil
+}

@@ -1,0 +1,223 @@
+package sqlsink
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
+	"github.com/weirstream/weir/record"
+)
+
+// These errors roll back the transaction of a rejected record, and let the redrive continue.
+var (
+	errSuperseded = errors.New("the record is superseded")
+	errUnverified = errors.New("the record may be older than its row")
+	errRefused    = errors.New("refused again")
+	errDryRun     = errors.New("this is a dry run")
+)
+
+// redrive is one call of Sink.Redrive.
+type redrive struct {
+	sink    *Sink
+	options sqltable.RedriveOptions
+	topicID record.TopicID
+	table   *table
+	store   rejectStore
+	// history is that of the current page.
+	history *history
+	report  sqltable.RedriveReport
+}
+
+// progress is how far the writers of a table have got.
+type progress struct {
+	// next has the stored offset of each partition of the topic.
+	next map[int32]int64
+	// shared is true if another topic writes the table too.
+	shared bool
+}
+
+var _ sqltable.Redriver = (*Sink)(nil)
+
+// Redrive moves the rejected records of a topic to the sink's table, each in one transaction. That
+// transaction locks the table's offsets, so no writer can apply a newer record between the check for
+// one and the commit. The report is valid also beside an error.
+func (s *Sink) Redrive(
+	ctx context.Context, topic record.Position, log sqltable.Log, o sqltable.RedriveOptions,
+) (sqltable.RedriveReport, error) {
+	d := &redrive{sink: s, options: o, topicID: topic.TopicID}
+	err := s.use(ctx, ctx, func(ctx context.Context, c *conn) error { return d.open(ctx, c, topic) })
+	if err != nil {
+		return d.report, fmt.Errorf("table %s: %w", s.target.Table, err)
+	}
+
+	for after := (place{partition: -1}); ; {
+		page, err := d.nextPage(ctx, log, after)
+		if err != nil || len(page) == 0 {
+			return d.report, err
+		}
+
+		for _, r := range page {
+			err := s.use(ctx, ctx, func(ctx context.Context, c *conn) error { return d.try(ctx, c, r) })
+			if err != nil {
+				return d.report, fmt.Errorf("record %s: %w", d.name(r.place), err)
+			}
+			after = r.place
+		}
+	}
+}
+
+func (d *redrive) name(p place) string {
+	return fmt.Sprintf("%s/%d/%d", d.store.topic, p.partition, p.offset)
+}
+
+func (d *redrive) open(ctx context.Context, c *conn, topic record.Position) (err error) {
+	if d.table, err = readTable(ctx, c, d.sink.target); err != nil {
+		return err
+	}
+	if err := d.table.check(); err != nil {
+		return err
+	}
+
+	stored, err := offsets{conn: c, of: d.table.name}.knownTopic(ctx, topic)
+	if err == nil && stored == "" {
+		return fmt.Errorf("there are no offsets of topic %s with ID %s; run the job first", topic.Topic, topic.TopicID)
+	}
+	d.store = rejectStore{table: d.table, topic: stored}
+	return err
+}
+
+// nextPage also reads the history of the page, so that little is left to read while writers wait.
+func (d *redrive) nextPage(ctx context.Context, log sqltable.Log, after place) (page []reject, err error) {
+	err = d.sink.use(ctx, ctx, func(ctx context.Context, c *conn) (err error) {
+		page, err = d.store.page(ctx, c, after)
+		return err
+	})
+	if err != nil || len(page) == 0 {
+		return nil, err
+	}
+
+	d.history = newHistory(log, d.table, page)
+	if err := d.catchUp(ctx); err != nil {
+		return nil, err
+	}
+	return page, d.catchUp(ctx) // with the records that were written during the first pass
+}
+
+func (d *redrive) catchUp(ctx context.Context) error {
+	var now progress
+	err := d.sink.use(ctx, ctx, func(ctx context.Context, c *conn) (err error) {
+		now, err = d.lockProgress(ctx, c)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return d.history.readUpTo(ctx, now.next)
+}
+
+// lockProgress reads the offsets, which then stay the same until the transaction ends.
+func (d *redrive) lockProgress(ctx context.Context, c *conn) (progress, error) {
+	o := offsets{conn: c, of: d.table.name}
+	rows, err := o.query(ctx, `SELECT "partition", next_offset, topic = $3 AND topic_id = $4 FROM `+o.name()+
+		o.ofTable()+` ORDER BY topic, "partition" FOR UPDATE`, d.store.topic, d.topicID)
+
+	now := progress{next: map[int32]int64{}}
+	for _, row := range rows {
+		switch at, err := parsePlace(row[0], row[1]); {
+		case err != nil:
+			return now, err
+		case isTrue(row[2]):
+			now.next[at.partition] = at.offset
+		default:
+			now.shared = true
+		}
+	}
+	return now, err
+}
+
+// try runs the transaction of r and counts its result.
+func (d *redrive) try(ctx context.Context, c *conn, r reject) error {
+	c.batch.reset()
+	result := c.transact(ctx, d.table, redriving, func() error { return d.write(ctx, c, r) })
+	result = c.blame(ctx, d.table, result)
+	if d.sink.dialect.isRefusal(result) || errors.Is(result, errNoPartition) {
+		result = fmt.Errorf("%w: %w", errRefused, result)
+	}
+
+	switch {
+	case result == nil, errors.Is(result, errDryRun):
+		d.report.Written++
+		return nil
+	case errors.Is(result, errUnverified):
+		d.report.Unverified++
+		return nil
+	case errors.Is(result, errSuperseded):
+		d.report.Superseded++
+	case errors.Is(result, errRefused):
+		d.report.Refused++
+		if d.report.FirstRefusal == "" {
+			d.report.FirstRefusal = d.name(r.place) + ", " + result.Error()
+		}
+	default:
+		return result
+	}
+
+	if d.options.DryRun {
+		return nil
+	}
+	if errors.Is(result, errSuperseded) {
+		return d.store.retire(ctx, c, r)
+	}
+	return d.store.explain(ctx, c, r, result)
+}
+
+func (d *redrive) write(ctx context.Context, c *conn, r reject) error {
+	if err := d.checkNewest(ctx, c, r); err != nil {
+		return err
+	}
+
+	taken, err := d.store.take(ctx, c, r)
+	if err != nil {
+		return err
+	}
+	if err := c.batch.add(d.table, taken); err != nil {
+		return fmt.Errorf("%w: %w", errRefused, err)
+	}
+	c.batch.taken = 1
+
+	if err := c.writeRows(ctx, d.table); err != nil || !d.options.DryRun {
+		return err
+	}
+	if err := c.checkDeferred(ctx); err != nil {
+		return err
+	}
+	return errDryRun
+}
+
+// checkNewest returns errSuperseded or errUnverified if r must not be written.
+func (d *redrive) checkNewest(ctx context.Context, c *conn, r reject) error {
+	now, err := d.lockProgress(ctx, c)
+	if err != nil {
+		return err
+	}
+	if r.offset >= now.next[r.partition] && !d.options.Overwrite {
+		return errUnverified // the offset was set back, or the topic was recreated
+	}
+
+	row, hasRow := d.history.rowOf(r.key)
+	if !hasRow {
+		return nil
+	}
+	if err := d.history.readUpTo(ctx, now.next); err != nil {
+		return err
+	}
+
+	switch last := d.history.last[row]; {
+	case last != nil && last.follows(r.place):
+		return errSuperseded
+	case d.options.Overwrite, last != nil && *last == r.version && !now.shared:
+		return nil
+	}
+	return errUnverified
+}

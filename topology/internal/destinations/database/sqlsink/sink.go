@@ -1,0 +1,150 @@
+package sqlsink
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/duration"
+	"github.com/weirstream/weir/internal/remote/destination"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
+	"github.com/weirstream/weir/internal/report/seldom"
+)
+
+// maxTableAge is how long the description of the table is used while nothing fails.
+const maxTableAge = 5 * time.Second
+
+// Sink is a destination.Destination whose writers are destination.Resumers.
+type Sink struct {
+	target  *sqltable.Spec
+	dialect *dialect
+	connect connector
+	logger  *slog.Logger
+	// topic and tombstones are those of destination.Env.
+	topic      string
+	tombstones destination.Tombstones
+	// deliveries may be nil.
+	deliveries destination.Deliveries
+	// idle holds the connections that no writer uses.
+	idle chan *conn
+	// table is the latest description of the table, or nil.
+	table     atomic.Pointer[table]
+	spared    sparedKeys
+	rejecting seldom.Log
+	origin    destination.Origin
+	// warned has the logged messages of table.warnings.
+	warned sync.Map
+
+	leavingOut, skippingGenerated, lackingClusters, keepingWholeKeys, cuttingTimes sync.Once
+	deletingTransiently, mergingKeys                                               sync.Once
+}
+
+func newSink(d *dialect, target *sqltable.Spec, env destination.Env, connect connector) *Sink {
+	s := &Sink{
+		dialect: d, connect: connect,
+		target: target, logger: env.Logger, topic: env.Topic, tombstones: env.Tombstones,
+		deliveries: env.Deliveries, idle: make(chan *conn, maxConnections),
+	}
+	for range maxConnections {
+		s.idle <- new(conn)
+	}
+	return s
+}
+
+// Writer implements destination.Destination.
+func (s *Sink) Writer(int32) destination.Writer { return &writer{sink: s, limit: s.target.Batch} }
+
+// Close implements destination.Destination.
+func (s *Sink) Close() { s.closeIdle() }
+
+func (s *Sink) closeIdle() {
+	for range maxConnections {
+		select {
+		case c := <-s.idle:
+			c.disconnect()
+			s.idle <- c
+		default:
+		}
+	}
+}
+
+// use waits for a connection until ctx ends. It then calls f with a context that ends with requests
+// or after the timeout.
+func (s *Sink) use(ctx, requests context.Context, f func(context.Context, *conn) error) (err error) {
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	var c *conn
+	select {
+	case c = <-s.idle:
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	defer func() { s.idle <- c }()
+	requests, cancel := context.WithTimeout(requests, s.target.Timeout)
+	defer cancel()
+	if c.session == nil || c.isClosed() {
+		c.disconnect()
+		if c.session, err = s.connect(requests, &c.batch); err != nil {
+			return err
+		}
+	}
+	err = f(requests, c)
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, context.DeadlineExceeded):
+		err = fmt.Errorf("%s has not responded within %s.timeout, %v: %w",
+			s.dialect.label, s.dialect.section, duration.Format(s.target.Timeout), err)
+	case c.isClosed():
+		err = fmt.Errorf("the connection to %s is lost: %w", s.dialect.label, err)
+	}
+	s.discardAfter(err, c)
+	return err
+}
+
+// discardAfter drops the description and the connections that a failure on c puts in doubt.
+func (s *Sink) discardAfter(err error, c *conn) {
+	if s.dialect.isRefusal(err) || errors.Is(err, destination.ErrWaiting) || errors.As(err, new(*destination.Error)) {
+		return
+	}
+	s.table.Store(nil)
+	if c.isClosed() { // a restart or a failover has broken the others too
+		s.closeIdle()
+	}
+	c.disconnect() // the server may have become a standby
+}
+
+// describe returns a description of the table that is not older than since.
+func (s *Sink) describe(ctx context.Context, c *conn, since time.Time) (*table, error) {
+	if t := s.table.Load(); t != nil && !t.read.Before(since) {
+		return t, nil
+	}
+	t, err := prepare(ctx, c, s.target, s.logger)
+	if err != nil {
+		return nil, fmt.Errorf("table %s: %w", s.target.Table, err)
+	}
+	t.topic, t.spared = s.topic, &s.spared
+	s.table.Store(t)
+	s.warnOfDeletes(t)
+	for message, remedy := range t.warnings {
+		if _, logged := s.warned.LoadOrStore(message, true); !logged {
+			s.logger.Warn(message, "table", t.name.String(), "remedy", remedy)
+		}
+	}
+	s.cuttingTimes.Do(func() { s.warnOfCutTimes(t) })
+	return t, nil
+}
+
+func (s *Sink) warnOfCutTimes(t *table) {
+	for _, c := range t.columns {
+		if c.known && c.cutsTimes && c.scale < maxTimeScale {
+			s.logger.Warn("a column keeps no microseconds, so the sink cuts them off; equal keys then overwrite each other",
+				"column", c.name, "type", c.declared)
+		}
+	}
+}

@@ -1,0 +1,69 @@
+package sqlsink
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/remote/destination"
+	"github.com/weirstream/weir/record"
+)
+
+// MergesKeys implements destination.KeyMerger.
+func (s *Sink) MergesKeys(ctx context.Context) (merges bool, err error) {
+	err = s.inspect(ctx, func(_ context.Context, _ *conn, t *table) error {
+		merges = t.mergesKeys || t.refusesSpellings // the repair then repeats the rows that were rejected
+		return nil
+	})
+	return merges, err
+}
+
+// setSpellings sets t.mergesKeys and t.looseColumn for a table that has passed check.
+func (t *table) setSpellings() {
+	for n, i := range t.key {
+		column := &t.columns[i]
+		if !column.mergesTexts && column.keepsApart(t.target.Key[n].Type) {
+			continue
+		}
+		t.mergesKeys = true
+		if standardSpellings[column.cast] == nil {
+			t.looseColumn = column.name
+		}
+	}
+}
+
+// keepsApart reports whether different values of a field are certain to differ in the column too.
+func (t *columnType) keepsApart(field *schema.Type) bool {
+	if t.cast == "text" || t.cast == "character varying" {
+		return true
+	}
+	hasSpellings := field.Kind == schema.Any || field.Kind == schema.String
+	return !hasSpellings && !t.array
+}
+
+// HasWritten implements destination.KeyMerger.
+func (s *Sink) HasWritten(ctx context.Context, ends []record.Position) (bool, error) {
+	err := s.inspect(ctx, func(ctx context.Context, c *conn, t *table) error {
+		topic, err := offsets{conn: c, of: t.name}.knownTopic(ctx, ends[0])
+		if err != nil {
+			return err
+		}
+		return offsets{conn: c, of: t.name, topic: topic}.reached(ctx, ends)
+	})
+	if errors.Is(err, destination.ErrWaiting) {
+		return false, nil
+	}
+	return err == nil, err
+}
+
+// inspect calls f with a connection and a recent description of the table.
+func (s *Sink) inspect(ctx context.Context, f func(context.Context, *conn, *table) error) error {
+	return s.use(ctx, ctx, func(ctx context.Context, c *conn) error {
+		t, err := s.describe(ctx, c, time.Now().Add(-maxTableAge))
+		if err != nil {
+			return err
+		}
+		return f(ctx, c, t)
+	})
+}

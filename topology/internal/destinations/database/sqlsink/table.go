@@ -1,0 +1,108 @@
+package sqlsink
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
+)
+
+// table describes the sink's table as the catalog had it. It does not change once it is shared.
+type table struct {
+	target  *sqltable.Spec
+	dialect *dialect
+	// name always has a schema.
+	name sqltable.Name
+	// read is a time before the catalog was read.
+	read time.Time
+	// byName, byFolded and key hold indexes into columns. byName is by the exact name of a field.
+	columns  []column
+	byName   map[string]int
+	byFolded map[string]int
+	key      []int
+
+	rowSecurity, hasTriggers bool
+	grouping                 grouping
+	// mergesKeys is true if different Kafka keys can write one row.
+	mergesKeys bool
+	// looseColumn names a key column whose values have several spellings but no standard one, or is empty.
+	looseColumn string
+	// refusesSpellings is true if the row of a key blocks the other spellings of that key.
+	refusesSpellings bool
+	// conflicts names each reason for which the row of one key can block another key, with its fix.
+	conflicts []string
+	// warnings has a remedy for each message that the sink logs once.
+	warnings map[string]string
+	// spared is that of the Sink.
+	spared *sparedKeys
+	// topic is the one that the sink reads. needsDeletes describes a constraint for which the writers
+	// apply its provisional tombstones, or is empty.
+	topic, needsDeletes string
+}
+
+type column struct {
+	name string
+	columnType
+	notNull, hasDefault bool
+	// generated is true for a computed column, which cannot be written. fixedIdentity is true for
+	// GENERATED ALWAYS AS IDENTITY, which can be inserted but not updated.
+	generated, fixedIdentity bool
+	// known is true if a known field or a part of the key has this column.
+	known bool
+	// always is true if a record without the field writes NULL. Otherwise it leaves the column out.
+	always bool
+}
+
+var errNoTable = errors.New("the table does not exist; create it, or set create: true")
+
+// readTable reads the catalog. It returns errNoTable if there is no such table.
+func readTable(ctx context.Context, c session, target *sqltable.Spec) (*table, error) {
+	t := &table{
+		target: target, dialect: c.dialect(), name: target.Table, read: time.Now(),
+		byName: map[string]int{}, warnings: map[string]string{},
+	}
+	return t, c.readCatalog(ctx, t)
+}
+
+// knownColumns returns the writable columns of the known fields.
+func (t *table) knownColumns() []int {
+	var columns []int
+	for i, column := range t.columns {
+		if column.known && !column.generated {
+			columns = append(columns, i)
+		}
+	}
+	return columns
+}
+
+func (t *table) add(c column) {
+	c.cutsTimes = t.target.CutsTimes && c.class == timestampClass
+	t.byName[c.name] = len(t.columns)
+	t.columns = append(t.columns, c)
+}
+
+// missing returns the known fields that have no column.
+func (t *table) missing() []schema.Field {
+	return slices.DeleteFunc(knownFields(t.target), func(f schema.Field) bool {
+		_, ok := t.byName[f.Name]
+		return ok
+	})
+}
+
+// knownFields returns the parts of the key, followed by the other known fields of the values.
+func knownFields(target *sqltable.Spec) []schema.Field {
+	all := slices.Clone(target.Key)
+	for _, f := range target.Fields {
+		if !hasField(target.Key, f.Name) {
+			all = append(all, f)
+		}
+	}
+	return all
+}
+
+func hasField(fields []schema.Field, name string) bool {
+	return slices.ContainsFunc(fields, func(f schema.Field) bool { return f.Name == name })
+}

@@ -1,0 +1,78 @@
+package sqlsink
+
+import (
+	"math"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+)
+
+// class groups the types of a database whose values are converted in the same way.
+type class uint8
+
+const (
+	// otherClass takes the text of a value, which the server parses.
+	otherClass class = iota
+	boolClass
+	intClass
+	floatClass
+	numericClass
+	bytesClass
+	jsonClass
+	timestampClass
+	dateClass
+	timeClass
+)
+
+const (
+	anyScale = math.MaxInt
+	// maxTimeScale is the number of digits that a database keeps after the seconds.
+	maxTimeScale = 6
+)
+
+// columnType is the type of a column. For an array, class and scale describe the elements.
+type columnType struct {
+	// declared is the type as the catalog shows it.
+	declared string
+	// cast is the type without domain and length. A cast to varchar(3) would cut a longer text,
+	// whereas the assignment to the column refuses it. A column of MySQL has the name of the
+	// PostgreSQL type with the same spellings.
+	cast  string
+	array bool
+	class class
+	codec codec
+	// takesWholeKeys is true for a text type of PostgreSQL; see wholeKey.
+	takesWholeKeys bool
+	// mergesTexts is true for a key column in which a text overwrites others that its collation equates.
+	mergesTexts bool
+	// takesBool is true for an integer type that stores true as 1.
+	takesBool bool
+	// scale is the number of digits that the column keeps after the point.
+	scale int
+	// cutsTimes is sqltable.Spec.CutsTimes for timestampClass.
+	cutsTimes bool
+	// jsonText applies to jsonClass.
+	jsonText jsonText
+}
+
+// takes reports whether some values of a field can fit the column.
+func (t *columnType) takes(field *schema.Type) bool {
+	switch k := field.Kind; {
+	case k == schema.Any, k == schema.Bool && t.takesBool:
+		return true
+	case t.array:
+		return k == schema.List
+	case k == schema.String, t.class == otherClass, t.class == jsonClass:
+		return true
+	case k == schema.Int, k == schema.Float, k == schema.Decimal:
+		return t.isNumber() || t.class == timestampClass || t.class == dateClass
+	case k == schema.Timestamp, k == schema.LocalTimestamp, k == schema.Date:
+		return t.class == timestampClass || t.class == dateClass
+	}
+	return t.class == map[schema.Kind]class{
+		schema.Bool: boolClass, schema.Bytes: bytesClass, schema.Time: timeClass,
+	}[field.Kind]
+}
+
+func (t *columnType) isNumber() bool {
+	return t.class == intClass || t.class == floatClass || t.class == numericClass
+}

@@ -1,0 +1,136 @@
+package sqlsink
+
+import (
+	"bytes"
+	"encoding/base64"
+	"errors"
+	"math"
+	"strconv"
+	"time"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
+	"github.com/weirstream/weir/internal/formats/timetext"
+)
+
+// These errors quote no value, so every client of the status may see them.
+var (
+	errRounded   = errors.New("the value would be rounded; widen the column, or round in the pipeline")
+	errNotList   = errors.New("the value is not a list")
+	errNotBase64 = errors.New("the value is not a string in base64")
+	errNotTime   = errors.New("the value is not a time, expected RFC 3339 or epoch milliseconds")
+)
+
+func isNull(value []byte) bool { return value[0] == 'n' }
+
+// appendValue appends the database's text for a valid JSON value other than null. It refuses a value
+// that the server would change silently, and leaves all other checks to the server.
+func (t *columnType) appendValue(dst, value []byte) ([]byte, error) {
+	switch {
+	case !t.array:
+		return t.appendScalar(dst, value)
+	case value[0] != '[':
+		return nil, errNotList
+	}
+	return t.appendArray(dst, value, 0, new(shape))
+}
+
+func (t *columnType) appendScalar(dst, value []byte) ([]byte, error) {
+	switch {
+	case t.class == jsonClass:
+		out := t.jsonText.appendDocument(dst, value)
+		return out, t.codec.checkDocument(out[len(dst):])
+	case value[0] != '"' && t.class == bytesClass:
+		return nil, errNotBase64
+	case value[0] != '"':
+		return t.appendText(dst, value)
+	case t.isInstant() && len(bytes.Trim(value, `"0123456789`)) == 0: // "20260131" is not in milliseconds
+		return nil, errNotTime
+	case bytes.IndexByte(value, '\\') < 0:
+		return t.appendText(dst, value[1:len(value)-1])
+	}
+	text, err := lazyjson.Unquote(nil, value)
+	if err != nil {
+		return nil, err
+	}
+	return t.appendText(dst, text)
+}
+
+func (t *columnType) isInstant() bool { return t.class == timestampClass || t.class == dateClass }
+
+// appendText is appendScalar for a value without quotes.
+func (t *columnType) appendText(dst, text []byte) ([]byte, error) {
+	if t.class != bytesClass {
+		return t.codec.appendText(t, dst, text)
+	}
+	raw, err := base64.StdEncoding.AppendDecode(nil, text)
+	if err != nil {
+		return nil, errNotBase64
+	}
+	return t.codec.appendBytes(dst, raw)
+}
+
+// exactTime returns a time in UTC that the column keeps whole. isInstant is false for a text
+// without an offset.
+func (t *columnType) exactTime(text []byte) (at time.Time, isInstant bool, _ error) {
+	at, isInstant, ok := parseTime(string(text))
+	if !ok {
+		return at, false, errNotTime
+	}
+	digits := fractionDigits(text)
+	if t.cutsTimes {
+		at, digits = at.Truncate(time.Duration(math.Pow10(9-max(t.scale, 3)))), 0
+	}
+
+	unit := 24 * time.Hour
+	if t.class != dateClass {
+		unit = time.Duration(math.Pow10(9 - t.scale))
+	}
+	if digits > t.scale || !at.Truncate(unit).Equal(at) {
+		return at, false, errRounded
+	}
+	return at.UTC(), isInstant, nil
+}
+
+func parseTime(text string) (_ time.Time, isInstant, ok bool) {
+	if len(text) < len(time.DateOnly) || text[4] != '-' {
+		ms, err := strconv.ParseInt(text, 10, 64)
+		at := time.UnixMilli(ms).UTC()
+		return at, true, err == nil && at.Year() >= 1 && at.Year() <= 9999
+	}
+	return timetext.Parse(text)
+}
+
+// fractionDigits counts the digits after the first point, without the zeros at their end.
+func fractionDigits(text []byte) (n int) {
+	_, fraction, _ := bytes.Cut(text, []byte("."))
+	for i := 0; i < len(fraction) && (fraction[i] >= '0' && fraction[i] <= '9' || fraction[i] == '_'); i++ {
+		if fraction[i] != '0' {
+			n = i + 1
+		}
+	}
+	return n
+}
+
+// trimFraction removes the zeros at the end of a number's fraction, and then a final point.
+func trimFraction(number []byte) []byte {
+	if bytes.IndexByte(number, '.') < 0 || bytes.ContainsAny(number, "eE") {
+		return number
+	}
+	return bytes.TrimSuffix(bytes.TrimRight(number, "0"), []byte("."))
+}
+
+// fitsScale reports whether a number is a multiple of 10^-scale.
+func fitsScale(number []byte, scale int) bool {
+	number = bytes.TrimSpace(number)
+	var exponent int64
+	if i := bytes.IndexAny(number, "eE"); i >= 0 {
+		exponent, _ = strconv.ParseInt(string(number[i+1:]), 10, 32) // the server refuses an invalid one
+		number = number[:i]
+	}
+	digits := fractionDigits(number)
+	if digits == 0 {
+		whole, _, _ := bytes.Cut(number, []byte("."))
+		digits = len(bytes.TrimRight(whole, "0")) - len(whole)
+	}
+	return int64(digits)-exponent <= int64(scale) || !bytes.ContainsAny(number, "123456789")
+}

@@ -1,0 +1,42 @@
+package sqlsink
+
+import "bytes"
+
+// wholeKey is the text of a key such as {"id":"x"} whose text column gets only the x. Release
+// 23b9540 stored the whole text, so the table may have the row under that.
+type wholeKey struct {
+	text cell
+	// cell is the index in batch.cells of the row's key column.
+	cell int
+}
+
+// setNamedTextKey fills the only key column of the batch's last row from a key that names it.
+func (b *batch) setNamedTextKey(t *table, row []cell, key []byte) error {
+	column := t.key[0]
+	if bytes.Equal(b.textOf(row[column]), key) { // the value asks for the whole key
+		if b.askedWhole == nil {
+			b.askedWhole = map[string]bool{}
+		}
+		b.askedWhole[string(key)] = true
+		return nil
+	}
+	if b.askedWhole[string(key)] { // the row is not in the table yet
+		return b.setKeyCell(&t.columns[column], &row[column], append(b.text, key...))
+	}
+
+	if err := b.setJSONKey(t, row, key); err != nil {
+		return err
+	}
+
+	text := b.keep(append(b.text, key...))
+	b.wholeKeys = append(b.wholeKeys, wholeKey{text: text, cell: len(b.cells) - len(row) + column})
+	return nil
+}
+
+func (s *Sink) warnOfWholeKeys(t *table) {
+	s.keepingWholeKeys.Do(func() {
+		s.logger.Warn("existing rows keep a whole JSON object in their key column, but new rows get only its member; "+
+			"convert the existing keys with an UPDATE",
+			"table", t.name.String(), "column", t.columns[t.key[0]].name)
+	})
+}

@@ -1,0 +1,92 @@
+package database
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/formats/schema"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
+	"github.com/weirstream/weir/topology/internal/destinations/kind"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+func (d dialect) checkLimits(c *verb.Compiler, given verb.Arg, t *sqltable.Spec) {
+	if len(t.Key) > d.maxKeyColumns {
+		c.Errorf(given.Get("key"), "has %d columns, expected at most %d", len(t.Key), d.maxKeyColumns)
+	}
+
+	columns := len(t.Fields)
+	for _, part := range t.Key {
+		if kind.IndexOfField(t.Fields, part.Name) < 0 {
+			columns++
+		}
+	}
+	if columns > d.maxColumns {
+		c.Errorf(given, "the table needs %d columns, but can have at most %d; nest some fields with a map",
+			columns, d.maxColumns)
+	}
+}
+
+// checkCreatedTypes reports each entry of fields whose column would refuse all values of its field.
+func (d dialect) checkCreatedTypes(c *verb.Compiler, fields verb.Arg, t *sqltable.Spec, written []schema.Field) {
+	if !t.Create {
+		return
+	}
+
+	for _, a := range fields.Items {
+		i := kind.IndexOfField(written, a.Name)
+		if i >= 0 && !d.fitsCreatedColumn(written[i].Type.Kind, t.Fields[i].Type) {
+			c.Errorf(a, "no value of this field fits a column of type %s; "+
+				"change the type, or convert the field with a map", a.Text)
+		}
+	}
+}
+
+func (d dialect) fitsCreatedColumn(value schema.Kind, column *schema.Type) bool {
+	asJSON := []schema.Kind{schema.Any, schema.Record, schema.Map}
+	switch to := column.Kind; {
+	case value == schema.Any, value == to, to == schema.String, slices.Contains(asJSON, to):
+		return true
+	case to == schema.List: // only a list of scalars becomes an array
+		element := kind.OrAny(column.Element).Kind
+		return !d.hasArrays || element == schema.List || slices.Contains(asJSON, element)
+	case value == schema.Int, value == schema.Float, value == schema.Decimal:
+		return to != schema.Bytes && to != schema.UUID
+	}
+	return value != schema.Bool && value != schema.List && !slices.Contains(asJSON, value)
+}
+
+// checkSingleKeyColumn reports a key of several parts whose only column also takes a field that is
+// never equal to a list.
+func checkSingleKeyColumn(c *verb.Compiler, key verb.Arg, written []schema.Field, sink *kind.Sink) {
+	if len(key.Items) != 1 {
+		return
+	}
+
+	field := kind.IndexOfField(written, key.Items[0].Text)
+	if field < 0 || slices.Contains([]schema.Kind{schema.Any, schema.List}, written[field].Type.Kind) {
+		return
+	}
+
+	for _, in := range sink.Inputs {
+		parts := in.KeyParts
+		mayHoldTheKey := written[field].Type.Kind == schema.String && !in.Rekeyed
+		if len(parts) > 1 && !mayHoldTheKey {
+			c.Errorf(key, "has 1 column, but the key of %s has %d parts; name a column for each part",
+				in.From, len(parts))
+		}
+	}
+}
+
+// checkOtherTables reports a table that one sink writes rows to, and another its rejects.
+func checkOtherTables[T kind.Compiled](c *kind.Compiler, given verb.Arg, t *sqltable.Spec, sameDatabase func(T) bool) {
+	for _, s := range c.Earlier {
+		if other, sameKind := s.Compiled.(T); !sameKind || !sameDatabase(other) {
+			continue
+		}
+		other := s.Compiled.Describe().Table
+		if other.HasRejects() && other.Rejects == t.Table || t.HasRejects() && other.Table == t.Rejects {
+			c.Values.Errorf(given, "of this sink and sink %s, the table of one takes the rejects of the other; "+
+				"name another table in rejects", s.Sink)
+		}
+	}
+}

@@ -1,2 +1,0 @@
-# TestSQLReachesAllOfYAML adds this sink to config/testdata/reach/pipeline.yaml.
-postgres: {from: totals, topic: to-postgres, postgres: {url: "postgres://u@127.0.0.1:1/db", table: t, key: n}}
