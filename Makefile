@@ -231,6 +231,12 @@ chaos: ## a long run of faults against a job on three brokers; FAULTS=, SEED= an
 	tests/broker/kafka.sh fetch
 	FAULTS=$(FAULTS) SEED=$(SEED) ONLY=$(ONLY) ALIGNMENT=$(ALIGNMENT) BROKERS=3 ROUNDS=5 LONG=1 $(GO) test -count=1 -parallel 1 -v -timeout 12h -tags integration ./tests/suites/chaos
 
+.PHONY: chaos-mysql
+chaos-mysql: ## three instances write to MySQL and to MariaDB through 50 kills each; KILLS= and SEED= vary them
+	tests/broker/kafka.sh fetch
+	tests/mysqltest/mysql.sh fetch
+	SEED=$(SEED) LONG=1 $(GO) test -count=1 -v -timeout 1h -tags integration -run '^TestMySQLSurvivesFaults$$' ./tests/suites/chaos
+
 ROUNDS ?= 200
 .PHONY: sim
 sim: ## a long run of faults against three instances in one process; SEED= and ROUNDS= choose which and how many
@@ -333,6 +339,10 @@ bench-guard: ## what a record costs on each hot path, against the least that it 
 bench-postgres: ## appends and upserts of the PostgreSQL sink against COPY and Debezium's JDBC sink; the machine should be idle
 	$(GO) test -tags integration -run '^$$' -bench AgainstCopy -benchtime 1000000x -count 3 ./topology/internal/destinations/database/sqlsink
 	$(GO) test -tags integration -run '^$$' -bench Upserts -benchtime 3x ./tests/suites/debezium
+
+.PHONY: bench-mysql
+bench-mysql: ## upserts and memory of the MySQL sink against Debezium's JDBC sink; the machine should be idle
+	$(GO) test -tags integration -timeout 30m -run '^$$' -bench MySQL -benchtime 3x ./tests/suites/debezium
 
 .PHONY: bench-reads
 bench-reads: ## latency of state reads at an instance that does not own the keys, under load; the machine should be idle

@@ -4,11 +4,13 @@ package cli
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kfake"
 
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/mysqltest"
 	"github.com/weirstream/weir/tests/postgrestest"
 )
 
@@ -44,5 +46,36 @@ func TestARespelledKeyKeepsItsRowInPostgres(t *testing.T) {
 			db.Await("SELECT count(*) FROM shops WHERE shop::text NOT LIKE '0%'", "40")
 			db.Await("SELECT count(*) FROM shops", "40")
 		})
+	}
+}
+
+// The default collation takes SHOP1 and shop1 for one key, so a row that precedes the tombstone of the
+// other spelling is rejected. The repair then writes all rows again.
+func TestRepairsChangeTheCaseOfKeysInMySQL(t *testing.T) {
+	db := mysqltest.Start(t, mysqltest.MariaDB)
+	db.Query("CREATE TABLE shops (shop varchar(9) PRIMARY KEY, total int)")
+	t.Setenv("DATABASE_URL", "jdbc:"+db.URL())
+	r := newRepairRig(t, kafkatest.Fake(t, kfake.NumBrokers(1)).Endpoint, 0)
+	r.kafka.CreateExactTopic(r.job+"-shops", 3, "cleanup.policy=compact")
+	script := func(key string) string {
+		text := strings.Replace(shopTotals, "'topic'", "'weir.mysql.rejects' = 'rejects', 'topic'", 1)
+		return r.script(fmt.Sprintf(text, r.job, key))
+	}
+	const spellings = "SELECT CAST(left(shop, 4) AS BINARY), count(*), sum(total) FROM shops GROUP BY 1"
+	for shop := range 40 {
+		r.order(fmt.Sprint("SHOP", shop), 1)
+	}
+	r.run(script("k"))
+	db.Await(spellings, "SHOP|40|40")
+
+	for _, step := range []struct{ command, key, want string }{
+		{"rebuild", "LOWER(k)", "shop|40|40"},
+		{"rollback", "k", "SHOP|40|40"},
+	} {
+		file := script(step.key)
+		finish := r.roll(step.command, file, "--yes")
+		r.run(file)
+		finish()
+		db.Await(spellings, step.want)
 	}
 }

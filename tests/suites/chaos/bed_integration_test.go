@@ -102,8 +102,9 @@ type pipeline struct {
 	Light bool
 	// Deliver is the URL to which the totals of users are delivered, or "".
 	Deliver string
-	// Postgres is the URL of the database that gets the totals of users and pages, or "".
-	Postgres string
+	// Database is the section, such as postgres, that gets the totals of users and pages, or "".
+	// DatabaseKeys has its URL and further keys in YAML.
+	Database, DatabaseKeys string
 	// Lake is the URL of the S3 server that gets the valid views as Parquet files, or "".
 	Lake string
 }

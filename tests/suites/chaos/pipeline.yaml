@@ -76,13 +76,13 @@ operators:
 
 sinks:
   user_totals: {from: {{if .Text}}totals{{else}}per_user{{end}}, topic: {{.Topics.ByUser}}, format: json{{if .Deliver}}, deliver: {url: "{{.Deliver}}"}{{end}}
-    {{- if .Postgres}}, postgres: {url: "{{.Postgres}}", table: users, key: [name], create: true}{{end}}}
+    {{- if .Database}}, {{.Database}}: { {{- .DatabaseKeys}}, table: users, key: [name], create: true}{{end}}}
 {{- if .Topics.Passed}}
   valid_views: {from: valid, topic: {{.Topics.Passed}}, format: json
     {{- if .Lake}}, files: {path: "s3://weir/views", fields: {id: string}, partition_by: {third: '"../" + string(offset % 3)'}, roll: {every: 1s}}{{end}}}
 {{- end}}
 {{- if .Topics.ByPage}}
-  page_totals: {from: per_page, topic: {{.Topics.ByPage}}, format: json{{if .Postgres}}, postgres: {url: "{{.Postgres}}", table: pages}{{end}}}
+  page_totals: {from: per_page, topic: {{.Topics.ByPage}}, format: json{{if .Database}}, {{.Database}}: { {{- .DatabaseKeys}}, table: pages}{{end}}}
 {{- end}}
 {{- if .Ballast}}
   kept: {from: kept, topic: {{.Ballast}}-kept, format: json}

@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/duckdbtest"
+	"github.com/weirstream/weir/tests/mysqltest"
 	"github.com/weirstream/weir/tests/postgrestest"
 	"github.com/weirstream/weir/tests/s3test"
 )
@@ -27,23 +28,72 @@ func TestPostgresSurvivesFaults(t *testing.T) {
 	db.Query("CREATE TABLE pages (views bigint, time numeric, last jsonb)")
 	proxy, lake := db.Proxied(), s3test.Start(t)
 	b := newBed(t, testrun.Number(t, "SEED", 1), several(t, 3), func(p *pipeline) {
-		p.Postgres, p.Lake, p.Rate = proxy.URL(), lake.URL, 200
+		p.Database, p.DatabaseKeys = "postgres", fmt.Sprintf("url: %q", proxy.URL())
+		p.Lake, p.Rate = lake.URL, 200
 	})
-	faults := []fault{
+	faults := databaseFaults(db, proxy.Arm)
+	if testrun.Long() {
+		faults = slices.Repeat(faults, 17)
+	}
+	b.judgeTablesAfter(db, faults)
+	t.Logf("%d records in files", b.awaitArchived(lake.Dir+"/views"))
+}
+
+// TestMySQLSurvivesFaults has the same tables. The short form has each fault once, on MySQL. The long
+// form runs on both servers, with at least KILLS kills of instances, connections and the server.
+func TestMySQLSurvivesFaults(t *testing.T) {
+	t.Parallel()
+	flavors, rounds := []mysqltest.Flavor{mysqltest.MySQL}, 1
+	if testrun.Long() {
+		const killsPerRound = 4
+		flavors = mysqltest.Flavors()
+		rounds = int(testrun.Number(t, "KILLS", 50)+killsPerRound-1) / killsPerRound
+	}
+
+	for _, flavor := range flavors {
+		t.Run(string(flavor), func(t *testing.T) {
+			db := mysqltest.Start(t, flavor)
+			db.Query("CREATE TABLE pages (views bigint, time decimal(30), last json)")
+			db.Query("CREATE TABLE users (name varchar(99) PRIMARY KEY) SELECT '' AS name, pages.* FROM pages")
+			proxy := db.Proxied()
+			b := newBed(t, testrun.Number(t, "SEED", 1), several(t, 3), func(p *pipeline) {
+				p.Database, p.DatabaseKeys = "mysql", fmt.Sprintf("url: %q, timeout: 5s", proxy.URL())
+				p.Rate = 200
+			})
+			faults := append(databaseFaults(db, proxy.Arm),
+				fault{"connections killed", 1, func(*bed) { db.KillConnections() }},
+				fault{"writer paused before its commit", 1, func(*bed) { proxy.Arm(postgrestest.StallCopy)() }},
+			)
+			b.judgeTablesAfter(db, slices.Repeat(faults, rounds))
+		})
+	}
+}
+
+// databaseServer is a server of any dialect.
+type databaseServer interface {
+	Query(statements string) []string
+	Await(query string, want ...string)
+	Crash()
+	Recover()
+}
+
+func databaseFaults(db databaseServer, arm func(postgrestest.Fault) (await func())) []fault {
+	return []fault{
 		{"coordinator killed", 1, func(b *bed) { b.restart(b.early(admin.RoleCoordinator)) }},
 		{"worker killed", 1, func(b *bed) { b.restart(b.early(admin.RoleWorker)) }},
 		{"instance paused", 1, func(b *bed) { b.pause(b.anyMember(), b.between(3*time.Second, 4*time.Second)) }},
 		{"database restarted", 1, func(*bed) { db.Crash(); db.Recover() }},
-		{"commit lost", 1, func(*bed) { proxy.Arm(postgrestest.LoseCommit)() }},
-		{"response to a commit lost", 1, func(*bed) { proxy.Arm(postgrestest.LoseCommitResponse)() }},
+		{"commit lost", 1, func(*bed) { arm(postgrestest.LoseCommit)() }},
+		{"response to a commit lost", 1, func(*bed) { arm(postgrestest.LoseCommitResponse)() }},
 	}
-	if testrun.Long() {
-		faults = slices.Repeat(faults, 17)
-	}
+}
+
+// judgeTablesAfter causes the faults in a random order, and compares the tables with the topics.
+func (b *bed) judgeTablesAfter(db databaseServer, faults []fault) {
 	for _, i := range b.random.Perm(len(faults)) {
-		db.Await("SELECT count(*) > "+db.Query("SELECT count(*) FROM pages")[0]+" FROM pages", "t")
+		db.Await("SELECT sign(count(*) - "+db.Query("SELECT count(*) FROM pages")[0]+") FROM pages", "1")
 		b.wait(b.between(0, b.Interval))
-		t.Log(faults[i].name)
+		b.t.Log(faults[i].name)
 		faults[i].do(b)
 		b.awaitCommit(faults[i].name)
 	}
@@ -54,9 +104,7 @@ func TestPostgresSurvivesFaults(t *testing.T) {
 	_, final := b.totalRows(b.Topics.ByUser)
 	db.Await("SELECT views, time, last FROM pages", appended...)
 	db.Await("SELECT name, views, time, last FROM users", final...)
-	archived := b.awaitArchived(lake.Dir + "/views")
-	t.Logf("%d faults, %d rows appended, %d keys upserted, %d records in files",
-		len(faults), len(appended), len(final), archived)
+	b.t.Logf("%d faults, %d rows appended, %d keys upserted", len(faults), len(appended), len(final))
 }
 
 // awaitArchived waits until DuckDB finds each valid view once, in its directory. It returns their number.

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/mysqltest"
 	"github.com/weirstream/weir/tests/postgrestest"
 	"github.com/weirstream/weir/tests/programs"
 )
@@ -24,6 +25,7 @@ const (
 		"customer text, round bigint)"
 )
 
+// upsertPipeline takes the section of the database.
 const upsertPipeline = `version: 1
 job: ${TOPIC}
 http: {listen: "off"}
@@ -33,13 +35,13 @@ kafka: {brokers: "${BROKERS}"}
 sources:
   in: {topic: "${TOPIC}", format: json, envelope: connect}
 sinks:
-  out: {from: in, key: id, topic: "${TOPIC}.out", postgres: {url: "${URL}", table: upserts, key: [id]}}
+  out: {from: in, key: id, topic: "${TOPIC}.out", %s: {url: "${URL}", table: upserts, key: [id]}}
 `
 
 const jdbcProperties = `name=upserts
 connector.class=io.debezium.connector.jdbc.JdbcSinkConnector
-connection.url=jdbc:postgresql://127.0.0.1:%s/postgres?reWriteBatchedInserts=%t
-connection.username=postgres
+connection.url=%s=%t
+connection.username=%s
 connection.password=unused
 topics=%s
 tasks.max=%d
@@ -47,8 +49,8 @@ collection.name.format=upserts
 insert.mode=upsert
 primary.key.mode=record_value
 primary.key.fields=id
-batch.size=%[5]d
-consumer.override.max.poll.records=%[5]d
+batch.size=%[6]d
+consumer.override.max.poll.records=%[6]d
 consumer.override.isolation.level=read_committed
 `
 
@@ -61,8 +63,29 @@ const upsertValue = `{"schema":{"type":"struct","fields":[{"type":"int64","field
 // same table. Weir also writes its sink's topic and reads it back. Each round has every key once, so
 // neither can merge updates. The first two rounds fill the table and warm the JVM.
 func BenchmarkUpserts(b *testing.B) {
+	db := postgrestest.Start(b)
+	u := upserts{
+		db: db, section: "postgres", user: "postgres",
+		jdbcURL: "jdbc:postgresql://127.0.0.1:" + db.Port + "/postgres?reWriteBatchedInserts",
+	}
+	u.compare(b)
+}
+
+// BenchmarkMySQL is BenchmarkUpserts for MySQL. The server has its default size for the redo log.
+func BenchmarkMySQL(b *testing.B) {
+	db := mysqltest.Start(b, mysqltest.MySQL, "--innodb-redo-log-capacity=100M")
+	db.Query("CREATE USER sink IDENTIFIED BY 'unused'; GRANT ALL ON shop.* TO sink")
+	u := upserts{
+		db: db, section: "mysql", user: "sink",
+		jdbcURL: "jdbc:mysql://127.0.0.1:" + db.Port +
+			"/shop?sslMode=DISABLED&allowPublicKeyRetrieval=true&rewriteBatchedStatements",
+	}
+	u.compare(b)
+}
+
+func (u *upserts) compare(b *testing.B) {
 	b.Setenv("WEIR_JDBC_SINK", "1")
-	u := upserts{db: postgrestest.Start(b), kafka: kafkatest.Start(b)}
+	u.kafka = kafkatest.Start(b)
 	systems := map[string]func(*testing.B){"weir": u.startWeir, "jdbc": u.startJDBC, "tuned-jdbc": u.startTunedJDBC}
 	for name, start := range systems {
 		b.Run(name, func(b *testing.B) {
@@ -75,6 +98,9 @@ func BenchmarkUpserts(b *testing.B) {
 				u.runRound(b)
 			}
 			b.ReportMetric(float64(b.N*upsertRows)/b.Elapsed().Seconds(), "rows/s")
+			if name == "weir" {
+				reportPeakMemory(b, u.weirPID)
+			}
 		})
 	}
 }
@@ -109,7 +135,15 @@ func BenchmarkUpsertsInTheServer(b *testing.B) {
 }
 
 type upserts struct {
-	db    *postgrestest.Server
+	db interface {
+		URL() string
+		Query(statements string) []string
+		Await(query string, want ...string)
+	}
+	// jdbcURL ends with the name of the parameter that lets the driver merge statements.
+	section, user, jdbcURL string
+	weirPID                int
+
 	kafka *kafkatest.Cluster
 	topic string
 	round int
@@ -120,20 +154,33 @@ func (u *upserts) brokers() string { return strings.Join(u.kafka.Brokers(), ",")
 func (u *upserts) startWeir(b *testing.B) {
 	dir := b.TempDir()
 	file := filepath.Join(dir, "pipeline.yaml")
-	check(b, os.WriteFile(file, []byte(upsertPipeline), 0o600))
+	check(b, os.WriteFile(file, fmt.Appendf(nil, upsertPipeline, u.section), 0o600))
 	u.kafka.CreateExactTopic(u.topic+".out", upsertPartitions)
 	env := []string{"TOPIC=" + u.topic, "DIR=" + dir, "BROKERS=" + u.brokers(), "URL=" + u.db.URL()}
-	programs.Start(b, "weir", env, programs.BuildWeir(b), "run", file)
+	u.weirPID = programs.Start(b, "weir", env, programs.BuildWeir(b), "run", file).Pid()
+}
+
+// reportPeakMemory reports the greatest resident size of a process, on Linux.
+func reportPeakMemory(b *testing.B, pid int) {
+	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
+	if err != nil {
+		return
+	}
+	_, peak, _ := strings.Cut(string(status), "VmHWM:")
+	var kib float64
+	_, err = fmt.Sscan(peak, &kib)
+	check(b, err)
+	b.ReportMetric(kib/1024, "peak-MiB")
 }
 
 // startJDBC uses the connector's defaults.
 func (u *upserts) startJDBC(b *testing.B) {
-	connect(b, u.brokers(), fmt.Sprintf(jdbcProperties, u.db.Port, false, u.topic, upsertPartitions, 500))
+	connect(b, u.brokers(), fmt.Sprintf(jdbcProperties, u.jdbcURL, false, u.user, u.topic, upsertPartitions, 500))
 }
 
 // startTunedJDBC uses larger batches, and lets the driver merge their statements.
 func (u *upserts) startTunedJDBC(b *testing.B) {
-	connect(b, u.brokers(), fmt.Sprintf(jdbcProperties, u.db.Port, true, u.topic, upsertPartitions, 5000))
+	connect(b, u.brokers(), fmt.Sprintf(jdbcProperties, u.jdbcURL, true, u.user, u.topic, upsertPartitions, 5000))
 }
 
 // runRound measures from the commit of one transaction with all rows until the table has them.

@@ -53,14 +53,19 @@ func TestLivePostgreSQL(t *testing.T) {
 func TestLiveMySQL(t *testing.T) {
 	requireLive(t)
 	port := mysqltest.Start(t, mysqltest.MySQL, "--default-time-zone=+00:00").Port
-	p := newPlan(t, mySQL, map[string]string{
+	p := newMySQLPlan(t, mySQL, port)
+	p.Changes = append(p.Changes, "TRUNCATE emptied")
+	replay(t, mySQL, p.record(t, mySQL))
+}
+
+func newMySQLPlan(t *testing.T, d database, port string) *plan {
+	p := newPlan(t, d, map[string]string{
 		"connector.class": "io.debezium.connector.mysql.MySqlConnector", "database.include.list": "shop",
 		"database.port": port, "database.user": "root", "database.password": "",
 		"schema.history.internal": "io.debezium.relational.history.MemorySchemaHistory",
 	})
 	p.URL = "jdbc:mysql://127.0.0.1:" + port + "/shop?user=root"
-	p.Changes = append(p.Changes, "TRUNCATE emptied")
-	replay(t, mySQL, p.record(t, mySQL))
+	return p
 }
 
 func newPlan(t *testing.T, d database, connector map[string]string) *plan {
@@ -113,8 +118,8 @@ func (p *plan) addChanges(d database, r *rand.Rand, rows int) {
 	}
 }
 
-// record runs the plan, and returns the recording. With RECORD=1, it also replaces that in testdata.
-func (p *plan) record(t *testing.T, d database) []byte {
+// run returns the recording of the plan.
+func (p *plan) run(t *testing.T) []byte {
 	input, err := json.Marshal(p)
 	check(t, err)
 	file := filepath.Join(t.TempDir(), "recording.json")
@@ -126,6 +131,12 @@ func (p *plan) record(t *testing.T, d database) []byte {
 
 	text, err := os.ReadFile(file)
 	check(t, err)
+	return text
+}
+
+// record is run. With RECORD=1, it also replaces the recording in testdata.
+func (p *plan) record(t *testing.T, d database) []byte {
+	text := p.run(t)
 	if os.Getenv("RECORD") != "" {
 		var packed bytes.Buffer
 		w, err := gzip.NewWriterLevel(&packed, gzip.BestCompression)
