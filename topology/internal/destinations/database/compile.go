@@ -6,6 +6,7 @@ import (
 	"github.com/weirstream/weir/internal/formats/fixedwidth"
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/remote/destination/sqltable"
+	"github.com/weirstream/weir/topology/internal/destinations/database/sqlsink"
 	"github.com/weirstream/weir/topology/internal/destinations/kind"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -108,7 +109,7 @@ func checkRecords(c *verb.Compiler, given verb.Arg, sink *kind.Sink) {
 }
 
 // keyColumnType returns the type of the field with the column's name, or else that of the key's
-// part. Without either it returns a string, which takes the text of any key.
+// part. Without either it returns sqlsink.UntypedKey.
 func keyColumnType(t *sqltable.Spec, column string, key, part *schema.Type) *schema.Type {
 	candidates := []*schema.Type{(&schema.Type{Fields: t.Fields}).Field(column), key.Field(column), part}
 	if fixedwidth.IsInteger(t.KeyFormat) {
@@ -122,5 +123,5 @@ func keyColumnType(t *sqltable.Spec, column string, key, part *schema.Type) *sch
 			return known
 		}
 	}
-	return &schema.Type{Kind: schema.String}
+	return sqlsink.UntypedKey
 }

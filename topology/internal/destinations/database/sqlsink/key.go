@@ -23,6 +23,9 @@ var (
 		"field as their key, tombstones too, or name another column in postgres.key or mysql.key")
 )
 
+// UntypedKey stands for the unknown type of a part of a key. It is a string, which takes any key.
+var UntypedKey = &schema.Type{Kind: schema.String}
+
 // setKey fills the key columns of a row that has the fields of its value.
 func (b *batch) setKey(t *table, row []cell, key []byte) error {
 	format := t.target.KeyFormat

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -79,12 +78,7 @@ func (c *mySession) readCatalog(ctx context.Context, t *table) (err error) {
 	}
 
 	t.matchFields()
-	for _, f := range knownFields(t.target) {
-		if i, ok := t.byName[f.Name]; ok {
-			adaptToField(&t.columns[i], f.Type.Kind)
-			myCodecOf(&t.columns[i]).inKey = slices.Contains(t.key, i)
-		}
-	}
+	adaptToFields(t)
 
 	if t.hasTriggers, err = hasAny(c.about(ctx, t, myTriggersQuery)); err != nil {
 		return err

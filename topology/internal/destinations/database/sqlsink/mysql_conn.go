@@ -74,6 +74,9 @@ func (c *mySession) close() {
 func (c *mySession) ended(err error) error {
 	c.lastUsed = time.Now()
 	c.broken = c.broken || err != nil && mydial.Number(err) == 0
+	if mydial.Number(err) == myStatementBinlog {
+		return fmt.Errorf("%w; set the server's binlog_format to ROW", err)
+	}
 	return err
 }
 
@@ -168,9 +171,6 @@ func (c *mySession) transact(ctx context.Context, t *table, p purpose, body func
 	}
 	if err != nil {
 		c.release(ctx, "ROLLBACK")
-	}
-	if mydial.Number(err) == myStatementBinlog {
-		return fmt.Errorf("%w; set the server's binlog_format to ROW", err)
 	}
 	return err
 }

@@ -29,7 +29,7 @@ func TestWritersOnMySQL(t *testing.T) {
 			server := mysqltest.Start(t, flavor, "--sql-mode=", "--autocommit=0",
 				fmt.Sprint("--max-allowed-packet=", myPacket))
 			// This one ends before the parallel tests begin.
-			t.Run("read_only", func(t *testing.T) { testReadOnlyServer(t, server.Create(t)) })
+			t.Run("settings", func(t *testing.T) { testUnfitSettings(t, server.Create(t)) })
 			runAcceptance(t, func(t *testing.T) anyDatabase {
 				db := server.Create(t)
 				return anyDatabase{db, myDialect, db.URL, func() proxy { return db.Proxied() }}
@@ -40,7 +40,7 @@ func TestWritersOnMySQL(t *testing.T) {
 				"auto_increment": testAutoIncrement, "sizes": testSizes, "deadlock": testMyDeadlock,
 				"lock_timeout": testLockTimeout, "paused": testPausedWriter, "gaps": testNoGapLocks,
 				"emptied": testEmptiedTable, "privileges": testMyPrivileges, "triggers": testMyTriggers,
-				"doubles": testMyDoubles,
+				"doubles": testMyDoubles, "cut_times": testOnlyNanosecondsAreCut, "untyped": testUntypedKeyIsBase64,
 			} {
 				t.Run(name, func(t *testing.T) {
 					t.Parallel()
@@ -64,8 +64,15 @@ func otherSession(t *testing.T, db myDatabase) func(string) {
 	}
 }
 
-func testReadOnlyServer(t *testing.T, db myDatabase) {
-	db.Query("CREATE TABLE t (n int); SET GLOBAL read_only = 1")
+func testUnfitSettings(t *testing.T, db myDatabase) {
+	db.Query("CREATE TABLE t (n int)")
+	if db.Flavor == mysqltest.MySQL { // the other server has no binary log
+		db.Query("SET GLOBAL binlog_format = STATEMENT")
+		defer db.Query("SET GLOBAL binlog_format = ROW")
+		open(t, db.URL(), sqltable.Spec{}).from("eu", 1, 1).fails("binlog_format to ROW")
+	}
+
+	db.Query("SET GLOBAL read_only = 1")
 	defer db.Query("SET GLOBAL read_only = 0")
 	open(t, db.URL(), sqltable.Spec{}).fails("address of the primary")
 }

@@ -104,3 +104,10 @@ func testAutoIncrement(t *testing.T, db myDatabase) {
 		t.Errorf("the log is %q", log)
 	}
 }
+
+func testUntypedKeyIsBase64(t *testing.T, db myDatabase) {
+	db.Query("CREATE TABLE t (a varbinary(9), b varbinary(9), PRIMARY KEY (a, b))")
+	key := append(fields(schema.String, "a"), schema.Field{Name: "b", Type: UntypedKey})
+	open(t, db.URL(), sqltable.Spec{Key: key}).add(`["YWI=","YWI="]`, "{}").succeeds()
+	wantRows(t, db, "SELECT * FROM t", "YWI=|ab")
+}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -64,13 +65,40 @@ func (m *myCodec) columnType(declared, scale string) columnType {
 	return t
 }
 
-// adaptToField tells a column the kind of its field. A binary column takes a string as it is, not
-// as base64, because varbinary is a usual type for exact keys.
-func adaptToField(c *column, field schema.Kind) {
-	myCodecOf(c).field = field
-	if c.class == bytesClass && field == schema.String {
-		c.class = otherClass
+// adaptToFields tells each column what it takes.
+func adaptToFields(t *table) {
+	for _, f := range knownFields(t.target) {
+		i, ok := t.byName[f.Name]
+		if !ok || f.Type == UntypedKey {
+			continue
+		}
+		c := &t.columns[i]
+		myCodecOf(c).field = f.Type.Kind
+		if c.class == bytesClass && f.Type.Kind == schema.String {
+			c.class = otherClass // not base64, because varbinary is a usual type for exact keys
+		}
 	}
+
+	for i := range t.columns {
+		c, my := &t.columns[i], myCodecOf(&t.columns[i])
+		my.inKey = slices.Contains(t.key, i)
+		c.cutsTimes = c.cutsTimes && !my.inKey && c.scale == maxTimeScale // no column keeps nanoseconds
+		if (c.known || t.target.Open) && my.mayRepeatAnHour() {
+			message := fmt.Sprintf("when the clocks go back, column %q has one time for two instants; "+
+				"the sink refuses such a key", c.name)
+			t.warnings[message] = "use a timestamp column, or a fixed offset as the URL's serverTimezone"
+		}
+	}
+}
+
+// mayRepeatAnHour reports whether a datetime may get instants in a zone with daylight saving.
+func (m *myCodec) mayRepeatAnHour() bool {
+	january := time.Date(time.Now().Year(), time.January, 1, 0, 0, 0, 0, m.zone)
+	return m.name == "datetime" && !m.hasLocalField() && january.IsDST() != january.AddDate(0, 6, 0).IsDST()
+}
+
+func (m *myCodec) hasLocalField() bool {
+	return m.field == schema.LocalTimestamp || m.field == schema.Date
 }
 
 func (m *myCodec) floatBits() int {

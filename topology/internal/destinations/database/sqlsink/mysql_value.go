@@ -124,7 +124,7 @@ func significantDigits(number string) string {
 // appendTime appends a timestamp in UTC, and a datetime as the time of a clock in m.zone.
 func (m *myCodec) appendTime(t *columnType, dst, text []byte) ([]byte, error) {
 	at, isInstant, err := t.exactTime(text)
-	isLocal := m.field == schema.LocalTimestamp || m.field == schema.Date || !isInstant && m.field != schema.Timestamp
+	isLocal := m.hasLocalField() || !isInstant && m.field != schema.Timestamp
 	switch {
 	case err != nil:
 		return nil, err

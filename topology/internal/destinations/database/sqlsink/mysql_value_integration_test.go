@@ -138,7 +138,11 @@ func testMyZones(t *testing.T, db myDatabase) {
 	for i, at := range []string{"01-31T12:00:00Z", "07-31T12:00:00Z", "07-31 12:00:00", "03-29 02:30:00"} {
 		d.add(fmt.Sprint(i), fmt.Sprintf(`{"instant":"2026-%s","clock":"2026-%[1]s"}`, at))
 	}
+	log := d.logged()
 	d.fails(errSkippedTime.Error())
+	if strings.Count(log.String(), "one time for two instants") != 1 {
+		t.Errorf("the log is %q", log)
+	}
 	wantRows(t, db, "SELECT hour(instant), hour(clock) FROM t ORDER BY id", "12|13", "12|14", "10|12")
 
 	hourly := sqltable.Spec{Table: sqltable.Name{Table: "u"}, Key: fields(schema.Timestamp, "at"), Create: true}
@@ -171,4 +175,13 @@ func testMyCreatedTypes(t *testing.T, db myDatabase) {
 	}
 	open(t, db.URL(), target).add(`["k","aw=="]`, "{"+strings.Join(members, ",")+"}").succeeds()
 	wantRows(t, db, "SELECT * FROM t", want)
+}
+
+// SQL permits cutting times by default.
+func testOnlyNanosecondsAreCut(t *testing.T, db myDatabase) {
+	db.Query("CREATE TABLE t (id datetime(6) PRIMARY KEY, millis datetime(3), micros datetime(6))")
+	const whole, fine = "2026-01-31 10:00:00", "2026-01-31 10:00:00.123456789"
+	d := open(t, db.URL(), sqltable.Spec{Key: fields(schema.LocalTimestamp, "id"), CutsTimes: true, Rejects: rejects})
+	d.add(whole, `{"micros":"`+fine+`"}`, `{"millis":"`+fine+`"}`).add(fine, "{}").succeeds()
+	wantRows(t, db, "SELECT microsecond(micros) FROM t; SELECT count(*) FROM rejects", "123456", "2")
 }
