@@ -39,7 +39,7 @@ func TestPostgresSurvivesFaults(t *testing.T) {
 	t.Logf("%d records in files", b.awaitArchived(lake.Dir+"/views"))
 }
 
-// TestMySQLSurvivesFaults has the same tables. The short form has each fault once, on MySQL. The long
+// TestMySQLSurvivesFaults has the same tables. The short form has one round of faults, on MySQL. The long
 // form runs on both servers, with at least KILLS kills of instances, connections and the server.
 func TestMySQLSurvivesFaults(t *testing.T) {
 	t.Parallel()
@@ -57,13 +57,15 @@ func TestMySQLSurvivesFaults(t *testing.T) {
 			db.Query("CREATE TABLE users (name varchar(99) PRIMARY KEY) SELECT '' AS name, pages.* FROM pages")
 			proxy := db.Proxied()
 			b := newBed(t, testrun.Number(t, "SEED", 1), several(t, 3), func(p *pipeline) {
-				p.Database, p.DatabaseKeys = "mysql", fmt.Sprintf("url: %q, timeout: 5s", proxy.URL())
+				p.Database, p.DatabaseKeys = "mysql", fmt.Sprintf("url: %q", proxy.URL())
 				p.Rate = 200
 			})
 			faults := append(databaseFaults(db, proxy.Arm),
-				fault{"connections killed", 1, func(*bed) { db.KillConnections() }},
-				fault{"writer paused before its commit", 1, func(*bed) { proxy.Arm(postgrestest.StallCopy)() }},
-			)
+				fault{"connections killed", 1, func(*bed) { db.KillConnections() }})
+			if testrun.Long() { // this one blocks a partition for mysql.timeout
+				stall := func(*bed) { proxy.Arm(postgrestest.StallCopy)() }
+				faults = append(faults, fault{"writer paused before its commit", 1, stall})
+			}
 			b.judgeTablesAfter(db, slices.Repeat(faults, rounds))
 		})
 	}

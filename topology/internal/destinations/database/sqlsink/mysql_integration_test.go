@@ -13,6 +13,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/remote/destination/sqltable"
+	"github.com/weirstream/weir/internal/remote/mysql"
 	"github.com/weirstream/weir/internal/remote/mysql/mydial"
 	"github.com/weirstream/weir/tests/mysqltest"
 )
@@ -133,11 +134,21 @@ func testMyDeadlock(t *testing.T, db myDatabase) {
 	wantRows(t, db, "SELECT n FROM t ORDER BY id; SELECT error FROM rejects", "1", "2", "3")
 }
 
+// setServerTimeout shortens the limits of the sessions, but leaves a busy machine time for each write.
+func (d *driver) setServerTimeout(db myDatabase, timeout time.Duration) {
+	url, err := mysql.ParseURL(db.URL())
+	if err != nil {
+		d.t.Fatal(err)
+	}
+	d.sink.connect = func(ctx context.Context, rows *batch) (session, error) {
+		return connectMySQL(ctx, url, timeout, rows)
+	}
+}
+
 func testLockTimeout(t *testing.T, db myDatabase) {
 	db.Query("CREATE TABLE t (id int PRIMARY KEY, n int)")
-	target, run := byID, otherSession(t, db)
-	target.Timeout = 6 * time.Second
-	d := open(t, db.URL(), target)
+	d, run := open(t, db.URL(), byID), otherSession(t, db)
+	d.setServerTimeout(db, 6*time.Second)
 	d.succeedsInTime()
 	run("BEGIN; INSERT INTO t VALUES (1, 0)")
 	d.add("1", `{"n":1}`)
@@ -169,7 +180,8 @@ func (d *driver) inTransaction(to int64, f func(*conn, *table) error) error {
 
 func testPausedWriter(t *testing.T, db myDatabase) {
 	db.Query("CREATE TABLE t (n int)")
-	old, next := open(t, db.URL(), sqltable.Spec{Timeout: 2 * time.Second}), open(t, db.URL(), sqltable.Spec{})
+	old, next := open(t, db.URL(), sqltable.Spec{}), open(t, db.URL(), sqltable.Spec{})
+	old.setServerTimeout(db, 3*time.Second)
 	old.succeedsInTime()
 	for began := time.Now(); len(next.log) == 0; {
 		err := old.inTransaction(5, func(*conn, *table) error {
