@@ -4,19 +4,39 @@ package docs
 
 import (
 	"os"
+	"strings"
 	"testing"
 
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/mysqltest"
 	"github.com/weirstream/weir/tests/ports"
 	"github.com/weirstream/weir/tests/postgrestest"
 )
 
-// TestPostgresGuide sets the two variables that the page asks for.
+const databaseGuide = "docs/build/postgres.md"
+
 func TestPostgresGuide(t *testing.T) {
 	t.Parallel()
-	env := []string{
-		"PATH=" + buildWeir(t) + ":" + postgrestest.Bin(t) + ":" + os.Getenv("PATH"), "WEIR__HTTP__LISTEN=" + ports.Free(t),
-		"BROKERS=" + kafkatest.Fake(t).Brokers()[0], "DATABASE_URL=" + postgrestest.Start(t).URL(),
+	checkDatabaseGuide(t, readPage(t, databaseGuide), postgrestest.Start(t).URL())
+}
+
+// TestMySQLGuide makes the one edit that the page asks for.
+func TestMySQLGuide(t *testing.T) {
+	t.Parallel()
+	guide := readPage(t, databaseGuide)
+	for _, b := range guide.blocks {
+		for i, line := range b.body {
+			b.body[i] = strings.ReplaceAll(line, "weir.postgres", "weir.mysql")
+		}
 	}
-	shell{dir: t.TempDir(), env: env}.check(t, readPage(t, "docs/build/postgres.md"))
+	checkDatabaseGuide(t, guide, mysqltest.Start(t, mysqltest.MySQL).URL())
+}
+
+// checkDatabaseGuide sets the two variables that the page asks for.
+func checkDatabaseGuide(t *testing.T, guide page, url string) {
+	env := []string{
+		"PATH=" + buildWeir(t) + ":" + os.Getenv("PATH"), "WEIR__HTTP__LISTEN=" + ports.Free(t),
+		"BROKERS=" + kafkatest.Fake(t).Brokers()[0], "DATABASE_URL=" + url,
+	}
+	shell{dir: t.TempDir(), env: env}.check(t, guide)
 }
