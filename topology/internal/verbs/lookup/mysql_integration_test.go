@@ -5,6 +5,7 @@ package lookup_test
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -79,6 +80,8 @@ func TestLookupsInMySQL(t *testing.T) {
 			checkTLS(t, server.Port, ca.Cert, pairs[0])
 			checkFlinkTable(t, server.Port)
 			checkTextKeys(t, server.Database)
+			checkIndexUse(t, server.Database)
+			checkLockedTable(t, server.Database)
 			checkOutage(t, server)
 		})
 	}
@@ -148,6 +151,44 @@ func checkTextKeys(t *testing.T, db mysqltest.Database) {
 	if got := lookUp(t, job, `"`+strings.Repeat("7", 600_000)+`"`); !strings.Contains(got, "max_allowed_packet") {
 		t.Errorf("a huge key gives %.300s", got)
 	}
+}
+
+// checkIndexUse counts the rows that the server scans for keys of several types.
+func checkIndexUse(t *testing.T, db mysqltest.Database) {
+	db.Query(`CREATE TABLE indexed (a int UNIQUE, b decimal(9,2) UNIQUE, c varchar(9) CHARSET latin1 UNIQUE);
+		INSERT INTO indexed SELECT n, n, n FROM evens`)
+	scanned := func() (rows int) {
+		for _, line := range db.Query("SHOW GLOBAL STATUS LIKE 'Handler_read%next'") {
+			_, count, _ := strings.Cut(line, "|")
+			n, err := strconv.Atoi(count)
+			must(t, err)
+			rows += n
+		}
+		return rows
+	}
+
+	for _, column := range []string{"a", "b", "c"} {
+		job := startOn(t, db.URL(), "indexed", fmt.Sprintf("by: {%s: k}, columns: {%[1]s: int}", column))
+		before := scanned()
+		got := lookUp(t, job, "2", "4", "6", "8", "10", "12")
+		if rows := scanned() - before; rows >= 3000 || strings.Count(got, `"i"`) != 6 {
+			t.Errorf("the server has scanned %d rows for %s", rows, got)
+		}
+	}
+}
+
+// checkLockedTable requires that the server also stops waiting.
+func checkLockedTable(t *testing.T, db mysqltest.Database) {
+	holder := db.Connect()
+	_, err := holder.ExecContext(t.Context(), "LOCK TABLES words WRITE")
+	must(t, err)
+
+	job := startPipeline(t, strings.Replace(pipelineOn(db.URL(), "words", byWord), "5m", "1s", 1))
+	if got := lookUp(t, job, `"7"`); !strings.Contains(got, "the database is unavailable") {
+		t.Errorf("a locked table gives %s", got)
+	}
+	job.Close()
+	db.Await("SELECT info FROM information_schema.processlist WHERE state LIKE 'Waiting for table%'")
 }
 
 // checkOutage kills the server.
