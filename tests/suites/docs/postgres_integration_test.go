@@ -29,7 +29,12 @@ func TestMySQLGuide(t *testing.T) {
 			b.body[i] = strings.ReplaceAll(line, "weir.postgres", "weir.mysql")
 		}
 	}
-	checkDatabaseGuide(t, guide, mysqltest.Start(t, mysqltest.MySQL).URL())
+	for _, flavor := range mysqltest.Flavors() {
+		t.Run(string(flavor), func(t *testing.T) {
+			url, _, _ := strings.Cut(mysqltest.Start(t, flavor).URL(), "?") // only MySQL offers TLS
+			checkDatabaseGuide(t, guide, url)
+		})
+	}
 }
 
 // checkDatabaseGuide sets the two variables that the page asks for.
