@@ -21,6 +21,8 @@ jobs:
         with: {distribution: temurin, java-version: "17"}
       - uses: actions/setup-python@v5
         with: {python-version: "3.11"}
+      - uses: mamba-org/setup-micromamba@v2
+        with: {init-shell: none}
       - run: make integration LONG=1
       - run: make flink-test
 

@@ -42,6 +42,9 @@ type Options struct {
 	Key, Columns []schema.Field
 	// Unpadded names the columns that Find reads without the padding of char(n).
 	Unpadded []string
+	// LocalTimes names the columns that are read and compared as clock times in the zone of the
+	// connection. Other times are instants.
+	LocalTimes []string
 	// Conditions narrow the rows of a key, as far as the server can check them.
 	Conditions []*Expr
 	// Timeout limits one Find.

@@ -1,5 +1,5 @@
 // Package fill reads the rows with which a job fills the topic of a source: constants, files, or a
-// PostgreSQL table. It holds one row in memory.
+// database table. It holds one row in memory.
 package fill
 
 import (
@@ -54,6 +54,9 @@ func (in *Input) Topic(job, source string) string {
 		fmt.Fprintf(&b, " table %q %q", t.Name.Schema, t.Name.Table)
 		for _, c := range t.Columns {
 			fmt.Fprintf(&b, " %q", c.Name)
+		}
+		if t.LocalTimes != nil {
+			fmt.Fprintf(&b, " local %q", t.LocalTimes)
 		}
 	}
 	if in.Files != nil || in.Table != nil {

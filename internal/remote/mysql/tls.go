@@ -40,9 +40,11 @@ func (p parameters) tlsMode(scheme string) TLSMode {
 	// MariaDB's driver checks the server whenever it encrypts.
 	checks := (p.caFile() != "" || encrypts && scheme == "mariadb") && p["trustServerCertificate"] != "true"
 
-	switch {
-	case p["sslMode"] != "":
-		return tlsModes[p["sslMode"]]
+	switch mode, hasMode := tlsModes[p["sslMode"]]; {
+	case hasMode && mode != Disabled && p.caFile() != "": // a CA is never ignored
+		return max(mode, VerifyCA)
+	case hasMode:
+		return mode
 	case p["useSSL"] == "false":
 		return Disabled
 	case p["verifyServerCertificate"] == "true", checks && p["disableSslHostnameVerification"] == "true":

@@ -60,6 +60,7 @@ func TestTheParametersOfBothDriversSelectTLS(t *testing.T) {
 		"mysql://db?useSSL=true&verifyServerCertificate=true":          VerifyCA,
 		"mysql://db?useSSL=false&sslmode=verify_identity":              VerifyIdentity,
 		"mysql://db?sslrootcert=ca.pem":                                VerifyIdentity,
+		"mysql://db?sslMode=REQUIRED&sslrootcert=ca.pem":               VerifyCA,
 		"mariadb://db?useSsl=true":                                     VerifyIdentity,
 		"mariadb://db?useSsl=true&trustServerCertificate=true":         Required,
 		"mariadb://db?useSsl=true&disableSslHostnameVerification=true": VerifyCA,

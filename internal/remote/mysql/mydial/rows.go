@@ -1,6 +1,7 @@
 package mydial
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 )
@@ -19,7 +20,7 @@ func (c *Conn) Query(ctx context.Context, statement string, args ...any) (all []
 		all = append(all, texts)
 		return nil
 	})
-	return all, err
+	return all, cmp.Or(err, rows.Err())
 }
 
 // EachRow visits the rows of a query on c, and closes them. The slice is valid during one visit. An

@@ -81,7 +81,7 @@ type column struct {
 	nullsZeroDates bool
 }
 
-func (d Database) newColumn(f schema.Field, t columnType, sessionZone *time.Location) column {
+func (d Database) newColumn(f schema.Field, t columnType, sessionZone *time.Location, isLocalTime bool) column {
 	c := column{
 		columnType: t, name: mysql.Quote(f.Name), declared: f.Type.Kind,
 		serverZone: d.URL.Zone(), nullsZeroDates: d.URL.Reveal().NullsZeroDates,
@@ -91,7 +91,7 @@ func (d Database) newColumn(f schema.Field, t columnType, sessionZone *time.Loca
 		c.family = texts
 	}
 
-	isLocal := c.declared == schema.String || c.declared == schema.Date || slices.Contains(d.LocalTimes, f.Name)
+	isLocal := c.declared == schema.String || c.declared == schema.Date || isLocalTime
 	switch {
 	case t.typeName == "TIMESTAMP" && isLocal:
 		c.serverZone, c.clockZone = sessionZone, d.URL.Zone()

@@ -1,6 +1,7 @@
 package mylookup
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -147,7 +148,7 @@ func (c *conn) each(ctx context.Context, statement string, parameters []any, vis
 	if err != nil {
 		return err
 	}
-	return mydial.EachRow(ctx, c.session, rows, visit)
+	return cmp.Or(mydial.EachRow(ctx, c.session, rows, visit), rows.Err())
 }
 
 func (c *conn) row(values []any) dblookup.Row {

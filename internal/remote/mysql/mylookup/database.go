@@ -13,6 +13,7 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
+	"slices"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 	"github.com/weirstream/weir/internal/remote/dblookup"
@@ -22,12 +23,7 @@ import (
 )
 
 // Database implements dblookup.Database.
-type Database struct {
-	URL mysql.URL
-	// LocalTimes names the columns that are read and compared as clock times in the zone of the URL.
-	// Other times are instants.
-	LocalTimes []string
-}
+type Database struct{ URL mysql.URL }
 
 // Label implements dblookup.Database.
 func (Database) Label() string { return "MySQL" }
@@ -99,7 +95,7 @@ func (d Database) open(ctx context.Context, o *dblookup.Options, settings ...str
 
 	byName := map[string]column{}
 	for i, f := range o.Columns {
-		byName[f.Name] = d.newColumn(f, c.types[i], session.Zone)
+		byName[f.Name] = d.newColumn(f, c.types[i], session.Zone, slices.Contains(o.LocalTimes, f.Name))
 		c.columns = append(c.columns, byName[f.Name])
 	}
 	for _, f := range o.Key {

@@ -27,6 +27,9 @@ func (c column) equality() string {
 	if c.family == decimals { // a text could be compared as a double
 		return fmt.Sprintf("%s = CAST(? AS DECIMAL(%d, %d))", c.name, maxDigits, c.scale)
 	}
+	if c.declared == schema.Bool { // any other number is read as true
+		return "(" + c.name + " <> 0) = ?"
+	}
 	return c.name + " = ?"
 }
 

@@ -17,7 +17,7 @@ func TableProperties() []verb.Property {
 	}})
 	inMySQL := MySQLProperties([]verb.Property{
 		{Name: "table", Required: true, Doc: "The table or view, as `TABLE` or `DATABASE.TABLE`."},
-		{Name: "local_times", Form: verb.Strings, Changeable: true,
+		{Name: "local_times", Form: verb.Strings,
 			Doc: "The columns that are read as clock times in the URL's zone. Other times become UTC."},
 	})
 	// Package config knows whether the variable of a URL may be unset.
@@ -47,7 +47,8 @@ func ParseTable(c *verb.Compiler, parent verb.Arg) (o dblookup.Options) {
 	table := section.Get("table")
 	var err error
 	if section.Name == "mysql" {
-		o.Database = mylookup.Database{URL: ParseMySQL(c, section), LocalTimes: localTimes(c, parent)}
+		o.Database = mylookup.Database{URL: ParseMySQL(c, section)}
+		o.LocalTimes = localTimes(c, parent)
 		o.Name, err = mysql.ParseName(table.Text)
 	} else {
 		o.Database = pglookup.Database{URL: ParsePostgres(c, section)}

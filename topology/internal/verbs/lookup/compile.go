@@ -126,6 +126,9 @@ func (c *compiler) describe() string {
 	shared := slices.DeleteFunc(slices.Clone(c.section.Items), func(a verb.Arg) bool {
 		return slices.Contains(localKeys, a.Name)
 	})
+	if local := c.section.Get("mysql").Get("local_times"); local.Given() {
+		shared = append(shared, local)
+	}
 	return args.Describe("look up in "+c.table.Name.String(), verb.Arg{Items: shared})
 }
 
@@ -258,6 +261,9 @@ func (c *compiler) recipeOf(column string) *recipe.Recipe {
 		by[c.table.Key[i].Name] = &recipe.Recipe{Expression: program, OnlyCompared: true}
 	}
 	declared := c.section.Get("columns").Get(column).Text
+	if slices.Contains(c.table.LocalTimes, column) {
+		declared = "local " + declared
+	}
 	return &recipe.Recipe{Function: fmt.Sprintf("lookup %q of %s as %s", column, c.table.Name, declared), Operands: by}
 }
 

@@ -42,6 +42,7 @@ func mysqlKeys() []keyCase {
 		{"exact", "decimal", "12345678901234567890.12", "12345678901234567890.13"},
 		{"filled", "decimal(5,2)", "1.50", "1.501"}, {"single", "float", "1234567.9", "1234570"},
 		{"wide", "float", "0.1", "0.10000000149"}, {"flag", "bool", "true", "false"}, {"switch", "bool", "true", "false"},
+		{"small", "bool", "true", "false"},
 		{"switch", "int", "1", "3"}, {"mask", "int", "49", "1"}, {"built", "int", "2026", "26"},
 		{"x`; ?", "string", `"a\"\\'); --"`, `"' OR ''='"`}, {"CODE", "string", `"ab"`, `"abc"`},
 		{"narrow", "string", `"?"`, `"😀"`}, {"latin", "string", `"é?"`, `"é中"`}, {"mood", "string", `"good"`, `"1"`},

@@ -67,7 +67,10 @@ func cacheProperties() []verb.Property {
 var localKeys = []string{"postgres", "mysql", "cache", "batch", "timeout", "stand_in", "prefilter", "unpadded"}
 
 func roles() verb.Roles {
-	all := verb.Roles{Name + ".postgres.table": verb.RoleResults, Name + ".mysql.table": verb.RoleResults}
+	all := verb.Roles{}
+	for _, key := range []string{"postgres.table", "mysql.table", "mysql.local_times"} {
+		all[Name+"."+key] = verb.RoleResults
+	}
 	for _, key := range localKeys {
 		all[Name+"."+key] = verb.RoleNone
 	}
