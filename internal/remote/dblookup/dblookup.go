@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/formats/schema"
-	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 )
 
 // Database is a server and its dialect. Any goroutine may use it.
@@ -37,7 +37,7 @@ type Conn interface {
 // Options describe a lookup.
 type Options struct {
 	Database Database
-	Name     postgres.Name
+	Name     sqltable.Name
 	// Key has the columns to compare, and Columns those to read.
 	Key, Columns []schema.Field
 	// Unpadded names the columns that Find reads without the padding of char(n).

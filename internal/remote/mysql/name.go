@@ -6,25 +6,25 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"github.com/weirstream/weir/internal/remote/postgres"
+	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 )
 
 // maxNameLength is the most characters in the name of a database, a table or a column.
 const maxNameLength = 64
 
 // ParseName reads TABLE or DATABASE.TABLE. Both parts are taken literally.
-func ParseName(text string) (postgres.Name, error) {
+func ParseName(text string) (sqltable.Name, error) {
 	database, table, qualified := strings.Cut(text, ".")
 	switch {
 	case !qualified:
-		return postgres.Name{Table: text}, CheckIdentifier(text)
+		return sqltable.Name{Table: text}, CheckIdentifier(text)
 	case strings.Contains(table, "."):
-		return postgres.Name{}, errors.New("has several dots, expected TABLE or DATABASE.TABLE")
+		return sqltable.Name{}, errors.New("has several dots, expected TABLE or DATABASE.TABLE")
 	}
 	if err := CheckIdentifier(database); err != nil {
-		return postgres.Name{}, err
+		return sqltable.Name{}, err
 	}
-	return postgres.Name{Schema: database, Table: table}, CheckIdentifier(table)
+	return sqltable.Name{Schema: database, Table: table}, CheckIdentifier(table)
 }
 
 // CheckIdentifier returns an error unless MySQL can store name unchanged.
