@@ -19,7 +19,7 @@ func newRoot(p Program) *cobra.Command {
 		Short: "Process Kafka topics exactly once, next to your service",
 		Long: `Weir is a stateful stream processor for Kafka. A job is a SQL script or a YAML pipeline file. It can filter,
 aggregate, window, join and rank records, match patterns of events, and call your own code. Results go to Kafka
-topics, and from there to PostgreSQL, files or a service. A job runs as one process or as a cluster.
+topics, and from there to a database, files or a service. A job runs as one process or as a cluster.
 
 A read_committed consumer sees the effect of each record exactly once, also after a crash.
 

@@ -111,7 +111,7 @@ func (p parameters) add(name, value string, position int) error {
 		}
 	}
 	// The name may be a part of the password.
-	return fmt.Errorf("has an unsupported parameter at position %d after the ?; remove it", position)
+	return fmt.Errorf("has an unsupported parameter; remove parameter number %d after the ?", position)
 }
 
 func (p parameters) settings(scheme string) (Settings, error) {

@@ -30,7 +30,7 @@ var urls = map[string]string{
 	"mysql://u:1/HUSH@db/d":                         "reserved character",
 	"mysql://u:HUSH%@db/d":                          "reserved character",
 	"mysql://db/d?password=a&HUSH":                  "reserved character",
-	"mysql://db/d?password=a&HUSH=b":                "position 2",
+	"mysql://db/d?password=a&HUSH=b":                "parameter number 2",
 	"mysql://db/d?sslMode=HUSH":                     "VERIFY_IDENTITY",
 	"mysql://db/d?serverTimezone=HUSH":              "unknown time zone",
 	"mysql://db/d?connectTimeout=HUSH":              "milliseconds",
