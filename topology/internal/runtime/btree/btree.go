@@ -33,8 +33,8 @@ type Tree struct {
 	merged     []Entry
 	buf, bound []byte
 	roots      tables.Keys
-	// leafBytes is that of the current call of putDecoded.
-	leafBytes int
+	// limits are those of the current call of putDecoded.
+	limits limits
 }
 
 const root = 0
@@ -200,7 +200,7 @@ func (t *Tree) Put(entries ...Entry) error {
 		return nil
 	}
 	if len(entries) > 1 {
-		return t.putDecoded(entries, pageBytes)
+		return t.putDecoded(entries, fullPages)
 	}
 
 	var at Place
@@ -210,13 +210,13 @@ func (t *Tree) Put(entries ...Entry) error {
 	return t.PutAt(&at, entries[0].Value)
 }
 
-func (t *Tree) putOne(e Entry) error { return t.putDecoded([]Entry{e}, scatteredBytes(e.Key, e.Value)) }
+func (t *Tree) putOne(e Entry) error { return t.putDecoded([]Entry{e}, scattered(e.Key, e.Value)) }
 
-// putDecoded is Put with decoded nodes. It splits the leaves above leafBytes.
-func (t *Tree) putDecoded(entries []Entry, leafBytes int) error {
-	t.leafBytes = leafBytes
+// putDecoded is Put with decoded nodes. It splits the changed nodes that exceed their limit.
+func (t *Tree) putDecoded(entries []Entry, limits limits) error {
+	t.limits = limits
 	all, inner, changed, err := t.insert(0, root, entries)
-	for err == nil && changed && split(all, inner, t.leafBytes) < len(all) {
+	for err == nil && changed && split(all, inner, t.limits) < len(all) {
 		all, err = t.spread(t.take(), inner, all)
 		inner = true
 	}
@@ -241,7 +241,7 @@ func (t *Tree) insert(depth int, id uint64, added []Entry) (entries []Entry, inn
 	if !n.inner {
 		return t.merge(n.entries, added), false, true, nil
 	}
-	before := t.next
+	before, children := t.next, len(n.entries)
 	for len(added) > 0 {
 		i, count := n.child(added[0].Key), len(added)
 		if i+1 < len(n.entries) {
@@ -258,7 +258,7 @@ func (t *Tree) insert(depth int, id uint64, added []Entry) (entries []Entry, inn
 		}
 		added = added[count:]
 	}
-	return n.entries, true, t.next != before, nil
+	return n.entries, true, len(n.entries) > children || id == root && t.next != before, nil
 }
 
 func (t *Tree) merge(stored, added []Entry) []Entry {
@@ -278,7 +278,7 @@ func (t *Tree) merge(stored, added []Entry) []Entry {
 // spread stores entries in the node id and in as many new ones as they need. It returns a link to each.
 func (t *Tree) spread(id uint64, inner bool, entries []Entry) (links []Entry, err error) {
 	for ; ; id = t.take() {
-		n := split(entries, inner, t.leafBytes)
+		n := split(entries, inner, t.limits)
 		if err := t.store(id, inner, entries[:n]); err != nil {
 			return nil, err
 		}

@@ -2,6 +2,7 @@ package btree
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -13,7 +14,7 @@ import (
 )
 
 func TestTreeAgreesWithASortedMap(t *testing.T) {
-	for seed := range uint64(12) {
+	for seed := range uint64(15) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		table, model := memstate.NewTable(), map[string]string{}
 		tree := New(table).SelectKey(3, []byte("k"), []byte{1})
@@ -53,7 +54,13 @@ func TestTreeAgreesWithASortedMap(t *testing.T) {
 				for _, k := range slices.Sorted(maps.Keys(added)) {
 					entries = append(entries, Entry{[]byte(k), []byte(added[k])})
 				}
-				err = tree.Put(entries...)
+				if seed >= 12 && step > 50 { // small pages replace those of Put
+					for _, e := range entries {
+						err = errors.Join(err, tree.PutSmall(e))
+					}
+				} else {
+					err = tree.Put(entries...)
+				}
 				maps.Copy(model, added)
 			}
 			if err != nil {

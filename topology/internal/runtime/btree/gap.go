@@ -99,7 +99,7 @@ func (t *Tree) Fill(g *Gap, e Entry) error {
 			return err
 		}
 	}
-	return t.putDecoded([]Entry{e}, pageBytes)
+	return t.putDecoded([]Entry{e}, fullPages)
 }
 
 // startLeaf stores an encoded entry in a new leaf behind p, the last one. With ascending keys, an

@@ -64,7 +64,7 @@ func (t *Tree) Locate(at *Place, key []byte) error {
 
 // PutAt is Put for the key of a place.
 func (t *Tree) PutAt(at *Place, value []byte) error {
-	return t.putAt(at, value, scatteredBytes(at.key, value))
+	return t.putAt(at, value, scattered(at.key, value))
 }
 
 // PutNext is Put for a tree whose keys mostly ascend. Its changes share a leaf, so the leaves keep
@@ -79,14 +79,25 @@ func (t *Tree) PutNext(entries ...Entry) error {
 	if err := t.Locate(&at, e.Key); err != nil {
 		return err
 	}
-	return t.putAt(&at, e.Value, pageBytes)
+	return t.putAt(&at, e.Value, fullPages)
 }
 
-func (t *Tree) putAt(at *Place, value []byte, leafBytes int) error {
-	p, free := &at.leaf, leafBytes-len(at.key)-len(value)
+// PutSmall is Put for a tree whose entries are changed one by one far more often than they are
+// scanned. It keeps the leaves small, so that a checkpoint stores few other entries with e. A larger
+// leaf is split at its first change.
+func (t *Tree) PutSmall(e Entry) error {
+	var at Place
+	if err := t.Locate(&at, e.Key); err != nil {
+		return err
+	}
+	return t.putAt(&at, e.Value, smallPages)
+}
+
+func (t *Tree) putAt(at *Place, value []byte, limits limits) error {
+	p, free := &at.leaf, max(limits.leaf-len(at.key)-len(value), 0)
 	splits := len(p.bytes)-(at.to-at.from) > free && p.payload(p.start, at.from)+p.payload(at.to, len(p.bytes)) > free
 	if splits || p.bytes == nil {
-		return t.putDecoded([]Entry{{at.key, value}}, leafBytes)
+		return t.putDecoded([]Entry{{at.key, value}}, limits)
 	}
 	t.buf = sized.Append(sized.Append(t.buf[:0], at.key), value)
 	return t.splice(p, at.from, at.to, t.buf)

@@ -90,19 +90,29 @@ func Leaf(stored []byte) ([]Entry, error) {
 // pageBytes is the size above which a node is split. A checkpoint stores a changed node whole.
 const pageBytes = 4 << 10
 
-// scatteredBytes replaces pageBytes for a leaf in which a single entry is put. Such changes are
+// limits are the sizes of keys and values above which nodes are split. Readers accept any size.
+type limits struct{ leaf, inner int }
+
+var (
+	fullPages = limits{leaf: pageBytes, inner: pageBytes}
+	// In smallPages, a leaf has a few narrow rows or one wide row. Each leaf costs about 50 bytes of
+	// memory for its key and its link. Splits are frequent, so the inner nodes are smaller too.
+	smallPages = limits{leaf: 96, inner: 512}
+)
+
+// scattered returns the limits for a leaf in which a single entry is put. Such changes are
 // spread over the tree, so each costs a checkpoint a whole leaf. The leaf has room for eight such
 // entries.
-func scatteredBytes(key, value []byte) int {
-	return min(max(8*(len(key)+len(value)), pageBytes/4), pageBytes)
+func scattered(key, value []byte) limits {
+	return limits{leaf: min(max(8*(len(key)+len(value)), pageBytes/4), pageBytes), inner: pageBytes}
 }
 
 // split returns the number of entries that go into the first of the nodes that hold entries. An
-// inner node keeps at least two, so that the tree stays shallow with long keys. limit is the size
-// of a leaf.
-func split(entries []Entry, inner bool, limit int) int {
+// inner node keeps at least two, so that the tree stays shallow with long keys.
+func split(entries []Entry, inner bool, limits limits) int {
+	limit := limits.leaf
 	if inner {
-		limit = pageBytes
+		limit = limits.inner
 	}
 	total := 0
 	for _, e := range entries {

@@ -42,7 +42,7 @@ func (t *Tree) updateLeaf(keys [][]byte, first int, f Updater) (next int, err er
 		}
 
 		others := len(p.bytes) - p.start - (end - start) + len(t.buf) - (to - from)
-		if others == 0 || value != nil && others+len(keys[i])+len(value) > scatteredBytes(keys[i], value) {
+		if others == 0 || value != nil && others+len(keys[i])+len(value) > scattered(keys[i], value).leaf {
 			if err := t.spliceUpdates(&p, start, end); err != nil {
 				return 0, err
 			}

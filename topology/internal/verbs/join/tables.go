@@ -88,7 +88,7 @@ func (h *foreignKeyJoin) setReferrer(c *keyed.Call, key, row []byte) error {
 	if row == nil {
 		return tree.Delete(key)
 	}
-	return tree.Put(btree.Entry{Key: key, Value: row})
+	return tree.PutSmall(btree.Entry{Key: key, Value: row})
 }
 
 // Record implements keyed.Handler.
