@@ -225,6 +225,7 @@ func (p *play) choose() {
 	p.options.Pace = one(h, nil, statestore.NewPace(0, 100)) // its window stays the smallest
 	p.options.TailBytes = one(h, 0, 2000, 50_000, 1<<20, 8<<20)
 	p.options.Compression = one(h, statestore.NewCompression(1), nil)
+	p.options.FreeRequests = p.runs%3 == 2
 	if p.reclaims {
 		p.options = statestore.WithReclaims(p.options)
 		p.options.Backend = statestore.Pebble

@@ -54,6 +54,9 @@ type Options struct {
 	// TailBytes is, with Pebble, the size up to which small changes are left to a Journal instead of
 	// being uploaded. Unless it is 0, every result of Persist must go through Journal.Append.
 	TailBytes int
+	// FreeRequests tells that an upload costs only its bytes. The Journal saves requests by writing
+	// changes several times, so it then gets only the smallest ones.
+	FreeRequests bool
 	// Compression, if not nil, compresses the deltas. No release before plan version 2 can read them.
 	Compression *Compression
 	// Groups is the number of key groups of the job.

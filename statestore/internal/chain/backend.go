@@ -28,6 +28,8 @@ type Config struct {
 	DeltaBytes int64
 	// TailBytes limits the tail. With 0, all changes go into files.
 	TailBytes int
+	// FreeRequests keeps changes above smallDelta out of the tail.
+	FreeRequests bool
 	// Compression, if not nil, selects the compressed format for deltas.
 	Compression *snapfile.Allowance
 	// BackgroundFlushBytes is the size from which a flush may run in the background; 0 means never.
@@ -65,6 +67,8 @@ type Backend struct {
 	flushing atomic.Bool
 	// newCopy is the checkpoint at which the local copy begins, or 0 once the older ones are removed.
 	newCopy atomic.Int64
+	// deltaFiles counts the deltas of the last stored checkpoint.
+	deltaFiles atomic.Int64
 
 	// The remaining fields belong to the goroutine that persists snapshots.
 	chain   chain // the files of the last checkpoint
@@ -151,6 +155,7 @@ func (b *Backend) Freeze(n record.CheckpointID) (*memtable.Frozen, PersistFunc) 
 		if b.chain.dir == b.localCopy(n) {
 			b.newCopy.Store(int64(n))
 		}
+		b.deltaFiles.Store(int64(b.chain.deltaCount()))
 		h := b.handle()
 		b.tail.report(&h)
 		return h, nil
@@ -166,8 +171,8 @@ func (b *Backend) usage() usage {
 	u := usage{
 		bytes: b.cache.Bytes(), limit: b.cache.Limit(), dirty: b.cache.DirtyBytes(),
 		hasBase: b.hasBase.Load(), complete: b.complete.Load(), flushing: b.flushing.Load(),
-		garbage: b.cache.Bytes() >= smallState/2 && b.cache.MostlyGarbage(),
-		live:    b.live + b.cache.DirtyBytes(), reclaiming: b.reclaim.needsFlush.Load(),
+		garbage: b.cache.Bytes() >= minDead && b.cache.MostlyGarbage(),
+		live:    b.live + b.cache.DirtyBytes(), reclaiming: b.reclaim.needsFlush.Load(), files: int(b.deltaFiles.Load()),
 	}
 	if b.config.Window != nil {
 		u.window = b.config.Window()

@@ -3,6 +3,7 @@ package chain
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/weirstream/weir/record"
@@ -69,11 +70,33 @@ func (c *chain) ingestedAfter(n record.CheckpointID) (count int, size int64) {
 	return count, size
 }
 
-// singleDeltas returns only the deltas of single checkpoints.
+// mergedEnd returns the index after the last merged delta, or 0.
+func (c *chain) mergedEnd() int {
+	for i, file := range slices.Backward(c.files) {
+		if strings.HasSuffix(file, layout.MergedSuffix) {
+			return i + 1
+		}
+	}
+	return 0
+}
+
+// singleDeltas returns the deltas after the last merged one. A merge must not take earlier ones,
+// because that would change the order. They exist if a flush has outlasted a merge, and has then
+// been lost in a restart.
 func (c *chain) singleDeltas() chain {
-	return c.without(func(file string) bool {
-		return !layout.IsDelta(file) || strings.HasSuffix(file, layout.MergedSuffix)
-	}, c.dir)
+	from := c.mergedEnd()
+	rest := chain{files: c.files[from:], blobs: c.blobs[from:]}
+	return rest.without(func(file string) bool { return !layout.IsDelta(file) }, c.dir)
+}
+
+// deltaCount returns the number of deltas, merged or not.
+func (c *chain) deltaCount() (count int) {
+	for _, file := range c.files {
+		if layout.IsDelta(file) {
+			count++
+		}
+	}
+	return count
 }
 
 // databaseBytes returns the size of the SSTables and blob files.

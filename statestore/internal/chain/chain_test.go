@@ -3,6 +3,7 @@ package chain
 import (
 	"fmt"
 	"path"
+	"slices"
 	"testing"
 
 	"github.com/weirstream/weir/record"
@@ -28,5 +29,30 @@ func TestSSTablesSinceABase(t *testing.T) {
 	}
 	if count, _ := c.ingestedAfter(7); count != 5 {
 		t.Errorf("%d SSTables since checkpoint 7, want 5", count)
+	}
+}
+
+func TestAMergeTakesNoDeltaFromBeforeAMergedOne(t *testing.T) {
+	files := []string{layout.DeltaFile(1), layout.MergedFile(66), layout.DeltaFile(67), layout.DeltaFile(68)}
+	c := chain{files: files, blobs: make([]record.Blob, len(files))}
+	if got := c.singleDeltas().files; !slices.Equal(got, files[2:]) {
+		t.Errorf("a merge takes %v", got)
+	}
+}
+
+func TestDeltasToKeep(t *testing.T) {
+	small, large := record.Blob{Size: 100}, record.Blob{Size: 3 * largeDelta}
+	for _, c := range []struct {
+		deltas      []record.Blob
+		limit, want int
+	}{
+		{[]record.Blob{small, large, large, small}, 9, 3},
+		{[]record.Blob{large, small, small, small, large}, 9, 1},
+		{[]record.Blob{large, large, large}, 2, 2},
+		{[]record.Blob{large}, -1, 0},
+	} {
+		if got := deltasToKeep(c.deltas, c.limit); got != c.want {
+			t.Errorf("%+v: got %d", c, got)
+		}
 	}
 }

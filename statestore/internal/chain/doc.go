@@ -20,7 +20,8 @@
 // interval costs a few bytes of delta each time. While the state fits well into memory, it is
 // flushed only if its keys share long prefixes. Otherwise delta compaction replaces all deltas with
 // one that is written from memory, at a tenth of the cost of an SSTable. While the deltas are smaller
-// than that file would be, they are only concatenated, in the background (merge.go).
+// than that file would be, they are only concatenated, in the background (merge.go). That leaves
+// out large deltas, such as those of a backlog.
 //
 // Pebble's compactions rewrite a key many times, and a base uploads their output. So a new base is
 // made only when the ingested SSTables are many, or hold three times what the base would upload.

@@ -21,7 +21,27 @@ import (
 type merge struct {
 	path   string
 	deltas []string
+	// kept are the single deltas before those, which are too large to be worth a copy. They only get
+	// the names of merged files. Earlier releases merge all deltas without such a name, wherever they are.
+	kept []string
 	job
+}
+
+// largeDelta is the stored size from which a copy of a delta costs more than its entries in the
+// manifests of several hundred checkpoints.
+const largeDelta = 128 << 10
+
+// deltasToKeep returns how many of the oldest deltas a merge should leave out, up to limit. It
+// chooses the number that saves the most, if each file that stays costs largeDelta.
+func deltasToKeep(deltas []record.Blob, limit int) (count int) {
+	var saved, best int64
+	for i := range min(len(deltas), limit) {
+		saved += deltas[i].Size - largeDelta
+		if saved > best {
+			best, count = saved, i+1
+		}
+	}
+	return count
 }
 
 // beginMerge starts a merge after checkpoint n if there are many single deltas. It waits for one
@@ -36,10 +56,12 @@ func (b *Backend) beginMerge(n record.CheckpointID, up Uploader) {
 		return
 	}
 	file := layout.MergedFile(n)
-	m := &merge{path: filepath.Join(b.chain.dir, file), deltas: deltas.files}
+	older := b.chain.deltaCount() - len(deltas.files)
+	keep := deltasToKeep(deltas.blobs, maxDeltas-older)
+	m := &merge{path: filepath.Join(b.chain.dir, file), kept: deltas.files[:keep], deltas: deltas.files[keep:]}
 	b.merge = m
 	m.start(func(ctx context.Context) (chain, error) {
-		if err := b.concatenate(m.path, deltas); err != nil {
+		if err := b.concatenate(m.path, chain{dir: deltas.dir, files: m.deltas}); err != nil {
 			return chain{}, err
 		}
 		stored, err := up.Upload(ctx, b.config.Prefix+file, m.path)
@@ -112,6 +134,13 @@ func (b *Backend) replaceDeltas(m *merge, dir string) error {
 	file := m.result.files[0]
 	if err := os.Link(m.path, filepath.Join(dir, file)); err != nil {
 		return err
+	}
+	for _, kept := range m.kept {
+		renamed := layout.AsMerged(kept)
+		if err := os.Rename(filepath.Join(dir, kept), filepath.Join(dir, renamed)); err != nil {
+			return err
+		}
+		next.files[slices.Index(next.files, kept)] = renamed
 	}
 	at := slices.Index(b.chain.files, m.deltas[0])
 	next.files, next.blobs = slices.Insert(next.files, at, file), slices.Insert(next.blobs, at, m.result.blobs[0])

@@ -64,6 +64,9 @@ type planner struct {
 	// the snapshots since the last flush or delta compaction, also those without changes.
 	compacted int64
 	age       int
+	// calm counts the last snapshots in a row whose changes were at most one part in maxDeltas of
+	// the deltas.
+	calm int
 }
 
 // growth is what has been frozen as deltas.
@@ -83,6 +86,8 @@ type usage struct {
 	hasBase, complete, flushing bool
 	// live estimates the size of the entries in memory that are neither replaced nor deleted.
 	live int64
+	// files is the number of deltas in the chain. Changes in the tail have no file.
+	files int
 	// reclaiming is true if the removal of dead data needs a flush.
 	reclaiming bool
 	// garbage is true if memory is mostly tombstones.
@@ -95,6 +100,10 @@ type usage struct {
 
 // next returns the kind of the next snapshot.
 func (p *planner) next(u usage) kind {
+	p.calm++
+	if maxDeltas*u.dirty > p.compacted+p.bytes {
+		p.calm = 0
+	}
 	k := p.choose(u)
 	if k == delta && u.reclaiming && !u.flushing {
 		p.growth = growth{}
@@ -109,11 +118,15 @@ func (p *planner) next(u usage) kind {
 	return k
 }
 
+// calmAfter is the number of calm snapshots that end a burst. Fewer also occur at a start or a stop,
+// which must not wait for a delta compaction.
+const calmAfter = 4
+
 // mostlyDead reports whether deltas of the given size, with the compacted one, are mostly dead
-// data. It waits for maxDeltas checkpoints, because keys that change all the time would always make
-// it true.
+// data. It waits for maxDeltas checkpoints or the end of a burst, because keys that change all the
+// time would always make it true.
 func (p *planner) mostlyDead(size int64, u usage) bool {
-	return p.age >= maxDeltas && worthReclaiming(p.compacted+size, u.live)
+	return (p.age >= maxDeltas || p.calm >= calmAfter) && worthReclaiming(p.compacted+size, u.live)
 }
 
 // choose returns the kind that the sizes call for. A flush lets memory evict entries and spares a
@@ -123,8 +136,8 @@ func (p *planner) mostlyDead(size int64, u usage) bool {
 func (p *planner) choose(u usage) kind {
 	sinceFlush, sinceCompaction := p.sinceFlush+u.dirty, p.bytes+u.dirty
 	unflushed := min(sinceFlush, u.bytes) // an upper bound
-	due := p.compactionDue(sinceCompaction, unflushed) || p.mostlyDead(sinceCompaction, u)
-	flush := p.pressed(u, sinceFlush) || due && unflushed >= p.deltaBytes || u.garbage && unflushed >= smallState/2 ||
+	due := p.compactionDue(sinceCompaction, unflushed, u) || p.mostlyDead(sinceCompaction, u)
+	flush := p.pressed(u, sinceFlush) || due && unflushed >= p.deltaBytes || freesTombstones(u, unflushed, due) ||
 		savedShare*u.saving > sinceCompaction
 	switch {
 	case !u.hasBase:
@@ -143,6 +156,12 @@ func (p *planner) choose(u usage) kind {
 		p.growth = growth{sinceFlush: sinceFlush, bytes: sinceCompaction, deltas: p.deltas + 1}
 	}
 	return delta
+}
+
+// freesTombstones reports whether memory should be flushed for its tombstones. A delta compaction
+// that is due would keep them, in memory and in the checkpoint.
+func freesTombstones(u usage, unflushed int64, due bool) bool {
+	return u.garbage && (due || unflushed >= smallState/2)
 }
 
 // wantsSaving reports whether usage.saving should be estimated. That is so whenever the deltas reach
@@ -176,9 +195,10 @@ func (p *planner) pressed(u usage, sinceFlush int64) bool {
 	return u.bytes > u.limit/2 && (sinceFlush >= p.deltaBytes/2 || u.dirty >= worth)
 }
 
-// compactionDue reports whether deltas of the given size should be replaced with one file.
-func (p *planner) compactionDue(size, unflushed int64) bool {
+// compactionDue reports whether deltas of the given size should be replaced with one file. Their
+// number alone is a reason only when merges no longer keep the files few.
+func (p *planner) compactionDue(size, unflushed int64, u usage) bool {
 	return size >= min(p.deltaBytes, max(smallState, deltasPerState*unflushed)) ||
-		p.deltas >= maxDeltas && size >= unflushed || p.deltas >= maxDeltas*maxDeltas ||
+		p.deltas >= maxDeltas && size >= u.bytes || p.deltas >= maxDeltas*maxDeltas && u.files >= maxDeltas ||
 		planted.Is(planted.StaleBase) && p.deltas > 5
 }

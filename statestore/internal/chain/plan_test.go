@@ -28,7 +28,13 @@ func TestPlan(t *testing.T) {
 		{
 			"many deltas, smaller than the state", growth{1000, 64, maxDeltas}, roomy(1), delta, growth{1001, 65, maxDeltas + 1},
 		},
-		{"too many deltas", growth{1000, 64, maxDeltas * maxDeltas}, roomy(1), compactedDelta, growth{1001, 0, 1}},
+		{"many deltas without dead data", growth{900, 900, maxDeltas}, roomy(0), delta, growth{900, 900, maxDeltas}},
+		{"very many deltas in few files", growth{1000, 64, 5000}, roomy(1), delta, growth{1001, 65, 5001}},
+		{
+			"too many deltas", growth{1000, 64, maxDeltas * maxDeltas},
+			usage{bytes: 1000, limit: cache, dirty: 1, hasBase: true, complete: true, files: maxDeltas},
+			compactedDelta, growth{1001, 0, 1},
+		},
 		{
 			"a restore would read too much", growth{1500, 1500, 3},
 			usage{bytes: 1600, limit: cache, dirty: 100, hasBase: true, complete: true}, ingested, growth{},

@@ -33,9 +33,22 @@ func (t *tail) report(h *record.StateHandle) {
 // deltasPerTail checkpoints, or if they are at most tinyDelta bytes.
 const deltasPerTail, tinyDelta = 4, 4 << 10
 
+// smallDelta limits those changes where requests are free. The journal writes them about three
+// times without compression, which costs more than a further file in the manifests.
+const smallDelta = 16 << 10
+
+// tailLimit returns the size up to which the changes of a snapshot go into the tail.
+func (c *Config) tailLimit() int64 {
+	limit := int64(max(c.TailBytes/deltasPerTail, tinyDelta))
+	if c.FreeRequests {
+		return min(limit, smallDelta)
+	}
+	return limit
+}
+
 // extendTail appends the changes of a snapshot to the tail, and reports whether they fit.
 func (b *Backend) extendTail(s *snapshot) (fits bool, _ error) {
-	if s.frozen.Bytes() > int64(max(b.config.TailBytes/deltasPerTail, tinyDelta)) {
+	if s.frozen.Bytes() > b.config.tailLimit() {
 		return false, nil
 	}
 	page, fits, err := b.writePage(s, b.config.TailBytes-len(b.tail.blocks), s.frozen.WriteChanges)

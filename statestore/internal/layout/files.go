@@ -5,6 +5,7 @@ import (
 	"path"
 	"path/filepath"
 	"strconv"
+	"strings"
 
 	"github.com/weirstream/weir/record"
 )
@@ -30,6 +31,9 @@ func DeltaFile(n record.CheckpointID) string { return fmt.Sprintf("%08d%s", n, D
 
 // MergedFile returns the name of the file that replaces the deltas up to checkpoint n.
 func MergedFile(n record.CheckpointID) string { return fmt.Sprintf("%08d%s", n, MergedSuffix) }
+
+// AsMerged returns a name under which the delta of one checkpoint counts as merged.
+func AsMerged(delta string) string { return strings.TrimSuffix(delta, DeltaSuffix) + MergedSuffix }
 
 // IsDelta reports whether file is a delta, merged or not.
 func IsDelta(file string) bool { return filepath.Ext(file) == DeltaSuffix }

@@ -70,6 +70,7 @@ type Cache struct {
 	// round counts the calls of Table.Warm.
 	round uint32
 	eviction
+	shrinking
 	warmUp warmUp
 
 	// persisted is the newest generation whose entries no snapshot reads any more. flushed is the

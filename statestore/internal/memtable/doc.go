@@ -51,4 +51,5 @@
 // Both are one operation, the rebuild of a shard, which Maintain runs between two batches when
 // memory has grown. A clock hand visits the shards, and the rebuild drops the entries that were not
 // used since its last visit. Entries whose TTL has expired are dropped in the same way (expire.go).
+// A cache that has stopped growing gives up the memory of a backlog too (shrink.go).
 package memtable

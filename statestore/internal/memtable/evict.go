@@ -3,7 +3,7 @@ package memtable
 // eviction is the state that Maintain keeps between calls.
 type eviction struct {
 	// grown are the shards that have allocated memory since the last call.
-	grown []grownShard
+	grown []tableShard
 	hand  clockHand
 	// stuck records the last eviction pass that ended above the cache limit: the bytes left, and
 	// the flushed generation at that time. spared is true if the pass skipped recently used
@@ -25,7 +25,7 @@ type eviction struct {
 	fingerprintBytes int
 }
 
-type grownShard struct {
+type tableShard struct {
 	shard *shard
 	table *Table
 }
@@ -38,6 +38,9 @@ type clockHand struct {
 // Maintain expires, compacts and evicts entries if that is due, and costs nothing otherwise. It
 // moves entries, which invalidates every slice that a table has returned.
 func (c *Cache) Maintain() error {
+	if err := c.shrink(); err != nil {
+		return err
+	}
 	if expired, err := c.expireShard(); expired || err != nil {
 		return err
 	}

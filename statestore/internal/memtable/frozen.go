@@ -62,7 +62,7 @@ func (c *Cache) Freeze(scope Scope) *Frozen {
 	if scope != Changes {
 		c.walked = c.generation
 	}
-	flushed := c.flushed.Load()
+	flushed, slack := c.flushed.Load(), 0
 	for _, t := range c.tables {
 		f.expired = append(f.expired, t.expired)
 		for group, sh := range t.shards {
@@ -71,6 +71,7 @@ func (c *Cache) Freeze(scope Scope) *Frozen {
 			}
 			f.groups.Add(group, c.config.Groups)
 			f.count(sh)
+			slack += sh.slack()
 			if p, ok := sh.freeze(c.generation, scope, flushed); ok {
 				p.table, p.group = t.id, record.KeyGroup(group)
 				f.shards = append(f.shards, p)
@@ -81,6 +82,7 @@ func (c *Cache) Freeze(scope Scope) *Frozen {
 	if scope == Flush {
 		c.deletions = 0
 	}
+	c.planShrink(slack)
 	c.generation++
 	c.dirtyBytes = 0
 	c.frozenBytes.Add(int64(f.bytes))

@@ -173,6 +173,8 @@ func TestGrowingValuesAndNewKeysAgreeWithAMap(t *testing.T) {
 					m.freeze([]Scope{Changes, Flush}[n%2])
 				case n < 22 && len(m.pending) > 0:
 					m.store()
+				case n > 36:
+					m.cache.oversized = []tableShard{{m.table.shards[0], m.table}}
 				}
 			}
 			for key := range m.model {

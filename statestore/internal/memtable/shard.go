@@ -110,14 +110,20 @@ func (s *shard) reserve() bool {
 	if (s.used+1)*4 <= len(s.index)*3 {
 		return false
 	}
+	slots := len(s.index)
+	s.resizeIndex(slots + max(slots/4, min(slots, smallIndex)))
+	return true
+}
+
+// resizeIndex moves the keys into a new index with at least the given number of slots.
+func (s *shard) resizeIndex(slots int) {
 	old := s.index
-	s.index, s.walker = newIndex(len(old)+max(len(old)/4, min(len(old), smallIndex))), 0
+	s.index, s.walker = newIndex(slots), 0
 	for _, slot := range old {
 		if slot != 0 {
 			s.index[s.free(slotHash(slot))] = slot
 		}
 	}
-	return true
 }
 
 // newIndex returns an index with at least the given number of slots. It also uses the capacity that

@@ -283,7 +283,7 @@ func (t *Table) newEntry(s *shard, key []byte, size int) (ref uint32, e entry, e
 	}
 	if grown {
 		t.cache.bytes += s.arena.size - before
-		t.cache.grown = append(t.cache.grown, grownShard{s, t})
+		t.cache.grown = append(t.cache.grown, tableShard{s, t})
 	}
 	t.prefetcher.entryBytes = len(b)
 	entry(b).init(0, key, size)

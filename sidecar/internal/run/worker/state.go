@@ -167,6 +167,7 @@ func (s *states) openStore(
 		CacheBytes: s.cacheOf(name), Groups: s.plan.Groups, Subtask: subtask, Operator: name,
 		Run: s.run, Log: s.settings.Logger, Shared: s.shared, Budget: s.budgetOf(subtask), Ahead: s.files,
 		Pace: s.pace, TailBytes: s.tailBytes, Compression: s.compression,
+		FreeRequests: s.settings.Checkpoint.Store.S3 == nil,
 	}
 	fetch := statestore.Fetcher(s.files)
 	if s.pool != nil {

@@ -1,0 +1,66 @@
+package memtable
+
+// Maintain rebuilds a shard when it grows. After a backlog, a shard may be mostly garbage and not
+// grow again for hours. So Freeze also measures the slack, which is the memory that no live entry
+// needs. If the slack is most of the cache, and the changes will not soon use it, Maintain rebuilds
+// the shards that have it.
+
+const (
+	// minSlack is the least slack that is worth any work, in bytes.
+	minSlack = 1 << 20
+	// The slack must exceed the changes of slackGenerations generations like the last one.
+	slackGenerations = 64
+	// shrinkStep is the memory of the shards after which one call of Maintain stops.
+	shrinkStep = 8 << 20
+)
+
+// shrinking is the state of that work.
+type shrinking struct {
+	// oversized are the shards that wait for a rebuild.
+	oversized []tableShard
+	// pinned is the slack that the last rebuilds have left, such as unflushed tombstones. It does not
+	// count while the flushed generation is still pinnedAt.
+	pinned   int
+	pinnedAt uint32
+}
+
+// slack returns the garbage of the shard, and the part of its index that the live keys do not need.
+func (s *shard) slack() int { return s.garbage + 8*max(len(s.index)-2*s.live-minIndex, 0) }
+
+// planShrink lists the oversized shards if that is due. slack is the sum over all shards.
+func (c *Cache) planShrink(slack int) {
+	if flushed := c.flushed.Load(); flushed != c.pinnedAt {
+		c.pinned, c.pinnedAt = 0, flushed
+	}
+	c.pinned = min(c.pinned, slack)
+	if len(c.oversized) > 0 || slack-c.pinned <= max(c.bytes/2, minSlack, slackGenerations*c.dirtyBytes) {
+		return
+	}
+
+	c.pinned = 0
+	for _, t := range c.tables {
+		for _, sh := range t.shards {
+			if sh != nil && sh.slack() > sh.bytes()/4 {
+				c.oversized = append(c.oversized, tableShard{sh, t})
+			}
+		}
+	}
+}
+
+// shrink rebuilds some of the oversized shards.
+func (c *Cache) shrink() error {
+	for done := 0; done < shrinkStep && len(c.oversized) > 0; {
+		t, sh := c.oversized[0].table, c.oversized[0].shard
+		c.oversized = c.oversized[1:]
+		done += sh.bytes()
+		if err := c.rebuild(t, sh, keepAll(sh, c.flushed.Load())); err != nil {
+			return err
+		}
+
+		before := sh.bytes()
+		sh.resizeIndex(indexFor(sh.used)) // a rebuild leaves room for as many keys as there were
+		c.bytes += sh.bytes() - before
+		c.pinned += sh.slack()
+	}
+	return nil
+}
