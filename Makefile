@@ -289,6 +289,11 @@ bench-everyday: ## everyday SQL on Weir and Flink, into bench-results/; SCRIPTS=
 	tests/broker/kafka.sh fetch
 	$(GO) test -count=1 -timeout 6h -tags bench -v -run '^TestEveryday$$' ./tests/bench/everyday
 
+.PHONY: bench-steady
+bench-steady: ## CPU, memory and checkpoint bytes of Weir and Flink under steady traffic, into bench-results/; takes three hours; the machine should be idle
+	tests/broker/kafka.sh fetch
+	INTERVAL_MS=$(or $(INTERVAL_MS),1000) $(GO) test -count=1 -timeout 12h -tags bench -v -run '^TestSteady$$' ./tests/bench/everyday
+
 .PHONY: bench-rebuild
 bench-rebuild: servers ## the longest pause and the CPU of weir rebuild on three instances; KEYS= sets the size; the machine should be idle
 	KEYS=$(or $(KEYS),1000000) $(GO) test -count=1 -timeout 20m -tags integration -v -run AClusterRepairs ./tests/suites/rebuild

@@ -97,7 +97,7 @@ func (f *Flink) start(t *testing.T, p Program, _ string) job {
 	must(t, proc.ResetPeak(f.pid))
 	before := f.used()
 	return job{
-		pids: []int{f.pid}, inputs: p.Inputs,
+		pids: []int{f.pid}, inputs: p.Inputs, written: directoryMeter(filepath.Join(dir, "checkpoints")),
 		used: func() float64 { return f.used() - before },
 		stop: func() int64 {
 			f.ask(t, "cancel", "ready")
@@ -159,13 +159,6 @@ func (f *Flink) settings(dir string) map[string]string {
 
 // sizeOf returns the bytes of the files below dir.
 func sizeOf(dir string) (bytes int64) {
-	_ = filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error {
-		if err == nil && d.Type().IsRegular() {
-			if info, err := d.Info(); err == nil {
-				bytes += info.Size()
-			}
-		}
-		return nil // a file may be deleted meanwhile
-	})
+	visitFiles(dir, func(info fs.FileInfo) { bytes += info.Size() })
 	return bytes
 }

@@ -17,6 +17,8 @@ type job struct {
 	inputs []string
 	// used returns the CPU seconds since the start of the job.
 	used func() float64
+	// written watches the checkpoint store.
+	written meter
 	// stop ends the job and returns the size of its last checkpoint in bytes.
 	stop func() int64
 }

@@ -22,6 +22,9 @@ type Result struct {
 	BusySeconds  float64 `json:"busy_seconds"`
 	PeakMB       float64 `json:"peak_mb"`
 	CheckpointMB float64 `json:"checkpoint_mb"`
+	// Only MeasureSteady sets the memory at the end, and the bytes that go to the checkpoint store.
+	FinalMB      float64 `json:"final_mb,omitempty"`
+	WrittenBytes float64 `json:"written_bytes_per_event,omitempty"`
 	// Rows is a digest of the output, for a benchmark that compares the systems with each other.
 	Rows string `json:"rows,omitempty"`
 }

@@ -17,18 +17,27 @@ import (
 func (r *Rig) Write(t *testing.T, topic string, codec kgo.CompressionCodec, records iter.Seq[record.Record]) {
 	t.Log("writing", topic)
 	r.kafka.CreateExactTopic(topic, Partitions)
+	client := r.producer(t, codec)
+	defer client.Close()
+	outcome := kgo.AbortingFirstErrPromise(client)
+	for e := range records {
+		client.Produce(t.Context(), kafkaRecord(topic, e), outcome.Promise())
+	}
+	must(t, outcome.Err())
+}
+
+func (r *Rig) producer(t *testing.T, codec kgo.CompressionCodec) *kgo.Client {
 	client, err := kgo.NewClient(kgo.SeedBrokers(r.kafka.Brokers()...), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.ProducerBatchCompression(codec), kgo.ProducerBatchMaxBytes(128<<10),
 		kgo.ProducerLinger(20*time.Millisecond))
 	must(t, err)
-	defer client.Close()
-	outcome := kgo.AbortingFirstErrPromise(client)
-	for e := range records {
-		client.Produce(t.Context(), &kgo.Record{
-			Topic: topic, Partition: e.Partition, Key: e.Key, Value: e.Value, Timestamp: time.UnixMilli(e.Timestamp),
-		}, outcome.Promise())
+	return client
+}
+
+func kafkaRecord(topic string, e record.Record) *kgo.Record {
+	return &kgo.Record{
+		Topic: topic, Partition: e.Partition, Key: e.Key, Value: e.Value, Timestamp: time.UnixMilli(e.Timestamp),
 	}
-	must(t, outcome.Err())
 }
 
 // read passes the committed records of a topic to yield, until that returns false.

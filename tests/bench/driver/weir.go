@@ -78,7 +78,6 @@ func (w *Weir) configure(t *testing.T, p Program, name string) (file string) {
 	t.Setenv("WEIR__JOB", name)
 	t.Setenv("WEIR__KAFKA__BROKERS", w.rig.Broker())
 	t.Setenv("WEIR__PARALLELISM", fmt.Sprint(w.rig.setup.parallelism))
-	t.Setenv("WEIR__CHECKPOINT__STORE", "file://"+dir+"/checkpoints")
 	t.Setenv("WEIR__CHECKPOINT__INTERVAL", w.rig.setup.Interval.String())
 	t.Setenv("WEIR__HTTP__LISTEN", "off")
 	t.Setenv("WEIR__LOG__LEVEL", "error")
@@ -86,6 +85,21 @@ func (w *Weir) configure(t *testing.T, p Program, name string) (file string) {
 		t.Setenv("WEIR__MEMORY__LIMIT", fmt.Sprint(limit, "MiB"))
 	}
 	return file
+}
+
+// WeirKafka is the kind of Weir that has its checkpoints in a topic.
+const WeirKafka = "weir-kafka"
+
+// configureStore sets the checkpoint store of a job, and returns its meter.
+func (w *Weir) configureStore(t *testing.T, name string) meter {
+	if KindOf(w.name) == WeirKafka {
+		topic := name + "-weir-checkpoints"
+		t.Setenv("WEIR__CHECKPOINT__STORE", "kafka://"+topic)
+		return w.rig.topicMeter(t, topic)
+	}
+	dir := filepath.Join(t.TempDir(), "checkpoints")
+	t.Setenv("WEIR__CHECKPOINT__STORE", "file://"+dir)
+	return directoryMeter(dir)
 }
 
 // configureInstance sets the variables of the instance that listens on peers[i].
@@ -109,7 +123,7 @@ func (w *Weir) start(t *testing.T, p Program, name string) job {
 		peers[i] = ports.Free(t)
 	}
 
-	j := job{inputs: p.Inputs}
+	j := job{inputs: p.Inputs, written: w.configureStore(t, name)}
 	var waits []func() error
 	for i := range peers {
 		configureInstance(t, peers, i)

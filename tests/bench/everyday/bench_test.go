@@ -72,7 +72,7 @@ func newRig(t *testing.T, setup driver.Setup, scripts []*script, systems []strin
 			r.Write(t, input.name, input.codec, r.input.records(t, input))
 		}
 	}
-	r.systems = r.Systems(t, systems, "weir")
+	r.systems = r.Systems(t, systems, "weir", driver.WeirKafka)
 	return r
 }
 
@@ -123,6 +123,13 @@ func (c *comparison) warmUp(t *testing.T, system string) {
 }
 
 func (c *comparison) measure(t *testing.T, system string) driver.Result {
+	return c.compare(t, system, func(w driver.Workload) driver.Result {
+		return c.rig.Measure(t, c.rig.systems[system], w)
+	})
+}
+
+// compare gives run a workload that must have the rows of the first system.
+func (c *comparison) compare(t *testing.T, system string, run func(driver.Workload) driver.Result) driver.Result {
 	w := c.workload()
 	got := make([]nexmark.Rows, len(w.Outputs))
 	for i, o := range c.script.outputs {
@@ -131,7 +138,7 @@ func (c *comparison) measure(t *testing.T, system string) driver.Result {
 			return c.check(i, got[i])
 		}
 	}
-	result := c.rig.Measure(t, c.rig.systems[system], w)
+	result := run(w)
 	if c.want == nil {
 		c.want, c.reference = got, system
 	}

@@ -15,4 +15,16 @@
 //
 // Some scripts are set aside, to show whether an optimization helps SQL for which it was not
 // written. Time them only for a final figure, and do not study their plans. BENCH_PERF refuses them.
+//
+// # Steady traffic
+//
+// `make bench-steady` runs the scripts in the directory steady. EVENTS records fill the state, and
+// then the job gets traffic at a fixed rate. The written bytes are all that reaches the checkpoint
+// store, before replication. A short run misses the compactions of both systems.
+//
+//	SCRIPTS          join,count,deduplication by default
+//	SYSTEMS          flink-rocksdb,weir,weir-kafka by default. The last has its checkpoints in Kafka
+//	RATE             the records a second, 1000 by default
+//	WARM_SECONDS     the traffic before the measurement, 60 by default
+//	MEASURE_SECONDS  the length of the measurement, 900 by default
 package everyday

@@ -21,7 +21,15 @@ func TestEveryScriptGivesRows(t *testing.T) {
 		records[input.name] = slices.Collect(in.records(t, input))
 	}
 
-	for _, s := range readScripts(t) {
+	scripts, steady := readScripts(t), newInput(t, perMaker, 1)
+	for _, input := range steadyTopics {
+		records[input.name] = slices.Collect(steady.records(t, input))
+	}
+	for _, name := range []string{"join", "count", "deduplication"} {
+		scripts = append(scripts, readScript(t, "steady/"+name+".sql", steadyTopics))
+	}
+
+	for _, s := range scripts {
 		t.Run(s.name, func(t *testing.T) {
 			job := startOffline(t, s.statements("127.0.0.1:1", in.registry, "job"))
 			for _, name := range s.topicNames() {

@@ -37,6 +37,8 @@ const (
 	asAvro
 	// asDebezium wraps each generated row as a change of the row with its key.
 	asDebezium
+	// asUpdates is asDebezium without deletions.
+	asUpdates
 )
 
 var topics = []topic{
@@ -128,7 +130,9 @@ func (in input) encoder(t *testing.T, of topic) encoder {
 	case asAvro:
 		return in.avroEncoder(t, of.name)
 	case asDebezium:
-		return debeziumEncoder(of.name)
+		return debeziumEncoder(of.name, 5)
+	case asUpdates:
+		return debeziumEncoder(of.name, 0)
 	default:
 		return func(_ draw, _ string, value any) ([]byte, error) { return appendJSON(nil, value), nil }
 	}
@@ -148,14 +152,14 @@ func (in input) avroEncoder(t *testing.T, name string) encoder {
 }
 
 // debeziumEncoder inserts a row whose key is new. Otherwise it updates the row, or sometimes deletes it.
-func debeziumEncoder(table string) encoder {
+func debeziumEncoder(table string, deletedPercent int) encoder {
 	rows := map[string]any{}
 	return func(d draw, key string, value any) ([]byte, error) {
 		before, op := rows[key], "u"
 		rows[key] = literal(appendJSON(nil, value))
 		if before == nil {
 			op = "c"
-		} else if d.percent(5) {
+		} else if d.percent(deletedPercent) {
 			op = "d"
 			delete(rows, key)
 		}

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// script is a file of the directory scripts or long.
+// script is a file of the directory scripts, long or steady.
 type script struct {
 	name string
 	// text has the input tables and then the file, without comments.
@@ -18,6 +18,8 @@ type script struct {
 	inputs      []topic
 	outputs     []output
 	long, aside bool
+	// prefix begins the names of the input topics.
+	prefix string
 }
 
 // output is a table that a script inserts into.
@@ -50,13 +52,13 @@ func readScripts(t *testing.T) (all []*script) {
 		files, err := filepath.Glob(dir + "/*.sql")
 		must(t, err)
 		for _, file := range files {
-			all = append(all, readScript(t, file))
+			all = append(all, readScript(t, file, topics))
 		}
 	}
 	return all
 }
 
-func readScript(t *testing.T, file string) *script {
+func readScript(t *testing.T, file string, inputs []topic) *script {
 	query := comment.ReplaceAllString(readFile(t, file), "")
 	name := strings.TrimSuffix(filepath.Base(file), ".sql")
 	s := &script{name: name, long: filepath.Dir(file) == "long", aside: slices.Contains(aside, name)}
@@ -68,7 +70,7 @@ func readScript(t *testing.T, file string) *script {
 		s.outputs = append(s.outputs, o)
 	}
 
-	for _, input := range topics {
+	for _, input := range inputs {
 		if regexp.MustCompile(`(FROM|JOIN|TABLE) ` + input.name + `\b`).MatchString(query) {
 			s.inputs = append(s.inputs, input)
 			s.text += readFile(t, "tables/"+input.name+".sql")
@@ -93,7 +95,7 @@ func (s *script) group() string {
 
 func (s *script) topicNames() (names []string) {
 	for _, input := range s.inputs {
-		names = append(names, input.name)
+		names = append(names, s.prefix+input.name)
 	}
 	return names
 }
@@ -104,7 +106,7 @@ func (s *script) statements(broker, registry, name string) (all []string) {
 	servers := fmt.Sprintf("'properties.bootstrap.servers' = '%s'", broker)
 	text := strings.NewReplacer(
 		"$SOURCE", fmt.Sprintf("%s, 'properties.group.id' = '%s'", servers, name),
-		"$REGISTRY", registry,
+		"$REGISTRY", registry, "'topic' = '", "'topic' = '"+s.prefix,
 	).Replace(s.text)
 	for _, o := range s.outputs {
 		text = o.connect(text, servers, name+o.suffix())

@@ -74,9 +74,14 @@ func sum(fields []string) (seconds float64) {
 }
 
 // PeakMB returns the peak resident memory of a process, including native memory.
-func PeakMB(pid int) float64 {
+func PeakMB(pid int) float64 { return megabytes(pid, "VmHWM:") }
+
+// ResidentMB is PeakMB for the present moment.
+func ResidentMB(pid int) float64 { return megabytes(pid, "VmRSS:") }
+
+func megabytes(pid int, field string) float64 {
 	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid)) // missing if the process has exited
-	return Kilobytes(status, "VmHWM:") * 1024 / 1e6
+	return Kilobytes(status, field) * 1024 / 1e6
 }
 
 // Kilobytes returns the value of a memory field, such as "VmHWM:", in the text of a /proc file.
