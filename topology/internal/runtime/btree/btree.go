@@ -33,6 +33,7 @@ type Tree struct {
 	merged     []Entry
 	buf, bound []byte
 	roots      tables.Keys
+	descents   []descent
 	// limits are those of the current call of putDecoded.
 	limits limits
 }

@@ -19,3 +19,53 @@ func (t *Tree) WarmRoots(records []record.Record, group func(*record.Record) rec
 	}
 	t.roots.Warm(t.table)
 }
+
+// descent is a node on the way to the leaf that a record needs.
+type descent struct {
+	record int
+	node   uint64
+}
+
+// maxDescents limits the nodes of one call of WarmLeaves, and maxScanned those at which it still adds
+// all children of a node. Further nodes are looked up alone when they are needed.
+const maxDescents, maxScanned = 8 << 10, 2 << 10
+
+// WarmLeaves follows WarmRoots for trees without a name, and prefetches one level after the other.
+// wanted returns the key of the entry that a record needs, or nil for the whole tree. Records without
+// a value are skipped. An error is left to the later access.
+func (t *Tree) WarmLeaves(
+	records []record.Record, group func(*record.Record) record.KeyGroup, wanted func(*record.Record) []byte,
+) {
+	t.descents = t.descents[:0]
+	for i := range records {
+		if records[i].Key != nil && records[i].Value != nil {
+			t.descents = append(t.descents, descent{i, root})
+		}
+	}
+
+	for done := 0; done < len(t.descents); t.roots.Warm(t.table) {
+		for end := len(t.descents); done < end; done++ {
+			d := t.descents[done]
+			r := &records[d.record]
+			t.SelectKey(group(r), r.Key, nil).addChildren(d, wanted(r))
+		}
+	}
+}
+
+// addChildren notes the child of a node that may hold key, or all children for nil.
+func (t *Tree) addChildren(d descent, key []byte) {
+	var p page
+	if t.view(&p, 0, d.node) != nil || !p.inner {
+		return
+	}
+	at, limit := p.start, maxScanned
+	if key != nil {
+		at, limit = p.child(key), min(len(t.descents)+1, maxDescents)
+	}
+	for at < len(p.bytes) && len(t.descents) < limit {
+		_, link, next := p.entry(at)
+		t.descents = append(t.descents, descent{d.record, linkedID(link)})
+		t.roots.Add(t.group, t.keyOf(linkedID(link)))
+		at = next
+	}
+}

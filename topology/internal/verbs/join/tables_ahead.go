@@ -18,6 +18,17 @@ func (h *foreignKeyJoin) Ahead(records []record.Record) int {
 	n := h.right.Warm(records, h.ctx.Group)
 	if tables.Fetching(h.right) {
 		h.referrers.WarmRoots(records[:n], h.ctx.Group, nil)
+		h.referrers.WarmLeaves(records[:n], h.ctx.Group, referrerKey)
 	}
 	return n
+}
+
+// referrerKey returns the primary key of a left change. It is nil for a right one, which visits all
+// referrers.
+func referrerKey(r *record.Record) []byte {
+	var e envelope
+	if !isLeft(r) || e.read(r.Key, r.Value) != nil {
+		return nil
+	}
+	return e.key
 }
