@@ -19,8 +19,8 @@ import (
 	"github.com/weirstream/weir/statestore/storetest"
 )
 
-// merging is a store with 3 MB that change little. They were folded once, and are again only after
-// a thousand such checkpoints.
+// merging is a store with 3 MB that change little. Its deltas are compacted only after hundreds of
+// such checkpoints.
 func merging(t *testing.T, o statestore.Options) *spilling {
 	l := &spilling{
 		opened: open(t, o, new(storetest.Files)), random: rand.New(rand.NewPCG(3, 4)), want: map[string]string{},

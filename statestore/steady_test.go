@@ -3,6 +3,8 @@ package statestore_test
 import (
 	"fmt"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -139,5 +141,25 @@ func TestMediumChangesGoIntoTheJournalOnlyToSaveRequests(t *testing.T) {
 			}
 		}
 		s.close(t)
+	}
+}
+
+func TestALargeDeltaIsGoneBeforeAMerge(t *testing.T) {
+	o := onDisk(t)
+	o.CacheBytes = 64 << 20
+	s := open(t, o, new(storetest.Files))
+	defer s.close(t)
+	h := s.burst(t, 1024)
+	copies, err := filepath.Glob(filepath.Join(o.Dir, "chk-*", h.Paths[0]))
+	if err != nil || len(copies) != 1 || os.Remove(copies[0]) != nil {
+		t.Fatalf("%v, %v", copies, err)
+	}
+
+	for n := range 64 {
+		s.put(t, fmt.Sprint(n), "changed")
+		h = s.settled(t)
+	}
+	if count := deltasOf(h); count > 10 {
+		t.Errorf("there are %d deltas, so none were compacted", count)
 	}
 }

@@ -61,6 +61,11 @@ func (b *Backend) beginMerge(n record.CheckpointID, up Uploader) {
 	m := &merge{path: filepath.Join(b.chain.dir, file), kept: deltas.files[:keep], deltas: deltas.files[keep:]}
 	b.merge = m
 	m.start(func(ctx context.Context) (chain, error) {
+		for _, kept := range m.kept { // replaceDeltas needs their local copies
+			if _, err := os.Stat(filepath.Join(deltas.dir, kept)); err != nil {
+				return chain{}, err
+			}
+		}
 		if err := b.concatenate(m.path, chain{dir: deltas.dir, files: m.deltas}); err != nil {
 			return chain{}, err
 		}
