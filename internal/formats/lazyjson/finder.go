@@ -21,6 +21,8 @@ type Finder struct {
 	spare *int
 	// lister is nil unless the Finder works for one.
 	lister *Lister
+	// listers has the Lister, or nil, for the value of each name. It is nil before Lister.Within.
+	listers []*Lister
 }
 
 // A Finder remembers up to maxLeads leads of up to maxLeadSize bytes, and parses all others.
@@ -86,7 +88,7 @@ func (f *Finder) object(data []byte, at int, out []Span) int {
 		at, form = skipCommonValue(data, start)
 		if at < 0 {
 			start = skipSpace(data, start)
-			at = f.skipValue(data, start, n)
+			at = f.skipValue(data, start, n, index)
 			if at < 0 {
 				return -1
 			}

@@ -5,9 +5,12 @@ const maxInner = 32
 
 // skipValue returns the end of the valid value of member n, which starts at data[at], or -1. The
 // objects within documents repeat their members too, so each place has its own Finder.
-func (f *Finder) skipValue(data []byte, at, n int) int {
+// index is that of the member's name in f.names, or -1.
+func (f *Finder) skipValue(data []byte, at, n, index int) int {
 	switch {
 	case at+1 >= len(data):
+	case index >= 0 && f.listers != nil && f.listers[index] != nil && f.listers[index].scan(data[at:]):
+		return at + len(f.listers[index].object)
 	case data[at] == '{' && f.enter(n, 1):
 		return f.inner[n].object(data, at, nil)
 	case data[at] == '[' && data[at+1] == '{' && f.enter(n, 2):

@@ -12,6 +12,8 @@ type Lister struct {
 	// names has the name in each lead of finder. spans always ends with a zero Span.
 	names [][]byte
 	spans [maxLeads + 1]Span
+	// object is the text that spans describes, or nil.
+	object []byte
 }
 
 // NewLister returns a Lister that knows no object yet.
@@ -24,12 +26,25 @@ func NewLister() *Lister {
 // List returns the names and the values of a valid object, in their order. Both are valid until the next
 // call. It reports false for any other text, and for an object that needs the function Members.
 func (l *Lister) List(data []byte) (names [][]byte, values []Span, ok bool) {
-	if len(data) == 0 || uint64(len(data)) > math.MaxUint32 || data[0] != '{' {
+	if !l.scan(data) {
 		return nil, nil, false
 	}
+	return l.Listed(data)
+}
 
-	clear(l.spans[:len(l.names)])
-	if l.finder.object(data, 0, l.spans[:]) != len(data) {
+// Within makes f list the value of its name with the given index, in the scan of the whole document.
+func (l *Lister) Within(f *Finder, index int) {
+	if f.listers == nil {
+		f.listers = make([]*Lister, len(f.names))
+	}
+	f.listers[index] = l
+	l.finder.depth = f.depth + 1
+}
+
+// Listed is List without a scan. It reports false unless data is the very slice that List or the Finder
+// of Within has just passed.
+func (l *Lister) Listed(data []byte) (names [][]byte, values []Span, ok bool) {
+	if len(data) == 0 || len(data) != len(l.object) || &data[0] != &l.object[0] {
 		return nil, nil, false
 	}
 	n := 0
@@ -37,6 +52,36 @@ func (l *Lister) List(data []byte) (names [][]byte, values []Span, ok bool) {
 		n++
 	}
 	return l.names[:n], l.spans[:n], true
+}
+
+// Fields is f.Fields. It needs no scan if data is Listed.
+func (l *Lister) Fields(f *Finder, data []byte, out [][]byte) error {
+	names, values, ok := l.Listed(data)
+	if !ok {
+		return f.Fields(data, out)
+	}
+	clear(out)
+	for i, wanted := range f.names {
+		for n, name := range names {
+			if string(name) == wanted {
+				out[i] = values[n].In(data)
+			}
+		}
+	}
+	return nil
+}
+
+// scan lists the object with which data begins, and reports whether it could.
+func (l *Lister) scan(data []byte) bool {
+	l.object = nil
+	if len(data) == 0 || uint64(len(data)) > math.MaxUint32 || data[0] != '{' {
+		return false
+	}
+	clear(l.spans[:len(l.names)])
+	if end := l.finder.object(data, 0, l.spans[:]); end > 0 {
+		l.object = data[:end]
+	}
+	return l.object != nil
 }
 
 // setName remembers the name of member n, and reports whether it could.

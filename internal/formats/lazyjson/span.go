@@ -30,6 +30,11 @@ func (s Span) In(document []byte) []byte {
 
 // Locate is Fields with spans as its results.
 func (f *Finder) Locate(data []byte, out []Span) error {
+	for _, l := range f.listers {
+		if l != nil {
+			l.object = nil
+		}
+	}
 	if uint64(len(data)) > math.MaxUint32 {
 		return &SyntaxError{Want: "a document of less than 4 GiB"}
 	}

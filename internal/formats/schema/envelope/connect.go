@@ -37,8 +37,8 @@ type connectReader struct {
 	outer, inner *lazyjson.Finder
 	// members are those of the last payload.
 	members members
-	// columns lists the members of a row.
-	columns *lazyjson.Lister
+	// columns lists the members of a row, and oldColumns those of the old row of a change event.
+	columns, oldColumns *lazyjson.Lister
 	// schema is that of the last row or key.
 	schema RowSchema
 }
@@ -68,6 +68,23 @@ func newConnectReader(key bool) connectReader {
 		key: key, outer: lazyjson.NewFinder(memberNames[:]), inner: lazyjson.NewFinder(memberNames[:]),
 		columns: lazyjson.NewLister(),
 	}
+}
+
+// listEventRows makes the scan of a change event list both its rows, which then need no further scan.
+func (r *connectReader) listEventRows() {
+	r.oldColumns = lazyjson.NewLister()
+	for _, f := range []*lazyjson.Finder{r.outer, r.inner} {
+		r.columns.Within(f, afterMember)
+		r.oldColumns.Within(f, beforeMember)
+	}
+}
+
+// list returns the members of a row of the last text.
+func (r *connectReader) list(row []byte) (names [][]byte, values []lazyjson.Span, ok bool) {
+	if r.oldColumns != nil {
+		return r.columns.Listed(row)
+	}
+	return r.columns.List(row)
 }
 
 // afterPrefix returns the valid payload of a text that has the last schema and nothing else, or nil.

@@ -1,8 +1,11 @@
 package envelope
 
 import (
+	"reflect"
 	"strings"
 	"testing"
+
+	"github.com/weirstream/weir/internal/formats/lazyjson"
 )
 
 func TestCopiedRowsEqualRebuiltRows(t *testing.T) {
@@ -17,7 +20,10 @@ func TestCopiedRowsEqualRebuiltRows(t *testing.T) {
 	for _, c := range []*converter{nil, u.configured} {
 		for i := range len(values) * len(values) {
 			row := []byte(`{"a":` + values[i/len(values)] + `,"größe":{"a": 1e1},"b":` + values[i%len(values)] + "}")
-			got, ok := u.values.copyRow(nil, row, c)
+			if _, err := u.values.read([]byte(`{"after":` + string(row) + "}")); err != nil {
+				t.Fatal(err)
+			}
+			got, ok := u.values.copyRow(nil, u.values.members[afterMember], c)
 			if !ok {
 				continue
 			}
@@ -30,5 +36,54 @@ func TestCopiedRowsEqualRebuiltRows(t *testing.T) {
 	}
 	if copied < 150 {
 		t.Errorf("only %d rows are copied", copied)
+	}
+}
+
+// The events share one buffer, as those of a decoder do.
+func FuzzOneScanFindsTheColumnsOfBothRows(f *testing.F) {
+	rows := []string{
+		`{"id":1,"n":2}`, `{"n":3,"id":4}`, `{"id":5,"id":6}`, `{"\u0069d":7}`, `{ "id" : 8 }`, `{"n":{"id":9}}`, `{}`,
+		`null`, `{"id":1,}`, `[{"id":1}]`, `{"id":1},"after":{"id":2},"before":{"id":3}`, `{"d":"1.50","id":[1, 2]}`,
+	}
+	for i := range len(rows) * len(rows) {
+		f.Add(rows[i/len(rows)], rows[i%len(rows)])
+	}
+	f.Fuzz(func(t *testing.T, a, b string) {
+		u, err := New(Debezium, Options{Declared: []string{"d"}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var buffer []byte
+		for _, pair := range [][2]string{{a, a}, {a, b}, {b, a}, {b, b}} {
+			event := `{"op":"u","before":` + pair[0] + `,"after":` + pair[1] + "}"
+			for _, text := range []string{event, `{"schema":null,"payload":` + event + "}"} {
+				buffer = append(buffer[:0], text...)
+				checkColumnsOfEvent(t, u, buffer)
+			}
+		}
+	})
+}
+
+func checkColumnsOfEvent(t *testing.T, u *Unwrapper, event []byte) {
+	row, what, _ := u.Value(nil, event)
+	if what != Keep {
+		return
+	}
+	if err := lazyjson.Fields(event, nil, nil); err != nil {
+		t.Fatalf("%s is accepted, despite %v", event, err)
+	}
+
+	got, want := make([][]byte, 2), make([][]byte, 2)
+	compare := func(err error, of []byte, names []string) {
+		wantErr := lazyjson.Fields(of, names, want)
+		if (err == nil) != (wantErr == nil) || err == nil && !reflect.DeepEqual(got, want) {
+			t.Errorf("%s in %s has %q, %v; want %q, %v", of, event, got, err, want, wantErr)
+		}
+	}
+	for _, names := range [][]string{{"id", "n"}, {"id", "d"}} {
+		compare(u.Event().After(lazyjson.NewFinder(names), row, got), row, names)
+		if before := u.event.before; !isNull(before) {
+			compare(u.values.oldColumns.Fields(lazyjson.NewFinder(names), before, got), before, names)
+		}
 	}
 }

@@ -91,10 +91,14 @@ func New(kind string, o Options) (*Unwrapper, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Unwrapper{
+	u := &Unwrapper{
 		kind: kind, options: o, unused: map[string]bool{}, configured: configured,
 		keys: newConnectReader(true), values: newConnectReader(false),
-	}, nil
+	}
+	if kind == Debezium {
+		u.values.listEventRows()
+	}
+	return u, nil
 }
 
 // Value validates a value that is not a tombstone. It appends the row to dst if the action is Keep,
@@ -124,7 +128,7 @@ func (u *Unwrapper) Value(dst, value []byte) (out []byte, what Action, err error
 		u.options.Described(c.converter.timeFields())
 	}
 
-	u.event.converter = c.converter
+	u.event.converter, u.event.reader = c.converter, &u.values
 	u.values.schema = RowSchema{c.hasSchema, c.converter}
 	if what == Tombstone {
 		return dst, Tombstone, nil
@@ -140,6 +144,7 @@ func (u *Unwrapper) appendRow(dst, row []byte, c *converter) ([]byte, error) {
 		return c.convert(dst, row)
 	}
 	if out, ok := u.values.copyRow(dst, row, c); ok {
+		u.event.copied = u.kind == Debezium
 		return out, nil
 	}
 	return u.rebuildRow(dst, row, c)
@@ -148,7 +153,7 @@ func (u *Unwrapper) appendRow(dst, row []byte, c *converter) ([]byte, error) {
 // copyRow is Unwrapper.rebuildRow for a row without space, placeholders and errors. It copies the text
 // between the converted values, and reports false for any other row.
 func (r *connectReader) copyRow(dst, row []byte, c *converter) ([]byte, bool) {
-	names, values, ok := r.columns.List(row)
+	names, values, ok := r.list(row)
 	var copied, end uint32
 	for i, at := range values {
 		value := at.In(row)

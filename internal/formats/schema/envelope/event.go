@@ -1,6 +1,7 @@
 package envelope
 
 import (
+	"slices"
 	"strconv"
 
 	"github.com/weirstream/weir/internal/formats/lazyjson"
@@ -11,6 +12,10 @@ type Event struct {
 	op, before, source, processed []byte
 	// converter converts a row.
 	converter *converter
+	// reader has scanned the event.
+	reader *connectReader
+	// copied is true if the new row has the text of the event, apart from converted values.
+	copied bool
 }
 
 // Event returns the change event of the last call of Value. It is valid until the next call.
@@ -25,6 +30,16 @@ func (e *Event) Updates() bool { return string(e.op) == `"u"` }
 // Deletes reports whether the event is a delete.
 func (e *Event) Deletes() bool { return string(e.op) == `"d"` }
 
+// After sets values to some columns of row, which is the result of Unwrapper.Value. It scans row only if
+// one of them is converted.
+func (e *Event) After(columns *lazyjson.Finder, row []byte, values [][]byte) error {
+	isConverted := func(name string) bool { return e.converter.field(name) != nil }
+	if !e.copied || slices.ContainsFunc(lazyjson.NamesOf(columns), isConverted) {
+		return columns.Fields(row, values)
+	}
+	return e.reader.columns.Fields(columns, e.reader.members[afterMember], values)
+}
+
 // Before sets values to some columns of the old row, converted like those of a new row. A column
 // that the event lacks is nil.
 func (e *Event) Before(columns *lazyjson.Finder, values [][]byte) error {
@@ -32,7 +47,7 @@ func (e *Event) Before(columns *lazyjson.Finder, values [][]byte) error {
 	if isNull(e.before) {
 		return nil
 	}
-	if err := columns.Fields(e.before, values); err != nil {
+	if err := e.reader.oldColumns.Fields(columns, e.before, values); err != nil {
 		return err
 	}
 

@@ -63,7 +63,7 @@ func (k *rekeyer) apply(
 
 	var newKey []byte
 	if row != nil {
-		newKey, err = k.keys.newKey(b, row)
+		newKey, err = k.keys.newKey(b, event, row)
 		unfit = cmp.Or(unfit, err)
 	}
 	if unfit != nil && !event.Updates() {

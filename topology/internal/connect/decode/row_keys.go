@@ -58,8 +58,8 @@ func (k *rowKeys) begin(kafkaKey []byte) {
 }
 
 // newKey returns the key of the new row.
-func (k *rowKeys) newKey(b *record.Batch, row []byte) ([]byte, error) {
-	if err := k.inNew.Fields(row, k.values); err != nil {
+func (k *rowKeys) newKey(b *record.Batch, e *envelope.Event, row []byte) ([]byte, error) {
+	if err := e.After(k.inNew, row, k.values); err != nil {
 		return nil, err
 	}
 	if i := k.complete(); i >= 0 {
