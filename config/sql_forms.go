@@ -39,7 +39,7 @@ func (d *document) formOf(p *lower.Pipeline, whole topology.Spec) *topology.Scri
 	other.addForms(&spec, whole)
 	return &topology.ScriptForm{
 		Written: d.specOf(d.script.pipeline), Other: spec,
-		Preferred: p.Preferred, MovesOn: p.MovesOn, LookupsToOrder: p.LookupsToOrder,
+		Preferred: p.Preferred, MovesOn: p.MovesOn, LookupsToOrder: p.LookupsToOrder, FactJoins: p.FactJoins,
 	}
 }
 

@@ -8,9 +8,20 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
+const boundedByTables = "state is bounded by the rows of the tables"
+
+func joinRole(r *relation.Relation) string { return "join-" + itemName(r.Join.Alias) }
+
 // join writes a map for each side, the verb join, and a filter for the further conditions.
 func (l *lowering) join(r *relation.Relation) stream {
-	j, role := r.Join, "join-"+itemName(r.Join.Alias)
+	if chain := l.chainTo(r); chain != nil {
+		l.HasMovableJoins = true
+		if l.DimensionsFirst {
+			return chainWriter{l, chain}.write()
+		}
+	}
+
+	j, role := r.Join, joinRole(r)
 	s, fields := l.side(r, role+"-left", j.Left)
 	right, _ := l.side(r, role+"-right", j.Right)
 	if j.CountsChangingRows && l.Local == nil {
@@ -22,7 +33,7 @@ func (l *lowering) join(r *relation.Relation) stream {
 	if j.Kind == relation.Regular {
 		about = l.regularBound(r)
 	} else if j.Kind != relation.Interval {
-		about = "state is bounded by the rows of the tables"
+		about = boundedByTables
 		if j.Right.Key != nil {
 			l.rekey(&right, r, role)
 		}

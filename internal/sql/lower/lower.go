@@ -38,6 +38,8 @@ type Options struct {
 	Local *Local
 	// InKeyOrder makes Pipeline.LookupsToOrder keep the order.
 	InKeyOrder bool
+	// DimensionsFirst moves a join to the dimension that has its key; see dimensions.go.
+	DimensionsFirst bool
 }
 
 // Local asks for a pipeline that runs in one process, on records that the caller provides. Each source
@@ -72,10 +74,16 @@ type Pipeline struct {
 	// Probes has, with Options.Local, an entry for each aggregate without GROUP BY. Inputs come first.
 	Probes []Probe
 	// Reordered has the same job for each choice of joins that follow their equalities. A choice precedes
-	// those that contain it.
+	// those that contain it. The forms with Options.DimensionsFirst come last.
 	Reordered []*Pipeline
 	// Preferred is true in the choice that a new job takes, and MovesOn in those that reorder a join with ON.
 	Preferred, MovesOn bool
+	// HasMovableJoins is true if Options.DimensionsFirst has an effect. With that option, FactJoins
+	// names the last join of each chain that has changed.
+	HasMovableJoins bool
+	FactJoins       []string
+	// options are the arguments of Lower.
+	options Options
 
 	// relations has the relation of each source and operator, by name.
 	relations map[string]*relation.Relation
@@ -136,7 +144,7 @@ type stream struct {
 // Lower returns the pipeline for some outputs of a script, or nil if it has reported an error.
 func Lower(o Options, report *syntax.Report) *Pipeline {
 	p := &Pipeline{
-		Lines: map[string]int{}, Document: newDocument(report), DeclaredViews: o.Script.Views(),
+		Lines: map[string]int{}, Document: newDocument(report), DeclaredViews: o.Script.Views(), options: o,
 		relations: map[string]*relation.Relation{}, views: map[string]string{}, lineStarts: lineStarts(o.Text),
 	}
 	l := lowering{
@@ -209,6 +217,7 @@ func Job(text syntax.Source, known *catalog.Catalog, report *syntax.Report) *Pip
 	}
 	if p != nil {
 		p.Reordered = reordered(text, ofJob, script.JoinOrder, p)
+		p.Reordered = append(p.Reordered, withDimensionsFirst(p)...)
 	}
 	return p
 }

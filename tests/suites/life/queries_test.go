@@ -84,12 +84,13 @@ var queries = map[string]*query{
 		recomputed: true,
 	},
 	"residents": {
-		sql: "SELECT country, SUM(amount), COUNT(*) FROM customers WHERE amount < @limit GROUP BY country",
-		expect: ofCustomers(func(rows map[key]row, c change) {
-			k := key{id: c.country}
-			rows[k] = row{rows[k].a + c.amount, rows[k].b + 1}
-		}),
-		recomputed: true,
+		sql:    "SELECT country, SUM(amount), COUNT(*) FROM customers WHERE amount < @limit GROUP BY country",
+		expect: ofCustomers(addResident), recomputed: true,
+	},
+	"neighbors": {
+		sql: "SELECT country, SUM(amount), COUNT(*) FROM customers c LEFT JOIN countries n ON n.id = c.country " +
+			"LEFT JOIN countries r ON r.id = n.region WHERE amount < @limit GROUP BY country",
+		expect: ofCustomers(addResident), recomputed: true,
 	},
 	"located": {
 		sql:    "SELECT c.id, c.seq, n.seq FROM customers c JOIN countries n ON n.id = c.country WHERE c.amount < @limit",
@@ -107,6 +108,11 @@ var queries = map[string]*query{
 func lookup(keyColumns, table, column string) string {
 	return "SELECT " + keyColumns + ", o.seq, c.seq FROM orders o LEFT JOIN " + table + asOfNow +
 		"c ON c." + column + " = o.customer WHERE o.amount < @limit"
+}
+
+func addResident(rows map[key]row, c change) {
+	k := key{id: c.country}
+	rows[k] = row{rows[k].a + c.amount, rows[k].b + 1}
 }
 
 func eventKey(c change) key { return key{c.seq, c.at} }

@@ -49,6 +49,8 @@ type bankJob struct {
 	unsent []bankRecord
 	// dropsState passes --drop-state to each start.
 	dropsState bool
+	// captures makes the tables get change events; see withConnectors.
+	captures bool
 	// delay is how many milliseconds sendAt adds for the Kafka timestamp. 0 means kafkaDelay.
 	delay int64
 	// startTime is the wall clock at each start.
@@ -95,7 +97,21 @@ func (b *bankJob) upsert(topic string, id int, members string) {
 	if b.random.IntN(6) > 0 {
 		r.Value = fmt.Appendf(nil, `{"id":%d,"at_ms":%d%s}`, id, r.Timestamp, members)
 	}
+	if b.captures && r.Value != nil {
+		r.Value = fmt.Appendf(nil, `{"op":"u","before":%s,"after":%s}`, r.Key, r.Value)
+	}
 	b.send(topic, r)
+}
+
+// withConnectors returns a script whose tables read what upsert writes.
+func (b *bankJob) withConnectors(script string) string {
+	if !b.captures {
+		return script
+	}
+	for _, topic := range []string{"'accounts'", "'owners'", "'blocked'"} {
+		script = strings.Replace(script, upserts+topic, "WITH ("+cdcOptions+", 'topic' = "+topic, 1)
+	}
+	return script
 }
 
 func (b *bankJob) send(topic string, r record.Record) {

@@ -18,6 +18,8 @@ func (b *bankJob) randomLevel(from string) string {
 		fmt.Sprintf("SELECT k, COALESCE(balance, v) AS v FROM %s LEFT JOIN accounts a ON a.id = k", from),
 		fmt.Sprintf("SELECT k, v FROM %s WHERE k IN (SELECT owner + %d FROM accounts)", from, n),
 		fmt.Sprintf("SELECT k, v FROM %s WHERE NOT EXISTS (SELECT 1 FROM owners WHERE tier = k)", from),
+		fmt.Sprintf("SELECT k, SUM(v + tier) AS v FROM %s JOIN accounts a ON a.id = k JOIN owners o ON o.id = a.owner "+
+			"WHERE k <> %d GROUP BY k", from, n),
 		bestOf("n AS k, v", from, "ORDER BY v DESC, k", n+1),
 		bestOf("k, MAX(v) AS v", from, "PARTITION BY MOD(k, 3) ORDER BY v, k", n) + " GROUP BY k",
 	}
@@ -100,7 +102,7 @@ func TestRandomEditsWithCrashesGiveTheRowsOfAFreshJob(t *testing.T) {
 				}
 				job.stumble()
 			}
-			job.expectRowsOf(script)
+			job.expectRowsOf(rulesOff + script)
 		})
 	}
 }

@@ -93,6 +93,15 @@ var ruleQueries = map[string][]string{
 		"$TABLE CREATE VIEW v AS SELECT x.n, x.s, y.u FROM latest x [|LEFT] JOIN latest y " +
 			"ON [x.k = y.id|x.id = y.id|x.s = y.s]; $COUNT (SELECT n p, $USED q FROM v) w GROUP BY p, q",
 	},
+	"dimensions_first": {
+		"$TABLE $COUNT (SELECT x.n p, z.n q FROM latest x [||LEFT] JOIN (SELECT * FROM latest WHERE id < 2) y " +
+			"ON x.k = y.id [|AND $SAFE] [|LEFT JOIN latest w ON w.id = x.id] [|LEFT] JOIN latest z ON z.id = y.k " +
+			"[|WHERE $SAFE]) u GROUP BY p, q",
+	},
+	"filter_fact": {
+		"$TABLE $COUNT (SELECT x.n p, y.n q FROM latest x [||LEFT|RIGHT] JOIN latest y ON [x.k|x.id] = y.id " +
+			"[|AND $SAFE] [|LEFT JOIN latest z ON z.id = y.k] WHERE $SAFE AND x.n > 2) u GROUP BY p, q",
+	},
 	"prune_table": {
 		"$TABLE INSERT INTO counted SELECT id, 0, $USED FROM latest [|WHERE m > 0]",
 		"$TABLE INSERT INTO counted SELECT k, 0, [SUM($USED)|MAX(m)|COUNT(*)] FROM latest [|WHERE d > 2] GROUP BY k",

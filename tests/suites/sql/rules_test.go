@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/internal/app/query"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
 )
 
 // The flag -rewrite updates the file.
@@ -113,6 +114,9 @@ func compareRules(t *testing.T, seed uint64, rule, pruning, text string) bool {
 
 	whole.send(records)
 	wantRuleRows(t, whole.finish(), want)
+	if rule == "dimensions_first" {
+		return len(want) > 0 && whole.Plan().Features()[topology.FeatureJoinOrder] != nil
+	}
 	if strings.HasPrefix(rule, "prune_") {
 		return len(want) > 0 && whole.savedBytes(rule, plain) && !whole.savedWork(rule, plain)
 	}

@@ -5,6 +5,7 @@ import (
 	"strconv"
 
 	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/shortcut"
 	"github.com/weirstream/weir/topology/internal/compile/written"
 )
 
@@ -62,9 +63,11 @@ func (c *compilation) offerReordered() {
 		for _, moved := range inAllOrders(other) {
 			moved.JoinOrder, moved.MovesOn = strconv.Itoa(i), form.MovesOn
 		}
-		other.Preferred = form.PreferredFor(c.spec) && !spec.NoRules
+		other.Preferred = form.PreferredFor(c.spec) && !spec.NoRules && shortcut.AreFreeToRecompute(other, form.FactJoins)
 		g.Reordered = append(g.Reordered, other)
-		if other.Preferred {
+		if other.Preferred && form.FactJoins != nil {
+			explainFactJoins(g, form.FactJoins)
+		} else if other.Preferred {
 			explainReordered(g, other)
 		}
 	}

@@ -41,6 +41,9 @@ type Shortcut struct {
 	Test  skip.Test
 	Side  int
 	Scope *expression.Scope
+	// OfTable is true if that side is a table. Test then runs even if Off is true, because the join
+	// must not get an update of a row that it has skipped.
+	OfTable bool
 	// Pairing is the plan by which the join finds its matches. It replaces OperatorNode.Pairing,
 	// even if Off is true. A shortcut with Pairing has Skips, and no Test.
 	Pairing *pairing.Plan
@@ -121,7 +124,7 @@ func (list Shortcuts) Skipping(join string, side int, build Builder) Builder {
 		}
 
 		for _, s := range slices.Backward(list) {
-			if s.Operator == join && s.Side == side && s.Test != nil && !s.Off && list.Allow(s) {
+			if s.Operator == join && s.Side == side && s.Test != nil && (!s.Off || s.OfTable) && list.Allow(s) {
 				operator = validateBefore(operator, step.NewEach(s.Test.New(NewFrame(s.Scope, ctx)), ctx.Reject))
 			}
 		}

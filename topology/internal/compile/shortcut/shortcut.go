@@ -34,6 +34,7 @@ var rules = []rule{
 	{name: "key_lookup", find: keyLookup},
 	{name: "compare_in_join", find: compareInJoin},
 	{name: "filter_in_join", find: filterInJoin},
+	{name: "filter_fact", find: filterFact},
 	{name: "own_key", find: ownKey},
 	{name: "prune_table", ofSource: pruneTable},
 	{name: "prune_before_join", find: pruneBeforeJoin},

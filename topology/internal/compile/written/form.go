@@ -23,6 +23,9 @@ type Form struct {
 	Preferred bool
 	// MovesOn is true if the form reorders a join that has ON.
 	MovesOn bool
+	// FactJoins names the last join of each fact whose dimensions are joined first;
+	// see check/dimensions.go.
+	FactJoins []string
 	// LookupsToOrder names the lookups that differ in Spec.InKeyOrder.
 	LookupsToOrder []string
 }

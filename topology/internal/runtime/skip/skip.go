@@ -1,4 +1,4 @@
-// Package skip drops the rows of a stream that cannot be part of a join's result. Keeping a row is
+// Package skip drops the rows that cannot be part of a join's result. Keeping a row is
 // always right, so a test keeps each row that it cannot judge, and stores nothing in a checkpoint.
 package skip
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
 	"github.com/weirstream/weir/topology/internal/runtime/skip"
@@ -20,10 +21,14 @@ import (
 // join_has_the_pairs_it_needs.go.
 func (OnStep) SkippedRowsStayUnneeded(p diff.Pair, _ *decision.Transition) string {
 	needed := diff.NeededSkips(p.Now, p.Was, p.Is)
-	if i := slices.IndexFunc(needed, (*skip.Rows).OfInput); i >= 0 {
+	switch i := slices.IndexFunc(needed, (*skip.Rows).OfInput); {
+	case i < 0:
+		return ""
+	case len(p.Was.Mirrors) == len(dag.SideNames): // both sides are tables, so the shortcut is filter_fact
+		return "it has skipped the rows that fail a condition, and may now need them"
+	default:
 		return fmt.Sprintf("with optimizer.prune_state, "+lacksSkipped, needed[i])
 	}
-	return ""
 }
 
 const lacksSkipped = "it has not stored %s, and may now need them; undo that change to keep the state"

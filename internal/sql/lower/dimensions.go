@@ -1,0 +1,168 @@
+package lower
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// In orders JOIN products JOIN makers, each change of an order passes two joins. If the second key
+// comes from the product, orders JOIN (products JOIN makers) has the same rows, and an order passes
+// one join. The orders are the fact, and the other tables are its dimensions.
+//
+// This file finds the joins that can move to a dimension, and dimensions_write.go writes that form.
+// The decision depends only on the joins and their inputs, so an edit of a reader keeps the form.
+
+// joinChain is a series of joins by primary keys. Each is the left input of the next, and has no
+// other reader.
+type joinChain []chainLink
+
+// chainLink is a join of a chain.
+type chainLink struct {
+	*relation.Relation
+	// host is the position of the join on whose right input this join runs. A join that stays in its
+	// place has its own position.
+	host int
+}
+
+// chainColumn identifies a column by the position of the join that first carries it, and its field
+// there.
+type chainColumn struct {
+	join  int
+	field string
+}
+
+// chainTo returns the chain that ends with the join r, or nil if none of its joins can move.
+func (l *lowering) chainTo(r *relation.Relation) (chain joinChain) {
+	for ; isPlainKeyJoin(r); r = r.Join.Left.Input {
+		chain = append(chain, chainLink{Relation: r})
+		if len(l.demand.readers[r.Join.Left.Input]) > 1 || !onlyCopies(r.Join.Left) {
+			break
+		}
+	}
+	slices.Reverse(chain)
+
+	anyMoves := false
+	for i := range chain {
+		chain[i].host = chain.hostFor(i)
+		anyMoves = anyMoves || chain.moves(i)
+	}
+	if !anyMoves || !l.keepsAllRows(chain[len(chain)-1].Relation) {
+		return nil
+	}
+	return chain
+}
+
+// isPlainKeyJoin reports whether r is a join by a primary key that cannot fail. In another order, other
+// rows reach its expressions.
+func isPlainKeyJoin(r *relation.Relation) bool {
+	j := r.Join
+	return j != nil && j.Kind == relation.Tables && !j.CountsChangingRows &&
+		!j.Left.Key.CanFail() && !j.On.CanFail() && !j.Filter.CanFail()
+}
+
+// keepsAllRows reports whether r is made from tables alone, and none of their rows expire.
+func (l *lowering) keepsAllRows(r *relation.Relation) bool {
+	return !slices.ContainsFunc(upstream(nil, r), func(in *relation.Relation) bool {
+		return !in.Updating || l.expiry.final[in] != ""
+	})
+}
+
+func onlyCopies(side *relation.Side) bool {
+	return !slices.ContainsFunc(side.Carried(), func(c relation.Column) bool { return c.Value.Op != expr.Field })
+}
+
+func (c joinChain) moves(i int) bool { return c[i].host != i }
+
+// hostFor returns chainLink.host for join i, once the earlier joins have theirs.
+func (c joinChain) hostFor(i int) int {
+	j := c[i].Join
+	host := c.keyHost(i)
+	switch {
+	case host < 0, j.On != nil:
+		return i
+	case j.Type == syntax.Inner && c[host].Join.Type != syntax.Inner:
+		return i // it must also drop the facts that lack the dimension
+	}
+	return host
+}
+
+// keyHost returns the position of the join whose right input has the whole key of join i, or -1.
+// The parts must be plain columns, so that the key is null for a fact without that dimension.
+func (c joinChain) keyHost(i int) int {
+	host := -1
+	for _, part := range c[i].Join.KeyParts {
+		if part.Left.Op != expr.Field {
+			return -1
+		}
+		column := c.origin(i, part.Left.Name)
+		if c.isLeft(column) || host >= 0 && host != c[column.join].host {
+			return -1
+		}
+		host = c[column.join].host
+	}
+	return host
+}
+
+// isLeft reports whether the left side of its join carries a field.
+func (c joinChain) isLeft(column chainColumn) bool {
+	hasField := func(carried relation.Column) bool { return carried.Field == column.field }
+	return slices.ContainsFunc(c[column.join].Join.Left.Carried(), hasField)
+}
+
+// origin returns the column that a field of the written join i copies.
+func (c joinChain) origin(i int, field string) chainColumn {
+	column := chainColumn{i, field}
+	if i == 0 || !c.isLeft(column) {
+		return column
+	}
+	return c.origin(i-1, c[i].Join.Left.Used[field].Value.Name)
+}
+
+// spareField names a column in the steps where the written order does not have it.
+func (column chainColumn) spareField() string {
+	return fmt.Sprintf("j%d_%s", column.join+1, column.field)
+}
+
+// fieldInDimension names a column in the right input of its host.
+func (c joinChain) fieldInDimension(column chainColumn) string {
+	if c.moves(column.join) {
+		return column.spareField()
+	}
+	return column.field
+}
+
+// fieldAfter names a column in the results of the written join i.
+func (c joinChain) fieldAfter(i int, column chainColumn) string {
+	for _, carried := range c.results(i) {
+		if c.origin(i, carried.Field) == column {
+			return carried.Field
+		}
+	}
+	return column.spareField()
+}
+
+// results returns the columns of the written join i.
+func (c joinChain) results(i int) []relation.Column {
+	return slices.Concat(c[i].Join.Left.Carried(), c[i].Join.Right.Carried())
+}
+
+// earlyColumns returns the columns of the joins after i that have moved to join i or before it.
+// copies has the entries of a map that passes them on.
+func (c joinChain) earlyColumns(i int) (origins []chainColumn, copies []relation.Column) {
+	for later := i + 1; later < len(c); later++ {
+		if c[later].host > i {
+			continue
+		}
+		for _, carried := range c[later].Join.Right.Carried() {
+			column := chainColumn{later, carried.Field}
+			read := expr.Stored(carried.Value, expr.Field, column.spareField())
+			origins = append(origins, column)
+			copies = append(copies, relation.Column{Field: column.spareField(), Value: read})
+		}
+	}
+	return origins, copies
+}

@@ -1,0 +1,166 @@
+package lower
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/relation"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// withDimensionsFirst lowers the written job and each of its other orders with Options.DimensionsFirst.
+// It leaves out those in which no join can move.
+func withDimensionsFirst(written *Pipeline) (forms []*Pipeline) {
+	ofNewJob := written
+	if i := slices.IndexFunc(written.Reordered, func(p *Pipeline) bool { return p.Preferred }); i >= 0 {
+		ofNewJob = written.Reordered[i]
+	}
+	for _, p := range append([]*Pipeline{written}, written.Reordered...) {
+		if !p.HasMovableJoins {
+			continue
+		}
+		o := p.options
+		o.DimensionsFirst = true
+		if form := lowerJob(o, new(syntax.Report)); form != nil {
+			form.Preferred, form.MovesOn = p == ofNewJob, p.MovesOn
+			forms = append(forms, form)
+		}
+	}
+	return forms
+}
+
+// chainWriter writes a chain with its moved joins. A join of the fact has the name, the key and the
+// fields of the written join whose results it gives. So the readers have the same table in both forms.
+type chainWriter struct {
+	*lowering
+	chain joinChain
+}
+
+func (w chainWriter) write() stream {
+	s, _ := w.side(w.chain[0].Relation, joinRole(w.chain[0].Relation)+"-left", w.chain[0].Join.Left)
+	for first := 0; first < len(w.chain); {
+		last := first
+		for last+1 < len(w.chain) && w.chain.moves(last+1) {
+			last++
+		}
+		if first > 0 {
+			w.carry(&s, first)
+		}
+		w.joinFact(&s, first, last)
+		first = last + 1
+	}
+	return s
+}
+
+// carry writes the map before the left side of join i.
+func (w chainWriter) carry(s *stream, i int) {
+	r := w.chain[i].Relation
+	_, early := w.chain.earlyColumns(i - 1)
+	w.operator(s, r, joinRole(r)+"-left", r.Pos, describe(r.Facts)).setMap(append(r.Join.Left.Carried(), early...))
+}
+
+// joinFact writes the join first. It gives the results of the written join last, because the joins
+// in between have moved. Their further conditions may read the fact, and so stay in their place.
+func (w chainWriter) joinFact(s *stream, first, last int) {
+	c, r := w.chain, w.chain[first].Relation
+	named := *c[last].Relation
+	named.Join, named.Pos = r.Join, r.Pos
+	verb := w.joinByKey(s, &named, joinRole(c[last].Relation), r.Join.Left.Key, w.dimension(first))
+	if last == len(c)-1 {
+		w.FactJoins = append(w.FactJoins, s.names...)
+	}
+	if on := r.Join.On; on != nil {
+		verb.setExpr("on", r.Join.OfSides(on))
+	}
+
+	selectAs := func(field string, column chainColumn) string {
+		from := "left." + c.fieldAfter(first, column)
+		if !c.isLeft(column) && c[column.join].host == first {
+			from = "right." + c.fieldInDimension(column)
+		}
+		verb.sub("select").setDefault(field, from)
+		return field
+	}
+	for _, result := range c.results(last) {
+		selectAs(result.Field, c.origin(last, result.Field))
+	}
+	early, _ := c.earlyColumns(last)
+	for _, column := range early {
+		selectAs(column.spareField(), column)
+	}
+
+	for i := first; i <= last; i++ {
+		if filter := c[i].Join.Filter; filter != nil {
+			renamed := withFields(filter, func(field string) string {
+				column := c.origin(i, field)
+				return selectAs(c.fieldAfter(last, column), column)
+			})
+			o := w.operator(s, c[i].Relation, joinRole(c[i].Relation)+"-on", filter.Pos, describe(r.Facts))
+			o.setExpr("filter", renamed)
+		}
+	}
+}
+
+// dimension writes the right input of the join host, with the joins that have moved there.
+func (w chainWriter) dimension(host int) stream {
+	c := w.chain
+	s := w.rightTable(c[host].Relation)
+	var fields []string
+	for _, carried := range c[host].Join.Right.Carried() {
+		fields = append(fields, carried.Field)
+	}
+
+	for i := host + 1; i < len(c); i++ {
+		if c[i].host != host {
+			continue
+		}
+		moved := *c[i].Relation
+		moved.Facts = c[host].Join.Right.Input.Facts
+		key := withFields(moved.Join.Left.Key, func(field string) string { return c.fieldInDimension(c.origin(i, field)) })
+		selected := w.joinByKey(&s, &moved, joinRole(&moved)+"-early", key, w.rightTable(c[i].Relation)).sub("select")
+
+		for _, field := range fields {
+			selected.set(field, "left."+field)
+		}
+		for _, carried := range moved.Join.Right.Carried() {
+			field := chainColumn{i, carried.Field}.spareField()
+			selected.set(field, "right."+carried.Field)
+			fields = append(fields, field)
+		}
+	}
+	return s
+}
+
+// rightTable writes the right input of the join r, under the key of that join.
+func (w chainWriter) rightTable(r *relation.Relation) stream {
+	s, _ := w.side(r, joinRole(r)+"-right", r.Join.Right)
+	if r.Join.Right.Key != nil {
+		w.rekey(&s, r, joinRole(r))
+	}
+	return s
+}
+
+// joinByKey adds the operator of the join r, and returns its verb.
+func (w chainWriter) joinByKey(s *stream, r *relation.Relation, role string, key *expr.Expr, right stream) section {
+	o := w.stateful(s, r, role, describe(r.Facts)+"; "+boundedByTables)
+	s.tombstones = false
+	o.setExpr("key", key)
+	verb := o.sub("join")
+	verb.set("with", right.names[0])
+	verb.set("type", r.Join.Type)
+	return verb
+}
+
+// withFields returns e with other names for its fields. Messages still name the same columns.
+func withFields(e *expr.Expr, rename func(field string) string) *expr.Expr {
+	renamed := e.Replace(func(part *expr.Expr) *expr.Expr {
+		if part.Op != expr.Field {
+			return nil
+		}
+		field := expr.Stored(part, expr.Field, rename(part.Name))
+		field.Column = part.Column
+		return field
+	})
+	renamed.Pos = e.Pos
+	return renamed
+}

@@ -1,0 +1,48 @@
+package skip
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/expression"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// ChangesUnless is Unless for the changes of a table. A row that fails the condition counts as absent,
+// so an update can become an insertion or a deletion.
+type ChangesUnless struct{ Condition *expression.Program }
+
+// New implements Test.
+func (u ChangesUnless) New(f *expression.Frame) step.Func {
+	var one record.Record
+	fails := func(value []byte) bool {
+		if value == nil {
+			return false
+		}
+		one.Value = value
+		f.Load(&one)
+		v, err := u.Condition.Eval(f)
+		return err == nil && v != row.OfBool(true)
+	}
+
+	return verb.Func(func(b *record.Batch, r *record.Record) (bool, error) {
+		before, after, err := change.Rows(r.Value)
+		if err != nil {
+			return false, err
+		}
+		if change.IsFinal(r.Value) {
+			return !fails(before), nil
+		}
+
+		switch failed, failsNow := fails(before), fails(after); {
+		case failed && (failsNow || after == nil), failsNow && before == nil:
+			return false, nil
+		case failed:
+			r.Value = change.Pack(b, nil, after)
+		case failsNow:
+			r.Value = change.Pack(b, before, nil)
+		}
+		return true, nil
+	})
+}
