@@ -252,7 +252,7 @@ func (c *Consumer) add(source int32, start record.Position) *partition {
 		lane:   c.lanes[c.opts.Owner(source, start.Partition)], maxBytes: c.opts.FetchBytes,
 	}
 	p.bound = c.boundOf(at)
-	p.progress.sight.Wait = 2*c.opts.MaxWait + c.opts.Linger
+	p.progress.sight.Wait = c.longestDelay()
 	if c.opts.Skipped != nil {
 		p.skipped = c.opts.Skipped(start)
 	}

@@ -106,7 +106,7 @@ func TestFetchesForLookupsWaitLongerWhileTheBarrierIsFar(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &Consumer{opts: Options{Linger: 5, FetchBytes: DefaultFetchBytes}}
 		(&Lane{consumer: c}).HoldStreams([]bool{true, false}, []bool{false, true})
-		for left, want := range map[time.Duration]time.Duration{100: 10, 12: 7, 5: 0, -5: 5} {
+		for left, want := range map[time.Duration]time.Duration{100: 15, 12: 7, 5: 0, -5: 5} {
 			c.ExpectBarrier(time.Now().Add(left))
 			if got := c.linger(1); got != want {
 				t.Errorf("with a barrier due in %d the next fetch waits %d, want %d", left, got, want)

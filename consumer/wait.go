@@ -47,13 +47,16 @@ func (c *Consumer) linger(bytes int) time.Duration {
 }
 
 // longestLinger applies while the next barrier is far. With lookups, each response also costs a request
-// for the ends of the tables, so there are half as many fetches.
+// for the ends of the tables, so there are a third as many fetches.
 func (c *Consumer) longestLinger() time.Duration {
 	if c.tables.sources.Load() != nil {
-		return 2 * c.opts.Linger
+		return 3 * c.opts.Linger
 	}
 	return c.opts.Linger
 }
+
+// longestDelay is how long the consumer and the broker may delay a response on purpose.
+func (c *Consumer) longestDelay() time.Duration { return 2*c.opts.MaxWait + c.longestLinger() }
 
 // lingerFor waits for d, or until a stream waits for a fetch of its table.
 func (f *fetcher) lingerFor(ctx context.Context, d time.Duration) error {
