@@ -130,6 +130,31 @@ const answersWithin = 3 * time.Second
 // KnownToAll fails if any broker does not know the topic yet. Metadata about a new topic takes time
 // to propagate. A broker that does not respond in time is ignored.
 func (c *Cluster) KnownToAll(ctx context.Context, topic string) error {
+	return c.checkAtEachBroker(ctx, topic, func(broker int32, found *sarama.TopicMetadata) error {
+		if found.Err == sarama.ErrUnknownTopicOrPartition {
+			return &Error{Op: fmt.Sprintf("look up topic %s at broker %d", topic, broker), Code: found.Err}
+		}
+		return nil
+	})
+}
+
+// AwaitDeletion waits until no broker has a deleted topic. The controller confirms a deletion before
+// the brokers learn of it. A new topic of the same name does not count.
+func (c *Cluster) AwaitDeletion(ctx context.Context, topic *Topic) error {
+	forgotten := func(broker int32, found *sarama.TopicMetadata) error {
+		if found.Err == sarama.ErrNoError && found.Uuid == topic.ID {
+			return fmt.Errorf("broker %d still has the topic", broker)
+		}
+		return nil
+	}
+	try := func() error { return c.checkAtEachBroker(ctx, topic.Name, forgotten) }
+	return Repeat(ctx, "wait for the deletion", try, func(error) bool { return true })
+}
+
+// checkAtEachBroker calls check with the metadata of a topic from each broker that responds in time.
+func (c *Cluster) checkAtEachBroker(
+	ctx context.Context, topic string, check func(broker int32, found *sarama.TopicMetadata) error,
+) error {
 	ctx, cancel := context.WithTimeout(ctx, answersWithin)
 	defer cancel()
 	var all errgroup.Group
@@ -138,8 +163,8 @@ func (c *Cluster) KnownToAll(ctx context.Context, topic string) error {
 			resp, err := onBroker(ctx, c, id, func(b *sarama.Broker) (*sarama.MetadataResponse, error) {
 				return b.GetMetadata(&sarama.MetadataRequest{Version: 11, Topics: []string{topic}})
 			})
-			if err == nil && len(resp.Topics) == 1 && resp.Topics[0].Err == sarama.ErrUnknownTopicOrPartition {
-				return &Error{Op: fmt.Sprintf("look up topic %s at broker %d", topic, id), Code: resp.Topics[0].Err}
+			if err == nil && len(resp.Topics) == 1 {
+				return check(id, resp.Topics[0])
 			}
 			return nil
 		})

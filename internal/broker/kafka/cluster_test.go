@@ -8,11 +8,13 @@ import (
 	"net"
 	"reflect"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/IBM/sarama"
 	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 func open(t *testing.T, brokers int, topics ...string) (*kfake.Cluster, *Cluster) {
@@ -222,5 +224,30 @@ func TestAMissingTopicFailsOnlyThoseWhoNameIt(t *testing.T) {
 	}
 	if err := c.Look(t.Context(), "t", "gone"); !errors.Is(err, sarama.ErrUnknownTopicOrPartition) {
 		t.Errorf("a lookup of both topics returns %v", err)
+	}
+}
+
+func TestADeletionIsAwaitedUntilTheBrokersKnowOfIt(t *testing.T) {
+	fake, c := open(t, 1)
+	topic, err := c.Topic(t.Context(), "t")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := fake.DeleteTopic("t"); err != nil {
+		t.Fatal(err)
+	}
+
+	// The broker lags for two requests. It then has a new topic of that name.
+	var asked atomic.Int32
+	fake.ControlKey(int16(kmsg.Metadata), func(request kmsg.Request) (kmsg.Response, error, bool) {
+		fake.KeepControl()
+		found := kmsg.MetadataResponseTopic{Topic: &topic.Name, TopicID: topic.ID}
+		if asked.Add(1) > 2 {
+			found.TopicID[0]++
+		}
+		return &kmsg.MetadataResponse{Version: request.GetVersion(), Topics: []kmsg.MetadataResponseTopic{found}}, nil, true
+	})
+	if err := c.AwaitDeletion(t.Context(), topic); err != nil || asked.Load() != 3 {
+		t.Errorf("the wait has ended after %d requests: %v", asked.Load(), err)
 	}
 }

@@ -35,8 +35,21 @@ func (p *Plan) addTopic(kind, name, kept string) {
 			}
 			return err
 		},
-		remove: func(ctx context.Context) error { return p.remover.DeleteTopic(ctx, name) },
+		remove: func(ctx context.Context) error { return p.deleteTopic(ctx, name) },
 	})
+}
+
+// deleteTopic returns once the topic is gone. The next command would otherwise still find it, and then
+// wait for its leader.
+func (p *Plan) deleteTopic(ctx context.Context, name string) error {
+	topic, err := p.topic(ctx, name)
+	if topic == nil {
+		return err
+	}
+	if err := p.remover.DeleteTopic(ctx, name); err != nil {
+		return err
+	}
+	return p.client.Cluster.AwaitDeletion(ctx, topic)
 }
 
 // findReaders finds other jobs by the usual names of their ledgers and groups.
