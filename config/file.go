@@ -10,6 +10,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/weirstream/weir/internal/base/tcp"
 	"github.com/weirstream/weir/internal/formats/envref"
 	"github.com/weirstream/weir/internal/formats/textfile"
 	"github.com/weirstream/weir/internal/report/nearest"
@@ -49,6 +50,8 @@ type document struct {
 	ownSections map[string][]property
 	// skipSecrets is Options.SkipSecrets.
 	skipSecrets bool
+	// network is Options.Network.
+	network tcp.Network
 	// observedView is TestOptions.View.
 	observedView string
 	// script is nil for a pipeline without SQL.

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/viper"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/weirstream/weir/internal/base/tcp"
 	"github.com/weirstream/weir/internal/formats/textfile"
 	"github.com/weirstream/weir/internal/remote/secret"
 	"github.com/weirstream/weir/internal/report/nearest"
@@ -46,6 +47,8 @@ type Options struct {
 	// PipelineOnly tolerates unset variables, missing files and incomplete sections in the settings that
 	// do not shape the pipeline. Such a Config must not be used to reach Kafka, a store or a service.
 	PipelineOnly bool
+	// Network is Config.Network.
+	Network tcp.Network
 }
 
 // AddFlags registers the flags of the settings that have one.
@@ -73,6 +76,7 @@ func Load(o Options) (*Config, error) {
 	}
 	d := parseDocument(o.File, text)
 	d.verbs, d.skipSecrets, d.pipelineOnly = o.Verbs, o.SkipSecrets, o.PipelineOnly
+	d.network = o.Network
 	return d.config(o.Flags)
 }
 
@@ -124,6 +128,7 @@ func (d *document) config(flags *pflag.FlagSet) (*Config, error) {
 	}
 	c.Spec = d.pipeline(entries)
 	c.Spec.Job, c.Spec.SkipSecrets = c.Job, d.skipSecrets
+	c.Network, c.Spec.Network = d.network, d.network
 	c.Spec.NoRules, c.Spec.PruneState = !c.Optimizer.Rules, c.Optimizer.PruneState
 	c.Spec.PruneTables = c.Optimizer.PruneTables
 	c.Spec.Places, c.Spec.SQLRules = d.script.places(), c.Optimizer.SQLRules

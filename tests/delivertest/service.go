@@ -7,7 +7,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"slices"
 	"strconv"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // Event is a delivered record.
@@ -44,9 +44,7 @@ type Service struct {
 func Start(t testing.TB) *Service {
 	s := &Service{t: t}
 	s.mu.accepted, s.mu.last = map[string]Event{}, map[string]int64{}
-	server := httptest.NewServer(http.HandlerFunc(s.serve))
-	t.Cleanup(server.Close)
-	s.URL = server.URL
+	s.URL = virtual.Serve(t, http.HandlerFunc(s.serve)).URL
 	return s
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/weirstream/weir/internal/base/tcp"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // FakeCluster is kfake, with its own means to inject faults.
@@ -17,8 +18,12 @@ type FakeCluster struct {
 }
 
 // Fake starts kfake within the process, with three nodes unless an option says otherwise; it ends with the test.
+// In virtual time, it listens on the test's network.
 func Fake(t testing.TB, opts ...kfake.Opt) *FakeCluster {
 	t.Helper()
+	if network := virtual.NetworkOf(t); network != nil {
+		return FakeOn(t, network, opts...)
+	}
 	return startFake(t, opts)
 }
 

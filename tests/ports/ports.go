@@ -7,6 +7,8 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // The ports lie below those of the brokers (tests/broker/kafka.sh), and below the ephemeral range.
@@ -28,6 +30,10 @@ var block struct {
 // block.
 func Free(t testing.TB) string {
 	t.Helper()
+	if network, ok := virtual.NetworkOf(t).(*virtual.Network); ok {
+		return network.FreeAddress()
+	}
+
 	block.Lock()
 	defer block.Unlock()
 	if block.claim == nil {

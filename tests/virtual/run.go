@@ -23,15 +23,16 @@ var Start = time.Date(2026, time.January, 5, 0, 0, 0, 0, time.UTC)
 // ends the process for that.
 var oneAtATime sync.Mutex
 
-// Run calls test in virtual time. No test of the package may run a job outside Run.
+// Run calls test in virtual time. No job may run on the wall clock meanwhile. So in a package with
+// both kinds of test, only those on the wall clock call t.Parallel, which makes them start last.
 //
 // Goroutines that never end do not fail the test. Check them with goleak, which allows exceptions.
 func Run(t *testing.T, test func(*testing.T, *Network)) {
 	t.Helper()
 	oneAtATime.Lock()
 	defer oneAtATime.Unlock()
-	runtime.GC() // two collections empty the pools
-	runtime.GC()
+	emptyPools()
+	defer emptyPools()
 
 	ended := make(chan struct{}, 1)
 	defer func() {
@@ -45,6 +46,27 @@ func Run(t *testing.T, test func(*testing.T, *Network)) {
 			time.Sleep(5 * time.Minute) // the clock stops with the test, so let the last timeouts expire
 			ended <- struct{}{}
 		})
-		test(t, newNetwork())
+
+		network := newNetwork()
+		networks.Store(t, network)
+		t.Cleanup(func() { networks.Delete(t) })
+		test(t, network)
 	})
+}
+
+func emptyPools() {
+	runtime.GC()
+	runtime.GC()
+}
+
+// Test is Run for a test whose fixtures call NetworkOf, as kafkatest.Fake does.
+func Test(t *testing.T, test func(*testing.T)) {
+	t.Helper()
+	Run(t, func(t *testing.T, _ *Network) { test(t) })
+}
+
+// Subtest is Test within t.Run. A test in virtual time cannot have subtests itself.
+func Subtest(t *testing.T, name string, test func(*testing.T)) {
+	t.Helper()
+	t.Run(name, func(t *testing.T) { Test(t, test) })
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/weirstream/weir/internal/base/tcp"
 	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/eval/recipe"
@@ -64,6 +65,8 @@ type Compiler struct {
 	In format.Shape
 	// HasKey is true if the operator has the property key.
 	HasKey bool
+	// Network reaches the services. It is nil except in Weir's own tests.
+	Network tcp.Network
 	// Identified is true if the topic, partition, offset and indexes of a record tell it from all
 	// others that the operator receives, also in a replay.
 	Identified bool

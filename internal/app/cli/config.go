@@ -79,13 +79,12 @@ func load(cmd *cobra.Command, file string) (*config.Config, error) {
 func loadWith(cmd *cobra.Command, file string, flags *pflag.FlagSet) (*config.Config, error) {
 	c, err := config.Load(config.Options{
 		File: file, Flags: flags, Verbs: programOf(cmd.Context()).Verbs,
-		SkipSecrets: cmd.Annotations[needsSecrets] == "",
+		SkipSecrets: cmd.Annotations[needsSecrets] == "", Network: programOf(cmd.Context()).Network,
 	})
 	if err != nil {
 		return nil, usageError{err}
 	}
 	useHomeForState(c, canCreate)
-	c.Network = programOf(cmd.Context()).Network
 	return c, nil
 }
 

@@ -8,6 +8,8 @@ import (
 	"net"
 	"net/http"
 	"time"
+
+	"github.com/weirstream/weir/internal/base/tcp"
 )
 
 const (
@@ -52,7 +54,9 @@ func (e Endpoint) dial(ctx context.Context, network, address string) (net.Conn, 
 	if e.Socket != "" {
 		network, address = "unix", e.Socket
 	}
-	return (&net.Dialer{Timeout: e.Timeout}).DialContext(ctx, network, address)
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(e.Timeout, DefaultTimeout))
+	defer cancel()
+	return tcp.OrSystem(e.Network).Dial(ctx, network, address)
 }
 
 func (e Endpoint) dialTLS(ctx context.Context, network, address string) (net.Conn, error) {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weirstream/weir/internal/base/tcp"
 	"github.com/weirstream/weir/internal/remote/secret"
 )
 
@@ -25,6 +26,8 @@ type Endpoint struct {
 	// Headers has values by header name, and HeaderFiles has files that contain the values.
 	Headers, HeaderFiles map[string]string
 	TLS                  TLS
+	// Network is nil except in Weir's own tests.
+	Network tcp.Network
 
 	// files is nil until Watched.
 	files *files

@@ -66,7 +66,7 @@ func (c *compilation) checkOnlyDestination(errorf args.Errorf, given verb.Arg, k
 func (c *compilation) destinationCompiler() *kind.Compiler {
 	once := verbCompilation{compilation: c, firstFault: len(c.faults)}
 	compiler := &kind.Compiler{
-		Values: &verb.Compiler{Errorf: once.errorf}, Errorf: once.errorf, Expression: c.compile,
+		Values: &verb.Compiler{Errorf: once.errorf, Network: c.spec.Network}, Errorf: once.errorf, Expression: c.compile,
 		Added: c.graph.Verbs.Destinations(), SchemasLoaded: c.schemas.Active(),
 		Refuse: func(path, message string) { c.fault(path, "%s", message) },
 		Warn: func(path, message string) {

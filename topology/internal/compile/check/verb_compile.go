@@ -63,6 +63,7 @@ func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.Operat
 	compiler := &verb.Compiler{
 		Name: node.Name, Args: v.args, In: node.In, Expression: v.expression, Meaning: v.meaning, Errorf: v.errorf,
 		HasKey: o.Key != "", Identified: id.Unique, Indexes: len(id.Numberers), Compares: v.compares,
+		Network: c.spec.Network,
 	}
 	if !v.resolveSides(before, compiler) {
 		return false

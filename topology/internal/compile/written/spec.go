@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/weirstream/weir/internal/base/tcp"
 	"github.com/weirstream/weir/internal/formats/duration"
 	"github.com/weirstream/weir/internal/formats/timetext"
 	"github.com/weirstream/weir/internal/report/scriptnames"
@@ -27,6 +28,8 @@ type Spec struct {
 	// SkipSecrets leaves the secrets of expressions unread. A graph that needs one can then be
 	// planned and described, but Step.New returns an error.
 	SkipSecrets bool
+	// Network reaches the services. It is nil except in Weir's own tests.
+	Network tcp.Network
 	// NoRules turns the optimizer's rules off, and PruneState is optimizer.prune_state.
 	NoRules, PruneState bool
 	// PruneTables is optimizer.prune_tables, which implies PruneState.

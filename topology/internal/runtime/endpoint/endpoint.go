@@ -52,6 +52,7 @@ func Properties() []verb.Property {
 func Parse(c *verb.Compiler, section verb.Arg) service.Endpoint {
 	e := service.Endpoint{
 		URL: section.Get("url").Text, Socket: section.Get("socket").Text, Timeout: service.DefaultTimeout,
+		Network: c.Network,
 	}
 	checkAddress(c, section)
 	if timeout := section.Get("timeout"); timeout.Given() {
