@@ -24,7 +24,9 @@ type deployment struct {
 	log     io.Writer
 	dir     string
 	// settings are the SET statements of each file.
-	settings    string
+	settings string
+	// urls puts the addresses of the callees into a script.
+	urls        *strings.Replacer
 	parallelism int
 	instances   []*instance
 }
@@ -80,7 +82,7 @@ func (d *deployment) formCluster() {
 // weir starts a command with the file of a script, and with the settings of an instance.
 func (d *deployment) weir(i *instance, stateDir string, s script, args ...string) *process.Process {
 	file := filepath.Join(d.t.TempDir(), "job.sql")
-	must(d.t, os.WriteFile(file, []byte(d.settings+s.sql()), 0o600))
+	must(d.t, os.WriteFile(file, []byte(d.settings+d.urls.Replace(s.sql())), 0o600))
 	fmt.Fprintln(d.log, "$ weir", strings.Join(args, " "))
 	args = append(args, file, "--state-dir", stateDir, fmt.Sprint("--parallelism=", d.parallelism))
 	return process.Start(d.t, d.network, d.log, append(args, i.flags...)...)

@@ -48,6 +48,11 @@ var (
 		"slow instance={0..2} ms={0..20}",
 		"isolate instance={0..2} TRAFFIC",
 	}
+	outages = []string{
+		"outage TRAFFIC {stop|crash|} instance={0..2}",
+		"outage count={30..60} seed={1..999} {stop|stop|crash} instance={0..2}",
+		"latency ms={0|{1..100}|{500..2500}}",
+	}
 	traffic = []string{
 		"settle\nburst count={50..150} seed={1..999}\n{settle|}",
 		"settle\ntransaction {abort||} TRAFFIC\n{settle|}",
@@ -74,6 +79,12 @@ var themes = map[string]theme{
 		always:    []string{"totals", "charged"},
 		sometimes: []string{"windows", "recent", "located", "regions", "notes", "residents"},
 		menu:      slices.Concat(edits, faults, faults, traffic, redrives), length: 10,
+	},
+	"services": {
+		job:       "instances={1|1|3} parallelism={1..3} {unaligned||}",
+		always:    []string{"totals", "appraised", "wealth", "mailed"},
+		sometimes: []string{"valued", "located"},
+		menu:      slices.Concat(outages, outages, faults, edits[:1], traffic), length: 8,
 	},
 	"everything": {
 		job:       "instances={1|1|3} parallelism={1..2}",

@@ -31,6 +31,7 @@ func TestLivesWithRepairs(t *testing.T) {
 
 func TestLivesWithFaults(t *testing.T)     { runTheme(t, "faults", 1, 1) }
 func TestLivesWithLookups(t *testing.T)    { runTheme(t, "lookups", 2, 2) }
+func TestLivesWithServices(t *testing.T)   { runTheme(t, "services", 1, 1) }
 func TestLivesWithEverything(t *testing.T) { runTheme(t, "everything", 3, 1) }
 
 func TestWrittenLives(t *testing.T) {

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -18,6 +19,7 @@ type life struct {
 	t        *testing.T
 	broker   *broker
 	services *services
+	callees  *callees
 	job      *deployment
 	script   script
 	outputs  map[string]*output
@@ -41,6 +43,7 @@ func newLife(t *testing.T, network *virtual.Network, o operation, counts map[str
 	l := &life{
 		t: t, broker: newBroker(t, network), outputs: map[string]*output{}, disturbed: true, counts: counts,
 		script: script{ordersTopic: orders, limits: map[string]int{}}, origins: map[string]int{},
+		callees: newCallees(t),
 	}
 	for _, input := range inputs {
 		l.broker.CreateExactTopic(input, partitions)
@@ -50,6 +53,10 @@ func newLife(t *testing.T, network *virtual.Network, o operation, counts map[str
 	l.services.open()
 
 	l.job = newDeployment(t, network, l.broker.Brokers()[0], cmp.Or(o.numbers["instances"], 1))
+	l.job.urls = strings.NewReplacer("@function", l.callees.functionURL, "@mail", l.callees.mail.URL)
+	if o.has("unaligned") {
+		l.job.set("weir.checkpoint.alignment", "unaligned")
+	}
 	l.job.parallelism = cmp.Or(o.numbers["parallelism"], 1)
 	l.script = l.edited(o)
 	l.job.start(l.script)
@@ -90,6 +97,10 @@ func (l *life) perform(o operation) {
 		l.isolate(o)
 	case "slow":
 		l.job.delay(l.instanceOf(o), time.Duration(o.numbers["ms"])*time.Millisecond)
+	case "outage":
+		l.outage(o)
+	case "latency":
+		l.callees.latency.Store(int64(o.numbers["ms"]) * int64(time.Millisecond))
 	case "rescale":
 		l.rescale(o)
 	case "roll":

@@ -18,6 +18,8 @@ type query struct {
 	window time.Duration
 	// appends is true for an output without a primary key.
 	appends bool
+	// delivered is true if the job also posts the output to a service.
+	delivered bool
 	// dependsOnTiming is true if a replay may give other rows, although those of the job are right.
 	dependsOnTiming bool
 	// recomputed is true if an edit also applies to earlier input, because all inputs are tables.
@@ -97,6 +99,24 @@ var queries = map[string]*query{
 		expect: joinCountries, recomputed: true,
 	},
 
+	"valued": {
+		sql:    "SELECT shop, SUM(worth(amount)), COUNT(*) FROM orders WHERE amount < @limit GROUP BY shop",
+		expect: sumBy(change.shop),
+	},
+	"appraised": {
+		sql: "WITH priced AS (SELECT ts, country, worth(amount) AS price FROM orders WHERE amount < @limit) " +
+			"SELECT country, window_start, SUM(price), COUNT(*) FROM TUMBLE(priced, ts, INTERVAL '5' SECOND) " +
+			"GROUP BY country, window_start, window_end",
+		expect: sumWindowsBy(func(c change) int { return c.country }), timed: true, window: windowSize,
+	},
+	"wealth": {
+		sql:    "SELECT country, SUM(worth(amount)), COUNT(*) FROM customers WHERE amount < @limit GROUP BY country",
+		expect: ofCustomers(addResident), recomputed: true,
+	},
+	"mailed": {
+		sql:    "SELECT id, seq, amount FROM orders WHERE amount < @limit",
+		expect: copyOrders, appends: true, delivered: true,
+	},
 	// A fee at or above the limit divides by zero, and becomes a dead letter.
 	"charged": {
 		sql: "WITH checked AS (SELECT id, amount / CASE WHEN amount < @limit THEN 1 ELSE 0 END AS due FROM fees) " +
@@ -210,6 +230,12 @@ func ofCustomers(include func(map[key]row, change)) func(period, reference) {
 			table[c.id] = c
 			compute()
 		}
+	}
+}
+
+func copyOrders(p period, r reference) {
+	for _, order := range p.passing(orders) {
+		r.push(orderKey(order), row{order.seq, order.amount})
 	}
 }
 

@@ -12,6 +12,7 @@ const jobName = "shop"
 
 // tables takes the topic of the orders. 'drop' lets a replay pass an update whose note is lost.
 const tables = `SET 'table.exec.state.ttl' = '0';
+CREATE FUNCTION worth(amount INT) RETURNS INT WITH ('url' = '@function');
 CREATE TABLE orders (id INT, seq INT, shop INT, customer INT, country INT, amount INT, ts TIMESTAMP(3),
   WATERMARK FOR ts AS ts - INTERVAL '1' SECOND)
   WITH ('connector' = 'kafka', 'topic' = '%s', 'format' = 'json', 'key.format' = 'json', 'key.fields' = 'id');
@@ -55,6 +56,9 @@ func (s script) sql() string {
 			columns, connector = "id INT, a BIGINT, b BIGINT", "'kafka', 'key.fields' = 'id'"
 		case q.timed:
 			columns = "id INT, ts TIMESTAMP(3), a BIGINT, b BIGINT, PRIMARY KEY (id, ts) NOT ENFORCED"
+		}
+		if q.delivered {
+			connector += ", 'weir.deliver.url' = '@mail'"
 		}
 		text += fmt.Sprintf("CREATE TABLE %s (%s)\n  WITH ('connector' = %s, 'topic' = '%[1]s', "+
 			"'key.format' = 'json', 'value.format' = 'json');\n", name, columns, connector)

@@ -37,6 +37,9 @@ func (l *life) settle() {
 		p.live = !l.disturbed
 		o.expect(p, o.reference)
 		l.awaitOutput(name, p.watermark())
+		if o.delivered {
+			l.checkDeliveries(name)
+		}
 	}
 	l.checkDeadLetters()
 	l.settled, l.disturbed = len(l.services.history), false

@@ -15,7 +15,9 @@ type operation struct {
 }
 
 var (
-	knownWords   = []string{"succeeds", "timing", "abort", "wipe", "compact", "delete", "in-job"}
+	knownWords = []string{
+		"succeeds", "timing", "abort", "wipe", "compact", "delete", "in-job", "stop", "crash", "unaligned",
+	}
 	knownNumbers = []string{
 		"instances", "parallelism", "instance", "count", "seed", "percent", "seconds", "ms", "back", "since",
 		"kill-after-ms",
