@@ -6,10 +6,14 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/config"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 func TestATableWithoutTimeFindsNewPartitionsAndTopicsQuickly(t *testing.T) {
-	t.Parallel()
+	virtual.Test(t, testATableWithoutTimeFindsNewPartitionsAndTopicsQuickly)
+}
+
+func testATableWithoutTimeFindsNewPartitionsAndTopicsQuickly(t *testing.T) {
 	r := fakeRegions(t, allRegions)
 	c, err := config.Parse("p.yaml", fmt.Appendf(nil, `{version: 1, job: %s,
   sources: {src: {topic_pattern: '%s\..*', format: string, table: true}},

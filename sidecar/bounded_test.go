@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -17,6 +19,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/topics/bounded"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -59,7 +62,11 @@ func (b *bench) awaitPhase(job *sidecar.Job, phase string) {
 func (b *bench) graphOf(format string, args ...any) *topology.Graph {
 	b.t.Helper()
 	text := "version: 1\njob: " + b.settings.Job + "\n" + fmt.Sprintf(format, args...)
-	c, err := config.Parse("test.yaml", []byte(text), nil)
+	file := filepath.Join(b.t.TempDir(), "test.yaml")
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		b.t.Fatal(err)
+	}
+	c, err := config.Load(config.Options{File: file, Network: virtual.NetworkOf(b.t)})
 	if err != nil {
 		b.t.Fatal(err)
 	}
@@ -87,72 +94,75 @@ func keyedText(partition int32, key, value string) kafkatest.Record {
 }
 
 func TestABoundSurvivesACrashAndWaitsForAnOpenTransaction(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
-	b.settings.Until, b.partitions = "end", 3 // the fourth partition stays empty
-	open := b.e.Transactional("open").Begin().Write(b.in, keyedText(0, "k0", "aborted"))
-	b.produce(300)
-	b.start()
-	b.awaitPhase(b.job, "reading")
-	b.crash()
-	b.e.AddPartitions(b.in, 5)
-	b.e.Produce(b.in, keyedText(0, "k0", "later"), keyedText(3, "k3", "later"), keyedText(4, "k4", "later"))
-	open.Abort()
-	b.settings.Subtasks, b.settings.Checkpoint.Interval = 3, time.Hour // the end does not wait for the interval
-	b.finishes()
-	b.check()
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
+		b.settings.Until, b.partitions = "end", 3 // the fourth partition stays empty
+		open := b.e.Transactional("open").Begin().Write(b.in, keyedText(0, "k0", "aborted"))
+		b.produce(300)
+		b.start()
+		b.awaitPhase(b.job, "reading")
+		b.crash()
+		b.e.AddPartitions(b.in, 5)
+		b.e.Produce(b.in, keyedText(0, "k0", "later"), keyedText(3, "k3", "later"), keyedText(4, "k4", "later"))
+		open.Abort()
+		b.settings.Subtasks, b.settings.Checkpoint.Interval = 3, time.Hour // the end does not wait for the interval
+		b.finishes()
+		b.check()
 
-	b.settings.Until = ""
-	b.refusesBound("Continue it with --until end")
-	b.settings.Until = "2020-01-01T00:00:00Z"
-	b.refusesBound("Continue it with --until end")
-	b.settings.Until, b.settings.Kafka.Brokers = "end", nil // a finished run needs no broker
-	b.finishes()
-	b.settings.Graph = b.without("7")
-	b.refusesBound("another pipeline")
+		b.settings.Until = ""
+		b.refusesBound("Continue it with --until end")
+		b.settings.Until = "2020-01-01T00:00:00Z"
+		b.refusesBound("Continue it with --until end")
+		b.settings.Until, b.settings.Kafka.Brokers = "end", nil // a finished run needs no broker
+		b.finishes()
+		b.settings.Graph = b.without("7")
+		b.refusesBound("another pipeline")
+	})
 }
 
 func TestTheStatusOfABoundedRunNamesAnOpenTransactionAndNoLaterLag(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
-	b.settings.Until = "end"
-	open := b.e.Transactional("open").Begin().Write(b.in, keyedText(0, "k", "a"))
-	b.start()
-	b.awaitPhase(b.job, "reading")
-	b.e.Produce(b.in, keyedText(0, "k", "later"))
-	b.e.Until("the wait for the transaction", func(context.Context) error {
-		waits := func(p admin.SourcePartition) bool { return p.TransactionWaitSeconds > 0 && p.HighWatermark == 1 }
-		if s := b.job.Status(); !slices.ContainsFunc(s.Sources, waits) {
-			return fmt.Errorf("sources %+v", s.Sources)
-		}
-		return nil
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
+		b.settings.Until = "end"
+		open := b.e.Transactional("open").Begin().Write(b.in, keyedText(0, "k", "a"))
+		b.start()
+		b.awaitPhase(b.job, "reading")
+		b.e.Produce(b.in, keyedText(0, "k", "later"))
+		b.e.Until("the wait for the transaction", func(context.Context) error {
+			waits := func(p admin.SourcePartition) bool { return p.TransactionWaitSeconds > 0 && p.HighWatermark == 1 }
+			if s := b.job.Status(); !slices.ContainsFunc(s.Sources, waits) {
+				return fmt.Errorf("sources %+v", s.Sources)
+			}
+			return nil
+		})
+		open.Commit()
+		b.awaitFinish()
+		b.wantCopies("a")
 	})
-	open.Commit()
-	b.awaitFinish()
-	b.wantCopies("a")
 }
 
 func TestALiveJobIsNotBoundedButItsForkIs(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
-	b.produce(100)
-	b.start()
-	b.awaitCopies()
-	second := *b
-	second.settings.Until, second.settings.TakeOver, second.settings.State.Dir = "end", true, t.TempDir()
-	second.refusesBound("--from-savepoint " + b.settings.Job + "/NAME")
-	b.stop()
-	if failures := b.job.Status().Failures; len(failures) > 0 {
-		t.Errorf("the live job was disturbed: %+v", failures)
-	}
-	if _, err := sidecar.CreateSavepoint(t.Context(), b.settings, "now", func(string, int64) {}); err != nil {
-		t.Fatal(err)
-	}
-	b.produce(100)
-	s := &b.settings
-	s.Restore.Savepoint, s.Job, s.Group, s.Ledger, s.Until = s.Job+"/now", "fork", "fork", "fork-ledger", "end"
-	b.finishes()
-	b.check()
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
+		b.produce(100)
+		b.start()
+		b.awaitCopies()
+		second := *b
+		second.settings.Until, second.settings.TakeOver, second.settings.State.Dir = "end", true, t.TempDir()
+		second.refusesBound("--from-savepoint " + b.settings.Job + "/NAME")
+		b.stop()
+		if failures := b.job.Status().Failures; len(failures) > 0 {
+			t.Errorf("the live job was disturbed: %+v", failures)
+		}
+		if _, err := sidecar.CreateSavepoint(t.Context(), b.settings, "now", func(string, int64) {}); err != nil {
+			t.Fatal(err)
+		}
+		b.produce(100)
+		s := &b.settings
+		s.Restore.Savepoint, s.Job, s.Group, s.Ledger, s.Until = s.Job+"/now", "fork", "fork", "fork-ledger", "end"
+		b.finishes()
+		b.check()
+	})
 }
 
 func acceptUntilTime(t *testing.T, e *kafkatest.Endpoint) {
@@ -175,32 +185,37 @@ func acceptUntilTime(t *testing.T, e *kafkatest.Endpoint) {
 }
 
 func TestUntilATimeWaitsForAnOpenTransactionAtTheBound(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
-	b.settings.Until = "2020-01-01T00:00:00Z"
-	open := b.e.Transactional("open").Begin().Write(b.in, keyedText(0, "k", "later"))
-	b.start()
-	b.e.Until("the search for the bound", func(context.Context) error {
-		if reason := b.job.Status().Reason; !strings.Contains(reason, "--until") {
-			return errors.New(reason)
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
+		b.settings.Until = "2020-01-01T00:00:00Z"
+		open := b.e.Transactional("open").Begin().Write(b.in, keyedText(0, "k", "later"))
+		b.start()
+		b.e.Until("the search for the bound", func(context.Context) error {
+			if reason := b.job.Status().Reason; !strings.Contains(reason, "--until") {
+				return errors.New(reason)
+			}
+			return nil
+		})
+		if reason := b.job.Status().Reason; !strings.Contains(reason, "open transaction") {
+			t.Errorf("the reason is %q", reason)
 		}
-		return nil
+		open.Commit()
+		b.awaitFinish()
+		b.wantCopies()
 	})
-	if reason := b.job.Status().Reason; !strings.Contains(reason, "open transaction") {
-		t.Errorf("the reason is %q", reason)
-	}
-	open.Commit()
-	b.awaitFinish()
-	b.wantCopies()
 }
 
 func TestUntilATimeOnFake(t *testing.T) {
-	t.Parallel()
-	acceptUntilTime(t, kafkatest.Fake(t).Endpoint)
+	virtual.Test(t, func(t *testing.T) {
+		acceptUntilTime(t, kafkatest.Fake(t).Endpoint)
+	})
 }
 
 func TestABoundedClusterClosesItsWindowsAfterAFailover(t *testing.T) {
-	t.Parallel()
+	virtual.Test(t, testABoundedClusterClosesItsWindowsAfterAFailover)
+}
+
+func testABoundedClusterClosesItsWindowsAfterAFailover(t *testing.T) {
 	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3)
 	users := g.e.CreateTopic("users", 2)
 	graph := g.graphOf(`
@@ -247,59 +262,61 @@ sinks:
 }
 
 func TestABoundedRunWaitsForItsDestination(t *testing.T) {
-	t.Parallel()
-	b := newDeliverBench(t, kafkatest.Fake(t).Endpoint)
-	b.settings.Until = "end"
-	b.service.Answer(unavailable)
-	b.produce(100)
-	b.start()
-	b.awaitPhase(b.job, "delivering")
-	b.awaitWarning("is blocked")
-	b.stop()
-	if b.job.Finished() {
-		t.Fatal("the run has finished with undelivered results")
-	}
-	b.service.Answer(nil)
-	b.finishes()
-	results := b.e.ReadCommitted(b.copies)
-	if err := b.service.Compare(b.copies, results); err != nil || len(results) != 100 {
-		t.Errorf("%d results: %v", len(results), err)
-	}
+	virtual.Test(t, func(t *testing.T) {
+		b := newDeliverBench(t, kafkatest.Fake(t).Endpoint)
+		b.settings.Until = "end"
+		b.service.Answer(unavailable)
+		b.produce(100)
+		b.start()
+		b.awaitPhase(b.job, "delivering")
+		b.awaitWarning("is blocked")
+		b.stop()
+		if b.job.Finished() {
+			t.Fatal("the run has finished with undelivered results")
+		}
+		b.service.Answer(nil)
+		b.finishes()
+		results := b.e.ReadCommitted(b.copies)
+		if err := b.service.Compare(b.copies, results); err != nil || len(results) != 100 {
+			t.Errorf("%d results: %v", len(results), err)
+		}
+	})
 }
 
 func TestABoundedRunWaitsForRetriesButNotForPeriodicTimers(t *testing.T) {
-	t.Parallel()
-	var up atomic.Bool
-	verbs, err := weir.Verbs(weir.WithFunc("tick", func(c *weir.Context[int, int], e weir.Event[int]) error {
-		if !up.Load() {
-			return weir.Retry
+	virtual.Test(t, func(t *testing.T) {
+		var up atomic.Bool
+		verbs, err := weir.Verbs(weir.WithFunc("tick", func(c *weir.Context[int, int], e weir.Event[int]) error {
+			if !up.Load() {
+				return weir.Retry
+			}
+			c.SetTimer("tick", c.Now().Add(time.Millisecond))
+			c.Emit(len(e.Timer))
+			return nil
+		}))
+		if err != nil {
+			t.Fatal(err)
 		}
-		c.SetTimer("tick", c.Now().Add(time.Millisecond))
-		c.Emit(len(e.Timer))
-		return nil
-	}))
-	if err != nil {
-		t.Fatal(err)
-	}
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
-	graph, faults := verbs.Compile(topology.Spec{
-		Job:     b.settings.Job,
-		Sources: []topology.SourceSpec{{Name: "src", Topic: b.in, Format: "json"}},
-		Operators: []topology.OperatorSpec{
-			{Name: "tick", From: []string{"src"}, Key: "key", Args: []verb.Arg{{Name: "process", Text: "tick"}}},
-		},
-		Sinks: []topology.SinkSpec{{Name: "copies", Topic: b.copies, From: []string{"tick"}}},
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
+		graph, faults := verbs.Compile(topology.Spec{
+			Job:     b.settings.Job,
+			Sources: []topology.SourceSpec{{Name: "src", Topic: b.in, Format: "json"}},
+			Operators: []topology.OperatorSpec{
+				{Name: "tick", From: []string{"src"}, Key: "key", Args: []verb.Arg{{Name: "process", Text: "tick"}}},
+			},
+			Sinks: []topology.SinkSpec{{Name: "copies", Topic: b.copies, From: []string{"tick"}}},
+		})
+		if len(faults) > 0 {
+			t.Fatal(faults)
+		}
+		b.settings.Graph, b.settings.Until = graph, "end"
+		b.produce(1)
+		b.start()
+		b.awaitPhase(b.job, "closing")
+		up.Store(true)
+		b.awaitFinish()
+		if results := b.e.ReadCommitted(b.copies); len(results) == 0 || string(results[0].Value) != "0" {
+			t.Errorf("the result of the record is not the first of %d", len(results))
+		}
 	})
-	if len(faults) > 0 {
-		t.Fatal(faults)
-	}
-	b.settings.Graph, b.settings.Until = graph, "end"
-	b.produce(1)
-	b.start()
-	b.awaitPhase(b.job, "closing")
-	up.Store(true)
-	b.awaitFinish()
-	if results := b.e.ReadCommitted(b.copies); len(results) == 0 || string(results[0].Value) != "0" {
-		t.Errorf("the result of the record is not the first of %d", len(results))
-	}
 }

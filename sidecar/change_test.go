@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -99,43 +100,44 @@ func expected(n, from int) map[string]totals {
 // fields that are new, gone and in another order, another back end, parallelism and number of key
 // groups. Every total goes on where it was.
 func TestAChangedPipelineGoesOn(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
-	before, after := b.e.CreateTopic("before", 4), b.e.CreateTopic("after", 3)
-	b.settings.Graph = b.orders(before, nil)
-	b.order(400)
-	b.start()
-	b.awaitRows(before, 400)
-	b.stop()
-	b.savepoint("v1")
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
+		before, after := b.e.CreateTopic("before", 4), b.e.CreateTopic("after", 3)
+		b.settings.Graph = b.orders(before, nil)
+		b.order(400)
+		b.start()
+		b.awaitRows(before, 400)
+		b.stop()
+		b.savepoint("v1")
 
-	b.settings.Graph = b.orders(after, func(o *topology.OperatorSpec, s *topology.Spec) {
-		o.Name, o.Previously, s.Sinks[0].From = "per_customer", "totals", []string{"per_customer"}
-		o.Aggregate = []topology.NamedText{
-			{Name: "highest", Text: "max(amount)"}, {Name: "first", Text: "first(item)"},
-			{Name: "items", Text: "count_distinct(item)"},
-			{Name: "cheap", Text: "count(amount % 2 == 0)"}, {Name: "orders", Text: "count()"},
-			{Name: "amount", Text: "sum(amount)"},
+		b.settings.Graph = b.orders(after, func(o *topology.OperatorSpec, s *topology.Spec) {
+			o.Name, o.Previously, s.Sinks[0].From = "per_customer", "totals", []string{"per_customer"}
+			o.Aggregate = []topology.NamedText{
+				{Name: "highest", Text: "max(amount)"}, {Name: "first", Text: "first(item)"},
+				{Name: "items", Text: "count_distinct(item)"},
+				{Name: "cheap", Text: "count(amount % 2 == 0)"}, {Name: "orders", Text: "count()"},
+				{Name: "amount", Text: "sum(amount)"},
+			}
+		})
+		b.settings.State.Backend, b.settings.State.Dir, b.settings.Subtasks = statestore.FS, t.TempDir(), 3
+		b.settings.Restore.Savepoint = "v1"
+		b.start()
+		var loss *sidecar.StateLossError
+		b.fails(&loss)
+		if loss.Option() != "--drop-state=per_customer" || len(loss.Changes) != 1 || loss.Changes[0].Field != "last" {
+			t.Fatalf("%s: %v", loss.Option(), loss)
+		}
+		b.settings.Restore.DropState = loss.Operators
+		for range 2 { // the second start goes on from a checkpoint
+			b.order(300)
+			b.start()
+			b.awaitRows(after, b.produced-400)
+			b.crash()
+		}
+		if got, want := b.results(after), expected(b.produced, 400); fmt.Sprint(got) != fmt.Sprint(want) {
+			t.Errorf("totals\n%+v\nwant\n%+v", got, want)
 		}
 	})
-	b.settings.State.Backend, b.settings.State.Dir, b.settings.Subtasks = statestore.FS, t.TempDir(), 3
-	b.settings.Restore.Savepoint = "v1"
-	b.start()
-	var loss *sidecar.StateLossError
-	b.fails(&loss)
-	if loss.Option() != "--drop-state=per_customer" || len(loss.Changes) != 1 || loss.Changes[0].Field != "last" {
-		t.Fatalf("%s: %v", loss.Option(), loss)
-	}
-	b.settings.Restore.DropState = loss.Operators
-	for range 2 { // the second start goes on from a checkpoint
-		b.order(300)
-		b.start()
-		b.awaitRows(after, b.produced-400)
-		b.crash()
-	}
-	if got, want := b.results(after), expected(b.produced, 400); fmt.Sprint(got) != fmt.Sprint(want) {
-		t.Errorf("totals\n%+v\nwant\n%+v", got, want)
-	}
 }
 
 func (b *bench) awaitRows(topic string, n int) {
@@ -150,36 +152,36 @@ func (b *bench) awaitRows(topic string, n int) {
 
 // TestASourceThatComesBack goes on where it was, and nothing of it counts twice.
 func TestASourceThatComesBack(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
-	more, out := b.e.CreateTopic("more", 1), b.e.CreateTopic("out", 4)
-	both := func(o *topology.OperatorSpec, s *topology.Spec) {
-		second := s.Sources[0]
-		second.Name, second.Topic = "more", more
-		s.Sources, o.From = append(s.Sources, second), []string{"orders", "more"}
-	}
-	var rs []kafkatest.Record
-	for i := range 100 {
-		rs = append(rs, kafkatest.Record{Value: fmt.Appendf(nil, `{"customer":"c9","amount":%d,"item":"i"}`, i)})
-	}
-	b.e.Produce(more, rs...)
-	for i, change := range []func(*topology.OperatorSpec, *topology.Spec){both, nil, both} {
-		b.settings.Graph = b.orders(out, change)
-		b.order(10)
-		b.start()
-		b.awaitRows(out, 110+10*i)
-		b.stop()
-	}
-	if got := b.results(out)["c9"].Orders; got != 100 {
-		t.Errorf("%d of 100 records count", got)
-	}
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
+		more, out := b.e.CreateTopic("more", 1), b.e.CreateTopic("out", 4)
+		both := func(o *topology.OperatorSpec, s *topology.Spec) {
+			second := s.Sources[0]
+			second.Name, second.Topic = "more", more
+			s.Sources, o.From = append(s.Sources, second), []string{"orders", "more"}
+		}
+		var rs []kafkatest.Record
+		for i := range 100 {
+			rs = append(rs, kafkatest.Record{Value: fmt.Appendf(nil, `{"customer":"c9","amount":%d,"item":"i"}`, i)})
+		}
+		b.e.Produce(more, rs...)
+		for i, change := range []func(*topology.OperatorSpec, *topology.Spec){both, nil, both} {
+			b.settings.Graph = b.orders(out, change)
+			b.order(10)
+			b.start()
+			b.awaitRows(out, 110+10*i)
+			b.stop()
+		}
+		if got := b.results(out)["c9"].Orders; got != 100 {
+			t.Errorf("%d of 100 records count", got)
+		}
+	})
 }
 
 // TestAChangedPipelineGoesOnFromACheckpoint does the same to a job that is only stopped and started.
 func TestAChangedPipelineGoesOnFromACheckpoint(t *testing.T) {
-	t.Parallel()
 	for _, backend := range []statestore.Backend{statestore.Pebble, statestore.Memory, statestore.FS} {
-		t.Run(string(backend), func(t *testing.T) {
+		virtual.Subtest(t, string(backend), func(t *testing.T) {
 			b := newBench(t, kafkatest.Fake(t).Endpoint, backend)
 			out := b.e.CreateTopic("out", 4)
 			b.settings.Graph = b.orders(out, nil)

@@ -21,6 +21,7 @@ import (
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/ports"
+	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -53,8 +54,8 @@ func newEnsemble(t *testing.T, e *kafkatest.Endpoint, n, subtasks int) *ensemble
 		s.Logger = slog.New(slog.NewTextHandler(t.Output(), nil)).With("at", s.Instance)
 		s.Cluster = &sidecar.Clustering{
 			Listen: peers[i], Peers: peers, Expect: n, Dir: t.TempDir(), JoinAtOnce: true, Wait: time.Minute,
-			MemberTimeout: 5 * time.Second,
-			Heartbeat:     500 * time.Millisecond, Election: 500 * time.Millisecond, Lease: 500 * time.Millisecond,
+			MemberTimeout: 5 * time.Second, Network: virtual.NetworkOf(t),
+			Heartbeat: 500 * time.Millisecond, Election: 500 * time.Millisecond, Lease: 500 * time.Millisecond,
 		}
 		g.members = append(g.members, &instance{e: g, settings: s})
 	}
@@ -181,134 +182,139 @@ func acceptCluster(t *testing.T, e *kafkatest.Endpoint, subtasks int) {
 
 // TestAStopSaysWhatBecameOfTheWork: a worker leaves it to others, which one that has lost the others cannot.
 func TestAStopSaysWhatBecameOfTheWork(t *testing.T) {
-	t.Parallel()
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
-	g.produce(100)
-	g.startAll()
-	g.awaitCopies()
-	worker := g.role(admin.RoleWorker)
-	job := worker.job
-	worker.stop()
-	if got := job.Ending(); got != "a checkpoint is committed, and the other instances continue" {
-		t.Errorf("a worker has stopped: %s", got)
-	}
-	last := g.role(admin.RoleCoordinator) // as a worker it could still be elected, by the vote of a coordinator that ends
-	g.role(admin.RoleWorker).crash()
-	last.cluster("there is no leader", func(c admin.Cluster) bool { return c.Leader == "" })
-	g.e.Until("the last one knows that it is alone", func(context.Context) error {
-		if last.job.Status().Peers.Coordinates {
-			return errors.New("it coordinates the job")
+	virtual.Test(t, func(t *testing.T) {
+		g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
+		g.produce(100)
+		g.startAll()
+		g.awaitCopies()
+		worker := g.role(admin.RoleWorker)
+		job := worker.job
+		worker.stop()
+		if got := job.Ending(); got != "a checkpoint is committed, and the other instances continue" {
+			t.Errorf("a worker has stopped: %s", got)
 		}
-		return nil
+		last := g.role(admin.RoleCoordinator) // as a worker it could still be elected, by the vote of a coordinator that ends
+		g.role(admin.RoleWorker).crash()
+		last.cluster("there is no leader", func(c admin.Cluster) bool { return c.Leader == "" })
+		g.e.Until("the last one knows that it is alone", func(context.Context) error {
+			if last.job.Status().Peers.Coordinates {
+				return errors.New("it coordinates the job")
+			}
+			return nil
+		})
+		var stop *sidecar.StopError
+		if err := last.ends(); !errors.As(err, &stop) || !strings.Contains(err.Error(), "no instance coordinates the job") {
+			t.Errorf("the last one has stopped: %v", err)
+		}
 	})
-	var stop *sidecar.StopError
-	if err := last.ends(); !errors.As(err, &stop) || !strings.Contains(err.Error(), "no instance coordinates the job") {
-		t.Errorf("the last one has stopped: %v", err)
-	}
 }
 
 // TestAStopLeavesTheWorkToOthersThoughOneIsLost: the last checkpoint cannot be completed then, and
 // those that are left need none.
 func TestAStopLeavesTheWorkToOthersThoughOneIsLost(t *testing.T) {
-	t.Parallel()
-	fake := kafkatest.Fake(t)
-	g := newEnsemble(t, fake.Endpoint, 3, 3).steady()
-	g.produce(100)
-	g.startAll()
-	g.awaitCopies()
-	coordinator, worker := g.role(admin.RoleCoordinator), g.role(admin.RoleWorker)
-	committing, lost := make(chan struct{}, 100), make(chan struct{})
-	fake.ControlKey(int16(kmsg.EndTxn), func(kmsg.Request) (kmsg.Response, error, bool) {
-		fake.KeepControl()
-		fake.SleepControl(func() {
-			committing <- struct{}{}
-			<-lost
+	virtual.Test(t, func(t *testing.T) {
+		fake := kafkatest.Fake(t)
+		g := newEnsemble(t, fake.Endpoint, 3, 3).steady()
+		g.produce(100)
+		g.startAll()
+		g.awaitCopies()
+		coordinator, worker := g.role(admin.RoleCoordinator), g.role(admin.RoleWorker)
+		committing, lost := make(chan struct{}, 100), make(chan struct{})
+		fake.ControlKey(int16(kmsg.EndTxn), func(kmsg.Request) (kmsg.Response, error, bool) {
+			fake.KeepControl()
+			fake.SleepControl(func() {
+				committing <- struct{}{}
+				<-lost
+			})
+			return nil, nil, false
 		})
-		return nil, nil, false
-	})
-	<-committing
-	job, done := coordinator.job, coordinator.done
-	job.Stop()
-	worker.crash()
-	g.e.Until("the coordinator misses the worker", func(context.Context) error {
-		if len(job.Status().Failures) == 0 {
-			return errors.New("no failure")
+		<-committing
+		job, done := coordinator.job, coordinator.done
+		job.Stop()
+		worker.crash()
+		g.e.Until("the coordinator misses the worker", func(context.Context) error {
+			if len(job.Status().Failures) == 0 {
+				return errors.New("no failure")
+			}
+			return nil
+		})
+		close(lost)
+		if err := <-done; err != nil || !strings.Contains(job.Ending(), "another instance coordinates the job") {
+			t.Errorf("the coordinator has stopped: %s, error %v", job.Ending(), err)
 		}
-		return nil
+		coordinator.job = nil
+		worker.start() // one alone is no majority
+		g.produce(100)
+		g.awaitCopies()
+		g.check()
 	})
-	close(lost)
-	if err := <-done; err != nil || !strings.Contains(job.Ending(), "another instance coordinates the job") {
-		t.Errorf("the coordinator has stopped: %s, error %v", job.Ending(), err)
-	}
-	coordinator.job = nil
-	worker.start() // one alone is no majority
-	g.produce(100)
-	g.awaitCopies()
-	g.check()
 }
 
 // TestAStoreOfItsOwnEndsAnInstance, and not the others: they go on without it.
 func TestAStoreOfItsOwnEndsAnInstance(t *testing.T) {
-	t.Parallel()
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
-	g.startAll()
-	worker := g.role(admin.RoleWorker)
-	worker.stop()
-	worker.settings.Checkpoint.Store.Dir = t.TempDir()
-	worker.start()
-	var other *sidecar.OtherStoreError
-	if err := <-worker.done; !errors.As(err, &other) || other.Store != worker.settings.Checkpoint.Store.Dir {
-		t.Errorf("the instance ended with %v", err)
-	}
-	worker.job = nil
-	g.produce(100)
-	g.awaitCopies()
+	virtual.Test(t, func(t *testing.T) {
+		g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
+		g.startAll()
+		worker := g.role(admin.RoleWorker)
+		worker.stop()
+		worker.settings.Checkpoint.Store.Dir = t.TempDir()
+		worker.start()
+		var other *sidecar.OtherStoreError
+		if err := <-worker.done; !errors.As(err, &other) || other.Store != worker.settings.Checkpoint.Store.Dir {
+			t.Errorf("the instance ended with %v", err)
+		}
+		worker.job = nil
+		g.produce(100)
+		g.awaitCopies()
+	})
 }
 
 // TestBrokersOfAnotherClusterEndAnInstance, and not the others, though there are topics of the same names.
 func TestBrokersOfAnotherClusterEndAnInstance(t *testing.T) {
-	t.Parallel()
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
-	g.startAll()
-	worker := g.role(admin.RoleWorker)
-	worker.stop()
-	staging := kafkatest.Fake(t, kfake.ClusterID("staging"))
-	for topic, partitions := range map[string]int{g.in: 4, g.counts: 4, g.copies: 2} {
-		staging.CreateExactTopic(topic, partitions)
-	}
-	worker.settings.Kafka.Brokers = staging.Brokers()
-	worker.start()
-	var other *sidecar.OtherKafkaError
-	if err := <-worker.done; !errors.As(err, &other) || other.Own != "staging" {
-		t.Errorf("the instance ended with %v", err)
-	}
-	worker.job = nil
-	g.produce(100)
-	g.awaitCopies()
+	virtual.Test(t, func(t *testing.T) {
+		g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
+		g.startAll()
+		worker := g.role(admin.RoleWorker)
+		worker.stop()
+		staging := kafkatest.Fake(t, kfake.ClusterID("staging"))
+		for topic, partitions := range map[string]int{g.in: 4, g.counts: 4, g.copies: 2} {
+			staging.CreateExactTopic(topic, partitions)
+		}
+		worker.settings.Kafka.Brokers = staging.Brokers()
+		worker.start()
+		var other *sidecar.OtherKafkaError
+		if err := <-worker.done; !errors.As(err, &other) || other.Own != "staging" {
+			t.Errorf("the instance ended with %v", err)
+		}
+		worker.job = nil
+		g.produce(100)
+		g.awaitCopies()
+	})
 }
 
 // TestAnInstanceThatCannotKeepStateIsLeftOut, as where its disk is full or damaged.
 func TestAnInstanceThatCannotKeepStateIsLeftOut(t *testing.T) {
-	t.Parallel()
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
-	g.startAll()
-	worker := g.role(admin.RoleWorker)
-	worker.stop()
-	folder := filepath.Join(worker.settings.State.Dir, worker.settings.Job, "count")
-	if err := errors.Join(os.RemoveAll(folder), os.WriteFile(folder, nil, 0o600)); err != nil {
-		t.Fatal(err)
-	}
-	worker.start()
-	g.e.Until("an attempt without the instance", func(context.Context) error {
-		for _, m := range worker.job.Status().Members {
-			if m.Instance == worker.settings.Instance && strings.Contains(m.LeftOut, "state.dir") {
-				return nil
-			}
+	virtual.Test(t, func(t *testing.T) {
+		g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
+		g.startAll()
+		worker := g.role(admin.RoleWorker)
+		worker.stop()
+		folder := filepath.Join(worker.settings.State.Dir, worker.settings.Job, "count")
+		if err := errors.Join(os.RemoveAll(folder), os.WriteFile(folder, nil, 0o600)); err != nil {
+			t.Fatal(err)
 		}
-		return errors.New("it takes part")
+		worker.start()
+		g.e.Until("an attempt without the instance", func(context.Context) error {
+			for _, m := range worker.job.Status().Members {
+				if m.Instance == worker.settings.Instance && strings.Contains(m.LeftOut, "state.dir") {
+					return nil
+				}
+			}
+			return errors.New("it takes part")
+		})
+		g.produce(100)
+		g.awaitCopies()
 	})
-	g.produce(100)
-	g.awaitCopies()
 }
 
 func TestClusterOnFake(t *testing.T) {
@@ -318,24 +324,25 @@ func TestClusterOnFake(t *testing.T) {
 
 // TestSubtasksThatWriteToABrokerAreTogether: at first, when nothing has a place yet.
 func TestSubtasksThatWriteToABrokerAreTogether(t *testing.T) {
-	t.Parallel()
-	fake := kafkatest.Fake(t)
-	g := newEnsemble(t, fake.Endpoint, 2, 4).steady()
-	for topic, leaders := range map[string][]int32{g.counts: {0, 0, 1, 1}, g.copies: {0, 0}} {
-		for partition, node := range leaders {
-			if err := fake.MoveTopicPartition(topic, int32(partition), node); err != nil {
-				t.Fatal(err)
+	virtual.Test(t, func(t *testing.T) {
+		fake := kafkatest.Fake(t)
+		g := newEnsemble(t, fake.Endpoint, 2, 4).steady()
+		for topic, leaders := range map[string][]int32{g.counts: {0, 0, 1, 1}, g.copies: {0, 0}} {
+			for partition, node := range leaders {
+				if err := fake.MoveTopicPartition(topic, int32(partition), node); err != nil {
+					t.Fatal(err)
+				}
 			}
 		}
-	}
-	g.startAll()
-	g.role(admin.RoleCoordinator)
-	for _, m := range g.members[0].job.Status().Members {
-		if !slices.Equal(m.Subtasks, []int{0, 1}) && !slices.Equal(m.Subtasks, []int{2, 3}) {
-			t.Errorf("%s runs %v: both instances write to both brokers", m.Instance, m.Subtasks)
+		g.startAll()
+		g.role(admin.RoleCoordinator)
+		for _, m := range g.members[0].job.Status().Members {
+			if !slices.Equal(m.Subtasks, []int{0, 1}) && !slices.Equal(m.Subtasks, []int{2, 3}) {
+				t.Errorf("%s runs %v: both instances write to both brokers", m.Instance, m.Subtasks)
+			}
 		}
-	}
-	g.stopAll()
+		g.stopAll()
+	})
 }
 
 // ready waits until /readyz would say that the next instance may be restarted, and returns the job as m saw it then.
@@ -360,74 +367,77 @@ func (m *instance) place(s admin.Status) admin.Member {
 // TestTheNextMayGo restarts one instance after the other, each as soon as the one before is ready:
 // that has work then, and what it does is committed.
 func TestTheNextMayGo(t *testing.T) {
-	testrun.Slow(t)
-	t.Parallel()
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3)
-	g.produce(300)
-	g.startAll()
-	for _, m := range g.members {
-		m.ready()
-	}
-	for _, m := range g.members {
-		m.stop()
-		g.produce(100)
-		m.start()
-		s := m.ready()
-		if own := m.place(s); len(own.Subtasks) != 1 || len(s.Members) != 3 {
-			t.Errorf("%s is ready with subtasks %v, and %d instances", own.Instance, own.Subtasks, len(s.Members))
+	virtual.Test(t, func(t *testing.T) {
+		testrun.Slow(t)
+		g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3)
+		g.produce(300)
+		g.startAll()
+		for _, m := range g.members {
+			m.ready()
 		}
-		if c := s.Checkpoints.Committed; c.Restored || c.Time.Before(s.AttemptStarted) {
-			t.Errorf("%s is ready with checkpoint %d, of before its attempt", m.settings.Instance, c.ID)
+		for _, m := range g.members {
+			m.stop()
+			g.produce(100)
+			m.start()
+			s := m.ready()
+			if own := m.place(s); len(own.Subtasks) != 1 || len(s.Members) != 3 {
+				t.Errorf("%s is ready with subtasks %v, and %d instances", own.Instance, own.Subtasks, len(s.Members))
+			}
+			if c := s.Checkpoints.Committed; c.Restored || c.Time.Before(s.AttemptStarted) {
+				t.Errorf("%s is ready with checkpoint %d, of before its attempt", m.settings.Instance, c.ID)
+			}
 		}
-	}
-	g.awaitCopies()
-	g.stopAll()
-	g.check()
+		g.awaitCopies()
+		g.stopAll()
+		g.check()
+	})
 }
 
 // TestASpareIsReady when a checkpoint is committed since it is there, though it has no work.
 func TestASpareIsReady(t *testing.T) {
-	t.Parallel()
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
-	for _, m := range g.members {
-		m.settings.Cluster.JoinAtOnce = false
-	}
-	g.startAll()
-	worker := g.role(admin.RoleWorker)
-	worker.stop()
-	g.role(admin.RoleWorker) // the others go on without it: it would get its place back before that
-	worker.start()
-	s := worker.ready()
-	if own := worker.place(s); own.Role != admin.RoleSpare || s.Checkpoints.Committed.Time.Before(own.Since) {
-		t.Errorf("ready as %s since %v, with a commit at %v", own.Role, own.Since, s.Checkpoints.Committed.Time)
-	}
+	virtual.Test(t, func(t *testing.T) {
+		g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
+		for _, m := range g.members {
+			m.settings.Cluster.JoinAtOnce = false
+		}
+		g.startAll()
+		worker := g.role(admin.RoleWorker)
+		worker.stop()
+		g.role(admin.RoleWorker) // the others go on without it: it would get its place back before that
+		worker.start()
+		s := worker.ready()
+		if own := worker.place(s); own.Role != admin.RoleSpare || s.Checkpoints.Committed.Time.Before(own.Since) {
+			t.Errorf("ready as %s since %v, with a commit at %v", own.Role, own.Since, s.Checkpoints.Committed.Time)
+		}
+	})
 }
 
 // TestAnErrorThatAnOperatorDecidesEndsAllInstances: a record that no instance can process, where the policy is to fail.
 func TestAnErrorThatAnOperatorDecidesEndsAllInstances(t *testing.T) {
-	t.Parallel()
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
-	graph, faults := topology.Compile(topology.Spec{
-		Job:       g.settings.Job,
-		Sources:   []topology.SourceSpec{{Name: "src", Topic: g.in, Format: "json"}},
-		Operators: []topology.OperatorSpec{{Name: "some", From: []string{"src"}, Filter: "x > 0"}},
-		Sinks:     []topology.SinkSpec{{Name: "copies", Topic: g.copies, From: []string{"some"}, Format: "json"}},
-	})
-	if len(faults) > 0 {
-		t.Fatal(faults)
-	}
-	for _, m := range g.members {
-		m.settings.Graph = graph
-	}
-	g.startAll()
-	g.role(admin.RoleCoordinator)
-	g.e.Produce(g.in, kafkatest.Record{Partition: 2, Value: []byte("no JSON")})
-	for _, m := range g.members {
-		err := <-m.done
-		m.job = nil
-		var decides interface{ OperatorDecides() bool }
-		if !errors.As(err, &decides) || !decides.OperatorDecides() || !strings.Contains(err.Error(), g.in+"-2") {
-			t.Errorf("%s ended with %v", m.settings.Instance, err)
+	virtual.Test(t, func(t *testing.T) {
+		g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
+		graph, faults := topology.Compile(topology.Spec{
+			Job:       g.settings.Job,
+			Sources:   []topology.SourceSpec{{Name: "src", Topic: g.in, Format: "json"}},
+			Operators: []topology.OperatorSpec{{Name: "some", From: []string{"src"}, Filter: "x > 0"}},
+			Sinks:     []topology.SinkSpec{{Name: "copies", Topic: g.copies, From: []string{"some"}, Format: "json"}},
+		})
+		if len(faults) > 0 {
+			t.Fatal(faults)
 		}
-	}
+		for _, m := range g.members {
+			m.settings.Graph = graph
+		}
+		g.startAll()
+		g.role(admin.RoleCoordinator)
+		g.e.Produce(g.in, kafkatest.Record{Partition: 2, Value: []byte("no JSON")})
+		for _, m := range g.members {
+			err := <-m.done
+			m.job = nil
+			var decides interface{ OperatorDecides() bool }
+			if !errors.As(err, &decides) || !decides.OperatorDecides() || !strings.Contains(err.Error(), g.in+"-2") {
+				t.Errorf("%s ended with %v", m.settings.Instance, err)
+			}
+		}
+	})
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 func (b *bench) groupOffsets() []kafkatest.GroupOffset {
@@ -201,50 +202,52 @@ func TestConsumerGroupsOnFake(t *testing.T) {
 // TestLaggingUnmarkedOffsetsAreAdopted covers a group that is further behind than the oldest
 // retained checkpoint, as after a kill of a job with a short interval.
 func TestLaggingUnmarkedOffsetsAreAdopted(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
-	b.process(20)
-	lagging := b.groupOffsets()
-	for range b.settings.Checkpoint.Keep + 2 {
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
 		b.process(20)
-	}
-	b.unmarkGroup(lagging)
-	b.process(20)
-	b.wantPublished()
+		lagging := b.groupOffsets()
+		for range b.settings.Checkpoint.Keep + 2 {
+			b.process(20)
+		}
+		b.unmarkGroup(lagging)
+		b.process(20)
+		b.wantPublished()
+	})
 }
 
 // TestTheNextCoordinatorJudgesTheGroupAlike fails over once with an own and once with a foreign group.
 func TestTheNextCoordinatorJudgesTheGroupAlike(t *testing.T) {
-	t.Parallel()
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
-	g.produce(20)
-	g.startAll()
-	g.awaitCopies()
-	first := g.role(admin.RoleCoordinator)
-	first.crash()
-	g.produce(20)
-	g.e.Until("offsets from the next coordinator", func(context.Context) error {
-		sum := 0
-		for _, o := range g.groupOffsets() {
-			sum += int(o.Offset)
-		}
-		if sum != g.produced {
-			return fmt.Errorf("they add up to %d", sum)
-		}
-		return nil
-	})
-	first.start()
+	virtual.Test(t, func(t *testing.T) {
+		g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
+		g.produce(20)
+		g.startAll()
+		g.awaitCopies()
+		first := g.role(admin.RoleCoordinator)
+		first.crash()
+		g.produce(20)
+		g.e.Until("offsets from the next coordinator", func(context.Context) error {
+			sum := 0
+			for _, o := range g.groupOffsets() {
+				sum += int(o.Offset)
+			}
+			if sum != g.produced {
+				return fmt.Errorf("they add up to %d", sum)
+			}
+			return nil
+		})
+		first.start()
 
-	leave := g.e.JoinGroup(g.settings.Group, g.in)
-	second := g.role(admin.RoleCoordinator)
-	g.awaitGroupWarning(second.job)
-	leave()
-	before := g.groupOffsets()
-	second.stop()
-	g.produce(20)
-	g.awaitCopies()
-	g.awaitGroupWarning(g.role(admin.RoleCoordinator).job)
-	if after := g.groupOffsets(); !slices.Equal(after, before) {
-		t.Errorf("the group's offsets changed from %+v to %+v", before, after)
-	}
+		leave := g.e.JoinGroup(g.settings.Group, g.in)
+		second := g.role(admin.RoleCoordinator)
+		g.awaitGroupWarning(second.job)
+		leave()
+		before := g.groupOffsets()
+		second.stop()
+		g.produce(20)
+		g.awaitCopies()
+		g.awaitGroupWarning(g.role(admin.RoleCoordinator).job)
+		if after := g.groupOffsets(); !slices.Equal(after, before) {
+			t.Errorf("the group's offsets changed from %+v to %+v", before, after)
+		}
+	})
 }

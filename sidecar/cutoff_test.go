@@ -21,6 +21,7 @@ import (
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // salesBench has sales whose event times are seconds since 1970. Their Kafka timestamps are decades
@@ -133,7 +134,6 @@ func (b *salesBench) want(rows, warning string) {
 }
 
 func TestEveryKindOfWindowIsSkippedIfTheStartCutsIt(t *testing.T) {
-	t.Parallel()
 	const hopping = "window: {size: 20s, every: 10s}"
 
 	for name, c := range map[string]struct{ operators, want string }{
@@ -152,8 +152,7 @@ func TestEveryKindOfWindowIsSkippedIfTheStartCutsIt(t *testing.T) {
 		"behind a window": {salesCount("h", hopping) + `,
   w: {from: h, key: key, window: {size: 25s}, aggregate: {n: sum(n)}}`, "75:1"},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		virtual.Subtest(t, name, func(t *testing.T) {
 			b := newSalesBench(t)
 			b.skip(11, 20, 18)
 			b.sell(25, 30, 33, 45)
@@ -168,10 +167,8 @@ func TestEveryKindOfWindowIsSkippedIfTheStartCutsIt(t *testing.T) {
 }
 
 func TestEveryLaterStartSkipsItsFirstWindowAfterARestart(t *testing.T) {
-	t.Parallel()
 	for _, start := range []string{"latest", "-1h", "{group: old}"} {
-		t.Run(start, func(t *testing.T) {
-			t.Parallel()
+		virtual.Subtest(t, start, func(t *testing.T) {
 			b := newSalesBench(t)
 			b.skip(21)
 			b.e.CommitGroupOffsets("old", kafkatest.GroupOffset{Topic: b.in, Offset: 1})
@@ -196,7 +193,6 @@ func TestEveryLaterStartSkipsItsFirstWindowAfterARestart(t *testing.T) {
 }
 
 func TestOnlyIncompleteWindowsAreReported(t *testing.T) {
-	t.Parallel()
 	tumbling := salesCount("w", "window: {size: 10s}")
 
 	for name, c := range map[string]struct {
@@ -258,8 +254,7 @@ func TestOnlyIncompleteWindowsAreReported(t *testing.T) {
 			b.settings.Until = b.startTime.Format(time.RFC3339)
 		}, "30:1", "window_partial"},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		virtual.Subtest(t, name, func(t *testing.T) {
 			b := newSalesBench(t)
 			b.use("-1h", "w", tumbling)
 			b.settings.Until = "end"
@@ -272,51 +267,56 @@ func TestOnlyIncompleteWindowsAreReported(t *testing.T) {
 }
 
 func TestAnAddedWindowReportsItsFirstRows(t *testing.T) {
-	t.Parallel()
-	b := newSalesBench(t)
-	b.sell(21)
-	b.use("earliest", "plain", `plain: {from: s, map: {window_end: "0", n: at}}`)
-	b.runUntil(1)
+	virtual.Test(t, func(t *testing.T) {
+		b := newSalesBench(t)
+		b.sell(21)
+		b.use("earliest", "plain", `plain: {from: s, map: {window_end: "0", n: at}}`)
+		b.runUntil(1)
 
-	b.sell(25, 40)
-	b.use("earliest", "w", salesCount("w", "window: {size: 10s}"))
-	b.runUntil(2)
-	b.want("0:21 30:1", "window_partial")
+		b.sell(25, 40)
+		b.use("earliest", "w", salesCount("w", "window: {size: 10s}"))
+		b.runUntil(2)
+		b.want("0:21 30:1", "window_partial")
+	})
 }
 
 func TestTheWarningComesInTimeToKeepACutWindow(t *testing.T) {
-	t.Parallel()
-	b := newSalesBench(t)
-	tumbling := salesCount("w", "window: {size: 10s}")
-	b.skip(21)
-	b.sell(25)
-	b.use("-1h", "w", tumbling)
+	virtual.Test(t, func(t *testing.T) {
+		b := newSalesBench(t)
+		tumbling := salesCount("w", "window: {size: 10s}")
+		b.skip(21)
+		b.sell(25)
+		b.use("-1h", "w", tumbling)
 
-	b.start()
-	b.e.Until("the warning", func(context.Context) error {
-		status := b.job.Status()
-		if all := fmt.Sprint(status.ExplainedNotices(false)); !strings.Contains(all, "time.partial_windows: write") {
-			return errors.New(all)
-		}
-		return nil
+		b.start()
+		b.e.Until("the warning", func(context.Context) error {
+			status := b.job.Status()
+			if all := fmt.Sprint(status.ExplainedNotices(false)); !strings.Contains(all, "time.partial_windows: write") {
+				return errors.New(all)
+			}
+			return nil
+		})
+		b.stop()
+
+		plain := b.timing
+		b.timing += ", partial_windows: write"
+		b.use("-1h", "w", tumbling)
+		b.sell(26)
+		b.runUntil(0)
+
+		b.timing = plain // a running window never begins to skip
+		b.use("-1h", "w", tumbling)
+		b.sell(40)
+		b.runUntil(1)
+		b.want("30:2", "window_partial")
 	})
-	b.stop()
-
-	plain := b.timing
-	b.timing += ", partial_windows: write"
-	b.use("-1h", "w", tumbling)
-	b.sell(26)
-	b.runUntil(0)
-
-	b.timing = plain // a running window never begins to skip
-	b.use("-1h", "w", tumbling)
-	b.sell(40)
-	b.runUntil(1)
-	b.want("30:2", "window_partial")
 }
 
 func TestALaterStartNamesTheOperatorsWithoutWindowsOnce(t *testing.T) {
-	t.Parallel()
+	virtual.Test(t, testALaterStartNamesTheOperatorsWithoutWindowsOnce)
+}
+
+func testALaterStartNamesTheOperatorsWithoutWindowsOnce(t *testing.T) {
 	for start, want := range map[string]int{"-1h": 1, "latest": 1, "earliest": 0} {
 		b := newSalesBench(t)
 		b.skip(21)
@@ -333,29 +333,30 @@ func TestALaterStartNamesTheOperatorsWithoutWindowsOnce(t *testing.T) {
 }
 
 func TestEveryInstanceSkipsACutWindowUnderANewCoordinator(t *testing.T) {
-	t.Parallel()
-	b := newSalesBench(t)
-	g := newEnsemble(t, b.e, 3, 3).steady()
-	b.skip(100)
-	b.use("latest", "w", `w: {from: s, key: at % 20, window: {size: 100s}, aggregate: {n: count()}}`)
-	for _, m := range g.members {
-		m.settings.Graph = b.settings.Graph
-	}
+	virtual.Test(t, func(t *testing.T) {
+		b := newSalesBench(t)
+		g := newEnsemble(t, b.e, 3, 3).steady()
+		b.skip(100)
+		b.use("latest", "w", `w: {from: s, key: at % 20, window: {size: 100s}, aggregate: {n: count()}}`)
+		for _, m := range g.members {
+			m.settings.Graph = b.settings.Graph
+		}
 
-	g.startAll()
-	first := g.role(admin.RoleCoordinator)
-	first.ready()
-	first.stop()
-	first.start()
-	first.ready() // the other two could finish the test before it has rejoined
+		g.startAll()
+		first := g.role(admin.RoleCoordinator)
+		first.ready()
+		first.stop()
+		first.start()
+		first.ready() // the other two could finish the test before it has rejoined
 
-	for second := 101; second <= 120; second++ {
-		b.sell(second)
-	}
-	b.sell(200, 400)
-	b.produced = 1
-	b.awaitCopies()
+		for second := 101; second <= 120; second++ {
+			b.sell(second)
+		}
+		b.sell(200, 400)
+		b.produced = 1
+		b.awaitCopies()
 
-	g.stopAll()
-	b.wantCopies(`{"end":300,"n":1}`)
+		g.stopAll()
+		b.wantCopies(`{"end":300,"n":1}`)
+	})
 }

@@ -3,7 +3,6 @@ package sidecar_test
 import (
 	"errors"
 	"fmt"
-	"net/http/httptest"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -12,6 +11,7 @@ import (
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/servicetest"
+	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -31,17 +31,18 @@ func (b *bench) wantRefusal(pipeline *topology.Graph, against, text string) {
 }
 
 func TestARollThatRemovesRetryWaitsForTheEvents(t *testing.T) {
-	t.Parallel()
+	virtual.Test(t, testARollThatRemovesRetryWaitsForTheEvents)
+}
+
+func testARollThatRemovesRetryWaitsForTheEvents(t *testing.T) {
 	var unlocked atomic.Bool
-	server := httptest.NewServer(servicetest.Service{Partial: true, Func: func(in *servicetest.Invocation) error {
+	server := virtual.Serve(t, servicetest.Service{Partial: true, Func: func(in *servicetest.Invocation) error {
 		if string(in.Value) == "1" && !unlocked.Load() {
 			return servicetest.ErrRetryKey
 		}
 		in.Results = []servicetest.Result{{Value: in.Value}}
 		return nil
 	}})
-	t.Cleanup(server.Close)
-
 	const pipeline = `
 sources: {src: {topic: %s, format: json}}
 operators: {copy: {from: src, key: key, call: {url: %q}%s}}
@@ -68,7 +69,10 @@ sinks: {copies: {from: copy, topic: %s}}
 }
 
 func TestAComparisonChecksStoredValues(t *testing.T) {
-	t.Parallel()
+	virtual.Test(t, testAComparisonChecksStoredValues)
+}
+
+func testAComparisonChecksStoredValues(t *testing.T) {
 	const pipeline = `
 sources: {src: {topic: %s, format: json%s}}
 operators: {latest: {from: src, key: key, aggregate: {v: last(v)}}}

@@ -24,6 +24,7 @@ import (
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/ports"
+	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/txsink"
 )
 
@@ -34,7 +35,6 @@ type deployment struct {
 }
 
 func newDeployment(t *testing.T) *deployment {
-	t.Parallel()
 	fake := kafkatest.Fake(t, kfake.GroupMinSessionTimeout(time.Millisecond))
 	return &deployment{&ensemble{bench: newBench(t, fake.Endpoint, statestore.Pebble)}, fake}
 }
@@ -49,8 +49,8 @@ func (d *deployment) newPod() *instance {
 	s.Logger = slog.New(slog.NewTextHandler(d.t.Output(), nil)).With("at", s.Instance)
 	s.Cluster = &sidecar.Clustering{
 		Listen: ports.Free(d.t), Expect: 3, Dir: d.t.TempDir(), JoinAtOnce: true, Wait: 3 * time.Second,
-		MemberTimeout: 5 * time.Second,
-		Ephemeral:     true, Group: "members", GroupTimeout: time.Second, RemoveAfter: time.Minute,
+		MemberTimeout: 5 * time.Second, Network: virtual.NetworkOf(d.t),
+		Ephemeral: true, Group: "members", GroupTimeout: time.Second, RemoveAfter: time.Minute,
 		ReformAfter: 5 * time.Second,
 	}
 	m := &instance{e: d.ensemble, settings: s}
@@ -100,6 +100,7 @@ func (d *deployment) checkAttempts() {
 
 // RemoveAfter is a minute, so only an instance's own request can remove it in time.
 func TestEphemeralInstancesAreReplacedOneByOne(t *testing.T) {
+	t.Parallel()
 	testrun.Slow(t)
 	d := newDeployment(t)
 	old := []*instance{d.startPod(), d.startPod()}
@@ -125,98 +126,105 @@ func TestEphemeralInstancesAreReplacedOneByOne(t *testing.T) {
 }
 
 func TestEphemeralInstancesHandOverAndStopTogether(t *testing.T) {
-	d := newDeployment(t)
-	for range 4 {
-		d.startPod()
-	}
-	leader := d.leads(4)
-	d.processes(200)
-	leader.job.StartHandover()
-	if _, err := leader.job.AwaitHandover(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	rest := d.others(leader)
-	rest[0].cluster("three servers", func(c admin.Cluster) bool { return len(c.Servers) == 3 })
-	leader.stop()
-	d.leads(3)
-	d.processes(200)
-	for _, m := range rest {
-		m.job.Stop()
-	}
-	for _, m := range rest {
-		m.stop()
-	}
-	d.check()
+	virtual.Test(t, func(t *testing.T) {
+		d := newDeployment(t)
+		for range 4 {
+			d.startPod()
+		}
+		leader := d.leads(4)
+		d.processes(200)
+		leader.job.StartHandover()
+		if _, err := leader.job.AwaitHandover(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		rest := d.others(leader)
+		rest[0].cluster("three servers", func(c admin.Cluster) bool { return len(c.Servers) == 3 })
+		leader.stop()
+		d.leads(3)
+		d.processes(200)
+		for _, m := range rest {
+			m.job.Stop()
+		}
+		for _, m := range rest {
+			m.stop()
+		}
+		d.check()
+	})
 }
 
 func TestTwoEphemeralClustersMerge(t *testing.T) {
-	d := newDeployment(t)
-	first := d.startPod()
-	d.processes(200)
-	before := first.cluster("it leads", func(c admin.Cluster) bool { return c.Leader != "" })
+	virtual.Test(t, func(t *testing.T) {
+		d := newDeployment(t)
+		first := d.startPod()
+		d.processes(200)
+		before := first.cluster("it leads", func(c admin.Cluster) bool { return c.Leader != "" })
 
-	var hidden, silent atomic.Bool
-	d.fake.Control(func(req kmsg.Request) (kmsg.Response, error, bool) {
-		d.fake.KeepControl()
-		switch resp := req.ResponseKind().(type) {
-		case *kmsg.HeartbeatResponse:
-			resp.ErrorCode = kerr.UnknownServerError.Code
-			return resp, nil, silent.Load()
-		case *kmsg.JoinGroupResponse:
-			resp.ErrorCode = kerr.UnknownServerError.Code
-			return resp, nil, hidden.Load() &&
-				bytes.Contains(req.(*kmsg.JoinGroupRequest).Protocols[0].Metadata, []byte("pod-0/"))
+		var hidden, silent atomic.Bool
+		d.fake.Control(func(req kmsg.Request) (kmsg.Response, error, bool) {
+			d.fake.KeepControl()
+			switch resp := req.ResponseKind().(type) {
+			case *kmsg.HeartbeatResponse:
+				resp.ErrorCode = kerr.UnknownServerError.Code
+				return resp, nil, silent.Load()
+			case *kmsg.JoinGroupResponse:
+				resp.ErrorCode = kerr.UnknownServerError.Code
+				return resp, nil, hidden.Load() &&
+					bytes.Contains(req.(*kmsg.JoinGroupRequest).Protocols[0].Metadata, []byte("pod-0/"))
+			}
+			return nil, nil, false
+		})
+		hidden.Store(true)
+		silent.Store(true)
+		if _, err := d.fake.WaitGroupInfo(t.Context(),
+			"members", func(g *kfake.GroupInfo) bool { return g == nil || len(g.Members) == 0 }); err != nil {
+			t.Fatal(err)
 		}
-		return nil, nil, false
-	})
-	hidden.Store(true)
-	silent.Store(true)
-	if _, err := d.fake.WaitGroupInfo(t.Context(),
-		"members", func(g *kfake.GroupInfo) bool { return g == nil || len(g.Members) == 0 }); err != nil {
-		t.Fatal(err)
-	}
-	silent.Store(false)
-	second := d.newPod()
-	second.settings.Checkpoint.Interval = watchful // or it takes the job over when the first one stalls
-	second.start()
-	second.standsBy()
-	d.processes(200)
+		silent.Store(false)
+		second := d.newPod()
+		second.settings.Checkpoint.Interval = watchful // or it takes the job over when the first one stalls
+		second.start()
+		second.standsBy()
+		d.processes(200)
 
-	hidden.Store(false)
-	d.leads(2)
-	second.cluster("it is in the older cluster", func(c admin.Cluster) bool { return c.Cluster == before.Cluster })
-	d.role(admin.RoleWorker)
-	d.processes(200)
-	second.stop()
-	first.stop()
-	d.check()
-	d.checkAttempts()
+		hidden.Store(false)
+		d.leads(2)
+		second.cluster("it is in the older cluster", func(c admin.Cluster) bool { return c.Cluster == before.Cluster })
+		d.role(admin.RoleWorker)
+		d.processes(200)
+		second.stop()
+		first.stop()
+		d.check()
+		d.checkAttempts()
+	})
 }
 
 // The two clusters use different groups, so they cannot merge.
 func TestAFencedEphemeralClusterWaitsAndTakesTheJobBack(t *testing.T) {
-	d := newDeployment(t)
-	first := d.startPod()
-	d.processes(200)
-	second := d.newPod()
-	second.settings.Cluster.Group, second.settings.TakeOver = "others", true
-	second.start()
-	first.standsBy()
-	active := time.Now()
-	d.processes(200)
-	second.stop()
-	d.processes(200)
-	// A live cluster is silent for 2 s when one of its transactional IDs is fenced. The usual watch
-	// of 2 s must come on top of that, or the two clusters take the job from each other.
-	if waited := time.Since(active); waited < 4*time.Second {
-		t.Errorf("the first cluster took the job back within %v of the other one's activity", waited)
-	}
-	first.stop()
-	d.check()
-	d.checkAttempts()
+	virtual.Test(t, func(t *testing.T) {
+		d := newDeployment(t)
+		first := d.startPod()
+		d.processes(200)
+		second := d.newPod()
+		second.settings.Cluster.Group, second.settings.TakeOver = "others", true
+		second.start()
+		first.standsBy()
+		active := time.Now()
+		d.processes(200)
+		second.stop()
+		d.processes(200)
+		// A live cluster is silent for 2 s when one of its transactional IDs is fenced. The usual watch
+		// of 2 s must come on top of that, or the two clusters take the job from each other.
+		if waited := time.Since(active); waited < 4*time.Second {
+			t.Errorf("the first cluster took the job back within %v of the other one's activity", waited)
+		}
+		first.stop()
+		d.check()
+		d.checkAttempts()
+	})
 }
 
 func TestAnEphemeralInstanceAdvertisesTheAddressOfItsKafkaConnection(t *testing.T) {
+	t.Parallel()
 	d := newDeployment(t)
 	m := d.newPod()
 	want := m.settings.Cluster.Listen
@@ -229,16 +237,18 @@ func TestAnEphemeralInstanceAdvertisesTheAddressOfItsKafkaConnection(t *testing.
 }
 
 func TestAnEphemeralInstanceWithoutTheGroupACLEnds(t *testing.T) {
-	d := newDeployment(t)
-	d.fake.ControlKey(int16(kmsg.JoinGroup), func(req kmsg.Request) (kmsg.Response, error, bool) {
-		resp := req.ResponseKind().(*kmsg.JoinGroupResponse)
-		resp.ErrorCode = kerr.GroupAuthorizationFailed.Code
-		return resp, nil, true
+	virtual.Test(t, func(t *testing.T) {
+		d := newDeployment(t)
+		d.fake.ControlKey(int16(kmsg.JoinGroup), func(req kmsg.Request) (kmsg.Response, error, bool) {
+			resp := req.ResponseKind().(*kmsg.JoinGroupResponse)
+			resp.ErrorCode = kerr.GroupAuthorizationFailed.Code
+			return resp, nil, true
+		})
+		m := d.startPod()
+		err := <-m.done
+		m.job = nil
+		if errors.Is(err, context.Canceled) || !failure.NeedsIntervention(err) || !strings.Contains(err.Error(), "Read ACL") {
+			t.Errorf("Run returned %v", err)
+		}
 	})
-	m := d.startPod()
-	err := <-m.done
-	m.job = nil
-	if errors.Is(err, context.Canceled) || !failure.NeedsIntervention(err) || !strings.Contains(err.Error(), "Read ACL") {
-		t.Errorf("Run returned %v", err)
-	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -81,25 +82,26 @@ func (b *bench) addLatePartition(job *sidecar.Job) {
 }
 
 func TestEventTimeWithQuietPartitionsARestartAndAnAddedPartition(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
-	// which does not apply with time
-	b.settings.Graph, b.settings.Discovery = b.inEventTimeOrder("100ms", "data"), time.Hour
-	b.produceAt(0, 1, 3, 5)
-	b.produceAt(1, 2, 4)
-	b.start()
-	b.awaitValues("1", "2", "3", "4")
-	b.stop()
-	b.settings.Subtasks = 3
-	b.start()
-	b.e.Until("the restart", func(context.Context) error {
-		if s := b.job.Status(); s.State != admin.Running {
-			return fmt.Errorf("the job is %s", s.State)
-		}
-		return nil
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
+		// which does not apply with time
+		b.settings.Graph, b.settings.Discovery = b.inEventTimeOrder("100ms", "data"), time.Hour
+		b.produceAt(0, 1, 3, 5)
+		b.produceAt(1, 2, 4)
+		b.start()
+		b.awaitValues("1", "2", "3", "4")
+		b.stop()
+		b.settings.Subtasks = 3
+		b.start()
+		b.e.Until("the restart", func(context.Context) error {
+			if s := b.job.Status(); s.State != admin.Running {
+				return fmt.Errorf("the job is %s", s.State)
+			}
+			return nil
+		})
+		b.addLatePartition(b.job)
+		b.stop()
 	})
-	b.addLatePartition(b.job)
-	b.stop()
 }
 
 func TestAClusterAddsAPartitionWithEventTime(t *testing.T) {
@@ -118,15 +120,16 @@ func TestAClusterAddsAPartitionWithEventTime(t *testing.T) {
 // TestIdlenessWakesAJobThatSkipsCheckpoints has a result that only the wall clock releases, long
 // before the idle job's next checkpoint.
 func TestIdlenessWakesAJobThatSkipsCheckpoints(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
-	allowIdle(&b.settings)
-	b.settings.Graph = b.inEventTimeOrder("100ms", "clock")
-	b.start()
-	awaitIdle(b.e, b.job)
-	due := time.Now().Add(1500 * time.Millisecond) // the job is idle again within 1s
-	b.e.Produce(b.in, kafkatest.Record{Key: []byte("k"), Value: []byte("v"), Time: due})
-	b.awaitValues("v")
-	t.Logf("the result was visible %v after its event time", time.Since(due))
-	b.stop()
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
+		allowIdle(&b.settings)
+		b.settings.Graph = b.inEventTimeOrder("100ms", "clock")
+		b.start()
+		awaitIdle(b.e, b.job)
+		due := time.Now().Add(1500 * time.Millisecond) // the job is idle again within 1s
+		b.e.Produce(b.in, kafkatest.Record{Key: []byte("k"), Value: []byte("v"), Time: due})
+		b.awaitValues("v")
+		t.Logf("the result was visible %v after its event time", time.Since(due))
+		b.stop()
+	})
 }

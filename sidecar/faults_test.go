@@ -17,6 +17,7 @@ import (
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // busy answers requests of a kind with an error until it is told to stop; it has refused at least one when it says so.
@@ -39,7 +40,6 @@ func busy(
 // TestFault22BusyCoordinatorsAreWaitedFor: a coordinator that loads, or still writes markers, is asked again and again.
 // That is no reason to begin another attempt.
 func TestFault22BusyCoordinatorsAreWaitedFor(t *testing.T) {
-	t.Parallel()
 	for name, refusal := range map[string]struct {
 		key  kmsg.Key
 		with func(kmsg.Request) kmsg.Response
@@ -60,7 +60,7 @@ func TestFault22BusyCoordinatorsAreWaitedFor(t *testing.T) {
 			return resp
 		}},
 	} {
-		t.Run(name, func(t *testing.T) {
+		virtual.Subtest(t, name, func(t *testing.T) {
 			f := kafkatest.Fake(t)
 			b := newBench(t, f.Endpoint, statestore.FS)
 			b.produce(100)
@@ -89,7 +89,6 @@ func TestFault22BusyCoordinatorsAreWaitedFor(t *testing.T) {
 // TestFault31ADamagedCheckpointIsNotRestored damages what the last committed checkpoint consists of. Its results are
 // visible, so there is nothing to go back to: the job must stop and name the file.
 func TestFault31ADamagedCheckpointIsNotRestored(t *testing.T) {
-	t.Parallel()
 	flip := func(text []byte) []byte { text[len(text)/2] ^= 0x20; return text }
 	for name, c := range map[string]struct {
 		part   string
@@ -100,7 +99,7 @@ func TestFault31ADamagedCheckpointIsNotRestored(t *testing.T) {
 		"state with a flipped bit":      {".dump", flip},
 		"state cut off":                 {".dump", func(text []byte) []byte { return text[:len(text)-1] }},
 	} {
-		t.Run(name, func(t *testing.T) {
+		virtual.Subtest(t, name, func(t *testing.T) {
 			b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.FS)
 			b.process(200)
 			before := len(b.e.ReadAll(b.copies))

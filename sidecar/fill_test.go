@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // useScript makes a script the job. Its table copies has the column n, and $FILE stands for the
@@ -38,26 +39,30 @@ func writeRows(t *testing.T, path, rows string) {
 }
 
 func TestAFillReplacesOneThatWasInterrupted(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
-	path := b.useScript("CREATE TABLE f (n INT PRIMARY KEY) $FILE; INSERT INTO copies SELECT n FROM f")
-	b.settings.Until = "2020-01-01T00:00:00Z" // a time does not cut the rows
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
+		path := b.useScript("CREATE TABLE f (n INT PRIMARY KEY) $FILE; INSERT INTO copies SELECT n FROM f")
+		b.settings.Until = "2020-01-01T00:00:00Z" // a time does not cut the rows
 
-	writeRows(t, path, "7\n8,9\n")
-	b.start()
-	if err := <-b.done; err == nil || !strings.Contains(err.Error(), "rows.csv:2") {
-		t.Fatalf("a damaged row gives %v", err)
-	}
+		writeRows(t, path, "7\n8,9\n")
+		b.start()
+		if err := <-b.done; err == nil || !strings.Contains(err.Error(), "rows.csv:2") {
+			t.Fatalf("a damaged row gives %v", err)
+		}
 
-	topic := b.settings.Graph.Sources[0].Topic
-	b.e.Transactional(topic).Begin().Write(topic, keyedText(0, "", `{"n":7}`))
-	writeRows(t, path, "1\n2\n")
-	b.finishes()
-	b.wantCopies("1", "2")
+		topic := b.settings.Graph.Sources[0].Topic
+		b.e.Transactional(topic).Begin().Write(topic, keyedText(0, "", `{"n":7}`))
+		writeRows(t, path, "1\n2\n")
+		b.finishes()
+		b.wantCopies("1", "2")
+	})
 }
 
 func TestALiveJobReadsFilesAndValuesOnce(t *testing.T) {
-	t.Parallel()
+	virtual.Test(t, testALiveJobReadsFilesAndValuesOnce)
+}
+
+func testALiveJobReadsFilesAndValuesOnce(t *testing.T) {
 	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
 	path := b.useScript(`
 		CREATE TABLE orders (id INT) $IN;
@@ -84,27 +89,31 @@ func TestALiveJobReadsFilesAndValuesOnce(t *testing.T) {
 }
 
 func TestEditedValuesAreNotInsertedAgainUnasked(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
-	b.useScript("INSERT INTO copies VALUES (1)")
-	b.start()
-	awaitValues(b.e, b.copies, "1\n")
-	b.stop()
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
+		b.useScript("INSERT INTO copies VALUES (1)")
+		b.start()
+		awaitValues(b.e, b.copies, "1\n")
+		b.stop()
 
-	b.useScript("INSERT INTO copies VALUES (1), (2)")
-	b.start()
-	if err := <-b.done; err == nil || !strings.Contains(err.Error(), "added to the earlier ones") {
-		t.Fatalf("other rows give %v", err)
-	}
+		b.useScript("INSERT INTO copies VALUES (1), (2)")
+		b.start()
+		if err := <-b.done; err == nil || !strings.Contains(err.Error(), "added to the earlier ones") {
+			t.Fatalf("other rows give %v", err)
+		}
 
-	b.useScript("INSERT INTO copies VALUES (2); INSERT INTO copies VALUES (1)")
-	b.start()
-	awaitValues(b.e, b.copies, "1\n2\n")
-	b.stop()
+		b.useScript("INSERT INTO copies VALUES (2); INSERT INTO copies VALUES (1)")
+		b.start()
+		awaitValues(b.e, b.copies, "1\n2\n")
+		b.stop()
+	})
 }
 
 func TestAClusterFillsItsTopicOnce(t *testing.T) {
-	t.Parallel()
+	virtual.Test(t, testAClusterFillsItsTopicOnce)
+}
+
+func testAClusterFillsItsTopicOnce(t *testing.T) {
 	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3)
 	writeRows(t, g.useScript(`CREATE TABLE f (n INT) $FILE; CREATE TABLE live (n INT) $IN;
 		INSERT INTO copies SELECT n FROM f UNION ALL SELECT n FROM live`), "1\n2\n")
@@ -124,35 +133,36 @@ func TestAClusterFillsItsTopicOnce(t *testing.T) {
 }
 
 func TestANewSourceReadsItsOwnRowsAndARenamedOneIsRefused(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
-	path := filepath.Join(t.TempDir(), "rows.csv")
-	startWith := func(tables ...string) {
-		script := ""
-		for _, name := range tables {
-			script += fmt.Sprintf("CREATE TABLE %s (n INT) WITH ('connector' = 'filesystem', 'format' = 'csv', "+
-				"'path' = '%s'); INSERT INTO copies SELECT n FROM %[1]s;", name, path)
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
+		path := filepath.Join(t.TempDir(), "rows.csv")
+		startWith := func(tables ...string) {
+			script := ""
+			for _, name := range tables {
+				script += fmt.Sprintf("CREATE TABLE %s (n INT) WITH ('connector' = 'filesystem', 'format' = 'csv', "+
+					"'path' = '%s'); INSERT INTO copies SELECT n FROM %[1]s;", name, path)
+			}
+			b.useScript(script)
+			b.start()
 		}
-		b.useScript(script)
+
+		writeRows(t, path, "1\n")
+		startWith("monday")
+		awaitValues(b.e, b.copies, "1\n")
+		b.stop()
+
+		startWith("renamed")
+		b.failsWith("added to the earlier ones")
+
+		writeRows(t, path, "2\n")
+		startWith("monday", "tuesday")
+		awaitValues(b.e, b.copies, "1\n2\n")
+		b.stop()
+
+		b.e.DeleteTopic(b.settings.Graph.Sources[0].Topic)
 		b.start()
-	}
-
-	writeRows(t, path, "1\n")
-	startWith("monday")
-	awaitValues(b.e, b.copies, "1\n")
-	b.stop()
-
-	startWith("renamed")
-	b.failsWith("added to the earlier ones")
-
-	writeRows(t, path, "2\n")
-	startWith("monday", "tuesday")
-	awaitValues(b.e, b.copies, "1\n2\n")
-	b.stop()
-
-	b.e.DeleteTopic(b.settings.Graph.Sources[0].Topic)
-	b.start()
-	b.failsWith("would process all its rows a second time")
+		b.failsWith("would process all its rows a second time")
+	})
 }
 
 func (b *bench) failsWith(text string) {
@@ -163,39 +173,41 @@ func (b *bench) failsWith(text string) {
 }
 
 func TestARecordErrorSaysThatTheJobReadsACopy(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
-	writeRows(t, b.useScript("CREATE TABLE f (n INT) $FILE; INSERT INTO copies SELECT n FROM f"), "header\n1\n")
-	b.start()
-	b.failsWith("rows.csv, so a correction there has no effect")
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
+		writeRows(t, b.useScript("CREATE TABLE f (n INT) $FILE; INSERT INTO copies SELECT n FROM f"), "header\n1\n")
+		b.start()
+		b.failsWith("rows.csv, so a correction there has no effect")
+	})
 }
 
 func TestAFencedFillLetsTheOtherWriterFinish(t *testing.T) {
-	t.Parallel()
-	f := kafkatest.Fake(t)
-	b := newBench(t, f.Endpoint, statestore.Memory)
-	writeRows(t, b.useScript("CREATE TABLE f (n INT) $FILE; INSERT INTO copies SELECT n FROM f"), "1\n")
-	topic := b.settings.Graph.Sources[0].Topic
+	virtual.Test(t, func(t *testing.T) {
+		f := kafkatest.Fake(t)
+		b := newBench(t, f.Endpoint, statestore.Memory)
+		writeRows(t, b.useScript("CREATE TABLE f (n INT) $FILE; INSERT INTO copies SELECT n FROM f"), "1\n")
+		topic := b.settings.Graph.Sources[0].Topic
 
-	committing, fenced := make(chan struct{}), make(chan struct{})
-	var first atomic.Bool
-	f.ControlKey(kmsg.EndTxn.Int16(), func(kmsg.Request) (kmsg.Response, error, bool) {
-		if first.CompareAndSwap(false, true) {
-			close(committing)
-			f.SleepControl(func() { <-fenced })
-		}
-		return nil, nil, false
+		committing, fenced := make(chan struct{}), make(chan struct{})
+		var first atomic.Bool
+		f.ControlKey(kmsg.EndTxn.Int16(), func(kmsg.Request) (kmsg.Response, error, bool) {
+			if first.CompareAndSwap(false, true) {
+				close(committing)
+				f.SleepControl(func() { <-fenced })
+			}
+			return nil, nil, false
+		})
+
+		b.start()
+		<-committing
+		other := b.e.Transactional(topic).Begin()
+		other.Write(topic, keyedText(0, "", `{"n":7}`))
+		close(fenced)
+
+		time.Sleep(time.Second) // a copy that takes longer than the delay of a restart
+		other.Commit()
+		awaitValues(b.e, b.copies, "7\n")
+		b.stop()
+		b.wantCopies("7")
 	})
-
-	b.start()
-	<-committing
-	other := b.e.Transactional(topic).Begin()
-	other.Write(topic, keyedText(0, "", `{"n":7}`))
-	close(fenced)
-
-	time.Sleep(time.Second) // a copy that takes longer than the delay of a restart
-	other.Commit()
-	awaitValues(b.e, b.copies, "7\n")
-	b.stop()
-	b.wantCopies("7")
 }

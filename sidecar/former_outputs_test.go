@@ -21,6 +21,7 @@ import (
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 const formerKeys, formerPartitions = 10, 3
@@ -37,7 +38,6 @@ type formerBench struct {
 }
 
 func newFormerBench(t *testing.T) *formerBench {
-	t.Parallel()
 	b := &formerBench{fake: kafkatest.Fake(t)}
 	b.bench = newBench(t, b.fake.Endpoint, statestore.Memory)
 	b.former = b.e.CreateTopic("former", formerPartitions, "cleanup.policy=compact", "max.message.bytes=2000")
@@ -73,7 +73,7 @@ func (b *formerBench) withoutCompaction() { b.former = b.e.CreateTopic("plain", 
 func (b *formerBench) edit() { b.writeTo(b.copies, "b") }
 
 func versionOf(k int, v, clock string) kafkatest.Record {
-	return keyedText(0, "", fmt.Sprintf(`{"k":%d,"v":%q,"ts":"2026-01-05 %s:00"}`, k, v, clock))
+	return keyedText(0, "", fmt.Sprintf(`{"k":%d,"v":%q,"ts":"2026-01-01 %s:00"}`, k, v, clock))
 }
 
 // leaveWaiting runs the old pipeline.
@@ -137,7 +137,7 @@ func (b *formerBench) wantVersions(ofFirst, ofOthers string) {
 func newerRow() kafkatest.Record {
 	const key = `{"k":0}`
 	r := keyedText(int32(record.GroupOf([]byte(key), formerPartitions)), key, `{"k":0,"a":"new"}`)
-	r.Time = time.Date(2026, 1, 5, 12, 45, 0, 0, time.UTC) // from a backlog
+	r.Time = time.Date(2026, 1, 1, 12, 45, 0, 0, time.UTC) // from a backlog
 	return r
 }
 
@@ -168,7 +168,6 @@ func (b *formerBench) hold(matches func(kmsg.Request) bool) (reached, release fu
 }
 
 func TestAFormerOutputGetsItsWaitingRows(t *testing.T) {
-	t.Parallel()
 	for name, prepare := range map[string]func(*formerBench){
 		"grown":     func(b *formerBench) { b.e.AddPartitions(b.former, 7) },
 		"savepoint": func(b *formerBench) { b.settings.Restore.Savepoint = b.savepoint("last").Name },
@@ -181,7 +180,7 @@ func TestAFormerOutputGetsItsWaitingRows(t *testing.T) {
 		},
 		"aborted row": func(b *formerBench) { b.e.Transactional("other").Begin().Write(b.former, newerRow()).Abort() },
 	} {
-		t.Run(name, func(t *testing.T) {
+		virtual.Subtest(t, name, func(t *testing.T) {
 			b := newFormerBench(t)
 			b.leaveWaiting()
 			prepare(b)
@@ -193,41 +192,45 @@ func TestAFormerOutputGetsItsWaitingRows(t *testing.T) {
 }
 
 func TestTwoInstancesWriteAFormerOutput(t *testing.T) {
-	b := newFormerBench(t)
-	g := newEnsemble(t, b.e, 2, 2)
-	b.bench = g.bench
-	b.leaveWaiting()
-	b.edit()
-	for _, m := range g.members {
-		m.settings.Graph = b.settings.Graph
-	}
-	g.startAll()
-	b.awaitRelease(g.role(admin.RoleWorker).job)
-	b.wantVersions("01", "01")
+	virtual.Test(t, func(t *testing.T) {
+		b := newFormerBench(t)
+		g := newEnsemble(t, b.e, 2, 2)
+		b.bench = g.bench
+		b.leaveWaiting()
+		b.edit()
+		for _, m := range g.members {
+			m.settings.Graph = b.settings.Graph
+		}
+		g.startAll()
+		b.awaitRelease(g.role(admin.RoleWorker).job)
+		b.wantVersions("01", "01")
+	})
 }
 
 func TestACrashBeforeTheCommitOfAFormerOutput(t *testing.T) {
-	b := newFormerBench(t)
-	b.leaveWaiting()
-	var opened atomic.Bool
-	reached, release := b.hold(func(r kmsg.Request) bool { // the comparison before the manifest
-		if r.Key() == kmsg.AddPartitionsToTxn.Int16() {
-			opened.Store(true)
-		}
-		fetch, ok := r.(*kmsg.FetchRequest)
-		return ok && fetch.IsolationLevel == 0 && opened.Load()
-	})
-	b.edit()
-	b.start()
-	reached()
-	b.crash()
-	release()
+	virtual.Test(t, func(t *testing.T) {
+		b := newFormerBench(t)
+		b.leaveWaiting()
+		var opened atomic.Bool
+		reached, release := b.hold(func(r kmsg.Request) bool { // the comparison before the manifest
+			if r.Key() == kmsg.AddPartitionsToTxn.Int16() {
+				opened.Store(true)
+			}
+			fetch, ok := r.(*kmsg.FetchRequest)
+			return ok && fetch.IsolationLevel == 0 && opened.Load()
+		})
+		b.edit()
+		b.start()
+		reached()
+		b.crash()
+		release()
 
-	b.runEdited("")
-	b.wantVersions("01", "01")
-	if n := len(b.e.ReadAll(b.former)); n < 4*formerKeys {
-		t.Errorf("the topic has %d records, so the crash has aborted none", n)
-	}
+		b.runEdited("")
+		b.wantVersions("01", "01")
+		if n := len(b.e.ReadAll(b.former)); n < 4*formerKeys {
+			t.Errorf("the topic has %d records, so the crash has aborted none", n)
+		}
+	})
 }
 
 // crashAfterCommit returns a function that waits until the former topic is checked for open transactions.
@@ -257,31 +260,34 @@ func (b *formerBench) crashAfterCommit() (inspected func()) {
 }
 
 func TestTheTransactionCommandsCoverAFormerOutput(t *testing.T) {
-	b := newFormerBench(t)
-	inspected := b.crashAfterCommit()
-	txns, err := sidecar.OpenTransactions(t.Context(), b.settings)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer txns.Close()
+	virtual.Test(t, func(t *testing.T) {
+		b := newFormerBench(t)
+		inspected := b.crashAfterCommit()
+		txns, err := sidecar.OpenTransactions(t.Context(), b.settings)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer txns.Close()
 
-	if _, err := txns.Abort(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	inspected()
-	b.wantVersions("01", "01")
+		if _, err := txns.Abort(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		inspected()
+		b.wantVersions("01", "01")
+	})
 }
 
 func TestACrashAfterTheCommitOfAFormerOutput(t *testing.T) {
-	b := newFormerBench(t)
-	inspected := b.crashAfterCommit()
-	b.runEdited("")
-	inspected()
-	b.wantVersions("01", "01")
+	virtual.Test(t, func(t *testing.T) {
+		b := newFormerBench(t)
+		inspected := b.crashAfterCommit()
+		b.runEdited("")
+		inspected()
+		b.wantVersions("01", "01")
+	})
 }
 
 func TestAFormerOutputKeepsNewerRows(t *testing.T) {
-	t.Parallel()
 	for name, prepare := range map[string]func(*formerBench){
 		"ExactlyOnce": func(*formerBench) {},
 		"AtLeastOnce": func(b *formerBench) { b.settings.Checkpoint.Transactions = 0 },
@@ -291,7 +297,7 @@ func TestAFormerOutputKeepsNewerRows(t *testing.T) {
 		},
 		"pipeline file": func(b *formerBench) { b.isFile = true },
 	} {
-		t.Run(name, func(t *testing.T) {
+		virtual.Subtest(t, name, func(t *testing.T) {
 			b := newFormerBench(t)
 			prepare(b)
 			b.leaveWaiting()
@@ -303,51 +309,59 @@ func TestAFormerOutputKeepsNewerRows(t *testing.T) {
 }
 
 func TestAFormerOutputKeepsNewerRowsInAddedPartitions(t *testing.T) {
-	b := newFormerBench(t)
-	b.leaveWaiting()
-	b.e.AddPartitions(b.former, 7)
-	newer := newerRow()
-	newer.Partition = 6
-	older := newer
-	older.Time = newer.Time.Add(-time.Hour)
-	b.e.Produce(b.former, newer, older)
+	virtual.Test(t, func(t *testing.T) {
+		b := newFormerBench(t)
+		b.leaveWaiting()
+		b.e.AddPartitions(b.former, 7)
+		newer := newerRow()
+		newer.Partition = 6
+		older := newer
+		older.Time = newer.Time.Add(-time.Hour)
+		b.e.Produce(b.former, newer, older)
 
-	reached, release := b.hold(beginsTransaction)
-	b.edit()
-	b.start()
-	reached()
-	newer.Key = []byte(`{"k":1}`)
-	b.e.Produce(b.former, slices.Repeat([]kafkatest.Record{older}, 2*formerKeys)...) // for a higher offset
-	b.e.Produce(b.former, newer)
-	release()
-	b.awaitRelease(b.job)
-	b.wantWarned("does not get 4 of", true)
-	b.stop()
+		reached, release := b.hold(beginsTransaction)
+		b.edit()
+		b.start()
+		reached()
+		newer.Key = []byte(`{"k":1}`)
+		b.e.Produce(b.former, slices.Repeat([]kafkatest.Record{older}, 2*formerKeys)...) // for a higher offset
+		b.e.Produce(b.former, newer)
+		release()
+		b.awaitRelease(b.job)
+		b.wantWarned("does not get 4 of", true)
+		b.stop()
 
-	own := slices.DeleteFunc(b.e.ReadCommitted(b.former), func(r kafkatest.Record) bool { return r.Partition == 6 })
-	if len(own) != 2*formerKeys-4 {
-		t.Errorf("the job has written %d rows", len(own))
-	}
+		own := slices.DeleteFunc(b.e.ReadCommitted(b.former), func(r kafkatest.Record) bool { return r.Partition == 6 })
+		if len(own) != 2*formerKeys-4 {
+			t.Errorf("the job has written %d rows", len(own))
+		}
+	})
 }
 
 func TestOnlyItsOwnJobAppendsToAFormerOutput(t *testing.T) {
-	b := newFormerBench(t)
-	b.isFile = true
-	b.withoutCompaction()
-	b.leaveWaiting()
-	b.e.Produce(b.former, newerRow())
-	older := b.savepoint("older").Name
-	b.runEdited("")
+	virtual.Test(t, func(t *testing.T) {
+		b := newFormerBench(t)
+		b.isFile = true
+		b.withoutCompaction()
+		b.leaveWaiting()
+		b.e.Produce(b.former, newerRow())
+		older := b.savepoint("older").Name
+		b.runEdited("")
 
-	b.forkFrom(older)
-	b.start()
-	b.failsWith("may append them too; to drop them, pass --drop-state=sorted.order")
-	b.settings.Restore.DropState = []string{"sorted.order"}
-	b.runEdited("")
-	b.wantVersions("new01", "01")
+		b.forkFrom(older)
+		b.start()
+		b.failsWith("may append them too; to drop them, pass --drop-state=sorted.order")
+		b.settings.Restore.DropState = []string{"sorted.order"}
+		b.runEdited("")
+		b.wantVersions("new01", "01")
+	})
 }
 
 func TestAFormerOutputNeedsItsRights(t *testing.T) {
+	virtual.Test(t, testAFormerOutputNeedsItsRights)
+}
+
+func testAFormerOutputNeedsItsRights(t *testing.T) {
 	b := newFormerBench(t)
 	b.leaveWaiting()
 	var denied atomic.Int32
@@ -378,73 +392,82 @@ func beginsTransaction(r kmsg.Request) bool {
 }
 
 func TestAFormerOutputKeepsARowThatComesAfterTheRestore(t *testing.T) {
-	b := newFormerBench(t)
-	b.leaveWaiting()
-	reached, release := b.hold(beginsTransaction)
-	b.edit()
-	b.start()
-	reached()
-	b.e.Produce(b.former, newerRow())
-	release()
-	b.awaitRelease(b.job)
-	b.stop()
-	b.wantVersions("new", "01")
+	virtual.Test(t, func(t *testing.T) {
+		b := newFormerBench(t)
+		b.leaveWaiting()
+		reached, release := b.hold(beginsTransaction)
+		b.edit()
+		b.start()
+		reached()
+		b.e.Produce(b.former, newerRow())
+		release()
+		b.awaitRelease(b.job)
+		b.stop()
+		b.wantVersions("new", "01")
+	})
 }
 
 // The job has written the versions 0 since the savepoint, and one that the savepoint lacks.
 func TestAFormerOutputGetsTheRestOfItsRows(t *testing.T) {
-	b := newFormerBench(t)
-	b.in = b.e.CreateTopic("single", 1)
-	b.leaveWaiting()
-	older := b.savepoint("older").Name
-	b.e.Produce(b.in, versionOf(0, "-", "12:10"), versionOf(formerKeys, "0", "13:15"))
-	b.start()
-	b.awaitManifest("the written rows", func(m *checkpoint.Manifest) bool { return len(m.Written.Producers) > 0 })
-	b.stop()
-	b.wantVersions("0-", "0")
+	virtual.Test(t, func(t *testing.T) {
+		b := newFormerBench(t)
+		b.in = b.e.CreateTopic("single", 1)
+		b.leaveWaiting()
+		older := b.savepoint("older").Name
+		b.e.Produce(b.in, versionOf(0, "-", "12:10"), versionOf(formerKeys, "0", "13:15"))
+		b.start()
+		b.awaitManifest("the written rows", func(m *checkpoint.Manifest) bool { return len(m.Written.Producers) > 0 })
+		b.stop()
+		b.wantVersions("0-", "0")
 
-	b.settings.Restore.Replay = b.savepoint("last").Checkpoint
-	b.settings.Restore.Savepoint = older
-	b.runEdited("does not get 10 of")
-	b.wantVersions("0-1", "01")
+		b.settings.Restore.Replay = b.savepoint("last").Checkpoint
+		b.settings.Restore.Savepoint = older
+		b.runEdited("does not get 10 of")
+		b.wantVersions("0-1", "01")
+	})
 }
 
 func TestAFormerOutputWithABusyWriterStopsTheJob(t *testing.T) {
-	b := newFormerBench(t)
-	b.leaveWaiting()
-	var next atomic.Int32
-	b.fake.ControlKey(kmsg.AddPartitionsToTxn.Int16(), func(kmsg.Request) (kmsg.Response, error, bool) {
-		key := fmt.Sprintf(`{"k":%d}`, next.Add(1))
-		row := keyedText(int32(record.GroupOf([]byte(key), formerPartitions)), key, "{}")
-		b.fake.SleepControl(func() { b.e.Produce(b.former, row) })
-		return nil, nil, false
+	virtual.Test(t, func(t *testing.T) {
+		b := newFormerBench(t)
+		b.leaveWaiting()
+		var next atomic.Int32
+		b.fake.ControlKey(kmsg.AddPartitionsToTxn.Int16(), func(kmsg.Request) (kmsg.Response, error, bool) {
+			key := fmt.Sprintf(`{"k":%d}`, next.Add(1))
+			row := keyedText(int32(record.GroupOf([]byte(key), formerPartitions)), key, "{}")
+			b.fake.SleepControl(func() { b.e.Produce(b.former, row) })
+			return nil, nil, false
+		})
+		b.edit()
+		b.start()
+		var err error
+		b.fails(&err)
+		if !strings.Contains(err.Error(), "pause that writer") {
+			t.Errorf("got %v", err)
+		}
 	})
-	b.edit()
-	b.start()
-	var err error
-	b.fails(&err)
-	if !strings.Contains(err.Error(), "pause that writer") {
-		t.Errorf("got %v", err)
-	}
 }
 
 func TestAFormerOutputFollowsOnError(t *testing.T) {
-	b := newFormerBench(t)
-	b.leaveWaiting(versionOf(0, strings.Repeat("x", 3000), "12:15"))
-	b.edit()
-	b.start()
-	b.fails(new(*record.RefusedError))
-	b.wantVersions("", "")
+	virtual.Test(t, func(t *testing.T) {
+		b := newFormerBench(t)
+		b.leaveWaiting(versionOf(0, strings.Repeat("x", 3000), "12:15"))
+		b.edit()
+		b.start()
+		b.fails(new(*record.RefusedError))
+		b.wantVersions("", "")
 
-	b.source = fmt.Sprintf(", 'weir.on_error' = 'dead_letter', 'weir.dead_letter' = '%s'", b.counts)
-	b.runEdited("")
-	b.wantVersions("01", "01")
-	if n := len(b.e.ReadCommitted(b.counts)); n != 1 {
-		t.Errorf("got %d dead letters", n)
-	}
+		b.source = fmt.Sprintf(", 'weir.on_error' = 'dead_letter', 'weir.dead_letter' = '%s'", b.counts)
+		b.runEdited("")
+		b.wantVersions("01", "01")
+		if n := len(b.e.ReadCommitted(b.counts)); n != 1 {
+			t.Errorf("got %d dead letters", n)
+		}
+	})
 }
 
 func TestAFormerOutputIsNotDelivered(t *testing.T) {
+	t.Parallel()
 	b := newFormerBench(t)
 	server := httptest.NewServer(http.NotFoundHandler())
 	defer server.Close()
@@ -456,19 +479,20 @@ func TestAFormerOutputIsNotDelivered(t *testing.T) {
 }
 
 func TestTheRowsOfAFormerOutputCanBeDropped(t *testing.T) {
-	b := newFormerBench(t)
-	b.leaveWaiting()
-	b.settings.Restore.DropState = []string{"o-keyed-upsert-sorted.order"}
-	b.runEdited("")
-	b.wantVersions("", "")
+	virtual.Test(t, func(t *testing.T) {
+		b := newFormerBench(t)
+		b.leaveWaiting()
+		b.settings.Restore.DropState = []string{"o-keyed-upsert-sorted.order"}
+		b.runEdited("")
+		b.wantVersions("", "")
+	})
 }
 
 func TestRowsThatAFormerOutputDoesNotNeedAreCounted(t *testing.T) {
-	t.Parallel()
 	for reason, prepare := range map[string]func(*formerBench){
 		"it was deleted": func(b *formerBench) {
 			b.e.DeleteTopic(b.former)
-			b.settings.Timeouts.Missing = 1
+			b.settings.Timeouts.Missing = time.Millisecond
 		},
 		"it was recreated": func(b *formerBench) {
 			b.e.DeleteTopic(b.former)
@@ -488,7 +512,7 @@ func TestRowsThatAFormerOutputDoesNotNeedAreCounted(t *testing.T) {
 			b.forkFrom(name)
 		},
 	} {
-		t.Run(reason, func(t *testing.T) {
+		virtual.Subtest(t, reason, func(t *testing.T) {
 			b := newFormerBench(t)
 			b.leaveWaiting()
 			prepare(b)

@@ -26,6 +26,7 @@ func everything(o *topology.OperatorSpec, _ *topology.Spec) {
 // TestSavepointsOfEachVersion restores a savepoint that was written when its version was made, of
 // 100 orders, and adds another 100.
 func TestSavepointsOfEachVersion(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
 	out := b.e.CreateTopic("out", 4)
 	b.settings.Graph = b.orders(out, everything)

@@ -17,6 +17,7 @@ import (
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -128,50 +129,51 @@ func acceptGroupStart(t *testing.T, e *kafkatest.Endpoint) {
 }
 
 func TestRelativeStartIsResolvedOnce(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
-	produce := func(partition int32, value string, age time.Duration) {
-		b.e.Produce(b.in, kafkatest.Record{
-			Partition: partition, Key: []byte("k"), Value: []byte(value), Time: time.Now().Add(-age),
-		})
-	}
-	produce(0, "old", 2*time.Hour)
-	produce(0, "recent", 30*time.Minute)
-	produce(1, "stale", 3*time.Hour)
-	b.settings.Graph.Sources[0].Start = topology.Start{Ago: time.Hour}
-	b.start()
-	awaitValues(b.e, b.copies, "recent")
-	b.crash()
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
+		produce := func(partition int32, value string, age time.Duration) {
+			b.e.Produce(b.in, kafkatest.Record{
+				Partition: partition, Key: []byte("k"), Value: []byte(value), Time: time.Now().Add(-age),
+			})
+		}
+		produce(0, "old", 2*time.Hour)
+		produce(0, "recent", 30*time.Minute)
+		produce(1, "stale", 3*time.Hour)
+		b.settings.Graph.Sources[0].Start = topology.Start{Ago: time.Hour}
+		b.start()
+		awaitValues(b.e, b.copies, "recent")
+		b.crash()
 
-	// A second resolution would skip these records.
-	produce(1, "delayed", 5*time.Hour)
-	produce(2, "first", 5*time.Hour)
-	b.start()
-	awaitValues(b.e, b.copies, "recent delayed first")
-	b.stop()
+		// A second resolution would skip these records.
+		produce(1, "delayed", 5*time.Hour)
+		produce(2, "first", 5*time.Hour)
+		b.start()
+		awaitValues(b.e, b.copies, "recent delayed first")
+		b.stop()
+	})
 }
 
 func TestGroupStartOnFake(t *testing.T) {
-	t.Parallel()
-	acceptGroupStart(t, kafkatest.Fake(t).Endpoint)
+	virtual.Test(t, func(t *testing.T) {
+		acceptGroupStart(t, kafkatest.Fake(t).Endpoint)
+	})
 }
 
 func TestGroupStartInACluster(t *testing.T) {
-	t.Parallel()
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 2, 4)
-	h := newHandover(g.bench, "")
-	h.commit(4, 3, 4, 3)
-	for _, m := range g.members {
-		m.start()
-	}
-	awaitValues(g.e, h.copies, "0/4 1/3 1/4 2/4 3/3 3/4")
+	virtual.Test(t, func(t *testing.T) {
+		g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 2, 4)
+		h := newHandover(g.bench, "")
+		h.commit(4, 3, 4, 3)
+		for _, m := range g.members {
+			m.start()
+		}
+		awaitValues(g.e, h.copies, "0/4 1/3 1/4 2/4 3/3 3/4")
+	})
 }
 
 func TestGroupStartOtherwise(t *testing.T) {
-	t.Parallel()
 	for otherwise, want := range map[string]string{"earliest": "3/0 3/1 3/2 3/3 3/4", "latest": ""} {
-		t.Run(otherwise, func(t *testing.T) {
-			t.Parallel()
+		virtual.Subtest(t, otherwise, func(t *testing.T) {
 			f, h := fakeHandover(t, otherwise)
 			h.commit(4, 5, 5)
 			h.start()
@@ -184,7 +186,6 @@ func TestGroupStartOtherwise(t *testing.T) {
 }
 
 func TestGroupStartRefusals(t *testing.T) {
-	t.Parallel()
 	type fake = *kafkatest.FakeCluster
 	for _, c := range []struct {
 		want, otherwise string
@@ -200,8 +201,7 @@ func TestGroupStartRefusals(t *testing.T) {
 		{"the partition ends at 5", "latest", func(_ fake, h handover) { h.commit(1, 6, 1, 1) }},
 		{"the Describe ACL on that group", "", func(f fake, _ handover) { denyGroups(f) }},
 	} {
-		t.Run(c.want, func(t *testing.T) {
-			t.Parallel()
+		virtual.Subtest(t, c.want, func(t *testing.T) {
 			f, h := fakeHandover(t, c.otherwise)
 			c.prepare(f, h)
 			_ = h.refusedWith(c.want)
@@ -219,55 +219,61 @@ func denyGroups(f *kafkatest.FakeCluster) {
 }
 
 func TestGroupStartBehindRetention(t *testing.T) {
-	t.Parallel()
-	f, h := fakeHandover(t, "")
-	h.commit(1, 5, 5, 5)
-	if err := f.DeleteRecords(h.in, 0, 3); err != nil {
-		t.Fatal(err)
-	}
-	var loss interface{ Loss() string }
-	if err := h.refusedWith("the partition starts at 3"); !errors.As(err, &loss) {
-		t.Fatalf("%v names no loss", err)
-	}
-	h.settings.AcceptLoss = []string{loss.Loss()}
-	h.start()
-	awaitValues(f.Endpoint, h.copies, "0/3 0/4")
-	h.stop()
+	virtual.Test(t, func(t *testing.T) {
+		f, h := fakeHandover(t, "")
+		h.commit(1, 5, 5, 5)
+		if err := f.DeleteRecords(h.in, 0, 3); err != nil {
+			t.Fatal(err)
+		}
+		var loss interface{ Loss() string }
+		if err := h.refusedWith("the partition starts at 3"); !errors.As(err, &loss) {
+			t.Fatalf("%v names no loss", err)
+		}
+		h.settings.AcceptLoss = []string{loss.Loss()}
+		h.start()
+		awaitValues(f.Endpoint, h.copies, "0/3 0/4")
+		h.stop()
+	})
 }
 
 // The old group may read a partition that is added during the wait.
 func TestGroupStartWithAPartitionAddedDuringTheWait(t *testing.T) {
-	t.Parallel()
-	f, h := fakeHandover(t, "")
-	txn := f.Transactional(h.group).Begin().Write(h.e.CreateTopic("old-results", 1), kafkatest.Record{Value: []byte("x")})
-	h.commit(5, 5, 5, 5)
-	txn.AddOffset(h.group, kafkatest.GroupOffset{Topic: h.in, Offset: 5})
-	h.start()
-	awaitReason(f.Endpoint, "open transaction", h.job)
-	f.AddPartitions(h.in, 5)
-	f.Produce(h.in, kafkatest.Record{Partition: 4, Key: []byte("k"), Value: []byte("4/0")},
-		kafkatest.Record{Partition: 4, Key: []byte("k"), Value: []byte("4/1")})
-	f.CommitGroupOffsets(h.group, kafkatest.GroupOffset{Topic: h.in, Partition: 4, Offset: 1})
-	txn.Commit()
-	awaitValues(f.Endpoint, h.copies, "4/1")
-	h.stop()
+	virtual.Test(t, func(t *testing.T) {
+		f, h := fakeHandover(t, "")
+		txn := f.Transactional(h.group).Begin().Write(h.e.CreateTopic("old-results", 1), kafkatest.Record{Value: []byte("x")})
+		h.commit(5, 5, 5, 5)
+		txn.AddOffset(h.group, kafkatest.GroupOffset{Topic: h.in, Offset: 5})
+		h.start()
+		awaitReason(f.Endpoint, "open transaction", h.job)
+		f.AddPartitions(h.in, 5)
+		f.Produce(h.in, kafkatest.Record{Partition: 4, Key: []byte("k"), Value: []byte("4/0")},
+			kafkatest.Record{Partition: 4, Key: []byte("k"), Value: []byte("4/1")})
+		f.CommitGroupOffsets(h.group, kafkatest.GroupOffset{Topic: h.in, Partition: 4, Offset: 1})
+		txn.Commit()
+		awaitValues(f.Endpoint, h.copies, "4/1")
+		h.stop()
+	})
 }
 
 func TestStopEndsTheWaitForAGroup(t *testing.T) {
-	t.Parallel()
-	f, h := fakeHandover(t, "")
-	h.settings.Timeouts.Shutdown = time.Hour
-	f.JoinGroup(h.group, h.in)
-	h.start()
-	awaitReason(f.Endpoint, "which has members", h.job)
-	h.job.Stop()
-	if err := <-h.done; !errors.As(err, new(*sidecar.StopError)) || h.job.Status().State != admin.Stopped {
-		t.Errorf("Run returned %v in state %s", err, h.job.Status().State)
-	}
+	virtual.Test(t, func(t *testing.T) {
+		f, h := fakeHandover(t, "")
+		h.settings.Timeouts.Shutdown = time.Hour
+		f.JoinGroup(h.group, h.in)
+		h.start()
+		awaitReason(f.Endpoint, "which has members", h.job)
+		h.job.Stop()
+		if err := <-h.done; !errors.As(err, new(*sidecar.StopError)) || h.job.Status().State != admin.Stopped {
+			t.Errorf("Run returned %v in state %s", err, h.job.Status().State)
+		}
+	})
 }
 
 func TestAScriptStartsWithANewGroup(t *testing.T) {
-	t.Parallel()
+	virtual.Test(t, testAScriptStartsWithANewGroup)
+}
+
+func testAScriptStartsWithANewGroup(t *testing.T) {
 	for reset, want := range map[string]string{"earliest": "1\n2\n", "latest": "2\n"} {
 		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
 		b.useScript(`CREATE TABLE t (n INT) $IN;

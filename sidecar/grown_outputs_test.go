@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // outside counts the records of a topic that are not where width partitions would have them.
@@ -20,52 +21,57 @@ func (b *bench) outside(topic string, width int) (n int) {
 }
 
 func TestGrownOutputsKeepTheirKeysInPlace(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
-	b.process(50)
-	// The counts divide the key groups, then they do not, and then they would permit no new job.
-	for _, grown := range [][2]int{{8, 4}, {9, 5}, {191, 193}} {
-		b.e.AddPartitions(b.counts, grown[0])
-		b.e.AddPartitions(b.copies, grown[1])
-		b.processRepeating(50, 0)
-	}
-	b.process(50)
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
+		b.process(50)
+		// The counts divide the key groups, then they do not, and then they would permit no new job.
+		for _, grown := range [][2]int{{8, 4}, {9, 5}, {191, 193}} {
+			b.e.AddPartitions(b.counts, grown[0])
+			b.e.AddPartitions(b.copies, grown[1])
+			b.processRepeating(50, 0)
+		}
+		b.process(50)
 
-	b.check()
-	if n := b.outside(b.counts, 4) + b.outside(b.copies, 2); n > 0 {
-		t.Errorf("%d records have moved", n)
-	}
+		b.check()
+		if n := b.outside(b.counts, 4) + b.outside(b.copies, 2); n > 0 {
+			t.Errorf("%d records have moved", n)
+		}
+	})
 }
 
 func TestAGrownOutputIsSpreadOnlyOnRequest(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
-	b.process(50)
-	b.e.AddPartitions(b.copies, 5)
-	b.requestRollback(b.savepoint("before"), func(*checkpoint.Rollback) {})
-	b.process(50)
-	if n := b.outside(b.copies, 2); n > 0 {
-		t.Errorf("the rollback has moved %d records", n)
-	}
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
+		b.process(50)
+		b.e.AddPartitions(b.copies, 5)
+		b.requestRollback(b.savepoint("before"), func(*checkpoint.Rollback) {})
+		b.process(50)
+		if n := b.outside(b.copies, 2); n > 0 {
+			t.Errorf("the rollback has moved %d records", n)
+		}
 
-	b.settings.Restore.Savepoint = b.savepoint("kept").Name
-	b.process(50)
-	if n := b.outside(b.copies, 2); n > 0 {
-		t.Errorf("the savepoint has moved %d records", n)
-	}
+		b.settings.Restore.Savepoint = b.savepoint("kept").Name
+		b.process(50)
+		if n := b.outside(b.copies, 2); n > 0 {
+			t.Errorf("the savepoint has moved %d records", n)
+		}
 
-	earlier := b.outside(b.copies, 5)
-	b.settings.Restore.Savepoint = b.savepoint("spread").Name
-	b.settings.Restore.SpreadKeys = true
-	b.process(50)
-	b.process(50)
-	if n := b.outside(b.copies, 5) - earlier; n > 0 {
-		t.Errorf("%d new records are not spread over five partitions", n)
-	}
+		earlier := b.outside(b.copies, 5)
+		b.settings.Restore.Savepoint = b.savepoint("spread").Name
+		b.settings.Restore.SpreadKeys = true
+		b.process(50)
+		b.process(50)
+		if n := b.outside(b.copies, 5) - earlier; n > 0 {
+			t.Errorf("%d new records are not spread over five partitions", n)
+		}
+	})
 }
 
 func TestAGrownIntermediateTopicIsReadWhole(t *testing.T) {
-	t.Parallel()
+	virtual.Test(t, testAGrownIntermediateTopicIsReadWhole)
+}
+
+func testAGrownIntermediateTopicIsReadWhole(t *testing.T) {
 	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
 	b.settings.Graph = b.graphOf(`
 sources: {a: {topic: %s}, b: {topic: %s, time: {disorder: 1h}}}

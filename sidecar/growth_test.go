@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // awaitStoredOffset waits for a checkpoint in which a partition has reached an offset.
@@ -34,44 +35,46 @@ func (b *bench) awaitStoredOffset(offset int64) {
 // TestAStateThatOutgrowsItsCache counts new keys until flushes have run in the background, and
 // counts them again after a crash. Only then does the status report reloads.
 func TestAStateThatOutgrowsItsCache(t *testing.T) {
-	testrun.OnlyLong(t, "statestore's TestCheckpointsDoNotWaitForAFlush and TestReloadShare")
-	const keys, perStep = 60_000, 1000
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
-	b.settings.Subtasks, b.settings.State.Cache = 1, 24<<20
-	reloads := 0.0
-	pass := func() {
-		for from := 0; from < keys; from += perStep {
-			records := make([]kafkatest.Record, perStep)
-			for i := range records {
-				records[i] = kafkatest.Record{Key: fmt.Appendf(nil, "%0800d", from+i), Value: []byte("v")}
-			}
-			b.e.Produce(b.in, records...)
-			b.produced += perStep
-			b.awaitStoredOffset(int64(b.produced))
-			for _, s := range b.job.Status().States {
-				reloads = max(reloads, s.ReloadShare)
+	virtual.Test(t, func(t *testing.T) {
+		testrun.OnlyLong(t, "statestore's TestCheckpointsDoNotWaitForAFlush and TestReloadShare")
+		const keys, perStep = 60_000, 1000
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
+		b.settings.Subtasks, b.settings.State.Cache = 1, 24<<20
+		reloads := 0.0
+		pass := func() {
+			for from := 0; from < keys; from += perStep {
+				records := make([]kafkatest.Record, perStep)
+				for i := range records {
+					records[i] = kafkatest.Record{Key: fmt.Appendf(nil, "%0800d", from+i), Value: []byte("v")}
+				}
+				b.e.Produce(b.in, records...)
+				b.produced += perStep
+				b.awaitStoredOffset(int64(b.produced))
+				for _, s := range b.job.Status().States {
+					reloads = max(reloads, s.ReloadShare)
+				}
 			}
 		}
-	}
-	b.start()
-	pass()
-	if reloads > 0 {
-		t.Errorf("new keys have a reload share of %v", reloads)
-	}
-	b.crash()
-	b.start()
-	pass()
-	if reloads < 0.5 {
-		t.Errorf("evicted keys have a reload share of %v", reloads)
-	}
-	b.stop()
-	counts := b.countsByKey()
-	for key, got := range counts {
-		if !slices.Equal(got, []uint64{1, 2}) {
-			t.Fatalf("key %s was counted as %v", strings.TrimLeft(key, "0"), got)
+		b.start()
+		pass()
+		if reloads > 0 {
+			t.Errorf("new keys have a reload share of %v", reloads)
 		}
-	}
-	if len(counts) != keys {
-		t.Errorf("%d keys were counted, want %d", len(counts), keys)
-	}
+		b.crash()
+		b.start()
+		pass()
+		if reloads < 0.5 {
+			t.Errorf("evicted keys have a reload share of %v", reloads)
+		}
+		b.stop()
+		counts := b.countsByKey()
+		for key, got := range counts {
+			if !slices.Equal(got, []uint64{1, 2}) {
+				t.Fatalf("key %s was counted as %v", strings.TrimLeft(key, "0"), got)
+			}
+		}
+		if len(counts) != keys {
+			t.Errorf("%d keys were counted, want %d", len(counts), keys)
+		}
+	})
 }

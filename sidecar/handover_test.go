@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"net/http/httptest"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,6 +18,7 @@ import (
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/ports"
 	"github.com/weirstream/weir/tests/servicetest"
+	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -33,34 +33,35 @@ func (m *instance) handOver() {
 
 // TestAnInstanceThatHasHandedOverReadsLaterCommits hands over the coordinator, and then the rest.
 func TestAnInstanceThatHasHandedOverReadsLaterCommits(t *testing.T) {
-	t.Parallel()
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
-	g.produce(100)
-	g.startAll()
-	g.awaitVoters()
-	first := g.role(admin.RoleCoordinator)
-	first.handOver()
-	g.produce(100)
-	reader := readContinuously(t, first.job)
-	defer reader.stop()
-	g.e.Until("a read of the state that the others have committed", func(context.Context) error {
-		if _, sum := reader.last.Load().counts(); sum != 200 {
-			return fmt.Errorf("the counts add up to %d", sum)
+	virtual.Test(t, func(t *testing.T) {
+		g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
+		g.produce(100)
+		g.startAll()
+		g.awaitVoters()
+		first := g.role(admin.RoleCoordinator)
+		first.handOver()
+		g.produce(100)
+		reader := readContinuously(t, first.job)
+		defer reader.stop()
+		g.e.Until("a read of the state that the others have committed", func(context.Context) error {
+			if _, sum := reader.last.Load().counts(); sum != 200 {
+				return fmt.Errorf("the counts add up to %d", sum)
+			}
+			return nil
+		})
+		for _, m := range g.members {
+			m.handOver()
 		}
-		return nil
+		for _, m := range g.members {
+			if s := m.job.Status(); len(m.done) > 0 || s.State != admin.Draining || len(s.Subtasks) > 0 {
+				t.Errorf("%s is %s with %d subtasks", s.Instance, s.State, len(s.Subtasks))
+			}
+		}
+		reader.stop()
+		g.stopAll()
+		g.wantNothingOpen()
+		g.check()
 	})
-	for _, m := range g.members {
-		m.handOver()
-	}
-	for _, m := range g.members {
-		if s := m.job.Status(); len(m.done) > 0 || s.State != admin.Draining || len(s.Subtasks) > 0 {
-			t.Errorf("%s is %s with %d subtasks", s.Instance, s.State, len(s.Subtasks))
-		}
-	}
-	reader.stop()
-	g.stopAll()
-	g.wantNothingOpen()
-	g.check()
 }
 
 // serviceEnsemble is a job whose instances each have a service, which counts the records by key.
@@ -75,7 +76,7 @@ func newServiceEnsemble(t *testing.T, n int, up bool) *serviceEnsemble {
 	for _, m := range g.members {
 		down := new(atomic.Bool)
 		down.Store(!up)
-		server := httptest.NewServer(servicetest.Service{Func: countEvent,
+		server := virtual.Serve(t, servicetest.Service{Func: countEvent,
 			Intercept: func(w http.ResponseWriter, _ *http.Request, _ *servicetest.Call) bool {
 				refuses := down.Load()
 				if refuses {
@@ -83,7 +84,6 @@ func newServiceEnsemble(t *testing.T, n int, up bool) *serviceEnsemble {
 				}
 				return refuses
 			}})
-		t.Cleanup(server.Close)
 		g.urls = append(g.urls, server.URL)
 		g.down[m], m.settings.Graph = down, g.graph(server.URL)
 		m.settings.Cluster.ServiceTimeout, m.settings.Checkpoint.Alignment.Timeout = 400*time.Millisecond, 50*time.Millisecond
@@ -100,6 +100,7 @@ func countEvent(e *servicetest.Invocation) error {
 func (g *serviceEnsemble) graph(url string, more ...topology.SinkSpec) *topology.Graph {
 	graph, faults := topology.Compile(topology.Spec{
 		Job:     g.settings.Job,
+		Network: virtual.NetworkOf(g.t),
 		Sources: []topology.SourceSpec{{Name: "src", Topic: g.in, Format: "json"}},
 		Operators: []topology.OperatorSpec{{Name: "count", From: []string{"src"}, Key: "key",
 			Args: []verb.Arg{{Name: "call", Items: []verb.Arg{{Name: "url", Text: url}}}}}},
@@ -226,10 +227,8 @@ func TestSubtasksFollowTheService(t *testing.T) {
 }
 
 func TestUnansweredRecordsDoNotBlockAHandover(t *testing.T) {
-	t.Parallel()
 	for _, role := range []admin.Role{admin.RoleWorker, admin.RoleCoordinator} {
-		t.Run(string(role), func(t *testing.T) {
-			t.Parallel()
+		virtual.Subtest(t, string(role), func(t *testing.T) {
 			g := newServiceEnsemble(t, 3, true)
 			for _, m := range g.members {
 				m.settings.Cluster.ServiceTimeout = time.Hour
@@ -255,66 +254,69 @@ func TestUnansweredRecordsDoNotBlockAHandover(t *testing.T) {
 
 // TestAJobWithoutAnyServiceWaits also starts one service, which then gets all subtasks.
 func TestAJobWithoutAnyServiceWaits(t *testing.T) {
-	t.Parallel()
-	g := newServiceEnsemble(t, 3, false)
-	g.produce(100)
-	g.startAll()
-	before := g.awaitWorkers(g.members...)
-	leader := g.role(admin.RoleCoordinator)
-	g.e.Until("an outage of several times cluster.service_timeout", func(context.Context) error {
-		s := leader.job.Status()
-		if s.Attempt != before.Attempt {
-			t.Fatalf("attempt %d after %d", s.Attempt, before.Attempt)
+	virtual.Test(t, func(t *testing.T) {
+		g := newServiceEnsemble(t, 3, false)
+		g.produce(100)
+		g.startAll()
+		before := g.awaitWorkers(g.members...)
+		leader := g.role(admin.RoleCoordinator)
+		g.e.Until("an outage of several times cluster.service_timeout", func(context.Context) error {
+			s := leader.job.Status()
+			if s.Attempt != before.Attempt {
+				t.Fatalf("attempt %d after %d", s.Attempt, before.Attempt)
+			}
+			if len(s.Services) == 0 || len(s.Services[0].Outages) == 0 || s.Services[0].Outages[0].Seconds < 3 {
+				return errors.New("not yet")
+			}
+			if s.Services[0].Retries == 0 {
+				t.Fatal("no retry is counted")
+			}
+			return nil
+		})
+		g.awaitWaiting(100)
+		m := g.role(admin.RoleWorker)
+		g.setService(m, true)
+		if s := g.awaitWorkers(m); s.AttemptReason == "" ||
+			len(s.Failures) == 0 && !strings.HasPrefix(s.AttemptReason, "rebalance, because") {
+			t.Errorf("the reason for attempt %d is %q", s.Attempt, s.AttemptReason)
 		}
-		if len(s.Services) == 0 || len(s.Services[0].Outages) == 0 || s.Services[0].Outages[0].Seconds < 3 {
-			return errors.New("not yet")
-		}
-		if s.Services[0].Retries == 0 {
-			t.Fatal("no retry is counted")
-		}
-		return nil
+		g.checkCounts()
+		g.awaitWaiting(0)
 	})
-	g.awaitWaiting(100)
-	m := g.role(admin.RoleWorker)
-	g.setService(m, true)
-	if s := g.awaitWorkers(m); s.AttemptReason == "" ||
-		len(s.Failures) == 0 && !strings.HasPrefix(s.AttemptReason, "rebalance, because") {
-		t.Errorf("the reason for attempt %d is %q", s.Attempt, s.AttemptReason)
-	}
-	g.checkCounts()
-	g.awaitWaiting(0)
 }
 
 func TestARevisionTakesOverDuringASharedOutage(t *testing.T) {
-	t.Parallel()
-	g := newServiceEnsemble(t, 3, false)
-	g.startAll()
-	g.awaitVoters()
-	g.awaitWorkers(g.members...)
+	virtual.Test(t, func(t *testing.T) {
+		g := newServiceEnsemble(t, 3, false)
+		g.startAll()
+		g.awaitVoters()
+		g.awaitWorkers(g.members...)
 
-	var revised *topology.Graph
-	for _, m := range g.without(g.role(admin.RoleCoordinator)) {
-		added := topology.SinkSpec{Name: "counts", Topic: g.counts, From: []string{"count"}}
-		revised = g.graph(g.urls[slices.Index(g.members, m)], added)
-		m.stop()
-		m.settings.Graph = revised
-		m.start()
-		m.ready()
-	}
-	g.awaitRevision(revised, 2)
+		var revised *topology.Graph
+		for _, m := range g.without(g.role(admin.RoleCoordinator)) {
+			added := topology.SinkSpec{Name: "counts", Topic: g.counts, From: []string{"count"}}
+			revised = g.graph(g.urls[slices.Index(g.members, m)], added)
+			m.stop()
+			m.settings.Graph = revised
+			m.start()
+			m.ready()
+		}
+		g.awaitRevision(revised, 2)
+	})
 }
 
 // TestDeliveriesMoveToAnInstanceWithTheService starts one instance whose service refuses
 // connections.
 func TestDeliveriesMoveToAnInstanceWithTheService(t *testing.T) {
-	t.Parallel()
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 2, 2)
-	working := &deliverBench{g.bench, delivertest.Start(t)}
-	absent := &deliverBench{g.bench, &delivertest.Service{URL: "http://" + ports.Free(t)}}
-	for i, b := range []*deliverBench{working, absent} {
-		g.members[i].settings.Graph, g.members[i].settings.Cluster.ServiceTimeout = b.graph("copies", true), time.Second
-	}
-	g.produce(100)
-	g.startAll()
-	working.awaitDelivered()
+	virtual.Test(t, func(t *testing.T) {
+		g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 2, 2)
+		working := &deliverBench{g.bench, delivertest.Start(t)}
+		absent := &deliverBench{g.bench, &delivertest.Service{URL: "http://" + ports.Free(t)}}
+		for i, b := range []*deliverBench{working, absent} {
+			g.members[i].settings.Graph, g.members[i].settings.Cluster.ServiceTimeout = b.graph("copies", true), time.Second
+		}
+		g.produce(100)
+		g.startAll()
+		working.awaitDelivered()
+	})
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -173,34 +174,36 @@ func TestUnalignedCheckpointsPassASlowOperator(t *testing.T) {
 
 // TestASavepointHoldsInFlightRecords restores it without the checkpoint store, on other subtasks.
 func TestASavepointHoldsInFlightRecords(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
-	b.crashInFlight()
-	if _, err := ops.CreateAlignedSavepoint(t.Context(), b.settings, "for-an-older-release", nil); !errors.Is(err,
-		sidecar.ErrInFlight) {
-		t.Errorf("an aligned savepoint of a checkpoint with records in flight: %v", err)
-	}
-	saved := b.savepoint("backlog")
-	if len(saved.InFlight) == 0 {
-		t.Fatal("the savepoint has no in-flight records")
-	}
-	b.settings.Restore.Savepoint = filepath.Join(b.settings.Checkpoint.Store.Dir, saved.Folder)
-	b.settings.Checkpoint.Store.Dir, b.settings.State.Dir, b.settings.Subtasks = t.TempDir(), t.TempDir(), 3
-	b.produce(170)
-	b.start()
-	b.awaitCopies()
-	b.stop()
-	b.check()
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
+		b.crashInFlight()
+		if _, err := ops.CreateAlignedSavepoint(t.Context(), b.settings, "for-an-older-release", nil); !errors.Is(err,
+			sidecar.ErrInFlight) {
+			t.Errorf("an aligned savepoint of a checkpoint with records in flight: %v", err)
+		}
+		saved := b.savepoint("backlog")
+		if len(saved.InFlight) == 0 {
+			t.Fatal("the savepoint has no in-flight records")
+		}
+		b.settings.Restore.Savepoint = filepath.Join(b.settings.Checkpoint.Store.Dir, saved.Folder)
+		b.settings.Checkpoint.Store.Dir, b.settings.State.Dir, b.settings.Subtasks = t.TempDir(), t.TempDir(), 3
+		b.produce(170)
+		b.start()
+		b.awaitCopies()
+		b.stop()
+		b.check()
+	})
 }
 
 // TestAllInstancesReadAgainAfterWhatWasInFlight, for which they have to be told that the others are done with it.
 func TestAllInstancesReadAgainAfterWhatWasInFlight(t *testing.T) {
-	t.Parallel()
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
-	g.crashInFlight()
-	g.produce(170)
-	g.startAll()
-	g.awaitCopies()
-	g.stopAll()
-	g.check()
+	virtual.Test(t, func(t *testing.T) {
+		g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
+		g.crashInFlight()
+		g.produce(170)
+		g.startAll()
+		g.awaitCopies()
+		g.stopAll()
+		g.check()
+	})
 }

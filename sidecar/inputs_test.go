@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // journal is a log that can be read while it is written.
@@ -45,79 +46,81 @@ func (j *journal) forget() {
 // TestAJobIsToldOfInputThatLeavesKafka: its store takes nothing, so nothing is committed while the
 // brokers go on deleting.
 func TestAJobIsToldOfInputThatLeavesKafka(t *testing.T) {
-	t.Parallel()
-	k := kafkatest.Fake(t)
-	b := newBench(t, k.Endpoint, statestore.Pebble)
-	b.settings.Discovery = 20 * time.Millisecond
-	log := new(journal)
-	b.settings.Logger = slog.New(slog.NewTextHandler(log, nil))
-	fail, mend := b.brittle()
-	b.produceOld(100)
-	b.start()
-	b.awaitCopies()
-	b.savepoint("v1")
-	b.awaitInput("v1", admin.InputSafe)
-	b.awaitInput("", admin.InputSafe)
-	// These records are as old as the others, which is told where they are looked at before the first checkpoint.
-	log.forget()
-	fail()
-	b.produceOld(200)
-	b.awaitInput("", admin.InputNear)
-	b.awaitInput("v1", admin.InputNear)
-	b.e.Until("the job has read what is to be deleted", func(context.Context) error {
-		for _, p := range b.job.Status().Sources {
-			if p.Position < 50 {
-				return fmt.Errorf("%+v", p)
+	virtual.Test(t, func(t *testing.T) {
+		k := kafkatest.Fake(t)
+		b := newBench(t, k.Endpoint, statestore.Pebble)
+		b.settings.Discovery = 20 * time.Millisecond
+		log := new(journal)
+		b.settings.Logger = slog.New(slog.NewTextHandler(log, nil))
+		fail, mend := b.brittle()
+		b.produceOld(100)
+		b.start()
+		b.awaitCopies()
+		b.savepoint("v1")
+		b.awaitInput("v1", admin.InputSafe)
+		b.awaitInput("", admin.InputSafe)
+		// These records are as old as the others, which is told where they are looked at before the first checkpoint.
+		log.forget()
+		fail()
+		b.produceOld(200)
+		b.awaitInput("", admin.InputNear)
+		b.awaitInput("v1", admin.InputNear)
+		b.e.Until("the job has read what is to be deleted", func(context.Context) error {
+			for _, p := range b.job.Status().Sources {
+				if p.Position < 50 {
+					return fmt.Errorf("%+v", p)
+				}
+			}
+			return nil
+		})
+		for p := range int32(4) {
+			if err := k.DeleteRecords(b.in, p, 50); err != nil {
+				t.Fatal(err)
 			}
 		}
-		return nil
+		b.awaitInput("", admin.InputGone)
+		b.awaitInput("v1", admin.InputGone)
+		mend()
+		b.awaitCopies()
+		b.awaitInput("", admin.InputSafe)
+		b.stop()
+		for line, want := range map[string]int{
+			"retention may delete input before the job has processed it": 1,
+			"input after the last committed checkpoint is gone":          1,
+			"the job is ahead of retention again":                        1, "savepoint=v1": 2,
+		} {
+			if got := log.lines(line); got != want {
+				t.Errorf("%d lines say %q, want %d\n%s", got, line, want, &log.text)
+			}
+		}
 	})
-	for p := range int32(4) {
-		if err := k.DeleteRecords(b.in, p, 50); err != nil {
-			t.Fatal(err)
-		}
-	}
-	b.awaitInput("", admin.InputGone)
-	b.awaitInput("v1", admin.InputGone)
-	mend()
-	b.awaitCopies()
-	b.awaitInput("", admin.InputSafe)
-	b.stop()
-	for line, want := range map[string]int{
-		"retention may delete input before the job has processed it": 1,
-		"input after the last committed checkpoint is gone":          1,
-		"the job is ahead of retention again":                        1, "savepoint=v1": 2,
-	} {
-		if got := log.lines(line); got != want {
-			t.Errorf("%d lines say %q, want %d\n%s", got, line, want, &log.text)
-		}
-	}
 }
 
 // TestAJobThatKeepsDyingIsToldOfInput, though none of its processes lives until it looks for new partitions.
 func TestAJobThatKeepsDyingIsToldOfInput(t *testing.T) {
-	t.Parallel()
-	k := kafkatest.Fake(t)
-	b := newBench(t, k.Endpoint, statestore.Pebble)
-	b.settings.Discovery = time.Hour
-	b.produceOld(100)
-	b.start()
-	b.awaitCopies()
-	b.crash()
-	k.ControlKey(kmsg.Fetch.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
-		k.KeepControl()
-		if topics := req.(*kmsg.FetchRequest).Topics; len(topics) > 0 && topics[0].Topic == b.in {
-			return nil, errors.New("no more input is read"), true
-		}
-		return nil, nil, false
+	virtual.Test(t, func(t *testing.T) {
+		k := kafkatest.Fake(t)
+		b := newBench(t, k.Endpoint, statestore.Pebble)
+		b.settings.Discovery = time.Hour
+		b.produceOld(100)
+		b.start()
+		b.awaitCopies()
+		b.crash()
+		k.ControlKey(kmsg.Fetch.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
+			k.KeepControl()
+			if topics := req.(*kmsg.FetchRequest).Topics; len(topics) > 0 && topics[0].Topic == b.in {
+				return nil, errors.New("no more input is read"), true
+			}
+			return nil, nil, false
+		})
+		b.produceOld(100)
+		b.start()
+		b.running()
+		b.crash()
+		b.start()
+		b.awaitInput("", admin.InputNear)
+		b.crash()
 	})
-	b.produceOld(100)
-	b.start()
-	b.running()
-	b.crash()
-	b.start()
-	b.awaitInput("", admin.InputNear)
-	b.crash()
 }
 
 // produceOld produces records of six days ago, of the seven that a topic is kept.

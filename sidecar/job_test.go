@@ -18,6 +18,7 @@ import (
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/txsink"
 )
@@ -59,7 +60,8 @@ func newBench(t *testing.T, e *kafkatest.Endpoint, backend statestore.Backend) *
 		t.Fatal(faults)
 	}
 	b.settings = sidecar.Settings{
-		Job: name, Instance: "test", Kafka: kafka.Options{Brokers: e.Brokers()}, Discovery: time.Minute,
+		Job: name, Instance: "test", Discovery: time.Minute,
+		Kafka:    kafka.Options{Brokers: e.Brokers(), Network: virtual.NetworkOf(t)},
 		Timeouts: sidecar.Timeouts{Start: time.Minute, Transaction: time.Minute, Shutdown: time.Minute},
 		Group:    name, Ledger: name + "-ledger", Graph: graph, Subtasks: 2,
 		Checkpoint: sidecar.Checkpointing{
@@ -231,42 +233,45 @@ func acceptNewPartitions(t *testing.T, e *kafkatest.Endpoint) {
 }
 
 func TestFault35NewPartitionsOnFake(t *testing.T) {
-	t.Parallel()
-	acceptNewPartitions(t, kafkatest.Fake(t).Endpoint)
+	virtual.Test(t, func(t *testing.T) {
+		acceptNewPartitions(t, kafkatest.Fake(t).Endpoint)
+	})
 }
 
 // TestAtLeastOnceLosesNothing: without transactions a crash may repeat results, and no more than that.
 func TestAtLeastOnceLosesNothing(t *testing.T) {
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
-	b.settings.Checkpoint.Transactions = 0
-	b.produce(500)
-	b.start()
-	b.awaitCopies()
-	b.crash()
-	b.produce(500)
-	b.start()
-	b.e.Until("a copy of each record", func(context.Context) error {
-		seen := map[string]bool{}
-		for _, r := range b.e.ReadCommitted(b.copies) {
-			seen[string(r.Value)] = true
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
+		b.settings.Checkpoint.Transactions = 0
+		b.produce(500)
+		b.start()
+		b.awaitCopies()
+		b.crash()
+		b.produce(500)
+		b.start()
+		b.e.Until("a copy of each record", func(context.Context) error {
+			seen := map[string]bool{}
+			for _, r := range b.e.ReadCommitted(b.copies) {
+				seen[string(r.Value)] = true
+			}
+			for i := range b.produced {
+				if !seen[fmt.Sprint(i)] {
+					return fmt.Errorf("record %d is lost", i)
+				}
+			}
+			return nil
+		})
+		b.stop()
+		highest := map[string]uint64{}
+		for _, r := range b.e.ReadCommitted(b.counts) {
+			highest[string(r.Key)] = max(highest[string(r.Key)], binary.BigEndian.Uint64(r.Value))
 		}
-		for i := range b.produced {
-			if !seen[fmt.Sprint(i)] {
-				return fmt.Errorf("record %d is lost", i)
+		for k := range 17 {
+			if want, got := uint64((b.produced-k+16)/17), highest[fmt.Sprintf("k%d", k)]; got != want {
+				t.Errorf("key k%d is counted %d, want %d: state and positions belong together", k, got, want)
 			}
 		}
-		return nil
 	})
-	b.stop()
-	highest := map[string]uint64{}
-	for _, r := range b.e.ReadCommitted(b.counts) {
-		highest[string(r.Key)] = max(highest[string(r.Key)], binary.BigEndian.Uint64(r.Value))
-	}
-	for k := range 17 {
-		if want, got := uint64((b.produced-k+16)/17), highest[fmt.Sprintf("k%d", k)]; got != want {
-			t.Errorf("key k%d is counted %d, want %d: state and positions belong together", k, got, want)
-		}
-	}
 }
 
 func TestJobOnFake(t *testing.T) {
@@ -298,128 +303,132 @@ func (b *bench) brittle() (fail, mend func()) {
 // where the job's directory should be. Checkpoints wait, the attempt ends when the transaction
 // nears its timeout, and says why; the job goes on once it can.
 func TestAStoreThatFailsForLongEndsTheAttempt(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.FS)
-	b.settings.Timeouts.Transaction = 5 * time.Second
-	fail, mend := b.brittle()
-	b.produce(500)
-	b.start()
-	b.awaitCopies()
-	fail()
-	b.produce(500)
-	b.e.Until("the end of the attempt", func(context.Context) error {
-		if s := b.job.Status(); len(s.Failures) == 0 {
-			return fmt.Errorf("state %s, %d retries", s.State, s.Store.Retries)
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.FS)
+		b.settings.Timeouts.Transaction = 5 * time.Second
+		fail, mend := b.brittle()
+		b.produce(500)
+		b.start()
+		b.awaitCopies()
+		fail()
+		b.produce(500)
+		b.e.Until("the end of the attempt", func(context.Context) error {
+			if s := b.job.Status(); len(s.Failures) == 0 {
+				return fmt.Errorf("state %s, %d retries", s.State, s.Store.Retries)
+			}
+			return nil
+		})
+		f := b.job.Status().Failures[0]
+		if f.Cause != admin.CauseStore ||
+			!strings.Contains(f.Error, "nears its timeout") && !strings.Contains(f.Error, "near its timeout") ||
+			!strings.Contains(f.Error, b.settings.Checkpoint.Store.Dir) || !strings.Contains(f.Error, "not a directory") {
+			t.Errorf("the attempt ended with cause %s: %s", f.Cause, f.Error)
 		}
-		return nil
+		if c := b.job.Own().Checkpoints.Committed; c == nil || c.ID == 0 {
+			t.Errorf("between two attempts the last commit is %+v: nobody sees how old results are", c)
+		}
+		mend()
+		b.awaitCopies()
+		b.stop()
+		b.check()
 	})
-	f := b.job.Status().Failures[0]
-	if f.Cause != admin.CauseStore ||
-		!strings.Contains(f.Error, "nears its timeout") && !strings.Contains(f.Error, "near its timeout") ||
-		!strings.Contains(f.Error, b.settings.Checkpoint.Store.Dir) || !strings.Contains(f.Error, "not a directory") {
-		t.Errorf("the attempt ended with cause %s: %s", f.Cause, f.Error)
-	}
-	if c := b.job.Own().Checkpoints.Committed; c == nil || c.ID == 0 {
-		t.Errorf("between two attempts the last commit is %+v: nobody sees how old results are", c)
-	}
-	mend()
-	b.awaitCopies()
-	b.stop()
-	b.check()
 }
 
 // TestATopicThatStaysAwayEndsTheJob deletes an output while the job runs, which its commits wait
 // for until the attempt ends.
 func TestATopicThatStaysAwayEndsTheJob(t *testing.T) {
-	t.Parallel()
-	for _, transactions := range []int{2, 0} {
-		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.FS)
-		b.settings.Timeouts.Transaction, b.settings.Timeouts.Missing, b.settings.Checkpoint.Transactions =
-			2*time.Second, 500*time.Millisecond, transactions
-		b.produce(100)
-		b.start()
-		b.awaitCopies()
-		b.e.DeleteTopic(b.copies)
-		b.produce(100)
-		err := <-b.done
-		var gone *sidecar.TopicGoneError
-		if !errors.As(err, &gone) || gone.Topic != b.copies || !gone.OperatorDecides() {
-			t.Errorf("%d transactions: Run returned %v", transactions, err)
+	virtual.Test(t, func(t *testing.T) {
+		for _, transactions := range []int{2, 0} {
+			b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.FS)
+			b.settings.Timeouts.Transaction, b.settings.Timeouts.Missing, b.settings.Checkpoint.Transactions =
+				2*time.Second, 500*time.Millisecond, transactions
+			b.produce(100)
+			b.start()
+			b.awaitCopies()
+			b.e.DeleteTopic(b.copies)
+			b.produce(100)
+			err := <-b.done
+			var gone *sidecar.TopicGoneError
+			if !errors.As(err, &gone) || gone.Topic != b.copies || !gone.OperatorDecides() {
+				t.Errorf("%d transactions: Run returned %v", transactions, err)
+			}
 		}
-	}
+	})
 }
 
 // TestARecreatedOutputIsNoticedWithoutTransactions, before a checkpoint leaves the results behind
 // that went with the old one.
 func TestARecreatedOutputIsNoticedWithoutTransactions(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.FS)
-	b.settings.Checkpoint.Transactions = 0
-	b.produce(100)
-	b.start()
-	b.awaitCopies()
-	b.e.DeleteTopic(b.copies)
-	b.e.CreateExactTopic(b.copies, 2)
-	var recreated *txsink.RecreatedError
-	b.fails(&recreated)
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.FS)
+		b.settings.Checkpoint.Transactions = 0
+		b.produce(100)
+		b.start()
+		b.awaitCopies()
+		b.e.DeleteTopic(b.copies)
+		b.e.CreateExactTopic(b.copies, 2)
+		var recreated *txsink.RecreatedError
+		b.fails(&recreated)
+	})
 }
 
 // TestStateBehindForwardEdges: two streams that lie by key meet in a keyed operator, which no edge
 // with a route leads to. Its state still belongs to the owners of the key groups, through crashes
 // and with other numbers of subtasks.
 func TestStateBehindForwardEdges(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
-	other := b.e.CreateTopic("other", 4)
-	count := []topology.NamedText{{Name: "count", Text: "count()"}}
-	graph, faults := topology.Compile(topology.Spec{
-		Job: b.settings.Job,
-		Sources: []topology.SourceSpec{
-			{Name: "src", Topic: b.in, Format: "raw"}, {Name: "other", Topic: other, Format: "raw"},
-		},
-		Operators: []topology.OperatorSpec{
-			{Name: "one", From: []string{"src"}, Key: "key", Aggregate: count},
-			{Name: "two", From: []string{"other"}, Key: "key", Aggregate: count},
-			{Name: "both", From: []string{"one", "two"}, Key: "key", Aggregate: count},
-		},
-		Sinks: []topology.SinkSpec{
-			{Name: "counts", Topic: b.counts, From: []string{"both"}, Format: "int64"},
-			{Name: "copies", Topic: b.copies, From: []string{"src"}},
-		},
-	})
-	if len(faults) > 0 {
-		t.Fatal(faults)
-	}
-	b.settings.Graph = graph
-	want := 0
-	for _, subtasks := range []int{2, 3, 2, 3, 2} {
-		b.settings.Subtasks = subtasks
-		b.start()
-		for range 3 {
-			before := b.produced
-			b.produce(170)
-			var more []kafkatest.Record
-			for i := before; i < b.produced; i++ {
-				more = append(more, kafkatest.Record{
-					Partition: int32(i % 4), Key: fmt.Appendf(nil, "k%d", i%17), Value: []byte("x"),
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
+		other := b.e.CreateTopic("other", 4)
+		count := []topology.NamedText{{Name: "count", Text: "count()"}}
+		graph, faults := topology.Compile(topology.Spec{
+			Job: b.settings.Job,
+			Sources: []topology.SourceSpec{
+				{Name: "src", Topic: b.in, Format: "raw"}, {Name: "other", Topic: other, Format: "raw"},
+			},
+			Operators: []topology.OperatorSpec{
+				{Name: "one", From: []string{"src"}, Key: "key", Aggregate: count},
+				{Name: "two", From: []string{"other"}, Key: "key", Aggregate: count},
+				{Name: "both", From: []string{"one", "two"}, Key: "key", Aggregate: count},
+			},
+			Sinks: []topology.SinkSpec{
+				{Name: "counts", Topic: b.counts, From: []string{"both"}, Format: "int64"},
+				{Name: "copies", Topic: b.copies, From: []string{"src"}},
+			},
+		})
+		if len(faults) > 0 {
+			t.Fatal(faults)
+		}
+		b.settings.Graph = graph
+		want := 0
+		for _, subtasks := range []int{2, 3, 2, 3, 2} {
+			b.settings.Subtasks = subtasks
+			b.start()
+			for range 3 {
+				before := b.produced
+				b.produce(170)
+				var more []kafkatest.Record
+				for i := before; i < b.produced; i++ {
+					more = append(more, kafkatest.Record{
+						Partition: int32(i % 4), Key: fmt.Appendf(nil, "k%d", i%17), Value: []byte("x"),
+					})
+				}
+				b.e.Produce(other, more...)
+				want += 2 * 170
+				b.e.Until("all counts", func(context.Context) error {
+					if n := len(b.e.ReadCommitted(b.counts)); n < want {
+						return fmt.Errorf("%d of %d", n, want)
+					}
+					return nil
 				})
 			}
-			b.e.Produce(other, more...)
-			want += 2 * 170
-			b.e.Until("all counts", func(context.Context) error {
-				if n := len(b.e.ReadCommitted(b.counts)); n < want {
-					return fmt.Errorf("%d of %d", n, want)
-				}
-				return nil
-			})
+			b.crash()
 		}
-		b.crash()
-	}
-	counts := map[string]uint64{}
-	for _, r := range b.e.ReadCommitted(b.counts) {
-		if n := binary.BigEndian.Uint64(r.Value); n != counts[string(r.Key)]+1 {
-			t.Fatalf("key %s counted %d after %d", r.Key, n, counts[string(r.Key)])
+		counts := map[string]uint64{}
+		for _, r := range b.e.ReadCommitted(b.counts) {
+			if n := binary.BigEndian.Uint64(r.Value); n != counts[string(r.Key)]+1 {
+				t.Fatalf("key %s counted %d after %d", r.Key, n, counts[string(r.Key)])
+			}
+			counts[string(r.Key)]++
 		}
-		counts[string(r.Key)]++
-	}
+	})
 }

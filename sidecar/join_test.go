@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -89,40 +90,41 @@ CREATE TABLE towns (town STRING) WITH ('connector' = 'kafka', 'format' = 'json',
 INSERT INTO towns SELECT town FROM logins l LEFT JOIN users FOR SYSTEM_TIME AS OF l.pt u ON l.mail = u.mail`
 
 func TestEachSubtaskGetsTheTableOfALookupAfterRescaling(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
-	users := b.e.CreateTopic("users", 1, "cleanup.policy=compact")
-	c, err := config.Parse("job.sql", fmt.Appendf(nil, lookupByMail, b.settings.Job, users, b.in, b.copies), nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	b.settings.Graph = c.Graph
-	b.e.Produce(users, kafkatest.Record{Key: []byte(`{"id":1}`), Value: []byte(`{"id":1,"mail":"a","town":"Graz"}`)})
-
-	var logins []kafkatest.Record
-	for i := range 64 {
-		logins = append(logins, kafkatest.Record{Key: fmt.Append(nil, i), Value: []byte(`{"mail":"a"}`)})
-	}
-	for round, subtasks := range []int{1, 2, 4} {
-		if subtasks == 4 {
-			b.savepoint("two")
-			b.settings.Restore.Savepoint = "two"
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
+		users := b.e.CreateTopic("users", 1, "cleanup.policy=compact")
+		c, err := config.Parse("job.sql", fmt.Appendf(nil, lookupByMail, b.settings.Job, users, b.in, b.copies), nil)
+		if err != nil {
+			t.Fatal(err)
 		}
-		b.settings.Subtasks = subtasks
-		b.e.Produce(b.in, logins...)
-		b.start()
-		b.e.Until("the results", func(context.Context) error {
-			if n := len(b.e.ReadCommitted(b.copies)); n != (round+1)*len(logins) {
-				return fmt.Errorf("there are %d", n)
-			}
-			return nil
-		})
-		b.stop()
+		b.settings.Graph = c.Graph
+		b.e.Produce(users, kafkatest.Record{Key: []byte(`{"id":1}`), Value: []byte(`{"id":1,"mail":"a","town":"Graz"}`)})
 
-		for _, r := range b.e.ReadCommitted(b.copies) {
-			if string(r.Value) != `{"town":"Graz"}` {
-				t.Fatalf("with %d subtasks, a login has the result %s", subtasks, r.Value)
+		var logins []kafkatest.Record
+		for i := range 64 {
+			logins = append(logins, kafkatest.Record{Key: fmt.Append(nil, i), Value: []byte(`{"mail":"a"}`)})
+		}
+		for round, subtasks := range []int{1, 2, 4} {
+			if subtasks == 4 {
+				b.savepoint("two")
+				b.settings.Restore.Savepoint = "two"
+			}
+			b.settings.Subtasks = subtasks
+			b.e.Produce(b.in, logins...)
+			b.start()
+			b.e.Until("the results", func(context.Context) error {
+				if n := len(b.e.ReadCommitted(b.copies)); n != (round+1)*len(logins) {
+					return fmt.Errorf("there are %d", n)
+				}
+				return nil
+			})
+			b.stop()
+
+			for _, r := range b.e.ReadCommitted(b.copies) {
+				if string(r.Value) != `{"town":"Graz"}` {
+					t.Fatalf("with %d subtasks, a login has the result %s", subtasks, r.Value)
+				}
 			}
 		}
-	}
+	})
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/sidecar/view"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -54,11 +55,10 @@ func (b *bench) awaitCounts() {
 // savepoint: the counts are those of the timestamps.
 func TestLifetimesByEventTime(t *testing.T) {
 	testrun.Slow(t)
-	t.Parallel()
 	for name, backends := range map[string][]statestore.Backend{
 		"pebble": {statestore.Pebble}, "all back ends": {statestore.FS, statestore.Memory, statestore.Pebble},
 	} {
-		t.Run(name, func(t *testing.T) { testEventTime(t, backends) })
+		virtual.Subtest(t, name, func(t *testing.T) { testEventTime(t, backends) })
 	}
 }
 
@@ -120,43 +120,42 @@ func (v *visits) next(b *bench, n int) []kafkatest.Record {
 
 // TestLifetimesByProcessingTime end keys while nothing comes, and weir state shows none that is over.
 func TestLifetimesByProcessingTime(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
-	mortal(t, b, "1s", "processing")
-	for range 3 {
-		b.start()
-		b.produce(17)
-		b.awaitCopies()
-		b.e.Until("no key is left", func(context.Context) error {
-			left := 0
-			b.inside(sidecar.StateOf{}, func(ctx context.Context, v *view.View) error {
-				left = 0
-				if _, err := v.Get(ctx, "count", "k3"); err == nil {
-					left++
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
+		mortal(t, b, "1s", "processing")
+		for range 3 {
+			b.start()
+			b.produce(17)
+			b.awaitCopies()
+			b.e.Until("no key is left", func(context.Context) error {
+				left := 0
+				b.inside(sidecar.StateOf{}, func(ctx context.Context, v *view.View) error {
+					left = 0
+					if _, err := v.Get(ctx, "count", "k3"); err == nil {
+						left++
+					}
+					return sidecar.DumpState(ctx, b.settings, v, v.Operators(), func(*view.Row) error { left++; return nil })
+				})
+				if left > 0 {
+					return fmt.Errorf("%d keys", left)
 				}
-				return sidecar.DumpState(ctx, b.settings, v, v.Operators(), func(*view.Row) error { left++; return nil })
+				return nil
 			})
-			if left > 0 {
-				return fmt.Errorf("%d keys", left)
-			}
-			return nil
-		})
-		b.crash()
-	}
-	for key, counts := range b.countsByKey() {
-		if !slices.Equal(counts, []uint64{1, 1, 1}) {
-			t.Errorf("counts of %s are %v, want 1 each time", key, counts)
+			b.crash()
 		}
-	}
+		for key, counts := range b.countsByKey() {
+			if !slices.Equal(counts, []uint64{1, 1, 1}) {
+				t.Errorf("counts of %s are %v, want 1 each time", key, counts)
+			}
+		}
+	})
 }
 
 // TestAProcessingTimeBeginsWithTheJob switches to a TTL by processing time. No key may expire
 // because of the job's downtime, or the age of its input.
 func TestAProcessingTimeBeginsWithTheJob(t *testing.T) {
-	t.Parallel()
 	for name, before := range map[string]string{"without a ttl": "", "by event time": "5s"} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		virtual.Subtest(t, name, func(t *testing.T) {
 			b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
 			mortal(t, b, before, "")
 			b.start()

@@ -15,6 +15,7 @@ import (
 	"github.com/weirstream/weir/sidecar/view"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -89,9 +90,8 @@ func (b *bench) inside(of sidecar.StateOf, use func(context.Context, *view.View)
 
 // TestLookIntoState of each back end and of a savepoint, key by key and as a whole.
 func TestLookIntoState(t *testing.T) {
-	t.Parallel()
 	for _, backend := range []statestore.Backend{statestore.Pebble, statestore.FS, statestore.Memory} {
-		t.Run(string(backend), func(t *testing.T) {
+		virtual.Subtest(t, string(backend), func(t *testing.T) {
 			b := newBench(t, kafkatest.Fake(t).Endpoint, backend)
 			remembering(t, b)
 			want := b.pages(2000)
@@ -128,7 +128,10 @@ func TestLookIntoState(t *testing.T) {
 
 // TestEveryInstanceShowsState while checkpoints come and go faster than instances tell each other how they are.
 func TestEveryInstanceShowsState(t *testing.T) {
-	t.Parallel()
+	virtual.Test(t, testEveryInstanceShowsState)
+}
+
+func testEveryInstanceShowsState(t *testing.T) {
 	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 2, 1).steady()
 	for _, m := range g.members {
 		m.settings.Checkpoint.Keep = 1

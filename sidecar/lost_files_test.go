@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // loseFiles removes the last checkpoint from the store, and waits until the job has a whole one again.
@@ -70,15 +70,14 @@ func TestLostFilesAreStoredAgain(t *testing.T) {
 		"journal in a topic":     {statestore.Pebble, true, 300, ".journal"},
 		"no local copy":          {statestore.FS, false, 0, ".dump"},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		virtual.Subtest(t, name, func(t *testing.T) {
 			b := newBench(t, kafkatest.Fake(t).Endpoint, c.backend)
 			b.padding = strings.Repeat("x", c.padding)
 			b.settings.State.Cache = 2 << 20 // a change of 16 KiB is then a delta
 			b.settings.Discovery, b.settings.Checkpoint.IdleInterval = 50*time.Millisecond, time.Hour
 			b.settings.Timeouts.Transaction = 15 * time.Minute
 			if c.topic {
-				topic := &checkpoint.KafkaOptions{Topic: "store", Connection: kafka.Options{Brokers: b.e.Brokers()}}
+				topic := &checkpoint.KafkaOptions{Topic: "store", Connection: b.settings.Kafka}
 				b.settings.Checkpoint.Store = checkpoint.Location{Kafka: topic}
 			}
 			b.process(100)
@@ -101,11 +100,12 @@ func TestLostFilesAreStoredAgain(t *testing.T) {
 }
 
 func TestALostTableFileIsStoredAgain(t *testing.T) {
-	t.Parallel()
-	p := &priced{bench: newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)}
-	p.settings.Graph, p.settings.Discovery = p.newGraph(), 50*time.Millisecond
-	p.replace(p.settings.Graph, 1, priceRows(1))
-	p.start()
-	p.loseFiles()
-	p.stop()
+	virtual.Test(t, func(t *testing.T) {
+		p := &priced{bench: newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)}
+		p.settings.Graph, p.settings.Discovery = p.newGraph(), 50*time.Millisecond
+		p.replace(p.settings.Graph, 1, priceRows(1))
+		p.start()
+		p.loseFiles()
+		p.stop()
+	})
 }

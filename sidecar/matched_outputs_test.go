@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // acceptTopicFrom creates and deletes matching topics, between crashes.
@@ -73,6 +74,7 @@ func acceptTopicFrom(t *testing.T, e *kafkatest.Endpoint) {
 }
 
 func TestTopicFromOnFake(t *testing.T) {
-	t.Parallel()
-	acceptTopicFrom(t, kafkatest.Fake(t).Endpoint)
+	virtual.Test(t, func(t *testing.T) {
+		acceptTopicFrom(t, kafkatest.Fake(t).Endpoint)
+	})
 }

@@ -15,6 +15,7 @@ import (
 
 // TestEveryPhaseOfACheckpointIsMeasured scrapes a job that has committed.
 func TestEveryPhaseOfACheckpointIsMeasured(t *testing.T) {
+	t.Parallel()
 	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.FS)
 	b.produce(100)
 	b.start()

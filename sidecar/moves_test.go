@@ -20,6 +20,7 @@ import (
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/servicetest"
+	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -91,6 +92,7 @@ type movingJob struct {
 }
 
 func newMovingJob(t *testing.T, configure func(*movingJob, *instance)) *movingJob {
+	t.Parallel()
 	j := &movingJob{deployment: newDeployment(t), configure: configure}
 	j.bucket.mayDelete.Store(true)
 	server := httptest.NewServer(&j.bucket)
@@ -343,9 +345,7 @@ func TestASpareStopsWhileTheJobRecovers(t *testing.T) {
 func TestAnInstanceWhoseServiceEndsStopsWaitingForAPreload(t *testing.T) {
 	services := map[*instance]*httptest.Server{}
 	j := newMovingJob(t, func(j *movingJob, m *instance) {
-		services[m] = httptest.NewServer(servicetest.Service{Func: countEvent})
-		t.Cleanup(services[m].Close)
-
+		services[m] = virtual.Serve(t, servicetest.Service{Func: countEvent})
 		m.settings.Cluster.ServiceTimeout = 5 * time.Second
 		m.settings.Graph = j.revised(func(s *topology.Spec) {
 			j.addBallast(s)
@@ -410,31 +410,33 @@ func TestAStandbySavesTheDownloadAfterACrash(t *testing.T) {
 }
 
 func TestIdlenessOutlastsTheCoordinator(t *testing.T) {
-	testrun.Slow(t)
-	const idle = 8 * time.Second
-	d := newDeployment(t)
-	d.settings.Graph = d.inEventTimeOrder(idle.String(), "clock")
-	d.settings.Checkpoint.Interval = 250 * time.Millisecond
-	for range 3 {
-		d.startPod()
-	}
-
-	// The record comes out once all partitions are idle.
-	d.produceAt(0, 1)
-	d.awaitValues("1")
-	d.role(admin.RoleCoordinator).stop()
-
-	// A partition that began a new idle period would be caught up long before it is idle.
-	next := d.awaitRevision(d.settings.Graph, 2)
-	d.e.Until("a partition that is caught up", func(context.Context) error {
-		clocks := next.job.Own().Clocks
-		if len(clocks) == 0 || len(clocks[0].Partitions) == 0 || !clocks[0].Partitions[0].CaughtUp {
-			return errors.New("none is caught up")
+	virtual.Test(t, func(t *testing.T) {
+		testrun.Slow(t)
+		const idle = 8 * time.Second
+		d := newDeployment(t)
+		d.settings.Graph = d.inEventTimeOrder(idle.String(), "clock")
+		d.settings.Checkpoint.Interval = 250 * time.Millisecond
+		for range 3 {
+			d.startPod()
 		}
 
-		if p := clocks[0].Partitions[0]; !p.Idle {
-			t.Errorf("partition %d is no longer idle after the move", p.Partition)
-		}
-		return nil
+		// The record comes out once all partitions are idle.
+		d.produceAt(0, 1)
+		d.awaitValues("1")
+		d.role(admin.RoleCoordinator).stop()
+
+		// A partition that began a new idle period would be caught up long before it is idle.
+		next := d.awaitRevision(d.settings.Graph, 2)
+		d.e.Until("a partition that is caught up", func(context.Context) error {
+			clocks := next.job.Own().Clocks
+			if len(clocks) == 0 || len(clocks[0].Partitions) == 0 || !clocks[0].Partitions[0].CaughtUp {
+				return errors.New("none is caught up")
+			}
+
+			if p := clocks[0].Partitions[0]; !p.Idle {
+				t.Errorf("partition %d is no longer idle after the move", p.Partition)
+			}
+			return nil
+		})
 	})
 }

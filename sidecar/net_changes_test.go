@@ -8,11 +8,15 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // After the rollback, the row goes from 1 to 2 and back within one checkpoint. The topic still has 2.
 func TestNetChangesCorrectATopicThatIsAheadOfTheState(t *testing.T) {
-	t.Parallel()
+	virtual.Test(t, testNetChangesCorrectATopicThatIsAheadOfTheState)
+}
+
+func testNetChangesCorrectATopicThatIsAheadOfTheState(t *testing.T) {
 	const pipeline = `
 sources: {src: {topic: %s, format: json, table: true}}
 sinks: {copies: {from: src, topic: %s, emit: on_checkpoint}}
@@ -42,7 +46,10 @@ sinks: {copies: {from: src, topic: %s, emit: on_checkpoint}}
 // Another job has left the rows 1 and 3. This job has each only within a checkpoint, and the second one
 // after a restart.
 func TestDefaultNetChangesDeleteARowOfAnotherJob(t *testing.T) {
-	t.Parallel()
+	virtual.Test(t, testDefaultNetChangesDeleteARowOfAnotherJob)
+}
+
+func testDefaultNetChangesDeleteARowOfAnotherJob(t *testing.T) {
 	const pipeline = `
 sources: {src: {topic: %s}}
 operators:

@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -121,163 +122,168 @@ func acceptPattern(t *testing.T, e *kafkatest.Endpoint) {
 }
 
 func TestPatternOnFake(t *testing.T) {
-	t.Parallel()
-	acceptPattern(t, kafkatest.Fake(t).Endpoint)
+	virtual.Test(t, func(t *testing.T) {
+		acceptPattern(t, kafkatest.Fake(t).Endpoint)
+	})
 }
 
 func TestPatternInACluster(t *testing.T) {
-	t.Parallel()
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3)
-	r := newRegions(g.bench, allRegions)
-	for _, m := range g.members {
-		m.settings.Graph, m.settings.Discovery = r.settings.Graph, r.settings.Discovery
-	}
-	r.create("m", 1)
-	r.send("m", 0, 1)
-	g.startAll()
-	r.await()
-	r.create("a", 2)
-	r.send("a", 1, 2)
-	r.await()
-	coordinator := g.role(admin.RoleCoordinator)
-	r.create("b", 1)
-	r.send("b", 0, 3)
-	coordinator.crash()
-	coordinator.start()
-	r.send("a", 0, 4)
-	r.await()
-	r.checkCounts()
+	virtual.Test(t, func(t *testing.T) {
+		g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3)
+		r := newRegions(g.bench, allRegions)
+		for _, m := range g.members {
+			m.settings.Graph, m.settings.Discovery = r.settings.Graph, r.settings.Discovery
+		}
+		r.create("m", 1)
+		r.send("m", 0, 1)
+		g.startAll()
+		r.await()
+		r.create("a", 2)
+		r.send("a", 1, 2)
+		r.await()
+		coordinator := g.role(admin.RoleCoordinator)
+		r.create("b", 1)
+		r.send("b", 0, 3)
+		coordinator.crash()
+		coordinator.start()
+		r.send("a", 0, 4)
+		r.await()
+		r.checkCounts()
+	})
 }
 
 func TestPatternAndSavepoint(t *testing.T) {
-	t.Parallel()
-	r := fakeRegions(t, allRegions+", start: latest")
-	r.create("m", 1)
-	r.start()
-	r.running()
-	r.send("m", 0, 1)
-	r.await()
-	r.stop()
-	r.savepoint("before")
-	r.create("a", 5)
-	r.send("a", 4, 2)
-	r.send("m", 0, 3)
-	r.settings.Restore.Savepoint = "before"
-	r.start()
-	r.await()
-	r.stop()
-	r.checkCounts()
+	virtual.Test(t, func(t *testing.T) {
+		r := fakeRegions(t, allRegions+", start: latest")
+		r.create("m", 1)
+		r.start()
+		r.running()
+		r.send("m", 0, 1)
+		r.await()
+		r.stop()
+		r.savepoint("before")
+		r.create("a", 5)
+		r.send("a", 4, 2)
+		r.send("m", 0, 3)
+		r.settings.Restore.Savepoint = "before"
+		r.start()
+		r.await()
+		r.stop()
+		r.checkCounts()
+	})
 }
 
 func TestPatternStartsAtAGroup(t *testing.T) {
-	t.Parallel()
-	r := fakeRegions(t, allRegions+", start: {group: old, otherwise: earliest}")
-	r.create("a", 1)
-	r.create("b", 1)
-	r.write("a", 0, 1)
-	r.send("a", 0, 2)
-	r.send("b", 0, 3)
-	r.e.CommitGroupOffsets("old", kafkatest.GroupOffset{Topic: r.in + ".a", Offset: 1})
-	r.start()
-	r.await()
-	r.e.JoinGroup("old", r.in) // a new topic must not make the job wait for the group
-	r.create("c", 1)
-	r.send("c", 0, 4)
-	r.await()
-	r.stop()
+	virtual.Test(t, func(t *testing.T) {
+		r := fakeRegions(t, allRegions+", start: {group: old, otherwise: earliest}")
+		r.create("a", 1)
+		r.create("b", 1)
+		r.write("a", 0, 1)
+		r.send("a", 0, 2)
+		r.send("b", 0, 3)
+		r.e.CommitGroupOffsets("old", kafkatest.GroupOffset{Topic: r.in + ".a", Offset: 1})
+		r.start()
+		r.await()
+		r.e.JoinGroup("old", r.in) // a new topic must not make the job wait for the group
+		r.create("c", 1)
+		r.send("c", 0, 4)
+		r.await()
+		r.stop()
+	})
 }
 
 func TestGroupStartDoesNotSkipAWholeTopic(t *testing.T) {
-	t.Parallel()
-	r := fakeRegions(t, allRegions+", start: {group: old, otherwise: latest}")
-	for _, region := range []string{"a", "empty", "unread"} {
-		r.create(region, 2)
-	}
-	r.write("a", 1, 1)
-	r.send("a", 0, 2)
-	r.send("unread", 0, 3)
-	r.e.CommitGroupOffsets("old", kafkatest.GroupOffset{Topic: r.in + ".a"})
-	_ = r.refusedWith("has no offsets in " + r.in + ".unread, so")
-	r.e.CommitGroupOffsets("old", kafkatest.GroupOffset{Topic: r.in + ".unread"})
-	r.start()
-	r.await()
-	r.stop()
+	virtual.Test(t, func(t *testing.T) {
+		r := fakeRegions(t, allRegions+", start: {group: old, otherwise: latest}")
+		for _, region := range []string{"a", "empty", "unread"} {
+			r.create(region, 2)
+		}
+		r.write("a", 1, 1)
+		r.send("a", 0, 2)
+		r.send("unread", 0, 3)
+		r.e.CommitGroupOffsets("old", kafkatest.GroupOffset{Topic: r.in + ".a"})
+		_ = r.refusedWith("has no offsets in " + r.in + ".unread, so")
+		r.e.CommitGroupOffsets("old", kafkatest.GroupOffset{Topic: r.in + ".unread"})
+		r.start()
+		r.await()
+		r.stop()
+	})
 }
 
 // The records m:5, z:7 and m:9 wait in the state while the sources of the plan change.
 func TestTopicBecomesAPatternWithEventTime(t *testing.T) {
-	t.Parallel()
-	const timed = ", time: {disorder: 0s, idle: never}"
-	r := fakeRegions(t, "topic: IN.m"+timed)
-	r.create("m", 1)
-	r.send("m", 0, 1)
-	r.send("m", 0, 5)
-	r.start()
-	r.awaitValues("m:1")
-	r.stop()
+	virtual.Test(t, func(t *testing.T) {
+		const timed = ", time: {disorder: 0s, idle: never}"
+		r := fakeRegions(t, "topic: IN.m"+timed)
+		r.create("m", 1)
+		r.send("m", 0, 1)
+		r.send("m", 0, 5)
+		r.start()
+		r.awaitValues("m:1")
+		r.stop()
 
-	r.use(allRegions + timed)
-	r.create("z", 1)
-	r.write("z", 0, 7)
-	r.write("m", 0, 9)
-	r.start()
-	r.awaitValues("m:1", "m:5")
-	r.stop()
+		r.use(allRegions + timed)
+		r.create("z", 1)
+		r.write("z", 0, 7)
+		r.write("m", 0, 9)
+		r.start()
+		r.awaitValues("m:1", "m:5")
+		r.stop()
 
-	// The new topic starts at the lowest watermark, so 8 is not late. At 7 it precedes z, although it
-	// was discovered later, and z:7 is the duplicate.
-	r.create("a", 1)
-	for _, second := range []int{7, 8, 20} {
-		r.write("a", 0, second)
-	}
-	r.write("z", 0, 20)
-	r.write("m", 0, 20)
-	r.start()
-	r.awaitValues("m:1", "m:5", "a:7", "a:8", "m:9")
-	r.stop()
+		// The new topic starts at the lowest watermark, so 8 is not late. At 7 it precedes z, although it
+		// was discovered later, and z:7 is the duplicate.
+		r.create("a", 1)
+		for _, second := range []int{7, 8, 20} {
+			r.write("a", 0, second)
+		}
+		r.write("z", 0, 20)
+		r.write("m", 0, 20)
+		r.start()
+		r.awaitValues("m:1", "m:5", "a:7", "a:8", "m:9")
+		r.stop()
+	})
 }
 
 func TestPatternChanges(t *testing.T) {
-	t.Parallel()
-	r := fakeRegions(t, allRegions)
-	run := func(source string) {
-		r.use(source)
-		r.start()
-		r.await()
-		r.stop()
-	}
-	for _, region := range []string{"a", "b"} {
-		r.create(region, 1)
-		r.send(region, 0, 1)
-	}
-	run(allRegions)
-	r.write("a", 0, 2)
-	r.send("b", 0, 2)
-	run("topic: IN.b")
+	virtual.Test(t, func(t *testing.T) {
+		r := fakeRegions(t, allRegions)
+		run := func(source string) {
+			r.use(source)
+			r.start()
+			r.await()
+			r.stop()
+		}
+		for _, region := range []string{"a", "b"} {
+			r.create(region, 1)
+			r.send(region, 0, 1)
+		}
+		run(allRegions)
+		r.write("a", 0, 2)
+		r.send("b", 0, 2)
+		run("topic: IN.b")
 
-	r.create("c", 1)
-	r.use(`topic_pattern: 'IN\.c'`)
-	compared, err := sidecar.Compare(t.Context(), r.settings, r.catalog(), "checkpoint")
-	if err != nil || len(compared.Refusals) != 1 || !errors.As(compared.Refusals[0], new(*consumer.RenamedError)) {
-		t.Errorf("Compare returned %+v, %v", compared, err)
-	}
-	_ = r.refusedWith("the checkpoint has its positions in topic")
+		r.create("c", 1)
+		r.use(`topic_pattern: 'IN\.c'`)
+		compared, err := sidecar.Compare(t.Context(), r.settings, r.catalog(), "checkpoint")
+		if err != nil || len(compared.Refusals) != 1 || !errors.As(compared.Refusals[0], new(*consumer.RenamedError)) {
+			t.Errorf("Compare returned %+v, %v", compared, err)
+		}
+		_ = r.refusedWith("the checkpoint has its positions in topic")
 
-	r.use(allRegions)
-	compared, err = sidecar.Compare(t.Context(), r.settings, r.catalog(), "checkpoint")
-	if err != nil || len(compared.Refusals) > 0 {
-		t.Errorf("Compare returned %+v, %v", compared, err)
-	}
-	r.want += " a:2"
-	run(allRegions)
-	r.checkCounts()
+		r.use(allRegions)
+		compared, err = sidecar.Compare(t.Context(), r.settings, r.catalog(), "checkpoint")
+		if err != nil || len(compared.Refusals) > 0 {
+			t.Errorf("Compare returned %+v, %v", compared, err)
+		}
+		r.want += " a:2"
+		run(allRegions)
+		r.checkCounts()
+	})
 }
 
 func TestAMatchingTopicIsDeletedWhileTheJobRuns(t *testing.T) {
-	t.Parallel()
 	for name, unread := range map[string]bool{"read to its end": false, "with an unread record": true} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		virtual.Subtest(t, name, func(t *testing.T) {
 			r := fakeRegions(t, allRegions)
 			for _, region := range []string{"a", "b"} {
 				r.create(region, 1)
@@ -306,88 +312,93 @@ func TestAMatchingTopicIsDeletedWhileTheJobRuns(t *testing.T) {
 }
 
 func TestAMatchingTopicIsDeletedJustBeforeAnAttemptEnds(t *testing.T) {
-	t.Parallel()
-	r := fakeRegions(t, allRegions)
-	r.settings.Timeouts.Missing = time.Hour // no periodic check sees the deletion
-	for _, region := range []string{"a", "b"} {
-		r.create(region, 1)
-		r.send(region, 0, 1)
-	}
-	r.start()
-	r.await()
-	r.e.DeleteTopic(r.in + ".a")
-	r.stop()
+	virtual.Test(t, func(t *testing.T) {
+		r := fakeRegions(t, allRegions)
+		r.settings.Timeouts.Missing = time.Hour // no periodic check sees the deletion
+		for _, region := range []string{"a", "b"} {
+			r.create(region, 1)
+			r.send(region, 0, 1)
+		}
+		r.start()
+		r.await()
+		r.e.DeleteTopic(r.in + ".a")
+		r.stop()
 
-	r.settings.Timeouts.Missing = 200 * time.Millisecond
-	r.send("b", 0, 2)
-	r.start()
-	r.await()
-	r.stop()
-	r.checkCounts()
+		r.settings.Timeouts.Missing = 200 * time.Millisecond
+		r.send("b", 0, 2)
+		r.start()
+		r.await()
+		r.stop()
+		r.checkCounts()
+	})
 }
 
 func TestAMatchingTopicIsDeletedWhileTheJobIsDown(t *testing.T) {
-	t.Parallel()
-	r := fakeRegions(t, allRegions)
-	for _, region := range []string{"a", "b"} {
-		r.create(region, 1)
-		r.send(region, 0, 1)
-	}
-	r.start()
-	r.await()
-	r.stop()
-	r.e.DeleteTopic(r.in + ".a")
-	r.start()
-	var loss interface{ Loss() string }
-	if err := <-r.done; !errors.As(err, &loss) || loss.Loss() != "src/"+r.in+".a" ||
-		!strings.Contains(err.Error(), "was deleted") {
-		t.Fatalf("Run returned %v", err)
-	}
-	r.settings.AcceptLoss = []string{loss.Loss()}
-	r.send("b", 0, 2)
-	r.start()
-	r.await()
-	r.stop()
+	virtual.Test(t, func(t *testing.T) {
+		r := fakeRegions(t, allRegions)
+		for _, region := range []string{"a", "b"} {
+			r.create(region, 1)
+			r.send(region, 0, 1)
+		}
+		r.start()
+		r.await()
+		r.stop()
+		r.e.DeleteTopic(r.in + ".a")
+		r.start()
+		var loss interface{ Loss() string }
+		if err := <-r.done; !errors.As(err, &loss) || loss.Loss() != "src/"+r.in+".a" ||
+			!strings.Contains(err.Error(), "was deleted") {
+			t.Fatalf("Run returned %v", err)
+		}
+		r.settings.AcceptLoss = []string{loss.Loss()}
+		r.send("b", 0, 2)
+		r.start()
+		r.await()
+		r.stop()
 
-	r.settings.AcceptLoss = nil // the topic is forgotten, so one with its name is new
-	r.create("a", 1)
-	r.send("a", 0, 3)
-	r.start()
-	r.await()
-	r.stop()
+		r.settings.AcceptLoss = nil // the topic is forgotten, so one with its name is new
+		r.create("a", 1)
+		r.send("a", 0, 3)
+		r.start()
+		r.await()
+		r.stop()
+	})
 }
 
 func TestPatternRefusals(t *testing.T) {
-	t.Parallel()
-	f := kafkatest.Fake(t)
-	r := newRegions(newBench(t, f.Endpoint, statestore.Memory), allRegions)
-	r.create("other-weir-ledger", 1)
-	_ = r.refusedWith("matches no topic")
-	for i := range subscription.MaxTopics + 1 {
-		if err := f.Cluster.CreateTopic(fmt.Sprint(r.in, ".", i), 1, nil); err != nil {
-			t.Fatal(err)
+	virtual.Test(t, func(t *testing.T) {
+		f := kafkatest.Fake(t)
+		r := newRegions(newBench(t, f.Endpoint, statestore.Memory), allRegions)
+		r.create("other-weir-ledger", 1)
+		_ = r.refusedWith("matches no topic")
+		for i := range subscription.MaxTopics + 1 {
+			if err := f.Cluster.CreateTopic(fmt.Sprint(r.in, ".", i), 1, nil); err != nil {
+				t.Fatal(err)
+			}
 		}
-	}
-	_ = r.refusedWith("matches 501 topics")
-	r.settings.Ledger = r.in + ".ledger"
-	_ = r.refusedWith("matches the job's ledger")
+		_ = r.refusedWith("matches 501 topics")
+		r.settings.Ledger = r.in + ".ledger"
+		_ = r.refusedWith("matches the job's ledger")
+	})
 }
 
 func TestPatternSpreadsSmallTopics(t *testing.T) {
-	r := fakeRegions(t, allRegions)
-	partitions := topology.Partitions{r.counts: 4, r.copies: 4}
-	for _, region := range []string{"a", "b", "c", "d"} {
-		partitions[r.in+"."+region] = 1
-	}
-	plan, err := topology.NewPlan(r.settings.Graph, partitions, 4)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var owners []int32
-	for _, s := range plan.Sources {
-		owners = append(owners, s.Owner...)
-	}
-	if !slices.Equal(owners, []int32{0, 1, 2, 3}) {
-		t.Errorf("the topics are read by the subtasks %v", owners)
-	}
+	virtual.Test(t, func(t *testing.T) {
+		r := fakeRegions(t, allRegions)
+		partitions := topology.Partitions{r.counts: 4, r.copies: 4}
+		for _, region := range []string{"a", "b", "c", "d"} {
+			partitions[r.in+"."+region] = 1
+		}
+		plan, err := topology.NewPlan(r.settings.Graph, partitions, 4)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var owners []int32
+		for _, s := range plan.Sources {
+			owners = append(owners, s.Owner...)
+		}
+		if !slices.Equal(owners, []int32{0, 1, 2, 3}) {
+			t.Errorf("the topics are read by the subtasks %v", owners)
+		}
+	})
 }

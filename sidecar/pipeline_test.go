@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -74,8 +75,11 @@ func (l *lines) count() int {
 // TestAnInstanceWithAnotherPipelineIsLeftOut, also when the coordinator is lost: the others go on
 // as if it were not there.
 func TestAnInstanceWithAnotherPipelineIsLeftOut(t *testing.T) {
+	virtual.Test(t, testAnInstanceWithAnotherPipelineIsLeftOut)
+}
+
+func testAnInstanceWithAnotherPipelineIsLeftOut(t *testing.T) {
 	testrun.Slow(t)
-	t.Parallel()
 	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
 	right, wrong := g.without("right"), g.without("wrong")
 	told := map[*instance]*lines{}
@@ -126,9 +130,8 @@ func TestAnInstanceWithAnotherPipelineIsLeftOut(t *testing.T) {
 // is ready. It begins once with the coordinator, and once with a worker.
 func TestThePipelineChangesOneInstanceAfterTheOther(t *testing.T) {
 	testrun.Slow(t)
-	t.Parallel()
 	for _, first := range []admin.Role{admin.RoleCoordinator, admin.RoleWorker} {
-		t.Run("first the "+string(first), func(t *testing.T) {
+		virtual.Subtest(t, "first the "+string(first), func(t *testing.T) {
 			g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3)
 			before, after := g.without("before"), g.without("after")
 			for _, m := range g.members {

@@ -59,6 +59,7 @@ func serve(t *testing.T, job admin.Job, handover admin.Handover) func(path, toke
 }
 
 func TestOpenRoutesShowNoRecords(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		operator, deliver string
 		// status is that of the service, which echoes its input. The job ends if it is 0.

@@ -18,6 +18,7 @@ import (
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/task"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -129,57 +130,62 @@ func acceptOversize(t *testing.T, e *kafkatest.Endpoint) (restarts int) {
 }
 
 func TestFault38AnOversizeResultGoesToOnError(t *testing.T) {
-	t.Parallel()
-	if restarts := acceptOversize(t, kafkatest.Fake(t).Endpoint); restarts != 0 {
-		t.Errorf("%d restarts although the limit was known", restarts)
-	}
+	virtual.Test(t, func(t *testing.T) {
+		if restarts := acceptOversize(t, kafkatest.Fake(t).Endpoint); restarts != 0 {
+			t.Errorf("%d restarts although the limit was known", restarts)
+		}
+	})
 }
 
 func TestFault38LimitsAreLearnedWithoutDescribeConfigs(t *testing.T) {
-	t.Parallel()
-	f := kafkatest.Fake(t)
-	f.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.DescribeConfigs}, Err: kerr.TopicAuthorizationFailed, Count: -1})
-	if restarts := acceptOversize(t, f.Endpoint); restarts == 0 {
-		t.Error("no restart, so the limit was not hidden")
-	}
+	virtual.Test(t, func(t *testing.T) {
+		f := kafkatest.Fake(t)
+		f.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.DescribeConfigs}, Err: kerr.TopicAuthorizationFailed, Count: -1})
+		if restarts := acceptOversize(t, f.Endpoint); restarts == 0 {
+			t.Error("no restart, so the limit was not hidden")
+		}
+	})
 }
 
 func TestTheSizeLimitAppliesAfterCompression(t *testing.T) {
-	t.Parallel()
-	r := newRefusing(t, kafkatest.Fake(t).Endpoint, "fail", []string{"max.message.bytes=100000"}, nil)
-	r.settings.Buffers.Compression = wire.LZ4
-	r.send(400, oversize)
-	r.expect(400)
+	virtual.Test(t, func(t *testing.T) {
+		r := newRefusing(t, kafkatest.Fake(t).Endpoint, "fail", []string{"max.message.bytes=100000"}, nil)
+		r.settings.Buffers.Compression = wire.LZ4
+		r.send(400, oversize)
+		r.expect(400)
+	})
 }
 
 func TestARefusedResultIsDroppedOrNamed(t *testing.T) {
-	t.Parallel()
-	e := kafkatest.Fake(t).Endpoint
-	keyless := func(offset int, r *kafkatest.Record) {
-		if offset == 57 {
-			r.Key = nil
+	virtual.Test(t, func(t *testing.T) {
+		e := kafkatest.Fake(t).Endpoint
+		keyless := func(offset int, r *kafkatest.Record) {
+			if offset == 57 {
+				r.Key = nil
+			}
 		}
-	}
-	r := newRefusing(t, e, "drop", []string{"cleanup.policy=compact"}, nil)
-	r.send(100, keyless)
-	r.expect(100, 57)
+		r := newRefusing(t, e, "drop", []string{"cleanup.policy=compact"}, nil)
+		r.send(100, keyless)
+		r.expect(100, 57)
 
-	r = newRefusing(t, e, "fail", []string{"cleanup.policy=compact"}, nil)
-	r.send(100, keyless)
-	r.start()
-	var named *task.RecordError
-	if err := <-r.done; !errors.As(err, &named) || named.Offset != 57 || !strings.Contains(err.Error(), "it has no key") {
-		t.Errorf("the job ended with %v", err)
-	}
+		r = newRefusing(t, e, "fail", []string{"cleanup.policy=compact"}, nil)
+		r.send(100, keyless)
+		r.start()
+		var named *task.RecordError
+		if err := <-r.done; !errors.As(err, &named) || named.Offset != 57 || !strings.Contains(err.Error(), "it has no key") {
+			t.Errorf("the job ended with %v", err)
+		}
+	})
 }
 
 func TestResultsPastTheRetentionAreWarnedOf(t *testing.T) {
-	t.Parallel()
-	r := newRefusing(t, kafkatest.Fake(t).Endpoint, "fail", []string{"retention.ms=86400000"}, nil)
-	r.send(10, func(_ int, r *kafkatest.Record) { r.Time = time.Now().Add(-48 * time.Hour) })
-	r.expect(10)
-	if warnings := r.job.Status().Warnings; len(warnings) != 1 ||
-		!strings.Contains(warnings[0], r.out+" are older than its retention") {
-		t.Errorf("warnings %q", warnings)
-	}
+	virtual.Test(t, func(t *testing.T) {
+		r := newRefusing(t, kafkatest.Fake(t).Endpoint, "fail", []string{"retention.ms=86400000"}, nil)
+		r.send(10, func(_ int, r *kafkatest.Record) { r.Time = time.Now().Add(-48 * time.Hour) })
+		r.expect(10)
+		if warnings := r.job.Status().Warnings; len(warnings) != 1 ||
+			!strings.Contains(warnings[0], r.out+" are older than its retention") {
+			t.Errorf("warnings %q", warnings)
+		}
+	})
 }

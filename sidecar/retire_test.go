@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 var retireAll = sidecar.RetireOptions{Outputs: true, Savepoints: true}
@@ -100,66 +101,70 @@ func acceptRetirementBesideOthers(t *testing.T, e *kafkatest.Endpoint) {
 }
 
 func TestAnInterruptedRetirementIsRepeated(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
-	b.process(10)
-	b.e.DeleteTopic(b.in)
-	plan, err := sidecar.PlanRetirement(t.Context(), b.settings, retireAll)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer plan.Close()
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
+		b.process(10)
+		b.e.DeleteTopic(b.in)
+		plan, err := sidecar.PlanRetirement(t.Context(), b.settings, retireAll)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer plan.Close()
 
-	plan.Items = plan.Items[:len(plan.Items)-2] // all topics go, but not the checkpoints and the directory
-	if err := plan.Remove(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	b.retire(retireAll, "")
-	if entries, err := os.ReadDir(b.settings.State.Dir); len(entries) > 0 {
-		t.Errorf("state.dir has %v (%v)", entries, err)
-	}
+		plan.Items = plan.Items[:len(plan.Items)-2] // all topics go, but not the checkpoints and the directory
+		if err := plan.Remove(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		b.retire(retireAll, "")
+		if entries, err := os.ReadDir(b.settings.State.Dir); len(entries) > 0 {
+			t.Errorf("state.dir has %v (%v)", entries, err)
+		}
+	})
 }
 
 func TestRetirementOnFake(t *testing.T) {
-	t.Parallel()
-	e := kafkatest.Fake(t).Endpoint
-	acceptRetirement(t, e)
-	acceptRetirementBesideOthers(t, e)
+	virtual.Test(t, func(t *testing.T) {
+		e := kafkatest.Fake(t).Endpoint
+		acceptRetirement(t, e)
+		acceptRetirementBesideOthers(t, e)
+	})
 }
 
 func TestRetirementOfJobsThatShareAStoreTopic(t *testing.T) {
-	t.Parallel()
-	e := kafkatest.Fake(t).Endpoint
-	first, second := newBench(t, e, statestore.Memory), newBench(t, e, statestore.Memory)
-	for _, b := range []*bench{first, second} {
-		b.settings.Checkpoint.Store = checkpoint.Location{
-			Kafka: &checkpoint.KafkaOptions{Topic: "shared", Connection: b.settings.Kafka},
+	virtual.Test(t, func(t *testing.T) {
+		e := kafkatest.Fake(t).Endpoint
+		first, second := newBench(t, e, statestore.Memory), newBench(t, e, statestore.Memory)
+		for _, b := range []*bench{first, second} {
+			b.settings.Checkpoint.Store = checkpoint.Location{
+				Kafka: &checkpoint.KafkaOptions{Topic: "shared", Connection: b.settings.Kafka},
+			}
+			b.process(10)
 		}
-		b.process(10)
-	}
-	first.retire(retireAll, "store topic")
-	second.process(10)
-	second.check()
-	second.retire(retireAll, "")
+		first.retire(retireAll, "store topic")
+		second.process(10)
+		second.check()
+		second.retire(retireAll, "")
+	})
 }
 
 func TestRetirementRefusesARunningJobAndAnotherStore(t *testing.T) {
-	t.Parallel()
-	for _, transactions := range []int{2, 0} {
-		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.FS)
-		b.settings.Checkpoint.Transactions = transactions
-		b.produce(10)
-		b.start()
-		b.awaitCommit()
-		b.refusesRetirement("a process uses")
-		elsewhere := *b
-		elsewhere.settings.State.Dir = t.TempDir()
-		elsewhere.refusesRetirement("is running")
-		b.stop()
+	virtual.Test(t, func(t *testing.T) {
+		for _, transactions := range []int{2, 0} {
+			b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.FS)
+			b.settings.Checkpoint.Transactions = transactions
+			b.produce(10)
+			b.start()
+			b.awaitCommit()
+			b.refusesRetirement("a process uses")
+			elsewhere := *b
+			elsewhere.settings.State.Dir = t.TempDir()
+			elsewhere.refusesRetirement("is running")
+			b.stop()
 
-		elsewhere.settings.Checkpoint.Store.Dir = t.TempDir()
-		elsewhere.refusesRetirement("correct checkpoint.store")
-		b.process(10)
-		b.check()
-	}
+			elsewhere.settings.Checkpoint.Store.Dir = t.TempDir()
+			elsewhere.refusesRetirement("correct checkpoint.store")
+			b.process(10)
+			b.check()
+		}
+	})
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // requestRollback replaces the job's request by one for its own revision, after change.
@@ -62,52 +63,54 @@ func (b *bench) processRepeating(n, repeated int) {
 }
 
 func TestARollbackRequestTakesEffectOnce(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.FS)
-	b.process(100)
-	saved := b.savepoint("before")
-	for _, notForThisJob := range []func(*checkpoint.Rollback){
-		func(r *checkpoint.Rollback) { r.For.Revision = "another" },
-		func(r *checkpoint.Rollback) { r.For.Version = "another" },
-		func(r *checkpoint.Rollback) { r.Expires = time.Now() },
-	} {
-		b.requestRollback(saved, notForThisJob)
-		b.processRepeating(20, 0)
-	}
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.FS)
+		b.process(100)
+		saved := b.savepoint("before")
+		for _, notForThisJob := range []func(*checkpoint.Rollback){
+			func(r *checkpoint.Rollback) { r.For.Revision = "another" },
+			func(r *checkpoint.Rollback) { r.For.Version = "another" },
+			func(r *checkpoint.Rollback) { r.Expires = time.Now() },
+		} {
+			b.requestRollback(saved, notForThisJob)
+			b.processRepeating(20, 0)
+		}
 
-	b.requestRollback(saved, func(*checkpoint.Rollback) {})
-	if c, err := sidecar.Compare(t.Context(), b.settings, b.catalog(), "checkpoint"); err != nil ||
-		c.Against != "savepoint before" {
-		t.Errorf("weir plan --against checkpoint compares with %+v (%v)", c, err)
-	}
-	b.processRepeating(20, 60)
-	b.processRepeating(20, 60) // the request is still in the store
+		b.requestRollback(saved, func(*checkpoint.Rollback) {})
+		if c, err := sidecar.Compare(t.Context(), b.settings, b.catalog(), "checkpoint"); err != nil ||
+			c.Against != "savepoint before" {
+			t.Errorf("weir plan --against checkpoint compares with %+v (%v)", c, err)
+		}
+		b.processRepeating(20, 60)
+		b.processRepeating(20, 60) // the request is still in the store
 
-	b.requestRollback(saved, func(r *checkpoint.Rollback) { r.Digest = saved.Manifest })
-	b.start()
-	b.fails(new(*sidecar.SavepointError))
+		b.requestRollback(saved, func(r *checkpoint.Rollback) { r.Digest = saved.Manifest })
+		b.start()
+		b.fails(new(*sidecar.SavepointError))
+	})
 }
 
 // A deployment may keep the flags of a restore for months.
 func TestARollbackRequestOverridesTheFlagsOfAnEarlierRestore(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.FS)
-	b.process(100)
-	b.savepoint("earlier")
-	b.process(20)
-	b.settings.Restore = sidecar.Restore{Savepoint: "earlier", Claim: true}
-	b.start()
-	var newer *sidecar.NewerResultsError
-	b.fails(&newer)
-	b.settings.Restore.Replay = newer.Committed
-	b.processRepeating(20, 20)
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.FS)
+		b.process(100)
+		b.savepoint("earlier")
+		b.process(20)
+		b.settings.Restore = sidecar.Restore{Savepoint: "earlier", Claim: true}
+		b.start()
+		var newer *sidecar.NewerResultsError
+		b.fails(&newer)
+		b.settings.Restore.Replay = newer.Committed
+		b.processRepeating(20, 20)
 
-	saved := b.savepoint("before")
-	b.processRepeating(30, 20)
-	b.requestRollback(saved, func(*checkpoint.Rollback) {})
-	b.processRepeating(20, 50)
-	b.processRepeating(20, 50)
-	if _, err := b.catalog().Savepoint(t.Context(), "before"); err != nil {
-		t.Errorf("--claim has deleted the savepoint of the rollback: %v", err)
-	}
+		saved := b.savepoint("before")
+		b.processRepeating(30, 20)
+		b.requestRollback(saved, func(*checkpoint.Rollback) {})
+		b.processRepeating(20, 50)
+		b.processRepeating(20, 50)
+		if _, err := b.catalog().Savepoint(t.Context(), "before"); err != nil {
+			t.Errorf("--claim has deleted the savepoint of the rollback: %v", err)
+		}
+	})
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -54,7 +55,6 @@ func (b *bench) alsoCopyingTo(topic string) *topology.Graph {
 // newRoll returns n instances, of which the first three have processed some records.
 func newRoll(t *testing.T, n, subtasks int, prepare func(*ensemble)) *ensemble {
 	t.Helper()
-	t.Parallel()
 	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, n, subtasks).steady()
 	for _, m := range g.members {
 		m.settings.Cluster.Expect, m.settings.Version = 3, "1.2.3"
@@ -149,164 +149,178 @@ func (m *instance) logged(text string) *lines {
 }
 
 func TestASurgeChangesTheRevisionWithAMajority(t *testing.T) {
-	g := newRoll(t, 5, 3, unchanged)
-	before, after := g.settings.Graph, g.alsoCopyingTo(g.e.CreateTopic("more", 1))
-	g.members[3].restart(after)
-	g.members[3].ready()
-	g.awaitRevision(before, 3)
-	g.members[0].stop()
-	g.members[4].restart(after)
-	g.members[4].ready()
-	g.awaitRevision(before, 2).stop()
-	g.awaitRevision(after, 2)
-	g.goesOn()
+	virtual.Test(t, func(t *testing.T) {
+		g := newRoll(t, 5, 3, unchanged)
+		before, after := g.settings.Graph, g.alsoCopyingTo(g.e.CreateTopic("more", 1))
+		g.members[3].restart(after)
+		g.members[3].ready()
+		g.awaitRevision(before, 3)
+		g.members[0].stop()
+		g.members[4].restart(after)
+		g.members[4].ready()
+		g.awaitRevision(before, 2).stop()
+		g.awaitRevision(after, 2)
+		g.goesOn()
+	})
 }
 
 func TestALossDoesNotUndoARollButAMajorityDoes(t *testing.T) {
-	g := newRoll(t, 3, 3, unchanged)
-	before, after := g.settings.Graph, g.alsoCopyingTo(g.e.CreateTopic("more", 1))
+	virtual.Test(t, func(t *testing.T) {
+		g := newRoll(t, 3, 3, unchanged)
+		before, after := g.settings.Graph, g.alsoCopyingTo(g.e.CreateTopic("more", 1))
 
-	// All instances restart at once, and the minority does not run even for a moment.
-	for _, m := range g.members {
-		m.crash()
-	}
-	minority := g.members[0].logged("msg=processing")
-	for i, pipeline := range []*topology.Graph{before, after, after} {
-		g.members[i].restart(pipeline)
-	}
-	lost := g.awaitRevision(after, 2)
-	lost.crash()
-	g.awaitRevision(after, 1)
-	g.goesOn()
-	if n := minority.count(); n > 0 {
-		t.Errorf("the old revision has run %d attempts", n)
-	}
+		// All instances restart at once, and the minority does not run even for a moment.
+		for _, m := range g.members {
+			m.crash()
+		}
+		minority := g.members[0].logged("msg=processing")
+		for i, pipeline := range []*topology.Graph{before, after, after} {
+			g.members[i].restart(pipeline)
+		}
+		lost := g.awaitRevision(after, 2)
+		lost.crash()
+		g.awaitRevision(after, 1)
+		g.goesOn()
+		if n := minority.count(); n > 0 {
+			t.Errorf("the old revision has run %d attempts", n)
+		}
 
-	lost.restart(before)
-	g.awaitRevision(before, 2)
-	g.goesOn()
+		lost.restart(before)
+		g.awaitRevision(before, 2)
+		g.goesOn()
+	})
 }
 
 func TestARevisionThatLosesStateStallsTheRoll(t *testing.T) {
-	g := newRoll(t, 3, 3, unchanged)
-	before := g.settings.Graph
-	after := g.revised(func(s *topology.Spec) { s.Operators, s.Sinks = nil, s.Sinks[1:] })
-	for _, m := range g.members[1:] {
-		m.restart(after)
-		m.awaitRefusal("has state that the pipeline would drop")
-	}
-	g.awaitRevision(before, 1)
-	g.goesOn()
-
-	// Without an instance that can run it, the job ends.
-	g.members[0].stop()
-	for _, m := range g.members[1:] {
-		err := <-m.done
-		m.job = nil
-		var decides interface{ OperatorDecides() bool }
-		if !errors.As(err, &decides) || !decides.OperatorDecides() || !strings.Contains(err.Error(), "count") {
-			t.Errorf("%s ended with %v", m.settings.Instance, err)
+	virtual.Test(t, func(t *testing.T) {
+		g := newRoll(t, 3, 3, unchanged)
+		before := g.settings.Graph
+		after := g.revised(func(s *topology.Spec) { s.Operators, s.Sinks = nil, s.Sinks[1:] })
+		for _, m := range g.members[1:] {
+			m.restart(after)
+			m.awaitRefusal("has state that the pipeline would drop")
 		}
-	}
+		g.awaitRevision(before, 1)
+		g.goesOn()
+
+		// Without an instance that can run it, the job ends.
+		g.members[0].stop()
+		for _, m := range g.members[1:] {
+			err := <-m.done
+			m.job = nil
+			var decides interface{ OperatorDecides() bool }
+			if !errors.As(err, &decides) || !decides.OperatorDecides() || !strings.Contains(err.Error(), "count") {
+				t.Errorf("%s ended with %v", m.settings.Instance, err)
+			}
+		}
+	})
 }
 
 func TestARevisionWaitsForItsTopic(t *testing.T) {
-	g := newRoll(t, 3, 3, unchanged)
-	topic := g.copies + "-more"
-	before, after := g.settings.Graph, g.alsoCopyingTo(topic)
-	for _, m := range g.members[1:] {
-		m.restart(after)
-		m.awaitRefusal(topic)
-	}
-	g.awaitRevision(before, 1)
-	g.e.CreateExactTopic(topic, 1)
-	g.awaitRevision(after, 2)
-	g.goesOn()
+	virtual.Test(t, func(t *testing.T) {
+		g := newRoll(t, 3, 3, unchanged)
+		topic := g.copies + "-more"
+		before, after := g.settings.Graph, g.alsoCopyingTo(topic)
+		for _, m := range g.members[1:] {
+			m.restart(after)
+			m.awaitRefusal(topic)
+		}
+		g.awaitRevision(before, 1)
+		g.e.CreateExactTopic(topic, 1)
+		g.awaitRevision(after, 2)
+		g.goesOn()
+	})
 }
 
 func TestAClusterWithOneRevisionWaitsForItsTopic(t *testing.T) {
-	g := newRoll(t, 3, 3, unchanged)
-	topic := g.copies + "-more"
-	after := g.alsoCopyingTo(topic)
-	g.stopAll()
-	for _, m := range g.members {
-		m.restart(after)
-	}
-	g.e.Until("the leader waits for the topic", func(context.Context) error {
-		if !slices.ContainsFunc(g.members, func(m *instance) bool {
-			return waitsFor(m.job, "the cluster is not ready", topic)
-		}) {
-			return errors.New("no instance does")
+	virtual.Test(t, func(t *testing.T) {
+		g := newRoll(t, 3, 3, unchanged)
+		topic := g.copies + "-more"
+		after := g.alsoCopyingTo(topic)
+		g.stopAll()
+		for _, m := range g.members {
+			m.restart(after)
 		}
-		return nil
+		g.e.Until("the leader waits for the topic", func(context.Context) error {
+			if !slices.ContainsFunc(g.members, func(m *instance) bool {
+				return waitsFor(m.job, "the cluster is not ready", topic)
+			}) {
+				return errors.New("no instance does")
+			}
+			return nil
+		})
+		g.e.CreateExactTopic(topic, 1)
+		g.awaitRevision(after, 3)
+		g.goesOn()
 	})
-	g.e.CreateExactTopic(topic, 1)
-	g.awaitRevision(after, 3)
-	g.goesOn()
 }
 
 // The check does not read the offsets of consumer groups, so only an attempt finds this fault.
 func TestARevisionThatFailsToStartHandsTheJobBack(t *testing.T) {
-	g := newRoll(t, 3, 3, unchanged)
-	before := g.settings.Graph
-	after := g.revised(func(s *topology.Spec) {
-		s.Sources = append(s.Sources, topology.SourceSpec{
-			Name: "more", Topic: g.e.CreateTopic("more", 1), Format: "raw", Start: topology.Start{Group: "without-offsets"},
+	virtual.Test(t, func(t *testing.T) {
+		g := newRoll(t, 3, 3, unchanged)
+		before := g.settings.Graph
+		after := g.revised(func(s *topology.Spec) {
+			s.Sources = append(s.Sources, topology.SourceSpec{
+				Name: "more", Topic: g.e.CreateTopic("more", 1), Format: "raw", Start: topology.Start{Group: "without-offsets"},
+			})
+			s.Sinks[1].From = []string{"src", "more"}
 		})
-		s.Sinks[1].From = []string{"src", "more"}
-	})
-	g.members[1].restart(after)
-	g.members[1].ready()
+		g.members[1].restart(after)
+		g.members[1].ready()
 
-	// If the instance that completes the majority were ready, a roll would stop the last old one.
-	g.members[2].restart(after)
-	for deadline := time.Now().Add(kafkatest.Patience); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
-		s := g.members[2].job.Status()
-		err := s.Ready(time.Minute)
-		if err == nil {
-			t.Fatal("the instance is ready before its revision has committed a checkpoint")
+		// If the instance that completes the majority were ready, a roll would stop the last old one.
+		g.members[2].restart(after)
+		for deadline := time.Now().Add(kafkatest.Patience); time.Now().Before(deadline); time.Sleep(time.Millisecond) {
+			s := g.members[2].job.Status()
+			err := s.Ready(time.Minute)
+			if err == nil {
+				t.Fatal("the instance is ready before its revision has committed a checkpoint")
+			}
+			if strings.Contains(err.Error(), "without-offsets") {
+				break
+			}
 		}
-		if strings.Contains(err.Error(), "without-offsets") {
-			break
+		for _, m := range g.members[1:] {
+			m.awaitRefusal("without-offsets")
 		}
-	}
-	for _, m := range g.members[1:] {
-		m.awaitRefusal("without-offsets")
-	}
-	g.awaitRevision(before, 1)
-	g.goesOn()
+		g.awaitRevision(before, 1)
+		g.goesOn()
+	})
 }
 
 func TestARollbackRequestLetsTheOldRevisionTakeOver(t *testing.T) {
-	g := newRoll(t, 3, 3, unchanged)
-	before, saved := g.settings.Graph, g.savepoint("before")
-	after := g.revised(func(s *topology.Spec) {
-		s.Operators = append(s.Operators, counter("again"))
-		s.Sinks = append(s.Sinks, topology.SinkSpec{
-			Name: "more", Topic: g.e.CreateTopic("more", 1), From: []string{"again"}, Format: "int64",
+	virtual.Test(t, func(t *testing.T) {
+		g := newRoll(t, 3, 3, unchanged)
+		before, saved := g.settings.Graph, g.savepoint("before")
+		after := g.revised(func(s *topology.Spec) {
+			s.Operators = append(s.Operators, counter("again"))
+			s.Sinks = append(s.Sinks, topology.SinkSpec{
+				Name: "more", Topic: g.e.CreateTopic("more", 1), From: []string{"again"}, Format: "int64",
+			})
 		})
-	})
-	old, undone := g.members[0], g.members[2]
-	g.members[1].restart(after)
-	undone.restart(after)
-	g.awaitRevision(after, 2)
-	g.goesOn()
+		old, undone := g.members[0], g.members[2]
+		g.members[1].restart(after)
+		undone.restart(after)
+		g.awaitRevision(after, 2)
+		g.goesOn()
 
-	// The old instance must stay ready, or a StatefulSet would not replace it.
-	g.e.Until("the old instance finds the new state", func(context.Context) error {
-		s := old.job.Status()
-		if s.Peers.Check.Result != admin.CheckSuperseded {
-			return fmt.Errorf("its check is %+v", s.Peers.Check)
-		}
-		return s.Ready(time.Minute)
+		// The old instance must stay ready, or a StatefulSet would not replace it.
+		g.e.Until("the old instance finds the new state", func(context.Context) error {
+			s := old.job.Status()
+			if s.Peers.Check.Result != admin.CheckSuperseded {
+				return fmt.Errorf("its check is %+v", s.Peers.Check)
+			}
+			return s.Ready(time.Minute)
+		})
+		undone.restart(before)
+		undone.awaitRefusal("again")
+		g.awaitRevision(after, 1)
+		g.requestRollback(saved, func(*checkpoint.Rollback) {})
+		g.awaitRevision(before, 2)
+		g.produced += 50 // the records since the savepoint are copied again
+		g.awaitCopies()
 	})
-	undone.restart(before)
-	undone.awaitRefusal("again")
-	g.awaitRevision(after, 1)
-	g.requestRollback(saved, func(*checkpoint.Rollback) {})
-	g.awaitRevision(before, 2)
-	g.produced += 50 // the records since the savepoint are copied again
-	g.awaitCopies()
 }
 
 // rebalances returns a function that counts the graceful restarts of instances that start later.
@@ -324,50 +338,54 @@ func (g *ensemble) rebalances() func() int {
 }
 
 func TestJoinsAndALeaveShareOneRestart(t *testing.T) {
-	var rebalances func() int
-	g := newRoll(t, 6, 6, func(g *ensemble) {
-		rebalances = g.rebalances()
-		for _, m := range g.members {
-			m.settings.Cluster.JoinDelay = time.Hour
+	virtual.Test(t, func(t *testing.T) {
+		var rebalances func() int
+		g := newRoll(t, 6, 6, func(g *ensemble) {
+			rebalances = g.rebalances()
+			for _, m := range g.members {
+				m.settings.Cluster.JoinDelay = time.Hour
+			}
+		})
+		pipeline, worker := g.settings.Graph, g.role(admin.RoleWorker)
+		for _, m := range g.members[3:5] {
+			m.start()
 		}
+		for _, m := range g.members[3:5] {
+			if own := m.place(m.ready()); own.Role != admin.RoleSpare {
+				t.Errorf("%s has not waited for further joins: %+v", own.Instance, own)
+			}
+		}
+		worker.stop()
+		g.awaitRevision(pipeline, 4)
+		if n := rebalances(); n != 1 {
+			t.Errorf("%d rebalances", n)
+		}
+		g.goesOn()
 	})
-	pipeline, worker := g.settings.Graph, g.role(admin.RoleWorker)
-	for _, m := range g.members[3:5] {
-		m.start()
-	}
-	for _, m := range g.members[3:5] {
-		if own := m.place(m.ready()); own.Role != admin.RoleSpare {
-			t.Errorf("%s has not waited for further joins: %+v", own.Instance, own)
-		}
-	}
-	worker.stop()
-	g.awaitRevision(pipeline, 4)
-	if n := rebalances(); n != 1 {
-		t.Errorf("%d rebalances", n)
-	}
-	g.goesOn()
 }
 
 func TestAJoinEndsItsWaitAndFurtherInstancesAreSpares(t *testing.T) {
-	var rebalances func() int
-	g := newRoll(t, 6, 5, func(g *ensemble) {
-		rebalances = g.rebalances()
-		for _, m := range g.members {
-			m.settings.Cluster.JoinDelay = 200 * time.Millisecond
+	virtual.Test(t, func(t *testing.T) {
+		var rebalances func() int
+		g := newRoll(t, 6, 5, func(g *ensemble) {
+			rebalances = g.rebalances()
+			for _, m := range g.members {
+				m.settings.Cluster.JoinDelay = 200 * time.Millisecond
+			}
+		})
+		pipeline, spare := g.settings.Graph, g.members[5]
+		g.members[3].start()
+		g.awaitRevision(pipeline, 4)
+		g.members[4].start()
+		g.awaitRevision(pipeline, 5)
+		spare.start()
+		if own := spare.place(spare.ready()); own.Role != admin.RoleSpare || own.LeftOut != "" || rebalances() != 2 {
+			t.Errorf("after %d rebalances, the instance beyond the subtasks is %+v", rebalances(), own)
 		}
+		g.role(admin.RoleWorker).crash()
+		g.awaitRevision(pipeline, 5)
+		g.goesOn()
 	})
-	pipeline, spare := g.settings.Graph, g.members[5]
-	g.members[3].start()
-	g.awaitRevision(pipeline, 4)
-	g.members[4].start()
-	g.awaitRevision(pipeline, 5)
-	spare.start()
-	if own := spare.place(spare.ready()); own.Role != admin.RoleSpare || own.LeftOut != "" || rebalances() != 2 {
-		t.Errorf("after %d rebalances, the instance beyond the subtasks is %+v", rebalances(), own)
-	}
-	g.role(admin.RoleWorker).crash()
-	g.awaitRevision(pipeline, 5)
-	g.goesOn()
 }
 
 func (m *instance) awaitReason(text string) {
@@ -382,59 +400,63 @@ func (m *instance) awaitReason(text string) {
 }
 
 func TestALoneCanaryDropsNoState(t *testing.T) {
-	d := newDeployment(t)
-	before := d.settings.Graph
-	after := d.revised(func(s *topology.Spec) { s.Operators, s.Sinks = nil, s.Sinks[1:] })
-	start := func(pipeline *topology.Graph, wait time.Duration) (*instance, *lines) {
-		m := d.newPod()
-		m.settings.Cluster.TakeoverAfter, m.settings.Version = wait, "1.2.3"
-		if pipeline == after {
-			m.settings.Restore.DropState = []string{"count"}
+	virtual.Test(t, func(t *testing.T) {
+		d := newDeployment(t)
+		before := d.settings.Graph
+		after := d.revised(func(s *topology.Spec) { s.Operators, s.Sinks = nil, s.Sinks[1:] })
+		start := func(pipeline *topology.Graph, wait time.Duration) (*instance, *lines) {
+			m := d.newPod()
+			m.settings.Cluster.TakeoverAfter, m.settings.Version = wait, "1.2.3"
+			if pipeline == after {
+				m.settings.Restore.DropState = []string{"count"}
+			}
+			drops := m.logged("dropping state")
+			m.restart(pipeline)
+			return m, drops
 		}
-		drops := m.logged("dropping state")
-		m.restart(pipeline)
-		return m, drops
-	}
-	old, _ := start(before, time.Hour)
-	d.processes(50)
+		old, _ := start(before, time.Hour)
+		d.processes(50)
 
-	// The canary inherits the cluster.
-	canary, drops := start(after, time.Hour)
-	canary.ready()
-	old.stop()
-	canary.awaitReason("has 1 of the 2 instances that a takeover needs")
-	canary.stop()
+		// The canary inherits the cluster.
+		canary, drops := start(after, time.Hour)
+		canary.ready()
+		old.stop()
+		canary.awaitReason("has 1 of the 2 instances that a takeover needs")
+		canary.stop()
 
-	// The canary forms a new cluster, which has no record of the revision.
-	canary, laterDrops := start(after, time.Hour)
-	canary.awaitReason("has 1 of the 2 instances that a takeover needs")
-	old, _ = start(before, time.Hour)
-	d.processes(50)
-	d.check()
-	if n := drops.count() + laterDrops.count(); n > 0 {
-		t.Fatalf("the canary has dropped state %d times", n)
-	}
+		// The canary forms a new cluster, which has no record of the revision.
+		canary, laterDrops := start(after, time.Hour)
+		canary.awaitReason("has 1 of the 2 instances that a takeover needs")
+		old, _ = start(before, time.Hour)
+		d.processes(50)
+		d.check()
+		if n := drops.count() + laterDrops.count(); n > 0 {
+			t.Fatalf("the canary has dropped state %d times", n)
+		}
 
-	// A majority does not wait.
-	old.stop()
-	second, _ := start(after, time.Hour)
-	d.processes(50)
-	canary.stop()
-	second.stop()
+		// A majority does not wait.
+		old.stop()
+		second, _ := start(after, time.Hour)
+		d.processes(50)
+		canary.stop()
+		second.stop()
 
-	// A minority runs after its wait.
-	start(before, 200*time.Millisecond)
-	d.processes(50)
+		// A minority runs after its wait.
+		start(before, 200*time.Millisecond)
+		d.processes(50)
+	})
 }
 
 func TestASpareWithAnotherStoreIsNotReady(t *testing.T) {
-	g := newRoll(t, 5, 3, unchanged)
-	g.awaitRevision(g.settings.Graph, 3)
-	for i, pipeline := range []*topology.Graph{g.settings.Graph, g.alsoCopyingTo(g.e.CreateTopic("more", 1))} {
-		spare := g.members[3+i]
-		spare.settings.Checkpoint.Store.Dir = t.TempDir()
-		spare.restart(pipeline)
-	}
-	g.members[3].awaitReason("is not the store that the coordinator uses")
-	g.members[4].awaitRefusal("is not the store that the coordinator uses")
+	virtual.Test(t, func(t *testing.T) {
+		g := newRoll(t, 5, 3, unchanged)
+		g.awaitRevision(g.settings.Graph, 3)
+		for i, pipeline := range []*topology.Graph{g.settings.Graph, g.alsoCopyingTo(g.e.CreateTopic("more", 1))} {
+			spare := g.members[3+i]
+			spare.settings.Checkpoint.Store.Dir = t.TempDir()
+			spare.restart(pipeline)
+		}
+		g.members[3].awaitReason("is not the store that the coordinator uses")
+		g.members[4].awaitRefusal("is not the store that the coordinator uses")
+	})
 }

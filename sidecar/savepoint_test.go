@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // savepoint makes one, whether the job runs or not.
@@ -44,142 +45,146 @@ func (b *bench) fails(as any) {
 
 // TestSavepointToAnotherBackendAndParallelism goes from each back end to the next by way of a savepoint.
 func TestSavepointToAnotherBackendAndParallelism(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
-	for i, next := range []struct {
-		backend  statestore.Backend
-		subtasks int
-	}{{statestore.FS, 3}, {statestore.Memory, 1}, {statestore.Pebble, 4}} {
-		b.process(700)
-		name := string(rune('a' + i))
-		b.savepoint(name)
-		b.settings.State.Backend, b.settings.Subtasks, b.settings.Restore.Savepoint = next.backend, next.subtasks, name
-		b.settings.State.Dir = t.TempDir()
-	}
-	b.produce(300)
-	b.start()
-	b.awaitCopies()
-	b.crash()
-	b.process(300)
-	b.check()
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
+		for i, next := range []struct {
+			backend  statestore.Backend
+			subtasks int
+		}{{statestore.FS, 3}, {statestore.Memory, 1}, {statestore.Pebble, 4}} {
+			b.process(700)
+			name := string(rune('a' + i))
+			b.savepoint(name)
+			b.settings.State.Backend, b.settings.Subtasks, b.settings.Restore.Savepoint = next.backend, next.subtasks, name
+			b.settings.State.Dir = t.TempDir()
+		}
+		b.produce(300)
+		b.start()
+		b.awaitCopies()
+		b.crash()
+		b.process(300)
+		b.check()
+	})
 }
 
 // TestASavepointIsRestoredOnce: a supervisor starts the job again and again with the same command
 // line, and crashes come at any time.
 func TestASavepointIsRestoredOnce(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
-	b.produce(500)
-	b.start()
-	b.awaitCopies()
-	b.savepoint("running")
-	b.produce(500)
-	b.awaitCopies()
-	b.stop()
-	b.savepoint("stopped")
-
-	b.settings.Restore.Savepoint = "running"
-	b.start()
-	var newer *sidecar.NewerResultsError
-	b.fails(&newer)
-	for _, wrong := range []string{"savepoint:running", "backups/2026/running", "/no such/folder"} {
-		b.settings.Restore.Savepoint = wrong
-		b.start()
-		var unusable *sidecar.SavepointError
-		b.fails(&unusable)
-	}
-
-	b.settings.Restore.Savepoint = "stopped"
-	for range 3 {
-		b.start()
-		b.crash() // mostly before anything is committed
-	}
-	for range 2 {
-		b.produce(300)
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
+		b.produce(500)
 		b.start()
 		b.awaitCopies()
-		b.crash()
-	}
-	b.settings.Restore.Savepoint = b.settings.Job + "/stopped" // the same one by another name
-	b.start()
-	b.running()
-	b.stop()
+		b.savepoint("running")
+		b.produce(500)
+		b.awaitCopies()
+		b.stop()
+		b.savepoint("stopped")
 
-	saved, err := b.catalog().Savepoint(t.Context(), "stopped")
-	if err == nil {
-		err = saved.Delete(t.Context())
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	b.savepoint("stopped") // recreated, while the command line stays the same
-	for _, b.settings.Restore.Savepoint = range []string{"", b.settings.Restore.Savepoint} {
-		b.process(100)
-	}
-	b.check()
+		b.settings.Restore.Savepoint = "running"
+		b.start()
+		var newer *sidecar.NewerResultsError
+		b.fails(&newer)
+		for _, wrong := range []string{"savepoint:running", "backups/2026/running", "/no such/folder"} {
+			b.settings.Restore.Savepoint = wrong
+			b.start()
+			var unusable *sidecar.SavepointError
+			b.fails(&unusable)
+		}
+
+		b.settings.Restore.Savepoint = "stopped"
+		for range 3 {
+			b.start()
+			b.crash() // mostly before anything is committed
+		}
+		for range 2 {
+			b.produce(300)
+			b.start()
+			b.awaitCopies()
+			b.crash()
+		}
+		b.settings.Restore.Savepoint = b.settings.Job + "/stopped" // the same one by another name
+		b.start()
+		b.running()
+		b.stop()
+
+		saved, err := b.catalog().Savepoint(t.Context(), "stopped")
+		if err == nil {
+			err = saved.Delete(t.Context())
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		b.savepoint("stopped") // recreated, while the command line stays the same
+		for _, b.settings.Restore.Savepoint = range []string{"", b.settings.Restore.Savepoint} {
+			b.process(100)
+		}
+		b.check()
+	})
 }
 
 // TestReplayHoldsOnce: results since the savepoint are written again, and by no restart once more.
 func TestReplayHoldsOnce(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.FS)
-	b.process(200)
-	b.savepoint("s")
-	b.process(300)
-	b.settings.Restore.Savepoint = "s"
-	b.start()
-	var newer *sidecar.NewerResultsError
-	b.fails(&newer)
-	b.settings.Restore.Replay, b.settings.Restore.Claim = newer.Committed, true
-	for range 2 {
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.FS)
+		b.process(200)
+		b.savepoint("s")
+		b.process(300)
+		b.settings.Restore.Savepoint = "s"
 		b.start()
-		b.running()
-		b.e.Until("results of before and again, and the end of the savepoint", func(ctx context.Context) error {
-			_, err := b.catalog().Savepoint(ctx, "s")
-			if n := len(b.e.ReadCommitted(b.copies)); n < 800 || !errors.Is(err, checkpoint.ErrNotFound) {
-				return fmt.Errorf("%d copies, savepoint: %w", n, err)
-			}
-			return nil
-		})
-		b.stop()
-	}
-	if n := len(b.e.ReadCommitted(b.copies)); n != 800 {
-		t.Errorf("%d copies, want 500 and 300 of them again", n)
-	}
+		var newer *sidecar.NewerResultsError
+		b.fails(&newer)
+		b.settings.Restore.Replay, b.settings.Restore.Claim = newer.Committed, true
+		for range 2 {
+			b.start()
+			b.running()
+			b.e.Until("results of before and again, and the end of the savepoint", func(ctx context.Context) error {
+				_, err := b.catalog().Savepoint(ctx, "s")
+				if n := len(b.e.ReadCommitted(b.copies)); n < 800 || !errors.Is(err, checkpoint.ErrNotFound) {
+					return fmt.Errorf("%d copies, savepoint: %w", n, err)
+				}
+				return nil
+			})
+			b.stop()
+		}
+		if n := len(b.e.ReadCommitted(b.copies)); n != 800 {
+			t.Errorf("%d copies, want 500 and 300 of them again", n)
+		}
+	})
 }
 
 // TestASavepointBringsAJobToAnotherStore, without a word if it is the last checkpoint. What was
 // committed since is written again, if that is accepted.
 func TestASavepointBringsAJobToAnotherStore(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
-	b.process(300)
-	b.settings.Restore.Savepoint = filepath.Join(b.settings.Checkpoint.Store.Dir, b.savepoint("move").Folder)
-	b.settings.Checkpoint.Store.Dir = t.TempDir()
-	for range 2 {
-		b.produce(200)
-		b.start()
-		b.awaitCopies()
-		b.crash()
-	}
-	b.check()
-
-	b.settings.Checkpoint.Store.Dir = t.TempDir()
-	b.start()
-	var lost *sidecar.LostCheckpointError
-	b.fails(&lost)
-	if want := fmt.Sprintf("--replay=%d", lost.Checkpoint); lost.Option() != want {
-		t.Fatalf("%v: the option is %q, want %q", lost, lost.Option(), want)
-	}
-	b.settings.Restore.Replay = lost.Checkpoint
-	b.start()
-	b.e.Until("results of before and again", func(context.Context) error {
-		if n := len(b.e.ReadCommitted(b.copies)); n != 700+400 {
-			return fmt.Errorf("%d copies", n)
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
+		b.process(300)
+		b.settings.Restore.Savepoint = filepath.Join(b.settings.Checkpoint.Store.Dir, b.savepoint("move").Folder)
+		b.settings.Checkpoint.Store.Dir = t.TempDir()
+		for range 2 {
+			b.produce(200)
+			b.start()
+			b.awaitCopies()
+			b.crash()
 		}
-		return nil
+		b.check()
+
+		b.settings.Checkpoint.Store.Dir = t.TempDir()
+		b.start()
+		var lost *sidecar.LostCheckpointError
+		b.fails(&lost)
+		if want := fmt.Sprintf("--replay=%d", lost.Checkpoint); lost.Option() != want {
+			t.Fatalf("%v: the option is %q, want %q", lost, lost.Option(), want)
+		}
+		b.settings.Restore.Replay = lost.Checkpoint
+		b.start()
+		b.e.Until("results of before and again", func(context.Context) error {
+			if n := len(b.e.ReadCommitted(b.copies)); n != 700+400 {
+				return fmt.Errorf("%d copies", n)
+			}
+			return nil
+		})
+		b.stop()
 	})
-	b.stop()
 }
 
 func (b *bench) catalog() *checkpoint.Catalog {
@@ -208,45 +213,47 @@ func (b *bench) running() {
 // TestASavepointOfAnotherNumberOfInstances goes from one to two, of which the coordinator is lost,
 // and back. All have to be told of it.
 func TestASavepointOfAnotherNumberOfInstances(t *testing.T) {
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 6)
-	g.produce(500)
-	g.start()
-	g.awaitCopies()
-	g.bench.stop()
-	g.savepoint("one")
-	g.produce(300)
+	virtual.Test(t, func(t *testing.T) {
+		g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 6)
+		g.produce(500)
+		g.start()
+		g.awaitCopies()
+		g.bench.stop()
+		g.savepoint("one")
+		g.produce(300)
 
-	g.members[1].settings.Restore.Savepoint = "one"
-	g.startAll()
-	g.e.Until("a refusal", func(context.Context) error {
-		for _, m := range g.members {
-			for _, f := range m.job.Status().Failures {
-				if strings.Contains(f.Error, "start all instances with the same --from-savepoint") {
-					return nil
+		g.members[1].settings.Restore.Savepoint = "one"
+		g.startAll()
+		g.e.Until("a refusal", func(context.Context) error {
+			for _, m := range g.members {
+				for _, f := range m.job.Status().Failures {
+					if strings.Contains(f.Error, "start all instances with the same --from-savepoint") {
+						return nil
+					}
 				}
 			}
+			return errors.New("none has failed")
+		})
+		for _, m := range g.members {
+			m.crash()
+			m.settings.Restore.Savepoint = "one"
 		}
-		return errors.New("none has failed")
+		g.startAll()
+		g.role(admin.RoleCoordinator).crash()
+		g.produce(300)
+		g.awaitCopies()
+		for _, m := range g.members {
+			m.crash()
+		}
+		g.savepoint("three")
+		g.settings.Restore.Savepoint = "three"
+		g.settings.State.Dir = t.TempDir()
+		g.produce(300)
+		g.start()
+		g.awaitCopies()
+		g.bench.stop()
+		g.check()
 	})
-	for _, m := range g.members {
-		m.crash()
-		m.settings.Restore.Savepoint = "one"
-	}
-	g.startAll()
-	g.role(admin.RoleCoordinator).crash()
-	g.produce(300)
-	g.awaitCopies()
-	for _, m := range g.members {
-		m.crash()
-	}
-	g.savepoint("three")
-	g.settings.Restore.Savepoint = "three"
-	g.settings.State.Dir = t.TempDir()
-	g.produce(300)
-	g.start()
-	g.awaitCopies()
-	g.bench.stop()
-	g.check()
 }
 
 // TestASavepointWaitsForTheStoreOnlySoLong asks a server that has ended.

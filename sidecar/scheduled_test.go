@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // awaitScheduled waits for a scheduled savepoint of all records so far that has replaced all others.
@@ -95,29 +96,31 @@ func acceptBackup(t *testing.T, backups checkpoint.Location) {
 }
 
 func TestABackupSurvivesTheCheckpointStore(t *testing.T) {
-	t.Parallel()
-	acceptBackup(t, checkpoint.Location{Dir: t.TempDir()})
+	virtual.Test(t, func(t *testing.T) {
+		acceptBackup(t, checkpoint.Location{Dir: t.TempDir()})
+	})
 }
 
 func TestAScheduledSavepointStartsAJobWithoutRepeatedResults(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.FS)
-	b.settings.Savepoints = sidecar.SavepointSchedule{Every: time.Second, Keep: 1}
-	b.produce(300)
-	b.start()
-	b.awaitScheduled()
-	b.stop()
-	names, err := b.catalog().Savepoints(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	b.settings.Restore.Savepoint = names[len(names)-1]
-	b.process(300)
-	b.check()
-	if _, err := sidecar.CreateSavepoint(t.Context(), b.settings, "scheduled-20000101T000000Z", nil); !errors.Is(err,
-		sidecar.ErrReservedName) {
-		t.Errorf("a reserved name: %v", err)
-	}
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.FS)
+		b.settings.Savepoints = sidecar.SavepointSchedule{Every: time.Second, Keep: 1}
+		b.produce(300)
+		b.start()
+		b.awaitScheduled()
+		b.stop()
+		names, err := b.catalog().Savepoints(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		b.settings.Restore.Savepoint = names[len(names)-1]
+		b.process(300)
+		b.check()
+		if _, err := sidecar.CreateSavepoint(t.Context(), b.settings, "scheduled-20000101T000000Z", nil); !errors.Is(err,
+			sidecar.ErrReservedName) {
+			t.Errorf("a reserved name: %v", err)
+		}
+	})
 }
 
 func TestTheNextCoordinatorContinuesTheSchedule(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -215,39 +216,41 @@ func acceptMoveTo(t *testing.T, e *kafkatest.Endpoint) {
 }
 
 func TestAMistypedSkipDropsNoGoodRecordInAReplay(t *testing.T) {
-	t.Parallel()
-	b := newSumBench(t, kafkatest.Fake(t).Endpoint)
-	b.produceAt(0, 1)
-	b.reachSum(1)
-	saved := b.savepoint("before")
-	b.produceAt(0, 2, 4)
-	b.reachSum(7)
+	virtual.Test(t, func(t *testing.T) {
+		b := newSumBench(t, kafkatest.Fake(t).Endpoint)
+		b.produceAt(0, 1)
+		b.reachSum(1)
+		saved := b.savepoint("before")
+		b.produceAt(0, 2, 4)
+		b.reachSum(7)
 
-	b.settings.Restore.Seek = []string{"src=skip:0:1", "src+force=skip:0:2"}
-	b.produceAt(0, 8)
-	b.reachSum(15)
+		b.settings.Restore.Seek = []string{"src=skip:0:1", "src+force=skip:0:2"}
+		b.produceAt(0, 8)
+		b.reachSum(15)
 
-	b.requestRollback(saved, func(*checkpoint.Rollback) {})
-	b.produceAt(0, 16)
-	b.reachSum(27)
+		b.requestRollback(saved, func(*checkpoint.Rollback) {})
+		b.produceAt(0, 16)
+		b.reachSum(27)
+	})
 }
 
 func TestAMoveByASavepointIsRefusedOnlyOnce(t *testing.T) {
-	t.Parallel()
-	b := newSumBench(t, kafkatest.Fake(t).Endpoint)
-	b.produceAt(0, 1, 2)
-	b.reachSum(3)
-	b.settings.Restore.Savepoint = filepath.Join(b.settings.Checkpoint.Store.Dir, b.savepoint("moving").Folder)
-	b.settings.Checkpoint.Store.Dir = t.TempDir()
+	virtual.Test(t, func(t *testing.T) {
+		b := newSumBench(t, kafkatest.Fake(t).Endpoint)
+		b.produceAt(0, 1, 2)
+		b.reachSum(3)
+		b.settings.Restore.Savepoint = filepath.Join(b.settings.Checkpoint.Store.Dir, b.savepoint("moving").Folder)
+		b.settings.Checkpoint.Store.Dir = t.TempDir()
 
-	b.e = kafkatest.Fake(t).Endpoint
-	b.settings.Kafka.Brokers = b.e.Brokers()
-	b.e.CreateExactTopic(b.in, 2, "retention.ms=-1")
-	b.e.CreateExactTopic(b.copies, 1, "retention.ms=-1")
-	b.produceAt(0, 2, 4)
-	b.translate(b.settings.Group, 1)
-	follow(t, &b.settings, b.refusedWith("another Kafka cluster"))
-	b.reachSum(7)
+		b.e = kafkatest.Fake(t).Endpoint
+		b.settings.Kafka.Brokers = b.e.Brokers()
+		b.e.CreateExactTopic(b.in, 2, "retention.ms=-1")
+		b.e.CreateExactTopic(b.copies, 1, "retention.ms=-1")
+		b.produceAt(0, 2, 4)
+		b.translate(b.settings.Group, 1)
+		follow(t, &b.settings, b.refusedWith("another Kafka cluster"))
+		b.reachSum(7)
+	})
 }
 
 func TestSeeksOnFake(t *testing.T) {
@@ -256,184 +259,192 @@ func TestSeeksOnFake(t *testing.T) {
 }
 
 func TestSeekIsOfferedOnlyForANewStartGroup(t *testing.T) {
-	t.Parallel()
-	b := newSumBench(t, kafkatest.Fake(t).Endpoint)
-	b.produceAt(0, 1, 2)
-	b.translate("first", 0)
-	b.settings.Graph.Sources[0].Start = topology.Start{Group: "first", Otherwise: "earliest"}
-	b.reachSum(3)
+	virtual.Test(t, func(t *testing.T) {
+		b := newSumBench(t, kafkatest.Fake(t).Endpoint)
+		b.produceAt(0, 1, 2)
+		b.translate("first", 0)
+		b.settings.Graph.Sources[0].Start = topology.Start{Group: "first", Otherwise: "earliest"}
+		b.reachSum(3)
 
-	b.e.DeleteTopic(b.in)
-	b.e.CreateExactTopic(b.in, 2, "retention.ms=-1")
-	b.produceAt(0, 2, 4)
-	b.translate("first", 0)
-	if err := b.refusedWith("if the new topic is a copy"); errors.As(err, new(*sidecar.SeekOfferError)) {
-		t.Fatalf("the offsets of the first start are offered: %v", err)
-	}
+		b.e.DeleteTopic(b.in)
+		b.e.CreateExactTopic(b.in, 2, "retention.ms=-1")
+		b.produceAt(0, 2, 4)
+		b.translate("first", 0)
+		if err := b.refusedWith("if the new topic is a copy"); errors.As(err, new(*sidecar.SeekOfferError)) {
+			t.Fatalf("the offsets of the first start are offered: %v", err)
+		}
 
-	b.translate("translated", 1)
-	b.settings.Graph.Sources[0].Start.Group = "translated"
-	follow(t, &b.settings, b.refusedWith("deleted and created again"))
-	b.reachSum(7)
-	b.wantWarned("has no effect", false)
+		b.translate("translated", 1)
+		b.settings.Graph.Sources[0].Start.Group = "translated"
+		follow(t, &b.settings, b.refusedWith("deleted and created again"))
+		b.reachSum(7)
+		b.wantWarned("has no effect", false)
+	})
 }
 
 func TestLowerOffsetsNeedConsentIfTheJobReadsThem(t *testing.T) {
-	t.Parallel()
-	b := newSumBench(t, kafkatest.Fake(t).Endpoint)
-	b.settings.Graph = b.summing(func(s *topology.Spec) { s.Operators[0].Aggregate[0].Text = "sum(offset)" })
-	b.produceAt(0, 1, 2, 4)
-	b.reachSum(3)
+	virtual.Test(t, func(t *testing.T) {
+		b := newSumBench(t, kafkatest.Fake(t).Endpoint)
+		b.settings.Graph = b.summing(func(s *topology.Spec) { s.Operators[0].Aggregate[0].Text = "sum(offset)" })
+		b.produceAt(0, 1, 2, 4)
+		b.reachSum(3)
 
-	b.e.DeleteTopic(b.in)
-	b.e.CreateExactTopic(b.in, 2, "retention.ms=-1")
-	b.produceAt(0, 4, 8)
-	before := b.savepoint("before")
-	b.settings.Restore.Seek = []string{atSecond(8)}
-	follow(t, &b.settings, b.refusedWith("sum may order or identify records by their offsets"))
-	b.reachSum(4)
+		b.e.DeleteTopic(b.in)
+		b.e.CreateExactTopic(b.in, 2, "retention.ms=-1")
+		b.produceAt(0, 4, 8)
+		before := b.savepoint("before")
+		b.settings.Restore.Seek = []string{atSecond(8)}
+		follow(t, &b.settings, b.refusedWith("sum may order or identify records by their offsets"))
+		b.reachSum(4)
 
-	b.requestRollback(before, func(*checkpoint.Rollback) {})
-	if c, err := sidecar.Compare(t.Context(), b.settings, b.catalog(), "checkpoint"); err != nil || len(c.Refusals) != 1 {
-		t.Errorf("the preview of a rollback is %+v (%v)", c, err)
-	}
+		b.requestRollback(before, func(*checkpoint.Rollback) {})
+		if c, err := sidecar.Compare(t.Context(), b.settings, b.catalog(), "checkpoint"); err != nil || len(c.Refusals) != 1 {
+			t.Errorf("the preview of a rollback is %+v (%v)", c, err)
+		}
+	})
 }
 
 func TestSeekSkipsARecordThatWaitsInState(t *testing.T) {
-	t.Parallel()
-	b := newSumBench(t, kafkatest.Fake(t).Endpoint)
-	b.settings.Graph = b.summing(func(s *topology.Spec) {
-		s.Sources[0].Time = verb.Arg{Name: "time", Items: []verb.Arg{
-			{Name: "disorder", Text: "100ms"}, {Name: "idle", Text: "1h"}, {Name: "follow", Text: "data"},
-		}}
-		s.Operators[0].From = []string{"unique"}
-		s.Operators = append(s.Operators, topology.OperatorSpec{
-			Name: "unique", From: []string{"src"}, Key: "key",
-			Args: []verb.Arg{{Name: "deduplicate", Items: []verb.Arg{{Name: "within", Text: "1ms"}}}},
+	virtual.Test(t, func(t *testing.T) {
+		b := newSumBench(t, kafkatest.Fake(t).Endpoint)
+		b.settings.Graph = b.summing(func(s *topology.Spec) {
+			s.Sources[0].Time = verb.Arg{Name: "time", Items: []verb.Arg{
+				{Name: "disorder", Text: "100ms"}, {Name: "idle", Text: "1h"}, {Name: "follow", Text: "data"},
+			}}
+			s.Operators[0].From = []string{"unique"}
+			s.Operators = append(s.Operators, topology.OperatorSpec{
+				Name: "unique", From: []string{"src"}, Key: "key",
+				Args: []verb.Arg{{Name: "deduplicate", Items: []verb.Arg{{Name: "within", Text: "1ms"}}}},
+			})
 		})
-	})
-	b.produceAt(0, 1, 13)
-	b.produceAt(1, 2)
-	b.reachSum(1)
+		b.produceAt(0, 1, 13)
+		b.produceAt(1, 2)
+		b.reachSum(1)
 
-	b.produceAt(0, 16, 100)
-	b.produceAt(1, 101)
-	follow(t, &b.settings, b.refusedWith("offset 1 of"))
-	b.reachSum(19)
-	b.wantWarned("has read that record already", true)
+		b.produceAt(0, 16, 100)
+		b.produceAt(1, 101)
+		follow(t, &b.settings, b.refusedWith("offset 1 of"))
+		b.reachSum(19)
+		b.wantWarned("has read that record already", true)
+	})
 }
 
 func TestARefusedSeekChangesNothing(t *testing.T) {
-	t.Parallel()
-	f := kafkatest.Fake(t)
-	b := newSumBench(t, f.Endpoint)
-	b.settings.Restore.Seek = []string{atSecond(0)}
-	_ = b.refusedWith("has no stored offsets")
+	virtual.Test(t, func(t *testing.T) {
+		f := kafkatest.Fake(t)
+		b := newSumBench(t, f.Endpoint)
+		b.settings.Restore.Seek = []string{atSecond(0)}
+		_ = b.refusedWith("has no stored offsets")
 
-	b.settings.Restore.Seek = nil
-	b.produceAt(0, 1, 2)
-	b.produceAt(1, 4)
-	b.reachSum(7)
-	b.produceAt(0, 8)
-	b.translate("partial", 2)
-	b.translate("behind", 0)
-	if err := f.DeleteRecords(b.in, 0, 1); err != nil {
-		t.Fatal(err)
-	}
-	for request, text := range map[string]string{
-		"other=skip:0:0": "no such source", "src=skip:2:0": "no partition 2", "src=skip:0:3": "ends before offset 3",
-		atSecond(0): "were deleted", "src=time:2999-01-01T00:00:00Z": "in the future",
-		atSecond(8) + " " + atSecond(9): "another new --seek",
-		"src=group:none":                "has no offsets", "src=group:partial": "no offset in " + b.in + "-1",
-		"src=group:behind": "records were deleted",
-	} {
-		b.settings.Restore.Seek = strings.Fields("src=skip:0:2 " + request)
-		_ = b.refusedWith(text)
-	}
-	b.settings.Restore.Seek = nil
-	b.reachSum(15)
+		b.settings.Restore.Seek = nil
+		b.produceAt(0, 1, 2)
+		b.produceAt(1, 4)
+		b.reachSum(7)
+		b.produceAt(0, 8)
+		b.translate("partial", 2)
+		b.translate("behind", 0)
+		if err := f.DeleteRecords(b.in, 0, 1); err != nil {
+			t.Fatal(err)
+		}
+		for request, text := range map[string]string{
+			"other=skip:0:0": "no such source", "src=skip:2:0": "no partition 2", "src=skip:0:3": "ends before offset 3",
+			atSecond(0): "were deleted", "src=time:2999-01-01T00:00:00Z": "in the future",
+			atSecond(8) + " " + atSecond(9): "another new --seek",
+			"src=group:none":                "has no offsets", "src=group:partial": "no offset in " + b.in + "-1",
+			"src=group:behind": "records were deleted",
+		} {
+			b.settings.Restore.Seek = strings.Fields("src=skip:0:2 " + request)
+			_ = b.refusedWith(text)
+		}
+		b.settings.Restore.Seek = nil
+		b.reachSum(15)
+	})
 }
 
 func TestSeekIsRefusedIfLostCheckpointsMayHaveAppliedIt(t *testing.T) {
-	t.Parallel()
-	b := newSumBench(t, kafkatest.Fake(t).Endpoint)
-	b.produceAt(0, 1)
-	b.reachSum(1)
-	backup := b.settings.Checkpoint.Store.Dir + "/" + b.savepoint("backup").Folder
-	b.produceAt(0, 2, 4)
-	b.settings.Restore.Seek = []string{atSecond(4)}
-	b.start()
-	b.awaitSum(5)
-	b.stop()
+	virtual.Test(t, func(t *testing.T) {
+		b := newSumBench(t, kafkatest.Fake(t).Endpoint)
+		b.produceAt(0, 1)
+		b.reachSum(1)
+		backup := b.settings.Checkpoint.Store.Dir + "/" + b.savepoint("backup").Folder
+		b.produceAt(0, 2, 4)
+		b.settings.Restore.Seek = []string{atSecond(4)}
+		b.start()
+		b.awaitSum(5)
+		b.stop()
 
-	b.settings.Checkpoint.Store.Dir, b.settings.Restore.Savepoint = t.TempDir(), backup
-	var lost *sidecar.LostCheckpointError
-	b.start()
-	b.fails(&lost)
-	b.settings.Restore.Replay = lost.Checkpoint
-	_ = b.refusedWith("may have applied it already")
+		b.settings.Checkpoint.Store.Dir, b.settings.Restore.Savepoint = t.TempDir(), backup
+		var lost *sidecar.LostCheckpointError
+		b.start()
+		b.fails(&lost)
+		b.settings.Restore.Replay = lost.Checkpoint
+		_ = b.refusedWith("may have applied it already")
+	})
 }
 
 func TestAClusterSeeksOnce(t *testing.T) {
-	t.Parallel()
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3)
-	g.settings.Graph = g.summing()
-	g.produceAt(0, 1, 2)
-	g.start()
-	g.awaitSum(3)
-	g.stop()
+	virtual.Test(t, func(t *testing.T) {
+		g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3)
+		g.settings.Graph = g.summing()
+		g.produceAt(0, 1, 2)
+		g.start()
+		g.awaitSum(3)
+		g.stop()
 
-	requests := []string{strings.Replace(atSecond(2), "=", "+force=", 1)}
-	for p := range int32(3) {
-		g.produceAt(p+1, 13, 100)
-		requests = append(requests, fmt.Sprintf("src=skip:%d:0", p+1))
-	}
-	for _, m := range g.members {
-		m.settings.Graph, m.settings.Restore.Seek = g.summing(), requests
-	}
-	g.startAll()
-	g.awaitSum(305)
-	g.role(admin.RoleCoordinator).crash()
-	g.produceAt(0, 1000)
-	g.awaitSum(1305)
+		requests := []string{strings.Replace(atSecond(2), "=", "+force=", 1)}
+		for p := range int32(3) {
+			g.produceAt(p+1, 13, 100)
+			requests = append(requests, fmt.Sprintf("src=skip:%d:0", p+1))
+		}
+		for _, m := range g.members {
+			m.settings.Graph, m.settings.Restore.Seek = g.summing(), requests
+		}
+		g.startAll()
+		g.awaitSum(305)
+		g.role(admin.RoleCoordinator).crash()
+		g.produceAt(0, 1000)
+		g.awaitSum(1305)
+	})
 }
 
 func TestARefusedSeekStopsOnlyItsInstance(t *testing.T) {
-	t.Parallel()
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3)
-	for _, m := range g.members {
-		m.settings.Graph = g.summing()
-	}
-	g.produceAt(0, 1, 2)
-	g.startAll()
-	g.awaitSum(3)
+	virtual.Test(t, func(t *testing.T) {
+		g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3)
+		for _, m := range g.members {
+			m.settings.Graph = g.summing()
+		}
+		g.produceAt(0, 1, 2)
+		g.startAll()
+		g.awaitSum(3)
 
-	m := g.others(g.leads(3))[0]
-	m.stop()
-	m.settings.Restore.Seek = []string{atSecond(1)}
-	m.start()
-	if _, err := g.nextToEnd(); !errors.As(err, new(*sidecar.SeekOfferError)) {
-		t.Fatalf("got %v, want a refusal with an offer", err)
-	}
-	g.produceAt(0, 4)
-	g.awaitSum(7)
+		m := g.others(g.leads(3))[0]
+		m.stop()
+		m.settings.Restore.Seek = []string{atSecond(1)}
+		m.start()
+		if _, err := g.nextToEnd(); !errors.As(err, new(*sidecar.SeekOfferError)) {
+			t.Fatalf("got %v, want a refusal with an offer", err)
+		}
+		g.produceAt(0, 4)
+		g.awaitSum(7)
+	})
 }
 
 // Without a checkpoint, only a coordinator can refuse a request.
 func TestACoordinatorWithARefusedSeekStopsAlone(t *testing.T) {
-	t.Parallel()
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3)
-	for i, m := range g.members {
-		m.settings.Restore.Seek = []string{fmt.Sprintf("other%d=skip:0:0", i)}
-		m.settings.Cluster.Wait = time.Second
-	}
-	g.startAll()
-
-	for range 2 { // the last instance has no quorum
-		if m, err := g.nextToEnd(); err == nil || !strings.Contains(err.Error(), m.settings.Restore.Seek[0]) {
-			t.Fatalf("the instance with %v has ended with %v", m.settings.Restore.Seek, err)
+	virtual.Test(t, func(t *testing.T) {
+		g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3)
+		for i, m := range g.members {
+			m.settings.Restore.Seek = []string{fmt.Sprintf("other%d=skip:0:0", i)}
+			m.settings.Cluster.Wait = time.Second
 		}
-	}
+		g.startAll()
+
+		for range 2 { // the last instance has no quorum
+			if m, err := g.nextToEnd(); err == nil || !strings.Contains(err.Error(), m.settings.Restore.Seek[0]) {
+				t.Fatalf("the instance with %v has ended with %v", m.settings.Restore.Seek, err)
+			}
+		}
+	})
 }
 
 // nextToEnd waits until an instance ends by itself.
@@ -450,23 +461,24 @@ func (g *ensemble) nextToEnd() (m *instance, err error) {
 }
 
 func TestANewJobNamesDeletedHistory(t *testing.T) {
-	t.Parallel()
-	const warning = "Kafka has deleted the first 1 offsets"
-	f := kafkatest.Fake(t)
-	for start, sum := range map[topology.Start]int{
-		{}: 6, {At: time.Unix(1_700_000_000, 0)}: 6, {At: time.Unix(1_700_000_004, 0)}: 4,
-	} {
-		b := newSumBench(t, f.Endpoint)
-		b.settings.Graph.Sources[0].Start = start
-		b.produceAt(0, 1, 2, 4)
-		if err := f.DeleteRecords(b.in, 0, 1); err != nil {
-			t.Fatal(err)
-		}
-		b.reachSum(sum)
-		b.wantWarned(warning, sum == 6)
+	virtual.Test(t, func(t *testing.T) {
+		const warning = "Kafka has deleted the first 1 offsets"
+		f := kafkatest.Fake(t)
+		for start, sum := range map[topology.Start]int{
+			{}: 6, {At: time.Unix(1_700_000_000, 0)}: 6, {At: time.Unix(1_700_000_004, 0)}: 4,
+		} {
+			b := newSumBench(t, f.Endpoint)
+			b.settings.Graph.Sources[0].Start = start
+			b.produceAt(0, 1, 2, 4)
+			if err := f.DeleteRecords(b.in, 0, 1); err != nil {
+				t.Fatal(err)
+			}
+			b.reachSum(sum)
+			b.wantWarned(warning, sum == 6)
 
-		b.produceAt(0, 8)
-		b.reachSum(sum + 8)
-		b.wantWarned(warning, false)
-	}
+			b.produceAt(0, 8)
+			b.reachSum(sum + 8)
+			b.wantWarned(warning, false)
+		}
+	})
 }

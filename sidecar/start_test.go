@@ -11,6 +11,7 @@ import (
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/faultproxy"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // waitsFor reports whether the reason in the status of a job begins with what and contains detail.
@@ -35,6 +36,7 @@ func (b *bench) awaitWaiting(what, detail string) {
 }
 
 func TestTheStartWaitsForABrokerBehindAProxy(t *testing.T) {
+	t.Parallel()
 	for name, set := range map[string]func(*faultproxy.Proxy, bool){
 		"silent":  func(p *faultproxy.Proxy, on bool) { p.Swallow(faultproxy.ToBroker, on) },
 		"closing": (*faultproxy.Proxy).Refuse,
@@ -60,16 +62,17 @@ func TestTheStartWaitsForABrokerBehindAProxy(t *testing.T) {
 }
 
 func TestTheStartWaitsForMissingTopics(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
-	b.e.DeleteTopic(b.in)
-	b.e.DeleteTopic(b.copies)
-	b.start()
-	b.awaitWaiting("the cluster is not ready", "input topic "+b.in)
-	b.e.CreateExactTopic(b.in, b.partitions)
-	b.produce(10)
-	b.awaitWaiting("the cluster is not ready: output topic "+b.copies, "weir topics create")
-	b.e.CreateExactTopic(b.copies, 2)
-	b.awaitCopies()
-	b.stop()
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
+		b.e.DeleteTopic(b.in)
+		b.e.DeleteTopic(b.copies)
+		b.start()
+		b.awaitWaiting("the cluster is not ready", "input topic "+b.in)
+		b.e.CreateExactTopic(b.in, b.partitions)
+		b.produce(10)
+		b.awaitWaiting("the cluster is not ready: output topic "+b.copies, "weir topics create")
+		b.e.CreateExactTopic(b.copies, 2)
+		b.awaitCopies()
+		b.stop()
+	})
 }

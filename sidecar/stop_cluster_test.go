@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // oneByOne as a gap between two stops means that each instance has ended before the next is told.
@@ -125,17 +126,18 @@ func (b *bench) wantNothingOpen() {
 // TestASpareKeepsItsVoteForTheLastCheckpoint stops the spare first, without which the coordinator
 // has no majority.
 func TestASpareKeepsItsVoteForTheLastCheckpoint(t *testing.T) {
-	t.Parallel()
-	g := newServiceEnsemble(t, 2, true)
-	g.startAll()
-	g.awaitWorkers(g.members...)
-	spare, leader := g.role(admin.RoleWorker), g.role(admin.RoleCoordinator)
-	g.setService(spare, false)
-	g.produce(100) // subtasks move only while records wait
-	g.awaitWorkers(leader)
-	leader.ready()
-	g.produce(100)
-	spare.stop()
-	leader.stop()
-	g.wantNothingOpen()
+	virtual.Test(t, func(t *testing.T) {
+		g := newServiceEnsemble(t, 2, true)
+		g.startAll()
+		g.awaitWorkers(g.members...)
+		spare, leader := g.role(admin.RoleWorker), g.role(admin.RoleCoordinator)
+		g.setService(spare, false)
+		g.produce(100) // subtasks move only while records wait
+		g.awaitWorkers(leader)
+		leader.ready()
+		g.produce(100)
+		spare.stop()
+		leader.stop()
+		g.wantNothingOpen()
+	})
 }

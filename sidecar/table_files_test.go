@@ -17,6 +17,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/tablefiles"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -101,39 +102,40 @@ func (p *priced) awaitFile(second int64) {
 }
 
 func TestABadFileKeepsTheTable(t *testing.T) {
-	t.Parallel()
-	p := &priced{bench: newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)}
-	g := p.newGraph()
-	p.settings.Graph = g
-	p.start()
-	p.fails(new(*tablefiles.NoTableError))
-	p.replace(g, 1, priceRows(1))
-	p.start()
-	p.awaitFile(1)
-	for rows, warning := range map[string]string{"a,\"2\n": "prices.csv:2:3", "a,2": "line break", "": "no rows"} {
-		p.replace(g, 2, rows)
-		p.awaitRefusal(func() *sidecar.Job { return p.job }, warning)
-		p.order(1)
-		p.await()
-	}
-	p.replace(g, 0, priceRows(2)) // a single instance also follows an older file
-	p.awaitFile(0)
-	p.order(2)
-	p.await()
-	if warnings := p.job.Status().Warnings; len(warnings) > 0 {
-		t.Errorf("warnings are left: %q", warnings)
-	}
-	p.stop()
-	p.savepoint("before")
-	p.settings.Restore.Savepoint, p.settings.Restore.Claim = "before", true
-	for range 2 { // from the savepoint and then from a checkpoint, both without the file
-		p.settings.Graph = p.newGraph()
+	virtual.Test(t, func(t *testing.T) {
+		p := &priced{bench: newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)}
+		g := p.newGraph()
+		p.settings.Graph = g
 		p.start()
+		p.fails(new(*tablefiles.NoTableError))
+		p.replace(g, 1, priceRows(1))
+		p.start()
+		p.awaitFile(1)
+		for rows, warning := range map[string]string{"a,\"2\n": "prices.csv:2:3", "a,2": "line break", "": "no rows"} {
+			p.replace(g, 2, rows)
+			p.awaitRefusal(func() *sidecar.Job { return p.job }, warning)
+			p.order(1)
+			p.await()
+		}
+		p.replace(g, 0, priceRows(2)) // a single instance also follows an older file
+		p.awaitFile(0)
 		p.order(2)
 		p.await()
-		p.awaitRefusal(func() *sidecar.Job { return p.job }, "no such file")
-		p.crash()
-	}
+		if warnings := p.job.Status().Warnings; len(warnings) > 0 {
+			t.Errorf("warnings are left: %q", warnings)
+		}
+		p.stop()
+		p.savepoint("before")
+		p.settings.Restore.Savepoint, p.settings.Restore.Claim = "before", true
+		for range 2 { // from the savepoint and then from a checkpoint, both without the file
+			p.settings.Graph = p.newGraph()
+			p.start()
+			p.order(2)
+			p.await()
+			p.awaitRefusal(func() *sidecar.Job { return p.job }, "no such file")
+			p.crash()
+		}
+	})
 }
 
 // acceptTableFile changes only the coordinator's copy, and then lets an instance with an old copy
@@ -168,6 +170,7 @@ func acceptTableFile(t *testing.T, e *kafkatest.Endpoint) {
 }
 
 func TestTableFileInACluster(t *testing.T) {
-	t.Parallel()
-	acceptTableFile(t, kafkatest.Fake(t).Endpoint)
+	virtual.Test(t, func(t *testing.T) {
+		acceptTableFile(t, kafkatest.Fake(t).Endpoint)
+	})
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/txsink"
 )
 
@@ -97,23 +98,25 @@ func TestAdministrationOnFake(t *testing.T) { acceptAdministration(t, kafkatest.
 
 // TestAnEmptiedLedger is not that of a job that begins.
 func TestAnEmptiedLedger(t *testing.T) {
-	f := kafkatest.Fake(t)
-	s := newStand(t, f.Endpoint)
-	s.attempt()
-	first, _ := s.writeTwo()
-	s.commit(1, first)
-	if err := f.DeleteRecords(s.ledger, 0, 2); err != nil {
-		t.Fatal(err)
-	}
-	var lost *txsink.LedgerError
-	if w, err := s.operator(2).Recover(t.Context(), nil); !errors.As(err, &lost) {
-		t.Errorf("a start: %+v, %v", w, err)
-	}
-	if w, err := s.operator(2).AbortAll(t.Context()); w != nil || err != nil {
-		t.Errorf("AbortAll: %+v, %v", w, err)
-	}
-	if states, err := s.operator(2).States(t.Context()); err != nil ||
-		slices.ContainsFunc(states, txsink.TransactionState.Open) {
-		t.Errorf("after AbortAll: %+v, %v", states, err)
-	}
+	virtual.Test(t, func(t *testing.T) {
+		f := kafkatest.Fake(t)
+		s := newStand(t, f.Endpoint)
+		s.attempt()
+		first, _ := s.writeTwo()
+		s.commit(1, first)
+		if err := f.DeleteRecords(s.ledger, 0, 2); err != nil {
+			t.Fatal(err)
+		}
+		var lost *txsink.LedgerError
+		if w, err := s.operator(2).Recover(t.Context(), nil); !errors.As(err, &lost) {
+			t.Errorf("a start: %+v, %v", w, err)
+		}
+		if w, err := s.operator(2).AbortAll(t.Context()); w != nil || err != nil {
+			t.Errorf("AbortAll: %+v, %v", w, err)
+		}
+		if states, err := s.operator(2).States(t.Context()); err != nil ||
+			slices.ContainsFunc(states, txsink.TransactionState.Open) {
+			t.Errorf("after AbortAll: %+v, %v", states, err)
+		}
+	})
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // warnings counts what is logged as a warning.
@@ -161,22 +162,24 @@ func acceptGroup(t *testing.T, e *kafkatest.Endpoint) {
 
 // TestACommitDoesNotWaitForTheGroup whose coordinator is not there: results are more than what is shown of them.
 func TestACommitDoesNotWaitForTheGroup(t *testing.T) {
-	f := kafkatest.Fake(t)
-	s := newGroupStand(t, f.Endpoint)
-	f.ControlKey(kmsg.FindCoordinator.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
-		f.KeepControl()
-		if find := req.(*kmsg.FindCoordinatorRequest); find.CoordinatorType != 0 {
-			return nil, nil, false
+	virtual.Test(t, func(t *testing.T) {
+		f := kafkatest.Fake(t)
+		s := newGroupStand(t, f.Endpoint)
+		f.ControlKey(kmsg.FindCoordinator.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
+			f.KeepControl()
+			if find := req.(*kmsg.FindCoordinatorRequest); find.CoordinatorType != 0 {
+				return nil, nil, false
+			}
+			resp := req.ResponseKind().(*kmsg.FindCoordinatorResponse)
+			resp.ErrorCode = kerr.CoordinatorNotAvailable.Code
+			return resp, nil, true
+		})
+		s.attempt()
+		s.commitOffsets(7, 8)
+		if n := s.warnings.Load(); n != 1 {
+			t.Errorf("%d warnings about two commits, want one at first", n)
 		}
-		resp := req.ResponseKind().(*kmsg.FindCoordinatorResponse)
-		resp.ErrorCode = kerr.CoordinatorNotAvailable.Code
-		return resp, nil, true
 	})
-	s.attempt()
-	s.commitOffsets(7, 8)
-	if n := s.warnings.Load(); n != 1 {
-		t.Errorf("%d warnings about two commits, want one at first", n)
-	}
 }
 
 func TestGroupOnFake(t *testing.T) { acceptGroup(t, kafkatest.Fake(t).Endpoint) }

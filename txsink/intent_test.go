@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/txsink"
 )
 
@@ -31,56 +32,64 @@ func (s *stand) successor(acceptLoss ...string) *txsink.Transactions {
 }
 
 func TestRule23AnAbortedRepairOfAnOutputStopsEveryStart(t *testing.T) {
-	s, id := beforeRepair(t)
-	topic := s.outputs[0].Topic
-	s.txns.InterruptRepair(t, id, topic)
-	if _, err := s.successor().AbortAll(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-
-	want := txsink.LostResultsError{Topic: topic, Transaction: id, Certain: true}
-	for range 2 {
-		_, err := s.successor(s.outputs[1].Topic).Recover(t.Context(), nil)
-		if lost, ok := errors.AsType[*txsink.LostResultsError](err); !ok || *lost != want {
-			t.Fatalf("recovery ended with %v", err)
+	virtual.Test(t, func(t *testing.T) {
+		s, id := beforeRepair(t)
+		topic := s.outputs[0].Topic
+		s.txns.InterruptRepair(t, id, topic)
+		if _, err := s.successor().AbortAll(t.Context()); err != nil {
+			t.Fatal(err)
 		}
-	}
 
-	if _, err := s.successor(topic).Recover(t.Context(), nil); err != nil {
-		t.Fatalf("with the loss accepted: %v", err)
-	}
-	s.attempt()
+		want := txsink.LostResultsError{Topic: topic, Transaction: id, Certain: true}
+		for range 2 {
+			_, err := s.successor(s.outputs[1].Topic).Recover(t.Context(), nil)
+			if lost, ok := errors.AsType[*txsink.LostResultsError](err); !ok || *lost != want {
+				t.Fatalf("recovery ended with %v", err)
+			}
+		}
+
+		if _, err := s.successor(topic).Recover(t.Context(), nil); err != nil {
+			t.Fatalf("with the loss accepted: %v", err)
+		}
+		s.attempt()
+	})
 }
 
 func TestARecoveryCoversFurtherOutputs(t *testing.T) {
-	s, id := beforeRepair(t)
-	former := s.outputs[:1]
-	s.txns.InterruptRepair(t, id, former[0].Topic)
-	if _, err := s.successor().AbortAll(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	virtual.Test(t, func(t *testing.T) {
+		s, id := beforeRepair(t)
+		former := s.outputs[:1]
+		s.txns.InterruptRepair(t, id, former[0].Topic)
+		if _, err := s.successor().AbortAll(t.Context()); err != nil {
+			t.Fatal(err)
+		}
 
-	s.outputs = s.outputs[1:]
-	if _, err := s.successor().RecoverWith(t.Context(), nil, former); !errors.As(err, new(*txsink.LostResultsError)) {
-		t.Errorf("recovery ended with %v", err)
-	}
+		s.outputs = s.outputs[1:]
+		if _, err := s.successor().RecoverWith(t.Context(), nil, former); !errors.As(err, new(*txsink.LostResultsError)) {
+			t.Errorf("recovery ended with %v", err)
+		}
+	})
 }
 
 func TestRule23AnIntentWhoseMarkerArrivedIsNoLoss(t *testing.T) {
-	s, id := beforeRepair(t)
-	s.txns.InterruptRepair(t, id, s.outputs[0].Topic)
-	s.commit(1, id)
-	s.attempt()
-	s.wantCommitted(5, 1)
+	virtual.Test(t, func(t *testing.T) {
+		s, id := beforeRepair(t)
+		s.txns.InterruptRepair(t, id, s.outputs[0].Topic)
+		s.commit(1, id)
+		s.attempt()
+		s.wantCommitted(5, 1)
+	})
 }
 
 // Neither an output nor the aborted witness proves the commit here.
 func TestRule23TheIntentRestoresAnAbortedWitness(t *testing.T) {
-	s, id := beforeRepair(t)
-	s.txns.InterruptRepair(t, id, s.ledger)
-	for range 2 {
-		if last := s.attempt(); last == nil || last.Identity != id || last.Manifest.Name != "chk-1" {
-			t.Fatalf("the last witness is %+v", last)
+	virtual.Test(t, func(t *testing.T) {
+		s, id := beforeRepair(t)
+		s.txns.InterruptRepair(t, id, s.ledger)
+		for range 2 {
+			if last := s.attempt(); last == nil || last.Identity != id || last.Manifest.Name != "chk-1" {
+				t.Fatalf("the last witness is %+v", last)
+			}
 		}
-	}
+	})
 }

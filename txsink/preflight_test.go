@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/txsink"
 )
 
@@ -86,79 +87,85 @@ func TestPreflightOnFake(t *testing.T) { acceptPreflight(t, kafkatest.Fake(t).En
 
 // TestWhatMayPassIsToldApart from what lasts: brokers do not answer, and the ledger that is known already is wrong.
 func TestWhatMayPassIsToldApart(t *testing.T) {
-	f := kafkatest.Fake(t)
-	o := txsink.PreflightOptions{
-		Inputs: []string{f.Endpoint.CreateTopic("in", 2)}, Outputs: []string{f.Endpoint.CreateTopic("out", 3)},
-		Ledger: f.Endpoint.CreateTopic("wide", 2), TransactionTimeout: time.Minute,
-	}
-	c := openKnowing(t, f.Endpoint, f.Brokers(), o.Ledger)
-	f.ControlKey(kmsg.Metadata.Int16(), func(kmsg.Request) (kmsg.Response, error, bool) {
-		f.KeepControl()
-		return nil, errors.New("the broker restarts"), true
-	})
-	for _, transactional := range []bool{false, true} {
-		o.Transactional = transactional
-		_, err := txsink.Preflight(t.Context(), c, o)
-		var unready *txsink.UnreadyError
-		if err == nil || errors.As(err, &unready) == transactional {
-			t.Errorf("with a ledger %v: %v", transactional, err)
+	virtual.Test(t, func(t *testing.T) {
+		f := kafkatest.Fake(t)
+		o := txsink.PreflightOptions{
+			Inputs: []string{f.Endpoint.CreateTopic("in", 2)}, Outputs: []string{f.Endpoint.CreateTopic("out", 3)},
+			Ledger: f.Endpoint.CreateTopic("wide", 2), TransactionTimeout: time.Minute,
 		}
-	}
+		c := openKnowing(t, f.Endpoint, f.Brokers(), o.Ledger)
+		f.ControlKey(kmsg.Metadata.Int16(), func(kmsg.Request) (kmsg.Response, error, bool) {
+			f.KeepControl()
+			return nil, errors.New("the broker restarts"), true
+		})
+		for _, transactional := range []bool{false, true} {
+			o.Transactional = transactional
+			_, err := txsink.Preflight(t.Context(), c, o)
+			var unready *txsink.UnreadyError
+			if err == nil || errors.As(err, &unready) == transactional {
+				t.Errorf("with a ledger %v: %v", transactional, err)
+			}
+		}
+	})
 }
 
 // TestLedgerFallsBackToCompactAlone uses brokers that refuse segment.bytes, as Confluent Cloud does.
 func TestLedgerFallsBackToCompactAlone(t *testing.T) {
-	for _, c := range []struct {
-		code            *kerr.Error
-		refused, wanted string
-		kept            int
-	}{
-		{kerr.PolicyViolation, "segment.bytes", "", 2},
-		{kerr.InvalidConfig, "segment.bytes", "", 2},
-		{kerr.PolicyViolation, "min.insync.replicas", "", 1},
-		{kerr.PolicyViolation, "cleanup.policy", "POLICY_VIOLATION (44)", 0},
-		{kerr.TopicAuthorizationFailed, "segment.bytes", "TOPIC_AUTHORIZATION_FAILED (29)", 0},
-	} {
-		f := kafkatest.Fake(t)
-		f.ControlKey(kmsg.CreateTopics.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
-			f.KeepControl()
-			topic := r.(*kmsg.CreateTopicsRequest).Topics[0]
-			if !slices.ContainsFunc(topic.Configs,
-				func(s kmsg.CreateTopicsRequestTopicConfig) bool { return s.Name == c.refused }) {
-				compacts := func(s kmsg.CreateTopicsRequestTopicConfig) bool { return *s.Value == "compact" }
-				if len(topic.Configs) != c.kept || !slices.ContainsFunc(topic.Configs, compacts) {
-					t.Errorf("the fallback has the settings %+v", topic.Configs)
+	virtual.Test(t, func(t *testing.T) {
+		for _, c := range []struct {
+			code            *kerr.Error
+			refused, wanted string
+			kept            int
+		}{
+			{kerr.PolicyViolation, "segment.bytes", "", 2},
+			{kerr.InvalidConfig, "segment.bytes", "", 2},
+			{kerr.PolicyViolation, "min.insync.replicas", "", 1},
+			{kerr.PolicyViolation, "cleanup.policy", "POLICY_VIOLATION (44)", 0},
+			{kerr.TopicAuthorizationFailed, "segment.bytes", "TOPIC_AUTHORIZATION_FAILED (29)", 0},
+		} {
+			f := kafkatest.Fake(t)
+			f.ControlKey(kmsg.CreateTopics.Int16(), func(r kmsg.Request) (kmsg.Response, error, bool) {
+				f.KeepControl()
+				topic := r.(*kmsg.CreateTopicsRequest).Topics[0]
+				if !slices.ContainsFunc(topic.Configs,
+					func(s kmsg.CreateTopicsRequestTopicConfig) bool { return s.Name == c.refused }) {
+					compacts := func(s kmsg.CreateTopicsRequestTopicConfig) bool { return *s.Value == "compact" }
+					if len(topic.Configs) != c.kept || !slices.ContainsFunc(topic.Configs, compacts) {
+						t.Errorf("the fallback has the settings %+v", topic.Configs)
+					}
+					return nil, nil, false
 				}
-				return nil, nil, false
+				resp := r.ResponseKind().(*kmsg.CreateTopicsResponse)
+				resp.Topics = []kmsg.CreateTopicsResponseTopic{{Topic: topic.Topic, ErrorCode: c.code.Code}}
+				return resp, nil, true
+			})
+			warnings, err := txsink.Preflight(t.Context(), openKnowing(t, f.Endpoint, f.Brokers()), transactional())
+			if c.wanted != "" {
+				if err == nil || strings.Count(err.Error(), "ledger topic") != 1 || !strings.Contains(err.Error(), c.wanted) {
+					t.Errorf("%s for %s: %v", c.code.Message, c.refused, err)
+				}
+			} else if err != nil || len(containing(warnings, "created with cleanup.policy=compact")) != 1 {
+				t.Errorf("%s: %q, %v", c.code.Message, warnings, err)
 			}
-			resp := r.ResponseKind().(*kmsg.CreateTopicsResponse)
-			resp.Topics = []kmsg.CreateTopicsResponseTopic{{Topic: topic.Topic, ErrorCode: c.code.Code}}
-			return resp, nil, true
-		})
-		warnings, err := txsink.Preflight(t.Context(), openKnowing(t, f.Endpoint, f.Brokers()), transactional())
-		if c.wanted != "" {
-			if err == nil || strings.Count(err.Error(), "ledger topic") != 1 || !strings.Contains(err.Error(), c.wanted) {
-				t.Errorf("%s for %s: %v", c.code.Message, c.refused, err)
-			}
-		} else if err != nil || len(containing(warnings, "created with cleanup.policy=compact")) != 1 {
-			t.Errorf("%s: %q, %v", c.code.Message, warnings, err)
 		}
-	}
+	})
 }
 
 // TestANewLedgerIsKnownToAllBrokers when the preflight is over, of which one is slow to learn of it.
 func TestANewLedgerIsKnownToAllBrokers(t *testing.T) {
-	f := kafkatest.Fake(t)
-	cluster := openKnowing(t, f.Endpoint, f.Brokers())
-	const ledger, unaware = "ledger", 7 // answers
-	slow := f.Fault(kfake.Fault{
-		Keys: []kmsg.Key{kmsg.Metadata}, Nodes: []int32{1}, Topic: ledger, Err: kerr.UnknownTopicOrPartition, Count: unaware,
+	virtual.Test(t, func(t *testing.T) {
+		f := kafkatest.Fake(t)
+		cluster := openKnowing(t, f.Endpoint, f.Brokers())
+		const ledger, unaware = "ledger", 7 // answers
+		slow := f.Fault(kfake.Fault{
+			Keys: []kmsg.Key{kmsg.Metadata}, Nodes: []int32{1}, Topic: ledger, Err: kerr.UnknownTopicOrPartition, Count: unaware,
+		})
+		_, err := txsink.Preflight(t.Context(), cluster, txsink.PreflightOptions{
+			Ledger: ledger, TransactionTimeout: time.Minute, Transactional: true,
+		})
+		if err != nil || slow.Hits() < unaware {
+			t.Errorf("over after %d of the %d answers for which a broker does not know the ledger, with error %v",
+				slow.Hits(), unaware, err)
+		}
 	})
-	_, err := txsink.Preflight(t.Context(), cluster, txsink.PreflightOptions{
-		Ledger: ledger, TransactionTimeout: time.Minute, Transactional: true,
-	})
-	if err != nil || slow.Hits() < unaware {
-		t.Errorf("over after %d of the %d answers for which a broker does not know the ledger, with error %v",
-			slow.Hits(), unaware, err)
-	}
 }

@@ -7,10 +7,15 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/txsink"
 )
 
-func TestALateInitProducerID(t *testing.T) { acceptLateInit(t, kafkatest.Fake(t).Endpoint) }
+func TestALateInitProducerID(t *testing.T) {
+	virtual.Test(t, testALateInitProducerID)
+}
+
+func testALateInitProducerID(t *testing.T) { acceptLateInit(t, kafkatest.Fake(t).Endpoint) }
 
 // acceptLateInit lets a fenced attempt ask for its next epoch after the successor has opened its
 // transactions. Only the fenced attempt may conclude that it has been replaced.

@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/txsink"
 )
 
@@ -54,7 +55,7 @@ func newStandAt(t *testing.T, e *kafkatest.Endpoint, brokers []string) *stand {
 func openKnowing(t *testing.T, e *kafkatest.Endpoint, brokers []string, topics ...string) (c *kafka.Cluster) {
 	t.Helper()
 	e.Until("a broker that knows the topics", func(ctx context.Context) (err error) {
-		c, err = kafka.Open(ctx, kafka.Options{Brokers: brokers}, topics...)
+		c, err = kafka.Open(ctx, kafka.Options{Brokers: brokers, Network: virtual.NetworkOf(t)}, topics...)
 		return err
 	})
 	t.Cleanup(c.Close)

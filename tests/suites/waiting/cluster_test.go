@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/tests/ports"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // startCluster runs the job on new instances, and returns them.
@@ -24,6 +25,7 @@ func (j *job) startCluster(size int) (instances []*job) {
 		one.settings.Cluster = &sidecar.Clustering{
 			Listen: address, Peers: peers, Expect: size, Dir: j.t.TempDir(), JoinAtOnce: true, Wait: time.Minute,
 			MemberTimeout: 5 * time.Second, Heartbeat: time.Second, Election: time.Second, Lease: time.Second,
+			Network: virtual.NetworkOf(j.t),
 		}
 		one.start()
 		j.t.Cleanup(one.kill)
@@ -33,15 +35,17 @@ func (j *job) startCluster(size int) (instances []*job) {
 }
 
 func TestAClusterReadsWaitingRecordsAgain(t *testing.T) {
-	j := newJob(t)
-	j.stickAt(oldSQL + copying)
-	j.stop()
+	virtual.Test(t, func(t *testing.T) {
+		j := newJob(t)
+		j.stickAt(oldSQL + copying)
+		j.stop()
 
-	j.edit(newSQL + copying)
-	j.function.limit.Store(noLimit)
-	first := j.startCluster(3)[0]
-	for _, topic := range []string{"answers", "copies"} {
-		first.awaitRecords(topic, total)
-		wantEachOnce(t, answersOf(t, j.kafka.ReadCommitted(topic)), total, partitions)
-	}
+		j.edit(newSQL + copying)
+		j.function.limit.Store(noLimit)
+		first := j.startCluster(3)[0]
+		for _, topic := range []string{"answers", "copies"} {
+			first.awaitRecords(topic, total)
+			wantEachOnce(t, answersOf(t, j.kafka.ReadCommitted(topic)), total, partitions)
+		}
+	})
 }

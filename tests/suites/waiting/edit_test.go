@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // answer is a row of an output.
@@ -85,7 +86,7 @@ func TestAnEditedJobProcessesTheWaitingRecords(t *testing.T) {
 		},
 	} {
 		for how, end := range map[string]func(*job){"stop": (*job).stop, "kill": (*job).kill} {
-			t.Run(name+"/"+how, func(t *testing.T) {
+			virtual.Subtest(t, name+"/"+how, func(t *testing.T) {
 				j := newJob(t)
 				j.stickAt(c.before)
 				end(j)
@@ -119,18 +120,24 @@ func (j *job) finish() {
 }
 
 func TestAnEditedJobProcessesTheWaitingRecordsOfASavepoint(t *testing.T) {
-	j := newJob(t)
-	j.stickAt(oldSQL)
-	j.stop()
-	_, err := sidecar.CreateSavepoint(t.Context(), j.settings, "stuck", func(string, int64) {})
-	must(t, err)
+	virtual.Test(t, func(t *testing.T) {
+		j := newJob(t)
+		j.stickAt(oldSQL)
+		j.stop()
+		_, err := sidecar.CreateSavepoint(t.Context(), j.settings, "stuck", func(string, int64) {})
+		must(t, err)
 
-	j.edit(newSQL)
-	j.settings.Restore.Savepoint = "stuck"
-	j.finish()
+		j.edit(newSQL)
+		j.settings.Restore.Savepoint = "stuck"
+		j.finish()
+	})
 }
 
 func TestRecordsThatAreReadAgainAreNotLate(t *testing.T) {
+	virtual.Test(t, testRecordsThatAreReadAgainAreNotLate)
+}
+
+func testRecordsThatAreReadAgainAreNotLate(t *testing.T) {
 	const windows = `CREATE VIEW w AS SELECT id, ts FROM v WHERE twice(x) >= 0;
 		INSERT INTO answers SELECT MIN(id) / 10, CAST(COUNT(*) AS INT), ''
 		FROM TABLE(TUMBLE(TABLE w, DESCRIPTOR(ts), INTERVAL '10' SECOND)) GROUP BY window_start, window_end;`
@@ -157,7 +164,7 @@ func TestRecordsThatAreReadAgainAreNotLate(t *testing.T) {
 func TestAFunctionBehindStateCanBeEditedWhileRecordsWait(t *testing.T) {
 	const closed = total - 10
 	for _, result := range []string{"-twice(-n)", "doubled(n)", "2 * n"} {
-		t.Run(result, func(t *testing.T) {
+		virtual.Subtest(t, result, func(t *testing.T) {
 			j := newJob(t)
 			j.stickAt(maxima + "INSERT INTO answers SELECT id, twice(n), '' FROM maxima;")
 			j.stop()
@@ -205,7 +212,7 @@ func TestRecordsAreNotReadAgainIfThatCouldLoseOrRepeatResults(t *testing.T) {
 		"get them again": "CREATE VIEW v AS SELECT id, doubled(-x) AS d FROM asks;" +
 			"INSERT INTO answers SELECT id, twice(-d), '' FROM v; INSERT INTO copies SELECT d FROM v;",
 	} {
-		t.Run(obstacle, func(t *testing.T) {
+		virtual.Subtest(t, obstacle, func(t *testing.T) {
 			j := newJob(t)
 			j.stickAt(statements)
 			j.stop()
@@ -222,6 +229,10 @@ func TestRecordsAreNotReadAgainIfThatCouldLoseOrRepeatResults(t *testing.T) {
 }
 
 func TestAnEditOfAColumnCannotDropRecordsBetweenTwoFilters(t *testing.T) {
+	virtual.Test(t, testAnEditOfAColumnCannotDropRecordsBetweenTwoFilters)
+}
+
+func testAnEditOfAColumnCannotDropRecordsBetweenTwoFilters(t *testing.T) {
 	const statements = `CREATE VIEW v AS SELECT id, x + 0 AS x, id / 200 AS size FROM asks;
 		INSERT INTO answers SELECT id, twice(x), 'old' FROM v WHERE size = 0;
 		INSERT INTO copies SELECT id FROM v WHERE size > 0;`
@@ -237,6 +248,10 @@ func TestAnEditOfAColumnCannotDropRecordsBetweenTwoFilters(t *testing.T) {
 }
 
 func TestARefusedEditIsAlsoRefusedInTwoStepsWhileTheRecordsWait(t *testing.T) {
+	virtual.Test(t, testARefusedEditIsAlsoRefusedInTwoStepsWhileTheRecordsWait)
+}
+
+func testARefusedEditIsAlsoRefusedInTwoStepsWhileTheRecordsWait(t *testing.T) {
 	const statements = `CREATE VIEW v AS SELECT id, x + 0 AS x FROM asks WHERE id < 200;
 		INSERT INTO answers SELECT id, twice(x), '' FROM v;
 		INSERT INTO copies SELECT id FROM asks WHERE id >= 200;`
@@ -264,43 +279,47 @@ func TestARefusedEditIsAlsoRefusedInTwoStepsWhileTheRecordsWait(t *testing.T) {
 }
 
 func TestOnlyWaitingRecordsThatKafkaHasDeletedAreLost(t *testing.T) {
-	j := newJob(t)
-	j.function.limit.Store(0)
-	j.produce(10, false)
-	j.edit(oldSQL)
-	j.start()
-	j.await("a checkpoint with all records", func(admin.Status) bool { return j.inFlight() == 10 })
-	j.stop()
+	virtual.Test(t, func(t *testing.T) {
+		j := newJob(t)
+		j.function.limit.Store(0)
+		j.produce(10, false)
+		j.edit(oldSQL)
+		j.start()
+		j.await("a checkpoint with all records", func(admin.Status) bool { return j.inFlight() == 10 })
+		j.stop()
 
-	must(t, j.kafka.DeleteRecords("asks", 0, 3))
-	j.edit(newSQL)
-	if e := j.wantRefusal("no longer has"); e.Records != 3 {
-		t.Errorf("%d records are reported, want 3", e.Records)
-	}
+		must(t, j.kafka.DeleteRecords("asks", 0, 3))
+		j.edit(newSQL)
+		if e := j.wantRefusal("no longer has"); e.Records != 3 {
+			t.Errorf("%d records are reported, want 3", e.Records)
+		}
 
-	j.settings.AcceptLoss = []string{sidecar.InFlight}
-	j.function.limit.Store(noLimit)
-	j.start()
-	j.awaitRecords("answers", 7)
+		j.settings.AcceptLoss = []string{sidecar.InFlight}
+		j.function.limit.Store(noLimit)
+		j.start()
+		j.awaitRecords("answers", 7)
+	})
 }
 
 func TestWaitingRecordsAreNotReadFromARecreatedTopic(t *testing.T) {
-	j := newJob(t)
-	j.function.limit.Store(0)
-	j.produce(4, false)
-	j.edit(oldSQL)
-	j.start()
-	j.await("a checkpoint with all records", func(admin.Status) bool { return j.inFlight() == 4 })
-	j.stop()
+	virtual.Test(t, func(t *testing.T) {
+		j := newJob(t)
+		j.function.limit.Store(0)
+		j.produce(4, false)
+		j.edit(oldSQL)
+		j.start()
+		j.await("a checkpoint with all records", func(admin.Status) bool { return j.inFlight() == 4 })
+		j.stop()
 
-	j.kafka.Endpoint.DeleteTopic("asks")
-	j.kafka.CreateExactTopic("asks", partitions)
-	j.produce(4, false)
-	j.settings.AcceptLoss = []string{"asks"}
-	j.start()
-	j.await("the records of both topics", func(admin.Status) bool { return j.inFlight() == 8 })
-	j.stop()
+		j.kafka.Endpoint.DeleteTopic("asks")
+		j.kafka.CreateExactTopic("asks", partitions)
+		j.produce(4, false)
+		j.settings.AcceptLoss = []string{"asks"}
+		j.start()
+		j.await("the records of both topics", func(admin.Status) bool { return j.inFlight() == 8 })
+		j.stop()
 
-	j.edit(newSQL)
-	_ = j.wantRefusal("their topic")
+		j.edit(newSQL)
+		_ = j.wantRefusal("their topic")
+	})
 }

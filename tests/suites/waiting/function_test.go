@@ -3,7 +3,6 @@ package waiting
 import (
 	"encoding/json"
 	"net/http"
-	"net/http/httptest"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/tests/servicetest"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // function is a service that doubles its argument x, and fails on null.
@@ -31,8 +31,7 @@ const noLimit = 1 << 40
 func serveFunction(t *testing.T) *function {
 	f := new(function)
 	f.limit.Store(noLimit)
-	server := httptest.NewServer(servicetest.Service{Func: f.double, Intercept: f.intercept})
-	t.Cleanup(server.Close)
+	server := virtual.Serve(t, servicetest.Service{Func: f.double, Intercept: f.intercept})
 	f.url = server.URL
 	return f
 }

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -15,6 +17,7 @@ import (
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -48,7 +51,6 @@ type job struct {
 }
 
 func newJob(t *testing.T) *job {
-	t.Parallel()
 	j := &job{t: t, kafka: kafkatest.Fake(t), function: serveFunction(t), dir: t.TempDir()}
 	for _, topic := range []string{"asks", "answers", "copies", "dead"} {
 		j.kafka.CreateExactTopic(topic, partitions)
@@ -64,7 +66,9 @@ func (j *job) load(name, text string) {
 		"BROKERS", strings.Join(j.kafka.Brokers(), ","), "DIR", j.dir, "URL", j.function.url, "POLICY", j.policy,
 		"KAFKA", "'connector' = 'kafka', 'format' = 'json'",
 	).Replace(text)
-	c, err := config.ParseWith(name, []byte(script), j.verbs)
+	file := filepath.Join(j.dir, name)
+	must(j.t, os.WriteFile(file, []byte(script), 0o600))
+	c, err := config.Load(config.Options{File: file, Verbs: j.verbs, Network: virtual.NetworkOf(j.t)})
 	must(j.t, err)
 
 	j.settings, err = sidecar.FromConfig(c, "test", slog.New(slog.NewTextHandler(j.t.Output(), nil)))

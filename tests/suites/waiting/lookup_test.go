@@ -26,6 +26,7 @@ func brokenDatabase(t *testing.T) string {
 }
 
 func TestAStuckLookupCanBeCorrectedIfItsRecordsCannotBeReadAgain(t *testing.T) {
+	t.Parallel()
 	const lookup = `CREATE TABLE shops (code INT PRIMARY KEY NOT ENFORCED, town INT)
 		  WITH ('connector' = 'jdbc', 'url' = 'jdbc:postgresql://%s/shop', 'username' = 'weir', 'table-name' = 'shops');
 		CREATE TABLE placed (id INT PRIMARY KEY NOT ENFORCED, town STRING)
@@ -47,6 +48,7 @@ func TestAStuckLookupCanBeCorrectedIfItsRecordsCannotBeReadAgain(t *testing.T) {
 		"behind a union":  "CREATE VIEW v AS SELECT id, x AS n FROM asks UNION ALL SELECT id, -x FROM asks;",
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			j := newJob(t)
 			statements := view + fmt.Sprintf(lookup, brokenDatabase(t))
 			j.stickAt(statements)

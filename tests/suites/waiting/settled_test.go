@@ -9,6 +9,7 @@ import (
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // Each record has two legs that cancel each other, and only one of them needs the function.
@@ -35,27 +36,29 @@ func (j *job) awaitSettled(records int64, itself bool) {
 }
 
 func TestAnOutageHoldsHalfOfAChangeThroughRestarts(t *testing.T) {
-	j := newJob(t)
-	j.edit(balancedLegs)
-	j.function.limit.Store(4)
-	j.produce(4, false)
-	j.start()
-	j.awaitSettled(4, true)
-
-	j.produce(2, false)
-	j.awaitOutage()
-	for _, end := range []func(){j.kill, j.stop} {
-		end()
+	virtual.Test(t, func(t *testing.T) {
+		j := newJob(t)
+		j.edit(balancedLegs)
+		j.function.limit.Store(4)
+		j.produce(4, false)
 		j.start()
-		j.awaitHeldRows()
-		j.awaitSettled(4, false)
-	}
+		j.awaitSettled(4, true)
 
-	j.function.limit.Store(noLimit)
-	j.produce(2, false)
-	j.awaitSettled(8, true)
-	j.stop()
-	j.wantBalancedLegs(16)
+		j.produce(2, false)
+		j.awaitOutage()
+		for _, end := range []func(){j.kill, j.stop} {
+			end()
+			j.start()
+			j.awaitHeldRows()
+			j.awaitSettled(4, false)
+		}
+
+		j.function.limit.Store(noLimit)
+		j.produce(2, false)
+		j.awaitSettled(8, true)
+		j.stop()
+		j.wantBalancedLegs(16)
+	})
 }
 
 func (j *job) awaitHeldRows() {
@@ -78,6 +81,10 @@ func (j *job) wantBalancedLegs(legs int) {
 }
 
 func TestAnOutageDoesNotPauseOtherQueries(t *testing.T) {
+	virtual.Test(t, testAnOutageDoesNotPauseOtherQueries)
+}
+
+func testAnOutageDoesNotPauseOtherQueries(t *testing.T) {
 	j := newJob(t)
 	j.kafka.CreateExactTopic("clicks", 1)
 	j.edit(balancedLegs + `CREATE TABLE clicks (id INT) WITH (KAFKA, 'topic' = 'clicks');

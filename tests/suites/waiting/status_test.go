@@ -7,9 +7,14 @@ import (
 
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 func TestTheStatusCountsTheRecordsThatWaitForATTL(t *testing.T) {
+	virtual.Test(t, testTheStatusCountsTheRecordsThatWaitForATTL)
+}
+
+func testTheStatusCountsTheRecordsThatWaitForATTL(t *testing.T) {
 	j := newJob(t)
 	j.edit(`SET 'table.exec.state.ttl' = '1 h';
 		CREATE TABLE untimed (id INT) WITH (KAFKA, 'topic' = 'copies');

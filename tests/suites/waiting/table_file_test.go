@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 const notesFromAFile = pipelineHead + `sources:
@@ -28,21 +29,23 @@ func (j *job) writeNotes(note string) {
 }
 
 func TestATableFileIsReloadedDuringTheBacklogOfASlowFunction(t *testing.T) {
-	j := newJob(t)
-	j.function.delay.Store(int64(50 * time.Millisecond))
-	j.produce(10_000, false)
-	j.writeNotes("old")
-	j.load("job.yaml", notesFromAFile)
-	j.start()
-	j.awaitRecords("answers", 1)
+	virtual.Test(t, func(t *testing.T) {
+		j := newJob(t)
+		j.function.delay.Store(int64(50 * time.Millisecond))
+		j.produce(10_000, false)
+		j.writeNotes("old")
+		j.load("job.yaml", notesFromAFile)
+		j.start()
+		j.awaitRecords("answers", 1)
 
-	j.writeNotes("newer")
-	j.await("a row of the new file", func(admin.Status) bool {
-		rows := answersOf(t, j.kafka.ReadCommitted("answers"))
-		return slices.ContainsFunc(rows, func(a answer) bool { return a.Note == "newer" })
+		j.writeNotes("newer")
+		j.await("a row of the new file", func(admin.Status) bool {
+			rows := answersOf(t, j.kafka.ReadCommitted("answers"))
+			return slices.ContainsFunc(rows, func(a answer) bool { return a.Note == "newer" })
+		})
+
+		j.function.delay.Store(0)
+		j.awaitRecords("answers", j.produced)
+		wantEachOnce(t, answersOf(t, j.kafka.ReadCommitted("answers")), j.produced, partitions)
 	})
-
-	j.function.delay.Store(0)
-	j.awaitRecords("answers", j.produced)
-	wantEachOnce(t, answersOf(t, j.kafka.ReadCommitted("answers")), j.produced, partitions)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/weirstream/weir/admin"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 const carts = `CREATE TABLE carts (id INT PRIMARY KEY, code INT, y INT)
@@ -65,9 +66,8 @@ func (j *job) wantMisses(want int) {
 }
 
 func TestALookupFindsTheRowThatItsRecordFollows(t *testing.T) {
-	t.Parallel()
 	for name, script := range cartLookups {
-		t.Run(name, func(t *testing.T) {
+		virtual.Subtest(t, name, func(t *testing.T) {
 			j := startLookup(t, script)
 			j.function.delay.Store(int64(5 * time.Millisecond))
 			for range 30 {
@@ -80,9 +80,8 @@ func TestALookupFindsTheRowThatItsRecordFollows(t *testing.T) {
 
 // The tombstone is always read first, and only its timestamp tells whether it follows the record.
 func TestALookupFindsARowThatIsDeletedJustAfterItsRecord(t *testing.T) {
-	t.Parallel()
 	for name, script := range cartLookups {
-		t.Run(name, func(t *testing.T) {
+		virtual.Subtest(t, name, func(t *testing.T) {
 			j := startLookup(t, script)
 			j.kafka.Produce("carts", cart(2), cart(3))
 			j.askForNewCart()
@@ -104,24 +103,28 @@ func hasTimedOut(s admin.Status) bool {
 }
 
 func TestALookupDoesNotWaitForAnOpenTransaction(t *testing.T) {
-	j := startLookup(t, cartLookups["primary key"])
-	open := j.kafka.Transactional("shop").Begin().Write("carts", cart(1), cart(2))
-	j.produce(1, false)
-	j.wantMisses(1)
-	open.Commit()
-	j.kafka.Settled("carts")
-	j.produce(1, false)
-	j.wantMisses(1)
-	if hasTimedOut(j.running.Status()) {
-		t.Error("the stream has waited up to the bound")
-	}
+	virtual.Test(t, func(t *testing.T) {
+		j := startLookup(t, cartLookups["primary key"])
+		open := j.kafka.Transactional("shop").Begin().Write("carts", cart(1), cart(2))
+		j.produce(1, false)
+		j.wantMisses(1)
+		open.Commit()
+		j.kafka.Settled("carts")
+		j.produce(1, false)
+		j.wantMisses(1)
+		if hasTimedOut(j.running.Status()) {
+			t.Error("the stream has waited up to the bound")
+		}
+	})
 }
 
 func TestAStreamStopsWaitingForATableThatIsStuck(t *testing.T) {
-	testrun.Slow(t)
-	j := startLookup(t, "SET 'parallelism.default' = '1';"+cartLookups["function"])
-	j.function.limit.Store(0)
-	j.askForNewCart()
-	j.await("the notice", hasTimedOut)
-	j.wantMisses(1)
+	virtual.Test(t, func(t *testing.T) {
+		testrun.Slow(t)
+		j := startLookup(t, "SET 'parallelism.default' = '1';"+cartLookups["function"])
+		j.function.limit.Store(0)
+		j.askForNewCart()
+		j.await("the notice", hasTimedOut)
+		j.wantMisses(1)
+	})
 }

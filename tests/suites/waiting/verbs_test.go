@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir"
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 const pipelineHead = `version: 1
@@ -47,7 +48,7 @@ func TestTheRecordsOfCallAndProcessAreReadAgainAfterEachOfTwoEdits(t *testing.T)
 		"process":       `process: double`,
 		"keyed process": `key: "x % 2", process: double`,
 	} {
-		t.Run(name, func(t *testing.T) {
+		virtual.Subtest(t, name, func(t *testing.T) {
 			j := newJob(t)
 			verbs, err := weir.Verbs(weir.WithFunc("double", j.function.process))
 			must(t, err)
