@@ -12,6 +12,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/window"
 )
 
+// A view of hourly counts gains rows forever. With view: {retention: 2h}, it drops the rows whose
+// time is more than two hours old. The topic keeps them. This file checks that setting, and finds
+// the columns that give a row its time.
+
 const minRetention, maxRetention = time.Second, 36500 * 24 * time.Hour
 
 func retentionOf(k *dag.SinkNode, l *viewrows.Layout) viewdef.Retention {
@@ -22,7 +26,8 @@ func retentionOf(k *dag.SinkNode, l *viewrows.Layout) viewdef.Retention {
 	return viewdef.Retention{Period: period, Columns: timeColumns(l)}
 }
 
-// timeColumns returns viewdef.Retention.Columns, or nil if the key has no time.
+// timeColumns returns the columns whose latest value is the time of a row, or nil if the key has no
+// time. It adds window_end even from outside the key, so that a window ages from its end.
 func timeColumns(l *viewrows.Layout) (names []string) {
 	for _, c := range l.Key {
 		isBound := c.Name == window.StartColumn || c.Name == window.EndColumn
@@ -36,6 +41,7 @@ func timeColumns(l *viewrows.Layout) (names []string) {
 	return names
 }
 
+// retention reports a period that is invalid or out of range, and a key without a time.
 func (c *checker) retention(path string, k *dag.SinkNode) {
 	arg := k.Served.Get("retention")
 	if !arg.Given() {

@@ -19,6 +19,9 @@ import (
 
 // Changes adds warnings and remedies, and words each change for the user. blocked is the result of
 // recompute.Plan. The remedies go from the most specific to the most general.
+//
+// c.Before and c.Stored are both the stored plan. If the edit renames p to price, Stored has sum(p),
+// and Before has sum(price). DroppedWith gets the former names that --drop-state accepts for a step.
 func Changes(c *decision.Comparison, blocked recompute.Obstacles) {
 	warnOfMixedPeriods(c.Before, c.Now, c.List)
 	warnOfChangedInputs(c.Stored, c.Now, c.List)
@@ -40,6 +43,10 @@ func Changes(c *decision.Comparison, blocked recompute.Obstacles) {
 // reasons by the SQL that the user would write. It also removes match.TiedToName, an internal
 // suffix on the arguments of some stored accumulators. A stateless step has had no comparison of
 // keys, so word compares its key here.
+//
+// The first change is that of the step itself, and the others are those of its fields. A Remarked
+// step has more to report than "its state is restored", as after a rename. A field with a generated
+// name gets the user's words in Column.
 func word(c *decision.Comparison, t *decision.Transition) {
 	was, is := c.Stored.Operator(t.From), c.Now.Operator(t.To)
 	own := &t.Changes[0]

@@ -31,6 +31,10 @@ func Match(p *physical.Plan, before *blueprint.Blueprint) func(stored string) (n
 	if p.KeyRules() == nil {
 		return func(stored string) (string, bool) { return stored, false }
 	}
+
+	// Early releases made one call for SELECT token(), token(). The second call is now an operator, a
+	// repeat. conversion.Before is the stored plan in today's form. WithoutRepeats lacks the added
+	// repeats, so it has the keys that the stored names quote. c.Stored has the new plan's spellings.
 	conversion := match.Released(before, blueprint.Of(p.KeyRules().Graph))
 	before, now := conversion.WithoutRepeats, conversion.Now
 	c := match.Plans(conversion.Before, now)
@@ -44,6 +48,7 @@ func Match(p *physical.Plan, before *blueprint.Blueprint) func(stored string) (n
 		if _, ok := p.Destination(name); !ok {
 			name = withMatchedKey(name, before, c.Stored)
 		}
+		// Under this name, the records also get the results of the repeats that they lack.
 		name = conversion.DestinationWithRepeats(name)
 		if _, ok := p.Destination(name); !ok {
 			name = retimedDestination(p, before, now, name)
