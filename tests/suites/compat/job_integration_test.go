@@ -11,11 +11,13 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/tool/instance"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -30,8 +32,8 @@ type job struct {
 	name, dir, file, listen string
 	// inputs are the topics that awaitInput waits for.
 	inputs []string
-	// brief is empty, or a file with the same settings that compiles faster.
-	brief string
+	// store is empty, or the directory of the checkpoints.
+	store string
 }
 
 // newJob returns testdata/job.yaml, which reads the orders of a workload from input.
@@ -176,18 +178,51 @@ func (j *job) lastCommitted(ctx context.Context, p *process) (manifest, error) {
 	if m, ok := p.manifests[s.Checkpoints.Committed.ID]; ok {
 		return m, nil
 	}
-	out, err := output("", p.version.weir, "checkpoint", "inspect", cmp.Or(j.brief, j.file),
-		fmt.Sprint(s.Checkpoints.Committed.ID), "--output", "json")
+	m, err := j.inspect(ctx, p.version, &s)
+	if err == nil {
+		p.manifests[s.Checkpoints.Committed.ID] = m
+	}
+	return m, err
+}
+
+// inspect returns the manifest of the committed checkpoint of a status.
+func (j *job) inspect(ctx context.Context, version *tree, s *admin.Status) (manifest, error) {
+	id := s.Checkpoints.Committed.ID
+	if j.store != "" {
+		return j.readManifest(ctx, s.Job, record.CheckpointID(id))
+	}
+
+	out, err := output("", version.weir, "checkpoint", "inspect", j.file, fmt.Sprint(id), "--output", "json")
 	if err != nil {
 		return manifest{}, err // the job may have deleted the checkpoint meanwhile
 	}
 	found := decode[[]struct{ Manifest manifest }](j.t, out)
 	if len(found) == 0 {
-		return manifest{}, fmt.Errorf("checkpoint %d is no longer stored", s.Checkpoints.Committed.ID)
+		return manifest{}, fmt.Errorf("checkpoint %d is no longer stored", id)
 	}
-	m := found[len(found)-1].Manifest
-	p.manifests[s.Checkpoints.Committed.ID] = m
-	return m, nil
+	return found[len(found)-1].Manifest, nil
+}
+
+// readManifest reads a manifest from j.store. For a large job, that costs far less than the command.
+func (j *job) readManifest(ctx context.Context, name string, id record.CheckpointID) (manifest, error) {
+	store, err := checkpoint.OpenDir(j.store)
+	must(j.t, err)
+	catalog, err := checkpoint.NewCatalog(store, name)
+	must(j.t, err)
+	refs, err := catalog.List(ctx)
+	if err != nil {
+		return manifest{}, err
+	}
+
+	refs = slices.DeleteFunc(refs, func(r checkpoint.Ref) bool { return r.Checkpoint != id })
+	if len(refs) == 0 {
+		return manifest{}, fmt.Errorf("checkpoint %d is no longer stored", id)
+	}
+	m, err := catalog.Read(ctx, refs[len(refs)-1].Location, "")
+	if err != nil {
+		return manifest{}, err
+	}
+	return manifest{m.Positions, m.States, m.InFlight}, nil
 }
 
 // awaitCommit waits for a commit beyond those that can be in progress now. It calls feed while it

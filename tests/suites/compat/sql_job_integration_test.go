@@ -22,13 +22,6 @@ import (
 // createTable matches a statement of testdata/sql, and captures the name of the table.
 var createTable = regexp.MustCompile(`(?m)^CREATE TABLE (\w+) [^;]*`)
 
-var setStatement = regexp.MustCompile(`(?m)^SET '(pipeline|weir.kafka|weir.checkpoint|weir.state)\.[^;]*;`)
-
-const plainCopy = `
-CREATE TABLE a (k INT) WITH ('connector' = 'kafka', 'topic' = 'a', 'format' = 'json');
-CREATE TABLE b (k INT) WITH ('connector' = 'kafka', 'topic' = 'b', 'format' = 'json');
-INSERT INTO b SELECT k FROM a;`
-
 // sqlScript returns a complete script of testdata/sql. value replaces each $NAME.
 func sqlScript(t *testing.T, name string, value func(string) string) string {
 	text := readFile(t, "testdata/sql/inputs.sql") + readFile(t, "testdata/sql", name+".sql")
@@ -70,8 +63,7 @@ func newSQLJob(t *testing.T, released *tree, name string, values map[string]stri
 	own := map[string]string{"BROKERS": kafka.Brokers()[0], "DIR": dir}
 	script := sqlScript(t, name, func(name string) string { return cmp.Or(own[name], values[name]) })
 	writeFile(t, j.file, script)
-	j.brief = filepath.Join(dir, "brief.sql")
-	writeFile(t, j.brief, strings.Join(setStatement.FindAllString(script, -1), "\n")+plainCopy)
+	j.store = filepath.Join(dir, "store")
 	writeFile(t, filepath.Join(dir, "weights/g=1/part.csv"), "1,10\n2,20\n3,30\n")
 	explained := released.run(t, "sql", "-f", j.file, "EXPLAIN")
 	writeFile(t, j.explained, withURLs(string(explained), values))
