@@ -45,7 +45,8 @@ func backlogsOf(b *Blueprint, g *dag.Graph) map[string]Backlog {
 	return backlogs
 }
 
-// DescribeInput describes the records that reach an operator in the graph of b.
+// DescribeInput describes the records that reach o. b must come from Of, because a parsed blueprint
+// has no graph.
 func DescribeInput(b *Blueprint, o *dag.OperatorNode) (in Backlog) {
 	// skips is true if a source upstream decodes only some fields, so that a record may lack
 	// others.
@@ -55,6 +56,7 @@ func DescribeInput(b *Blueprint, o *dag.OperatorNode) (in Backlog) {
 			continue
 		}
 		skips = skips || s.Decoding.CanSkip() && s.Decoding.Fields != nil
+		// Extraction.Program is the compiled time.from.
 		if s.Time.IsEventTime() && s.Extraction.Program != nil {
 			in.Dated = append(in.Dated, s.Name)
 		}
@@ -87,9 +89,9 @@ func BacklogIn(b *Blueprint, step string) (Backlog, bool) {
 	return backlog, found
 }
 
-// ShownTables returns the state tables of a step of b, for people who inspect state. The
-// description of the state lacks the format of queued records, so ShownTables adds that from the
-// Backlog.
+// ShownTables returns the state tables of a step of b, for the command weir state. The description
+// of the state lacks the format of queued records. ShownTables therefore takes the layout of the
+// queue's entries (Parts) from the Backlog.
 func ShownTables(b *Blueprint, step string, state verb.State) []verb.TableSpec {
 	all := state.Tables()
 	backlog, _ := BacklogIn(b, step)

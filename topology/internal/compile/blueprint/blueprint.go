@@ -89,7 +89,8 @@ type Blueprint struct {
 	clocks map[string]clock
 	// kafkaTimes names the sources whose event time only sorts them by their Kafka timestamps.
 	kafkaTimes []string
-	// views has the place of each operator in its script.
+	// views has the SQL view and the clause that each operator comes from, such as totals and GROUP
+	// BY. Messages use them in place of generated names.
 	views map[string]scriptnames.Place
 	// upsertTopics are those for which a script declares a primary key.
 	upsertTopics []string
@@ -118,7 +119,7 @@ type SourceBlueprint struct {
 	File string `json:"file,omitempty"`
 }
 
-// OperatorBlueprint is one operator.
+// OperatorBlueprint describes one operator, such as total, or one stage, such as total.rows.
 type OperatorBlueprint struct {
 	Name string   `json:"name"`
 	From []string `json:"from"`
@@ -196,12 +197,14 @@ type SinkBlueprint struct {
 	Routed bool `json:"routed,omitempty"`
 }
 
-// Of describes g.
+// Of returns the blueprint of g. It omits what depends on the stored state of a job, such as the
+// shortcuts in use. topology.Plan.Blueprint adds that.
 func Of(g *dag.Graph) *Blueprint {
 	b := &Blueprint{graph: g, Times: declaredTimes(g), SQLRules: g.SQLRules, decodedKeys: decodedKeysOf(g)}
 	b.conversions = conversionsIn(g)
 	b.InMillis = g.IsInMillis
 	b.Reordered = g.JoinOrder != ""
+	// Compiler is still nil, so SettingsOf returns the defaults, which need not be stored.
 	if g.Settings != SettingsOf(b) {
 		b.Compiler = new(g.Settings)
 	}
@@ -221,6 +224,7 @@ func Of(g *dag.Graph) *Blueprint {
 		b.pickers = append(b.pickers, columnPickers(&g.Operators[i])...)
 	}
 	for i := range b.Operators {
+		// Marks has the optimizer's decisions for each step; see dag/marks.go.
 		b.Operators[i].Kept = g.Marks[b.Operators[i].Name].Stored
 	}
 	noteSortedCopies(b, g)
@@ -244,7 +248,7 @@ func Of(g *dag.Graph) *Blueprint {
 // GraphOf returns the graph that b describes, and nil for a parsed blueprint.
 func GraphOf(b *Blueprint) *dag.Graph { return b.graph }
 
-// ViewsOf returns the place of each operator of b in its script.
+// ViewsOf returns the SQL view and the clause that each operator of b comes from.
 func ViewsOf(b *Blueprint) map[string]scriptnames.Place { return b.views }
 
 // DeclaresUpserts reports whether the SQL script of b has a primary key for an output topic. It is
@@ -278,7 +282,10 @@ func appendBlueprints(g *dag.Graph, list []OperatorBlueprint, o *dag.OperatorNod
 		Previously: o.Previously, Step: steps.Of(g, o),
 	}
 	stored.noteArrival(o.Pace.Immediate)
+	// Compared has the types of the values that the verb compares with each other. Times are
+	// compared as text, so the state depends on their declared types; see check/time_forms.go.
 	stored.Times = scalar.DeclaredTimes(o.Compared...)
+	// The verb gives its records a new event time from the expression From, as retime does.
 	if move := o.Compiled.Retimes; move != nil {
 		stored.Retimes = o.MeaningOf(dag.ProgramOf(move.From)) + " with a wait of " + move.Earlier.String()
 	}
@@ -292,6 +299,7 @@ func appendBlueprints(g *dag.Graph, list []OperatorBlueprint, o *dag.OperatorNod
 		if kind := o.Compiled.StateKind; kind != "" {
 			stored.StateKind += dag.KindSeparator + kind
 		}
+		// Stores names the stages that store the input tables. It is empty for streams.
 		stored.Mirrors = slices.Clone(g.Merged(o.Inputs()).Stores)
 	}
 	list = append(list, stored)
@@ -317,7 +325,8 @@ func appendBlueprints(g *dag.Graph, list []OperatorBlueprint, o *dag.OperatorNod
 	return append(list, rows)
 }
 
-// noteArrival records that an immediate step leaves no record waiting for the watermark.
+// noteArrival marks o if it is immediate: it could sort, but takes its input on arrival; see
+// dag/order.go. Such a step leaves no record waiting for the watermark.
 func (o *OperatorBlueprint) noteArrival(immediate bool) {
 	if immediate {
 		o.Does += dag.OnArrivalSuffix

@@ -18,6 +18,7 @@ type clock struct {
 	Unit string `json:"unit,omitempty"`
 }
 
+// clockOf returns the clock of s. Extraction.Program is its compiled time.from, or nil.
 func clockOf(s *dag.SourceNode) clock {
 	if s.Extraction.Program == nil {
 		return clock{}
@@ -31,7 +32,8 @@ func (c clock) equals(other clock) bool {
 }
 
 // clocksOf returns the clocks of the sources whose event times decide which row of a key is the
-// latest. Those sources feed a verb with LatestWins, such as last_row.
+// latest. Those sources feed a verb with LatestWins, such as last_row. A source with
+// time.timestamp: keep is left out (ShowsEventTime).
 func clocksOf(b *Blueprint, g *dag.Graph) map[string]clock {
 	var readers []string
 	for i := range g.Operators {
@@ -76,7 +78,8 @@ func kafkaTimesOf(g *dag.Graph) (names []string) {
 // timestamps. Its times then do not jump when it loses event time.
 func SortsByKafkaTime(b *Blueprint, source string) bool { return slices.Contains(b.kafkaTimes, source) }
 
-// keptTimestampsOf names the sources with time.timestamp: keep.
+// keptTimestampsOf names the sources with time.timestamp: keep. Sinks and expressions see their
+// Kafka timestamps, and not their event times.
 func keptTimestampsOf(g *dag.Graph) (names []string) {
 	for i := range g.Sources {
 		if s := &g.Sources[i]; s.KeepsTimestamps {

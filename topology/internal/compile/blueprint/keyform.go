@@ -28,7 +28,8 @@ type KeyForm struct {
 }
 
 // KeyFormOf returns the KeyForm that g gives a stored operator. It returns the zero value if g
-// lacks the operator, or keys it by another expression.
+// lacks the operator, or keys it by another expression. An operator without a key expression has
+// the key type of its input.
 func KeyFormOf(g *dag.Graph, stored *OperatorBlueprint) KeyForm {
 	for _, o := range g.Operators {
 		if o.Name != stored.Name && o.Previously != stored.Name || !o.Keyed || o.KeyedBy != stored.Key {
@@ -54,6 +55,7 @@ func (k KeyForm) Parse(text string) ([][]byte, error) {
 		literal, err = v.AppendCanonical(nil)
 		return [][]byte{literal}, err
 	}
+	// The key is a string, or its type is unknown (row.Any). Find out whether the text is JSON.
 	value, err := lazyjson.Value(literal)
 	isJSON := err == nil
 	isComposed := isJSON && (value[0] == '{' || value[0] == '[')
@@ -82,8 +84,10 @@ func spellings(valid []byte) (keys [][]byte) {
 	return keys
 }
 
-// AppendJSON appends key to dst as a JSON value. It reports false for a key that is not text.
+// AppendJSON appends key to dst as a JSON value. It reports false for a key that is not text. The
+// bytes 7 become the number 7 if Type is int, and the string "7" if Type is string or any.
 func (k KeyForm) AppendJSON(dst, key []byte) ([]byte, bool) {
+	// A list or a map is stored as JSON already.
 	if k.Composed && json.Valid(key) {
 		return append(dst, key...), true
 	}

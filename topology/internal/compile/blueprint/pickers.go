@@ -22,6 +22,7 @@ func ColumnPickers(b *Blueprint) []string { return b.pickers }
 func columnPickers(o *dag.OperatorNode) (sources []string) {
 	for _, p := range o.Programs() {
 		in := &o.In
+		// The key of a join's right side reads that side, and not o.In.
 		if right := o.KeyOf(verb.Right); right != nil && right.Program == p {
 			in = &o.Sides[verb.Right].Shape
 		}

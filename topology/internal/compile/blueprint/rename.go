@@ -31,6 +31,7 @@ func RenameSteps(b *Blueprint, renamed func(step string) string) {
 	b.Cutoffs = WithKeys(b.Cutoffs, renamed)
 	b.lacking = WithKeys(b.lacking, renamed)
 
+	// An unfinished backfill names the tables that it scans, and the steps that get their rows.
 	if w := b.Backfill; w != nil {
 		w.Tables, w.Readers, w.Changed = all(w.Tables), slices.Compact(all(w.Readers)), all(w.Changed)
 		for i, s := range w.Sinks {

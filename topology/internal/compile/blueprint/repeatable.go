@@ -44,8 +44,11 @@ func repeatableOf(g *dag.Graph) (r repeatable) {
 	r.Sources = streamClocks(g)
 	for i := range g.Operators {
 		o := &g.Operators[i]
+		// A table as input, or one of the stages Order, Rows and Sequence, counts as state too.
 		stores := o.Keyed || o.In.Table || o.Order != nil || o.Rows != nil || o.NeededSequence() != nil
 		traits := &o.Compiled.Traits
+		// Idempotent promises that a repeated record has no further effect on a service. Retimes is
+		// set if the verb changes event times.
 		if !stores && traits.Results == verb.OneAtMost && traits.Idempotent && o.Compiled.Retimes == nil {
 			r.Operators = append(r.Operators, o.Name)
 		}
@@ -53,8 +56,8 @@ func repeatableOf(g *dag.Graph) (r repeatable) {
 	return r
 }
 
-// streamClocks has an entry for each source that is no table or file, and has no primary key. The
-// entry is nil if the source has no event time.
+// streamClocks returns the clock of each source that could be read again: it is no table or file,
+// and has no primary key. The clock is nil if the source has no event time.
 func streamClocks(g *dag.Graph) map[string]*clock {
 	clocks := map[string]*clock{}
 	for i := range g.Sources {

@@ -11,7 +11,8 @@ import (
 // go on with the one that it has read. A blueprint has one entry for both, with two flags: Copied
 // for a step that runs twice, and OnlySorted for a step that reads the sorted copies.
 
-// noteSortedCopies sets Copied and OnlySorted of the steps of b, which describes g.
+// noteSortedCopies sets Copied and OnlySorted of the steps of b, which describes g. OnlySorted
+// stays false in a pipeline in which no step runs twice.
 func noteSortedCopies(b *Blueprint, g *dag.Graph) {
 	found := false
 	for i := range b.Operators {

@@ -12,9 +12,9 @@ import (
 // flat list in topological order: a stage such as total.rows is an element of its own, and a join
 // has its right side as the last name in From.
 
-// stepsOf returns the typed steps of b by name, for storing. It returns nil if any of them is
-// missing or partial. That is so for the releases up to d4beb77, which describe their operators
-// only in prose.
+// stepsOf returns the expression trees of each operator of b, by name, for storing. It returns nil
+// if any are missing or Partial. That is so for the releases up to d4beb77, whose plans describe
+// operators only in prose, from which not all trees can be parsed.
 func stepsOf(b *Blueprint) map[string]*steps.Step {
 	all := map[string]*steps.Step{}
 	for _, o := range b.Operators {
@@ -30,6 +30,7 @@ func stepsOf(b *Blueprint) map[string]*steps.Step {
 // they are.
 func decodedKeysOf(g *dag.Graph) (keys map[string]string) {
 	for i := range g.Sources {
+		// Made has the meaning of each name. The key has an entry only if it is decoded.
 		if means := g.Sources[i].Shape.Made[dag.RecordKey]; means != "" {
 			if keys == nil {
 				keys = map[string]string{}
@@ -60,7 +61,8 @@ func Sides(o *OperatorBlueprint) [2][]string {
 	return [2][]string{o.From[:last], o.From[last:]}
 }
 
-// InsertBeforeReaders adds an operator or its stage, and keeps the topological order.
+// InsertBeforeReaders adds an operator or a stage to b, and keeps the topological order. The stage
+// total.rows goes before the first element that has total in From, or else to the end.
 func InsertBeforeReaders(b *Blueprint, added OperatorBlueprint) {
 	owner := stepname.Owner(added.Name)
 	at := slices.IndexFunc(b.Operators, func(o OperatorBlueprint) bool { return slices.Contains(o.From, owner) })

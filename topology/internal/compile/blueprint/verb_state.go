@@ -80,7 +80,8 @@ func Aggregates(o *OperatorBlueprint) bool {
 	return o.State != nil || name == "aggregate"
 }
 
-// Accumulators returns the fields of an aggregate over a stream, and nil for any other operator.
+// Accumulators returns the fields of an aggregate over a stream, such as n: count(). It returns nil
+// for any other operator.
 func Accumulators(o *OperatorBlueprint) (fields accumulate.Fields) {
 	// An aggregate with Mirrors reads a table.
 	if o == nil || !Aggregates(o) || len(o.Mirrors) > 0 {
@@ -93,6 +94,7 @@ func Accumulators(o *OperatorBlueprint) (fields accumulate.Fields) {
 		return fields
 	}
 
+	// Other aggregates, such as windows, list their fields in their JSON.
 	var spec struct{ Fields accumulate.Fields }
 	_ = json.Unmarshal(o.StateSpec, &spec) // migrate.Compare refuses a description that it cannot read
 	return spec.Fields

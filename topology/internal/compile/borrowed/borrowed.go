@@ -27,8 +27,9 @@ func IsTable(b *blueprint.Blueprint, step string) bool {
 	return o != nil && o.StateKind == stage.Rows && json.Unmarshal(o.StateSpec, &state) == nil && state.Borrowed
 }
 
-// Rows returns the entries of such a table. lists are the entries of its top, in a checkpoint with the
-// given number of key groups.
+// Rows returns the entries that a borrowed table would have if it stored its rows: one for each row
+// of each list. lists are the entries of its top, in a checkpoint with the given number of key
+// groups. The result is an iterator, which returns any error when it runs.
 func Rows(b *blueprint.Blueprint, table string, lists keyed.Entries, groups int) keyed.Entries {
 	state, err := TopState(b, stepname.Owner(table), table)
 	if err != nil {
@@ -37,7 +38,9 @@ func Rows(b *blueprint.Blueprint, table string, lists keyed.Entries, groups int)
 	return state.UnpackRows(groups).Entries(lists)
 }
 
-// TopState returns the state of the top called holder, which has the rows of step.
+// TopState returns the description of the state of the top called holder, which has the rows of
+// step. It fails with ErrVersion if holder is no top, or does not list the columns of its rows.
+// step appears only in that error.
 func TopState(b *blueprint.Blueprint, holder, step string) (*top.State, error) {
 	stored, err := blueprint.StateOf(blueprint.VerbsOf(b), cmp.Or(b.Operator(holder), new(blueprint.OperatorBlueprint)))
 	if err != nil {

@@ -52,6 +52,7 @@ func (v *verbCompilation) checkBranches() {
 func (c *compilation) addBranches(o *dag.OperatorNode) {
 	shape := o.Out
 	shape.Table = shape.Table && o.PassesTable() // table: true applies to the main output
+	// A branch has no verb to declare its traits. It acts as a filter that reads no value.
 	compiled := verb.Compiled{PassesValues: true, Traits: verb.Traits{
 		Results: verb.OneAtMost, Idempotent: true, RejectsCleanly: true, PassesRecords: true, OpaqueValues: true,
 	}}
@@ -71,8 +72,8 @@ func (c *compilation) addBranches(o *dag.OperatorNode) {
 	}
 }
 
-// requireReaders reports each unread output whose records would be lost. The verb lists the outputs
-// that need a reader.
+// requireReaders reports each unread output whose records would be lost. The verb lists such
+// outputs in NeedReaders, where an empty name stands for its main output.
 func (c *compilation) requireReaders() {
 	if len(c.faults) > 0 { // the reader may be the operator at fault
 		return
@@ -106,6 +107,7 @@ func (c *compilation) refuseRejoinedTables() {
 	first := map[[2]string]string{} // the first stream, by topic and splitting operator
 	for _, sink := range c.graph.Sinks {
 		for _, from := range sink.From {
+			// Splitters names the operators with branches that the rows have passed.
 			for _, splitter := range c.graph.Stream(from).Lineage.Splitters {
 				way := [2]string{sink.TopicLabel(), splitter}
 				if other, taken := first[way]; taken {

@@ -19,11 +19,12 @@ import (
 )
 
 // This file runs the phase. Compile first builds the nodes, and then applies the checks that span
-// several of them. It collects all errors, so that the user can fix them in one go. Only a graph
-// without errors gets its derived facts, its optimizations and its alternative forms, such as those
-// of reordered.go and millis.go.
+// several of them. It goes on after an error, so that the user can fix many in one go, but skips
+// the checks that need valid nodes. Only a graph without errors gets its derived facts, its
+// optimizations and its alternative forms, such as those of reordered.go and millis.go.
 
-// Compile checks a spec with the verbs of r. It returns a graph, or else all validation errors.
+// Compile checks a spec with the verbs of r. It returns a graph, or else the validation errors.
+// resolver loads the schemas of formats such as Avro.
 func Compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*dag.Graph, []written.Fault) {
 	c := compilation{
 		spec:    spec,
@@ -40,6 +41,7 @@ func Compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*d
 	c.sources()
 	c.operators()
 	c.sinks()
+	// All nodes exist now. Each of these checks spans several of them.
 	c.checkWritersOfDestinations()
 	c.loops()
 	c.patternLoops()
@@ -56,12 +58,14 @@ func Compile(r *dag.Registry, spec written.Spec, resolver *schemas.Resolver) (*d
 		return nil, c.faults
 	}
 	c.warnOfUnboundedState()
+	// Complete derives what the readers need of each stream, and which steps wait for watermarks.
 	c.graph.Complete()
 	c.watermarkLoops()
 	c.faults = append(c.faults, views.Check(c.graph)...)
 	if len(c.faults) > 0 {
 		return nil, c.faults
 	}
+	// The graph is valid. The passes from here on report no errors.
 	c.markUnreadColumns()
 	c.skipUnreadFields()
 	followChangeEvents(c.graph)
@@ -118,7 +122,8 @@ func (c *compilation) names() {
 	}
 }
 
-// sources compiles each source, and adds it to the graph even if it has errors.
+// sources compiles each source, and adds it to the graph even if it has errors. The files
+// source_*.go have most of the helpers, one for each group of options.
 func (c *compilation) sources() {
 	for _, s := range c.spec.Sources {
 		path := "sources." + s.Name
@@ -159,6 +164,8 @@ func (c *compilation) sourceShape(path string, s written.SourceSpec) (format.Sha
 			c.fault(path+".fields."+field.Name, "%v", err)
 			ok = false
 		}
+		// A column has the type in which it is stored, such as string. Types has the more exact
+		// static type, such as timestamp; see types.go.
 		shape.Fields.Columns = append(shape.Fields.Columns, row.Column{Name: field.Name, Type: scalar.Storage(t)})
 		shape.Types.Value = scalar.With(shape.Types.Value, t, field.Name)
 	}

@@ -27,6 +27,7 @@ type copiedTypes struct {
 	known map[[2]string]*schema.Type
 }
 
+// copiedTypesOf returns a search over g with an empty cache.
 func copiedTypesOf(g *dag.Graph) *copiedTypes { return &copiedTypes{g, map[[2]string]*schema.Type{}} }
 
 // common returns the type that name has in all streams. It calls derive once for each stream and name.
@@ -47,7 +48,8 @@ func (c *copiedTypes) common(streams []string, name string, derive func(stream s
 	return commonType(types)
 }
 
-// fieldType returns the type of a path into the values of streams.
+// fieldType returns the source type of a path such as order.at in the values of streams, or nil.
+// The search ends at a source, whose decoder has the type of its schema (KnownType).
 func (c *copiedTypes) fieldType(streams []string, path string) *schema.Type {
 	return c.common(streams, dag.WholeValue+"."+path, func(stream string) *schema.Type {
 		if o := c.graph.Operator(stream); o != nil {
@@ -78,7 +80,8 @@ func (c *copiedTypes) keyType(streams []string) *schema.Type {
 	})
 }
 
-// nameType returns the type of an expression over streams, if it is the key or a path.
+// nameType returns the source type of an expression over streams, if it is the key or a path such
+// as at or value.at. It returns nil for any other attribute of the record, such as offset.
 func (c *copiedTypes) nameType(streams []string, name string) *schema.Type {
 	if name == dag.RecordKey {
 		return c.keyType(streams)

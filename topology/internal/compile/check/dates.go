@@ -30,6 +30,7 @@ func (v *verbCompilation) dateRows(from []string) {
 //
 // byKey reads the date from the key of a row, and is nil if the keys contain none.
 func dateTables(g *dag.Graph, streams []string, byKey latest.Dating) {
+	// Stores names the nearest stages upstream that store the rows, such as users.rows.
 	for _, store := range g.Merged(streams).Stores {
 		owner := stepname.Owner(store)
 		rows := g.RowsOf(owner)

@@ -17,6 +17,7 @@ import (
 // destination compiles the section of s that selects a destination, if it has one. valid is true if
 // the rest of the sink has compiled.
 func (c *compilation) destination(path string, s written.SinkSpec, sink *dag.SinkNode, valid bool) {
+	// omits is true if the sink leaves out fields with the option omit, which not all kinds allow.
 	omits := slices.ContainsFunc(sink.Inputs, func(in dag.SinkInput) bool { return in.Omission != nil })
 	for _, k := range c.graph.Verbs.DestinationKinds() {
 		given := s.Section(k.Name)
@@ -26,6 +27,7 @@ func (c *compilation) destination(path string, s written.SinkSpec, sink *dag.Sin
 
 		compiler := c.destinationCompiler()
 		given.Path = path + "." + k.Name
+		// args.Check validates the section against the options that the kind declares.
 		given = args.Check(compiler.Errorf, given, c.destinationKeys(k))
 		c.checkOnlyDestination(compiler.Errorf, given, k.Name, sink)
 
@@ -48,7 +50,9 @@ func (c *compilation) destinationKeys(k kind.Kind) []verb.Property {
 	return keys
 }
 
-// checkOnlyDestination reports an error if the sink or its topic has another destination.
+// checkOnlyDestination reports an error if the sink or its topic has another destination. key is
+// the name of the section given, such as postgres. ReadingBack lists the sinks so far that have a
+// destination.
 func (c *compilation) checkOnlyDestination(errorf args.Errorf, given verb.Arg, key string, sink *dag.SinkNode) {
 	if other, _ := dag.DestinationOf(sink); other != "" {
 		errorf(given, "a sink has one destination; move %s or %s to a second sink with its own topic", other, key)
@@ -62,8 +66,10 @@ func (c *compilation) checkOnlyDestination(errorf args.Errorf, given verb.Arg, k
 }
 
 // destinationCompiler returns the callbacks through which a destination compiles expressions and
-// reports errors.
+// reports errors. Earlier shows it the destinations compiled so far, and Added has the kinds that a
+// Go program has registered.
 func (c *compilation) destinationCompiler() *kind.Compiler {
+	// Only the method errorf of once is used, which reports at most one error for each path.
 	once := verbCompilation{compilation: c, firstFault: len(c.faults)}
 	compiler := &kind.Compiler{
 		Values: &verb.Compiler{Errorf: once.errorf, Network: c.spec.Network}, Errorf: once.errorf, Expression: c.compile,
@@ -81,7 +87,9 @@ func (c *compilation) destinationCompiler() *kind.Compiler {
 	return compiler
 }
 
-// checkWritersOfDestinations lets each destination check all sinks that write to its topic.
+// checkWritersOfDestinations lets each destination check all sinks that write to its topic. A
+// destination copies the whole topic, so it also gets the records of other sinks. Only a kind that
+// implements WriterChecker takes part.
 func (c *compilation) checkWritersOfDestinations() {
 	if len(c.faults) > 0 { // a sink may lack its inputs
 		return

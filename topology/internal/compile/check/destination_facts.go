@@ -35,6 +35,7 @@ func (c *compilation) describeSink(sink *dag.SinkNode, valid bool) *kind.Sink {
 		input := kind.Input{Rekeyed: in.Key != nil, Shape: in.Shape, Format: in.Format}
 		if valid {
 			input.From = sink.From[i]
+			// KeyParts has a type for each part of a key such as [shop, day].
 			input.KeyParts = c.graph.Stream(input.From).Lineage.KeyPartsAfter(in.Key, in.Shape.Types)
 		}
 		s.Inputs = append(s.Inputs, input)
@@ -79,6 +80,7 @@ func (c *compilation) readBackFields(sink *dag.SinkNode) (fields []schema.Field,
 			}
 		}
 	}
+	// If the sink encodes its values with a schema, that schema decides which fields a reader gets.
 	if _, w := sink.Encoding.Writers(); w != nil && len(w.Type().Fields) > 0 {
 		fields = decodedType(w.Type(), &schema.Type{Kind: schema.Record, Fields: fields}).Fields
 	}
@@ -102,6 +104,7 @@ func decodedType(written, stream *schema.Type) *schema.Type {
 		written.Kind == schema.Timestamp && stream.Kind == schema.Timestamp:
 		return stream
 	}
+	// Apply the same rule to the fields of a record and to the elements of a list.
 	return kind.MapChildren(written, stream, decodedType)
 }
 

@@ -33,6 +33,7 @@ func (v *verbCompilation) traceElements(made map[string]string) {
 	}
 	switch p, before := node.Expressions[0].Program, v.graph.Operator(node.From[0]); {
 	case node.Op == dag.Unnest:
+		// UnnestSources gives the argument of SQL's UNNEST that each result field comes from.
 		for field, source := range node.Scope.UnnestSources(p) {
 			made[field] = recipe.UnnestMeans(field, node.MeaningOf(source))
 		}
@@ -58,6 +59,8 @@ func TracedColumns(g *dag.Graph, o *dag.OperatorNode, side int) (columns needed.
 		return o.NeededColumns(side)
 	}
 
+	// The top itself needs the columns that its key and its ranking read. Demand.Columns, below,
+	// has the columns that the readers of an operator need.
 	for _, p := range o.Programs() {
 		if p != nil {
 			columns = columns.WithPaths(p.Paths()...)
@@ -98,7 +101,8 @@ func unpacksRow(o *dag.OperatorNode) bool {
 // elementField has the row in the results of a top with output: changes.
 const elementField = "element"
 
-// isFirstElement reports whether n reads the first element of a field that is a list.
+// isFirstElement reports whether the expression tree n reads the first element of a field, as
+// top[0] does. Indexing is a call of "member". An Opaque node only wraps the tree in Syntax.
 func isFirstElement(n scalar.Node) bool {
 	if whole, ok := n.(scalar.Opaque); ok {
 		n = whole.Syntax

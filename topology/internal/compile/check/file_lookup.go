@@ -29,6 +29,7 @@ func (c *compilation) checkFileLookup(path string, left *dag.SideNode, file *fil
 		}
 	case len(parts) == len(file.Key):
 		for i, column := range file.Key {
+			// row.Any is an unknown type, which passes. Otherwise both or neither must be strings.
 			got, want := scalar.Storage(parts[i]), columnType(file, column)
 			if got != row.Any && want != row.Any && (got == row.String) != (want == row.String) {
 				c.fault(path, "part %d is of type %s, but the column %s of %s is of type %s, so no row would match; "+

@@ -94,12 +94,15 @@ func (c *compilation) warnOfUnboundedState() {
 	}
 }
 
-// silentJoinBefore names a join that does not tell o which of the rows that o stores have expired.
+// silentJoinBefore returns the name of a join whose table o reads, and whose rows expire without
+// final: true. o never learns of that expiry, and keeps their state. The result is "" if there is
+// no such join, if o has no state, or if o is a join itself.
 func (c *compilation) silentJoinBefore(o *dag.OperatorNode) string {
 	if !o.Keyed || o.Sides != nil {
 		return ""
 	}
 
+	// Stores names the stages that store the input tables of o, such as matched.rows.
 	for _, name := range c.graph.Merged(o.From).Stores {
 		maker := c.graph.Operator(stepname.Owner(name))
 		if maker == nil || maker.Compiled.MakesFinal {

@@ -32,7 +32,8 @@ import (
 //
 // ../doc.go defines "lookup".
 
-// offerKeyOrder sets Graph.InKeyOrder, or warns that lookups lose the order.
+// offerKeyOrder sets Graph.InKeyOrder if the script has a second form. Each lookup that differs in
+// that form (LookupsToOrder) gets a note for weir plan, or a warning if the form is unusable.
 func (c *compilation) offerKeyOrder() {
 	g, form := c.graph, c.spec.InKeyOrder
 	if form == nil {
@@ -62,6 +63,7 @@ func (c *compilation) offerKeyOrder() {
 // plain broadcast has a size limit. It is also unusable if it would read or write its topics
 // differently.
 func (c *compilation) compileInKeyOrder(form *written.Form) *dag.Graph {
+	// InForm fails if a Go program has changed a part of the spec that the form would replace.
 	spec, ok := written.InForm(c.spec, form)
 	if !ok || !form.KeepsTopics() {
 		return nil
@@ -77,6 +79,7 @@ func (c *compilation) compileInKeyOrder(form *written.Form) *dag.Graph {
 			return nil
 		}
 	}
+	// Preferred is true if even a running job takes this form. Unordered leads back to the first.
 	other.OrderedLookups, other.Preferred = form.LookupsToOrder, form.Preferred
 	other.Unordered = c.graph
 	return other

@@ -12,8 +12,10 @@ import (
 // loops refuses a sink whose records can return to it, and dead letters in a topic that the job reads.
 func (c *compilation) loops() {
 	for _, s := range c.spec.Sinks {
+		// Feeding has all streams upstream of the sink, also through topics that the job writes.
 		returns := func(source string) bool { return c.graph.Feeding(s.From)[source] }
 		c.refuseReaders("sinks."+s.Name+".topic", s.Topic, returns)
+		// A sink with topic_from lists the topics that it may write.
 		for _, listed := range (verb.Arg{Items: s.Routing}).Get("topics").Items {
 			c.refuseReaders("sinks."+s.Name+".topics", listed.Text, returns)
 		}
@@ -42,6 +44,9 @@ func (c *compilation) refuseReaders(path, topic string, closesLoop func(source s
 // watermarkLoops refuses a topic that the job both writes and reads, if the writer would pause for
 // the watermark of the reader; see dag/intermediate.go. The reader would then become idle, and its
 // next records would be late. Graph.Complete must have run.
+//
+// A job that writes clean from raw, and also joins raw with clean by event time, is such a case.
+// AwaitedBy returns the streams for which the writers of a topic may pause.
 func (c *compilation) watermarkLoops() {
 	intermediate := c.graph.IntermediateTopics()
 	for _, s := range c.graph.Sources {

@@ -39,6 +39,7 @@ func (c *compilation) makes(o *dag.OperatorNode, made map[string]string) {
 		}
 	}
 	for name, means := range made {
+		// Bounded replaces a very long text by its digest.
 		made[name] = dag.Bounded(means)
 	}
 	o.Out.Made = made
@@ -50,6 +51,7 @@ func forgetKey(o *dag.OperatorNode) {
 	if o.Compiled.KeyMeans == "" {
 		return
 	}
+	// After key: shop, the name shop has stood for the old key, unless it is a column too.
 	if o.Out.Fields.Index(o.Out.Key.Name) < 0 && o.Out.Key.Name != dag.WholeValue {
 		delete(o.Out.Made, o.Out.Key.Name)
 	}

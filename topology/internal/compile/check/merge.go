@@ -11,8 +11,8 @@ import (
 // dag/merge.go. It is an exception to two checks: it has state without the option key, and it may
 // have several tables in from.
 
-// checkMerge checks the inputs of a dag.Merger, and gives the node the shape of the rekeyed rows.
-// It reports whether the operator has such a verb.
+// checkMerge reports whether the operator is a merge. If so, it tells the verb which inputs are
+// tables (BindInputs), and the verb reports the options that do not fit them.
 func (v *verbCompilation) checkMerge(o written.OperatorSpec) bool {
 	m := v.node.Merger()
 	if m == nil {
@@ -25,11 +25,13 @@ func (v *verbCompilation) checkMerge(o written.OperatorSpec) bool {
 	}
 	errorf := func(a verb.Arg, message string, values ...any) { v.fault(a.Path, message, values...) }
 	m.BindInputs(v.args, tables, o.Key != "", errorf)
+	// A step behind each input tags the keys. The verb thus gets no table, and no named key.
 	v.node.In.Table, v.node.In.Key = false, row.Column{}
 	return true
 }
 
-// mergedKey notes that a dag.Merger changes the keys.
+// mergedKey sets KeyMeans of a merge to the meaning of its tagged keys. It does nothing for other
+// verbs.
 func mergedKey(o *dag.OperatorNode) {
 	if m := o.Merger(); m != nil {
 		o.Compiled.KeyMeans = m.KeyMeans(dag.Meaning(&o.In, dag.RecordKey))

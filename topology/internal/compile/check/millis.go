@@ -7,14 +7,17 @@ import "github.com/weirstream/weir/topology/internal/compile/written"
 // columns, the SQL front end provides a second form that does. This file compiles that form, and
 // topology.GraphFor selects it for those jobs.
 
-// offerMillis attaches the graph that cuts timestamps, if the script has such a form and it
-// compiles.
+// offerMillis sets Graph.InMillis to the graph that cuts timestamps, if the script has such a form
+// and it compiles. Either graph may have alternatives, such as one with reordered joins.
+// inAllOrders lists a graph with those, so that all get the same flags.
 func (c *compilation) offerMillis() {
 	// DigitsMatter notes that the script has a second form, even if that form turns out to be
 	// unusable.
 	for _, g := range inAllOrders(c.graph) {
 		g.DigitsMatter = c.spec.InMillis != nil
 	}
+	// InForm fails if there is no such form, or if a Go program has changed a part that it
+	// replaces.
 	spec, ok := written.InForm(c.spec, c.spec.InMillis)
 	if !ok {
 		return

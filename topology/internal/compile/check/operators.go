@@ -74,6 +74,7 @@ func (c *compilation) sorted() []written.OperatorSpec {
 	var list []written.OperatorSpec
 	left := slices.Clone(c.spec.Operators)
 	for len(left) > 0 {
+		// Find an operator whose inputs are all done. An unknown input is reported later.
 		i := slices.IndexFunc(left, func(o written.OperatorSpec) bool {
 			return !slices.ContainsFunc(c.graph.Verbs.InputsOf(o), func(f string) bool {
 				if !slices.Contains(c.known, f) {
@@ -129,7 +130,9 @@ func (c *compilation) keyChange(path, verbName, source string, in *format.Shape)
 	return &dag.KeyChange{Scope: scope, Program: scope.AsKey(program, nullParts)}
 }
 
-// compile compiles one expression. On failure it records a validation error and returns nil.
+// compile compiles one expression. On failure it records a validation error and returns nil. scope
+// has the names that the expression may read. With SkipSecrets, the graph will not run, so
+// secretEnv() needs no value.
 func (c *compilation) compile(path string, scope *expression.Scope, source string) *expression.Program {
 	if c.spec.SkipSecrets {
 		scope.SkipSecrets()
@@ -151,7 +154,8 @@ func (c *compilation) compile(path string, scope *expression.Scope, source strin
 	return nil
 }
 
-// yields returns the shape of results with the given format and fields, under the key of node.
+// yields returns the shape of results with the given format and fields, under the key of node. By
+// has the text of the key expression, and Key is the name under which readers see the key.
 func (c *compilation) yields(
 	o written.OperatorSpec, node *dag.OperatorNode, f format.Format, fields row.Schema,
 ) format.Shape {

@@ -19,6 +19,8 @@ import (
 func RegisterSchemas(ctx context.Context, g *dag.Graph) ([]written.Fault, error) {
 	var c compilation
 	resolver := &schemas.Resolver{Errorf: c.errorf}
+	// A sink with a schema for each of its topics appears once for each topic. Register reports
+	// mistakes through Errorf, and other failures in resolver.Err.
 	for _, s := range g.SinksBySubject() {
 		s.Encoding.Register(ctx, resolver)
 	}

@@ -37,6 +37,7 @@ func newSide(from []string, shape format.Shape, key *dag.KeyChange) dag.SideNode
 // resolveSides finds the second input of a verb that has one, and compiles its key. left is the
 // shape of the first input. resolveSides reports false if an error leaves either shape unknown.
 func (v *verbCompilation) resolveSides(left format.Shape, compiler *verb.Compiler) bool {
+	// Second names the option with the second input, which is with for a join.
 	second, node := v.definition.Second, v.node
 	if second == nil {
 		return true
@@ -108,6 +109,8 @@ func (v *verbCompilation) checkSides(path string) {
 // completeSides finishes the node of a join. It sets the event time and the key of the results, and
 // adds the right side to the description of the state. It also tells the source tables of that side
 // whether the join waits for them (Awaited), and whether they are preloaded.
+//
+// two is what the verb has declared about its inputs. Its Preload is nil if either setting will do.
 func (v *verbCompilation) completeSides(path string) {
 	node, two := v.node, v.node.Compiled.TwoInputs
 	node.In.Timed = two.Timed
@@ -147,6 +150,9 @@ func broadcasts(node *dag.OperatorNode) bool {
 //
 // A foreign-key join of tables (ByLeftKey) also gets the stage Merge. If an order moves to another
 // shop, its old and its new result may come from different subtasks, and that stage unites them.
+//
+// Three fields of a shape describe its key: By has the expression, Key has the name under which
+// readers see it, and Made["key"] has its meaning.
 func rekeyResults(node *dag.OperatorNode) {
 	two := node.Compiled.TwoInputs
 	left, out := &node.Sides[verb.Left].Shape, &node.Out

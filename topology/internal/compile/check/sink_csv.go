@@ -18,6 +18,7 @@ import (
 // sinkCSV compiles format: csv of a sink whose inputs are compiled.
 func (c *compilation) sinkCSV(path string, s written.SinkSpec, node *dag.SinkNode) {
 	section := schemas.Get(verb.Arg{Path: path, Items: s.Encoding}, csvtext.Name)
+	// d has the options of the section csv, such as the columns.
 	d := csvtext.ParseDialect(c.errorf, s.Format, section, csvtext.SinkProperty())
 	if s.Format != csvtext.Name {
 		return
@@ -25,7 +26,9 @@ func (c *compilation) sinkCSV(path string, s written.SinkSpec, node *dag.SinkNod
 	at, listed := schemas.Get(section, "columns"), d.Columns != nil
 	for i := range node.Inputs {
 		in := &node.Inputs[i]
+		// The topic gets lines of text. node.CSV makes them, so no other conversion is needed.
 		in.Format, in.Encode = format.String, false
+		// fields are the known fields of the input, without those that the option omit removes.
 		var fields []string
 		for _, column := range in.Omission.Written(in.Shape).Fields.Columns {
 			fields = append(fields, column.Name)
@@ -33,6 +36,7 @@ func (c *compilation) sinkCSV(path string, s written.SinkSpec, node *dag.SinkNod
 		switch {
 		case in.Shape.Format != format.Row && in.Shape.Format != format.JSON:
 			c.errorf(at, "%s has no fields to write as columns; make them with a map", node.From[i])
+		// Rows (format.Row) have only their known fields. JSON may have others.
 		case listed:
 			csvtext.CheckColumns(c.errorf, at, d.Columns, fields, in.Shape.Format == format.Row)
 		case in.Shape.Format == format.JSON && (fields == nil || c.hasSchemaFields(node.From[i])):

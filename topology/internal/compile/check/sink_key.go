@@ -36,6 +36,7 @@ func (c *compilation) sinkKey(
 	case sink.Encoding.OmitsKey:
 		c.fault(path+".omit_key", "the sink writes a table, whose rows need their keys; %s", asStream)
 	case key == nil || c.keepsRowsApart(path+".key", s.From[i], key):
+	// The sink computes the topic of each record with topic_from.
 	case sink.Route != nil:
 		c.fault(path+".key", "the sink writes a table to several topics, and this key can be equal for different rows; "+
 			"set the key in an operator with last_row: true, or, %s", asStream)
@@ -58,6 +59,8 @@ func (c *compilation) keepsRowsApart(path, from string, key *dag.KeyChange) bool
 		return false
 	}
 
+	// Compare the parts of the table's key with those that the new key reads. For a table by [shop,
+	// day], a key of the shop alone leaves a part out, which gives the verdict Merges.
 	verdict := keycover.LayoutOf(c.graph, from).Judge(keycover.Reads(key.Program)...)
 	if verdict == unique.Unknown {
 		c.graph.Warnings = append(c.graph.Warnings, written.Fault{

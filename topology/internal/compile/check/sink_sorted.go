@@ -30,6 +30,7 @@ func encodeBeforeSorting(g *dag.Graph) {
 			continue
 		}
 
+		// Build the stage Order again, for values that are plain bytes without columns.
 		stored := o.Order.In
 		stored.Format, stored.Fields = format.Raw, row.Schema{}
 		o.Order = dag.OrderStage(stored, o.Order.Arrival)
@@ -49,6 +50,8 @@ func onlySorts(g *dag.Graph, o *dag.OperatorNode) bool {
 	if o.Order == nil || o.Key != nil || len(o.From) > 1 || o.In.Table || o.Rows != nil || o.Pace.Copied {
 		return false
 	}
+	// Stored is set if the optimizer lets the stage Order drop columns. PassesAll is true for a
+	// filter that drops nothing.
 	prunes := g.Marks[o.Name+o.Order.Suffix].Stored != nil
 	return !prunes && o.VerbValidation == dag.ValidateNone && steps.Of(g, o).PassesAll()
 }

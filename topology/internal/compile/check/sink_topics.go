@@ -24,6 +24,8 @@ import (
 
 // sinkTopics checks topic, topic_from, topics and topic_pattern. It returns nil without topic_from.
 func (c *compilation) sinkTopics(path string, s written.SinkSpec) *topicroute.Route {
+	// Routing has the options topic_from, topics and topic_pattern. Reserved keeps the pattern from
+	// matching a topic that the job reads, or names as an output.
 	keys := verb.Arg{Items: s.Routing}
 	r := &topicroute.Route{
 		From: keys.Get("topic_from").Text, TopicPattern: keys.Get("topic_pattern").Text, Reserved: c.graph.Uses,
@@ -65,7 +67,8 @@ func (c *compilation) checkRoute(path string, r *topicroute.Route) {
 	}
 }
 
-// refuseRoutedReadBack reports each sink with topic_from that has a destination.
+// refuseRoutedReadBack reports each sink with topic_from that has a destination, such as a
+// PostgreSQL table. A destination gets its records by reading one topic back.
 func (c *compilation) refuseRoutedReadBack() {
 	for _, s := range c.graph.ReadingBack() {
 		if s.Route != nil {
@@ -74,7 +77,8 @@ func (c *compilation) refuseRoutedReadBack() {
 	}
 }
 
-// topicExpression compiles topic_from for one input of a sink.
+// topicExpression compiles topic_from for one input of a sink. Over a table, it must give an old
+// row the same topic again; see table_rules.go.
 func (c *compilation) topicExpression(path string, r *topicroute.Route, in *dag.SinkInput) {
 	if r == nil {
 		return
@@ -123,6 +127,7 @@ func namedAfterTopic(o serde.Options) bool {
 // refuseRejoinedRoutes reports two sinks that may write branches of one table to the same topic.
 // When a row changes its branch, the tombstone from the old branch could delete the new row.
 func (c *compilation) refuseRejoinedRoutes() {
+	// splitters names the operators with branches that the tables of a sink have passed.
 	splitters := func(s *dag.SinkNode) (names []string) {
 		for _, from := range s.From {
 			names = append(names, c.graph.Stream(from).Lineage.Splitters...)

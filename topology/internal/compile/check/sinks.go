@@ -27,6 +27,8 @@ func (c *compilation) sinks() {
 	for _, s := range c.spec.Sinks {
 		path, faults := "sinks."+s.Name, len(c.faults)
 		node := dag.SinkNode{SinkView: dag.SinkView{Name: s.Name, Topic: s.Topic, From: slices.Clone(s.From)}}
+		// Encoding has the options that tell how records are written, such as schemas and the
+		// partitioner. Route is topic_from, and Served is the section view, for HTTP reads.
 		node.Encoding = encode.Compile(c.schemas, s.Topic, s.Format, verb.Arg{Path: path, Items: s.Encoding})
 		node.Route = c.sinkTopics(path, s)
 		node.Served = s.View
@@ -48,11 +50,12 @@ func (c *compilation) sinks() {
 }
 
 // sinkInput compiles what the sink does to one stream of the shape in, and appends that to
-// node.Inputs.
+// node.Inputs. f is the sink's format, and key is its new key or nil.
 func (c *compilation) sinkInput(
 	s written.SinkSpec, f format.Format, key *dag.KeyChange, in *format.Shape, node *dag.SinkNode,
 ) {
 	path := "sinks." + s.Name
+	// Without a format, values stay as they are. Rows exist only inside the job, and become JSON.
 	if s.Format == "" {
 		f = in.Format
 		if f == format.Row {
@@ -72,6 +75,8 @@ func (c *compilation) sinkInput(
 		Key: key, Omission: omission, InputView: dag.InputView{Shape: *in, Format: f, Encode: encoder != nil},
 	}
 	c.topicExpression(path, node.Route, &input)
+	// The attributes are the headers, the timestamp and the partition. Their expressions see the
+	// record after the key change.
 	keyed := *in
 	if input.Key != nil {
 		keyed.Key = row.Column{} // the name of the former key
@@ -108,6 +113,8 @@ func (c *compilation) format(path, name string) (f format.Format, ok bool) {
 // sinkSchemas loads the schemas of a sink. If the values need a schema, all inputs must have the
 // same value type.
 func (c *compilation) sinkSchemas(path string, node *dag.SinkNode) {
+	// keys and values get a type for each input by the rules of copied_types.go. static has what
+	// the inputs share by the rules of types.go.
 	var keys, values []*schema.Type
 	static := writtenTypes(&node.Inputs[0])
 	for i := range node.From {
@@ -125,14 +132,16 @@ func (c *compilation) sinkSchemas(path string, node *dag.SinkNode) {
 	node.Encoding.Load(c.schemas, c.spec.Job, node.Name, kind.OrAny(commonType(keys)), kind.OrAny(value), static)
 }
 
-// sinkValueType returns the type of the values that a sink gets from one stream.
+// sinkValueType returns the type of the values that a sink gets from one stream. from has only the
+// name of that stream. A field that is copied from a source keeps the type that it has there.
 func sinkValueType(g *dag.Graph, in *dag.SinkInput, from []string) *schema.Type {
 	copied := copiedTypesOf(g)
 	return schemas.TypeOf(new(in.Omission.Written(in.Shape)),
 		func(path string) *schema.Type { return copied.fieldType(from, path) })
 }
 
-// sinkKeyType returns the type of the keys that a sink gets from one stream.
+// sinkKeyType returns the type of the keys that a sink gets from one stream. That is the type in
+// the source's schema for a copied key or field, and otherwise the type in which the key is stored.
 func sinkKeyType(g *dag.Graph, in *dag.SinkInput, from []string) *schema.Type {
 	known, t := copiedTypesOf(g).keyType(from), in.Shape.Key.Type
 	if in.Key != nil {

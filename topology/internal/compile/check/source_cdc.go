@@ -13,7 +13,8 @@ import (
 // Change events come from a database through Debezium. PostgreSQL, for example, leaves a large
 // unchanged column out of an update. That is harmless unless the pipeline reads the column.
 
-// followChangeEvents tells each source of change events what the pipeline needs of them.
+// followChangeEvents tells each source of change events what the pipeline needs of them. Demand has
+// the needs of all readers downstream, and Rows is nil unless the source stores a table.
 func followChangeEvents(g *dag.Graph) {
 	for i := range g.Sources {
 		s := &g.Sources[i]
@@ -47,6 +48,7 @@ func followChangeEvents(g *dag.Graph) {
 // lostDeletes warns about change events that are read as a stream, and made a table later. A delete
 // has no value, so key: email cannot give it a key, and its row would stay in that table.
 func (l *linter) lostDeletes(g *dag.Graph, s *dag.SourceNode) {
+	// Go on only if the events describe a table, and the source does not store it.
 	if !s.Decoding.IsTable() || s.Rows != nil {
 		return
 	}

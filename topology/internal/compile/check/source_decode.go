@@ -15,15 +15,17 @@ import (
 // records into plain JSON. Package decode compiles that step. This file adds what it has learned to
 // the shape of the source, such as the fields of the schema, so that expressions get their types.
 
-// sourceDecoding compiles the schemas, the key format and the envelope of a source. It reports
-// whether the fields of the source are known.
+// sourceDecoding compiles the schemas, the key format and the envelope of a source into
+// node.Decoding. It reports false after an error, which leaves the fields of the source unknown.
 func (c *compilation) sourceDecoding(path string, s written.SourceSpec, node *dag.SourceNode) (ok bool) {
 	spec, faults := decode.Spec{
 		Topic: s.Topic, Format: s.Format, Args: verb.Arg{Path: path, Items: s.Decoding},
 	}, len(c.faults)
+	// A pattern may name another Kafka cluster.
 	if cluster, _ := subscription.CutCluster(s.TopicPattern); cluster != "" {
 		spec.Topic = subscription.InCluster(cluster, "") // selects the schema registry
 	}
+	// So far, the shape has only what the option fields declares.
 	spec.Declared, spec.Columns = node.Shape.Types.Value, node.Shape.Fields.Columns
 	for _, column := range node.Shape.Fields.Columns {
 		if column.Type == row.Decimal {
@@ -36,6 +38,7 @@ func (c *compilation) sourceDecoding(path string, s written.SourceSpec, node *da
 	if node.Decoding.DecodesKeys() {
 		node.Shape.Made = map[string]string{dag.RecordKey: node.Decoding.KeyMeans()}
 	}
+	// Add the fields of the schema. ValueType is nil if the schema is not known at compile time.
 	if node.Decoding.DecodesValues() && schemas.IsFormat(s.Format) {
 		if node.Decoding.ValueType == nil {
 			node.Shape.Fields = row.Schema{} // beside the declared fields there are unknown ones

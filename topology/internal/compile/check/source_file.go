@@ -32,6 +32,7 @@ var fileFormats = map[string]string{
 // fileSource compiles a source with the option file, and reports whether s is one. It does not read
 // the file, so no result of the compiler depends on the content.
 func (c *compilation) fileSource(path string, s written.SourceSpec) bool {
+	// s.File has the options file, key and settle. s.Decoding has the section csv.
 	keys := verb.Arg{Path: path, Items: slices.Concat(s.File, s.Decoding)}
 	file := &filetable.Source{Name: s.Name, Path: keys.Get("file").Text}
 	if file.Path == "" {
@@ -51,6 +52,7 @@ func (c *compilation) fileSource(path string, s written.SourceSpec) bool {
 	// Inside the job, the rows of a CSV file are JSON too.
 	s.Format = "json"
 	shape, ok := c.sourceShape(path, s)
+	// Fields has the declared columns, and Types has their static types; see types.go.
 	file.Fields, file.Types, shape.Table = shape.Fields.Columns, shape.Types.Value, true
 	if file.Fields != nil {
 		shape.Types.Value = scalar.OfColumns(file.Fields, file.Types)

@@ -15,7 +15,8 @@ import (
 // from a CSV file. It then reads that topic like any other. The topic must have exactly those rows,
 // so these checks refuse whatever would skip some or add others.
 
-// sourceFill returns the compiled section fill, or nil without one. It gives s its topic and format.
+// sourceFill returns the compiled section fill, or nil without one. If s names no topic, it gets
+// one with a generated name. Its format defaults to JSON.
 func (c *compilation) sourceFill(path string, s *written.SourceSpec) *fill.Input {
 	if !s.Fill.Given() {
 		return nil
@@ -23,6 +24,7 @@ func (c *compilation) sourceFill(path string, s *written.SourceSpec) *fill.Input
 
 	s.Fill.Path = path + ".fill"
 	in := fillkeys.Compile(&verb.Compiler{Errorf: c.errorf}, s.Fill)
+	// If the source would fail at a row that is not JSON, reading the rows fails there already.
 	in.Strict = cmp.Or(s.OnError, "fail") == "fail"
 
 	s.Topic = cmp.Or(s.Topic, in.Topic(c.spec.Job, s.Name))

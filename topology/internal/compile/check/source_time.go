@@ -21,7 +21,8 @@ import (
 // dag/source_time.go describes each key. on_late has no default: if a record can be too late for a
 // window, the user must say what becomes of it.
 
-// sourceTime compiles the section time of a source, if it has one.
+// sourceTime compiles the section time of a source, if it has one. node.Time gets the settings of
+// the watermark, and node.Extraction gets the expression that reads a record's time.
 func (c *compilation) sourceTime(path string, given verb.Arg, node *dag.SourceNode) {
 	if !given.Given() {
 		return
@@ -71,7 +72,8 @@ func (c *compilation) duration(a verb.Arg, otherwise, least time.Duration) time.
 	return d
 }
 
-// latePolicy reads on_late and late_topic. It returns nil if on_late is absent.
+// latePolicy reads on_late and late_topic. It returns nil if on_late is absent. Without late_topic,
+// on_late: dead_letter uses the source's topic for dead letters.
 func (c *compilation) latePolicy(path string, s written.SourceSpec) *dag.ErrorPolicy {
 	i := slices.Index(dag.Policies(), s.OnLate)
 	topic := cmp.Or(s.LateTopic, s.DeadLetter)

@@ -29,6 +29,7 @@ func (v *verbCompilation) addStages(o written.OperatorSpec) {
 	sorts := node.Keyed || node.Op == dag.Filter && ordering.InEventTime(o.Args)
 	if sorts && node.In.Timed && (compiled.Time == verb.InOrder || compiled.Time == verb.InOrderWithExpiry) {
 		in := node.In
+		// The stage comes after the key change, so its input has the new key expression (By).
 		in.By = node.Out.By
 		node.Order = dag.OrderStage(in, compiled.Arrival)
 	}

@@ -49,6 +49,8 @@ func (c *compilation) sourceTable(path string, s written.SourceSpec, node *dag.S
 		// This runs when a subtask starts, so the needs of the readers are known. Demand.History is
 		// false if only lookups read the table, and those need no sorting.
 		source := graph.Source(name)
+		// Immediate is true if the planner lets this step work on arrival. dag/versions.go explains
+		// Versions and DatesDeletes, which serve readers such as as-of joins.
 		return stage.NewSourceRows(ctx, stage.SourceOptions{
 			Disorder: disorder, Arrival: ctx.Immediate || !source.Demand.History,
 			Versions: source.Versions && !ctx.Immediate, DatedDeletes: source.DatesDeletes(),
@@ -69,6 +71,7 @@ func (v *verbCompilation) checkTableUse(path string, o written.OperatorSpec) {
 	if !node.In.Table {
 		return
 	}
+	// Tables tells how the verb reads a table. NoTables means that it cannot.
 	switch use := node.Compiled.Tables; {
 	case len(o.From) > 1:
 		v.fault(path+".from",
@@ -108,6 +111,7 @@ func (c *compilation) checkRowExpression(path string, p *expression.Program) {
 	names := slices.DeleteFunc(p.Names(), func(name string) bool {
 		return !expression.Attribute(name) || name == dag.RecordKey || name == dag.WholeValue
 	})
+	// Clock is true if the expression or one of its guards calls now().
 	if expression.Lint(p.Written()).Clock {
 		names = append(names, "now()")
 	}

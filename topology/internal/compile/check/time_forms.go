@@ -23,12 +23,14 @@ func (c *compilation) warnOfMixedTimes(path string) {
 
 // refusedAsText reports whether a comparison would be wrong as one of texts, as for timestamps with
 // different numbers of digits. Release 049076b refuses such a pipeline. No job depends on the
-// textual result, so the operands can be compared as times.
+// textual result, so the operands can be compared as times. sides has the two operands, and its
+// Path is the compared field.
 func (v *verbCompilation) refusedAsText(sides expression.Comparison) bool {
 	return len(v.faults) == 0 && sides.Path != "" && textMismatch(copiedTypesOf(v.graph), v.node, sides) != ""
 }
 
-// compares notes that the verb compares the values of e with each other, so they need one form.
+// compares is the callback by which a verb says that it compares the values of e with each other.
+// They then need one form. The blueprint stores the declared forms from node.Compared.
 func (v *verbCompilation) compares(a verb.Arg, e verb.Expression) {
 	t := dag.ProgramOf(e).StaticType()
 	v.node.Compared = append(v.node.Compared, t)
@@ -49,14 +51,16 @@ func (v *verbCompilation) checkKeyForms(path string) {
 			other = right.Key.Program.StaticType()
 		}
 		if scalar.IsTime(t) && scalar.IsTime(other) {
+			// The type that covers both keys is Mixed if their forms differ.
 			t = scalar.Either(t, other)
 		}
 	}
 	v.requireOneForm(verb.Arg{Path: path + ".key"}, t)
 }
 
-// requireOneForm reports an error or a warning at a if the values of type t are times of several
-// forms.
+// requireOneForm reports at a that the values of type t are times of several forms (Mixed), if they
+// are. That is an error if one comes from a field that its source declares as a time (Declared),
+// and otherwise a warning.
 func (v *verbCompilation) requireOneForm(a verb.Arg, t *scalar.Type) {
 	switch {
 	case t == nil || !t.Mixed:

@@ -21,6 +21,7 @@ func (c *compilation) compileKey(path string, scope *expression.Scope, source st
 		return program
 	case !slices.Contains(known, typeName):
 		c.fault(path, "%q is not a type of a key%s", typeName, args.OneOf(typeName, known))
+	// An attribute is a part of the Kafka record, such as offset.
 	case expression.Attribute(key) || program.Constant():
 		c.fault(path, "%s is not a field, expected the name of a field before as; a map can copy it into one", key)
 	default:

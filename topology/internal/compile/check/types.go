@@ -11,12 +11,15 @@ import (
 // has typed members. These functions carry such types from the sources through each operator. If at
 // is a timestamp, then so is placed behind map: {placed: at}. A nil type is unknown.
 
-// sourceTypes returns the static types of the records of a source.
+// sourceTypes returns the static types of the key and the value of a source. It starts with those
+// of the schemas, and adds the declared fields.
 func sourceTypes(node *dag.SourceNode) (types scalar.Record) {
 	if d := node.Decoding; d != nil {
 		types = scalar.Record{Key: d.KeyType, Value: d.KnownType()}
 	}
 	for _, f := range node.Decoding.DeclaredTimes() {
+		// The type notes its field, as in orders.at. A blueprint can then tell which declarations
+		// the state of an operator depends on.
 		t := *f.Type
 		t.Declared = []string{node.FieldName(f.Name)}
 		types.Value = scalar.With(types.Value, &t, f.Name)
@@ -40,6 +43,8 @@ func resultTypes(o *dag.OperatorNode) scalar.Record {
 	case two != nil && !scalar.IsTime(types.Key): // an outer join also has the keys of the right side
 		types.Key = scalar.OfStorage(scalar.Storage(types.Key))
 	}
+	// The verb passes values on (filter), edits single fields (set), makes rows (map), or makes
+	// other values, whose type is unknown. scalar.With sets the type of one member.
 	switch out := o.Compiled.Output; {
 	case out == nil:
 	case len(out.Edits) > 0:

@@ -24,6 +24,8 @@ func (c *compilation) markUnreadColumns() {
 	if c.keepsDeadLetters() {
 		return // a dead letter holds the operator's whole input value
 	}
+	// Needs walks from the sinks to the sources. The callback gets the columns that the readers of
+	// o need, and returns those that o needs of its input.
 	needs := c.graph.Needs(func(o *dag.OperatorNode, _ int, results needed.Columns) (columns needed.Columns) {
 		for _, e := range evaluated(o) {
 			columns = columns.With(e.Names()...)
@@ -64,9 +66,11 @@ func (c *compilation) skipUnreadFields() {
 	})
 	for _, s := range c.graph.Sources {
 		read := needs[s.Name]
+		// The source itself reads the fields of time.from.
 		if time := s.Extraction.Program; time != nil {
 			read = withFields(read, time)
 		}
+		// names is nil if all fields are needed.
 		if names := read.Names(); names != nil && s.Rows == nil && s.Decoding.CanSkip() {
 			s.Decoding.Fields, s.Decoding.Completes = names, deadLetters
 		}

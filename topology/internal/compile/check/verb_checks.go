@@ -15,7 +15,8 @@ import (
 // Traits are promises of a verb on which the compiler relies, such as "at most one result for each
 // record". A contradiction among them is a bug in the verb, and not in the pipeline.
 
-// checkCombiner refuses a combiner whose partial results may fail where on_error keeps the job running.
+// checkCombiner refuses pre_aggregate if merging partial results may fail, unless on_error is fail
+// for all records. MayFail has the reason for such a failure, or is empty.
 func (v *verbCompilation) checkCombiner() {
 	if c := v.node.Compiled.Combiner; c != nil && c.Enabled && c.MayFail != "" && !v.graph.FailsOnError(v.node) {
 		v.errorf(v.args.Get(combine.Option),
@@ -25,6 +26,9 @@ func (v *verbCompilation) checkCombiner() {
 }
 
 // checkTraits returns an error if the traits contradict the rest of c.
+//
+// PassesRecords promises unchanged keys, values and headers. OneAtMost promises at most one result
+// for each record. Elements promises a list of results that a replay repeats, as with flat_map.
 func checkTraits(c *verb.Compiled) error {
 	switch t := c.Traits; {
 	case t.PassesRecords && !c.PassesValues:

@@ -43,6 +43,7 @@ func (c *compilation) verb(path string, o written.OperatorSpec, node *dag.Operat
 	given = c.dropForeignOptions(path, v.definition, given)
 	node.Verb, v.firstFault = v.definition.Name, len(c.faults)
 	node.Op = dag.OpOf(node.Verb)
+	// A join needs the shape of its left side as it is before the key change.
 	before := node.In
 	if node.Key = c.keyChange(path, node.Verb, o.Key, &node.In); node.Key != nil {
 		// The verb shows whole rows, so their former key becomes a column; see dag/carry.go.
@@ -167,6 +168,7 @@ func (v *verbCompilation) expression(a verb.Arg) verb.Expression {
 	if a.Text == "" && v.hasFault(a.Path) {
 		return nil
 	}
+	// The scope asks this callback whether to compare two operands as times; see time_forms.go.
 	v.node.Scope.CompareAsTimes(v.refusedAsText)
 	program := v.compile(a.Path, v.node.Scope, a.Text)
 	if program == nil {
@@ -226,6 +228,7 @@ func (v *verbCompilation) complete(o written.OperatorSpec) error {
 // describe returns the verb with those of its arguments that may be printed and stored.
 func (v *verbCompilation) describe() string {
 	shown := args.WithoutSecrets(v.args, v.definition.Properties())
+	// Leave out the options that affect no stored value.
 	if state, ok := v.node.Compiled.State.(dag.Abridger); ok {
 		shown.Items = slices.DeleteFunc(shown.Items, func(a verb.Arg) bool { return state.Undescribed(a.Name) })
 	}
@@ -240,7 +243,8 @@ func (v *verbCompilation) describe() string {
 	return does
 }
 
-// output sets the shape and the lineage of the values that the operator makes.
+// output sets the shape and the meanings of the results for a verb that makes new values, such as
+// map. Rows get a meaning for each column. Any other format gets one for the whole value.
 func (v *verbCompilation) output(o written.OperatorSpec, out *verb.Output) {
 	var schema row.Schema
 	made := map[string]string{}
@@ -265,6 +269,7 @@ func (v *verbCompilation) edited(o written.OperatorSpec, edits []verb.Edit) {
 	node.Out = v.yields(o, node, node.In.Format, fields)
 	node.Out.Objects = objects
 	for _, e := range edits {
+		// The field is replaced or dropped, so its former meaning no longer holds.
 		if len(e.Path) == 1 && !expression.Attribute(e.Path[0]) {
 			delete(made, e.Path[0])
 		}
@@ -315,6 +320,7 @@ func (v *verbCompilation) trace(name string, origin *verb.Origin) string {
 }
 
 // anyOrigin returns the origin of a result that may depend on every argument and the whole input.
+// Its meaning quotes the verb and the meanings of the input, so an edit of either changes it.
 func (v *verbCompilation) anyOrigin(name string) *verb.Origin {
 	origin := &verb.Origin{Means: name + " of " + v.describeResults()}
 	for _, e := range v.node.Expressions {

@@ -21,11 +21,13 @@ import (
 // describeState checks the state of the operator and prepares its part of the blueprint.
 func (v *verbCompilation) describeState() (err error) {
 	node, state := v.node, v.node.Compiled.State
+	// These are the key-value tables of the state store, and not streams of changes.
 	node.Tables = state.Tables()
 	if err := verb.CheckTables(node.Tables); err != nil {
 		return err
 	}
 	node.Stored.Args = map[string]string{}
+	// Fixed collects the arguments that the verb does not declare as changeable.
 	args.Fixed(node.Stored.Args, "", v.args, v.definition.Properties())
 	// A running aggregate has a field of its own in the blueprint, and needs no JSON here.
 	if layout, ok := state.(*aggregate.Layout); ok && node.Verb == dag.LayoutVerb {

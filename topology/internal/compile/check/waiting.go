@@ -26,6 +26,7 @@ func (l *linter) streamsThatCannotWait(g *dag.Graph) {
 		}
 	}
 
+	// Feeding returns the given streams and all that are upstream of them.
 	feedsTable := g.Feeding(tables)
 	for _, o := range lookups {
 		remedy := "declare its topic a second time, and read the input of this lookup from there"

@@ -32,8 +32,8 @@ type LintOptions struct {
 	Generated func(operator string) bool
 }
 
-// Lint returns warnings about expressions that are valid but probably not what the author meant.
-// graph must be the result of compiling spec.
+// Lint returns the warnings that compiling has found, and those about expressions and options that
+// are valid but probably not what the author meant. graph must be the result of compiling spec.
 func Lint(spec written.Spec, graph *dag.Graph, o LintOptions) []written.Fault {
 	l := linter{options: o, members: map[string][]string{}, warnings: slices.Compact(slices.Clone(graph.Warnings))}
 	for _, s := range graph.Sources {
@@ -75,18 +75,20 @@ func Lint(spec written.Spec, graph *dag.Graph, o LintOptions) []written.Fault {
 // linter gathers the warnings of one pipeline.
 type linter struct {
 	options LintOptions
-	// members holds the sampled members of each stream that carries a source's values unchanged.
+	// members has LintOptions.Members for each stream that keeps the fields of a source.
 	members  map[string][]string
 	warnings []written.Fault
 }
 
+// warn adds a warning at a path of the pipeline file, unless it has been added already.
 func (l *linter) warn(path, message string, args ...any) {
 	if w := (written.Fault{Path: path, Message: fmt.Sprintf(message, args...)}); !slices.Contains(l.warnings, w) {
 		l.warnings = append(l.warnings, w)
 	}
 }
 
-// secretVariables warns about secrets that become part of the text of an expression.
+// secretVariables warns about an environment variable in an expression that looks like a secret.
+// Its value becomes part of the expression's text, which plans and checkpoints show.
 func (l *linter) secretVariables(graph *dag.Graph) {
 	for _, path := range graph.ExpressionPaths {
 		for _, name := range expression.SecretVariables(l.options.Written(path)) {
@@ -119,7 +121,8 @@ func onlyTimestamp(n scalar.Node) bool {
 	return c.Kind == scalar.Attribute && c.Name() == "timestamp"
 }
 
-// timeFrom warns about a time.from that does not read the field that it seems to name.
+// timeFrom warns about a time.from that calls now(), or does not read the field that it seems to
+// name.
 func (l *linter) timeFrom(s *dag.SourceNode) {
 	if s.Extraction.Program == nil {
 		return
@@ -148,7 +151,11 @@ func (l *linter) tableStart(s *dag.SourceNode) {
 	}
 }
 
-// rankedUpdates warns about a top whose input has a row for each update of an aggregate.
+// rankedUpdates warns about a top whose input has a row for each update of an aggregate. Behind a
+// running count by shop, a top-3 could list one shop with the counts 9, 8 and 7.
+//
+// The trait Results identifies the verbs: Rankings a top, RunningRows a running aggregate, and
+// ProvisionalRows a window that emits rows before it closes.
 func (l *linter) rankedUpdates(graph *dag.Graph, spec written.Spec, node *dag.OperatorNode) {
 	if node.Compiled.Traits.Results != verb.Rankings || node.In.Table {
 		return
@@ -230,7 +237,8 @@ func (l *linter) expressions(list []written.NamedText, in *format.Shape, members
 }
 
 // hiddenFields warns about names in an expression that do not read the fields with those names.
-// explicit lists the fields that are read as value.NAME.
+// user-id is a subtraction (Hyphenated), and offset is that of the Kafka record (Variables).
+// explicit lists the fields that are read as value.NAME, and members those seen in samples.
 func (l *linter) hiddenFields(path string, u expression.Usage, explicit []string, in *format.Shape, members []string) {
 	for _, name := range u.Hyphenated {
 		if in.Fields.Index(name) >= 0 || slices.Contains(members, name) {
@@ -246,7 +254,8 @@ func (l *linter) hiddenFields(path string, u expression.Usage, explicit []string
 	}
 }
 
-// constant warns about text that is evaluated as a number.
+// constant warns about text that is evaluated as a number: an unquoted date such as 2026-01-31, or
+// a number such as "007" whose quotes YAML removes.
 func (l *linter) constant(path, source string, u expression.Usage) {
 	quoted := l.options.Quoted != nil && l.options.Quoted(path) && !strings.HasPrefix(source, "(")
 	switch {

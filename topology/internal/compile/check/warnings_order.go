@@ -31,8 +31,9 @@ func (l *linter) arrivalOrder(o *dag.OperatorNode) {
 	}
 }
 
-// followsOrder reports whether the results of o depend on the order of the records of a key. It
-// leaves out deduplicate, whose duplicates are usually equal.
+// followsOrder reports whether the results of o depend on the order of the records of a key, which
+// the verb declares with ByArrival. It leaves out deduplicate (DropsRepeats), whose duplicates are
+// usually equal.
 func followsOrder(o *dag.OperatorNode) bool {
 	traits := &o.Compiled.Traits
 	return traits.Pace.Order == pace.ByArrival && !traits.DropsRepeats && !picksOnlyItsKey(o)
@@ -54,7 +55,8 @@ func picksOnlyItsKey(o *dag.OperatorNode) bool {
 }
 
 // keyParts returns the paths of the columns that a key contains unchanged. For [shop, lower(city)],
-// that is only shop.
+// that is only shop. In the tree n, a "pair" is one member of an object, and an Opaque node only
+// wraps the tree in Syntax.
 func keyParts(n scalar.Node) (paths []string) {
 	switch n := n.(type) {
 	case scalar.Column:

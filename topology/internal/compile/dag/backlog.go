@@ -13,6 +13,7 @@ package dag
 // The result is total if the verb has a queue of its own, as a count with a TTL has. It is
 // total.order for a count without one, which sorts only because a reader has a TTL.
 func (g *Graph) BacklogStep(o *OperatorNode) string {
+	// needs is what the verb has declared about the order of its input, including its own TTL.
 	needs := o.Compiled.Traits.Pace
 	// Only a verb with state that can take a record of any time (Flexible) sorts a backlog. A
 	// window (Closes) always waits for the watermark. The TTL may be that of o, or of a reader
@@ -21,6 +22,7 @@ func (g *Graph) BacklogStep(o *OperatorNode) string {
 		return ""
 	}
 
+	// SortingRole tells which step would sort: the stage Order, the verb, or neither.
 	switch role := g.SortingRole(o); {
 	// o must keep the order of arrival, as a lookup must; see expiry.go.
 	case role == "":

@@ -31,6 +31,7 @@ func (g *Graph) Needs(
 		inputs[o.Name] = o.Inputs()
 	}
 
+	// needed.Walk calls this for each input of a node. Inputs lists a join's right side after From.
 	readsInput := func(name string, input int, results needed.Columns) needed.Columns {
 		switch o := g.Operator(name); {
 		case name == sinks:
@@ -67,6 +68,7 @@ func (o *OperatorNode) Copies() map[string]Field {
 	}
 
 	copies := map[string]Field{}
+	// A verb such as set copies the columns that it does not edit.
 	if edits := o.Compiled.Output.Edits; len(edits) > 0 {
 		for _, c := range o.In.Fields.Columns {
 			if !slices.ContainsFunc(edits, func(e verb.Edit) bool { return e.Path[0] == c.Name }) {

@@ -23,6 +23,7 @@ type dater interface {
 // own from those of its inputs.
 func (g *Graph) datingOf(o *OperatorNode) latest.Dating {
 	left := g.Merged(o.From).Dating
+	// An UNNEST (ExpandsTable) also works row by row, but gives its results new keys.
 	if o.PassesTable() && !o.ExpandsTable() && o.Out.Table {
 		return left
 	}

@@ -61,6 +61,7 @@ type Demand struct {
 // has been added.
 func (g *Graph) Complete() {
 	g.spreadOrderSettings()
+	// Start with the needs of the sinks, and then visit each operator before its inputs.
 	for _, sink := range g.Sinks {
 		for _, name := range sink.From {
 			g.Stream(name).Demand = Demand{History: true, Current: true, SinkDeletes: true, read: true}

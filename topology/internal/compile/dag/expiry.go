@@ -44,7 +44,8 @@ func (o *OperatorNode) finalTTL(inherited int64) int64 {
 }
 
 // calm returns for how many milliseconds after a change a result of o cannot become final. For an
-// aggregate or a top, that is its TTL. inherited is the same for its input.
+// aggregate or a top, that is its TTL. inherited is the same for its input. A join uses this time
+// to rule out that a row has become final, so that a record need not wait for that news.
 func (o *OperatorNode) calm(inherited int64) int64 {
 	switch {
 	case !o.Keyed:
@@ -81,6 +82,8 @@ func (g *Graph) addSortingStages() {
 	for i := range g.Operators {
 		o := &g.Operators[i]
 		c := &o.Compiled
+		// With InOrder, the verb leaves sorting to the stage. EmitsAtBarriers means that its
+		// results come out at checkpoints.
 		if o.Demand.Sorted && o.Order == nil && o.Op == Aggregate && c.Time == verb.InOrder && !c.EmitsAtBarriers {
 			in := o.In
 			in.By = o.Out.By

@@ -12,7 +12,7 @@ import (
 // definitions of the verbs contain those functions, so each registration builds the verbs again.
 
 // WithFunctions returns a registry in which the verbs process and apply can also run the given
-// functions.
+// functions. It does not change r, which may be nil.
 func (r *Registry) WithFunctions(functions ...invoke.Function) (*Registry, error) {
 	var with Registry
 	if r != nil {

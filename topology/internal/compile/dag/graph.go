@@ -69,7 +69,8 @@ type Graph struct {
 	Settings written.Settings
 	// Connectors lets a repair tell whether a source or a sink has other options.
 	Connectors written.Connectors
-	// Catalog is nil if the graph was compiled without schemas.
+	// Catalog provides the schemas of formats such as Avro. It is nil if the graph was compiled
+	// without schemas.
 	Catalog *serde.Catalog
 	// LacksSecrets is true if Spec.SkipSecrets has left a secret unread.
 	LacksSecrets bool
@@ -133,7 +134,7 @@ type SourceNode struct {
 	Fill *fill.Input
 	// Rows is nil unless the source is a table.
 	Rows *StageNode
-	// PreloadSetBy is the first operator that depends on Time.Preload.
+	// PreloadSetBy is the first join that depends on Time.Preload; see check/sides.go.
 	PreloadSetBy string
 	// Awaited is true for a table that a lookup must have read to its end before it takes records.
 	Awaited bool
@@ -186,7 +187,7 @@ type OperatorNode struct {
 	Stream
 	// KeyValidation and VerbValidation tell what the key change and the verb validate.
 	KeyValidation, VerbValidation Validation
-	// Op is the kind of node that the verb is registered with.
+	// Op is the relational operation of the verb, such as Project for map.
 	Op Op
 	// Spec has all arguments in Args. It is nil for a branch, and may hold secrets.
 	Spec *written.OperatorSpec
@@ -194,7 +195,9 @@ type OperatorNode struct {
 	Compiled    verb.Compiled
 	Scope       *expression.Scope
 	Expressions []VerbExpression
-	// Compared has the type of each expression that was given to verb.Compiler.Compares.
+	// Compared has the types of the values that the verb compares; see check/time_forms.go. Outputs
+	// tells how each result column is computed. Tables lists the key-value tables of the verb's
+	// state, and Stored describes that state for checkpoints.
 	Compared []*scalar.Type
 	Outputs  []OutputField
 	Tables   []verb.TableSpec
@@ -268,7 +271,8 @@ type SinkNode struct {
 	destinationKey string
 }
 
-// FormatName names the form of what is written: that of each stream, where they differ.
+// FormatName names the format of the values in the topic. If the inputs are written in different
+// formats, it lists them, as in "json, string".
 func (s *SinkNode) FormatName() string {
 	if s.CSV != nil {
 		return csvtext.Name
@@ -318,7 +322,7 @@ type KeyChange struct {
 	Carry *KeyCarry
 	// Deletes is true if tombstones are meant to delete rows of a destination.
 	Deletes bool
-	// Tagging is set before a verb with verb.Traits.LatestWins.
+	// Tagging attaches what last_row needs to pick the latest row; see check/dates.go.
 	Tagging latest.Tagging
 	// MarksMoves is true if the step marks the deletion of a row that only moves; see moves.go.
 	MarksMoves bool
@@ -352,7 +356,9 @@ type ErrorPolicy struct {
 	Topic  string
 }
 
-// Topics lists the topics of g, inputs first, each once. Inputs adds the topics of patterns.
+// Topics returns the topics that g reads and writes by name, without duplicates. The outputs
+// include those for dead letters and late records. Graph.Inputs adds the matches of source
+// patterns.
 func (g *Graph) Topics() (inputs, outputs []string) {
 	for _, s := range g.Sources {
 		if s.TopicPattern == "" && s.File == nil {

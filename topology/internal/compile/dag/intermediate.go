@@ -82,6 +82,7 @@ func (g *Graph) AwaitedBy(topic string) map[string]bool {
 	edges, inputs := g.recordEdges(), g.inputEdges()
 	for i := range g.Operators {
 		o := &g.Operators[i]
+		// Sources hold each other back only in an operator that has state and uses the watermark.
 		if !o.ByKey() || o.IgnoresWatermarks() {
 			continue
 		}

@@ -88,6 +88,7 @@ func (g *Graph) AddSource(s SourceNode) {
 
 // AddOperator appends an operator whose inputs are in the graph, and derives its Lineage.
 func (g *Graph) AddOperator(o OperatorNode) {
+	// left and both differ only for a join, where both includes the right side.
 	left, both := g.Merged(o.From), g.Merged(o.Inputs())
 	o.Lineage = Lineage{
 		Sources:  left.Sources,

@@ -41,7 +41,8 @@ type Subtotals struct {
 	By     []string
 }
 
-// KeyStep names the step that keys one side of o. It returns "" if there is none.
+// KeyStep names the step that keys one side of o, such as total.key, or matched.left for a join. It
+// returns "" if there is none.
 func (o *OperatorNode) KeyStep(side int) string {
 	switch {
 	case o.Sides != nil:
@@ -52,7 +53,8 @@ func (o *OperatorNode) KeyStep(side int) string {
 	return ""
 }
 
-// StepsToVerb names the steps of o that may have Marks, apart from the stage Rows.
+// StepsToVerb names the steps of o that may have Marks, apart from the stage Rows. An example is
+// total.key, total.order and total.
 func (o *OperatorNode) StepsToVerb() (names []string) {
 	for side := range o.InputsBySide() {
 		if name := o.KeyStep(side); name != "" {

@@ -60,6 +60,7 @@ func MeaningOf(in *format.Shape, p *expression.Program) string {
 // expression that is a single name is replaced by its definition.
 func inSourceTerms(in *format.Shape, p *expression.Program) string {
 	names := p.Names()
+	// rows is true if p reads a row through the name value. Names does not list those columns.
 	rows := in.Format == format.Row && slices.Contains(names, WholeValue)
 	if IsName(p.Source()) && !rows {
 		return Meaning(in, p.Source())
@@ -171,7 +172,8 @@ func AmongMeanings(some, all string) bool {
 
 var anyOfValue = regexp.MustCompile(`\bvalue\b`)
 
-// ReadsValue reports whether a meaning may depend on a whole value. With orPart, a part counts too.
+// ReadsValue reports whether a meaning may depend on a whole value, as "string(value)" does. With
+// orPart, a member such as "value.id" counts too.
 func ReadsValue(means string, orPart bool) bool {
 	return AllOfValue.MatchString(means) || orPart && anyOfValue.MatchString(means)
 }

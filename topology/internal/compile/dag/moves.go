@@ -33,6 +33,7 @@ func (g *Graph) findMoves() {
 		if o.Key != nil {
 			rekeyed[o.Name] = all[o.Name]
 		}
+		// ByPosition marks a top that keys its rows by their place in the ranking.
 		if o.Compiled.Traits.Ranked.ByPosition || o.movesBetweenLists() {
 			all[o.Name] = Union(all[o.Name], []string{o.Name})
 		}

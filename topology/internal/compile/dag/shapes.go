@@ -33,13 +33,18 @@ func (o *OperatorNode) VerbInput(side int) *format.Shape {
 // MergeShapes returns the shape of the union of two streams, or nil if they are incompatible.
 func MergeShapes(a, b *format.Shape) *format.Shape {
 	both := *a
+	// The static types must cover the values of both streams. Same compares everything else that is
+	// merged below.
 	both.Types = a.Types.Or(b.Types)
 	if a.Same(b) {
 		return &both
 	}
+	// By lists the key expressions of both streams. Made has the meaning of each name, which
+	// becomes "x or y" where they differ.
 	both.By, both.Made = a.EitherBy(b), Either(a, b)
 	both.Objects = commonObjects(a, b)
 	both.Timed, both.Table = a.Timed && b.Timed, a.Table || b.Table
+	// Key is the name and the type under which expressions can read the key.
 	if a.Key != b.Key {
 		both.Key = row.Column{}
 	}

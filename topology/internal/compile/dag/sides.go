@@ -50,7 +50,8 @@ func (s *SideNode) KeyMeans() string {
 	return MeaningOf(&s.Shape, s.Key.Program)
 }
 
-// InputsOf returns the names of the streams that an operator of a pipeline file reads.
+// InputsOf returns the names of the streams that an operator of a pipeline file reads. Those are
+// From, and the value of the option that the verb names in Second, such as join.with.
 func (r *Registry) InputsOf(o written.OperatorSpec) []string {
 	names := slices.Clone(o.From)
 	for _, a := range o.Args {
@@ -73,7 +74,8 @@ func (o *OperatorNode) sidesMeaning(p *expression.Program) string {
 	return MeaningOf(&both, p)
 }
 
-// fieldMeans describes a field of the side, or all fields if field is empty.
+// fieldMeans returns the meaning of a field of the side, or of all fields if field is "" or
+// "value". edit.Describe adds what verbs such as set have done to them.
 func (s *SideNode) fieldMeans(field string) string {
 	if field != "" && field != WholeValue {
 		return Meaning(&s.Shape, field) + edit.Describe(s.Shape.Made, []string{field})

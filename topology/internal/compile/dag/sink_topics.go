@@ -35,7 +35,8 @@ func (s *SinkView) TopicLabel() string {
 // HasPattern reports whether s has a topic pattern.
 func (s *SinkView) HasPattern() bool { return s.Route != nil && s.Route.Pattern != nil }
 
-// SharesTopic reports whether two sinks may write the same topic.
+// SharesTopic reports whether two sinks may write the same topic. It need not test the pattern of s
+// against the named topics of other, because a pattern never permits a topic that the job names.
 func (s *SinkNode) SharesTopic(other *SinkNode) bool {
 	return slices.ContainsFunc(s.NamedTopics(), other.Writes) ||
 		s.HasPattern() && other.HasPattern() && s.Route.MayOverlap(other.Route)
@@ -65,6 +66,8 @@ func writesRows(k *SinkNode, declared bool) bool {
 		return false
 	}
 	hasStream := slices.ContainsFunc(k.Inputs, func(in SinkInput) bool { return !in.Shape.Table })
+	// A Keyed destination needs only the last record of each key. With NetChanges, the sink writes
+	// only the last one in each checkpoint.
 	return declared || target.Keyed || k.Encoding.NetChanges || !hasStream
 }
 

@@ -80,7 +80,8 @@ func (g *Graph) paceOperator(o *OperatorNode) {
 	o.Pace.copyWaited = sorted.Pace.Waited
 }
 
-// haveWaited reports whether all streams have Pace.Waited, in their sorted copies if inOrder is true.
+// haveWaited reports whether the records of all streams have waited for the watermark already, so
+// that sorting them adds no delay. If inOrder is true, a stream's sorted copy counts too.
 func (g *Graph) haveWaited(streams []string, inOrder bool) bool {
 	return !slices.ContainsFunc(streams, func(name string) bool {
 		p := g.Stream(name).Pace

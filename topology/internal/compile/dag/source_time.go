@@ -91,7 +91,8 @@ type Timing struct {
 	Idle time.Duration
 	// FollowClock makes the watermark of an idle partition follow the wall clock.
 	FollowClock bool
-	// Preload makes the initial content of a table due at record.Beginning.
+	// Preload makes the initial rows of a table valid since the beginning of time
+	// (record.Beginning), so that a join finds them for a record of any time.
 	Preload bool
 	// Estimated marks a source without event time. Its watermark is made from Kafka timestamps, and
 	// serves only to remove state.

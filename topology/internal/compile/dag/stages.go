@@ -79,7 +79,8 @@ func RowsStage(in format.Shape, build func(*verb.Context) (Operator, error)) *St
 	}
 }
 
-// Operator builds the stage for one subtask.
+// Operator builds the stage for one subtask. A stage is built as a verb is, from a verb.Context;
+// see verb_context.go.
 func (s *StageNode) Operator(ctx OperatorContext) (Operator, error) {
 	f := NewFrame(expression.NewScope(s.In), ctx)
 	c := ctx.verbContext(s.State.Kind, s.State.Tables(), f)

@@ -33,6 +33,7 @@ func (o *OperatorNode) Build(ctx OperatorContext) (Operator, error) {
 	if pruned := ctx.setup.PrunedOutput; pruned != nil && ctx.Aligned {
 		c.Output = *pruned
 	}
+	// The cutoff tells which windows have an incomplete input.
 	c.Cutoff = ctx.Cutoffs[o.Name]
 	// A top whose table stores nothing must emit the old rows itself (ranked.go). moves.go and
 	// replacements.go explain the other two flags.
@@ -44,6 +45,7 @@ func (o *OperatorNode) Build(ctx OperatorContext) (Operator, error) {
 		validates = true
 		return validator()
 	}
+	// Each makes an operator of a function that handles one record.
 	c.Each = func(apply step.Func) *step.Each {
 		if o.Keyed {
 			apply = keyRequired{apply}
@@ -108,7 +110,7 @@ func (k keyRequired) Apply(b *record.Batch, r *record.Record) (bool, error) {
 	return k.next.Apply(b, r)
 }
 
-// Ahead implements step.Ahead.
+// Ahead lets the wrapped function see upcoming records, for example to prefetch their state.
 func (k keyRequired) Ahead(records []record.Record) int {
 	if a, ok := k.next.(step.Ahead); ok {
 		return a.Ahead(records)
@@ -171,7 +173,8 @@ func (v validatedParted) ProcessPart(b *record.Batch, bytes int) ([]record.Recor
 	return v.parted.ProcessPart(b, bytes)
 }
 
-// openTable opens a table that the verb's state declares.
+// openTable opens a state table that is listed in specs. Unless the table is declared Unchecked, it
+// refuses a write whose key a restore would put into another key group.
 func (ctx *OperatorContext) openTable(kind string, specs []verb.TableSpec, name string) (Table, error) {
 	spec := tables.Find(specs, name)
 	if spec == nil {
@@ -190,6 +193,7 @@ func (ctx *OperatorContext) openTable(kind string, specs []verb.TableSpec, name 
 func (k *KeyChange) Build(ctx OperatorContext) (Operator, error) {
 	f := NewFrame(k.Scope, ctx)
 	rekey := &step.Rekey{Frame: f, Key: ctx.setup.KeyRules.Program(k.Program)}
+	// The step counts the tombstones that it drops, because a destination misses those deletes.
 	if k.Deletes {
 		rekey.Notices = ctx.Notices
 	}
@@ -206,6 +210,8 @@ func NewFrame(scope *expression.Scope, ctx OperatorContext) *expression.Frame {
 		}
 		return ctx.TopicName(source)
 	})
+	// General turns the fast paths of expressions off. Otherwise, the steps share one scan of each
+	// JSON value.
 	if ctx.setup.General {
 		fastpath.Of(f).TurnOff()
 	} else {

@@ -39,7 +39,7 @@ import (
 // check looks up the keys of each operator here, so filter: price > 100 selects filter.Verb. To add
 // a verb, see docs/internals/adding-a-verb.md.
 
-// registration is a built-in verb with its kind of node in the logical plan.
+// registration is a built-in verb with its relational operation; see op.go.
 type registration struct {
 	verb verb.Verb
 	op   Op
@@ -47,6 +47,7 @@ type registration struct {
 
 // registrations lists the verbs of every binary, in the order of the reference page.
 func registrations(functions []invoke.Function) []registration {
+	// Extend adds windows to the verb aggregate.
 	aggregation := windowed.Extend(aggregate.Verb())
 	return []registration{
 		{filter.Verb(), Filter},
@@ -139,8 +140,9 @@ func NewRegistry(added ...verb.Verb) (*Registry, error) {
 	return r, nil
 }
 
-// conflicts reports whether other has a key with the name of p, which is a key of v. Identical
-// options do not conflict.
+// conflicts reports whether other has a key with the name of p, which is a key of v. The keys of a
+// verb in a pipeline file are its own name and its options. Two verbs may share an option if they
+// define it identically.
 func conflicts(v *verb.Verb, p verb.Property, other *verb.Verb) bool {
 	return slices.ContainsFunc(other.Properties(), func(q verb.Property) bool {
 		return q.Name == p.Name && (p.Name == v.Name || q.Name == other.Name || !reflect.DeepEqual(p, q))

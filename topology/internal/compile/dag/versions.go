@@ -30,8 +30,9 @@ func (o *OperatorNode) ReadsVersions(side int) bool {
 	return o.joinsAsOf(side) || o.Out.Table && o.Demand.AsOf && !o.Demand.Current
 }
 
-// addVersionReader updates AsOf, Current and Windows for one side of the reader o. If the results
-// of o are a table, the needs of its own readers count too.
+// addVersionReader notes in d, the demand on an input of o, what that side of o needs: versions
+// (AsOf), current rows (Current), or changes for windows (Windows). If the results of o are a
+// table, the needs of its own readers count too.
 func (d *Demand) addVersionReader(o *OperatorNode, side int) {
 	d.AsOf = d.AsOf || o.joinsAsOf(side) || o.Out.Table && o.Demand.AsOf
 	d.Current = d.Current || !o.ReadsVersions(side)
@@ -39,14 +40,16 @@ func (d *Demand) addVersionReader(o *OperatorNode, side int) {
 	d.Windows = d.Windows || o.windowsChanges() || o.Out.Table && o.Demand.Windows
 }
 
-// windowsChanges reports whether o puts the changes of a table into windows by their time.
+// windowsChanges reports whether o puts the changes of a table into windows by their time, as the
+// verb window_rows does.
 func (o *OperatorNode) windowsChanges() bool {
 	state, ok := o.Compiled.State.(interface{ WindowsChanges() bool })
 	return ok && state.WindowsChanges()
 }
 
 // HasVersions reports whether a stream comes from a table with time.versions: event_time. It then
-// has separate changes for both kinds of readers, and each reader must select its own.
+// has separate changes for both kinds of readers, and each reader must select its own. Stores names
+// the nearest stages upstream that store the rows, such as rates.rows.
 func (g *Graph) HasVersions(stream string) bool {
 	return slices.ContainsFunc(g.Stream(stream).Lineage.Stores, func(store string) bool {
 		s := g.Source(stepname.Owner(store))

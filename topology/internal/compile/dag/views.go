@@ -14,7 +14,7 @@ import (
 // Package topology exports the views of nodes, so every release must keep their exported fields and
 // methods. A program may copy a view, change its fields or write one as a literal.
 
-// KeyView gives records a new key.
+// KeyView is the public form of a KeyChange. It shows only the text of the key expression.
 type KeyView struct{ change *KeyChange }
 
 // String returns the expression.

@@ -37,6 +37,7 @@ func (o *OperatorNode) Redescribed() (does, key bool) {
 	if o.Spec == nil {
 		return true, o.KeyedBy != ""
 	}
+	// o.node is the node as it was compiled, if o was made from a public view; see views.go.
 	compiled := cmp.Or(o.node, o)
 	return o.Does != compiled.Does, o.KeyedBy != compiled.KeyedBy || o.KeyMeans != compiled.KeyMeans
 }
@@ -61,6 +62,7 @@ func (g *Graph) Rewire() {
 	}
 	for _, o := range operators {
 		o.Stream, o.KeyValidation, o.VerbValidation = Stream{}, ValidateNone, ValidateNone
+		// These fields hold decisions of the optimizer too.
 		o.Pairing, o.NetColumns, o.PrunedOutput, o.Subtotals = nil, nil, nil, nil
 		g.AddOperator(o)
 	}
