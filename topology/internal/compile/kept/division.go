@@ -87,6 +87,7 @@ func feeding(b *blueprint.Blueprint, topics ...string) map[string]bool {
 	}
 
 	owners := map[string]bool{}
+	// Skipping visits each operator upstream, and returns the sources at which the walk ends.
 	sources := blueprint.Skipping(b, streams, func(o *blueprint.OperatorBlueprint) bool {
 		owners[stepname.Owner(o.Name)] = true
 		return true

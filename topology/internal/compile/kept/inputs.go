@@ -38,8 +38,8 @@ func Options(g *dag.Graph, topic string, upstream map[string]bool) string {
 	return strings.Join(parts, " ")
 }
 
-// OutsideInput describes a file or a function among the given streams, which can change without an
-// edit of the pipeline. It returns "" if there is none.
+// OutsideInput describes a file or a function in upstream that can change without an edit of the
+// pipeline. It returns "" if there is none.
 func OutsideInput(g *dag.Graph, upstream map[string]bool) string {
 	for i := range g.Sources {
 		if s := &g.Sources[i]; upstream[s.Name] && s.File != nil {
@@ -62,7 +62,8 @@ func runsOwnCode(g *dag.Graph, o *dag.OperatorNode) bool {
 	return isFunction || o.Compiled.Async && !traits.OnlyReads || steps.Of(g, o).Kind == steps.Added
 }
 
-// StreamsOf returns the sources of a topic's query that are no tables. b may be a stored plan.
+// StreamsOf returns the sources of a topic's query that are not tables, and so have no stage Rows.
+// b may be a stored plan.
 func StreamsOf(b *blueprint.Blueprint, topic string) (sources []string) {
 	upstream := feeding(b, topic)
 	for _, s := range b.Sources {

@@ -44,8 +44,8 @@ func (q *query) subject(step string) string { return blueprint.GraphOf(q.now).Na
 
 // otherInput finds a source that now delivers other records than the former state has seen.
 func (q *query) otherInput() string {
-	// The former job has cut timestamps to milliseconds, and the script has columns with more
-	// digits.
+	// The former job has cut timestamps to milliseconds (InMillis). Either field of g shows that
+	// the script has columns with more digits; see check/millis.go.
 	if g := blueprint.GraphOf(q.now); q.before.InMillis && (g.InMillis != nil || g.DigitsMatter) {
 		return "its stored timestamps have only three digits of a second"
 	}
@@ -115,6 +115,8 @@ func (q *query) replayedView() string {
 func (q *query) sharedKeyForm(list []migrate.Transition) string {
 	own, _ := q.Split(list)
 	own = slices.DeleteFunc(own, func(t migrate.Transition) bool { return !q.is[stepname.Owner(t.To)] })
+	// during has the key forms of the replay, in which no step continues. after has the forms once
+	// the kept steps of this query are restored.
 	during, after := dag.KeyRules{Graph: blueprint.GraphOf(q.now)}, dag.KeyRules{Graph: blueprint.GraphOf(q.now)}
 	setup.KeepKeyForms(&during, nil)
 	setup.KeepKeyForms(&after, migrate.Decisions(own))

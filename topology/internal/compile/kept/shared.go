@@ -35,8 +35,8 @@ func (d Division) shared(b *blueprint.Blueprint, topic string) []string {
 func (d Division) SharedTotals(b *blueprint.Blueprint, topic string) string {
 	g := blueprint.GraphOf(b)
 	for _, o := range causesOf(g, topic) {
-		// o is replayed, and has a table or running totals. With UniqueKey, it only gives rows a
-		// new key.
+		// o is replayed, and has a table or the totals of an aggregate over a stream (State). With
+		// UniqueKey, it only gives rows a new key.
 		if !d.Keeps(o.Name) && o.Keyed && (o.Out.Table || o.State != nil) && !o.Compiled.Traits.UniqueKey {
 			return "it shares the rows of " + g.Names.Subject(o.Name) + " with a query that is computed again"
 		}
@@ -80,8 +80,8 @@ func feedsSink(b *blueprint.Blueprint, step string) bool {
 	})
 }
 
-// SharedWait returns why a kept topic needs a pause of the former pipeline, or "". Without one, a
-// shared step may hold a result that the replay passes on while the kept query gets no records.
+// SharedWait returns why a rollback cannot keep a topic, or "". A shared step may hold a result
+// that the replay passes on while the kept query gets no records.
 //
 // Suppose that an order waits in a shared sort when the former state is stored. The kept query has
 // not had that order. The replay may release it while the kept query is muted (muted.go), so the
@@ -98,7 +98,9 @@ func (d Division) SharedWait(b *blueprint.Blueprint, topic string) string {
 
 // canWait reports whether a source or an operator can hold records at a checkpoint.
 //
-// Records wait in a step that sorts, in a sorted copy, and in an asynchronous call.
+// Records wait in a verb that sorts (FollowsTime), a stage Order, a sorted copy and an asynchronous
+// call. The table of a source with event time sorts too, unless it takes its changes on arrival
+// (ImmediateRows).
 func canWait(b *blueprint.Blueprint, name string) bool {
 	g := blueprint.GraphOf(b)
 	if o := g.Operator(name); o != nil {
@@ -108,7 +110,8 @@ func canWait(b *blueprint.Blueprint, name string) bool {
 	return s.Rows != nil && s.Time.IsEventTime() && (!s.Pace.ImmediateRows || b.Operator(name+stepname.Rows).Copied)
 }
 
-// SharedSteps returns the steps with state that serve a kept topic and continue from the replay.
+// SharedSteps returns the steps with state that serve a kept topic and continue from the replay. A
+// rollback checks that no record waits in them.
 func (d Division) SharedSteps(b *blueprint.Blueprint) (names []string) {
 	own := feeding(b, d.Topics...)
 	for _, o := range b.Operators {

@@ -25,7 +25,8 @@ import (
 //
 // ../doc.go defines "backfill" and "in-flight record".
 
-// OnlyTables returns a copy of a stored plan with only the given sources and their rows.
+// OnlyTables returns a copy of a stored plan with only the given sources and their rows. Cutoffs
+// and Backlogs go too, because they concern the windows and the TTLs of the removed operators.
 func OnlyTables(stored *blueprint.Blueprint, sources []string) *blueprint.Blueprint {
 	b := blueprint.Clone(stored)
 	b.Sources = slices.DeleteFunc(slices.Clone(b.Sources), func(s blueprint.SourceBlueprint) bool {
@@ -38,7 +39,8 @@ func OnlyTables(stored *blueprint.Blueprint, sources []string) *blueprint.Bluepr
 	return b
 }
 
-// IsStepOf reports whether a stored destination of in-flight records is a step of a source.
+// IsStepOf reports whether a stored destination of in-flight records is a step of one of the
+// sources, such as "operator customers.rows by key".
 func IsStepOf(destination string, sources []string) bool {
 	step, isStep := strings.CutPrefix(destination, physical.StepPrefix)
 	return isStep && slices.Contains(sources, stepname.Owner(step))
@@ -50,6 +52,8 @@ func NeedsOnlyRows(now *blueprint.Blueprint, source string, list []migrate.Trans
 	// A warning about a field concerns its stored values, as when the source now decodes a decimal
 	// in another way. Only reading the topic again corrects those.
 	misreadsColumn := func(c decision.Change) bool { return c.Warning && c.Field != "" }
+	// The rows are unusable if the edit discards them (Losses), or reads a column that they lack
+	// (Nulls).
 	for i := range list {
 		if t := &list[i]; len(t.Losses())+len(t.Nulls()) > 0 || slices.ContainsFunc(t.Changes, misreadsColumn) {
 			return false
@@ -84,6 +88,7 @@ func followsFromRows(o *dag.OperatorNode, work *backfill.Work) bool {
 	case o.Keyed:
 		return work.Computes(o.Name)
 	}
+	// A stateless reader qualifies if it handles each row alone, as a filter or a map does.
 	return o.PassesTable()
 }
 

@@ -33,6 +33,7 @@ func Unchanged(before, now *blueprint.Blueprint) map[string]bool {
 	return topics
 }
 
+// sinksOf returns the sinks of b that write topic.
 func sinksOf(b *blueprint.Blueprint, topic string) []blueprint.SinkBlueprint {
 	return slices.DeleteFunc(slices.Clone(b.Sinks), func(k blueprint.SinkBlueprint) bool { return k.Topic != topic })
 }
@@ -44,7 +45,8 @@ type queries struct {
 	known map[[3]string]bool
 }
 
-// sameSink reports whether two sinks have the same format, the same TableKey and equal inputs.
+// sameSink reports whether two sinks have the same format, equal inputs, and the same key
+// expression for the rows of a table (TableKey). The spelling of that expression may differ.
 func (q *queries) sameSink(was, is blueprint.SinkBlueprint) bool {
 	sameKey := was.TableKey == is.TableKey || expression.SameSyntax(is.TableKey)(was.TableKey)
 	return sameKey && was.Format == is.Format && q.sameStreams(was.From, is.From, fields{anyField})
@@ -92,6 +94,7 @@ type fields []string
 // anyField stands for all fields.
 const anyField = ""
 
+// has reports whether f includes a field, by its name or through anyField.
 func (f fields) has(name string) bool {
 	return slices.Contains(f, anyField) || slices.Contains(f, name)
 }
@@ -120,6 +123,8 @@ func (f fields) before(s *steps.Step) (read fields) {
 		read = slices.Clone(f)
 	}
 
+	// These are all expressions of the step. Parts has those inside formulas, such as price in
+	// sum(price).
 	values := slices.Concat(s.Keys[:], s.Columns, s.Parts)
 	for _, o := range s.Options {
 		values = append(values, o.Values...)
@@ -131,7 +136,8 @@ func (f fields) before(s *steps.Step) (read fields) {
 	return slices.Compact(read)
 }
 
-// appendFields appends the fields that t reads. A field of a join counts for both sides.
+// appendFields appends the fields that t reads. In a join, left.id also counts as id, for both
+// inputs.
 func appendFields(read fields, t steps.Tree) fields {
 	switch {
 	// An Unchecked tree has not been analyzed, and may read any field.

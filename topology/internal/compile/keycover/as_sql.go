@@ -49,7 +49,9 @@ func (r keyReader) read(text string) *expr.Expr {
 	return expression.TypedSQL(r.sql(root))
 }
 
-// sql returns the SQL text of n, or "" if it knows none.
+// sql returns the SQL text of n, a node in the expression of a pipeline file, or "" if it has no
+// translation. An Attribute is a name that every record has, such as key. string(x) becomes x if
+// that is a string already, and + is translated only for strings.
 func (r keyReader) sql(n scalar.Node) string {
 	switch n := n.(type) {
 	case scalar.Const:
@@ -78,7 +80,8 @@ var keyFunctions = map[string]string{
 	"weir.secretEnv": "secretEnv", "weir.secretFile": "secretFile",
 }
 
-// isText reports whether a node that keyReader.sql knows is a string.
+// isText reports whether a node that keyReader.sql can translate is a string. The key and all
+// fields count as strings. So do all calls but a list and a sum of numbers.
 func isText(n scalar.Node) bool {
 	switch n := n.(type) {
 	case scalar.Const:

@@ -34,6 +34,8 @@ func Reads(p *expression.Program) []unique.Read {
 func KeepsAnyKey(text string) bool { return keepsWholeKey(expression.Parse(text)) }
 
 // keptReads returns the calls of KEY in e whose different values give different results.
+// CONCAT('a', KEY(1)) keeps its part. CONCAT(KEY(1), KEY(2)) keeps none, because "ab" and "c" give
+// the same text as "a" and "bc".
 func keptReads(e *expr.Expr) (reads []unique.Read) {
 	if e.Op == expr.Part && e.Name == "KEY" {
 		read := unique.Read{As: e.Type}
@@ -64,6 +66,7 @@ func keepsWholeKey(n scalar.Node) bool {
 	switch n := n.(type) {
 	case scalar.Column:
 		return n.Kind == scalar.Attribute && n.Name() == "key" && len(n.Path) == 1
+	// Opaque only wraps the tree of an expression that the interpreter runs.
 	case scalar.Opaque:
 		return keepsWholeKey(n.Syntax)
 	case scalar.Call:

@@ -30,6 +30,8 @@ func LayoutOf(g *dag.Graph, stream string) unique.Key {
 	// A foreign-key join and a broadcast join give each result the key of its left record.
 	keepsLeftKey := two != nil && (two.ByLeftKey || two.Broadcast)
 	switch {
+	// An UNNEST of a table makes several rows of one parent row. The verb merge (Merger) tags each
+	// key to tell its inputs apart.
 	case o.ExpandsTable(): // the parent's key and the position
 		return unique.List(LayoutOf(g, o.From[0]), unique.Key{})
 	case o.Merger() != nil: // the tag and the key
@@ -65,7 +67,7 @@ func ofRankedRows(g *dag.Graph, o *dag.OperatorNode) unique.Key {
 }
 
 // ofSource returns the layout of a source's keys: the columns of its primary_key, or else the
-// declared type of its Kafka keys.
+// declared type of its Kafka keys. A part with IsColumn has the type that its readers state.
 func ofSource(s *dag.SourceNode) unique.Key {
 	columns := s.Decoding.PrimaryKey()
 	switch len(columns) {
@@ -83,7 +85,7 @@ func ofSource(s *dag.SourceNode) unique.Key {
 }
 
 // ofProgram returns the layout that a key expression gives. [shop, day] has two parts, and a
-// constant has none.
+// constant has none. in has the types of the input fields.
 func ofProgram(key *expression.Program, in scalar.Record) unique.Key {
 	if e := key.SQL(); e != nil {
 		return ofSQL(e)

@@ -30,6 +30,7 @@ func (p *planner) batch(o *dag.OperatorNode, s *stream) *stream {
 		return netchange.NewBatch(ctx.Sources), nil
 	}
 
+	// The results of the verb are plain rows so far. Only the stage Rows makes them a table.
 	in := *s
 	in.shape.Table = false
 	return p.append(&in, physical.Step{

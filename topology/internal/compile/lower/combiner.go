@@ -31,6 +31,7 @@ func (p *planner) combine(o *dag.OperatorNode, inputs []*stream, v dag.Validatio
 			Name: o.Name + stepname.Combine, Role: dag.RoleCombine, Does: "pre-aggregate the keys that repeat in a batch",
 			New: build, Combiner: true,
 		})
+		// Remove the on_error policies that append has just noted for the step.
 		p.rejects = p.rejects[:len(p.rejects)-1] // a combiner rejects nothing
 	}
 }

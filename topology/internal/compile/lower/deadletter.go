@@ -20,6 +20,8 @@ import (
 
 // rejecting is a step with the policies for the records that it cannot process.
 type rejecting struct {
+	// step is an index into the plan's steps, and shape describes its input. policies has the
+	// on_error for the records of each source, by the index of that source.
 	step     int
 	shape    format.Shape
 	policies map[int32]dag.ErrorPolicy
@@ -67,8 +69,9 @@ func (p *planner) refusable(sink string, output int, s *stream) {
 	}
 }
 
-// deadLetters plans the handling of rejected records. All dead letters go to one final chain, each
-// by the route of its topic.
+// deadLetters gives each step its policies for errors, late records and failing functions, and each
+// output those for refused records. All dead letters go to one final chain, each by the route of
+// its topic.
 func (p *planner) deadLetters() {
 	routes := deadLetterRoutes{planner: p, chain: -1, edges: map[deadLetterKey]physical.Target{}}
 	for _, r := range p.rejects {

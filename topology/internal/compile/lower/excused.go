@@ -31,6 +31,7 @@ func overExcusedTable(build dag.Builder, marked, keepsFormer bool) dag.Builder {
 	buildExcused := dag.Configure(build, func(s *dag.StepSetup) { s.Excused, s.General = true, true })
 
 	return func(ctx dag.OperatorContext) (dag.Operator, error) {
+		// The second verb reports no errors. General has turned off its fast paths.
 		silent := ctx
 		silent.Reject = func(*record.Record, error) error { return nil }
 		excused, err := buildExcused(silent)

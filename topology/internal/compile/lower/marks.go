@@ -3,8 +3,9 @@ package lower
 import "github.com/weirstream/weir/topology/internal/compile/dag"
 
 // Package rewrite leaves notes for steps by name, such as "total.order need not sort". This file
-// hands them over. The step of a sink gets none, because a sink may have the name of an operator.
-// Pruning for the exchange is pointless with one subtask, so that note is left out too.
+// hands them over. The step of a sink gets none, because a sink may have the name of an operator. A
+// note with IfAligned drops unread fields before records move to another subtask. That is pointless
+// with one subtask, so such a note is left out too.
 
 // marked returns build with the marks that the rules have given to the named step.
 func (p *planner) marked(step string, build dag.Builder) dag.Builder {

@@ -34,6 +34,8 @@ func countingNulls(build dag.Builder) dag.Builder {
 		}
 
 		count := countNulls(ctx.Notices)
+		// A step.Each applies one function to each record, perhaps inside a check of its JSON. Keep
+		// that check around the new function. A dropped tombstone is no lost row.
 		filter, validator := each.Unwrap()
 		return each.With(validator.Around(verb.Func(func(b *record.Batch, r *record.Record) (bool, error) {
 			keep, err := filter.Apply(b, r)

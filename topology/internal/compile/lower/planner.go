@@ -46,10 +46,13 @@ func NewPlan(
 	}
 
 	plan := &physical.Plan{Job: graph.Job, Groups: l.groups, Subtasks: subtasks, Owners: l.main()}
+	// A new job has the current key form, and a basic plan the old one. A restore may choose again.
 	plan.SetKeyRules(&dag.KeyRules{Graph: graph, Basic: !full})
 	plan.KeyRules().Choose(func(string) bool { return full })
 
 	partitions = maps.Clone(partitions) // the plan may be laid out again
+	// SetLayout runs this function now, and again whenever the plan gets other shortcuts or the
+	// topics of removed sinks.
 	plan.SetLayout(func() {
 		p := planner{
 			graph: graph, partitions: partitions, written: maps.Clone(written), layout: l, full: full, plan: plan,
@@ -60,7 +63,8 @@ func NewPlan(
 	return plan, nil
 }
 
-// layOut fills the lists of the plan.
+// layOut adds the sources, chains, steps, edges and outputs to the plan. The passes after the sinks
+// need the steps of the whole pipeline.
 func (p *planner) layOut() {
 	// A basic plan must keep the steps of its release, which had no netting.
 	if p.full {
@@ -95,6 +99,7 @@ func refuseWithoutSecrets(dag.OperatorContext) (dag.Operator, error) {
 }
 
 // layoutOf spreads the key groups over the subtasks. With 0 groups it chooses their number.
+// Otherwise it fails unless the partition count of each output divides groups.
 func layoutOf(graph *dag.Graph, partitions Partitions, subtasks, groups int) (layout, error) {
 	_, outputs := graph.Topics()
 	inputs := graph.Inputs(partitions.Topics())
@@ -139,7 +144,8 @@ type planner struct {
 	partitions Partitions
 	layout     layout
 	plan       *physical.Plan
-	streams    map[string]*stream
+	// streams has the results of each source and operator that is planned so far, by name.
+	streams map[string]*stream
 	// written has the number of partitions that the job writes in each topic.
 	written Partitions
 	// owner is the source, operator or sink whose steps are being added.
@@ -158,7 +164,9 @@ type planner struct {
 	refusals []refusing
 	// full is false for a basic plan; see topology.NewBasicPlan.
 	full bool
-	// netted, batched and keepFormer are the decisions of package netting.
+	// These are the decisions of package netting. netted has the sinks that write net changes, and
+	// batched the aggregates of batch.go. An operator in keepFormer keeps the former result of a
+	// row that now fails until the checkpoint.
 	netted              netting.Sinks
 	batched, keepFormer map[string]bool
 }
@@ -260,7 +268,8 @@ func (s *stream) values() string {
 // append adds a step after s and returns the stream of its results.
 //
 // It completes Takes, the description of the step's input that instances compare and checkpoints
-// store.
+// store. An example is " by shop (price int)". Along gets the subtask of each key group. With the
+// optimizer off, General turns off the step's fast paths.
 func (p *planner) append(s *stream, st physical.Step) *stream {
 	st.Owner = cmp.Or(st.Owner, p.owner)
 	st.Chain, st.Along = s.chain, p.route(s.route)
@@ -305,7 +314,7 @@ func (p *planner) operator(o *dag.OperatorNode) {
 	}
 	p.combine(o, in, verbValidation)
 	// A verb that computes a result for each row of a table needs a step where a backfill can
-	// enter.
+	// enter. Edits are the fields that the verb sets or drops in its input rows.
 	perRow := o.Compiled.Async || o.Compiled.Traits.StoresResults
 	if perRow && o.In.Table && (len(o.Edits()) > 0 || o.Compiled.MakesTable && o.Key == nil) {
 		in[0] = p.entrance(o, in[0])
@@ -322,6 +331,8 @@ func (p *planner) operator(o *dag.OperatorNode) {
 	all.shape = o.In
 	out := p.append(all, p.verbStep(o, verbValidation))
 	p.rejects[len(p.rejects)-1].describeVerb(o)
+	// Once a verb has written its own values, it no longer matters which fields the source has
+	// decoded (partial).
 	out.shape, out.made = o.Out, all.made || !o.Compiled.PassesValues
 	if !o.Compiled.PassesValues {
 		out.partial = ""
@@ -350,14 +361,15 @@ func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step 
 	if o.Compiled.Traits.LatestWins {
 		st.Does += "; the latest row wins"
 	}
-	// A basic plan sends no watermarks for a pipeline that a binary without them can run.
+	// A basic plan sends no watermarks for a pipeline that a binary without them can run. A verb
+	// with InOrderWithExpiry needs them only to remove expired state.
 	st.Timed = o.UsesWatermarks() && (p.full || o.In.Timed || o.Compiled.Time != verb.InOrderWithExpiry)
 	st.EventTime, st.Async = o.Out.Timed, o.Compiled.Async
 	physical.SetPartials(&st, partials(o))
 	st.Retries = o.Compiled.Retries
-	// A top may merge changes for its sink (shortcut/net.go), and a top or a map may leave unread
-	// columns null (shortcut/unread.go). Whether a backfill runs is known only when the step is
-	// built.
+	// A top that has the only copy of its table's rows (Lends) may merge changes for its sink
+	// (shortcut/net.go), and a top or a map may leave unread columns null (shortcut/unread.go).
+	// Whether a backfill runs is known only when the step is built.
 	if o.Lends() || o.PrunedOutput != nil {
 		st.New = dag.Configure(st.New, func(setup *dag.StepSetup) {
 			if p.plan.Backfill == nil { // a scanned table stores its rows, and the sink treats them differently
@@ -365,6 +377,8 @@ func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step 
 			}
 		})
 	}
+	// With MarksMoves, the verb marks each deletion after which the row returns, as with a new
+	// rank. With AwaitsReplacements, it holds back the deletions that a join has marked.
 	if o.MarksMoves || o.AwaitsReplacements {
 		st.New = dag.Configure(st.New, func(setup *dag.StepSetup) {
 			setup.MarksMoves, setup.AwaitsReplacements = o.MarksMoves, o.AwaitsReplacements
@@ -387,7 +401,8 @@ func (p *planner) verbStep(o *dag.OperatorNode, v dag.Validation) physical.Step 
 	return st
 }
 
-// inputs returns the streams that an operator reads. Streams in the same chain are merged.
+// inputs returns the streams that an operator reads. Streams in the same chain are merged. From
+// here on, an on_error of the operator (StreamPolicy) replaces those of the sources.
 func (p *planner) inputs(o *dag.OperatorNode) []*stream {
 	var inputs []*stream
 	for i, from := range o.From {
@@ -415,7 +430,10 @@ func override(policies map[int32]dag.ErrorPolicy, by dag.ErrorPolicy) map[int32]
 	return all
 }
 
-// rekey adds the step NAME.key. Its results are no longer in the subtasks of their keys.
+// rekey adds the step NAME.key. Its results are no longer in the subtasks of their keys. For a
+// table, it computes the key of both the old and the new row. With MarksMoves, it marks the
+// deletion of a row that only moves to another key. With Carry, the former key becomes the last
+// column.
 func (p *planner) rekey(name string, k *dag.KeyChange, in *stream, v dag.Validation) *stream {
 	build := p.setUp(p.marked(name+".key", k.Build), v, &in.shape)
 	if in.shape.Table && k.MarksMoves {

@@ -15,7 +15,8 @@ import (
 //
 // ../doc.go defines "sorted copy".
 
-// operatorAndCopy adds the steps of o, and those of its sorted copy if it has one.
+// operatorAndCopy adds the steps of o, and those of its sorted copy if it has one. Bypass is true
+// for a top that need not run; see shortcuts.go.
 func (p *planner) operatorAndCopy(o *dag.OperatorNode) {
 	add := func(node *dag.OperatorNode) {
 		p.sortedInputs = node.SortedInputs()
@@ -50,7 +51,9 @@ func (p *planner) withCopy(owner string, addOriginal, addCopy func()) {
 	}
 }
 
-// sortedCopy calls add, which plans an owner a second time, and renames all that it has added.
+// sortedCopy calls add, which plans an owner a second time, and renames all that it has added. add
+// overwrites the owner's entries in p.streams, so those move to the copy's name, and the originals
+// are put back. forJoins names a second entry; see excused.go.
 func (p *planner) sortedCopy(owner string, add func()) {
 	steps, chains, edges := len(p.plan.Steps), len(p.plan.Chains), len(p.plan.Edges)
 	originals := map[string]*stream{owner: p.streams[owner], forJoins(owner): p.streams[forJoins(owner)]}
@@ -90,9 +93,13 @@ func (p *planner) applyPace() {
 	}
 }
 
-// paceOperatorStep applies the Pace of o to one of its keyed steps. A passive step does not make
-// its sources wait for each other. A verb behind a stage Order needs no setting, because the stage
-// sorts for it.
+// paceOperatorStep tells one keyed step of o whether it may skip the sort. Pace.Immediate is that
+// decision for the verb, and Pace.ImmediateRows for the stage Rows. The stage Merge follows a
+// foreign-key join.
+//
+// A verb has the choice only if it accepts any order (AnyOrder). Behind a stage Order, it needs no
+// setting, because the stage sorts for it. A passive step does not make its sources wait for each
+// other.
 func paceOperatorStep(st *physical.Step, o *dag.OperatorNode) {
 	physical.SetPassive(st, o.IgnoresWatermarks())
 
@@ -107,7 +114,8 @@ func paceOperatorStep(st *physical.Step, o *dag.OperatorNode) {
 }
 
 // takeOnArrival makes a step process records without waiting, if it is immediate or has no event
-// time.
+// time. An immediate step also says so in the descriptions of its work (Does) and its input
+// (Takes). Its in-flight changes are in arrival order, and must not reach a step that sorts.
 func takeOnArrival(st *physical.Step, timed, immediate bool) {
 	if immediate {
 		st.Does += dag.OnArrivalSuffix

@@ -23,6 +23,8 @@ func (p *planner) twoInputs(o *dag.OperatorNode) {
 	// The optimizer may have given the join an index or a filter; see shortcut/pairs.go.
 	st.New = p.plan.Shortcuts().Pairing(o, st.New)
 	st.Lookup = p.lookupPart(o, physical.LookupJoin)
+	// A file has no records, and so needs no step. Takes describes the input of the verb, so that a
+	// restore can tell whether in-flight records fit.
 	for side := range o.Sides {
 		for _, from := range o.Sides[side].From {
 			if p.graph.File(from) != nil {
@@ -45,13 +47,17 @@ func (p *planner) twoInputs(o *dag.OperatorNode) {
 	if two := o.Compiled.TwoInputs; two.ByLeftKey || two.ByPair || two.Broadcast {
 		out.route = unrouted
 	}
+	// In a foreign-key join, the stage Merge unites the results for a row's old and new foreign
+	// key.
 	if o.Merge != nil {
 		out = p.stage(o.Name, o.Merge, out, dag.ValidateNone, o.Out.Timed)
 	}
 	p.streams[o.Name] = p.results(o, out)
 }
 
-// side adds the step through which the stream called from enters o.
+// side adds the step through which the stream called from enters o. The step validates any JSON
+// that no earlier step has. It is Timed if it needs watermarks. For the table of an as-of join,
+// VersionsOf may name the source of its versions.
 func (p *planner) side(o *dag.OperatorNode, side int, from string) *stream {
 	node := &o.Sides[side]
 	s := *p.read(o.Name+"."+dag.SideNames[side], from, o.ReadsVersions(side))
@@ -91,7 +97,9 @@ func (p *planner) side(o *dag.OperatorNode, side int, from string) *stream {
 	return out
 }
 
-// lookupPart returns part if o looks up the current rows of topics, and otherwise zero.
+// lookupPart returns part if o looks up the current rows of topics, and otherwise zero. The part
+// tells the running job whether a step takes the stream of a lookup, takes its table, or joins
+// both.
 func (p *planner) lookupPart(o *dag.OperatorNode, part physical.LookupPart) physical.LookupPart {
 	if !p.graph.LooksUpTopic(o) {
 		return 0

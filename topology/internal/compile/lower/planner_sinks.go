@@ -19,6 +19,8 @@ import (
 // The attributes are the headers, the timestamp and the partition.
 
 // sink routes each stream of a sink to the owners of the output's partitions, and encodes it there.
+// Two kinds have their own files: a sink that computes its topics (Route) in sink_topics.go, and
+// one with a sort of its own in sink_sorted.go.
 func (p *planner) sink(k *dag.SinkNode) {
 	p.owner = dag.Owner{Kind: dag.SinkOwner, Name: k.Name}
 	if k.Route != nil {
@@ -47,7 +49,9 @@ func inputName(k *dag.SinkNode, from string) string {
 	return k.Name
 }
 
-// write moves one input of a sink to the writers of k.Topic, and encodes it.
+// write moves one input of a sink to the writers of k.Topic, and encodes it. With NetChanges, a
+// stream first passes the step that holds the last record of each key. A table gets that step
+// earlier; see sink_net.go.
 func (p *planner) write(name string, k *dag.SinkNode, in *dag.SinkInput, s *stream) {
 	s = p.move("sink "+name, s, p.routeTo(k.Topic))
 	if k.Encoding.NetChanges && !in.Shape.Table {
@@ -65,7 +69,9 @@ func (p *planner) endAt(sink, topic string, s *stream) int {
 	return output
 }
 
-// encode adds the steps that give keys and values the form of the topic. Each of them is a step.Each.
+// encode adds the steps that give keys and values the form of the topic. As far as the sink asks
+// for it, they drop fields (Omission), write CSV, convert the format, and omit the key. Each must
+// be a step.Each, a function of one record, because sink_sorted.go combines them into one step.
 func (p *planner) encode(name string, k *dag.SinkNode, in dag.SinkInput, s *stream) *stream {
 	if o := in.Omission; o != nil {
 		build := func(ctx dag.OperatorContext) (dag.Operator, error) { return step.NewEach(o.New(), ctx.Reject), nil }
@@ -88,7 +94,8 @@ func (p *planner) encode(name string, k *dag.SinkNode, in dag.SinkInput, s *stre
 	return s
 }
 
-// attributes adds the step that sets the headers, the timestamp and the partition of a sink's records.
+// attributes adds the step that sets the headers, the timestamp and the partition of a sink's
+// records. If the step chooses partitions, the records must move to their writers afterwards.
 func (p *planner) attributes(name string, a *encode.Attributes, s *stream) *stream {
 	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
 		return step.NewEach(a.New(dag.NewFrame(a.Scope, ctx), ctx.Groups, firstGroup(ctx)), ctx.Reject), nil

@@ -18,6 +18,7 @@ import (
 // ../doc.go defines "backfill".
 
 // tagInput adds the step that tags the keys of input i, if o has the verb merge; see dag/merge.go.
+// That verb makes one table of several inputs, and the tags keep their equal keys apart.
 func (p *planner) tagInput(o *dag.OperatorNode, i int, s *stream) *stream {
 	m := o.Merger()
 	if m == nil {
@@ -35,8 +36,9 @@ func (p *planner) tagInput(o *dag.OperatorNode, i int, s *stream) *stream {
 }
 
 // read returns the stream called from for a reader of its versions, or else of its current rows.
-// The two differ only with time.versions: event_time; see dag/versions.go. read then adds the step
-// NAME.read.FROM, which selects one kind.
+// The versions of a row are its values over time, as an as-of join needs them. The two differ only
+// with time.versions: event_time; see dag/versions.go. read then adds the step NAME.read.FROM,
+// which selects one kind.
 func (p *planner) read(name, from string, versions bool) *stream {
 	s := p.input(from)
 	if !p.graph.HasVersions(from) {
@@ -70,8 +72,9 @@ func overTable(adapt tableAdapter, build dag.Builder) dag.Builder {
 	}
 }
 
-// verbOverTable adapts the verb of o to changes, with the planner's decisions about failing and
-// dropped rows.
+// verbOverTable is overTable with two settings for the verb of o. With keepsFormer, the former
+// result of a row that now fails stays until the checkpoint. With dropsNulls, o filters for a NOT
+// NULL column, and the job counts the rows that it drops.
 func (p *planner) verbOverTable(o *dag.OperatorNode, adapt tableAdapter, build dag.Builder) dag.Builder {
 	keepsFormer, dropsNulls := p.keepFormer[o.Name], slices.Contains(p.graph.NullFilters, o.Name)
 	return func(ctx dag.OperatorContext) (dag.Operator, error) {

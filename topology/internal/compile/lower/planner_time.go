@@ -45,6 +45,7 @@ func (p *planner) sourceSteps(node *dag.SourceNode) {
 		})
 	}
 
+	// Only the table is planned a second time for a sorted copy. Both share the steps above.
 	finish := func() {
 		out := s
 		if node.Rows != nil {
@@ -75,13 +76,15 @@ func withStamps(build dag.Builder, stamps bool) dag.Builder {
 }
 
 // results adds the steps behind the verb of o. Those that it needs come in the order number,
-// sequence, batch, rows and changes.
+// sequence, batch, rows and changes. The stage Sequence keeps the due times of each key ascending
+// behind a verb that works on arrival. batch.go explains the step batch.
 func (p *planner) results(o *dag.OperatorNode, s *stream) *stream {
 	// A stateless verb such as flat_map can have several results with one origin. They need numbers
 	// if a reader derives IDs from the origin (Numbered), or sorts by it.
 	if !o.Keyed && (o.Compiled.Tables != verb.RowByRow || o.ExpandsTable()) && (o.Numbered || o.NeedsStamps()) {
 		number := func() stamper { return new(numberer).origin }
 		st := stampStep(o.Name+".number", dag.RoleNumber, "number the results of each record", number)
+		// The UNNEST of a ROLLUP may emit sums in place of single rows; see subtotals.go.
 		if o.Subtotals != nil {
 			st.New = withoutNumbers(st.New)
 		}
@@ -131,10 +134,12 @@ func (p *planner) nameInput(o *dag.OperatorNode, from string, s *stream) *stream
 		stampStep(o.Name+".from."+from, dag.RoleInput, "order as input "+from, func() stamper { return prefix }))
 }
 
-// stamper appends the new origin of a record.
+// stamper appends the new origin of r to dst. sources has the names of the plan's sources, by
+// index.
 type stamper func(dst []byte, r *record.Record, sources []string) []byte
 
-// stampStep returns a step that changes the origin of each record.
+// stampStep returns a step that changes the origin of each record. Each subtask calls newStamper,
+// because a stamper may have state.
 func stampStep(name string, role dag.Role, does string, newStamper func() stamper) physical.Step {
 	return physical.Step{Name: name, Role: role, Does: does, New: func(ctx dag.OperatorContext) (dag.Operator, error) {
 		origin := newStamper()
@@ -165,6 +170,7 @@ func (n *numberer) origin(dst []byte, r *record.Record, sources []string) []byte
 }
 
 // watermarkEdge adds the edge over which the subtasks tell each other how far their sources are.
+// Only a job with a table, a watermark or a lookup needs it. No step sends records over it.
 func (p *planner) watermarkEdge() {
 	tracked := slices.ContainsFunc(p.plan.Sources, func(s physical.Source) bool { return s.Table || s.Time != nil })
 	looksUp := slices.ContainsFunc(p.plan.Steps, func(s physical.Step) bool { return s.Lookup != 0 })
@@ -174,7 +180,8 @@ func (p *planner) watermarkEdge() {
 	}
 }
 
-// latePolicies returns on_late by source, for the sources in policies.
+// latePolicies returns on_late by source, for the sources in policies. A result without a single
+// source (physical.NoSource) gets the strictest of them.
 func (p *planner) latePolicies(policies map[int32]dag.ErrorPolicy) map[int32]dag.ErrorPolicy {
 	late := map[int32]dag.ErrorPolicy{}
 	for i, s := range p.nodes {

@@ -40,8 +40,7 @@ func (p *planner) paceSteps() {
 		paced.Merges = st.Owner.Kind == dag.OperatorOwner && merged[st.Owner.Name]
 		st.New = dag.Configure(st.New, func(s *dag.StepSetup) { s.Pace = paced })
 		// The front tells how far Kafka has been read. A step needs it to sort a backlog. A step
-		// for which no record can be late, here or downstream (Settles), also follows it besides
-		// the watermark.
+		// that Settles (see paceOf) also follows it besides the watermark.
 		physical.SetUsesFront(st, paced.TTL > 0 || paced.Settles && physical.NeedsWatermark(st) && p.hasEventTime(st))
 	}
 }
@@ -83,7 +82,9 @@ func (r *readers) target(t physical.Target) demand {
 	return demand{}
 }
 
-// paceOf returns the pace of a step and its demand, given that of its readers.
+// paceOf returns the pace of a step and its demand, given that of its readers. An operator Closes
+// if only the watermark may cause some of its results, as in a window. A step Settles if no record
+// can be late for it or for a step downstream.
 func (p *planner) paceOf(st *physical.Step, d demand) (pace.Step, demand) {
 	o := p.operatorOf(st)
 	if o != nil && st.Role == dag.RoleSide && st.Timed { // a lookup wants the current rows of its table
@@ -140,13 +141,15 @@ func (p *planner) flexiblePace(st *physical.Step, o *dag.OperatorNode, d demand)
 }
 
 // groupsStream reports whether the state of o consists of groups over a stream with event time.
+// That excludes a join (Sides) and a deduplication (DropsRepeats).
 func groupsStream(o *dag.OperatorNode) bool {
 	return o.In.Timed && !o.In.Table && o.Sides == nil && !o.Compiled.Traits.DropsRepeats
 }
 
-// deduplicatesByBothTimes reports whether o forgets a key only after its TTL has passed both by
-// event time and by Kafka timestamps. A source with time.order: always asks for event time alone,
-// but a union that is taken on arrival has no common one.
+// deduplicatesByBothTimes reports whether o is a deduplication that forgets a key only after its
+// TTL has passed both by event time and by Kafka timestamps. A source with time.order: always
+// (Pace.Fixed) asks for event time alone, as does order: event_time. That does not apply to several
+// sources that are taken on arrival, which have no common event time.
 func deduplicatesByBothTimes(o *dag.OperatorNode) bool {
 	traits := &o.Compiled.Traits
 	mixes := len(o.Lineage.Sources) > 1 && (o.Compiled.Arrival || !o.In.Timed)

@@ -21,6 +21,7 @@ func (p *planner) operators() {
 	for i := range p.graph.Operators {
 		o := &p.graph.Operators[i]
 
+		// RunsAs names the equal operator that runs in place of o, or else o itself.
 		if other := p.plan.Shortcuts().RunsAs(o.Name); other != o.Name {
 			shared := *p.streams[other]
 			shared.shape = o.Out
@@ -82,7 +83,11 @@ func (p *planner) unneeded() map[string]bool {
 }
 
 // pruned makes a step drop the fields that a shortcut does not store. build is the builder of the
-// step where one input of a join or a table arrives. The fields replace those of the step's marks.
+// step where one input of a join or a table arrives. The shortcut's list of fields to keep replaces
+// any list from package rewrite (marks.go).
+//
+// Nothing is dropped if the shortcut is turned off (Off), or conflicts with another (Allow). A join
+// that runs for two queries, for example, must keep the fields of both.
 func (p *planner) pruned(step string, input int, in *format.Shape, build dag.Builder) dag.Builder {
 	taken := p.plan.Shortcuts()
 	s := taken.Pruning(step)

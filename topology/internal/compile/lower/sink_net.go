@@ -18,9 +18,10 @@ import (
 // second in a top is deleted and inserted again. If the sink's key is the ID of the row, the step
 // holds the deletion until the row returns, so that the topic gets no tombstone.
 
-// sinkChanges returns an input of a sink. It adds the step for moving rows, or for the net changes
-// of a table that the user has asked for, while the changes still have their old rows. That needs
-// no exchange, because one subtask has all changes of a row.
+// sinkChanges returns an input of a sink. It reads the current rows of a table, and not its
+// versions. It adds the step for moving rows, or for the net changes of a table that the user has
+// asked for, while the changes still have their old rows. That needs no exchange, because one
+// subtask has all changes of a row.
 func (p *planner) sinkChanges(k *dag.SinkNode, from string) *stream {
 	name := inputName(k, from)
 	s := p.read("sink."+name, from, false)
@@ -58,7 +59,8 @@ func (p *planner) isNet(table string) bool {
 }
 
 // net adds the step that holds changes until the checkpoint. With AwaitsMoves, the step for a table
-// holds only the deletions of rows that move within a top; see dag/moves.go.
+// holds only the deletions of rows that move within a top; see dag/moves.go. OutputsAhead tells the
+// step that the topic may have newer rows than the state, as after the restore of a savepoint.
 func (p *planner) net(name string, k *dag.SinkNode, s *stream) *stream {
 	newStep, does := netchange.New, "hold the last change of each key until the checkpoint"
 	if k.AwaitsMoves && s.shape.Table {

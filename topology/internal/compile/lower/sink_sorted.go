@@ -29,7 +29,9 @@ import (
 // sortsEncoded reports whether o only sorts finished records for a sink.
 func sortsEncoded(o *dag.OperatorNode) bool { return o.Order != nil && o.Order.State.Encoded != "" }
 
-// sortedSink plans a sink together with the operator that sorts for it. The records are encoded before they wait.
+// sortedSink plans a sink together with the operator that sorts for it. The records are encoded
+// before they wait. p.owner gets the steps that are added, so it is the operator for the three
+// steps above, and then the sink again.
 func (p *planner) sortedSink(k *dag.SinkNode, o *dag.OperatorNode) {
 	sink := p.owner
 	p.owner, p.sortedInputs = o.Owner(), o.SortedInputs()
@@ -72,7 +74,8 @@ func newUnwrapper(ctx dag.OperatorContext) (dag.Operator, error) {
 	return step.NewEach(verb.Func(unwrap), ctx.Reject), nil
 }
 
-// wrapStep returns one step that does the work of all stateless steps of k.
+// wrapStep returns one step that does the work of all stateless steps of k. Those set the
+// attributes (headers, timestamp and partition), and encode the key and the value.
 func (p *planner) wrapStep(name string, k *dag.SinkNode) physical.Step {
 	// Plan the sink's usual encoding steps in a scratch plan, to take their functions from there.
 	in, apart := k.Inputs[0], planner{graph: p.graph, plan: new(physical.Plan)}
@@ -132,6 +135,7 @@ func (w *wrapper) Apply(b *record.Batch, r *record.Record) (bool, error) {
 	if _, err := w.attributes.Apply(b, &w.written); err != nil {
 		return false, err
 	}
+	// Store the hash, so that the unwrapper can find the partition for any number of key groups.
 	hash := w.sink.PartitionHash(&w.written)
 	for _, encoder := range w.encoders {
 		if keep, err := encoder.Apply(b, &w.written); err != nil || !keep {

@@ -59,6 +59,7 @@ func (p *planner) routedSink(k *dag.SinkNode) {
 		if in.Attributes != nil {
 			s = p.attributes(name, in.Attributes, s)
 		}
+		// The number of a record's topic is in its field Side, which SelectSide tests.
 		for side, topic := range o.Topics {
 			st := physical.Step{
 				Name: name + ".to." + topic, Role: dag.RoleTopic, Does: "take the records for " + topic,

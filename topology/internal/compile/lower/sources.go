@@ -15,7 +15,9 @@ import (
 // reads, with the subtask of each partition. All its topics share the steps that follow, such as
 // orders.decode, orders.time and orders.rows.
 
-// decodeStep leads the stream of a source through its decoder.
+// decodeStep adds the step NAME.decode behind a source. With a schema, the step is Gated: it may
+// have to wait for that schema before it takes a batch. If it decodes only some Fields, partial
+// says so, which keeps its in-flight records from a later plan that needs more.
 func (p *planner) decodeStep(node *dag.SourceNode, s *stream) *stream {
 	d, forms := node.Decoding, p.plan.Forms()
 	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
@@ -44,7 +46,8 @@ func (p *planner) decodeStep(node *dag.SourceNode, s *stream) *stream {
 // Topics returns the names in p, sorted.
 func (p Partitions) Topics() []string { return slices.Sorted(maps.Keys(p)) }
 
-// sources adds the sources of the plan, and the steps that follow them directly.
+// sources adds the sources of the plan, and the steps that follow them directly. Each topic gets
+// the on_error of its source. So do the results that no single record causes (physical.NoSource).
 func (p *planner) sources() {
 	for i := range p.graph.Sources {
 		node := &p.graph.Sources[i]
@@ -69,15 +72,17 @@ func (p *planner) sourcesOf(node *dag.SourceNode) (list []physical.Source) {
 	source := physical.Source{
 		Name: node.Name, Topic: node.Topic, Start: node.Start, Time: node.Time, Table: node.Rows != nil,
 	}
-	// The code that reads Kafka sees only the plan, so it gets these facts about the readers of the
-	// source. physical.Source defines each.
+	// The code that reads Kafka sees only the plan, so it gets these facts from the graph. An as-of
+	// join reads the source (ReadAsOf), or a lookup waits for its end (Awaited). The topic is
+	// complete before the job reads it (Filled). A tombstone is due at its own timestamp
+	// (DatesDeletes). The job itself writes the topic, from the sources in Writers.
 	source.ReadAsOf, source.Awaited = p.graph.ReadsAsOf(node.Name), node.Awaited
 	source.MayBeLate = node.Demand.Lateness
 	source.Filled = node.Fill != nil
 	source.DatesDeletes = node.DatesDeletes()
 	source.Writers = p.graph.SourcesWriting(node.Topic)
 	// A TTL downstream needs a watermark. Without event time, it is estimated from Kafka
-	// timestamps.
+	// timestamps. A plan for release 3763dbf (not full) has no such estimate.
 	if node.Time == nil && p.full && node.Demand.Expiry {
 		source.Time = dag.EstimatedTiming()
 	}

@@ -18,7 +18,9 @@ import (
 // ../doc.go defines "shortcut".
 
 // withSubtotals returns the builder of an UNNEST that adds up rows before it copies them. It falls
-// back to the plain builder, build, if the UNNEST or the window's combiner does not support that.
+// back to the plain builder, build, if the UNNEST or the window's combiner does not support that. A
+// combiner pre-aggregates records, and its Folder adds one row to a partial result. fuse.Sets is
+// the UNNEST that does so for the rows with equal values in the columns s.By.
 func (p *planner) withSubtotals(s *dag.Subtotals, build dag.Builder) dag.Builder {
 	window := p.graph.Operator(s.Window)
 	newCombiner := p.combiner(window, dag.ValidateNone)

@@ -12,13 +12,16 @@ import (
 // operator: if a sink copies orders directly, the plan gets the step orders.validate, so that
 // broken JSON goes to on_error and not to the output.
 
-// setUp returns a builder that gives the step the plan's key rules, the validation v and the
-// setting WholeLists. in is the shape of the step's input.
+// setUp returns build with the settings that a step with expressions needs. v tells which JSON
+// values it validates, and in is the shape of its input. The key rules give its key form. With
+// WholeLists, as in SQL, an aggregate function can collect a list that only its size in bytes
+// limits.
 func (p *planner) setUp(build dag.Builder, v dag.Validation, in *format.Shape) dag.Builder {
 	rules := p.plan.KeyRules()
 	var objects, tables []bool
-	// A source with declared fields must deliver JSON objects. That does not apply once an operator
-	// has replaced the whole value, although the record still names its source.
+	// Both lists have an element for each source. A source with declared fields must deliver JSON
+	// objects. In a table, the JSON value null is a tombstone. Neither applies once an operator has
+	// replaced the whole value (Made), although the record still names its source.
 	if in.Made[dag.WholeValue] == "" {
 		for _, s := range p.nodes {
 			objects = append(objects, len(s.Shape.Fields.Columns) > 0)

@@ -43,11 +43,14 @@ func Compare(before, now *blueprint.Blueprint, sameKeys func(operator string) bo
 
 // Decide is Compare with the internal form of the result, which also names the broken rules.
 func Decide(before, now *blueprint.Blueprint, sameKeys func(operator string) bool) decision.List {
+	// If an earlier release has stored the plan, conversion has it in today's form.
 	conversion := match.Released(before, now)
 	c := match.Plans(conversion.Before, conversion.Now)
 	rules.Apply(c, sameKeys)
+	// blocked has the readers that no backfill can compute, for which explain offers a remedy.
 	blocked := recompute.Plan(c)
 	waiting.Plan(c)
+	// Tell each transition where the checkpoint has its entries, and in which layout.
 	recompute.LocateEntries(c, conversion)
 	explain.Changes(c, blocked)
 	return c.List

@@ -85,7 +85,8 @@ type KeepFinalRows struct {
 
 func (*KeepFinalRows) effects() effects { return none }
 
-// FinalCarrier is the verb.State of a step of package latest.
+// FinalCarrier is the part of the verb last_row that KeepFinalRows needs. Package latest implements
+// it.
 type FinalCarrier interface {
 	// CarryFinal converts a stored final row, and returns the result that it gives.
 	CarryFinal(in *keyed.Reshaping, stored []byte) (converted, result []byte, err error)
@@ -110,8 +111,8 @@ type KeepStream struct {
 
 func (*KeepStream) effects() effects { return none }
 
-// Rejoiner is the verb.State of a join that can match the stored rows of a stream with a scanned
-// table.
+// Rejoiner is the description of the state (verb.State) of a join that can match the stored rows of
+// a stream with a scanned table.
 type Rejoiner interface {
 	// RejoinedSide returns the side of the stream, and whether stored has all its rows.
 	RejoinedSide(stored verb.State) (side int, ok bool)

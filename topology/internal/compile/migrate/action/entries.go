@@ -63,17 +63,20 @@ type Reshape struct{ Inputs []*keyed.Reshaping }
 
 func (Reshape) effects() effects { return none }
 
-// Resort gives the records that wait for the watermark other sort keys.
+// Resort gives the records that wait for the watermark other sort keys. They need those if a time
+// column that breaks their ties gets another precision.
 type Resort struct{ Keys keyed.Resort }
 
 func (Resort) effects() effects { return none }
 
-// CheckValues refuses the edit for a stored value that does not fit. --drop-state avoids the check.
+// CheckValues refuses the edit for a stored value that does not fit, such as a row that a new
+// primary_key would give another key. --drop-state avoids the check.
 type CheckValues struct{}
 
 func (CheckValues) effects() effects { return mayRefuse }
 
-// TryFirst runs the conversion before the edit is accepted, because the verb may refuse an entry.
+// TryFirst runs the conversion before the edit is accepted, because the verb may refuse an entry. A
+// formula may fail on the stored accumulators, for example.
 type TryFirst struct{}
 
 func (TryFirst) effects() effects { return mayRefuse }
@@ -95,7 +98,8 @@ type KeepBorrowing struct{ Step string }
 
 func (KeepBorrowing) effects() effects { return none }
 
-// OutliveTop keeps the rows of a table although its top-1 starts empty.
+// OutliveTop keeps the rows of a table although its top-1 starts empty. That is safe because the
+// next record of a key replaces its only row.
 type OutliveTop struct{}
 
 func (OutliveTop) effects() effects { return none }

@@ -24,7 +24,8 @@ import (
 // groups and keys. Two walks may be open at a time.
 type Walk = func(step string, visit func(verb.Entry) error) error
 
-// All emits all entries with which the operator of t starts. c must be an unused Converter of t.
+// All emits all entries with which the operator of t starts. t.From is the stored step, or "" for a
+// new one. With t.Empty, its entries are discarded. c must be an unused Converter of t.
 func All(t *decision.Transition, c *Converter, walk Walk, emit func(verb.Entry) error) error {
 	if err := refuseUnsentRows(t, walk); err != nil {
 		return err
@@ -59,6 +60,8 @@ func All(t *decision.Transition, c *Converter, walk Walk, emit func(verb.Entry) 
 // convertOwn emits the first three kinds of entries in the list above. spared has the keys with
 // final rows; see final_rows.go.
 func convertOwn(t *decision.Transition, c *Converter, walk Walk, emit func(verb.Entry) error) error {
+	// Waiting describes the step's own queue, and Inherited those of other steps. Source is the
+	// stored step that has the entries.
 	for _, records := range slices.Insert(t.Inherited(), 0, t.Waiting()) {
 		if err := convertWaiting(records, c, walk, emit); err != nil {
 			return err

@@ -21,7 +21,10 @@ import (
 //	a converted step  an earlier release has stored it in another layout, or under another name
 //
 // This file makes the entries of such steps while they are read, so that the rest of the package
-// need not know. The steps that really have the data are called holders.
+// need not know. The steps that really have the data are called holders. In a transition t, From
+// names the stored step, and Empty discards its entries. Source is From too, unless an equal step
+// has run in its place. t.Checkpoint has the omitted tables, and the Conversion that reads
+// converted steps.
 //
 // ../../doc.go defines "top".
 
@@ -100,9 +103,9 @@ func asCompared(t *decision.Transition, c *Converter, files Walk) Walk {
 	}
 }
 
-// withOmitted returns a Walk that also has the omitted tables. It makes them from the converted
-// entries of their operators. SettledRows keeps only the rows, without versions and marks of a
-// scan.
+// withOmitted returns a Walk that also has the omitted tables. table.Owner is the transition of the
+// operator, such as total for total.rows. Its entries are converted first, and CurrentRows then
+// makes the row of each key. SettledRows keeps only the rows, without versions and marks of a scan.
 func withOmitted(all decision.OmittedTables, c *Converter, walk Walk) Walk {
 	return func(step string, visit func(verb.Entry) error) error {
 		table := all[step]

@@ -49,8 +49,9 @@ type Converter struct {
 	scratch string
 }
 
-// New returns the converter from state with from key groups to state with to key groups.
-// stored is when the state was stored.
+// New returns the converter from state with from key groups to state with to key groups. stored is
+// when the state was stored. The actions of t set up the three stations. The Initial values of a
+// migration are for new tables that have one entry in each key group.
 func New(t *decision.Transition, from, to int, stored, now time.Time) *Converter {
 	c := &Converter{
 		from: from, to: to, taken: stored, tables: action.Get[action.Regroup](t.Actions).Tables,

@@ -31,11 +31,13 @@ type keySet map[[16]byte]bool
 // maxFinalKeys limits a keySet to about 600 MB.
 const maxFinalKeys = 16 << 20
 
+// digestOf returns the element that stands for key in a keySet.
 func digestOf(key []byte) (digest [16]byte) {
 	latest.AppendDigest(digest[:0], key)
 	return digest
 }
 
+// has reports whether key is in s. It computes no digest if s is empty.
 func (s keySet) has(key []byte) bool { return len(s) > 0 && s[digestOf(key)] }
 
 // keepFinalRows emits the final rows for the operator or for its table. It returns the keys that
@@ -51,7 +53,9 @@ func keepFinalRows(f *action.KeepFinalRows, c *Converter, walk Walk, emit func(v
 		return spared, nil
 	}
 
-	// The rows of one key may span several entries, which WalkMerged joins into one.
+	// Package latest implements last_row. The rows of one key may span several entries, which
+	// WalkMerged joins into one. FinalIn finds the final row among them. An entry without one may
+	// belong to the queue.
 	err := latest.WalkMerged(walk, f.Step, func(e verb.Entry) error {
 		final, found, err := latest.FinalIn(e)
 		switch {
@@ -63,8 +67,8 @@ func keepFinalRows(f *action.KeepFinalRows, c *Converter, walk Walk, emit func(v
 			return spareWaiting(f, e, spared, func(r *record.Record) bool { return change.IsFinal(r.Value) })
 		}
 
-		// A final row that has rivals and cannot be converted is forgotten, so the scan decides on
-		// its key.
+		// A final row that is not Alone and cannot be converted is forgotten, so the scan decides
+		// on its key.
 		if final.Alone || f.Columns != nil {
 			spared[digestOf(final.Key)] = true
 		}
@@ -87,6 +91,7 @@ func keepFinalRows(f *action.KeepFinalRows, c *Converter, walk Walk, emit func(v
 // such a change fails the restore, because the backfill would drop it.
 func spareWaiting(f *action.KeepFinalRows, e verb.Entry, spared keySet, isFinal func(*record.Record) bool) error {
 	waits := false
+	// Pending visits the items in an entry of a queue. r is nil for a timer.
 	err := keyed.Pending(e, func(_ int64, r *record.Record) {
 		if r != nil && isFinal(r) {
 			waits = true

@@ -8,8 +8,9 @@ import (
 
 // If two users share the email that is a sink's key, the one that changed last wins. A backfill
 // sends all rows again in another order, so the other user could win afterwards. The place of a row
-// is its position in the order of changes. This file saves the places while the rest of the
-// operator's state is dropped, so that each scanned row gets its place back.
+// is its position in the order of changes. The verb is last_row, which package latest implements.
+// This file saves the places while the rest of the operator's state is dropped, so that each
+// scanned row gets its place back.
 //
 // ../../doc.go defines "backfill".
 

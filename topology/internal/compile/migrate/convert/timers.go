@@ -10,6 +10,9 @@ import (
 // Some edits need work for each stored key, although no new record may come for it. After a change
 // of WHERE, for example, a join must compare its stored rows again. The restore cannot emit
 // results. It adds a timer for each key instead, and the running job does the work when those fire.
+//
+// Timers are stored in the step's queue. A TimerWriter makes such entries for the new number of key
+// groups, c.to. mergeIntoQueue combines them with the stored queue.
 
 // wakeKeys emits a timer with k.Tag for each key in k.Table, a named part of the stored step's
 // state.

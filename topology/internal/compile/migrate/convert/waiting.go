@@ -16,8 +16,9 @@ import (
 // is removed, they move to the queue of the next step. If they do not fit, as when they lack a
 // column that is now read, the first one fails the restore. An empty queue always passes.
 
-// withWaitingRecords returns m with the conversion of the records that stay in their queue. w may
-// be nil.
+// withWaitingRecords returns m with the conversion of the records that stay in their queue. It
+// returns m unchanged if w is nil, if the records need neither new columns nor marks (Rewrites), or
+// if they move to another queue.
 func withWaitingRecords(w *action.WaitingRecords, m verb.Migration) verb.Migration {
 	if w == nil || !w.Rewrites() || w.Moves {
 		return m
@@ -42,6 +43,8 @@ func rewriterOf(w *action.WaitingRecords) keyed.Rewrite {
 // still has the values of an older pipeline. So it is refused if a call that this edit changes
 // (w.Edited) would read it.
 func rewrite(w *action.WaitingRecords, r *record.Record) ([]byte, error) {
+	// Accumulators has the stored position of each new accumulator. With RefusesMarked, no marked
+	// record can continue. CutSkipped removes the mark, and returns nil if r has none.
 	if w.Accumulators != nil || w.RefusesMarked {
 		skipped := accumulate.CutSkipped(r)
 		if skipped != nil && (w.RefusesMarked || !skipped.HasAll(w.Edited)) {
@@ -54,6 +57,7 @@ func rewrite(w *action.WaitingRecords, r *record.Record) ([]byte, error) {
 	if w.Columns == nil {
 		return r.Value, nil
 	}
+	// With Changes, the value has an old and a new row, and both are converted.
 	value, err := w.Columns.Records(w.Changes)(r)
 	if err != nil {
 		return nil, backlogError{step: w.Step, obstacle: "a value does not fit its new type"}

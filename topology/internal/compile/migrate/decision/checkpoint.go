@@ -26,7 +26,8 @@ type Checkpoint struct {
 // OmittedTable is a table that the old pipeline did not store, and whose rows the restore makes
 // from the state of its operator.
 type OmittedTable struct {
-	// Owner is the transition of that operator. State and Results describe it after the edit.
+	// Owner is the transition of that operator. State turns its converted entries into rows, and
+	// Results has the format and the columns of those rows.
 	Owner   Transition
 	State   stage.RowHolder
 	Results keyed.Values

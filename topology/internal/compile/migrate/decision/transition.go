@@ -18,17 +18,21 @@ import (
 
 // Transition is what becomes of one step. Each phase of a comparison adds to it or replaces it.
 type Transition struct {
-	// migrate.Transition publishes these fields. Changes[0] is about the step as a whole.
-	// Migration, if set, starts the migration of an aggregate's values. Empty is true if the step's
-	// stored entries are discarded, and KeyChanged if the key is the reason. Empty can be false for
-	// a new step, which has none. For a table that starts empty, Resuming names the sources and
-	// operators before it that continue. Remedy tells the user how to avoid the losses.
-	From, To          string
-	Changes           []Change
-	Migration         func() *aggregate.Migration
+	// migrate.Transition publishes the fields up to Remedy. From is the stored step, and To the new
+	// one.
+	From, To string
+	// Changes[0] is about the step as a whole.
+	Changes []Change
+	// Migration, if set, starts the migration of an aggregate's values.
+	Migration func() *aggregate.Migration
+	// Empty is true if the step's stored entries are discarded, and KeyChanged if the key is the
+	// reason. Empty can be false for a new step, which has none.
 	Empty, KeyChanged bool
-	Resuming          []string
-	Remedy            string
+	// Resuming is for a table that starts empty. It names the sources and operators before it that
+	// continue, and so will not send its rows again.
+	Resuming []string
+	// Remedy tells the user how to avoid the losses.
+	Remedy string
 
 	// Actions tells the restore what to do, and Checkpoint where to find the stored entries.
 	Actions    action.List

@@ -15,7 +15,8 @@ import (
 // An accumulator can continue if it gets the same values from the same records. Names do not
 // matter: total: sum(p) may become revenue: sum(price), if p was a copy of price. The table of the
 // aggregate's results must then rename its column too. This file answers those questions, with the
-// help of package provenance.
+// help of package provenance. That package traces an expression back to the fields of the sources.
+// In its results, a.Continues(b) means that a is known to give the values that b has given.
 //
 // ../../doc.go defines "top" and "stage".
 
@@ -90,7 +91,7 @@ func RenamedResults(before, now *blueprint.Blueprint, was, is *blueprint.Operato
 // (Successor; see ../match/unnamed.go).
 //
 // A formula such as sum(a) / count() gives false, because it may have changed although its
-// accumulators have not.
+// accumulators have not. UsedBy is set for an accumulator inside a formula.
 func SameResults(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) bool {
 	p, ok := resultOwners(before, now, was, is)
 	if !ok {
@@ -122,14 +123,15 @@ func (p Pair) ReadsLastRows() bool {
 		inspect.EditsAsAggregate(p.Now.Operator(stepname.Owner(p.Is.Mirrors[0])))
 }
 
-// renamedRanked returns the stored name of each column that the map before such a top has renamed.
-// was and is may also be the table of the top. A column counts as renamed if its name is gone, and
-// a column with a new name has the same values.
+// renamedRanked returns, by its new name, the stored name of each column that the map before such a
+// top has renamed. was and is may also be the table of the top. A column counts as renamed if its
+// name is gone, and a column with a new name has the same values.
 func renamedRanked(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) map[string]string {
 	was, is = before.Operator(stepname.Owner(was.Name)), now.Operator(stepname.Owner(is.Name))
 	if !inspect.EditsAsAggregate(was) || !inspect.EditsAsAggregate(is) || len(was.From) != 1 || len(is.From) != 1 {
 		return nil
 	}
+	// did and does are the stored and the new map. Given reports whether a map has a column.
 	did, does := before.Operator(was.From[0]), now.Operator(is.From[0])
 	if did == nil || does == nil || did.Step.Kind != steps.Map || does.Step.Kind != steps.Map {
 		return nil

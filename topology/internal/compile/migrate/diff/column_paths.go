@@ -39,6 +39,7 @@ func (c *ColumnPaths) SameWhereRead(stored, current string, reshapings []*keyed.
 	was, is := c.whole.From.Operator(stored), c.whole.To.Operator(current)
 	state, _ := blueprint.StateOf(blueprint.VerbsOf(c.whole.To), is) // the operator would not continue after an error
 	inputs, were, are := inspect.StoredInputs(is, state), blueprint.Sides(was), blueprint.Sides(is)
+	// use collects the stored columns that can affect a result. column[0] is the name of a column.
 	for side, values := range inputs {
 		use, read := needed.Columns{}, inspect.ReadFromStored(c.whole.To, is, side)
 		if len(values.Columns) == 0 || blueprint.GraphOf(c.whole.To) == nil {
@@ -79,7 +80,7 @@ func writersOf(column string, b *blueprint.Blueprint, streams []string) []string
 }
 
 // SameStream reports whether the stored stream a and the new stream b compute the column name
-// alike.
+// alike. If either is a source, it compares whole records.
 func (c *ColumnPaths) SameStream(a, b, name string) bool {
 	x, y := c.whole.From.Operator(a), c.whole.To.Operator(b)
 	if x == nil || y == nil {
@@ -101,11 +102,14 @@ func (c *ColumnPaths) sameOperator(x, y *blueprint.OperatorBlueprint, name strin
 	if !was.SameOptions(is) || !was.Column(name).Same(is.Column(name)) || x.Key != y.Key {
 		return false
 	}
+	// With StopAtAggregates, the steps before an aggregate do not count.
 	if c.whole.endsAt(x) {
 		return true
 	}
 	o, were := blueprint.GraphOf(c.whole.To).Operator(y.Name), blueprint.Sides(x)
 	for side, are := range o.InputsBySide() {
+		// The callback selects the formulas to skip. PassedColumns adds name if y takes that column
+		// over from its input.
 		use := o.ReadColumns(side, func(field string) bool { return field != name && is.Column(field).Given() })
 		use = use.Union(o.PassedColumns(needed.Columns{}.With(name)))
 		if !c.SameInputs(were[side], are, use) {

@@ -109,6 +109,7 @@ func candidatesOf(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *bluep
 // After an edit from 6 to 3, the column would seem to be stored. The caller therefore treats it as
 // an added column, so that a later edit which reads it learns of the nulls.
 func (p Pair) PrunedTimes(side int, in *keyed.Reshaping) (columns []string) {
+	// This makes Kept reflect any further columns that a shortcut has dropped.
 	was, _ := WithShortcutFields(*p.Was, *p.Is, p.Now)
 	if side >= len(was.Kept) || was.Kept[side] == nil {
 		return nil
@@ -122,6 +123,8 @@ func (p Pair) PrunedTimes(side int, in *keyed.Reshaping) (columns []string) {
 }
 
 // storesStream reports whether nothing retracts the stored records of one side, or their results.
+// The stages other than Order never qualify. For that stage, the input must be a stream. For a
+// verb, the output must be one too.
 func (p Pair) storesStream(side int) bool {
 	sorts := p.Is.StateKind == stage.Order
 	if stage.IsKind(p.Is.StateKind) && !sorts {

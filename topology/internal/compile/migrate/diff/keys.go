@@ -76,6 +76,7 @@ func unlistedColumnsChanged(before, now *blueprint.Blueprint, was, is *blueprint
 		return false
 	}
 	a, b := before.Operator(stepname.Owner(was.Name)), now.Operator(stepname.Owner(is.Name))
+	// A filter changes no column, so SkipSelections ignores it.
 	contents := Paths{From: before, To: now, SkipSelections: true}
 	return a != nil && b != nil && !contents.SameInputs(a.From, b.From)
 }

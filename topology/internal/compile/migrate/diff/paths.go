@@ -105,7 +105,7 @@ func (p *Paths) endsAt(o *blueprint.OperatorBlueprint) bool {
 }
 
 // BothSidesChanged reports whether a is a join, and the paths to both of its sides differ from
-// those of b.
+// those of b. Such a join would match records of the old form with those of the new one.
 func (p *Paths) BothSidesChanged(a, b *blueprint.OperatorBlueprint) bool {
 	aLeft, aRight := inspect.JoinSides(a)
 	bLeft, bRight := inspect.JoinSides(b)

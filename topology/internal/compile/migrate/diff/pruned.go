@@ -67,7 +67,8 @@ func DescribeNeed(was, is *blueprint.OperatorBlueprint, terms scriptnames.Terms)
 }
 
 // PrunedInFlight reports whether the in-flight records for an operator may lack a column that is
-// now needed. They may have been pruned for that operator or for one upstream.
+// now needed. They may have been pruned for that operator or for one upstream. Each such step needs
+// a successor, perhaps renamed (Previously), that misses no column.
 func PrunedInFlight(before, now *blueprint.Blueprint, operator string) bool {
 	return slices.ContainsFunc(before.Operators, func(was blueprint.OperatorBlueprint) bool {
 		if was.Kept == nil && was.Pruned == nil || !blueprint.Reaches(before, stepname.Owner(was.Name), []string{operator}) {

@@ -23,7 +23,8 @@ type queuer interface {
 }
 
 // QueuesOnlyBacklog reports whether the stored step is a queuer that takes records on arrival. A
-// step with a sorted copy does not qualify, because records wait in that copy.
+// step with a sorted copy does not qualify, because records wait in that copy. Step.Inputs must
+// describe exactly one input. StateOf decodes the step's description of its state.
 func (p Pair) QueuesOnlyBacklog() bool {
 	if p.Was == nil || !p.Was.Step.Arrival || p.Was.Copied || len(p.Was.Step.Inputs) != 1 {
 		return false

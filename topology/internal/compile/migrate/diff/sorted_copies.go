@@ -24,7 +24,9 @@ const (
 	BecomesCopy
 )
 
-// CopyingOf compares the step stored of before with the step current of now.
+// CopyingOf returns what an edit does to the sorted copy of a step, which is called stored in
+// before and current in now. If the copy is gone, OnlySorted tells whether the remaining step sorts
+// by time, as the copy did.
 func CopyingOf(before, now *blueprint.Blueprint, stored, current string) Copying {
 	switch was, is := before.Operator(stored), now.Operator(current); {
 	case was == nil || is == nil || was.Copied == is.Copied:

@@ -16,7 +16,11 @@ import (
 // euros to the stored cents. The user may intend such an edit, so it is accepted with a warning.
 
 // warnOfChangedInputs warns of each accumulator that continues although the steps before it now
-// give it other records or other values. before must be as it was stored.
+// give it other records or other values. A step without a list of accumulators, such as a top, gets
+// one warning as a whole. before must have the column names that were stored.
+//
+// A provenance.Input traces the input of a step back to the sources. A changed filter gives it
+// other records, and a changed formula gives it other values.
 func warnOfChangedInputs(before, now *blueprint.Blueprint, list decision.List) {
 	now = withFormerLookups(before, now)
 	for _, t := range list.Continuing() {
@@ -51,6 +55,10 @@ func warnOfChangedInputs(before, now *blueprint.Blueprint, list decision.List) {
 // withFormerLookups returns now in the form of the script that the stored job has run. A script can
 // have a second form whose lookups keep the order of each Kafka key; see check/key_order.go. Its
 // steps differ, but give the same records, so a job that switches to it should get no warning.
+//
+// If now is that second form, Unordered is the first, and OrderedLookups names the lookups that
+// differ. The stored job has run the first form if it has some of those, and none is a broadcast
+// lookup.
 func withFormerLookups(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 	g := blueprint.GraphOf(now)
 	if g == nil || g.Unordered == nil {
@@ -65,13 +73,13 @@ func withFormerLookups(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 }
 
 // combinesRecords reports whether one result of o can mix records from before and after the edit.
-// That holds for an aggregate, an over, and a top over a stream.
+// That holds for an aggregate, the verb over (SQL's OVER), and a top over a stream.
 func combinesRecords(o *blueprint.OperatorBlueprint) bool {
 	return inspect.Accumulates(o) || o.StateVerb() == inspect.TopKind && len(o.Mirrors) == 0
 }
 
-// hasOtherArguments reports whether an unchanged formula seems to get other values from is than
-// from was.
+// hasOtherArguments reports whether a column of the step keeps its formula, but seems to get other
+// values. was and is are the stored and the new input of the step.
 func hasOtherArguments(p diff.Pair, was, is provenance.Input) bool {
 	for _, c := range p.Is.Step.Columns {
 		if c.Same(p.Was.Step.Column(c.Name)) && is.HasOtherValues(was, c.Tree) {

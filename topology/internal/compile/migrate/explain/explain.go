@@ -17,8 +17,8 @@ import (
 // but may surprise. The functions advise... tell how to avoid a loss of state. Each has its example
 // in its own file.
 
-// Changes adds warnings and remedies, and words each change for the user. blocked is the result of
-// recompute.Plan. The remedies go from the most specific to the most general.
+// Changes adds warnings and remedies, and words each change for the user. blocked has the readers
+// that no backfill can compute. The remedies go from the most specific to the most general.
 //
 // c.Before and c.Stored are both the stored plan. If the edit renames p to price, Stored has sum(p),
 // and Before has sum(price). DroppedWith gets the former names that --drop-state accepts for a step.
@@ -44,9 +44,9 @@ func Changes(c *decision.Comparison, blocked recompute.Obstacles) {
 // suffix on the arguments of some stored accumulators. A stateless step has had no comparison of
 // keys, so word compares its key here.
 //
-// The first change is that of the step itself, and the others are those of its fields. A Remarked
-// step has more to report than "its state is restored", as after a rename. A field with a generated
-// name gets the user's words in Column.
+// The first change is that of the step itself, and the others concern its fields or are further
+// warnings and losses. A Remarked step has more to report than "its state is restored", as after a
+// rename. A field with a generated name gets the user's words in Column.
 func word(c *decision.Comparison, t *decision.Transition) {
 	was, is := c.Stored.Operator(t.From), c.Now.Operator(t.To)
 	own := &t.Changes[0]
@@ -57,6 +57,8 @@ func word(c *decision.Comparison, t *decision.Transition) {
 		return
 	}
 
+	// A generated column may come from any step upstream, in either plan. Message replaces its name
+	// by its expression.
 	words := steps.NewWording(slices.Concat(inspect.StepsUpTo(c.Now, t.Name()), inspect.StepsUpTo(c.Stored, t.From)))
 	words.Terms = diff.NamesOf(c.Before, c.Now).Terms(t.Name())
 	for i := range t.Changes {

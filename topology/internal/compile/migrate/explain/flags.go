@@ -15,7 +15,8 @@ import (
 // earlier releases gave to an operator. So --drop-state=latest-last still covers today's
 // latest-top.
 
-// StoredViews returns the views of the stored operators, for a result of migrate.Compare.
+// StoredViews returns the views of the stored operators, by the names of those operators. Each
+// transition in list has the same stored plan, so the first suffices.
 func StoredViews(list decision.List) map[string]scriptnames.Place {
 	if len(list) == 0 || list[0].Checkpoint.Plan == nil {
 		return nil

@@ -27,6 +27,7 @@ import (
 func LateHistory(
 	g *dag.Graph, before *blueprint.Blueprint, transitions decision.List, positions []record.Position,
 ) (changes []decision.Change) {
+	// Use the stored plan whose steps the transitions name, which differs for an earlier release.
 	before = transitions.AsCompared(before)
 	starting := setup.StartingWatermarks(blueprint.Of(g), transitions, positions)
 	stored := setup.StoredWatermarks(positions)
@@ -51,8 +52,10 @@ func LateHistory(
 		// No start time is therefore sure to skip the late records.
 		case added && !s.Start.Latest && s.Extraction.Program != nil:
 			skip = "; to skip all that the topic has now, set start: latest"
+		// The event time is the Kafka timestamp, and the source starts before the watermark.
 		case added && !s.Start.Latest && s.Start.At.UnixMilli() < watermark:
 			skip = "; to skip them, set start: " + eventtime.Format(watermark)
+		// An existing source gets other topics.
 		case timed && reached != record.NoTime && was != nil && (s.Topic != was.Topic || s.TopicPattern != was.TopicPattern):
 			watermark, subject = reached, "each topic that is new to it starts at its watermark"
 		default:

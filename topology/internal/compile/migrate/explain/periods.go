@@ -35,7 +35,8 @@ func warnOfMixedPeriods(before, now *blueprint.Blueprint, list decision.List) {
 
 // startsMidStream reports whether an operator has empty accumulators and misses the earlier records
 // of a source, because that source resumes from stored offsets. The reader of a table (a step with
-// Mirrors) misses none, because it gets the stored rows.
+// Mirrors) misses none, because it gets the stored rows. The same holds for a step that a backfill
+// computes (Computed).
 func startsMidStream(before, now *blueprint.Blueprint, t *decision.Transition) bool {
 	o := now.Operator(t.To)
 	if o == nil || o.Name != t.To { // it is removed, or a sorted copy

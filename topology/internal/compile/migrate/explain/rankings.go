@@ -33,6 +33,8 @@ func adviseFormerColumns(c *decision.Comparison) {
 			continue
 		}
 
+		// changed describes the differing columns in the words of the script (Terms). Note appends
+		// a remark to own, the line about the step as a whole.
 		stored := rankedColumns(p.Was)
 		changed := stored.ChangedColumnsIn(rankedColumns(p.Is), p.Terms())
 		if changed == "" {

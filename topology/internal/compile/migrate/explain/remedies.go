@@ -112,6 +112,8 @@ func adviseOwnInput(now *blueprint.Blueprint, list decision.List, blocked recomp
 	for _, o := range blocked {
 		causes = append(causes, o.Stream)
 	}
+	// A Collateral table is no cause: it loses its state only together with another. Follows
+	// reports whether a blocked reader lies behind a table.
 	for _, t := range list {
 		if len(t.Resuming) == 0 || t.Changes[0].Collateral {
 			continue

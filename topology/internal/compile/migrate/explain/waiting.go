@@ -24,6 +24,7 @@ func warnOfBacklogs(before *blueprint.Blueprint, list decision.List) {
 		if _, sorts := blueprint.BacklogIn(before, t.From); !sorts && inspect.IsArrivalStage(before.Operator(t.From)) {
 			continue // its owner has the warnings
 		}
+		// These are the queues that the step takes over from other steps, and its own.
 		all := slices.Concat(t.Inherited(), []*action.WaitingRecords{t.Waiting()})
 		if slices.ContainsFunc(all, (*action.WaitingRecords).IsCarried) {
 			t.Warn("", t.Changes[0].Fate, "if records of a backlog wait in it, they come first, "+

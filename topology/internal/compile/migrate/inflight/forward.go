@@ -62,6 +62,7 @@ func Forward(
 		return 0, err
 	}
 
+	// Former is set if the topic has lost its sink. It may have newer rows; see forward_former.go.
 	waiting, err := withoutReplaced(results.Former, waiting, dir, sources)
 	if err != nil {
 		return 0, err
@@ -167,7 +168,8 @@ func (f *forwarding) makeInput(r *record.Record) (err error) {
 	return nil
 }
 
-// reject returns the refusal for a record that would stop the job.
+// reject returns the refusal for a record that would stop the job. redact.Wrap marks the cause as
+// text that may quote the record.
 func (f *forwarding) reject(_ *record.Record, cause error) error {
 	const obstacle = "the new pipeline cannot process one of them"
 	return convert.PrematureError{Operator: f.step, Obstacle: obstacle, Cause: redact.Wrap(cause)}

@@ -72,7 +72,8 @@ func withoutReplaced(f *action.FormerRows, waiting *spill.Sorter, dir string, so
 
 // sortByKey sorts the later records and the waiting rows by their keys in the topic. The key of an
 // item has the record's key, its kind and a counter. The value has a time, the content (a digest of
-// the value, and the timestamp), and for a waiting row the whole record.
+// the value, and the timestamp), and for a waiting row the whole record. sized.Append writes a part
+// with its length in front, and sized.Cut splits it off again.
 func sortByKey(f *action.FormerRows, waiting *spill.Sorter, dir string, sources []string) (*spill.Sorter, error) {
 	byKey := spill.NewSorter(dir)
 	var added uint64
@@ -90,6 +91,8 @@ func sortByKey(f *action.FormerRows, waiting *spill.Sorter, dir string, sources 
 		if err != nil {
 			return err
 		}
+		// The value of a waiting row is the finished record for the topic. Its key group is
+		// irrelevant here, so one group will do.
 		if err := stage.UnwrapEncoded(&r, 1); err != nil {
 			return err
 		}

@@ -60,7 +60,7 @@ type reentering struct {
 }
 
 // reenter emits the stored records of a lookup as in-flight records with new keys. The table
-// precedes the stream.
+// precedes the stream. Forward describes the parameters.
 func reenter(
 	p *physical.Plan, t *decision.Transition, now time.Time, dir string, walk convert.Walk, inFlight Walk,
 	emit func(physical.Target, []record.Record) error,
@@ -90,6 +90,7 @@ func reenter(
 		return 0, err
 	}
 
+	// Unwrap turns a record as the join has stored it back into an input record.
 	e.stream.unwrap, e.stream.columns = e.Join.Unwrap, e.Columns[verb.Left]
 	held := e.sorted[verb.Left]
 	err = e.stream.drain(held, e.sources, func(b []record.Record) error { return passage.Pass(steps[:1], b) })
@@ -110,7 +111,8 @@ func sideSteps(p *physical.Plan, join string) (steps []physical.Target) {
 	return steps
 }
 
-// wants reports whether a channel leads into the stored lookup.
+// wants reports whether a channel leads into the stored lookup. A channel has the in-flight records
+// from one subtask to another, and Into lists their destinations.
 func (e *reentering) wants(c record.Channel) bool {
 	return slices.ContainsFunc(c.Into, func(name string) bool { return namesKeyedStep(name, e.stream.step) })
 }

@@ -25,8 +25,9 @@ import (
 // no name.
 //
 // A name passes three corrections: for the spelling of the key, for the layout of an earlier
-// release, and for a gained or lost event time. Any suffix that describes the former rows is set
-// aside meanwhile. The destination of a step's held errors keeps its name.
+// release, and for a gained or lost event time. For a top of an earlier release, the name may end
+// with a description of its rows, which CutFormerRows sets aside meanwhile. A name with
+// ErrorsPrefix stays as it is. Such a destination is for the errors that a step holds back.
 func Match(p *physical.Plan, before *blueprint.Blueprint) func(stored string) (name string, misreads bool) {
 	if p.KeyRules() == nil {
 		return func(stored string) (string, bool) { return stored, false }
@@ -82,6 +83,7 @@ func retimedDestination(p *physical.Plan, before, now *blueprint.Blueprint, stor
 		return stored
 	}
 
+	// AddedColumns are those that the new step takes, and that would be null in these records.
 	g, owner := blueprint.GraphOf(now), p.Steps[d.Target.Index].Owner
 	if o := g.Operator(owner.Name); physical.AddedColumns(&d) != nil &&
 		(o == nil || slices.ContainsFunc(physical.AddedColumns(&d), o.NeededColumns(verb.Left).Has)) {
@@ -140,6 +142,7 @@ func misreadsInFlight(
 	if inspect.SortsResults(order.Was) && p.Steps[d.Target.Index].Role != dag.RoleEncode {
 		return !inspect.SortsResults(order.Is) || order.RedirectsResults()
 	}
+	// The old plan may have dropped a column from the records that the new one reads.
 	if diff.PrunedInFlight(before, now, was.Name) {
 		return true
 	}
@@ -151,6 +154,8 @@ func misreadsInFlight(
 		// The sort before the step ends. The newer records in its queue would overtake these.
 		return true
 	}
+	// inputs compares the steps upstream, and readers compares this step and those downstream. Both
+	// stop at an aggregate, whose results are no longer the same records.
 	inputs := &diff.Paths{From: before, To: now, StopAtAggregates: true}
 	readers := &diff.Paths{From: now, To: before, StopAtAggregates: true}
 	return !inputs.SameInputs(was.From, is.From) && !readers.SameReader(is, was)

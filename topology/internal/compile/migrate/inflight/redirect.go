@@ -39,7 +39,8 @@ func afterConversion(list decision.List, destinations []string) []string {
 
 // withSharers adds a destination for each operator that has shared the state of another, and now
 // runs on its own. If b has shared a, the records for "operator a by shop" also go to "operator b
-// by shop". Any text before "operator" (partials) and after the name (takes) stays.
+// by shop". The action ReadFrom of b names a. The rest of the destination stays: a prefix for
+// pre-aggregated records (partials), and the description of the input (takes).
 func withSharers(list decision.List, destinations []string) []string {
 	all := slices.Clone(destinations)
 	for _, name := range destinations {
@@ -57,7 +58,8 @@ func withSharers(list decision.List, destinations []string) []string {
 // afterBackfill returns the stored destinations of in-flight records after the start of a backfill.
 //
 // It leaves out a computed reader of tables, because the scan includes the changes in flight. It
-// also leaves out a lookup whose records Forward takes over.
+// also leaves out a lookup with the action Reenter, if Forward gives its records new keys
+// (TakesInFlight).
 //
 // Two kinds get FormerPrefix, so that the restore neither uses their records nor silently drops
 // them. One is any other computed lookup, whose records mix the stream with outdated rows. The

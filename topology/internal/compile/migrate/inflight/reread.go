@@ -57,13 +57,16 @@ var (
 // NewRereading returns the Rereading for a plan p that continues from before with the transitions
 // in list.
 func NewRereading(p *physical.Plan, before *blueprint.Blueprint, list decision.List) *Rereading {
+	// Adapt the plan of an earlier release: give it the steps that list names, and expression trees
+	// that can be compared with the new ones.
 	before = list.AsCompared(before)
 	before, edited := released.WithSteps(before, blueprint.Of(p.KeyRules().Graph))
 	return &Rereading{plan: p, before: before, edited: edited, list: list, known: map[waitingAt][]string{}}
 }
 
 // Precedes reports whether other belongs to the same stored operator or sink as destination, or to
-// one downstream.
+// one downstream. If the records for other are read again, those for destination must be too,
+// because they are newer and must not overtake them.
 func (r *Rereading) Precedes(destination, other string) bool {
 	first, found := r.nodeOf(destination)
 	second, foundOther := r.nodeOf(other)
@@ -107,6 +110,8 @@ func (r *Rereading) nodeOf(destination string) (n dag.Owner, found bool) {
 	case step == owner+stepname.Order:
 		return operatorNode(owner), isOperator && !r.before.Operator(owner).Copied
 	}
+	// The step of a sink ends with .encode, or has an owner that is neither an operator nor a
+	// source.
 	ofSink := strings.HasSuffix(step, stepname.Encode) || !isOperator && r.before.Source(owner) == nil
 	return dag.Owner{Kind: dag.SinkOwner, Name: owner}, ofSink && flow{Blueprint: r.before}.sink(owner) != nil
 }
@@ -129,7 +134,8 @@ func (r *Rereading) address(at waitingAt) ([]string, error) {
 	if err := checkPath(was, n); err != nil {
 		return nil, err
 	}
-	// If each path to a sink or to state leads through n, the record has had no effect yet.
+	// around returns the nodes that the source reaches without passing n. If none is a sink or has
+	// state (stores), the record has had no effect yet.
 	if !slices.ContainsFunc(was.around(n), was.stores) {
 		return []string{physical.EveryReader}, nil
 	}
@@ -205,7 +211,8 @@ func (r *Rereading) addressBranch(was, is flow, n dag.Owner) (addresses []string
 }
 
 // sameSelections reports whether stored filters and edited ones have the same conditions, on
-// columns that are computed in the same way.
+// columns that are computed in the same way. With NoColumn, SameStream compares only which records
+// pass.
 func (r *Rereading) sameSelections(were, are []string) bool {
 	columns := diff.NewColumnPaths(&diff.Paths{From: r.before, To: r.edited, StopAtAggregates: true})
 	continues := func(was, is string) bool { return columns.SameStream(was, is, diff.NoColumn) }

@@ -55,7 +55,8 @@ func (r *Rereading) KeepFloors(kept []string, positions []record.Position, skips
 	}
 }
 
-// allows reports whether the paths permit reading the records of at again. It ignores the floors.
+// allows reports whether the paths permit reading the records of at again. at names a stored
+// destination and a source. The floors do not count here.
 func (r *Rereading) allows(at waitingAt) bool {
 	_, obstacle := r.address(at)
 	return obstacle == nil

@@ -24,6 +24,8 @@ type flow struct {
 	source string
 }
 
+// operatorNode returns the node of an operator. A node has a kind, because a sink may have the same
+// name.
 func operatorNode(name string) dag.Owner { return dag.Owner{Kind: dag.OperatorOwner, Name: name} }
 
 func isSink(n dag.Owner) bool { return n.Kind == dag.SinkOwner }
@@ -41,7 +43,8 @@ func (f flow) sink(name string) *blueprint.SinkBlueprint {
 	return nil
 }
 
-// stores reports whether a record has a lasting effect in a node.
+// stores reports whether a record has a lasting effect in n, which holds for a sink and for an
+// operator with state.
 func (f flow) stores(n dag.Owner) bool { return isSink(n) || f.Operator(n.Name).HasState() }
 
 // readersOf returns the operators and sinks that read a stream directly.

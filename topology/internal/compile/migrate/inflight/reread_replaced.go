@@ -18,6 +18,7 @@ import (
 // checkpoint. The result is "" if the new reader has in-flight records of its own, which are older
 // and must not be overtaken.
 func (r *Rereading) Replacement(destination string, stored []string) string {
+	// n is the stored operator that the records have yet to enter. r.edited is the new blueprint.
 	n, found := r.nodeOf(destination)
 	if !found || isSink(n) || r.edited.Operator(n.Name) != nil {
 		return ""
@@ -41,7 +42,8 @@ func (r *Rereading) Replacement(destination string, stored []string) string {
 
 // nextReader returns the operator that gets exactly the records that was has got, or "". Each of
 // the two must be the only reader of the same unchanged stream. The new one must have no other
-// input, no key and no state, be no branch of another operator, and read no table.
+// input, no key and no state, be no branch of another operator, and read no table. The records must
+// still have each column that is now read (PrunedInFlight).
 func (r *Rereading) nextReader(was *blueprint.OperatorBlueprint) string {
 	inputs := &diff.Paths{From: r.before, To: r.edited, StopAtAggregates: true}
 	if len(was.From) != 1 || was.HasState() || !inputs.SameInputs(was.From, was.From) ||

@@ -60,7 +60,7 @@ func ComparesTimes(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint) boo
 // ContinuesFromKafkaTime reports whether a source that gains event time can continue its clock from
 // the Kafka timestamps that it has reached. Records with earlier event times are then behind that
 // clock, so the source must feed no step for which they can be late, such as a window. It must also
-// have time.invalid: keep.
+// have time.invalid: keep, which passes on a record without a valid time.
 func ContinuesFromKafkaTime(now *blueprint.Blueprint, source string) bool {
 	g := blueprint.GraphOf(now)
 	if g == nil {

@@ -39,6 +39,8 @@ func DescribesInput(o *blueprint.OperatorBlueprint) bool {
 // ReadFromStored returns the columns that can affect a result, of the rows that an operator or a
 // stage of now has stored for one side. Without a graph, all can. The stages Rows and Merge store
 // results, so the demand of the owner's readers decides. Other steps store input of the owner.
+// TracedColumns gives the part that the owner needs, such as id and price for a top by price whose
+// reader takes only the id.
 func ReadFromStored(now *blueprint.Blueprint, o *blueprint.OperatorBlueprint, side int) needed.Columns {
 	switch g, owner := blueprint.GraphOf(now), stepname.Owner(o.Name); {
 	case g == nil:

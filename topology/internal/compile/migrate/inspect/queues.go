@@ -70,7 +70,8 @@ func DrainsAtOnce(o *blueprint.OperatorBlueprint) bool {
 	return o.State != nil && (o.State.Life == nil || o.State.Life.By != aggregate.EventTime)
 }
 
-// OrderStateOf returns the state of a stage Order, or the zero value. o may be nil.
+// OrderStateOf returns the description of the state of a stage Order, or the zero value. o may be
+// nil.
 func OrderStateOf(o *blueprint.OperatorBlueprint) *stage.State {
 	if o != nil && o.StateKind == stage.Order {
 		return StageStateOf(o)
@@ -78,7 +79,8 @@ func OrderStateOf(o *blueprint.OperatorBlueprint) *stage.State {
 	return new(stage.State)
 }
 
-// StageStateOf returns a copy of the state of a stage, or the zero value.
+// StageStateOf decodes the description that a blueprint has of a stage's state, such as its
+// columns. It returns the zero value for any other step.
 func StageStateOf(o *blueprint.OperatorBlueprint) *stage.State {
 	state, _ := blueprint.StateOf(nil, o) // Compare reports the error
 	if s, ok := state.(*stage.State); ok {
