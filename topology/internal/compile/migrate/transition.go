@@ -80,7 +80,9 @@ func (t *Transition) Losses() []decision.Change { return Decision(t).Losses() }
 // Nulls returns the changes by which the pipeline reads null from stored rows.
 func (t *Transition) Nulls() []decision.Change { return Decision(t).Nulls() }
 
-// ChecksValues reports whether a value in a stored row or an open window may not fit its new type.
+// ChecksValues reports whether the restore checks the stored entries, and fails for one that does
+// not fit. Examples are a value that exceeds its new type, and a row that a new primary_key would
+// give another key.
 func (t *Transition) ChecksValues() bool { return action.Has[action.CheckValues](t.actions) }
 
 // MayRefuse reports whether only the stored entries can tell if the conversion succeeds.
@@ -106,6 +108,8 @@ func BackfillOf(list []Transition) *backfill.Work { return Decisions(list).Backf
 // FormerRowsIn returns the records of each step that wait for a topic which p no longer writes.
 // inflight.Forward fails for them, unless they are discarded or p gets the topic as a former
 // output.
+//
+// For example, an edit removes a query with ORDER BY while its last results wait for the watermark.
 func FormerRowsIn(p *physical.Plan, list []Transition) (found []*action.FormerRows) {
 	for i := range list {
 		f := action.Get[*action.Forward](list[i].actions)

@@ -62,8 +62,9 @@ func OfferScratch(m verb.Migration, dir string) {
 	}
 }
 
-// Chain returns the migration that applies second to the results of first. Both must have Value, and
-// only second may have Initial, Renamed and Targets.
+// Chain returns the migration that applies second to the results of first. Both must have Value,
+// and only second may have Initial, Renamed and Targets. Initial gives each key group a first value
+// in a new table. The entries that first adds in Finish pass through second too.
 func Chain(first, second verb.Migration) verb.Migration {
 	return verb.Migration{
 		Initial: second.Initial, Renamed: second.Renamed, Targets: second.Targets,

@@ -49,8 +49,9 @@ type flow struct {
 	gaps bool
 }
 
-// flowsOf returns the flow of each stream. A source that reads a file has the zero flow.
-// Graph.NetsCopies turns the fact copied off.
+// flowsOf returns the flow of each stream. A source that reads a file has the zero flow. With the
+// option topology.WithNettedCopies (NetsCopies), no flow is copied, so a mere copy of a table can
+// get net changes too.
 func flowsOf(g *dag.Graph) map[string]flow {
 	flows := map[string]flow{}
 	for i := range g.Sources {
@@ -71,7 +72,8 @@ func flowsOf(g *dag.Graph) map[string]flow {
 	return flows
 }
 
-// operator is a node with the flow of all its inputs.
+// operator is a node with the flow of all its inputs. Its Key is nil if the records keep their
+// keys. Its Rows is nil unless it stores its results as a table.
 type operator struct {
 	*dag.OperatorNode
 	graph *dag.Graph
@@ -104,6 +106,7 @@ func (o *operator) addInput(f flow) {
 func (o *operator) results() flow {
 	out := o.in
 	out.several = out.several || o.multiplies()
+	// Keyed state (ByKey) and a stage Rows both need each record in the subtask of its key.
 	out.exchanged = out.exchanged || o.ByKey() || o.Rows != nil
 	out.transient = o.makesTransientRows()
 	// A table that sorts merges all changes with one due time.
@@ -123,7 +126,8 @@ func (o *operator) results() flow {
 	return out
 }
 
-// mapsRows reports whether each row of a table has at most one result, which keeps its key.
+// mapsRows reports whether each row of a table has at most one result, which keeps its key. That
+// holds for a filter or a map (PassesTable), but not for flat_map (ExpandsTable).
 func (o *operator) mapsRows() bool {
 	return o.PassesTable() && !o.ExpandsTable() && o.Key == nil && len(o.From) == 1
 }
@@ -186,6 +190,7 @@ func (o *operator) keepsRowsApart() bool {
 	switch {
 	case len(o.From) > 1:
 		return false
+	// Bypass is true if the primary key of the source already keeps the rows apart.
 	case o.Key == nil, o.graph.Shortcuts.Bypass(o.Name), o.Compiled.Traits.UniqueKey && !o.in.several:
 		return true
 	case slices.ContainsFunc(o.Key.Program.Names(), func(name string) bool { return name != dag.RecordKey }):

@@ -23,7 +23,7 @@ import (
 // TopKind is the kind of state of the verb top.
 const TopKind = "top"
 
-// RowRanker is the verb.State of a top.
+// RowRanker is the verb.State of a top. dag.TimeNeutral provides HasEventTime.
 type RowRanker interface {
 	verb.State
 	dag.TimeNeutral

@@ -101,6 +101,8 @@ func SortsFor(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *blueprint
 // reads the record's key does not count, because sorter changes that key before reader evaluates
 // it.
 func sortsByKeyOf(b *blueprint.Blueprint, sorter, reader *blueprint.OperatorBlueprint) bool {
+	// A Partial step comes from an early release. Key is its key expression, and KeyMeans is the
+	// meaning of that.
 	if sorter.Step.Partial { // a released plan has only the texts of keys
 		order := b.Operator(sorter.Name + stepname.Order)
 		return order.Key == reader.Key && order.KeyMeans == reader.KeyMeans

@@ -45,7 +45,8 @@ func TablePath(b *blueprint.Blueprint, stream string) (table string, steps []*bl
 	return stream + stepname.Rows, steps
 }
 
-// Expansions counts the operators with flat_map between a stream and its stored table.
+// Expansions counts the operators with flat_map between a stream and its stored table. Each can
+// turn one row into several, whose keys the table does not have.
 func Expansions(b *blueprint.Blueprint, stream string) (n int) {
 	_, path := TablePath(b, stream)
 	for _, o := range path {
@@ -92,7 +93,9 @@ type Rekeyer interface {
 	Unwrap(*record.Record) error
 	// StoredRows returns the rows of the table in an entry.
 	StoredRows(verb.Entry) ([]record.Record, error)
-	// UnwrapRow is Unwrap for such a row. The result identifies the row in the stored lookup.
+	// UnwrapRow is Unwrap for such a row. place identifies the row in the stored lookup. With
+	// inLanes, each lane has a copy of the row, and place is nil for the copies outside the first
+	// lane.
 	UnwrapRow(r *record.Record, inLanes bool) (place []byte, _ error)
 }
 

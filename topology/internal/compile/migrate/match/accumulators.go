@@ -29,6 +29,8 @@ func matchAccumulators(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 		if inspect.EditsAsAggregate(p.Was) && inspect.EditsAsAggregate(p.Is) && p.SameKeyValues() {
 			rewordKeys(p, &reworded)
 		}
+		// Skip a step without accumulators, and one that is unchanged along with all steps
+		// upstream.
 		if !p.Aggregates() || diff.SameStep(p.Was, is) && p.Was.Key == is.Key && p.SameSteps() {
 			continue
 		}
@@ -49,9 +51,9 @@ func matchAccumulators(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 	return &reworded
 }
 
-// setArguments gives a copied operator the arguments of an edited result of blueprint.Accumulators.
-// It copies their Successor too; see unnamed.go. They are in o.State for a plain aggregate, and
-// otherwise in the JSON of o.StateSpec.
+// setArguments writes the Argument and the Successor (see unnamed.go) of each of fields into o,
+// which must be a copy. fields is an edited result of blueprint.Accumulators. A running aggregate
+// lists its accumulators in o.State, and other verbs do in the JSON of o.StateSpec.
 func setArguments(o *blueprint.OperatorBlueprint, fields accumulate.Fields) {
 	if o.State != nil {
 		layout := *o.State
@@ -101,6 +103,7 @@ func rewordedFields(p diff.Pair) accumulate.Fields {
 	followsTexts := !resets && p.SameSteps()
 
 	for i, was := range stored {
+		// Parameter is the number after the argument, as in a percentile.
 		continues := func(is accumulate.Field) bool {
 			return is.Function == was.Function && is.Parameter == was.Parameter &&
 				(followsValues || is.Name == was.Name) && p.SameValue(was.Argument, is.Argument)

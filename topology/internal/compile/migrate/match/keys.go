@@ -37,6 +37,7 @@ func (m keyMatcher) match(p diff.Pair) bool {
 	if was.Key == is.Key && was.KeyMeans == is.KeyMeans {
 		return false
 	}
+	// Such a stage holds finished results, which it only sorts for a sink.
 	if inspect.SortsResults(was) && inspect.SortsResults(is) { // no stored entry has to be found by its key
 		was.Key, was.KeyMeans = is.Key, is.KeyMeans
 		return true
@@ -94,6 +95,8 @@ func unreadAdditions(before, now *blueprint.Blueprint) map[string][]string {
 			continue
 		}
 
+		// o is a top (Rankings). read has the input columns that can affect a result. Each stored
+		// column is a pair of name and type.
 		read := check.TracedColumns(g, o, verb.Left)
 		for _, input := range was.Step.Inputs {
 			for _, c := range o.In.Fields.Columns {

@@ -92,6 +92,8 @@ func sameTableSteps(p diff.Pair) bool {
 // state. It may change both: if the new state has a+b and then a + b, all become a+b. A state that
 // is no quoter is left to differsOnlyInQuotes.
 func matchQuotes(p diff.Pair) {
+	// A running aggregate describes its state in State, and other verbs do in the JSON StateSpec.
+	// Different verbs and equal JSON leave nothing to match.
 	if p.Was.StateVerb() != p.Is.StateVerb() || p.Was.State == nil && bytes.Equal(p.Was.StateSpec, p.Is.StateSpec) {
 		return
 	}
@@ -103,7 +105,8 @@ func matchQuotes(p diff.Pair) {
 		return
 	}
 
-	// Each expression gets the first spelling that the new state has for it.
+	// Each expression gets the first spelling that the new state has for it. Quoted finds the tree
+	// for a text, and Means compares two expressions by their results.
 	var spellings []steps.Value
 	firstSpelling := func(v steps.Value) string {
 		if i := slices.IndexFunc(spellings, v.Means); i >= 0 {
@@ -176,8 +179,8 @@ func differsOnlyInQuotes(p diff.Pair) bool {
 		strings.NewReplacer(spellings...).Replace(string(p.Is.StateSpec)) == string(p.Was.StateSpec)
 }
 
-// matchSinkKeys gives the key expression of each stored sink of a table its new spelling. It
-// prefers the new sink with the same name to one that only has the same topic.
+// matchSinkKeys gives the key expression (TableKey) of each stored sink of a table its new
+// spelling. It prefers the new sink with the same name to one that only has the same topic.
 func matchSinkKeys(stored, now *blueprint.Blueprint) {
 	for i, was := range stored.Sinks {
 		for _, is := range now.Sinks {

@@ -81,6 +81,8 @@ func samePlace(p diff.Pair) bool {
 	newKeyMatcher(p.Before, p.Now).match(p)
 	matchQuotes(p)
 	sameKey := p.Was.Key == p.Is.Key && p.Was.KeyMeans == p.Is.KeyMeans
+	// Without accumulators, the operator and all steps upstream must be unchanged. An aggregate
+	// only needs the same records and values of the sources, whatever their columns are called.
 	if !p.Aggregates() {
 		return sameKey && (&diff.Paths{From: p.Before, To: p.Now}).SameOperator(p.Was, p.Is) && p.SameSteps()
 	}

@@ -70,6 +70,9 @@ func useOf(b *blueprint.Blueprint, aggregate *blueprint.OperatorBlueprint, f acc
 // readersOf describes the conditions and columns that depend on some fields of a stream, as far as
 // only filters and maps follow. It first renames the stream's fields by names, and fields has the
 // names after that. Behind a map, it follows the columns that the map derives from those fields.
+//
+// In the example, names maps the generated name to "this sum", and fields is ["this sum"]. The
+// result has one text, with the column euros and its formula.
 func readersOf(b *blueprint.Blueprint, stream string, fields []string, names map[string]string) (readers []string) {
 	for i := range b.Operators {
 		o := &b.Operators[i]

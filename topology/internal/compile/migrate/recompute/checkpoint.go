@@ -38,10 +38,13 @@ func noteRankings(before, now *blueprint.Blueprint, conversion released.Conversi
 			continue
 		}
 
+		// Tell the user what the conversion from an earlier release has done to this step.
 		if note := conversion.Note(t.From); note != "" {
 			t.Note(note)
 		}
 		// A scan notes its progress in the entries of the table, so a scanned table needs its own.
+		// MarkRows prepares a kept table for its scan, and MarkKeys a recomputed one. A table that
+		// has borrowed its rows (IsTable) gets a copy unless it has KeepBorrowing.
 		switch scans := t.Marking() == stage.MarkRows || t.Marking() == stage.MarkKeys; {
 		case !borrowed.IsTable(before, t.From):
 		case borrowed.IsTable(now, t.To) && !scans && !action.Has[action.OutliveTop](t.Actions):

@@ -34,8 +34,8 @@ func (p *planner) lacksExpired(stream string) bool {
 	table := inspect.TableOf(p.now, stream)
 	rows := p.list.To(table).From
 
-	// State.Final, on which forgets relies, is not set for every table with final rows. So the
-	// operator that makes the table is asked too.
+	// For a stage Rows, forgets returns the flag State.Final, which is not set for every table with
+	// final rows. So the operator that makes the table is asked too.
 	o := blueprint.GraphOf(p.now).Operator(stepname.Owner(table))
 	if rows != "" && o != nil && o.Compiled.MakesFinal && o.Rows != nil && !o.Rows.State.Final {
 		return true
@@ -99,6 +99,8 @@ func (p *planner) computeOrLose(o *dag.OperatorNode, stored []string) error {
 	}
 	t.Lose(recomputedStateNeedsNoExpiredRows, verb.Incompatible,
 		"it would lose the rows of %s that have expired, because they are no longer stored", p.name(table))
+	// A recomputed table normally keeps its former keys, to delete those that get no new row. An
+	// expired row never gets one, so the table must forget its keys.
 	if t.ComputedAs() == action.TableMaker { // tombstones would delete the final results from sinks
 		rows := p.list.To(p.storeOf(o).Name + stepname.Rows)
 		rows.Do(action.DropEntries())

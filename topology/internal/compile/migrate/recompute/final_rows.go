@@ -97,6 +97,8 @@ func (p *planner) carryFinalRows(o *dag.OperatorNode, carrier action.FinalCarrie
 		Operator: o.Name, Step: t.From, Results: rows.From, Carrier: carrier, Columns: p.finalColumns(o),
 		Unfinished: p.before.Backfill.Computes(t.From),
 	}
+	// The restore must read the entries before it drops them, so the step is not Empty. Regroup
+	// lets them follow a change in the number of key groups.
 	t.Empty = false
 	t.Do(action.Regroup{Tables: o.Tables}, action.DropEntries(), f)
 	rows.Do(f)
@@ -109,8 +111,9 @@ func (p *planner) carryFinalRows(o *dag.OperatorNode, carrier action.FinalCarrie
 
 	switch {
 	case !p.mayHoldChanges(o):
-	// The table has waited for the watermark itself, so its changes seldom wait again in o. The
-	// restore checks that none does. With --drop-state (Unconverted), no check may fail.
+	// The table has waited for the watermark itself, so its changes seldom wait again in o. With
+	// Strict, the restore fails if a change that makes a row final still waits. With --drop-state
+	// (Unconverted), no check may fail.
 	case p.wasSorted(o.From[0]) && !slices.Contains(p.before.Unconverted, t.From):
 		f.Strict = true
 		t.Do(action.CheckValues{})

@@ -74,6 +74,8 @@ func (p *planner) storesAlike(was, is *blueprint.OperatorBlueprint, side int) bo
 		return false
 	}
 
+	// An unchanged key expression can still give other bytes, after a change of the input's format
+	// (Reformatted) or of the declared type of a time.
 	keys := diff.CompareKeys(p.before, p.now, was, is)
 	if keys.Differ || keys.Reformatted != "" || diff.ChangedTimeForm(p.before, p.now, was, is) != "" {
 		return false
@@ -83,9 +85,10 @@ func (p *planner) storesAlike(was, is *blueprint.OperatorBlueprint, side int) bo
 	return was.StateArgs[inspect.InputArgs[side]] == is.StateArgs[inspect.InputArgs[side]] && inputs.SameInputs(were, are)
 }
 
-// lacksPruned reports whether a join needs skipped rows, or pruned columns of one side. Kept lists
-// the stored columns of each side. nil stands for whole records, and so takes the other side out of
-// the comparison.
+// lacksPruned reports whether the new join needs something that the stored one has left out: a
+// column of the given side, or input rows that a shortcut has skipped (OfInput). WithShortcutFields
+// makes Kept account for the columns that shortcuts drop. Setting the other side's Kept to nil,
+// which means all columns, takes that side out of the comparison.
 func (p *planner) lacksPruned(was, is *blueprint.OperatorBlueprint, side int) bool {
 	stored, successor := diff.WithShortcutFields(*was, *is, p.now)
 	stored.Kept = slices.Clone(stored.Kept)
@@ -106,6 +109,9 @@ func (p *planner) rejoin(o *dag.OperatorNode, stream *action.KeepStream, reason 
 	}
 
 	t := p.list.To(o.Name)
+	// StartEmpty has withdrawn the usual actions of a step that continues, so add them again. They
+	// keep its key form, move its entries between key groups, and choose the watermarks of new
+	// sources.
 	t.Empty = false
 	t.Do(
 		action.Continue{KeyForm: p.before.Operator(t.From).KeyForm},

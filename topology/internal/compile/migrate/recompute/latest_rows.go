@@ -76,6 +76,7 @@ func (p *planner) sameOrigins(was, is string) bool {
 		return p.tables[table] == keptTable
 	}
 
+	// did and does are the stored and the new operator that make the table.
 	verbs, former := blueprint.VerbsOf(p.now), p.list.To(table).From
 	did, does := p.before.Operator(makerOf(verbs, p.before, former)), p.now.Operator(makerOf(verbs, p.now, table))
 	were, are := did.From, does.From
@@ -99,6 +100,7 @@ func ageRows(before, now *blueprint.Blueprint, list decision.List) {
 	for i := range list {
 		t := &list[i]
 		owner := stepname.Owner(t.To)
+		// A reader that a backfill computes counts too, because it may save places or final rows.
 		restored := t.Continues() || t.ComputedAs() != action.NotRecomputable
 		if !restored || !changesClock(before, now, owner) {
 			continue

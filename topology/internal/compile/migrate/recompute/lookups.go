@@ -50,7 +50,8 @@ func (p *planner) losesOnlyHeld(t *decision.Transition) bool {
 }
 
 // rekey withdraws the loss of a lookup. Its own rows and its waiting records enter it again, with
-// new keys.
+// new keys. WithTable asks for the rows. DropEntries removes the entries under the old keys, after
+// the restore has read them.
 func (p *planner) rekey(o *dag.OperatorNode) {
 	t := p.list.To(o.Name)
 	again := p.newReentry(o, t)
@@ -83,6 +84,8 @@ func (p *planner) reenterStream(o *dag.OperatorNode, t *decision.Transition) *ac
 // newReentry returns the action that passes the stored records of the lookup o through its new key
 // steps. The conversions of their columns come from the transition before the loss, if there is
 // one.
+//
+// Scattered tells the restore that only the offsets of the records show their order.
 func (p *planner) newReentry(o *dag.OperatorNode, t *decision.Transition) *action.Reenter {
 	again := new(action.Reenter)
 	again.Join, _ = o.Compiled.State.(inspect.Rekeyer)

@@ -32,6 +32,7 @@ func announceNulls(before, now *blueprint.Blueprint, list decision.List) {
 		t := &list[i]
 		is, earlier := now.Operator(t.To), blueprint.LackingOf(before)[t.From]
 		p := diff.NewPair(before, now, before.Operator(t.From), is)
+		// Inputs has the conversion of each side's stored rows, and is nil if this edit needs none.
 		mayLack := !t.Empty && (t.Inputs() != nil || earlier != nil) && !p.QueuesOnlyBacklog()
 		if mayLack && inspect.StoresRecords(blueprint.VerbsOf(now), is) && !inspect.ShowsNoStoredRow(now, is) {
 			announceNullsOf(t, now, earlier)
@@ -52,12 +53,14 @@ func announceNullsOf(t *decision.Transition, now *blueprint.Blueprint, earlier [
 		})
 	}
 	for side, values := range inputs {
+		// read has the columns that can affect a result. A column is a pair of name and type.
 		read := inspect.ReadFromStored(now, is, side)
 		for _, column := range values.Columns {
 			name, field := column[0], column[0]
 			if len(inputs) > 1 {
 				field = dag.SideNames[side] + "." + name
 			}
+			// earlier has the names from before this edit.
 			stored := field
 			if t.RenamesColumns() {
 				stored = t.Inputs()[side].StoredName(name)

@@ -22,7 +22,7 @@ type Obstacle struct {
 	cause  error
 }
 
-// Obstacles lists the obstacles that one attempt to plan a backfill has met.
+// Obstacles lists the obstacles that one call of planBackfill has met.
 type Obstacles []Obstacle
 
 // Follows reports whether the results of a step reach the obstacle.

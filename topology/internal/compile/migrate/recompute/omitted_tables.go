@@ -45,7 +45,8 @@ func addOmittedTables(c *decision.Comparison) {
 // owner is the transition of the operator, and table is its new stage Rows.
 func addOmittedTable(c *decision.Comparison, owner *decision.Transition, table *blueprint.OperatorBlueprint) {
 	state := inspect.StageStateOf(table)
-	// Final tells the planner that the table lacks the rows that have expired so far.
+	// Final tells the planner that the table lacks the rows that have expired so far. Borrowed is
+	// false because the table is read as if it had entries of its own.
 	state.Final, state.Borrowed = true, false
 
 	// The pretended stored table is the new one, under the stored name of its operator.
@@ -60,8 +61,8 @@ func addOmittedTable(c *decision.Comparison, owner *decision.Transition, table *
 	is := c.Now.Operator(owner.To)
 	holder := inspect.RowHolderOf(c.Now, is)
 	c.Omitted[stored.Name] = &decision.OmittedTable{State: holder, Results: state.Values}
-	// The aggregate must now tell the table when a key expires. That takes a timer for each stored
-	// key.
+	// An aggregate with Final must now tell the table when a key expires. That takes a timer for
+	// each stored key, which WakeKeys sets.
 	if is.State != nil && is.State.Final {
 		owner.Do(action.WakeKeys{Table: holder.KeysTable()})
 	}
@@ -73,6 +74,7 @@ func addOmittedTable(c *decision.Comparison, owner *decision.Transition, table *
 
 	hasFormulas := inspect.WithFormulas(c.Now, is) != nil // a formula can fail, and can read any accumulator
 	if hasFormulas {
+		// Run the conversion once before the edit is accepted.
 		t.Do(action.TryFirst{})
 	}
 	// An accumulator that the same edit adds is empty in these rows. Reading it needs consent.
@@ -116,8 +118,10 @@ func withOmittedTables(c *decision.Comparison, stored *blueprint.Blueprint) *blu
 	return plan
 }
 
-// noteOmittedTables lets the finished transitions read the omitted tables. A table that reads its
-// rows from its top (a borrowed one) is left out, unless a scan must mark those rows.
+// noteOmittedTables tells the restore how to make the omitted tables. Each table gets the finished
+// transition of its operator (Owner), and each transition gets the tables. The exception is a new
+// table that reads its rows from its top (borrowed.IsTable). It needs no rows of its own, unless a
+// scan must mark them. KeepMarks means that none does.
 func noteOmittedTables(c *decision.Comparison) {
 	for _, t := range c.List {
 		if table := c.Omitted[t.From+stepname.Rows]; table != nil && t.Continues() {

@@ -26,6 +26,7 @@ import (
 // reconcileTables makes the state of each reader agree with its tables. If a backfill cannot
 // compute a new or changed reader, its tables start empty with it. The result has those readers.
 func reconcileTables(before, now *blueprint.Blueprint, list decision.List) Obstacles {
+	// The checkpoint may be from the middle of an earlier backfill; see unfinished.go.
 	if resumeBackfill(before, now, list) {
 		return nil
 	}
@@ -39,7 +40,8 @@ func reconcileTables(before, now *blueprint.Blueprint, list decision.List) Obsta
 	}
 
 	// Give up only the steps that are tied to an obstacle, and plan a backfill for the others. If
-	// that fails too, compute no operator at all.
+	// that fails too, compute no operator at all. whole_tables.go has spreadEmptiness and
+	// keepTablesWhole.
 	spreadEmptiness(diff.NamesOf(before, now), list, blocked.tiedSteps(now))
 	rest, further := bestBackfill(before, now, list)
 	if further != nil {
@@ -82,7 +84,7 @@ type planner struct {
 	before, now *blueprint.Blueprint
 	list        decision.List
 	work        *backfill.Work
-	// tables has the fate of each stage Rows so far.
+	// tables has the fates so far, by the name of the stage Rows. A missing name means emptyTable.
 	tables map[string]tableFate
 	// refresh also computes the readers whose state could continue, but whose stored results would
 	// stay outdated until their rows change.
@@ -147,7 +149,8 @@ func (p *planner) operator(o *dag.OperatorNode) error {
 
 	readsOnlyKept := len(stored) > 0 && recomputed == ""
 	switch {
-	// The readers of a stream would take all recomputed rows for new events.
+	// The readers of a stream would take all recomputed rows for new events. PassesTable is true
+	// for a verb that handles each row alone, such as a filter.
 	case !o.Keyed && recomputed != "" && (o.Unpacks || !o.PassesTable()):
 		return fmt.Errorf("%s reads the changes of %s as a stream", p.name(o.Name), p.name(recomputed))
 	// There is no state to compute.

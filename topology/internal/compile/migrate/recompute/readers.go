@@ -97,7 +97,8 @@ func (p *planner) computeTable(o *dag.OperatorNode, reason string) error {
 		if was != nil && was.HasState() && p.kindOf(p.before, makerOf(verbs, p.before, t.From)) != action.TableMaker {
 			return fmt.Errorf("the stored state of %s was not made from tables alone", p.name(t.From))
 		}
-		// If the state or the key did not fit, the message keeps that reason.
+		// If the state or the key did not fit, the message keeps that reason. GivenUp marks a loss
+		// with another cause.
 		var cause string
 		if t.Empty && !t.History.GivenUp {
 			cause = "; " + t.Changes[0].Reason
@@ -138,12 +139,15 @@ func (p *planner) computeLookup(o *dag.OperatorNode, reason string) error {
 			return fmt.Errorf("%s has not read its initial rows yet; let the old pipeline finish that", p.name(s.Name))
 		}
 	}
+	// Replace withdraws all earlier actions and losses. Regroup must come back, so that the entries
+	// can follow a change in the number of key groups.
 	regroup := action.Regroup{Tables: o.Tables}
 	switch {
 	// The lookup is new, so no record waits in it.
 	case was == nil || !was.HasState():
 		t.Changes = nil
-	// Only the table has changed, so the records stay in the queue.
+	// Only the table has changed, so the records stay in the queue. With ApartFromPairs or
+	// NeededSkips, their stored keys may no longer fit.
 	case wasLookup && t.History.ApartFromPairs == nil && diff.NeededSkips(p.now, was, is) == nil &&
 		p.sameStreamSide(was, is):
 		t.Replace(regroup, action.Migrate{Start: keepHeldRecords}, action.KeepHeldRecords{})

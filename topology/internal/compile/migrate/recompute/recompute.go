@@ -41,7 +41,7 @@ func Plan(c *decision.Comparison) Obstacles {
 //
 // A step with a TTL, or one that compares times, needs more. If its source gains event time, the
 // clock continues from the Kafka timestamps where it can. If its source loses event time, the
-// stored watermark is dropped.
+// stored watermark is dropped (ResetClocks), unless that event time was the Kafka timestamp itself.
 func noteStoredSources(before, now *blueprint.Blueprint, list decision.List) {
 	for _, t := range list.Continuing() {
 		clocks := action.ResumeClocks{Sources: inspect.SourcesOf(before, t.From)}

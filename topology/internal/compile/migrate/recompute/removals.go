@@ -54,6 +54,7 @@ func removal(
 	names := diff.NamesOf(before, now)
 	t := decision.Transition{From: o.Name, Empty: true}
 	if o.StateKind == stage.Order {
+		// The loss of this stage needs no consent if no record waits in it.
 		t.Do(action.DropQueue{})
 	}
 	lose := func(reason string, args ...any) { t.Lose(removedStateIsRedundant, verb.Dropped, reason, args...) }
@@ -73,6 +74,7 @@ func removal(
 			names.Step(stepname.Owner(o.Name)), o.Does)
 	case replacement != "":
 		lose("the state of %s replaces it under this name", names.Step(replacement))
+	// Such a pipeline recognizes a rename by itself, but only if little else changes.
 	case blueprint.SettingsOf(now).FollowRenames:
 		lose("it was removed from the pipeline; if it was renamed, " +
 			"deploy the new name first and the other changes afterwards")
@@ -106,6 +108,8 @@ func sequenceIsObsolete(stored *blueprint.OperatorBlueprint, before, now *bluepr
 		before.Operators = slices.DeleteFunc(before.Operators, isTable)
 	}
 
+	// The operator had a sorted copy, and the stage had none. With OnlySorted, only that copy
+	// remains.
 	onlyInOriginal := !stored.Copied && before.Operator(owner.Name).Copied
 	return !owner.Out.Timed || onlyInOriginal && g.OnlySorted(owner.Name) ||
 		!inspect.WaitsBehind(g.Verbs, before, owner.Name)

@@ -69,7 +69,8 @@ func continueShortcuts(before, now *blueprint.Blueprint, list decision.List) {
 }
 
 // hasOmitted reports whether a stored step has used a shortcut like s: it has dropped columns
-// (Fields), stored nothing at all (RowsOf), or skipped the same rows (Skips).
+// (was.Pruned, s.Fields), stored nothing at all (was.Bypassed, s.RowsOf), or skipped the same rows
+// (Skips).
 func hasOmitted(was *blueprint.OperatorBlueprint, s *dag.Shortcut) bool {
 	return s.Fields != nil && was.Pruned != nil || s.RowsOf != "" && was.Bypassed ||
 		slices.ContainsFunc(was.Skips, s.Skips.Equal)
@@ -91,7 +92,8 @@ func staysShared(before *blueprint.Blueprint, list decision.List, s *dag.Shortcu
 }
 
 // rewritesForEdit reports whether the edit changes the entries of t. A conversion from an earlier
-// release does not count, because it is the same for all operators that share the entries.
+// release (OnlyForm) does not count, because it is the same for all operators that share the
+// entries.
 func rewritesForEdit(t *decision.Transition) bool {
 	if m := action.Get[action.Migrate](t.Actions); m.OnlyForm {
 		return t.Actions.Without(m).Rewrites()

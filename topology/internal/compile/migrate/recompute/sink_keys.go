@@ -28,9 +28,9 @@ import (
 // Each key without a row gets a tombstone, so inherit declines wherever that could delete a valid
 // row.
 //
-// The topic must have one input before and after the edit, and be neither chosen for each record
-// (Routed) nor delivered to a service. No flat_map may lie between either table and the sink,
-// because the keys of its results are not those of the table.
+// in is one input of a sink; see sinks.go. The topic must have one input before and after the edit,
+// and be neither chosen for each record (Routed) nor delivered to a service. No flat_map may lie
+// between either table and the sink, because the keys of its results are not those of the table.
 func (p *planner) inherit(in sinkInput) bool {
 	streams := inspect.WrittenTo(p.before, in.Topic)
 	if len(streams) != 1 || in.shared || in.Routed || in.delivered || p.mixesKeys(in) {
@@ -137,6 +137,7 @@ func (p *planner) warnOfFormerKeys(in sinkInput) {
 	}
 }
 
+// keepsFormerKeys is the warning for stale keys that no scan deletes.
 const keepsFormerKeys = "the topic %s keeps the keys that only its former input %s had; " + rebuildOrMove
 
 const rebuildOrMove = "to avoid that, use weir rebuild or write to a new topic"
@@ -173,6 +174,8 @@ func (p *planner) translateRetired(was string, in sinkInput) (sinkkeys.Translati
 	}
 
 	layout := keycover.LayoutOf(blueprint.GraphOf(p.now), in.stream)
+	// A retired key is a key of the topic, such as {"region":"eu","id":7}. So solve as if the
+	// former table had that key, and its sink had copied each column.
 	before := keycover.AsSQL(sinkkeys.AsExpression(sinkkeys.TopicKey(names, values)))
 	return sinkkeys.Solve(before, keycover.AsSQL(in.TableKey), "key", layout, p.onlyKey(in.table))
 }

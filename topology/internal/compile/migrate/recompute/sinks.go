@@ -62,6 +62,7 @@ func (p *planner) sink(k *blueprint.SinkBlueprint, stream string) error {
 	in.replaces, in.shared = p.hasTable(inspect.WrittenTo(p.before, k.Topic), stream), len(writers) > 1 || len(k.From) > 1
 	in.delivered = slices.ContainsFunc(writers, func(s *dag.SinkNode) bool { return s.Deliver != nil })
 	in.served = slices.ContainsFunc(writers, func(s *dag.SinkNode) bool { return s.Served.Given() })
+	// inherit adds the topic's former keys to the scan if it can; see sink_keys.go.
 	in.inherits = p.needsFormerKeys(in) && p.inherit(in)
 	if err := p.checkTombstones(in); err != nil {
 		return err
@@ -96,6 +97,7 @@ func (p *planner) hasTable(stored []string, stream string) bool {
 func (p *planner) checkTombstones(in sinkInput) error {
 	switch {
 	case p.tables[in.table] != recomputedTable:
+	// With mixesKeys, another sink writes the table's keys unchanged, and may need the former ones.
 	case p.misreadsFormerKeys(in) && !in.inherits && (in.replaces || p.mixesKeys(in)):
 		return fmt.Errorf("the key of the sink %s cannot be computed from the former keys of %s; "+
 			"use weir rebuild or write to a new topic", p.name(in.Name), p.name(stepname.Owner(in.table)))
@@ -137,6 +139,8 @@ func (p *planner) fill(in sinkInput) {
 			"the rows of %s come from other lists now, and the topic %s keeps the keys that only the former rows had; "+
 				rebuildOrMove, p.name(in.stream), in.Topic)
 	case in.replaces || in.inherits:
+		// A key whose row does not pass the operator within gets no tombstone. Only a topic that
+		// goes to PostgreSQL can have a Guard for its tombstones; see sink_guard.go.
 		sink.Tombstones, sink.Within = true, within
 		sink.Guard = p.guard(in)
 		reason = "the topic %s is rewritten from the rows of %s, with a tombstone for each key without a result"

@@ -25,6 +25,8 @@ import (
 // withSortedCopies returns list with a transition for each sorted copy that has state.
 func withSortedCopies(before, now *blueprint.Blueprint, list decision.List) (all decision.List) {
 	for _, t := range list {
+		// how tells whether the step gains, loses or becomes its copy. FollowSortedCopy sends the
+		// in-flight records where the state goes.
 		how := diff.CopyingOf(before, now, t.From, t.To)
 		if how != diff.SameCopying {
 			t.Do(action.FollowSortedCopy{How: how})
@@ -46,9 +48,10 @@ func withSortedCopies(before, now *blueprint.Blueprint, list decision.List) (all
 	return all
 }
 
-// ofSortedCopy returns the transition of the sorted copy of t. The copy gets only the types of
-// actions that the switch lists. A new copy reads the entries of the original, so it needs files of
-// its own (CopyEntries). Only the original reports losses and carries the key form.
+// ofSortedCopy returns the transition of the sorted copy of t. The copy gets only the actions that
+// the switch lists, which convert or recompute its entries as they do those of the original. A new
+// copy reads the entries of the original, so it needs files of its own (CopyEntries). Only the
+// original reports losses and carries the key form.
 func ofSortedCopy(t *decision.Transition, names *scriptnames.Names) decision.Transition {
 	c := decision.Transition{From: t.From, To: t.To + stepname.Sorted, Empty: t.Empty, Migration: t.Migration}
 	for _, a := range t.Actions {

@@ -67,9 +67,9 @@ func pipelineText(b *blueprint.Blueprint) string {
 }
 
 // abandonBackfill gives up the state that the backfill of before has half computed. A new backfill
-// may then compute it again. A broadcast lookup remembers its former transition, so that
-// computeLookup can save its waiting records. A table that was only scanned keeps its rows, and
-// loses the marks of that scan.
+// may then compute it again. A broadcast lookup (RekeyerOf) remembers its former transition in
+// ApartFromPairs, so that computeLookup can save its waiting records. A table that was only scanned
+// keeps its rows, and loses the marks of that scan.
 func abandonBackfill(before, now *blueprint.Blueprint, list decision.List) {
 	work := before.Backfill
 	for i := range list {
@@ -98,8 +98,8 @@ func halfComputed(before *blueprint.Blueprint, step string) bool {
 
 // asRankedIn returns a copy of now without two differences that come from an upgrade of Weir, and
 // must not count as an edit. A top may start to key its rows by slots, which stay the same when
-// ranks change, in place of their positions. Its table may start to read the rows from the top.
-// Both take the stored entries as they are.
+// ranks change, in place of their positions. Its table may start to read the rows from the top
+// (borrowed.IsTable). Both take the stored entries as they are.
 func asRankedIn(before, now *blueprint.Blueprint) *blueprint.Blueprint {
 	plan := *now
 	plan.Operators = slices.Clone(now.Operators)

@@ -45,6 +45,8 @@ func spreadEmptiness(names *scriptnames.Names, list decision.List, readers []blu
 					continue
 				case reader.Continues() && !table.Continues():
 					reader.GiveUp(tableAndReadersStartTogether, "its state is made from %s, which starts empty", names.Step(name))
+				// Here "table" is an operator such as total, and the reader is its own stage
+				// total.rows.
 				case table.Continues() && !reader.Continues() && o.Name == name+stepname.Rows:
 					table.GiveUp(tableAndReadersStartTogether, "its stored results cannot continue")
 				case table.Continues() && !reader.Continues():

@@ -70,6 +70,7 @@ func (p *planner) refillWindows(o *dag.OperatorNode) {
 		}
 	}
 
+	// The cutoff marks the windows whose input was incomplete from the start, which they remain.
 	t.Replace(
 		action.Recompute{As: action.TableWindow},
 		action.Regroup{Tables: o.Tables},
@@ -81,6 +82,8 @@ func (p *planner) refillWindows(o *dag.OperatorNode) {
 
 	t.Report(decision.Computed, "%s, for the open windows", p.scanAll(o.From))
 	if lack == "" {
+		// The scan may not replace the changes in flight, so they must not just be dropped.
+		// CheckValues announces that the migration can fail.
 		t.Do(action.RefuseInFlight{}, action.CheckValues{})
 		t.Note(decision.NeedsStop)
 	} else {
@@ -100,8 +103,8 @@ func (p *planner) storedState(step string) verb.State {
 }
 
 // lackOfWindows tells why the table of o may not have the rows of the open windows, or returns "".
-// For a step in Unconverted, the restore must not fail on an entry, so it cannot check for a
-// closing window.
+// Unconverted lists steps that the user drops with --drop-state. The restore must not fail on their
+// entries, so it cannot check for a closing window.
 func (p *planner) lackOfWindows(o *dag.OperatorNode, stored refiller) string {
 	was := p.before.Operator(p.list.To(o.Name).From)
 	switch {

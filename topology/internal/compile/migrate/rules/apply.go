@@ -24,8 +24,8 @@ type OnStep struct{}
 // steps. Each exported method is a rule. They run after the rules of OnStep have judged all steps.
 type OnInputs struct {
 	// list has the verdicts so far, and initial those before the first of these rules.
-	// respelledKeys is Comparison.RespelledKeys. paths is the cache of
-	// StoredRecordsKeepTheirMeaning.
+	// respelledKeys is true if the edit writes some key in another way, as value.shop for shop.
+	// paths is the cache of StoredRecordsKeepTheirMeaning.
 	list, initial decision.List
 	respelledKeys bool
 	paths         recordPaths

@@ -20,6 +20,7 @@ import (
 // table would mistake a restored message to forget a row for a tombstone. Final is true for a
 // stored table that got such messages.
 func (OnInputs) FinalRowsArriveBeforeExpiryEnds(p diff.Pair, t *decision.Transition) string {
+	// EndsFinalRows is false if the table had a sorted copy or a reader with state.
 	if !p.EndsFinalRows() || !inspect.StageStateOf(p.Was).Final {
 		return ""
 	}

@@ -31,6 +31,8 @@ func judgePairings(c *decision.Comparison) {
 			continue
 		}
 
+		// Skips describes what the stored join has left out. needed has the skips that the new plan
+		// neither takes nor offers, such as that for seats > 100.
 		needed := diff.NeededSkips(p.Now, p.Was, p.Is)
 		if join := joinToRevise(p, needed != nil); join != nil {
 			revise(&c.List[i], join)
@@ -53,6 +55,7 @@ func joinToRevise(p diff.Pair, lacksPairs bool) action.Reviser {
 	// The stored join cannot revise, the new one has a sorted copy, or there is no need.
 	case !could, p.Is.Copied && lacksPairs, can && !lacksPairs:
 		return nil
+	// The new join sorts by time, and a backfill can compute it.
 	case lacksPairs && p.Sorts(p.Now, p.Is) && join.Recomputable(): // a window takes new rows only from a backfill
 		return nil
 	// Either pairs are missing, or this is the last chance to form them: after an edit that adds a

@@ -23,6 +23,8 @@ func (OnStep) PrunedColumnsStayUnread(p diff.Pair, t *decision.Transition) strin
 	if p.QueuesOnlyBacklog() {
 		return ""
 	}
+	// In these copies, Kept also accounts for the columns that shortcuts drop. need names the
+	// columns that only the new Kept has.
 	was, is := diff.WithShortcutFields(*p.Was, *p.Is, p.Now)
 	if need := diff.DescribeNeed(was, amongStoredColumns(*is, t.Inputs()), p.Terms()); need != "" {
 		return fmt.Sprintf("optimizer.prune_state has removed the unread fields of its stored records, and it now needs %s; "+

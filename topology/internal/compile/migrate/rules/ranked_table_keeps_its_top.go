@@ -19,6 +19,7 @@ import (
 // delete the old rows. There are two exceptions. The table of a top-1 stays, because the next
 // record of a key replaces its only row. For a top over a table, a backfill replaces all rows.
 func (r OnInputs) RankedTableKeepsItsTop(p diff.Pair, t *decision.Transition) string {
+	// For the step best.rows, owner is the new operator best. It has Mirrors if it reads a table.
 	owner := p.Owners().Is
 	ranker := inspect.TopOf(owner)
 	if p.Is.StateKind != stage.Rows || ranker == nil || len(owner.Mirrors) > 0 {
@@ -31,6 +32,7 @@ func (r OnInputs) RankedTableKeepsItsTop(p diff.Pair, t *decision.Transition) st
 	if ranker.RanksSeveral() || inspect.RanksSeveral(p.Before, p.Was.Name) {
 		return "its state is made from " + p.Name(owner.Name) + ", which starts empty"
 	}
+	// Without this action, package recompute would empty the table together with its top.
 	t.Do(action.OutliveTop{})
 	return ""
 }

@@ -45,9 +45,9 @@ func (r OnInputs) ReaderRetractsWhatItGot(p diff.Pair, t *decision.Transition) s
 	return ""
 }
 
-// seesNewTypes reports whether the state of a table's reader may depend on a column that in
-// retypes. Normally any such column counts. Behind a top with the last row of each key, only the
-// columns that are read do.
+// seesNewTypes reports whether the state of a table's reader may depend on a column whose type the
+// conversion in changes. Normally any such column counts. Behind a top with the last row of each
+// key, only the columns that are read do.
 func seesNewTypes(p diff.Pair, side int, in *keyed.Reshaping) bool {
 	if p.ReadsLastRows() {
 		return slices.ContainsFunc(in.Retyped, inspect.ReadFromStored(p.Now, p.Is, side).Has)

@@ -103,6 +103,7 @@ func describeContinued(t *decision.Transition, c *verbstate.Result, keys diff.Ke
 		fate, reasons = verb.Migrated, append(reasons, "the state of each key is migrated")
 	}
 
+	// Remarked tells package explain that the reason says more than "its state is restored".
 	t.History.Remarked = len(reasons)+len(c.Notes) > 0
 	t.Report(fate, "%s", cmp.Or(strings.Join(append(reasons, c.Notes...), "; "), "its state is restored"))
 	for _, f := range c.Fields {
@@ -113,7 +114,8 @@ func describeContinued(t *decision.Transition, c *verbstate.Result, keys diff.Ke
 	}
 }
 
-// describeField adds the change of one field of the state, such as one accumulator.
+// describeField adds the change of one field of the state, such as one accumulator. With f.Nulls,
+// the pipeline would read null for the field from stored state, which also breaks the rule.
 func describeField(t *decision.Transition, f verb.FieldChange) {
 	loses := f.Fate == verb.Dropped || f.Fate == verb.Incompatible
 	t.Changes = append(t.Changes, decision.Change{

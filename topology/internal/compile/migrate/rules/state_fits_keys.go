@@ -13,13 +13,13 @@ import (
 )
 
 // This file words the refusal for a changed key, and decides nothing. The simple case is "its state
-// is keyed by shop, but the key is now city". If the key reads the same and a map upstream has
+// is keyed by shop, but the key is now city". If the key has the same text and a map upstream has
 // changed, that sentence would name shop twice. The message then shows the changed formula.
 
-// changedKey words the difference between the stored key and the new one. If both read the same, it
-// names the changed columns where it can. Otherwise it adds the meanings (KeyMeans) to keys that
-// read the same or are bare names. For a stage of a top, it describes the changed key of the top
-// itself, which is the one that the user wrote.
+// changedKey words the difference between the stored key and the new one. If both have the same
+// text, it names the changed columns where it can. Failing that, and for a key that is a bare name,
+// KeyPhrase adds the meaning, as in "shop (lower(store))". For a stage of a top, it describes the
+// changed key of the top itself, which is the one that the user wrote.
 func changedKey(p diff.Pair) string {
 	if owners := p.Owners(); p.Is != owners.Is && inspect.TopOf(owners.Was) != nil && inspect.TopOf(owners.Is) != nil &&
 		owners.Was.KeyMeans != owners.Is.KeyMeans {
@@ -44,7 +44,8 @@ func changedKey(p diff.Pair) string {
 	return fmt.Sprintf("its state is keyed by %s, but the key is now %s", stored, current)
 }
 
-// keyWithFormulas returns the key of o with the formula of each column that has no alias.
+// keyWithFormulas returns the key of o for a message. SQL generates a name for a column without an
+// alias, and the result has the column's formula in place of that name.
 func keyWithFormulas(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) string {
 	return steps.NewWording(inspect.StepsUpTo(b, o.Name)).Unnamed(o.Key)
 }

@@ -19,6 +19,8 @@ import (
 // that those rows had anyway. If the stored decoding is unknown, it warns only of a column with a
 // special encoding, such as a time in microseconds.
 func (OnStep) StoredColumnsKeepTheirDecoding(p diff.Pair, t *decision.Transition) string {
+	// Both map a column to its decoding. Replaces reports whether the new one may give a value
+	// another meaning.
 	before, now := blueprint.ConversionsOf(p.Before, p.Was.Name), blueprint.ConversionsOf(p.Now, p.Is.Name)
 	for _, column := range slices.Sorted(maps.Keys(now)) {
 		if now[column].Replaces(before[column]) {

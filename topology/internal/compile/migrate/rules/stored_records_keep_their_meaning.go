@@ -40,7 +40,8 @@ type recordPaths struct {
 }
 
 // newRecordPaths returns the comparisons for two plans. readers goes from the new plan to the
-// stored one, because a removed reader does no harm, while an added one might.
+// stored one, because a removed reader does no harm, while an added one might. Each path of From
+// must also exist in To. A path ends at an aggregate, whose results are no longer the same records.
 func newRecordPaths(before, now *blueprint.Blueprint) recordPaths {
 	inputs := &diff.Paths{From: before, To: now, StopAtAggregates: true}
 	return recordPaths{
@@ -61,6 +62,7 @@ func (r recordPaths) judge(p diff.Pair, t *decision.Transition) string {
 	case !inspect.StoresRecords(blueprint.VerbsOf(p.Now), was), inspect.SortsResults(was), p.QueuesOnlyBacklog():
 		t.Note("the steps before it have changed, which applies only to new records")
 	// The steps before it have changed, but the stored columns in use still mean the same.
+	// SameResults checks that for the stored results of an aggregate.
 	case r.columns.SameWhereRead(t.From, t.To, t.Inputs()), diff.SameResults(p.Before, p.Now, was, is):
 	case r.contents.BothSidesChanged(was, is):
 		return "the steps before both of its sides have changed, so it would match old records with new ones; " +

@@ -40,8 +40,8 @@ func (OnStep) StoredRowsKeepTheirPrimaryKey(p diff.Pair, t *decision.Transition)
 		t.Note("its rows keep their Kafka keys")
 		return ""
 	}
-	// The restore must not convert the rows of a step in Unconverted, so it cannot check their
-	// keys.
+	// The user has named the step in --drop-state (Unconverted). That start must succeed, so the
+	// state is given up instead of checked.
 	if slices.Contains(p.Before.Unconverted, t.From) {
 		return "its primary_key has changed, so the stored rows may have other keys"
 	}

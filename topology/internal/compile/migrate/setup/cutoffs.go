@@ -59,7 +59,8 @@ func hasWindows(o *dag.OperatorNode) bool {
 	return ok && w.HasWindows()
 }
 
-// writesPartialWindows reports whether any source of o has time.partial_windows: write.
+// writesPartialWindows reports whether any source of o has time.partial_windows: write. Merged
+// collects the sources upstream of all inputs.
 func writesPartialWindows(g *dag.Graph, o *dag.OperatorNode) bool {
 	return slices.ContainsFunc(g.Merged(o.Inputs()).Sources, func(name string) bool {
 		return g.Source(name).PartialWindows
@@ -67,7 +68,8 @@ func writesPartialWindows(g *dag.Graph, o *dag.OperatorNode) bool {
 }
 
 // WithoutCutoff returns the operators that keep state about the records of a source, and have no
-// windows by which to tell an incomplete result.
+// windows by which to tell an incomplete result. A running count is an example: if the source
+// starts at 9:20, it silently lacks the earlier records.
 func WithoutCutoff(g *dag.Graph, source string) (names []string) {
 	for i := range g.Operators {
 		o := &g.Operators[i]

@@ -55,6 +55,7 @@ func Shortcuts() Feature {
 	return Feature{Continues: continuesShortcut, Choose: chooseShortcuts, Uses: shortcutIDs, Set: setShortcuts}
 }
 
+// shortcutIDs returns the IDs of the shortcuts that p takes.
 func shortcutIDs(p *physical.Plan) (ids []string) {
 	for _, s := range p.Shortcuts() {
 		ids = append(ids, s.ID())

@@ -15,6 +15,7 @@ import (
 // KeepKeyForms makes each operator that continues with stored state compute its keys as that state
 // has them. It must be called before any step is built.
 func KeepKeyForms(r *dag.KeyRules, transitions decision.List) {
+	// The callback reports whether the operator asks for the new rules, which are CanonicalKeyForm.
 	r.Choose(func(operator string) bool {
 		t := transitions.Continued(operator)
 		if t == nil {

@@ -28,6 +28,7 @@ func LackingAfter(list decision.List, holds func(step string) bool) blueprint.La
 		}
 		for step, columns := range byStep {
 			if columns != nil {
+				// StoredAs is the name under which the checkpoint has the entries of t.
 				lacking[step], held = columns, held || holds(convert.StoredAs(t))
 			}
 		}

@@ -68,7 +68,9 @@ func hindersBypass(list decision.List, s *dag.Shortcut) bool {
 }
 
 // PairsAnew reports whether s only changes how a join finds its matches (Pairing), and the restore
-// makes that join match its rows again. The join can then start with s although it has state.
+// makes that join match its rows again. The join can then start with s although it has state. The
+// three actions stand for a scan of the join's table (KeepStream), a new comparison of its stored
+// rows (RevisePairs), and new keys for the records of a lookup (Reenter).
 func PairsAnew(list decision.List, s *dag.Shortcut) bool {
 	t := list.Continued(s.Operator)
 	if s.Pairing == nil || t == nil {

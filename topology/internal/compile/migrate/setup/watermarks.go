@@ -41,7 +41,8 @@ func StartingWatermarks(
 ) map[string]int64 {
 	stored, starting := StoredWatermarks(positions), map[string]int64{}
 	for _, t := range transitions {
-		// reached is the latest time up to which this step may have closed windows.
+		// reached is the latest time up to which this step may have closed windows. ResumeClocks
+		// lists the sources that have fed its stored state.
 		reached := record.NoTime
 		for _, name := range action.Get[action.ResumeClocks](t.Actions).Sources {
 			if watermark, timed := stored[name]; timed {
@@ -63,7 +64,9 @@ func StartingWatermarks(
 	return starting
 }
 
-// addChangedClocks adds the sources that gain or lose event time to starting.
+// addChangedClocks adds the sources that gain or lose event time to starting. ResetClocks lists
+// those that lose it. FromKafkaTime lists those whose clock could go on from their Kafka
+// timestamps, which applies only without a stored watermark.
 func addChangedClocks(starting, stored map[string]int64, transitions decision.List) {
 	for _, t := range transitions {
 		for _, name := range action.Get[action.ResetClocks](t.Actions).Sources {

@@ -33,6 +33,9 @@ func Columns(key *expr.Expr) (names []string, values []*expr.Expr) {
 // matchKeyColumns matches two keys of a sink column by column. parts tells how each part of the new
 // table's key follows from the former key. A former key is retired if it meets one of the SQL
 // conditions in differs.
+//
+// In the example, id gives a part, and region gives the condition ('eu' IS DISTINCT FROM 'us'). ok
+// is false if a column neither matches nor becomes a constant of the same type.
 func matchKeyColumns(was, is *expr.Expr) (parts []keyPart, differs []string, ok bool) {
 	formerNames, formerValues := Columns(was)
 	names, values := Columns(is)

@@ -103,6 +103,8 @@ func Solve(before, now *expr.Expr, inTopic string, layout unique.Key, only strin
 // columns and types. The new table then has the keys of the topic, so the translation evaluates
 // was.
 func TranslateToTopicKeys(was, is string) (Translation, bool) {
+	// Both give SQL trees. An outline may read the fields of a record, and shows only how the key
+	// is composed.
 	before, now := keycover.AsSQL(was), keycover.Outline(is)
 	if before == nil || now == nil || before.Op != now.Op || before.Name != now.Name {
 		return Translation{}, false
@@ -152,6 +154,7 @@ type keyPart struct{ read, value *expr.Expr }
 // each call of KEY. The type of the call must hold the values of that expression, or both must be
 // integers. parts pairs each call with its expression.
 func matchKeyParts(was, is *expr.Expr) (parts []keyPart, ok bool) {
+	// Unwidened removes the outer casts that change no value, such as INT to BIGINT.
 	if read := provenance.Unwidened(is); read.Op == expr.Part && read.Name == "KEY" {
 		value := provenance.Unwidened(was)
 		fits := provenance.Holds(read.Type, value.Type) || read.Type.IsInteger() && value.Type.IsInteger()
@@ -185,6 +188,7 @@ func composeKey(parts []keyPart, layout unique.Key, depth int) (text string, ok 
 		return "", false
 	}
 
+	// KEY('id') reads an object by name, and KEY(1) reads a list by position.
 	named := parts[0].read.Args[depth].Type.Kind == types.String
 	var arguments []string
 	for i, name := range slices.Sorted(maps.Keys(layout.Parts)) {

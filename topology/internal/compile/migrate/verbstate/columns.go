@@ -74,6 +74,8 @@ func (s *Result) matchColumns(renamed map[string]string) {
 	if isStage && !st.Pairs && !st.Borrowed && len(s.Is.Mirrors) > 0 {
 		return
 	}
+	// A Reshaper is a state that can convert its rows. Reshaped returns its description after that,
+	// or nil if it declines. Reshape returns the migration of the entries.
 	r, ok := s.stored.(keyed.Reshaper)
 	inputs := s.reshapings(renamed)
 	if !ok || inputs == nil {
@@ -89,6 +91,7 @@ func (s *Result) matchColumns(renamed map[string]string) {
 		Migrate: func(_, _ time.Time) verb.Migration { return r.Reshape(inputs) },
 	}
 	for side, in := range inputs {
+		// The argument that describes this input's columns no longer counts as changed.
 		s.acceptArg(inspect.InputArgs[side])
 		s.checks = s.checks || len(in.Checked) > 0
 		note := func(text string, names []string) {

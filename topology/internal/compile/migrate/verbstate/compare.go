@@ -27,7 +27,8 @@ import (
 // Each removal may add a migration of the entries. The verb then judges what is left: an aggregate
 // accepts a further sum, for example. A state that is no verb.Comparer accepts no such difference.
 
-// Result is the comparison of the states of two operators.
+// Result compares the state of the stored step Pair.Was with that of the new step Pair.Is.
+// Comparison has the outcome so far: a refusal, or a migration with notes for the user.
 type Result struct {
 	verb.Comparison
 	diff.Pair
@@ -61,8 +62,8 @@ func Compare(p diff.Pair) *Result {
 	case was.StateVerb() != is.StateVerb():
 		s.Refusal = fmt.Sprintf("its state belongs to the verb %s, and its verb is now %s", was.StateVerb(), is.StateVerb())
 	default:
-		// Each call removes one kind of difference. ttl.go, event_time.go and columns.go have
-		// examples.
+		// Each call removes one kind of difference. EntriesOf upgrades the layout of an earlier
+		// release. ttl.go, event_time.go and columns.go have examples.
 		s.include(released.EntriesOf(was))
 		s.endFinalRows()
 		s.matchEventTime(p.Before, p.Now)
@@ -79,7 +80,9 @@ func Compare(p diff.Pair) *Result {
 	return s
 }
 
-// Actions returns what the restore does for a step whose comparison has no refusal.
+// Actions returns what the restore does for a step whose comparison has no refusal. Each such step
+// takes over its state (Continue), and can move it between key groups (Regroup). CheckValues and
+// TryFirst announce that the migration may fail on an entry.
 func (s *Result) Actions() action.List {
 	actions := action.List{action.Continue{KeyForm: s.Was.KeyForm}, action.Regroup{Tables: s.state.Tables()}}
 	if s.Migrate != nil {
@@ -125,7 +128,7 @@ func (s *Result) layouts() (from, to *aggregate.Layout, ok bool) {
 }
 
 // argumentComparer is a verb.State that can continue after a change of an argument in StateArgs,
-// such as top.n. Released blueprints list it there, among the arguments that must stay the same.
+// such as top.n. compareRest refuses each changed argument that was not accepted.
 type argumentComparer interface {
 	// CompareArgument reports whether the argument at path may change, and with which effect.
 	CompareArgument(path, was, is string, terms scriptnames.Terms) (verb.Comparison, bool)

@@ -100,7 +100,8 @@ func notAmong(formulas, others []steps.Value) string {
 	return strings.Join(texts, " and ")
 }
 
-// changedArgs describes the differences between two sets of arguments. It returns "" for none.
+// changedArgs describes the differences between two sets of arguments in the plain form, or returns
+// "". terms gives each option the name that the user knows, which differs for a SQL script.
 func changedArgs(was, is map[string]string, terms scriptnames.Terms) string {
 	show := func(values map[string]string, path string) string {
 		if text, ok := values[path]; ok {
@@ -144,6 +145,7 @@ func membersOf(state verb.State) map[string]string {
 	return members
 }
 
+// rankOrderArg is the argument with the order of a top.
 const rankOrderArg = "top.by"
 
 // offsetTerm matches the tie-breaker that the compiler appends to an ORDER BY.
@@ -152,6 +154,7 @@ var offsetTerm = regexp.MustCompile(`, METADATA\('offset'\)::BIGINT( desc)?$`)
 // changedRankOrder describes two orders of a ranking in the words of the script. It returns "" if
 // only the tie-breaker differs.
 func changedRankOrder(p diff.Pair, was, is string) string {
+	// Message rewrites generated SQL for the user. The separator lets it see both orders at once.
 	const separator = "\x00"
 	words := steps.NewWording(slices.Concat(inspect.StepsUpTo(p.Now, p.Is.Name), inspect.StepsUpTo(p.Before, p.Was.Name)))
 	both := words.Message(was + separator + is) // one message keeps the types that tell the two apart

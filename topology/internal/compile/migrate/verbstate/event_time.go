@@ -29,6 +29,7 @@ import (
 // It does so by changing s.stored. An early return leaves any difference in place for compareRest.
 // Only a state that implements dag.TimeNeutral can make the switch.
 func (s *Result) matchEventTime(before, now *blueprint.Blueprint) {
+	// These two adapt a TTL to a clock that jumps back or ahead; see ttl.go.
 	s.markFormerClock()
 	restarted := s.restartTTL()
 	stored, wasNeutral := s.stored.(dag.TimeNeutral)
@@ -66,8 +67,8 @@ func (s *Result) matchEventTime(before, now *blueprint.Blueprint) {
 }
 
 // matchDescribedInput accepts that the description of the input appears among the arguments of the
-// state, or disappears. Some verbs have it only with event time, because only then do they buffer
-// input records.
+// state, or disappears. That description (dag.InputArg) has the format and the columns. Some verbs
+// have it only with event time, because only then do they buffer input records.
 func (s *Result) matchDescribedInput() {
 	_, wasDescribed := s.args[dag.InputArg]
 	switch input, isDescribed := s.Is.StateArgs[dag.InputArg]; {
@@ -90,8 +91,9 @@ func (s *Result) needsEventTimes(expires, sameClock bool) bool {
 	return usesTimes && !sameClock || mayWait && !readsWaitingRecords(s.Pair)
 }
 
-// ignoresClock reports whether only a TTL would compare the stored times of a step with new ones. A
-// stage Rows that sorts gets the answer of its owner.
+// ignoresClock reports whether only a TTL would compare the stored times of a step with new ones.
+// That holds for a step on arrival, for one that only passes or drops records, and for a verb that
+// declares IgnoresClock. A stage Rows that sorts gets the answer of its owner.
 func ignoresClock(p diff.Pair) bool {
 	o := p.Was
 	if o.Step.Arrival || o.Step.OnlySelects() {

@@ -35,6 +35,8 @@ func (s *Result) matchTieOrder() {
 		return
 	}
 
+	// path names the option then_by among the arguments of the state. Copying its new text to
+	// s.args makes it count as unchanged.
 	in, path := s.inputs[0], s.Is.Step.TiePath()
 	for name := range in.Casts {
 		former, were := cutFineTime(s.Was.Step, in.StoredName(name))
@@ -51,8 +53,9 @@ func (s *Result) matchTieOrder() {
 	}
 }
 
-// cutFineTime splits then_by into its first entry and the rest, if that entry is the given time
-// column. Otherwise cut is "", and rest has all entries.
+// cutFineTime splits then_by into its first entry and the rest, if that entry is the given column,
+// and is an ascending timestamp with more than three fractional digits. Otherwise cut is "", and
+// rest has all entries.
 func cutFineTime(s *steps.Step, column string) (cut string, rest []steps.Value) {
 	cut, rest = s.Ties()
 	if cut != column {

@@ -36,6 +36,8 @@ func (r *planner) matchFields(w *action.WaitingRecords, to *decision.Transition,
 		return
 	}
 
+	// The new step has no backlog, and may still keep the records waiting. With DrainsAtOnce, it
+	// would process them at the start.
 	if _, stays := backlogOf(r.now, to.To); !stays && !inspect.DrainsAtOnce(r.now.Operator(to.To)) {
 		w.RefusesMarked = true // no later edit would renew the marks
 		return
@@ -51,6 +53,8 @@ func (r *planner) matchFields(w *action.WaitingRecords, to *decision.Transition,
 			if source := sources[i]; source < 0 {
 				w.RefusesMarked = w.RefusesMarked || r.mayFailIfEmpty(is.Name, field)
 			} else if !were[source].SameCall(field) {
+				// The call changes, as from sum(a) to sum(b). A marked record may lack b, so it
+				// continues only if this accumulator skips it.
 				w.Edited = append(w.Edited, source)
 			}
 		}
@@ -75,6 +79,7 @@ func (r *planner) matchFields(w *action.WaitingRecords, to *decision.Transition,
 // allowsSkipping reports whether each accumulator that continues reads a stored record as it did
 // before, and no expression can fail while a new one is empty. sources is as in matchFields.
 func (r *planner) allowsSkipping(was, is *blueprint.OperatorBlueprint, sources []int) bool {
+	// r.stored has the calls as they were written, which name the columns that the records have.
 	were := blueprint.Accumulators(r.stored.Operator(was.Name))
 	for i, field := range blueprint.Accumulators(is) {
 		if sources[i] < 0 && r.mayFailIfEmpty(is.Name, field) {
@@ -114,6 +119,8 @@ func (r *planner) mayFailIfEmpty(aggregate string, field accumulate.Field) bool 
 			if result == provenance.BecomesNull && o.Keyed { // it may count the nulls
 				result = provenance.BecomesDefault
 			}
+			// The column that e computes keeps its worst outcome. From best to worst, the outcomes
+			// are Unaffected, BecomesNull, BecomesDefault and Failing.
 			fields[e.Arg.Name] = max(fields[e.Arg.Name], result)
 		}
 	}

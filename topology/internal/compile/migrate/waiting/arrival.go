@@ -103,7 +103,8 @@ func (r *planner) noteLacking(w *action.WaitingRecords, from, to *decision.Trans
 }
 
 // storesOnlyBacklog reports whether the new step of t reads no stored records but those of a
-// backlog.
+// backlog. QueuesOnlyBacklog looks at the stored step of a pair, so the new step is paired with
+// itself.
 func (r *planner) storesOnlyBacklog(t *decision.Transition) bool {
 	is := r.now.Operator(t.To)
 	return !inspect.StoresRecords(r.graph.Verbs, is) || inspect.IsArrivalStage(is) ||
@@ -113,6 +114,7 @@ func (r *planner) storesOnlyBacklog(t *decision.Transition) bool {
 // RemovedArrivalSteps returns the stages Order of before that pass records on as they arrive, and
 // that now lacks. Such a stage has entries only in a backlog, or just after it has stopped sorting.
 func RemovedArrivalSteps(before, now *blueprint.Blueprint) (names []string) {
+	// The plan of an early release lacks the field Step, which WithSteps fills in.
 	before, now = released.WithSteps(before, now)
 	for _, o := range before.Operators {
 		if o.StateKind == stage.Order && o.Step.Arrival && now.Operator(o.Name) == nil {

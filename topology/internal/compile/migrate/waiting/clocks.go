@@ -65,6 +65,7 @@ func (r *planner) guardNewReaders() {
 		if !blueprint.Reaches(r.now, stepname.Owner(t.To), readers) || !r.mayHaveCarried(t.From) {
 			continue
 		}
+		// Check the step's own queue (Source), and those that it takes over from removed stages.
 		for _, w := range slices.Concat(t.Inherited(), []*action.WaitingRecords{{Step: t.Source()}}) {
 			refusal := &action.WaitingRecords{Step: w.Step, Obstacle: action.EarlierEdit, OnlyCarried: true}
 			t.DoAlso(action.InheritWaiting{Records: refusal})
@@ -96,8 +97,9 @@ func (r *planner) needsTimes(o *dag.OperatorNode) bool {
 	return o.Closes() || is.Retimes != "" || o.Keyed && !o.Compiled.Traits.Pace.Flexible
 }
 
-// followsUnsortedJoin reports whether o reads the pairs of a join that stores a backlog on arrival.
-// A pair has the later time of its rows, which is unknown if those have different clocks.
+// followsUnsortedJoin reports whether o reads the pairs of a join that stores a backlog on arrival
+// (pace.Any). A pair has the later time of its rows, which is unknown if those have different
+// clocks.
 func (r *planner) followsUnsortedJoin(o *dag.OperatorNode) bool {
 	return slices.ContainsFunc(r.graph.Operators, func(join dag.OperatorNode) bool {
 		return join.Compiled.Traits.Pace.Order == pace.Any && blueprint.Reaches(r.now, join.Name, o.Inputs())

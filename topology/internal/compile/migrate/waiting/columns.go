@@ -23,6 +23,9 @@ import (
 // reshapeBacklog returns the conversion of waiting records to the columns of the new input, and
 // reports whether there is one. The conversion also covers timestamps whose precision changes
 // (DigitEdits).
+//
+// stored describes the waiting records, and input the new ones. Values has their columns.
+// stored.Unread lists those that may be null because nothing has read them.
 func reshapeBacklog(p diff.Pair, stored, input blueprint.Backlog) (*keyed.Reshaping, bool) {
 	// The changes of a table are converted as stored rows are, without the search for renames below.
 	if stored.Changes {
@@ -49,7 +52,8 @@ func reshapeBacklog(p diff.Pair, stored, input blueprint.Backlog) (*keyed.Reshap
 }
 
 // continuesRecords reports whether the new pipeline would have selected the stored records, and
-// given them the same values in the columns that it reads.
+// given them the same values in the columns that it reads. A Selection describes which records of
+// the sources reach a stream, as by the conditions of its filters.
 func continuesRecords(p diff.Pair, columns *keyed.Reshaping, read needed.Columns) bool {
 	names := inspect.ColumnNames(columns.To)
 	differs := func(name string) bool { return read.Has(name) && !continuesColumn(p, columns.StoredName(name), name) }
@@ -73,6 +77,7 @@ func redefines(p diff.Pair, columns *keyed.Reshaping, name string) bool {
 	if _, isCast := columns.Casts[name]; isCast {
 		p = p.WithoutDigits()
 	}
+	// The values are also the same if equal steps compute this one column in both plans.
 	inputs := diff.NewColumnPaths(&diff.Paths{From: p.Before, To: p.Now, StopAtAggregates: true})
 	return !inputs.SameInputs(p.Was.From, p.Is.From, needed.Columns{}.With(name))
 }

@@ -86,6 +86,7 @@ func (r *planner) successor(step string) *decision.Transition {
 // stays a loss. One that queues only backlogs is usually empty, so the edit is accepted, and the
 // restore fails if it finds a record.
 func (r *planner) handOver(t, heir *decision.Transition) {
+	// Obstacle, if set, tells why the records cannot move, such as "they lack the field tip".
 	records := r.planRecords(t, heir)
 	if records.Obstacle != "" && !r.queuesBacklog(t.From) {
 		t.Note("its records cannot move on, because " + records.Obstacle)
@@ -101,7 +102,8 @@ func (r *planner) handOver(t, heir *decision.Transition) {
 	t.Report(verb.Dropped, "%s takes over any records that wait in it", r.name(heir.To))
 }
 
-// LosesQueue reports whether t gives up a removed stage Order, which stores only waiting records.
+// LosesQueue reports whether t gives up a stage Order that is removed or has lost its topic. Such a
+// stage stores only waiting records, so the loss needs no consent if it is empty.
 func LosesQueue(t *decision.Transition) bool {
 	return action.Has[action.DropQueue](t.Actions) && len(t.Losses()) > 0
 }

@@ -62,6 +62,7 @@ func (r *planner) dropResultTable(t, owner *decision.Transition) {
 	t.Changes = nil
 	t.Report(verb.Dropped, "it was removed from the pipeline, and its state follows from state that is kept")
 	// Results reach the stage in order and seldom wait there, so a check at the restore is enough.
+	// An Obstacle makes the restore fail only if it finds a record.
 	if mayWait {
 		check := &action.WaitingRecords{Step: cmp.Or(was.SameAs, was.Name), Obstacle: "the new pipeline lacks that step"}
 		owner.DoAlso(action.InheritWaiting{Records: check})
@@ -74,6 +75,8 @@ func (r *planner) dropResultTable(t, owner *decision.Transition) {
 // service or has several inputs, it only warns, and reports true.
 func (r *planner) resendRows(owner *decision.Transition) bool {
 	is := r.now.Operator(owner.To)
+	// holder is nil unless the operator can make the current row of each key from its state. An
+	// aggregate without a TTL in event time (DrainsAtOnce) could not run the timers.
 	holder := inspect.RowHolderOf(r.now, is)
 	// A new accumulator or a new column has no value yet in the stored rows.
 	lacksValues := owner.EmptyFields() != nil || readsHiddenNulls(owner, r.now)
@@ -98,8 +101,8 @@ func (r *planner) resendRows(owner *decision.Transition) bool {
 	return true
 }
 
-// warnOfUnsentRows warns of each topic of sinks. An operator emits to all its readers, so the topic
-// obstacle, which must not get the rows again, keeps them from the others too.
+// warnOfUnsentRows warns of each topic of sinks. An operator emits to all its readers, so one topic
+// that must not get the rows again keeps them from the others too. obstacle names that topic.
 func warnOfUnsentRows(owner *decision.Transition, sinks []dag.SinkNode, obstacle string) {
 	var topics []string
 	for _, k := range sinks {

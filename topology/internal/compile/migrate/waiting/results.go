@@ -65,7 +65,7 @@ func (r *planner) forwardWithoutSink(t *decision.Transition, topic string) {
 	heirs := r.sameDestination(t.From)
 	continues := len(heirs) > 0
 	if !continues {
-		// Try all sinks that have a destination.
+		// Try all sinks that have a destination. Those read their own topic back to deliver it.
 		heirs = r.graph.ReadingBack()
 	}
 	for _, k := range heirs {
@@ -80,12 +80,14 @@ func (r *planner) forwardWithoutSink(t *decision.Transition, topic string) {
 		t.GiveUp(waitingResultsReachTheirDestination,
 			"its waiting records are encoded for the topic %s, so the destination of %s would lack them; "+
 				"to keep them, write both topics until those records have left", topic, r.name(heirs[0].Name))
+		// The loss needs no consent if no record waits.
 		t.Do(action.DropQueue{})
 		return
 	}
 	r.forwardTo(t, topic)
 	t.Report(verb.Migrated, "its waiting records go to the former topic %s, but not on to a database or "+
 		"another destination", topic)
+	// Changes[0] is from forwardTo. LosesSink tells later code that Changes[1] is this warning.
 	t.Changes[1].Warning = true
 	action.Get[*action.Forward](t.Actions).LosesSink = true
 }
@@ -101,8 +103,8 @@ func (r *planner) sameDestination(step string) []*dag.SinkNode {
 	})
 }
 
-// continuesDelivery reports whether k writes the table of a stored stage, or sorts the same rows in
-// the same encoding.
+// continuesDelivery reports whether k writes the PostgreSQL table for which a stored stage has
+// sorted, or sorts the same rows in the same encoding.
 func (r *planner) continuesDelivery(step string, k *dag.SinkNode) bool {
 	was, is := r.before.Operator(step), r.now.Operator(k.From[0]+stepname.Order)
 	if _, table := dag.DescribeDestination(k); table != "" && table == inspect.OrderStateOf(was).DeliveredTable {
@@ -114,7 +116,8 @@ func (r *planner) continuesDelivery(step string, k *dag.SinkNode) bool {
 		inputs.SameInputs(r.before.Operator(stepname.Owner(step)).From, r.now.Operator(k.From[0]).From)
 }
 
-// forwardTo empties the stage, and makes the restore write its records to a topic.
+// forwardTo empties the stage, and makes the restore write its records to a topic. Upserts is true
+// if the stored SQL script has declared a primary key for that topic.
 func (r *planner) forwardTo(t *decision.Transition, topic string) {
 	t.StartEmpty(&action.Forward{Step: t.From, Topic: topic, Upserts: blueprint.DeclaresUpserts(r.before, topic)})
 	t.Report(verb.Migrated, "any waiting records are written first, as the old pipeline has made them")

@@ -38,13 +38,18 @@ import (
 func Rewired(
 	g *dag.Graph, before *blueprint.Blueprint, transitions decision.List, hasEntries func(operator string) bool,
 ) (changes []decision.Change) {
+	// The transitions name the steps of an adapted stored plan, so use that one. WithSteps adds the
+	// expression trees that the plan of an early release lacks.
 	before = transitions.AsCompared(before)
 	before, now := released.WithSteps(before, blueprint.Of(g))
 	r := newRewiring(before, now, transitions)
 	for _, t := range transitions.Continuing() {
+		// Early releases made one call for SELECT token(), token(). The second call is now an
+		// operator, which has no stored queue.
 		if before.Operator(t.From) == nil { // the conversion has added this repeated call
 			continue
 		}
+		// QueueHolders names the steps of the checkpoint whose waiting records go to this step.
 		if was := stepname.Owner(t.From); slices.ContainsFunc(t.Checkpoint.Conversion.QueueHolders(t.From), hasEntries) {
 			r.waiting[was] = max(r.waiting[was], inspect.WaitingIn(g.Verbs, before, t.From))
 		}
@@ -139,7 +144,7 @@ func sinkReaders(before, now *blueprint.Blueprint) (readers []streamReader) {
 }
 
 // moved reports whether the nearest continuing operators before a reader have changed. If they have
-// not, any warning belongs to one of those operators.
+// not, any warning belongs to one of those operators. wiring.go defines pathCounts and bypass.
 func (r *rewiring) moved(reader streamReader) bool {
 	stops := slices.Collect(maps.Keys(r.current))
 	was, is := r.before.pathCounts(reader.before, stops...), r.now.pathCounts(reader.now, stops...)

@@ -35,7 +35,8 @@ type planner struct {
 	before, now *blueprint.Blueprint
 	graph       *dag.Graph
 	list        decision.List
-	// stored is before with the former arguments of its accumulators.
+	// stored is before with the former arguments of its accumulators. If the edit renames p to
+	// price, stored has sum(p), and before has sum(price).
 	stored *blueprint.Blueprint
 	// bypassed has an obstacle for each stored operator whose waiting records a reader would miss or
 	// get twice.
@@ -81,6 +82,7 @@ func (r *planner) convertQueues() {
 		// The edit removes a stage Order; see removed_queues.go.
 		case r.heirOf(t) != nil:
 			r.handOver(t, r.heirOf(t))
+		// A stage Order passes live records on at once, but may hold a backlog; see arrival.go.
 		case r.isAffectedStage(t):
 			r.planOrderStage(t)
 		// No TTL makes records wait here, but some may remain from an earlier edit; see arrival.go.
@@ -210,10 +212,12 @@ func (r *planner) matchColumns(
 	// If the input is a part of the state's description, package verbstate has compared it already.
 	judged := from == to && inspect.DescribesInput(was) && inspect.DescribesInput(is) &&
 		!r.pairOf(from).QueuesOnlyBacklog()
+	// Format is empty for a join or a merge, whose backlog has no description of its columns.
 	if stored.Values.Format != "" && !judged {
 		w.Columns, w.Obstacle = r.conversionOf(r.before.Operator(stepname.Owner(to.From)), is, stored, input)
 	} else if inspect.ShowsNoStoredRow(r.now, is) { // its migration converts the records
 		_, w.Obstacle = r.conversionOf(was, is, stored, input)
+		// That migration would turn a value of a Partial column into null if it does not fit.
 		if to.Inputs() != nil && len(to.Inputs()[0].Partial) > 0 {
 			w.Obstacle = "their values of " + r.pairOf(to).Terms().Column(to.Inputs()[0].Partial[0]) +
 				" may not fit the new type"
@@ -222,6 +226,7 @@ func (r *planner) matchColumns(
 }
 
 // usesTimes reports whether the times of its records matter to o, or to a TTL behind it.
+// Demand.Sorted is true if an operator downstream may sort a backlog for its TTL.
 func (r *planner) usesTimes(o *dag.OperatorNode) bool {
 	return r.graph.TTLOf(o) > 0 || o.Demand.Sorted || o.In.Timed
 }
@@ -253,6 +258,8 @@ func (r *planner) conversionOf(
 		return nil, "they have " + stored.Values.String() + " in place of " + input.Values.String()
 	}
 
+	// read has the columns that can affect a result. Added columns are null in the stored records,
+	// and Unread ones may be. That does no harm if new records lack the value too (input.Unread).
 	read := inspect.ReadFromStored(r.now, is, verb.Left)
 	for _, name := range slices.Concat(columns.Added, stored.Unread) {
 		if read.Has(name) && !slices.Contains(input.Unread, name) {
@@ -271,6 +278,8 @@ func (r *planner) conversionOf(
 	// The columns exist, but must also mean the same. One of three proofs is enough: they have the
 	// same values in terms of the sources, the same steps compute them, or their reader is unchanged.
 	continues := !stored.Changes && continuesRecords(p, columns, read)
+	// The conversion handles another precision of a timestamp (Casts), so the comparison ignores
+	// it.
 	if len(columns.Casts) > 0 && !stored.Changes {
 		p = p.WithoutDigits()
 	}
