@@ -22,8 +22,8 @@ import (
 
 // SetBackfill makes the plan run a backfill, unless work is nil. It must be called before any step
 // is built. It adds no step and no edge, so in-flight records also fit the plan without the
-// backfill. It fails if the plan lacks a table to scan, unless a shortcut has removed that table
-// (Bypass).
+// backfill. work.Tables names the stages Rows to scan, and their sorted copies are scanned too. It
+// fails if the plan lacks such a table, unless a shortcut has removed that table (Bypass).
 func (p *Plan) SetBackfill(work *backfill.Work) error {
 	p.Backfill = work
 	if work == nil {
@@ -62,8 +62,9 @@ func (p *Plan) setScan(table string) error {
 	}
 
 	o := p.keyRules.Graph.Operator(st.Owner.Name)
-	// Recomputed marks a table that the backfill itself fills again. That excludes the results of a
-	// lookup, which has state but makes no table of its own.
+	// Recomputed marks a table that the backfill itself fills again. Computes reports whether the
+	// backfill computes an operator again. The results of a lookup are excluded, because a lookup
+	// has state but makes no table of its own.
 	recomputed := p.Backfill.Computes(st.Owner.Name) && (o.Compiled.MakesTable || !o.Keyed)
 	st.Backfill = &backfill.Scan{Recomputed: recomputed, Routes: routes}
 	return nil
@@ -100,6 +101,8 @@ func (p *Plan) routeThrough(stream string, i int) ([]backfill.Route, error) {
 	st := &p.Steps[i]
 	switch {
 	case st.Owner.Kind == dag.SinkOwner:
+		// sink is nil if the backfill does not serve this sink. With Tombstones, the sink also
+		// deletes each scanned key whose row does not reach it, as behind a stricter filter.
 		if sink := p.Backfill.Sink(st.Owner.Name, stream); sink != nil {
 			return []backfill.Route{{
 				Step: i, Tombstones: sink.Tombstones, Within: sink.Within, Guard: sink.Guard, Sink: sink.Name,

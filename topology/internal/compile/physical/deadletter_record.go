@@ -52,6 +52,8 @@ func (p *Plan) DeadLetter(name string, r *record.Record, cause error) record.Rec
 	for _, h := range record.PublicHeaders(r.Headers) {
 		dead.Headers = append(dead.Headers, record.Header{Key: slices.Clone(h.Key), Value: slices.Clone(h.Value)})
 	}
+	// If the error names a generated field by its hash, Failure puts in the column of the SQL
+	// script.
 	text := NamesOf(p).Failure(name, cause).Error()
 	about := [][2]string{{errorHeader, clip.Middle(text, MaxErrorBytes)}, {"weir.operator", name}}
 	if r.Source >= 0 && int(r.Source) < len(p.Sources) {

@@ -108,6 +108,7 @@ func (p *Plan) describeEdge(e int) InputDescription {
 	}
 }
 
+// describeSources returns the sources, each with its partitions grouped by subtask.
 func (p *Plan) describeSources() []SourceDescription {
 	var list []SourceDescription
 	for _, s := range p.Sources {
@@ -131,6 +132,8 @@ func (p *Plan) describeStep(s Step) StepDescription {
 	return d
 }
 
+// describeRejection returns the name of the policy. For dead letters, a space and their target
+// follow. mermaidLinks splits the text at that space.
 func (p *Plan) describeRejection(r Rejection) string {
 	return strings.Join(append([]string{r.Policy.String()}, p.targets(r.To)...), " ")
 }

@@ -40,7 +40,8 @@ type Destination struct {
 	columns *keyed.Reshaping
 	// convert is nil if the stored values fit the step. The pointer keeps a Destination comparable.
 	convert *func(stored []byte) ([]byte, error)
-	// former is set if the former steps of a ranking have made the rows. Their conversion comes first.
+	// former is set if the stored rows come from the top of an old release; see
+	// destination_ranked.go. That conversion runs before convert.
 	former *packed.FormerRows
 }
 
@@ -190,7 +191,8 @@ func (p *Plan) DestinationsOf(targets []Target, records []record.Record) []strin
 }
 
 // partialsDestination finds the step for stored partial results. ok is false if their format has
-// changed.
+// changed. name is Step.partials, which identifies that format, followed by the plain name of the
+// destination.
 func (p *Plan) partialsDestination(name string) (d Destination, ok bool) {
 	at := strings.Index(name, StepPrefix)
 	if at < 0 {
@@ -201,7 +203,8 @@ func (p *Plan) partialsDestination(name string) (d Destination, ok bool) {
 	return d, ok && p.Steps[d.Target.Index].partials == name[:at]
 }
 
-// TakenRow returns the part of Step.Takes that lists the columns of rows.
+// TakenRow returns the part of Step.Takes that lists the columns of rows. An example is
+// " (id int, note string unread)".
 func TakenRow(fields row.Schema) string {
 	var columns []string
 	for _, c := range fields.Columns {

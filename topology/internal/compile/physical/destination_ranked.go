@@ -22,7 +22,8 @@ import (
 // formerRowsMark separates a destination from the description of its stored values.
 const formerRowsMark = "\nfrom the rows of a former ranking: "
 
-// WithFormerRows returns the name of a destination whose records the former steps of a ranking have made.
+// WithFormerRows appends rows, as JSON, to the name of a destination. rows describes the old and
+// the new form of the stored records.
 func WithFormerRows(name string, rows packed.FormerRows) string {
 	described, _ := json.Marshal(rows) // this type always marshals
 	return name + formerRowsMark + string(described)

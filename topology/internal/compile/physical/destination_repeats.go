@@ -57,6 +57,7 @@ func (p *Plan) repeatsDestination(name string) (d Destination, ok bool) {
 			convert = change.EachRow(convert)
 		}
 		d.convert = &convert
+		// Without the columns of the repeats, the step's name must fit the stored one.
 		former := TakenRow(formerRow(o.In.Fields, added))
 		return d, Fits(was, strings.Replace(s.destination(), TakenRow(o.In.Fields), former, 1))
 	}
@@ -95,6 +96,8 @@ func CopyFirstResults(to *format.Shape, added []verb.Edit) func(stored []byte) (
 	return func(stored []byte) (_ []byte, err error) {
 		values := make([]row.Value, len(to.Fields.Columns))
 		for i, c := range to.Fields.Columns {
+			// The stored row lacks this column, so it belongs to a repeat. FirstResult names the
+			// column of the first call.
 			if from.Index(c.Name) < 0 {
 				c.Name, _ = stepname.FirstResult(c.Name)
 			}

@@ -23,15 +23,18 @@ func (p *Plan) SetKeyRules(r *dag.KeyRules) { p.keyRules = r }
 // SetLacking makes the blueprint of p list the columns that stored rows lack.
 func (p *Plan) SetLacking(l blueprint.Lacking) { p.lacking = l }
 
-// SetFloors makes the blueprint of p list the offsets below which no record may be read again.
+// SetFloors makes the blueprint of p list the offsets below which no record may be read again. An
+// earlier pipeline has made the in-flight records below those offsets; see reread.go for why
+// records are read again.
 func (p *Plan) SetFloors(f blueprint.Floors) { p.floors = f }
 
-// Blueprint is the blueprint of the plan's graph with the key form and the state features of each
-// operator. Checkpoints store this one.
+// Blueprint returns the blueprint that checkpoints store: that of the graph, with the facts from
+// the job's history. It also lists the topics that get net changes.
 func (p *Plan) Blueprint() *blueprint.Blueprint {
 	b := blueprint.Of(p.keyRules.Graph)
 	blueprint.SetLacking(b, p.lacking)
 	blueprint.SetFloors(b, p.floors)
+	// Canonical names the operators that have the new key form.
 	for _, name := range p.keyRules.Canonical {
 		b.Operator(name).KeyForm = blueprint.CanonicalKeyForm
 	}

@@ -28,8 +28,9 @@ type Passage struct {
 	arrive    func(at Target, records []record.Record) error
 }
 
-// NewPassage returns a Passage that calls arrive with the in-flight records for a target. They are valid
-// during that call. reject returns the error for a failed record, unless its source has another on_error.
+// NewPassage returns a Passage through the steps of p, whose clock is fixed at now. It calls arrive
+// with the records that reach an edge or an output. They are valid only during that call. reject
+// makes the error for a record that fails, unless on_error drops it or makes it a dead letter.
 func NewPassage(
 	p *Plan, now time.Time, reject func(*record.Record, error) error, arrive func(Target, []record.Record) error,
 ) *Passage {

@@ -54,6 +54,8 @@ type Plan struct {
 	// Files has the table of each source with a file. The job sets it before it builds the steps.
 	Files map[string]*filetable.Table
 
+	// The next four fields hold the job's history; see key_rules.go. shortcuts and layOut are
+	// explained in shortcuts.go.
 	keyRules  *dag.KeyRules
 	forms     dag.StateForms
 	lacking   blueprint.Lacking
@@ -164,7 +166,7 @@ type Step struct {
 	partials string
 	// passive is true if nothing in the step waits for the watermark, although it may be Timed.
 	passive bool
-	// usesFront is true if the step follows the record.Front.
+	// usesFront is explained at UsesFront.
 	usesFront bool
 }
 
@@ -178,10 +180,11 @@ const (
 	LookupJoin
 )
 
-// SetUsesFront notes whether a step goes by how far Kafka has been read, besides the watermark.
+// SetUsesFront sets the result of UsesFront.
 func SetUsesFront(s *Step, uses bool) { s.usesFront = uses }
 
-// UsesFront reports whether a step goes by how far its sources have read Kafka; see record.Front.
+// UsesFront reports whether a step follows the record.Front, which tells how far the sources have
+// read Kafka. Unlike the watermark, the front passes the last records of a quiet topic.
 func UsesFront(s *Step) bool { return s.usesFront }
 
 // SetPassive tells whether sources that share only this step can ignore each other's watermarks.
@@ -256,7 +259,8 @@ type Output struct {
 	DeadLetter bool
 	// Former is true if the pipeline no longer writes the topic. It gets only the records that were waiting for it.
 	Former bool
-	// Netted is true if all sinks of the topic write net changes.
+	// Netted is true if all sinks of the topic write only the last change of a key in each
+	// checkpoint.
 	Netted bool
 	// Tombstones tells which tombstones wait, unless Netted is true.
 	Tombstones deletion.Hold

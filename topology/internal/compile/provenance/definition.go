@@ -14,6 +14,9 @@ import (
 // Definition returns an expression that has the SQL type of a column of in. It is zero if the streams do
 // not state one type.
 func (in Input) Definition(column string) (definition steps.Tree) {
+	// A step such as a filter keeps the fields of its input (Passes), and edits none
+	// (Origins.Fields). Skipping returns the nearest streams upstream of such steps. A union gives
+	// several.
 	passes := func(o *blueprint.OperatorBlueprint) bool { return o.Step.Passes && o.Step.Origins.Fields == nil }
 	for i, name := range blueprint.Skipping(in.Pipeline, in.Streams, passes) {
 		t := definitionIn(in.Pipeline, in.Pipeline.Operator(name), column)
@@ -39,6 +42,8 @@ func definitionIn(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint, column
 	}
 
 	t := o.Step.Column(column).Tree
+	// field is "" if t is more than a copy. side is negative if the name has neither left nor
+	// right.
 	side, field := verb.Left, t.Copied()
 	if joins(o) {
 		side, field = expression.SideOf(field)

@@ -24,7 +24,7 @@ const (
 	Failing
 )
 
-// EmptyFields has the Emptiness of each field.
+// EmptyFields has the Emptiness of each field by name. A missing field is Unaffected.
 type EmptyFields map[string]Emptiness
 
 // affects reports whether a path reads an affected field. The empty path reads the whole value.
@@ -70,6 +70,8 @@ func (f EmptyFields) ofSQL(e *expr.Expr) Emptiness {
 	// The operation cannot fail, but may turn a null into a value, as COALESCE(total, 0) does.
 	case e.Calls("NULLIF", "CASE OF"), !expr.OperationCanFail(e):
 		return BecomesDefault
+	// The operation can fail. A default may be an invalid argument, and a user's function may
+	// reject null too. Any other operation is taken to pass a null on.
 	case worst == BecomesDefault, expr.IsUserCall(e):
 		return Failing
 	}

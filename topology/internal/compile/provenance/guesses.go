@@ -18,7 +18,8 @@ import (
 // that a lookup copies. Their terms list what they depend on, so that a change before the operator
 // still shows behind it.
 
-// Input is the input of an operator.
+// Input is the input of an operator: the union of Streams, which are sources or operators of
+// Pipeline.
 type Input struct {
 	Pipeline *blueprint.Blueprint
 	Streams  []string
@@ -34,6 +35,7 @@ func (in Input) HasOtherValues(was Input, e steps.Tree) bool {
 	return differs(in.tracer().value(in.Streams, e), was.tracer().value(was.Streams, e))
 }
 
+// tracer returns a tracer that guesses where it finds no exact term.
 func (in Input) tracer() *tracer { return &tracer{pipeline: in.Pipeline, guesses: true} }
 
 // differs reports whether two terms show a change. Two unknown terms do not, but a known and an
@@ -53,6 +55,7 @@ func joins(o *blueprint.OperatorBlueprint) bool { return blueprint.Sides(o)[verb
 // stream has fields such as left.id.
 const pairsSuffix = ".pairs"
 
+// pairsOf returns the made-up stream that the expressions of a join read.
 func pairsOf(join *blueprint.OperatorBlueprint) []string { return []string{join.Name + pairsSuffix} }
 
 // joinOf is the inverse of pairsOf. It returns nil for any other streams.

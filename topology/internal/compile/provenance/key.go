@@ -58,7 +58,8 @@ type Lineage struct {
 	ignored map[string][]string
 	// shallow is true if fields are compared by name, and not followed to their definitions.
 	shallow bool
-	// byArguments is true if the Origins of added verbs are ignored.
+	// byArguments is true if what added verbs declare about their results is ignored; see
+	// ByArguments.
 	byArguments bool
 	known       map[read]Identity
 }
@@ -101,7 +102,7 @@ func (l *Lineage) EventTime(o *blueprint.OperatorBlueprint) Identity {
 }
 
 // KeyExpression returns the identity of the expressions that have set the key of a step, whatever
-// their fields mean.
+// their fields mean. For key: shop, it stays the same when a map upstream redefines shop.
 func KeyExpression(b *blueprint.Blueprint, step *blueprint.OperatorBlueprint) Identity {
 	l := NewLineage(b, nil)
 	l.shallow = true
@@ -190,6 +191,7 @@ func (l *Lineage) tree(t steps.Tree, below []string, in scope) Identity {
 		return in(part{steps.Field, t.Name, below})
 	case t.Op == steps.Member:
 		belowArgs = append([]string{t.Name}, below...)
+	// Access only marks how its argument is read, as in a?.b, so the path passes through it.
 	case t.Op == steps.Access:
 		belowArgs = below
 	case t.Op == steps.Field, t.Op == steps.Variable:

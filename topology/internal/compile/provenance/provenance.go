@@ -23,7 +23,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Term is a computation over the records of sources. A nil Term is unknown.
+// Term is an expression tree whose leaves are constants and sources. Behind map: {p: price}, p + 1
+// is a call of + with the field price of orders and the constant 1. A nil Term is unknown.
 type Term struct {
 	op   steps.Op
 	name string
@@ -65,7 +66,8 @@ func KeyValue(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *Term {
 	return call(fmt.Sprint("key with decimals: ", key.Decimal), Value(b, blueprint.Sides(o)[verb.Left], key.Tree))
 }
 
-// Selection returns what decides which records of the sources reach the streams.
+// Selection returns what decides which records of the sources reach the streams. For a filter over
+// orders, that is the condition of the filter and the source. The result is nil if it is unknown.
 func Selection(b *blueprint.Blueprint, streams []string) *Term {
 	return (&tracer{pipeline: b}).selection(streams)
 }
@@ -148,7 +150,9 @@ func (r *tracer) union(streams []string, of func(stream string) *Term) *Term {
 }
 
 // value returns the Term of an expression over the streams, or nil if that is unknown. A cast that
-// changes no value, as from INT to BIGINT, is left out.
+// changes no value, as from INT to BIGINT, is left out. So is an Opaque node, which only tells
+// which interpreter runs its argument. A guess also ignores an Access node, such as the ? in a?.b,
+// and takes a name that reads the key (NamedKey) for a field.
 func (r *tracer) value(streams []string, e steps.Tree) *Term {
 	switch {
 	case e.Op == steps.Field, e.Op == steps.NamedKey && r.guesses:
@@ -180,6 +184,7 @@ const storedName = "stored"
 
 // field returns the Term of a field that is read as the given SQL type, if any.
 func (r *tracer) field(streams []string, name, as string) *Term {
+	// Only a guess follows the expressions of a join, whose fields have names such as left.id.
 	if join := r.joinOf(streams); join != nil {
 		return r.sideField(join, name, as)
 	}

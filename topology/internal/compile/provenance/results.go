@@ -178,6 +178,8 @@ func (l *Lineage) wholeInput(o *blueprint.OperatorBlueprint) Identity {
 		for _, streams := range blueprint.Sides(o) {
 			parts = append(parts, l.read(streams, wholeValue))
 		}
+	// inputs describes only stored inputs. An added verb may get the former key as a further
+	// column, so that key counts too.
 	case len(inputs) == 0 && o.Step.Kind == steps.Added && !o.Step.Passes: // see verb.Verb.CarriesKey
 		parts = append(parts, l.read(o.From, wholeValue), l.formerKey(o.From))
 	case len(inputs) == 0 || inputs[0].Columns == nil:

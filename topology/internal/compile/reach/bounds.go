@@ -35,6 +35,8 @@ func nameOf(e *expr.Expr) string {
 	return expressionPrefix + e.Text
 }
 
+// isKey reports whether an entry of bounds is a part of the key. Its signature fits
+// maps.DeleteFunc.
 func isKey(name string, _ row.Value) bool { return strings.HasPrefix(name, keyPrefix) }
 
 // hasKey reports whether some part of the key has a known bound.
@@ -150,8 +152,9 @@ func (b bounds) unnest(e *expr.Expr) bounds {
 	return out
 }
 
-// ofKey returns a column of a key that has a bound, and that bound as text. column is "" unless the
-// key is an object, and last is "" without a bound. key may be nil.
+// ofKey returns a column of a key that has a bound, and that bound as text. For KEY_OBJECT('shop',
+// shop, 'hour', hour), those are "hour" and the bound of hour. column is "" unless the key is an
+// object, and last is "" without a bound. key may be nil.
 func (b bounds) ofKey(key *expr.Expr) (column, last string) {
 	if key == nil || !key.Calls("KEY_OBJECT") {
 		return "", textOf(b.of(key))
@@ -164,6 +167,7 @@ func (b bounds) ofKey(key *expr.Expr) (column, last string) {
 	return column, last
 }
 
+// textOf returns a bound as text, or "" if it is unknown.
 func textOf(v row.Value) string {
 	switch {
 	case v.IsNull():

@@ -15,6 +15,7 @@ import (
 // then FLOOR(ts TO HOUR) is at most 9:00: the expression never falls as ts rises, so evaluating it
 // at the bound is enough. HOUR(ts) falls at midnight, and so has no bound.
 
+// unknown is null, which stands for no bound.
 var unknown row.Value
 
 // clockChange is the most by which a time zone puts its clocks back, in milliseconds.
@@ -68,7 +69,8 @@ func rises(e *expr.Expr) bool {
 
 func hasDate(t types.Type) bool { return t.IsTimestamp() || t.Kind == types.Date }
 
-// isSorted reports whether the texts of a DATE_FORMAT pattern sort as their times do.
+// isSorted reports whether the texts of a DATE_FORMAT pattern sort as their times do. That holds
+// for yyyy-MM. It does not for yyyy-M, where month 10 sorts before month 9.
 func isSorted(pattern string) bool {
 	return slices.ContainsFunc(sortedPatterns, func(whole string) bool {
 		rest, begins := strings.CutPrefix(whole, pattern)
@@ -76,7 +78,8 @@ func isSorted(pattern string) bool {
 	})
 }
 
-// apply computes e with a value in place of its first argument.
+// apply computes e with a value in place of its first argument. It returns unknown if e does not
+// compile or fails.
 func apply(e *expr.Expr, operand row.Value) row.Value {
 	args := slices.Clone(e.Args)
 	args[0] = expr.New(expr.Field, "operand", args[0].Type)
@@ -100,6 +103,9 @@ func (b bounds) ofWindowList(list *expr.Expr) row.Value {
 	if !list.Calls("HOP_STARTS", "CUMULATE_ENDS") {
 		return unknown
 	}
+	// The calls are HOP_STARTS(time, slide, offset, size) and CUMULATE_ENDS(time, size, offset,
+	// step). The last hopping window starts at the time rounded down to the slide. The last
+	// cumulating window ends one size after the time rounded down to the size.
 	start := expr.New(expr.Call, "WINDOW_START", types.Of(types.Timestamp), list.Args[:3]...)
 	if list.Calls("HOP_STARTS") {
 		return b.of(start)

@@ -22,6 +22,7 @@ type windowed interface{ StreamWindows() *window.Options }
 
 // joinState is the verb.State of a join.
 type joinState interface {
+	// LooksUp reports whether each result stems from a record of the left side.
 	LooksUp() bool
 	HasInterval() bool
 	// Span is the greatest distance in time between a record and a result that depends on it.
@@ -57,6 +58,7 @@ func (t *tracer) operator(o *dag.OperatorNode, floor int64) *Reach {
 	case o.Keyed:
 		r.Stateful = true
 		r.keyed(o, s, in)
+	// An added verb with AnyResults promises nothing about its results.
 	case s.Kind == steps.Added && o.Compiled.Traits.Results == verb.AnyResults:
 		r.block("operator " + o.Name + " may change the times of its records")
 	}

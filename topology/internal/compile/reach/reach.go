@@ -36,6 +36,7 @@ type Reach struct {
 	// value.
 	Column, Last string
 
+	// bounds has the upper bound of each column that grows with time; see bounds.go.
 	bounds bounds
 }
 
@@ -159,6 +160,7 @@ func (t *tracer) source(s *dag.SourceNode, floor int64) *Reach {
 	}
 
 	r := &Reach{Time: max(latest, floor), bounds: bounds{}}
+	// Extraction.Program is the expression that gives the records of s their event time.
 	r.bounds.setTime(steps.ComputedBy(s.Extraction.Program), r.Time)
 	return r
 }

@@ -19,8 +19,8 @@ import (
 type Conversion struct {
 	// Before is the converted stored plan, and Now is the new one. Each operator has a typed step.
 	Before, Now *blueprint.Blueprint
-	// WithoutRepeats is Before without the repeated calls that the checkpoint lacks. The results of
-	// Destination quote its keys.
+	// WithoutRepeats is Before as it was before addRepeatedCalls. The names that Destination
+	// returns contain the descriptions of keys from this plan.
 	WithoutRepeats *blueprint.Blueprint
 
 	sameSteps SameSteps

@@ -25,6 +25,7 @@ func Parse(text []byte) (*blueprint.Blueprint, error) {
 		return nil, err
 	}
 
+	// StateForm marks an operator whose entries have an old layout. A conversion must exist for it.
 	for _, o := range b.Operators {
 		if o.StateForm != 0 && EntriesOf(&o).Migrate == nil {
 			return nil, fmt.Errorf("operator %s has the unknown state form %d: %w", o.Name, o.StateForm, blueprint.ErrVersion)

@@ -21,9 +21,9 @@ import (
 type version struct {
 	// document rewrites the JSON of a plan. It is nil if the next version only adds members.
 	document func(plan document.Object) error
-	// steps are the conversions that need the new pipeline, in their order. Each recognizes its steps
-	// and ignores the stored version, because a job keeps such steps for as long as it runs the file
-	// that the EXPLAIN of a release has written.
+	// steps are the conversions that need the new pipeline, in their order. They run on plans of
+	// all versions, and each recognizes the old steps by itself. A current plan can still have such
+	// steps, if the job runs a pipeline file that an old EXPLAIN has written.
 	steps []func(*Conversion)
 	// entries has the conversion for each value that document gives to the state_form of an operator.
 	entries map[int]func() verb.Comparison

@@ -64,6 +64,7 @@ func (e *explainer) add(op string, out results, shape *format.Shape, ordered boo
 		line.From = append(line.From, in.step)
 	}
 	for _, c := range shape.Fields.Columns {
+		// The type combines what the compiler has inferred for the column with how it is stored.
 		t := scalar.Name(scalar.Stored(scalar.At(shape.Types.Value, c.Name), c.Type))
 		line.Columns = append(line.Columns, dag.ExplainedColumn{Name: c.Name, Type: t, Origin: out.origin(c.Name)})
 	}

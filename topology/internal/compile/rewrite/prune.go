@@ -142,6 +142,7 @@ func pruneState(g *dag.Graph, did func(step, what string)) {
 }
 
 // mayStore reports whether the verb of o or the stage before it may store input values.
+// TakesWholeValues is true if a verb may store, copy or read values outside of its expressions.
 func mayStore(o *dag.OperatorNode) bool { return o.Order != nil || o.TakesWholeValues() }
 
 // onlyStores reports whether the verb of o stores input values, and reads them only through

@@ -8,7 +8,8 @@ import "github.com/weirstream/weir/topology/internal/compile/dag"
 // which keeps its records while it waits, or before code that the compiler cannot see into.
 
 // lendStamps marks the steps whose results reach no code that may keep a stamp beyond its batch.
-// That is true for most steps, so weir plan does not list them.
+// That is true for most steps, so weir plan does not list them. For a stage Rows, only the readers
+// count (Demand.KeepsStamps). For the steps up to the verb, the operator itself counts too.
 func lendStamps(g *dag.Graph) {
 	lend := func(step string, kept bool) {
 		mark(g, step, func(m *dag.Marks) { m.LendsStamps = !kept })

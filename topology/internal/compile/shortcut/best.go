@@ -76,6 +76,7 @@ func bestOf(g *graph, j *storingJoin, side int, s *summary) (offers []offer) {
 			continue
 		}
 
+		// Skips describes the skipped rows for checkpoints, and Test finds them at run time.
 		shortcut.Skips.Best = &skip.Best{Function: function, Field: c.row.Name, Group: namesOf(group), Windows: windows}
 		shortcut.Test = skip.Beaten{Value: programs[0], Least: function == "min", Group: programs[1:], Windows: windows}
 		// If the two inputs come from equal operators with state, those must run as one; see share.go.

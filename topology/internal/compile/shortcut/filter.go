@@ -39,6 +39,7 @@ func filterBeforeJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
 				continue
 			}
 
+			// Skips describes the skipped rows for checkpoints, and Test finds them at run time.
 			s.Skips.Unless = c.Text
 			s.Test = skip.Unless{Condition: programs[0]}
 			s.Off = c.afterError

@@ -30,7 +30,8 @@ type storingJoin struct {
 	state *join.State
 	// copies has the results that are unchanged fields of a side.
 	copies map[string]dag.Field
-	// passesTables is true if the search for conditions also passes the joins of tables by their keys.
+	// passesTables is true if the search for conditions also continues through a later join of two
+	// tables by primary or foreign key (JoinsByRowKey).
 	passesTables bool
 }
 
@@ -67,8 +68,8 @@ func (j *storingJoin) on() *expression.Program {
 	return nil
 }
 
-// takesRows reports whether a side is a stream of rows. A table is left alone, because a backfill can
-// follow any edit of its conditions.
+// takesRows reports whether a side is a stream of typed rows. The rows of a table are not skipped,
+// so that a backfill stays possible after any edit of the conditions.
 func (j *storingJoin) takesRows(side int) bool {
 	s := &j.Sides[side]
 	return !s.Shape.Table && s.Shape.Format == format.Row
@@ -195,8 +196,9 @@ func ofSide(e *expr.Expr, side int) *expr.Expr {
 	})
 }
 
-// skipping returns a shortcut for one side without its Test, and the programs of some expressions
-// over that side. ok is false if one of them does not compile there.
+// skipping begins a shortcut that skips rows of one side, and compiles the expressions in list over
+// that side. The caller uses those programs to set s.Test, which picks the rows to skip. ok is
+// false if an expression does not compile.
 func (j *storingJoin) skipping(side int, list ...*expr.Expr) (s dag.Shortcut, all []*expression.Program, ok bool) {
 	s = dag.Shortcut{Operator: j.Name, Side: side, Scope: expression.NewScope(j.Sides[side].Shape)}
 	s.Skips = &skip.Rows{Version: skip.Version, Side: dag.SideNames[side]}

@@ -8,10 +8,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
-// A top may change one row several times in a row, although a sink with net changes writes only the
-// last state. If only copying maps lie between the two, the top may merge those changes itself. It
-// must know which of its columns the sink writes, such as the name and the place of each row. This
-// file finds them.
+// A top may change one row several times in quick succession, although a sink with net changes
+// writes only the last state. If only copying maps lie between the two, the top may merge those
+// changes itself. It must know which of its columns the sink writes, such as the name and the place
+// of each row. This file finds them.
 //
 // For a top 3 of players by score with a sink of (place, name), the sink's columns need only the
 // name from the top's input. To merge changes is to leave out the rows that a later change

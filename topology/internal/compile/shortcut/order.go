@@ -67,7 +67,8 @@ func keepsOffsets(o *dag.OperatorNode) bool {
 
 // foldsInAnyOrder reports whether o is an aggregate whose result does not depend on the order of
 // its input. Over a stream, it must have no function such as last (ByArrival). Over a table, the
-// current rows must determine its state.
+// current rows must determine its state. RunningRows and o.State both mark an aggregate without a
+// window.
 func foldsInAnyOrder(o *dag.OperatorNode) bool {
 	traits := &o.Compiled.Traits
 	if o.In.Table {

@@ -43,6 +43,8 @@ func ownKey(g *graph, o *dag.OperatorNode) []offer {
 		return nil
 	}
 
+	// Only maps and filters may lie between the source and the top. Each column of the primary key
+	// must pass them unchanged, and become a part of the new key.
 	p := g.longestPathTo(o.From[0])
 	source := g.Source(p.start)
 	if source == nil || source.Decoding.PrimaryKey() == nil {
@@ -59,6 +61,7 @@ func ownKey(g *graph, o *dag.OperatorNode) []offer {
 
 	// An edit that removes the primary key ends the shortcut, and needs a backfill of the readers.
 	off := !g.readersFollow(o)
+	// RowsOf names the table whose rows the join gets in place of those of the top.
 	return []offer{{Shortcut: dag.Shortcut{Operator: o.Name, RowsOf: source.Name + stepname.Rows, Off: off}}}
 }
 

@@ -16,7 +16,9 @@ import (
 
 // A join compares each record with all stored rows of the other side that have its key. That is
 // slow if the key has many rows, or if the join has no key and broadcasts one side. The three rules
-// here use the join's conditions to visit fewer rows. Each gives the join a pairing.Plan.
+// here use the join's conditions to visit fewer rows. Each gives the join a pairing.Plan. Its Terms
+// define indexes (terms.go), its Key replaces a broadcast, and its Filters are later conditions
+// that the join tests like join.on.
 //
 // ../doc.go defines "lookup" and "lane".
 
@@ -218,8 +220,9 @@ func compareInJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
 
 		off := !j.followsEdits() || c.afterError || offers != nil
 		offers = append(offers, j.offering(plan, skip.Rows{Pairs: c.Text}, off))
-		// Suppose that only price > average reads the average. A change of the average from 10 to 12 then
-		// matters only to the rows whose prices it crosses.
+		// Suppose that only price > average reads the average. A change of the average from 10 to
+		// 12 then matters only to the rows whose prices it crosses. OneSided marks the term of such
+		// a single inequality.
 		if j.inOn == nil && plan.Terms[0].OneSided && g.readsRightOnlyIn(j, c.Expr) {
 			crossings := *plan
 			crossings.OnlyCrossings = true

@@ -117,6 +117,7 @@ func pruneTable(g *graph, s *dag.SourceNode) []offer {
 		return nil
 	}
 
+	// used.go finds the used and the watched columns. fields is nil if all are used.
 	used := g.used.byTable(s.Name, g.used.streams[s.Name])
 	fields := used.With(s.Decoding.PrimaryKey()...).Names()
 	if fields == nil {

@@ -45,6 +45,7 @@ func shareEqual(g *graph, o *dag.OperatorNode) []offer {
 
 	for i := 0; g.Operators[i].Name != o.Name; i++ {
 		first := &g.Operators[i]
+		// first must run itself, and not share the results of a still earlier operator.
 		if !g.equal(first.Name, o.Name) || g.Shortcuts.RunsAs(first.Name) != first.Name {
 			continue
 		}
@@ -53,6 +54,8 @@ func shareEqual(g *graph, o *dag.OperatorNode) []offer {
 		for side, name := range inputs(o) {
 			s.Needs = append(s.Needs, g.origins(inputs(first)[side], name))
 		}
+		// Allow checks s against the shortcuts so far. Two operators count as parts of one query if
+		// their results meet downstream.
 		if g.Shortcuts.Allow(&s) && g.meet(first, o) && g.canServe(first, o) {
 			return []offer{{Shortcut: s}}
 		}

@@ -8,8 +8,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/verbs/windowed"
 )
 
-// foldBeforeSets lets the UNNEST of grouping sets copy one partial result for each finest group in a
-// batch, instead of each row. The window stores the same state, so this is no shortcut.
+// foldBeforeSets pre-aggregates each batch before an UNNEST copies its rows for grouping sets. It
+// groups by all columns of those sets together, and the UNNEST copies the partial results. The
+// window stores the same state, so this is no shortcut.
 //
 // SQL computes ROLLUP by copying each row once for each grouping set. Below, a batch with 1,000
 // orders of 10 shops would become 2,000 rows. Adding up each shop first leaves 20.

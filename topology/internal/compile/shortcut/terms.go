@@ -26,6 +26,8 @@ const maxTerms = 8
 // termFinder derives a pairing.Plan from conditions.
 type termFinder struct{ *pairing.Plan }
 
+// newTermFinder returns a finder with an empty plan. The plan has a scope for each side, in which
+// the expressions over that side's rows are compiled.
 func newTermFinder(j *storingJoin) termFinder {
 	plan := &pairing.Plan{}
 	for side := range plan.Sides {

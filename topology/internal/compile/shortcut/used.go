@@ -33,7 +33,8 @@ type usage struct {
 	streams map[string]needed.Columns
 }
 
-// findUsage sets g.used and g.watched.
+// findUsage sets g.used and g.watched. g.Needs walks from the sinks to the sources, and calls
+// byOperator to learn what each operator needs of its inputs.
 func (g *graph) findUsage(options rewrite.Options) {
 	g.used = &usage{graph: g.Graph}
 	g.used.streams = g.Needs(g.used.byOperator)
@@ -141,6 +142,8 @@ func seesRewrites(o *dag.OperatorNode, side int) bool {
 	case dag.Aggregate: // each change renews a TTL
 		return o.In.Table && (o.Rows == nil || o.Compiled.MakesFinal)
 	case dag.Join:
+		// A lookup with a table on its left side reads the right table again at each change of a
+		// left row.
 		state, isJoin := o.Compiled.State.(*join.State)
 		return !isJoin || state.LooksUpAgain(side)
 	}

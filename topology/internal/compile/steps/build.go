@@ -60,6 +60,7 @@ func Of(g *dag.Graph, o *dag.OperatorNode) *Step {
 	b.addArguments()
 	s.Origins = b.origins()
 
+	// Only a running aggregate has o.State.
 	s.Immediate = o.State != nil && o.Compiled.Arrival
 	s.Arrival = o.Compiled.Arrival || o.Keyed && o.Compiled.Does == "" && ordering.AsksForArrival(o.Spec.Args)
 	return s
@@ -125,6 +126,8 @@ func (b builder) addArguments() {
 }
 
 // addSection adds the arguments of one section, and of those nested in it. prefix is its path.
+// entries are the arguments as written, and keys are the verb's definitions of them. inherited is
+// the role of the section.
 func (b builder) addSection(prefix string, inherited verb.Role, entries []verb.Arg, keys []verb.Property) {
 	for _, a := range entries {
 		key, path := args.Property(keys, a.Name), prefix+a.Name
@@ -154,7 +157,7 @@ var timingKeys = []string{ordering.Option, "ttl", "final", expiry.DeadlineOption
 
 // roleOf tells how an argument affects the results. verb.RoleNone keeps it out of the step.
 // inherited is the role of the enclosing section. An Abridger names the options that affect no
-// stored value.
+// stored value. A Changeable key is one that an edit may change without losing the state.
 func (b builder) roleOf(path string, key *verb.Property, inherited verb.Role) verb.Role {
 	role, declared := b.verb.Roles[path]
 	abridger, abridges := b.node.Compiled.State.(dag.Abridger)
@@ -212,6 +215,8 @@ func (b builder) values(scalars []verb.Arg, role verb.Role) (values []Value) {
 }
 
 // value describes one scalar argument: an expression, a formula, a duration or a plain text.
+// implied.Described spells each conversion that SQL has added as an explicit one, such as CAST, so
+// that both get the same text.
 func (b builder) value(a verb.Arg, role verb.Role) Value {
 	elsewhere := func(e dag.VerbExpression) bool { return e.Arg.Path != a.Path }
 	parts := slices.DeleteFunc(slices.Clone(b.node.Expressions), elsewhere)
@@ -281,7 +286,9 @@ func (b builder) formula(a verb.Arg, parts []dag.VerbExpression) Value {
 	return v
 }
 
-// withModifiers describes a text such as "total desc". All but its compiled parts must stay as written.
+// withModifiers describes a text such as "total desc", of which the verb has compiled only total.
+// The tree is a nameless call with three arguments for each part: the text before it, its tree, and
+// the text after it. So only the part can be respelled without counting as an edit.
 func (b builder) withModifiers(a verb.Arg, parts []dag.VerbExpression) Value {
 	v := Value{Text: implied.Described(a.Text)}
 	for _, e := range parts {

@@ -54,6 +54,8 @@ func (s *Step) WithoutDigits() *Step {
 	return &plain
 }
 
+// withoutDigits returns copies of values without the precisions of timestamps. It also clears the
+// stored type of a timestamp, which is text above three digits, and otherwise an integer.
 func withoutDigits(values []Value) []Value {
 	values = slices.Clone(values)
 	for i, v := range values {

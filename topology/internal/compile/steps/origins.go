@@ -55,6 +55,8 @@ func (o Origins) Drops(field string) bool {
 
 // origins returns the trees for the event time, the key and the fields that the operator makes.
 func (b builder) origins() (o Origins) {
+	// The verb takes a new event time from the expression From, and holds the watermark back by
+	// Earlier.
 	if move := b.node.Compiled.Retimes; move != nil {
 		o.EventTime = node(Call, "wait "+move.Earlier.String(), b.operand(move.From, verb.RoleResults))
 	}
@@ -166,6 +168,7 @@ func (b builder) allArguments() Tree {
 // Each operand is another recipe.
 func (b builder) recipe(r *recipe.Recipe) Tree {
 	switch {
+	// No result has the type of this expression, so its stored type is irrelevant.
 	case r.OnlyCompared:
 		return b.operand(r.Expression, verb.RoleResults)
 	case r.Expression != nil:

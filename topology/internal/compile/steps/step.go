@@ -52,7 +52,7 @@ type Step struct {
 	Hidden bool `json:"hidden,omitempty"`
 	// Columns has the fields that the step computes. A field that it drops has only a name.
 	Columns []Value `json:"columns,omitempty"`
-	// Parts has the expressions inside of formulas.
+	// Parts has the expressions inside of formulas, such as a and b for sum(a) / sum(b).
 	Parts []Value `json:"parts,omitempty"`
 	// Inputs describes the values of each input that the state may contain.
 	Inputs []keyed.Values `json:"inputs,omitempty"`
@@ -85,7 +85,8 @@ const (
 	OwnKey ResultKey = "own"
 )
 
-// Option is an argument of a verb.
+// Option is an argument of a verb. Role tells what it affects. RoleTiming, for example, decides
+// only when a result is emitted or expires, as ttl does.
 type Option struct {
 	// Path is below the operator, as in window.size.
 	Path   string    `json:"path"`
@@ -157,8 +158,8 @@ func (s *Step) ForgetsRepeats() bool {
 	return s.Kind == Deduplicate && s.Value(Within).Text != "forever"
 }
 
-// PassesOn reports whether s has one result for each record, with a column unchanged. An empty column
-// asks only about the records.
+// PassesOn reports whether s has one result for each record, with a column unchanged. An empty
+// column asks only about the records. Only the verbs set and over qualify.
 func (s *Step) PassesOn(column string) bool {
 	c := s.Column(column)
 	if s.Kind == Over {

@@ -14,8 +14,9 @@ import (
 // template returns the tree of a description by an added verb: its own words as constants, and between
 // them the trees of the expressions that it quotes.
 //
-// If the only expression is max, "max of max" does not show which word is the quote. So a
-// description that has a text more often than quotes does becomes one constant.
+// If the only expression is max, "max of max" does not show which word is the quote. The whole
+// description becomes one constant in that case, where a text occurs more often in description than
+// in quotes.
 func template(description string, quotes []Value) Tree {
 	t, unused := node(Call, "description"), slices.Clone(quotes)
 	start := 0

@@ -187,7 +187,8 @@ func treeOfScalar(n scalar.Node, opaque bool) Tree {
 }
 
 // treeOfCall converts a call in the language of pipeline files. It unwraps a guard and sql("...").
-// opaque is as for treeOfScalar.
+// opaque is as for treeOfScalar. The call "shared" marks the second use of an operand, as of b in a
+// < b < c.
 func treeOfCall(c scalar.Call, opaque bool) Tree {
 	t := node(Call, c.Fn)
 	switch {

@@ -19,7 +19,7 @@ import (
 // Wording shows the expressions in a message as the author of a script would write them. No decision
 // depends on its results.
 type Wording struct {
-	// Terms names the fields that a join carries.
+	// Terms translates a generated field, as of a join, to its column in the script.
 	Terms scriptnames.Terms
 	// generated has the formula of each column that the compiler has named, such as sum$9dac62ce8162.
 	generated map[string]string
@@ -90,6 +90,8 @@ func (w Wording) expand(names *regexp.Regexp, text string) string {
 // unwrap replaces each sql("...") by its SQL, without the types of fields. The types stay if two
 // expressions would otherwise look equal, as in "was n::INT and is now n::BIGINT".
 func (w Wording) unwrap(text string) string {
+	// shown has the plain text for each sql("..."), and sources has the typed SQL for each plain
+	// text.
 	shown, sources := map[string]string{}, map[string]string{}
 	ambiguous := map[string]bool{}
 	for _, match := range wrappedSQL.FindAllStringSubmatch(text, -1) {

@@ -53,6 +53,8 @@ func delayIn(g *dag.Graph, o *dag.OperatorNode) string {
 		name = cmp.Or(g.Names.Items[name].View, name)
 	}
 
+	// Three things wait for the watermark: a stage Rows that sorts, a verb that Closes, as a window
+	// does, and a verb whose results follow the order of time.
 	sortsRows := o.Rows != nil && o.Out.Timed && !o.Pace.ImmediateRows
 	callsCode := (o.Compiled.Retries || o.Compiled.Async) && !o.Compiled.Traits.FunctionErrors
 	switch {

@@ -34,6 +34,7 @@ func layoutOf(g *dag.Graph, k *dag.SinkNode) *viewrows.Layout {
 	case f != format.JSON:
 		keepOneColumn(l, f)
 	}
+	// The columns of the key follow from its expression. view.key or postgres.key may name them.
 	addKey(l, inferKey(g, k).named(keyNames(k)))
 	return l
 }
@@ -67,6 +68,7 @@ func addTable(l *viewrows.Layout, t *scriptnames.Table) {
 // may have undeclared fields.
 func addFields(l *viewrows.Layout, k *dag.SinkNode) {
 	for _, in := range k.Inputs {
+		// The fields in the sink's option omit do not reach the topic.
 		shape := in.Omission.Written(in.Shape)
 		l.Open = l.Open || shape.Format != format.Row
 		for _, f := range scalar.OfColumns(shape.Fields.Columns, shape.Types.Value).Fields {

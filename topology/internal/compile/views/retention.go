@@ -18,6 +18,7 @@ import (
 
 const minRetention, maxRetention = time.Second, 36500 * 24 * time.Hour
 
+// retentionOf returns the retention of the view of k. The zero value keeps all rows.
 func retentionOf(k *dag.SinkNode, l *viewrows.Layout) viewdef.Retention {
 	period, err := duration.Parse(k.Served.Get("retention").Text)
 	if err != nil { // the key is absent, or Check reports it

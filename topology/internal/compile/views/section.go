@@ -21,7 +21,7 @@ import (
 // maxIndexes limits the indexes of a view, and maxColumns the columns of an index or of view.key.
 const maxIndexes, maxColumns = 16, 16
 
-// Property describes the key view of a sink.
+// Property defines the keys that the section view allows, with their documentation.
 func Property() verb.Property {
 	return verb.Property{
 		Name: "view", Form: verb.Section,
@@ -68,7 +68,7 @@ func indexesOf(k *dag.SinkNode) (indexes [][]string) {
 	return indexes
 }
 
-// Check returns the errors in the sections view of a graph that has no others.
+// Check validates the section view of each sink. g must have passed all other checks.
 func Check(g *dag.Graph) []written.Fault {
 	c := checker{graph: g, taken: map[string]bool{}}
 	for i := range g.Sinks {

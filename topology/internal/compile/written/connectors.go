@@ -24,7 +24,9 @@ type Connectors struct {
 	Sources, Rows, Sinks map[string]string
 }
 
-// The parts of a source that list its columns. A stored plan has the effect of columnTypes.
+// Two options of a source list its columns. column_types has their types in a database. The digests
+// omit it, because a stored plan shows its effect. null_unless has the type that each field must
+// fit, or else it becomes null.
 const (
 	columnTypes = "column_types"
 	nullUnless  = "null_unless"

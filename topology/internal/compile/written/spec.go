@@ -45,7 +45,8 @@ type Spec struct {
 	NullFilters []string
 	// EveryUpdate is true if results must not wait for a checkpoint, unless emit asks for that.
 	EveryUpdate bool
-	// Reordering is nil unless the joins of that script can run in a better order.
+	// Reordering is nil unless the joins of that script can run in a better order. A Form is
+	// another pipeline for the same script, which a job may run in place of this one.
 	Reordering []*Form
 	// InKeyOrder is nil unless lookups of that script would lose the order of a declared key.
 	InKeyOrder *Form

@@ -54,13 +54,14 @@ func ToVersion1(plan Object) error {
 	return nil
 }
 
-// describeSecondForm gives each interval join and each hopping window the description of form 2.
-// Version 0 described form 1, and had the member state_form if the entries were in form 2.
+// describeSecondForm moves the form of an operator's state into the description of that state.
+// Version 0 always described form 1, and added the member state_form if the entries were in form 2.
+// The description is the member state for a running aggregate, and state_spec for other operators.
 //
-// The entries of a join in form 1 are those of form 2 with empty logs, so they stay as they are. A
-// running aggregate gets the description of its stored form, which aggregate.Layout.Compare
-// converts. A hopping window (Merges) in form 1 gets the state_form panes.Unpacked, so that the
-// restore converts its entries.
+// A running aggregate gets the form that it has stored, and aggregate.Layout.Compare converts it
+// later. An interval join always gets form 2, because entries of form 1 are valid in form 2. A
+// hopping window (Merges) always gets form 2 too. If its entries are in form 1, it also gets the
+// state_form panes.Unpacked, so that the restore converts them.
 func describeSecondForm(o Object) error {
 	var kind string
 	var form int

@@ -22,7 +22,9 @@ import (
 // Unpacked is the member state_form of a converted hopping window whose keys have no packs yet.
 const Unpacked = 1
 
-// Pack returns the conversion of the entries of such a window.
+// Pack returns the conversion of the entries of such a window. The restore passes a temporary
+// directory to Scratch, calls Value for each stored entry, and then calls Finish, which may add
+// entries.
 func Pack() verb.Comparison {
 	return verb.Comparison{
 		Notes: []string{"its windows are converted from the layout of an earlier release"},
@@ -34,8 +36,9 @@ func Pack() verb.Comparison {
 }
 
 // packer gives each key of a hopping window a pack that refers to its panes, which stay in place.
-// The open and the sealed panes of a key are in two tables. The packer therefore writes the keys of
-// each table to a file, and merges the two files. It holds two keys in memory.
+// An open pane still gets records, and a sealed one does not. The two kinds are in different state
+// tables. The packer therefore writes the keys of each table to a file, and merges the two files.
+// It holds two keys in memory.
 type packer struct{ open, sealed spool }
 
 func (p *packer) useDir(dir string) { p.open.dir, p.sealed.dir = dir, dir }
@@ -67,6 +70,7 @@ func (p *packer) emitPacks(emit func(verb.Entry) error) error {
 		case order > 0:
 			err = p.sealed.emitHead(emit)
 		default:
+			// The key has both kinds of panes. The next iteration emits their common pack.
 			p.open.head.Include(p.sealed.head)
 			err = p.sealed.advance()
 		}

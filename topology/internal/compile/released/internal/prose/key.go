@@ -35,6 +35,7 @@ func ownKey(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) steps.Value 
 		return steps.Value{}
 	}
 
+	// A key may state a type, as "shop as int" does. The tree covers that type, so a change shows.
 	text, typeName := dag.CutKeyType(o.Key)
 	key := steps.Parse(text)
 	key.Text, key.Decimal = o.Key, strings.Contains(o.KeyMeans, dag.AsDecimal)
@@ -119,6 +120,7 @@ func (p *printer) result(o *blueprint.OperatorBlueprint, name string) string {
 		p.lost = true
 		return ""
 	}
+	// The last input of a join is its right side, so the others form the left side.
 	if m := p.field(o.From[:len(o.From)-1], left); m != left {
 		return dag.Where(c.Text, []string{"left." + left + " = left." + m})
 	}

@@ -49,7 +49,10 @@ func convert(b *blueprint.Blueprint, verbs *dag.Registry) *blueprint.Blueprint {
 }
 
 // stepOf parses the description of one operator. The result is Partial: it lacks types, and may
-// lack keys.
+// lack keys. It also has ReadsAll, because the prose does not prove which fields the verb reads.
+//
+// The role of each option tells what a change of it affects: any result (RoleResults), only which
+// results exist (RoleSelection), or only when they are emitted or expire (RoleTiming).
 func stepOf(o *blueprint.OperatorBlueprint, verbs *dag.Registry) *steps.Step {
 	name, own, _ := strings.Cut(o.Does, " ")
 	s := &steps.Step{
@@ -70,6 +73,7 @@ func stepOf(o *blueprint.OperatorBlueprint, verbs *dag.Registry) *steps.Step {
 	}
 	rest := steps.Value{Text: fields.Rest}
 	switch {
+	// The text after the name of the verb is one expression, as in "filter total > 0".
 	case s.Kind == steps.Filter, s.Kind == steps.FlatMap, s.Kind == steps.Map && s.Columns == nil:
 		own = strings.TrimSuffix(own, flatmap.RowsSuffix)
 		add(name, verb.RoleResults, steps.Parse(strings.TrimSuffix(own, "; order: event_time")))
@@ -97,7 +101,8 @@ func stepOf(o *blueprint.OperatorBlueprint, verbs *dag.Registry) *steps.Step {
 	return s
 }
 
-// column parses the formula of one result column of a verb of the given kind.
+// column parses the formula of one result column of a verb of the given kind. In a join, OverSides
+// makes left.id one field.
 func column(kind steps.Kind, name, text string) steps.Value {
 	v := steps.Parse(text)
 	switch kind {

@@ -28,9 +28,9 @@ import (
 // The map is called the unwrapper, and the flat_map the splitter. Steps that differ from these
 // patterns are left alone. last_row.go recognizes the rankings that were aggregates.
 //
-// A ranking is a query with ROW_NUMBER or the like, such as the three dearest orders of each shop.
-// The old top emitted them inside a list or a wrapper, and further steps took the rows out. Today's
-// top emits the rows itself.
+// A ranking is a query with ROW_NUMBER or the like, such as the three most expensive orders of each
+// shop. The old top emitted them inside a list or a wrapper, and further steps took the rows out.
+// Today's top emits the rows itself.
 //
 // ../../../doc.go defines "top".
 
@@ -82,7 +82,7 @@ func replaced(stored, now *blueprint.Blueprint) (found []*ranking) {
 	return found
 }
 
-// readersOf returns the operators that read a stream.
+// readersOf returns the operators that read a stream. It omits stages.
 func readersOf(b *blueprint.Blueprint, stream string) (readers []*blueprint.OperatorBlueprint) {
 	for i := range b.Operators {
 		if o := &b.Operators[i]; slices.Contains(o.From, stream) && !stage.IsKind(o.StateKind) {
@@ -108,6 +108,8 @@ func asTop(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *ranking {
 	if o.StateKind != topVerb || json.Unmarshal(o.StateSpec, &r.state) != nil {
 		return nil
 	}
+	// Below, ties is true if rows can share a rank, as with RANK. place names the column for the
+	// rank, or is "".
 	r.n, _ = strconv.Atoi(o.StateArgs["top.n"])
 	ties, place := cmp.Or(o.StateArgs["top.ties"], "row_number") != "row_number", o.StateArgs["top.place_as"]
 	s := &r.state

@@ -25,6 +25,8 @@ import (
 // stores. A state that is a keyed.Reshaper converts its own entries. In any other, only the waiting
 // records are converted.
 func (c *Conversion) convertInput(o *blueprint.OperatorBlueprint, rows packed.FormerRows) {
+	// described is true if the state of o may contain input values. input then has their format and
+	// their columns.
 	input, described := o.StateArgs[dag.InputArg]
 	// The step has stored other columns than expected, because an edit has changed a call before it.
 	if described && input != rows.From.String() {
@@ -32,6 +34,7 @@ func (c *Conversion) convertInput(o *blueprint.OperatorBlueprint, rows packed.Fo
 	}
 
 	c.describeInput(o, verb.Left, rows)
+	// Backlogs lists the steps in which records can wait because of a TTL.
 	_, sorts := c.plan.Backlogs[o.Name]
 	if described {
 		o.StateArgs[dag.InputArg] = rows.To.String()
@@ -67,7 +70,9 @@ func (c *Conversion) reshape(step string, state keyed.Reshaper, rows packed.Form
 	c.rewrite(step, func(stored keyed.Entries) keyed.Entries { return stored.Migrated(state.Reshape(rows.Inputs())) })
 }
 
-// describeInput changes what the plan says about one input of a step, apart from its state.
+// describeInput registers the conversion of the in-flight records for one side of o. It also
+// updates the columns of the backlog of o, and the two lists of its stored columns: Kept, and
+// Pruned, which replaces Kept if a shortcut has dropped more.
 func (c *Conversion) describeInput(o *blueprint.OperatorBlueprint, side int, rows packed.FormerRows) {
 	c.inputs[o.Name] = rows
 	if backlog := c.plan.Backlogs[o.Name]; backlog.Values.Format != "" {

@@ -44,6 +44,7 @@ func (c *Conversion) convertJoin(o *blueprint.OperatorBlueprint, right packed.Fo
 	c.describeInput(o, verb.Right, right)
 	c.reshape(o.Name, state, right)
 
+	// Two stages may store the results: Rows, and Merge, which follows a foreign-key join.
 	c.convertStage(o.Name+stepname.Rows, results)
 	updates := results
 	updates.Carrier = packed.InUpdate

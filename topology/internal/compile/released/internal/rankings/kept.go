@@ -70,6 +70,8 @@ func Unpacker(b *blueprint.Blueprint, step string, groups int) (_ *top.Unpacker,
 		return nil, "", err
 	case kept == nil:
 		return state.UnpackRows(groups), holder, nil
+	// Without row keys, UnpackKept makes the entries of the top. With them, it makes those of the
+	// table.
 	case step == holder:
 		return state.UnpackKept("", groups), holder, nil
 	default:

@@ -31,8 +31,10 @@ import (
 //
 // ../../../doc.go defines "top" and "stage".
 
-// lastRow is an aggregate with the last row of each key. By time, it has one field, which is
-// max(ROW_VERSION(time, offset, name, value, ...)). By arrival, it has last(ARRAY(column)) for each column.
+// lastRow is an aggregate that keeps the last row of each key. It has two variants. One orders the
+// rows by time, and has the single field max(ROW_VERSION(time, offset, name, value, ...)). Its
+// results have the form packed.InVersion. The other orders them by arrival, and has
+// last(ARRAY(column)) for each column. Its results have the form packed.InArrays.
 type lastRow struct {
 	layout *aggregate.Layout
 	// arguments has the argument of each aggregate function: the call of ROW_VERSION or ARRAY.
@@ -47,8 +49,8 @@ const positionsField = "positions$"
 // asLastRow returns the ranking if o is an aggregate as lastRow describes it, and otherwise nil.
 //
 // It also sets r.results, the form of the aggregate's results, and r.read, the form that its
-// readers got. They differ by time, where a map has unpacked the string of ROW_VERSION into a JSON
-// object.
+// readers got. They differ in the variant by time, where a map has unpacked the string of
+// ROW_VERSION into a JSON object.
 func asLastRow(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *ranking {
 	if o.State == nil || o.State.Time || len(o.From) != 1 || !numberedName.MatchString(o.Name) {
 		return nil
@@ -112,6 +114,8 @@ func columnsOf(o *blueprint.OperatorBlueprint) keyed.Values {
 func (c *Conversion) convertLastRow(r *ranking) {
 	order, layout := r.name+stepname.Order, r.last.layout
 	r.state = top.State{Form: 1, Input: r.results.To, Latest: r.results.Form == packed.InArrays}
+	// The top keeps the TTL (Life) and the deadline of the aggregate. It emits one row for each
+	// key, without ties or a column for the rank.
 	r.state.KeysState = expiry.KeysState{Expires: layout.Life != nil, DeadlineState: layout.DeadlineState}
 	r.state.EmitRows(1, false, false)
 	if o := c.plan.Operator(order); o != nil {

@@ -58,6 +58,7 @@ func newLastRowWriter(r *ranking, out keyed.TimerWriter) *lastRowWriter {
 		ranking: r, out: out, current: *r.last.layout, unwrap: r.results.Converter(), packer: r.state.NewPacker(false),
 		from: r.results.From.Writer().Schema(), to: r.results.To.Writer().Schema(),
 	}
+	// An empty layout supplies today's version of the stored form.
 	w.current.Form = aggregate.LayoutOf(nil, false, nil).Form
 	w.live, w.wrapped = aggregate.NewMigration(r.last.layout, &w.current), packed.NewObjects(w.from)
 	return w
@@ -83,8 +84,9 @@ func (w *lastRowWriter) add(e verb.Entry) error {
 		return err
 	}
 
-	// With a TTL (Life), the entry also tells when its key was last used. The top gets that time,
-	// and the last millisecond of the key's life.
+	// With a TTL (Life), the entry also has the time of the key's last record (Last), and the time
+	// from which the TTL counts (Kept). The top gets a timer for the last millisecond of the TTL. A
+	// key whose records had no time is not Dated, and does not expire.
 	use := expiry.ReadUse(entry)
 	if !use.Dated() {
 		return nil
@@ -92,7 +94,8 @@ func (w *lastRowWriter) add(e verb.Entry) error {
 	return expiry.RestoreKey(w.out, e, use.Last, use.Kept+w.current.Life.TTL.Milliseconds()-1)
 }
 
-// listOf returns the list for the key of e, whose accumulators are in entry.
+// listOf returns the list for the key of e, whose accumulators are in entry. A top by arrival
+// (Latest) needs no values to rank by.
 func (w *lastRowWriter) listOf(e verb.Entry, entry []byte) (verb.Entry, error) {
 	object, err := w.current.AppendJSON(nil, entry)
 	if err != nil {

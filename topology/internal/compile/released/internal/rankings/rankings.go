@@ -5,7 +5,7 @@
 //
 // A converted row keeps its key, because its old position in the list becomes its slot, the number
 // that today's top appends to the key. The state downstream and the keys in topics therefore stay
-// valid. The package spells out the words of those releases.
+// valid. The package has its own copy of the wording in the plans of those releases.
 //
 // For a top-1, the conversion is:
 //
@@ -43,6 +43,7 @@ type source struct {
 	convert func(stored []keyed.Entries, groups int) keyed.Entries
 }
 
+// entries returns the entries of the converted step, given those of s.steps.
 func (s source) entries(stored []keyed.Entries, groups int) keyed.Entries {
 	if s.convert == nil {
 		return stored[0]
@@ -166,6 +167,7 @@ func (c *Conversion) Destination(stored string) string {
 	}
 
 	was, is := c.stored.Operator(original), c.plan.Operator(c.receivers[original])
+	// takes is the rest of the name, such as " by shop (price int)".
 	takes := strings.TrimPrefix(stored, physical.StepPrefix+step)
 	if rest, keyed := strings.CutPrefix(takes, " by "+dag.KeyPhrase(was.Key, was.KeyMeans)); keyed {
 		takes = " by " + dag.KeyPhrase(is.Key, is.KeyMeans) + rest
@@ -181,7 +183,8 @@ func (c *Conversion) Destination(stored string) string {
 	return physical.WithFormerRows(name, rows)
 }
 
-// taken describes values as a destination does.
+// taken returns the part of a destination's name that describes the values v, such as " (id int)".
+// The right side of a join has another wording.
 func taken(v keyed.Values, in packed.Carrier) string {
 	if in == packed.InRightSide {
 		return ", right: " + v.String()

@@ -23,7 +23,8 @@ import (
 // a key that means "shop of top[0]", which would look like an edit. This file corrects both.
 
 // convertReaders converts the rows of a stream in the operators that store them or pass them on. A
-// join is converted only if the stream feeds its right side and not its left.
+// join is converted only if the stream feeds its right side and not its left. That is where SQL has
+// put the top that gives a table its join key; see joins.go.
 func (c *Conversion) convertReaders(stream string, rows packed.FormerRows) {
 	for _, o := range readersOf(c.plan, stream) {
 		if sides := blueprint.Sides(o); sides[verb.Right] != nil {
@@ -35,6 +36,8 @@ func (c *Conversion) convertReaders(stream string, rows packed.FormerRows) {
 		c.convertStage(o.Name+stepname.Order, rows)
 		c.convertInput(o, rows)
 
+		// A filter and the call of a function pass the rows on. The operator of the same name in
+		// the new graph tells whether o keeps the fields of its input, and which it adds.
 		var successor *dag.OperatorNode
 		if g := blueprint.GraphOf(c.now); g != nil {
 			successor = g.Operator(o.Name)

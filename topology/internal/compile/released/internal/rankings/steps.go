@@ -72,8 +72,10 @@ func (c *Conversion) convertTop(r *ranking) {
 		return
 	}
 
-	// A packed top has one entry for each list. A top that has kept a table is packed already.
-	// Normalized gives the stored rows the values that the former readers got.
+	// A packed top has one entry for each list. An old top stored each list as a tree, which
+	// FromTrees packs, unless it has kept a table (kept.go). The unwrapper of a top-1 sorted the
+	// members of nested objects. Normalized does the same to the stored rows, so that a retraction
+	// equals the row that the readers got.
 	packer := func() *top.Packer { return r.state.NewPacker(!r.state.Several) }
 	switch {
 	case keptTable(c.stored, r.name) == nil:
@@ -93,6 +95,7 @@ const sqlPattern = `sql\("(?:[^"\\]|\\.)*"\)`
 var tieOptions = regexp.MustCompile(`^, ties: \w+, place_as: [^,;]+`)
 
 var (
+	// term matches one entry of top.by in SQL, and terms matches a whole list of those.
 	term  = regexp.MustCompile(sqlPattern + `(?: asc| desc)?`)
 	terms = regexp.MustCompile(`^` + term.String() + `(?:, ` + term.String() + `)*$`)
 )

@@ -79,6 +79,7 @@ func (c *Conversion) readsTable(o *blueprint.OperatorBlueprint) bool {
 		return g.Operator(o.Name).In.Table
 	}
 
+	// The new graph lacks o. Look upstream, past stateless operators, for a stage Rows.
 	stores := func(name string) bool { return c.plan.Operator(name+stepname.Rows) != nil }
 	passes := func(o *blueprint.OperatorBlueprint) bool { return !o.HasState() && !stores(o.Name) }
 	return slices.ContainsFunc(blueprint.Skipping(c.plan, o.From, passes), stores)

@@ -22,8 +22,7 @@ import (
 //
 // ../../../doc.go defines "in-flight record".
 
-// storedResults tells how the rows that a call stores over a table follow from a checkpoint without
-// repeats.
+// storedResults tells how to make the stored rows of one call from a checkpoint without repeats.
 type storedResults struct {
 	// holder is the call that has stored the rows of call, and filters are the steps between the two.
 	call, holder *dag.OperatorNode
@@ -90,6 +89,7 @@ func (r *Added) Entries(step string, held keyed.Entries) keyed.Entries {
 // in between.
 func (s *storedResults) migration() verb.Migration {
 	complete := physical.CopyFirstResults(&s.call.Out, s.added)
+	// The call has stored its own rows, which lack only the fields of the repeats before it.
 	if s.call.Name == s.holder.Name {
 		return stage.RewriteRows(complete)
 	}

@@ -63,6 +63,7 @@ func findRepeats(stored *blueprint.Blueprint, g *dag.Graph) *Added {
 	r := &Added{graph: g, first: map[string]string{}}
 	for i := range g.Operators {
 		o := &g.Operators[i]
+		// The name of a repeat's result field is derived from that of the first call.
 		first, repeated := stepname.FirstResult(resultField(o))
 		isFirst := func(earlier *dag.OperatorNode) bool { return resultField(earlier) == first }
 		if repeated && stored.Operator(o.Name) == nil && slices.ContainsFunc(callsUpTo(g, o.Name), isFirst) {
@@ -144,7 +145,9 @@ func (r *Added) formerInputs(o *blueprint.OperatorBlueprint) (streams []string) 
 	return streams
 }
 
-// insert returns stored with the repeats, and with the new descriptions of the operators behind them.
+// insert returns stored with the repeats, and with the new descriptions of the operators behind
+// them. affected comes from affectedSteps. Other operators keep their descriptions, so an edit of
+// those still shows.
 func (r *Added) insert(stored, now *blueprint.Blueprint, affected []string) *blueprint.Blueprint {
 	rebased := blueprint.Clone(stored)
 	for _, is := range slices.Backward(now.Operators) {

@@ -1,8 +1,9 @@
 // Package described reads the prose in which the releases up to d4beb77 have stored their plans, such
 // as "filter total > 0".
 //
-// It is frozen: it must keep reading what each release has written, so it spells out their words and does
-// not ask the verbs. An unknown text gives the cautious result.
+// That description is the field Does of an operator. The package must keep reading what each
+// release has written, so it has its own copy of their wording, and does not ask today's verbs. A
+// text that it cannot divide stays whole, so any change of that text counts as an edit.
 package described
 
 import (
@@ -57,6 +58,8 @@ func Computation(o *blueprint.OperatorBlueprint) string {
 // withoutDeadline returns the description of o with final: true in place of final_at. No pattern can
 // tell where that expression ends, so its text comes from the description of the state.
 func withoutDeadline(o *blueprint.OperatorBlueprint) string {
+	// A running aggregate describes its state in State, and any other verb in the JSON of
+	// StateSpec.
 	var state expiry.DeadlineState
 	if o.State != nil {
 		state = o.State.DeadlineState
