@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/types"
@@ -38,11 +39,18 @@ func (b bounds) of(e *expr.Expr) row.Value {
 
 	operand := b.of(e.Args[0])
 	value := apply(e, operand)
-	if !e.Calls("TO_LOCAL") {
+	if !e.Calls("TO_LOCAL") && !addsMonths(e) {
 		return value
 	}
 	if value.Kind() != row.IsInt {
 		return unknown
+	}
+	if addsMonths(e) {
+		// A month after January 30, 23:00 is later than a month after January 31, 1:00. Both are on the
+		// last day of February. So the bound also allows for the end of the previous day.
+		midnight := time.UnixMilli(operand.Int()).Truncate(24 * time.Hour)
+		earlier := apply(e, row.OfInt(midnight.UnixMilli()-1))
+		return row.OfInt(max(value.Int(), earlier.Int()))
 	}
 	// Local time falls when daylight saving time ends: 2:59 comes before the second 2:10. So the bound
 	// also allows for the UTC offset that applied shortly before.
@@ -51,7 +59,7 @@ func (b bounds) of(e *expr.Expr) row.Value {
 }
 
 // rises reports whether e depends only on a time in its first argument, and never falls as that
-// rises. TO_LOCAL counts although it can fall, because bounds.of corrects for that.
+// rises. TO_LOCAL and added months count although they can fall, because bounds.of corrects for that.
 func rises(e *expr.Expr) bool {
 	varies := func(arg *expr.Expr) bool { return !arg.Constant() }
 	if len(e.Args) == 0 || !hasDate(e.Args[0].Type) || slices.ContainsFunc(e.Args[1:], varies) {
@@ -65,6 +73,11 @@ func rises(e *expr.Expr) bool {
 		return len(e.Args) == 2 && e.Args[1].Op == expr.Literal && isSorted(e.Args[1].Name)
 	}
 	return e.Calls("+", "-", "FLOOR", "CEIL", "WINDOW_START", "JSON_TIME", "TO_LOCAL", "FROM_LOCAL")
+}
+
+// addsMonths reports whether e, which rises, moves a timestamp by months or years.
+func addsMonths(e *expr.Expr) bool {
+	return e.Calls("+", "-") && e.Type.IsTimestamp() && e.Args[1].Type.Kind == types.Months
 }
 
 func hasDate(t types.Type) bool { return t.IsTimestamp() || t.Kind == types.Date }
