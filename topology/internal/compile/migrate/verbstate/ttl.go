@@ -63,6 +63,7 @@ func (s *Result) markFormerClock() {
 		source := g.Source(name)
 		// Extraction.Program reads the event time from the record. It is nil for Kafka timestamps.
 		dated := source != nil && source.Time.IsEventTime() && source.Extraction.Program != nil
+		// Nothing jumps if the clock of the source can go on from the Kafka timestamp that it has reached.
 		return known && !had && dated && !inspect.ContinuesFromKafkaTime(s.Now, name)
 	}
 	if slices.ContainsFunc(inspect.SourcesOf(s.Before, s.Was.Name), jumps) {
@@ -113,6 +114,9 @@ func keepsClocks(p diff.Pair) bool {
 
 // endsJoinTTL reports whether the edit removes the TTL of a join, which then compares no stored
 // time. The join itself refuses that if its results are a table.
+//
+// The caller has checked that the stored step had a TTL. The records that wait in the join must also
+// fit its new input.
 func (s *Result) endsJoinTTL() bool {
 	_, isJoin := s.state.(interface{ RedatesWaitingRecords() })
 	return isJoin && !inspect.HasTTL(s.Now, s.Is) && readsWaitingRecords(s.Pair)

@@ -144,7 +144,10 @@ func sinkReaders(before, now *blueprint.Blueprint) (readers []streamReader) {
 }
 
 // moved reports whether the nearest continuing operators before a reader have changed. If they have
-// not, any warning belongs to one of those operators. wiring.go defines pathCounts and bypass.
+// not, any warning belongs to one of those operators.
+//
+// pathCounts gives the number of paths from each source and operator to the reader. A path may start
+// at one of stops, but not pass it.
 func (r *rewiring) moved(reader streamReader) bool {
 	stops := slices.Collect(maps.Keys(r.current))
 	was, is := r.before.pathCounts(reader.before, stops...), r.now.pathCounts(reader.now, stops...)
@@ -165,10 +168,12 @@ func (r *rewiring) crossed(reader streamReader) (missed, repeated []string) {
 		if r.waiting[name] == ordering.Never || was[name] == is[name] {
 			continue
 		}
+		// origins has the streams upstream of name. had and has are the edges {from, to} by which their
+		// records reach the reader around name. EachMatches(a, b) is true if each edge of a is in b.
 		origins := r.before.pathCounts(r.before.inputs[name])
 		had, has := r.before.bypass(origins, name, reader.before), r.now.bypass(origins, name, reader.now)
 		switch {
-		case r.sameFraction(name, origins, was, is):
+		case r.sameFraction(name, origins, was, is): // the same share of the paths passes name
 		case is[name] < was[name] && !diff.EachMatches(has, had, equal):
 			missed = append(missed, name)
 		case is[name] > was[name] && !diff.EachMatches(had, has, equal):
