@@ -77,7 +77,11 @@ func (e *myRowError) Redacted() string { return e.with(redact.Mark) }
 
 func (e *myRowError) with(message string) string {
 	if e.cause.Number == myGuardFailed && len(e.table.conflicts) > 0 {
-		return "the record would overwrite the row of another key: " + strings.Join(e.table.conflicts, "; or ")
+		causes := strings.Join(e.table.conflicts, "; or ")
+		if len(e.table.conflicts) > 1 {
+			causes = "either " + causes
+		}
+		return "the record would overwrite the row of another key: " + causes
 	}
 	text := fmt.Sprintf("MySQL reports error %d: %s", e.cause.Number, message)
 	if fix := myRowErrors[e.cause.Number]; fix != "" {

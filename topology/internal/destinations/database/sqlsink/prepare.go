@@ -139,6 +139,7 @@ func (t *table) check() error {
 }
 
 func (t *table) noKeyIndex() error {
-	return fmt.Errorf("there is no primary key or unique index on exactly (%s); add one, or change %s.key",
+	return fmt.Errorf("there is no primary key or unique index on exactly (%s); add one, or change %s.key "+
+		"(the PRIMARY KEY in SQL)",
 		t.names(t.key), t.dialect.section)
 }

@@ -76,7 +76,7 @@ func (s *Sink) transientDeletes(t *table) string {
 	case of.Transient && t.needsDeletes != "":
 		return t.needsDeletes + " may need each DELETE in its place"
 	case of.OfErrors && t.needsDeletes != "":
-		return t.needsDeletes + " may need the DELETE of a row on which an expression fails, even if it is corrected"
+		return "a row on which an expression fails is deleted even if it is corrected at once, because of " + t.needsDeletes
 	}
 	return ""
 }

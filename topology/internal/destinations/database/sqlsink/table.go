@@ -56,7 +56,8 @@ type column struct {
 	always bool
 }
 
-var errNoTable = errors.New("the table does not exist; create it, or set create: true")
+var errNoTable = errors.New("the table does not exist; create it, or set create: true " +
+	"('weir.postgres.create' or 'weir.mysql.create' in SQL)")
 
 // readTable reads the catalog. It returns errNoTable if there is no such table.
 func readTable(ctx context.Context, c session, target *sqltable.Spec) (*table, error) {
