@@ -52,7 +52,7 @@ type Cluster struct {
 	PreloadTimeout time.Duration `key:"preload_timeout" default:"10m" min:"0s" max:"24h" doc:"How long a planned move waits at most while the receiving instances download state and the job runs on. shutdown_timeout also limits the wait of a stopping instance. With 0s, subtasks move at once."`
 	Standbys       int           `key:"standbys" default:"0" min:"0" max:"1" doc:"With 1, the instance that would inherit a subtask after a crash keeps a current copy of its files in state.dir."`
 
-	ServiceTimeout time.Duration `key:"service_timeout" default:"10s" min:"0s" max:"1h" doc:"Time after which an instance that cannot reach a broker, a service or PostgreSQL, or whose state.dir is full, gives its subtasks to others that are not affected. 0s disables this and the probes."`
+	ServiceTimeout time.Duration `key:"service_timeout" default:"10s" min:"0s" max:"1h" doc:"Time after which an instance that cannot reach a broker, a service or a database, or whose state.dir is full, gives its subtasks to others that are not affected. 0s disables this and the probes."`
 }
 
 // The values of Cluster.Join.

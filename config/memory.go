@@ -67,7 +67,7 @@ func (c *Config) bufferUses() []memoryUse {
 		{fetch, "fetch buffers", "kafka.prefetch"},
 		{subtasks * sinkOver * c.Kafka.SinkBuffer, "produce buffers", "kafka.sink_buffer"},
 		{exchange, "exchange buffers", "exchange.buffer"},
-		{destinations, "PostgreSQL and file sinks", ""},
+		{destinations, "database and file sinks", ""},
 		{savepoints, "scheduled savepoints", ""},
 	}
 }

@@ -98,11 +98,11 @@ INSERT INTO db SELECT CAST(ts AS DATE), MIN(ts), MAX(ts) FROM t GROUP BY CAST(ts
 func TestTheOptionsOfATableSelectItsDatabase(t *testing.T) {
 	t.Setenv("SHOP_URL", "jdbc:mariadb://127.0.0.1:1/shop")
 	for options, want := range map[string]string{
-		"'jdbc:mysql://127.0.0.1:1/shop?useSSL=false'":          "mysql",
-		"'${SHOP_URL}'":                                         "mysql",
+		"'jdbc:mysql://127.0.0.1:1/shop?useSSL=false'": "mysql",
+		"'${SHOP_URL}'": "mysql",
 		"'${UNSET_URL}', 'driver' = 'com.mysql.cj.jdbc.Driver'": "mysql",
 		"'${UNSET_URL}', 'weir.mysql.create' = 'true'":          "mysql",
-		"'${UNSET_URL}'":                                        "postgres",
+		"'${UNSET_URL}'": "postgres",
 	} {
 		script := strings.Replace(destinationsScript, "'jdbc:postgresql://127.0.0.1:1/shop'", options, 1)
 		d := parseDocument("job.sql", []byte(script))

@@ -3,7 +3,10 @@ package dblookup
 import "errors"
 
 // MaxRows and MaxBytes limit the result of one Find.
-const MaxRows, MaxBytes = 100_000, 16 << 20
+const (
+	MaxRows  = 100_000
+	MaxBytes = 16 << 20
+)
 
 // cellOverhead is the memory of a value besides its text.
 const cellOverhead = 24

@@ -33,7 +33,10 @@ func WithViewDefaults(given []syntax.Option, report *syntax.Report) []syntax.Opt
 }
 
 // RetentionKey is the key of a sink that RetentionOption sets.
-const RetentionKey, RetentionOption = "view.retention", "weir.view.retention"
+const (
+	RetentionKey    = "view.retention"
+	RetentionOption = "weir." + RetentionKey
+)
 
 // viewRetention takes RetentionOption. As with a TTL, '0' keeps all rows.
 func (t *Table) viewRetention(o *options) {

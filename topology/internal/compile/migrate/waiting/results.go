@@ -93,7 +93,7 @@ func (r *planner) forwardWithoutSink(t *decision.Transition, topic string) {
 }
 
 // sameDestination returns the sinks that may deliver to the place that a stored stage sorts for. A
-// sink without a PostgreSQL table counts only if its topic is new, because its description does not
+// sink without a database table counts only if its topic is new, because its description does not
 // identify its destination.
 func (r *planner) sameDestination(step string) []*dag.SinkNode {
 	was := inspect.OrderStateOf(r.before.Operator(step)).Destination
@@ -103,7 +103,7 @@ func (r *planner) sameDestination(step string) []*dag.SinkNode {
 	})
 }
 
-// continuesDelivery reports whether k writes the PostgreSQL table for which a stored stage has
+// continuesDelivery reports whether k writes the database table for which a stored stage has
 // sorted, or sorts the same rows in the same encoding.
 func (r *planner) continuesDelivery(step string, k *dag.SinkNode) bool {
 	was, is := r.before.Operator(step), r.now.Operator(k.From[0]+stepname.Order)
