@@ -144,11 +144,13 @@ INTEGRATION_TEST = GOFLAGS='$(GOFLAGS) -ldflags=-s' $(GO) test -count=1 -paralle
 integration-packages: servers
 	$(INTEGRATION_TEST) -p 3 -timeout 20m -run '^($(INTEGRATION_TESTS))$$' -skip '^TestReleasedEdits' $(SLOWEST) $(filter-out $(SLOWEST) ./tests/suites/chaos ./tests/suites/compat,$(INTEGRATION_PACKAGES))
 
+# These tests compile each release, or a program against it. They come first, so that no compiler runs beside a job that must commit in time.
+COMPAT_BUILDS := '^Test(EachReleaseBuilds|Released)'
 # These tests fill two cores alone. With hundreds of steps, a released binary would spend almost half of its time collecting garbage.
 integration-compat: export GOGC ?= 400
 integration-compat: servers
-	$(INTEGRATION_TEST) -v -timeout 20m -run '^TestEachReleaseBuilds$$' ./tests/suites/compat
-	TEST_TMPDIR='$(TEST_TMPDIR)' $(INTEGRATION_TEST) -timeout 20m ./tests/suites/compat
+	$(INTEGRATION_TEST) -v -timeout 20m -run $(COMPAT_BUILDS) ./tests/suites/compat
+	TEST_TMPDIR='$(TEST_TMPDIR)' $(INTEGRATION_TEST) -timeout 20m -skip $(COMPAT_BUILDS) ./tests/suites/compat
 	$(INTEGRATION_TEST) -run '^TestReleasedEdits' ./tests/suites/sql ./tests/suites/oracle
 
 integration-chaos: servers
