@@ -23,7 +23,7 @@ unexport $(filter WEIR__%,$(.VARIABLES))
 # These targets compile as "make build" does. So they test what ships, and every dependency is compiled only once.
 # "make lint" runs go vet, which would otherwise analyze all dependencies for each of them.
 DEPLOY_TESTS := compose-test kubernetes-test web-test monitoring-test release-test
-AS_SHIPPED := test test-all life lint site sdk flink-test bench-guard bench-rebuild bench-ttl bench-netting bench-lookups bench-views bench-view-latency integration-packages integration-compat integration-chaos integration-old chaos $(DEPLOY_TESTS)
+AS_SHIPPED := test test-all life lint site sdk flink-test bench-guard bench-rebuild bench-ttl bench-netting bench-lookups bench-views bench-view-latency integration-packages integration-compat integration-chaos integration-old chaos chaos-mysql bench-mysql $(DEPLOY_TESTS)
 $(AS_SHIPPED): export CGO_ENABLED := 0
 $(AS_SHIPPED): export GOFLAGS := $(GOFLAGS) -trimpath -vet=off
 
