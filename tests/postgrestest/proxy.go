@@ -27,7 +27,6 @@ const (
 // Proxy passes connections without TLS on to a database. The embedded Database is its own address.
 type Proxy struct {
 	Database
-	read  Protocol
 	armed atomic.Pointer[armedFault]
 }
 
@@ -58,12 +57,12 @@ func (d Database) proxy(read Protocol) *Proxy {
 	d.t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	check(d.t, err)
-	p := &Proxy{Database: d, read: read}
+	p := &Proxy{Database: d}
 	_, p.Port, _ = net.SplitHostPort(listener.Addr().String())
 	var running sync.WaitGroup
 	running.Go(func() {
 		for client, err := listener.Accept(); err == nil; client, err = listener.Accept() {
-			running.Go(func() { p.relay(client, "127.0.0.1:"+d.Port) })
+			running.Go(func() { p.relay(client, "127.0.0.1:"+d.Port, read) })
 		}
 	})
 	d.t.Cleanup(func() {
@@ -95,7 +94,7 @@ func (p *Proxy) hits(f Fault) bool {
 	return true
 }
 
-func (p *Proxy) relay(client net.Conn, address string) {
+func (p *Proxy) relay(client net.Conn, address string, read Protocol) {
 	defer client.Close()
 	server, err := net.Dial("tcp", address)
 	if err != nil {
@@ -109,7 +108,7 @@ func (p *Proxy) relay(client net.Conn, address string) {
 		_, _ = io.Copy(client, server) // ends with either connection
 		client.Close()
 	})
-	if !p.forward(client, server) {
+	if !p.forward(client, server, read) {
 		server.Close()
 	}
 	responses.Wait()
@@ -117,10 +116,10 @@ func (p *Proxy) relay(client net.Conn, address string) {
 
 // forward passes the client's messages on. It reports whether the server's connection must stay
 // open until the server responds or closes it.
-func (p *Proxy) forward(client, server net.Conn) (keep bool) {
+func (p *Proxy) forward(client, server net.Conn, read Protocol) (keep bool) {
 	copied := false
 	for isFirst := true; ; isFirst = false {
-		m, err := p.read(client, isFirst)
+		m, err := read(client, isFirst)
 		if err != nil {
 			return false
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/weirstream/weir/internal/formats/schema"
 	"github.com/weirstream/weir/internal/remote/destination/sqltable"
+	"github.com/weirstream/weir/internal/remote/postgres"
 )
 
 // Database is a server and its dialect. Any goroutine may use it.
@@ -49,6 +50,8 @@ type Options struct {
 	Conditions []*Expr
 	// Timeout limits one Find.
 	Timeout time.Duration
+	// URL repeats that of a PostgreSQL database, for programs that read it from topology.Graph.Fills.
+	URL postgres.URL
 }
 
 // Title names the table in a message.

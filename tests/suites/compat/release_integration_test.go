@@ -149,7 +149,7 @@ func (r *release) buildOnce(t *tree, path string) error {
 	return err
 }
 
-// TestEachReleaseBuilds also runs alone before the other tests. With an empty cache, the builds would
+// TestEachReleaseBuilds also runs before the tests with jobs. With an empty cache, the builds would
 // take the processors from jobs that have deadlines.
 func TestEachReleaseBuilds(t *testing.T) {
 	t.Parallel()

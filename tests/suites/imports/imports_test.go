@@ -105,7 +105,7 @@ var leaves = map[string][]string{
 		"record", "internal/formats/schema", "internal/remote/destination", "internal/remote/store/s3store",
 	},
 	"internal/remote/fill":       {"internal/remote/dblookup"},
-	"internal/remote/dblookup":   {"internal/formats/schema", "internal/remote/destination"},
+	"internal/remote/dblookup":   {"internal/formats/schema", "internal/remote/destination", "internal/remote/postgres"},
 	"internal/remote/mysql":      {"internal/formats/schema", "internal/remote/destination", "internal/remote/dblookup"},
 	"internal/remote/viewclient": {"internal/formats/typedjson"},
 	"internal/remote/custom":     {"record"},

@@ -51,7 +51,8 @@ func ParseTable(c *verb.Compiler, parent verb.Arg) (o dblookup.Options) {
 		o.LocalTimes = localTimes(c, parent)
 		o.Name, err = mysql.ParseName(table.Text)
 	} else {
-		o.Database = pglookup.Database{URL: ParsePostgres(c, section)}
+		o.URL = ParsePostgres(c, section)
+		o.Database = pglookup.Database{URL: o.URL}
 		o.Name, err = postgres.ParseName(table.Text)
 	}
 	if err != nil && table.Given() {
