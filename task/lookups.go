@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/internal/testhook/planted"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/task/internal/rounds"
 	"github.com/weirstream/weir/topology"
@@ -35,7 +36,7 @@ type lookups struct {
 
 func newLookups(s *Subtask) *lookups {
 	source, holds := s.opts.Source.(holdingSource)
-	if !holds {
+	if !holds || planted.Is(planted.OvertakeTable) {
 		return nil
 	}
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/internal/testhook/planted"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -140,5 +141,10 @@ func countAtOutput(s *Subtask, output int, as notice.Cause, rows int64) {
 
 // hold stores records that wait at their target. They are older than its other in-flight records.
 func (c *checkpoint) hold(subtask int, at topology.Target, records []record.Record) {
-	c.overtaken = slices.Insert(c.overtaken, 0, Overtaken{NoEdge, subtask, subtask, []topology.Target{at}, records})
+	held := Overtaken{NoEdge, subtask, subtask, []topology.Target{at}, records}
+	if planted.Is(planted.StoreHeldLast) {
+		c.overtaken = append(c.overtaken, held)
+		return
+	}
+	c.overtaken = slices.Insert(c.overtaken, 0, held)
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/weirstream/weir/internal/testhook/planted"
 	"github.com/weirstream/weir/record"
 )
 
@@ -129,7 +130,9 @@ func catchUpEdges(s *Subtask, c *chain) error {
 
 // mayCatchUp reports whether the passing barrier has left no record of c behind. A watermark must not
 // overtake such a record.
-func (c *chain) mayCatchUp() bool { return !c.passing.hurried && !c.parked && c.paused == 0 }
+func (c *chain) mayCatchUp() bool {
+	return !c.passing.hurried && (!c.parked || planted.Is(planted.OvertakeParked)) && c.paused == 0
+}
 
 // nodeOf returns the node of step i, or nil. w may be nil.
 func (w *watermarks) nodeOf(c *chain, i int) *watermarkNode {

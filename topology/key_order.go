@@ -3,6 +3,7 @@ package topology
 import (
 	"slices"
 
+	"github.com/weirstream/weir/internal/testhook/planted"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
 )
 
@@ -25,7 +26,7 @@ func KeyOrderNotes(g *Graph) (notes []Change) {
 
 // inKeyOrder returns the second graph of g, or g if there is none.
 func inKeyOrder(g *Graph) *Graph {
-	if g == nil || g.compiled == nil {
+	if g == nil || g.compiled == nil || planted.Is(planted.IgnoreKeyOrder) {
 		return g
 	}
 	return inForm(g, g.compiled.InKeyOrder)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/report/jobstatus"
+	"github.com/weirstream/weir/internal/testhook/planted"
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 	"github.com/weirstream/weir/topology"
@@ -47,7 +48,7 @@ func (r *Rollback) repairJob() *repair.Job {
 func (r *Rollback) selectQueries(ctx context.Context) error {
 	job := r.repairJob()
 	r.selection = job.SelectForRollback(r.saved.Savepoint, r.options.Also)
-	if r.Stage == Manual || r.Stage == Requested && r.pending.Keep == nil {
+	if r.Stage == Manual || r.Stage == Requested && r.pending.Keep == nil || planted.Is(planted.RollBackAllQueries) {
 		r.selection.Keep = nil
 		return nil
 	}

@@ -13,4 +13,11 @@ var active = map[string]Bug{
 	"stale_base":  StaleBase, "remove_shared": RemoveShared,
 	"forget_watermark": ForgetWatermark, "fire_early": FireEarly, "lose_timers": LoseTimers,
 	"window_end_inclusive": WindowEndInclusive,
+
+	"count_moves": CountMoves, "overtake_table": OvertakeTable, "forget_deletions": ForgetDeletions,
+	"release_by_key": ReleaseByKey, "ignore_key_order": IgnoreKeyOrder,
+	"forget_former_input": ForgetFormerInput, "ignore_newer_query": IgnoreNewerQuery,
+	"roll_back_all_queries": RollBackAllQueries,
+
+	"store_held_last": StoreHeldLast, "overtake_parked": OvertakeParked,
 }[os.Getenv("WEIR_PLANTED")]

@@ -49,6 +49,26 @@ const (
 	LoseTimers
 	// WindowEndInclusive counts a record at the end of a window into that window.
 	WindowEndInclusive
+	// CountMoves lets the end of one change of a foreign key cancel the beginning of another.
+	CountMoves
+	// OvertakeTable reads the stream of a lookup without waiting for its table.
+	OvertakeTable
+	// ForgetDeletions lets a lookup miss a row that was deleted just after the record was written.
+	ForgetDeletions
+	// ReleaseByKey releases the records that have waited for a loading table key by key.
+	ReleaseByKey
+	// IgnoreKeyOrder lets a lookup reorder the records of a declared key.
+	IgnoreKeyOrder
+	// ForgetFormerInput rebuilds a query as if it had always read its current topic.
+	ForgetFormerInput
+	// IgnoreNewerQuery rebuilds a query from a savepoint that lacks its state.
+	IgnoreNewerQuery
+	// RollBackAllQueries also replays the unchanged queries in a rollback, and asks for no consent.
+	RollBackAllQueries
+	// StoreHeldLast stores held records after the newer in-flight records of their target.
+	StoreHeldLast
+	// OvertakeParked lets a watermark pass the records that a graceful stop has parked.
+	OvertakeParked
 )
 
 // Is reports whether bug b is planted in this binary.

@@ -13,6 +13,7 @@ import (
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/scan"
 	"github.com/weirstream/weir/internal/broker/subscription"
+	"github.com/weirstream/weir/internal/testhook/planted"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
 	"github.com/weirstream/weir/sidecar/internal/topics/unread"
@@ -47,13 +48,13 @@ func (e *edit) lossesOf(t *sinkTopic, shared *losses, from *checkpoint.Savepoint
 	l := &losses{latest: maps.Clone(shared.latest), causes: maps.Clone(shared.causes)}
 	topic := t.written.Topic
 	isRestored := from != nil && includes(from.Outputs, t.Topic)
-	if from != nil && !isRestored && includes(e.Last.Outputs, t.Topic) {
+	if from != nil && !isRestored && includes(e.Last.Outputs, t.Topic) && !planted.Is(planted.IgnoreNewerQuery) {
 		e.addInputBefore(from, topic, l)
 	}
 
 	for _, former := range e.formerInputs(topic) {
 		isLost := !isRestored || former.IsLostAfter(from.Checkpoint, from.Positions)
-		if !isLost || slices.Contains(e.inputsOf(topic), former.Topic) {
+		if !isLost || slices.Contains(e.inputsOf(topic), former.Topic) || planted.Is(planted.ForgetFormerInput) {
 			continue
 		}
 		for _, source := range topology.StreamSources(e.Settings.Graph.Blueprint(), topic) {

@@ -3,6 +3,7 @@ package keyed
 import (
 	"encoding/binary"
 
+	"github.com/weirstream/weir/internal/testhook/planted"
 	"github.com/weirstream/weir/record"
 )
 
@@ -36,7 +37,7 @@ func (o *Operator) holding() bool { return !o.queue.Ready() || o.queue.Next() < 
 // hold queues the record of the call behind the other held records of its key.
 func (o *Operator) hold(r *record.Record) error {
 	at := record.Beginning
-	if o.opts.Holds != nil {
+	if o.opts.Holds != nil && !planted.Is(planted.ReleaseByKey) {
 		at += int64(o.queue.Sequence())
 	}
 	return o.buffer(r, at, o.arrivalOrder(r))

@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 
 	"github.com/cespare/xxhash/v2"
+
+	"github.com/weirstream/weir/internal/testhook/planted"
 )
 
 // Move identifies a change from one foreign key to another. It is 0 for any other change.
@@ -24,6 +26,10 @@ const MoveSize = 8
 
 // MoveBetween returns the move from one foreign key to another. A null key is nil.
 func MoveBetween(from, to []byte) Move {
+	if planted.Is(planted.CountMoves) {
+		return AnyMove
+	}
+
 	var pair [16]byte
 	for i, key := range [...][]byte{from, to} {
 		if key != nil {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/weirstream/weir/internal/base/fifo"
 	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/internal/testhook/planted"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
@@ -61,7 +62,7 @@ type recentChanges struct {
 }
 
 func newRecentChanges(out *output) *recentChanges {
-	if out.ctx.LookupClock == nil || out.Ordered || out.File {
+	if out.ctx.LookupClock == nil || out.Ordered || out.File || planted.Is(planted.ForgetDeletions) {
 		return nil
 	}
 	return &recentChanges{clock: out.ctx.LookupClock, notices: out.ctx.Notices, byKey: map[string][]*recentChange{}}
