@@ -3,6 +3,7 @@ package life
 import (
 	"encoding/json"
 	"net/http"
+	"strconv"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -12,10 +13,11 @@ import (
 	"github.com/weirstream/weir/tests/virtual"
 )
 
-// callees are the services that the job calls: the function worth, and the destination of mailed.
+// callees are the services that the job calls: the function worth, the handler dropRepeats, and
+// the destination of mailed.
 type callees struct {
-	functionURL string
-	mail        *delivertest.Service
+	functionURL, handlerURL string
+	mail                    *delivertest.Service
 
 	down atomic.Bool
 	// latency is a time.Duration.
@@ -34,6 +36,7 @@ func newCallees(t *testing.T) *callees {
 		return status != http.StatusOK
 	}
 	c.functionURL = virtual.Serve(t, servicetest.Service{Func: worth, Intercept: refuse}).URL
+	c.handlerURL = virtual.Serve(t, servicetest.Service{Func: dropRepeats, Intercept: refuse}).URL
 	return c
 }
 
@@ -50,6 +53,19 @@ func worth(in *servicetest.Invocation) error {
 	var arguments struct{ Amount int }
 	err := json.Unmarshal(in.Value, &arguments)
 	in.Results = []servicetest.Result{{Value: arguments.Amount}}
+	return err
+}
+
+// dropRepeats passes an order on if it is newer than the last one of its shop. That is each order,
+// unless the job reorders them or keeps a state without its results.
+func dropRepeats(in *servicetest.Invocation) error {
+	var order struct{ Seq int }
+	err := json.Unmarshal(in.Value, &order)
+	last, _ := strconv.Atoi(string(in.State)) // 0 without a state
+	if order.Seq > last {
+		in.State = []byte(strconv.Itoa(order.Seq))
+		in.Results = []servicetest.Result{{Value: in.Value}}
+	}
 	return err
 }
 
@@ -71,6 +87,24 @@ func (l *life) outage(o operation) {
 	case o.has("crash"):
 		l.kill(o)
 	}
+}
+
+// shutDown stops the job after some requests. The callees end ms milliseconds after the first signal,
+// as containers in the same pod do. Then all start again.
+func (l *life) shutDown(o operation) {
+	l.disturbed = true
+	for _, i := range l.job.instances {
+		l.job.awaitReady(i)
+	}
+	l.trade(o)
+
+	exit := time.AfterFunc(time.Duration(o.numbers["ms"])*time.Millisecond, func() { l.callees.down.Store(true) })
+	for _, i := range l.job.instances {
+		l.job.stop(i)
+	}
+	exit.Stop()
+	l.callees.down.Store(false)
+	l.job.start(l.script)
 }
 
 // checkDeliveries waits until the destination has exactly the committed records of its topic.

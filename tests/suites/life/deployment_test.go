@@ -26,7 +26,9 @@ type deployment struct {
 	// settings are the SET statements of each file.
 	settings string
 	// urls puts the addresses of the callees into a script.
-	urls        *strings.Replacer
+	urls *strings.Replacer
+	// pipeline is the file around a script with a handler.
+	pipeline    string
 	parallelism int
 	instances   []*instance
 }
@@ -83,6 +85,10 @@ func (d *deployment) formCluster() {
 func (d *deployment) weir(i *instance, stateDir string, s script, args ...string) *process.Process {
 	file := filepath.Join(d.t.TempDir(), "job.sql")
 	must(d.t, os.WriteFile(file, []byte(d.settings+d.urls.Replace(s.sql())), 0o600))
+	if s.hasHandler() {
+		file = filepath.Join(filepath.Dir(file), "pipeline.yaml")
+		must(d.t, os.WriteFile(file, []byte(d.pipeline), 0o600))
+	}
 	fmt.Fprintln(d.log, "$ weir", strings.Join(args, " "))
 	args = append(args, file, "--state-dir", stateDir, fmt.Sprint("--parallelism=", d.parallelism))
 	return process.Start(d.t, d.network, d.log, append(args, i.flags...)...)

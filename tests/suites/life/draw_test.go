@@ -53,6 +53,10 @@ var (
 		"outage count={30..60} seed={1..999} {stop|stop|crash} instance={0..2}",
 		"latency ms={0|{1..100}|{500..2500}}",
 	}
+	shutdowns = []string{
+		"shutdown TRAFFIC ms={0..1000}",
+		"latency ms={100..800}\nshutdown TRAFFIC ms={0..1000}",
+	}
 	traffic = []string{
 		"settle\nburst count={50..150} seed={1..999}\n{settle|}",
 		"settle\ntransaction {abort||} TRAFFIC\n{settle|}",
@@ -85,6 +89,12 @@ var themes = map[string]theme{
 		always:    []string{"totals", "appraised", "wealth", "mailed"},
 		sometimes: []string{"valued", "located"},
 		menu:      slices.Concat(outages, outages, faults, edits[:1], traffic), length: 8,
+	},
+	"handlers": {
+		job:       "instances={1|1|3} parallelism={1..2} batch={2..8}",
+		always:    []string{"totals", "screened"},
+		sometimes: []string{"windows", "valued"},
+		menu:      slices.Concat(shutdowns, shutdowns, shutdowns, outages, faults[:2]), length: 6,
 	},
 	"everything": {
 		job:       "instances={1|1|3} parallelism={1..2}",

@@ -34,6 +34,9 @@ func TestLivesWithLookups(t *testing.T)    { runTheme(t, "lookups", 2, 2) }
 func TestLivesWithServices(t *testing.T)   { runTheme(t, "services", 1, 1) }
 func TestLivesWithEverything(t *testing.T) { runTheme(t, "everything", 3, 1) }
 
+// TestLivesWithHandlers runs only with WEIR_SEEDS, as in make life.
+func TestLivesWithHandlers(t *testing.T) { runTheme(t, "handlers", 1, 0) }
+
 func TestWrittenLives(t *testing.T) {
 	files, err := filepath.Glob("testdata/*.txt")
 	must(t, err)

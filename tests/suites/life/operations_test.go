@@ -38,7 +38,7 @@ type life struct {
 	counts map[string]int
 }
 
-// newLife performs the operation job.
+// newLife performs the operation job. Its requests are the backlog at the first start.
 func newLife(t *testing.T, network *virtual.Network, o operation, counts map[string]int) *life {
 	l := &life{
 		t: t, broker: newBroker(t, network), outputs: map[string]*output{}, disturbed: true, counts: counts,
@@ -54,11 +54,13 @@ func newLife(t *testing.T, network *virtual.Network, o operation, counts map[str
 
 	l.job = newDeployment(t, network, l.broker.Brokers()[0], cmp.Or(o.numbers["instances"], 1))
 	l.job.urls = strings.NewReplacer("@function", l.callees.functionURL, "@mail", l.callees.mail.URL)
+	l.job.pipeline = fmt.Sprintf(handlerPipeline, l.callees.handlerURL, cmp.Or(o.numbers["batch"], 500))
 	if o.has("unaligned") {
 		l.job.set("weir.checkpoint.alignment", "unaligned")
 	}
 	l.job.parallelism = cmp.Or(o.numbers["parallelism"], 1)
 	l.script = l.edited(o)
+	l.trade(o)
 	l.job.start(l.script)
 	l.settle()
 	return l
@@ -99,6 +101,8 @@ func (l *life) perform(o operation) {
 		l.job.delay(l.instanceOf(o), time.Duration(o.numbers["ms"])*time.Millisecond)
 	case "outage":
 		l.outage(o)
+	case "shutdown":
+		l.shutDown(o)
 	case "latency":
 		l.callees.latency.Store(int64(o.numbers["ms"]) * int64(time.Millisecond))
 	case "rescale":

@@ -20,6 +20,10 @@ type query struct {
 	appends bool
 	// delivered is true if the job also posts the output to a service.
 	delivered bool
+	// handled is true if the query reads the results of the handler, which makes the job a pipeline file.
+	handled bool
+	// netted is true if the output asks for net changes.
+	netted bool
 	// dependsOnTiming is true if a replay may give other rows, although those of the job are right.
 	dependsOnTiming bool
 	// recomputed is true if an edit also applies to earlier input, because all inputs are tables.
@@ -108,6 +112,13 @@ var queries = map[string]*query{
 			"SELECT country, window_start, SUM(price), COUNT(*) FROM TUMBLE(priced, ts, INTERVAL '5' SECOND) " +
 			"GROUP BY country, window_start, window_end",
 		expect: sumWindowsBy(func(c change) int { return c.country }), timed: true, window: windowSize,
+	},
+	"screened": {
+		sql: "SELECT country, window_start, SUM(amount), COUNT(*) FROM TUMBLE(new_orders, ts, INTERVAL '5' SECOND) " +
+			"WHERE amount < @limit GROUP BY country, window_start, window_end",
+		expect: sumWindowsBy(func(c change) int { return c.country }), timed: true, window: windowSize,
+
+		handled: true, netted: true,
 	},
 	"wealth": {
 		sql:    "SELECT country, SUM(worth(amount)), COUNT(*) FROM customers WHERE amount < @limit GROUP BY country",

@@ -10,12 +10,13 @@ import (
 
 const jobName = "shop"
 
-// tables takes the topic of the orders. 'drop' lets a replay pass an update whose note is lost.
+// tables takes the topic of the orders, and their further options. 'drop' lets a replay pass an
+// update whose note is lost.
 const tables = `SET 'table.exec.state.ttl' = '0';
 CREATE FUNCTION worth(amount INT) RETURNS INT WITH ('url' = '@function');
 CREATE TABLE orders (id INT, seq INT, shop INT, customer INT, country INT, amount INT, ts TIMESTAMP(3),
   WATERMARK FOR ts AS ts - INTERVAL '1' SECOND)
-  WITH ('connector' = 'kafka', 'topic' = '%s', 'format' = 'json', 'key.format' = 'json', 'key.fields' = 'id');
+  WITH ('connector' = 'kafka', 'topic' = '%s', 'format' = 'json', 'key.format' = 'json', 'key.fields' = 'id'%s);
 CREATE TABLE fees (id INT, amount INT) WITH ('connector' = 'kafka', 'topic' = 'fees', 'format' = 'json',
   'weir.on_error' = 'dead_letter', 'weir.dead_letter' = 'bad-fees');
 CREATE TABLE customers (id INT PRIMARY KEY NOT ENFORCED, code INT, seq INT, country INT, amount INT, note STRING)
@@ -24,6 +25,20 @@ CREATE TABLE countries (id INT PRIMARY KEY NOT ENFORCED, seq INT, region INT)
   WITH ('connector' = 'kafka', 'topic' = 'countries', 'format' = 'debezium-json');
 CREATE TABLE own_totals (id INT PRIMARY KEY NOT ENFORCED, b BIGINT)
   WITH ('connector' = 'upsert-kafka', 'topic' = 'totals', 'key.format' = 'json', 'value.format' = 'json');
+`
+
+// handlerTables connect a script to the operator of handlerPipeline.
+const handlerTables = `CREATE TABLE all_orders WITH ('connector' = 'pipeline') AS
+  SELECT seq, shop, country, amount, ts FROM orders;
+CREATE TABLE new_orders (country INT, amount INT, ts TIMESTAMP(3), WATERMARK FOR ts AS ts)
+  WITH ('connector' = 'pipeline');
+`
+
+// handlerPipeline puts a call with state beside a script. It takes the URL and the size of a batch.
+const handlerPipeline = `version: 1
+sql: job.sql
+operators:
+  new_orders: {from: all_orders, key: shop, call: {url: "%s", lanes: 1, batch: %d}}
 `
 
 // script is one revision of the job. It never changes.
@@ -46,8 +61,15 @@ func (s script) reads(input string) bool {
 	return slices.ContainsFunc(s.names(), func(name string) bool { return strings.Contains(queries[name].sql, input) })
 }
 
+func (s script) hasHandler() bool {
+	return slices.ContainsFunc(s.names(), func(name string) bool { return queries[name].handled })
+}
+
 func (s script) sql() string {
-	text := fmt.Sprintf(tables, s.ordersTopic)
+	text := fmt.Sprintf(tables, s.ordersTopic, "")
+	if s.hasHandler() { // a pipeline file has no default for late records
+		text = fmt.Sprintf(tables, s.ordersTopic, ", 'weir.on_late' = 'drop'") + handlerTables
+	}
 	for _, name := range s.names() {
 		q := queries[name]
 		columns, connector := "id INT PRIMARY KEY NOT ENFORCED, a BIGINT, b BIGINT", "'upsert-kafka'"
@@ -56,6 +78,9 @@ func (s script) sql() string {
 			columns, connector = "id INT, a BIGINT, b BIGINT", "'kafka', 'key.fields' = 'id'"
 		case q.timed:
 			columns = "id INT, ts TIMESTAMP(3), a BIGINT, b BIGINT, PRIMARY KEY (id, ts) NOT ENFORCED"
+		}
+		if q.netted {
+			connector += ", 'weir.emit' = 'on_checkpoint'"
 		}
 		if q.delivered {
 			connector += ", 'weir.deliver.url' = '@mail'"

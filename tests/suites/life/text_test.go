@@ -20,7 +20,7 @@ var (
 	}
 	knownNumbers = []string{
 		"instances", "parallelism", "instance", "count", "seed", "percent", "seconds", "ms", "back", "since",
-		"kill-after-ms",
+		"kill-after-ms", "batch",
 	}
 )
 
