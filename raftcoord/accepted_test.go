@@ -14,6 +14,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/weirstream/weir/internal/remote/peer"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // hugeCall begins a call of Raft, AppendEntries, whose one entry claims to have 2 GiB.
@@ -27,40 +28,40 @@ func hugeCall() []byte {
 // TestAHugeCallIsRefused sends as much of a call of 2 GiB as the called takes, which is not much,
 // and less of other frames.
 func TestAHugeCallIsRefused(t *testing.T) {
-	c := quietCluster(t, 2)
-	refused := make(chan peer.Reason, 10)
-	c.refused = func(r peer.Reason) {
-		if r != peer.ReasonSelf { // each finds itself in its list
-			refused <- r
+	virtual.Test(t, func(t *testing.T) {
+		c := newCluster(t, 2)
+		refused := make(chan peer.Reason, 10)
+		c.refused = func(r peer.Reason) {
+			if r != peer.ReasonSelf { // each finds itself in its list
+				refused <- r
+			}
 		}
-	}
-	a, b := c.start(id(0), c.addresses[0]), c.start(id(1), c.addresses[1])
-	c.leader()
-	raftConn := func() net.Conn {
-		conn, err := b.stream.Dial(raft.ServerAddress(a.stream.Addr().String()), patience)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return conn
-	}
-	bare := func(kind string) func() net.Conn {
-		return func() net.Conn {
-			conn, err := b.port.Dial(t.Context(), a.port.Addr(), kind, 0)
+		a, b := c.start(id(0), c.addresses[0]), c.start(id(1), c.addresses[1])
+		c.leader()
+		raftConn := func() net.Conn {
+			conn, err := b.stream.Dial(raft.ServerAddress(a.stream.Addr().String()), patience)
 			if err != nil {
 				t.Fatal(err)
 			}
 			return conn
 		}
-	}
-	for name, test := range map[string]struct {
-		dial  func() net.Conn
-		begin []byte
-	}{
-		"call":     {raftConn, hugeCall()},
-		"preamble": {bare(peer.KindRaft), binary.BigEndian.AppendUint32(nil, 2<<30)},
-		"question": {bare(peer.KindJoin), binary.BigEndian.AppendUint32(nil, 2<<30)},
-	} {
-		t.Run(name, func(t *testing.T) {
+		bare := func(kind string) func() net.Conn {
+			return func() net.Conn {
+				conn, err := b.port.Dial(t.Context(), a.port.Addr(), kind, 0)
+				if err != nil {
+					t.Fatal(err)
+				}
+				return conn
+			}
+		}
+		for name, test := range map[string]struct {
+			dial  func() net.Conn
+			begin []byte
+		}{
+			"call":     {raftConn, hugeCall()},
+			"preamble": {bare(peer.KindRaft), binary.BigEndian.AppendUint32(nil, 2<<30)},
+			"question": {bare(peer.KindJoin), binary.BigEndian.AppendUint32(nil, 2<<30)},
+		} {
 			conn := test.dial()
 			defer conn.Close()
 			before := allocated()
@@ -69,24 +70,25 @@ func TestAHugeCallIsRefused(t *testing.T) {
 				var more int
 				more, err = conn.Write(piece)
 				n += more
+				synctest.Wait() // a write in memory does not wait for the reader
 			}
 			if n > 3*maxCall {
-				t.Errorf("%d bytes were taken", n)
+				t.Errorf("%s: %d bytes were taken", name, n)
 			}
 			select {
 			case r := <-refused:
 				if r != peer.ReasonFrame {
-					t.Errorf("refused for %q", r)
+					t.Errorf("%s: refused for %q", name, r)
 				}
 			case <-time.After(patience):
-				t.Error("not counted")
+				t.Errorf("%s: not counted", name)
 			}
 			if more := allocated() - before; more > 4*maxCall {
-				t.Errorf("%d bytes more than before", more)
+				t.Errorf("%s: %d bytes more than before", name, more)
 			}
-		})
-	}
-	c.attempts(1)
+		}
+		c.attempts(1)
+	})
 }
 
 // allocated is what the process has in use.

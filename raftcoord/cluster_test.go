@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"flag"
 	"fmt"
 	"log/slog"
 	"os"
@@ -20,22 +19,15 @@ import (
 	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/tests/ports"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
-func TestMain(m *testing.M) {
-	flag.Parse()
-	// The clusters wait for timeouts most of the time, whatever the number of processors.
-	if err := flag.Set("test.parallel", "8"); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-	goleak.VerifyTestMain(m)
-}
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // patience is how long a test waits for what must come.
 const patience = 20 * time.Second
 
-// cluster is instances of one job in this process, over loopback.
+// cluster is instances of one job in this process, on the network of its test.
 type cluster struct {
 	t         *testing.T
 	dir       string
@@ -62,14 +54,8 @@ type instance struct {
 	log    *logged
 }
 
-// newCluster knows size addresses, and runs nothing yet. Its test runs at the same time as others.
+// newCluster knows size addresses, and runs nothing yet.
 func newCluster(t *testing.T, size int) *cluster {
-	t.Parallel()
-	return quietCluster(t, size)
-}
-
-// quietCluster is a cluster whose test runs alone.
-func quietCluster(t *testing.T, size int) *cluster {
 	c := &cluster{t: t, dir: t.TempDir(), expect: size, instances: make(map[string]*instance)}
 	for range size {
 		c.addresses = append(c.addresses, ports.Free(t))
@@ -129,7 +115,9 @@ func (c *cluster) startOn(id, address string, logs func(string) (logStore, error
 	in := &instance{done: make(chan error, 1), served: make(chan error, 1), resign: make(chan error), log: &logged{}}
 	logger := in.log.logger(id)
 	var err error
-	in.port, err = peer.Listen(peer.Options{Listen: address, Job: "job", Instance: id, Logger: logger, Refused: c.refused})
+	in.port, err = peer.Listen(peer.Options{
+		Listen: address, Job: "job", Instance: id, Logger: logger, Refused: c.refused, Network: virtual.NetworkOf(c.t),
+	})
 	if err != nil {
 		c.t.Fatal(err)
 	}

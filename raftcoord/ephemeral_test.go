@@ -20,6 +20,7 @@ import (
 	"github.com/weirstream/weir/internal/broker/rendezvous"
 	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/tests/ports"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // broker is a consumer group in memory, whose oldest member leads it.
@@ -98,11 +99,6 @@ func newPods(t *testing.T, size int, removeAfter time.Duration, changes ...func(
 	return p
 }
 
-// steady keeps a leader in office while the machine stalls for a moment.
-func steady(o *Options) {
-	o.Heartbeat, o.Election, o.Lease = 2*time.Second, 2*time.Second, 2*time.Second
-}
-
 func (p *pods) add(count int) (ids []string) {
 	for range count {
 		ids = append(ids, id(p.created))
@@ -179,54 +175,60 @@ func (p *pods) rounds(id string) {
 }
 
 func TestEphemeralLeadersLeaveAndTheClusterStays(t *testing.T) {
-	p := newPods(t, 3, time.Hour)
-	before, attempt := p.settled(), p.attempts(2)
-	for range 3 {
-		p.add(1)
-		p.settled()
-		leader, _ := p.leader()
-		p.stop(leader)
-		if after := p.settled(); after != before {
-			t.Fatalf("cluster %s became %s", before, after)
+	virtual.Test(t, func(t *testing.T) {
+		p := newPods(t, 3, time.Hour)
+		before, attempt := p.settled(), p.attempts(2)
+		for range 3 {
+			p.add(1)
+			p.settled()
+			leader, _ := p.leader()
+			p.stop(leader)
+			if after := p.settled(); after != before {
+				t.Fatalf("cluster %s became %s", before, after)
+			}
 		}
-	}
-	p.allAt(attempt)
+		p.allAt(attempt)
+	})
 }
 
 func TestEphemeralInstancesLeaveAtTheSameTime(t *testing.T) {
-	p := newPods(t, 5, time.Hour)
-	before := p.settled()
-	leader, _ := p.leader()
-	stays := p.other(leader)
-	for id, in := range p.instances {
-		if id != stays {
-			in.cancel()
+	virtual.Test(t, func(t *testing.T) {
+		p := newPods(t, 5, time.Hour)
+		before := p.settled()
+		leader, _ := p.leader()
+		stays := p.other(leader)
+		for id, in := range p.instances {
+			if id != stays {
+				in.cancel()
+			}
 		}
-	}
-	for id := range p.instances {
-		if id != stays {
-			p.stop(id)
+		for id := range p.instances {
+			if id != stays {
+				p.stop(id)
+			}
 		}
-	}
-	if after := p.settled(); after != before {
-		t.Errorf("cluster %s became %s", before, after)
-	}
+		if after := p.settled(); after != before {
+			t.Errorf("cluster %s became %s", before, after)
+		}
+	})
 }
 
 // The leader is busy for longer than one request may take, as with many removals on a slow disk.
 func TestInstancesWaitForABusyLeaderToRemoveThem(t *testing.T) {
-	p := newPods(t, 2, time.Hour, steady)
-	before := p.settled()
-	leader, in := p.leader()
-	leaves := p.other(leader)
-	in.admitting <- struct{}{}
-	p.instances[leaves].cancel()
-	<-time.After(askTimeout + askTimeout/10) // the duration of the fault
-	<-in.admitting
-	p.stop(leaves)
-	if after := p.settled(); after != before {
-		t.Errorf("cluster %s became %s", before, after)
-	}
+	virtual.Test(t, func(t *testing.T) {
+		p := newPods(t, 2, time.Hour)
+		before := p.settled()
+		leader, in := p.leader()
+		leaves := p.other(leader)
+		in.admitting <- struct{}{}
+		p.instances[leaves].cancel()
+		<-time.After(askTimeout + askTimeout/10) // the duration of the fault
+		<-in.admitting
+		p.stop(leaves)
+		if after := p.settled(); after != before {
+			t.Errorf("cluster %s became %s", before, after)
+		}
+	})
 }
 
 func TestADepartureFitsIntoTheRestOfTheShutdown(t *testing.T) {
@@ -246,106 +248,120 @@ func TestADepartureFitsIntoTheRestOfTheShutdown(t *testing.T) {
 }
 
 func TestAnInstanceWithoutTimeLeftDoesNotWaitForABusyLeader(t *testing.T) {
-	p := newPods(t, 2, time.Hour, func(o *Options) { o.LeaveBy = time.Now })
-	for _, in := range p.instances { // whichever leads
-		in.admitting <- struct{}{}
-		t.Cleanup(func() { <-in.admitting })
-	}
-	leader, _ := p.leader()
-	began := time.Now()
-	p.stop(leader)
-	if took := time.Since(began); took < askTimeout || took >= leaveTimeout {
-		t.Errorf("the stop took %v, want about %v", took, askTimeout)
-	}
+	virtual.Test(t, func(t *testing.T) {
+		p := newPods(t, 2, time.Hour, func(o *Options) { o.LeaveBy = time.Now })
+		for _, in := range p.instances { // whichever leads
+			in.admitting <- struct{}{}
+			t.Cleanup(func() { <-in.admitting })
+		}
+		leader, _ := p.leader()
+		began := time.Now()
+		p.stop(leader)
+		if took := time.Since(began); took < askTimeout || took >= leaveTimeout {
+			t.Errorf("the stop took %v, want about %v", took, askTimeout)
+		}
+	})
 }
 
 func TestTheOnlyVoterDoesNotWaitForADeadNonVoter(t *testing.T) {
-	p := newPods(t, 1, time.Hour, func(o *Options) { o.MaxVoters = 1 })
-	leader, in := p.leader()
-	spare := p.add(1)[0]
-	p.eventually("a non-voter", func() bool { return len(in.servers()) == 2 })
-	p.crash(spare)
-	began := time.Now()
-	p.stop(leader)
-	if took := time.Since(began); took >= leaveTimeout || !in.log.has(errNoSuccessor.Error()) {
-		t.Errorf("the stop took %v, and must end for lack of a successor", took)
-	}
+	virtual.Test(t, func(t *testing.T) {
+		p := newPods(t, 1, time.Hour, func(o *Options) { o.MaxVoters = 1 })
+		leader, in := p.leader()
+		spare := p.add(1)[0]
+		p.eventually("a non-voter", func() bool { return len(in.servers()) == 2 })
+		p.crash(spare)
+		began := time.Now()
+		p.stop(leader)
+		if took := time.Since(began); took >= leaveTimeout || !in.log.has(errNoSuccessor.Error()) {
+			t.Errorf("the stop took %v, and must end for lack of a successor", took)
+		}
+	})
 }
 
 func TestASilentInstanceIsRemovedAndRejoinsFromItsOldDirectory(t *testing.T) {
-	p := newPods(t, 3, 200*time.Millisecond)
-	leader, _ := p.leader()
-	victim := p.other(leader)
-	address, old := p.instances[victim].port.Addr(), p.instances[victim].self().Incarnation
-	p.crash(victim)
-	p.settled()
-	p.start(victim, address)
-	p.settled()
-	if p.instances[victim].self().Incarnation == old {
-		t.Error("a removed server is back")
-	}
+	virtual.Test(t, func(t *testing.T) {
+		p := newPods(t, 3, 200*time.Millisecond)
+		leader, _ := p.leader()
+		victim := p.other(leader)
+		address, old := p.instances[victim].port.Addr(), p.instances[victim].self().Incarnation
+		p.crash(victim)
+		p.settled()
+		p.start(victim, address)
+		p.settled()
+		if p.instances[victim].self().Incarnation == old {
+			t.Error("a removed server is back")
+		}
+	})
 }
 
 func TestARemovedInstanceThatRunsRejoins(t *testing.T) {
-	p := newPods(t, 3, time.Hour)
-	leader, in := p.leader()
-	victim := p.other(leader)
-	old := p.instances[victim].self().Incarnation
-	if err := in.Remove(t.Context(), victim); err != nil {
-		t.Fatal(err)
-	}
-	p.settled()
-	if p.instances[victim].self().Incarnation == old {
-		t.Error("a removed server is back")
-	}
+	virtual.Test(t, func(t *testing.T) {
+		p := newPods(t, 3, time.Hour)
+		leader, in := p.leader()
+		victim := p.other(leader)
+		old := p.instances[victim].self().Incarnation
+		if err := in.Remove(t.Context(), victim); err != nil {
+			t.Fatal(err)
+		}
+		p.settled()
+		if p.instances[victim].self().Incarnation == old {
+			t.Error("a removed server is back")
+		}
+	})
 }
 
 func TestARestartOnTheOldDirectoryRestoresTheQuorum(t *testing.T) {
-	p := newPods(t, 1, time.Hour)
-	before, attempt, address := p.settled(), p.attempts(1), p.instances[id(0)].port.Addr()
-	p.crash(id(0))
-	p.start(id(0), address)
-	if after := p.settled(); after != before {
-		t.Errorf("cluster %s became %s", before, after)
-	}
-	p.allAt(attempt)
+	virtual.Test(t, func(t *testing.T) {
+		p := newPods(t, 1, time.Hour)
+		before, attempt, address := p.settled(), p.attempts(1), p.instances[id(0)].port.Addr()
+		p.crash(id(0))
+		p.start(id(0), address)
+		if after := p.settled(); after != before {
+			t.Errorf("cluster %s became %s", before, after)
+		}
+		p.allAt(attempt)
+	})
 }
 
 func TestReplacementsWaitForTheSessionsOfDeadInstances(t *testing.T) {
-	p := newPods(t, 2, time.Hour)
-	before := p.settled()
-	p.crash(id(0))
-	p.crash(id(1))
-	fresh := p.add(2)
-	p.rounds(fresh[0])
-	if s := p.instances[fresh[0]].Status(); s.Cluster != "" {
-		t.Errorf("a cluster was formed while the group listed another: %+v", s)
-	}
-	p.expire()
-	if p.settled() == before {
-		t.Error("the cluster has its old ID")
-	}
+	virtual.Test(t, func(t *testing.T) {
+		p := newPods(t, 2, time.Hour)
+		before := p.settled()
+		p.crash(id(0))
+		p.crash(id(1))
+		fresh := p.add(2)
+		p.rounds(fresh[0])
+		if s := p.instances[fresh[0]].Status(); s.Cluster != "" {
+			t.Errorf("a cluster was formed while the group listed another: %+v", s)
+		}
+		p.expire()
+		if p.settled() == before {
+			t.Error("the cluster has its old ID")
+		}
+	})
 }
 
 func TestAMinorityFormsANewClusterOnlyIfTheGroupLacksTheOthers(t *testing.T) {
-	p := newPods(t, 3, time.Hour, func(o *Options) { o.ReformAfter = reformAfter })
-	before := p.settled()
-	p.crash(id(0))
-	p.crash(id(1))
-	p.eventually("no leader", func() bool { return p.instances[id(2)].Status().Leader == "" })
-	p.rounds(id(2)) // the group lists them
-	p.with(func() { p.down = true })
-	p.expire()
-	p.rounds(id(2)) // the group is unknown
-	p.with(func() { p.down = false })
-	if p.settled() == before {
-		t.Error("the cluster has its old ID")
-	}
+	virtual.Test(t, func(t *testing.T) {
+		p := newPods(t, 3, time.Hour, func(o *Options) { o.ReformAfter = reformAfter })
+		before := p.settled()
+		p.crash(id(0))
+		p.crash(id(1))
+		p.eventually("no leader", func() bool { return p.instances[id(2)].Status().Leader == "" })
+		p.rounds(id(2)) // the group lists them
+		p.with(func() { p.down = true })
+		p.expire()
+		p.rounds(id(2)) // the group is unknown
+		p.with(func() { p.down = false })
+		if p.settled() == before {
+			t.Error("the cluster has its old ID")
+		}
+	})
 }
 
 func TestReplacementsOfAMajorityDoNotWaitForReformAfter(t *testing.T) {
 	for _, c := range []struct{ size, killed, added int }{{3, 2, 2}, {5, 3, 1}} {
-		t.Run(fmt.Sprintf("%d of %d", c.killed, c.size), func(t *testing.T) {
+		virtual.Subtest(t, fmt.Sprintf("%d of %d", c.killed, c.size), func(t *testing.T) {
 			p := newPods(t, c.size, time.Hour)
 			before := p.settled()
 			for i := range c.killed {
@@ -362,81 +378,87 @@ func TestReplacementsOfAMajorityDoNotWaitForReformAfter(t *testing.T) {
 
 // The leader has not noticed yet that it has lost its majority, so it adds the replacement.
 func TestAReplacementThatTheOldLeaderHasAddedCounts(t *testing.T) {
-	p := newPods(t, 5, time.Hour, func(o *Options) {
-		o.Heartbeat, o.Election, o.Lease = time.Second, time.Second, time.Second
-	})
-	before := p.settled()
-	leader, in := p.leader()
-	for range 3 {
-		p.crash(p.other(leader))
-	}
+	virtual.Test(t, func(t *testing.T) {
+		p := newPods(t, 5, time.Hour, func(o *Options) {
+			o.Heartbeat, o.Election, o.Lease = time.Second, time.Second, time.Second
+		})
+		before := p.settled()
+		leader, _ := p.leader()
+		for range 3 {
+			p.crash(p.other(leader))
+		}
 
-	added := p.instances[p.add(1)[0]]
-	p.eventually("the replacement joins, or a stall of the machine has outlasted the lease", func() bool {
-		return added.bound() || in.Status().Leader == ""
+		added := p.instances[p.add(1)[0]]
+		p.eventually("the replacement joins", added.bound)
+		p.expire()
+		if p.settled() == before {
+			t.Error("the cluster has its old ID")
+		}
 	})
-	p.expire()
-	if p.settled() == before {
-		t.Error("the cluster has its old ID")
-	}
 }
 
 func TestAReplacementThatStartedBeforeTheLossCounts(t *testing.T) {
-	p := newPods(t, 3, time.Hour, func(o *Options) { o.MaxVoters = 3 })
-	before := p.settled()
-	added := p.instances[p.add(1)[0]]
-	p.eventually("a non-voter", func() bool { return len(added.servers()) == 4 })
+	virtual.Test(t, func(t *testing.T) {
+		p := newPods(t, 3, time.Hour, func(o *Options) { o.MaxVoters = 3 })
+		before := p.settled()
+		added := p.instances[p.add(1)[0]]
+		p.eventually("a non-voter", func() bool { return len(added.servers()) == 4 })
 
-	p.crash(id(0))
-	p.crash(id(1))
-	p.expire()
-	if p.settled() == before {
-		t.Error("the cluster has its old ID")
-	}
+		p.crash(id(0))
+		p.crash(id(1))
+		p.expire()
+		if p.settled() == before {
+			t.Error("the cluster has its old ID")
+		}
+	})
 }
 
 // A listing without a process behind it is no replacement, so a voter can still return with its log.
 func TestFalseMetadataDoesNotEndTheWaitForVoters(t *testing.T) {
-	p := newPods(t, 2, time.Hour)
-	before, address := p.settled(), p.instances[id(0)].port.Addr()
-	p.crash(id(0))
-	p.expire()
-	p.with(func() {
-		p.members = append(p.members, &groupMember{metadata: listing{Server: "liar/1", Address: ports.Free(t)}.encode()})
+	virtual.Test(t, func(t *testing.T) {
+		p := newPods(t, 2, time.Hour)
+		before, address := p.settled(), p.instances[id(0)].port.Addr()
+		p.crash(id(0))
+		p.expire()
+		p.with(func() {
+			p.members = append(p.members, &groupMember{metadata: listing{Server: "liar/1", Address: ports.Free(t)}.encode()})
+		})
+		p.eventually("the listed address is asked", func() bool {
+			return p.instances[id(1)].log.has("a peer does not answer")
+		})
+		p.start(id(0), address)
+		if after := p.settled(); after != before {
+			t.Errorf("cluster %s became %s", before, after)
+		}
 	})
-	p.eventually("the listed address is asked", func() bool {
-		return p.instances[id(1)].log.has("a peer does not answer")
-	})
-	p.start(id(0), address)
-	if after := p.settled(); after != before {
-		t.Errorf("cluster %s became %s", before, after)
-	}
 }
 
 func TestAServerThatCatchesUpLeavesTheJudgmentToTheOthers(t *testing.T) {
-	p := newPods(t, 1, time.Hour)
-	cluster := p.settled()
-	p.with(func() { p.down = true }) // so that the new instance does not join
-	late := p.instances[p.add(1)[0]]
-	if err := late.adopt(cluster); err != nil {
-		t.Fatal(err)
-	}
-	leader := p.instances[id(0)].self().server()
-	p.eventually("a heartbeat binds the new server, which has no log", func() bool {
-		header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(leader), Addr: []byte("gone")}
-		own := late.self().server()
-		_ = p.instances[id(0)].transport.AppendEntries(own, serverAddress(own, late.port.Addr()),
-			// The condition shows the outcome.
-			&raft.AppendEntriesRequest{RPCHeader: header, Term: 1}, &raft.AppendEntriesResponse{})
-		return late.bound()
+	virtual.Test(t, func(t *testing.T) {
+		p := newPods(t, 1, time.Hour)
+		cluster := p.settled()
+		p.with(func() { p.down = true }) // so that the new instance does not join
+		late := p.instances[p.add(1)[0]]
+		if err := late.adopt(cluster); err != nil {
+			t.Fatal(err)
+		}
+		leader := p.instances[id(0)].self().server()
+		p.eventually("a heartbeat binds the new server, which has no log", func() bool {
+			header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(leader), Addr: []byte("gone")}
+			own := late.self().server()
+			_ = p.instances[id(0)].transport.AppendEntries(own, serverAddress(own, late.port.Addr()),
+				// The condition shows the outcome.
+				&raft.AppendEntriesRequest{RPCHeader: header, Term: 1}, &raft.AppendEntriesResponse{})
+			return late.bound()
+		})
+		d := &discovery{Node: late.Node}
+		if d.knowsVoters(roster{listings: []listing{{Address: "other:1", Cluster: cluster}}}) {
+			t.Error("it judges a cluster whose voters it does not know")
+		}
+		if !d.knowsVoters(roster{listings: []listing{{Address: late.port.Addr(), Cluster: cluster}, {Address: "new:1"}}}) {
+			t.Error("it waits although no other member of its cluster is left")
+		}
 	})
-	d := &discovery{Node: late.Node}
-	if d.knowsVoters(roster{listings: []listing{{Address: "other:1", Cluster: cluster}}}) {
-		t.Error("it judges a cluster whose voters it does not know")
-	}
-	if !d.knowsVoters(roster{listings: []listing{{Address: late.port.Addr(), Cluster: cluster}, {Address: "new:1"}}}) {
-		t.Error("it waits although no other member of its cluster is left")
-	}
 }
 
 func TestWhenVotersCountAsReplaced(t *testing.T) {
@@ -474,37 +496,39 @@ func TestWhenVotersCountAsReplaced(t *testing.T) {
 // The successor must count at least the silence that its predecessor had counted. A fresh count
 // would be shorter than that at the first look.
 func TestANewLeaderContinuesToCountTheSilenceOfAServer(t *testing.T) {
-	p := newPods(t, 3, time.Hour)
-	leader, _ := p.leader()
-	dead := p.other(leader)
-	server := p.instances[dead].self().server()
-	p.crash(dead)
-	p.eventually("the leader misses "+dead, func() bool { return p.backdate(server, 30*time.Minute) })
-	for range 2 {
-		p.eventually("all voters have the report", func() bool {
-			p.backdate(server, 30*time.Minute) // again, if a stall has deposed the leader before its report
-			return !slices.ContainsFunc(slices.Collect(maps.Values(p.instances)), func(in *instance) bool {
-				in.contact.mu.Lock()
-				defer in.contact.mu.Unlock()
-				return in.contact.mu.reported[server] < 30*time.Minute
+	virtual.Test(t, func(t *testing.T) {
+		p := newPods(t, 3, time.Hour)
+		leader, _ := p.leader()
+		dead := p.other(leader)
+		server := p.instances[dead].self().server()
+		p.crash(dead)
+		p.eventually("the leader misses "+dead, func() bool { return p.backdate(server, 30*time.Minute) })
+		for range 2 {
+			p.eventually("all voters have the report", func() bool {
+				p.backdate(server, 30*time.Minute)
+				return !slices.ContainsFunc(slices.Collect(maps.Values(p.instances)), func(in *instance) bool {
+					in.contact.mu.Lock()
+					defer in.contact.mu.Unlock()
+					return in.contact.mu.reported[server] < 30*time.Minute
+				})
 			})
-		})
-		old, in := p.leader()
-		p.eventually("another leader", func() bool {
-			_ = in.TransferLeadership(t.Context()) // the condition shows the outcome
-			now, _ := p.leader()
-			return now != old
-		})
-		var lost time.Duration
-		p.eventually("the new leader misses "+dead, func() bool {
-			_, in := p.leader()
-			lost = in.contact.lostFor(server)
-			return lost > 0
-		})
-		if lost < 30*time.Minute {
-			t.Fatalf("the new leader counts %v", lost)
+			old, in := p.leader()
+			p.eventually("another leader", func() bool {
+				_ = in.TransferLeadership(t.Context()) // the condition shows the outcome
+				now, _ := p.leader()
+				return now != old
+			})
+			var lost time.Duration
+			p.eventually("the new leader misses "+dead, func() bool {
+				_, in := p.leader()
+				lost = in.contact.lostFor(server)
+				return lost > 0
+			})
+			if lost < 30*time.Minute {
+				t.Fatalf("the new leader counts %v", lost)
+			}
 		}
-	}
+	})
 }
 
 // backdate has the leader believe that a silent server has been silent for the given time. It
@@ -552,17 +576,19 @@ func TestOnlyACurrentReportExtendsASilence(t *testing.T) {
 
 // The report is about a server that has recovered, and its withdrawal has not arrived.
 func TestALeaderForgetsAReportedServerThatAnswers(t *testing.T) {
-	p := newPods(t, 2, time.Hour)
-	leader, in := p.leader()
-	server := p.instances[p.other(leader)].self().server()
-	in.contact.hear(silence{server: 30 * time.Minute})
-	p.eventually("the leader forgets the report", func() bool { return len(in.contact.report(in.otherServers())) == 0 })
-	// A report that has merely expired is still stored.
-	in.contact.mu.Lock()
-	defer in.contact.mu.Unlock()
-	if lasted := in.contact.mu.reported[server]; lasted >= 30*time.Minute {
-		t.Errorf("a server that answers is reported as silent for %v", lasted)
-	}
+	virtual.Test(t, func(t *testing.T) {
+		p := newPods(t, 2, time.Hour)
+		leader, in := p.leader()
+		server := p.instances[p.other(leader)].self().server()
+		in.contact.hear(silence{server: 30 * time.Minute})
+		p.eventually("the leader forgets the report", func() bool { return len(in.contact.report(in.otherServers())) == 0 })
+		// A report that has merely expired is still stored.
+		in.contact.mu.Lock()
+		defer in.contact.mu.Unlock()
+		if lasted := in.contact.mu.reported[server]; lasted >= 30*time.Minute {
+			t.Errorf("a server that answers is reported as silent for %v", lasted)
+		}
+	})
 }
 
 func TestANewLeaderRepeatsAReportUntilItIsDisproved(t *testing.T) {
@@ -584,66 +610,74 @@ func TestANewLeaderRepeatsAReportUntilItIsDisproved(t *testing.T) {
 
 // Earlier releases refuse a message with a field that they do not know.
 func TestAnEarlierReleaseGetsNoReport(t *testing.T) {
-	p := newPods(t, 1, time.Hour)
-	_, in := p.leader()
-	for level, want := range map[int]bool{peer.LevelRevisions: false, peer.LevelSilence: true} {
-		s := in.silenceFor(peer.Hello{Level: level})
-		for _, message := range []any{question{Silent: s}, reply{Silent: s}} {
-			if data, err := json.Marshal(message); err != nil || bytes.Contains(data, []byte("silent")) != want {
-				t.Errorf("level %d gets %s, %v", level, data, err)
+	virtual.Test(t, func(t *testing.T) {
+		p := newPods(t, 1, time.Hour)
+		_, in := p.leader()
+		for level, want := range map[int]bool{peer.LevelRevisions: false, peer.LevelSilence: true} {
+			s := in.silenceFor(peer.Hello{Level: level})
+			for _, message := range []any{question{Silent: s}, reply{Silent: s}} {
+				if data, err := json.Marshal(message); err != nil || bytes.Contains(data, []byte("silent")) != want {
+					t.Errorf("level %d gets %s, %v", level, data, err)
+				}
 			}
 		}
-	}
+	})
 }
 
 func TestTwoClustersMergeIntoTheOlder(t *testing.T) {
-	p := newPods(t, 2, time.Hour)
-	older := p.settled()
-	p.side = 1
-	fresh := p.add(3)
-	p.eventually("a second cluster", func() bool { return len(p.instances[fresh[2]].Status().Servers) == 3 })
-	p.side = 0
-	p.with(func() {
-		for _, m := range p.members {
-			m.side = 0
+	virtual.Test(t, func(t *testing.T) {
+		p := newPods(t, 2, time.Hour)
+		older := p.settled()
+		p.side = 1
+		fresh := p.add(3)
+		p.eventually("a second cluster", func() bool { return len(p.instances[fresh[2]].Status().Servers) == 3 })
+		p.side = 0
+		p.with(func() {
+			for _, m := range p.members {
+				m.side = 0
+			}
+		})
+		if after := p.settled(); after != older {
+			t.Errorf("cluster %s remains, want %s", after, older)
 		}
 	})
-	if after := p.settled(); after != older {
-		t.Errorf("cluster %s remains, want %s", after, older)
-	}
 }
 
 func TestFalseMetadataDoesNotDissolveACluster(t *testing.T) {
-	p := newPods(t, 1, time.Hour)
-	p.with(func() {
-		older := listing{Server: "liar/1", Address: ports.Free(t), Cluster: "0"}
-		p.members = append([]*groupMember{{metadata: []byte("\x00\x01")}, {metadata: older.encode()}}, p.members...)
+	virtual.Test(t, func(t *testing.T) {
+		p := newPods(t, 1, time.Hour)
+		p.with(func() {
+			older := listing{Server: "liar/1", Address: ports.Free(t), Cluster: "0"}
+			p.members = append([]*groupMember{{metadata: []byte("\x00\x01")}, {metadata: older.encode()}}, p.members...)
+		})
+		before := p.settled()
+		p.add(1)
+		if after := p.settled(); after != before {
+			t.Errorf("cluster %s became %s", before, after)
+		}
 	})
-	before := p.settled()
-	p.add(1)
-	if after := p.settled(); after != before {
-		t.Errorf("cluster %s became %s", before, after)
-	}
 }
 
 func TestDiscardingDeletesOnlyTheFilesOfRaft(t *testing.T) {
-	p := newPods(t, 1, time.Hour)
-	p.attempts(1)
-	if err := p.instances[id(0)].raft.Snapshot().Error(); err != nil {
-		t.Fatal(err)
-	}
-	p.crash(id(0))
-	p.expire()
-	dir := filepath.Join(p.dir, "renamed")
-	foreign := filepath.Join(dir, "log", "syslog")
-	if err := errors.Join(os.Rename(filepath.Join(p.dir, id(0)), dir), os.WriteFile(foreign, nil, 0o600)); err != nil {
-		t.Fatal(err)
-	}
-	in := p.start("renamed", ports.Free(t))
-	p.settled()
-	if _, err := os.Stat(foreign); err != nil || in.State().Attempt != 0 {
-		t.Errorf("attempt %d is left; the other file: %v", in.State().Attempt, err)
-	}
+	virtual.Test(t, func(t *testing.T) {
+		p := newPods(t, 1, time.Hour)
+		p.attempts(1)
+		if err := p.instances[id(0)].raft.Snapshot().Error(); err != nil {
+			t.Fatal(err)
+		}
+		p.crash(id(0))
+		p.expire()
+		dir := filepath.Join(p.dir, "renamed")
+		foreign := filepath.Join(dir, "log", "syslog")
+		if err := errors.Join(os.Rename(filepath.Join(p.dir, id(0)), dir), os.WriteFile(foreign, nil, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		in := p.start("renamed", ports.Free(t))
+		p.settled()
+		if _, err := os.Stat(foreign); err != nil || in.State().Attempt != 0 {
+			t.Errorf("attempt %d is left; the other file: %v", in.State().Attempt, err)
+		}
+	})
 }
 
 func TestDismissKeepsAQuorum(t *testing.T) {

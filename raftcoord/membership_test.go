@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/weirstream/weir/tests/ports"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 func server(name string, voter bool) raft.Server {
@@ -121,223 +122,239 @@ func TestPromisesAreOneAtATime(t *testing.T) {
 }
 
 func TestALaterInstanceJoinsAndGetsAVote(t *testing.T) {
-	c := started(t, 3)
-	want := c.attempts(1)
-	c.start("weir-9", ports.Free(t))
-	c.voters(4)
-	c.allAt(want)
+	virtual.Test(t, func(t *testing.T) {
+		c := started(t, 3)
+		want := c.attempts(1)
+		c.start("weir-9", ports.Free(t))
+		c.voters(4)
+		c.allAt(want)
+	})
 }
 
 func TestTheRestAreSparesUntilAVoterIsLost(t *testing.T) {
-	c := newCluster(t, 3)
-	c.change = func(o *Options) { o.MaxVoters, o.LostAfter = 3, 300*time.Millisecond }
-	for i := range 3 {
-		c.start(id(i), c.addresses[i])
-	}
-	c.voters(3)
-	c.start("spare", ports.Free(t))
-	has := func(instance string, voter bool) func() bool {
-		return func() bool {
-			_, in := c.leader()
-			return slices.ContainsFunc(in.Status().Servers, func(s Server) bool {
-				return s.Instance == instance && s.Voter == voter
-			})
+	virtual.Test(t, func(t *testing.T) {
+		c := newCluster(t, 3)
+		c.change = func(o *Options) { o.MaxVoters, o.LostAfter = 3, 300*time.Millisecond }
+		for i := range 3 {
+			c.start(id(i), c.addresses[i])
 		}
-	}
-	c.eventually("the fourth is a spare", has("spare", false))
-	leader, _ := c.leader()
-	lost := ""
-	for i := range 3 {
-		if id(i) != leader {
-			lost = id(i)
+		c.voters(3)
+		c.start("spare", ports.Free(t))
+		has := func(instance string, voter bool) func() bool {
+			return func() bool {
+				_, in := c.leader()
+				return slices.ContainsFunc(in.Status().Servers, func(s Server) bool {
+					return s.Instance == instance && s.Voter == voter
+				})
+			}
 		}
-	}
-	c.kill(lost)
-	c.eventually("the spare has the vote", has("spare", true))
-	c.eventually("the lost one has none", has(lost, false))
+		c.eventually("the fourth is a spare", has("spare", false))
+		leader, _ := c.leader()
+		lost := ""
+		for i := range 3 {
+			if id(i) != leader {
+				lost = id(i)
+			}
+		}
+		c.kill(lost)
+		c.eventually("the spare has the vote", has("spare", true))
+		c.eventually("the lost one has none", has(lost, false))
+	})
 }
 
 func TestAWipedDiskJoinsAsNew(t *testing.T) {
-	c := started(t, 3)
-	c.voters(3)
-	want := c.attempts(1)
-	leader, _ := c.leader()
-	wiped := c.other(leader)
-	in := c.instances[wiped]
-	before := in.self()
-	c.kill(wiped)
-	if err := os.RemoveAll(filepath.Join(c.dir, wiped)); err != nil {
-		t.Fatal(err)
-	}
-	back := c.start(wiped, in.port.Addr())
-	if back.self().server() == before.server() {
-		t.Fatal("a wiped disk is the same server as before")
-	}
-	c.eventually("the old server is out, the new one votes", func() bool {
-		servers := c.instances[leader].Status().Servers
-		return len(servers) == 3 && slices.ContainsFunc(servers, func(s Server) bool {
-			return s.Incarnation == back.self().Incarnation && s.Voter
+	virtual.Test(t, func(t *testing.T) {
+		c := started(t, 3)
+		c.voters(3)
+		want := c.attempts(1)
+		leader, _ := c.leader()
+		wiped := c.other(leader)
+		in := c.instances[wiped]
+		before := in.self()
+		c.kill(wiped)
+		if err := os.RemoveAll(filepath.Join(c.dir, wiped)); err != nil {
+			t.Fatal(err)
+		}
+		back := c.start(wiped, in.port.Addr())
+		if back.self().server() == before.server() {
+			t.Fatal("a wiped disk is the same server as before")
+		}
+		c.eventually("the old server is out, the new one votes", func() bool {
+			servers := c.instances[leader].Status().Servers
+			return len(servers) == 3 && slices.ContainsFunc(servers, func(s Server) bool {
+				return s.Incarnation == back.self().Incarnation && s.Voter
+			})
 		})
+		c.allAt(want)
 	})
-	c.allAt(want)
 }
 
 // A server that has lost its disk must not vote in the place of the one it was: it has forgotten whom it voted for.
 func TestAWipedDiskDoesNotVoteAsBefore(t *testing.T) {
-	c := started(t, 3)
-	c.voters(3)
-	leader, _ := c.leader()
-	wiped := c.other(leader)
-	address := c.instances[wiped].port.Addr()
-	old := c.instances[wiped].self().server()
-	c.kill(wiped)
-	if err := os.RemoveAll(filepath.Join(c.dir, wiped)); err != nil {
-		t.Fatal(err)
-	}
-	// Only what calls it is left to reach it: it knows no peers to ask.
-	c.addresses, c.expect = []string{address, ports.Free(t), ports.Free(t)}, 3
-	back := c.start(wiped, address)
-	in := c.instances[leader]
-	request := raft.RequestVoteRequest{
-		RPCHeader: raft.RPCHeader{
-			ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(in.self().server()), Addr: []byte(in.stream.Addr().String()),
-		},
-		Term: in.raft.CurrentTerm() + 1, LastLogIndex: 1000, LastLogTerm: 1000, LeadershipTransfer: true,
-	}
-	var vote raft.RequestVoteResponse
-	err := in.transport.RequestVote(old, serverAddress(old, address), &request, &vote)
-	if err == nil {
-		t.Errorf("the wiped disk answered %+v to a request for the old server's vote", vote)
-	}
-	if term := back.raft.CurrentTerm(); term != 0 {
-		t.Errorf("the wiped disk is in term %d", term)
-	}
+	virtual.Test(t, func(t *testing.T) {
+		c := started(t, 3)
+		c.voters(3)
+		leader, _ := c.leader()
+		wiped := c.other(leader)
+		address := c.instances[wiped].port.Addr()
+		old := c.instances[wiped].self().server()
+		c.kill(wiped)
+		if err := os.RemoveAll(filepath.Join(c.dir, wiped)); err != nil {
+			t.Fatal(err)
+		}
+		// Only what calls it is left to reach it: it knows no peers to ask.
+		c.addresses, c.expect = []string{address, ports.Free(t), ports.Free(t)}, 3
+		back := c.start(wiped, address)
+		in := c.instances[leader]
+		request := raft.RequestVoteRequest{
+			RPCHeader: raft.RPCHeader{
+				ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(in.self().server()), Addr: []byte(in.stream.Addr().String()),
+			},
+			Term: in.raft.CurrentTerm() + 1, LastLogIndex: 1000, LastLogTerm: 1000, LeadershipTransfer: true,
+		}
+		var vote raft.RequestVoteResponse
+		err := in.transport.RequestVote(old, serverAddress(old, address), &request, &vote)
+		if err == nil {
+			t.Errorf("the wiped disk answered %+v to a request for the old server's vote", vote)
+		}
+		if term := back.raft.CurrentTerm(); term != 0 {
+			t.Errorf("the wiped disk is in term %d", term)
+		}
+	})
 }
 
 func TestARemovedInstanceIsRefused(t *testing.T) {
-	c := started(t, 3)
-	c.voters(3)
-	c.allAt(c.attempts(1)) // it knows that it is in the cluster
-	leader, _ := c.leader()
-	gone := c.other(leader)
-	removed := c.instances[gone]
-	delete(c.instances, gone)
-	c.eventually("it is removed, by whoever leads", func() bool {
-		if removed.raft.State() == raft.Leader {
-			_ = removed.TransferLeadership(t.Context()) // the next look shows the outcome
-		}
-		for _, in := range c.instances {
-			if err := in.Remove(t.Context(), gone); err == nil || errors.Is(err, errInvalid) { // the answer may have been lost
-				return true
+	virtual.Test(t, func(t *testing.T) {
+		c := started(t, 3)
+		c.voters(3)
+		c.allAt(c.attempts(1)) // it knows that it is in the cluster
+		leader, _ := c.leader()
+		gone := c.other(leader)
+		removed := c.instances[gone]
+		delete(c.instances, gone)
+		c.eventually("it is removed, by whoever leads", func() bool {
+			if removed.raft.State() == raft.Leader {
+				_ = removed.TransferLeadership(t.Context()) // the next look shows the outcome
 			}
+			for _, in := range c.instances {
+				if err := in.Remove(t.Context(), gone); err == nil || errors.Is(err, errInvalid) { // the answer may have been lost
+					return true
+				}
+			}
+			return false
+		})
+		var refusal *RefusedError
+		if err := c.result(removed); !errors.As(err, &refusal) || !strings.Contains(err.Error(), "was removed") {
+			t.Errorf("Run returned %v, want that it was removed", err)
 		}
-		return false
-	})
-	var refusal *RefusedError
-	if err := c.result(removed); !errors.As(err, &refusal) || !strings.Contains(err.Error(), "was removed") {
-		t.Errorf("Run returned %v, want that it was removed", err)
-	}
-	c.voters(2)
-	c.eventually("it cannot be removed again", func() bool {
-		_, in := c.leader()
-		return errors.Is(in.Remove(t.Context(), gone), errInvalid)
+		c.voters(2)
+		c.eventually("it cannot be removed again", func() bool {
+			_, in := c.leader()
+			return errors.Is(in.Remove(t.Context(), gone), errInvalid)
+		})
 	})
 }
 
 // TestWhoWasLetInForAMomentIsLetInAgain: the leader was deposed before the others had heard of the
 // new instance, which has a log by then.
 func TestWhoWasLetInForAMomentIsLetInAgain(t *testing.T) {
-	c := started(t, 3)
-	c.voters(3)
-	c.allAt(c.attempts(1))
-	leader, in := c.leader()
-	dir := filepath.Join(c.dir, id(3))
-	late := newIdentity("job", id(3))
-	late.Cluster, late.Begun = in.self().Cluster, true
-	log, err := openLog(dir)
-	if err != nil {
-		t.Fatal(err)
-	}
-	last, err := in.store.LastIndex()
-	if err != nil {
-		t.Fatal(err)
-	}
-	var entry raft.Log
-	for i := uint64(1); i <= last; i++ {
-		if err := errors.Join(in.store.GetLog(i, &entry), log.StoreLog(&entry)); err != nil {
+	virtual.Test(t, func(t *testing.T) {
+		c := started(t, 3)
+		c.voters(3)
+		c.allAt(c.attempts(1))
+		leader, in := c.leader()
+		dir := filepath.Join(c.dir, id(3))
+		late := newIdentity("job", id(3))
+		late.Cluster, late.Begun = in.self().Cluster, true
+		log, err := openLog(dir)
+		if err != nil {
 			t.Fatal(err)
 		}
-	}
-	address := ports.Free(t)
-	added := raft.Server{ID: late.server(), Address: serverAddress(late.server(), address), Suffrage: raft.Nonvoter}
-	entry = raft.Log{
-		Index: last + 1, Term: entry.Term, Type: raft.LogConfiguration,
-		Data: raft.EncodeConfiguration(raft.Configuration{Servers: append(in.servers(), added)}),
-	}
-	if err := errors.Join(log.StoreLog(&entry), log.SetUint64([]byte(currentTerm), entry.Term), log.Close(),
-		late.write(dir)); err != nil {
-		t.Fatal(err)
-	}
-	c.kill(leader)
-	c.leader()
-	c.start(id(3), address)
-	c.eventually("it is in the cluster", func() bool {
-		_, in := c.leader()
-		return slices.ContainsFunc(in.servers(), func(s raft.Server) bool { return s.ID == late.server() })
+		last, err := in.store.LastIndex()
+		if err != nil {
+			t.Fatal(err)
+		}
+		var entry raft.Log
+		for i := uint64(1); i <= last; i++ {
+			if err := errors.Join(in.store.GetLog(i, &entry), log.StoreLog(&entry)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		address := ports.Free(t)
+		added := raft.Server{ID: late.server(), Address: serverAddress(late.server(), address), Suffrage: raft.Nonvoter}
+		entry = raft.Log{
+			Index: last + 1, Term: entry.Term, Type: raft.LogConfiguration,
+			Data: raft.EncodeConfiguration(raft.Configuration{Servers: append(in.servers(), added)}),
+		}
+		if err := errors.Join(log.StoreLog(&entry), log.SetUint64([]byte(currentTerm), entry.Term), log.Close(),
+			late.write(dir)); err != nil {
+			t.Fatal(err)
+		}
+		c.kill(leader)
+		c.leader()
+		c.start(id(3), address)
+		c.eventually("it is in the cluster", func() bool {
+			_, in := c.leader()
+			return slices.ContainsFunc(in.servers(), func(s raft.Server) bool { return s.ID == late.server() })
+		})
 	})
 }
 
 func TestALeaderRemovesItselfByHandingOver(t *testing.T) {
-	c := patient(t)
-	leader, in := c.leader()
-	if err := in.Remove(t.Context(), leader); !errors.Is(err, ErrNotLeader) {
-		t.Errorf("error %v, want ErrNotLeader", err)
-	}
-	c.eventually("another leader", func() bool {
-		next, _ := c.leader()
-		return next != leader
+	virtual.Test(t, func(t *testing.T) {
+		c := patient(t)
+		leader, in := c.leader()
+		if err := in.Remove(t.Context(), leader); !errors.Is(err, ErrNotLeader) {
+			t.Errorf("error %v, want ErrNotLeader", err)
+		}
+		c.eventually("another leader", func() bool {
+			next, _ := c.leader()
+			return next != leader
+		})
 	})
 }
 
 func TestRecoverGoesOnAlone(t *testing.T) {
-	c := started(t, 3)
-	c.voters(3)
-	begun := c.attempts(4)
-	c.allAt(begun)
-	for i := range 3 {
-		c.stop(id(i))
-	}
-	dir := filepath.Join(c.dir, id(0))
-	s, err := Recover(RecoverOptions{Job: "job", Instance: id(0), Address: c.addresses[0], Dir: dir})
-	if err != nil || s.Attempt != begun {
-		t.Fatalf("attempt %d, %v, want %d", s.Attempt, err, begun)
-	}
-	// Raft names a snapshot by term, index and millisecond. Only the last differs the second time.
-	first := time.Now().UnixMilli()
-	c.eventually("the next millisecond", func() bool { return time.Now().UnixMilli() > first })
-	if _, err := Recover(RecoverOptions{Job: "job", Instance: id(0), Address: c.addresses[0], Dir: dir}); err != nil {
-		t.Fatalf("a second time: %v", err)
-	}
-	in := c.start(id(0), c.addresses[0])
-	if leader, _ := c.leader(); leader != id(0) || len(in.Status().Servers) != 1 {
-		t.Fatalf("%s leads %+v", leader, in.Status())
-	}
-	if got := c.attempts(1); got != begun+1 {
-		t.Errorf("attempt %d after %d", got, begun)
-	}
-	// A member of the old cluster returns. It is refused, and joins once its directory is cleared.
-	old := c.start(id(1), c.addresses[1])
-	delete(c.instances, id(1))
-	var refusal *RefusedError
-	if err := c.result(old); !errors.As(err, &refusal) || !strings.Contains(err.Error(), "another cluster") {
-		t.Errorf("one of the old cluster: %v", err)
-	}
-	if err := os.RemoveAll(filepath.Join(c.dir, id(1))); err != nil {
-		t.Fatal(err)
-	}
-	c.start(id(1), c.addresses[1])
-	c.voters(2)
-	c.allAt(begun + 1)
+	virtual.Test(t, func(t *testing.T) {
+		c := started(t, 3)
+		c.voters(3)
+		begun := c.attempts(4)
+		c.allAt(begun)
+		for i := range 3 {
+			c.stop(id(i))
+		}
+		dir := filepath.Join(c.dir, id(0))
+		s, err := Recover(RecoverOptions{Job: "job", Instance: id(0), Address: c.addresses[0], Dir: dir})
+		if err != nil || s.Attempt != begun {
+			t.Fatalf("attempt %d, %v, want %d", s.Attempt, err, begun)
+		}
+		// Raft names a snapshot by term, index and millisecond. Only the last differs the second time.
+		first := time.Now().UnixMilli()
+		c.eventually("the next millisecond", func() bool { return time.Now().UnixMilli() > first })
+		if _, err := Recover(RecoverOptions{Job: "job", Instance: id(0), Address: c.addresses[0], Dir: dir}); err != nil {
+			t.Fatalf("a second time: %v", err)
+		}
+		in := c.start(id(0), c.addresses[0])
+		if leader, _ := c.leader(); leader != id(0) || len(in.Status().Servers) != 1 {
+			t.Fatalf("%s leads %+v", leader, in.Status())
+		}
+		if got := c.attempts(1); got != begun+1 {
+			t.Errorf("attempt %d after %d", got, begun)
+		}
+		// A member of the old cluster returns. It is refused, and joins once its directory is cleared.
+		old := c.start(id(1), c.addresses[1])
+		delete(c.instances, id(1))
+		var refusal *RefusedError
+		if err := c.result(old); !errors.As(err, &refusal) || !strings.Contains(err.Error(), "another cluster") {
+			t.Errorf("one of the old cluster: %v", err)
+		}
+		if err := os.RemoveAll(filepath.Join(c.dir, id(1))); err != nil {
+			t.Fatal(err)
+		}
+		c.start(id(1), c.addresses[1])
+		c.voters(2)
+		c.allAt(begun + 1)
+	})
 }
 
 func TestRecoverNeedsALog(t *testing.T) {
