@@ -21,8 +21,8 @@ func (s *stand) operator(slots int) *txsink.Transactions {
 }
 
 // acceptAdministration is what must hold on every broker.
-func acceptAdministration(t *testing.T, e *kafkatest.Endpoint) {
-	t.Run("StatesAreTold", func(t *testing.T) {
+func acceptAdministration(t *testing.T, run kafkatest.Runner) {
+	run(t, "StatesAreTold", func(t *testing.T, e *kafkatest.Endpoint) {
 		s := newStand(t, e)
 		absent, err := s.operator(2).States(t.Context())
 		if err != nil || len(absent) != 2 || absent[0].State != txsink.Absent {
@@ -46,7 +46,7 @@ func acceptAdministration(t *testing.T, e *kafkatest.Endpoint) {
 			t.Errorf("a fresh id: %+v", got)
 		}
 	})
-	t.Run("AbortAllEndsWhatIsOpen", func(t *testing.T) {
+	run(t, "AbortAllEndsWhatIsOpen", func(t *testing.T, e *kafkatest.Endpoint) {
 		s := newStand(t, e)
 		s.attempt()
 		a := s.open(0)
@@ -61,7 +61,7 @@ func acceptAdministration(t *testing.T, e *kafkatest.Endpoint) {
 		}
 		s.wantCommitted(0)
 	})
-	t.Run("CommitPreparedNeedsAManifest", func(t *testing.T) {
+	run(t, "CommitPreparedNeedsAManifest", func(t *testing.T, e *kafkatest.Endpoint) {
 		s := newStand(t, e)
 		s.attempt()
 		a, _ := s.writeTwo()
@@ -76,7 +76,7 @@ func acceptAdministration(t *testing.T, e *kafkatest.Endpoint) {
 		}
 		s.wantCommitted(5, 1)
 	})
-	t.Run("Rule01IdsOfAFormerConfigurationAreFencedToo", func(t *testing.T) {
+	run(t, "Rule01IdsOfAFormerConfigurationAreFencedToo", func(t *testing.T, e *kafkatest.Endpoint) {
 		s := newStand(t, e)
 		s.attempt()
 		s.open(0)
@@ -94,7 +94,7 @@ func acceptAdministration(t *testing.T, e *kafkatest.Endpoint) {
 	})
 }
 
-func TestAdministrationOnFake(t *testing.T) { acceptAdministration(t, kafkatest.Fake(t).Endpoint) }
+func TestAdministrationOnFake(t *testing.T) { acceptAdministration(t, kafkatest.RunOnFake) }
 
 // TestAnEmptiedLedger is not that of a job that begins.
 func TestAnEmptiedLedger(t *testing.T) {

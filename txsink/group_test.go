@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/weirstream/weir/internal/base/tcp"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/virtual"
@@ -53,7 +54,8 @@ func newGroupStand(t *testing.T, e *kafkatest.Endpoint) *groupStand {
 
 func (s *groupStand) join(opts ...kgo.Opt) *kgo.Client {
 	s.t.Helper()
-	c, err := kgo.NewClient(append(opts, kgo.SeedBrokers(s.e.Brokers()...))...)
+	network := tcp.OrSystem(virtual.NetworkOf(s.t))
+	c, err := kgo.NewClient(append(opts, kgo.SeedBrokers(s.e.Brokers()...), kgo.Dialer(network.Dial))...)
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -108,8 +110,8 @@ func (s *groupStand) wantShown(want int64) {
 }
 
 // acceptGroup is what must hold of the group's offsets on every broker.
-func acceptGroup(t *testing.T, e *kafkatest.Endpoint) {
-	t.Run("Rule21AllPositionsAreShownEachTime", func(t *testing.T) {
+func acceptGroup(t *testing.T, run kafkatest.Runner) {
+	run(t, "Rule21AllPositionsAreShownEachTime", func(t *testing.T, e *kafkatest.Endpoint) {
 		s := newGroupStand(t, e)
 		s.attempt()
 		s.commitOffsets(7, 8)
@@ -121,7 +123,7 @@ func acceptGroup(t *testing.T, e *kafkatest.Endpoint) {
 			t.Errorf("%d warnings about a group without members", n)
 		}
 	})
-	t.Run("OffsetsWithoutTransactions", func(t *testing.T) {
+	run(t, "OffsetsWithoutTransactions", func(t *testing.T, e *kafkatest.Endpoint) {
 		s := newGroupStand(t, e)
 		s.attempt()
 		at := []record.Position{{Topic: s.in, Partition: 0, Offset: 7}, {Topic: s.in, Partition: 1, Offset: 7}}
@@ -133,7 +135,7 @@ func acceptGroup(t *testing.T, e *kafkatest.Endpoint) {
 			t.Errorf("%d warnings", n)
 		}
 	})
-	t.Run("Rule20OffsetsOfMembersAreLeftAlone", func(t *testing.T) {
+	run(t, "Rule20OffsetsOfMembersAreLeftAlone", func(t *testing.T, e *kafkatest.Endpoint) {
 		s := newGroupStand(t, e)
 		member := s.join(kgo.ConsumerGroup(s.group), kgo.ConsumeTopics(s.in), kgo.DisableAutoCommit())
 		e.Until("a member", func(ctx context.Context) error {
@@ -182,4 +184,4 @@ func TestACommitDoesNotWaitForTheGroup(t *testing.T) {
 	})
 }
 
-func TestGroupOnFake(t *testing.T) { acceptGroup(t, kafkatest.Fake(t).Endpoint) }
+func TestGroupOnFake(t *testing.T) { acceptGroup(t, kafkatest.RunOnFake) }

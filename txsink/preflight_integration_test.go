@@ -15,7 +15,7 @@ import (
 
 func TestPreflightOnKafka(t *testing.T) {
 	c := kafkatest.Start(t)
-	acceptPreflight(t, c.Endpoint)
+	acceptPreflight(t, c.Run)
 	t.Run("ADevelopmentBrokerGetsNoWarningAndATimeoutThatIsTooLongIsRefused", func(t *testing.T) {
 		out := c.CreateTopic("out", 1)
 		warnings, err := txsink.Preflight(t.Context(), openKnowing(t, c.Endpoint, c.Brokers()), txsink.PreflightOptions{
@@ -66,7 +66,7 @@ func TestKafkaBefore36ExplainsAHangingLedger(t *testing.T) {
 
 func TestPreflightOnThreeNodes(t *testing.T) {
 	c := kafkatest.Start(t, kafkatest.Nodes(3))
-	acceptPreflight(t, c.Endpoint)
+	acceptPreflight(t, c.Run)
 	t.Run("WhatIsThinIsWarnedOf", func(t *testing.T) {
 		out := c.CreateTopic("out", 1, "replication=1")
 		ledger := c.CreateTopic("ledger", 1, "replication=1", "cleanup.policy=compact")

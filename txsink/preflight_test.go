@@ -16,24 +16,28 @@ import (
 	"github.com/weirstream/weir/txsink"
 )
 
-// acceptPreflight is what must hold on every broker.
-func acceptPreflight(t *testing.T, e *kafkatest.Endpoint) {
+// preflightOptions creates an input and an output. The ledger does not exist yet.
+func preflightOptions(e *kafkatest.Endpoint) txsink.PreflightOptions {
 	in, out := e.CreateTopic("in", 2), e.CreateTopic("out", 3)
-	options := func(ledger string) txsink.PreflightOptions {
-		return txsink.PreflightOptions{
-			Inputs: []string{in}, Outputs: []string{out}, Ledger: ledger, TransactionTimeout: time.Minute, Transactional: true,
-		}
+	return txsink.PreflightOptions{
+		Inputs: []string{in}, Outputs: []string{out}, Ledger: out + "-ledger",
+		TransactionTimeout: time.Minute, Transactional: true,
 	}
-	t.Run("ANewLedgerIsCreated", func(t *testing.T) {
-		ledger := out + "-ledger"
-		warnings, err := txsink.Preflight(t.Context(), openKnowing(t, e, e.Brokers()), options(ledger))
+}
+
+// acceptPreflight is what must hold on every broker.
+func acceptPreflight(t *testing.T, run kafkatest.Runner) {
+	run(t, "ANewLedgerIsCreated", func(t *testing.T, e *kafkatest.Endpoint) {
+		o := preflightOptions(e)
+		ledger := o.Ledger
+		warnings, err := txsink.Preflight(t.Context(), openKnowing(t, e, e.Brokers()), o)
 		if err != nil {
 			t.Fatal(err)
 		}
 		t.Log(strings.Join(warnings, "\n"))
 		e.Produce(ledger, kafkatest.Record{Key: []byte("k")})
 		again := openKnowing(t, e, e.Brokers())
-		if _, err := txsink.Preflight(t.Context(), again, options(ledger)); err != nil {
+		if _, err := txsink.Preflight(t.Context(), again, o); err != nil {
 			t.Fatal("with the ledger there:", err)
 		}
 		s, err := again.TopicSettings(t.Context(), []string{ledger}, "cleanup.policy", "segment.bytes")
@@ -41,8 +45,9 @@ func acceptPreflight(t *testing.T, e *kafkatest.Endpoint) {
 			t.Errorf("settings of the ledger: %v, %v", s, err)
 		}
 	})
-	t.Run("AllFaultsAreToldAtOnce", func(t *testing.T) {
-		o := options(e.CreateTopic("wide", 2))
+	run(t, "AllFaultsAreToldAtOnce", func(t *testing.T, e *kafkatest.Endpoint) {
+		o := preflightOptions(e)
+		o.Ledger = e.CreateTopic("wide", 2)
 		o.Inputs, o.Outputs = append(o.Inputs, "absent-in"), append(o.Outputs, "absent-out")
 		_, err := txsink.Preflight(t.Context(), openKnowing(t, e, e.Brokers()), o)
 		if err == nil {
@@ -56,8 +61,8 @@ func acceptPreflight(t *testing.T, e *kafkatest.Endpoint) {
 			}
 		}
 	})
-	t.Run("ThinTopicsAreToldOfInOneLine", func(t *testing.T) {
-		o := options(out + "-none")
+	run(t, "ThinTopicsAreToldOfInOneLine", func(t *testing.T, e *kafkatest.Endpoint) {
+		o := preflightOptions(e)
 		o.Outputs = []string{e.CreateTopic("thin", 1, "replication=1"), e.CreateTopic("thin", 2, "replication=1")}
 		o.Transactional = false
 		warnings, err := txsink.Preflight(t.Context(), openKnowing(t, e, e.Brokers()), o)
@@ -70,8 +75,8 @@ func acceptPreflight(t *testing.T, e *kafkatest.Endpoint) {
 			t.Errorf("%q, %v", warnings, err)
 		}
 	})
-	t.Run("WithoutTransactionsThereIsNoLedger", func(t *testing.T) {
-		o := options(out + "-none")
+	run(t, "WithoutTransactionsThereIsNoLedger", func(t *testing.T, e *kafkatest.Endpoint) {
+		o := preflightOptions(e)
 		o.Transactional = false
 		c := openKnowing(t, e, e.Brokers())
 		if _, err := txsink.Preflight(t.Context(), c, o); err != nil {
@@ -83,7 +88,7 @@ func acceptPreflight(t *testing.T, e *kafkatest.Endpoint) {
 	})
 }
 
-func TestPreflightOnFake(t *testing.T) { acceptPreflight(t, kafkatest.Fake(t).Endpoint) }
+func TestPreflightOnFake(t *testing.T) { acceptPreflight(t, kafkatest.RunOnFake) }
 
 // TestWhatMayPassIsToldApart from what lasts: brokers do not answer, and the ledger that is known already is wrong.
 func TestWhatMayPassIsToldApart(t *testing.T) {

@@ -186,8 +186,8 @@ func (s *stand) wantCommitted(perPartition int, checkpoints ...int) {
 }
 
 // acceptTransactions is what must hold on every broker.
-func acceptTransactions(t *testing.T, e *kafkatest.Endpoint) {
-	t.Run("CommitsOverlapAndFollowEachOther", func(t *testing.T) {
+func acceptTransactions(t *testing.T, run kafkatest.Runner) {
+	run(t, "CommitsOverlapAndFollowEachOther", func(t *testing.T, e *kafkatest.Endpoint) {
 		s := newStand(t, e)
 		if last := s.attempt(); last != nil {
 			t.Fatalf("a new job has witness %+v", last)
@@ -215,7 +215,7 @@ func acceptTransactions(t *testing.T, e *kafkatest.Endpoint) {
 			t.Errorf("hint %+v, %v", last, err)
 		}
 	})
-	t.Run("Rule14AnUncommittedTransactionIsAbsentAfterTheFence", func(t *testing.T) {
+	run(t, "Rule14AnUncommittedTransactionIsAbsentAfterTheFence", func(t *testing.T, e *kafkatest.Endpoint) {
 		s := newStand(t, e)
 		s.attempt()
 		a, b := s.open(0), s.open(1)
@@ -232,7 +232,7 @@ func acceptTransactions(t *testing.T, e *kafkatest.Endpoint) {
 		}
 		s.wantCommitted(5, 1)
 	})
-	t.Run("PreparedCheckpointsAreRolledForward", func(t *testing.T) {
+	run(t, "PreparedCheckpointsAreRolledForward", func(t *testing.T, e *kafkatest.Endpoint) {
 		s := newStand(t, e)
 		s.attempt()
 		a, b := s.writeTwo()
@@ -249,7 +249,7 @@ func acceptTransactions(t *testing.T, e *kafkatest.Endpoint) {
 		}
 		s.wantCommitted(5, 1, 2)
 	})
-	t.Run("Rule02ADeposedAttemptLearnsThatItIsFenced", func(t *testing.T) {
+	run(t, "Rule02ADeposedAttemptLearnsThatItIsFenced", func(t *testing.T, e *kafkatest.Endpoint) {
 		s := newStand(t, e)
 		s.attempt()
 		a := s.open(0)
@@ -274,4 +274,4 @@ func acceptTransactions(t *testing.T, e *kafkatest.Endpoint) {
 	})
 }
 
-func TestTransactionsOnFake(t *testing.T) { acceptTransactions(t, kafkatest.Fake(t).Endpoint) }
+func TestTransactionsOnFake(t *testing.T) { acceptTransactions(t, kafkatest.RunOnFake) }
