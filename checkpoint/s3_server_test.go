@@ -18,12 +18,15 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/internal/base/tcp"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // s3Server is as much of an S3 server as a store needs, in memory, with one bucket, "weir". It does
 // not check signatures; the integration tests have a real server.
 type s3Server struct {
 	*httptest.Server
+	network tcp.Network
 	// deaf makes it ignore If-None-Match, as some servers do.
 	deaf bool
 	// fault may answer a request in its place; it returns whether it did.
@@ -48,17 +51,16 @@ type s3Upload struct {
 }
 
 func newS3Server(t testing.TB) *s3Server {
-	s := &s3Server{}
+	s := &s3Server{network: virtual.NetworkOf(t)}
 	s.mu.objects, s.mu.uploads = map[string]s3Object{}, map[string]*s3Upload{}
-	s.Server = httptest.NewServer(s)
-	t.Cleanup(s.Close)
+	s.Server = virtual.Serve(t, s)
 	return s
 }
 
 func (s *s3Server) options() checkpoint.S3Options {
 	return checkpoint.S3Options{
 		Bucket: "weir", Prefix: "some/where", Endpoint: s.URL, Region: "us-east-1", Addressing: checkpoint.AddressPath,
-		Silence:     10 * time.Second,
+		Silence: 10 * time.Second, Network: s.network,
 		Credentials: checkpoint.S3Credentials{AccessKey: "key", SecretKey: "secret"},
 	}
 }

@@ -22,6 +22,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/checkpoint/checkpointtest"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 func TestS3(t *testing.T) {
@@ -94,45 +95,47 @@ func large(t *testing.T) (path string, content []byte) {
 
 // TestS3Parts uploads a large file; the answer to the last request, which makes the object, is lost.
 func TestS3Parts(t *testing.T) {
-	s := newS3Server(t)
-	store := s.open(t, s.options())
-	path, content := large(t)
-	var mu sync.Mutex
-	lost, parts := false, 0
-	s.fault = func(_ http.ResponseWriter, r *http.Request) bool {
-		mu.Lock()
-		defer mu.Unlock()
-		if r.URL.Query().Has("partNumber") {
-			parts++
+	virtual.Test(t, func(t *testing.T) {
+		s := newS3Server(t)
+		store := s.open(t, s.options())
+		path, content := large(t)
+		var mu sync.Mutex
+		lost, parts := false, 0
+		s.fault = func(_ http.ResponseWriter, r *http.Request) bool {
+			mu.Lock()
+			defer mu.Unlock()
+			if r.URL.Query().Has("partNumber") {
+				parts++
+			}
+			if lost || r.Method != http.MethodPost || !r.URL.Query().Has("uploadId") {
+				return false
+			}
+			lost = true
+			s.serve(httptest.NewRecorder(), r)
+			panic(http.ErrAbortHandler)
 		}
-		if lost || r.Method != http.MethodPost || !r.URL.Query().Has("uploadId") {
-			return false
+		blob, err := store.CreateFrom(t.Context(), "job/large", path)
+		if err != nil {
+			t.Fatal(err)
 		}
-		lost = true
-		s.serve(httptest.NewRecorder(), r)
-		panic(http.ErrAbortHandler)
-	}
-	blob, err := store.CreateFrom(t.Context(), "job/large", path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if _, err := store.CreateFrom(t.Context(), "job/large", path); err != nil || parts != 3 || !lost {
-		t.Errorf("again: %v, %d parts were sent, want 3 in all", err, parts)
-	}
-	back := filepath.Join(t.TempDir(), "back")
-	if err := store.Fetch(t.Context(), blob, back); err != nil {
-		t.Fatal(err)
-	}
-	if got, err := os.ReadFile(back); err != nil || !bytes.Equal(got, content) {
-		t.Fatalf("fetched %d bytes of %d, or others: %v", len(got), len(content), err)
-	}
-	content[len(content)-1]++
-	if _, err := store.Create(t.Context(), "job/large", content); !errors.Is(err, checkpoint.ErrExists) {
-		t.Errorf("other content under a taken name: %v, want ErrExists", err)
-	}
-	if _, uploads := s.left(); uploads != 0 {
-		t.Errorf("%d uploads are left", uploads)
-	}
+		if _, err := store.CreateFrom(t.Context(), "job/large", path); err != nil || parts != 3 || !lost {
+			t.Errorf("again: %v, %d parts were sent, want 3 in all", err, parts)
+		}
+		back := filepath.Join(t.TempDir(), "back")
+		if err := store.Fetch(t.Context(), blob, back); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := os.ReadFile(back); err != nil || !bytes.Equal(got, content) {
+			t.Fatalf("fetched %d bytes of %d, or others: %v", len(got), len(content), err)
+		}
+		content[len(content)-1]++
+		if _, err := store.Create(t.Context(), "job/large", content); !errors.Is(err, checkpoint.ErrExists) {
+			t.Errorf("other content under a taken name: %v, want ErrExists", err)
+		}
+		if _, uploads := s.left(); uploads != 0 {
+			t.Errorf("%d uploads are left", uploads)
+		}
+	})
 }
 
 // TestS3ErrorAfterStatus200: the server answers the last request of an upload in parts before it is
@@ -167,23 +170,25 @@ func TestS3ErrorAfterStatus200(t *testing.T) {
 
 // TestS3GivesUpAnUpload whose parts the server does not take: nothing stays of it.
 func TestS3GivesUpAnUpload(t *testing.T) {
-	s := newS3Server(t)
-	store := s.open(t, s.options())
-	path, _ := large(t)
-	s.fault = func(w http.ResponseWriter, r *http.Request) bool {
-		bad := r.URL.Query().Get("partNumber") == "2"
-		if bad {
-			refuse(w, http.StatusForbidden, "AccessDenied")
+	virtual.Test(t, func(t *testing.T) {
+		s := newS3Server(t)
+		store := s.open(t, s.options())
+		path, _ := large(t)
+		s.fault = func(w http.ResponseWriter, r *http.Request) bool {
+			bad := r.URL.Query().Get("partNumber") == "2"
+			if bad {
+				refuse(w, http.StatusForbidden, "AccessDenied")
+			}
+			return bad
 		}
-		return bad
-	}
-	var refused *checkpoint.S3Error
-	if _, err := store.CreateFrom(t.Context(), "job/large", path); !errors.As(err, &refused) || !refused.Refused {
-		t.Errorf("a part was refused: %v", err)
-	}
-	if keys, uploads := s.left(); len(keys) != 1 || uploads != 0 {
-		t.Errorf("objects %v and %d uploads are left, want the marker", keys, uploads)
-	}
+		var refused *checkpoint.S3Error
+		if _, err := store.CreateFrom(t.Context(), "job/large", path); !errors.As(err, &refused) || !refused.Refused {
+			t.Errorf("a part was refused: %v", err)
+		}
+		if keys, uploads := s.left(); len(keys) != 1 || uploads != 0 {
+			t.Errorf("objects %v and %d uploads are left, want the marker", keys, uploads)
+		}
+	})
 }
 
 // TestS3WithoutConditions is about servers that ignore If-None-Match, and those that refuse it.
@@ -299,61 +304,65 @@ func TestS3Certificate(t *testing.T) {
 
 // TestS3StartsBeforeItsServer: a start waits for a server, and says what it waited for when that does not come.
 func TestS3StartsBeforeItsServer(t *testing.T) {
-	s := newS3Server(t)
-	tries := 0
-	s.fault = func(w http.ResponseWriter, _ *http.Request) bool {
-		tries++
-		if tries <= 7 { // more than one request is repeated
-			w.WriteHeader(http.StatusServiceUnavailable)
+	virtual.Test(t, func(t *testing.T) {
+		s := newS3Server(t)
+		tries := 0
+		s.fault = func(w http.ResponseWriter, _ *http.Request) bool {
+			tries++
+			if tries <= 7 { // more than one request is repeated
+				w.WriteHeader(http.StatusServiceUnavailable)
+			}
+			return tries <= 7
 		}
-		return tries <= 7
-	}
-	o := s.options()
-	s.open(t, o)
-	s.Server.Close()
-	late := errors.New("too late")
-	ctx, cancel := context.WithTimeoutCause(t.Context(), time.Second, late)
-	defer cancel()
-	_, err := checkpoint.Open(ctx, checkpoint.Location{S3: &o}, slog.New(slog.DiscardHandler))
-	if !errors.Is(err, late) || !strings.Contains(err.Error(), "refused") {
-		t.Errorf("%v; want that it is too late and the connection refused", err)
-	}
+		o := s.options()
+		s.open(t, o)
+		s.Server.Close()
+		late := errors.New("too late")
+		ctx, cancel := context.WithTimeoutCause(t.Context(), time.Second, late)
+		defer cancel()
+		_, err := checkpoint.Open(ctx, checkpoint.Location{S3: &o}, slog.New(slog.DiscardHandler))
+		if !errors.Is(err, late) || !strings.Contains(err.Error(), "refused") {
+			t.Errorf("%v; want that it is too late and the connection refused", err)
+		}
+	})
 }
 
 // TestS3Silence: a server that takes a request and says nothing, or stops in the middle of an answer, is asked again.
 func TestS3Silence(t *testing.T) {
-	s := newS3Server(t)
-	o := s.options()
-	o.Silence = 300 * time.Millisecond
-	store := s.open(t, o)
-	var mu sync.Mutex
-	silent := map[string]bool{}
-	s.fault = func(w http.ResponseWriter, r *http.Request) bool {
-		mu.Lock()
-		first := !silent[r.Method]
-		silent[r.Method] = true
-		mu.Unlock()
-		if !first {
-			return false
+	virtual.Test(t, func(t *testing.T) {
+		s := newS3Server(t)
+		o := s.options()
+		o.Silence = 300 * time.Millisecond
+		store := s.open(t, o)
+		var mu sync.Mutex
+		silent := map[string]bool{}
+		s.fault = func(w http.ResponseWriter, r *http.Request) bool {
+			mu.Lock()
+			first := !silent[r.Method]
+			silent[r.Method] = true
+			mu.Unlock()
+			if !first {
+				return false
+			}
+			_, _ = io.Copy(io.Discard, r.Body) // else the server does not see the client go
+			if r.Method == http.MethodGet {
+				w.Header().Set("ETag", etag([]byte("content")))
+				w.Header().Set("Last-Modified", time.Unix(1e9, 0).UTC().Format(http.TimeFormat))
+				w.Header().Set("Content-Length", "7")
+				_, _ = w.Write([]byte("con"))
+				w.(http.Flusher).Flush()
+			}
+			<-r.Context().Done()
+			return true
 		}
-		_, _ = io.Copy(io.Discard, r.Body) // else the server does not see the client go
-		if r.Method == http.MethodGet {
-			w.Header().Set("ETag", etag([]byte("content")))
-			w.Header().Set("Last-Modified", time.Unix(1e9, 0).UTC().Format(http.TimeFormat))
-			w.Header().Set("Content-Length", "7")
-			_, _ = w.Write([]byte("con"))
-			w.(http.Flusher).Flush()
+		blob, err := store.Create(t.Context(), "job/f", []byte("content"))
+		if err != nil {
+			t.Fatal(err)
 		}
-		<-r.Context().Done()
-		return true
-	}
-	blob, err := store.Create(t.Context(), "job/f", []byte("content"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := store.Fetch(t.Context(), blob, filepath.Join(t.TempDir(), "f")); err != nil || len(silent) != 2 {
-		t.Errorf("%v after silence at %v", err, silent)
-	}
+		if err := store.Fetch(t.Context(), blob, filepath.Join(t.TempDir(), "f")); err != nil || len(silent) != 2 {
+			t.Errorf("%v after silence at %v", err, silent)
+		}
+	})
 }
 
 func TestS3Encryption(t *testing.T) {
@@ -403,25 +412,27 @@ func TestS3SweepsUploads(t *testing.T) {
 
 // TestS3LateSight: a server that refuses a name as taken, and shows only later what is there.
 func TestS3LateSight(t *testing.T) {
-	s := newS3Server(t)
-	store := s.open(t, s.options())
-	if _, err := store.Create(t.Context(), "job/f", []byte("content")); err != nil {
-		t.Fatal(err)
-	}
-	looks := 0
-	s.fault = func(w http.ResponseWriter, r *http.Request) bool {
-		if r.Method != http.MethodHead {
-			return false
+	virtual.Test(t, func(t *testing.T) {
+		s := newS3Server(t)
+		store := s.open(t, s.options())
+		if _, err := store.Create(t.Context(), "job/f", []byte("content")); err != nil {
+			t.Fatal(err)
 		}
-		looks++
-		if looks <= 2 {
-			w.WriteHeader(http.StatusNotFound)
+		looks := 0
+		s.fault = func(w http.ResponseWriter, r *http.Request) bool {
+			if r.Method != http.MethodHead {
+				return false
+			}
+			looks++
+			if looks <= 2 {
+				w.WriteHeader(http.StatusNotFound)
+			}
+			return looks <= 2
 		}
-		return looks <= 2
-	}
-	if _, err := store.Create(t.Context(), "job/f", []byte("content")); err != nil || looks != 3 {
-		t.Errorf("the same content again: %v after %d looks", err, looks)
-	}
+		if _, err := store.Create(t.Context(), "job/f", []byte("content")); err != nil || looks != 3 {
+			t.Errorf("the same content again: %v after %d looks", err, looks)
+		}
+	})
 }
 
 func TestReadRangeTakesOneRequest(t *testing.T) {

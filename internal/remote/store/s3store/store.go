@@ -18,6 +18,7 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/encrypt"
 
+	"github.com/weirstream/weir/internal/base/tcp"
 	"github.com/weirstream/weir/internal/remote/store/contract"
 	"github.com/weirstream/weir/record"
 )
@@ -41,6 +42,8 @@ type S3Options struct {
 	Silence time.Duration
 	// UploadRate is the most bytes a second that all uploads take together; 0 is no limit.
 	UploadRate int64
+	// Network is nil except in Weir's own tests.
+	Network tcp.Network
 }
 
 // URL returns the location of a store as s3://BUCKET/PREFIX.

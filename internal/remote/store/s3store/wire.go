@@ -33,8 +33,13 @@ func newWire(o S3Options) (*wire, error) {
 	if _, err := files.Config(""); err != nil {
 		return nil, err
 	}
+
+	dial := (&net.Dialer{Timeout: o.Silence}).DialContext
+	if o.Network != nil {
+		dial = o.Network.Dial
+	}
 	return &wire{silence: o.Silence, rate: &pace{perSecond: o.UploadRate}, next: files.Transport(&http.Transport{
-		Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: o.Silence}).DialContext,
+		Proxy: http.ProxyFromEnvironment, DialContext: dial,
 		TLSHandshakeTimeout: o.Silence,
 		MaxIdleConnsPerHost: connections, IdleConnTimeout: time.Minute,
 		DisableCompression: true, // sizes and digests are those of what is stored
