@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -16,6 +15,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // guardedBucket is the S3 bucket "bucket". It refuses to delete objects until mayDelete is set.
@@ -58,64 +58,64 @@ func (b *guardedBucket) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func TestAFailingCleanupShowsUntilItWorks(t *testing.T) {
-	t.Parallel()
-	var bucket guardedBucket
-	server := httptest.NewServer(&bucket)
-	defer server.Close()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
-	b.settings.Checkpoint.Store = checkpoint.Location{S3: &checkpoint.S3Options{
-		Bucket: "bucket", Endpoint: server.URL, Region: "test-1", Silence: time.Minute,
-		Credentials: checkpoint.S3Credentials{AccessKey: "key", SecretKey: "secret"},
-	}}
-	b.start()
-	for _, failing := range []bool{true, false} {
-		b.e.Until(fmt.Sprint("the cleanup fails: ", failing), func(context.Context) error {
-			s := b.job.Status()
-			warned := strings.Contains(fmt.Sprint(s.Warnings), "old checkpoints cannot be deleted")
-			if warned != failing || s.Store.CleanupFailingSince.IsZero() == failing ||
-				strings.Contains(s.Store.CleanupError, "denied") != failing {
-				return fmt.Errorf("store %+v, warnings %q", s.Store, s.Warnings)
-			}
-			return nil
-		})
-		bucket.mayDelete.Store(true)
-	}
-	b.stop()
+	virtual.Test(t, func(t *testing.T) {
+		var bucket guardedBucket
+		server := virtual.Serve(t, &bucket)
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
+		b.settings.Checkpoint.Store = checkpoint.Location{S3: &checkpoint.S3Options{
+			Bucket: "bucket", Endpoint: server.URL, Region: "test-1", Silence: time.Minute, Network: virtual.NetworkOf(t),
+			Credentials: checkpoint.S3Credentials{AccessKey: "key", SecretKey: "secret"},
+		}}
+		b.start()
+		for _, failing := range []bool{true, false} {
+			b.e.Until(fmt.Sprint("the cleanup fails: ", failing), func(context.Context) error {
+				s := b.job.Status()
+				warned := strings.Contains(fmt.Sprint(s.Warnings), "old checkpoints cannot be deleted")
+				if warned != failing || s.Store.CleanupFailingSince.IsZero() == failing ||
+					strings.Contains(s.Store.CleanupError, "denied") != failing {
+					return fmt.Errorf("store %+v, warnings %q", s.Store, s.Warnings)
+				}
+				return nil
+			})
+			bucket.mayDelete.Store(true)
+		}
+		b.stop()
+	})
 }
 
 func TestAVersionedBucketIsListedSeldom(t *testing.T) {
-	t.Parallel()
-	var bucket guardedBucket
-	var manifests, listings atomic.Int64
-	bucket.mayDelete.Store(true)
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("X-Amz-Version-Id", "1")
-		_, below, listed := strings.Cut(r.URL.Query().Get("prefix"), "/")
-		switch {
-		case r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, "/manifest.json"):
-			manifests.Add(1)
-		case listed && below == "" && r.URL.Query().Has("list-type") && manifests.Load() > 0:
-			listings.Add(1)
-		}
-		bucket.ServeHTTP(w, r)
-	}))
-	defer server.Close()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
-	b.settings.Checkpoint.Store = checkpoint.Location{S3: &checkpoint.S3Options{
-		Bucket: "bucket", Endpoint: server.URL, Region: "test-1", Silence: time.Minute,
-		Credentials: checkpoint.S3Credentials{AccessKey: "key", SecretKey: "secret"},
-	}}
+	virtual.Test(t, func(t *testing.T) {
+		var bucket guardedBucket
+		var manifests, listings atomic.Int64
+		bucket.mayDelete.Store(true)
+		server := virtual.Serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Set("X-Amz-Version-Id", "1")
+			_, below, listed := strings.Cut(r.URL.Query().Get("prefix"), "/")
+			switch {
+			case r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, "/manifest.json"):
+				manifests.Add(1)
+			case listed && below == "" && r.URL.Query().Has("list-type") && manifests.Load() > 0:
+				listings.Add(1)
+			}
+			bucket.ServeHTTP(w, r)
+		}))
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Memory)
+		b.settings.Checkpoint.Store = checkpoint.Location{S3: &checkpoint.S3Options{
+			Bucket: "bucket", Endpoint: server.URL, Region: "test-1", Silence: time.Minute, Network: virtual.NetworkOf(t),
+			Credentials: checkpoint.S3Credentials{AccessKey: "key", SecretKey: "secret"},
+		}}
 
-	began := time.Now()
-	b.start()
-	b.e.Until("30 checkpoints and a collection", func(context.Context) error {
-		if manifests.Load() < 30 || listings.Load() == 0 {
-			return fmt.Errorf("%d checkpoints and %d listings", manifests.Load(), listings.Load())
+		began := time.Now()
+		b.start()
+		b.e.Until("30 checkpoints and a collection", func(context.Context) error {
+			if manifests.Load() < 30 || listings.Load() == 0 {
+				return fmt.Errorf("%d checkpoints and %d listings", manifests.Load(), listings.Load())
+			}
+			return nil
+		})
+		b.stop()
+		if most := 1 + int64(time.Since(began)/(30*time.Second)); listings.Load() > most {
+			t.Errorf("the job was listed %d times, want at most %d", listings.Load(), most)
 		}
-		return nil
 	})
-	b.stop()
-	if most := 1 + int64(time.Since(began)/(30*time.Second)); listings.Load() > most {
-		t.Errorf("the job was listed %d times, want at most %d", listings.Load(), most)
-	}
 }

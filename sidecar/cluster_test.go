@@ -318,8 +318,9 @@ func TestAnInstanceThatCannotKeepStateIsLeftOut(t *testing.T) {
 }
 
 func TestClusterOnFake(t *testing.T) {
-	t.Parallel()
-	acceptCluster(t, kafkatest.Fake(t).Endpoint, 5)
+	virtual.TestUnlessRace(t, func(t *testing.T) {
+		acceptCluster(t, kafkatest.Fake(t).Endpoint, 5)
+	})
 }
 
 // TestSubtasksThatWriteToABrokerAreTogether: at first, when nothing has a place yet.

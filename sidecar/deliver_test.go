@@ -419,21 +419,22 @@ func TestASavepointCarriesTheCursors(t *testing.T) {
 }
 
 func TestEachPartitionIsDeliveredByOneInstance(t *testing.T) {
-	t.Parallel()
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 2, 2).steady()
-	b := &deliverBench{g.bench, delivertest.Start(t)}
-	for _, m := range g.members {
-		m.settings.Graph = b.graph("copies", true)
-	}
-	g.startAll()
-	g.role(admin.RoleWorker)
-	b.produce(200)
-	b.awaitDelivered()
-	for _, m := range g.members {
-		b.job = m.job
-		b.awaitStatus("both partitions", func(s admin.Status) bool {
-			return len(s.Deliveries) == 2 && len(m.job.Own().Deliveries) == 1
-		})
-	}
-	b.wantNoRepeats()
+	virtual.TestUnlessRace(t, func(t *testing.T) {
+		g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 2, 2).steady()
+		b := &deliverBench{g.bench, delivertest.Start(t)}
+		for _, m := range g.members {
+			m.settings.Graph = b.graph("copies", true)
+		}
+		g.startAll()
+		g.role(admin.RoleWorker)
+		b.produce(200)
+		b.awaitDelivered()
+		for _, m := range g.members {
+			b.job = m.job
+			b.awaitStatus("both partitions", func(s admin.Status) bool {
+				return len(s.Deliveries) == 2 && len(m.job.Own().Deliveries) == 1
+			})
+		}
+		b.wantNoRepeats()
+	})
 }

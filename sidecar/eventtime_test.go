@@ -105,16 +105,17 @@ func TestEventTimeWithQuietPartitionsARestartAndAnAddedPartition(t *testing.T) {
 }
 
 func TestAClusterAddsAPartitionWithEventTime(t *testing.T) {
-	t.Parallel()
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 2, 2)
-	for _, m := range g.members {
-		m.settings.Graph, m.settings.Discovery = g.inEventTimeOrder("100ms", "data"), 50*time.Millisecond
-	}
-	g.produceAt(0, 1, 3, 5)
-	g.produceAt(1, 2, 4)
-	g.startAll()
-	g.awaitValues("1", "2", "3", "4")
-	g.addLatePartition(g.role(admin.RoleCoordinator).job)
+	virtual.TestUnlessRace(t, func(t *testing.T) {
+		g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 2, 2)
+		for _, m := range g.members {
+			m.settings.Graph, m.settings.Discovery = g.inEventTimeOrder("100ms", "data"), 50*time.Millisecond
+		}
+		g.produceAt(0, 1, 3, 5)
+		g.produceAt(1, 2, 4)
+		g.startAll()
+		g.awaitValues("1", "2", "3", "4")
+		g.addLatePartition(g.role(admin.RoleCoordinator).job)
+	})
 }
 
 // TestIdlenessWakesAJobThatSkipsCheckpoints has a result that only the wall clock releases, long

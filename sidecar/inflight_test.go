@@ -151,23 +151,24 @@ func (b *bench) crashInFlight() {
 // and what waited for it is processed once after a crash, by as many subtasks as before or by
 // others.
 func TestUnalignedCheckpointsPassASlowOperator(t *testing.T) {
-	t.Parallel()
 	for name, subtasks := range map[string]int{"same subtasks": 2, "other subtasks": 3} {
 		t.Run(name, func(t *testing.T) {
-			b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
-			b.crashInFlight()
-			log := new(journal)
-			b.settings.Subtasks, b.settings.Logger =
-				subtasks, slog.New(slog.NewTextHandler(io.MultiWriter(log, t.Output()), nil))
-			b.produce(170)
-			b.start()
-			b.awaitCopies()
-			b.stop()
-			b.check()
-			if waited, resumed := log.lines("input is paused until the in-flight records"),
-				log.lines("in-flight records are replayed"); waited != 1 || resumed != 1 {
-				t.Errorf("input has waited %d times for what was in flight, and gone on %d times", waited, resumed)
-			}
+			virtual.TestUnlessRace(t, func(t *testing.T) {
+				b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
+				b.crashInFlight()
+				log := new(journal)
+				b.settings.Subtasks, b.settings.Logger =
+					subtasks, slog.New(slog.NewTextHandler(io.MultiWriter(log, t.Output()), nil))
+				b.produce(170)
+				b.start()
+				b.awaitCopies()
+				b.stop()
+				b.check()
+				if waited, resumed := log.lines("input is paused until the in-flight records"),
+					log.lines("in-flight records are replayed"); waited != 1 || resumed != 1 {
+					t.Errorf("input has waited %d times for what was in flight, and gone on %d times", waited, resumed)
+				}
+			})
 		})
 	}
 }

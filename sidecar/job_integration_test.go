@@ -8,7 +8,7 @@ import (
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 
-func TestJobOnKafka(t *testing.T) { acceptJob(t, kafkatest.Start(t).Endpoint) }
+func TestJobOnKafka(t *testing.T) { acceptJob(t, kafkatest.Start(t).Run) }
 
 func TestFault35NewPartitionsOnKafka(t *testing.T) {
 	acceptNewPartitions(t, kafkatest.Start(t).Endpoint)

@@ -189,9 +189,9 @@ func (b *bench) check() {
 }
 
 // acceptJob is what must hold on every broker.
-func acceptJob(t *testing.T, e *kafkatest.Endpoint) {
+func acceptJob(t *testing.T, run kafkatest.Runner) {
 	for _, backend := range []statestore.Backend{statestore.Pebble, statestore.Memory, statestore.FS} {
-		t.Run(string(backend), func(t *testing.T) {
+		run(t, string(backend), func(t *testing.T, e *kafkatest.Endpoint) {
 			b := newBench(t, e, backend)
 			b.produce(1000)
 			b.start()
@@ -275,8 +275,11 @@ func TestAtLeastOnceLosesNothing(t *testing.T) {
 }
 
 func TestJobOnFake(t *testing.T) {
-	t.Parallel()
-	acceptJob(t, kafkatest.Fake(t).Endpoint)
+	acceptJob(t, func(t *testing.T, name string, test func(*testing.T, *kafkatest.Endpoint)) {
+		t.Run(name, func(t *testing.T) {
+			virtual.TestUnlessRace(t, func(t *testing.T) { test(t, kafkatest.Fake(t).Endpoint) })
+		})
+	})
 }
 
 // brittle returns functions that break and repair the checkpoint store. The broken store has a file

@@ -43,42 +43,43 @@ func (b *bench) joinsOfOneTopic() *topology.Graph {
 }
 
 func TestJoinsWithTablesContinueAtAnotherParallelism(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
-	b.settings.Graph = b.joinsOfOneTopic()
-	want := map[string]string{}
-	await := func() {
-		b.e.Until("the joined rows", func(context.Context) error {
-			got := map[string]string{}
-			for _, r := range b.e.ReadCommitted(b.copies) {
-				got[string(r.Key)] = string(r.Value)
-			}
-			if !maps.Equal(got, want) {
-				return fmt.Errorf("the last rows are %v, want %v", got, want)
-			}
-			return nil
-		})
-	}
-	for i := range 12 {
-		who := fmt.Sprint("k", i)
-		b.e.Produce(b.in, kafkatest.Record{
-			Partition: int32(i % 4), Key: []byte(who), Value: fmt.Appendf(nil, `{"name":"n%d","boss":"k%d"}`, i, 11-i%2),
-		})
-		want[who] = fmt.Sprintf(`{"who":%q,"boss":"n%d"}`, who, 11-i%2)
-		want["stream "+who] = want[who]
-	}
-	b.start()
-	await()
-	b.stop()
-	b.settings.Subtasks = 3
-	b.start()
-	b.e.Produce(b.in, kafkatest.Record{Partition: 3, Key: []byte("k11"), Value: []byte(`{"name":"new"}`)})
-	for i := 0; i < 12; i += 2 {
-		want[fmt.Sprint("k", i)] = fmt.Sprintf(`{"who":"k%d","boss":"new"}`, i)
-	}
-	want["k11"], want["stream k11"] = `{"who":"k11","boss":null}`, `{"who":"k11","boss":null}`
-	await()
-	b.stop()
+	virtual.TestUnlessRace(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
+		b.settings.Graph = b.joinsOfOneTopic()
+		want := map[string]string{}
+		await := func() {
+			b.e.Until("the joined rows", func(context.Context) error {
+				got := map[string]string{}
+				for _, r := range b.e.ReadCommitted(b.copies) {
+					got[string(r.Key)] = string(r.Value)
+				}
+				if !maps.Equal(got, want) {
+					return fmt.Errorf("the last rows are %v, want %v", got, want)
+				}
+				return nil
+			})
+		}
+		for i := range 12 {
+			who := fmt.Sprint("k", i)
+			b.e.Produce(b.in, kafkatest.Record{
+				Partition: int32(i % 4), Key: []byte(who), Value: fmt.Appendf(nil, `{"name":"n%d","boss":"k%d"}`, i, 11-i%2),
+			})
+			want[who] = fmt.Sprintf(`{"who":%q,"boss":"n%d"}`, who, 11-i%2)
+			want["stream "+who] = want[who]
+		}
+		b.start()
+		await()
+		b.stop()
+		b.settings.Subtasks = 3
+		b.start()
+		b.e.Produce(b.in, kafkatest.Record{Partition: 3, Key: []byte("k11"), Value: []byte(`{"name":"new"}`)})
+		for i := 0; i < 12; i += 2 {
+			want[fmt.Sprint("k", i)] = fmt.Sprintf(`{"who":"k%d","boss":"new"}`, i)
+		}
+		want["k11"], want["stream k11"] = `{"who":"k11","boss":null}`, `{"who":"k11","boss":null}`
+		await()
+		b.stop()
+	})
 }
 
 const lookupByMail = `SET 'pipeline.name' = '%s';

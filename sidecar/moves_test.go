@@ -92,11 +92,9 @@ type movingJob struct {
 }
 
 func newMovingJob(t *testing.T, configure func(*movingJob, *instance)) *movingJob {
-	t.Parallel()
 	j := &movingJob{deployment: newDeployment(t), configure: configure}
 	j.bucket.mayDelete.Store(true)
-	server := httptest.NewServer(&j.bucket)
-	t.Cleanup(server.Close)
+	server := virtual.Serve(t, &j.bucket)
 
 	j.ballast, j.weighed = j.e.CreateTopic("ballast", 1), j.e.CreateTopic("weighed", 1)
 	j.more = j.e.CreateTopic("more", 1)
@@ -106,7 +104,7 @@ func newMovingJob(t *testing.T, configure func(*movingJob, *instance)) *movingJo
 	// Each restore reads the journal, whose size follows the cache. It must be far smaller than the ballast.
 	j.settings.State.Cache = 128 << 10
 	j.settings.Checkpoint.Store = checkpoint.Location{S3: &checkpoint.S3Options{
-		Bucket: "bucket", Endpoint: server.URL, Region: "test-1", Silence: time.Hour,
+		Bucket: "bucket", Endpoint: server.URL, Region: "test-1", Silence: time.Hour, Network: virtual.NetworkOf(t),
 		Credentials: checkpoint.S3Credentials{AccessKey: "key", SecretKey: "secret"},
 	}}
 
@@ -194,179 +192,196 @@ func (j *movingJob) checkResults() {
 }
 
 func TestARollOntoEmptyDisksDownloadsWhileTheJobRuns(t *testing.T) {
-	testrun.Slow(t)
-	j := newMovingJob(t, func(*movingJob, *instance) {})
-	for _, old := range j.members[:3] {
-		j.join().ready()
-		release := j.bucket.hold()
-		old.job.StartHandover()
-		j.processesDuringAPreload()
-		j.await("the status", func() bool { return old.place(old.job.Status()).Stopping })
+	virtual.TestUnlessRace(t, func(t *testing.T) {
+		testrun.Slow(t)
+		j := newMovingJob(t, func(*movingJob, *instance) {})
+		for _, old := range j.members[:3] {
+			j.join().ready()
+			release := j.bucket.hold()
+			old.job.StartHandover()
+			j.processesDuringAPreload()
+			j.await("the status", func() bool { return old.place(old.job.Status()).Stopping })
 
-		release()
-		old.stop()
-		j.awaitWorkers(3)
-		j.wantPreloaded(true)
-	}
-	j.checkResults()
+			release()
+			old.stop()
+			j.awaitWorkers(3)
+			j.wantPreloaded(true)
+		}
+		j.checkResults()
 
-	j.await("the removal of the caches", func() bool {
-		return !slices.ContainsFunc(j.members, func(m *instance) bool {
-			caches, _ := filepath.Glob(filepath.Join(m.settings.State.Dir, "*", ".weir-scratch-*"))
-			return len(caches) > 0
+		j.await("the removal of the caches", func() bool {
+			return !slices.ContainsFunc(j.members, func(m *instance) bool {
+				caches, _ := filepath.Glob(filepath.Join(m.settings.State.Dir, "*", ".weir-scratch-*"))
+				return len(caches) > 0
+			})
 		})
 	})
 }
 
 func TestOverlappingStopsPreloadForAnotherRevision(t *testing.T) {
-	j := newMovingJob(t, func(*movingJob, *instance) {})
-	j.settings.Graph = j.revised(func(s *topology.Spec) {
-		j.addBallast(s)
-		s.Sinks = append(s.Sinks, topology.SinkSpec{Name: "more", Topic: j.more, From: []string{"src"}})
+	virtual.Test(t, func(t *testing.T) {
+		j := newMovingJob(t, func(*movingJob, *instance) {})
+		j.settings.Graph = j.revised(func(s *topology.Spec) {
+			j.addBallast(s)
+			s.Sinks = append(s.Sinks, topology.SinkSpec{Name: "more", Topic: j.more, From: []string{"src"}})
+		})
+		for _, m := range []*instance{j.join(), j.join(), j.join()} {
+			m.ready()
+		}
+
+		release := j.bucket.hold()
+		for _, old := range j.members[:3] {
+			old.job.Stop()
+		}
+		j.processesDuringAPreload()
+
+		release()
+		for _, old := range j.members[:3] {
+			old.stop()
+		}
+		j.awaitWorkers(3)
+		j.wantPreloaded(true)
+		j.checkResults()
 	})
-	for _, m := range []*instance{j.join(), j.join(), j.join()} {
-		m.ready()
-	}
-
-	release := j.bucket.hold()
-	for _, old := range j.members[:3] {
-		old.job.Stop()
-	}
-	j.processesDuringAPreload()
-
-	release()
-	for _, old := range j.members[:3] {
-		old.stop()
-	}
-	j.awaitWorkers(3)
-	j.wantPreloaded(true)
-	j.checkResults()
 }
 
 func TestAJoinWaitsForItsPreloadThroughCrashes(t *testing.T) {
-	j := newMovingJob(t, func(*movingJob, *instance) {})
-	j.role(admin.RoleWorker).stop()
-	j.awaitWorkers(2)
+	virtual.Test(t, func(t *testing.T) {
+		j := newMovingJob(t, func(*movingJob, *instance) {})
+		j.role(admin.RoleWorker).stop()
+		j.awaitWorkers(2)
 
-	release := j.bucket.hold()
-	joining := j.join()
-	j.processesDuringAPreload()
-	joining.crash()
-	j.processes(20)
+		release := j.bucket.hold()
+		joining := j.join()
+		j.processesDuringAPreload()
+		joining.crash()
+		j.processes(20)
 
-	joining = j.join()
-	joining.awaitReason("for the move of subtasks")
-	coordinator := j.awaitWorkers(2)
-	j.await("the progress", func() bool {
-		p := joining.place(coordinator.job.Status()).Preload
-		return p != nil && p.Move && p.MissingBytes > 0
+		joining = j.join()
+		joining.awaitReason("for the move of subtasks")
+		coordinator := j.awaitWorkers(2)
+		j.await("the progress", func() bool {
+			p := joining.place(coordinator.job.Status()).Preload
+			return p != nil && p.Move && p.MissingBytes > 0
+		})
+
+		release()
+		j.awaitWorkers(3)
+		j.wantPreloaded(true)
+		j.checkResults()
 	})
-
-	release()
-	j.awaitWorkers(3)
-	j.wantPreloaded(true)
-	j.checkResults()
 }
 
 func TestAHangingPreloadBlocksNoMove(t *testing.T) {
-	j := newMovingJob(t, func(_ *movingJob, m *instance) {
-		m.settings.Cluster.PreloadTimeout = 300 * time.Millisecond
+	virtual.Test(t, func(t *testing.T) {
+		j := newMovingJob(t, func(_ *movingJob, m *instance) {
+			m.settings.Cluster.PreloadTimeout = 300 * time.Millisecond
+		})
+		j.bucket.hold()
+
+		j.role(admin.RoleWorker).stop()
+		j.awaitWorkers(2)
+		j.wantPreloaded(false)
+
+		j.join()
+		j.awaitWorkers(3)
+		j.wantPreloaded(false)
+		j.checkResults()
 	})
-	j.bucket.hold()
-
-	j.role(admin.RoleWorker).stop()
-	j.awaitWorkers(2)
-	j.wantPreloaded(false)
-
-	j.join()
-	j.awaitWorkers(3)
-	j.wantPreloaded(false)
-	j.checkResults()
 }
 
 func TestAStopWaitsForAPreloadOnlyWithinItsTimeout(t *testing.T) {
-	testrun.OnlyLong(t, "TestAHangingPreloadBlocksNoMove")
-	j := newMovingJob(t, func(_ *movingJob, m *instance) { m.settings.Timeouts.Shutdown = 15 * time.Second })
-	j.bucket.hold()
+	virtual.Test(t, func(t *testing.T) {
+		testrun.OnlyLong(t, "TestAHangingPreloadBlocksNoMove")
+		j := newMovingJob(t, func(_ *movingJob, m *instance) { m.settings.Timeouts.Shutdown = 15 * time.Second })
+		j.bucket.hold()
 
-	j.role(admin.RoleWorker).stop()
-	j.awaitWorkers(2)
-	j.wantPreloaded(false)
-	j.checkResults()
+		j.role(admin.RoleWorker).stop()
+		j.awaitWorkers(2)
+		j.wantPreloaded(false)
+		j.checkResults()
+	})
 }
 
 func TestAStopKeepsItsPreloadThroughASlowRestore(t *testing.T) {
-	testrun.OnlyLong(t, "TestOverlappingStopsPreloadForAnotherRevision")
-	j := newMovingJob(t, func(*movingJob, *instance) {})
-	coordinator := j.awaitWorkers(3)
-	workers := slices.DeleteFunc(slices.Clone(j.members), func(m *instance) bool { return m == coordinator })
-	stopping, crashing := workers[0], workers[1]
+	virtual.Test(t, func(t *testing.T) {
+		testrun.OnlyLong(t, "TestOverlappingStopsPreloadForAnotherRevision")
+		j := newMovingJob(t, func(*movingJob, *instance) {})
+		coordinator := j.awaitWorkers(3)
+		workers := slices.DeleteFunc(slices.Clone(j.members), func(m *instance) bool { return m == coordinator })
+		stopping, crashing := workers[0], workers[1]
 
-	releasePreloads := j.bucket.hold()
-	stopping.job.StartHandover()
-	j.processesDuringAPreload()
+		releasePreloads := j.bucket.hold()
+		stopping.job.StartHandover()
+		j.processesDuringAPreload()
 
-	// The restore takes twice the time after which a job counts as down.
-	c := stopping.settings.Cluster
-	gate := make(chan struct{})
-	j.bucket.restoreGate.Store(&gate)
-	time.AfterFunc(2*(2*(c.Heartbeat+c.Election)+c.MemberTimeout), func() { close(gate) })
-	crashing.crash()
-	<-gate
+		// The restore takes twice the time after which a job counts as down.
+		c := stopping.settings.Cluster
+		gate := make(chan struct{})
+		j.bucket.restoreGate.Store(&gate)
+		time.AfterFunc(2*(2*(c.Heartbeat+c.Election)+c.MemberTimeout), func() { close(gate) })
+		crashing.crash()
+		<-gate
 
-	j.processesDuringAPreload()
-	j.awaitWorkers(2)
+		j.processesDuringAPreload()
+		j.awaitWorkers(2)
 
-	releasePreloads()
-	stopping.stop()
+		releasePreloads()
+		stopping.stop()
+	})
 }
 
 // A coordinator plans no moves between attempts, so a spare must not wait for its plan.
 func TestASpareStopsWhileTheJobRecovers(t *testing.T) {
-	j := newMovingJob(t, func(*movingJob, *instance) {})
-	worker := j.role(admin.RoleWorker)
-	spare := j.join()
-	spare.ready()
+	virtual.Test(t, func(t *testing.T) {
+		j := newMovingJob(t, func(*movingJob, *instance) {})
+		worker := j.role(admin.RoleWorker)
+		spare := j.join()
+		spare.ready()
 
-	gate := make(chan struct{})
-	release := sync.OnceFunc(func() { close(gate) })
-	defer release()
-	j.bucket.attemptGate.Store(&gate)
+		gate := make(chan struct{})
+		release := sync.OnceFunc(func() { close(gate) })
+		defer release()
+		j.bucket.attemptGate.Store(&gate)
 
-	worker.stop()
-	j.await("the next attempt", func() bool { return j.bucket.held.Load() > 0 })
-	spare.stop()
+		worker.stop()
+		j.await("the next attempt", func() bool { return j.bucket.held.Load() > 0 })
+		spare.stop()
 
-	release()
-	j.awaitWorkers(2)
-	j.checkResults()
+		release()
+		j.awaitWorkers(2)
+		j.checkResults()
+	})
 }
 
 func TestAnInstanceWhoseServiceEndsStopsWaitingForAPreload(t *testing.T) {
-	services := map[*instance]*httptest.Server{}
-	j := newMovingJob(t, func(j *movingJob, m *instance) {
-		services[m] = virtual.Serve(t, servicetest.Service{Func: countEvent})
-		m.settings.Cluster.ServiceTimeout = 5 * time.Second
-		m.settings.Graph = j.revised(func(s *topology.Spec) {
-			j.addBallast(s)
-			call := []verb.Arg{{Name: "call", Items: []verb.Arg{{Name: "url", Text: services[m].URL}}}}
-			s.Operators = append(s.Operators, topology.OperatorSpec{
-				Name: "ask", From: []string{"count"}, Key: "key", Args: call,
+	virtual.Test(t, func(t *testing.T) {
+		services := map[*instance]*httptest.Server{}
+		j := newMovingJob(t, func(j *movingJob, m *instance) {
+			services[m] = virtual.Serve(t, servicetest.Service{Func: countEvent})
+			m.settings.Cluster.ServiceTimeout = 5 * time.Second
+			m.settings.Graph = j.revised(func(s *topology.Spec) {
+				j.addBallast(s)
+				s.Network = virtual.NetworkOf(t)
+				call := []verb.Arg{{Name: "call", Items: []verb.Arg{{Name: "url", Text: services[m].URL}}}}
+				s.Operators = append(s.Operators, topology.OperatorSpec{
+					Name: "ask", From: []string{"count"}, Key: "key", Args: call,
+				})
+				s.Sinks = append(s.Sinks, topology.SinkSpec{Name: "replies", Topic: j.more, From: []string{"ask"}})
 			})
-			s.Sinks = append(s.Sinks, topology.SinkSpec{Name: "replies", Topic: j.more, From: []string{"ask"}})
+			j.settings.Graph = m.settings.Graph
 		})
-		j.settings.Graph = m.settings.Graph
+		j.bucket.hold()
+
+		worker := j.role(admin.RoleWorker)
+		worker.job.StartHandover()
+		j.processesDuringAPreload()
+
+		services[worker].Close()
+		worker.stop()
+		j.awaitWorkers(2)
+		j.checkResults()
 	})
-	j.bucket.hold()
-
-	worker := j.role(admin.RoleWorker)
-	worker.job.StartHandover()
-	j.processesDuringAPreload()
-
-	services[worker].Close()
-	worker.stop()
-	j.awaitWorkers(2)
-	j.checkResults()
 }
 
 // awaitStandbys waits until the instances given have current copies of all subtasks.
@@ -390,23 +405,25 @@ func (j *movingJob) awaitStandbys(standbys ...*instance) {
 }
 
 func TestAStandbySavesTheDownloadAfterACrash(t *testing.T) {
-	j := newMovingJob(t, func(_ *movingJob, m *instance) { m.settings.Cluster.Standbys = 1 })
-	workers := j.members[:3]
-	j.awaitStandbys(workers...)
+	virtual.TestUnlessRace(t, func(t *testing.T) {
+		j := newMovingJob(t, func(_ *movingJob, m *instance) { m.settings.Cluster.Standbys = 1 })
+		workers := j.members[:3]
+		j.awaitStandbys(workers...)
 
-	spare := j.join() // it would inherit from each worker
-	spare.ready()
-	j.awaitStandbys(spare)
-	spare.crash()
-	j.awaitStandbys(workers...)
+		spare := j.join() // it would inherit from each worker
+		spare.ready()
+		j.awaitStandbys(spare)
+		spare.crash()
+		j.awaitStandbys(workers...)
 
-	spare = j.join()
-	spare.ready()
-	j.awaitStandbys(spare)
-	j.awaitWorkers(3).crash()
-	j.awaitWorkers(3)
-	j.wantPreloaded(true)
-	j.checkResults()
+		spare = j.join()
+		spare.ready()
+		j.awaitStandbys(spare)
+		j.awaitWorkers(3).crash()
+		j.awaitWorkers(3)
+		j.wantPreloaded(true)
+		j.checkResults()
+	})
 }
 
 func TestIdlenessOutlastsTheCoordinator(t *testing.T) {

@@ -19,6 +19,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/txsink"
 )
 
@@ -168,35 +169,36 @@ func countsBefore(input []kafkatest.Record, positions []record.Position) []int {
 // TestReadsShowCommittedState kills the coordinator while its EndTxn is held back, so that the
 // store has a checkpoint with records that are not committed.
 func TestReadsShowCommittedState(t *testing.T) {
-	t.Parallel()
-	fake := kafkatest.Fake(t)
-	acceptReads(t, fake.Endpoint, func(g *ensemble, clients []*stateClient) func() {
-		committed, catalog := g.produced, g.catalog()
-		held, killed := make(chan struct{}), make(chan struct{})
-		hold, release := sync.OnceFunc(func() { close(held) }), sync.OnceFunc(func() { close(killed) })
-		t.Cleanup(release)
-		fake.ControlKey(int16(kmsg.EndTxn), func(kmsg.Request) (kmsg.Response, error, bool) {
-			fake.KeepControl()
-			if n, err := recordsInNewest(catalog); err != nil || n > committed {
-				fake.SleepControl(func() { hold(); <-killed })
-			}
-			return nil, nil, false
-		})
-		g.produce(100)
-		<-held
-		for _, c := range clients {
-			enough := c.reads.Load() + 30 // these take longer than an instance takes to notice a commit
-			g.e.Until("more reads", func(context.Context) error {
-				if n := c.reads.Load(); n < enough {
-					return fmt.Errorf("%d of %d", n, enough)
+	virtual.TestUnlessRace(t, func(t *testing.T) {
+		fake := kafkatest.Fake(t)
+		acceptReads(t, fake.Endpoint, func(g *ensemble, clients []*stateClient) func() {
+			committed, catalog := g.produced, g.catalog()
+			held, killed := make(chan struct{}), make(chan struct{})
+			hold, release := sync.OnceFunc(func() { close(held) }), sync.OnceFunc(func() { close(killed) })
+			t.Cleanup(release)
+			fake.ControlKey(int16(kmsg.EndTxn), func(kmsg.Request) (kmsg.Response, error, bool) {
+				fake.KeepControl()
+				if n, err := recordsInNewest(catalog); err != nil || n > committed {
+					fake.SleepControl(func() { hold(); <-killed })
 				}
-				return nil
+				return nil, nil, false
 			})
-			if _, sum := c.last.Load().counts(); sum != committed {
-				t.Errorf("a reply shows %d records, and %d are committed", sum, committed)
+			g.produce(100)
+			<-held
+			for _, c := range clients {
+				enough := c.reads.Load() + 30 // these take longer than an instance takes to notice a commit
+				g.e.Until("more reads", func(context.Context) error {
+					if n := c.reads.Load(); n < enough {
+						return fmt.Errorf("%d of %d", n, enough)
+					}
+					return nil
+				})
+				if _, sum := c.last.Load().counts(); sum != committed {
+					t.Errorf("a reply shows %d records, and %d are committed", sum, committed)
+				}
 			}
-		}
-		return release
+			return release
+		})
 	})
 }
 

@@ -17,7 +17,7 @@ import (
 
 func TestSeeksAndRetirementOnKafka(t *testing.T) {
 	e := kafkatest.Start(t).Endpoint
-	acceptSeeks(t, e)
+	acceptSeeks(t, e.Run)
 	acceptRetirement(t, e)
 	acceptRetirementBesideOthers(t, e)
 

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net/http/httptest"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -258,17 +257,20 @@ func TestASavepointOfAnotherNumberOfInstances(t *testing.T) {
 
 // TestASavepointWaitsForTheStoreOnlySoLong asks a server that has ended.
 func TestASavepointWaitsForTheStoreOnlySoLong(t *testing.T) {
-	gone := httptest.NewServer(nil)
-	gone.Close()
-	s := sidecar.Settings{
-		Job: "views", Logger: slog.New(slog.DiscardHandler), Timeouts: sidecar.Timeouts{Start: 50 * time.Millisecond},
-	}
-	s.Checkpoint.Store.S3 = &checkpoint.S3Options{Bucket: "bucket", Region: "here", Endpoint: gone.URL,
-		Credentials: checkpoint.S3Credentials{AccessKey: "someone", SecretKey: "hush"}}
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
-	defer cancel()
-	if _, err := sidecar.CreateSavepoint(ctx, s, "s", nil); err == nil || ctx.Err() != nil ||
-		!strings.Contains(err.Error(), "kafka.start_timeout") {
-		t.Errorf("%v", err)
-	}
+	virtual.Test(t, func(t *testing.T) {
+		gone := virtual.Serve(t, nil)
+		gone.Close()
+		s := sidecar.Settings{
+			Job: "views", Logger: slog.New(slog.DiscardHandler), Timeouts: sidecar.Timeouts{Start: 50 * time.Millisecond},
+		}
+		s.Checkpoint.Store.S3 = &checkpoint.S3Options{Bucket: "bucket", Region: "here", Endpoint: gone.URL,
+			Network:     virtual.NetworkOf(t),
+			Credentials: checkpoint.S3Credentials{AccessKey: "someone", SecretKey: "hush"}}
+		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+		defer cancel()
+		if _, err := sidecar.CreateSavepoint(ctx, s, "s", nil); err == nil || ctx.Err() != nil ||
+			!strings.Contains(err.Error(), "kafka.start_timeout") {
+			t.Errorf("%v", err)
+		}
+	})
 }

@@ -124,30 +124,31 @@ func TestAScheduledSavepointStartsAJobWithoutRepeatedResults(t *testing.T) {
 }
 
 func TestTheNextCoordinatorContinuesTheSchedule(t *testing.T) {
-	t.Parallel()
-	g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
-	for _, m := range g.members {
-		m.settings.Savepoints = sidecar.SavepointSchedule{Every: time.Hour, Keep: 3}
-	}
-	g.startAll()
-	// newest waits until the instance shows a savepoint. A worker shows that of its coordinator.
-	newest := func(m *instance) (name string) {
-		g.e.Until("a scheduled savepoint in the status", func(context.Context) error {
-			schedule := m.job.Status().SavepointSchedule
-			name = schedule.Newest
-			if name == "" {
-				return fmt.Errorf("schedule %+v", schedule)
-			}
-			return nil
-		})
-		return name
-	}
-	first := newest(g.role(admin.RoleWorker))
-	g.role(admin.RoleCoordinator).crash()
-	g.produce(100)
-	g.awaitCopies()
-	second := newest(g.role(admin.RoleCoordinator))
-	if names, err := g.catalog().Savepoints(t.Context()); err != nil || len(names) != 1 || second != first {
-		t.Errorf("%s was followed by %s; the store has %v, %v", first, second, names, err)
-	}
+	virtual.TestUnlessRace(t, func(t *testing.T) {
+		g := newEnsemble(t, kafkatest.Fake(t).Endpoint, 3, 3).steady()
+		for _, m := range g.members {
+			m.settings.Savepoints = sidecar.SavepointSchedule{Every: time.Hour, Keep: 3}
+		}
+		g.startAll()
+		// newest waits until the instance shows a savepoint. A worker shows that of its coordinator.
+		newest := func(m *instance) (name string) {
+			g.e.Until("a scheduled savepoint in the status", func(context.Context) error {
+				schedule := m.job.Status().SavepointSchedule
+				name = schedule.Newest
+				if name == "" {
+					return fmt.Errorf("schedule %+v", schedule)
+				}
+				return nil
+			})
+			return name
+		}
+		first := newest(g.role(admin.RoleWorker))
+		g.role(admin.RoleCoordinator).crash()
+		g.produce(100)
+		g.awaitCopies()
+		second := newest(g.role(admin.RoleCoordinator))
+		if names, err := g.catalog().Savepoints(t.Context()); err != nil || len(names) != 1 || second != first {
+			t.Errorf("%s was followed by %s; the store has %v, %v", first, second, names, err)
+		}
+	})
 }

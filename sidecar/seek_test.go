@@ -173,13 +173,13 @@ func (b *bench) moveToAMirror() {
 	_ = b.refusedWith("the savepoint is from before --seek")
 }
 
-func acceptSeeks(t *testing.T, e *kafkatest.Endpoint) {
+func acceptSeeks(t *testing.T, run kafkatest.Runner) {
 	for name, test := range map[string]func(*bench){
 		"poison": (*bench).skipPoison, "time": (*bench).moveToATime, "mirror": (*bench).moveToAMirror,
 	} {
-		t.Run(name, func(t *testing.T) { test(newSumBench(t, e)) })
+		run(t, name, func(t *testing.T, e *kafkatest.Endpoint) { test(newSumBench(t, e)) })
 	}
-	t.Run("cluster", func(t *testing.T) { acceptMoveTo(t, e) })
+	run(t, "cluster", acceptMoveTo)
 }
 
 // acceptMoveTo moves a job from another Kafka cluster to e.
@@ -253,10 +253,7 @@ func TestAMoveByASavepointIsRefusedOnlyOnce(t *testing.T) {
 	})
 }
 
-func TestSeeksOnFake(t *testing.T) {
-	t.Parallel()
-	acceptSeeks(t, kafkatest.Fake(t).Endpoint)
-}
+func TestSeeksOnFake(t *testing.T) { acceptSeeks(t, kafkatest.RunOnFake) }
 
 func TestSeekIsOfferedOnlyForANewStartGroup(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {

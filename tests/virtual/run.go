@@ -70,3 +70,15 @@ func Subtest(t *testing.T, name string, test func(*testing.T)) {
 	t.Helper()
 	t.Run(name, func(t *testing.T) { Test(t, test) })
 }
+
+// TestUnlessRace is Test for the tests that make race selects. Under the race detector, it runs test
+// on the wall clock. Each step of the virtual clock orders all goroutines, which would hide races.
+func TestUnlessRace(t *testing.T, test func(*testing.T)) {
+	t.Helper()
+	if raceDetector {
+		t.Parallel()
+		test(t)
+		return
+	}
+	Test(t, test)
+}
