@@ -12,11 +12,13 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"go.uber.org/goleak"
 
 	"github.com/weirstream/weir/internal/report/jobstatus"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -296,30 +298,31 @@ func (j slowJob) Status() Status {
 }
 
 func TestServerAnswersWhatIsOnItsWayBeforeItEnds(t *testing.T) {
-	j := slowJob{make(chan struct{}), make(chan struct{})}
-	s, err := Listen(t.Context(), Options{Listen: "127.0.0.1:0", Job: j, Metrics: NewMetrics()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	ctx, cancel := context.WithCancel(t.Context())
-	ended, answered := make(chan error, 1), make(chan error, 1)
-	go func() { ended <- s.Run(ctx) }()
-	client := &http.Client{Transport: &http.Transport{}}
-	defer client.CloseIdleConnections()
-	go func() {
-		_, err := Fetch(context.WithoutCancel(ctx), client, s.Addr())
-		answered <- err
-	}()
-	<-j.asked
-	cancel()
-	for err == nil { // until the server is about to end
-		var c net.Conn
-		if c, err = net.DialTimeout("tcp", s.Addr(), time.Second); err == nil {
-			err = c.Close()
+	virtual.Test(t, func(t *testing.T) {
+		j := slowJob{make(chan struct{}), make(chan struct{})}
+		network := virtual.NetworkOf(t)
+		s, err := Listen(t.Context(), Options{Listen: "127.0.0.1:0", Job: j, Metrics: NewMetrics(), Network: network})
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
-	close(j.may)
-	if err := errors.Join(<-answered, <-ended); err != nil {
-		t.Error(err)
-	}
+		ctx, cancel := context.WithCancel(t.Context())
+		ended, answered := make(chan error, 1), make(chan error, 1)
+		go func() { ended <- s.Run(ctx) }()
+		client := &http.Client{Transport: &http.Transport{DialContext: network.Dial}}
+		defer client.CloseIdleConnections()
+		go func() {
+			_, err := Fetch(context.WithoutCancel(ctx), client, s.Addr())
+			answered <- err
+		}()
+		<-j.asked
+		cancel()
+		synctest.Wait()
+		if _, err := network.Dial(t.Context(), "tcp", s.Addr()); err == nil {
+			t.Error("a server that is about to end takes connections")
+		}
+		close(j.may)
+		if err := errors.Join(<-answered, <-ended); err != nil {
+			t.Error(err)
+		}
+	})
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/statestore/storetest"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // merging is a store with 3 MB that change little. Its deltas are compacted only after hundreds of
@@ -144,36 +145,38 @@ func TestAMergeThatFails(t *testing.T) {
 
 // TestAMergeThatHangs does not hold up every checkpoint that follows.
 func TestAMergeThatHangs(t *testing.T) {
-	o := onDisk(t)
-	o.CacheBytes = 64 << 20
-	l := merging(t, o)
-	defer func() { l.close(t) }()
-	up := &reluctant{Files: l.files}
-	up.hang.Store(true)
-	late := 0
-	var h record.StateHandle
-	for range 400 {
-		l.change(t, int(l.n), 5)
-		l.n++
-		snap := l.Freeze(l.n)
-		for {
-			ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
-			var err error
-			h, err = snap.Persist(ctx, up)
-			cancel()
-			if err == nil {
-				break
-			}
-			late++
-			if !errors.Is(err, context.DeadlineExceeded) {
-				t.Fatal(err)
+	virtual.Test(t, func(t *testing.T) {
+		o := onDisk(t)
+		o.CacheBytes = 64 << 20
+		l := merging(t, o)
+		defer func() { l.close(t) }()
+		up := &reluctant{Files: l.files}
+		up.hang.Store(true)
+		late := 0
+		var h record.StateHandle
+		for range 400 {
+			l.change(t, int(l.n), 5)
+			l.n++
+			snap := l.Freeze(l.n)
+			for {
+				ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+				var err error
+				h, err = snap.Persist(ctx, up)
+				cancel()
+				if err == nil {
+					break
+				}
+				late++
+				if !errors.Is(err, context.DeadlineExceeded) {
+					t.Fatal(err)
+				}
 			}
 		}
-	}
-	if late == 0 {
-		t.Error("no checkpoint has waited: the deltas are not bounded")
-	}
-	l.check(t, h)
+		if late == 0 {
+			t.Error("no checkpoint has waited: the deltas are not bounded")
+		}
+		l.check(t, h)
+	})
 }
 
 // TestWhatIsMergedIsUsed, or discarded: a file that no checkpoint names would stay in the store for

@@ -7,15 +7,19 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
 
 	"go.uber.org/goleak"
 
+	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/app/offline"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/tests/servicetest"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // callCount emits the number of a key's events so far.
@@ -29,8 +33,13 @@ func callCount(in *servicetest.Invocation) error {
 // callStart starts a job that calls a service with the key of each record and has dead letters.
 func callStart(t testing.TB, verb string, o offline.Options) *offline.Job {
 	t.Helper()
-	o.Graph, o.Start =
-		compile(t, processPipeline("format: json", verb+", on_error: dead_letter, dead_letter: dead")), wallClock
+	pipeline := processPipeline("format: json", verb+", on_error: dead_letter, dead_letter: dead")
+	file := filepath.Join(t.TempDir(), "pipeline.yaml")
+	must(t, os.WriteFile(file, []byte(preamble+pipeline), 0o600))
+	c, err := config.Load(config.Options{File: file, Network: virtual.NetworkOf(t)})
+	must(t, err)
+
+	o.Graph, o.Start = c.Graph, wallClock
 	job, err := offline.Start(o)
 	must(t, err)
 	t.Cleanup(job.Close)
@@ -113,22 +122,23 @@ func TestCallIsolatesAPoisonRecord(t *testing.T) {
 		"valid timer name": outcomes(`{"state":666,"emit":[{"value":1}],"timers":{"` + strings.Repeat("x", 200) + `":1}}`),
 	} {
 		t.Run(want, func(t *testing.T) {
-			t.Parallel()
-			verb := serve(t, servicetest.Service{Func: callCount,
-				Intercept: func(w http.ResponseWriter, r *http.Request, c *servicetest.Call) bool {
-					if hasPoison(c) {
-						fail(w, r, c)
-					}
-					return hasPoison(c)
-				}}, "")
-			job := callStart(t, "key: key, "+verb, offline.Options{})
-			counts := callAppend(t, job, 5000, func(i int) bool { return i == 3210 })
-			must(t, job.Commit(t.Context()))
-			expect(t, "counts", output(t, job, "out"), counts)
-			dead := job.Output("dead")
-			if len(dead) != 1 || string(dead[0].Value) != `"poison"` || !strings.Contains(header(dead[0], "weir.error"), want) {
-				t.Fatalf("%d dead letters, want one about %q: %s", len(dead), want, dead[0].Headers)
-			}
+			virtual.TestUnlessRace(t, func(t *testing.T) {
+				verb := serve(t, servicetest.Service{Func: callCount,
+					Intercept: func(w http.ResponseWriter, r *http.Request, c *servicetest.Call) bool {
+						if hasPoison(c) {
+							fail(w, r, c)
+						}
+						return hasPoison(c)
+					}}, "")
+				job := callStart(t, "key: key, "+verb, offline.Options{})
+				counts := callAppend(t, job, 5000, func(i int) bool { return i == 3210 })
+				must(t, job.Commit(t.Context()))
+				expect(t, "counts", output(t, job, "out"), counts)
+				dead := job.Output("dead")
+				if len(dead) != 1 || string(dead[0].Value) != `"poison"` || !strings.Contains(header(dead[0], "weir.error"), want) {
+					t.Fatalf("%d dead letters, want one about %q: %s", len(dead), want, dead[0].Headers)
+				}
+			})
 		})
 	}
 }
@@ -136,94 +146,100 @@ func TestCallIsolatesAPoisonRecord(t *testing.T) {
 // TestCallWaitsOutABrokenRelease has a release that rejects bad input on purpose, works for a few
 // events, and fails for all others.
 func TestCallWaitsOutABrokenRelease(t *testing.T) {
-	t.Parallel()
-	var broken atomic.Bool
-	broken.Store(true)
-	requests := make(chan struct{}, 1000)
-	job := callStart(t, "key: key, "+serve(t, servicetest.Service{Func: func(in *servicetest.Invocation) error {
-		if string(in.Value) == `"poison"` {
-			return errors.New("bad input")
-		}
-		if broken.Load() && !strings.HasSuffix(in.ID, "77") {
-			return servicetest.ErrBug
-		}
-		return callCount(in)
-	}, Intercept: func(http.ResponseWriter, *http.Request, *servicetest.Call) bool {
-		requests <- struct{}{}
-		return false
-	}}, ", lanes: 1"), offline.Options{Retries: true})
-	counts := callAppend(t, job, 2000, func(i int) bool { return i == 5 })
-	settleUntil(t, job, requests, 7)
-	broken.Store(false)
-	must(t, job.Commit(t.Context()))
-	expect(t, "counts", output(t, job, "out"), counts)
-	expect(t, "dead letters", output(t, job, "dead"), rows{"k5": {`"poison"`}})
+	virtual.Test(t, func(t *testing.T) {
+		var broken atomic.Bool
+		broken.Store(true)
+		requests := make(chan struct{}, 1000)
+		job := callStart(t, "key: key, "+serve(t, servicetest.Service{Func: func(in *servicetest.Invocation) error {
+			if string(in.Value) == `"poison"` {
+				return errors.New("bad input")
+			}
+			if broken.Load() && !strings.HasSuffix(in.ID, "77") {
+				return servicetest.ErrBug
+			}
+			return callCount(in)
+		}, Intercept: func(http.ResponseWriter, *http.Request, *servicetest.Call) bool {
+			requests <- struct{}{}
+			return false
+		}}, ", lanes: 1"), offline.Options{Retries: true})
+		counts := callAppend(t, job, 2000, func(i int) bool { return i == 5 })
+		settleUntil(t, job, requests, 7)
+		broken.Store(false)
+		must(t, job.Commit(t.Context()))
+		expect(t, "counts", output(t, job, "out"), counts)
+		expect(t, "dead letters", output(t, job, "dead"), rows{"k5": {`"poison"`}})
+	})
 }
 
 // TestCallBlamesAtMostNineEventsInARow uses a job that fails where a real one would wait.
 func TestCallBlamesAtMostNineEventsInARow(t *testing.T) {
-	job := callStart(t, "key: key, "+
-		serve(t, servicetest.Service{Intercept: func(w http.ResponseWriter, _ *http.Request, c *servicetest.Call) bool {
-			if len(c.Keys) > 0 {
-				http.Error(w, "no such column", http.StatusInternalServerError)
-			}
-			return len(c.Keys) > 0
-		}}, ""), offline.Options{})
-	callAppend(t, job, 2000, nil)
-	err := job.Commit(t.Context())
-	if dead := job.Stats(0).DeadLetters.Load(); dead != 9 || err == nil ||
-		!strings.Contains(err.Error(), "no such column") {
-		t.Fatalf("%d dead letters, and the error %v", dead, err)
-	}
+	virtual.Test(t, func(t *testing.T) {
+		job := callStart(t, "key: key, "+
+			serve(t, servicetest.Service{Intercept: func(w http.ResponseWriter, _ *http.Request, c *servicetest.Call) bool {
+				if len(c.Keys) > 0 {
+					http.Error(w, "no such column", http.StatusInternalServerError)
+				}
+				return len(c.Keys) > 0
+			}}, ""), offline.Options{})
+		callAppend(t, job, 2000, nil)
+		err := job.Commit(t.Context())
+		if dead := job.Stats(0).DeadLetters.Load(); dead != 9 || err == nil ||
+			!strings.Contains(err.Error(), "no such column") {
+			t.Fatalf("%d dead letters, and the error %v", dead, err)
+		}
+	})
 }
 
 func TestCallRejectsAnyNumberOfEventsOnPurpose(t *testing.T) {
-	job := callStart(t, "key: key, "+serve(t, servicetest.Service{Func: func(in *servicetest.Invocation) error {
-		if string(in.Value) == `"poison"` {
-			return fmt.Errorf("%s is refused", in.ID)
+	virtual.Test(t, func(t *testing.T) {
+		job := callStart(t, "key: key, "+serve(t, servicetest.Service{Func: func(in *servicetest.Invocation) error {
+			if string(in.Value) == `"poison"` {
+				return fmt.Errorf("%s is refused", in.ID)
+			}
+			return callCount(in)
+		}}, ", batch: 20"), offline.Options{})
+		counts := callAppend(t, job, 500, func(i int) bool { return i < 400 })
+		must(t, job.Commit(t.Context()))
+		expect(t, "counts", output(t, job, "out"), counts)
+		for _, r := range job.Output("dead") {
+			if want := "a/0/" + header(r, "weir.offset") + " is refused"; header(r, "weir.error") != want {
+				t.Fatalf("a dead letter has the headers %s, want the error %q", r.Headers, want)
+			}
 		}
-		return callCount(in)
-	}}, ", batch: 20"), offline.Options{})
-	counts := callAppend(t, job, 500, func(i int) bool { return i < 400 })
-	must(t, job.Commit(t.Context()))
-	expect(t, "counts", output(t, job, "out"), counts)
-	for _, r := range job.Output("dead") {
-		if want := "a/0/" + header(r, "weir.offset") + " is refused"; header(r, "weir.error") != want {
-			t.Fatalf("a dead letter has the headers %s, want the error %q", r.Headers, want)
+		if n := len(job.Output("dead")); n != 400 {
+			t.Fatalf("%d dead letters", n)
 		}
-	}
-	if n := len(job.Output("dead")); n != 400 {
-		t.Fatalf("%d dead letters", n)
-	}
+	})
 }
 
 // TestCallTakesCheckpointsDuringAnOutage also crashes the job while its records are in flight.
 func TestCallTakesCheckpointsDuringAnOutage(t *testing.T) {
 	for _, status := range []int{401, 404, 408, 429, 502, 503, 504} {
 		t.Run(fmt.Sprint(status), func(t *testing.T) {
-			t.Parallel()
-			var up atomic.Bool
-			requests := make(chan struct{}, 1000)
-			job := callStart(t, "key: key, "+serve(t, servicetest.Service{Func: callCount,
-				Intercept: func(w http.ResponseWriter, _ *http.Request, c *servicetest.Call) bool {
-					refuses := !up.Load() && len(c.Keys) > 0
-					if refuses {
-						requests <- struct{}{}
-						w.WriteHeader(status)
-					}
-					return refuses
-				}}, ", lanes: 1, batch: 1"), offline.Options{Retries: true, Unaligned: true})
-			counts := callAppend(t, job, 100, nil)
-			settleUntil(t, job, requests, 4) // one more than isolates an event
-			must(t, job.Checkpoint(t.Context()))
-			if !job.HasInFlight() {
-				t.Fatal("the checkpoint has no in-flight records")
-			}
-			up.Store(true)
-			must(t, job.Restart(job.Options()))
-			must(t, job.Commit(t.Context()))
-			expect(t, "counts", output(t, job, "out"), counts)
-			expect(t, "dead letters", output(t, job, "dead"), rows{})
+			virtual.TestUnlessRace(t, func(t *testing.T) {
+				var up atomic.Bool
+				requests := make(chan struct{}, 1000)
+				job := callStart(t, "key: key, "+serve(t, servicetest.Service{Func: callCount,
+					Intercept: func(w http.ResponseWriter, _ *http.Request, c *servicetest.Call) bool {
+						refuses := !up.Load() && len(c.Keys) > 0
+						if refuses {
+							requests <- struct{}{}
+							w.WriteHeader(status)
+						}
+						return refuses
+					}}, ", lanes: 1, batch: 1"), offline.Options{Retries: true, Unaligned: true})
+				counts := callAppend(t, job, 100, nil)
+				settleUntil(t, job, requests, 4) // one more than isolates an event
+				must(t, job.Checkpoint(t.Context()))
+				if !job.HasInFlight() {
+					t.Fatal("the checkpoint has no in-flight records")
+				}
+				up.Store(true)
+				must(t, job.Restart(job.Options()))
+				must(t, job.Commit(t.Context()))
+				expect(t, "counts", output(t, job, "out"), counts)
+				expect(t, "dead letters", output(t, job, "dead"), rows{})
+			})
 		})
 	}
 }
@@ -232,8 +248,7 @@ func TestCallTakesCheckpointsDuringAnOutage(t *testing.T) {
 // which some event of every large call asks for a retry.
 func TestCallShrinksCallsThatAreRefusedForNow(t *testing.T) {
 	for _, status := range []int{503, 504} {
-		t.Run(fmt.Sprint(status), func(t *testing.T) {
-			t.Parallel()
+		virtual.Subtest(t, fmt.Sprint(status), func(t *testing.T) {
 			var first atomic.Int64
 			job := callStart(t, "key: key, "+serve(t, servicetest.Service{Func: callCount,
 				Intercept: func(w http.ResponseWriter, _ *http.Request, c *servicetest.Call) bool {
@@ -258,25 +273,26 @@ func TestCallShrinksCallsThatAreRefusedForNow(t *testing.T) {
 }
 
 func TestCallBlamesATimeoutOnlyAtTheLeastLoad(t *testing.T) {
-	t.Parallel()
-	var timeouts atomic.Int64
-	job := callStart(t, "key: key, "+serve(t, servicetest.Service{Func: callCount,
-		Intercept: func(_ http.ResponseWriter, r *http.Request, c *servicetest.Call) bool {
-			if hasPoison(c) {
-				if len(c.Keys) == 1 && len(c.Keys[0].Events) == 1 {
-					timeouts.Add(1)
+	virtual.Test(t, func(t *testing.T) {
+		var timeouts atomic.Int64
+		job := callStart(t, "key: key, "+serve(t, servicetest.Service{Func: callCount,
+			Intercept: func(_ http.ResponseWriter, r *http.Request, c *servicetest.Call) bool {
+				if hasPoison(c) {
+					if len(c.Keys) == 1 && len(c.Keys[0].Events) == 1 {
+						timeouts.Add(1)
+					}
+					<-r.Context().Done()
 				}
-				<-r.Context().Done()
-			}
-			return hasPoison(c)
-		}}, ", timeout: 500ms"), offline.Options{Retries: true, Subtasks: 2})
-	counts := callAppend(t, job, 40, func(i int) bool { return i == 0 })
-	must(t, job.Commit(t.Context()))
-	expect(t, "counts", output(t, job, "out"), counts)
-	expect(t, "dead letters", output(t, job, "dead"), rows{"k0": {`"poison"`}})
-	if timeouts.Load() < 4 {
-		t.Errorf("the event was blamed after %d timeouts, of which the first was among other calls", timeouts.Load())
-	}
+				return hasPoison(c)
+			}}, ", timeout: 500ms"), offline.Options{Retries: true, Subtasks: 2})
+		counts := callAppend(t, job, 40, func(i int) bool { return i == 0 })
+		must(t, job.Commit(t.Context()))
+		expect(t, "counts", output(t, job, "out"), counts)
+		expect(t, "dead letters", output(t, job, "dead"), rows{"k0": {`"poison"`}})
+		if timeouts.Load() < 4 {
+			t.Errorf("the event was blamed after %d timeouts, of which the first was among other calls", timeouts.Load())
+		}
+	})
 }
 
 func TestCallLeavesNoGoroutineWhileItsServiceHangs(t *testing.T) {
@@ -297,31 +313,33 @@ func TestCallLeavesNoGoroutineWhileItsServiceHangs(t *testing.T) {
 }
 
 func TestCallLimitsTheSizeOfACall(t *testing.T) {
-	var most, largest atomic.Int64
-	job := callStart(t, "key: key, "+serve(t, servicetest.Service{Func: callCount,
-		Intercept: func(_ http.ResponseWriter, r *http.Request, c *servicetest.Call) bool {
-			events, seen := 0, map[string]bool{}
-			for _, k := range c.Keys {
-				events += len(k.Events)
-				if seen[k.Key] {
-					t.Errorf("key %s is in a call twice", k.Key)
+	virtual.Test(t, func(t *testing.T) {
+		var most, largest atomic.Int64
+		job := callStart(t, "key: key, "+serve(t, servicetest.Service{Func: callCount,
+			Intercept: func(_ http.ResponseWriter, r *http.Request, c *servicetest.Call) bool {
+				events, seen := 0, map[string]bool{}
+				for _, k := range c.Keys {
+					events += len(k.Events)
+					if seen[k.Key] {
+						t.Errorf("key %s is in a call twice", k.Key)
+					}
+					seen[k.Key] = true
 				}
-				seen[k.Key] = true
-			}
-			most.Store(max(most.Load(), int64(events)))
-			largest.Store(max(largest.Load(), r.ContentLength))
-			return false
-		}}, ", lanes: 1, batch: 70"), offline.Options{})
-	callAppend(t, job, 1000, nil)
-	for range 60 {
-		_, err := job.Append("a", record.Record{Key: []byte("large"), Value: fmt.Appendf(nil, `"%0100000d"`, 1)})
-		must(t, err)
-	}
-	must(t, job.Commit(t.Context()))
-	if most.Load() != 70 || largest.Load() > 1<<20 || largest.Load() < 1<<19 || len(job.Output("out")) != 1060 {
-		t.Fatalf("the calls had up to %d events and %d bytes, and gave %d results",
-			most.Load(), largest.Load(), len(job.Output("out")))
-	}
+				most.Store(max(most.Load(), int64(events)))
+				largest.Store(max(largest.Load(), r.ContentLength))
+				return false
+			}}, ", lanes: 1, batch: 70"), offline.Options{})
+		callAppend(t, job, 1000, nil)
+		for range 60 {
+			_, err := job.Append("a", record.Record{Key: []byte("large"), Value: fmt.Appendf(nil, `"%0100000d"`, 1)})
+			must(t, err)
+		}
+		must(t, job.Commit(t.Context()))
+		if most.Load() != 70 || largest.Load() > 1<<20 || largest.Load() < 1<<19 || len(job.Output("out")) != 1060 {
+			t.Fatalf("the calls had up to %d events and %d bytes, and gave %d results",
+				most.Load(), largest.Load(), len(job.Output("out")))
+		}
+	})
 }
 
 func TestCallWithoutKeyRefusesState(t *testing.T) {

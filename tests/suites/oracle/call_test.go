@@ -6,20 +6,19 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http"
-	"net/http/httptest"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/weirstream/weir"
 	"github.com/weirstream/weir/tests/servicetest"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // serve starts a service and returns the verb that calls it, with further keys of its section.
 func serve(t testing.TB, s servicetest.Service, keys string) string {
 	t.Helper()
-	server := httptest.NewServer(s)
-	t.Cleanup(server.Close)
+	server := virtual.Serve(t, s)
 	return fmt.Sprintf("call: {url: %q%s}", server.URL, keys)
 }
 

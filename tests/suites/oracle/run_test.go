@@ -45,10 +45,12 @@ func must(t testing.TB, err error) {
 	}
 }
 
+// preamble has the settings that every pipeline file needs.
+const preamble = "version: 1\njob: oracle\nkafka: {brokers: [127.0.0.1:1]}\ncheckpoint: {store: file:///unused}\n"
+
 // parse compiles the sections sources, operators and sinks.
 func parse(pipeline string) (*topology.Graph, error) {
-	c, err := config.Parse("pipeline.yaml", []byte("version: 1\njob: oracle\nkafka: {brokers: [127.0.0.1:1]}\n"+
-		"checkpoint: {store: file:///unused}\n"+pipeline), nil)
+	c, err := config.Parse("pipeline.yaml", []byte(preamble+pipeline), nil)
 	if err != nil {
 		return nil, err
 	}
