@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // reading is a consumer of one topic that runs.
@@ -32,7 +33,7 @@ func read(t *testing.T, e *kafkatest.Endpoint, topic string, others ...int64) *r
 	for i, start := range others {
 		sources = append(sources, consumer.Source{Name: fmt.Sprintf("src%d", i+1), Topic: topic, Start: start})
 	}
-	cluster, err := kafka.Open(t.Context(), kafka.Options{Brokers: e.Brokers()})
+	cluster, err := kafka.Open(t.Context(), kafka.Options{Brokers: e.Brokers(), Network: virtual.NetworkOf(t)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -118,8 +119,8 @@ func values(vs ...string) (all []kafkatest.Record) {
 	return all
 }
 
-func acceptConsumer(t *testing.T, e *kafkatest.Endpoint) {
-	t.Run("Fault46OnlyCommittedRecordsAreReadToTheEnd", func(t *testing.T) {
+func acceptConsumer(t *testing.T, run kafkatest.Runner) {
+	run(t, "Fault46OnlyCommittedRecordsAreReadToTheEnd", func(t *testing.T, e *kafkatest.Endpoint) {
 		topic := e.CreateTopic("in", 1)
 		a, b := e.Transactional(topic+"-a"), e.Transactional(topic+"-b")
 		a.Begin().Write(topic, values("a1")...)
@@ -137,7 +138,7 @@ func acceptConsumer(t *testing.T, e *kafkatest.Endpoint) {
 		r.until(e.Settled(topic))
 		r.want(0, "b1", "b2", "a3", "b3")
 	})
-	t.Run("SeveralSourcesReadOneTopic", func(t *testing.T) {
+	run(t, "SeveralSourcesReadOneTopic", func(t *testing.T, e *kafkatest.Endpoint) {
 		topic := e.CreateTopic("in", 1)
 		e.Produce(topic, values("old")...)
 		r := read(t, e, topic, kafka.Earliest, kafka.Latest)
@@ -147,7 +148,7 @@ func acceptConsumer(t *testing.T, e *kafkatest.Endpoint) {
 		r.wantOf(1, 0, "old", "new")
 		r.wantOf(2, 0, "new")
 	})
-	t.Run("Fault35ANewPartitionIsReadFromItsStart", func(t *testing.T) {
+	run(t, "Fault35ANewPartitionIsReadFromItsStart", func(t *testing.T, e *kafkatest.Endpoint) {
 		topic := e.CreateTopic("in", 1)
 		e.Produce(topic, values("old")...)
 		r := read(t, e, topic)
@@ -158,7 +159,7 @@ func acceptConsumer(t *testing.T, e *kafkatest.Endpoint) {
 		r.want(0, "old")
 		r.want(1, "new")
 	})
-	t.Run("Fault34ARecreatedTopicEndsTheConsumer", func(t *testing.T) {
+	run(t, "Fault34ARecreatedTopicEndsTheConsumer", func(t *testing.T, e *kafkatest.Endpoint) {
 		topic := e.CreateTopic("in", 1)
 		e.Produce(topic, values("old")...)
 		r := read(t, e, topic)
@@ -175,4 +176,4 @@ func acceptConsumer(t *testing.T, e *kafkatest.Endpoint) {
 	})
 }
 
-func TestConsumerOnFake(t *testing.T) { acceptConsumer(t, kafkatest.Fake(t).Endpoint) }
+func TestConsumerOnFake(t *testing.T) { acceptConsumer(t, kafkatest.RunOnFake) }

@@ -12,11 +12,11 @@ import (
 
 func TestConsumerOnKafka(t *testing.T) {
 	testrun.OnlyLong(t, "TestConsumerOnThreeNodes")
-	acceptConsumer(t, kafkatest.Start(t).Endpoint)
+	acceptConsumer(t, kafkatest.Start(t).Run)
 }
 
 func TestConsumerOnThreeNodes(t *testing.T) {
-	acceptConsumer(t, kafkatest.Start(t, kafkatest.Nodes(3)).Endpoint)
+	acceptConsumer(t, kafkatest.Start(t, kafkatest.Nodes(3)).Run)
 }
 
 // TestFault20TheConsumerFollowsLeadersThatDie kills the leader of one partition, and in the long form

@@ -10,6 +10,7 @@ import (
 
 	"github.com/weirstream/weir/internal/broker/wire"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // brokerless returns a fetcher that holds n partitions of one lane.
@@ -158,30 +159,32 @@ func pollInOrder(t *testing.T, lane *Lane, next []int64, paused []bool) {
 }
 
 func TestAPausedPartitionDoesNotBlockItsLane(t *testing.T) {
-	f := newFixture(t)
-	const n = 2000
-	f.produce(t, sarama.CompressionNone, n)
-	c, err := New(t.Context(), f.cluster, f.options(nil))
-	if err != nil {
-		t.Fatal(err)
-	}
-	f.run(t, c)
-	lane, first := c.Lane(0), record.SourcePartition{}
-	for lane.partition(first).progress.unpolled.Load() == 0 && !lane.Full() {
-		<-f.woken
-	}
-	lane.Pause(first, true)
-	if got := f.read(t, c, map[int32]int64{1: n}); len(got[0]) != 0 || len(got[1]) != n {
-		t.Fatalf("read %d records of the paused partition and %d of the other", len(got[0]), len(got[1]))
-	}
-	lane.Pause(first, false)
-	if got := f.read(t, c, map[int32]int64{0: n}); len(got[0]) != n {
-		t.Fatalf("read %d records after the pause", len(got[0]))
-	}
-	for lane.CaughtUp(first).IsZero() {
-		<-f.woken
-	}
-	if end, known := lane.End(first); end != n || !known {
-		t.Errorf("End returns %d, %v", end, known)
-	}
+	virtual.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		const n = 2000
+		f.produce(t, sarama.CompressionNone, n)
+		c, err := New(t.Context(), f.cluster, f.options(nil))
+		if err != nil {
+			t.Fatal(err)
+		}
+		f.run(t, c)
+		lane, first := c.Lane(0), record.SourcePartition{}
+		for lane.partition(first).progress.unpolled.Load() == 0 && !lane.Full() {
+			<-f.woken
+		}
+		lane.Pause(first, true)
+		if got := f.read(t, c, map[int32]int64{1: n}); len(got[0]) != 0 || len(got[1]) != n {
+			t.Fatalf("read %d records of the paused partition and %d of the other", len(got[0]), len(got[1]))
+		}
+		lane.Pause(first, false)
+		if got := f.read(t, c, map[int32]int64{0: n}); len(got[0]) != n {
+			t.Fatalf("read %d records after the pause", len(got[0]))
+		}
+		for lane.CaughtUp(first).IsZero() {
+			<-f.woken
+		}
+		if end, known := lane.End(first); end != n || !known {
+			t.Errorf("End returns %d, %v", end, known)
+		}
+	})
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // racks is a fixture in which broker 0 leads both partitions, and directs fetches that name a rack
@@ -47,7 +48,8 @@ func newRacks(t *testing.T, preferred int32, fault error) *racks {
 		r.fake.SetFollowers("in", p, []int32{1})
 	}
 	var err error
-	if r.cluster, err = kafka.Open(t.Context(), kafka.Options{Brokers: r.fake.ListenAddrs(), Rack: "b"}); err != nil {
+	options := kafka.Options{Brokers: r.fake.ListenAddrs(), Rack: "b", Network: virtual.NetworkOf(t)}
+	if r.cluster, err = kafka.Open(t.Context(), options); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(r.cluster.Close)
@@ -82,8 +84,7 @@ func TestFetchesFollowThePreferredReplicaAndFallBack(t *testing.T) {
 		"connection lost":      {1, errors.New("lost"), true, true},
 		"unknown broker":       {7, nil, true, false},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		virtual.Subtest(t, name, func(t *testing.T) {
 			const n = 500
 			r := newRacks(t, c.preferred, c.fault)
 			r.produce(t, sarama.CompressionNone, n)
@@ -108,46 +109,49 @@ func TestFetchesFollowThePreferredReplicaAndFallBack(t *testing.T) {
 // TestAPartitionReturnsToTheLeader after a leader change, which needs a truncation check, and when
 // its lease has ended.
 func TestAPartitionReturnsToTheLeader(t *testing.T) {
-	r := newRacks(t, 1, nil)
-	c, err := New(t.Context(), r.cluster, r.options(nil))
-	if err != nil {
-		t.Fatal(err)
-	}
-	p := c.mu.parts[0]
-	for name, test := range map[string]struct {
-		epoch  int32
-		lease  time.Duration
-		leader bool
-	}{"same leader": {3, time.Hour, false}, "new leader": {4, time.Hour, true}, "lease over": {3, -time.Second, true}} {
-		p.proved, p.replica = 3, readReplica{preferred: 1, leaseEnd: time.Now().Add(test.lease)}
-		if addr := c.route(p, "leader", test.epoch); addr == "leader" != test.leader || c.followerOutOfSync(p) {
-			t.Errorf("%s: the partition goes to %s", name, addr)
+	virtual.Test(t, func(t *testing.T) {
+		r := newRacks(t, 1, nil)
+		c, err := New(t.Context(), r.cluster, r.options(nil))
+		if err != nil {
+			t.Fatal(err)
 		}
-	}
-	p.replica = (readReplica{following: true, broker: 7})
-	if !c.followerOutOfSync(p) || !p.replica.expired() {
-		t.Error("a follower that is out of sync and has no lease is kept")
-	}
+		p := c.mu.parts[0]
+		for name, test := range map[string]struct {
+			epoch  int32
+			lease  time.Duration
+			leader bool
+		}{"same leader": {3, time.Hour, false}, "new leader": {4, time.Hour, true}, "lease over": {3, -time.Second, true}} {
+			p.proved, p.replica = 3, readReplica{preferred: 1, leaseEnd: time.Now().Add(test.lease)}
+			if addr := c.route(p, "leader", test.epoch); addr == "leader" != test.leader || c.followerOutOfSync(p) {
+				t.Errorf("%s: the partition goes to %s", name, addr)
+			}
+		}
+		p.replica = (readReplica{following: true, broker: 7})
+		if !c.followerOutOfSync(p) || !p.replica.expired() {
+			t.Error("a follower that is out of sync and has no lease is kept")
+		}
+	})
 }
 
 func TestAFollowerIsCaughtUpOnceTheLeaderConfirmsTheEnd(t *testing.T) {
-	t.Parallel()
-	r := newRacks(t, 1, nil)
-	r.produce(t, sarama.CompressionNone, 5)
-	c, err := New(t.Context(), r.cluster, r.options(nil))
-	if err != nil {
-		t.Fatal(err)
-	}
-	r.run(t, c)
-	r.read(t, c, map[int32]int64{0: 5, 1: 5})
-	lane, at := c.Lane(0), record.SourcePartition{}
-	if got := lane.CaughtUp(at); !got.IsZero() {
-		t.Errorf("caught up at %v before the leader was asked", got)
-	}
-	for lane.CaughtUp(at).IsZero() {
-		<-r.woken
-	}
-	if end := lane.partition(at).progress.leaderEnd.Load(); end == nil || end.offset != 5 || r.fromLeader.Load() > 0 {
-		t.Errorf("the leader's end is %+v, after %d fetches from the leader", end, r.fromLeader.Load())
-	}
+	virtual.Test(t, func(t *testing.T) {
+		r := newRacks(t, 1, nil)
+		r.produce(t, sarama.CompressionNone, 5)
+		c, err := New(t.Context(), r.cluster, r.options(nil))
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.run(t, c)
+		r.read(t, c, map[int32]int64{0: 5, 1: 5})
+		lane, at := c.Lane(0), record.SourcePartition{}
+		if got := lane.CaughtUp(at); !got.IsZero() {
+			t.Errorf("caught up at %v before the leader was asked", got)
+		}
+		for lane.CaughtUp(at).IsZero() {
+			<-r.woken
+		}
+		if end := lane.partition(at).progress.leaderEnd.Load(); end == nil || end.offset != 5 || r.fromLeader.Load() > 0 {
+			t.Errorf("the leader's end is %+v, after %d fetches from the leader", end, r.fromLeader.Load())
+		}
+	})
 }

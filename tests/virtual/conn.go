@@ -10,8 +10,8 @@ import (
 	"time"
 )
 
-// maxUnread limits the bytes in one direction of a connection. A write beyond it fails. It cannot
-// wait as in net.Pipe, because a writer that holds a mutex would then stop the clock.
+// maxUnread is the number of unread bytes at which further writes to a connection fail. A write
+// cannot wait as in net.Pipe, because a writer that holds a mutex would then stop the clock.
 const maxUnread = 64 << 20
 
 // pipe is one direction of a connection. The lock of changed guards the other fields.
@@ -73,7 +73,7 @@ func (c *conn) Write(b []byte) (n int, err error) {
 			err = opError("write", net.ErrClosed)
 		case p.readerClosed:
 			err = opError("write", syscall.EPIPE)
-		case p.unread.Len()+len(b) > maxUnread:
+		case p.unread.Len() >= maxUnread:
 			err = opError("write", syscall.ENOBUFS)
 		default:
 			n, err = p.unread.Write(b)
