@@ -221,56 +221,55 @@ func TestAChangedPipelineGoesOnFromACheckpoint(t *testing.T) {
 
 // TestBadChangesAreRefused: none of them may read a record, and what they say names the way on.
 func TestBadChangesAreRefused(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
-	out := b.e.CreateTopic("out", 4)
-	b.settings.Graph = b.orders(out, nil)
-	b.order(100)
-	b.start()
-	b.awaitRows(out, 100)
-	b.stop()
-	b.savepoint("s")
-	b.order(100)
-	aggregate := func(name, text string) func(*topology.OperatorSpec, *topology.Spec) {
-		return func(o *topology.OperatorSpec, _ *topology.Spec) {
-			for i := range o.Aggregate {
-				if o.Aggregate[i].Name == name {
-					o.Aggregate[i].Text = text
+	virtual.Test(t, func(t *testing.T) {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
+		out := b.e.CreateTopic("out", 4)
+		b.settings.Graph = b.orders(out, nil)
+		b.order(100)
+		b.start()
+		b.awaitRows(out, 100)
+		b.stop()
+		b.savepoint("s")
+		b.order(100)
+		aggregate := func(name, text string) func(*topology.OperatorSpec, *topology.Spec) {
+			return func(o *topology.OperatorSpec, _ *topology.Spec) {
+				for i := range o.Aggregate {
+					if o.Aggregate[i].Name == name {
+						o.Aggregate[i].Text = text
+					}
 				}
 			}
 		}
-	}
-	for name, c := range map[string]struct {
-		change func(*topology.OperatorSpec, *topology.Spec)
-		says   string
-	}{
-		"another function": {
-			aggregate("amount", "avg(amount)"),
-			"totals.amount: incompatible, it was sum(amount) of type int and is now avg(amount) of type int",
-		},
-		"another type": {
-			aggregate("last", "last(amount)"),
-			"totals.last: incompatible, it was last(item) of type string and is now last(amount) of type int",
-		},
-		"another key": {func(o *topology.OperatorSpec, _ *topology.Spec) { o.Key = "item" },
-			"totals: incompatible, its state is keyed by customer, but the key is now item. Undo the change, " +
-				"or drop that state; " +
-				"if the new expression yields the same keys, --same-keys=totals keeps it"},
-		"a field gone": {
-			func(o *topology.OperatorSpec, _ *topology.Spec) { o.Aggregate = o.Aggregate[:4] }, "totals.highest: dropped",
-		},
-		"an operator renamed": {func(o *topology.OperatorSpec, s *topology.Spec) {
-			o.Name, s.Sinks[0].From = "sums", []string{"sums"}
-		},
-			"totals: dropped, it was removed from the pipeline; if it was renamed, add previously: totals"},
-		"an operator without state": {func(o *topology.OperatorSpec, _ *topology.Spec) {
-			o.Aggregate, o.Key, o.Filter = nil, "", "amount > 5"
-		},
-			"totals: dropped, it had state keyed by customer and is now stateless"},
-	} {
-		for _, from := range []string{"", "s"} {
-			t.Run(strings.TrimSpace(name+" "+from), func(t *testing.T) {
-				b.t = t
+		for name, c := range map[string]struct {
+			change func(*topology.OperatorSpec, *topology.Spec)
+			says   string
+		}{
+			"another function": {
+				aggregate("amount", "avg(amount)"),
+				"totals.amount: incompatible, it was sum(amount) of type int and is now avg(amount) of type int",
+			},
+			"another type": {
+				aggregate("last", "last(amount)"),
+				"totals.last: incompatible, it was last(item) of type string and is now last(amount) of type int",
+			},
+			"another key": {func(o *topology.OperatorSpec, _ *topology.Spec) { o.Key = "item" },
+				"totals: incompatible, its state is keyed by customer, but the key is now item. Undo the change, " +
+					"or drop that state; " +
+					"if the new expression yields the same keys, --same-keys=totals keeps it"},
+			"a field gone": {
+				func(o *topology.OperatorSpec, _ *topology.Spec) { o.Aggregate = o.Aggregate[:4] }, "totals.highest: dropped",
+			},
+			"an operator renamed": {func(o *topology.OperatorSpec, s *topology.Spec) {
+				o.Name, s.Sinks[0].From = "sums", []string{"sums"}
+			},
+				"totals: dropped, it was removed from the pipeline; if it was renamed, add previously: totals"},
+			"an operator without state": {func(o *topology.OperatorSpec, _ *topology.Spec) {
+				o.Aggregate, o.Key, o.Filter = nil, "", "amount > 5"
+			},
+				"totals: dropped, it had state keyed by customer and is now stateless"},
+		} {
+			for _, from := range []string{"", "s"} {
+				t.Logf("%s, from savepoint %q", name, from)
 				b.settings.Graph, b.settings.Restore.Savepoint = b.orders(out, c.change), from
 				b.start()
 				var loss *sidecar.StateLossError
@@ -281,7 +280,7 @@ func TestBadChangesAreRefused(t *testing.T) {
 				if n := len(b.e.ReadCommitted(out)); n != 100 {
 					t.Errorf("%d results after a refused start, want 100", n)
 				}
-			})
+			}
 		}
-	}
+	})
 }

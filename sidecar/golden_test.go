@@ -26,11 +26,10 @@ func everything(o *topology.OperatorSpec, _ *topology.Spec) {
 // TestSavepointsOfEachVersion restores a savepoint that was written when its version was made, of
 // 100 orders, and adds another 100.
 func TestSavepointsOfEachVersion(t *testing.T) {
-	t.Parallel()
-	b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
-	out := b.e.CreateTopic("out", 4)
-	b.settings.Graph = b.orders(out, everything)
 	if *writeGolden {
+		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
+		out := b.e.CreateTopic("out", 4)
+		b.settings.Graph = b.orders(out, everything)
 		b.writeGolden(out)
 		return
 	}
@@ -39,8 +38,8 @@ func TestSavepointsOfEachVersion(t *testing.T) {
 		t.Fatalf("no savepoints in testdata, %v", err)
 	}
 	for _, folder := range folders {
-		t.Run(filepath.Base(folder), func(t *testing.T) {
-			b := newBench(t, b.e, statestore.Pebble)
+		kafkatest.RunOnFake(t, filepath.Base(folder), func(t *testing.T, e *kafkatest.Endpoint) {
+			b := newBench(t, e, statestore.Pebble)
 			out := b.e.CreateTopic("out", 4)
 			b.settings.Graph = b.orders(out, everything)
 			b.produced = 100

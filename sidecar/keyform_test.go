@@ -68,9 +68,8 @@ func (b *bench) storedPayments() (rows []string) {
 // a restart between them. testdata/key-form-0 was written by a binary without key forms or
 // decimals, so its sums are floats that are migrated here.
 func TestStateKeepsItsKeys(t *testing.T) {
-	t.Parallel()
-	e := kafkatest.Fake(t).Endpoint
 	if *writeKeyForm != "" {
+		e := kafkatest.Fake(t).Endpoint
 		b := newBench(t, e, statestore.Pebble)
 		out := e.CreateTopic("out", 4)
 		b.settings.Graph = b.payments(out, "decimal(v)")
@@ -98,7 +97,7 @@ func TestStateKeepsItsKeys(t *testing.T) {
 			`{"c": 1} {"n":3,"distinct":1,"first":1234567890123456.78,"sum":3703703670370370.34,"avg":1234567890123456.78}`,
 		},
 	} {
-		t.Run(folder, func(t *testing.T) {
+		kafkatest.RunOnFake(t, folder, func(t *testing.T, e *kafkatest.Endpoint) {
 			b := newBench(t, e, statestore.Pebble)
 			out := e.CreateTopic("out", 4)
 			b.settings.Graph = b.payments(out, "decimal(v)")
