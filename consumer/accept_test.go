@@ -24,7 +24,7 @@ func (f *fixture) idOf(t *testing.T) record.TopicID {
 func TestPositionsThatMeanNothing(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		f := newFixture(t)
-		f.produce(t, 0, 10)
+		f.produce(t, 10)
 		good := record.Position{Source: "src", Topic: "in", TopicID: f.idOf(t), Partition: 0, Offset: 5, LeaderEpoch: -1}
 		for name, c := range map[string]struct {
 			change func(*record.Position)
@@ -70,7 +70,7 @@ func TestAnAcceptedGapIsSkipped(t *testing.T) {
 	for name, c := range map[string]struct{ offset, resume int64 }{"removed": {2, 4}, "truncated": {50, 10}} {
 		virtual.Subtest(t, name, func(t *testing.T) {
 			f := newFixture(t)
-			f.produce(t, 0, 10)
+			f.produce(t, 10)
 			if err := f.fake.DeleteRecords("in", 0, 4); err != nil {
 				t.Fatal(err)
 			}
@@ -106,7 +106,7 @@ func TestAnAcceptedGapIsSkipped(t *testing.T) {
 func TestATopicThatStaysAwayEndsTheConsumer(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		f := newFixture(t)
-		f.produce(t, 0, 10)
+		f.produce(t, 10)
 		o := f.options(nil)
 		o.Discovery, o.MissingAfter = 10*time.Millisecond, 100*time.Millisecond
 		c, err := New(t.Context(), f.cluster, o)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/IBM/sarama"
 	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/weirstream/weir/internal/broker/kafka"
@@ -39,32 +39,32 @@ func newFixture(t *testing.T) *fixture {
 	return &fixture{fake, c, make(chan struct{}, 1)}
 }
 
-// dialer connects sarama to the network of a test.
-type dialer struct{ t *testing.T }
-
-func (d dialer) Dial(network, address string) (net.Conn, error) {
-	return virtual.NetworkOf(d.t).Dial(d.t.Context(), network, address)
+// produce appends n records to each partition, in record batches of up to 16 KiB.
+func (f *fixture) produce(t *testing.T, n int) {
+	t.Helper()
+	f.produceCompressed(t, kgo.NoCompression(), n)
 }
 
-// produce appends n records to each partition, in record batches of up to size.
-func (f *fixture) produce(t *testing.T, codec sarama.CompressionCodec, n int) {
+// produceCompressed does not use sarama, whose global ticker and channels do not work in virtual
+// time.
+func (f *fixture) produceCompressed(t *testing.T, codec kgo.CompressionCodec, n int) {
 	t.Helper()
-	cfg := sarama.NewConfig()
-	cfg.Version, cfg.Producer.Return.Successes, cfg.Producer.Compression = sarama.V2_8_0_0, true, codec
-	cfg.Producer.Partitioner = sarama.NewManualPartitioner
-	cfg.Net.Proxy.Enable, cfg.Net.Proxy.Dialer = true, dialer{t}
-	p, err := sarama.NewSyncProducer(f.fake.ListenAddrs(), cfg)
+	client, err := kgo.NewClient(kgo.SeedBrokers(f.fake.ListenAddrs()...), kgo.Dialer(virtual.NetworkOf(t).Dial),
+		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchCompression(codec),
+		kgo.ProducerBatchMaxBytes(16<<10), kgo.DisableClientMetrics())
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer p.Close()
-	var ms []*sarama.ProducerMessage
+	defer client.Close()
+
+	var records []*kgo.Record
 	for i := range 2 * n {
-		ms = append(ms, &sarama.ProducerMessage{Topic: "in", Partition: int32(i % 2),
-			Key:   sarama.StringEncoder(fmt.Sprint(i / 2)),
-			Value: sarama.StringEncoder("value"), Headers: []sarama.RecordHeader{{Key: []byte("h"), Value: []byte("v")}}})
+		records = append(records, &kgo.Record{
+			Topic: "in", Partition: int32(i % 2), Key: fmt.Append(nil, i/2), Value: []byte("value"),
+			Headers: []kgo.RecordHeader{{Key: "h", Value: []byte("v")}},
+		})
 	}
-	if err := p.SendMessages(ms); err != nil {
+	if err := client.ProduceSync(t.Context(), records...).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -129,14 +129,14 @@ func (f *fixture) read(t *testing.T, c *Consumer, until map[int32]int64) map[int
 }
 
 func TestConsumerReadsEverythingInOrderWithinItsPrefetch(t *testing.T) {
-	for _, codec := range []sarama.CompressionCodec{
-		sarama.CompressionNone, sarama.CompressionGZIP, sarama.CompressionSnappy, sarama.CompressionLZ4,
-		sarama.CompressionZSTD,
+	for name, codec := range map[string]kgo.CompressionCodec{
+		"none": kgo.NoCompression(), "gzip": kgo.GzipCompression(), "snappy": kgo.SnappyCompression(),
+		"lz4": kgo.Lz4Compression(), "zstd": kgo.ZstdCompression(),
 	} {
-		virtual.Subtest(t, codec.String(), func(t *testing.T) {
+		virtual.Subtest(t, name, func(t *testing.T) {
 			f := newFixture(t)
 			const n = 5000
-			f.produce(t, codec, n)
+			f.produceCompressed(t, codec, n)
 			c, err := New(t.Context(), f.cluster, f.options(nil))
 			if err != nil {
 				t.Fatal(err)
@@ -156,7 +156,7 @@ func TestConsumerReadsEverythingInOrderWithinItsPrefetch(t *testing.T) {
 func TestConsumerGoesOnFromItsPositionsAndFollowsLeaders(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		f := newFixture(t)
-		f.produce(t, sarama.CompressionNone, 100)
+		f.produce(t, 100)
 		topic, err := f.cluster.Topic(t.Context(), "in")
 		if err != nil {
 			t.Fatal(err)
@@ -174,7 +174,7 @@ func TestConsumerGoesOnFromItsPositionsAndFollowsLeaders(t *testing.T) {
 			t.Fatalf("read %v", got)
 		}
 		f.fake.ShufflePartitionLeaders()
-		f.produce(t, sarama.CompressionNone, 0)
+		f.produce(t, 0)
 		for p := range int32(2) {
 			if err := f.fake.MoveTopicPartition("in", p, 1-p); err != nil {
 				t.Fatal(err)
@@ -186,7 +186,7 @@ func TestConsumerGoesOnFromItsPositionsAndFollowsLeaders(t *testing.T) {
 func TestConsumerStopsAtAGapAndAtARecreatedTopic(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		f := newFixture(t)
-		f.produce(t, sarama.CompressionNone, 10)
+		f.produce(t, 10)
 		topic, err := f.cluster.Topic(t.Context(), "in")
 		if err != nil {
 			t.Fatal(err)
@@ -225,7 +225,7 @@ func TestAGapAfterTheLastCheckpointIsForTheNextAttempt(t *testing.T) {
 func TestOneUndecidedPartitionHoldsUpNoOther(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		f := newFixture(t)
-		f.produce(t, sarama.CompressionNone, 10)
+		f.produce(t, 10)
 		f.fake.ControlKey(kmsg.OffsetForLeaderEpoch.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
 			f.fake.KeepControl()
 			resp := req.ResponseKind().(*kmsg.OffsetForLeaderEpochResponse)
@@ -268,7 +268,7 @@ func TestOneUndecidedPartitionHoldsUpNoOther(t *testing.T) {
 func TestATruncatedLogThatHasGrownAgain(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		f := newFixture(t)
-		f.produce(t, sarama.CompressionNone, 10)
+		f.produce(t, 10)
 		f.fake.ControlKey(kmsg.OffsetForLeaderEpoch.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
 			f.fake.KeepControl()
 			asked, resp := req.(*kmsg.OffsetForLeaderEpochRequest), req.ResponseKind().(*kmsg.OffsetForLeaderEpochResponse)
@@ -343,7 +343,7 @@ func (f *fixture) refuse(code sarama.KError, when func(node int32) bool) {
 func TestABrokerThatCannotReadForAWhile(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		f := newFixture(t)
-		f.produce(t, sarama.CompressionNone, 10)
+		f.produce(t, 10)
 		var refused atomic.Int64
 		f.refuse(sarama.ErrUnknown, func(int32) bool { return refused.Add(1) <= 5 })
 		c, err := New(t.Context(), f.cluster, f.options(nil))
@@ -405,7 +405,7 @@ func TestABatchThatNoAnswerHasRoomFor(t *testing.T) {
 func TestRetentionBeforeTheFirstRead(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		f := newFixture(t)
-		f.produce(t, sarama.CompressionNone, 10)
+		f.produce(t, 10)
 		c, err := New(t.Context(), f.cluster, f.options(nil))
 		if err != nil {
 			t.Fatal(err)
@@ -460,7 +460,7 @@ func TestALeaderThatWasDeposedIsLeft(t *testing.T) {
 		if err := f.fake.MoveTopicPartition("in", 1, 1-old); err != nil {
 			t.Fatal(err)
 		}
-		f.produce(t, sarama.CompressionNone, 10)
+		f.produce(t, 10)
 		f.read(t, c, map[int32]int64{1: 10})
 	})
 }
@@ -478,7 +478,7 @@ func TestAStartByTimeMissesNothing(t *testing.T) {
 			}
 			if at != first && !came {
 				came = true
-				f.fake.SleepControl(func() { f.produce(t, sarama.CompressionNone, 1) })
+				f.fake.SleepControl(func() { f.produce(t, 1) })
 			}
 			return nil, nil, false
 		})
@@ -507,7 +507,7 @@ func TestAnOffsetOutOfRangeInATopicThatAnotherBrokerLacks(t *testing.T) {
 func TestAGapNamesTheOtherPartitionsThatHaveOne(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		f := newFixture(t)
-		f.produce(t, sarama.CompressionNone, 10)
+		f.produce(t, 10)
 		for p := range int32(2) {
 			if err := f.fake.DeleteRecords("in", p, 6); err != nil {
 				t.Fatal(err)

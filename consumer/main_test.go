@@ -3,11 +3,10 @@ package consumer_test
 import (
 	"testing"
 
-	"github.com/rcrowley/go-metrics"
 	"go.uber.org/goleak"
 )
 
 func TestMain(m *testing.M) {
-	metrics.UseNilMetrics = true // the meters of sarama share a ticker, which would stop the virtual clock
-	goleak.VerifyTestMain(m)
+	// sarama's, one for the process
+	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("github.com/rcrowley/go-metrics.(*meterArbiter).tick"))
 }

@@ -6,8 +6,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/IBM/sarama"
-
 	"github.com/weirstream/weir/internal/broker/wire"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/tests/virtual"
@@ -162,7 +160,7 @@ func TestAPausedPartitionDoesNotBlockItsLane(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		f := newFixture(t)
 		const n = 2000
-		f.produce(t, sarama.CompressionNone, n)
+		f.produce(t, n)
 		c, err := New(t.Context(), f.cluster, f.options(nil))
 		if err != nil {
 			t.Fatal(err)

@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/IBM/sarama"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -87,7 +86,7 @@ func TestFetchesFollowThePreferredReplicaAndFallBack(t *testing.T) {
 		virtual.Subtest(t, name, func(t *testing.T) {
 			const n = 500
 			r := newRacks(t, c.preferred, c.fault)
-			r.produce(t, sarama.CompressionNone, n)
+			r.produce(t, n)
 			consumer, err := New(t.Context(), r.cluster, r.options(nil))
 			if err != nil {
 				t.Fatal(err)
@@ -136,7 +135,7 @@ func TestAPartitionReturnsToTheLeader(t *testing.T) {
 func TestAFollowerIsCaughtUpOnceTheLeaderConfirmsTheEnd(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		r := newRacks(t, 1, nil)
-		r.produce(t, sarama.CompressionNone, 5)
+		r.produce(t, 5)
 		c, err := New(t.Context(), r.cluster, r.options(nil))
 		if err != nil {
 			t.Fatal(err)

@@ -14,7 +14,7 @@ import (
 func TestAPartitionIsStalledWhileItsFetchesFail(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		f := newFixture(t)
-		f.produce(t, sarama.CompressionNone, 10)
+		f.produce(t, 10)
 		c, err := New(t.Context(), f.cluster, f.options(nil))
 		if err != nil {
 			t.Fatal(err)
@@ -40,7 +40,7 @@ func TestAPartitionIsStalledWhileItsFetchesFail(t *testing.T) {
 func TestTheStatusEndsAtTheBound(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		f := newFixture(t)
-		f.produce(t, sarama.CompressionNone, 10)
+		f.produce(t, 10)
 		o := f.options(nil)
 		o.Ends = map[string][]int64{o.Sources[0].Name: {4, 4}}
 		c, err := New(t.Context(), f.cluster, o)
