@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // TestS3RestartsUploadAfterConflict uses a server on which an upload stays unusable once its
@@ -34,7 +35,7 @@ func TestS3RestartsUploadAfterConflict(t *testing.T) {
 		{name: "the other writer wins during the restart", status: 409, conflicts: 1, rivalAt: 2, uploads: 2, want: other},
 		{name: "endless conflicts", status: 409, conflicts: 100, uploads: 3},
 	} {
-		t.Run(c.name, func(t *testing.T) {
+		virtual.Subtest(t, c.name, func(t *testing.T) {
 			const key = "some/where/job/large"
 			s := newS3Server(t)
 			s.deaf = c.unconditional

@@ -70,7 +70,7 @@ func TestS3OnAFailingServer(t *testing.T) {
 }
 
 func testLargeFile(t *testing.T, store *checkpoint.S3) {
-	path, content := large(t)
+	path, content := large(t, 3)
 	blob, err := store.CreateFrom(t.Context(), "job/large", path)
 	if err != nil {
 		t.Fatal(err)

@@ -82,10 +82,10 @@ func (s *s3Server) fail(w http.ResponseWriter, r *http.Request, kind int) {
 	}
 }
 
-// large writes a file that goes in three parts.
-func large(t *testing.T) (path string, content []byte) {
+// large writes a file that goes in the given number of parts. The last one has 1 MiB.
+func large(t *testing.T, parts int) (path string, content []byte) {
 	t.Helper()
-	content = bytes.Repeat([]byte("0123456789abcdef"), 40<<20/16)
+	content = bytes.Repeat([]byte("0123456789abcdef"), ((parts-1)*16<<20+1<<20)/16)
 	path = filepath.Join(t.TempDir(), "large")
 	if err := os.WriteFile(path, content, 0o600); err != nil {
 		t.Fatal(err)
@@ -98,7 +98,7 @@ func TestS3Parts(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		s := newS3Server(t)
 		store := s.open(t, s.options())
-		path, content := large(t)
+		path, content := large(t, 3)
 		var mu sync.Mutex
 		lost, parts := false, 0
 		s.fault = func(_ http.ResponseWriter, r *http.Request) bool {
@@ -141,31 +141,33 @@ func TestS3Parts(t *testing.T) {
 // TestS3ErrorAfterStatus200: the server answers the last request of an upload in parts before it is
 // done, and may have to add that it failed.
 func TestS3ErrorAfterStatus200(t *testing.T) {
-	s := newS3Server(t)
-	store := s.open(t, s.options())
-	path, _ := large(t)
-	var parts, failed atomic.Int64
-	s.fault = func(w http.ResponseWriter, r *http.Request) bool {
-		if r.URL.Query().Has("partNumber") {
-			parts.Add(1)
+	virtual.Test(t, func(t *testing.T) {
+		s := newS3Server(t)
+		store := s.open(t, s.options())
+		path, _ := large(t, 3)
+		var parts, failed atomic.Int64
+		s.fault = func(w http.ResponseWriter, r *http.Request) bool {
+			if r.URL.Query().Has("partNumber") {
+				parts.Add(1)
+			}
+			if r.Method != http.MethodPost || !r.URL.Query().Has("uploadId") {
+				return false
+			}
+			switch failed.Add(1) {
+			case 1:
+				refuse(w, http.StatusOK, "InternalError")
+			case 2: // somebody else has made the object meanwhile
+				s.serve(httptest.NewRecorder(), r)
+				refuse(w, http.StatusOK, "PreconditionFailed")
+			default:
+				return false
+			}
+			return true
 		}
-		if r.Method != http.MethodPost || !r.URL.Query().Has("uploadId") {
-			return false
+		if _, err := store.CreateFrom(t.Context(), "job/large", path); err != nil || parts.Load() != 3 || failed.Load() != 2 {
+			t.Errorf("%v, after %d parts and %d tries to complete them, want 3 and 2", err, parts.Load(), failed.Load())
 		}
-		switch failed.Add(1) {
-		case 1:
-			refuse(w, http.StatusOK, "InternalError")
-		case 2: // somebody else has made the object meanwhile
-			s.serve(httptest.NewRecorder(), r)
-			refuse(w, http.StatusOK, "PreconditionFailed")
-		default:
-			return false
-		}
-		return true
-	}
-	if _, err := store.CreateFrom(t.Context(), "job/large", path); err != nil || parts.Load() != 3 || failed.Load() != 2 {
-		t.Errorf("%v, after %d parts and %d tries to complete them, want 3 and 2", err, parts.Load(), failed.Load())
-	}
+	})
 }
 
 // TestS3GivesUpAnUpload whose parts the server does not take: nothing stays of it.
@@ -173,7 +175,7 @@ func TestS3GivesUpAnUpload(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		s := newS3Server(t)
 		store := s.open(t, s.options())
-		path, _ := large(t)
+		path, _ := large(t, 3)
 		s.fault = func(w http.ResponseWriter, r *http.Request) bool {
 			bad := r.URL.Query().Get("partNumber") == "2"
 			if bad {
@@ -366,33 +368,35 @@ func TestS3Silence(t *testing.T) {
 }
 
 func TestS3Encryption(t *testing.T) {
-	const kind, key = "X-Amz-Server-Side-Encryption", "X-Amz-Server-Side-Encryption-Aws-Kms-Key-Id"
-	path, _ := large(t)
-	for _, c := range []struct {
-		encryption checkpoint.Encryption
-		key        string
-		want       []string
-	}{
-		{checkpoint.EncryptNone, "", []string{"", ""}},
-		{checkpoint.EncryptAES, "", []string{"AES256", ""}},
-		{checkpoint.EncryptKMS, "k1", []string{"aws:kms", "k1"}},
-	} {
-		s := newS3Server(t)
-		o := s.options()
-		o.Encryption, o.KMSKey = c.encryption, c.key
-		store := s.open(t, o)
-		if _, err := store.Create(t.Context(), "job/small", nil); err != nil {
-			t.Fatal(err)
-		}
-		if _, err := store.CreateFrom(t.Context(), "job/large", path); err != nil {
-			t.Fatal(err)
-		}
-		for name, object := range s.mu.objects {
-			if got := []string{object.header.Get(kind), object.header.Get(key)}; !slices.Equal(got, c.want) {
-				t.Errorf("%s: %s is stored with %q, want %q", c.encryption, name, got, c.want)
+	virtual.Test(t, func(t *testing.T) {
+		const kind, key = "X-Amz-Server-Side-Encryption", "X-Amz-Server-Side-Encryption-Aws-Kms-Key-Id"
+		path, _ := large(t, 2)
+		for _, c := range []struct {
+			encryption checkpoint.Encryption
+			key        string
+			want       []string
+		}{
+			{checkpoint.EncryptNone, "", []string{"", ""}},
+			{checkpoint.EncryptAES, "", []string{"AES256", ""}},
+			{checkpoint.EncryptKMS, "k1", []string{"aws:kms", "k1"}},
+		} {
+			s := newS3Server(t)
+			o := s.options()
+			o.Encryption, o.KMSKey = c.encryption, c.key
+			store := s.open(t, o)
+			if _, err := store.Create(t.Context(), "job/small", nil); err != nil {
+				t.Fatal(err)
+			}
+			if _, err := store.CreateFrom(t.Context(), "job/large", path); err != nil {
+				t.Fatal(err)
+			}
+			for name, object := range s.mu.objects {
+				if got := []string{object.header.Get(kind), object.header.Get(key)}; !slices.Equal(got, c.want) {
+					t.Errorf("%s: %s is stored with %q, want %q", c.encryption, name, got, c.want)
+				}
 			}
 		}
-	}
+	})
 }
 
 func TestS3SweepsUploads(t *testing.T) {
