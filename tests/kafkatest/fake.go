@@ -7,7 +7,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/weirstream/weir/internal/base/tcp"
 	"github.com/weirstream/weir/tests/virtual"
 )
 
@@ -21,15 +20,11 @@ type FakeCluster struct {
 // In virtual time, it listens on the test's network.
 func Fake(t testing.TB, opts ...kfake.Opt) *FakeCluster {
 	t.Helper()
-	if network := virtual.NetworkOf(t); network != nil {
-		return FakeOn(t, network, opts...)
+	n := virtual.NetworkOf(t)
+	if n == nil {
+		return startFake(t, opts)
 	}
-	return startFake(t, opts)
-}
 
-// FakeOn is Fake on another network than that of the operating system.
-func FakeOn(t testing.TB, n tcp.Network, opts ...kfake.Opt) *FakeCluster {
-	t.Helper()
 	listen := func(network, address string) (net.Listener, error) { return n.Listen(t.Context(), network, address) }
 	return startFake(t, append(opts, kfake.ListenFn(listen)), kgo.Dialer(n.Dial))
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 	"syscall"
+	"testing"
 )
 
 // backlog is the number of connections that a listener has not accepted yet. It refuses further ones.
@@ -31,13 +32,18 @@ type switchboard struct {
 }
 
 func newNetwork() *Network {
-	first := Network{shared: &switchboard{listeners: map[netip.AddrPort]*listener{}, lastPort: 20000}}
-	return first.NewProcess()
+	shared := &switchboard{listeners: map[netip.AddrPort]*listener{}, lastPort: 20000}
+	return &Network{shared: shared, sockets: map[io.Closer]struct{}{}}
 }
 
-// NewProcess returns another access to the same network.
-func (n *Network) NewProcess() *Network {
-	return &Network{shared: n.shared, sockets: map[io.Closer]struct{}{}}
+// NewProcess returns another access to the network of a test in virtual time.
+func NewProcess(t testing.TB) *Network {
+	t.Helper()
+	first, ok := NetworkOf(t).(*Network)
+	if !ok {
+		t.Fatal("the test runs on the wall clock; wrap it in virtual.Test")
+	}
+	return &Network{shared: first.shared, sockets: map[io.Closer]struct{}{}}
 }
 
 // Unplug closes the sockets of the process, as SIGKILL does, and refuses new ones.

@@ -28,7 +28,8 @@ func connect(t *testing.T, from, to *Network) (client, server net.Conn) {
 }
 
 func TestAReadEndsAtItsLatestDeadline(t *testing.T) {
-	Run(t, func(t *testing.T, n *Network) {
+	Test(t, func(t *testing.T) {
+		n := NewProcess(t)
 		client, _ := connect(t, n, n)
 		wantError(t, client.SetDeadline(Start.Add(time.Minute)), nil)
 		time.AfterFunc(time.Second, func() { _ = client.SetDeadline(Start.Add(time.Hour)) })
@@ -41,8 +42,8 @@ func TestAReadEndsAtItsLatestDeadline(t *testing.T) {
 }
 
 func TestAnUnpluggedProcessLosesItsSockets(t *testing.T) {
-	Run(t, func(t *testing.T, n *Network) {
-		process := n.NewProcess()
+	Test(t, func(t *testing.T) {
+		n, process := NewProcess(t), NewProcess(t)
 		client, server := connect(t, n, process)
 		address := server.LocalAddr().String()
 		_, err := n.Listen(t.Context(), "tcp", address)

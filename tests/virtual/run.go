@@ -23,11 +23,12 @@ var Start = time.Date(2026, time.January, 5, 0, 0, 0, 0, time.UTC)
 // ends the process for that.
 var oneAtATime sync.Mutex
 
-// Run calls test in virtual time. No job may run on the wall clock meanwhile. So in a package with
-// both kinds of test, only those on the wall clock call t.Parallel, which makes them start last.
+// Test calls test in virtual time, on the network that NetworkOf returns. No job may run on the
+// wall clock meanwhile. So in a package with both kinds of test, only those on the wall clock call
+// t.Parallel, which makes them start last.
 //
 // Goroutines that never end do not fail the test. Check them with goleak, which allows exceptions.
-func Run(t *testing.T, test func(*testing.T, *Network)) {
+func Test(t *testing.T, test func(*testing.T)) {
 	t.Helper()
 	oneAtATime.Lock()
 	defer oneAtATime.Unlock()
@@ -47,10 +48,9 @@ func Run(t *testing.T, test func(*testing.T, *Network)) {
 			ended <- struct{}{}
 		})
 
-		network := newNetwork()
-		networks.Store(t, network)
+		networks.Store(t, newNetwork())
 		t.Cleanup(func() { networks.Delete(t) })
-		test(t, network)
+		test(t)
 	})
 }
 
@@ -59,20 +59,14 @@ func emptyPools() {
 	runtime.GC()
 }
 
-// Test is Run for a test whose fixtures call NetworkOf, as kafkatest.Fake does.
-func Test(t *testing.T, test func(*testing.T)) {
-	t.Helper()
-	Run(t, func(t *testing.T, _ *Network) { test(t) })
-}
-
 // Subtest is Test within t.Run. A test in virtual time cannot have subtests itself.
 func Subtest(t *testing.T, name string, test func(*testing.T)) {
 	t.Helper()
 	t.Run(name, func(t *testing.T) { Test(t, test) })
 }
 
-// TestUnlessRace is Test for the tests that make race selects. Under the race detector, it runs test
-// on the wall clock. Each step of the virtual clock orders all goroutines, which would hide races.
+// TestUnlessRace is Test for the tests that make race selects. Under the race detector, it runs
+// test on the wall clock. Each step of the virtual clock orders all goroutines, which hides races.
 func TestUnlessRace(t *testing.T, test func(*testing.T)) {
 	t.Helper()
 	if raceDetector {

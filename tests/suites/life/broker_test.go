@@ -33,10 +33,11 @@ type broker struct {
 	}
 }
 
-func newBroker(t *testing.T, network *virtual.Network) *broker {
+func newBroker(t *testing.T) *broker {
+	network := virtual.NetworkOf(t)
 	noCleaner := kfake.BrokerConfigs(map[string]string{"log.cleaner.backoff.ms": "2000000000"})
 	b := &broker{
-		FakeCluster: kafkatest.FakeOn(t, network, kfake.NumBrokers(1), noCleaner), t: t, compacted: map[string]bool{},
+		FakeCluster: kafkatest.Fake(t, kfake.NumBrokers(1), noCleaner), t: t, compacted: map[string]bool{},
 	}
 	b.mu.records = map[string][]*kgo.Record{}
 	var err error

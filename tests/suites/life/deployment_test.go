@@ -11,18 +11,18 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/tests/faultnet"
+	"github.com/weirstream/weir/tests/ports"
 	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/tests/virtual/process"
 )
 
 // deployment runs the instances of the job, and the commands.
 type deployment struct {
-	t       *testing.T
-	network *virtual.Network
-	links   *faultnet.Network
-	client  *http.Client
-	log     io.Writer
-	dir     string
+	t      *testing.T
+	links  *faultnet.Network
+	client *http.Client
+	log    io.Writer
+	dir    string
 	// settings are the SET statements of each file.
 	settings string
 	// urls puts the addresses of the callees into a script.
@@ -40,9 +40,10 @@ type instance struct {
 	running *process.Process
 }
 
-func newDeployment(t *testing.T, network *virtual.Network, broker string, instances int) *deployment {
+func newDeployment(t *testing.T, broker string, instances int) *deployment {
+	network := virtual.NetworkOf(t)
 	d := &deployment{
-		t: t, network: network, links: faultnet.NewOn(network), log: io.Discard, dir: t.TempDir(),
+		t: t, links: faultnet.NewOn(network), log: io.Discard, dir: t.TempDir(),
 		client: &http.Client{Transport: &http.Transport{DialContext: network.Dial, DisableKeepAlives: true}},
 	}
 	t.Cleanup(d.links.Close)
@@ -54,7 +55,7 @@ func newDeployment(t *testing.T, network *virtual.Network, broker string, instan
 	d.set("weir.checkpoint.store", "file://"+filepath.Join(d.dir, "checkpoints"))
 
 	for n := range instances {
-		i := &instance{name: fmt.Sprint("weir-", n), http: network.FreeAddress()}
+		i := &instance{name: fmt.Sprint("weir-", n), http: ports.Free(t)}
 		i.flags = []string{"--instance", i.name, "--http-listen", i.http}
 		d.instances = append(d.instances, i)
 	}
@@ -71,7 +72,7 @@ func (d *deployment) set(key, value string) {
 func (d *deployment) formCluster() {
 	var peers []string
 	for _, i := range d.instances {
-		listen := d.network.FreeAddress()
+		listen := ports.Free(d.t)
 		advertised, err := d.links.Attach(i.name, listen)
 		must(d.t, err)
 		peers = append(peers, advertised)
@@ -91,7 +92,7 @@ func (d *deployment) weir(i *instance, stateDir string, s script, args ...string
 	}
 	fmt.Fprintln(d.log, "$ weir", strings.Join(args, " "))
 	args = append(args, file, "--state-dir", stateDir, fmt.Sprint("--parallelism=", d.parallelism))
-	return process.Start(d.t, d.network, d.log, append(args, i.flags...)...)
+	return process.Start(d.t, d.log, append(args, i.flags...)...)
 }
 
 // command starts a command that prints JSON.

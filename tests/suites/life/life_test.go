@@ -76,8 +76,8 @@ func run(t *testing.T, text string, counts map[string]int) {
 		}
 	}()
 
-	virtual.Run(t, func(t *testing.T, network *virtual.Network) {
-		l := newLife(t, network, operations[0], counts)
+	virtual.Test(t, func(t *testing.T) {
+		l := newLife(t, operations[0], counts)
 		for _, o := range operations[1:] {
 			performed = append(performed, o.line)
 			t.Log(time.Now().UTC().Format(time.TimeOnly), o.line)

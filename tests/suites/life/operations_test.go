@@ -10,8 +10,6 @@ import (
 	"strings"
 	"testing"
 	"time"
-
-	"github.com/weirstream/weir/tests/virtual"
 )
 
 // life is a job with its surroundings.
@@ -39,9 +37,9 @@ type life struct {
 }
 
 // newLife performs the operation job. Its requests are the backlog at the first start.
-func newLife(t *testing.T, network *virtual.Network, o operation, counts map[string]int) *life {
+func newLife(t *testing.T, o operation, counts map[string]int) *life {
 	l := &life{
-		t: t, broker: newBroker(t, network), outputs: map[string]*output{}, disturbed: true, counts: counts,
+		t: t, broker: newBroker(t), outputs: map[string]*output{}, disturbed: true, counts: counts,
 		script: script{ordersTopic: orders, limits: map[string]int{}}, origins: map[string]int{},
 		callees: newCallees(t),
 	}
@@ -52,7 +50,7 @@ func newLife(t *testing.T, network *virtual.Network, o operation, counts map[str
 	l.services = &services{broker: l.broker, random: randomOf(o), ordersTopic: orders}
 	l.services.open()
 
-	l.job = newDeployment(t, network, l.broker.Brokers()[0], cmp.Or(o.numbers["instances"], 1))
+	l.job = newDeployment(t, l.broker.Brokers()[0], cmp.Or(o.numbers["instances"], 1))
 	l.job.urls = strings.NewReplacer("@function", l.callees.functionURL, "@mail", l.callees.mail.URL)
 	l.job.pipeline = fmt.Sprintf(handlerPipeline, l.callees.handlerURL, cmp.Or(o.numbers["batch"], 500))
 	if o.has("unaligned") {

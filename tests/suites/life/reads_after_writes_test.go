@@ -24,17 +24,17 @@ CREATE MATERIALIZED VIEW visits WITH ('topic' = 'visits') AS SELECT visitor, MAX
 CREATE MATERIALIZED VIEW copies (PRIMARY KEY (visitor)) WITH ('topic' = 'copies') AS SELECT visitor, n FROM clicks;`
 
 func TestAReadAfterAWriteWaitsOnlyForItsOwnInput(t *testing.T) {
-	virtual.Run(t, func(t *testing.T, network *virtual.Network) {
-		b := newBroker(t, network)
+	virtual.Test(t, func(t *testing.T) {
+		b := newBroker(t)
 		b.CreateExactTopic("clicks", 1)
 		b.CreateExactTopic("visits", 2, "cleanup.policy=compact")
 		b.CreateExactTopic("copies", 2, "cleanup.policy=compact")
-		d := newDeployment(t, network, b.Brokers()[0], 3)
+		d := newDeployment(t, b.Brokers()[0], 3)
 		file := filepath.Join(d.dir, "visits.sql")
 		must(t, os.WriteFile(file, []byte(d.settings+visitsScript), 0o600))
 		for _, i := range d.instances {
 			args := []string{"run", file, "--parallelism=1", "--state-dir", d.stateDir(i)}
-			i.running = process.Start(t, network, d.log, append(args, i.flags...)...)
+			i.running = process.Start(t, d.log, append(args, i.flags...)...)
 		}
 		for _, i := range d.instances {
 			d.get(i, "/readyz?views=1")

@@ -13,11 +13,13 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
+	"github.com/weirstream/weir/internal/base/tcp"
 	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/raftcoord"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/tests/faultnet"
+	"github.com/weirstream/weir/tests/ports"
 	"github.com/weirstream/weir/tests/virtual"
 )
 
@@ -73,7 +75,7 @@ const instances = 3
 // coordinators are nodes of raftcoord, each of which believes now and then that it coordinates.
 type coordinators struct {
 	t         *testing.T
-	below     *virtual.Network
+	below     tcp.Network
 	network   *faultnet.Network
 	history   *history
 	dir       string
@@ -140,9 +142,10 @@ func (c *coordinators) stop(i int) {
 
 // TestTheHistoryOfCoordinatorsIsLinearizable: what the nodes answer to the commands of coordinators
 // is what one process would answer, whatever happens to nodes and network.
-func TestTheHistoryOfCoordinatorsIsLinearizable(t *testing.T) { virtual.Run(t, checkHistory) }
+func TestTheHistoryOfCoordinatorsIsLinearizable(t *testing.T) { virtual.Test(t, checkHistory) }
 
-func checkHistory(t *testing.T, network *virtual.Network) {
+func checkHistory(t *testing.T) {
+	network := virtual.NetworkOf(t)
 	seed, rounds := testrun.Number(t, "SEED", 1), testrun.Number(t, "ROUNDS", 4)
 	c := &coordinators{
 		t: t, below: network, network: faultnet.NewOn(network), dir: t.TempDir(), history: &history{begin: time.Now()},
@@ -150,7 +153,7 @@ func checkHistory(t *testing.T, network *virtual.Network) {
 	}
 	t.Cleanup(c.network.Close)
 	for i := range instances {
-		c.listen = append(c.listen, network.FreeAddress())
+		c.listen = append(c.listen, ports.Free(t))
 		at, err := c.network.Attach(name(i), c.listen[i])
 		if err != nil {
 			t.Fatal(err)

@@ -17,6 +17,7 @@ import (
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/tests/faultnet"
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/ports"
 	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/topology"
 )
@@ -51,9 +52,10 @@ type instance struct {
 	alone bool
 }
 
-func newJob(t *testing.T, network *virtual.Network, scene scene, log io.Writer) *job {
+func newJob(t *testing.T, scene scene, log io.Writer) *job {
+	network := virtual.NetworkOf(t)
 	n := scene.instances
-	j := &job{t: t, broker: kafkatest.FakeOn(t, network).Endpoint, network: faultnet.NewOn(network)}
+	j := &job{t: t, broker: kafkatest.Fake(t).Endpoint, network: faultnet.NewOn(network)}
 	t.Cleanup(j.network.Close)
 	j.in = j.broker.CreateTopic("in", partitions)
 	counts, copies := j.broker.CreateTopic("counts", 4), j.broker.CreateTopic("copies", 2)
@@ -79,7 +81,7 @@ func newJob(t *testing.T, network *virtual.Network, scene scene, log io.Writer) 
 	store := t.TempDir()
 	var listen, peers []string
 	for i := range n {
-		listen = append(listen, network.FreeAddress())
+		listen = append(listen, ports.Free(t))
 		at, err := j.network.Attach(name(i), listen[i])
 		if err != nil {
 			t.Fatal(err)

@@ -109,13 +109,13 @@ type walledJob struct {
 	stutters *instance
 }
 
-func newWalledJob(t *testing.T, network *virtual.Network, seed uint64) *walledJob {
+func newWalledJob(t *testing.T, seed uint64) *walledJob {
 	j := &walledJob{
-		job:    newJob(t, network, scene{instances: 3, backend: statestore.Memory}, logFile(t, rand.Uint64())),
+		job:    newJob(t, scene{instances: 3, backend: statestore.Memory}, logFile(t, rand.Uint64())),
 		random: rand.New(rand.NewPCG(seed, 0)), walls: map[*instance]*virtual.Firewall{},
 	}
 	for _, i := range j.instances {
-		wall := virtual.NewFirewall(network, seed)
+		wall := virtual.NewFirewall(virtual.NewProcess(t), seed)
 		j.walls[i] = wall
 		t.Cleanup(wall.Close)
 
@@ -139,8 +139,8 @@ func newWalledJob(t *testing.T, network *virtual.Network, seed uint64) *walledJo
 func TestPartialFaults(t *testing.T) {
 	for _, f := range partialFaults() {
 		t.Run(f.name, func(t *testing.T) {
-			virtual.Run(t, func(t *testing.T, network *virtual.Network) {
-				newWalledJob(t, network, testrun.Number(t, "SEED", 1)).survive(f)
+			virtual.Test(t, func(t *testing.T) {
+				newWalledJob(t, testrun.Number(t, "SEED", 1)).survive(f)
 			})
 		})
 	}
@@ -148,8 +148,8 @@ func TestPartialFaults(t *testing.T) {
 
 // TestSimulationOfPartialFaults draws a series of faults for one job.
 func TestSimulationOfPartialFaults(t *testing.T) {
-	virtual.Run(t, func(t *testing.T, network *virtual.Network) {
-		j, faults := newWalledJob(t, network, testrun.Number(t, "SEED", 1)), partialFaults()
+	virtual.Test(t, func(t *testing.T) {
+		j, faults := newWalledJob(t, testrun.Number(t, "SEED", 1)), partialFaults()
 		for range testrun.Number(t, "ROUNDS", 2) {
 			j.survive(faults[j.random.IntN(len(faults))])
 		}

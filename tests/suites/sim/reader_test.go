@@ -10,7 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/weirstream/weir/tests/virtual"
+	"github.com/weirstream/weir/internal/base/tcp"
 )
 
 // reader follows the output as a read_committed consumer does, and folds it: each record of the
@@ -27,7 +27,7 @@ type reader struct {
 	}
 }
 
-func follow(network *virtual.Network, brokers []string, counts, copies string) (*reader, error) {
+func follow(network tcp.Network, brokers []string, counts, copies string) (*reader, error) {
 	c, err := kgo.NewClient(kgo.SeedBrokers(brokers...), kgo.ConsumeTopics(counts, copies), kgo.Dialer(network.Dial),
 		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
 		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.FetchMaxWait(100*time.Millisecond))

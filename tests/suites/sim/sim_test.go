@@ -48,9 +48,9 @@ func sceneOf(seed uint64) scene {
 }
 
 // TestSimulation runs the plan of a seed.
-func TestSimulation(t *testing.T) { virtual.Run(t, simulate) }
+func TestSimulation(t *testing.T) { virtual.Test(t, simulate) }
 
-func simulate(t *testing.T, network *virtual.Network) {
+func simulate(t *testing.T) {
 	seed, rounds := testrun.Number(t, "SEED", 1), testrun.Number(t, "ROUNDS", 4)
 	scene := sceneOf(seed)
 	p := draw(seed, int(rounds), scene.instances)
@@ -59,7 +59,7 @@ func simulate(t *testing.T, network *virtual.Network) {
 			t.Logf("again: make sim SEED=%d ROUNDS=%d; its plan: %v", seed, rounds, p)
 		}
 	})
-	j := newJob(t, network, scene, logFile(t, seed))
+	j := newJob(t, scene, logFile(t, seed))
 	t.Cleanup(func() {
 		for _, i := range j.instances {
 			i.crash()

@@ -10,10 +10,10 @@ import (
 
 // TestTwoWorkersThatDoNotReachEachOther permanently separates two workers that the coordinator
 // still reaches. The job must continue with one of them.
-func TestTwoWorkersThatDoNotReachEachOther(t *testing.T) { virtual.Run(t, separateTwoWorkers) }
+func TestTwoWorkersThatDoNotReachEachOther(t *testing.T) { virtual.Test(t, separateTwoWorkers) }
 
-func separateTwoWorkers(t *testing.T, network *virtual.Network) {
-	j := newJob(t, network, scene{instances: 3, backend: statestore.Pebble}, logFile(t, 1<<32))
+func separateTwoWorkers(t *testing.T) {
+	j := newJob(t, scene{instances: 3, backend: statestore.Pebble}, logFile(t, 1<<32))
 	t.Cleanup(func() {
 		for _, i := range j.instances {
 			i.crash()

@@ -33,10 +33,10 @@ type Process struct {
 }
 
 // Start starts weir with args. log gets a copy of its output. The end of the test kills it.
-func Start(t testing.TB, network *virtual.Network, log io.Writer, args ...string) *Process {
+func Start(t testing.TB, log io.Writer, args ...string) *Process {
 	ctx, cancel := context.WithCancel(context.Background())
 	p := &Process{
-		t: t, args: args, network: network.NewProcess(), signals: make(chan os.Signal, 1), cancel: cancel,
+		t: t, args: args, network: virtual.NewProcess(t), signals: make(chan os.Signal, 1), cancel: cancel,
 		ended: make(chan struct{}),
 	}
 	go func() {
