@@ -93,10 +93,7 @@ func (h *lookupJoin) find(c *keyed.Call, r *record.Record) (half, error) {
 	if err != nil || row.Value != nil {
 		return row, err
 	}
-	if deleted, _ := h.recent.after(c.Key, r); len(deleted) > 0 {
-		return deleted[0], nil
-	}
-	return half{}, nil
+	return h.recent.lastDeleted(c.Key, r), nil
 }
 
 // Timer implements keyed.Handler.

@@ -130,9 +130,21 @@ func (m *recentChanges) hasDeletion(lookupKey []byte) bool {
 	return slices.ContainsFunc(m.of(lookupKey), func(ch *recentChange) bool { return ch.deletes })
 }
 
+// lastDeleted returns the newest version of a row that was deleted after r, or no row. r may have
+// followed the insertion of that version, even if an earlier deletion has the timestamp of r.
+func (m *recentChanges) lastDeleted(primaryKey []byte, r *record.Record) half {
+	for _, ch := range slices.Backward(m.of(primaryKey)) {
+		if ch.deletes && ch.follows(r, true) {
+			return ch.row
+		}
+	}
+	return half{}
+}
+
 // after returns the rows that a lookup key had when r was written, and that are now deleted. If there are
 // any, former has the value that each changed row had then, or nil. Among the changes with the timestamp
-// of r, the record counts as written just before the first deletion.
+// of r, the record counts as written just before the first deletion. A row that existed then, and is
+// written again with that timestamp, counts with the later version: r may have followed that write.
 func (m *recentChanges) after(lookupKey []byte, r *record.Record) (deleted []half, former map[string][]byte) {
 	changes := m.of(lookupKey)
 	first := slices.IndexFunc(changes, func(ch *recentChange) bool { return ch.deletes && ch.follows(r, true) })
@@ -145,9 +157,16 @@ func (m *recentChanges) after(lookupKey []byte, r *record.Record) (deleted []hal
 	for i, ch := range changes {
 		key := string(ch.row.Key)
 		exists[key] = !ch.deletes
-		if _, decided := former[key]; !decided && ch.follows(r, i >= first) {
+		if !ch.follows(r, i >= first) {
+			continue
+		}
+		if _, decided := former[key]; !decided {
 			former[key] = ch.row.Value
 			deleted = append(deleted, ch.row)
+		}
+		if !ch.deletes && ch.written == r.KafkaTime() && former[key] != nil {
+			delete(former, key)
+			deleted = slices.DeleteFunc(deleted, func(row half) bool { return string(row.Key) == key })
 		}
 	}
 	return slices.DeleteFunc(deleted, func(row half) bool { return row.Value == nil || exists[string(row.Key)] }), former

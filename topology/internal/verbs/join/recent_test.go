@@ -53,6 +53,42 @@ func TestRecentDeletionsAreUndoneOnlyForEarlierRecords(t *testing.T) {
 	}
 }
 
+func TestARowThatIsWrittenAgainInTheSameMillisecondHasItsLaterVersion(t *testing.T) {
+	type change struct {
+		key, old, row string
+		at            int64
+	}
+	for want, changes := range map[string][]change{
+		"[{a 2}] map[a:2]":     {{"a", "1", "", 10}, {"a", "", "2", 10}, {"a", "2", "", 12}},
+		"[{a 3}] map[a:3]":     {{"a", "1", "", 10}, {"a", "", "2", 10}, {"a", "2", "3", 10}, {"a", "3", "", 10}},
+		"[{a 1}] map[a:1]":     {{"a", "1", "", 10}, {"a", "", "2", 11}, {"a", "2", "", 12}},
+		"[{b 1}] map[b:1]":     {{"b", "1", "", 10}, {"a", "1", "2", 10}},
+		"[{b 1}] map[a: b:1]":  {{"b", "1", "", 10}, {"a", "", "2", 10}},
+		"[{b 1}] map[a:2 b:1]": {{"b", "1", "", 10}, {"a", "1", "2", 10}, {"a", "2", "3", 11}},
+	} {
+		m := &recentChanges{clock: func() time.Duration { return 0 }, byKey: map[string][]*recentChange{}}
+		for _, c := range changes {
+			old := half{Key: []byte(c.key), Value: append([]byte(nil), c.old...)}
+			m.add(nil, old, append([]byte(nil), c.row...), &record.Record{Timestamp: c.at})
+		}
+		deleted, former := m.after(nil, &record.Record{Timestamp: 10})
+		if got := fmt.Sprintf("%s %s", deleted, former); got != want {
+			t.Errorf("after %v, a record of the time 10 gets %s, want %s", changes, got, want)
+		}
+	}
+}
+
+func TestALookupByPrimaryKeyFindsTheLastDeletedVersion(t *testing.T) {
+	m := &recentChanges{clock: func() time.Duration { return 0 }, byKey: map[string][]*recentChange{}}
+	m.add(nil, half{Value: []byte("1")}, nil, &record.Record{Timestamp: 10})
+	m.add(nil, half{Value: []byte("2")}, nil, &record.Record{Timestamp: 12})
+	for at, want := range map[int64]string{10: "2", 12: "2", 13: "", 9 - recentReach: ""} {
+		if got := m.lastDeleted(nil, &record.Record{Timestamp: at}).Value; string(got) != want {
+			t.Errorf("a record of the time %d gets %q, want %q", at, got, want)
+		}
+	}
+}
+
 func TestDeletionsBeyondALimitAreCounted(t *testing.T) {
 	for _, c := range []struct{ rows, size, forgotten int }{{10, recentBytes / 4, 7}, {recentPerKey + 5, 1, 5}} {
 		var now time.Duration
