@@ -134,9 +134,9 @@ func TestMediumChangesGoIntoTheJournalOnlyToSaveRequests(t *testing.T) {
 		o := onDisk(t)
 		o.CacheBytes, o.TailBytes, o.FreeRequests = 64<<20, 256<<10, free
 		s := open(t, o, new(storetest.Files))
-		for _, size := range []int{8 << 10, 32 << 10} {
+		for _, size := range []int{2 << 10, 8 << 10} {
 			s.put(t, "key", burstValue(0, size))
-			if journaled := len(s.persisted(t).Inline) > 0; journaled != (!free || size == 8<<10) {
+			if journaled := len(s.persisted(t).Inline) > 0; journaled != (!free || size == 2<<10) {
 				t.Errorf("free requests: %v, %d bytes are journaled: %v", free, size, journaled)
 			}
 		}

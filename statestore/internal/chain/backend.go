@@ -28,7 +28,7 @@ type Config struct {
 	DeltaBytes int64
 	// TailBytes limits the tail. With 0, all changes go into files.
 	TailBytes int
-	// FreeRequests keeps changes above smallDelta out of the tail.
+	// FreeRequests keeps changes above tinyDelta out of the tail.
 	FreeRequests bool
 	// Compression, if not nil, selects the compressed format for deltas.
 	Compression *snapfile.Allowance

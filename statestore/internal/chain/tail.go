@@ -33,17 +33,14 @@ func (t *tail) report(h *record.StateHandle) {
 // deltasPerTail checkpoints, or if they are at most tinyDelta bytes.
 const deltasPerTail, tinyDelta = 4, 4 << 10
 
-// smallDelta limits those changes where requests are free. The journal writes them about three
-// times without compression, which costs more than a further file in the manifests.
-const smallDelta = 16 << 10
-
-// tailLimit returns the size up to which the changes of a snapshot go into the tail.
+// tailLimit returns the size up to which the changes of a snapshot go into the tail. The journal
+// writes them about three times without compression. Above tinyDelta, that takes more bytes than a
+// further file in the manifests, so it pays only by saving requests.
 func (c *Config) tailLimit() int64 {
-	limit := int64(max(c.TailBytes/deltasPerTail, tinyDelta))
 	if c.FreeRequests {
-		return min(limit, smallDelta)
+		return tinyDelta
 	}
-	return limit
+	return int64(max(c.TailBytes/deltasPerTail, tinyDelta))
 }
 
 // extendTail appends the changes of a snapshot to the tail, and reports whether they fit.
