@@ -78,6 +78,12 @@ var themes = map[string]theme{
 		sometimes: []string{"by_code", "derived", "statuses", "journal", "feedback", "located", "regions"},
 		menu:      slices.Concat(traffic, faults), length: 6,
 	},
+	"backlogs": {
+		job:       "instances={1|1|3} parallelism={1|{1..3}} count={20..200} seed={1..999}",
+		always:    []string{"totals", "located"},
+		sometimes: []string{"enriched", "by_code", "statuses", "journal", "windows", "regions", "recent", "neighbors"},
+		menu:      []string{"rescale parallelism={1..3} count={50..200} seed={1..999}", faults[0]}, length: 2,
+	},
 	"faults": {
 		job:       "instances={1|3} parallelism={1..3}",
 		always:    []string{"totals", "charged"},

@@ -32,12 +32,12 @@ func TestLivesWithRepairs(t *testing.T) {
 func TestLivesWithFaults(t *testing.T)     { runTheme(t, "faults", 1, 1) }
 func TestLivesWithLookups(t *testing.T)    { runTheme(t, "lookups", 2, 2) }
 func TestLivesWithServices(t *testing.T)   { runTheme(t, "services", 1, 1) }
+func TestLivesWithBacklogs(t *testing.T)   { runTheme(t, "backlogs", 1, 1) }
+func TestLivesWithHandlers(t *testing.T)   { runTheme(t, "handlers", 1, 1) }
 func TestLivesWithEverything(t *testing.T) { runTheme(t, "everything", 3, 1) }
 
-// TestLivesWithHandlers runs only with WEIR_SEEDS, as in make life.
-func TestLivesWithHandlers(t *testing.T) { runTheme(t, "handlers", 1, 0) }
-
 func TestWrittenLives(t *testing.T) {
+	testrun.Slow(t)
 	files, err := filepath.Glob("testdata/*.txt")
 	must(t, err)
 	for _, file := range files {

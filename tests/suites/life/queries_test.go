@@ -251,6 +251,7 @@ func copyOrders(p period, r reference) {
 }
 
 // joinCountries lets each version of a customer meet each version of its country, in their order.
+// A job that starts with a backlog may read a customer before the first version of its country.
 // The guarantees have one exception: a row that is deleted twice may briefly return.
 func joinCountries(p period, r reference) {
 	stored := slices.Collect(maps.Values(p.history[:p.from].table(customers)))
@@ -260,7 +261,9 @@ func joinCountries(p period, r reference) {
 		switch {
 		case !c.deleted && c.amount < p.limit:
 			for _, country := range p.history[:p.to].versions(countries, c.country, p.from) {
-				if !country.deleted {
+				if country.deleted {
+					r.push(k, absent)
+				} else {
 					r.push(k, row{c.seq, country.seq})
 				}
 			}
