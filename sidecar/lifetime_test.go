@@ -120,6 +120,7 @@ func (v *visits) next(b *bench, n int) []kafkatest.Record {
 
 // TestLifetimesByProcessingTime end keys while nothing comes, and weir state shows none that is over.
 func TestLifetimesByProcessingTime(t *testing.T) {
+	testrun.Slow(t)
 	virtual.Test(t, func(t *testing.T) {
 		b := newBench(t, kafkatest.Fake(t).Endpoint, statestore.Pebble)
 		mortal(t, b, "1s", "processing")

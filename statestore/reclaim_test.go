@@ -7,6 +7,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore"
 	"github.com/weirstream/weir/statestore/storetest"
@@ -52,6 +53,7 @@ func (o *opened) burst(t *testing.T, size int) (h record.StateHandle) {
 }
 
 func TestABurstLeavesTheCheckpointUnderLightTraffic(t *testing.T) {
+	testrun.Slow(t)
 	for name, c := range map[string]struct {
 		cache                  int64
 		size                   int

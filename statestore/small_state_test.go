@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/statestore/storetest"
 )
@@ -12,6 +13,7 @@ import (
 // TestTombstonesDoNotFillALargeCache creates and deletes keys over a restored database, as windows
 // do. Their tombstones must stay until a flush, which the size of the cache alone would put off.
 func TestTombstonesDoNotFillALargeCache(t *testing.T) {
+	testrun.Slow(t)
 	files := new(storetest.Files)
 	s := open(t, onBases(t), files)
 	for i := range 20 { // in every key group
@@ -51,6 +53,7 @@ func TestTombstonesDoNotFillALargeCache(t *testing.T) {
 }
 
 func TestALargeCheckpointStoresSharedPrefixesOnce(t *testing.T) {
+	testrun.Slow(t)
 	const keyBytes, perCheckpoint, checkpoints = 1 << 10, 22 << 10, 3 // 66 MiB of keys
 	padding := strings.Repeat("k", keyBytes)
 	for pattern, shares := range map[string]bool{padding + "%d": true, "%d" + padding: false} {

@@ -81,6 +81,7 @@ func checkMergedComeFirst(t *testing.T, h record.StateHandle) {
 }
 
 func TestMemoryAndDeltasReturnSoonAfterABacklog(t *testing.T) {
+	testrun.Slow(t)
 	const size = 64
 	for _, name := range []string{"expired", "deleted", "deleted over a database"} {
 		t.Run(name, func(t *testing.T) {

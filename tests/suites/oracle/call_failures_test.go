@@ -17,6 +17,7 @@ import (
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/tests/servicetest"
 	"github.com/weirstream/weir/tests/virtual"
@@ -273,6 +274,7 @@ func TestCallShrinksCallsThatAreRefusedForNow(t *testing.T) {
 }
 
 func TestCallBlamesATimeoutOnlyAtTheLeastLoad(t *testing.T) {
+	testrun.Slow(t)
 	virtual.Test(t, func(t *testing.T) {
 		var timeouts atomic.Int64
 		job := callStart(t, "key: key, "+serve(t, servicetest.Service{Func: callCount,

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/sidecar"
 )
 
@@ -69,6 +70,7 @@ var viewEdits = map[string]struct {
 }
 
 func TestAStepOnArrivalTakesOtherColumns(t *testing.T) {
+	testrun.Slow(t)
 	for name, e := range viewEdits {
 		texts := func(query, call string) (before, now string) {
 			return e.before[0] + overView(e.before[1], query, call+"("+e.before[2]+")"),
@@ -206,6 +208,7 @@ func TestWaitingRecordsStillLackTheColumnOfAnEarlierEdit(t *testing.T) {
 
 // The first edit ends the sorting, and its checkpoint precedes the release of the sorted records.
 func TestRecordsThatRemainInAnOrderStageAreConverted(t *testing.T) {
+	testrun.Slow(t)
 	const records = 20000
 	plain := overView("n", sumsOfView, "SUM(n)")
 	j := startClocked(t, "job.sql", sortedByTime+plain, 2, 1)
@@ -234,6 +237,7 @@ func TestRecordsThatRemainInAnOrderStageAreConverted(t *testing.T) {
 
 // After the first edit, the waiting records have null or another value for m, and only SUM(m) skips them.
 func TestNoLaterEditReadsTheColumnOfSkippedRecords(t *testing.T) {
+	testrun.Slow(t)
 	const query = "SELECT k, n + 0 * COALESCE(x, 0) FROM (SELECT k, %s FROM v GROUP BY k)"
 	for _, watermark := range []string{"", busyWatermark} {
 		script := func(columns, calls string) string {

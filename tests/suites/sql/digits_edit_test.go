@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 )
 
@@ -142,6 +143,7 @@ func tickModels() map[string]tickModel {
 }
 
 func TestStoredRecordsGetANewPrecision(t *testing.T) {
+	testrun.Slow(t)
 	for query, model := range tickModels() {
 		for _, precisions := range [][]int{{3, 6}, {6, 9}, {9, 6}, {6, 3}, {9, 0, 9}} {
 			t.Run(fmt.Sprint(query, precisions), func(t *testing.T) {

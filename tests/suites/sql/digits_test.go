@@ -17,6 +17,7 @@ import (
 
 	"github.com/weirstream/weir/internal/app/offline"
 	"github.com/weirstream/weir/internal/app/query"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -44,6 +45,7 @@ func wantDigitRows(t *testing.T, got map[string]string, in digitInput, typeName 
 }
 
 func TestTimestampsGiveTheRowsOfTheirTexts(t *testing.T) {
+	testrun.Slow(t)
 	for typeName, in := range map[string]digitInput{
 		"TIMESTAMP":    microInput,
 		"TIMESTAMP(9)": {"0000-01-01 00:00:00.00000000", "1969-12-31 23:59:59.99999999", "9999-12-31 23:59:59.99999999"},
@@ -75,6 +77,7 @@ func restoreDigits(t *testing.T, path string) (*offline.Job, map[string]string) 
 const releasedDigits = "testdata/d4beb77/digits.json"
 
 func TestAJobKeepsTheDigitsThatItHasStored(t *testing.T) {
+	testrun.Slow(t)
 	const current = "testdata/digits-1.json"
 	if _, err := os.Stat(current); err != nil && os.Getenv("WEIR_WRITE_STATE") != "" {
 		writeDigits(t, current)

@@ -108,6 +108,7 @@ func TestWhichSnowflakesTakeFewerSteps(t *testing.T) {
 
 // A job that starts without the rules has the plan of the releases.
 func TestASnowflakeKeepsThePlanOfItsState(t *testing.T) {
+	testrun.Slow(t)
 	const clock = ", at_ms TIMESTAMP(3), WATERMARK FOR at_ms AS at_ms)"
 	script := strings.NewReplacer("balance INT)", "balance INT"+clock, "tier INT)", "tier INT"+clock).
 		Replace(bankScript(snowflake))
@@ -164,6 +165,7 @@ func TestASinkFollowsASnowflakeBackToItsWrittenOrder(t *testing.T) {
 
 // A shared topic rules out a backfill of the group, with and without the rules.
 func TestTheFilterOfAFactRefusesNoFurtherEdit(t *testing.T) {
+	testrun.Slow(t)
 	shared := bankScript(snowflake) + "; INSERT INTO res SELECT id + 10, tier FROM owners"
 	accepts := func(first, where string) bool {
 		job := newBank(t, 1)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -36,6 +37,7 @@ var queriesOnArrival = map[string]string{
 }
 
 func TestWaitingRecordsContinueWithoutTheOrderOfKafkaTime(t *testing.T) {
+	testrun.Slow(t)
 	for name, query := range queriesOnArrival {
 		for _, settings := range []string{"plain", "ttl"} {
 			t.Run(name+" "+settings, func(t *testing.T) {
@@ -193,6 +195,7 @@ func TestTheRecordsBeforeAnUpsertTableAreNotDropped(t *testing.T) {
 
 // The records have 40 MB. A crash follows the first checkpoint, which must not overtake those on disk.
 func TestWaitingRecordsOfAnySizeAreForwardedInOrder(t *testing.T) {
+	testrun.Slow(t)
 	const count = 400
 	script := pairStatements("CREATE TABLE o (p INT PRIMARY KEY, n BIGINT, e STRING) " + upserts + "'o');" +
 		"INSERT INTO o SELECT k, n, e FROM s")

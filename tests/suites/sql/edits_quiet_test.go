@@ -30,6 +30,7 @@ func (j joinBesideWindow) script() string {
 
 // The input never ends and no partition becomes idle, so a row that waits for the watermark is missing.
 func TestAnEditedJoinBesideAWindowWaitsForNothing(t *testing.T) {
+	testrun.Slow(t)
 	for seed := range testrun.Seeds(t, 4) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			job := newBank(t, seed)

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sr/srfake"
 
 	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -74,6 +75,7 @@ const editedUpserts = "CREATE TABLE o (p INT PRIMARY KEY, a INT) " + upserts + "
 
 // A job that does not sort has written those rows before the edit.
 func TestWaitingUpsertsAreWrittenInTheirOldForm(t *testing.T) {
+	testrun.Slow(t)
 	registry := srfake.New()
 	defer registry.Close()
 	t.Setenv("TEST_REGISTRY", registry.URL())

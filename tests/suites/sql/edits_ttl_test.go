@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -167,6 +168,7 @@ func TestANewHavingOverANewAggregateNeedsConsent(t *testing.T) {
 }
 
 func TestASecondEditUnderATTLWaitsForTheRowsOfTheFirst(t *testing.T) {
+	testrun.Slow(t)
 	const payers = 3000
 	sums, last := bankScript(sumsByPayer), bankScript(lastPayments+keptPayments)
 	for name, c := range map[string]struct{ plain, filter, second string }{

@@ -87,6 +87,7 @@ func TestWindowsBoundTheStateOfRandomQueries(t *testing.T) {
 }
 
 func TestWindowsBoundTheStateOfFurtherQueries(t *testing.T) {
+	testrun.Slow(t)
 	for selected, settings := range map[string]string{
 		hotItems: "",
 		"SELECT k, w, n FROM counts c WHERE n = (SELECT MAX(n) FROM counts o WHERE o.w = c.w)":            "",
@@ -112,6 +113,7 @@ func TestWindowsBoundTheStateOfFurtherQueries(t *testing.T) {
 
 // Local bounds are before or after the instants at which their windows close.
 func TestLocalWindowsBecomeFinalAtTheirInstants(t *testing.T) {
+	testrun.Slow(t)
 	const selected = "SELECT a.k, a.w, SUM(a.n * b.n) AS n FROM assigned a JOIN sums b ON a.w = b.w GROUP BY a.k, a.w"
 	random := rand.New(rand.NewPCG(2, 0))
 	events := windowEvents(random, 180, 0)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -27,6 +28,7 @@ func (j ruleJob) guardedRows(from, to int) {
 
 // Each edited job is compared with a new one, which runs its joins as written.
 func TestJoinOrderKeepsTheRowsOfOn(t *testing.T) {
+	testrun.Slow(t)
 	const equal = "x.n = w.n AND y.m = w.m"
 	const exists = "EXISTS (SELECT 1 FROM z t WHERE t.id = w.k + 1)"
 	for name, c := range map[string]struct{ on, later, where string }{

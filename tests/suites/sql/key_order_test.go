@@ -11,6 +11,7 @@ import (
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
@@ -124,6 +125,7 @@ func TestALookupKeepsTheOrderOfADeclaredKey(t *testing.T) {
 }
 
 func TestARunningLookupChangesItsFormOnRequest(t *testing.T) {
+	testrun.Slow(t)
 	forParcelScripts(t, func(t *testing.T, script string) {
 		j := startParcels(t, acceptsArrival+script, 3)
 		j.commit(parcelScans(0))

@@ -11,10 +11,12 @@ import (
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/app/offline"
 	"github.com/weirstream/weir/internal/app/query"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 )
 
 func TestLargeListsAreBoundedInBytes(t *testing.T) {
+	testrun.Slow(t)
 	const plain, once, sorted = "e, ''", "DISTINCT e, ''", "e, '' ORDER BY e"
 	for _, c := range []struct {
 		from, argument string

@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 )
 
@@ -58,6 +59,7 @@ func BenchmarkOrdersWithTheirItems(b *testing.B) {
 
 // Each change writes the whole list. No step may allocate memory for each of its items.
 func TestAChangeOfALongListAllocatesAsOneOfAShortList(t *testing.T) {
+	testrun.Slow(t)
 	short := testing.AllocsPerRun(1, func() { fillOrders(t, 100, 10) })
 	long := testing.AllocsPerRun(1, func() { fillOrders(t, 5, 200) })
 	if long > 2*short {

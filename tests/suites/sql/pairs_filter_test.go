@@ -32,6 +32,7 @@ func TestFilterInJoinFormsOnlyTheNeededPairs(t *testing.T) {
 
 // At each edit, the topic gets the same rows as without the rule, and so no partial total.
 func TestFilterInJoinFollowsEdits(t *testing.T) {
+	testrun.Slow(t)
 	const from = " FROM u x JOIN u y ON x.k = y.k WHERE x.n > 15 AND y.m < 9"
 	reversed := [2]string{"x.n >", "x.n <"}
 	for _, statement := range []string{"x.id, y.id, x.n + y.m" + from, "x.k, 0, SUM(x.n + y.m)" + from + " GROUP BY x.k"} {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/record"
 )
 
@@ -204,6 +205,7 @@ func (f *editedFile) lookUpAll() {
 }
 
 func TestALookupKeepsExpiredPairsUnderAnotherKey(t *testing.T) {
+	testrun.Slow(t)
 	interrupted := 0
 	run := func(text string, seed int) []string {
 		options := offline.Options{Subtasks: 2, Unaligned: true, Random: rand.New(rand.NewPCG(uint64(seed), 0))}

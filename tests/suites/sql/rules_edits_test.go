@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -47,6 +48,7 @@ func countedTriples(times int, matches func(x, y, w int) bool) (rows []string) {
 }
 
 func TestJoinOrderContinuesWithOn(t *testing.T) {
+	testrun.Slow(t)
 	const equal, further = "x.n = w.n AND y.m = w.m", " LEFT JOIN u t ON t.id = x.id"
 	const all = equal + " AND x.id < y.id"
 	want := countedTriples(1, func(x, y, w int) bool { return x%3 == w%3 && y%4 == w%4 && x < y })

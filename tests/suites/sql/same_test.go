@@ -30,6 +30,7 @@ func TestRandomTTLQueriesGiveTheSameAnswerFromAnyFeed(t *testing.T) {
 }
 
 func TestRandomTTLQueriesOverALoadedHistory(t *testing.T) {
+	testrun.Slow(t)
 	forTTLTrials(t, 12, func(random *rand.Rand) ttlTrial { return ttlTrial{script: newLoadedScript(random)} })
 }
 
