@@ -130,25 +130,27 @@ func (m *recentChanges) hasDeletion(lookupKey []byte) bool {
 	return slices.ContainsFunc(m.of(lookupKey), func(ch *recentChange) bool { return ch.deletes })
 }
 
-// lastDeleted returns the newest version of a row that was deleted after r, or no row. r may have
-// followed the insertion of that version, even if an earlier deletion has the timestamp of r.
+// lastDeleted returns the newest version of a row that is now deleted, or no row if all deletions
+// precede r. An older version could be one that was replaced before r was written.
 func (m *recentChanges) lastDeleted(primaryKey []byte, r *record.Record) half {
-	for _, ch := range slices.Backward(m.of(primaryKey)) {
-		if ch.deletes && ch.follows(r, true) {
-			return ch.row
-		}
+	deletions := m.of(primaryKey)
+	if !slices.ContainsFunc(deletions, func(ch *recentChange) bool { return ch.follows(r, true) }) {
+		return half{}
 	}
-	return half{}
+	return deletions[len(deletions)-1].row
 }
 
-// after returns the rows that a lookup key had when r was written, and that are now deleted. If there are
-// any, former has the value that each changed row had then, or nil. Among the changes with the timestamp
-// of r, the record counts as written just before the first deletion. A row that existed then, and is
-// written again with that timestamp, counts with the later version: r may have followed that write.
+// after returns the rows that a lookup key had when r was written, and that are now deleted. If there
+// are any, former has the value that each changed row had then, or nil.
 func (m *recentChanges) after(lookupKey []byte, r *record.Record) (deleted []half, former map[string][]byte) {
 	changes := m.of(lookupKey)
-	first := slices.IndexFunc(changes, func(ch *recentChange) bool { return ch.deletes && ch.follows(r, true) })
-	if first < 0 {
+	place := placeInTie(changes, r.KafkaTime())
+	follows := func(i int) bool { return changes[i].follows(r, i >= place) }
+	undoesDeletion := false
+	for i, ch := range changes {
+		undoesDeletion = undoesDeletion || ch.deletes && follows(i)
+	}
+	if !undoesDeletion {
 		return nil, nil
 	}
 
@@ -157,17 +159,29 @@ func (m *recentChanges) after(lookupKey []byte, r *record.Record) (deleted []hal
 	for i, ch := range changes {
 		key := string(ch.row.Key)
 		exists[key] = !ch.deletes
-		if !ch.follows(r, i >= first) {
-			continue
-		}
-		if _, decided := former[key]; !decided {
+		if _, decided := former[key]; !decided && follows(i) {
 			former[key] = ch.row.Value
 			deleted = append(deleted, ch.row)
 		}
-		if !ch.deletes && ch.written == r.KafkaTime() && former[key] != nil {
-			delete(former, key)
-			deleted = slices.DeleteFunc(deleted, func(row half) bool { return string(row.Key) == key })
-		}
 	}
 	return slices.DeleteFunc(deleted, func(row half) bool { return row.Value == nil || exists[string(row.Key)] }), former
+}
+
+// placeInTie returns the index from which the changes with a record's timestamp count as later than
+// the record. That is the first deletion after the last return of a deleted row. An earlier place
+// could show a version that was replaced before the record was written.
+func placeInTie(changes []*recentChange, timestamp int64) int {
+	place, deleted := len(changes), map[string]bool{}
+	for i, ch := range changes {
+		switch {
+		case ch.written != timestamp:
+		case ch.deletes:
+			deleted[string(ch.row.Key)] = true
+			place = min(place, i)
+		case deleted[string(ch.row.Key)]:
+			delete(deleted, string(ch.row.Key))
+			place = len(changes)
+		}
+	}
+	return place
 }

@@ -59,12 +59,14 @@ func TestARowThatIsWrittenAgainInTheSameMillisecondHasItsLaterVersion(t *testing
 		at            int64
 	}
 	for want, changes := range map[string][]change{
-		"[{a 2}] map[a:2]":     {{"a", "1", "", 10}, {"a", "", "2", 10}, {"a", "2", "", 12}},
-		"[{a 3}] map[a:3]":     {{"a", "1", "", 10}, {"a", "", "2", 10}, {"a", "2", "3", 10}, {"a", "3", "", 10}},
-		"[{a 1}] map[a:1]":     {{"a", "1", "", 10}, {"a", "", "2", 11}, {"a", "2", "", 12}},
-		"[{b 1}] map[b:1]":     {{"b", "1", "", 10}, {"a", "1", "2", 10}},
-		"[{b 1}] map[a: b:1]":  {{"b", "1", "", 10}, {"a", "", "2", 10}},
-		"[{b 1}] map[a:2 b:1]": {{"b", "1", "", 10}, {"a", "1", "2", 10}, {"a", "2", "3", 11}},
+		"[{a 2}] map[a:2]": {{"a", "1", "", 10}, {"a", "", "2", 10}, {"a", "2", "", 12}},
+		"[{a 3}] map[a:3]": {{"a", "1", "", 10}, {"a", "", "2", 10}, {"a", "2", "3", 10}, {"a", "3", "", 10}},
+		"[{a 1}] map[a:1]": {{"a", "1", "", 10}, {"a", "", "2", 11}, {"a", "2", "", 12}},
+		"[] map[]":         {{"b", "1", "", 10}, {"a", "1", "", 10}, {"a", "", "2", 10}},
+
+		// The record sees all rows as of one moment.
+		"[{b 1}] map[a:1 b:1]": {{"b", "1", "", 10}, {"a", "1", "2", 10}},
+		"[{a 4}] map[a:4]":     {{"a", "1", "", 10}, {"b", "", "1", 10}, {"a", "", "4", 10}, {"a", "4", "", 12}},
 	} {
 		m := &recentChanges{clock: func() time.Duration { return 0 }, byKey: map[string][]*recentChange{}}
 		for _, c := range changes {
@@ -82,7 +84,7 @@ func TestALookupByPrimaryKeyFindsTheLastDeletedVersion(t *testing.T) {
 	m := &recentChanges{clock: func() time.Duration { return 0 }, byKey: map[string][]*recentChange{}}
 	m.add(nil, half{Value: []byte("1")}, nil, &record.Record{Timestamp: 10})
 	m.add(nil, half{Value: []byte("2")}, nil, &record.Record{Timestamp: 12})
-	for at, want := range map[int64]string{10: "2", 12: "2", 13: "", 9 - recentReach: ""} {
+	for at, want := range map[int64]string{10: "2", 12: "2", 13: "", 10 - recentReach: "2", 9 - recentReach: ""} {
 		if got := m.lastDeleted(nil, &record.Record{Timestamp: at}).Value; string(got) != want {
 			t.Errorf("a record of the time %d gets %q, want %q", at, got, want)
 		}
