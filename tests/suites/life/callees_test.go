@@ -89,8 +89,8 @@ func (l *life) outage(o operation) {
 	}
 }
 
-// shutDown stops the job after some requests. The callees end ms milliseconds after the first signal,
-// as containers in the same pod do. Then all start again.
+// shutDown stops the job after some requests. The callees end ms milliseconds after the first
+// signal, as containers in the same pod do. Then all start again.
 func (l *life) shutDown(o operation) {
 	l.disturbed = true
 	for _, i := range l.job.instances {

@@ -20,7 +20,7 @@ type query struct {
 	appends bool
 	// delivered is true if the job also posts the output to a service.
 	delivered bool
-	// handled is true if the query reads the results of the handler, which makes the job a pipeline file.
+	// handled is true if the query reads the results of the handler. The job is then a pipeline file.
 	handled bool
 	// netted is true if the output asks for net changes.
 	netted bool
@@ -255,16 +255,16 @@ func copyOrders(p period, r reference) {
 // The guarantees have one exception: a row that is deleted twice may briefly return.
 func joinCountries(p period, r reference) {
 	stored := slices.Collect(maps.Values(p.history[:p.from].table(customers)))
-	beforeDeletion := map[key]step{}
+	beforeDeletion, previous := map[key]step{}, map[key]change{}
 	for _, c := range append(stored, p.changes(customers)...) {
 		k := key{id: c.id}
 		switch {
 		case !c.deleted && c.amount < p.limit:
 			for _, country := range p.history[:p.to].versions(countries, c.country, p.from) {
-				if country.deleted {
-					r.push(k, absent)
-				} else {
+				if !country.deleted {
 					r.push(k, row{c.seq, country.seq})
+				} else if previous[k].country != c.country {
+					r.push(k, absent)
 				}
 			}
 		case !r.last(k).within(step{absent}):
@@ -273,6 +273,7 @@ func joinCountries(p period, r reference) {
 			r.push(k, earlier.or(step{absent})...)
 			r.push(k, absent)
 		}
+		previous[k] = c
 	}
 }
 
