@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -37,20 +36,33 @@ func lifeBugs() []lifeBug {
 		{"forget_former_input", "Repairs", 5, 10, `(totals|windows|regions|enriched): key .*`},
 		{"ignore_newer_query", "Repairs", 96, 10, `subtotals: key .*`},
 		// The parked step gets its watermark in a busy loop, which stops the virtual clock.
-		{"overtake_parked", "Handlers", 1, 10, `screened: key .*|panic: test timed out.*`},
+		// The stacks of the timeout then show that loop.
+		{"overtake_parked", "Handlers", 1, 10, `screened: key .*|task\.catchUp\(`},
 	}
 }
 
 // TestPlantedBugsOfLivesAreFound by drawn lives. A life that finds a bug must pass without it.
 func TestPlantedBugsOfLivesAreFound(t *testing.T) {
 	testrun.OnlyLong(t, "TestPlantedBugsAreFound")
-	l := lives{binary: filepath.Join(t.TempDir(), "life"), passed: map[string]bool{}}
-	out, err := exec.Command("go", "test", "-c", "-tags", "planted", "-o", l.binary, "../life").CombinedOutput()
-	if err != nil {
-		t.Fatalf("building the tests of lives: %v\n%s", err, out)
-	}
+	l := lives{binary: buildTests(t, "../life"), passed: map[string]bool{}}
 	for _, bug := range lifeBugs() {
 		t.Run(bug.name, func(t *testing.T) { l.find(t, bug) })
+	}
+}
+
+// TestPlantedBugsOfBarriersAreFound by the tests of package task, which set the rare states up directly.
+func TestPlantedBugsOfBarriersAreFound(t *testing.T) {
+	testrun.OnlyLong(t, "TestPlantedBugsAreFound")
+	binary := buildTests(t, "../../../task")
+	for bug, test := range map[string]string{
+		"store_held_last": "TestHeldRowsAreStoredBeforeNewerOnes",
+		"overtake_parked": "TestAWatermarkDoesNotOvertakeParkedRecords",
+	} {
+		run := exec.Command(binary, "-test.timeout=1m", "-test.run=^"+test+"$")
+		run.Env = append(os.Environ(), "WEIR_PLANTED="+bug)
+		if out, err := run.CombinedOutput(); err == nil || !strings.Contains(string(out), "--- FAIL: "+test) {
+			t.Errorf("%s is not found: %v\n%s", bug, err, out)
+		}
 	}
 }
 

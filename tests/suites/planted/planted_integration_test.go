@@ -27,6 +27,17 @@ func build(t *testing.T, tags string) string {
 	return binary
 }
 
+// buildTests returns the test binary of the package in dir, with the bugs to choose from.
+func buildTests(t *testing.T, dir string) string {
+	t.Helper()
+	binary := filepath.Join(t.TempDir(), "tests")
+	out, err := exec.Command("go", "test", "-c", "-tags", "planted", "-o", binary, dir).CombinedOutput()
+	if err != nil {
+		t.Fatalf("building the tests in %s: %v\n%s", dir, err, out)
+	}
+	return binary
+}
+
 func TestNothingIsFoundWithoutABug(t *testing.T) {
 	testrun.OnlyLong(t, "tests/suites/chaos, which uses the same checker")
 	binary := build(t, "")
@@ -98,11 +109,7 @@ func find(t *testing.T, binary string, instances int, bug string) {
 // TestPlantedBugsOfStateAreFound by random operations on it, which take seconds for that.
 func TestPlantedBugsOfStateAreFound(t *testing.T) {
 	testrun.OnlyLong(t, "TestPlantedBugsAreFound")
-	binary := filepath.Join(t.TempDir(), "statestore")
-	if out, err := exec.Command("go", "test", "-c", "-tags", "planted", "-o", binary, "../../../statestore").
-		CombinedOutput(); err != nil {
-		t.Fatalf("building the tests of statestore: %v\n%s", err, out)
-	}
+	binary := buildTests(t, "../../../statestore")
 	for _, bug := range []string{"lose_delta", "stale_base", "reuse_local_store"} {
 		run := exec.Command(binary, "-test.failfast", "-test.run", "^TestMetamorphic$")
 		run.Dir = "../../../statestore"
@@ -116,11 +123,7 @@ func TestPlantedBugsOfStateAreFound(t *testing.T) {
 // TestPlantedBugsOfEventTimeAreFound by the tests with random input, with the seeds that CI uses.
 func TestPlantedBugsOfEventTimeAreFound(t *testing.T) {
 	testrun.OnlyLong(t, "TestPlantedBugsAreFound")
-	binary := filepath.Join(t.TempDir(), "oracle")
-	if out, err := exec.Command("go", "test", "-c", "-tags", "planted", "-o", binary, "../oracle").
-		CombinedOutput(); err != nil {
-		t.Fatalf("building the oracle tests: %v\n%s", err, out)
-	}
+	binary := buildTests(t, "../oracle")
 	for _, bug := range []string{"forget_watermark", "fire_early", "lose_timers", "window_end_inclusive"} {
 		run := exec.Command(binary, "-test.failfast", "-test.skip", "^(TestMistake|TestCall|TestIDs|TestStored)")
 		run.Dir, run.Env = "../oracle", append(os.Environ(), "WEIR_PLANTED="+bug)
