@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/weirstream/weir/internal/base/tcp"
 	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/tests/kafkatest"
@@ -49,7 +50,8 @@ func (f *fixture) produce(t *testing.T, n int) {
 // time.
 func (f *fixture) produceCompressed(t *testing.T, codec kgo.CompressionCodec, n int) {
 	t.Helper()
-	client, err := kgo.NewClient(kgo.SeedBrokers(f.fake.ListenAddrs()...), kgo.Dialer(virtual.NetworkOf(t).Dial),
+	network := tcp.OrSystem(virtual.NetworkOf(t))
+	client, err := kgo.NewClient(kgo.SeedBrokers(f.fake.ListenAddrs()...), kgo.Dialer(network.Dial),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchCompression(codec),
 		kgo.ProducerBatchMaxBytes(16<<10), kgo.DisableClientMetrics())
 	if err != nil {
@@ -154,7 +156,7 @@ func TestConsumerReadsEverythingInOrderWithinItsPrefetch(t *testing.T) {
 }
 
 func TestConsumerGoesOnFromItsPositionsAndFollowsLeaders(t *testing.T) {
-	virtual.Test(t, func(t *testing.T) {
+	virtual.TestUnlessRace(t, func(t *testing.T) {
 		f := newFixture(t)
 		f.produce(t, 100)
 		topic, err := f.cluster.Topic(t.Context(), "in")
@@ -184,7 +186,7 @@ func TestConsumerGoesOnFromItsPositionsAndFollowsLeaders(t *testing.T) {
 }
 
 func TestConsumerStopsAtAGapAndAtARecreatedTopic(t *testing.T) {
-	virtual.Test(t, func(t *testing.T) {
+	virtual.TestUnlessRace(t, func(t *testing.T) {
 		f := newFixture(t)
 		f.produce(t, 10)
 		topic, err := f.cluster.Topic(t.Context(), "in")

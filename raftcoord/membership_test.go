@@ -122,7 +122,7 @@ func TestPromisesAreOneAtATime(t *testing.T) {
 }
 
 func TestALaterInstanceJoinsAndGetsAVote(t *testing.T) {
-	virtual.Test(t, func(t *testing.T) {
+	virtual.TestUnlessRace(t, func(t *testing.T) {
 		c := started(t, 3)
 		want := c.attempts(1)
 		c.start("weir-9", ports.Free(t))

@@ -21,7 +21,7 @@ import (
 )
 
 func TestThreeElectOneAndAgree(t *testing.T) {
-	virtual.Test(t, func(t *testing.T) {
+	virtual.TestUnlessRace(t, func(t *testing.T) {
 		c := started(t, 3)
 		c.allAt(c.attempts(3))
 		_, in := c.leader()
@@ -165,7 +165,7 @@ func TestAStopAnswersWhoeverWaits(t *testing.T) {
 }
 
 func TestAFollowerFarBehindGetsASnapshot(t *testing.T) {
-	virtual.Test(t, func(t *testing.T) {
+	virtual.TestUnlessRace(t, func(t *testing.T) {
 		c := started(t, 3)
 		c.attempts(1)
 		leader, _ := c.leader()
@@ -190,7 +190,7 @@ func TestAFollowerFarBehindGetsASnapshot(t *testing.T) {
 }
 
 func TestARestartOfAllKeepsTheState(t *testing.T) {
-	virtual.Test(t, func(t *testing.T) {
+	virtual.TestUnlessRace(t, func(t *testing.T) {
 		c := started(t, 3)
 		attempt := c.attempts(5)
 		for i := range 3 {
@@ -213,7 +213,7 @@ func TestARestartOfAllKeepsTheState(t *testing.T) {
 }
 
 func TestAStopHandsLeadershipOver(t *testing.T) {
-	virtual.Test(t, func(t *testing.T) {
+	virtual.TestUnlessRace(t, func(t *testing.T) {
 		c := patient(t)
 		leader, in := c.leader()
 		delete(c.instances, leader)

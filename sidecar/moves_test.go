@@ -192,8 +192,8 @@ func (j *movingJob) checkResults() {
 }
 
 func TestARollOntoEmptyDisksDownloadsWhileTheJobRuns(t *testing.T) {
+	testrun.Slow(t)
 	virtual.TestUnlessRace(t, func(t *testing.T) {
-		testrun.Slow(t)
 		j := newMovingJob(t, func(*movingJob, *instance) {})
 		for _, old := range j.members[:3] {
 			j.join().ready()
@@ -291,8 +291,8 @@ func TestAHangingPreloadBlocksNoMove(t *testing.T) {
 }
 
 func TestAStopWaitsForAPreloadOnlyWithinItsTimeout(t *testing.T) {
+	testrun.OnlyLong(t, "TestAHangingPreloadBlocksNoMove")
 	virtual.Test(t, func(t *testing.T) {
-		testrun.OnlyLong(t, "TestAHangingPreloadBlocksNoMove")
 		j := newMovingJob(t, func(_ *movingJob, m *instance) { m.settings.Timeouts.Shutdown = 15 * time.Second })
 		j.bucket.hold()
 
@@ -304,8 +304,8 @@ func TestAStopWaitsForAPreloadOnlyWithinItsTimeout(t *testing.T) {
 }
 
 func TestAStopKeepsItsPreloadThroughASlowRestore(t *testing.T) {
+	testrun.OnlyLong(t, "TestOverlappingStopsPreloadForAnotherRevision")
 	virtual.Test(t, func(t *testing.T) {
-		testrun.OnlyLong(t, "TestOverlappingStopsPreloadForAnotherRevision")
 		j := newMovingJob(t, func(*movingJob, *instance) {})
 		coordinator := j.awaitWorkers(3)
 		workers := slices.DeleteFunc(slices.Clone(j.members), func(m *instance) bool { return m == coordinator })
@@ -427,8 +427,8 @@ func TestAStandbySavesTheDownloadAfterACrash(t *testing.T) {
 }
 
 func TestIdlenessOutlastsTheCoordinator(t *testing.T) {
+	testrun.Slow(t)
 	virtual.Test(t, func(t *testing.T) {
-		testrun.Slow(t)
 		const idle = 8 * time.Second
 		d := newDeployment(t)
 		d.settings.Graph = d.inEventTimeOrder(idle.String(), "clock")

@@ -10,10 +10,12 @@ import (
 // Endpoint.Run are Runners.
 type Runner func(t *testing.T, name string, test func(*testing.T, *Endpoint))
 
-// RunOnFake runs a subtest in virtual time, on a Fake of its own.
+// RunOnFake runs a subtest as virtual.TestUnlessRace does, on a Fake of its own.
 func RunOnFake(t *testing.T, name string, test func(*testing.T, *Endpoint)) {
 	t.Helper()
-	virtual.Subtest(t, name, func(t *testing.T) { test(t, Fake(t).Endpoint) })
+	t.Run(name, func(t *testing.T) {
+		virtual.TestUnlessRace(t, func(t *testing.T) { test(t, Fake(t).Endpoint) })
+	})
 }
 
 // Run runs a subtest on the wall clock, on the brokers of e.
