@@ -53,8 +53,9 @@ func TestMySQLSurvivesFaults(t *testing.T) {
 	for _, flavor := range flavors {
 		t.Run(string(flavor), func(t *testing.T) {
 			db := mysqltest.Start(t, flavor)
-			db.Query("CREATE TABLE pages (views bigint, time decimal(30), last json)")
-			db.Query("CREATE TABLE users (name varchar(99) PRIMARY KEY) SELECT '' AS name, pages.* FROM pages")
+			const totals = "views bigint, time decimal(30), last json"
+			db.Query("CREATE TABLE pages (" + totals + ")")
+			db.Query("CREATE TABLE users (name varchar(99) PRIMARY KEY, " + totals + ")")
 			proxy := db.Proxied()
 			b := newBed(t, testrun.Number(t, "SEED", 1), several(t, 3), func(p *pipeline) {
 				p.Database, p.DatabaseKeys = "mysql", fmt.Sprintf("url: %q", proxy.URL())
