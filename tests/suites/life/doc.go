@@ -11,9 +11,12 @@
 //	rollback back=1 succeeds
 //
 // Each query has a limit, as in WHERE amount < 90, and an edit changes that limit. A failed test
-// prints its life. Save that in testdata, where TestWrittenLives runs it, and delete lines while it
-// still fails. The order of goroutines varies, so a race may need -count. LOG=1 prints the output
-// of the job and of the commands.
+// prints its life. Save that as testdata/NAME.txt, and delete lines while it still fails:
+//
+//	go test -v -run TestWrittenLives/NAME ./tests/suites/life
+//
+// The order of goroutines varies, so a race may need -count. LOG=1 prints the output of the job and
+// of the commands.
 //
 // Instances and commands run through cli.Run. The broker is kfake.
 //

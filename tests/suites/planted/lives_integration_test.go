@@ -50,18 +50,18 @@ func TestPlantedBugsOfLivesAreFound(t *testing.T) {
 	}
 }
 
-// TestPlantedBugsOfBarriersAreFound by the tests of package task, which set the rare states up directly.
-func TestPlantedBugsOfBarriersAreFound(t *testing.T) {
+// TestPlantedBugsOfOrderAreFound by unit tests, which set the rare states up directly.
+func TestPlantedBugsOfOrderAreFound(t *testing.T) {
 	testrun.OnlyLong(t, "TestPlantedBugsAreFound")
-	binary := buildTests(t, "../../../task")
-	for bug, test := range map[string]string{
-		"store_held_last": "TestHeldRowsAreStoredBeforeNewerOnes",
-		"overtake_parked": "TestAWatermarkDoesNotOvertakeParkedRecords",
+	for _, c := range []struct{ bug, dir, test string }{
+		{"store_held_last", "task", "TestHeldRowsAreStoredBeforeNewerOnes"},
+		{"overtake_parked", "task", "TestAWatermarkDoesNotOvertakeParkedRecords"},
+		{"release_by_key", "topology/internal/runtime/keyed", "TestHeldRecordsOfAllKeysKeepTheirOrder"},
 	} {
-		run := exec.Command(binary, "-test.timeout=1m", "-test.run=^"+test+"$")
-		run.Env = append(os.Environ(), "WEIR_PLANTED="+bug)
-		if out, err := run.CombinedOutput(); err == nil || !strings.Contains(string(out), "--- FAIL: "+test) {
-			t.Errorf("%s is not found: %v\n%s", bug, err, out)
+		run := exec.Command(buildTests(t, testrun.File(c.dir)), "-test.timeout=1m", "-test.run=^"+c.test+"$")
+		run.Env = append(os.Environ(), "WEIR_PLANTED="+c.bug)
+		if out, err := run.CombinedOutput(); err == nil || !strings.Contains(string(out), "--- FAIL: "+c.test) {
+			t.Errorf("%s is not found: %v\n%s", c.bug, err, out)
 		}
 	}
 }
