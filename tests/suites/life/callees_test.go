@@ -80,9 +80,7 @@ func (l *life) outage(o operation) {
 	l.trade(o)
 	switch {
 	case o.has("stop"):
-		for _, i := range l.job.instances {
-			l.job.stop(i)
-		}
+		l.job.stopAll()
 		l.job.start(l.script)
 	case o.has("crash"):
 		l.kill(o)
@@ -99,9 +97,7 @@ func (l *life) shutDown(o operation) {
 	l.trade(o)
 
 	exit := time.AfterFunc(time.Duration(o.numbers["ms"])*time.Millisecond, func() { l.callees.down.Store(true) })
-	for _, i := range l.job.instances {
-		l.job.stop(i)
-	}
+	l.job.stopAll()
 	exit.Stop()
 	l.callees.down.Store(false)
 	l.job.start(l.script)

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -117,8 +118,24 @@ func (d *deployment) kill(i *instance) {
 	i.running = nil
 }
 
-func (d *deployment) stop(i *instance) {
-	if status := i.running.Stop(); status != 0 {
+// statusUnfinished is the exit status of a stop without a final checkpoint.
+const statusUnfinished = 4
+
+// stopAll stops one instance after another. The last one of a cluster has no majority, so it cannot
+// take a final checkpoint if the previous stop has left it work.
+func (d *deployment) stopAll() {
+	for n, i := range d.instances {
+		if n > 0 && n == len(d.instances)-1 {
+			d.stop(i, statusUnfinished)
+		} else {
+			d.stop(i)
+		}
+	}
+}
+
+// stop expects the exit status 0, or one of alsoAllowed.
+func (d *deployment) stop(i *instance, alsoAllowed ...int) {
+	if status := i.running.Stop(); status != 0 && !slices.Contains(alsoAllowed, status) {
 		d.t.Fatalf("%s has stopped with status %d:\n%s", i.name, status, i.running.Stderr.Tail())
 	}
 	i.running = nil
