@@ -55,7 +55,7 @@ demo: build ## a job that is killed again and again, and the proof that nothing 
 
 # Many tests wait for most of their time, so that two cores have room for more than two.
 AT_ONCE = $(shell n=$$(getconf _NPROCESSORS_ONLN); echo $$((n > 4 ? n : 4)))
-# Packages also spend much of their time in the linker, so two more run at once. The linker has a low priority, and so delays no test.
+# Packages also spend much of their time in the linker, so two more run at once.
 PACKAGES_AT_ONCE = $(shell echo $$(($(AT_ONCE) + 2)))
 # These start first. They wait or use one core, so the run would otherwise end with idle processors.
 LONGEST := ./sidecar ./internal/app/cli ./tests/suites/life ./tests/suites/oracle ./tests/suites/sql ./statestore ./checkpoint ./raftcoord ./tests/suites/docs ./txsink
@@ -64,7 +64,10 @@ LONGEST := ./sidecar ./internal/app/cli ./tests/suites/life ./tests/suites/oracl
 # "make race" and "make integration" use the disk, except in tests/suites/compat.
 TEST_TMPDIR ?= $(shell findmnt -nbo AVAIL,OPTIONS /dev/shm 2>/dev/null | \
 	awk '{ fits = $$1 > 6e9 && $$2 ~ /^rw/ && $$2 !~ /noexec/ } END { if (fits) print "/dev/shm" }')
-GO_TEST = $(if $(TEST_TMPDIR),TMPDIR='$(TEST_TMPDIR)') $(GO) test -toolexec=nice -p $(PACKAGES_AT_ONCE) -parallel $(AT_ONCE) -timeout 10m
+# The linker has a low priority, so that it delays no slow test on the wall clock. Not in "make test": on a busy machine it would starve.
+LOW_PRIORITY := -toolexec=nice
+test: LOW_PRIORITY :=
+GO_TEST = $(if $(TEST_TMPDIR),TMPDIR='$(TEST_TMPDIR)') $(GO) test $(LOW_PRIORITY) -p $(PACKAGES_AT_ONCE) -parallel $(AT_ONCE) -timeout 10m
 QUICK_PACKAGES = GO='$(GO)' tests/tools/quick-packages.sh
 .PHONY: test test-all
 # Most tests have a heap of a few megabytes, which the default would collect all the time.
