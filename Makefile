@@ -253,9 +253,11 @@ network-test: ## three instances behind real packet filters, in a network namesp
 	$(GO) test -count=1 -v -timeout 30m -tags bench -run 'TestFaults/$(ONLY)' ./tests/bench/network
 
 LIVES ?= 30
+LIFE_THEMES = sed -n 's/^func TestLivesWith\([A-Za-z]*\).*/\1/p' tests/suites/life/life_test.go
 .PHONY: life
 life: export GOGC ?= 400
 life: ## random lives of SQL jobs in virtual time; SEED= is the first, LIVES= their number for each theme, ONLY=Repairs one theme
+	@$(LIFE_THEMES) | grep -q '^$(ONLY)' || { echo 'ONLY must be one of:' $$($(LIFE_THEMES)); exit 2; }
 	SEED=$(SEED) WEIR_SEEDS=$(LIVES) $(GO_TEST) -count=1 -v -timeout 12h -run 'TestLivesWith$(ONLY)' ./tests/suites/life
 
 .PHONY: metamorphic

@@ -18,6 +18,14 @@
 // The order of goroutines varies, so a race may need -count. LOG=1 prints the output of the job and
 // of the commands.
 //
+// The table usage in text_test.go lists the operations with their arguments:
+//
+//   - count is a number of requests to the services. On job, kill or rescale, they form a backlog.
+//   - A fault ends with its operation, so kill also starts the instance again.
+//   - back=1 selects the newest savepoint. An edit or a repair leaves one.
+//   - A command may refuse, or lack a savepoint, unless its line has the word succeeds.
+//   - Each life ends with a few further requests, which show whether the state fits the rows.
+//
 // Instances and commands run through cli.Run. The broker is kfake.
 //
 // # The reference
@@ -30,7 +38,7 @@
 // # Extending it
 //
 //   - A query is an entry of queries, with its SQL and a function that gives its steps.
-//   - An operation is a case of life.perform, and an entry in the menu of a theme.
+//   - An operation is a case of life.perform, with an entry in usage and in the menu of a theme.
 //   - The rows that a repair may leave are in repair.allowed.
 //
 // docs/internals/faults.md lists what is not checked.

@@ -53,7 +53,11 @@ func TestWrittenLives(t *testing.T) {
 // WEIR_SEEDS replace both numbers. The default seeds draw small jobs, which cost less.
 func runTheme(t *testing.T, name string, seed, lives uint64) map[string]int {
 	counts, first := map[string]int{}, testrun.Number(t, "SEED", seed)
-	for n := range testrun.Seeds(t, lives) {
+	lives = testrun.Seeds(t, lives)
+	if lives == 0 {
+		t.Fatal("the number of lives must be at least 1")
+	}
+	for n := range lives {
 		t.Run(fmt.Sprint("seed=", first+n), func(t *testing.T) { run(t, themes[name].draw(first+n), counts) })
 	}
 	t.Log(counts)
@@ -72,7 +76,8 @@ func run(t *testing.T, text string, counts map[string]int) {
 	performed := []string{operations[0].line}
 	defer func() {
 		if t.Failed() {
-			t.Logf("to repeat this life, save it as testdata/NAME.txt:\n%s", strings.Join(performed, "\n"))
+			t.Logf("to repeat this life, save it as tests/suites/life/testdata/NAME.txt, and run "+
+				"go test -v -run TestWrittenLives/NAME ./tests/suites/life\n%s", strings.Join(performed, "\n"))
 		}
 	}()
 

@@ -86,10 +86,10 @@ func (l *life) perform(o operation) {
 
 	case "trim":
 		l.settle()
-		l.broker.trim(l.script.topicOf(o.words[0]), o.numbers["percent"])
+		l.broker.trim(l.script.topicOf(o.topic), o.numbers["percent"])
 	case "policy":
 		l.settle()
-		l.broker.setPolicy(l.script.topicOf(o.words[0]), o.words[1])
+		l.broker.setPolicy(l.script.topicOf(o.topic), o.policy)
 
 	case "kill":
 		l.kill(o)
@@ -121,7 +121,7 @@ func (l *life) perform(o operation) {
 	case "redrive":
 		l.redrive(o)
 	default:
-		l.t.Fatalf("unknown operation %q", o.name)
+		l.t.Fatalf("%s must be the first operation", o.name)
 	}
 }
 
