@@ -324,7 +324,8 @@ func (f *fixture) refuse(code sarama.KError, when func(node int32) bool) {
 			return nil, nil, false
 		}
 		if code == sarama.ErrNoError { // a broker holds a fetch that has neither records nor an error
-			wait := time.Duration(req.(*kmsg.FetchRequest).MaxWaitMillis) * time.Millisecond
+			millis := req.(*kmsg.FetchRequest).MaxWaitMillis
+			wait := time.Duration(millis) * time.Millisecond
 			f.fake.SleepControl(func() { time.Sleep(wait) })
 		}
 
