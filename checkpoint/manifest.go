@@ -277,15 +277,26 @@ func (m *Manifest) checkStates(f *faults) {
 		f.add(len(s.Paths) != len(s.Blobs), "%s: %d files with %d names", of, len(s.Blobs), len(s.Paths))
 		seen[at] = true
 		for _, g := range s.KeyGroups {
-			f.add(g < 0 || int(g) >= m.Groups, "%s: key group %d of %d", of, g, m.Groups)
+			if g < 0 || int(g) >= m.Groups {
+				*f = append(*f, fmt.Errorf("%s: key group %d of %d", of, g, m.Groups))
+			}
 		}
 		for _, b := range s.Blobs {
-			other, ok := blobs[b.Name]
-			f.add(!ValidName(b.Name) || b.Size < 0 || !digest.Valid(b.Digest), "file %q: bad name, size or digest", b.Name)
-			f.add(ok && other != b, "file %s: two contents", b.Name)
-			blobs[b.Name] = b
+			checkBlob(f, b, blobs)
 		}
 	}
+}
+
+// checkBlob checks a file of state, and adds it to seen. It avoids faults.add, whose arguments would
+// be allocated for each file at each checkpoint.
+func checkBlob(f *faults, b record.Blob, seen map[string]record.Blob) {
+	if !ValidName(b.Name) || b.Size < 0 || !digest.Valid(b.Digest) {
+		*f = append(*f, fmt.Errorf("file %q: bad name, size or digest", b.Name))
+	}
+	if other, ok := seen[b.Name]; ok && other != b {
+		*f = append(*f, fmt.Errorf("file %s: two contents", b.Name))
+	}
+	seen[b.Name] = b
 }
 
 func checkInFlight(f *faults, list []record.InFlight) {

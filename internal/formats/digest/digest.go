@@ -6,7 +6,6 @@ package digest
 import (
 	"encoding/hex"
 	"hash"
-	"regexp"
 
 	"lukechampine.com/blake3"
 )
@@ -25,7 +24,19 @@ func Of(content []byte) string {
 	return hex.EncodeToString(sum[:])
 }
 
-var form = regexp.MustCompile(`^[0-9a-f]{64}$`)
+// Valid reports whether text has the form of a digest. Each checkpoint calls it for all its files.
+func Valid(text string) bool {
+	for _, c := range []byte(text) {
+		if !hexDigits[c] {
+			return false
+		}
+	}
+	return len(text) == hex.EncodedLen(size)
+}
 
-// Valid reports whether text has the form of a digest.
-func Valid(text string) bool { return form.MatchString(text) }
+var hexDigits = func() (is [256]bool) {
+	for _, c := range "0123456789abcdef" {
+		is[c] = true
+	}
+	return is
+}()

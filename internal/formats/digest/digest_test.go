@@ -28,8 +28,11 @@ func TestDigest(t *testing.T) {
 			t.Errorf("%d bytes: %s at once, %s in pieces, want %s", n, of, in, want)
 		}
 	}
-	if Valid("") || Valid("AF"+Of(nil)[2:]) {
-		t.Error("an empty text or capitals are a digest")
+	rest := Of(nil)[2:]
+	for _, text := range []string{"", rest, "AF" + rest, "ag" + rest, "é" + rest, "af" + rest + "0", "af" + rest + "\n"} {
+		if Valid(text) {
+			t.Errorf("%q is a digest", text)
+		}
 	}
 }
 
