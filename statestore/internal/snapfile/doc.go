@@ -14,5 +14,5 @@
 //
 // In version 3, which only deltas have, frames follow the header. A frame has the length and
 // checksum of a block. Its payload is a codec (1 byte) and a run of whole blocks, compressed
-// together. A lookup can therefore read one frame alone.
+// together. A lookup can therefore read one frame alone, and a merge can copy one as it is.
 package snapfile

@@ -31,7 +31,7 @@ const (
 	maxCompressed = 8 << 20
 )
 
-// frameWriter groups the blocks of one file into frames. Each call of Write has one whole block.
+// frameWriter groups the blocks of one file into frames. Each call of Write has whole blocks.
 type frameWriter struct {
 	w          io.Writer
 	zstd       *zstd.Encoder
@@ -64,6 +64,9 @@ func (d *Writer) WriteCompressed(w io.Writer, groups int, allowance *Allowance, 
 	if err := fill(d); err != nil {
 		return err
 	}
+	if err := errors.Join(d.flush(), frames.flushIfLarge()); err != nil {
+		return err
+	}
 	if err := d.Finish(); err != nil {
 		return err
 	}
@@ -79,6 +82,14 @@ func (f *frameWriter) Write(block []byte) (int, error) {
 		return len(block), nil
 	}
 	return len(block), f.flush()
+}
+
+// flushIfLarge keeps many blocks out of the last frame, which a copy must decompress.
+func (f *frameWriter) flushIfLarge() error {
+	if len(f.blocks) < 2*keptFrame {
+		return nil
+	}
+	return f.flush()
 }
 
 func (f *frameWriter) flush() error {
@@ -98,14 +109,17 @@ func (f *frameWriter) writeFrame(blocks []byte) error {
 	if len(data) >= len(blocks) {
 		codec, data = plainFrame, blocks
 	}
+	return f.writePayload(codec, data)
+}
 
+func (f *frameWriter) writePayload(codec byte, data []byte) error {
 	sum := crc32.Update(crc32.Checksum([]byte{codec}, castagnoli), castagnoli, data)
 	head := binary.BigEndian.AppendUint32(nil, uint32(1+len(data)))
 	head = binary.BigEndian.AppendUint32(head, sum)
 	if _, err := f.w.Write(append(head, codec)); err != nil {
 		return err
 	}
-	_, err = f.w.Write(data)
+	_, err := f.w.Write(data)
 	return err
 }
 
@@ -145,10 +159,15 @@ func (f *frameReader) Read(p []byte) (int, error) {
 }
 
 // next reads a frame into f.blocks.
-func (f *frameReader) next() (err error) {
+func (f *frameReader) next() error {
 	if err := readBlock(f.in, &f.payload); err != nil {
 		return err
 	}
+	return f.decode()
+}
+
+// decode turns f.payload into f.blocks.
+func (f *frameReader) decode() (err error) {
 	if f.blocks, err = f.decompress(f.blocks[:0], f.payload.Bytes()); err != nil {
 		return fmt.Errorf("malformed frame in a snapshot file: %w: %w", err, layout.ErrCorrupt)
 	}
@@ -178,7 +197,15 @@ func (f *frameReader) decompress(dst, payload []byte) (_ []byte, err error) {
 // nextPage returns the blocks of the next frame, and reports whether that frame ends the file. The
 // page is valid until the next call.
 func (f *frameReader) nextPage() (p Page, last bool, err error) {
-	if err := f.next(); err != nil {
+	if err := readBlock(f.in, &f.payload); err != nil {
+		return nil, false, err
+	}
+	return f.decodePage()
+}
+
+// decodePage is nextPage for a frame that is already in f.payload.
+func (f *frameReader) decodePage() (p Page, last bool, err error) {
+	if err := f.decode(); err != nil {
 		return nil, false, err
 	}
 	if p, err = CheckPage(f.blocks); err != nil {

@@ -1,7 +1,6 @@
 package snapfile
 
 import (
-	"bytes"
 	"encoding/binary"
 	"errors"
 	"hash/crc32"
@@ -122,29 +121,6 @@ func (d *Writer) Finish() error {
 
 func appendString(b []byte, s string) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(s))), s...)
-}
-
-// CopyBlocks appends the blocks of another snapshot file, verifying their checksums.
-func (d *Writer) CopyBlocks(r io.Reader, groups int) error {
-	in, err := readHeader(r, groups)
-	if err != nil {
-		return err
-	}
-	var block bytes.Buffer
-	for {
-		if err := readBlock(in, &block); err != nil {
-			return err
-		}
-		c := cursor{rest: block.Bytes()}
-		if c.uvarint() == 0 { // an empty name: the last block
-			d.entries += c.uvarint()
-			return c.end()
-		}
-		d.block = append(append(d.block[:0], make([]byte, blockHeader)...), block.Bytes()...)
-		if err := d.flush(); err != nil {
-			return err
-		}
-	}
 }
 
 // WriteFile writes a whole file to w: the header, the entries that fill adds, and the last block.

@@ -1,0 +1,99 @@
+package snapfile
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/weirstream/weir/statestore/internal/layout"
+)
+
+// keptFrame is the compressed size from which a copy takes a frame as it is. Smaller frames shrink
+// when they are compressed again, together with their neighbours.
+const keptFrame = 4 << 10
+
+// CopyBlocks appends the blocks of another snapshot file, verifying their checksums.
+func (d *Writer) CopyBlocks(r io.Reader, groups int) error {
+	in, framed, err := checkHeader(r, groups)
+	if err := errors.Join(err, d.flush()); err != nil {
+		return err
+	}
+	if !framed {
+		return d.copyPlain(in)
+	}
+	if frames, compresses := d.w.(*frameWriter); compresses {
+		return d.copyFrames(&frameReader{in: in}, frames)
+	}
+	return d.copyPlain(&frameReader{in: in})
+}
+
+// copyPlain copies blocks up to the last one of a file.
+func (d *Writer) copyPlain(in io.Reader) error {
+	var block bytes.Buffer
+	for {
+		if err := readBlock(in, &block); err != nil {
+			return err
+		}
+		c := cursor{rest: block.Bytes()}
+		if c.uvarint() == 0 { // an empty name: the last block
+			d.entries += c.uvarint()
+			return c.end()
+		}
+		d.block = append(append(d.block[:0], make([]byte, blockHeader)...), block.Bytes()...)
+		if err := d.flush(); err != nil {
+			return err
+		}
+	}
+}
+
+// copyFrames copies the frames of a file. It always decompresses the last one, which has the number
+// of entries.
+func (d *Writer) copyFrames(from *frameReader, to *frameWriter) error {
+	for {
+		if err := readBlock(from.in, &from.payload); err != nil {
+			return err
+		}
+		last, err := atEnd(from.in)
+		if err != nil {
+			return err
+		}
+		if !last {
+			if err := copyFrame(from, to); err != nil {
+				return err
+			}
+			continue
+		}
+
+		if err := from.decode(); err != nil {
+			return err
+		}
+		return d.copyPlain(bytes.NewReader(from.blocks))
+	}
+}
+
+// copyFrame copies the frame that from has just read, which is not the last one.
+func copyFrame(from *frameReader, to *frameWriter) error {
+	if payload := from.payload.Bytes(); len(payload) >= keptFrame && payload[0] == zstdFrame {
+		return errors.Join(to.flush(), to.writePayload(zstdFrame, payload[1:]))
+	}
+
+	page, last, err := from.decodePage()
+	if err != nil {
+		return err
+	}
+	if last {
+		return fmt.Errorf("snapshot file has trailing data: %w", layout.ErrCorrupt)
+	}
+	_, err = to.Write(page)
+	return err
+}
+
+func atEnd(in *bufio.Reader) (bool, error) {
+	_, err := in.Peek(1)
+	if errors.Is(err, io.EOF) {
+		return true, nil
+	}
+	return false, err
+}
