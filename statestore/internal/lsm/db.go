@@ -39,13 +39,14 @@ type ingesting interface {
 
 // DB is a Pebble database without a WAL, together with its blob files.
 type DB struct {
-	db    ingesting
-	many  *multiget.Reader
-	point pointReader
-	write sstable.WriterOptions // for SSTables to ingest
-	key   []byte                // scratch of Get
-	value []byte
-	blobs *blob.Files
+	db      ingesting
+	many    *multiget.Reader
+	listing listing
+	point   pointReader
+	write   sstable.WriterOptions // for SSTables to ingest
+	key     []byte                // scratch of Get
+	value   []byte
+	blobs   *blob.Files
 	// separated are the tables that keep all their values in blob files, decided by the tallies of
 	// the last flush. pending are the SSTables of those tables that Pebble has not ingested yet.
 	separated map[uint32]bool
@@ -116,7 +117,7 @@ func open(dir string, o Config, readOnly bool) (*DB, error) {
 		if err != nil {
 			return err
 		}
-		d.db, d.write = versioned{db, &d.point.version}, options.MakeWriterOptions(0, sstableFormat)
+		d.db, d.write = versioned{db, &d.listing.version}, options.MakeWriterOptions(0, sstableFormat)
 		return d.ingestRestored(left)
 	})
 	if err != nil {
@@ -159,7 +160,7 @@ func (d *DB) settings(shared *Shared, messages logger) *pebble.Options {
 func (d *DB) listener(messages logger, dir string) *pebble.EventListener {
 	return &pebble.EventListener{
 		TableIngested: d.noteIngested,
-		CompactionEnd: func(pebble.CompactionInfo) { d.point.version.Add(1) },
+		CompactionEnd: func(pebble.CompactionInfo) { d.listing.version.Add(1) },
 		DataCorruption: func(info pebble.DataCorruptionInfo) {
 			messages.damaged(dir, info.Path, info.Details)
 		},
@@ -200,7 +201,7 @@ func (d *DB) get(buffer, key []byte, point *pointReader) (grown, value []byte, f
 	var held io.Closer // keeps the entry valid until the value is copied
 	grown, value, found, err = d.blobs.Get(buffer, key, func() (entry []byte, err error) {
 		if point != nil {
-			if entry, ok := point.get(d.db, d.many, key); ok {
+			if entry, ok := point.get(d, key); ok {
 				return entry, nil
 			}
 		}

@@ -62,7 +62,7 @@ func (d *DB) getAll(table uint32, keys []memtable.Lookup, values []byte) ([]byte
 			return values, err
 		}
 	}
-	if err := d.many.Get(d.db, unindexed,
+	if err := d.many.Get(&listedOnce{db: d}, unindexed,
 		func(k multiget.Key, entry []byte) error { return read(k, blob.Slot{}, entry) }); err != nil {
 		return values, fmt.Errorf("reading the state database: %w", err)
 	}

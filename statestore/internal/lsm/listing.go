@@ -1,0 +1,80 @@
+package lsm
+
+import (
+	"context"
+	"sync/atomic"
+
+	"github.com/cockroachdb/pebble/v2"
+
+	"github.com/weirstream/weir/statestore/multiget"
+)
+
+// listing caches the list of a database's SSTables, which costs as much to make as a lookup. Any
+// goroutine may use it.
+type listing struct {
+	// version rises after each ingestion, excise and compaction.
+	version atomic.Uint64
+	last    atomic.Pointer[versionedList]
+}
+
+// versionedList has the SSTables as they were at a version, or later. It is never changed.
+type versionedList struct {
+	levels  tableList
+	version uint64
+}
+
+// of returns the SSTables of db. A compaction that is just ending may have deleted some of them.
+func (l *listing) of(db multiget.Database) (tableList, error) {
+	version := l.version.Load()
+	if last := l.last.Load(); last != nil && last.version == version {
+		return last.levels, nil
+	}
+
+	levels, err := db.SSTables()
+	if err != nil {
+		return nil, err
+	}
+	l.last.Store(&versionedList{levels, version})
+	return levels, nil
+}
+
+// listedOnce is the multiget.Database of one batch. Its first list comes from the cache. A further
+// one comes from Pebble, because multiget asks again only if a listed SSTable is gone.
+type listedOnce struct {
+	db    *DB
+	asked bool
+}
+
+// SSTables implements multiget.Database.
+func (l *listedOnce) SSTables(options ...pebble.SSTablesOption) ([][]pebble.SSTableInfo, error) {
+	if l.asked {
+		return l.db.db.SSTables(options...)
+	}
+	l.asked = true
+	return l.db.listing.of(l.db.db)
+}
+
+// versioned raises a version before a change of the database returns. Memory evicts a flushed entry
+// only after that, so no lookup of the entry uses an older list of SSTables.
+type versioned struct {
+	ingesting
+	version *atomic.Uint64
+}
+
+func (v versioned) Ingest(ctx context.Context, paths []string) error {
+	defer v.version.Add(1)
+	return v.ingesting.Ingest(ctx, paths)
+}
+
+func (v versioned) Excise(ctx context.Context, span pebble.KeyRange) error {
+	defer v.version.Add(1)
+	return v.ingesting.Excise(ctx, span)
+}
+
+// tableList is a fixed list of SSTables by level.
+type tableList [][]pebble.SSTableInfo
+
+// SSTables implements multiget.Database.
+func (l *tableList) SSTables(...pebble.SSTablesOption) ([][]pebble.SSTableInfo, error) {
+	return *l, nil
+}
