@@ -164,3 +164,51 @@ func TestALargeDeltaIsGoneBeforeAMerge(t *testing.T) {
 		t.Errorf("there are %d deltas, so none were compacted", count)
 	}
 }
+
+// Each case fills over half of the cache, so the store flushes after 2 MiB of changes.
+func TestNoMergeShortlyBeforeAFlush(t *testing.T) {
+	testrun.Slow(t)
+	for _, c := range []struct {
+		name string
+		// early and late are the changed keys of a checkpoint, up to the 70th and after it.
+		early, late int
+		// merges are the checkpoints that begin a merge.
+		merges []int
+	}{
+		{"a distant flush", 8, 8, []int{65, 130}},
+		{"a near flush", 20, 20, nil},
+		{"the traffic falls", 20, 1, []int{129}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			o := onDisk(t)
+			o.CacheBytes = 8 << 20
+			s := open(t, o, new(storetest.Files))
+			defer s.close(t)
+			const keys, size = 5000, 1000
+			for n := range keys {
+				s.put(t, fmt.Sprint(n), burstValue(n, size))
+			}
+			s.settled(t)
+
+			var merges []int
+			for round, key := 1, 0; round <= 135; round++ {
+				changes := c.early
+				if round > 70 {
+					changes = c.late
+				}
+				for range changes {
+					key++
+					s.put(t, fmt.Sprint(key), burstValue(round, size))
+				}
+				s.persisted(t)
+				if s.AwaitMerge() {
+					merges = append(merges, round)
+				}
+				s.AwaitFlush()
+			}
+			if !slices.Equal(merges, c.merges) {
+				t.Errorf("merges began at %v, want %v", merges, c.merges)
+			}
+		})
+	}
+}

@@ -92,6 +92,8 @@ type snapshot struct {
 	kind   kind
 	// unflushed estimates the size of the live entries that the databases do not have.
 	unflushed int64
+	// mergeIsWasted is the result of planner.mergeIsWasted.
+	mergeIsWasted bool
 	// reviewed is true once the snapshot has advanced the reclaim.
 	reviewed bool
 	// held is the view for the flush that follows a snapshot of kind flushedLater.
@@ -138,7 +140,9 @@ func (b *Backend) Opened() { b.dbs.Opened() }
 // Freeze freezes the cache as the state of checkpoint n. The caller releases the view after the
 // function has succeeded.
 func (b *Backend) Freeze(n record.CheckpointID) (*memtable.Frozen, PersistFunc) {
-	s := &snapshot{n: n, kind: b.planner.next(b.usage())}
+	u := b.usage()
+	s := &snapshot{n: n, kind: b.planner.next(u)}
+	s.mergeIsWasted = b.planner.mergeIsWasted(u)
 	if (s.kind == ingested || s.kind == flushedLater) && b.config.AlwaysBase {
 		s.kind = base
 	}

@@ -53,7 +53,7 @@ func (b *Backend) persistDelta(ctx context.Context, s *snapshot, up Uploader) er
 	b.tail = tail{}
 	storedir.ListDigests(b.chain.dir, []string{file}, []record.Blob{stored})
 	if s.kind == delta {
-		b.beginMerge(s.n, up)
+		b.beginMerge(s, up)
 	}
 	return nil
 }

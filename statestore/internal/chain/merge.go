@@ -44,18 +44,29 @@ func deltasToKeep(deltas []record.Blob, limit int) (count int) {
 	return count
 }
 
-// beginMerge starts a merge after checkpoint n if there are many single deltas. It waits for one
-// more than maxDeltas, because at that number the next snapshot may be a delta compaction. After a
-// failed merge, the next attempt comes maxDeltas checkpoints later.
-func (b *Backend) beginMerge(n record.CheckpointID, up Uploader) {
+// mergeDue reports whether a merge should begin at a number of single deltas. It waits for one more
+// than maxDeltas, because at that number the next snapshot may be a delta compaction. After a failed
+// merge, the next attempt comes maxDeltas checkpoints later.
+//
+// A merge that seems wasted is put off only once, because the traffic may fall.
+func mergeDue(singles int, wasted bool) bool {
+	least := maxDeltas
+	if wasted {
+		least = 2 * maxDeltas
+	}
+	return singles > least && singles%maxDeltas == 1
+}
+
+// beginMerge starts a merge after a snapshot, if one is due.
+func (b *Backend) beginMerge(s *snapshot, up Uploader) {
 	deltas := b.chain.singleDeltas()
 	if b.flush != nil {
 		deltas = deltas.without(b.flush.covers, deltas.dir)
 	}
-	if count := len(deltas.files); b.merge != nil || count <= maxDeltas || count%maxDeltas != 1 {
+	if b.merge != nil || !mergeDue(len(deltas.files), s.mergeIsWasted) {
 		return
 	}
-	file := layout.MergedFile(n)
+	file := layout.MergedFile(s.n)
 	older := b.chain.deltaCount() - len(deltas.files)
 	keep := deltasToKeep(deltas.blobs, maxDeltas-older)
 	m := &merge{path: filepath.Join(b.chain.dir, file), kept: deltas.files[:keep], deltas: deltas.files[keep:]}

@@ -158,6 +158,21 @@ func (p *planner) choose(u usage) kind {
 	return delta
 }
 
+// smallDelta is about the size of a file's entries in maxDeltas manifests. The merge of a smaller
+// delta pays within that many checkpoints.
+const smallDelta = 16 << 10
+
+// mergeIsWasted reports whether a merge of deltas like this snapshot's would not pay, because maxDeltas
+// more of them lead to a flush or a delta compaction. Call it after next.
+func (p *planner) mergeIsWasted(u usage) bool {
+	if u.dirty < smallDelta {
+		return false
+	}
+	coming := maxDeltas * u.dirty
+	sinceFlush := p.sinceFlush + coming
+	return p.pressed(u, sinceFlush) || p.compactionDue(p.bytes+coming, min(sinceFlush, u.bytes), u)
+}
+
 // freesTombstones reports whether memory should be flushed for its tombstones. A delta compaction
 // that is due would keep them, in memory and in the checkpoint.
 func freesTombstones(u usage, unflushed int64, due bool) bool {
