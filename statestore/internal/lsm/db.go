@@ -160,7 +160,8 @@ func (d *DB) settings(shared *Shared, messages logger) *pebble.Options {
 func (d *DB) listener(messages logger, dir string) *pebble.EventListener {
 	return &pebble.EventListener{
 		TableIngested: d.noteIngested,
-		CompactionEnd: func(pebble.CompactionInfo) { d.listing.version.Add(1) },
+		// Pebble lists the SSTables of a compaction only after CompactionEnd, but before it deletes the old ones.
+		TableDeleted: func(pebble.TableDeleteInfo) { d.listing.version.Add(1) },
 		DataCorruption: func(info pebble.DataCorruptionInfo) {
 			messages.damaged(dir, info.Path, info.Details)
 		},

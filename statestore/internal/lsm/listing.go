@@ -12,7 +12,7 @@ import (
 // listing caches the list of a database's SSTables, which costs as much to make as a lookup. Any
 // goroutine may use it.
 type listing struct {
-	// version rises after each ingestion, excise and compaction.
+	// version rises after each ingestion and excise, and when Pebble has deleted an SSTable.
 	version atomic.Uint64
 	last    atomic.Pointer[versionedList]
 }
@@ -23,7 +23,7 @@ type versionedList struct {
 	version uint64
 }
 
-// of returns the SSTables of db. A compaction that is just ending may have deleted some of them.
+// of returns the SSTables of db. A compaction may have replaced some of them, and may be deleting those.
 func (l *listing) of(db multiget.Database) (tableList, error) {
 	version := l.version.Load()
 	if last := l.last.Load(); last != nil && last.version == version {

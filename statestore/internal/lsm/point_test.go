@@ -11,7 +11,7 @@ import (
 )
 
 // The flushes are enough for several compactions, which run beside the lookups.
-func TestSingleLookupsSeeEveryChange(t *testing.T) {
+func TestLookupsSeeEveryChange(t *testing.T) {
 	const keys = 200
 	w, random := newFixture(t, 1<<20, nil), rand.New(rand.NewPCG(1, 2))
 	want := map[int]string{}
@@ -29,6 +29,7 @@ func TestSingleLookupsSeeEveryChange(t *testing.T) {
 				t.Fatalf("after flush %d, key %d is %q (found: %v), want %q: %v", w.n, n, value, found, expected, err)
 			}
 		}
+		checkBatch(t, w, keys, want)
 	}
 
 	for w.n = 1; w.n <= 60; w.n++ {

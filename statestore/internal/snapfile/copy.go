@@ -14,7 +14,8 @@ import (
 // when they are compressed again, together with their neighbours.
 const keptFrame = 4 << 10
 
-// CopyBlocks appends the blocks of another snapshot file, verifying their checksums.
+// CopyBlocks appends the blocks of another snapshot file. It verifies the checksum of each block
+// or frame that it copies.
 func (d *Writer) CopyBlocks(r io.Reader, groups int) error {
 	in, framed, err := checkHeader(r, groups)
 	if err := errors.Join(err, d.flush()); err != nil {

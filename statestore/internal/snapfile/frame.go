@@ -84,7 +84,7 @@ func (f *frameWriter) Write(block []byte) (int, error) {
 	return len(block), f.flush()
 }
 
-// flushIfLarge keeps many blocks out of the last frame, which a copy must decompress.
+// flushIfLarge ends a large frame before the last block, because a copy must decompress the last frame.
 func (f *frameWriter) flushIfLarge() error {
 	if len(f.blocks) < 2*keptFrame {
 		return nil
