@@ -73,10 +73,13 @@ func TestACopyCompressesOnlySmallFramesAgain(t *testing.T) {
 		t.Errorf("two files of %d bytes became %d: %v", len(large), len(file), err)
 	}
 
-	_, small := bothVersions(t, rows(20, 0))
-	file, err = merged(NewAllowance(1), slices.Repeat([][]byte{small}, 20)...)
-	if err != nil || len(file) > 2*len(small) {
-		t.Errorf("20 equal files of %d bytes became %d: %v", len(small), len(file), err)
+	// Twenty rows are in the last frame of their file, and 200 have a small frame of their own.
+	for _, c := range []struct{ rows, files int }{{20, 20}, {200, 5}} {
+		_, small := bothVersions(t, rows(c.rows, 0))
+		file, err = merged(NewAllowance(1), slices.Repeat([][]byte{small}, c.files)...)
+		if err != nil || len(file) > 2*len(small) {
+			t.Errorf("%d equal files of %d bytes became %d: %v", c.files, len(small), len(file), err)
+		}
 	}
 }
 
