@@ -41,7 +41,7 @@ func (all results) tables() string {
 				base = sqlSystem
 			}
 			if base != name && of[base].Micros > 0 {
-				title := strings.NewReplacer(sqlSystem, "SQL", "weir", "YAML").Replace(name)
+				title := titleOf(name)
 				commits[title] = append(commits[title], driver.Pair{Query: q.Name, Weir: of[base], Other: other})
 			}
 		}
@@ -51,6 +51,13 @@ func (all results) tables() string {
 		text += "\n" + driver.Table(commit, commits[commit])
 	}
 	return text
+}
+
+// titleOf names a system by the form of its queries. A commit or a path after the "@" stays as it is.
+func titleOf(name string) string {
+	kind := driver.KindOf(name)
+	form := strings.NewReplacer(sqlSystem, "SQL", "weir", "YAML").Replace(kind)
+	return form + strings.TrimPrefix(name, kind)
 }
 
 // plot draws one column per query, with a line where both systems cost the same.
