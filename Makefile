@@ -81,9 +81,11 @@ test: ## a quick form of every suite that needs no server, and of the tests of p
 # Most tests of the longest suite run one after another, so two processes share them. The first command only compiles.
 SQL_SUITE := ./tests/suites/sql
 SQL_HALF := '^Test[A-Q]'
+# To cache the result of that suite, go test would log and hash millions of reads of the environment.
+SQL_TEST = $(GO_TEST) -count=1
 test-all: ## all tests that need nothing but Go, with all their seeds
 	$(GO) list -export -test $(SQL_SUITE) >/dev/null
-	$(GO_TEST) -run $(SQL_HALF) $(SQL_SUITE) & half=$$!; $(GO_TEST) -skip $(SQL_HALF) $(SQL_SUITE); failed=$$?; \
+	$(SQL_TEST) -run $(SQL_HALF) $(SQL_SUITE) & half=$$!; $(SQL_TEST) -skip $(SQL_HALF) $(SQL_SUITE); failed=$$?; \
 	wait $$half || failed=1; \
 	$(GO_TEST) $(filter-out $(SQL_SUITE),$(LONGEST)) $$($(GO) list ./... | grep -v '$(SQL_SUITE:.%=%)$$') && exit $$failed
 
