@@ -48,14 +48,14 @@ type RecreatedError struct {
 func (e *RecreatedError) Error() string {
 	return fmt.Sprintf("output topic %s was deleted and created again (its id was %s and is %s): "+
 		"its earlier results are lost, "+
-		"and the job would write only new ones", e.Topic, e.Old, e.New)
+		"and the job can write again only the rows of tables that it still stores", e.Topic, e.Old, e.New)
 }
 
 // OperatorDecides reports that the error needs an administrator. A restart cannot fix it.
 func (e *RecreatedError) OperatorDecides() bool { return true }
 
-// Loss returns the topic whose loss an administrator may accept. The job then writes only new
-// results to it.
+// Loss returns the topic whose loss an administrator may accept. The job then writes new results
+// to it, and fills an upsert topic from its state.
 func (e *RecreatedError) Loss() string { return e.Topic }
 
 // LostResultsError means that an output partition lacks the results of a committed checkpoint, because

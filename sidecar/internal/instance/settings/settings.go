@@ -224,4 +224,7 @@ type Restore struct {
 	SpreadKeys bool
 	// Seek has requests that move a source or skip a record, as --seek takes them. Each applies once.
 	Seek []string
+	// Recreated is set by the restore itself. It names the output topics that were deleted and created
+	// again since the restored state was stored.
+	Recreated []string
 }

@@ -45,7 +45,7 @@ func transitions(s *settings.Settings, from State, rebuilding bool) ([]topology.
 	}
 	before.NoteClocks(from.Offsets())
 	before.InFlight = hasInFlight(from)
-	before.Saved = rebuilding
+	before.Saved, before.Recreated = rebuilding, s.Restore.Recreated
 	list := compare(s, from, before)
 	for declineConversions(flagsFor(s, list), before, list) {
 		list = compare(s, from, before)

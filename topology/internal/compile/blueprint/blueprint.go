@@ -66,6 +66,9 @@ type Blueprint struct {
 	// Dropping names the operators whose state the user gives up. Compare then takes a new name of such
 	// an operator, or of one of its fields, as a request to start empty.
 	Dropping []string `json:"-"`
+	// Recreated names the output topics that were deleted and created again since the blueprint was
+	// stored, and so have none of its results.
+	Recreated []string `json:"-"`
 	// InFlight tells a stored blueprint that its checkpoint has in-flight records.
 	InFlight bool `json:"-"`
 	// Saved is true if a repair replays from the state that is stored with this blueprint. A
