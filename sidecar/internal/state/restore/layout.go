@@ -162,6 +162,19 @@ func (l *Layout) checkOutputs(s *settings.Settings, m *checkpoint.Manifest) erro
 	return nil
 }
 
+// refilling returns s with the recreated topics among the outputs of stored state. A comparison with
+// those settings then fills the upsert topics among them from the state.
+func (l *Layout) refilling(s *settings.Settings, outputs []checkpoint.Topic) *settings.Settings {
+	refilling := *s
+	for _, is := range l.Outputs {
+		isReplaced := func(was checkpoint.Topic) bool { return was.Topic == is.Topic && is.ID.Replaces(was.ID) }
+		if slices.ContainsFunc(outputs, isReplaced) {
+			refilling.Restore.Recreated = append(refilling.Restore.Recreated, is.Topic)
+		}
+	}
+	return &refilling
+}
+
 // widthsAfter returns the widths for a start from a savepoint. The job's last checkpoint, which may
 // be nil, decides for its outputs, because the keys may have been spread since the savepoint.
 func (l *Layout) widthsAfter(

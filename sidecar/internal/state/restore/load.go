@@ -62,6 +62,9 @@ func (l *loader) checkpoint(ctx context.Context, m *checkpoint.Manifest, manifes
 		return nil, err
 	}
 
+	if !m.Repair.In(checkpoint.Replaying) { // the state of a replay is incomplete
+		at.continuing = at.refilling(at.continuing, m.Outputs)
+	}
 	_, at.Transitions, err = from.Compare(ctx, at.continuing, stored.WalkCheckpoint(from, l.settings, l.catalog))
 	if err != nil {
 		return nil, &failure.LostCheckpointError{
@@ -148,6 +151,9 @@ func (l *loader) savepoint(ctx context.Context, chosen chosenSavepoint) (*draft,
 	at.FromSavepoint = chosen.byFlag
 	at.Base.Cursors = stored.MergeCursors(at.Base.Cursors, s.Cursors)
 
+	if chosen.byFlag {
+		at.continuing = at.refilling(at.continuing, s.Outputs)
+	}
 	compare := stored.Transitions
 	if chosen.rebuilds {
 		compare = stored.RebuildTransitions

@@ -24,7 +24,7 @@ import (
 // The outcomes are:
 //
 //	nothing       the topic has the right rows already (hasAllRows)
-//	filled        the scan writes all rows, as for a new sink (fill)
+//	filled        the scan writes all rows, as for a new sink or a recreated topic (fill)
 //	rewritten     the scan also writes tombstones, as for the filter above (fill)
 //	only changes  the topic gets no scan, and the user a warning (whyOnlyChanges)
 //	an obstacle   a tombstone could delete a valid row (checkTombstones)
@@ -45,6 +45,8 @@ type sinkInput struct {
 	served bool
 	// inherits is true if the scan of the table also has the former keys of the topic.
 	inherits bool
+	// refills is true if the stored pipeline has written the same rows, and the topic has lost them.
+	refills bool
 }
 
 // sink adds an input of a sink to the backfill, unless its topic has the right rows already. A
@@ -55,15 +57,17 @@ func (p *planner) sink(k *blueprint.SinkBlueprint, stream string) error {
 	if in.table != "" && p.tables[in.table] == emptyTable {
 		p.warnOfFormerKeys(in)
 	}
-	if p.tables[in.table] == emptyTable || p.hasAllRows(k, stream) {
+	in.refills = p.hasAllRows(k, stream)
+	if p.tables[in.table] == emptyTable || in.refills && !hasLostRows(p.before, p.now, k) {
 		return nil
 	}
 	writers := inspect.SinksOfSameTopic(p.now, k.Name)
-	in.replaces, in.shared = p.hasTable(inspect.WrittenTo(p.before, k.Topic), stream), len(writers) > 1 || len(k.From) > 1
+	in.replaces = !in.refills && p.hasTable(inspect.WrittenTo(p.before, k.Topic), stream)
+	in.shared = len(writers) > 1 || len(k.From) > 1
 	in.delivered = slices.ContainsFunc(writers, func(s *dag.SinkNode) bool { return s.Deliver != nil })
 	in.served = slices.ContainsFunc(writers, func(s *dag.SinkNode) bool { return s.Served.Given() })
 	// inherit adds the topic's former keys to the scan if it can; see sink_keys.go.
-	in.inherits = p.needsFormerKeys(in) && p.inherit(in)
+	in.inherits = !in.refills && p.needsFormerKeys(in) && p.inherit(in)
 	if err := p.checkTombstones(in); err != nil {
 		return err
 	}
@@ -86,6 +90,17 @@ func (p *planner) sink(k *blueprint.SinkBlueprint, stream string) error {
 		p.fill(in)
 	}
 	return nil
+}
+
+// hasLostRows reports whether the upsert topic of a sink was recreated, and is to be filled again. Any
+// such topic can be read as a view, which is wrong without all its rows. A destination may have the
+// rows already, so its topic is filled only for a declared view.
+func hasLostRows(before, now *blueprint.Blueprint, k *blueprint.SinkBlueprint) bool {
+	return slices.Contains(before.Recreated, k.Topic) &&
+		slices.ContainsFunc(inspect.SinksOfSameTopic(now, k.Name), func(s *dag.SinkNode) bool {
+			_, destination := dag.DestinationOf(s)
+			return s.Served.Given() || destination == nil && blueprint.GraphOf(now).WritesRows(s)
+		})
 }
 
 // hasTable reports whether one of the stored streams comes from the same table as a current one.
@@ -117,7 +132,7 @@ func (p *planner) whyOnlyChanges(in sinkInput) (cause, remedy string) {
 		return "the topic " + in.Topic + " has several inputs", "to write all rows, use a topic for each input"
 	case in.delivered && p.tables[in.table] == keptTable && !p.halfWritten(in.Topic):
 		return "a service receives the topic " + in.Topic, "to deliver all rows, rebuild the table"
-	case !in.replaces && !in.inherits && !in.served && p.onlyMoved(in):
+	case !in.replaces && !in.inherits && !in.served && !in.refills && p.onlyMoved(in):
 		return "only its topic has changed", "to write all rows to " + in.Topic + ", rename the sink in the same deployment"
 	}
 	return "", ""
@@ -151,7 +166,7 @@ func (p *planner) fill(in sinkInput) {
 		Operator: in.Name, Fate: decision.Computed, Reason: fmt.Sprintf(reason, in.Topic, p.name(p.scan(in.stream))),
 	})
 	former := inspect.WrittenTo(p.before, in.Topic)
-	if !in.replaces && !in.inherits && len(former) > 0 && !in.shared {
+	if !in.replaces && !in.inherits && !in.refills && len(former) > 0 && !in.shared {
 		p.warn(in, keepsFormerKeys, in.Topic, p.name(former[0]))
 	}
 	if p.lacksExpired(in.stream) {

@@ -40,6 +40,10 @@ func resumeBackfill(before, now *blueprint.Blueprint, list decision.List) bool {
 	if slices.ContainsFunc(work.Sinks, isStream) || slices.ContainsFunc(list, differs) {
 		return false
 	}
+	// A recreated topic needs all rows, including those that the scan has passed.
+	if slices.ContainsFunc(now.Sinks, func(k blueprint.SinkBlueprint) bool { return hasLostRows(before, now, &k) }) {
+		return false
+	}
 	for i := range list {
 		if t := &list[i]; work.Computes(t.To) || slices.Contains(work.Tables, t.To) {
 			t.Do(action.Backfill{Work: work})
