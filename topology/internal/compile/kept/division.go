@@ -28,7 +28,8 @@ type Division struct {
 
 // Divide returns the division of b for the kept topics. incomplete names the sources whose old
 // records the replay cannot read, as after Kafka's retention. An operator that also serves another
-// output takes the replayed state, unless it reads such a source.
+// output takes the replayed state, unless it reads such a source, or only gives a table the key of
+// a kept join.
 func Divide(b *blueprint.Blueprint, topics, incomplete []string) Division {
 	d := Division{Topics: topics}
 	shared := d.feedingOthers(b)
@@ -37,7 +38,45 @@ func Divide(b *blueprint.Blueprint, topics, incomplete []string) Division {
 			d.Owners = append(d.Owners, name)
 		}
 	}
+	for _, o := range blueprint.GraphOf(b).Operators {
+		if !d.Keeps(o.Name) && d.rekeysForKeptReaders(b, &o) {
+			d.Owners = append(d.Owners, o.Name)
+		}
+	}
+	slices.Sort(d.Owners)
 	return d
+}
+
+// rekeysForKeptReaders reports whether o only gives the table of a source another key, and all its
+// readers are kept. SQL puts such an operator before a lookup in a Debezium table:
+//
+//	customers -> by_id -> lookup
+//	orders    ---------->
+//
+// If the lookup is kept, it stores the rows that by_id has passed on, so both must have the former
+// state. The rows of customers are the same in both states.
+func (d Division) rekeysForKeptReaders(b *blueprint.Blueprint, o *dag.OperatorNode) bool {
+	if !o.Compiled.Traits.Ranked.OnlyRekeys {
+		return false
+	}
+	tables := b.Operator(o.Name).Mirrors
+	isComputed := func(table string) bool { return b.Source(stepname.Owner(table)) == nil }
+	feedsSink := func(k blueprint.SinkBlueprint) bool { return slices.Contains(k.From, o.Name) }
+	if len(tables) == 0 || slices.ContainsFunc(tables, isComputed) || slices.ContainsFunc(b.Sinks, feedsSink) {
+		return false
+	}
+
+	readers := 0
+	for _, reader := range blueprint.GraphOf(b).Operators {
+		if !slices.Contains(reader.Inputs(), o.Name) {
+			continue
+		}
+		if !d.Keeps(reader.Name) || reader.Op != dag.Join {
+			return false
+		}
+		readers++
+	}
+	return readers > 0
 }
 
 // readsAny reports whether stream is one of the sources, or lies downstream of one.
