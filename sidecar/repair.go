@@ -98,16 +98,43 @@ func (s *supervisor) handOver(ctx context.Context) error {
 	return s.membership.TransferIfOutvoted(ctx)
 }
 
-// owesPause returns false after an error. The other revision then hands the job back if it needs the pause.
+// pausePatience bounds the time in which a coordinator finds out whether it must pause before a handover.
+const pausePatience = time.Minute
+
+// owesPause reports whether a rebuild needs a pause before another revision takes over.
+//
+// A wrong "no" is costly: the other revision cannot begin, hands the job back, and after three such
+// handovers is barred for a minute. So owesPause waits for a slow broker, and repeats a failed read. That
+// read can fail in a healthy job, because the ledger shows a commit only once its marker is written, and
+// the checkpoint before it may be deleted by then.
+//
+// A wrong "yes" could make this pipeline abandon a replay. The result is therefore false if the reads
+// keep failing, which also lets a revision take over that fixes their cause.
 func (s *services) owesPause(ctx context.Context) bool {
-	ctx, cancel := context.WithTimeout(ctx, maxRequestPoll)
+	patient, cancel := context.WithTimeout(ctx, pausePatience)
 	defer cancel()
+	for pause := (backoff.Delay{Min: minRepairPoll, Max: maxRepairPoll}); ; {
+		owes, err := s.readOwedPause(patient)
+		switch {
+		case err == nil:
+			return owes
+		case ctx.Err() != nil || s.shutdown.Requested():
+			return false
+		case pause.Sleep(patient) != nil:
+			s.settings.Logger.Warn("cannot tell whether a rebuild needs a pause, so the job is handed over without one",
+				"error", err)
+			return false
+		}
+	}
+}
+
+func (s *services) readOwedPause(ctx context.Context) (bool, error) {
 	own, _ := Revision(*s.settings) // the instance has joined its cluster with it
 	orders, err := repair.ReadOrders(ctx, s.catalog, own)
 	if err != nil || !orders.OwesPause(nil) {
-		return false
+		return false, err
 	}
 
 	last, err := ops.LastCommitted(ctx, *s.settings, s.catalog) // a restarted instance has seen no commit
-	return err == nil && last.Written != nil && last.Written.Revision == own && orders.OwesPause(last.Repair)
+	return err == nil && last.Written != nil && last.Written.Revision == own && orders.OwesPause(last.Repair), err
 }
