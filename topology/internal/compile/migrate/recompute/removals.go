@@ -68,7 +68,7 @@ func removal(
 		t.Report(verb.Dropped, "no reader needs the stored order of the rows of %s",
 			names.Step(stepname.Owner(o.Name)))
 	case redundant(before, now, list, o):
-		t.Report(verb.Dropped, "it was removed from the pipeline, and its state follows from state that is kept")
+		t.Report(verb.Dropped, "it was removed from the pipeline, and its state can be computed from the state that remains")
 	case stepname.Owner(o.Name) != o.Name:
 		lose("%s no longer has this step, whose task was to %s",
 			names.Step(stepname.Owner(o.Name)), o.Does)

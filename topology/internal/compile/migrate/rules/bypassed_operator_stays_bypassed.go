@@ -17,7 +17,7 @@ import (
 // source.
 func (OnStep) BypassedOperatorStaysBypassed(p diff.Pair, _ *decision.Transition) string {
 	if p.Was.Bypassed && !p.Is.Bypassed && !inspect.OfferedShortcuts(p.Now).Bypass(p.Is.Name) {
-		return "it has not stored its rows, because they had the primary key of their source, and it now needs them"
+		return "it now needs a copy of its table, which it did not store while its key included the table's primary key"
 	}
 	return ""
 }

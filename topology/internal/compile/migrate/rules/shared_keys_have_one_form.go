@@ -39,6 +39,6 @@ func (r OnInputs) SharedKeysHaveOneForm(p diff.Pair, t *decision.Transition) str
 	if slices.Contains(forms.Canonical, t.To) {
 		return ""
 	}
-	return "its state has key form 1, and it now shares a key expression with an operator of key form 0; " +
+	return "it now has the same key as an operator whose keys an earlier release has stored in another encoding; " +
 		"write the key as before"
 }

@@ -60,7 +60,7 @@ func (r *planner) dropResultTable(t, owner *decision.Transition) {
 	}
 
 	t.Changes = nil
-	t.Report(verb.Dropped, "it was removed from the pipeline, and its state follows from state that is kept")
+	t.Report(verb.Dropped, "it was removed from the pipeline, and its state can be computed from the state that remains")
 	// Results reach the stage in order and seldom wait there, so a check at the restore is enough.
 	// An Obstacle makes the restore fail only if it finds a record.
 	if mayWait {
