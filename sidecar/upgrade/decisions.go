@@ -49,8 +49,8 @@ func (r *Rebuild) checkRelease(ctx context.Context) error {
 		return nil
 	}
 	if s, _ := r.job.status(ctx); s != nil && s.RepairVersion < needed {
-		return &RefusedError{"the rebuild is to change only some rows, and the job's release cannot protect the " +
-			"others; first deploy this release with the job's current pipeline"}
+		return &RefusedError{"this rebuild must leave some rows unchanged, and the job runs a release of Weir that " +
+			"would rewrite all of them; first deploy this release with the job's current pipeline"}
 	}
 	return nil
 }
@@ -72,8 +72,8 @@ func (r *Rebuild) decideAgain(ctx context.Context, progress Progress) error {
 
 	for i, d := range r.Decisions {
 		if d.Treatment != shown[i].Treatment {
-			return &RefusedError{"the job is not changed, because the input of topic " + d.Topic +
-				" now calls for another decision; run the command again"}
+			return &RefusedError{"the job is not changed, because the available input for topic " + d.Topic +
+				" has changed since the plan was shown; run the command again"}
 		}
 		if !d.Horizon.Equal(shown[i].Horizon) {
 			progress("the horizon of topic " + d.Topic + " has moved to " + d.Horizon.Format(time.RFC3339))

@@ -146,7 +146,7 @@ func (h *headStart) keepPinned() {
 	}
 }
 
-var errJobReplays = errors.New("the job has begun a replay, or has lost its transactions")
+var errJobReplays = errors.New("the job has begun a replay of its own, or no longer runs with exactly_once")
 
 // catchUp runs rounds until little input is left, or until they no longer get shorter.
 func (h *headStart) catchUp() error {
@@ -225,17 +225,23 @@ func (h *headStart) round(last *checkpoint.Manifest) error {
 
 // recheck catches up and repeats the checks of the plan, which may be hours old.
 func (r *Rebuild) recheck(ctx context.Context) error {
-	if r.head != nil {
-		if err := r.head.catchUp(); err != nil {
-			return replayFailed(err)
-		}
+	r.awaitCoordinator(ctx) // a roll should not begin during an election
+	basis := r.basis
+	if r.head == nil {
+		return r.checkUnchanged(ctx, basis)
 	}
+	if err := r.head.catchUp(); err != nil {
+		return replayFailed(err)
+	}
+	return r.head.retry(func(ctx context.Context) error { return r.checkUnchanged(ctx, basis) })
+}
+
+// checkUnchanged fails if the job no longer has the given basis, or the rebuild has a new risk.
+func (r *Rebuild) checkUnchanged(ctx context.Context, basis string) error {
 	last, err := r.job.lastCommitted(ctx)
 	if err != nil {
 		return err
 	}
-
-	basis := r.basis
 	plan, err := r.check(ctx, last)
 	if err != nil {
 		return err
@@ -245,7 +251,8 @@ func (r *Rebuild) recheck(ctx context.Context) error {
 	}
 	for _, risk := range r.inputRisks(plan) {
 		if !risk.AcceptedBy(r.request) {
-			reason := "the job is not changed, because a risk has arisen meanwhile: " + risk.Text
+			reason := "the job is not changed, because a risk has arisen meanwhile: " + risk.Text +
+				"; first run the same command again, which plans the rebuild from the job's current state"
 			return &consentError{RefusedError{reason}, []string{risk.Consent()}}
 		}
 	}

@@ -59,7 +59,7 @@ func CheckDelete(
 func checkDeleteAutomatic(ctx context.Context, catalog *checkpoint.Catalog, name string) error {
 	names, err := catalog.AutomaticNames(ctx)
 	if len(names) > 0 && names[0] == name {
-		return &WayBackError{RefusedError{"it is the way back from the newest edit or rebuild; " +
+		return &WayBackError{RefusedError{"it has the state from before the newest edit or rebuild; " +
 			"weir rollback cannot undo that change without it"}}
 	}
 	return err

@@ -27,7 +27,7 @@ func (r *Rebuild) whyInJob(plan *repair.Rebuild, last *checkpoint.Manifest) stri
 	case plan.Rebuilding.Appends:
 		return "only the job can write the history to a new append topic"
 	case len(calls) > 0:
-		return "operator " + calls[0] + " calls a service, which may be another one at the job's hosts"
+		return "operator " + calls[0] + " calls a service, whose URL may lead elsewhere from the job's hosts"
 	}
 	return r.obstacle(last)
 }
@@ -36,7 +36,7 @@ func (r *Rebuild) whyInJob(plan *repair.Rebuild, last *checkpoint.Manifest) stri
 func (r *Rebuild) obstacle(last *checkpoint.Manifest) string {
 	g := r.job.Settings.Graph
 	if topology.LacksSecrets(g) {
-		return "an expression needs a secret, which may be another one at the job's hosts"
+		return "an expression needs a secret, and its value on the job's hosts may differ from that here"
 	}
 	for topic := range g.Fills() {
 		if !slices.ContainsFunc(last.Positions, func(p record.Position) bool { return p.Topic == topic }) {

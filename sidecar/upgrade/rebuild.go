@@ -1,6 +1,7 @@
 package upgrade
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -12,6 +13,7 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/internal/broker/kafka"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/revision"
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
 	"github.com/weirstream/weir/sidecar/internal/state/restore"
@@ -58,8 +60,12 @@ type Rebuild struct {
 	Decisions []Decision `json:"decisions,omitempty"`
 	// StoredTables are the sources whose rows come from the job's state.
 	StoredTables []string `json:"stored_tables,omitempty"`
-	// Remedy is nil unless a savepoint can correct an output that this rebuild cannot.
+	// Remedies are other rebuilds that correct outputs which this one cannot, the best one first.
+	Remedies []Remedy `json:"remedies,omitempty"`
+	// Remedy is the one among them that starts from a savepoint, or nil.
 	Remedy *Remedy `json:"remedy,omitempty"`
+	// CanEdit is true if the rebuild would lose history, and weir upgrade accepts the pipeline as it is.
+	CanEdit bool `json:"can_edit,omitempty"`
 	// InJob says why the job replays the history itself, and writes no results meanwhile. It is usually empty.
 	InJob string `json:"in_job_because,omitempty"`
 	// Differences is the result of a dry run. Uncounted says why that has none.
@@ -73,6 +79,8 @@ type Rebuild struct {
 	selection *repair.Selection
 	// saved is nil for an empty state.
 	saved *checkpoint.Saved
+	// standIn is nil except in a trial from a savepoint; see Rebuild.try.
+	standIn *checkpoint.Saved
 	// basis is checkpoint.Rebuilding.Basis as of the last check.
 	basis string
 	// head is nil unless this process has begun a replay.
@@ -91,43 +99,61 @@ func (j *Job) PlanRebuild(ctx context.Context, o RebuildOptions) (r *Rebuild, er
 	if r.Revision, err = revision.Of(&j.Settings); err != nil {
 		return nil, err
 	}
+	r.awaitCoordinator(ctx)
 	orders, last, err := j.readRepair(ctx)
 	if err != nil {
 		return nil, err
 	}
 
 	if r.resumes(last.Repair, orders.Request, o.From) {
-		r.countInstances(ctx)
 		r.Resumed, r.request = true, &checkpoint.Rebuild{ID: last.Repair.ID}
 		return r, nil
 	}
 
-	r.request = &checkpoint.Rebuild{
-		ID: checkpoint.RebuildPrefix + strings.ToLower(rand.Text()[:10]), Revision: r.Revision, Accepted: o.Accepted,
-		Since: o.Since, Also: o.Also,
-	}
-	plan, err := r.selectAndCheck(ctx, last)
-	if err == nil || errors.As(err, new(*repair.KeepError)) || r.saved != nil {
-		r.findRemedy(ctx, last, err != nil)
+	err = r.plan(ctx, last)
+	if err == nil || failure.NeedsIntervention(err) {
+		r.findSafeWays(ctx, last, err)
 	}
 	if err != nil {
-		return r, err
-	}
-	r.listTopics(plan)
-	r.InJob = r.whyInJob(plan, last)
-	r.findRisks(plan)
-	if err := r.findRisksInTopics(ctx, plan, last); err != nil {
 		return r, err
 	}
 	return r, r.reuseHeadStart(ctx, orders.Request, last)
 }
 
-// countInstances keeps the last number if the job does not answer.
-func (r *Rebuild) countInstances(ctx context.Context) {
-	if s, _ := r.job.status(ctx); s != nil {
-		r.instances = len(members(s))
+// plan makes the request for a rebuild after the checkpoint last, and finds the risks.
+func (r *Rebuild) plan(ctx context.Context, last *checkpoint.Manifest) error {
+	o := r.options
+	r.request = &checkpoint.Rebuild{
+		ID: checkpoint.RebuildPrefix + strings.ToLower(rand.Text()[:10]), Revision: r.Revision, Accepted: o.Accepted,
+		Since: o.Since, Also: o.Also,
+	}
+	plan, err := r.selectAndCheck(ctx, last)
+	if err != nil {
+		return offerLoss(err)
+	}
+	r.listTopics(plan)
+	r.InJob = r.whyInJob(plan, last)
+	r.findRisks(plan)
+	return r.findRisksInTopics(ctx, plan, last)
+}
+
+// awaitCoordinator waits a while for the end of an election, and counts the instances.
+func (r *Rebuild) awaitCoordinator(ctx context.Context) {
+	if all, err := r.job.running(ctx); err == nil {
+		r.instances = len(all)
 	}
 }
+
+// countInstances keeps the last number if the job does not answer, or has no coordinator. A request
+// waits in the store until the job has one again.
+func (r *Rebuild) countInstances(ctx context.Context) {
+	if s, _ := r.job.status(ctx); s != nil {
+		r.instances = cmp.Or(len(members(s)), r.instances)
+	}
+}
+
+// JobRuns reports whether the job has answered with a coordinator.
+func (r *Rebuild) JobRuns() bool { return r.instances > 0 }
 
 // resumes reports whether the job is carrying out this rebuild.
 func (r *Rebuild) resumes(active *checkpoint.Repair, request *checkpoint.Rebuild, from string) bool {
@@ -154,7 +180,7 @@ func (r *Rebuild) check(ctx context.Context, last *checkpoint.Manifest) (*repair
 
 	var plan *repair.Rebuild
 	err = j.withKafka(ctx, func(ctx context.Context, brokers *kafka.Cluster) (err error) {
-		plan, err = restore.PlanRebuild(ctx, j.Settings, brokers, j.Catalog, former, r.request)
+		plan, err = restore.PlanRebuild(ctx, j.Settings, brokers, j.Catalog, former, r.request, r.standIn)
 		return err
 	})
 	if err != nil {
@@ -166,7 +192,7 @@ func (r *Rebuild) check(ctx context.Context, last *checkpoint.Manifest) (*repair
 	r.Unchanged = last.Written.Revision == r.Revision
 	r.request.Unchanged = plan.Rebuilding.Unchanged
 	r.request.Pause = plan.Exact && !slices.Contains(o.Accepted, repair.Unfinished)
-	canPause := r.instances > 0 && !last.Repair.In(checkpoint.Replaying, checkpoint.Correcting)
+	canPause := r.JobRuns() && !last.Repair.In(checkpoint.Replaying, checkpoint.Correcting)
 	r.mustPause = r.request.Pause && canPause && !r.Unchanged
 	r.request.AtHandover = r.mustPause && r.instances >= rollingInstances
 	r.adoptScope(plan)
@@ -185,6 +211,10 @@ func (r *Rebuild) PausesInRoll() bool { return r.request.AtHandover }
 // startFrom verifies a savepoint, and puts it into the request.
 func (r *Rebuild) startFrom(ctx context.Context, name string) error {
 	j := r.job
+	if r.standIn != nil {
+		r.saved, r.request.Savepoint = r.standIn, name
+		return nil
+	}
 	if strings.Contains(name, "/") {
 		return &RefusedError{"--from takes the name of a savepoint in the job's own store; see weir savepoint list"}
 	}
@@ -255,8 +285,22 @@ func offerNoPause(ctx context.Context, err error) error {
 	if !errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return err
 	}
-	return fmt.Errorf("%w; if the former pipeline cannot pause, --accept=%s rebuilds without a pause, "+
-		"and may lose appended records", err, repair.Unfinished)
+	return &NoPauseError{err}
+}
+
+// NoPauseError means that the time was up before the former pipeline had paused.
+type NoPauseError struct{ Cause error }
+
+// Error returns the text of the cause.
+func (e *NoPauseError) Error() string { return e.Cause.Error() }
+
+// Unwrap returns the cause.
+func (e *NoPauseError) Unwrap() error { return e.Cause }
+
+// LastResort says how to rebuild if waiting does not help.
+func (*NoPauseError) LastResort() string {
+	return "only if the former pipeline cannot run, --accept=" + repair.Unfinished +
+		" rebuilds without a pause, and may lose appended records"
 }
 
 var errWithdrawn = errors.New("the rebuild was canceled, or its request has expired")

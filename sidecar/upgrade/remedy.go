@@ -1,172 +1,171 @@
 package upgrade
 
 import (
-	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
-	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/revision"
+	"github.com/weirstream/weir/sidecar/internal/state/ops"
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
-	"github.com/weirstream/weir/sidecar/internal/state/stored"
-	"github.com/weirstream/weir/topology"
 )
 
-// Remedy is a rebuild from a savepoint, for outputs that a rebuild from an empty state leaves wrong.
+// A refused repair should not leave the user with only a consent that loses data. So the command looks
+// for other rebuilds that correct the same outputs. It plans each one as if the user had asked for it,
+// and offers only those that pass. All of this only reads.
+
+// Remedy is a rebuild that corrects outputs which the requested repair leaves wrong.
 type Remedy struct {
-	Savepoint string    `json:"savepoint"`
-	Taken     time.Time `json:"taken"`
-	// Topics are those outputs. Also has the ones whose queries are unchanged.
+	// Savepoint is the value of --from, or empty. Taken is the time of that savepoint.
+	Savepoint string    `json:"savepoint,omitempty"`
+	Taken     time.Time `json:"taken,omitzero"`
+	// Topics are those outputs. Also is the value of --also.
 	Topics []string `json:"topics"`
 	Also   []string `json:"also,omitempty"`
 	// BeforeEdit is false if the savepoint has the running query, so that earlier wrong results stay.
 	BeforeEdit bool `json:"before_edit"`
+	// Horizon is the latest horizon of the topics, or zero.
+	Horizon time.Time `json:"horizon,omitzero"`
+	// Accepted are the user's values of --accept that lose no data. Consents are the further ones that
+	// the remedy needs.
+	Accepted []string `json:"accepted,omitempty"`
+	Consents []string `json:"needs_consent,omitempty"`
 }
 
-// candidate is a savepoint from which a rebuild might start.
-type candidate struct {
-	stored.State
-	name       string
-	checkpoint record.CheckpointID
-	taken      time.Time
-	outputs    []checkpoint.Topic
-	// sameQuery has the topics whose queries are those of the rebuild.
-	sameQuery map[string]bool
-}
-
-// remedyFinder looks for a Remedy. It only advises, so it skips whatever it cannot read.
-type remedyFinder struct {
-	*Rebuild
-	last *checkpoint.Manifest
-	// candidates are sorted by age, oldest first.
-	candidates []candidate
-}
-
-// findRemedy sets r.Remedy. refused is true if the rebuild has no plan.
-func (r *Rebuild) findRemedy(ctx context.Context, last *checkpoint.Manifest, refused bool) {
-	topics := slices.DeleteFunc(r.job.Settings.Graph.Outputs(nil), func(topic string) bool {
-		treatment := r.request.Scope.Of(topic).Treatment
-		isCorrected := !refused && treatment != checkpoint.Kept && treatment != checkpoint.Lossy
-		return isCorrected || r.job.Settings.Graph.SinkOf(topic) == nil
-	})
-	if r.selection == nil || len(topics) == 0 {
+// findSafeWays sets Remedies, Remedy and CanEdit. refusal is the error of Rebuild.plan.
+func (r *Rebuild) findSafeWays(ctx context.Context, last *checkpoint.Manifest, refusal error) {
+	_, needsConsent := errors.AsType[*consentError](refusal)
+	if r.selection == nil || refusal != nil && !needsConsent && r.saved == nil {
 		return
 	}
 
-	f := remedyFinder{Rebuild: r, last: last, candidates: r.job.candidates(ctx)}
-	for _, topic := range topics {
-		c := f.choose(ctx, topic)
-		if c == nil || c.name == r.options.From && !slices.Contains(r.selection.Keep, topic) {
-			continue
+	missing := r.unaccepted()
+	refused := refusal != nil || losesAnywhere(missing)
+	r.Remedy = r.fromSavepoint(ctx, last, refused)
+	for _, remedy := range []*Remedy{r.Remedy, r.fromEmptyState(ctx, last, refused)} {
+		if remedy != nil {
+			r.Remedies = append(r.Remedies, *remedy)
 		}
-		r.addToRemedy(topic, c, c.checkpoint <= last.Written.Query(topic).Edited)
+	}
+	slices.SortStableFunc(r.Remedies, func(a, b Remedy) int { return len(a.Consents) - len(b.Consents) })
+
+	if refusal != nil || slices.ContainsFunc(missing, losesData) {
+		r.CanEdit = r.canEdit(ctx, last)
 	}
 }
 
-// addToRemedy takes the oldest of the savepoints that the topics need.
-func (r *Rebuild) addToRemedy(topic string, c *candidate, beforeEdit bool) {
-	if r.Remedy == nil {
-		r.Remedy = &Remedy{Savepoint: c.name, Taken: c.taken, BeforeEdit: true}
-	}
-	remedy := r.Remedy
-	if c.taken.Before(remedy.Taken) {
-		remedy.Savepoint, remedy.Taken = c.name, c.taken
-	}
-	remedy.BeforeEdit = remedy.BeforeEdit && beforeEdit
-	remedy.Topics = append(remedy.Topics, topic)
-	if slices.Contains(r.selection.Unchanged, topic) {
-		remedy.Also = append(remedy.Also, topic)
-	}
+// losesAnywhere reports whether one of the consents is to a loss that can affect any output, such as
+// that of compacted input.
+func losesAnywhere(consents []string) bool {
+	return slices.Contains(consents, repair.LostHistory) || slices.Contains(consents, repair.LaterRepair)
 }
 
-// choose returns the best savepoint for a topic that would work, or nil. Best is one with the query of
-// the rebuild, after which the job ran another query. For a changed query, the savepoints before its
-// last edit follow, and then the oldest one.
-func (f *remedyFinder) choose(ctx context.Context, topic string) *candidate {
-	history, isUnchanged := f.last.Written.Query(topic), slices.Contains(f.selection.Unchanged, topic)
-	var beforeOther, beforeEdit, later []*candidate
-	for i := range f.candidates {
-		c := &f.candidates[i]
-		staysSame := isUnchanged
-		if i+1 < len(f.candidates) {
-			staysSame = f.candidates[i+1].sameQuery[topic]
-		}
-		_, isRepaired := history.RepairOf(c.checkpoint + 1)
-		switch {
-		case c.sameQuery[topic] && !staysSame && !isRepaired:
-			beforeOther = append(beforeOther, c)
-		case isUnchanged:
-		case c.checkpoint <= history.Edited:
-			beforeEdit = slices.Insert(beforeEdit, 0, c)
-		default:
-			later = append(later, c)
-		}
-	}
-
-	for _, c := range slices.Concat(beforeOther, beforeEdit, later) {
-		if f.works(ctx, c, topic) {
-			return c
-		}
-	}
-	return nil
-}
-
-// works reports whether a rebuild of a topic from c loses no state, no input and no later repair.
-func (f *remedyFinder) works(ctx context.Context, c *candidate, topic string) bool {
-	history := f.last.Written.Query(topic)
-	_, undoesRepair := history.RepairOf(c.checkpoint)
-	hasMoved := slices.ContainsFunc(history.FormerInputs, func(in checkpoint.FormerInput) bool {
-		return in.Until >= c.checkpoint && in.IsIn(c.Offsets())
+// uncorrected returns the outputs that the rebuild keeps, or computes with a loss of history. If it is
+// refused, those are all.
+func (r *Rebuild) uncorrected(refused bool) []string {
+	return slices.DeleteFunc(r.job.Settings.Graph.Outputs(nil), func(topic string) bool {
+		return !refused && r.corrects(topic) || r.job.Settings.Graph.SinkOf(topic) == nil
 	})
-	hasQuery := slices.ContainsFunc(c.outputs, func(t checkpoint.Topic) bool { return t.Topic == topic })
-	if undoesRepair || hasMoved || !hasQuery {
-		return false
-	}
-
-	s := stored.Continuing(&f.job.Settings, c.State)
-	list, err := stored.RebuildTransitions(s, c.State)
-	kept := slices.DeleteFunc(slices.Clone(f.selection.Unchanged), func(other string) bool { return other == topic })
-	loses := func(t topology.Transition) bool { return len(t.Losses())+len(t.Nulls()) > 0 }
-	if err != nil || slices.ContainsFunc(repair.NeededTransitions(s.Graph, c.State, kept, list), loses) {
-		return false
-	}
-	inputs, err := f.job.replayedInputs(ctx, c.Offsets(), f.last.Positions, kept)
-	return err == nil && f.job.firstGone(inputs) == nil
 }
 
-// candidates returns the job's readable savepoints, oldest first. It writes no files for automatic ones.
-func (j *Job) candidates(ctx context.Context) (list []candidate) {
-	written, _ := j.Catalog.Savepoints(ctx)
-	automatic, _ := j.Catalog.AutomaticNames(ctx)
-	names := slices.Concat(written, automatic)
-	slices.Sort(names)
-	for _, name := range slices.Compact(names) {
-		c, found := j.readCandidate(ctx, name)
-		if found {
-			c.sameQuery = topology.UnchangedOutputs(topology.GraphFor(j.Settings.Graph, c.Blueprint()), c.Blueprint())
-			list = append(list, c)
+// corrects reports whether the rebuild computes an output again without a loss of history.
+func (r *Rebuild) corrects(topic string) bool {
+	treatment := r.request.Scope.Of(topic).Treatment
+	return treatment != checkpoint.Kept && treatment != checkpoint.Lossy
+}
+
+// fromEmptyState returns a rebuild without a savepoint for the outputs that r leaves wrong, or nil.
+// After a fix by an ordinary edit, no query is changed, and only --also corrects the windows whose
+// older input is gone.
+func (r *Rebuild) fromEmptyState(ctx context.Context, last *checkpoint.Manifest, refused bool) *Remedy {
+	isUnwanted := func(topic string) bool { return slices.Contains(r.selection.Keep, topic) }
+	topics := slices.DeleteFunc(r.uncorrected(refused), isUnwanted)
+	lacksAlso := func(topic string) bool {
+		return slices.Contains(r.selection.Unchanged, topic) && !slices.Contains(r.options.Also, topic)
+	}
+	if len(topics) == 0 || r.options.From == "" && !slices.ContainsFunc(topics, lacksAlso) {
+		return nil
+	}
+	return r.try(ctx, last, Remedy{Topics: topics}, nil)
+}
+
+// try plans the rebuild that is to correct remedy.Topics, and returns the completed remedy with the
+// topics that it does correct. It returns nil if there are none, or the rebuild is refused. from is the
+// savepoint of the remedy, or nil.
+func (r *Rebuild) try(ctx context.Context, last *checkpoint.Manifest, remedy Remedy, from *checkpoint.Saved) *Remedy {
+	remedy.Accepted = slices.DeleteFunc(slices.Clone(r.options.Accepted), losesData)
+	remedy.Also = slices.Clone(r.options.Also)
+	for _, topic := range remedy.Topics {
+		if slices.Contains(r.selection.Unchanged, topic) && !slices.Contains(remedy.Also, topic) {
+			remedy.Also = append(remedy.Also, topic)
 		}
 	}
-	slices.SortStableFunc(list, func(a, b candidate) int { return cmp.Compare(a.checkpoint, b.checkpoint) })
-	return list
+
+	trial := Rebuild{Revision: r.Revision, job: r.job, options: r.options, instances: r.instances, standIn: from}
+	trial.options.From, trial.options.Also, trial.options.Accepted = remedy.Savepoint, remedy.Also, remedy.Accepted
+	if trial.plan(ctx, last) != nil {
+		return nil
+	}
+	corrected := slices.DeleteFunc(slices.Clone(remedy.Topics), func(topic string) bool {
+		return !trial.corrects(topic) || from == nil && !slices.Contains(trial.Upserts, topic)
+	})
+	switch {
+	case len(corrected) == 0:
+		return nil
+	case len(corrected) < len(remedy.Topics): // the others need not be named, and may then need no consent
+		remedy.Topics = corrected
+		return r.try(ctx, last, remedy, from)
+	}
+
+	// A savepoint that saves the history of some outputs is still better than one that saves none.
+	remedy.Consents = trial.unaccepted()
+	if losesAnywhere(remedy.Consents) || from == nil && slices.ContainsFunc(remedy.Consents, losesData) {
+		return nil
+	}
+	for _, d := range trial.Decisions {
+		if slices.Contains(remedy.Topics, d.Topic) && d.Horizon.After(remedy.Horizon) {
+			remedy.Horizon = d.Horizon
+		}
+	}
+	return &remedy
 }
 
-func (j *Job) readCandidate(ctx context.Context, name string) (_ candidate, found bool) {
-	if s, err := j.Catalog.Savepoint(ctx, name); err == nil {
-		return candidate{
-			State: stored.Savepoint{Saved: s}, name: name, checkpoint: s.Checkpoint, taken: s.Taken, outputs: s.Outputs,
-		}, true
+// canEdit reports whether weir upgrade would deploy the pipeline after the checkpoint last.
+func (r *Rebuild) canEdit(ctx context.Context, last *checkpoint.Manifest) bool {
+	j := r.job
+	isEdit := last.Written != nil && last.Written.Revision != r.Revision
+	if !isEdit || j.noRequest(ctx, last) != nil {
+		return false
 	}
-	kept, err := j.Catalog.Automatic(ctx, name)
-	if err != nil || kept == nil {
-		return candidate{}, false
+	found, err := ops.CompareUpgrade(ctx, &j.Settings, j.Catalog, last)
+	return err == nil && len(found.Refusals) == 0
+}
+
+// Remedy returns a rebuild with the old pipeline that can replace a rollback which would lose data. It
+// returns nil if there is none, and for any other rollback.
+func (r *Rollback) Remedy(ctx context.Context) *Remedy {
+	isGone := func(err error) bool { return errors.As(err, new(*goneError)) }
+	loses := slices.ContainsFunc(r.Refusals, isGone) || slices.ContainsFunc(r.unaccepted(r.Risks), losesData)
+	if !loses || r.Stage != Planned || r.To.Version != "" {
+		return nil
 	}
-	m, err := j.Catalog.Read(ctx, j.Catalog.Ref(kept.Checkpoint, kept.Run).Location, "")
+
+	j, o := r.job, r.options
+	own, err := revision.Of(&j.Settings)
 	if err != nil {
-		return candidate{}, false
+		return nil
 	}
-	return candidate{
-		State: stored.Checkpoint{Manifest: m}, name: name, checkpoint: m.Checkpoint, taken: m.Created, outputs: m.Outputs,
-	}, true
+	rebuild := &Rebuild{Revision: own, job: j, options: RebuildOptions{
+		Also: o.Also, Accepted: o.Accepted, ExceptionsWithout: o.Exceptions,
+	}}
+	_ = rebuild.plan(ctx, r.last) // only its selection is needed, and each trial has the same errors
+	if rebuild.selection == nil {
+		return nil
+	}
+
+	isKept := func(topic string) bool { return slices.Contains(r.Kept, topic) }
+	topics := slices.DeleteFunc(rebuild.uncorrected(true), isKept)
+	return rebuild.try(ctx, r.last, Remedy{Topics: topics}, nil)
 }

@@ -48,6 +48,29 @@ func (r *Rebuild) CheckConsent() error {
 		return err
 	}
 
+	missing := r.unaccepted()
+	if len(missing) == 0 {
+		return nil
+	}
+
+	reason := "nothing is changed, because the rebuild has risks that need consent"
+	switch cannotPause := slices.Contains(missing, repair.Unfinished); {
+	case !r.JobRuns() && (cannotPause || r.replaysForLackOfPause()):
+		reason += "; the job does not answer, or has no coordinator, which may be the only cause: " +
+			"check --address, and run the same command again when the job runs with its current pipeline"
+	case cannotPause:
+		reason += "; the job cannot pause during another repair, so run the same command again when that has ended"
+	}
+	return &consentError{RefusedError{reason}, missing}
+}
+
+// replaysForLackOfPause reports whether the rebuild would keep further queries if the job could pause.
+func (r *Rebuild) replaysForLackOfPause() bool {
+	return slices.ContainsFunc(r.Decisions, func(d Decision) bool { return d.NotKept == repair.CannotPause })
+}
+
+// unaccepted returns the values of --accept that the rebuild still needs.
+func (r *Rebuild) unaccepted() []string {
 	var kinds, outputs []string
 	for _, risk := range r.Risks {
 		switch {
@@ -58,16 +81,22 @@ func (r *Rebuild) CheckConsent() error {
 			kinds = append(kinds, risk.Kind)
 		}
 	}
-	if len(kinds)+len(outputs) == 0 {
-		return nil
-	}
+	return append(kinds, outputs...)
+}
 
-	reason := "nothing is changed, because the rebuild has risks that need consent"
-	if len(outputs) > 0 {
-		reason += "; to keep the history, deploy the change as an ordinary edit with weir upgrade, " +
-			"or rebuild --from a savepoint whose later input Kafka still has"
+// losesData reports whether a value of --accept gives up results that the job has, or would write.
+func losesData(consent string) bool {
+	kind, _, _ := strings.Cut(consent, ":")
+	return kind == repair.LostHistory || kind == repair.Unfinished || kind == repair.LaterRepair
+}
+
+// offerLoss turns a *repair.KeepError into a *consentError, if consent can overcome it.
+func offerLoss(err error) error {
+	refusal, found := errors.AsType[*repair.KeepError](err)
+	if !found || refusal.Consent == "" {
+		return err
 	}
-	return &consentError{RefusedError{reason}, append(kinds, outputs...)}
+	return &consentError{RefusedError{refusal.Reason}, []string{refusal.Consent}}
 }
 
 func (r *Rebuild) addRisk(kind, format string, args ...any) {
@@ -79,8 +108,8 @@ func (r *Rebuild) inputRisks(plan *repair.Rebuild) []Risk {
 	if !plan.Unfinished || r.mustPause || plan.Rebuilding.Unchanged {
 		return plan.Risks
 	}
-	const text = "appended records that were due at the last checkpoint may be lost, " +
-		"unless the former pipeline runs and answers at --address"
+	const text = "the job cannot pause to write the results that were due at its last checkpoint, " +
+		"so an append topic may never get them"
 	return append(plan.Risks, Risk{Kind: repair.Unfinished, Text: text})
 }
 

@@ -114,9 +114,13 @@ func (r *Rebuild) KeepsAll() bool {
 
 // checkEffect refuses a rebuild that would only pause the job and displace a savepoint.
 func (r *Rebuild) checkEffect() error {
-	if r.KeepsAll() && r.request.Unchanged {
-		return &RefusedError{"nothing is changed, because the remaining input cannot correct any output; " +
-			"--accept=" + repair.LostHistory + ":TOPIC computes one from that input alone, and its totals then lose history"}
+	const refusal = "nothing is changed, because part of the input is gone, and this rebuild cannot correct any output"
+	switch {
+	case !r.KeepsAll() || !r.request.Unchanged:
+		return nil
+	case len(r.Remedies) > 0:
+		return &RefusedError{refusal}
 	}
-	return nil
+	return &RefusedError{refusal + "; neither --also nor a savepoint helps; --accept=" + repair.LostHistory +
+		":TOPIC computes a topic from the remaining input alone, and its totals then lose history"}
 }

@@ -72,14 +72,14 @@ func (c *rebuildCommand) run(ctx context.Context) (any, error) {
 	}
 	r, err := c.plan(ctx)
 	if err != nil {
-		return nil, c.withRemedy(r, err)
+		return nil, withSafeWays(err, c.safeWays(r)...)
 	}
 
 	if err := errors.Join(render.RebuildPlan(c.text, r), r.CheckConsent()); err != nil {
-		return r, c.withRemedy(r, err)
+		return r, withSafeWays(err, c.safeWays(r)...)
 	}
-	if remedy := c.remedy(r); remedy != "" {
-		fmt.Fprintf(c.text, "\nNote: %s\n", remedy)
+	for _, way := range c.safeWays(r) {
+		fmt.Fprintf(c.text, "\nNote: %s\n", way)
 	}
 	defer c.closeSchemas()
 	defer r.Close()

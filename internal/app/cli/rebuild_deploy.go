@@ -52,5 +52,9 @@ func (c *rebuildCommand) unfinished(ctx context.Context, r *upgrade.Rebuild, cau
 			meanwhile = "the job continues with its former pipeline, so do not repeat the deployment alone"
 		}
 	}
-	return fmt.Errorf("%w; %s: the same command resumes the rebuild, and --cancel withdraws it", cause, meanwhile)
+	err := fmt.Errorf("%w; %s: the same command resumes the rebuild, and --cancel withdraws it", cause, meanwhile)
+	if late, isLate := errors.AsType[*upgrade.NoPauseError](cause); isLate {
+		return fmt.Errorf("%w; %s", err, late.LastResort())
+	}
+	return err
 }

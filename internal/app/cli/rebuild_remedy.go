@@ -6,35 +6,92 @@ import (
 	"strings"
 	"time"
 
+	"github.com/spf13/pflag"
+
 	"github.com/weirstream/weir/sidecar/upgrade"
 )
 
-// remedy describes the rebuild from a savepoint that corrects what r cannot, or returns "". r may be nil.
-func (c *rebuildCommand) remedy(r *upgrade.Rebuild) string {
-	if r == nil || r.Remedy == nil {
-		return ""
+// safeWays describes the commands that do without a loss what r cannot. r may be nil.
+func (c *rebuildCommand) safeWays(r *upgrade.Rebuild) (ways []string) {
+	if r == nil {
+		return nil
 	}
-
-	words := slices.Concat([]string{"weir", "rebuild"}, sameJob(c.cmd, c.file), []string{"--from", r.Remedy.Savepoint})
-	if len(r.Remedy.Also) > 0 {
-		words = append(words, "--also", strings.Join(r.Remedy.Also, ","))
+	for i := range r.Remedies {
+		ways = append(ways, c.describeRemedy(&r.Remedies[i]))
 	}
-	if len(c.addresses) > 0 {
-		words = append(words, "--address", strings.Join(c.addresses, ","))
+	if !r.CanEdit {
+		return ways
 	}
-
-	limit := "earlier results stay as they are"
-	if r.Remedy.BeforeEdit {
-		limit = "before the query was edited"
+	how := "start the job with " + c.file
+	if r.JobRuns() {
+		how = c.commandFor("upgrade")
 	}
-	return fmt.Sprintf("a savepoint can correct %s from %s on (%s): %s", strings.Join(r.Remedy.Topics, " and "),
-		r.Remedy.Taken.UTC().Format(time.RFC3339), limit, commandLine(words))
+	return append(ways, "an ordinary edit keeps the job's state, and corrects no earlier result of a stream: "+how)
 }
 
-// withRemedy adds the remedy to a refusal.
-func (c *rebuildCommand) withRemedy(r *upgrade.Rebuild, refusal error) error {
-	if remedy := c.remedy(r); remedy != "" {
-		return fmt.Errorf("%w\nweir: %s", refusal, remedy)
+// withSafeWays adds a line for each way to a refusal. The consent that overrides the refusal comes
+// after them.
+func withSafeWays(refusal error, ways ...string) error {
+	for _, way := range ways {
+		refusal = fmt.Errorf("%w\nweir: %s", refusal, way)
 	}
 	return refusal
+}
+
+// describeRemedy says what a remedy corrects, and ends with its command.
+func (r *rollCommand) describeRemedy(remedy *upgrade.Remedy) string {
+	var words []string
+	for _, flag := range [][2]string{
+		{"--from", remedy.Savepoint}, {"--also", strings.Join(remedy.Also, ",")},
+		{"--accept", strings.Join(remedy.Accepted, ",")},
+	} {
+		if flag[1] != "" {
+			words = append(words, flag[0], flag[1])
+		}
+	}
+
+	text := effectOf(remedy)
+	if len(remedy.Consents) > 0 {
+		text += ", and then asks for consent to " + strings.Join(remedy.Consents, " and ")
+	}
+	return text + ": " + r.commandFor("rebuild", words...)
+}
+
+func effectOf(remedy *upgrade.Remedy) string {
+	topics := strings.Join(remedy.Topics, " and ")
+	switch {
+	case remedy.Savepoint != "":
+		limit := "earlier results stay as they are"
+		if remedy.BeforeEdit {
+			limit = "before the query was edited"
+		}
+		return fmt.Sprintf("a savepoint can correct %s from %s on (%s)",
+			topics, remedy.Taken.UTC().Format(time.RFC3339), limit)
+	case remedy.Horizon.IsZero():
+		return "a rebuild from the input topics can correct " + topics
+	}
+	return fmt.Sprintf("a rebuild from the remaining input can correct %s from %s on (earlier rows stay as they are)",
+		topics, remedy.Horizon.Format(time.RFC3339))
+}
+
+// commandFor returns the line of another command for the same job. flags come first. The user's flags
+// follow if that command takes them, except for those that a remedy sets. The command after -- is left
+// out, because its arguments may hold secrets.
+func (r *rollCommand) commandFor(command string, flags ...string) string {
+	words := append([]string{"weir", command, r.file}, flags...)
+	other, _, _ := r.cmd.Root().Find([]string{command}) // it exists
+	r.cmd.Flags().Visit(func(f *pflag.Flag) {
+		isReplaced := slices.Contains([]string{"file", "from", "savepoint", "also", "accept"}, f.Name)
+		if isReplaced || other.Flags().Lookup(f.Name) == nil {
+			return
+		}
+		word := "--" + f.Name
+		if list, isList := f.Value.(pflag.SliceValue); isList {
+			word += "=" + strings.Join(list.GetSlice(), ",")
+		} else if value := f.Value.String(); value != f.NoOptDefVal || value == "" {
+			word += "=" + value
+		}
+		words = append(words, word)
+	})
+	return commandLine(words)
 }

@@ -67,7 +67,7 @@ func (c *rollbackCommand) run(ctx context.Context) (any, error) {
 		return r, err
 	}
 	if len(r.Refusals) > 0 {
-		return r, &refusedStartError{"savepoint " + r.Savepoint.Name, r.Refusals[0]}
+		return r, c.withRemedy(ctx, r, &refusedStartError{"savepoint " + r.Savepoint.Name, r.Refusals[0]})
 	}
 	if r.Stage == upgrade.Manual {
 		render.ManualRollback(c.text, r, commandLine(sameJob(c.cmd, c.file)))
@@ -80,6 +80,14 @@ func (c *rollbackCommand) run(ctx context.Context) (any, error) {
 		return r, nil
 	}
 	return r, c.carryOut(ctx, r)
+}
+
+// withRemedy adds the rebuild that would lose no data to a refusal, if there is one.
+func (c *rollbackCommand) withRemedy(ctx context.Context, r *upgrade.Rollback, refusal error) error {
+	if remedy := r.Remedy(ctx); remedy != nil {
+		return withSafeWays(refusal, c.describeRemedy(remedy))
+	}
+	return refusal
 }
 
 func (c *rollbackCommand) plan(ctx context.Context) (_ *upgrade.Rollback, err error) {
@@ -99,7 +107,7 @@ func (c *rollbackCommand) carryOut(ctx context.Context, r *upgrade.Rollback) err
 		return &upgrade.RefusedError{Reason: "nothing is changed: follow the steps above"}
 	}
 	if err := cmp.Or(c.unreachable, r.CheckConsent()); err != nil {
-		return err
+		return c.withRemedy(ctx, r, err)
 	}
 	if r.IsNew() {
 		if err := c.request(ctx, r); err != nil {

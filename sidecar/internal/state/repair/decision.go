@@ -1,7 +1,10 @@
 package repair
 
 import (
+	"time"
+
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -69,6 +72,10 @@ func (e *evidence) protected() *topology.Reach {
 
 func (e *evidence) withOpenWindow() checkpoint.Decision {
 	reason := e.cause + ", and a window that needs those records may still be open"
+	if closes := e.lost.Time + e.lost.Wait; closes >= record.MinTime && closes <= record.MaxTime {
+		reason += "; a rebuild can correct the later windows once the watermark has passed " +
+			time.UnixMilli(closes).UTC().Add(time.Second).Format(time.RFC3339)
+	}
 	if e.exists && !e.named {
 		return e.decision(checkpoint.Kept, nil, reason)
 	}

@@ -15,6 +15,8 @@ type KeepError struct {
 	*RefusedError
 	// Topic is empty if no query can be kept.
 	Topic, Cause string
+	// Consent is the value of --accept that computes the topic from the remaining input instead, or "".
+	Consent string
 }
 
 // Unwrap returns the refusal.
@@ -35,8 +37,9 @@ func (j *Job) Keep(plan *Rebuild, request *checkpoint.Rebuild) error {
 	d := topology.Divide(j.Settings.Graph, plan.Kept, plan.Incomplete)
 	now := j.Settings.Graph.Blueprint()
 	if step := d.Uncovered(now, plan.Incomplete); step != "" && !slices.Contains(request.Accepted, LostHistory) {
-		return refuse("%s lacks input, and only the state before a sink can be kept; first give it a sink, "+
-			"or let it lose history with --accept=%s", topology.ScriptNames(j.Settings.Graph).Subject(step), LostHistory)
+		return refuse("part of the input of %s is gone, and a rebuild keeps only state whose results go to a topic; "+
+			"first deploy a sink for it, or compute it from the remaining input alone with --accept=%s",
+			topology.ScriptNames(j.Settings.Graph).Subject(step), LostHistory)
 	}
 	if len(d.Topics) == 0 {
 		return nil
@@ -49,12 +52,22 @@ func (j *Job) Keep(plan *Rebuild, request *checkpoint.Rebuild) error {
 		}
 	}
 	if err := j.checkKept(d); err != nil {
-		return err
+		return j.withOpenWindow(err, plan.Scope)
 	}
 	plan.KeptSteps = d.Owners
 	err := j.requirePause(plan, request, d.SharesState(now))
 	if refusal, found := errors.AsType[*RefusedError](err); found {
 		return &KeepError{RefusedError: refusal, Cause: CannotPause}
+	}
+	return err
+}
+
+// withOpenWindow adds to a *KeepError that waiting would do. A changed query is kept only while a
+// window that lacks input is open, and the reason in scope says for how long.
+func (j *Job) withOpenWindow(err error, scope *checkpoint.Scope) error {
+	refusal, found := errors.AsType[*KeepError](err)
+	if found && refusal.Consent != "" && scope != nil && !j.edit().unchanged[refusal.Topic] {
+		refusal.Reason += "; " + scope.Of(refusal.Topic).Reason
 	}
 	return err
 }
@@ -78,7 +91,8 @@ func (j *Job) checkKept(d topology.Division) error {
 	}
 	for _, topic := range d.Topics {
 		if stillRepairs(j.Last.Repair, topic) {
-			refusal := refuse("topic %s would keep rows that another repair is still correcting; wait for its end", topic)
+			refusal := refuse("another repair is still correcting topic %s; run the same command again when "+
+				"weir status shows no repair", topic)
 			return &KeepError{RefusedError: refusal, Topic: topic, Cause: "another repair is under way"}
 		}
 	}
@@ -99,8 +113,9 @@ func (j *Job) requirePause(plan *Rebuild, request *checkpoint.Rebuild, sharesSta
 		return err
 	}
 	if slices.Contains(request.Accepted, Unfinished) {
-		return refuse("topic %s keeps its state, which is complete only after a pause; "+
-			"run the former pipeline, and rebuild without --accept=%s", plan.Kept[0], Unfinished)
+		return refuse("the query of topic %s keeps its state, so the running job must first finish the records "+
+			"that it has read; run the job with its current pipeline, and rebuild without --accept=%s",
+			plan.Kept[0], Unfinished)
 	}
 	plan.Unfinished = true
 	return nil
@@ -151,8 +166,8 @@ func NeededTransitions(
 }
 
 func cannotKeep(topic, reason string) error {
-	refusal := refuse("topic %[1]s needs its former state in place of missing input, but %[2]s; "+
-		"deploy the change as an ordinary edit with weir upgrade, rebuild --from a savepoint, "+
-		"or let the topic lose history with --accept=%[3]s:%[1]s", topic, reason, LostHistory)
-	return &KeepError{RefusedError: refusal, Topic: topic, Cause: reason}
+	refusal := refuse("part of the input for topic %s is gone, and its query cannot keep its current state either: %s",
+		topic, reason)
+	consent := Risk{Kind: LostHistory, Topic: topic}.Consent()
+	return &KeepError{RefusedError: refusal, Topic: topic, Cause: reason, Consent: consent}
 }

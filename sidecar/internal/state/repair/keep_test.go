@@ -101,15 +101,15 @@ func TestAnUnchangedQueryIsKeptBesideAChangedOne(t *testing.T) {
 func TestAQueryThatCannotContinueIsRefused(t *testing.T) {
 	for reason, queries := range map[string][2]string{
 		"a window or a watermark": {strings.Replace(keptDaily, "'1'", "'@'", 1), ofCities},
-		"does not fit":            {strings.Replace(keptDaily, "SUM(amount)", "SUM(amount * @)", 1), ofCities},
-		"shares the rows":         {"SELECT * FROM sums", "SELECT CAST(n / @ AS STRING), COUNT(*) FROM sums GROUP BY 1"},
-		"stores the rows": {
+		"would lose the state":    {strings.Replace(keptDaily, "SUM(amount)", "SUM(amount * @)", 1), ofCities},
+		"needs all rows of":       {"SELECT * FROM sums", "SELECT CAST(n / @ AS STRING), COUNT(*) FROM sums GROUP BY 1"},
+		"its results depend on": {
 			"SELECT k, SUM(n) FROM orders JOIN sizes ON k = city GROUP BY k", "SELECT city, n + @ FROM sizes",
 		},
 	} {
 		_, err := keepWithoutOrders(editedJob(t, queries[0], queries[1]))
-		refusal, refused := errors.AsType[*RefusedError](err)
-		if !refused || !strings.Contains(refusal.Reason, reason) || !strings.Contains(refusal.Reason, "lost-history:kept") {
+		refusal, refused := errors.AsType[*KeepError](err)
+		if !refused || !strings.Contains(refusal.Reason, reason) || refusal.Consent != "lost-history:kept" {
 			t.Errorf("the error is %v, want %q and the consent", err, reason)
 		}
 		t.Log(err)

@@ -158,8 +158,9 @@ func Shortfalls(c *checkpoint.Correction) (reasons []string) {
 	add(c.Unknown > 0 && !c.Partial,
 		"%d keys stay as they are, because the topic may have lost their rows from before the savepoint; "+
 			"weir rebuild computes them again, and min.compaction.lag.ms protects the rows from later deployments", c.Unknown)
-	add(c.Foreign > 0, "%d keys stay as they are, because they have another producer, partitioner or form", c.Foreign)
+	add(c.Foreign > 0,
+		"%d keys stay as they are, because another producer wrote them, or their partition or encoding differs", c.Foreign)
 	add(c.Refused > 0, "%d keys stay as they are, because the topic has refused their corrections", c.Refused)
-	add(c.Thinned, "Kafka has removed records that the job wrote, and a key that has none left is not found")
+	add(c.Thinned, "Kafka has removed records that the job wrote, so the repair cannot find a key that has no record left")
 	return reasons
 }

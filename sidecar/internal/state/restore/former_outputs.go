@@ -204,9 +204,9 @@ func (o *formerOutput) checkRights(ctx context.Context, cluster *kafka.Cluster) 
 	case err != nil:
 		return err
 	case !rights.Has(kafka.Write):
-		return formerOutputError("the job needs the right Write on that topic once more")
+		return formerOutputError("the job needs the ACL Write on that topic once more")
 	case !rights.Has(kafka.Read) && o.isTable:
-		return formerOutputError("the job needs the right Read on that topic, to look for newer rows")
+		return formerOutputError("the job needs the ACL Read on that topic, to look for newer rows")
 	}
 	return nil
 }

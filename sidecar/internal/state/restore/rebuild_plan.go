@@ -16,10 +16,11 @@ import (
 )
 
 // PlanRebuild returns what a coordinator would make of a request after the checkpoint last. It
-// changes nothing.
+// changes nothing. standIn, unless it is nil, replaces the savepoint of the request, which then need
+// not have its files yet.
 func PlanRebuild(
 	ctx context.Context, s settings.Settings, brokers *kafka.Cluster, catalog *checkpoint.Catalog,
-	last *checkpoint.Manifest, request *checkpoint.Rebuild,
+	last *checkpoint.Manifest, request *checkpoint.Rebuild, standIn *checkpoint.Saved,
 ) (*repair.Rebuild, error) {
 	p, err := quietResolver(s, brokers, catalog).layOutDry(ctx)
 	if err != nil {
@@ -28,6 +29,7 @@ func PlanRebuild(
 
 	rebuild := rebuilder{load: p.loader(), last: last}
 	planner := rebuild.planner()
+	planner.standIn = standIn
 	plan, err := planner.plan(ctx, request)
 	if err != nil {
 		return nil, err
@@ -63,6 +65,16 @@ type rebuildPlanner struct {
 	catalog  *checkpoint.Catalog
 	layout   Layout
 	last     *checkpoint.Manifest
+	// standIn is that of PlanRebuild.
+	standIn *checkpoint.Saved
+}
+
+// savepointOf returns the savepoint that a request names.
+func (p rebuildPlanner) savepointOf(ctx context.Context, request *checkpoint.Rebuild) (*checkpoint.Saved, error) {
+	if p.standIn != nil {
+		return p.standIn, nil
+	}
+	return stored.ExactSavepoint(ctx, p.catalog, request.Savepoint, request.Digest)
 }
 
 // plannedRebuild is a rebuild and the layout in which it runs.
@@ -86,7 +98,7 @@ func (p rebuildPlanner) plan(ctx context.Context, request *checkpoint.Rebuild) (
 	var from *checkpoint.Savepoint
 	var state stored.State = stored.Checkpoint{Manifest: new(checkpoint.Manifest)} // that of a new job
 	if request.Savepoint != "" {
-		if plan.saved, err = stored.ExactSavepoint(ctx, p.catalog, request.Savepoint, request.Digest); err != nil {
+		if plan.saved, err = p.savepointOf(ctx, request); err != nil {
 			return plannedRebuild{}, err
 		}
 		from, state = plan.saved.Savepoint, stored.Savepoint{Saved: plan.saved}
@@ -172,7 +184,7 @@ func (p rebuildPlanner) misfit(ctx context.Context, plan plannedRebuild, m *chec
 	}
 	if !slices.Equal(m.Repair.Kept, r.Kept) ||
 		!slices.Equal(m.Repair.KeptSteps, r.KeptSteps) {
-		return "it has left other queries to the former state", nil
+		return "it was computed for another set of queries", nil
 	}
 	if m.Groups < min(layout.Plan.Subtasks, layout.Plan.Groups) {
 		return "it has fewer key groups than the job has subtasks", nil

@@ -70,7 +70,7 @@ func (q *query) lostState(list []migrate.Transition) string {
 		}
 
 		if lost := append(t.Losses(), t.Nulls()...); len(lost) > 0 && (removed || q.Keeps(t.To)) {
-			return fmt.Sprintf("the state of %s does not fit: %s", q.subject(t.Name()), lost[0].Reason)
+			return fmt.Sprintf("the edit would lose the state of %s: %s", q.subject(t.Name()), lost[0].Reason)
 		}
 		// The restore would send waiting records on, or scan a table.
 		if migrate.Forwards(t) || migrate.BackfillOf(list[i:i+1]) != nil {
@@ -86,7 +86,7 @@ func (q *query) sharedTable() string {
 	for _, o := range q.now.Operators {
 		i := slices.IndexFunc(o.Mirrors, func(table string) bool { return q.Keeps(table) && q.is[stepname.Owner(table)] })
 		if i >= 0 && !q.Keeps(o.Name) {
-			return fmt.Sprintf("it shares the rows of %s with %s, which is computed from the remaining input",
+			return fmt.Sprintf("it needs all rows of %s, while %s would be computed from only some of them",
 				q.subject(o.Mirrors[i]), q.subject(o.Name))
 		}
 	}
@@ -100,7 +100,7 @@ func (q *query) replayedView() string {
 	isReplayed := func(table string) bool { return !q.Keeps(table) && q.now.Source(stepname.Owner(table)) == nil }
 	for _, o := range q.now.Operators {
 		if i := slices.IndexFunc(o.Mirrors, isReplayed); i >= 0 && q.Keeps(o.Name) && q.is[stepname.Owner(o.Name)] {
-			return fmt.Sprintf("it stores the rows of %s, which are computed again for another output",
+			return fmt.Sprintf("its results depend on %s, which would be computed again for another query",
 				q.subject(o.Mirrors[i]))
 		}
 	}
@@ -123,7 +123,8 @@ func (q *query) sharedKeyForm(list []migrate.Transition) string {
 
 	for _, name := range during.Canonical {
 		if !q.Keeps(name) && !slices.Contains(after.Canonical, name) {
-			return "its state has key form 0, and it shares a key expression with " + q.subject(name)
+			return "an earlier release has stored its keys in an older encoding, which " + q.subject(name) +
+				" would have to share"
 		}
 	}
 	return ""

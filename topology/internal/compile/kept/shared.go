@@ -38,12 +38,12 @@ func (d Division) SharedTotals(b *blueprint.Blueprint, topic string) string {
 		// o is replayed, and has a table or the totals of an aggregate over a stream (State). With
 		// UniqueKey, it only gives rows a new key.
 		if !d.Keeps(o.Name) && o.Keyed && (o.Out.Table || o.State != nil) && !o.Compiled.Traits.UniqueKey {
-			return "it shares the rows of " + g.Names.Subject(o.Name) + " with a query that is computed again"
+			return "it reads " + g.Names.Subject(o.Name) + ", which would be computed again for another query"
 		}
 	}
 	for _, o := range b.Operators {
 		if o.HasState() && !feedsSink(b, o.Name) {
-			return g.Names.Subject(o.Name) + " has state and no sink"
+			return g.Names.Subject(o.Name) + " has state, but writes to no topic"
 		}
 	}
 	return ""

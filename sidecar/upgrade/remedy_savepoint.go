@@ -1,0 +1,171 @@
+package upgrade
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
+	"github.com/weirstream/weir/sidecar/internal/state/stored"
+	"github.com/weirstream/weir/topology"
+)
+
+// candidate is a savepoint from which a rebuild might start.
+type candidate struct {
+	stored.State
+	name       string
+	checkpoint record.CheckpointID
+	taken      time.Time
+	outputs    []checkpoint.Topic
+	// saved is the savepoint, or a description of an automatic one that has no files yet.
+	saved *checkpoint.Saved
+	// sameQuery has the topics whose queries are those of the rebuild.
+	sameQuery map[string]bool
+}
+
+// remedyFinder looks for the savepoint of a Remedy. It only advises, so it skips whatever it cannot read.
+type remedyFinder struct {
+	*Rebuild
+	last *checkpoint.Manifest
+	// candidates are sorted by age, oldest first.
+	candidates []candidate
+}
+
+// fromSavepoint returns a rebuild from a savepoint for the outputs that r leaves wrong, or nil. refused
+// is true if r has no plan.
+func (r *Rebuild) fromSavepoint(ctx context.Context, last *checkpoint.Manifest, refused bool) *Remedy {
+	topics := r.uncorrected(refused)
+	if len(topics) == 0 {
+		return nil
+	}
+
+	f := remedyFinder{Rebuild: r, last: last, candidates: r.job.candidates(ctx)}
+	remedy := Remedy{BeforeEdit: true}
+	var oldest *candidate
+	for _, topic := range topics {
+		c := f.choose(ctx, topic)
+		if c == nil || c.name == r.options.From && !slices.Contains(r.selection.Keep, topic) {
+			continue
+		}
+		if oldest == nil || c.taken.Before(oldest.taken) {
+			oldest = c
+		}
+		remedy.BeforeEdit = remedy.BeforeEdit && c.checkpoint <= last.Written.Query(topic).Edited
+		remedy.Topics = append(remedy.Topics, topic)
+	}
+	if oldest == nil {
+		return nil
+	}
+	remedy.Savepoint, remedy.Taken = oldest.name, oldest.taken
+	return r.try(ctx, last, remedy, oldest.saved)
+}
+
+// choose returns the best savepoint for a topic that would work, or nil. Best is one with the query of
+// the rebuild, after which the job ran another query. For a changed query, the savepoints before its
+// last edit follow, and then the oldest one.
+func (f *remedyFinder) choose(ctx context.Context, topic string) *candidate {
+	history, isUnchanged := f.last.Written.Query(topic), slices.Contains(f.selection.Unchanged, topic)
+	var beforeOther, beforeEdit, later []*candidate
+	for i := range f.candidates {
+		c := &f.candidates[i]
+		staysSame := isUnchanged
+		if i+1 < len(f.candidates) {
+			staysSame = f.candidates[i+1].sameQuery[topic]
+		}
+		_, isRepaired := history.RepairOf(c.checkpoint + 1)
+		switch {
+		case c.sameQuery[topic] && !staysSame && !isRepaired:
+			beforeOther = append(beforeOther, c)
+		case isUnchanged:
+		case c.checkpoint <= history.Edited:
+			beforeEdit = slices.Insert(beforeEdit, 0, c)
+		default:
+			later = append(later, c)
+		}
+	}
+
+	for _, c := range slices.Concat(beforeOther, beforeEdit, later) {
+		if f.works(ctx, c, topic) {
+			return c
+		}
+	}
+	return nil
+}
+
+// works reports whether a rebuild of a topic from c loses no state, no input and no later repair.
+func (f *remedyFinder) works(ctx context.Context, c *candidate, topic string) bool {
+	history := f.last.Written.Query(topic)
+	_, undoesRepair := history.RepairOf(c.checkpoint)
+	hasMoved := slices.ContainsFunc(history.FormerInputs, func(in checkpoint.FormerInput) bool {
+		return in.Until >= c.checkpoint && in.IsIn(c.Offsets())
+	})
+	hasQuery := slices.ContainsFunc(c.outputs, func(t checkpoint.Topic) bool { return t.Topic == topic })
+	if undoesRepair || hasMoved || !hasQuery {
+		return false
+	}
+
+	s := stored.Continuing(&f.job.Settings, c.State)
+	list, err := stored.RebuildTransitions(s, c.State)
+	kept := slices.DeleteFunc(slices.Clone(f.selection.Unchanged), func(other string) bool { return other == topic })
+	loses := func(t topology.Transition) bool { return len(t.Losses())+len(t.Nulls()) > 0 }
+	if err != nil || slices.ContainsFunc(repair.NeededTransitions(s.Graph, c.State, kept, list), loses) {
+		return false
+	}
+	inputs, err := f.job.replayedInputs(ctx, c.Offsets(), f.last.Positions, kept)
+	return err == nil && f.job.firstGone(inputs) == nil
+}
+
+// candidates returns the job's readable savepoints, oldest first. It writes no files for automatic ones.
+func (j *Job) candidates(ctx context.Context) (list []candidate) {
+	written, _ := j.Catalog.Savepoints(ctx)
+	automatic, _ := j.Catalog.AutomaticNames(ctx)
+	names := slices.Concat(written, automatic)
+	slices.Sort(names)
+	for _, name := range slices.Compact(names) {
+		c, found := j.readCandidate(ctx, name)
+		if found {
+			c.sameQuery = topology.UnchangedOutputs(topology.GraphFor(j.Settings.Graph, c.Blueprint()), c.Blueprint())
+			list = append(list, c)
+		}
+	}
+	slices.SortStableFunc(list, func(a, b candidate) int { return cmp.Compare(a.checkpoint, b.checkpoint) })
+	return list
+}
+
+func (j *Job) readCandidate(ctx context.Context, name string) (_ candidate, found bool) {
+	if s, err := j.Catalog.Savepoint(ctx, name); err == nil {
+		return candidate{
+			State: stored.Savepoint{Saved: s}, name: name, checkpoint: s.Checkpoint, taken: s.Taken, outputs: s.Outputs,
+			saved: s,
+		}, true
+	}
+	kept, err := j.Catalog.Automatic(ctx, name)
+	if err != nil || kept == nil {
+		return candidate{}, false
+	}
+	m, err := j.Catalog.Read(ctx, j.Catalog.Ref(kept.Checkpoint, kept.Run).Location, "")
+	if err != nil {
+		return candidate{}, false
+	}
+	return candidate{
+		State: stored.Checkpoint{Manifest: m}, name: name, checkpoint: m.Checkpoint, taken: m.Created, outputs: m.Outputs,
+		saved: standInFor(name, m),
+	}, true
+}
+
+// standInFor describes the savepoint that would be written from m, without its files.
+func standInFor(name string, m *checkpoint.Manifest) *checkpoint.Saved {
+	s := &checkpoint.Savepoint{
+		Name: name, Job: m.Job, Taken: m.Created, Checkpoint: m.Checkpoint, Groups: m.Groups, Plan: []byte(m.Plan),
+		Outputs: m.Outputs, Positions: m.Positions, Cursors: m.Cursors, Written: m.Written,
+	}
+	for _, h := range m.States {
+		if (stored.Checkpoint{Manifest: m}).Holds(h.Operator) {
+			s.States = append(s.States, checkpoint.SavedState{Operator: h.Operator, Entries: 1})
+		}
+	}
+	return &checkpoint.Saved{Savepoint: s}
+}
