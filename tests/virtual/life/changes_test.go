@@ -110,7 +110,11 @@ func (l *life) follow(o operation, next script, args ...string) *process.Process
 	for _, i := range l.job.instances {
 		args = append(args, "--address", i.http)
 	}
-	command := l.job.command(next, args...)
+	return l.attend(o, next, l.job.command(next, args...))
+}
+
+// attend is follow for a command that has been started.
+func (l *life) attend(o operation, next script, command *process.Process) *process.Process {
 	asks := func() bool { return strings.Contains(command.Stderr.String(), "Start the roll") }
 	l.job.await(func() error {
 		if !command.Ended() && !asks() {

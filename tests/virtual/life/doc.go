@@ -25,6 +25,8 @@
 //   - With the word managed, the job logs in. refuse, renew and throttle are the faults of its logins.
 //   - back=1 selects the newest savepoint. An edit or a repair leaves one.
 //   - A command may refuse, or lack a savepoint, unless its line has the word succeeds.
+//   - If a refusal names another command that needs no consent, the life runs that, and it must
+//     succeed. The word advised demands such a refusal.
 //   - Each life ends with a few further requests, which show whether the state fits the rows.
 //
 // Instances and commands run through cli.Run. The broker is kfake.

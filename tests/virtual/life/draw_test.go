@@ -41,6 +41,12 @@ var (
 		"policy {orders|customers|customers|countries} {compact|compact|delete}",
 		"{trim customers percent={10..90}\npolicy customers compact|move {TRAFFIC|}}",
 	}
+	// refusals are repairs of an edit after a loss of input, which often need another command.
+	refusals = []string{
+		"trim orders percent={10..60}\nedit EDIT {windows={30..99}|}\ntrade TRAFFIC\nrebuild {EDIT|} CONSENT ROLL",
+		"edit {EDIT|windows={30..99}}\ntrade count={30..60} seed={1..999}\ntrim orders percent={30..80}\n" +
+			"{rollback|rebuild EDIT} back=1 CONSENT ROLL",
+	}
 	redrives = []string{"redrive", "edit charged={80..100}\nredrive"}
 	faults   = []string{
 		"kill instance={0..2} {wipe|} {TRAFFIC|}",
@@ -76,6 +82,12 @@ var themes = map[string]theme{
 		always:    []string{"totals", "windows", "{enriched|regions}", "{residents|notes}"},
 		sometimes: []string{"regions", "notes"},
 		menu:      slices.Concat(edits, repairs, losses), length: 8,
+	},
+	"advice": {
+		job:       "instances=1 parallelism={1..2}",
+		always:    []string{"totals", "windows"},
+		sometimes: []string{"regions", "enriched", "residents"},
+		menu:      slices.Concat(refusals, refusals, repairs, losses), length: 4,
 	},
 	"lookups": {
 		job:       "instances={1|3} parallelism={1..3}",

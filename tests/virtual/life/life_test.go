@@ -29,6 +29,13 @@ func TestLivesWithRepairs(t *testing.T) {
 	}
 }
 
+func TestLivesWithAdvice(t *testing.T) {
+	counts := runTheme(t, "advice", 1, 2)
+	if refused := counts["rebuild refused"] + counts["rollback refused"]; counts["advised rebuild"] < refused/8 {
+		t.Errorf("only %d of %d refusals have named another rebuild", counts["advised rebuild"], refused)
+	}
+}
+
 func TestLivesWithLogins(t *testing.T) {
 	counts := runTheme(t, "logins", 1, 1)
 	if counts["refuse"] > 0 && counts["refused logins"] == 0 || counts["renew"] > 0 && counts["refused renewals"] == 0 {

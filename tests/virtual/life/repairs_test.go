@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/weirstream/weir/tests/virtual/process"
 )
 
 // repair is a rebuild or a rollback.
@@ -73,10 +75,18 @@ func (l *life) repair(o operation, r repair, args ...string) {
 		r.acceptsTiming = true
 		command = l.follow(o, r.next, append(args, "--accept=timing")...)
 	}
-	if !l.succeeded(o, command) {
-		return
+	switch succeeded := l.succeeded(o, command); {
+	case !succeeded:
+		l.takeAdvice(o, r, command)
+	case o.has("advised"):
+		l.t.Fatal("the command has not refused")
+	default:
+		l.counts[o.name+" corrected rows"] += min(l.checkRepair(r, command), 1)
 	}
+}
 
+// checkRepair tells the references of a repair that has succeeded, and counts the rows that must change.
+func (l *life) checkRepair(r repair, command *process.Process) (corrected int) {
 	l.letters.mayRepeat = r.rollsBack
 	var reply struct{ Decisions []decision }
 	l.decode(command, &reply)
@@ -84,14 +94,11 @@ func (l *life) repair(o operation, r repair, args ...string) {
 	for _, d := range reply.Decisions {
 		decisions[d.Topic] = d
 	}
-	corrected := 0
 	for name := range r.next.limits {
 		corrected += l.expectRepair(r, name, decisions[name])
 	}
 	l.t.Logf("%d rows must change; consent %t; %v", corrected, r.acceptsTiming, reply.Decisions)
-	if corrected > 0 {
-		l.counts[o.name+" corrected rows"]++
-	}
+	return corrected
 }
 
 func (d decision) String() string {

@@ -54,8 +54,8 @@ var usage = map[string]string{
 	"edit":     "QUERY=" + rollOut,
 	"move":     rollOut,
 	"upgrade":  "QUERY=" + rollOut,
-	"rebuild":  "[QUERY=] [back=] [since=] [in-job] [timing] [succeeds]" + rollOut,
-	"rollback": "back= [timing] [succeeds]" + rollOut,
+	"rebuild":  "[QUERY=] [back=] [since=] [in-job] [timing] [succeeds] [advised]" + rollOut,
+	"rollback": "back= [timing] [succeeds] [advised]" + rollOut,
 	"redrive":  "[succeeds]",
 }
 

@@ -1,0 +1,132 @@
+package life
+
+import (
+	"bytes"
+	"io"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/weirstream/weir/internal/testhook/testrun"
+	"github.com/weirstream/weir/tests/virtual"
+	"github.com/weirstream/weir/tests/virtual/process"
+)
+
+// The tests in this file hit a rebuild at one moment, which a drawn life would hardly find.
+
+// sharingJob has two queries that share a table, so the rebuild of notes needs a pause. A replay of
+// enriched would need consent.
+const sharingJob = "job instances=3 notes=90 enriched=90\ntrade count=20 seed=1\nsettle"
+
+// withLife runs a life, and then gives it to continue. Its last operations follow.
+func withLife(t *testing.T, text string, continueWith func(*life)) {
+	testrun.Slow(t)
+	job, rest, _ := strings.Cut(text, "\n")
+	first, err := parse(job)
+	must(t, err)
+	virtual.Test(t, func(t *testing.T) {
+		l := newLife(t, first[0], map[string]int{})
+		l.performAll(rest)
+		continueWith(l)
+		l.performAll(lastOperations)
+	})
+}
+
+func (l *life) performAll(text string) {
+	operations, err := parse(text)
+	must(l.t, err)
+	for _, o := range operations {
+		l.perform(o)
+	}
+}
+
+// loseCoordinator separates all instances for 25 seconds. It returns when they have noticed that.
+func (l *life) loseCoordinator() {
+	separate := func(on bool) {
+		for _, i := range l.job.instances {
+			l.job.isolate(i, on)
+		}
+	}
+	separate(true)
+	time.AfterFunc(25*time.Second, func() { separate(false) })
+	time.Sleep(15 * time.Second)
+}
+
+// tripwire calls do before the first write that contains text.
+type tripwire struct {
+	io.Writer
+	text string
+	do   func()
+}
+
+func (w tripwire) Write(b []byte) (int, error) {
+	if bytes.Contains(b, []byte(w.text)) {
+		w.do()
+	}
+	return w.Writer.Write(b)
+}
+
+func TestARebuildWaitsForAnElectionAtItsStart(t *testing.T) {
+	withLife(t, sharingJob, func(l *life) {
+		l.loseCoordinator()
+		l.performAll("rebuild notes=50 succeeds")
+	})
+}
+
+func TestARebuildOutlastsAnElectionAfterItsReplay(t *testing.T) {
+	withLife(t, sharingJob, func(l *life) {
+		var tripped atomic.Bool
+		l.job.log = tripwire{l.job.log, "storing the state", func() {
+			if tripped.CompareAndSwap(false, true) {
+				l.loseCoordinator()
+			}
+		}}
+		l.performAll("rebuild notes=50 succeeds")
+		if !tripped.Load() {
+			l.t.Error("the command has not replayed")
+		}
+	})
+}
+
+func TestASlowBrokerDoesNotSkipThePauseOfARebuild(t *testing.T) {
+	withLife(t, sharingJob, func(l *life) {
+		var former []*process.Process
+		for _, i := range l.job.instances {
+			former = append(former, i.running)
+		}
+		handsOver := func(p *process.Process) bool {
+			return strings.Contains(p.Stderr.String(), "the cluster has chosen another revision")
+		}
+		delayed := l.broker.delayLedgerOnce(8*time.Second, func() bool { return slices.ContainsFunc(former, handsOver) })
+
+		l.performAll("rebuild notes=50 in-job succeeds")
+		if !delayed.Load() {
+			l.t.Error("no request was delayed")
+		}
+		for _, i := range l.job.instances {
+			if strings.Contains(i.running.Stderr.String(), "the job has not paused") {
+				l.t.Errorf("%s has got the job without a pause", i.name)
+			}
+		}
+	})
+}
+
+// delayLedgerOnce delays the first request for the offsets of the ledger at which isDue holds. The
+// result becomes true then.
+func (b *broker) delayLedgerOnce(by time.Duration, isDue func() bool) *atomic.Bool {
+	delayed := new(atomic.Bool)
+	isLedger := func(t kmsg.ListOffsetsRequestTopic) bool { return t.Topic == jobName+"-weir-ledger" }
+	b.ControlKey(kmsg.ListOffsets.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
+		b.KeepControl()
+		list, isList := req.(*kmsg.ListOffsetsRequest)
+		if isList && slices.ContainsFunc(list.Topics, isLedger) && isDue() && delayed.CompareAndSwap(false, true) {
+			b.SleepControl(func() { time.Sleep(by) })
+		}
+		return nil, nil, false
+	})
+	return delayed
+}
