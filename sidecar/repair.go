@@ -104,9 +104,7 @@ const pausePatience = time.Minute
 // owesPause reports whether a rebuild needs a pause before another revision takes over.
 //
 // A wrong "no" is costly: the other revision cannot begin, hands the job back, and after three such
-// handovers is barred for a minute. So owesPause waits for a slow broker, and repeats a failed read. That
-// read can fail in a healthy job, because the ledger shows a commit only once its marker is written, and
-// the checkpoint before it may be deleted by then.
+// handovers is barred for a minute. So owesPause waits for a slow broker, and repeats a failed read.
 //
 // A wrong "yes" could make this pipeline abandon a replay. The result is therefore false if the reads
 // keep failing, which also lets a revision take over that fixes their cause.

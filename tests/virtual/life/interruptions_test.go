@@ -101,11 +101,11 @@ func TestASlowBrokerDoesNotSkipThePauseOfARebuild(t *testing.T) {
 		handsOver := func(p *process.Process) bool {
 			return strings.Contains(p.Stderr.String(), "the cluster has chosen another revision")
 		}
-		delayed := l.broker.delayLedgerOnce(8*time.Second, func() bool { return slices.ContainsFunc(former, handsOver) })
+		held := l.broker.holdLedger(12*time.Second, func() bool { return slices.ContainsFunc(former, handsOver) })
 
 		l.performAll("rebuild notes=50 in-job succeeds")
-		if !delayed.Load() {
-			l.t.Error("no request was delayed")
+		if held.Load() == nil {
+			l.t.Error("no request was held")
 		}
 		for _, i := range l.job.instances {
 			if strings.Contains(i.running.Stderr.String(), "the job has not paused") {
@@ -115,18 +115,22 @@ func TestASlowBrokerDoesNotSkipThePauseOfARebuild(t *testing.T) {
 	})
 }
 
-// delayLedgerOnce delays the first request for the offsets of the ledger at which isDue holds. The
-// result becomes true then.
-func (b *broker) delayLedgerOnce(by time.Duration, isDue func() bool) *atomic.Bool {
-	delayed := new(atomic.Bool)
+// holdLedger answers no request for the offsets of the ledger for a while, from the first one at which
+// isDue holds. The result then has the end of that time.
+func (b *broker) holdLedger(hold time.Duration, isDue func() bool) *atomic.Pointer[time.Time] {
+	until := new(atomic.Pointer[time.Time])
 	isLedger := func(t kmsg.ListOffsetsRequestTopic) bool { return t.Topic == jobName+"-weir-ledger" }
 	b.ControlKey(kmsg.ListOffsets.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
 		b.KeepControl()
 		list, isList := req.(*kmsg.ListOffsetsRequest)
-		if isList && slices.ContainsFunc(list.Topics, isLedger) && isDue() && delayed.CompareAndSwap(false, true) {
-			b.SleepControl(func() { time.Sleep(by) })
+		if !isList || !slices.ContainsFunc(list.Topics, isLedger) || !isDue() {
+			return nil, nil, false
+		}
+		until.CompareAndSwap(nil, new(time.Now().Add(hold)))
+		if left := time.Until(*until.Load()); left > 0 {
+			b.SleepControl(func() { time.Sleep(left) })
 		}
 		return nil, nil, false
 	})
-	return delayed
+	return until
 }
