@@ -379,7 +379,7 @@ func testAFormerOutputNeedsItsRights(t *testing.T) {
 	for name, right := range map[string]kmsg.ACLOperation{"Read": kmsg.ACLOperationRead, "Write": kmsg.ACLOperationWrite} {
 		denied.Store(1 << right)
 		b.start()
-		b.failsWith("needs the right " + name)
+		b.failsWith("needs the ACL " + name)
 	}
 	denied.Store(0)
 	b.runEdited("")
