@@ -101,11 +101,11 @@ func TestASlowBrokerDoesNotSkipThePauseOfARebuild(t *testing.T) {
 		handsOver := func(p *process.Process) bool {
 			return strings.Contains(p.Stderr.String(), "the cluster has chosen another revision")
 		}
-		held := l.broker.holdLedger(12*time.Second, func() bool { return slices.ContainsFunc(former, handsOver) })
+		slowed := l.broker.slowDownLedgerReads(func() bool { return slices.ContainsFunc(former, handsOver) })
 
 		l.performAll("rebuild notes=50 in-job succeeds")
-		if held.Load() == nil {
-			l.t.Error("no request was held")
+		if slowed.Load() == nil {
+			l.t.Error("no request was delayed")
 		}
 		for _, i := range l.job.instances {
 			if strings.Contains(i.running.Stderr.String(), "the job has not paused") {
@@ -115,22 +115,35 @@ func TestASlowBrokerDoesNotSkipThePauseOfARebuild(t *testing.T) {
 	})
 }
 
-// holdLedger answers no request for the offsets of the ledger for a while, from the first one at which
-// isDue holds. The result then has the end of that time.
-func (b *broker) holdLedger(hold time.Duration, isDue func() bool) *atomic.Pointer[time.Time] {
-	until := new(atomic.Pointer[time.Time])
-	isLedger := func(t kmsg.ListOffsetsRequestTopic) bool { return t.Topic == jobName+"-weir-ledger" }
-	b.ControlKey(kmsg.ListOffsets.Int16(), func(req kmsg.Request) (kmsg.Response, error, bool) {
+// slowDownLedgerReads delays each request for the offsets or the records of the ledger by 2.6 seconds.
+// No single request times out, but a read of the last commit takes over five seconds. That lasts for half
+// a minute from the first such request at which isDue holds, whose time the result gets.
+func (b *broker) slowDownLedgerReads(isDue func() bool) *atomic.Pointer[time.Time] {
+	const ledger = jobName + "-weir-ledger"
+	began, id := new(atomic.Pointer[time.Time]), b.TopicInfo(ledger).TopicID
+	readsLedger := func(req kmsg.Request) bool {
+		switch r := req.(type) {
+		case *kmsg.ListOffsetsRequest:
+			return slices.ContainsFunc(r.Topics, func(t kmsg.ListOffsetsRequestTopic) bool { return t.Topic == ledger })
+		case *kmsg.FetchRequest:
+			return slices.ContainsFunc(r.Topics, func(t kmsg.FetchRequestTopic) bool {
+				return t.Topic == ledger || t.TopicID == id
+			})
+		}
+		return false
+	}
+	delay := func(req kmsg.Request) (kmsg.Response, error, bool) {
 		b.KeepControl()
-		list, isList := req.(*kmsg.ListOffsetsRequest)
-		if !isList || !slices.ContainsFunc(list.Topics, isLedger) || !isDue() {
+		if !readsLedger(req) || !isDue() {
 			return nil, nil, false
 		}
-		until.CompareAndSwap(nil, new(time.Now().Add(hold)))
-		if left := time.Until(*until.Load()); left > 0 {
-			b.SleepControl(func() { time.Sleep(left) })
+		began.CompareAndSwap(nil, new(time.Now()))
+		if time.Since(*began.Load()) < 30*time.Second {
+			b.SleepControl(func() { time.Sleep(2600 * time.Millisecond) })
 		}
 		return nil, nil, false
-	})
-	return until
+	}
+	b.ControlKey(kmsg.Fetch.Int16(), delay)
+	b.ControlKey(kmsg.ListOffsets.Int16(), delay)
+	return began
 }
