@@ -25,7 +25,8 @@ func TestTheCompilerLeaksNoMembers(t *testing.T) {
 		new(Step): "Name Owner Role Does Chain New Out Keyed Takes Along Rejections Timed EventTime Lates Async " +
 			"Retries Gated Partial Combiner Backfill VersionsOf Late Rejection RejectionFor FunctionError Lookup",
 		new(Blueprint): "Sources Operators Sinks Times Backfill Cutoffs SQLRules Compiler Unconverted Dropping " +
-			"InFlight Saved NoteClocks NoteOffsets Operator Source Text Backlogs InMillis Reordered KeptTimestamps",
+			"InFlight Saved NoteClocks NoteOffsets Operator Source Text Backlogs InMillis Reordered KeptTimestamps " +
+			"Recreated",
 	} {
 		for _, name := range sharedMembers(reflect.TypeOf(pointer)) {
 			if !slices.Contains(strings.Fields(public), name) {
