@@ -28,9 +28,8 @@ type Remedy struct {
 	BeforeEdit bool `json:"before_edit"`
 	// Horizon is the latest horizon of the topics, or zero.
 	Horizon time.Time `json:"horizon,omitzero"`
-	// Accepted are the user's values of --accept that lose no data. Consents are the further ones that
-	// the remedy needs.
-	Accepted []string `json:"accepted,omitempty"`
+	// Consents are the values of --accept that the remedy needs. The user's own do not count, because
+	// they were given for other topics.
 	Consents []string `json:"needs_consent,omitempty"`
 }
 
@@ -51,7 +50,8 @@ func (r *Rebuild) findSafeWays(ctx context.Context, last *checkpoint.Manifest, r
 	}
 	slices.SortStableFunc(r.Remedies, func(a, b Remedy) int { return len(a.Consents) - len(b.Consents) })
 
-	if refusal != nil || slices.ContainsFunc(missing, losesData) {
+	losesHistory := func(consent string) bool { return losesData(consent) && consent != repair.Unfinished }
+	if refusal != nil || slices.ContainsFunc(missing, losesHistory) {
 		r.CanEdit = r.canEdit(ctx, last)
 	}
 }
@@ -95,7 +95,6 @@ func (r *Rebuild) fromEmptyState(ctx context.Context, last *checkpoint.Manifest,
 // topics that it does correct. It returns nil if there are none, or the rebuild is refused. from is the
 // savepoint of the remedy, or nil.
 func (r *Rebuild) try(ctx context.Context, last *checkpoint.Manifest, remedy Remedy, from *checkpoint.Saved) *Remedy {
-	remedy.Accepted = slices.DeleteFunc(slices.Clone(r.options.Accepted), losesData)
 	remedy.Also = slices.Clone(r.options.Also)
 	for _, topic := range remedy.Topics {
 		if slices.Contains(r.selection.Unchanged, topic) && !slices.Contains(remedy.Also, topic) {
@@ -104,7 +103,7 @@ func (r *Rebuild) try(ctx context.Context, last *checkpoint.Manifest, remedy Rem
 	}
 
 	trial := Rebuild{Revision: r.Revision, job: r.job, options: r.options, instances: r.instances, standIn: from}
-	trial.options.From, trial.options.Also, trial.options.Accepted = remedy.Savepoint, remedy.Also, remedy.Accepted
+	trial.options.From, trial.options.Also, trial.options.Accepted = remedy.Savepoint, remedy.Also, nil
 	if trial.plan(ctx, last) != nil {
 		return nil
 	}
@@ -136,7 +135,8 @@ func (r *Rebuild) try(ctx context.Context, last *checkpoint.Manifest, remedy Rem
 func (r *Rebuild) canEdit(ctx context.Context, last *checkpoint.Manifest) bool {
 	j := r.job
 	isEdit := last.Written != nil && last.Written.Revision != r.Revision
-	if !isEdit || j.noRequest(ctx, last) != nil {
+	flags := j.Settings.Restore // with one of these, the edit would not keep the state as it is
+	if !isEdit || len(flags.DropState)+len(flags.AcceptNulls)+len(flags.SameKeys) > 0 || j.noRequest(ctx, last) != nil {
 		return false
 	}
 	found, err := ops.CompareUpgrade(ctx, &j.Settings, j.Catalog, last)
@@ -158,7 +158,7 @@ func (r *Rollback) Remedy(ctx context.Context) *Remedy {
 		return nil
 	}
 	rebuild := &Rebuild{Revision: own, job: j, options: RebuildOptions{
-		Also: o.Also, Accepted: o.Accepted, ExceptionsWithout: o.Exceptions,
+		Also: o.Also, ExceptionsWithout: o.Exceptions,
 	}}
 	_ = rebuild.plan(ctx, r.last) // only its selection is needed, and each trial has the same errors
 	if rebuild.selection == nil {

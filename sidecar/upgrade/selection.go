@@ -121,6 +121,7 @@ func (r *Rebuild) checkEffect() error {
 	case len(r.Remedies) > 0:
 		return &RefusedError{refusal}
 	}
-	return &RefusedError{refusal + "; neither --also nor a savepoint helps; --accept=" + repair.LostHistory +
+	return &RefusedError{refusal + "; if a window that lacks input is still open, run the command again " +
+		"when it has closed; --accept=" + repair.LostHistory +
 		":TOPIC computes a topic from the remaining input alone, and its totals then lose history"}
 }

@@ -22,7 +22,7 @@ func (c *rebuildCommand) safeWays(r *upgrade.Rebuild) (ways []string) {
 	if !r.CanEdit {
 		return ways
 	}
-	how := "start the job with " + c.file
+	how := "if the job is stopped, start it with " + c.file
 	if r.JobRuns() {
 		how = c.commandFor("upgrade")
 	}
@@ -43,7 +43,6 @@ func (r *rollCommand) describeRemedy(remedy *upgrade.Remedy) string {
 	var words []string
 	for _, flag := range [][2]string{
 		{"--from", remedy.Savepoint}, {"--also", strings.Join(remedy.Also, ",")},
-		{"--accept", strings.Join(remedy.Accepted, ",")},
 	} {
 		if flag[1] != "" {
 			words = append(words, flag[0], flag[1])

@@ -128,7 +128,7 @@ func (p *planner) checkTombstones(in sinkInput) error {
 // would get each row a second time.
 func (p *planner) whyOnlyChanges(in sinkInput) (cause, remedy string) {
 	switch {
-	case in.replaces && in.shared:
+	case (in.replaces || in.refills) && in.shared:
 		return "the topic " + in.Topic + " has several inputs", "to write all rows, use a topic for each input"
 	case in.delivered && p.tables[in.table] == keptTable && !p.halfWritten(in.Topic):
 		return "a service receives the topic " + in.Topic, "to deliver all rows, rebuild the table"
