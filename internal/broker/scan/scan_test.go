@@ -61,6 +61,27 @@ func TestOnlyCommittedRecords(t *testing.T) {
 	acceptCommitted(t, k.Endpoint, kafka.Options{Brokers: k.Brokers()})
 }
 
+func TestAnEpochEndsWhereTheNextLeaderBegins(t *testing.T) {
+	k := kafkatest.Fake(t)
+	name := k.Endpoint.CreateTopic("t", 1)
+	k.Produce(name, value("a"), value("b"))
+	if err := k.MoveTopicPartition(name, 0, int32(k.Leader(name, 0)+1)%3); err != nil {
+		t.Fatal(err)
+	}
+	k.Produce(name, value("c"))
+
+	c := open(t, kafka.Options{Brokers: k.Brokers()})
+	topic, err := c.Describe(t.Context(), name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for epoch, want := range []int64{2, 3} {
+		if end, err := c.EpochEnd(t.Context(), topic, 0, int32(epoch)); end != want || err != nil {
+			t.Errorf("epoch %d ends at %d, %v; want %d", epoch, end, err, want)
+		}
+	}
+}
+
 func TestChangesDuringAScan(t *testing.T) {
 	k := kafkatest.Fake(t)
 	name := k.Endpoint.CreateTopic("t", 1)

@@ -69,6 +69,9 @@ type Log interface {
 	TopicID() record.TopicID
 	// End returns the last stable offset that a partition had at the time of the connection.
 	End(partition int32) int64
+	// EpochEnd returns the offset at which the records of a leader epoch end, or math.MaxInt64 if the
+	// brokers cannot tell. An earlier position with that epoch lies beyond it only after a truncation.
+	EpochEnd(ctx context.Context, partition, epoch int32) (int64, error)
 	Close()
 }
 

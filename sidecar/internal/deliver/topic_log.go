@@ -47,6 +47,11 @@ func (l *topicLog) End(partition int32) int64 {
 	return l.topic.Spans[partition].To
 }
 
+// EpochEnd implements destination.Log.
+func (l *topicLog) EpochEnd(ctx context.Context, partition, epoch int32) (int64, error) {
+	return l.client.EpochEnd(ctx, l.topic, partition, epoch)
+}
+
 // Close implements destination.Log.
 func (l *topicLog) Close() { l.client.Close() }
 

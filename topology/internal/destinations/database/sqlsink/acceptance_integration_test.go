@@ -81,6 +81,7 @@ func runAcceptance(t *testing.T, create func(*testing.T) anyDatabase) {
 		"parked_restored": testRestoreUndoesARetry,
 		"parked_stale":    testStaleEnds,
 		"parked_cut":      testTruncatedLog,
+		"parked_regrown":  testTruncatedLogThatHasGrownAgain,
 		"bystanders":      testBystandersOfACycle,
 		"lasting":         testLastingConflict,
 		"cycles":          testCycles,

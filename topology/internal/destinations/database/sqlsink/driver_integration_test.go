@@ -31,6 +31,8 @@ type driver struct {
 	written int
 	// compacted has the offsets of the records that the log has lost.
 	compacted map[int64]bool
+	// epochs has the first offset of each leader epoch after 0.
+	epochs []int64
 	// partition is the index of the log in ends.
 	partition int32
 	ends      []int64
@@ -105,6 +107,9 @@ func (d *driver) write() (err error) {
 
 	b := destination.Batch{Records: d.between(d.at.Offset, int64(len(d.log))), Next: d.at, Starts: d.starts}
 	b.Next.Offset = int64(len(d.log))
+	if len(b.Records) > 0 {
+		b.Next.LeaderEpoch = int32(len(d.epochs))
+	}
 	d.last, err = d.writer.Write(d.t.Context(), d.t.Context(), b)
 	if errors.Is(err, destination.ErrMoved) {
 		d.at = record.Position{}

@@ -3,6 +3,7 @@ package sqlsink
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 
 	"github.com/weirstream/weir/internal/remote/destination"
@@ -17,6 +18,11 @@ import (
 func (w *writer) resumeParked(end int64) (record.Position, error) {
 	at, earlier := w.stored.Position, w.lastTaken
 	w.lastTaken = w.stored.taken
+	if w.truncatedTo != nil && earlier == w.stored.taken {
+		end = min(end, *w.truncatedTo)
+	}
+	w.truncatedTo = nil
+
 	switch {
 	case end >= w.stored.taken:
 		w.parking.replayTo = w.stored.taken
@@ -28,6 +34,38 @@ func (w *writer) resumeParked(end int64) (record.Position, error) {
 		at.Offset = w.stored.taken // which makes the consumer report the gap
 	}
 	return at, nil
+}
+
+// endReplay makes sure that the replay has skipped the records that the table has had. The consumer began
+// at the oldest parked change, so it would not notice if the log had been truncated behind that change, and
+// had grown again. From here on, it notices each truncation itself.
+func (w *writer) endReplay(ctx context.Context) error {
+	if w.parking.replayTo == 0 {
+		return nil
+	}
+
+	end, err := w.sink.epochEnd(ctx, w.stored.Position)
+	if err != nil {
+		return fmt.Errorf("check topic %s for a truncation: %w", w.sink.topic, err)
+	}
+	if end < w.stored.taken {
+		w.truncatedTo = &end
+		return moved(w.stored.Position)
+	}
+	w.parking.replayTo = 0
+	return nil
+}
+
+func (s *Sink) epochEnd(ctx context.Context, at record.Position) (int64, error) {
+	if at.LeaderEpoch < 0 {
+		return math.MaxInt64, nil
+	}
+	log, err := s.openLog(ctx)
+	if err != nil {
+		return 0, err
+	}
+	defer log.Close()
+	return log.EpochEnd(ctx, at.Partition, at.LeaderEpoch)
 }
 
 // passTruncation takes the first batch after Resume has found a truncated log. If the batch begins before

@@ -64,7 +64,6 @@ func (w *writer) replay(t *table, b destination.Batch) (destination.Progress, bo
 		return cmp.Compare(r.Offset, offset)
 	})
 	if n == 0 && (len(b.Records) > 0 || b.Next.Offset >= p.replayTo) {
-		p.replayTo = 0
 		return destination.Progress{}, false
 	}
 

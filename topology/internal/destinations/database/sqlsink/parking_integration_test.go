@@ -278,3 +278,25 @@ func testTruncatedLog(t *testing.T, db anyDatabase) {
 	d.succeeds()
 	wantRows(t, db, "SELECT * FROM t ORDER BY id; SELECT topic FROM weir_offsets", "2|1", "3|30", "5|5", "6|6", "out")
 }
+
+// An unclean election replaces the last two records, and the log is longer than before at the next start.
+func testTruncatedLogThatHasGrownAgain(t *testing.T, db anyDatabase) {
+	db.Query(uniqueTable)
+	d := open(t, db.URL(), keyedByID)
+	d.add("1", `{"n":1}`).add("2", `{"n":1}`).add("3", `{"n":3}`).add("4", `{"n":4}`).add("5", `{"n":5}`).succeeds()
+	d.epochs = []int64{5} // a clean election
+	d.restart().succeeds()
+
+	d.log, d.epochs = d.log[:3], []int64{3}
+	d.add("6", `{"n":6}`).add("7", `{"n":7}`).add("1", "-").restart().isFenced()
+	at, err := d.resumeBefore(6)
+	if err != nil || at.Offset != 5 || at.LeaderEpoch != 0 {
+		t.Fatalf("got %+v, %v; want the offset 5 in epoch 0, at which the consumer finds the gap", at, err)
+	}
+
+	d.at = at
+	d.at.Offset = 3 // the loss is accepted
+	d.isFenced()
+	d.succeeds()
+	wantRows(t, db, "SELECT * FROM t ORDER BY id", "2|1", "3|3", "4|4", "5|5", "6|6", "7|7")
+}

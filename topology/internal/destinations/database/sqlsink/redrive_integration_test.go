@@ -39,6 +39,13 @@ func (p *partitions) TopicID() record.TopicID { return p.drivers[0].topicID }
 
 func (p *partitions) End(partition int32) int64 { return int64(len(p.drivers[partition].log)) }
 
+func (p *partitions) EpochEnd(_ context.Context, partition, epoch int32) (int64, error) {
+	if starts := p.drivers[partition].epochs; int(epoch) < len(starts) {
+		return starts[epoch], nil
+	}
+	return p.End(partition), nil
+}
+
 func (*partitions) Close() {}
 
 type (

@@ -20,6 +20,8 @@ type writer struct {
 	parking parking
 	// lastTaken is stored.taken as of the last Resume with parked changes.
 	lastTaken int64
+	// truncatedTo is the offset to which endReplay has found the log truncated, or nil. Resume takes it.
+	truncatedTo *int64
 	// limit is the most records in the next transaction.
 	limit int
 	// deadlocks counts those since the last success.
@@ -93,6 +95,9 @@ func (w *writer) write(
 	}
 	if done, isReplay := w.replay(t, b); isReplay {
 		return done, nil
+	}
+	if err := w.endReplay(ctx); err != nil {
+		return destination.Progress{}, err
 	}
 	if len(b.Records) == 0 && cursorAt(b.Next) == w.stored {
 		return destination.Progress{Cursor: b.Next}, w.offsets(c, t).verify(ctx, w.stored)
