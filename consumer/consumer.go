@@ -78,6 +78,8 @@ type partition struct {
 	filter       wire.CommittedFilter
 	// wait lengthens the fetches that read from tiered storage.
 	wait fetchwait.Partition
+	// readable is the end of the readable records when a fetch last reached it.
+	readable leaderEnd
 	// rest is fetched data that stays compressed until the lane has capacity.
 	rest []byte
 	// served is when a fetch last returned data for the partition, and asked is when it was last

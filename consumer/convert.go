@@ -29,6 +29,8 @@ type fetched struct {
 	epoch      int32
 	// fromEpoch is the leader epoch of the record before from.
 	fromEpoch int32
+	// proven has the timestamps that agree with the time of the fetch.
+	proven period
 	// rewound is flow.rewound at the time of the fetch.
 	rewound int
 	// bytes is the memory that the fetch retains. views is true if any record refers to the
@@ -77,7 +79,7 @@ func (p *partition) resume(d *wire.Decompressor) error {
 // split parses the record batches in all. Decompression can expand them a hundredfold, so those
 // that exceed the lane's capacity stay compressed in p.rest.
 func (p *partition) split(all []byte, d *wire.Decompressor) (f *fetched, err error) {
-	p.rest, f = nil, &fetched{partition: p, from: p.next, fromEpoch: p.epoch}
+	p.rest, f = nil, &fetched{partition: p, from: p.next, fromEpoch: p.epoch, proven: p.provenPeriod()}
 	for data := all; len(data) > 0 && !p.bound.excludes(p.next); {
 		b, before := new(wire.Batch), data
 		if *b, data, err = wire.Next(data); err != nil {
@@ -143,6 +145,7 @@ func (f *fetched) read(out *record.Batch) (more bool, err error) {
 		err = f.readSome(out)
 	}
 	out.Records = p.dropOmitted(p.dropSkipped(out.Records))
+	f.proven.date(out.Records)
 	if more = len(f.batches) > 0; !more {
 		out.Next, out.LeaderEpoch = f.next, f.epoch
 	}

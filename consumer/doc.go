@@ -29,7 +29,8 @@
 //
 // A Lane keeps the fetches of a lookup's stream unread until its subtask releases them (hold.go). They
 // have a limit of their own, which equals that of the lane. One goroutine asks the leaders how far the
-// tables must be read before that (table_ends.go).
+// tables must be read before that (table_ends.go). The fetchers mark the records whose Kafka timestamps
+// a lookup may trust (dating.go).
 //
 // # Fatal errors
 //

@@ -216,6 +216,7 @@ func (f *fetcher) fetch(ctx context.Context, parts []*partition, maxWait time.Du
 		switch class {
 		case kafka.OK:
 			p.noteProgress(got, sent)
+			p.noteReadable(got, sent, maxWait, took)
 			f.adjustWait(p, got, took)
 		case kafka.Retry:
 			p.loseSight()

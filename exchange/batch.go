@@ -44,7 +44,8 @@ const (
 	hasSide
 	hasStamp
 	hasWritten
-	allFlags = hasKey | hasValue | hasHeaders | sameSource | hasSide | hasStamp | hasWritten
+	// isDated occurs only on links after Link.SendDated, and never in a file.
+	isDated
 )
 
 // The maximum encoding overhead of a record, a header and a stamp.
@@ -94,20 +95,20 @@ func checkSize(records []record.Record, size int) error {
 }
 
 // appendBatch encodes records, whose total number of headers is headers. Numeric fields are encoded
-// as deltas from the previous record.
-func appendBatch(to []byte, records []record.Record, headers int) []byte {
+// as deltas from the previous record. It leaves out the flags in omit.
+func appendBatch(to []byte, records []record.Record, headers int, omit byte) []byte {
 	to = binary.AppendUvarint(to, uint64(len(records)))
 	to = binary.AppendUvarint(to, uint64(headers)) //nolint:gosec // a number of things
 	last := &record.Record{}
 	for i := range records {
-		to = appendRecord(to, &records[i], last)
+		to = appendRecord(to, &records[i], last, omit)
 		last = &records[i]
 	}
 	return to
 }
 
-func appendRecord(to []byte, r, last *record.Record) []byte {
-	flags := flagsOf(r, last)
+func appendRecord(to []byte, r, last *record.Record, omit byte) []byte {
+	flags := flagsOf(r, last) &^ omit
 	to = append(to, flags)
 	to = binary.AppendVarint(to, r.Timestamp-last.Timestamp)
 	to = binary.AppendVarint(to, r.Offset-last.Offset)
@@ -150,6 +151,9 @@ func flagsOf(r, last *record.Record) (flags byte) {
 	}
 	if r.Written.Known() {
 		flags |= hasWritten
+	}
+	if r.Dated {
+		flags |= isDated
 	}
 	if r.Key != nil {
 		flags |= hasKey
@@ -258,12 +262,9 @@ func (d *decoder) record(r, last *record.Record) {
 		due := r.Timestamp + d.varint()
 		r.Stamp = d.stamps.New(due, d.bytes(d.uvarint()))
 	}
-	r.Written = 0
+	r.Written, r.Dated = 0, flags&isDated != 0
 	if flags&hasWritten != 0 {
 		r.Written = last.Written + record.Written(d.varint())
-	}
-	if flags&^allFlags != 0 {
-		d.failed = true
 	}
 }
 

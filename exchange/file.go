@@ -48,7 +48,7 @@ func AppendRecords(to []byte, number uint32, records []record.Record) ([]byte, e
 			return nil, err
 		}
 		to = appendFrame(to, frameBatch, number, size, func(to []byte) []byte {
-			return appendBatch(to, records[:n], headers)
+			return appendBatch(to, records[:n], headers, isDated)
 		})
 		records = records[n:]
 	}

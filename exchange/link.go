@@ -26,6 +26,8 @@ type Link struct {
 	leads bool
 	// internal is true if records are sent with their internal headers.
 	internal bool
+	// omit has the flags of records that the peer does not know.
+	omit byte
 }
 
 // LinkStats count what went over a link. Any goroutine may read them.
@@ -38,7 +40,7 @@ type LinkStats struct {
 // Link connects the mesh to a peer. The other end of conn must be a link of that peer's mesh, for
 // the same plan and attempt. The preceding handshake ensures that. There is one link for each peer.
 func (m *Mesh) Link(peer int, conn net.Conn) *Link {
-	return &Link{mesh: m, outbox: m.outboxes[peer], conn: conn}
+	return &Link{mesh: m, outbox: m.outboxes[peer], conn: conn, omit: isDated}
 }
 
 // SendLeads makes the link send record.Watermark.Leads, which an older peer would refuse. It must
@@ -48,6 +50,10 @@ func (l *Link) SendLeads() { l.leads = true }
 // SendInternalHeaders makes the link send the headers of record.InternalPrefix, which an older peer
 // would write to topics. It must be called before Run.
 func (l *Link) SendInternalHeaders() { l.internal = true }
+
+// SendDated makes the link send record.Record.Dated, which an older peer would refuse. It must be called
+// before Run.
+func (l *Link) SendDated() { l.omit &^= isDated }
 
 // Stats returns the counts of the link.
 func (l *Link) Stats() *LinkStats { return &l.stats }

@@ -138,7 +138,7 @@ func batchOf(records ...record.Record) *record.Batch {
 // body is a batch in one frame, which it must fit into.
 func body(b *record.Batch) []byte {
 	_, headers, _ := cut(b.Records)
-	return appendBatch(nil, b.Records, headers)
+	return appendBatch(nil, b.Records, headers, 0)
 }
 
 // decoded is a body taken apart into a batch with no past.
@@ -439,7 +439,7 @@ func TestNoAllocationPerRecord(t *testing.T) {
 	var into spares
 	var buf []byte
 	n := testing.AllocsPerRun(100, func() {
-		buf = appendBatch(buf[:0], b.Records, 0)
+		buf = appendBatch(buf[:0], b.Records, 0, 0)
 		got, err := decodeBatch(buf, into.sized)
 		if err != nil {
 			t.Fatal(err)

@@ -144,7 +144,7 @@ func (w *linkWriter) records(h *half, p piece) error {
 	}
 	at := len(w.buf) + frameHeader
 	w.buf = appendFrame(w.buf, frameBatch, h.number, p.size, func(to []byte) []byte {
-		return appendBatch(to, p.records, p.headers)
+		return appendBatch(to, p.records, p.headers, w.link.omit)
 	})
 	h.credit.Add(-int64(weightOf(len(w.buf)-at, len(p.records), p.headers)))
 	w.link.stats.BatchesOut.Add(1)

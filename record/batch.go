@@ -34,6 +34,9 @@ type Record struct {
 	Group KeyGroup
 	// Side tells an operator with two inputs which of them the record belongs to.
 	Side uint8
+	// Dated is true if the Kafka timestamp agrees with the time at which the consumer saw the record
+	// appear. Only jobs with lookups set it. Results carry that of their cause, and checkpoints omit it.
+	Dated bool
 	// Stamp is nil if the record is due at its Timestamp and its origin is its input record.
 	Stamp *Stamp
 	// Written keeps the Kafka timestamp beside an event time. Results carry that of their cause.

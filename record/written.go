@@ -47,7 +47,7 @@ func (r *Record) Visible() int64 {
 }
 
 // SetTimestamp gives r a single time, which is both its event time and its visible timestamp.
-func (r *Record) SetTimestamp(t int64) { r.Timestamp, r.Written = t, 0 }
+func (r *Record) SetTimestamp(t int64) { r.Timestamp, r.Written, r.Dated = t, 0, false }
 
 // WithVisibleTimestamps returns the records as they go to a topic. If any must change, it returns
 // copies in *scratch, because another reader may still need the event times.

@@ -80,9 +80,11 @@ type Context struct {
 	Output row.Schema
 	// Now returns the wall-clock time.
 	Now func() time.Time
-	// LookupClock measures for how long a lookup remembers deleted rows. It is nil unless streams wait
+	// LookupClock measures for how long a lookup remembers former rows. It is nil unless streams wait
 	// for their tables.
 	LookupClock func() time.Duration
+	// EachChange tells the built-in join that each of its records stands for one input record.
+	EachChange bool
 	// Reject applies on_error to a record. An error from it ends the attempt.
 	Reject step.Reject
 	// Late applies on_late to a record. An error from it ends the attempt. A redrive assumes that the

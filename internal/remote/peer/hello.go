@@ -14,8 +14,8 @@ import (
 // version would reject or misread.
 const Version uint16 = 6
 
-// Levels number the optional additions to Version, which an instance announces. They concern only
-// Raft and spares. The workers of an attempt need none, because they have the same plan version.
+// Levels number the optional additions to Version, which an instance announces. What the workers of
+// an attempt must agree on is part of the plan version instead.
 const (
 	// LevelHandover adds control.End.Drained, control.Ended and control.Services. Each connection
 	// uses them if both of its ends have the level.
@@ -32,8 +32,11 @@ const (
 	// LevelUnchanged lets a status leave out the parts that the previous one had. Each connection
 	// uses that if both of its ends have the level.
 	LevelUnchanged = 9
+	// LevelDated adds record.Record.Dated to the batches of KindExchange. Each connection uses that if
+	// both of its ends have the level.
+	LevelDated = 10
 	// level is that of this binary.
-	level = LevelUnchanged
+	level = LevelDated
 )
 
 const (

@@ -15,7 +15,7 @@ var active = map[string]Bug{
 	"window_end_inclusive": WindowEndInclusive,
 
 	"count_moves": CountMoves, "overtake_table": OvertakeTable, "forget_deletions": ForgetDeletions,
-	"release_by_key": ReleaseByKey, "ignore_key_order": IgnoreKeyOrder,
+	"release_by_key": ReleaseByKey, "ignore_key_order": IgnoreKeyOrder, "forget_updates": ForgetUpdates,
 	"forget_former_input": ForgetFormerInput, "ignore_newer_query": IgnoreNewerQuery,
 	"roll_back_all_queries": RollBackAllQueries,
 

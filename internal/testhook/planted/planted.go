@@ -69,6 +69,8 @@ const (
 	StoreHeldLast
 	// OvertakeParked lets a watermark pass the records that a graceful stop has parked.
 	OvertakeParked
+	// ForgetUpdates lets a lookup see an update that was written just after the record.
+	ForgetUpdates
 )
 
 // Is reports whether bug b is planted in this binary.

@@ -30,6 +30,7 @@ func lifeBugs() []lifeBug {
 	return []lifeBug{
 		{"overtake_table", "Lookups", 1, 10, wrongLookup},
 		{"forget_deletions", "Lookups", 1, 10, `\w+: key .* new records \[[^\]]*\{\d+ 0\}.*`},
+		{"forget_updates", "Lookups", 1, 10, wrongLookup},
 		{"ignore_key_order", "Lookups", 1, 10, `(journal|statuses): key .*`},
 		{"count_moves", "Lookups", 20, 20, `located: key .*`},
 		{"roll_back_all_queries", "Repairs", 20, 10, `enriched: key .*`},

@@ -73,7 +73,7 @@ var queries = map[string]*query{
 	"derived": {
 		sql: "WITH newest AS (SELECT code, MAX(seq) AS seq FROM customers GROUP BY code) " +
 			lookup("o.seq, o.ts", "newest", "code"),
-		expect: lookUpBy(eventKey), timed: true, dependsOnTiming: true,
+		expect: lookUpInGroups, timed: true, dependsOnTiming: true,
 	},
 	"statuses": {sql: lookup("o.id", "customers", "id"), expect: lookUpBy(orderKey), dependsOnTiming: true},
 	"journal":  {sql: lookup("o.id", "customers", "id"), expect: lookUpBy(orderKey), appends: true},
@@ -183,27 +183,46 @@ func sumWindowsBy(group func(change) int) func(period, reference) {
 	}
 }
 
-// lookUpBy expects the customer that was readable when the order was written, or a later version.
-// A running job may not apply a later deletion to a customer that existed then.
+// lookUpBy expects the customer that was readable when the order was written. If there was none, a
+// running job may take the next one that is inserted. After a backlog, each later version is right too.
 func lookUpBy(keyOf func(change) key) func(period, reference) {
 	return func(p period, r reference) {
 		for _, order := range p.passing(orders) {
-			versions := p.versions(customers, order.customer, order.seq-1)
-			if first := versions[0]; first.deleted && first.at.Equal(order.at) { // timestamps cannot tell which was first
-				versions = p.versions(customers, order.customer, first.seq-1)
-			}
-			var rows step
-			for _, customer := range versions {
-				switch {
-				case !customer.deleted:
-					rows = append(rows, row{order.seq, customer.seq})
-				case !p.live || !customer.at.After(order.at):
-					rows = append(rows, row{a: order.seq})
-				}
-			}
-			r.push(keyOf(order), rows...)
+			r.push(keyOf(order), p.customersOf(order, false)...)
 		}
 	}
+}
+
+// lookUpInGroups is lookUpBy for a view with groups, whose later updates a lookup may see.
+func lookUpInGroups(p period, r reference) {
+	for _, order := range p.passing(orders) {
+		r.push(eventKey(order), p.customersOf(order, true)...)
+	}
+}
+
+// closeUpdate is the time after an order within which the guarantee leaves the order of an update open.
+const closeUpdate = 20 * time.Millisecond
+
+// customersOf returns the results that a lookup may have for an order.
+func (p period) customersOf(order change, laterUpdates bool) (rows step) {
+	versions := p.versions(customers, order.customer, order.seq-1)
+	if first := versions[0]; first.deleted && first.at.Equal(order.at) { // timestamps cannot tell which was first
+		versions = p.versions(customers, order.customer, first.seq-1)
+	}
+
+	wasAbsent := false
+	for _, customer := range versions {
+		isLater := p.live && customer.at.After(order.at)
+		isClose := customer.at.Sub(order.at) <= closeUpdate
+		switch {
+		case customer.deleted && !isLater:
+			rows = append(rows, row{a: order.seq})
+		case !customer.deleted && (!isLater || isClose || wasAbsent || laterUpdates):
+			rows = append(rows, row{order.seq, customer.seq})
+		}
+		wasAbsent = customer.deleted && (!isLater || wasAbsent)
+	}
+	return rows
 }
 
 func lookUpOwnTotals(p period, r reference) {

@@ -57,10 +57,15 @@ func (s *services) serveRequest() {
 	order := len(s.history)/20*4 + s.anyID(partitions+4) // an order has several events
 	gap := time.Duration(s.random.IntN(2)*30) * time.Millisecond
 	switch s.random.IntN(8) {
-	case 0, 1, 2:
+	case 0, 1:
 		s.write(s.newCustomer(customer))
 		time.Sleep(gap)
 		s.order(order, customer)
+	case 2:
+		update := s.newCustomer(customer)
+		s.order(order, customer)
+		time.Sleep(30*time.Millisecond + time.Duration(update.amount%2*70)*time.Millisecond)
+		s.write(update)
 	case 3:
 		s.order(order, customer)
 		time.Sleep(gap + time.Millisecond)

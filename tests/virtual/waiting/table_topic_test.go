@@ -99,9 +99,9 @@ func TestALookupFindsARowThatIsDeletedJustAfterItsRecord(t *testing.T) {
 
 			for misses, later := range []time.Duration{10 * time.Second, -time.Millisecond} {
 				tombstone := cart(j.produced)
-				tombstone.Value, tombstone.Time = nil, time.Now().Add(later)
+				tombstone.Value, tombstone.Time = nil, time.Now()
 				j.kafka.Produce("carts", tombstone)
-				j.produce(1, false)
+				j.ask(tombstone.Time.Add(-later))
 				j.wantMisses(misses)
 			}
 		})

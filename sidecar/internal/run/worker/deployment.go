@@ -387,6 +387,9 @@ func (dep *Deployment) Run(ctx context.Context) error {
 				link := dep.mesh.Link(i, conn)
 				link.SendLeads()
 				link.SendInternalHeaders()
+				if conn.Peer().Level >= peer.LevelDated {
+					link.SendDated()
+				}
 				err := link.Run(ctx)
 				if errors.Is(err, exchange.ErrProtocol) {
 					conn.Refuse(peer.ReasonFrame, err)

@@ -45,7 +45,7 @@ type Demand struct {
 	// condition on the value drops those for a sink on purpose.
 	TableDeletes, SinkDeletes bool
 
-	// lookup is true if the records reach a join with at: latest, which dates deletions by Kafka timestamps.
+	// lookup is true if the records reach a join with at: latest, which dates changes by Kafka timestamps.
 	lookup bool
 	// read is true if the stream has a reader. scanned is true if it has only one, which has no
 	// on_error of its own, and parses each value or leads to a step that does. The validation of
@@ -113,6 +113,31 @@ func (d *Demand) addReader(o *OperatorNode, side int, hasTTL bool) {
 // LooksUpTopic reports whether o looks up the current rows of a table that is no file.
 func (g *Graph) LooksUpTopic(o *OperatorNode) bool {
 	return o.Sides != nil && o.Compiled.TwoInputs.AwaitsTable && g.File(o.Sides[verb.Right].From[0]) == nil
+}
+
+// PassesEachChange reports whether each record of the streams stands for exactly one input record, and
+// has its Kafka timestamp. A result of a group, a join or a ranking stands for several. If a lookup went
+// by the timestamp of one of them, it could miss a change that precedes another.
+func (g *Graph) PassesEachChange(streams []string) bool {
+	return !slices.ContainsFunc(streams, func(name string) bool {
+		o := g.Operator(name)
+		switch {
+		case o == nil:
+			return false
+		case o.Sides != nil:
+			return !o.Compiled.TwoInputs.AwaitsTable || !g.PassesEachChange(o.Sides[verb.Left].From)
+		}
+		return !o.passesEachChange() || !g.PassesEachChange(o.From)
+	})
+}
+
+func (o *OperatorNode) passesEachChange() bool {
+	traits := &o.Compiled.Traits
+	if traits.LatestWins { // a row can wait behind a later one with the same key
+		return traits.UniqueKey
+	}
+	rowByRow := o.Compiled.State == nil || o.PassesTable() || traits.Results == verb.OneAtMost || traits.StoresResults
+	return rowByRow || traits.Ranked.OnlyRekeys || traits.Ranked.Latest
 }
 
 // leadsToLookup reports whether o or an operator downstream is a join with at: latest. Only a verb

@@ -61,7 +61,7 @@ type OperatorContext struct {
 	Fronts bool
 	// WithoutKafka is true if the records come from files or a test. A TTL then ignores when they arrive.
 	WithoutKafka bool
-	// LookupClock measures for how long a lookup remembers deleted rows. It is nil unless streams wait
+	// LookupClock measures for how long a lookup remembers former rows. It is nil unless streams wait
 	// for their tables.
 	LookupClock func() time.Duration
 	// Now is the wall clock.

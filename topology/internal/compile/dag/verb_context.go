@@ -84,7 +84,7 @@ func (ctx *OperatorContext) verbContext(kind string, specs []verb.TableSpec, f *
 	return &verb.Context{
 		Frame: f, Groups: ctx.Groups, Owns: ctx.Owns, Now: ctx.Now, Reject: ctx.Reject, Late: ctx.Late, Sources: ctx.Sources,
 		Topic: ctx.TopicName, Wake: ctx.Wake, Retrier: ctx.Retrier, NoRetries: ctx.NoRetries, Tracer: ctx.Tracer,
-		Notices: ctx.Notices, Failing: ctx.Failing, LookupClock: ctx.LookupClock,
+		Notices: ctx.Notices, Failing: ctx.Failing, LookupClock: ctx.LookupClock, EachChange: ctx.setup.EachChange,
 		KeyRetries: ctx.KeyRetries, DeadLetters: ctx.DeadLetters,
 		Pairing: ctx.setup.Pairing, WholeLists: ctx.setup.WholeLists,
 		Presorted: ctx.setup.Marks.Presorted, Prune: ctx.pruner(f), Stamps: ctx.setup.Stamps,

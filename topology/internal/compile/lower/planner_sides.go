@@ -23,6 +23,9 @@ func (p *planner) twoInputs(o *dag.OperatorNode) {
 	// The optimizer may have given the join an index or a filter; see shortcut/pairs.go.
 	st.New = p.plan.Shortcuts().Pairing(o, st.New)
 	st.Lookup = p.lookupPart(o, physical.LookupJoin)
+	if st.Lookup != 0 && p.graph.PassesEachChange(o.Inputs()) {
+		st.New = dag.Configure(st.New, func(setup *dag.StepSetup) { setup.EachChange = true })
+	}
 	// A file has no records, and so needs no step. Takes describes the input of the verb, so that a
 	// restore can tell whether in-flight records fit.
 	for side := range o.Sides {

@@ -100,7 +100,7 @@ func (c *Call) emit(like *record.Record, value []byte, timestamp, due int64) {
 	r.Key, r.Value, r.Headers, r.Stamp = like.Key, value, like.Headers, stamp
 	r.Timestamp, r.Offset, r.Partition = timestamp, like.Offset, like.Partition
 	r.Source, r.Group, r.Side = like.Source, like.Group, 0
-	r.Written = like.Written
+	r.Written, r.Dated = like.Written, like.Dated
 }
 
 // SetTimer asks for a call of Handler.Timer once the watermark is beyond at. That call follows the

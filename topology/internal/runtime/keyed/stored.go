@@ -151,7 +151,7 @@ func readRecord(r *record.Record, stored []byte, sources []string) error {
 		r.Stamp = &record.Stamp{Due: r.Timestamp + delay}
 	}
 	r.Partition, r.Offset, r.Side = int32(numbers[2]), numbers[3], uint8(numbers[4])
-	r.Written = d.written(numbers[4])
+	r.Written, r.Dated = d.written(numbers[4]), false
 	for headers := numbers[5]; headers > 0 && !d.failed; headers-- {
 		r.Headers = append(r.Headers, record.Header{Key: d.optional(), Value: d.optional()})
 	}

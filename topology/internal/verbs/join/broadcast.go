@@ -188,24 +188,9 @@ func (h *broadcastLookup) lookUp(c, selected *keyed.Call, r *record.Record, left
 		return true, h.emit(c, r, [2]half{left, right})
 	}
 
-	deleted, former := h.recent.after(selected.Key, r)
-	for _, right := range deleted {
-		if _, err := visit(right); err != nil {
-			return err
-		}
-	}
-	if matches == 0 { // only a record that has matched a deleted row must not match its replacement
-		former = nil
-	}
-	err := h.scan(c, selected, left, func(right half) (more bool, err error) {
-		if value, changed := former[string(right.Key)]; changed {
-			right.Value = value
-		}
-		if right.Value == nil {
-			return true, nil
-		}
-		return visit(right)
-	})
+	matched := func() bool { return matches > 0 }
+	current := func(f visitor) error { return h.scan(c, selected, left, f) }
+	err := h.recent.pastOf(selected.Key, r).scan(visit, matched, current)
 	if err == nil && matches == 0 && h.pairing.KeepsOrder && !h.filters() {
 		own := *r
 		own.Key = pairing.ShownKey(selected.Key)

@@ -73,27 +73,26 @@ func (h *lookupJoin) Record(c *keyed.Call, r *record.Record) error {
 
 // change stores a row of the table, or deletes it for nil.
 func (h *lookupJoin) change(c *keyed.Call, r *record.Record, row []byte) error {
-	if row == nil && h.recent.wants(c) {
+	if h.recent.wants(c) && (row == nil || h.recent.needsUpdate(c.Key, r)) {
 		old, err := load(c, h.rows)
 		if err != nil {
 			return err
 		}
-		h.recent.add(c.Key, old, nil, r)
+		h.recent.add(c.Key, half{Value: old.Value}, row, r)
 	}
 	return store(c, h.rows, row)
 }
 
-// find returns the row that the table has for the key of the call, or that it has lost just after r.
+// find returns the row that the table had for the key of the call when r was written, or else a later one.
 func (h *lookupJoin) find(c *keyed.Call, r *record.Record) (half, error) {
 	if h.File {
 		return half{Key: c.Key, Value: h.ctx.Lookup(c.Key)}, nil
 	}
 
-	row, err := load(c, h.rows)
-	if err != nil || row.Value != nil {
-		return row, err
+	if rows := h.recent.pastOf(c.Key, r).rows; len(rows) > 0 && rows[0].Value != nil {
+		return half{Key: c.Key, Value: rows[0].Value}, nil
 	}
-	return h.recent.lastDeleted(c.Key, r), nil
+	return load(c, h.rows)
 }
 
 // Timer implements keyed.Handler.

@@ -1,0 +1,173 @@
+package join
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/record"
+)
+
+// Only Kafka timestamps tell whether a change was written after a record. To undo an earlier change is
+// worse than to show a later one, so each doubt about an update is decided for the newer row: both
+// timestamps must agree with the times of their fetches (record.Record.Dated). A deletion needs no such
+// proof, because an inner join would drop the record.
+
+// These are in milliseconds.
+const (
+	// updateMargin is by how much an update must follow a record. Synchronized clocks differ by less.
+	updateMargin = 20
+	// deletionReach is by how much a deletion may follow a record. An older record is part of a backlog,
+	// or its timestamp is not the time of its write.
+	deletionReach = 30_000
+	// clockError is by how much a change may be ahead of both the job's clock and the record.
+	clockError = 1000
+)
+
+// pastRow is a row that has changed since a record was written.
+type pastRow struct {
+	// half is the version that the record finds. Without a Value, it finds the current one. If the row
+	// was inserted later, that is its first version.
+	half
+	// then is the value that the row had by the timestamps, or nil if it did not exist.
+	then []byte
+	// deleted is true if the row does not exist now.
+	deleted bool
+}
+
+// past has the rows of a lookup key that have changed since a record was written.
+type past struct {
+	rows  []*pastRow
+	byKey map[string]*pastRow
+}
+
+// moment is the time at which a record was written.
+type moment struct {
+	written int64
+	// horizon is the greatest timestamp of a change that can be undone.
+	horizon int64
+	dated   bool
+}
+
+// precedesUpdate reports whether ch was certainly written after the record.
+func (at moment) precedesUpdate(ch *recentChange) bool {
+	return at.dated && ch.dated && ch.written-at.written > updateMargin
+}
+
+// pastOf returns the past of a lookup key for r.
+func (m *recentChanges) pastOf(lookupKey []byte, r *record.Record) past {
+	changes, written := m.of(lookupKey), r.KafkaTime()
+	first := slices.IndexFunc(changes, func(ch *recentChange) bool { return ch.written >= written })
+	if first < 0 {
+		return past{}
+	}
+
+	horizon := min(written+deletionReach, max(m.now().UnixMilli(), written)+clockError)
+	return undo(changes[first:], moment{written: written, horizon: horizon, dated: m.isDated(r)})
+}
+
+// undo goes back through changes. It stops for each row at a change that was not written after the
+// record, because the earlier versions lack that change.
+func undo(changes []*recentChange, at moment) past {
+	place := placeInTie(changes, at.written)
+	follows := func(i int) bool {
+		written := changes[i].written
+		return written <= at.horizon && (written > at.written || written == at.written && i >= place)
+	}
+	withDeletion := false
+	for i, ch := range changes {
+		withDeletion = withDeletion || ch.deletes && follows(i)
+	}
+	if !withDeletion && !slices.ContainsFunc(changes, at.precedesUpdate) {
+		return past{}
+	}
+
+	p, stopped := past{byKey: map[string]*pastRow{}}, map[string]bool{}
+	for i, ch := range slices.Backward(changes) {
+		if !follows(i) {
+			stopped[string(ch.row.Key)] = true
+		}
+		if !stopped[string(ch.row.Key)] && (withDeletion || at.precedesUpdate(ch)) {
+			p.goBefore(ch, at)
+		}
+	}
+	slices.Reverse(p.rows)
+	return p
+}
+
+// goBefore takes back a change that follows the record. The later changes of its row are already taken back.
+func (p *past) goBefore(ch *recentChange, at moment) {
+	row := p.byKey[string(ch.row.Key)]
+	isLast := row == nil
+	if isLast {
+		row = &pastRow{half: half{Key: ch.row.Key}, deleted: ch.deletes}
+		p.rows, p.byKey[string(ch.row.Key)] = append(p.rows, row), row
+	}
+	row.then = ch.row.Value
+
+	undoesDeletion := ch.deletes && (isLast || ch.written > at.written && row.deleted)
+	if ch.row.Value != nil && (undoesDeletion || at.precedesUpdate(ch)) {
+		row.Value = ch.row.Value
+	}
+}
+
+// visitor takes a row, and reports whether it wants more.
+type visitor = func(half) (more bool, err error)
+
+// scan passes the rows that the record finds to f. current passes the rows that the table has now.
+//
+// matched reports whether f has found a match. A record that matches a former row must not match its
+// replacement too, so it then sees no later change at all.
+func (p past) scan(f visitor, matched func() bool, current func(visitor) error) error {
+	if err := p.visitFormer(true, f); err != nil {
+		return err
+	}
+	strict := matched()
+	if !strict {
+		if err := p.visitFormer(false, f); err != nil {
+			return err
+		}
+	}
+
+	return current(func(now half) (more bool, err error) {
+		switch row := p.byKey[string(now.Key)]; {
+		case row == nil:
+		case row.Value != nil, strict && row.then == nil:
+			return true, nil
+		case strict:
+			now.Value = row.then
+		}
+		return f(now)
+	})
+}
+
+// visitFormer passes the former versions to f. existed selects the rows that existed when the record was
+// written, or else those that were inserted later.
+func (p past) visitFormer(existed bool, f visitor) error {
+	for _, row := range p.rows {
+		if row.Value == nil || (row.then != nil) != existed {
+			continue
+		}
+		if more, err := f(row.half); err != nil || !more {
+			return err
+		}
+	}
+	return nil
+}
+
+// placeInTie returns the index from which the changes with a record's timestamp count as later than
+// the record. That is the first deletion after the last return of a deleted row. An earlier place
+// could show a version that was replaced before the record was written.
+func placeInTie(changes []*recentChange, timestamp int64) int {
+	place, deleted := len(changes), map[string]bool{}
+	for i, ch := range changes {
+		switch {
+		case ch.written != timestamp:
+		case ch.deletes:
+			deleted[string(ch.row.Key)] = true
+			place = min(place, i)
+		case deleted[string(ch.row.Key)]:
+			delete(deleted, string(ch.row.Key))
+			place = len(changes)
+		}
+	}
+	return place
+}
