@@ -108,7 +108,8 @@ func (d *driver) write() (err error) {
 	b := destination.Batch{Records: d.between(d.at.Offset, int64(len(d.log))), Next: d.at, Starts: d.starts}
 	b.Next.Offset = int64(len(d.log))
 	if len(b.Records) > 0 {
-		b.Next.LeaderEpoch = int32(len(d.epochs))
+		epoch, _ := slices.BinarySearch(d.epochs, b.Next.Offset)
+		b.Next.LeaderEpoch = int32(epoch)
 	}
 	d.last, err = d.writer.Write(d.t.Context(), d.t.Context(), b)
 	if errors.Is(err, destination.ErrMoved) {
