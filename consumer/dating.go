@@ -18,8 +18,9 @@ const (
 	// oldestDated is the greatest age of a record at its fetch. A broker responds as soon as it has a record,
 	// so only the pause between two fetches can delay one.
 	oldestDated = 200 * time.Millisecond
-	// longestDating is the longest time between the two fetches that can still expose a wrong clock.
-	longestDating = 500 * time.Millisecond
+	// longestDating is the longest time between the two fetches that can still expose a wrong clock. It
+	// leaves room for two waits of an idle job, and for the pause between them.
+	longestDating = 3 * idleWait
 )
 
 // period is a range of Kafka timestamps that excludes both ends. The zero value is empty.

@@ -125,7 +125,8 @@ func (g *Graph) PassesEachChange(streams []string) bool {
 		case o == nil:
 			return false
 		case o.Sides != nil:
-			return !o.Compiled.TwoInputs.AwaitsTable || !g.PassesEachChange(o.Sides[verb.Left].From)
+			// The stage Merge can turn two changes of a row into one.
+			return !o.Compiled.TwoInputs.AwaitsTable || o.Merge != nil || !g.PassesEachChange(o.Sides[verb.Left].From)
 		}
 		return !o.passesEachChange() || !g.PassesEachChange(o.From)
 	})

@@ -2,6 +2,7 @@ package join
 
 import (
 	"slices"
+	"sort"
 
 	"github.com/weirstream/weir/record"
 )
@@ -55,8 +56,8 @@ func (at moment) precedesUpdate(ch *recentChange) bool {
 // pastOf returns the past of a lookup key for r.
 func (m *recentChanges) pastOf(lookupKey []byte, r *record.Record) past {
 	changes, written := m.of(lookupKey), r.KafkaTime()
-	first := slices.IndexFunc(changes, func(ch *recentChange) bool { return ch.written >= written })
-	if first < 0 {
+	first := sort.Search(len(changes), func(i int) bool { return changes[i].greatest >= written })
+	if first == len(changes) {
 		return past{}
 	}
 

@@ -34,9 +34,10 @@ type recentChange struct {
 	dated bool
 	// forgotten is true once the change has left its keyChanges.
 	forgotten bool
-	// written is the Kafka timestamp, and seen is the time of recentChanges.clock.
-	written int64
-	seen    time.Duration
+	// written is the Kafka timestamp. greatest is the greatest one of the lookup key up to this change.
+	written, greatest int64
+	// seen is the time of recentChanges.clock.
+	seen time.Duration
 }
 
 func (ch *recentChange) size() int {
@@ -107,7 +108,10 @@ func (m *recentChanges) add(lookupKey []byte, old half, row []byte, r *record.Re
 
 	ch := &recentChange{
 		lookupKey: string(lookupKey), row: half{Key: bytes.Clone(old.Key), Value: bytes.Clone(old.Value)},
-		deletes: row == nil, dated: m.isDated(r), written: r.KafkaTime(), seen: m.clock(),
+		deletes: row == nil, dated: m.isDated(r), written: r.KafkaTime(), greatest: r.KafkaTime(), seen: m.clock(),
+	}
+	if n := len(changes.list); n > 0 {
+		ch.greatest = max(ch.greatest, changes.list[n-1].greatest)
 	}
 	queue.Push(ch)
 	queue.bytes += ch.size()
