@@ -11,6 +11,8 @@ DEFAULT_WAIT = 10.0
 QUICK_ROUNDS = 5
 """How often each URL is tried unless an instance answers 503. A URL can have several instances."""
 MIN_PAUSE, MAX_PAUSE = 0.01, 0.5
+SLOW_FAILURE, SILENT_TIME = 0.5, 30.0
+"""A route counts as silent for SILENT_TIME seconds if a connection took SLOW_FAILURE to fail."""
 
 T = TypeVar("T")
 Event = tuple[str, str, Any]
@@ -22,6 +24,7 @@ class Instances:
     def __init__(self, endpoints: list[Endpoint]) -> None:
         self._endpoints = endpoints
         self._preferred = 0
+        self._silent_until = [float("-inf")] * len(endpoints)
 
     def call(self, query: Query, body: bytes | None, timeout: float | None) -> Any:
         """Return the reply to a GET, or to a POST if there is a body."""
@@ -30,7 +33,7 @@ class Instances:
             limit = [] if timeout is None else [("timeout", f"{round(left * 1000)}ms")]
             reply = endpoint.call(query + limit, body, left)
             if reply.get("behind"):
-                self._leave(endpoint)
+                self._leave_behind(endpoint)
             return reply
 
         return self._fail_over(send, DEFAULT_WAIT if timeout is None else timeout)
@@ -59,6 +62,13 @@ class Instances:
         self._preferred = following
         return following
 
+    def _leave_behind(self, endpoint: Endpoint) -> None:
+        """Leave an instance that is behind, but not for a silent one, which would delay a read."""
+        at, count = self._endpoints.index(endpoint), len(self._endpoints)
+        following = ((at + step) % count for step in range(1, count))
+        now = time.monotonic()
+        self._preferred = next((i for i in following if self._silent_until[i] <= now), at)
+
     def _fail_over(self, send: Callable[[Endpoint, float], T], left: float) -> T:
         """Try each route in turn. After a 503, go on until no seconds are left."""
         deadline, pause = time.monotonic() + left, MIN_PAUSE
@@ -66,6 +76,7 @@ class Instances:
         unavailable: Exception | None = None
         while True:
             for _ in self._endpoints:
+                began = time.monotonic()
                 try:
                     return send(self._endpoints[at], left)
                 except (OSError, ViewError) as error:
@@ -73,6 +84,8 @@ class Instances:
                 reason = last.reason if isinstance(last, ViewError) else ""
                 if not is_temporary(last) and reason != "unknown_view":  # a roll may be adding it
                     raise last
+                if isinstance(last, OSError) and time.monotonic() - began >= SLOW_FAILURE:
+                    self._silent_until[at] = time.monotonic() + SILENT_TIME
                 at = self._leave(self._endpoints[at])
                 left = max(deadline - time.monotonic(), 0)
                 if reason == "timeout":

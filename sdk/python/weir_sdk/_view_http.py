@@ -1,24 +1,21 @@
 """The requests and the server-sent events of one view."""
 
 import json
-import random
-import socket
 import ssl
 from collections.abc import Iterator
-from contextlib import closing, contextmanager, suppress
+from contextlib import closing, contextmanager
 from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
 from typing import Any
 from urllib.parse import quote, urlencode, urlsplit
 
 from ._json import EXACT
+from ._view_addresses import Addresses
 
 MAX_BYTES = 256 << 20
 """Limits the JSON of a reply, and the events of one checkpoint."""
 MAX_ERROR_BYTES = 64 << 10
 MAX_SILENCE = 45.0
 """The seconds for which an instance may be silent, beyond the wait that a request asks for."""
-CONNECT_TIMEOUT = 2.0
-"""The seconds after which a connection goes to the next address."""
 
 Query = list[tuple[str, str]]
 
@@ -49,6 +46,7 @@ class Endpoint:
         if token and not (token.isascii() and token.isprintable()):
             raise ValueError("the token must be printable ASCII; does it end with a line break?")
         self._host = parts.netloc
+        self._addresses = Addresses()
         self._path = f"{parts.path.rstrip('/')}/api/v1/views/{quote(view, safe='')}"
         self._tls = (tls or ssl.create_default_context()) if parts.scheme == "https" else None
         self._headers = {"Authorization": f"Bearer {token}"} if token else {}
@@ -89,7 +87,7 @@ class Endpoint:
         headers = {**self._headers, "Accept": media_type, "Content-Type": "application/json"}
         try:
             with closing(self._connection(wait + MAX_SILENCE)) as connection:
-                connection.sock = _connect(connection.host, connection.port)
+                connection.sock = self._addresses.connect(connection.host, connection.port)
                 connection.sock.settimeout(connection.timeout)
                 if self._tls:
                     connection.sock = self._tls.wrap_socket(
@@ -107,22 +105,6 @@ class Endpoint:
         if self._tls:
             return HTTPSConnection(self._host, timeout=timeout, context=self._tls)
         return HTTPConnection(self._host, timeout=timeout)
-
-
-def _connect(host: str, port: int) -> socket.socket:
-    """Try the addresses in random order, so that a repeated request can reach another instance."""
-    found = socket.getaddrinfo(host, port, type=socket.SOCK_STREAM)
-    *others, last = random.sample([(str(entry[4][0]), port) for entry in found], len(found))
-    for address in others:
-        with suppress(OSError):
-            return _dial(address)
-    return _dial(last)
-
-
-def _dial(address: tuple[str, int]) -> socket.socket:
-    connected = socket.create_connection(address, CONNECT_TIMEOUT)
-    connected.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-    return connected
 
 
 def _check_size(size: int) -> None:

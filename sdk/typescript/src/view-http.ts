@@ -1,12 +1,11 @@
 // The requests and the server-sent events of one view.
 
-import { lookup } from "node:dns";
 import { type IncomingMessage, request as httpRequest } from "node:http";
 import { request as httpsRequest } from "node:https";
-import type { LookupFunction } from "node:net";
 import { TLSSocket } from "node:tls";
 
 import { decodeDigits } from "./json.js";
+import { Addresses } from "./view-addresses.js";
 
 /** Limits the characters of a reply, and of the events of one checkpoint. */
 const MAX_LENGTH = 256 << 20;
@@ -57,18 +56,11 @@ export interface ServerEvent {
   data: unknown;
 }
 
-/** Begins with a random address of a name, so that a repeated request can reach another instance. */
-const rotatedLookup: LookupFunction = (host, options, done) => {
-  lookup(host, options, (error, found, family) => {
-    if (Array.isArray(found)) found.push(...found.splice(0, Math.floor(Math.random() * found.length)));
-    done(error, found, family);
-  });
-};
-
 /** The route of a view. Requests use the global agents of Node.js, and follow no redirect. */
 export class Endpoint {
   readonly #url: string;
   readonly #headers: Record<string, string>;
+  readonly #addresses = new Addresses();
 
   constructor(url: string, view: string, token: string | undefined) {
     if (!/^https?:\/\//.test(url)) {
@@ -121,12 +113,13 @@ export class Endpoint {
         method: body ? "POST" : "GET",
         headers: { ...this.#headers, Accept: mediaType, "Content-Type": "application/json" },
         timeout: timeoutMs + MAX_SILENCE_MS,
-        lookup: rotatedLookup,
+        lookup: this.#addresses.lookup,
         signal,
       });
       const connectLimit = setTimeout(() => {
         if (request.socket?.connecting) request.destroy(new Error("the connection attempt has timed out"));
       }, CONNECT_TIMEOUT_MS);
+      request.on("socket", (socket) => this.#addresses.watch(socket));
       request.on("close", () => clearTimeout(connectLimit));
       let answered = false;
       request.on("response", (response) => {
