@@ -37,7 +37,8 @@ type Options struct {
 	// Token is the instance's http.read_token or http.token.
 	Token string
 	// HTTPClient replaces http.DefaultClient, for example to trust a private authority. It should
-	// have no Timeout, which would interrupt Follow.
+	// have no Timeout, which would interrupt Follow. If it has a Transport, that chooses among the
+	// addresses of a name.
 	HTTPClient *http.Client
 	// Logger gets a warning when Follow loses its connection. The default is slog.Default.
 	Logger *slog.Logger
@@ -60,8 +61,10 @@ type Client struct {
 	// bases has the URL of the routes on each instance. A request begins with the index preferred.
 	bases     []string
 	preferred atomic.Int64
-	token     string
-	http      http.Client
+	// silentUntil has a time for each of bases, or nil if that instance has never been silent.
+	silentUntil []atomic.Pointer[time.Time]
+	token       string
+	http        http.Client
 }
 
 // NewClient returns a client that follows no redirects, which could lead the token to another server.
@@ -69,6 +72,10 @@ func NewClient(o Options) *Client {
 	c := &Client{token: o.Token, http: *cmp.Or(o.HTTPClient, http.DefaultClient)}
 	for address := range strings.SplitSeq(cmp.Or(o.URL, "http://127.0.0.1:8470"), ",") {
 		c.bases = append(c.bases, strings.TrimSuffix(strings.TrimSpace(address), "/")+"/api/v1/views")
+	}
+	c.silentUntil = make([]atomic.Pointer[time.Time], len(c.bases))
+	if c.http.Transport == nil {
+		c.http.Transport = sharedTransport()
 	}
 	c.http.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
 	return c
@@ -128,7 +135,7 @@ func (c *Client) callOnce(ctx context.Context, r request, reply any) error {
 		return fmt.Errorf("the job's reply cannot be read: %w", err)
 	}
 	if rows, ok := reply.(*rowsReply); ok && rows.Behind {
-		c.leave(r.instance)
+		c.leaveBehind(r.instance)
 	}
 	return nil
 }

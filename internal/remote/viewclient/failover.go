@@ -21,6 +21,8 @@ const (
 	quickRounds = 5
 	// The pause between two rounds doubles from minRoundPause to maxRoundPause.
 	minRoundPause, maxRoundPause = 10 * time.Millisecond, 500 * time.Millisecond
+	// An instance counts as silent for silentTime if a connection took slowFailure to fail.
+	slowFailure, silentTime = 500 * time.Millisecond, 30 * time.Second
 )
 
 // failOver sends r to each URL in turn until one answers. After a 503, it goes on for the wait of r.
@@ -31,12 +33,16 @@ func (c *Client) failOver(ctx context.Context, r request, send func(request) err
 	var unavailable error
 	for round := 1; ; round++ {
 		for range c.bases {
+			began := time.Now()
 			err = send(r)
 			refusal := refusalOf(err)
 			if !isTemporary(err) && refusal.Reason != "unknown_view" { // a roll may be adding the view
 				return err
 			}
 
+			if refusal.Status == 0 && time.Since(began) >= slowFailure {
+				c.silentUntil[r.instance].Store(new(time.Now().Add(silentTime)))
+			}
 			r.instance = c.leave(r.instance)
 			if ctx.Err() != nil || refusal.Reason == "timeout" {
 				return err
@@ -64,6 +70,19 @@ func (c *Client) leave(instance int64) int64 {
 	next := (instance + 1) % int64(len(c.bases))
 	c.preferred.Store(next)
 	return next
+}
+
+// leaveBehind leaves an instance that is behind, but not for a silent one, which would delay a read.
+func (c *Client) leaveBehind(instance int64) {
+	count := int64(len(c.bases))
+	for step := range count {
+		next := (instance + step + 1) % count
+		until := c.silentUntil[next].Load()
+		if next == instance || until == nil || time.Until(*until) <= 0 {
+			c.preferred.Store(next)
+			return
+		}
+	}
 }
 
 // waitUntil shortens the timeout in the query, if it has one.
