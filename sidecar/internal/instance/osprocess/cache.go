@@ -3,7 +3,6 @@ package osprocess
 import (
 	"io/fs"
 	"os"
-	"path"
 	"strconv"
 	"strings"
 
@@ -25,15 +24,14 @@ type host struct {
 	total, available config.Size
 	// pod is true in Kubernetes, where a container cannot see a limit that is set for its whole pod.
 	pod bool
-	// inherited is true if the process's own cgroup has no memory limit. A limit then belongs to a
-	// parent cgroup, and covers other processes too.
+	// inherited is true if the memory limit belongs to a parent cgroup, and so covers other processes too.
 	inherited bool
 }
 
 // StateCache returns state.cache if it is set, and otherwise a size that fits the memory at hand.
 // limit is the result of MemoryLimit. The size is an upper bound: tables grow only with the state.
 func StateCache(c *config.Config, limit config.Size) config.Size {
-	return readHost(os.DirFS("/"), os.Getenv).stateCache(c, limit)
+	return readHost(os.DirFS("/"), os.Getenv, cgroupLimit()).stateCache(c, limit)
 }
 
 func (h host) stateCache(c *config.Config, limit config.Size) config.Size {
@@ -42,7 +40,9 @@ func (h host) stateCache(c *config.Config, limit config.Size) config.Size {
 	case c.Origin("state.cache").Layer != "default", c.Memory.Limit > 0:
 		return cache
 	case limit > 0 && h.inherited:
-		return cache / 2
+		// A parent's limit may be nearly the whole machine, as that of all pods on a node is.
+		least := c.CacheWithin(1) // what the job needs under any limit
+		return max(least, min(cache/2, h.stateCache(c, 0)))
 	case limit > 0, h.pod, h.total == 0:
 		return cache
 	}
@@ -51,14 +51,13 @@ func (h host) stateCache(c *config.Config, limit config.Size) config.Size {
 	return max(least, min(h.total/totalShare, h.available/availableShare, maxMachineCache))
 }
 
-// readHost reads Linux's files below root. A file that is missing leaves its fields zero.
-func readHost(root fs.FS, getenv func(string) string) host {
+// readHost reads Linux's files below root. A file that is missing leaves its fields zero. limit is
+// the result of cgroupLimit.
+func readHost(root fs.FS, getenv func(string) string, limit config.Size) host {
 	h := host{pod: getenv("KUBERNETES_SERVICE_HOST") != ""}
 	h.total = kibibytes(lineAfter(root, "proc/meminfo", "MemTotal:"))
 	h.available = kibibytes(lineAfter(root, "proc/meminfo", "MemAvailable:"))
-	if cgroup := lineAfter(root, "proc/self/cgroup", "0::"); cgroup != "" { // cgroup v2
-		h.inherited = lineAfter(root, path.Join("sys/fs/cgroup", cgroup, "memory.max"), "") == "max"
-	}
+	h.inherited = limit > 0 && !isOwnLimit(root, limit)
 	return h
 }
 

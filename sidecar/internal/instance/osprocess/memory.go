@@ -8,28 +8,25 @@ import (
 	"runtime/metrics"
 	"time"
 
-	"github.com/KimMachineGun/automemlimit/memlimit"
-
 	"github.com/weirstream/weir/config"
 )
 
 // MemoryLimit returns memory.limit if it is set, and otherwise most of the limit of the container.
 // Zero means no limit.
 func MemoryLimit(c *config.Config, logger *slog.Logger) config.Size {
-	most, err := memlimit.FromCgroup()
-	contained := err == nil && most < 1<<50 // otherwise there is no container, or it has no limit
+	container := cgroupLimit()
 	if c.Memory.Limit > 0 {
-		if container := config.Size(most); contained && c.Memory.Limit > container { //nolint:gosec // bounded above
+		if container > 0 && c.Memory.Limit > container {
 			logger.Warn("memory.limit exceeds the memory limit of the container, so the process may be killed; "+
 				"lower memory.limit or raise the container's limit",
 				"container", container, "memory.limit", c.Memory.Limit)
 		}
 		return c.Memory.Limit
 	}
-	if !contained {
+	if container == 0 {
 		return 0
 	}
-	return withinContainer(c, config.Size(most), logger) //nolint:gosec // bounded above
+	return withinContainer(c, container, logger)
 }
 
 // withinContainer returns the part of a container's memory that an instance may use. It warns if
