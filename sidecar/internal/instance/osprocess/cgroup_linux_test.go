@@ -107,6 +107,7 @@ func forEachLayout(t *testing.T, check func(t *testing.T, l layout, reader *exec
 
 // runInNamespace runs the current test again, as the root of a new user and mount namespace.
 func runInNamespace(t *testing.T, self string) {
+	testrun.Slow(t)
 	unshare := func(command ...string) *exec.Cmd {
 		return exec.CommandContext(t.Context(), "unshare", append([]string{"--map-root-user", "--mount"}, command...)...)
 	}
