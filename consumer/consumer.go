@@ -53,8 +53,9 @@ type Consumer struct {
 type partition struct {
 	// polledFrom is the producer of the last polled record. It belongs to the goroutine of the lane.
 	polledFrom wire.Producer
-	// held belongs to that goroutine too.
-	held heldFetches
+	// held and distrustedUntil belong to that goroutine too. The latter is a Kafka timestamp; see dating.go.
+	held            heldFetches
+	distrustedUntil int64
 	// goal is the offset to which the last round reads a table.
 	goal atomic.Int64
 

@@ -145,7 +145,7 @@ func (f *fetched) read(out *record.Batch) (more bool, err error) {
 		err = f.readSome(out)
 	}
 	out.Records = p.dropOmitted(p.dropSkipped(out.Records))
-	f.proven.date(out.Records)
+	p.date(out.Records, f.proven)
 	if more = len(f.batches) > 0; !more {
 		out.Next, out.LeaderEpoch = f.next, f.epoch
 	}

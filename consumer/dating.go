@@ -12,9 +12,13 @@ import (
 // and before the response that brought it. A record whose timestamp agrees with that is record.Record.Dated.
 
 const (
-	// datingSlack is how far a timestamp may lie outside those times. A record needs some time to get from
-	// its producer into the log.
+	// datingSlack is how far a timestamp may precede those times. A record needs some time to get from its
+	// producer into the log.
 	datingSlack = 50 * time.Millisecond
+	// clockSlack is how far a timestamp may follow them. Synchronized clocks differ by less.
+	clockSlack = 20 * time.Millisecond
+	// distrust is for how long no timestamp of a table's partition counts after one from the future.
+	distrust = time.Minute
 	// oldestDated is the greatest age of a record at its fetch. A broker responds as soon as it has a record,
 	// so only the pause between two fetches can delay one.
 	oldestDated = 200 * time.Millisecond
@@ -50,17 +54,36 @@ func (p *partition) provenPeriod() period {
 	}
 	return period{
 		after:  max(p.readable.sent.Add(-datingSlack).UnixMilli(), now.Add(-oldestDated).UnixMilli()),
-		before: now.Add(datingSlack).UnixMilli(),
+		before: now.Add(clockSlack).UnixMilli(),
 	}
 }
 
-// date marks the records whose timestamps lie in the period.
-func (d period) date(records []record.Record) {
-	if d == (period{}) {
+// date marks the records whose timestamps lie in the period of their fetch. It belongs to the goroutine
+// of the lane.
+func (p *partition) date(records []record.Record, proven period) {
+	if proven == (period{}) {
 		return
 	}
+
+	isTable := (*p.lane.consumer.tables.sources.Load())[p.at.Source]
 	for i := range records {
 		r := &records[i]
-		r.Dated = d.after < r.Timestamp && r.Timestamp < d.before
+		if isTable && r.Timestamp >= proven.before {
+			p.noteClockAhead(r, proven)
+		}
+		r.Dated = proven.after < r.Timestamp && r.Timestamp < proven.before && p.distrustedUntil < proven.before
 	}
+}
+
+// noteClockAhead takes a change whose timestamp is later than its fetch. No delay explains that, and the
+// same error would go unnoticed in a change that waits longer for its fetch.
+func (p *partition) noteClockAhead(r *record.Record, proven period) {
+	c := p.lane.consumer
+	if p.distrustedUntil == 0 {
+		ahead := time.Duration(r.Timestamp-proven.before)*time.Millisecond + clockSlack
+		c.tables.ahead.Warn(c.opts.Logger, "the timestamps of a table are ahead of this instance's clock, so a lookup "+
+			"can see an update that follows its record; synchronize the clocks",
+			"topic", p.topic, "partition", p.at.Partition, "offset", r.Offset, "ahead", ahead)
+	}
+	p.distrustedUntil = proven.before + distrust.Milliseconds()
 }

@@ -42,8 +42,8 @@ func (h *hold) allows(f *fetched) bool {
 // HoldStreams makes the records of some sources wait for ReleaseNoted, and selects the sources for
 // TablesRead. Both lists have an element for each source, and are the same for all lanes.
 func (l *Lane) HoldStreams(streams, tables []bool) {
-	l.hold.streams.Store(&streams)
 	l.consumer.tables.sources.Store(&tables)
+	l.hold.streams.Store(&streams)
 }
 
 // HoldsRecords reports whether Poll has met records that must wait.

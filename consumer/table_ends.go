@@ -19,7 +19,7 @@ type tableEnds struct {
 	// wanted is the last round that a lane has asked for. found is the one that partition.goal is set for.
 	wanted, found atomic.Int64
 	wake          chan struct{}
-	fails         seldom.Log
+	fails, ahead  seldom.Log
 }
 
 // TablesRead reports whether the lane's partitions of tables are polled up to the last stable offsets

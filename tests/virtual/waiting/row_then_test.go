@@ -95,6 +95,7 @@ func TestALookupFindsTheRowAsItWasWhenItsRecordWasWritten(t *testing.T) {
 			// These clocks can hide a deletion, as the guarantee says.
 			"stream behind":          {streamClock: -5 * time.Second},
 			"table slightly ahead":   {tableClock: 200 * time.Millisecond},
+			"table barely ahead":     {tableClock: 120 * time.Millisecond},
 			"stream slightly behind": {streamClock: -200 * time.Millisecond},
 		} {
 			virtual.Subtest(t, fmt.Sprint(name, ", ", gap), func(t *testing.T) {

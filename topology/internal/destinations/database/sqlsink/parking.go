@@ -148,7 +148,8 @@ func (w *writer) parkedProgress(stored offsets) destination.Progress {
 		// The quotes keep redact.Error from finding a short key among the other words.
 		key := redact.Wrap(errors.New(`"` + shorten(string(k.newest().Key)) + `"`))
 		offset := k.newest().Offset
-		cause := fmt.Errorf("key %w at offset %d is parked until a later change ends its conflict: %w", key, offset, k.cause)
+		cause := fmt.Errorf("key %w at offset %d is parked until a later change ends its conflict: %w; other keys "+
+			"are still written; to end the conflict, correct the rows in the job's input", key, offset, k.cause)
 		done.Conflict = &destination.Conflict{
 			Offset: offset, Since: k.since, Cause: stored.withSteps(cause, w.stored, offset),
 		}
