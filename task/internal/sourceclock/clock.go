@@ -28,7 +28,8 @@ type Options struct {
 	Subtask int
 	// Stored are the positions of the whole job in the restored checkpoint.
 	Stored []record.Position
-	// StartingWatermarks is task.Options.StartingWatermarks.
+	// StartingWatermarks has, by name, the watermarks at which the sources start that an edit has
+	// added. If it is nil, they start at the highest watermark of the restored checkpoint.
 	StartingWatermarks map[string]int64
 	// Start are the positions at which the subtask's partitions start.
 	Start map[record.SourcePartition]record.Position
@@ -54,11 +55,11 @@ type Clock struct {
 	partitions []*partition
 	byAt       map[record.SourcePartition]*partition
 	current    *partition
-	// groups, circles, readers and relays are those of the whole plan.
-	groups  []*group
-	circles []*circle
-	readers []*Reader
-	relays  []*relay
+	// groups, backlogGroups, readers and relays are those of the whole plan.
+	groups        []*group
+	backlogGroups []*backlogGroup
+	readers       []*Reader
+	relays        []*relay
 	// leads and surveyed are scratch memory.
 	leads    record.Leads
 	surveyed []record.Record
@@ -82,12 +83,14 @@ type source struct {
 	// time is nil for a source without a watermark.
 	time     *topology.Timing
 	disorder int64
-	// tolerated is the result of tolerance.
+	// tolerated is the number of milliseconds by which a time may be ahead and still count as
+	// punctual.
 	tolerated int64
-	// loads is true for a table whose initial content others wait for. awaited is
-	// topology.Source.Awaited.
+	// loads is true for a table whose initial content others wait for. awaited is true for a table
+	// that each attempt reads to its end before a lookup takes records of the stream.
 	table, loads, awaited bool
-	// filled and mayBeLate are those of topology.Source.
+	// filled is true if the topic has all its records before the job reads it. mayBeLate is true if
+	// a record, or a result that it causes, can be late for an operator.
 	filled, mayBeLate bool
 	// tellsGreatest is true if the watermark has the greatest Kafka timestamp. All subtasks then expire
 	// keys by the same time, whichever records they get. It must not mix with event times.
@@ -96,12 +99,14 @@ type source struct {
 	// including its own.
 	group *group
 	meets []*group
-	// circle is nil if no step uses the front of the source. circles lists those that meet the source.
-	circle  *circle
-	circles []*circle
+	// backlogGroup is nil if no step uses the front of the source. backlogGroups lists the groups
+	// in whose progress the partitions of the source count.
+	backlogGroup  *backlogGroup
+	backlogGroups []*backlogGroup
 	// readers are the joins that have a watermark of their own for this table.
 	readers []*Reader
-	// writers is topology.Source.Writers. relay is nil unless the watermarks wait for them.
+	// writers names the sources from whose records the job itself writes the topic of this source.
+	// relay is nil unless the watermarks wait for those records.
 	writers []string
 	relay   *relay
 	// initial is the stamp of preloaded rows.
@@ -158,7 +163,7 @@ func New(o Options) *Clock {
 	}
 	c.formGroups()
 	c.findReaders()
-	c.formCircles()
+	c.formBacklogGroups()
 	c.findRelays()
 	for i, planned := range o.Plan.Sources {
 		for number, owner := range planned.Owner {
@@ -185,8 +190,8 @@ func (c *Clock) add(at record.SourcePartition, clock record.Clock, lowest int64)
 	wall, watch := c.now()
 	p := &partition{at: at, source: &c.sources[at.Source], clock: clock, offset: -1, end: -1, startEnd: -1}
 	p.pacing = pacing{
-		front: record.NoFront(), latest: record.NoTime, release: offer{time: record.NoTime}, future: future{early: -1},
-		written: record.NoTime,
+		front: record.NoFront(), latest: record.NoTime, release: offer{time: record.NoTime},
+		future: future{lastAheadOffset: -1}, greatestKafkaTime: record.NoTime,
 	}
 	if p.source.timed() {
 		p.future.awaited, p.wall = clock.Ahead, wall.UnixMilli()
@@ -247,8 +252,8 @@ func (c *Clock) Read(b *record.Batch) error {
 		c.survey(p, b.Records)
 		c.review(p, b.Records)
 	}
-	if p.source.circle != nil {
-		p.noteWritten(b.Records)
+	if p.source.backlogGroup != nil {
+		p.raiseKafkaTime(b.Records)
 	}
 	if p.onKafkaTime {
 		c.noteKafkaTimes(p, b.Records)
@@ -327,7 +332,7 @@ func (c *Clock) Update(others []*record.Watermark) time.Time {
 		c.look(p, wall, watch)
 	}
 	c.updateGroups(others, watch)
-	c.updateCircles(others, watch)
+	c.updateBacklogGroups(others, watch)
 	told := c.own
 	c.own = record.LastWatermark()
 	for i := range c.sources {
@@ -383,7 +388,7 @@ func (c *Clock) look(p *partition, wall, watch time.Time) {
 	p.idle = false
 	p.caughtUp = c.opts.Input.CaughtUp(p.at)
 	if p.caughtUp.IsZero() {
-		c.passTransaction(p, instant{wall, watch})
+		c.passOpenTransaction(p, instant{wall, watch})
 		return
 	}
 	p.offset = max(p.offset, p.clock.InitialEnd, p.startEnd) // also if the topic was recreated, or never had a record

@@ -51,7 +51,7 @@ func (c *Clock) StopAt(cut, active []record.Position) {
 // AtCut reports whether the last Update has given all partitions their last watermarks.
 func (c *Clock) AtCut() bool {
 	return !slices.ContainsFunc(c.partitions, func(p *partition) bool {
-		awaitsOthers := p.source.circle != nil && p.front.Released != record.EndOfTime
+		awaitsOthers := p.source.backlogGroup != nil && p.front.Released != record.EndOfTime
 		return p.cut != nil && (!p.cut.reached || awaitsOthers && !p.cut.active)
 	})
 }
@@ -70,11 +70,13 @@ func (p *partition) leadToCut() record.Lead {
 	return lead
 }
 
-// readingToCut completes a reading. The job's slowest is EndOfTime only if all partitions are at the cut.
-func (p *partition) readingToCut(r reading) reading {
-	r.slowest = p.greatest()
+// readProgressToCut adjusts the progress of a partition whose input ends at a cut. A quiet
+// partition counts as active until it is at the cut, so the job has an active one until all are
+// there.
+func (p *partition) readProgressToCut(r readProgress) readProgress {
+	r.slowestActive = p.greatest()
 	if p.cut.reached {
-		r.slowest, r.lowest = record.EndOfTime, record.EndOfTime
+		r.slowestActive, r.slowestBacklog = record.EndOfTime, record.EndOfTime
 	}
 	return r
 }
@@ -87,8 +89,8 @@ func (p *partition) raiseToCut(wall time.Time) {
 		followed = min(s.group.job.Slowest, s.group.job.Furthest)
 	case s.timed() && p.cut.clock.Timed:
 		p.raise(p.cut.clock.Watermark)
-	case s.estimated() && s.circle != nil:
-		followed = s.circle.job.ofStreams
+	case s.estimated() && s.backlogGroup != nil:
+		followed = s.backlogGroup.job.greatestOfStreams
 	}
 	if followed > noRecords && !p.cut.active {
 		p.raise(min(followed, wall.UnixMilli()) - s.disorder)
@@ -108,13 +110,13 @@ func (p *partition) frontAtCut(next record.Front) record.Front {
 		return next
 	}
 
-	job := &p.source.circle.job
+	job := &p.source.backlogGroup.job
 	if p.source.followsData() {
-		next.Settled = max(next.Settled, min(job.slowest, job.ofStreams)+1, p.greatest()+1)
+		next.Settled = max(next.Settled, min(job.slowestActive, job.greatestOfStreams)+1, p.greatest()+1)
 	}
 
 	next.Released = next.Settled
-	if job.slowest == record.EndOfTime {
+	if job.slowestActive == record.EndOfTime {
 		next.Released = record.EndOfTime
 	}
 	next.Read = max(next.Released, job.greatest+1)

@@ -38,7 +38,7 @@
 //
 // Partition 0 is now read to its end, and its own times stop at 11:30. It may never get another
 // record, so its front must be able to pass 12:00 without one. The subtasks tell each other the
-// greatest time that they have read (circle.go). This subtask notes when it has learned of 12:00
+// greatest time that they have read (backlog_group.go). This subtask notes when it has learned of 12:00
 // (sightings.go). Once a fetch from a second later has found partition 0 at its end, no record that
 // was written together with that sale can be unread, and the front passes 12:00 (front.go). The
 // sale leaves the queue, finds a sum that was renewed at 11:30, and continues it.

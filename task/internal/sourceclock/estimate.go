@@ -15,7 +15,7 @@ const maxLag = 24 * time.Hour
 // In a backlog, only the later records show that a producer's clock was fast. So the last timestamp of
 // the batch counts, and not the greatest. If the batch ends behind a jump, the one before that counts.
 func (p *partition) estimate(records []record.Record, now instant) (stamped bool) {
-	if p.source.table && p.source.circle != nil {
+	if p.source.table && p.source.backlogGroup != nil {
 		p.markInitial(records)
 	}
 

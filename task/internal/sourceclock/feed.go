@@ -9,7 +9,8 @@ type Feed uint8
 const (
 	// Kafka needs a moment to bring the records of a burst to all their partitions.
 	Kafka Feed = iota
-	// Simulation is Kafka without that delay.
+	// Simulation is a simulated Kafka, in which the records of a burst reach all their partitions
+	// at once.
 	Simulation
 	// Files take no time to read, so a record with the time of the wall clock is live.
 	Files

@@ -67,7 +67,7 @@ func (p *partition) lead(t *trail, now time.Time) record.Lead {
 
 	lead := noLead()
 	lead.Furthest = t.greatest
-	if !p.idle && !p.staysBehind() {
+	if !p.idle && !p.cannotCatchUp() {
 		lead.Watermark = p.watermark()
 	}
 	unread := p.caughtUp.IsZero() && (p.end < 0 || p.offset < p.end)
@@ -81,7 +81,7 @@ func (p *partition) lead(t *trail, now time.Time) record.Lead {
 func (p *partition) follow(now time.Time) {
 	followed := p.followed(p.source.group, &p.quiet.offer, now)
 	if p.hold != nil && p.source.estimated() { // each rise costs checkpoints
-		followed = min(followed, p.source.circle.job.greatest)
+		followed = min(followed, p.source.backlogGroup.job.greatest)
 	}
 	p.raise(followed)
 	p.followReaders(now)
@@ -126,8 +126,8 @@ func (p *partition) confirm(waiting *offer, latest offer) (confirmed int64) {
 // plan with the same sources, and is of no further use. The time between the two clocks counts as
 // an outage, because the new Observer has not seen it.
 func (c *Clock) Continue(previous *Clock) {
-	for i, old := range previous.circles[:min(len(previous.circles), len(c.circles))] {
-		c.circles[i].sightings.list = slices.Clone(old.sightings.list)
+	for i, old := range previous.backlogGroups[:min(len(previous.backlogGroups), len(c.backlogGroups))] {
+		c.backlogGroups[i].sightings.list = slices.Clone(old.sightings.list)
 	}
 	for _, old := range previous.partitions {
 		if p := c.byAt[old.at]; p != nil {

@@ -31,21 +31,22 @@ const (
 	noRecords = record.Initial + 1
 )
 
-func (p *partition) reading(watch time.Time) reading {
-	r := noReading()
+// readProgress returns what the partition contributes to the progress of its backlog groups.
+func (p *partition) readProgress(watch time.Time) readProgress {
+	r := noReadProgress()
 	r.arrivals, r.greatest = p.reach.arrivals, max(p.clock.Greatest, p.latest, noRecords)
-	r.written = p.written
+	r.greatestKafkaTime = p.greatestKafkaTime
 	if p.source.timed() || !p.source.table || p.clock.Measured && p.offset > p.clock.InitialEnd {
-		r.ofStreams = r.greatest
+		r.greatestOfStreams = r.greatest
 		if !p.isQuietFor(p.source.quietPeriod()) && !p.finished {
-			r.slowest = p.greatest()
+			r.slowestActive = p.greatest()
 		}
 	}
 	if p.hasBacklog(watch) {
-		r.lowest = p.ownTime()
+		r.slowestBacklog = p.ownTime()
 	}
 	if p.cut != nil {
-		return p.readingToCut(r)
+		return p.readProgressToCut(r)
 	}
 	return r
 }
@@ -99,15 +100,15 @@ func (p *partition) updateFront(now instant, feed Feed) {
 	s, own := p.source, p.ownTime()
 	next := record.LastFront()
 	next.Read, next.Settled, next.Released = own, own, own
-	k := s.circle
-	if k == nil {
+	g := s.backlogGroup
+	if g == nil {
 		p.front = next
 		return
 	}
 
-	next.Written = p.writtenFront()
-	if k.job.greatest > noRecords {
-		next.Greatest = k.job.greatest
+	next.Written = p.kafkaTimeFront()
+	if g.job.greatest > noRecords {
+		next.Greatest = g.job.greatest
 	}
 	if p.hasBacklog(now.watch) && feed != Files {
 		next.Current = record.NoTime
@@ -126,7 +127,7 @@ func (p *partition) updateFront(now instant, feed Feed) {
 	case !p.reach.wall.IsZero():
 		next.Settled = max(own, p.settled())
 		next.Released = max(next.Settled, p.released())
-		next.Read = max(next.Released, k.sightings.before(p.reach.watch.Add(-feed.grace())).greatest+1)
+		next.Read = max(next.Released, g.sightings.before(p.reach.watch.Add(-feed.grace())).greatest+1)
 	}
 	if feed == Script {
 		next.Read, next.Released = record.EndOfTime, record.EndOfTime
@@ -142,7 +143,8 @@ func (p *partition) settled() int64 {
 		return record.NoTime
 	}
 
-	reached := min(s.circle.job.slowest, s.circle.sightings.before(p.reach.watch.Add(-period)).ofStreams)
+	g := s.backlogGroup
+	reached := min(g.job.slowestActive, g.sightings.before(p.reach.watch.Add(-period)).greatestOfStreams)
 	own, present := max(p.clock.Greatest, p.latest), p.reach.wall.UnixMilli()+s.tolerated
 	if own != record.NoTime && own <= present { // another partition may have only a fast clock
 		reached = min(reached, present)
@@ -155,7 +157,7 @@ func (p *partition) settled() int64 {
 func (p *partition) released() int64 {
 	s, now := p.source, p.reach.watch
 	period := s.quietPeriod()
-	if now.Sub(s.circle.behind) < period {
+	if now.Sub(s.backlogGroup.lastBacklog) < period {
 		p.release = offer{time: record.NoTime}
 		return record.NoTime
 	}
@@ -163,7 +165,7 @@ func (p *partition) released() int64 {
 		return record.NoTime
 	}
 
-	due, reached := p.release.time, s.circle.sightings.before(now.Add(-period)).greatest
+	due, reached := p.release.time, s.backlogGroup.sightings.before(now.Add(-period)).greatest
 	p.release = offer{time: reached + 1, arrived: now}
 	return due
 }

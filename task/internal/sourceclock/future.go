@@ -35,10 +35,12 @@ type future struct {
 	// of them, began is when it was written, and offset is its offset.
 	run                  int
 	first, began, offset int64
-	// awaited is record.Clock.Ahead.
+	// awaited is the greatest time of the last records, if those are ahead and have yet to raise
+	// the watermark. Otherwise it is 0.
 	awaited int64
-	// early is the offset of the last record that was ahead of its Kafka timestamp, which was written.
-	early, written int64
+	// lastAheadOffset and lastAheadKafkaTime belong to the last record whose event time was ahead
+	// of its Kafka timestamp. The record itself has lost that timestamp when its time is judged.
+	lastAheadOffset, lastAheadKafkaTime int64
 	// spikes are those that the survey has found.
 	survey survey
 	spikes []spike
@@ -61,8 +63,8 @@ func (p *partition) writtenAt(r *record.Record) int64 {
 	if s := p.future.spikeAt(r.Offset); s != nil {
 		return min(s.written, p.wall)
 	}
-	if p.future.early == r.Offset && p.future.written > 0 {
-		return min(p.future.written, p.wall)
+	if p.future.lastAheadOffset == r.Offset && p.future.lastAheadKafkaTime > 0 {
+		return min(p.future.lastAheadKafkaTime, p.wall)
 	}
 	return p.wall
 }

@@ -94,8 +94,8 @@ func (c *Clock) ownLeads(told *record.Leads) *record.Leads {
 	for _, r := range c.relays {
 		c.leads = append(c.leads, r.asLead())
 	}
-	for _, k := range c.circles {
-		c.leads = k.own.appendLeads(c.leads)
+	for _, g := range c.backlogGroups {
+		c.leads = g.own.appendLeads(c.leads)
 	}
 
 	if len(c.leads) == 0 || told != nil && slices.Equal(*told, c.leads) {

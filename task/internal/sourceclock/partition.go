@@ -52,12 +52,14 @@ type pacing struct {
 	wall int64
 	// latest is the greatest Kafka timestamp that a partition without event time has believed.
 	latest int64
-	// written is the greatest Kafka timestamp, but no later than the wall clock.
-	written int64
+	// greatestKafkaTime is the greatest Kafka timestamp that was read, but no later than the wall
+	// clock. A partition without unread records raises it to that of its backlog group.
+	greatestKafkaTime int64
 	// release is the next Front.Released.
 	release offer
-	// steadyLag is quiet.lag once the partition has kept it while it was live. lagging is the moment
-	// from which it has had about the lag firstLag.
+	// steadyLag is how far the partition is behind the wall clock, once that lag has stayed the
+	// same while the partition was live, as it does for a mirror. lagging is the moment from which
+	// the lag has been about firstLag.
 	steadyLag, firstLag time.Duration
 	lagging             time.Time
 }
@@ -130,8 +132,8 @@ func (p *partition) tooFarAhead(loading bool, budget int64) bool {
 	if g := p.source.group; g != nil && g.buffers && p.hold == nil { // a relay waits for the end of p
 		lowest = g.job.Watermark
 	}
-	if k := p.source.circle; k != nil && k.estimates && p.hold == nil {
-		lowest = min(lowest, k.job.lowest)
+	if g := p.source.backlogGroup; g != nil && g.hasEstimates && p.hold == nil {
+		lowest = min(lowest, g.job.slowestBacklog)
 	}
 	for first, ok := p.ahead.First(); ok && !waits && first.watermark <= lowest; first, ok = p.ahead.First() {
 		p.ahead.Pop()

@@ -49,7 +49,7 @@ func (p progress) combine(q progress) progress {
 
 // asLead returns the form in which subtasks exchange a progress, after the leads of the groups.
 func (p progress) asLead() record.Lead {
-	return record.Lead{Watermark: p.watermark, Slowest: p.lastDue, Furthest: record.NoTime}
+	return packLead(p.watermark, p.lastDue, record.NoTime)
 }
 
 // progressIn returns the progress that another subtask has sent as the lead with the given index.
@@ -58,8 +58,8 @@ func progressIn(w *record.Watermark, index int) progress {
 		return unknownProgress
 	}
 
-	lead := (*w.Leads)[index]
-	return progress{watermark: lead.Watermark, lastDue: lead.Slowest}
+	watermark, lastDue, _ := unpackLead((*w.Leads)[index])
+	return progress{watermark: watermark, lastDue: lastDue}
 }
 
 // Readers returns the joins that have a watermark of their own for a table.
@@ -198,7 +198,7 @@ func newSharing(readers int) sharing {
 	return sharing{followers: slices.Repeat([]follower{start}, readers), lastDue: record.NoTime}
 }
 
-// stampShared is Stamp for a partition with readers.
+// stampShared gives r its due time in a table for which some joins have watermarks of their own.
 func (c *Clock) stampShared(r *record.Record, hasTime bool) {
 	p, written := c.current, r.Timestamp
 	p.stamp(r, hasTime)

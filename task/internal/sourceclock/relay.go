@@ -57,7 +57,7 @@ type Barriers struct {
 func (c *Clock) findRelays() {
 	for i := range c.sources {
 		s := &c.sources[i]
-		matters := s.circle != nil || s.timed() && s.group.buffers
+		matters := s.backlogGroup != nil || s.timed() && s.group.buffers
 		if s.writers == nil || s.table || !matters {
 			continue
 		}
@@ -122,7 +122,7 @@ func (c *Clock) AwaitsBarrier() bool { return slices.ContainsFunc(c.relays, (*re
 
 // asLead returns the form in which subtasks exchange their steps, after the leads of the readers.
 func (r *relay) asLead() record.Lead {
-	return record.Lead{Watermark: r.done, Slowest: int64(r.triggered), Furthest: record.NoTime}
+	return packLead(r.done, int64(r.triggered), record.NoTime)
 }
 
 // survey returns the range of done and the greatest triggered of all subtasks.
@@ -133,8 +133,9 @@ func (r *relay) survey(others []*record.Watermark, index int) (slowest, furthest
 		if w.Leads != nil && index < len(*w.Leads) {
 			lead = (*w.Leads)[index]
 		}
-		slowest, furthest = min(slowest, lead.Watermark), max(furthest, lead.Watermark)
-		last = max(last, record.CheckpointID(lead.Slowest))
+		done, triggered, _ := unpackLead(lead)
+		slowest, furthest = min(slowest, done), max(furthest, done)
+		last = max(last, record.CheckpointID(triggered))
 	}
 	return slowest, furthest, last
 }

@@ -23,15 +23,15 @@ type sightings struct {
 }
 
 type sighting struct {
-	reading
+	readProgress
 	at time.Time
 }
 
-func (s *sightings) note(r reading, now time.Time) {
+func (s *sightings) note(r readProgress, now time.Time) {
 	last := len(s.list) - 1
 	switch {
 	case last >= 0 && s.list[last].arrivals == r.arrivals:
-		s.list[last].reading = r
+		s.list[last].readProgress = r
 	case last >= 0 && now.Sub(s.began) < sightingStep:
 		s.list[last] = sighting{r, now}
 	default:
@@ -55,13 +55,13 @@ func (s *sightings) thin() {
 	s.list = kept
 }
 
-// before returns the last reading of records that were in Kafka at a moment.
-func (s *sightings) before(moment time.Time) reading {
+// before returns the progress that covers only the records which were in Kafka at a moment.
+func (s *sightings) before(moment time.Time) readProgress {
 	i := sort.Search(len(s.list), func(i int) bool { return s.list[i].at.After(moment) })
 	if i == 0 {
-		return reading{greatest: record.NoTime, ofStreams: record.NoTime}
+		return readProgress{greatest: record.NoTime, greatestOfStreams: record.NoTime}
 	}
-	return s.list[i-1].reading
+	return s.list[i-1].readProgress
 }
 
 // instant is a moment on the wall clock and on the stopwatch.
@@ -76,7 +76,8 @@ type reach struct {
 	// goal is such an offset, and goalSeen its moment. It is zero if no offset is awaited.
 	goal     int64
 	goalSeen instant
-	// arrivals is that of reading, and covers the records before counted.
+	// arrivals counts how often a record was read that was not known to be in Kafka before. The
+	// records before the offset counted are known.
 	arrivals, counted int64
 }
 

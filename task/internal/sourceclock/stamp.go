@@ -21,12 +21,13 @@ type history struct {
 	// start is the watermark at the start of the attempt. added is true if no checkpoint had it.
 	start int64
 	added bool
-	// last is the last early record, and greatest is the last one that raised the greatest event time.
-	last, greatest earlyRecord
+	// last is the last record that was ahead of its Kafka timestamp. greatest is the last such
+	// record that raised the greatest event time.
+	last, greatest aheadRecord
 }
 
-// earlyRecord is a record whose event time is lead milliseconds after its Kafka timestamp.
-type earlyRecord struct{ offset, time, lead int64 }
+// aheadRecord is a record whose event time is lead milliseconds after its Kafka timestamp.
+type aheadRecord struct{ offset, time, lead int64 }
 
 // ReportTo makes the clock count the causes of delays. It must be called before the first Update.
 func (c *Clock) ReportTo(registry *notice.Registry) {
@@ -48,9 +49,9 @@ func (p *partition) history() *history {
 
 // Early implements topology.OperatorContext.Early for the batch of the last Read.
 func (c *Clock) Early(r *record.Record, eventTime int64) {
-	c.current.future.early, c.current.future.written = r.Offset, r.Timestamp
+	c.current.future.lastAheadOffset, c.current.future.lastAheadKafkaTime = r.Offset, r.Timestamp
 	h := c.current.history()
-	h.last = (earlyRecord{r.Offset, eventTime, eventTime - r.Timestamp})
+	h.last = (aheadRecord{r.Offset, eventTime, eventTime - r.Timestamp})
 	if eventTime > c.current.clock.Greatest {
 		h.greatest = h.last
 	}
@@ -103,7 +104,7 @@ func (p *partition) stampUntimed(r *record.Record) {
 		r.Timestamp = p.clock.Greatest
 	}
 
-	countsForTTL := r.Value != nil && s.circle != nil
+	countsForTTL := r.Value != nil && s.backlogGroup != nil
 	switch {
 	case p.isInitial(r):
 		r.Stamp = s.initial

@@ -15,7 +15,7 @@ type storedClocks struct {
 	clocks map[partitionName]record.Clock
 	// lowest is the watermark of each source with event time, over all its topics.
 	lowest map[string]int64
-	// starting is Options.StartingWatermarks.
+	// starting has, by name, the watermarks at which added sources start. It may be nil.
 	starting map[string]int64
 }
 

@@ -65,7 +65,9 @@ func (f *fetch) deliver(t *testing.T, c *Clock, size int, eventTime func(int64) 
 	c.Update(nil)
 }
 
-func onlyForTTL(s *source) { s.time.KeepsInvalid, s.mayBeLate, s.circle = true, false, new(circle) }
+func onlyForTTL(s *source) {
+	s.time.KeepsInvalid, s.mayBeLate, s.backlogGroup = true, false, new(backlogGroup)
+}
 
 // highestWatermark reads a backlog in batches of a size. It also counts the watermarks of checkpoints.
 func highestWatermark(t *testing.T, size int) (highest int64) {

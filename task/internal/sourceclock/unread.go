@@ -6,8 +6,16 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// A step with a TTL waits for a partition that is behind the others only while that partition has
-// committed, unread records. A wait for another time zone or for an open transaction would not end.
+// A step with a TTL holds records back while another partition is behind in time. That helps only
+// if the partition can catch up, which it can while it has committed records that are unread. This
+// file keeps the step from waiting in two other cases, in which the wait might never end:
+//
+//   - The partition is read to its end, but its times stay behind. Its producer may write the local
+//     times of another zone, or it may be a table whose rows have their creation times.
+//   - An open transaction hides the rest of the partition from a read_committed consumer.
+//
+// The file also computes the Kafka timestamp that a partition has reached, by which a step checks
+// the event times; see "When the times are wrong" in doc.go.
 
 // Transactions is implemented by an Input whose partitions can have open transactions.
 type Transactions interface {
@@ -16,50 +24,62 @@ type Transactions interface {
 	Blocked(at record.SourcePartition) time.Time
 }
 
-// hasUnread reports whether the partition has committed records that are unread, or may have.
+// hasUnread reports whether the partition has committed records that are unread. It also reports
+// true until the partition has been read to an end once, because that end may be unknown.
 func (p *partition) hasUnread() bool {
 	return p.caughtUp.IsZero() && (p.offset < p.end || p.reach.wall.IsZero())
 }
 
-// noteWritten takes a batch that still has its Kafka timestamps.
-func (p *partition) noteWritten(records []record.Record) {
+// raiseKafkaTime notes the greatest Kafka timestamp of a batch. It must run before event times
+// replace the timestamps of the records.
+func (p *partition) raiseKafkaTime(records []record.Record) {
 	for i := range records {
-		p.written = max(p.written, min(records[i].Timestamp, p.wall))
+		p.greatestKafkaTime = max(p.greatestKafkaTime, min(records[i].Timestamp, p.wall))
 	}
 }
 
-// writtenFront returns record.Front.Written. A partition without unread records follows the others.
-func (p *partition) writtenFront() int64 {
+// kafkaTimeFront returns the Kafka timestamp that the partition has reached. While it has unread
+// records, that is its own greatest one. Afterwards it follows the greatest one of its backlog
+// group, so that a quiet partition holds no step back.
+func (p *partition) kafkaTimeFront() int64 {
 	if p.hasUnread() {
-		return p.written
+		return p.greatestKafkaTime
 	}
 
-	p.written = max(p.written, p.source.circle.job.written)
-	if p.written == record.NoTime {
+	p.greatestKafkaTime = max(p.greatestKafkaTime, p.source.backlogGroup.job.greatestKafkaTime)
+	if p.greatestKafkaTime == record.NoTime {
 		return record.EndOfTime
 	}
-	return max(p.written, p.ownTime())
+	return max(p.greatestKafkaTime, p.ownTime())
 }
 
-// servesOnlyTTLs reports whether the source has an event time that no step but a TTL needs.
-func (s *source) servesOnlyTTLs() bool { return s.circle != nil && s.time.KeepsInvalid && !s.mayBeLate }
+// servesOnlyTTLs reports whether only TTLs need the event time of the source. Such a source keeps
+// records without a valid time, and no operator can find one of its records late.
+func (s *source) servesOnlyTTLs() bool {
+	return s.backlogGroup != nil && s.time.KeepsInvalid && !s.mayBeLate
+}
 
-// staysBehind reports whether only TTLs use the times of the partition, and it has nothing to catch up on.
-func (p *partition) staysBehind() bool {
+// cannotCatchUp reports whether waiting for the partition is useless: only TTLs need its times, it
+// has no unread record, and the job itself is not about to write one. Other partitions then do not
+// pause for it, however far ahead of its watermark they are.
+func (p *partition) cannotCatchUp() bool {
 	return p.source.servesOnlyTTLs() && !p.hasUnread() && !p.awaitsRelay()
 }
 
-// isTableWithOldTimes reports whether the times of a table are not those of its changes, as the creation
-// times of its rows are not. Such changes count as silence, so that the table follows the streams.
+// isTableWithOldTimes reports whether the event times of a table lie well before the Kafka
+// timestamps of its changes. A row that has the creation time 2019 and was updated today is an
+// example. Such changes do not end a quiet period, so that the table becomes idle and follows the
+// times of the streams.
 func (p *partition) isTableWithOldTimes() bool {
 	s := p.source
-	return s.table && p.staysBehind() && p.clock.Greatest < p.written-s.disorder-minSpike
+	return s.table && p.cannotCatchUp() && p.clock.Greatest < p.greatestKafkaTime-s.disorder-minSpike
 }
 
-// passTransaction lets the front go on once a transaction has been open for the quiet period. The
+// passOpenTransaction keeps an open transaction from holding the front back forever. If one blocks
+// the partition, the partition counts as read up to one quiet period before the last fetch. The
 // watermark stays, so no state expires that the records of the transaction could renew.
-func (c *Clock) passTransaction(p *partition, now instant) {
-	if c.opts.Transactions == nil || p.source.circle == nil || p.source.writers != nil {
+func (c *Clock) passOpenTransaction(p *partition, now instant) {
+	if c.opts.Transactions == nil || p.source.backlogGroup == nil || p.source.writers != nil {
 		return
 	}
 	sent := c.opts.Transactions.Blocked(p.at)
