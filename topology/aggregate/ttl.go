@@ -108,14 +108,14 @@ func compileLifetime(c *verb.Compiler) *Lifetime {
 
 // paceOf returns verb.Traits.Pace.
 func paceOf(columns accumulate.Columns, layout *Layout) pace.Needs {
-	needs := pace.Needs{Flexible: true, Order: pace.ByLife, Picks: &scalar.Call{Fn: "list"}}
+	needs := pace.Needs{Flexible: true, Order: pace.AnyBetweenExpiries, Picks: &scalar.Call{Fn: "list"}}
 	for _, column := range columns {
 		if column.Function.Ordered() {
 			needs.Order = pace.ByArrival
 			if column.Argument != nil { // it has compiled
 				needs.Picks.Args = append(needs.Picks.Args, column.Argument.Scalar().Root)
 			}
-		} else if column.Function.Distinct() && needs.Order == pace.ByLife { // each value has a TTL of its own
+		} else if column.Function.Distinct() && needs.Order == pace.AnyBetweenExpiries { // each value has a TTL of its own
 			needs.Order = pace.ByTime
 		}
 	}

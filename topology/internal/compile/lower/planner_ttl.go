@@ -112,10 +112,10 @@ func (p *planner) paceOf(st *physical.Step, d demand) (pace.Step, demand) {
 // still have records from before an edit, which it must sort. pace.Step describes the other fields.
 func (p *planner) flexiblePace(st *physical.Step, o *dag.OperatorNode, d demand) (pace.Step, demand) {
 	needs := o.Compiled.Traits.Pace
-	// With ByLife, a verb needs no exact order: a count ends the same as long as each record falls
+	// With AnyBetweenExpiries, a verb needs no exact order: a count ends the same as long as each record falls
 	// between the same two expiries of its key. Its intermediate results do differ. Those keep the
 	// keys of a later TTL alive, so with such a reader it must sort fully.
-	if needs.Order == pace.ByLife && d.ttl > 0 {
+	if needs.Order == pace.AnyBetweenExpiries && d.ttl > 0 {
 		needs.Order = pace.ByTime
 	}
 	// Without any demand, no later step depends on when this one removes an expired group.

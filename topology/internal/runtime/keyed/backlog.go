@@ -84,7 +84,8 @@ func (b *backlog) admit(c *Call, r *record.Record) (now bool, err error) {
 	return b.admitByTime(c, r)
 }
 
-// admitByTime is admit for a record whose time can be compared with the others.
+// admitByTime handles a record whose time can be compared with the others. It queues the record, or
+// reports that the handler may take it now.
 func (b *backlog) admitByTime(c *Call, r *record.Record) (now bool, err error) {
 	front, place := &b.op.watermark.Front, r.Due()
 	if place == unplaced || b.live.isFuture(place, front) {
@@ -105,13 +106,14 @@ func (b *backlog) admitByTime(c *Call, r *record.Record) (now bool, err error) {
 			return false, b.push(r, place)
 		}
 		// A later record from another partition must not make the whole key wait. Ordered input stays in order.
-		if last, waits := b.waiting.last(r.Key); !waits || place < last && b.op.ctx.Pace.Order == pace.ByLife {
+		last, waits := b.waiting.last(r.Key)
+		if !waits || place < last && b.op.ctx.Pace.Order == pace.AnyBetweenExpiries {
 			return true, nil
 		}
 	default:
-		if inDoubt, err := b.expiryInDoubt(c, r.Side); err != nil {
+		if renewable, err := b.mayStillBeRenewed(c, r.Side); err != nil {
 			return false, err
-		} else if inDoubt {
+		} else if renewable {
 			return false, b.push(r, place)
 		}
 	}
@@ -135,7 +137,7 @@ func (b *backlog) inPresent(r *record.Record, around int64) int64 {
 // needsNoOrder reports whether the record of the call has the same effect now as in its turn.
 func (b *backlog) needsNoOrder(c *Call) (bool, error) {
 	paced, front := &b.op.ctx.Pace, &b.op.watermark.Front
-	if paced.Order != pace.ByLife || b.expirer == nil {
+	if paced.Order != pace.AnyBetweenExpiries || b.expirer == nil {
 		return paced.Order == pace.Any, nil
 	}
 
@@ -148,7 +150,8 @@ func (b *backlog) needsNoOrder(c *Call) (bool, error) {
 		return true, nil
 	}
 
-	// The record starts a life of its key, to which all earlier records that are still to come must belong.
+	// The record would start the state of its key from scratch. That is right only if all earlier
+	// records that are still to come would join this state too, and none would renew the old one.
 	earliest := front.Settled
 	if b.waiting.count > 0 {
 		earliest = min(earliest, b.waiting.first)
@@ -156,9 +159,11 @@ func (b *backlog) needsNoOrder(c *Call) (bool, error) {
 	return c.Time-paced.TTL < earliest && (isNew || end < earliest), nil
 }
 
-// expiryInDoubt reports whether the record of the call would find its key expired, although an earlier
-// record may still come.
-func (b *backlog) expiryInDoubt(c *Call, side uint8) (bool, error) {
+// mayStillBeRenewed reports whether the key of the call seems to have expired, although a record
+// that is still to come could renew it. Suppose that the key expires at 10:00, and the record of
+// the call is of 12:00. Until Front.Settled has passed 10:00, a record of 09:50 may yet arrive, so
+// the record of 12:00 must wait.
+func (b *backlog) mayStillBeRenewed(c *Call, side uint8) (bool, error) {
 	if b.expirer == nil || c.Time <= b.op.watermark.Front.Settled {
 		return false, nil
 	}
@@ -206,8 +211,8 @@ func (b *backlog) mayLeave(c *Call) (bool, error) {
 		return false, err
 	}
 	c.Key, c.Group, c.Time = key, it.Group, it.Time
-	inDoubt, err := b.expiryInDoubt(c, r.Side)
-	return !inDoubt, err
+	renewable, err := b.mayStillBeRenewed(c, r.Side)
+	return !renewable, err
 }
 
 // leave prepares the call for a record from the queue. It reports false if the record waits again.

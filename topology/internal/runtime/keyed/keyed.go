@@ -97,7 +97,7 @@ type Operator struct {
 	bypass bypass
 	// backlog is nil unless the operator sorts a backlog.
 	backlog  *backlog
-	patience impatience
+	longWait waitTimer
 	skew     formerSkew
 	// bothTimes is true if Kafka timestamps count for a TTL. Only then are slowest and read in use.
 	bothTimes bool

@@ -10,9 +10,10 @@ import (
 // the results of each key still ascend.
 
 const (
-	// patience is how many milliseconds records wait whose times the front of a quiet input does not
-	// reach. These are times that no source has read, such as those of floor.
-	patience = 3000
+	// maxQuietWait is how many milliseconds a record waits if the input is quiet, and the front
+	// does not reach the time of the record. That happens for a time that no source has read, such
+	// as a due time that this operator has raised.
+	maxQuietWait = 3000
 	// maxDrift is how many milliseconds an Ordered operator then goes beyond the front.
 	maxDrift = 1000
 )
@@ -35,7 +36,7 @@ func (o *Operator) settledLimit(w record.Watermark) int64 {
 		return min(front.Settled, front.Greatest+1)
 	case o.opts.Ordered && front.Settled <= record.MaxTime:
 		waits := front.Settled > front.Greatest && o.queue.Next() <= min(o.lastDue, front.Settled+maxDrift)
-		if o.patience.hasEnded(waits, front) {
+		if o.longWait.timedOut(waits, front) {
 			return o.queue.Next() + 1
 		}
 	}
@@ -44,7 +45,7 @@ func (o *Operator) settledLimit(w record.Watermark) int64 {
 
 // releaseLimit returns the time before which the records of a backlog overtake timers.
 func (o *Operator) releaseLimit(front record.Front) int64 {
-	if o.patience.hasEnded(front.Released > front.Greatest && o.backlog.waiting.count > 0, front) {
+	if o.longWait.timedOut(front.Released > front.Greatest && o.backlog.waiting.count > 0, front) {
 		return record.EndOfTime
 	}
 
@@ -55,21 +56,24 @@ func (o *Operator) releaseLimit(front record.Front) int64 {
 	return limit
 }
 
-// impatience measures for how long a condition has held, by record.Front.Current.
-type impatience struct {
+// waitTimer measures how long records have waited for a front that no longer advances. It uses the
+// wall-clock time in record.Front.Current, and so neither starts nor ends during a backlog.
+type waitTimer struct {
 	runs  bool
 	since int64
 }
 
-func (i *impatience) hasEnded(waits bool, front record.Front) bool {
+// timedOut reports whether waits has been true in all calls for maxQuietWait. At the end of the
+// input, it does not wait that long.
+func (t *waitTimer) timedOut(waits bool, front record.Front) bool {
 	if front.Released == record.EndOfTime {
 		return waits
 	}
-	if !waits || !i.runs {
-		i.runs, i.since = waits && front.Current != record.NoTime, front.Current
+	if !waits || !t.runs {
+		t.runs, t.since = waits && front.Current != record.NoTime, front.Current
 		return false
 	}
-	return front.Current != record.NoTime && front.Current-i.since >= patience
+	return front.Current != record.NoTime && front.Current-t.since >= maxQuietWait
 }
 
 // floor makes a record with event time due no earlier than the items that have left the queue.

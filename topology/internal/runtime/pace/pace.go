@@ -22,10 +22,13 @@ type Order uint8
 const (
 	// ByTime is the order of time.
 	ByTime Order = iota
-	// ByArrival is ByTime, except that the records of a key keep their order in their partition.
+	// ByArrival is the order of time, except that the records of a key keep their order in their
+	// partition.
 	ByArrival
-	// ByLife allows any order between two expiries of a key. Only the intermediate results depend on it.
-	ByLife
+	// AnyBetweenExpiries allows any order among the records that fall between two expiries of their
+	// key. A count is an example: its last value before each expiry is the same in all such orders,
+	// and only its intermediate results differ.
+	AnyBetweenExpiries
 	// Any allows any order, because each result has the same due time in all of them.
 	Any
 )

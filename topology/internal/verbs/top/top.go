@@ -218,7 +218,7 @@ func (s *State) order() pace.Order {
 	case s.Latest:
 		return pace.ByArrival
 	}
-	return pace.ByLife
+	return pace.AnyBetweenExpiries
 }
 
 func compile(c *verb.Compiler) verb.Compiled {
