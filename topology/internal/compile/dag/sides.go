@@ -18,14 +18,19 @@ import (
 // orders is the left side and gets the key shop. shops is the right side and keeps its key. Each
 // side has a step of its own, which sets the key and marks the record with its side.
 //
-// ../doc.go defines "stage".
+// This file also derives the meanings of a join's expressions. A meaning is a text that says what
+// an expression computes from the fields of the sources. If an operator upstream has set city to
+// upper(town), the meaning of right.city mentions upper(town). Checkpoints store these texts, so an
+// edit of that operator shows as a change of the join too.
 
 // SideNode is one input of an operator with two.
 type SideNode struct {
+	// From names the streams that make up the input.
 	From []string
-	// Shape is that of the records before the step of the side.
+	// Shape has the format, the columns and the key of the records as they reach the side.
 	Shape format.Shape
-	// Key is nil if the records keep their key. Scope is that of Key, or an empty one.
+	// Key computes the key by which the side is joined. It is nil if the records keep their key.
+	// Scope is the scope in which that expression was compiled, or an empty one.
 	Key   *KeyChange
 	Scope *expression.Scope
 }
@@ -50,8 +55,8 @@ func (s *SideNode) KeyMeans() string {
 	return MeaningOf(&s.Shape, s.Key.Program)
 }
 
-// InputsOf returns the names of the streams that an operator of a pipeline file reads. Those are
-// From, and the value of the option that the verb names in Second, such as join.with.
+// InputsOf returns the names of all streams that an operator of a pipeline file reads: those under
+// from, and the second input of a verb that has one, such as join.with.
 func (r *Registry) InputsOf(o written.OperatorSpec) []string {
 	names := slices.Clone(o.From)
 	for _, a := range o.Args {
@@ -75,7 +80,7 @@ func (o *OperatorNode) sidesMeaning(p *expression.Program) string {
 }
 
 // fieldMeans returns the meaning of a field of the side, or of all fields if field is "" or
-// "value". edit.Describe adds what verbs such as set have done to them.
+// "value". It includes what verbs such as set have done to them.
 func (s *SideNode) fieldMeans(field string) string {
 	if field != "" && field != WholeValue {
 		return Meaning(&s.Shape, field) + edit.Describe(s.Shape.Made, []string{field})
@@ -89,16 +94,20 @@ func (s *SideNode) fieldMeans(field string) string {
 	return means
 }
 
-// BuildSide returns the builder of the step through which the stream called input enters o.
+// BuildSide returns a function that creates the step of one side, for the stream called input. Each
+// subtask calls that function.
 func (o *OperatorNode) BuildSide(side int, input string) func(OperatorContext) (Operator, error) {
 	return func(ctx OperatorContext) (Operator, error) {
 		return o.Compiled.TwoInputs.NewSide(ctx.verbContext(o.Verb, nil, NewFrame(o.Sides[side].Scope, ctx)), side, input)
 	}
 }
 
-// MergesOnArrival reports whether the stage Merge, which follows a foreign-key join, has event time
-// and does not sort. It usually does as the join does. A lookup never sorts, so there it does as
-// the stage Rows does.
+// MergesOnArrival reports whether the stage Merge takes records with event time as they arrive,
+// without sorting them. That stage follows a foreign-key join, and unites the results for the old
+// and the new foreign key of a row.
+//
+// The stage skips the sorting if the join does. A lookup never sorts, so after a lookup the stage
+// also skips it if the stage Rows, which stores the results, does.
 func (o *OperatorNode) MergesOnArrival() bool {
 	return o.Pace.Immediate || o.looksUp() && o.Pace.ImmediateRows
 }

@@ -16,13 +16,21 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// This file describes an operator without knowing its verb. It walks the arguments, and sorts each
-// by the role that the verb gives it. For
+// After an edit, Weir compares each operator with the description of it that the checkpoint has.
+// This file makes that description, a Step. It does not know the verbs. Each verb declares a role
+// for its arguments, which tells what they affect, and the role decides where an argument goes:
 //
 //	{key: shop, aggregate: {n: count()}, ttl: 1h}
 //
-// shop goes to Keys, n to Columns, and ttl to Options, with a role that says that it affects only
-// timing. Secrets are left out, because checkpoints store the result.
+//	Keys     shop
+//	Columns  n = count()
+//	Options  ttl = 1h, with the role "timing"
+//
+// If the user now changes the TTL, the comparison sees that only the timing of the results differs.
+//
+// Two rules run through the file. Another spelling of the same thing must give the same step, so
+// expressions become trees, and durations and the order of options are normalized. And a step must
+// have no secret, because checkpoints store it.
 
 // Of describes an operator of g.
 func Of(g *dag.Graph, o *dag.OperatorNode) *Step {
@@ -39,28 +47,30 @@ func Of(g *dag.Graph, o *dag.OperatorNode) *Step {
 		s.Origins.Fields = append(s.Origins.Fields, Origin{Path: e.Path})
 	}
 
-	// A Go program may have replaced the description of the node or of its key. Only those words then
-	// tell what the operator computes.
-	ownDoes, ownKey := o.Redescribed()
-	if ownKey {
+	// A Go program may have replaced the text that describes the operator or its key. The arguments
+	// may then be out of date, so the step has that text in their place.
+	textReplaced, keyTextReplaced := o.Redescribed()
+	if keyTextReplaced {
 		s.Keys[verb.Left] = Value{Text: dag.KeyPhrase(o.KeyedBy, o.KeyMeans)}
 	}
 
 	b := builder{step: s, graph: g, node: o, verb: g.Verbs.Find(o.Verb)}
-	if b.verb == nil || ownDoes { // a branch, or a node that a program has made or changed
+	if b.verb == nil || textReplaced { // a branch, or a node that a program has made or changed
 		b.addLabel(Value{Text: o.Does})
 		s.Hidden = !o.Branch
 		return s
 	}
 	if g.Verbs.IsAdded(o.Verb) {
-		// A verb that writes its own description may do so to hide a credential; see roleOf.
+		// A verb of a Go program may describe itself in order to hide a credential. The step then
+		// omits some arguments (see roleOf), and Hidden warns the comparison of that.
 		s.Kind, s.Hidden = Added, o.Compiled.Does != ""
 		b.addLabel(b.addedLabel())
 	}
 	b.addArguments()
 	s.Origins = b.origins()
 
-	// Only a running aggregate has o.State.
+	// The step also records whether the operator takes records as they arrive. Only a running
+	// aggregate has o.State, and it then keeps no result waiting either.
 	s.Immediate = o.State != nil && o.Compiled.Arrival
 	s.Arrival = o.Compiled.Arrival || o.Keyed && o.Compiled.Does == "" && ordering.AsksForArrival(o.Spec.Args)
 	return s
@@ -77,8 +87,10 @@ func storedInputs(o *dag.OperatorNode) (inputs []keyed.Values) {
 	return inputs
 }
 
-// resultKey tells which key the results of o have. A verb makes its own if it describes one
-// (KeyMeans), or if it is a join whose keys name a row of each side (ByPair).
+// resultKey tells which key the results of o have. They get a new one if the verb makes its own
+// keys, or in a regular join of tables, where the key names a row of each side. They get the key of
+// the left input back in a foreign-key join and in a broadcast lookup. Otherwise they keep the key
+// that the verb sees.
 func resultKey(o *dag.OperatorNode) ResultKey {
 	switch two := o.Compiled.TwoInputs; {
 	case o.Compiled.KeyMeans != "", two != nil && two.ByPair:
@@ -89,8 +101,8 @@ func resultKey(o *dag.OperatorNode) ResultKey {
 	return ""
 }
 
-// valueOf returns the text and the tree of a compiled expression. It omits any guard, which only
-// excuses errors.
+// valueOf returns the text and the tree of a compiled expression. It omits any guard, which is a
+// condition under which SQL ignores an error, and so changes no value.
 func valueOf(p *expression.Program) Value {
 	p = p.Unguarded()
 	return Value{Text: p.Source(), Tree: storable(treeOfProgram(p)), Decimal: p.UsesDecimals()}
@@ -104,7 +116,8 @@ type builder struct {
 	verb  *verb.Verb
 }
 
-// addLabel adds an option without a path, which tells the steps of one Kind apart.
+// addLabel adds an option without a path. It identifies an operator that its Kind does not, such as
+// one with a verb from a Go program.
 func (b builder) addLabel(label Value) {
 	b.step.Options = append(b.step.Options, Option{Values: []Value{label}})
 }
@@ -125,9 +138,9 @@ func (b builder) addArguments() {
 	slices.SortFunc(b.step.Options, func(a, b Option) int { return cmp.Compare(a.Path, b.Path) })
 }
 
-// addSection adds the arguments of one section, and of those nested in it. prefix is its path.
-// entries are the arguments as written, and keys are the verb's definitions of them. inherited is
-// the role of the section.
+// addSection adds a map of arguments, such as that of window: {size: 1h}, and the maps nested in
+// it. prefix is its path, here "window.". entries are the arguments as written, and keys are the
+// verb's definitions of them. An argument without a role of its own gets the role inherited.
 func (b builder) addSection(prefix string, inherited verb.Role, entries []verb.Arg, keys []verb.Property) {
 	for _, a := range entries {
 		key, path := args.Property(keys, a.Name), prefix+a.Name
@@ -152,12 +165,16 @@ func (b builder) addSection(prefix string, inherited verb.Role, entries []verb.A
 	}
 }
 
-// timingKeys mean the same in all verbs with state.
+// timingKeys are the options that, in every verb with state, only decide when a result is emitted
+// or expires.
 var timingKeys = []string{ordering.Option, "ttl", "final", expiry.DeadlineOption}
 
-// roleOf tells how an argument affects the results. verb.RoleNone keeps it out of the step.
-// inherited is the role of the enclosing section. An Abridger names the options that affect no
-// stored value. A Changeable key is one that an edit may change without losing the state.
+// roleOf tells how an argument affects the results. inherited is the role of the enclosing section.
+// The result is verb.RoleNone, which keeps the argument out of the step, in these cases:
+//
+//   - It is a secret, or the name of a join's second input.
+//   - The verb says that it affects no stored value.
+//   - The verb describes itself, and the argument can change without a loss of state.
 func (b builder) roleOf(path string, key *verb.Property, inherited verb.Role) verb.Role {
 	role, declared := b.verb.Roles[path]
 	abridger, abridges := b.node.Compiled.State.(dag.Abridger)
@@ -214,15 +231,15 @@ func (b builder) values(scalars []verb.Arg, role verb.Role) (values []Value) {
 	return values
 }
 
-// value describes one scalar argument: an expression, a formula, a duration or a plain text.
-// implied.Described spells each conversion that SQL has added as an explicit one, such as CAST, so
-// that both get the same text.
+// value describes one scalar argument: an expression, a formula, a duration or a plain text. A
+// conversion that SQL has added by itself gets the text of an explicit one, such as CAST, so that
+// writing it out does not count as an edit.
 func (b builder) value(a verb.Arg, role verb.Role) Value {
+	// parts are the expressions that the verb has compiled from the text of a.
 	elsewhere := func(e dag.VerbExpression) bool { return e.Arg.Path != a.Path }
 	parts := slices.DeleteFunc(slices.Clone(b.node.Expressions), elsewhere)
 	switch {
-	// parts are the expressions that the verb has compiled from a. Here a is one, as price > 100
-	// is.
+	// The whole argument is one expression, such as price > 100.
 	case len(parts) == 1 && parts[0].Arg.Text == a.Text:
 		return b.expression(parts[0].Program, role)
 	case role == verb.RoleColumns || role == verb.RoleFormulas:
@@ -245,9 +262,12 @@ func (b builder) rightKeyPath() string {
 	return verb.Arg{Items: b.node.Spec.Args}.Get(b.verb.Name).Get(dag.RecordKey).Path
 }
 
-// expression describes a compiled expression. The plain copy of a field gets no Type, so total and
-// value.total are normally the same. But value.total ignores the declared type of the field. It
-// therefore gets a Type where the verb may store the result in another form.
+// expression describes a compiled expression. It records the type of the result, because another
+// type can change what is stored.
+//
+// The plain copy of a field is the exception, so that total and value.total count as the same. But
+// value.total ignores the declared type of the field. If the verb may store the result, and the two
+// types differ, the copy therefore gets its type too.
 func (b builder) expression(p *expression.Program, role verb.Role) Value {
 	v := valueOf(p)
 	read, isColumn := p.Unguarded().Scalar().Root.(scalar.Column)
