@@ -106,7 +106,7 @@ func (c *Context[S, R]) ClearState() {
 // Emit sends a value with the key of the event to the operator's main output.
 func (c *Context[S, R]) Emit(value R) { c.EmitResult(Result[R]{Value: value}) }
 
-// EmitResult is Emit with a key, headers or a branch.
+// EmitResult sends a result that has its own key or headers, or that goes to a branch.
 func (c *Context[S, R]) EmitResult(r Result[R]) {
 	if len(c.effects.Results) > invoke.MaxResults { // the event has failed already
 		return

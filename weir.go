@@ -53,8 +53,8 @@ func Main(options ...Option) {
 // exitUsage is the exit status for a wrong command line or configuration.
 const exitUsage = 2
 
-// Run is Main for a Go test: it runs one command, such as "test" with a file, and returns the exit
-// status. The command "demo" needs [Main].
+// Run runs one command of the command line within a Go test, such as "test" with a file, and
+// returns the exit status. The command "demo" needs [Main].
 func Run(ctx context.Context, args []string, out, errOut io.Writer, options ...Option) int {
 	p, err := newProgram(options)
 	if err != nil {

@@ -15,20 +15,22 @@ import (
 // backend has the operations of a Catalog that depend on the kind of store. They cannot be added to
 // Store, because other modules implement that interface.
 type backend interface {
-	// createManifest is Store.Create for a manifest.
+	// createManifest stores a manifest durably. It fails with ErrExists if the name has other
+	// content.
 	createManifest(ctx context.Context, name string, content []byte) (record.Blob, error)
 	// syncManifest makes a manifest durable that another process has created.
 	syncManifest(location string) error
-	// createUnreferenced is Store.Create for a file that a later manifest will name.
+	// createUnreferenced stores a file that a later manifest will name. It fails with ErrExists if
+	// the name has other content.
 	createUnreferenced(ctx context.Context, name string, content []byte) (record.Blob, error)
-	// createUnreferencedFrom is Store.CreateFrom for such a file.
+	// createUnreferencedFrom does the same with the local file at path, which must never change
+	// again.
 	createUnreferencedFrom(ctx context.Context, name, path string) (record.Blob, error)
-	// openBlob is Store.OpenAt for a file whose size is known.
+	// openBlob opens a file of known size for random access.
 	openBlob(ctx context.Context, blob record.Blob) (File, error)
-	// listManifests is Store.List for a job's directory, but may leave out all names except
-	// manifests.
+	// listManifests lists the directory of a job. It may leave out all names except manifests.
 	listManifests(ctx context.Context, job string) ([]string, error)
-	// removeAll is Store.Remove for each name, in any order. It counts those known to be removed.
+	// removeAll deletes the named files, in any order. It counts those known to be removed.
 	removeAll(ctx context.Context, names []string) (int, error)
 	// missing returns those of names that the store lacks. All are below folder.
 	missing(ctx context.Context, folder string, names []string) ([]string, error)

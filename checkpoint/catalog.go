@@ -279,7 +279,7 @@ func (c *Catalog) Open(ctx context.Context, blob record.Blob) (io.ReadCloser, er
 	return f, missing(blob, err)
 }
 
-// OpenAt is Open for reading parts of it.
+// OpenAt opens a file that a manifest refers to for random access, without checking its digest.
 func (c *Catalog) OpenAt(ctx context.Context, blob record.Blob) (File, error) {
 	f, err := c.store.OpenAt(ctx, blob.Name)
 	return f, missing(blob, err)

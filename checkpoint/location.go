@@ -53,7 +53,8 @@ func Open(ctx context.Context, l Location, logger *slog.Logger) (Store, error) {
 // an error at once, and a missing bucket or topic at the first read.
 func OpenToRead(l Location) (Store, error) { return openExisting(l, kafkastore.Inspecting) }
 
-// OpenToChange is OpenToRead for a caller that writes or removes files because of what it reads.
+// OpenToChange opens an existing store for a caller that writes or removes files because of what it
+// reads. Like OpenToRead, it creates nothing.
 func OpenToChange(l Location) (Store, error) { return openExisting(l, kafkastore.Deciding) }
 
 func openExisting(l Location, mode kafkastore.Mode) (Store, error) {

@@ -26,7 +26,8 @@ const (
 
 // Repair is a rollback or a rebuild whose outputs are not yet correct.
 type Repair struct {
-	// ID is Rebuild.ID or a result of RollbackID.
+	// ID identifies the rebuild or the rollback. A rollback has one such as rollback-0000000042,
+	// after the checkpoint that it leaves.
 	ID    string `json:"id"`
 	Phase Phase  `json:"phase"`
 	// Done is true if the phase has no work left.

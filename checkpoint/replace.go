@@ -40,7 +40,8 @@ func (c *Catalog) Replace(ctx context.Context, blob record.Blob, content []byte)
 	return err
 }
 
-// ReplaceFrom is Replace with a local file that never changes again.
+// ReplaceFrom stores a missing file again, from the local file at path, which must never change
+// again. That repairs all checkpoints that refer to it.
 func (c *Catalog) ReplaceFrom(ctx context.Context, blob record.Blob, path string) error {
 	f, err := os.Open(path)
 	if err != nil {

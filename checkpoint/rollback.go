@@ -25,7 +25,8 @@ type Rollback struct {
 	// Savepoint is the name of the savepoint, and Digest is its Saved.Digest.
 	Savepoint string `json:"savepoint"`
 	Digest    string `json:"savepoint_blake3"`
-	// Origin is Manifest.Savepoint of the last committed checkpoint when the request was made.
+	// Origin is the savepoint from which the job had been restored when the request was made, or
+	// nil.
 	Origin *Origin `json:"origin,omitempty"`
 	// Keep is nil unless some queries keep their state and rows. It needs version 3.
 	Keep *KeptQueries `json:"keep,omitempty"`

@@ -155,7 +155,8 @@ func (c *Catalog) Savepoint(ctx context.Context, name string) (*Saved, error) {
 	return saved, err
 }
 
-// ownSavepoint is Savepoint without the second store.
+// ownSavepoint reads a savepoint of the job from this catalog's own store. It does not look into
+// the second store.
 func (c *Catalog) ownSavepoint(ctx context.Context, name string) (*Saved, error) {
 	if !contract.ValidElement(name) {
 		return nil, fmt.Errorf("%q cannot be a savepoint: %w", name, ErrName)
@@ -269,7 +270,8 @@ func (c *Catalog) SweepSavepoints(ctx context.Context, now time.Time) (removed i
 	return c.sweepSavepoints(ctx, now, func(string) bool { return true })
 }
 
-// sweepSavepoints is SweepSavepoints for the savepoints whose names match.
+// sweepSavepoints removes the files of partly written or partly deleted savepoints whose names
+// match.
 func (c *Catalog) sweepSavepoints(
 	ctx context.Context, now time.Time, match func(name string) bool,
 ) (removed int, err error) {

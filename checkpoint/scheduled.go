@@ -42,8 +42,9 @@ func (c *Catalog) FindScheduledIn(l Location) error {
 // secondCatalog returns the job's part of the second store, which c must have.
 func (c *Catalog) secondCatalog() *Catalog { return &Catalog{store: c.second, job: c.job} }
 
-// SweepScheduled is SweepSavepoints for scheduled savepoints alone. It also removes expired pins and
-// abandoned uploads, because a store without checkpoints has no other garbage collection.
+// SweepScheduled removes the files of scheduled savepoints that a dead process left partly written
+// or partly deleted. It also removes expired pins and abandoned uploads, because a store without
+// checkpoints has no other garbage collection.
 func (c *Catalog) SweepScheduled(ctx context.Context, now time.Time) error {
 	if _, err := c.sweepSavepoints(ctx, now, IsScheduled); err != nil {
 		return err

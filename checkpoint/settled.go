@@ -33,7 +33,8 @@ type SettledTopics struct {
 	Settled
 }
 
-// LastSettledFor is LastSettled for the results in one topic.
+// LastSettledFor returns the last checkpoint that was settled as far as the results in one topic
+// are concerned.
 func (m *Manifest) LastSettledFor(topic string) Settled {
 	s := m.Written.SettledFor(topic)
 	if m.Written != nil && s.Checkpoint == m.Checkpoint {

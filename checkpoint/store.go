@@ -43,7 +43,8 @@ type Store interface {
 	CreateFrom(ctx context.Context, name, path string) (record.Blob, error)
 	// Open reads a file; ErrNotFound if it is not there.
 	Open(ctx context.Context, name string) (io.ReadCloser, error)
-	// OpenAt is Open for random access. ctx also applies to the reads, which may be concurrent.
+	// OpenAt opens a file for random access. ctx also applies to the reads, which may be
+	// concurrent.
 	OpenAt(ctx context.Context, name string) (File, error)
 	// Fetch puts a blob at path, where nothing is yet, after checking size and digest
 	// (CorruptError). The file may share its storage with the store and must not be written to.

@@ -42,17 +42,17 @@ type document struct {
 	oddNames []string
 	// local makes the document ignore the variables of the sections that LoadLocal leaves out.
 	local bool
-	// pipelineOnly is Options.PipelineOnly.
+	// pipelineOnly tolerates errors in the settings that do not shape the pipeline.
 	pipelineOnly bool
 	// verbs are the verbs that operators may use.
 	verbs *topology.Registry
 	// ownSections caches the result of sections if verbs is not nil.
 	ownSections map[string][]property
-	// skipSecrets is Options.SkipSecrets.
+	// skipSecrets leaves the secrets of expressions unread.
 	skipSecrets bool
-	// network is Options.Network.
+	// network is nil except in Weir's own tests.
 	network tcp.Network
-	// observedView is TestOptions.View.
+	// observedView names a view whose rows a test reads from a topic. It may be empty.
 	observedView string
 	// script is nil for a pipeline without SQL.
 	script *script

@@ -42,12 +42,13 @@ type Options struct {
 	Flags *pflag.FlagSet
 	// Verbs are the verbs that operators may use; nil stands for the built-in ones.
 	Verbs *topology.Registry
-	// SkipSecrets is topology.Spec.SkipSecrets, for a program that processes no records.
+	// SkipSecrets leaves the secrets of expressions unread, for a program that processes no
+	// records. A pipeline that needs a secret can then be planned and described, but not run.
 	SkipSecrets bool
 	// PipelineOnly tolerates unset variables, missing files and incomplete sections in the settings that
 	// do not shape the pipeline. Such a Config must not be used to reach Kafka, a store or a service.
 	PipelineOnly bool
-	// Network is Config.Network.
+	// Network replaces the real network. It is nil except in Weir's own tests.
 	Network tcp.Network
 }
 
@@ -88,12 +89,14 @@ func readFile(name string) ([]byte, error) {
 	return text, nil
 }
 
-// Parse is Load for a file with the given content. name is the file name in error messages.
+// Parse reads a configuration from text, and applies environment variables and flags on top. name
+// is the file name in error messages. Its errors are those of Load.
 func Parse(name string, text []byte, flags *pflag.FlagSet) (*Config, error) {
 	return parseDocument(name, text).config(flags)
 }
 
-// ParseWith is Parse without flags, for a pipeline that may use the given verbs.
+// ParseWith reads a configuration from text, for a pipeline that may use the given verbs. It
+// applies no flags.
 func ParseWith(name string, text []byte, verbs *topology.Registry) (*Config, error) {
 	d := parseDocument(name, text)
 	d.verbs = verbs

@@ -62,7 +62,8 @@ type Local struct {
 // left out, with a warning.
 func LoadLocal(file string) (*Local, error) { return LoadLocalWith(file, nil) }
 
-// LoadLocalWith is LoadLocal for a pipeline that may use the given verbs.
+// LoadLocalWith checks a pipeline file that may use the given verbs, and prepares it for a trial
+// run. LoadLocal describes which errors are only warnings.
 func LoadLocalWith(file string, verbs *topology.Registry) (*Local, error) {
 	text, err := readFile(file)
 	if err != nil {

@@ -53,7 +53,8 @@ Each operator needs one verb. [Expressions](expressions.md) have their own page.
 // Reference writes docs/reference/configuration.md.
 func Reference() string { return ReferenceWith(nil) }
 
-// ReferenceWith is Reference for a binary with the given verbs.
+// ReferenceWith returns the reference of the settings, in Markdown, for a binary with the given
+// verbs.
 func ReferenceWith(verbs *topology.Registry) string {
 	var b, generated strings.Builder
 	b.WriteString(referenceHead)

@@ -17,7 +17,7 @@ type object = map[string]any
 // weir validate checks rules that span several values, such as the types in an expression.
 func Schema() ([]byte, error) { return SchemaWith(nil) }
 
-// SchemaWith is Schema for a binary with the given verbs.
+// SchemaWith returns the JSON Schema of a pipeline file for a binary with the given verbs.
 func SchemaWith(verbs *topology.Registry) ([]byte, error) {
 	root := closed()
 	properties := members(root)

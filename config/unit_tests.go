@@ -21,8 +21,8 @@ type TestOptions struct {
 	View string
 }
 
-// LoadForTest is LoadLocal for a run that reaches no broker, store or destination, and so needs no
-// variable for their addresses. It is for Weir's commands.
+// LoadForTest prepares a pipeline file for a run that reaches no broker, store or destination, and
+// so needs no variable for their addresses. It is for Weir's commands.
 func LoadForTest(file string, o TestOptions) (*Local, error) {
 	text, err := readFile(file)
 	if err != nil {

@@ -11,14 +11,16 @@ import (
 // ones.
 const FileFormat = 1
 
-// StampedFileFormat is FileFormat with the sides and stamps of records.
+// StampedFileFormat is the version that adds the side and the stamp of each record.
 const StampedFileFormat = 2
 
-// InternalFileFormat is StampedFileFormat with the headers of record.InternalPrefix. The frames are
-// the same. The number keeps a release that would write those headers to topics from reading the file.
+// InternalFileFormat is the version whose records may have Weir's internal headers. The frames are
+// those of version 2. The number keeps a release that would write those headers to topics from
+// reading the file.
 const InternalFileFormat = 3
 
-// WrittenFileFormat is InternalFileFormat with record.Record.Written.
+// WrittenFileFormat is the version that adds the Kafka timestamp which a record keeps beside its
+// event time.
 const WrittenFileFormat = 4
 
 // FormatOf returns the oldest file format that can hold the records.

@@ -114,8 +114,8 @@ func (m *Mesh) Bytes(edge int) (n int64) {
 // Take returns an empty batch to fill and send.
 func (m *Mesh) Take() *record.Batch { return m.TakeFor(0) }
 
-// TakeFor is Take with room for the given number of records. The batch counts its own memory, which
-// exceeds that of a small record.
+// TakeFor returns an empty batch with room for the given number of records. The batch counts its
+// own memory, which exceeds that of a small record.
 func (m *Mesh) TakeFor(records int) *record.Batch {
 	b := m.spare.sized(records)
 	b.Bytes = batchWeight

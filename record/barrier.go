@@ -17,10 +17,13 @@ type Barrier struct {
 	Next Identity
 	// Final ends the stream: no record follows.
 	Final bool
-	// Settle is set only in a trigger, while results wait for a settled barrier. The sources then pause until
-	// they are resumed, and the barrier waits for unfinished work even if others do not.
+	// Settle asks for a settled checkpoint, which has all results of the records before its
+	// barrier. It is set only in a trigger, while results wait for such a checkpoint. The sources
+	// then pause until they are resumed, and the barrier waits for unfinished work even if others
+	// do not.
 	Settle bool `json:",omitempty"`
-	// Unsettled is set only in a channel. Records before the barrier may still have results behind it.
+	// Unsettled is true if records before the barrier may still have results that follow it. It is
+	// set only in a channel.
 	Unsettled bool `json:"-"`
 }
 
@@ -33,7 +36,7 @@ type Identity struct {
 	Epoch           int16  `json:"epoch"`
 }
 
-// IsZero says whether i names no transaction.
+// IsZero reports whether i names no transaction.
 func (i Identity) IsZero() bool { return i == Identity{} }
 
 // String names the transactional id, the producer id and the epoch, for errors and logs.

@@ -122,7 +122,7 @@ func (b *Batch) Keep(r *Record) {
 	own.Headers = slices.Clip(b.headers[at:])
 }
 
-// KeepAll is Keep for each of the records.
+// KeepAll appends copies of the records that refer to memory of b alone, and counts them in Bytes.
 func (b *Batch) KeepAll(records []Record) {
 	for i := range records {
 		b.Keep(&records[i])

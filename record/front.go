@@ -8,7 +8,8 @@ package record
 type Front struct {
 	// Read is a time before which Kafka had no unread record.
 	Read int64
-	// Settled is Read without the times for which an active producer may still write a record.
+	// Settled is a time before which Kafka had no unread record, and no active producer is expected
+	// to write one.
 	Settled int64
 	// Released is a time before which records wait no longer, even if it is not settled.
 	Released int64

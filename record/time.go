@@ -131,7 +131,7 @@ func (w Watermark) Min(other Watermark) Watermark {
 	return w
 }
 
-// Lower is Min in place, which saves copies.
+// Lower sets w to the watermark of both inputs together. It saves the copies that Min makes.
 func (w *Watermark) Lower(other *Watermark) {
 	w.Time = min(w.Time, other.Time)
 	w.Loading = w.Loading || other.Loading

@@ -86,9 +86,10 @@ type Options struct {
 	bases bool   // makes a base where there would be ingested SSTables, for tests
 	// alwaysReclaim reclaims space whether or not there is dead data, for tests.
 	alwaysReclaim bool
-	// layers is lsm.MaxSSTables, or less for tests.
+	// layers limits the ingested SSTables between two bases. Only tests lower it.
 	layers int
-	// backgroundFlush is backgroundFlushBytes, or less for tests.
+	// backgroundFlush is the size from which a flush may run in the background. Only tests lower
+	// it.
 	backgroundFlush int64
 }
 

@@ -63,8 +63,8 @@ func leadsOnlyTo(targets []topology.Target, kind topology.TargetKind) bool {
 	return len(targets) == 1 && targets[0].Kind == kind
 }
 
-// process is Subtask.process for the first step of the run. Records that have to wait at the edge stay
-// rows, because a checkpoint may store them as input of the encoder.
+// process runs the first step of the fused run and what follows it. Records that have to wait at
+// the edge stay rows, because a checkpoint may store them as input of the encoder.
 func (run *fusedRun) process(s *Subtask, b *record.Batch) error {
 	s.stats.Steps[run.steps[0]].RecordsIn.Add(int64(len(b.Records)))
 	return run.complete(s, b, run.begin(s, b))

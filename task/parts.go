@@ -92,7 +92,8 @@ func (s *Subtask) processPart(i int, b *record.Batch) (rest []record.Record, err
 	return rest, err
 }
 
-// emitPart is processPart within the memory of part.
+// emitPart processes the first records of part, emits their results, and returns the other records.
+// The results use the memory of part itself.
 func emitPart(s *Subtask, i int, part *record.Batch) (rest []record.Record, err error) {
 	if run := s.steps[i].fused; run != nil && run.parted != nil {
 		return run.processPart(s, part)

@@ -14,7 +14,8 @@ import (
 // output wait on disk: the next attempt lacks that output.
 const maxForwardedInMemory = 4 << 20
 
-// AddOrSpill is Add, but may keep the records of a topology.Plan.ForwardedChannel in a temporary file in dir.
+// AddOrSpill takes records of channel c of the file h. If the restore has forwarded them from the
+// state of another step, it may keep them in a temporary file in dir.
 func (r *Replay) AddOrSpill(h *record.InFlight, c record.Channel, records []record.Record, dir string) error {
 	if c.To >= 0 || topology.IsReread(c.Into) {
 		r.Add(h, c, records)

@@ -138,7 +138,7 @@ func (e *RecordError) Error() string {
 	return e.text(clip.Middle(fmt.Sprint(cause), topology.MaxErrorBytes))
 }
 
-// Redacted is Error without the cause, which may quote the record.
+// Redacted returns the message of the error without its cause, which may quote the record.
 func (e *RecordError) Redacted() string { return e.text(redact.Mark) }
 
 func (e *RecordError) text(cause string) string {
@@ -358,8 +358,9 @@ type Options struct {
 	// Bounded declares that no record will be added to the input. The watermark of a partition then
 	// becomes infinite at its end, which closes all windows.
 	Bounded bool
-	// Finite is Bounded for a job whose results are committed. The subtask then sets Report.Settled
-	// and Report.Results.
+	// Finite declares that no record will be added to the input of a job whose results are
+	// committed. All windows then close at the end of the input, and the subtask sets
+	// Report.Settled and Report.Results.
 	Finite bool
 	// Cut is nil unless Source ends at these positions for a repair. Each watermark then ends at that of its
 	// position, and the subtask sets Report.Settled.

@@ -8,7 +8,8 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// DefaultSettleTimeout is Options.SettleTimeout if that is 0.
+// DefaultSettleTimeout is how long a barrier waits for unfinished work, unless the options set a
+// time.
 const DefaultSettleTimeout = 3 * time.Second
 
 // While a state is at its dirty limit, a barrier waits for only so many further parts, and bytes of
@@ -153,7 +154,8 @@ func (n *watermarkNode) isCurrent() bool {
 	return !n.more && n.applied == w
 }
 
-// advanceAtBarrier is advanceNode outside a pass.
+// advanceAtBarrier lets one step do the work that is due, while a barrier waits for it. It runs
+// outside the regular pass over all steps.
 func (w *watermarks) advanceAtBarrier(s *Subtask, c *chain, n *watermarkNode) error {
 	c.catchingUp = true
 	_, err := w.advanceNode(s, n)

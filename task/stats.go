@@ -39,7 +39,8 @@ type StepStats struct {
 	Watermark atomic.Int64
 	// Buffered is the size in bytes of the records and timers that wait in a timed step.
 	Buffered atomic.Int64
-	// WaitingForTTL is that of verb.Progress.
+	// WaitingForTTL counts the records that wait only because a TTL needs them in the order of
+	// time.
 	WaitingForTTL atomic.Int64
 	// Waiting is the number of records and timers that an asynchronous or a paused step has not finished.
 	Waiting atomic.Int64

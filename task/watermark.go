@@ -25,7 +25,8 @@ type Unsorted = sourceclock.Unsorted
 // AddedPartitionError ends an attempt that meets a new partition of a source with event time.
 type AddedPartitionError = sourceclock.AddedPartitionError
 
-// DefaultReadAhead is Options.ReadAhead if that is 0.
+// DefaultReadAhead is the number of bytes that a partition may read beyond the job's lowest
+// watermark, unless the options set a number.
 const DefaultReadAhead = 4 << 20
 
 // Feed tells where the records of a subtask come from, which decides what counts as a backlog.

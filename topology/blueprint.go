@@ -33,7 +33,8 @@ func PlanVersionOf(text []byte) (int, error) { return released.VersionOf(text) }
 // are, and other values as JSON. The zero value assumes that encoding.
 type KeyForm = blueprint.KeyForm
 
-// CanonicalKeyForm is OperatorBlueprint.KeyForm for state that is keyed in canonical form.
+// CanonicalKeyForm is the key form that a blueprint records for state that is keyed in canonical
+// form.
 const CanonicalKeyForm = blueprint.CanonicalKeyForm
 
 // UnknownVerbError means that stored state belongs to a verb that this binary does not have.

@@ -20,7 +20,8 @@ type Graph struct {
 	Sinks     []SinkNode
 
 	compiled *dag.Graph
-	// wiring is dag.Graph.Wiring before any change by a program.
+	// wiring has the compiled values of the fields on which the plan depends. They show whether a
+	// program has changed the graph since.
 	wiring []any
 }
 

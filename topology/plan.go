@@ -99,8 +99,9 @@ type Target = physical.Target
 // Partitions gives the number of partitions of each topic of a job.
 type Partitions = lower.Partitions
 
-// DestinationsOf is Destinations for the given records. If they include partial results, the name is
-// one that only a step which can merge those has.
+// DestinationsOf returns the names of the steps and outputs to which the targets lead the given
+// records. If those include partial results, the name is one that only a step which can merge those
+// has.
 func (p *Plan) DestinationsOf(targets []Target, records []record.Record) []string {
 	return p.inner().DestinationsOf(targets, records)
 }
@@ -152,8 +153,9 @@ func (p *Plan) Meets(source int) (others []int) {
 	return others
 }
 
-// heldSteps is TimedSteps without the steps that a table reaches only through a lookup, which ignores
-// its watermark. A preloaded table keeps them, because all instances must form the same groups.
+// heldSteps returns the timed steps that the watermark of a source holds back. It leaves out those
+// that a table reaches only through a lookup, which ignores its watermark. A preloaded table keeps
+// them, because all instances must form the same groups.
 func (p *Plan) heldSteps(source int) []int {
 	s := &p.Sources[source]
 	if !s.Awaited || !s.Time.IsEventTime() || s.Time.Preload {
@@ -205,7 +207,8 @@ func (p *Plan) Downstream(targets ...Target) []int {
 	return p.downstreamUntil(targets, func(*Step) bool { return false })
 }
 
-// downstreamUntil is Downstream without the paths through a step for which stops is true.
+// downstreamUntil returns the indexes of the steps that targets lead to, without the paths through
+// a step for which stops is true.
 func (p *Plan) downstreamUntil(targets []Target, stops func(*Step) bool) []int {
 	var steps []int
 	var visit func([]Target)
@@ -231,23 +234,24 @@ func NewPlan(graph *Graph, partitions Partitions, subtasks int) (*Plan, error) {
 	return NewPlanWithGroups(graph, partitions, subtasks, 0)
 }
 
-// NewPlanWithGroups is NewPlan for a job that restores a checkpoint. The job keeps its original
-// number of key groups, even if partition counts have changed. If groups is 0, the planner chooses
-// the number.
+// NewPlanWithGroups lays out the graph of a job that restores a checkpoint. The job keeps its
+// original number of key groups, even if partition counts have changed. If groups is 0, the planner
+// chooses the number. NewPlan describes the other arguments.
 func NewPlanWithGroups(graph *Graph, partitions Partitions, subtasks, groups int) (*Plan, error) {
 	return NewPlanWithWidths(graph, partitions, nil, subtasks, groups)
 }
 
-// NewPlanWithWidths is NewPlanWithGroups for a job whose output topics have grown. The job writes only
-// to the first widths[topic] partitions of a topic in widths. Sources read all partitions.
+// NewPlanWithWidths lays out the graph of a restored job whose output topics have grown. The job
+// writes only to the first widths[topic] partitions of a topic in widths. Sources read all
+// partitions.
 func NewPlanWithWidths(graph *Graph, partitions, widths Partitions, subtasks, groups int) (*Plan, error) {
 	p, err := lower.NewPlan(graph.inner(), partitions, widths, subtasks, groups, true)
 	return (*Plan)(p), err
 }
 
-// NewBasicPlan is NewPlanWithGroups without the steps and edges that exist only to check records.
-// It is the plan of release 3763dbf, and no job runs it. Its expressions follow the legacy rules, so
-// its keys, rows and state are those of that release, unless Plan.CanonicalKeys names an operator.
+// NewBasicPlan lays a graph out without the steps and edges that exist only to check records. It is
+// the plan of release 3763dbf, and no job runs it. Its expressions follow the legacy rules, so its
+// keys, rows and state are those of that release, unless Plan.CanonicalKeys names an operator.
 func NewBasicPlan(graph *Graph, partitions Partitions, subtasks, groups int) (*Plan, error) {
 	p, err := lower.NewPlan(graph.inner(), partitions, nil, subtasks, groups, false)
 	return (*Plan)(p), err

@@ -170,8 +170,8 @@ func ReplayExceptions(g *Graph, spec Spec) []Exception {
 	return list
 }
 
-// ReplayExceptionsWithout is ReplayExceptions for a replay that leaves the queries of some topics
-// out. It is for Weir's own packages.
+// ReplayExceptionsWithout lists the parts of g whose final rows can change in a replay that leaves
+// out the queries of some topics. It is for Weir's own packages.
 func ReplayExceptionsWithout(g *Graph, spec Spec, topics []string) []Exception {
 	unused := Division{Topics: topics}.Unused(g.Blueprint())
 	spec.Operators = slices.DeleteFunc(slices.Clone(spec.Operators), func(o OperatorSpec) bool { return unused[o.Name] })

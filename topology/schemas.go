@@ -21,9 +21,10 @@ func DecodingProperties() []verb.Property { return decode.Properties() }
 // EncodingProperties describes the keys of a sink whose values are in SinkSpec.Encoding.
 func EncodingProperties() []verb.Property { return encode.Properties() }
 
-// CompileWithSchemas is Compile with the schemas of sources and sinks, which Compile leaves unknown.
-// Only this graph can run, after RegisterSchemas. An error means that a schema could not be loaded
-// for a reason outside the pipeline. Programs call it through config.Config.LoadSchemas.
+// CompileWithSchemas validates spec and builds its graph with the schemas of sources and sinks,
+// which Compile leaves unknown. Only this graph can run, after RegisterSchemas. An error means that
+// a schema could not be loaded for a reason outside the pipeline. Programs call it through
+// config.Config.LoadSchemas.
 func (r *Registry) CompileWithSchemas(ctx context.Context, spec Spec, catalog *serde.Catalog) (*Graph, []Fault, error) {
 	resolver := &schemas.Resolver{Context: ctx, Catalog: catalog}
 	g, faults := check.Compile(r.inner(), spec, resolver)

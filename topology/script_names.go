@@ -16,10 +16,11 @@ func ScriptNames(g *Graph) *scriptnames.Names {
 	return g.compiled.Names
 }
 
-// PlannedNames is ScriptNames for the graph of a plan.
+// PlannedNames returns the views and columns of the SQL script from which p was made, or nil.
 func PlannedNames(p *Plan) *scriptnames.Names { return physical.NamesOf(p.inner()) }
 
-// ComparedNames is ScriptNames with the operators that a result of Compare removes.
+// ComparedNames returns the views and columns of the SQL script of g, and adds the names of the
+// operators that the transitions in list remove.
 func ComparedNames(g *Graph, list []Transition) *scriptnames.Names {
 	return ScriptNames(g).WithFormer(explain.StoredViews(migrate.Decisions(list)))
 }

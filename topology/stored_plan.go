@@ -9,18 +9,21 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 )
 
-// PlanTexts gives the checkpoints of one attempt their stored plan, which is too costly to derive for
-// each. The zero value is ready for use by any goroutine. It is for Weir's own packages.
+// PlanTexts caches the blueprint that each checkpoint of one attempt stores, because deriving it is
+// costly. The zero value is ready for use by any goroutine. It is for Weir's own packages.
 type PlanTexts struct {
-	// Seeks is the JSON that checkpoint.SeeksIn reads. It must be set before the first use.
+	// Seeks is the JSON list of the values of --seek that the job has applied, which the blueprint
+	// carries along. It must be set before the first use.
 	Seeks string
 
 	mu sync.Mutex
-	// settled is the text without a backfill, or empty.
+	// settled is the cached text, or empty. It serves only checkpoints without a backfill, because
+	// the blueprint changes when a backfill ends.
 	settled string
 }
 
-// Next is Plan.CheckpointBlueprint, with the blueprint as text. p and cutoffs must be the same in all calls.
+// Next returns the text of the blueprint for the next checkpoint, and the reported states as its
+// manifest stores them. p and cutoffs must be the same in all calls.
 func (t *PlanTexts) Next(
 	p *Plan, cutoffs cutoff.ByOperator, reported []record.StateHandle,
 ) (string, []record.StateHandle) {

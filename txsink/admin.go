@@ -155,7 +155,8 @@ func (t *Transactions) CommitPrepared(ctx context.Context, prepared []Witness) (
 	return w, nil
 }
 
-// resolve is Recover for a caller that does not run the job. Lost results stop the next start instead.
+// resolve resolves the in-doubt transactions of an earlier attempt for a caller that does not run
+// the job. Lost results stop the next start instead.
 func (t *Transactions) resolve(ctx context.Context, prepared []Witness) (*Witness, error) {
 	last, err := t.Recover(ctx, prepared)
 	if errors.As(err, new(*LostResultsError)) {

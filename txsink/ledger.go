@@ -108,7 +108,7 @@ func (t *Transactions) writeWitness(ctx context.Context, w Witness) (int64, erro
 	return t.writeWitnessAs(ctx, w.Identity, w)
 }
 
-// writeWitnessAs is writeWitness within transaction id.
+// writeWitnessAs produces the witness within transaction id, and returns its offset.
 func (t *Transactions) writeWitnessAs(ctx context.Context, id record.Identity, w Witness) (int64, error) {
 	b, err := ledgerBatch(id, w)
 	if err != nil {

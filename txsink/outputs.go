@@ -23,7 +23,8 @@ func (t *Transactions) include(out Output) {
 	}
 }
 
-// RecoverWith is Recover after an attempt that had further outputs. New transactions do not include those.
+// RecoverWith resolves the in-doubt transactions of an earlier attempt that had further outputs.
+// New transactions do not include those. Recover describes prepared and the result.
 func (t *Transactions) RecoverWith(ctx context.Context, prepared []Witness, further []Output) (*Witness, error) {
 	outputs, partitions := t.opts.Outputs, t.partitions
 	defer func() { t.opts.Outputs, t.partitions = outputs, partitions }()

@@ -19,9 +19,10 @@ const (
 	TookSome
 	// TookAll means that every ID has an epoch that this attempt did not ask for.
 	TookAll
-	// TookBack is TookAll, except that this attempt may since have fenced its successor on some IDs.
-	// The cause is a conditional InitProducerId that arrives after the takeover. Kafka aborts an open
-	// transaction before it compares the request's epoch, and kfake accepts any older epoch.
+	// TookBack means that every ID has an epoch that this attempt did not ask for, but that this
+	// attempt may since have fenced its successor on some IDs. The cause is a conditional
+	// InitProducerId that arrives after the takeover. Kafka aborts an open transaction before it
+	// compares the request's epoch, and kfake accepts any older epoch.
 	TookBack
 )
 

@@ -52,7 +52,8 @@ type Reader struct {
 // SSTables, and makes ingested files go directly into a level.
 func New(o *pebble.Options, files Files) *Reader { return NewWithPins(o, files, NewPins(o.Cache)) }
 
-// NewWithPins is New for databases that share their cache, and therefore its pins.
+// NewWithPins returns a reader for one of several databases that share their cache, and therefore
+// its pins. New describes what o must have, and how it is changed.
 func NewWithPins(o *pebble.Options, files Files, pins *Pins) *Reader {
 	r := &Reader{files: files, pins: pins, options: o.MakeReaderOptions(), schema: o.KeySchemas[o.KeySchema]}
 	r.options.CacheOpts.CacheHandle = o.Cache.NewHandle()

@@ -153,7 +153,8 @@ func (o Operator) Process(b *record.Batch) error {
 	return err
 }
 
-// Part is ProcessPart.
+// Part processes the first records of b, and returns the others. It is another name for
+// ProcessPart.
 func (o Operator) Part(b *record.Batch, bytes int) (rest []record.Record, err error) {
 	if o.expiring != nil {
 		return o.expiring.ProcessPart(b, bytes)

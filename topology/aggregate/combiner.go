@@ -150,8 +150,8 @@ func (f *folder) Take() []byte {
 
 var errCorruptPartial = errors.New("the partial result is corrupt")
 
-// merge is Apply for a partial result. on_error cannot apply to the records in it, so every error
-// ends the attempt.
+// merge adds a partial result of the pre-aggregation to the total of its key. on_error cannot apply
+// to the records in it, so every error ends the attempt.
 func (f *fold) merge(r *record.Record) error {
 	group := f.ctx.Group(r)
 	entry, err := f.current(group, r.Key)

@@ -47,9 +47,9 @@ func (f Field) Fits(now Field) Fit {
 	return Never
 }
 
-// fitsDecimal is Fits for a field whose type changes to decimal or from decimal. A decimal does not
-// convert back, because digits would be lost. count_distinct converts only ints: it would count the
-// string "1.5" again as the decimal 1.5.
+// fitsDecimal tells whether the stored field f can be kept if its type changes to decimal or from
+// decimal. A decimal does not convert back, because digits would be lost. count_distinct converts
+// only ints: it would count the string "1.5" again as the decimal 1.5.
 func (f Field) fitsDecimal(function Function) Fit {
 	switch was, _ := row.ParseType(f.Type); {
 	case was == row.Decimal, was == row.Bool:
@@ -62,7 +62,8 @@ func (f Field) fitsDecimal(function Function) Fit {
 	return Never
 }
 
-// fitsSummary is Fits for two fields with the same summary function.
+// fitsSummary tells whether the stored field f can be kept as the field now, which has the same
+// summary function.
 func (f Field) fitsSummary(function Function, now Field) Fit {
 	switch shared := accumulate.Function(function); {
 	case function == ApproxDistinct:

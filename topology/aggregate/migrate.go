@@ -155,7 +155,8 @@ func (m *Migration) migrateFields(entry []byte) error {
 	return err
 }
 
-// migrateSeen is migrateFields for a distinct value.
+// migrateSeen sets m.buf to the new entry for a distinct value. The header of that entry has no
+// time of use yet.
 func (m *Migration) migrateSeen(e verb.Entry) (keep bool, err error) {
 	e.Value = e.Value[m.before.header.useSize:]
 	bits, keep, err := m.seen.entry(e)

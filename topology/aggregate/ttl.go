@@ -42,7 +42,7 @@ const ClockSteps = expiry.Steps
 // String describes the TTL for messages.
 func (l *Lifetime) String() string { return fmt.Sprintf("%v of %s time", l.TTL, l.By) }
 
-// inMessage is String with a short duration.
+// inMessage describes the TTL for a message, with its duration in the short form.
 func (l *Lifetime) inMessage() string {
 	return fmt.Sprintf("%s of %s time", duration.Format(l.TTL), l.By)
 }

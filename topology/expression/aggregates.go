@@ -116,8 +116,9 @@ func NewAggregateScope(columns row.Schema) *Scope {
 	return s
 }
 
-// CompileOverAggregates is Compile for a scope of NewAggregateScope. The program reads the result of
-// each call from its column. It may read the other columns, and nothing else.
+// CompileOverAggregates compiles an expression that contains aggregate calls, such as sum(a) /
+// count(). s must come from NewAggregateScope. The program reads the result of each call from its
+// column. It may read the other columns, and nothing else.
 func (s *Scope) CompileOverAggregates(source string, calls []AggregateCall) (*Program, error) {
 	var text []rune
 	replaced, from := map[int]bool{}, 0

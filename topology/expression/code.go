@@ -106,7 +106,8 @@ func generalOperation(fn string, n int) typed.Operation {
 	return nil
 }
 
-// legacyOperation is generalOperation under the legacy rules; see Program.Legacy.
+// legacyOperation returns the general definition of a function under the legacy rules; see
+// Program.Legacy.
 func legacyOperation(fn string, n int) typed.Operation {
 	if fn != "expr.string" {
 		return generalOperation(fn, n)

@@ -93,7 +93,7 @@ func (p *Program) Eval(f *Frame) (row.Value, error) {
 	return p.general(f)
 }
 
-// EvalAny is Eval for a result that is only stored in a column of type Any. A JSON member that p
+// EvalAny runs p for a result that is only stored in a column of type Any. A JSON member that p
 // copies stays unparsed if its text is what the column would hold.
 func (p *Program) EvalAny(f *Frame) (row.Value, error) {
 	if p.member >= 0 && f.scan() == nil {

@@ -203,7 +203,7 @@ func (p *Program) Unguarded() *Program {
 	return p.unguarded
 }
 
-// Written is Source with the guards. It is for Weir's compiler.
+// Written returns the text that was compiled, including its guards. It is for Weir's compiler.
 func (p *Program) Written() string {
 	if p.unguarded == nil {
 		return p.source

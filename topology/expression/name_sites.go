@@ -79,8 +79,8 @@ func SQLNames(source string) (names []string, isSQL bool) {
 	return slices.Compact(names), true
 }
 
-// CompileRewritten is Compile for a text that was derived from written, which record errors then
-// quote. It refuses now() and secrets.
+// CompileRewritten compiles a text that was derived from written, which record errors then quote.
+// It refuses now() and secrets.
 func (s *Scope) CompileRewritten(text, written string) (*Program, error) {
 	if calls := FindCalls(text, func(c CallSite) bool { return c.Name == "now" || isSecret(c.Name) }); calls != nil {
 		return nil, &CompileError{Line: 1, Column: 1, Message: calls[0].Name + "() cannot be used here; use it in a map"}

@@ -34,7 +34,8 @@ func (p *Program) SameAsLegacy() bool { return p.sameAsLegacy }
 // memberPrefix begins the inputs that name one field of the value.
 const memberPrefix = "value."
 
-// Inputs is Names, with value.NAME in place of value where the expression reads only named fields.
+// Inputs returns the fields and attributes of the record that the expression reads. If it reads
+// only named fields of the value, the list has value.NAME for each, where that of Names has value.
 func (p *Program) Inputs() []string { return p.inputs }
 
 // FieldOf returns the field of the value that one of Inputs names. It reports false for an attribute.

@@ -33,8 +33,9 @@ func hasPipe(source string) bool {
 	return slices.ContainsFunc(tokens, func(t lexer.Token) bool { return t.Is(lexer.Operator, "|") })
 }
 
-// ParseFormula is Parse for a text that may call aggregate functions, with canonical texts in the calls of
-// sql. It returns nil if the tree could hide a difference. It is for Weir's compiler.
+// ParseFormula returns the unchecked tree of a text that may call aggregate functions, with
+// canonical texts in the calls of sql. It returns nil after a syntax error, or if the tree could
+// hide a difference. It is for Weir's compiler.
 func ParseFormula(source string) scalar.Node {
 	// max(prices) and prices | max() have one tree, but in a formula only the first is an aggregate.
 	if hasPipe(source) {

@@ -116,7 +116,8 @@ func (p *Program) UsesDecimals() bool { return p.decimals }
 // Type returns the static type of the result.
 func (p *Program) Type() row.Type { return p.result }
 
-// StaticType is Type with more detail, and nil for a nil program. It is for Weir's compiler.
+// StaticType returns the type of the result in the detail that the type checker knows, or nil for a
+// nil program. It is for Weir's compiler.
 func (p *Program) StaticType() *scalar.Type {
 	if p == nil {
 		return nil

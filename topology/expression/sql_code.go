@@ -12,7 +12,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/eval/typed"
 )
 
-// setSQLCode is setCode for the form sql("...").
+// setSQLCode gives a program of the form sql("...") its fast path, if it can have one.
 func (s *Scope) setSQLCode(p *Program, e *expr.Expr) {
 	columns := map[*expr.Expr]scalar.Column{}
 	s.addSQLReaders(e, columns)

@@ -74,7 +74,8 @@ func slice(params ...any) (any, error) {
 	return string(runtime.Slice([]rune(s), params[1], params[2]).([]rune)), nil
 }
 
-// index is indexOf or lastIndexOf. It counts as slice does.
+// index implements the functions indexOf and lastIndexOf. It counts characters, or bytes if the
+// text is not valid UTF-8.
 func index(params ...any) (any, error) {
 	s, isText := params[1].(string)
 	part, isTextToo := params[2].(string)

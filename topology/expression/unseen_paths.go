@@ -31,8 +31,8 @@ type gap struct {
 	members []string
 }
 
-// ExpectPath is Expect for a field at any depth, which UnseenFields calls name. The operator must
-// call Frame.Observe.
+// ExpectPath adds a field at any depth to those that UnseenFields reports, under the given name.
+// The operator must call Frame.Observe.
 func (s *Scope) ExpectPath(name string, path []string) {
 	s.Expect(path[0])
 	if len(path) > 1 {

@@ -15,8 +15,9 @@ import (
 // wrapped.
 var ErrRetry = errors.New("retry later")
 
-// ErrRetryKey is ErrRetry for one key, on the schedule of the operator's option retry. It wraps
-// ErrRetry, which it means in an operator without that option.
+// ErrRetryKey makes Weir discard the effects of a Func and repeat the event later, on the schedule
+// of the operator's option retry. Only the key of the event waits. It wraps ErrRetry, which it
+// means in an operator without that option.
 var ErrRetryKey = fmt.Errorf("%w with this key", ErrRetry)
 
 // The limits. An invocation that exceeds one fails.

@@ -7,9 +7,9 @@ package lazyjson
 
 import "github.com/weirstream/weir/internal/formats/lazyjson"
 
-// Finder is Fields for a stream of documents that mostly have the same members in the same order.
-// Its method Fields(data, out) has the results and the errors of the function Fields. A Finder
-// belongs to one goroutine.
+// Finder finds members in a stream of JSON objects that mostly have the same members in the same
+// order. Its method Fields(data, out) has the results and the errors of the function Fields. A
+// Finder belongs to one goroutine.
 type Finder = lazyjson.Finder
 
 // SyntaxError tells where a text stops being JSON. Offset is the byte at which the fault lies, from

@@ -12,8 +12,9 @@ import (
 // The functions of this file handle the common values between JSON text and rows without a general
 // conversion. Each reports false for other values, and the caller then takes the general way.
 
-// View is FromJSON followed by As, for an int, a string without escape sequences or a decimal in
-// plain form that is of type t. raw is valid JSON or nil.
+// View returns raw as a value of type t, without a copy. raw is valid JSON, or nil for null. It
+// reports false unless raw is null, an int, a string without escape sequences or a decimal in plain
+// form that is of type t. The caller must then use FromJSON and As.
 func View(raw []byte, t Type) (Value, bool) {
 	switch {
 	case len(raw) == 0:

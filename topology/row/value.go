@@ -312,7 +312,8 @@ func (v Value) Go() any {
 	return nil
 }
 
-// Exact is Go, except that a float that keeps its source text is a Literal, at any depth.
+// Exact returns v as a Go value, as the method Go does. But a float that keeps its source text is a
+// Literal, at any depth.
 func (v Value) Exact() any {
 	switch {
 	case v.HasLiteral():
@@ -323,7 +324,7 @@ func (v Value) Exact() any {
 	return v.Go()
 }
 
-// roundedGo is Go, with nil for a number beyond the range of a float.
+// roundedGo returns v as a Go value, with nil for a number beyond the range of a float.
 func roundedGo(v Value) any {
 	v, _ = v.Rounded()
 	return v.Go()

@@ -156,8 +156,8 @@ func (e stopError) Unwrap() error { return e.error }
 // OperatorDecides makes the job stop instead of restarting.
 func (stopError) OperatorDecides() bool { return true }
 
-// Stop is Fatal for an error that needs a person, such as a defect of the program. The job stops
-// instead of starting another attempt.
+// Stop marks err as one that needs a person, such as a defect of the program. on_error does not
+// apply to it, and the job stops instead of starting another attempt.
 func Stop(err error) error {
 	if err == nil {
 		return nil

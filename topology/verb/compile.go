@@ -221,13 +221,14 @@ const (
 	// InOrder makes Weir buffer the records of a stream with event time. The operator receives the
 	// records of each key in the order of their due times.
 	InOrder TimeUse = iota
-	// InOrderWithExpiry is InOrder for a [Timed] operator that uses watermarks only to remove state.
-	// A source without time gives it estimates, made from the Kafka timestamps. During a rolling
-	// upgrade it may get no watermark at all.
+	// InOrderWithExpiry buffers and sorts the records of a [Timed] operator that uses watermarks
+	// only to remove state. A source without time gives it estimates, made from the Kafka
+	// timestamps. During a rolling upgrade it may get no watermark at all.
 	InOrderWithExpiry
 	// OnArrival gives a [Timed] operator its records as they arrive.
 	OnArrival
-	// OnArrivalWithExpiry is OnArrival with the estimates of InOrderWithExpiry.
+	// OnArrivalWithExpiry gives such an operator its records as they arrive, with the same
+	// estimates.
 	OnArrivalWithExpiry
 )
 
@@ -296,7 +297,8 @@ type Origin struct {
 	Means string
 	// Type is the static type of a computed result. Only the built-in verbs can set it.
 	Type *scalar.Type
-	// Recipe is Means without spellings. Only the built-in verbs can set it. The copy of an expression and
-	// a column with [RoleColumns] need none.
+	// Recipe describes the computation in a form that does not depend on how it was spelled. Only
+	// the built-in verbs can set it. The copy of an expression and a column with [RoleColumns] need
+	// none.
 	Recipe *recipe.Recipe
 }

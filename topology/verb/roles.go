@@ -17,7 +17,8 @@ const (
 	// RoleTiming is for a value that only decides when a result is emitted or expires. It is the default
 	// for order, ttl, final and final_at in an operator with state.
 	RoleTiming Role = "timing"
-	// RoleSwitch is RoleTiming for a key whose presence may affect every result.
+	// RoleSwitch is for a key whose value only decides when a result is emitted or expires, but
+	// whose presence may affect every result.
 	RoleSwitch Role = "switch"
 	// RoleNone is for a value that affects no result, such as an address. A stored step leaves it out.
 	RoleNone Role = "none"

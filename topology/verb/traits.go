@@ -75,7 +75,8 @@ const (
 	Elements
 	// RunningRows means that each result is the updated summary of all records of a key.
 	RunningRows
-	// ProvisionalRows is RunningRows for the records of a key in one window.
+	// ProvisionalRows means that each result is the updated summary of the records of a key in one
+	// window.
 	ProvisionalRows
 	// FinalRows means that each key has one summary for each window.
 	FinalRows

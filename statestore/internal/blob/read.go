@@ -55,8 +55,8 @@ func (v *Files) Get(buffer, key []byte, entry func() ([]byte, error)) (grown, va
 // Readers.
 func (v *Files) FindAll(keys []multiget.Key, slots []Slot) { v.index.findAll(keys, slots) }
 
-// GetAt is Get for a key that FindAll has looked up. It uses the database entry only if the slot is
-// not Known.
+// GetAt appends the newest value of a key that FindAll has looked up to buffer, and returns both.
+// It uses the database entry only if the slot is not Known. The caller holds Readers.
 func (v *Files) GetAt(buffer, key []byte, slot Slot, entry []byte) (grown, value []byte, found bool, err error) {
 	r, found, err := v.resolve(slot.rest&locationMask, func() ([]byte, error) { return entry, nil })
 	if found {

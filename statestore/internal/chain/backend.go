@@ -56,7 +56,7 @@ type Backend struct {
 	flusher *lsm.Flusher
 	uploads uploads
 	planner planner
-	// live is Frozen.LiveBytes of the last snapshot. It belongs to the owner goroutine.
+	// live is the size of the live state at the last snapshot. It belongs to the owner goroutine.
 	live int64
 
 	// hasBase is true if the chain holds all that the databases have: it has a base, or nothing

@@ -87,7 +87,8 @@ func (r *Reader) owned(visit snapfile.Visitor) snapfile.Visitor {
 	}
 }
 
-// readTemporary is ReadFiles through a temporary directory.
+// readTemporary downloads the snapshot files of h into a temporary directory, and calls visit for
+// their owned entries in order.
 func (r *Reader) readTemporary(ctx context.Context, h record.StateHandle, visit snapfile.Visitor) (err error) {
 	dir, err := os.MkdirTemp(r.Config.Dir, "restore-")
 	if err != nil {

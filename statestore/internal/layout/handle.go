@@ -24,7 +24,7 @@ const (
 	FormatSnapshotFile = 2
 	// FormatChain is a Pebble database and deltas.
 	FormatChain = 2
-	// FormatIngested is FormatChain with ingested SSTables between the database and the deltas.
+	// FormatIngested is a Pebble database, followed by ingested SSTables and then by deltas.
 	FormatIngested = 3
 	// FormatMultiDB is several databases, each with or without ingested SSTables, and deltas.
 	FormatMultiDB = 4

@@ -36,7 +36,8 @@ type Config struct {
 	CacheBytes int64
 	// CleanupBytes is how much state one round of TTL cleanup examines.
 	CleanupBytes int64
-	// SSTableLimit is MaxSSTables, or less in tests.
+	// SSTableLimit limits the ingested SSTables between two bases. Only tests set less than
+	// MaxSSTables.
 	SSTableLimit int
 	FS           vfs.FS
 	// Shared may be nil, which gives the store caches of its own.

@@ -38,7 +38,8 @@ type Set struct {
 	serving atomic.Bool
 	// rest are the key groups for the database that EnsureDatabase creates.
 	rest layout.GroupSet
-	// private is config.Shared if the Set created it.
+	// private has the block cache and the other shared resources if the Set created them for
+	// itself.
 	private *Shared
 }
 
@@ -284,7 +285,7 @@ func (s *Set) Create(path string) (vfs.File, error) {
 // CheckSpace returns ErrNoSpace if the disk has less than Reserve bytes free.
 func (s *Set) CheckSpace() error { return s.CheckSpaceFor(0) }
 
-// CheckSpaceFor is CheckSpace for work that needs size bytes besides the reserve.
+// CheckSpaceFor returns ErrNoSpace unless the disk has size bytes free besides the reserve.
 func (s *Set) CheckSpaceFor(size int64) error {
 	usage, err := s.config.FS.GetDiskUsage(s.config.Dir)
 	if err != nil {

@@ -39,7 +39,9 @@ type ColdTier interface {
 	// Scan calls visit for the keys of a key group in order, starting at from. It may omit keys
 	// that were flushed since the store was opened.
 	Scan(table uint32, group record.KeyGroup, from []byte, visit func(key, value []byte) error) error
-	// ScanKeys is Scan without reading values. It may also visit keys that were deleted.
+	// ScanKeys calls visit for the keys of a key group in order, starting at from, without reading
+	// their values. It may omit keys that were flushed since the store was opened, and may also
+	// visit keys that were deleted.
 	ScanKeys(table uint32, group record.KeyGroup, from []byte, visit func(key []byte) error) error
 	// IndexBytes returns the memory that the cold tier takes out of Config.CacheBytes.
 	IndexBytes() int64

@@ -15,7 +15,8 @@ const (
 	Changes Scope = iota
 	// Unflushed is all entries that the cold tier does not have. The two together are the state.
 	Unflushed
-	// Flush is Unflushed for a snapshot that will be flushed to the cold tier.
+	// Flush is all entries that the cold tier does not have, in a snapshot that will be flushed to
+	// it.
 	Flush
 	// Everything is the whole state of a Cache without a cold tier.
 	Everything
@@ -32,7 +33,8 @@ type Frozen struct {
 	expired    []int64
 	shards     []frozenShard
 	groups     layout.GroupSet
-	// dirtyLimit is Config.DirtyBytes, which only the owner may read.
+	// dirtyLimit is a copy of the configured limit on unpersisted changes. Only the owner goroutine
+	// may read the original.
 	dirtyLimit int64
 	// liveBytes and tombstones are the results of the methods with those names.
 	liveBytes, tombstones int

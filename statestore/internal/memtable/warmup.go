@@ -89,7 +89,8 @@ func (c *Cache) abandonWarmUp() {
 	c.warmUp = warmUp{}
 }
 
-// noteFrom is loadFrom for the fingerprints of the keys.
+// noteFrom notes the fingerprints of up to warmUpKeys keys of a key group in the cold tier. It
+// returns the next key, or nil at the end.
 func (c *Cache) noteFrom(at tableGroup, from []byte) (next []byte, err error) {
 	t := at.table
 	c.marks = c.marks[:0]

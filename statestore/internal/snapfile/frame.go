@@ -47,7 +47,7 @@ var frameWriters = sync.Pool{New: func() any {
 	return &frameWriter{zstd: encoder}
 }}
 
-// WriteCompressed is WriteFile for a file of CompressedVersion.
+// WriteCompressed writes a whole compressed file to w, with the entries that fill adds.
 func (d *Writer) WriteCompressed(w io.Writer, groups int, allowance *Allowance, fill func(*Writer) error) error {
 	if err := writeHeader(w, CompressedVersion, groups); err != nil {
 		return err
@@ -203,7 +203,8 @@ func (f *frameReader) nextPage() (p Page, last bool, err error) {
 	return f.decodePage()
 }
 
-// decodePage is nextPage for a frame that is already in f.payload.
+// decodePage returns the blocks of the frame that is already in f.payload, and reports whether that
+// frame ends the file.
 func (f *frameReader) decodePage() (p Page, last bool, err error) {
 	if err := f.decode(); err != nil {
 		return nil, false, err
@@ -219,7 +220,8 @@ func (f *frameReader) decodePage() (p Page, last bool, err error) {
 	return p, false, nil
 }
 
-// readPages is ReadPages after the header of a compressed file.
+// readPages calls visit with each frame of a compressed file and its place. The header must have
+// been read.
 func (f *frameReader) readPages(visit func(Place, Page) error) error {
 	for offset := int64(fileHeader); ; {
 		page, last, err := f.nextPage()
@@ -234,7 +236,7 @@ func (f *frameReader) readPages(visit func(Place, Page) error) error {
 	}
 }
 
-// CheckFrame is CheckPage for the bytes of a Place that is Framed.
+// CheckFrame verifies a frame of a compressed file that was read again, and returns its page.
 func CheckFrame(b []byte) (Page, error) {
 	f := frameReader{in: bufio.NewReader(bytes.NewReader(b))}
 	page, _, err := f.nextPage()

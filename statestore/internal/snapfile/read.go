@@ -56,7 +56,8 @@ func Read(r io.Reader, groups int, visit Visitor) error {
 	}
 }
 
-// ReadFile is Read for the file at path.
+// ReadFile calls visit for every entry of the snapshot file at path. After an error, the caller
+// must discard the entries that it has seen.
 func ReadFile(path string, groups int, visit Visitor) error {
 	f, err := os.Open(path)
 	if err != nil {

@@ -103,5 +103,6 @@ func (k KeyForm) AppendJSON(dst, key []byte) ([]byte, bool) {
 	return lazyjson.AppendQuoted(dst, key), true
 }
 
-// CanonicalKeyForm is OperatorBlueprint.KeyForm for state that is keyed in canonical form.
+// CanonicalKeyForm is the key form that a blueprint records for state that is keyed in canonical
+// form.
 const CanonicalKeyForm = 1

@@ -138,8 +138,9 @@ func copies(o *dag.OperatorNode, means string, p *expression.Program) bool {
 		func(f string) bool { return means == f+"("+argument+")" })
 }
 
-// editedType is resultType for a verb that changes single fields. After set: {a: b}, the path a.x
-// has the type of b.x. A field that is dropped, or passed through a function, has no source type.
+// editedType returns the source type of a path into the results of a verb that changes single
+// fields. After set: {a: b}, the path a.x has the type of b.x. A field that is dropped, or passed
+// through a function, has no source type.
 func (c *copiedTypes) editedType(o *dag.OperatorNode, path string) *schema.Type {
 	for _, e := range o.Compiled.Output.Edits {
 		below, edited := strings.CutPrefix(path+".", strings.Join(e.Path, ".")+".")

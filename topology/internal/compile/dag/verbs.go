@@ -164,7 +164,8 @@ func (r *Registry) Verbs() []verb.Verb {
 	return append(slices.DeleteFunc(all, func(v verb.Verb) bool { return r.Replaces(v.Name) }), r.added...)
 }
 
-// readOnlyVerbs is Verbs for a caller that does not change the result.
+// readOnlyVerbs returns the built-in verbs, followed by the added ones. The caller must not change
+// the result.
 func (r *Registry) readOnlyVerbs() []verb.Verb {
 	if r == nil || r.all == nil {
 		return sharedVerbs()

@@ -58,7 +58,7 @@ type StepDescription struct {
 	// Rejects gives, by source, the policy for records that the step cannot process. It omits the
 	// sources whose policy is to fail.
 	Rejects map[string]string `json:"rejects,omitempty"`
-	// Late is Rejects for late records.
+	// Late gives, by source, the policy for late records.
 	Late map[string]string `json:"late,omitempty"`
 	// FunctionError is what becomes of a record on which a function with a policy of its own fails.
 	FunctionError string `json:"function_error,omitempty"`

@@ -102,7 +102,8 @@ func Unwidened(e *expr.Expr) *expr.Expr {
 	return e
 }
 
-// holds is Holds for the names of types.
+// holds reports whether the type named wide has each value of the type named narrow, in the same
+// stored form.
 func holds(wide, narrow string) bool {
 	if wide == narrow {
 		return true

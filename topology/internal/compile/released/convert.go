@@ -19,8 +19,9 @@ import (
 type Conversion struct {
 	// Before is the converted stored plan, and Now is the new one. Each operator has a typed step.
 	Before, Now *blueprint.Blueprint
-	// WithoutRepeats is Before as it was before addRepeatedCalls. The names that Destination
-	// returns contain the descriptions of keys from this plan.
+	// WithoutRepeats is the stored plan before the conversion has added an operator for each
+	// repeated call, as in SELECT token(), token(). The names that Destination returns contain the
+	// descriptions of keys from this plan.
 	WithoutRepeats *blueprint.Blueprint
 
 	sameSteps SameSteps

@@ -199,7 +199,8 @@ func (s *Step) SameResults(t *Step) bool {
 	return s.SameOptions(t) && slices.EqualFunc(s.Columns, t.Columns, Value.Same)
 }
 
-// Same is SameResults for steps that also have the same timing.
+// Same reports whether two steps compute the same results, with the same timing. It does not
+// compare the field Keys.
 func (s *Step) Same(t *Step) bool {
 	return s.SameResults(t) && slices.EqualFunc(s.Options, t.Options, Option.Same) &&
 		s.Arrival == t.Arrival && s.Immediate == t.Immediate

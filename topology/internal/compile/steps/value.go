@@ -64,7 +64,8 @@ func Parse(text string) Value {
 	return Value{Text: text, Tree: treeOfScalar(expression.Parse(text), true)}
 }
 
-// ParseFormula is Parse for a text that may call aggregate functions.
+// ParseFormula returns the value of a text that may call aggregate functions, and whose input is
+// unknown.
 func ParseFormula(text string) Value {
 	return Value{Text: text, Tree: storable(treeOfScalar(expression.ParseFormula(text), true))}
 }

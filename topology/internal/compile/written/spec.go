@@ -32,7 +32,8 @@ type Spec struct {
 	Network tcp.Network
 	// NoRules turns the optimizer's rules off, and PruneState is optimizer.prune_state.
 	NoRules, PruneState bool
-	// PruneTables is optimizer.prune_tables, which implies PruneState.
+	// PruneTables is the setting optimizer.prune_tables. It lets new tables store only the fields
+	// that the pipeline reads, and implies PruneState.
 	PruneTables bool
 	// Places has, by name, where a SQL script defines each source, operator and sink, as in job.sql:12.
 	// It is used only in messages.

@@ -12,8 +12,9 @@ import (
 // timeWithDigits matches a type of time with the digits of a second that a column can have.
 var timeWithDigits = regexp.MustCompile(`^(timestamp|local_timestamp|time)\(([0-6])\)$`)
 
-// withColumns is kind.WithColumns, but a time may have any number of digits up to 6, and not only
-// those of a unit. The sink compares them with the digits of its column.
+// withColumns returns known with the changes and additions of the option fields. A time may have
+// any number of digits up to 6 there, and not only those of a unit. The sink compares them with the
+// digits of its column.
 func withColumns(c *verb.Compiler, known []schema.Field, given verb.Arg) []schema.Field {
 	digits := map[string]int{}
 	given.Items = slices.Clone(given.Items)

@@ -332,7 +332,8 @@ func (a *Accumulators) Results(acc []byte, dst []row.Value) error {
 	return a.ResultsOf(acc, a.all, dst)
 }
 
-// ResultsOf is Results for the listed fields. It leaves the other elements of dst unchanged.
+// ResultsOf sets the elements of dst for the listed fields to their results, and leaves the others
+// unchanged. The results are views into acc and a, valid until the next call.
 func (a *Accumulators) ResultsOf(acc []byte, fields []int, dst []row.Value) (err error) {
 	if err := a.split(acc, a.cells); err != nil {
 		return err

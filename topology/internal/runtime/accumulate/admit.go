@@ -27,7 +27,8 @@ func (a *Accumulators) Admit(acc []byte, values []row.Value) error {
 	return nil
 }
 
-// AdmitOne is Admit for AddOne. acc has at least Size bytes.
+// AdmitOne returns a record error if adding v to one field would take its sum out of range. It
+// changes nothing. acc has at least Size bytes.
 func (a *Accumulators) AdmitOne(acc []byte, column int, v row.Value) error {
 	f := &a.fields[column]
 	switch {

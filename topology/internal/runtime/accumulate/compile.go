@@ -39,7 +39,7 @@ type Field struct {
 	Argument  string `json:"argument,omitempty"`
 	Type      string `json:"type,omitempty"`
 	Parameter string `json:"parameter,omitempty"`
-	// UsedBy is Column.UsedBy.
+	// UsedBy lists the fields whose formulas use the result.
 	UsedBy string `json:"used_by,omitempty"`
 	// Successor names the field that continues a stored one with another name and another argument.
 	// The comparison of two plans sets it, and no checkpoint has it.

@@ -26,7 +26,7 @@ func (f Function) plain() Function {
 	return f
 }
 
-// Distinct is Function.Distinct for a stored field.
+// Distinct reports whether the operator keeps the different values of the stored field.
 func (f Field) Distinct() bool {
 	function, _ := Parse(f.Function)
 	return function.Distinct()

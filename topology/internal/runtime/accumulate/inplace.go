@@ -58,7 +58,8 @@ func (a *Accumulators) addInPlace(acc []byte, first int, values []row.Value, ord
 	return left
 }
 
-// addFractionInPlace is addInPlace for one float or decimal. It reports whether it has added v.
+// addFractionInPlace adds one float or decimal without taking acc apart. It reports whether it
+// could do so.
 func (a *Accumulators) addFractionInPlace(acc []byte, f *field, v row.Value, weight int64) bool {
 	slot, isDecimal := acc[f.start:], v.Kind() == row.IsDecimal
 	_, addsDecimals := f.function.(*decimalSum)

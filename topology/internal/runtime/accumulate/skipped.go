@@ -47,7 +47,8 @@ func (s Skipped) HeaderAfter(sources []int) record.Header {
 	return record.Header{Key: skippedHeader, Value: append([]byte(record.InternalPrefix), next...)}
 }
 
-// EvalExcept is Eval with null for the skipped columns, whose arguments it does not evaluate.
+// EvalExcept returns the argument of each column, valid until the next call. The skipped columns
+// get null, and their arguments are not evaluated.
 func (a *Arguments) EvalExcept(r *record.Record, skipped Skipped) ([]row.Value, error) {
 	a.frame.Load(r)
 	return a.evalEach(skipped)

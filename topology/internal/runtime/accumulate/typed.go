@@ -58,7 +58,8 @@ func (c Column) usualKinds() (kinds uint32) {
 	return kinds
 }
 
-// fromRegisters is Eval once the block has succeeded.
+// fromRegisters returns the argument of each column after the fast path has computed them all. It
+// checks only the values of an unusual kind.
 func (a *Arguments) fromRegisters() ([]row.Value, error) {
 	values := a.values[:len(a.typed.arguments)]
 	for i, argument := range a.typed.arguments {

@@ -55,7 +55,8 @@ func (t *Tree) Select(group record.KeyGroup, prefix []byte) *Tree {
 	return t
 }
 
-// SelectKey is Select for a tree that belongs to a record key, in a table with verb.CompositeKeys.
+// SelectKey chooses a tree that belongs to a record key for the following calls. The table must
+// have verb.CompositeKeys.
 func (t *Tree) SelectKey(group record.KeyGroup, recordKey, name []byte) *Tree {
 	t.group, t.key = group, verb.AppendKey(t.key[:0], recordKey, name)
 	t.prefix = len(t.key)
@@ -213,7 +214,8 @@ func (t *Tree) Put(entries ...Entry) error {
 
 func (t *Tree) putOne(e Entry) error { return t.putDecoded([]Entry{e}, scattered(e.Key, e.Value)) }
 
-// putDecoded is Put with decoded nodes. It splits the changed nodes that exceed their limit.
+// putDecoded stores the entries by decoding the nodes that they belong to. It splits the changed
+// nodes that exceed their limit.
 func (t *Tree) putDecoded(entries []Entry, limits limits) error {
 	t.limits = limits
 	all, inner, changed, err := t.insert(0, root, entries)

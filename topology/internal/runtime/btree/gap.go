@@ -74,8 +74,8 @@ func (t *Tree) descendToGap(p *page, g *Gap, prefix []byte) error {
 	}
 }
 
-// Fill is Put for an entry that belongs into g: its key begins with the prefix of FindGap, and is
-// below all stored keys that do. The tree of g must be selected.
+// Fill stores an entry that belongs into g: its key begins with the prefix of FindGap, and is below
+// all stored keys that do. The tree of g must be selected.
 func (t *Tree) Fill(g *Gap, e Entry) error {
 	if !g.known {
 		return t.Put(e)

@@ -62,13 +62,13 @@ func (t *Tree) Locate(at *Place, key []byte) error {
 	return at.leaf.err()
 }
 
-// PutAt is Put for the key of a place.
+// PutAt stores a value under the key of a place that was looked up before.
 func (t *Tree) PutAt(at *Place, value []byte) error {
 	return t.putAt(at, value, scattered(at.key, value))
 }
 
-// PutNext is Put for a tree whose keys mostly ascend. Its changes share a leaf, so the leaves keep
-// their full size.
+// PutNext stores sorted entries in a tree whose keys mostly ascend. Its changes share a leaf, so
+// the leaves keep their full size. The rules of Put apply to the entries.
 func (t *Tree) PutNext(entries ...Entry) error {
 	if len(entries) != 1 {
 		return t.Put(entries...)
@@ -82,9 +82,9 @@ func (t *Tree) PutNext(entries ...Entry) error {
 	return t.putAt(&at, e.Value, fullPages)
 }
 
-// PutSmall is Put for a tree whose entries are changed one by one far more often than they are
-// scanned. It keeps the leaves small, so that a checkpoint stores few other entries with e. A larger
-// leaf is split at its first change.
+// PutSmall stores an entry in a tree whose entries are changed one by one far more often than they
+// are scanned. It keeps the leaves small, so that a checkpoint stores few other entries with e. A
+// larger leaf is split at its first change.
 func (t *Tree) PutSmall(e Entry) error {
 	var at Place
 	if err := t.Locate(&at, e.Key); err != nil {
@@ -103,7 +103,7 @@ func (t *Tree) putAt(at *Place, value []byte, limits limits) error {
 	return t.splice(p, at.from, at.to, t.buf)
 }
 
-// DeleteAt is Delete for the key of a place.
+// DeleteAt removes the key of a place that was looked up before.
 func (t *Tree) DeleteAt(at *Place) error {
 	if at.Value == nil || at.from == at.leaf.start && at.to == len(at.leaf.bytes) {
 		return t.Delete(at.key)
@@ -111,7 +111,8 @@ func (t *Tree) DeleteAt(at *Place) error {
 	return t.splice(&at.leaf, at.from, at.to, nil)
 }
 
-// removeInPlace is DeleteRange, and reports false instead if an inner node may have to change.
+// removeInPlace removes the keys in [from, to). It reports false instead if an inner node may have
+// to change.
 func (t *Tree) removeInPlace(from, to []byte) (done bool, err error) {
 	var p page
 	if alone, err := t.descend(&p, from, to); err != nil || !alone {

@@ -13,8 +13,8 @@ func (t *Tree) Move(group record.KeyGroup, recordKey, from, to []byte) (added in
 	return t.MoveFunc(group, recordKey, from, to, func(Entry) error { return nil })
 }
 
-// MoveFunc is Move with a call of dropped for each entry that is dropped. dropped must not call t
-// or its table.
+// MoveFunc empties the tree called from into the tree called to, as Move does. It calls dropped for
+// each entry whose key the target has already. dropped must not call t or its table.
 func (t *Tree) MoveFunc(
 	group record.KeyGroup, recordKey, from, to []byte, dropped func(Entry) error,
 ) (added int, err error) {

@@ -6,7 +6,8 @@ func RewriteValues(stored []byte, rewrite func(dst, value []byte) ([]byte, error
 	return RewriteEntries(stored, func(e Entry) ([]byte, error) { return rewrite(nil, e.Value) })
 }
 
-// RewriteEntries is RewriteValues for a function that returns the new value of an entry.
+// RewriteEntries returns a stored node in which each entry has the value that rewrite returns for
+// it. An inner node is returned as it is.
 func RewriteEntries(stored []byte, rewrite func(Entry) ([]byte, error)) ([]byte, error) {
 	var n node
 	err := n.decode(stored)

@@ -8,8 +8,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// LiftExcused is Lift for an operator whose errors a guard may have excused before an edit. If an old
-// row fails, excused computes the result that it had in that case, and that result is deleted.
+// LiftExcused turns an operator for rows into one for changes, where a guard may have excused its
+// errors before an edit. If an old row fails, excused computes the result that it had in that case,
+// and that result is deleted.
 //
 // The row may instead have been rejected. A reader must therefore ignore the deletion of a row that
 // it does not have. If some readers cannot, set marked, and put a SelectExcused before each reader.

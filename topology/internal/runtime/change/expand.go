@@ -8,8 +8,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Expand is Lift for an operator that has a list of results for each record. A result gets the key
-// [key, position], with positions from 1. Only the positions whose rows differ have a change.
+// Expand turns an operator that has a list of results for each row into one for changes. A result
+// gets the key [key, position], with positions from 1. Only the positions whose rows differ have a
+// change.
 func Expand(errs Errors, build func(step.Reject) (verb.Operator, error)) (verb.Operator, error) {
 	e := new(expanded)
 	e.apply = e.changes

@@ -14,8 +14,9 @@ func Pack(b *record.Batch, before, after []byte) []byte {
 	return Append(b.Alloc(Size(before, after))[:0], before, after)
 }
 
-// repack is Pack, but returns a valid change that has those rows already. That saves the copy behind
-// a filter or a key change.
+// repack returns a change with the given rows. It returns change itself if that is valid and has
+// those rows already, which saves a copy after a filter or a key change. Otherwise it uses the
+// memory of b.
 func repack(b *record.Batch, change, before, after []byte) []byte {
 	if was, is, _ := Rows(change); Same(was, before) && Same(is, after) {
 		return change

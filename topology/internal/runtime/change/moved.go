@@ -30,7 +30,8 @@ func IsMoved(r *record.Record) bool {
 	return slices.ContainsFunc(r.Headers, func(h record.Header) bool { return string(h.Value) == movedHeader })
 }
 
-// LiftMarking is Lift that calls MarkMoved when the operator gives the rows of an update different keys.
+// LiftMarking turns an operator for rows into one for changes. If the operator gives the two rows
+// of an update different keys, it marks the old row as one that continues under another key.
 func LiftMarking(errs Errors, build func(step.Reject) (verb.Operator, error)) (verb.Operator, error) {
 	l := &lifted{marksMoves: true}
 	l.apply = l.change

@@ -11,7 +11,8 @@ func PostgresProperties(further []verb.Property) []verb.Property {
 	return databaseProperties("postgres", further)
 }
 
-// MySQLProperties is PostgresProperties for MySQL and MariaDB.
+// MySQLProperties returns the keys that tell how to reach MySQL or MariaDB, followed by further
+// ones.
 func MySQLProperties(further []verb.Property) []verb.Property {
 	return databaseProperties("mysql", further)
 }
@@ -41,7 +42,7 @@ func ParsePostgres(c *verb.Compiler, section verb.Arg) postgres.URL {
 	return url.With("user", section.Get("username").Text).With("password", section.Get("password").Text)
 }
 
-// ParseMySQL is ParsePostgres for MySQL and MariaDB.
+// ParseMySQL reads the keys that tell how to reach MySQL or MariaDB.
 func ParseMySQL(c *verb.Compiler, section verb.Arg) mysql.URL {
 	given := section.Get("url")
 	url, err := mysql.ParseURL(given.Text)

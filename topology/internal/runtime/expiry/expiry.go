@@ -148,7 +148,7 @@ func (t TTL) Removal(last int64) int64 {
 // Start sets the first timer of the call's key.
 func (t TTL) Start(c *keyed.Call) error { return t.StartAt(c, c.Time) }
 
-// StartAt is Start for a record that counts at the time from.
+// StartAt sets the first timer of the call's key, for a record that counts at the time from.
 func (t TTL) StartAt(c *keyed.Call, from int64) error { return c.SetTimer(t.FirstTimer(c, from), nil) }
 
 // FirstTimer returns the time of the timer that StartAt sets.

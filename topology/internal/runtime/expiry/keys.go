@@ -67,8 +67,8 @@ func (k *Keys) TimeOf(r *record.Record) (int64, error) {
 	return k.deadline.Last(r)
 }
 
-// RenewByChange is Renew for a change of a table with the given rows. The verb must reject each row
-// for which TimeOf fails.
+// RenewByChange notes the time of a change of a table with the given rows. The verb must reject
+// each row for which TimeOf fails.
 func (k *Keys) RenewByChange(c *keyed.Call, r *record.Record, before, after []byte) error {
 	final := change.IsFinal(r.Value)
 	if k == nil || k.deadline == nil && final {

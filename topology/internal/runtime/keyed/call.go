@@ -55,20 +55,21 @@ func (c *Call) Emit(value []byte, timestamp int64) {
 	c.emit(like, value, timestamp, max(timestamp, c.Time))
 }
 
-// EmitRecord is Emit for a whole record. A record with another key needs Group set to record.NoGroup.
+// EmitRecord adds a whole record as a result. A record with another key needs Group set to
+// record.NoGroup.
 func (c *Call) EmitRecord(r record.Record) { c.EmitLike(&r, r.Value) }
 
-// EmitLike is EmitRecord for a copy of r with another value.
+// EmitLike adds a copy of r with another value as a result.
 func (c *Call) EmitLike(r *record.Record, value []byte) {
 	c.emit(r, value, r.Timestamp, max(r.Timestamp, c.Time))
 }
 
-// EmitDue is EmitLike for a result that is not due before a given time.
+// EmitDue adds a copy of r with another value as a result, which is not due before the given time.
 func (c *Call) EmitDue(r *record.Record, value []byte, due int64) {
 	c.emit(r, value, r.Timestamp, max(r.Timestamp, c.Time, due))
 }
 
-// EmitTo is EmitRecord for an operator with verb.Compiled.Branches.
+// EmitTo adds a whole record as a result for one branch. The verb must have declared its branches.
 func (c *Call) EmitTo(side uint8, r record.Record) {
 	c.EmitRecord(r)
 	c.op.out[len(c.op.out)-1].Side = side
@@ -109,8 +110,8 @@ func (c *Call) emit(like *record.Record, value []byte, timestamp, due int64) {
 // In an operator that is not Ordered, a timer at record.Beginning fires as soon as possible.
 func (c *Call) SetTimer(at int64, tag []byte) error { return c.setTimer(at, tag, nil) }
 
-// SetRecordTimer is SetTimer for a timer that emits a result for the record of the call. That result
-// keeps the origin of the record. The tags of a key must sort as its records do.
+// SetRecordTimer sets a timer that emits a result for the record of the call. That result keeps the
+// origin of the record. The tags of a key must sort as its records do.
 func (c *Call) SetRecordTimer(at int64, tag []byte) error {
 	o := c.op
 	if !o.ctx.Stamps {
@@ -129,7 +130,7 @@ func (c *Call) setTimer(at int64, tag, value []byte) error {
 	return o.queue.Push(at, c.Group, c.Key, o.order, value)
 }
 
-// SetAlarm is SetTimer for the wall clock, and requires Options.Alarms. In the call that it causes,
+// SetAlarm sets a timer on the wall clock, and requires Options.Alarms. In the call that it causes,
 // Time is the watermark on a stream with event time, and otherwise the wall clock.
 func (c *Call) SetAlarm(at time.Time, tag []byte) error {
 	o := c.op

@@ -39,7 +39,8 @@ func TimeOf(r *record.Record) int64 {
 	return r.Due()
 }
 
-// Carried is IsCarried for the record of the call.
+// Carried reports whether the record of the call has its time from a clock that an edit has
+// replaced.
 func (c *Call) Carried() bool { return c.cause != nil && IsCarried(c.cause) }
 
 // UsedAt returns the time from which a TTL runs, for a record that counts at t.

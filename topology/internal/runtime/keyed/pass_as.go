@@ -2,7 +2,7 @@ package keyed
 
 import "github.com/weirstream/weir/record"
 
-// PassAs is Pass with another key.
+// PassAs emits the record of the call with another key and value, and with its own due time.
 func (c *Call) PassAs(key, value []byte) {
 	c.Pass(value)
 	o := c.op

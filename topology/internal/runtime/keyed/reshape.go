@@ -61,7 +61,9 @@ func NewConversion(to Values, convert func(stored []byte) ([]byte, error)) *Resh
 	return &Reshaping{To: to, to: to.Writer().schema, convert: convert}
 }
 
-// Reshaping is NewReshaping with the edits.
+// Reshaping returns the conversion from stored values to those of now, with the renames and casts
+// of e. It reports false if the formats differ, or if the values of a column cannot have its new
+// type.
 func (e Edits) Reshaping(stored, now Values) (*Reshaping, bool) {
 	renames := slices.ContainsFunc(now.Columns, func(c [2]string) bool { return e.Renamed[c[0]] != "" })
 	r := &Reshaping{To: now, Casts: e.Casts}

@@ -39,7 +39,8 @@ func (f Rewrite) Migration(other func(verb.Entry) ([]byte, error)) verb.Migratio
 	return rewriteItems(f.item, other)
 }
 
-// Redate is Migration, and also raises the timestamp of each record to at. Its due time stays.
+// Redate returns a migration that rewrites the queued records, and also raises the timestamp of
+// each to at. Its due time stays. other rewrites the entries of the other tables, and may be nil.
 func (f Rewrite) Redate(at int64, other func(verb.Entry) ([]byte, error)) verb.Migration {
 	return rewriteItems(func(it queue.Item) ([]byte, error) {
 		value, err := f.item(it)

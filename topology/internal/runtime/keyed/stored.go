@@ -46,7 +46,7 @@ func AppendRecord(dst []byte, r *record.Record, sources []string) []byte {
 	return append(appendRecordHead(dst, r, sources), r.Value...)
 }
 
-// appendRecordHead is AppendRecord without the bytes of the value, which come last.
+// appendRecordHead appends the stored form of r without the bytes of its value, which come last.
 func appendRecordHead(dst []byte, r *record.Record, sources []string) []byte {
 	var source string
 	if r.Source >= 0 {
@@ -132,7 +132,8 @@ func ReadValue(stored []byte) (_ Times, value []byte, err error) {
 	return Times{Event: numbers[0], Due: numbers[0] + numbers[1]}, value, nil
 }
 
-// readRecord is ReadRecord for an existing record. It sets all fields but Key and Group.
+// readRecord decodes a stored record into r, with views into stored. It sets all fields but Key and
+// Group.
 func readRecord(r *record.Record, stored []byte, sources []string) error {
 	field, rest, ok := sized.Cut(stored)
 	var numbers [6]int64

@@ -18,7 +18,7 @@ func NewTimerWriter(groups int, emit func(verb.Entry) error) TimerWriter {
 // reports Loading until they all have.
 func (w TimerWriter) Set(key, tag []byte) error { return w.SetAt(record.Beginning, key, tag) }
 
-// SetFirst is Set for a timer with an empty tag, which fires before the held records of its key.
+// SetFirst sets a timer with an empty tag, which fires before the held records of its key.
 func (w TimerWriter) SetFirst(key []byte) error {
 	return w.queue.Push(record.Beginning, key, []byte(firstOrder))
 }

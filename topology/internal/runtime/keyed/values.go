@@ -50,7 +50,7 @@ func (v Values) String() string {
 // Mismatch tells why the stored values v do not fit an input.
 func (v Values) Mismatch(input Values) string { return v.MismatchIn(input, scriptnames.Terms{}) }
 
-// MismatchIn is Mismatch in the words of a script.
+// MismatchIn tells why the stored values v do not fit an input, in the terms of a SQL script.
 func (v Values) MismatchIn(input Values, terms scriptnames.Terms) string {
 	return cmp.Or(v.ChangedColumnsIn(input, terms), "it stores "+v.String()+", and its input now has "+input.String())
 }
@@ -61,7 +61,8 @@ func (v Values) ChangedColumns(input Values) string {
 	return v.ChangedColumnsIn(input, scriptnames.Terms{})
 }
 
-// ChangedColumnsIn is ChangedColumns in the words of a script.
+// ChangedColumnsIn describes the columns that an input has gained, lost or retyped since v was
+// stored, in the terms of a SQL script.
 func (v Values) ChangedColumnsIn(input Values, terms scriptnames.Terms) string {
 	if len(v.Columns) == 0 || len(input.Columns) == 0 {
 		return ""
@@ -117,7 +118,7 @@ func (v Values) AppendJSON(dst, value []byte) ([]byte, error) {
 	return v.Writer().AppendJSON(dst, value)
 }
 
-// Writer is Values.AppendJSON for many values. It belongs to one goroutine.
+// Writer renders many values of one stream as JSON. It belongs to one goroutine.
 type Writer struct {
 	values Values
 	// rows is nil unless the values are rows.

@@ -11,8 +11,8 @@ import (
 // continuationBits has the highest bit of each byte.
 const continuationBits = 0x8080808080808080
 
-// putVarint is binary.PutVarint for a buffer of at least binary.MaxVarintLen64 bytes. It may
-// overwrite the bytes that follow the number.
+// putVarint writes n in the format of binary.PutVarint. b must have at least binary.MaxVarintLen64
+// bytes, and those that follow the number may be overwritten.
 func putVarint(b []byte, n int64) int {
 	v := uint64(n<<1 ^ n>>63)
 	if v >= 1<<56 {
@@ -26,7 +26,8 @@ func putVarint(b []byte, n int64) int {
 	return last>>3 + 1
 }
 
-// varint is binary.Varint.
+// varint decodes a number in the format of binary.Varint. It reads eight bytes at once where it
+// can.
 func varint(b []byte) (n int64, size int) {
 	if len(b) < 8 {
 		return binary.Varint(b)

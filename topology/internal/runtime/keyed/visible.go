@@ -14,8 +14,9 @@ func (c *Call) VisibleTime(t int64) int64 {
 // ShowsKafkaTime reports whether the call is for a record whose event time is hidden from results.
 func (c *Call) ShowsKafkaTime() bool { return c.cause != nil && c.cause.Written.Visible() }
 
-// BlankAt is Blank for a stored row that is emitted again after an edit. Such a row has only its event
-// time t. If t lies in the future, sinks write the present, because Kafka may refuse t.
+// BlankAt returns a record with the key of the call and no value, for a stored row that is emitted
+// again after an edit. Such a row has only its event time t. If t lies in the future, sinks write
+// the present, because Kafka may refuse t.
 func (c *Call) BlankAt(t int64) record.Record {
 	blank := c.Blank()
 	blank.Timestamp = t

@@ -34,8 +34,8 @@ func (s *Store) Horizon(first *invoke.Event) int64 {
 	return min(horizon, used+s.spec.TTL-1)
 }
 
-// Continue is Describe for an event that was described earlier. The state has expired only if it had
-// expired then, which hadState tells.
+// Continue sets the state and the clock of an event that was described earlier. The state has
+// expired only if it had expired then, which hadState tells.
 func (s *Store) Continue(e *invoke.Event, hadState bool) {
 	if !hadState {
 		s.entry.state = nil

@@ -18,7 +18,8 @@ type Events struct {
 	raw     bool
 	// topics has the topic of each source. It is nil if offsets do not identify the records.
 	topics []string
-	// indexes is verb.Compiler.Indexes.
+	// indexes is the number of flat_map operators that a record has passed. Each has added an index
+	// to its origin.
 	indexes int
 	buf     []byte
 }

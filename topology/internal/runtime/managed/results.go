@@ -44,8 +44,8 @@ func (b Branches) Check(results []invoke.Result) error {
 	return nil
 }
 
-// Emit is Record for an operator with key. The result gets the due time of c, so that the result of a
-// late record is not late.
+// Emit adds a checked result of an operator with key. The result gets the due time of c, so that
+// the result of a late record is not late.
 func (b Branches) Emit(c *keyed.Call, cause *record.Record, result *invoke.Result) {
 	r := b.Record(c.Batch, cause, result)
 	r.Timestamp = c.Time

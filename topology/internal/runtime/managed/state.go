@@ -30,8 +30,8 @@ type State struct {
 
 const keysTable = "keys"
 
-// retryForm is plainForm with the tables of package retry. Only an operator with the option retry has
-// it. A release that would overlook the waiting events refuses that form.
+// The state has one of two forms. retryForm adds the tables of package retry, and only an operator
+// with the option retry has it. A release that would overlook the waiting events refuses that form.
 const plainForm, retryForm = 1, 2
 
 // NewState describes the state of an operator, whose options ttl and ttl_time it reads.

@@ -52,12 +52,12 @@ func Refuse(c *verb.Compiler, what, why string) {
 	}
 }
 
-// RefuseForWindow is Refuse for an operator with a window.
+// RefuseForWindow reports a validation error if an operator with a window has the option order.
 func RefuseForWindow(c *verb.Compiler) {
 	Refuse(c, "a window", "which closes when the watermark has passed it")
 }
 
-// RefuseForTable is Refuse for an operator that reads a table.
+// RefuseForTable reports a validation error if an operator that reads a table has the option order.
 func RefuseForTable(c *verb.Compiler) {
 	Refuse(c, "a table", "whose changes follow the watermark if its source has time, and their arrival otherwise")
 }

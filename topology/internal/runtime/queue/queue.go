@@ -122,7 +122,7 @@ func (q *Queue) Push(time int64, group record.KeyGroup, key, order, value []byte
 	return q.PushParts(time, group, key, order, value, nil)
 }
 
-// PushParts is Push for a value that consists of head and tail.
+// PushParts adds an item whose value consists of head and tail. It copies all its arguments.
 func (q *Queue) PushParts(time int64, group record.KeyGroup, key, order, head, tail []byte) error {
 	lengthSize := (bits.Len(uint(len(key))|1) + 6) / 7
 	sortSize, valueSize := timeSize+lengthSize+len(key)+len(order), len(head)+len(tail)

@@ -19,7 +19,8 @@ func Table(name string) verb.TableSpec {
 	}
 }
 
-// ShownTable is Table for a queue whose items "weir state" shows. render returns an item as JSON.
+// ShownTable describes the table of a queue whose items "weir state" shows. render returns an item
+// as JSON.
 func ShownTable(name string, render func(*Item) ([]byte, error)) verb.TableSpec {
 	t := Table(name)
 	t.Hidden, t.Marker = false, []byte{summaryKey}

@@ -9,8 +9,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// ChangesUnless is Unless for the changes of a table. A row that fails the condition counts as absent,
-// so an update can become an insertion or a deletion.
+// ChangesUnless applies a condition to the changes of a table. A row that fails the condition
+// counts as absent, so an update can become an insertion or a deletion.
 type ChangesUnless struct{ Condition *expression.Program }
 
 // New implements Test.

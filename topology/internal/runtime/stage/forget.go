@@ -24,12 +24,14 @@ func OpenChange(r *record.Record) (err error) {
 	return err
 }
 
-// NewForgettingRows is NewRows behind an operator that uses Forget.
+// NewForgettingRows returns the stage Rows for an operator that declares rows final. The stage
+// removes such a row from its state.
 func NewForgettingRows(ctx *verb.Context) (verb.Operator, error) {
 	return newRows(ctx, &rows{forgets: true})
 }
 
-// NewFinalRows is NewForgettingRows for a table whose readers get a final change for each such row.
+// NewFinalRows returns a stage Rows that removes final rows from its state, and sends its readers a
+// final change for each.
 func NewFinalRows(ctx *verb.Context) (verb.Operator, error) {
 	return newRows(ctx, &rows{forgets: true, final: true})
 }

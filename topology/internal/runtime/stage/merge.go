@@ -118,7 +118,7 @@ type merge struct {
 // NewMerge returns the operator of the stage Merge.
 func NewMerge(ctx *verb.Context) (verb.Operator, error) { return newMerge(ctx, false) }
 
-// NewFinalMerge is NewMerge for a join whose left rows can become final.
+// NewFinalMerge returns the stage Merge for a join whose left rows can become final.
 func NewFinalMerge(ctx *verb.Context) (verb.Operator, error) { return newMerge(ctx, true) }
 
 func newMerge(ctx *verb.Context, final bool) (verb.Operator, error) {

@@ -154,7 +154,7 @@ type rows struct {
 	encodedClaims []byte
 	// forgets enables Forget, and final passes it on as a final change.
 	forgets, final bool
-	// borrowed is State.Borrowed.
+	// borrowed is true if the operator upstream of the stage stores the rows; see borrowed.go.
 	borrowed bool
 	// ofSource is false behind an operator.
 	ofSource  bool

@@ -104,7 +104,7 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 	return s.CompareIn(scriptnames.Terms{}, stored)
 }
 
-// CompareIn is Compare with the words of a script.
+// CompareIn tells whether the stored state fits s, in the terms of a SQL script.
 func (s *State) CompareIn(terms scriptnames.Terms, stored verb.State) verb.Comparison {
 	was, ok := stored.(*State)
 	switch {

@@ -44,8 +44,8 @@ func (k *Keys) Add(group record.KeyGroup, key []byte) {
 	}
 }
 
-// AddOrWarm is Add for any number of keys: if k is full, it calls Warm first. It skips a key that
-// equals the previous one.
+// AddOrWarm adds a copy of key. If k is full, it first prefetches the keys that k has. It skips a
+// key that equals the previous one.
 func (k *Keys) AddOrWarm(table Warmer, group record.KeyGroup, key []byte) {
 	n := len(k.shadows)
 	if n > 0 && k.shadows[n-1].Group == group && bytes.Equal(k.shadows[n-1].Key, key) {

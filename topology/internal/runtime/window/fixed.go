@@ -63,7 +63,8 @@ func (h *fixed) Record(c *keyed.Call, r *record.Record) error {
 	return h.addToPane(c, h.ahead.keyOf(r))
 }
 
-// addToOpen is Record for a record that may be late, or that has provisional rows.
+// addToOpen adds a record to those of its windows that are still open. It handles the records that
+// may be late, and those that have provisional rows.
 func (h *fixed) addToOpen(c *keyed.Call, r *record.Record, s *span) error {
 	first, last := s.first, s.last
 	if c.Cursor != nil {

@@ -102,7 +102,7 @@ func appendPaneHeader(dst []byte, p *Pane, cellSize int) []byte {
 	return binary.BigEndian.AppendUint32(dst, uint32(cellSize))
 }
 
-// rewrite is RewriteCells for a pack.
+// rewrite returns the pack after rewrite was applied to each of its cells.
 func (k pack) rewrite(rewrite func(dst, cell []byte) ([]byte, error)) ([]byte, error) {
 	out := append([]byte(nil), k[:min(len(k), packHeader)]...)
 	err := k.each(func(p *Pane, cell []byte) error {

@@ -97,7 +97,7 @@ func (h *packed) addToPack(c *keyed.Call, key []byte) error {
 	return h.place(c, key, k, from, to, replacement)
 }
 
-// addToAbsent is addToPack for a pane that is not in the pack, where it would have the offset at.
+// addToAbsent adds the record to a pane that is not in the pack, where it would have the offset at.
 func (h *packed) addToAbsent(c *keyed.Call, key []byte, k pack, at int) error {
 	if h.pane.First <= k.cellsUntil() {
 		h.chooseOutside(k)

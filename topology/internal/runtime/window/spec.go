@@ -109,7 +109,7 @@ func Compile(c *verb.Compiler) Spec {
 	return s
 }
 
-// CompileSpec is Compile for a verb that checks its input itself.
+// CompileSpec reads the option window, for a verb that checks its input itself.
 func CompileSpec(c *verb.Compiler) Spec {
 	arg := c.Args.Get(Option)
 	var s Spec

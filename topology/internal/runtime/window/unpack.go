@@ -14,7 +14,8 @@ import (
 // Programs read the panes that "weir state" lists, so a pane looks the same inside and outside a pack.
 // The functions in this file turn packs into cells and trees.
 
-// shownCells is TableSpec.Shown for cellsTable. It merges the open panes of the packs into the table.
+// shownCells visits the entries that "weir state" shows for cellsTable. It merges the open panes of
+// the packs into the table.
 func shownCells(stored verb.Scan, visit func(verb.Entry) error) error {
 	var failed error
 	next, stop := iter.Pull(func(yield func(verb.Entry) bool) {
@@ -59,8 +60,8 @@ func compareEntries(a, b verb.Entry) int {
 	return cmp.Or(cmp.Compare(a.Group, b.Group), bytes.Compare(a.Key, b.Key))
 }
 
-// shownSealed is TableSpec.Shown for sealedTable, in which a pack precedes the tree of its key. The
-// sealed panes of the pack join that tree.
+// shownSealed visits the entries that "weir state" shows for sealedTable, in which a pack precedes
+// the tree of its key. The sealed panes of the pack join that tree.
 func shownSealed(stored verb.Scan, visit func(verb.Entry) error) error {
 	return btree.ShowLeaves(func(add func(verb.Entry) error) error {
 		return stored(sealedTable, func(e verb.Entry) error { return addAsNode(e, add) })

@@ -20,7 +20,7 @@ func Deadlines(c *verb.Compiler, arg verb.Arg) Spec {
 	return eachMillisecond()
 }
 
-// NewUntil is New for records that name the end of their window themselves.
+// NewUntil returns the window operator for records that name the end of their window themselves.
 func NewUntil(ctx *verb.Context, end verb.Expression, contents Contents) (verb.Operator, error) {
 	s, err := openStore(ctx, contents)
 	if err != nil {

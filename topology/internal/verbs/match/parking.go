@@ -53,7 +53,7 @@ type parking struct {
 	empty  [][]byte
 
 	call *keyed.Call
-	// storedHead is parked.head at the start of the call.
+	// storedHead is the number of the first parked run at the start of the call.
 	storedHead int64
 	// value, key and buf are scratch memory.
 	value    entry

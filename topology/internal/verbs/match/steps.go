@@ -37,7 +37,8 @@ func stepsOf(pattern rowpattern.Pattern) (steps []patternStep) {
 // mayEnd reports whether a run is a match if it ends with count records in this step.
 func (s *patternStep) mayEnd(count int) bool { return count >= s.Min && !s.requiredFollows }
 
-// mustEnd is mayEnd for a run in which no greedy step waits for more records.
+// mustEnd reports whether a run is a match if it ends with count records in this step, and no
+// greedy step waits for more records.
 func (s *patternStep) mustEnd(count int) bool {
 	return s.mayEnd(count) && !s.greedyFollows && (!s.greedy || count == s.Max)
 }

@@ -35,7 +35,8 @@ type Call struct {
 // String returns the call as in a pipeline file. Checkpoints store it as a meaning.
 func (c Call) String() string { return c.spelled(time.Duration.String) }
 
-// inMessage is String for a message.
+// inMessage returns the call as in a pipeline file, with its durations in the form that messages
+// use.
 func (c Call) inMessage() string { return c.spelled(duration.Format) }
 
 func (c Call) spelled(spell func(time.Duration) string) string {

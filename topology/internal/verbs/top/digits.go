@@ -8,7 +8,8 @@ import (
 // wordLimit is the least number with more digits than a word has bytes.
 const wordLimit = 100_000_000
 
-// appendPositive is appendTerm for an integer from 1 to below wordLimit squared, as most ranks are.
+// appendPositive appends one value of a rank that is an integer from 1 to below wordLimit squared,
+// as most are.
 func appendPositive(dst []byte, n uint64, descending bool) []byte {
 	const zeros, sign = 0x3030303030303030, 1 << 63
 	var flip, low uint64

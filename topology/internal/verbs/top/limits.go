@@ -19,7 +19,7 @@ type limits [cachedLimits]limit
 type limit struct {
 	list  []byte
 	group record.KeyGroup
-	// used is retracting.calls at the last use.
+	// used is the operator's count of uses when this limit was last used.
 	used uint64
 	// last is a key in the tree after which no row is in the list. It is empty if that is unknown.
 	last []byte

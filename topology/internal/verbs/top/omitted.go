@@ -45,7 +45,8 @@ func (k *ranking) rowsOfSlot(was *listing, i int, is *listing, j int) (before, a
 	return before, after, err
 }
 
-// wholeRow is listing.row for a row that may be omitted. The tree of the list must be selected.
+// wholeRow returns the text of row i, and reads it from the tree if the listing omits it. The tree
+// of the list must be selected.
 func (k *ranking) wholeRow(l *listing, i int, scratch *[]byte) ([]byte, error) {
 	if text := l.row(i); text == nil || len(text) > 0 {
 		return text, nil

@@ -161,7 +161,7 @@ func appendNumber(dst, text []byte) []byte {
 	return appendDigits(dst, digits, exponent+int64(len(digits)-len(fraction)), negative)
 }
 
-// appendInt is appendNumber for the text of n.
+// appendInt appends n in the sortable form that its text would get as a JSON number.
 func appendInt(dst []byte, n int64) []byte {
 	var buf [20]byte
 	digits := strconv.AppendInt(buf[:0], n, 10)

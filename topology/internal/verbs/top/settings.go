@@ -18,7 +18,8 @@ import (
 // settings are the compiled keys of an operator. Each subtask has its own copy.
 type settings struct {
 	places
-	// placeField is top.place_as as a JSON string, or nil.
+	// placeField is the name of the field that gets a row's place (the option top.place_as), as a
+	// JSON string, or nil.
 	placeField []byte
 	// changes is true for top.output: changes.
 	changes bool

@@ -11,8 +11,9 @@ import (
 // shortRows is the greatest n for which a list is kept in one entry.
 const shortRows = 64
 
-// enterShort is enterLong for a list without ties that is one entry. It leaves the same rows and the
-// same cell. done is false for any other list, and nothing has changed then.
+// enterShort offers a row that qualifies to a list without ties that is stored as one entry. It
+// leaves the same rows and the same cell as the general path, enterLong. done is false for any
+// other list, and nothing has changed then.
 func (h *running) enterShort(p *window.Pane, cell []byte) (done, listed bool, err error) {
 	count, added := binary.BigEndian.Uint64(cell), binary.BigEndian.Uint64(cell[addedAt:])
 	if h.shared || h.n > shortRows || count > uint64(h.n) {

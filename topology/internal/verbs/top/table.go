@@ -291,7 +291,8 @@ func (h *retracting) readList() (below bool, err error) {
 	return h.scanList()
 }
 
-// scanList is readList without the deferred changes.
+// scanList lists the best rows in the tree, and ignores the deferred changes. It reports whether
+// the current change is below all of them.
 func (h *retracting) scanList() (below bool, err error) {
 	h.limit.forget()
 	err = h.tree.Scan(nil, func(e btree.Entry) (bool, error) {

@@ -116,7 +116,8 @@ func (w *contents) readPartial(r *record.Record) bool {
 	return w.isPartial
 }
 
-// addPartial is Add for a partial result.
+// addPartial merges the current partial result into a cell. It returns nil if the cell has changed
+// in place.
 func (w *contents) addPartial(cell []byte) ([]byte, error) {
 	acc, err := w.accumulators.Merge(cell, w.partial)
 	if len(acc) == len(cell) {

@@ -76,8 +76,8 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 	return c
 }
 
-// CompareTypes is Compare, and also reports whether a stored value may not fit its new type. If
-// mayCheck is false, such a field is incompatible.
+// CompareTypes tells whether the stored state fits s, and also reports whether a stored value may
+// not fit its new type. If mayCheck is false, such a field is incompatible.
 func (s *State) CompareTypes(stored verb.State, mayCheck bool) (c verb.Comparison, checks bool) {
 	was, ok := stored.(*State)
 	switch {

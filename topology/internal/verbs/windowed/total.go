@@ -25,7 +25,8 @@ func appendPayload(dst []byte, v row.Value) []byte {
 	return append(append(dst, fixed[:]...), v.Text()...)
 }
 
-// addPayload is Accumulators.AddOne for a result of appendPayload.
+// addPayload decodes the value in payload, and adds it to one field with weight 1, or retracts it
+// with -1.
 func addPayload(a *accumulate.Accumulators, acc []byte, column int, payload []byte, weight int64) ([]byte, error) {
 	if len(payload) < row.FixedSize || row.TextSize(payload) != uint64(len(payload)-row.FixedSize) {
 		return nil, errCorrupt

@@ -32,7 +32,7 @@ type myCodec struct {
 	// labels is nil unless the type is enum or set.
 	labels        []string
 	autoIncrement bool
-	// zone is mySession.zone.
+	// zone is the time zone of the URL. A DATETIME has the time of a clock there.
 	zone *time.Location
 	// field is the kind of the column's field, if that is known.
 	field schema.Kind

@@ -10,14 +10,16 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// A redrive holds one page of rejects, without their values.
+// A sink can put the records that the database refuses into a table of rejects. A redrive tries
+// them again. It reads that table page by page, and holds one page in memory, without the values.
 const maxPageRejects, maxPageKeyBytes = 100_000, 32 << 20
 
 // reject is a record in the table of rejects.
 type reject struct {
 	version
 	key []byte
-	// rows identifies the rows of the record. A record that was read twice has two.
+	// rows identifies the rows of the table of rejects that hold the record. A record that was read
+	// twice has two.
 	rows string
 }
 
@@ -27,7 +29,7 @@ type rejectStore struct {
 	topic string
 }
 
-// page returns the next rejects after a place, in order.
+// page returns the rejects that follow a partition and offset, in that order.
 func (s rejectStore) page(ctx context.Context, c *conn, after place) ([]reject, error) {
 	rows, err := s.pageRows(ctx, c, after)
 	if err != nil {
@@ -89,7 +91,8 @@ func (s rejectStore) explain(ctx context.Context, c *conn, r reject, reason erro
 	return err
 }
 
-// retire marks r as superseded. The topic may not show that any more at the next redrive.
+// retire marks r as superseded by a newer record of its key. The mark is needed because the topic
+// may have lost that record by the next redrive.
 func (s rejectStore) retire(ctx context.Context, c *conn, r reject) error {
 	_, err := s.change(ctx, c, r, s.table.retireStatement())
 	return err

@@ -60,7 +60,8 @@ func (t *columnType) appendScalar(dst, value []byte) ([]byte, error) {
 
 func (t *columnType) isInstant() bool { return t.class == timestampClass || t.class == dateClass }
 
-// appendText is appendScalar for a value without quotes.
+// appendText appends a value, given as text without quotes, in the form that the column takes. The
+// text for a column of bytes is base64.
 func (t *columnType) appendText(dst, text []byte) ([]byte, error) {
 	if t.class == intClass && t.rounds {
 		text = nearestInteger(text)

@@ -18,7 +18,8 @@ type writer struct {
 	// stored is the cursor that the writer expects in weir_offsets.
 	stored  cursor
 	parking parking
-	// lastTaken is stored.taken as of the last Resume with parked changes.
+	// lastTaken is the number of records that the writer had taken at the last Resume with parked
+	// changes.
 	lastTaken int64
 	// truncatedTo is the offset to which endReplay has found the log truncated, or nil. Resume takes it.
 	truncatedTo *int64
