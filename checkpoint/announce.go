@@ -12,7 +12,7 @@ func (c *Catalog) Announce(ctx context.Context, run string) error {
 	return err
 }
 
-// Announced says whether a run is announced in this store.
+// Announced reports whether a run is announced in this store.
 func (c *Catalog) Announced(ctx context.Context, run string) (bool, error) {
 	return exists(ctx, c.store, c.announcement(run))
 }

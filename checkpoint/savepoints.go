@@ -107,7 +107,7 @@ func (s *Saved) Verify(ctx context.Context) error {
 	return (&Catalog{store: s.store}).Verify(ctx, m)
 }
 
-// has says whether files of the savepoint were written under a token.
+// has reports whether files of the savepoint were written under a token.
 func (s *Saved) has(token string) bool {
 	for _, b := range s.files() {
 		if strings.HasPrefix(b.Name, token+"/") {

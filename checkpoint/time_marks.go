@@ -11,7 +11,7 @@ type TimeMark struct {
 	Topic     string         `json:"topic"`
 	TopicID   record.TopicID `json:"topic_id"`
 	Partition int32          `json:"partition"`
-	// From is EventTime.From.
+	// From is a digest of the expression that gives the event time.
 	From     string `json:"from"`
 	Offset   int64  `json:"offset"`
 	Greatest int64  `json:"greatest"`

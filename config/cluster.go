@@ -90,7 +90,7 @@ func (c *Cluster) resolve(l *layers, job, stateDir string) {
 	c.Advertise = cmp.Or(c.Advertise, c.ownPeer(), c.ownListen())
 }
 
-// given says whether a section is in the file, or a key of it is set elsewhere.
+// given reports whether a section is in the file, or a key of it is set elsewhere.
 func (l *layers) given(section string) bool {
 	return l.doc.nodes[section] != nil || slices.ContainsFunc(l.keys, func(k Key) bool {
 		return strings.HasPrefix(k.Path, section+".") && l.origin(k.Path, k.Environment(), k.Flag).Layer != "default"
@@ -184,7 +184,7 @@ func (c *Cluster) validateAddresses(check checker) {
 		"%q is not an address that other instances can connect to, expected host:port", c.Advertise)
 }
 
-// isDialable says whether a text is the address of one machine.
+// isDialable reports whether a text is the address of one machine.
 func isDialable(address string) bool {
 	host, _, _ := net.SplitHostPort(address) // IsAddress tells whether it is one
 	return IsAddress(address) && !net.ParseIP(host).IsUnspecified()

@@ -94,7 +94,7 @@ func (s *S3) validate(check checker) {
 	TLS{CA: s.CA}.validateFiles("checkpoint.s3", nil, check)
 }
 
-// isServer says whether a text is the URL of a server, without a path.
+// isServer reports whether a text is the URL of a server, without a path.
 func isServer(text string) bool {
 	u, err := url.Parse(text)
 	return err == nil && (u.Scheme == "https" || u.Scheme == "http") && u.Hostname() != "" && u.User == nil &&

@@ -64,7 +64,7 @@ func (d *document) secret(n *yaml.Node, path string) string {
 	return text
 }
 
-// secretText is text with errors that quote no part of the value.
+// secretText returns a scalar with its variables replaced. Its errors quote no part of the value.
 func (d *document) secretText(n *yaml.Node, path string) (string, bool) {
 	if _, err := envref.Expand(n.Value); errors.Is(err, envref.ErrSyntax) {
 		d.fault(n, path, "has an invalid variable reference, %v", envref.ErrSyntax)

@@ -102,7 +102,8 @@ func (f *flattener) copy(n *yaml.Node, path string, depth int) *yaml.Node {
 	return flat
 }
 
-// shortPath is join for messages. It cuts long names, which aliases could multiply.
+// shortPath appends a name to a path, for messages. It cuts long names, which aliases could
+// multiply.
 func shortPath(path, name string) string {
 	const longest = 256
 	path = join(path, name)

@@ -81,7 +81,7 @@ func (c *Checkpoint) leastTimeout() time.Duration {
 	return max(2*c.Interval+8*time.Second, turns*5/4).Round(time.Second)
 }
 
-// IsAddress says whether a text is host:port, as a broker's address has to be.
+// IsAddress reports whether a text is host:port, as a broker's address has to be.
 func IsAddress(text string) bool {
 	host, port, err := net.SplitHostPort(text)
 	number, bad := strconv.ParseUint(port, 10, 16)

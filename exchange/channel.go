@@ -74,7 +74,7 @@ func newChannel(o MeshOptions, wakeSender, wakeReceiver func()) *Channel {
 // Full reports whether the channel applies backpressure. wakeSender is called when that ends.
 func (c *Channel) Full() bool { return c.full.Load() }
 
-// Empty says whether Receive would return nothing.
+// Empty reports whether Receive would return nothing.
 func (c *Channel) Empty() bool { return c.length.Load() == 0 }
 
 // Bytes returns the memory that the queued batches keep alive.

@@ -47,7 +47,7 @@ func (c *Channel) overtake(n record.CheckpointID) (records []record.Record, foun
 	return own.Records, true
 }
 
-// Leaves says whether the receiver is at another instance.
+// Leaves reports whether the receiver is at another instance.
 func (c *Channel) Leaves() bool { return c.leaves }
 
 // Passed returns the last barrier that was removed from the queue, or 0. If the channel leads to

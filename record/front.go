@@ -16,7 +16,7 @@ type Front struct {
 	// Greatest is the greatest time of any record, apart from those of a fast clock.
 	Greatest int64
 	// Current is the wall-clock time at which no partition had a backlog. It falls to NoTime while one
-	// has, and behind an operator that still holds a part of it.
+	// has, and downstream of an operator that still holds a part of it.
 	Current int64
 	// Written is the Kafka timestamp that the slowest partition has reached, or the earliest one that
 	// an operator still holds. It is NoTime until each partition with unread records has delivered one.
@@ -54,14 +54,15 @@ func (f Front) Raise(next Front) Front {
 	}
 }
 
-// Pending returns f behind an operator that may have a result for the time t, once more input has come.
+// Pending returns f downstream of an operator that may have a result for the time t, once more
+// input has come.
 func (f Front) Pending(t int64) Front {
 	f.Read = min(f.Read, t)
 	f.Settled = min(f.Settled, t)
 	return f
 }
 
-// HeldAt returns w behind an operator that is still working on the records from the time t on.
+// HeldAt returns w downstream of an operator that is still working on the records from the time t on.
 func (w Watermark) HeldAt(t int64) Watermark {
 	w.Time = min(w.Time, t)
 	w.Front = w.Front.Pending(t)

@@ -37,7 +37,7 @@ func (c *chain) roundAwaitsReplies() bool {
 	return c.awaitedRound > c.answeredRound && c.asyncBusy() && time.Since(c.awaitedSince) < rounds.Patience
 }
 
-// passRound returns the round of lookups behind the asynchronous step of c. Like an aligned barrier, a
+// passRound returns the round of lookups after the asynchronous step of c. Like an aligned barrier, a
 // round keeps later records out until the earlier ones have their replies, but only for a time.
 func (c *chain) passRound(arrived int64) int64 {
 	if arrived > c.awaitedRound {

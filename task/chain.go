@@ -122,8 +122,9 @@ func (c *chain) blocked() blocker {
 // ready reports whether c may process records.
 func (c *chain) ready() bool { return c.blocked() == notBlocked }
 
-// mayReplay is ready for records that the chain has taken already. A paused step holds those.
-// Records that have passed a full asynchronous step must go on, because that step waits for them.
+// mayReplay reports whether c may process records for a target that it has taken already. A paused
+// step holds those. Records that have passed a full asynchronous step must go on, because that step
+// waits for them.
 func (c *chain) mayReplay(to topology.Target) bool {
 	b := c.blocked()
 	if b == blockedByCalls {

@@ -25,7 +25,8 @@ func newFailingRows(s *Subtask, i int) *failing.Rows {
 	}}
 }
 
-// holdOrReject is reject, except that the error of a table's row waits for a settled barrier.
+// holdOrReject applies on_error to a record that step i cannot process. The error of a table's row
+// first waits for a settled barrier.
 func holdOrReject(s *Subtask, i int, r *record.Record, cause error) error {
 	st, planned := &s.steps[i], &s.opts.Plan.Steps[i]
 

@@ -75,7 +75,7 @@ type partedSteps interface {
 	Part(bytes int) (rest []record.Record, err error)
 }
 
-// processPart is process for the first records of b. It returns the others.
+// processPart passes the first records of b through the fused run, and returns the others.
 func (run *fusedRun) processPart(s *Subtask, b *record.Batch) (rest []record.Record, err error) {
 	encode := run.begin(s, b)
 	err = s.steps[run.steps[0]].call(func(topology.Operator) (err error) {

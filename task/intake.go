@@ -28,7 +28,7 @@ type intake struct {
 	// size is the limit of the last batch, and room was the result of leastRoom before that batch.
 	size, room int
 	// stride is the limit of a batch if the room is less. It grows while few records reach a service,
-	// as behind a filter or a window.
+	// as downstream of a filter or a window.
 	stride int
 }
 

@@ -60,7 +60,8 @@ func leadsToLookup(p *topology.Plan, part topology.LookupPart, targets ...topolo
 	return slices.ContainsFunc(p.Downstream(targets...), func(step int) bool { return p.Steps[step].Lookup == part })
 }
 
-// connect finds the nodes that the rounds pass. Behind the last step of a table, those are only edges.
+// connect finds the nodes that the rounds pass. Downstream of the last step of a table, those are
+// only edges.
 func (l *lookups) connect(p *topology.Plan, nodes map[topology.Target]*watermarkNode) {
 	for t, n := range nodes {
 		if t.Kind == topology.ToEdge {

@@ -11,8 +11,8 @@ import (
 // records can produce results from state that are thousands of times their own size.
 const partBytes = 1 << 20
 
-// processParts is process for an operator with chunked output. Under backpressure, the unprocessed
-// records go to the chain's replay queue. All pending output of a barrier is processed,
+// processParts runs an operator with chunked output, and what follows it. Under backpressure, the
+// unprocessed records go to the chain's replay queue. All pending output of a barrier is processed,
 // because its results belong before it. Chain 0 also processes all, because nothing replays its
 // queue.
 func (s *Subtask) processParts(i int, b *record.Batch) error {

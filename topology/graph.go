@@ -51,7 +51,8 @@ func (g *Graph) inner() *dag.Graph {
 	return inner
 }
 
-// nodes is inner with the facts about streams that were derived when g was compiled.
+// nodes returns the compiler's graph with the current nodes of g, and with the facts about streams
+// that were derived when g was compiled.
 func (g *Graph) nodes() *dag.Graph {
 	inner := *cmp.Or(g.compiled, &dag.Graph{})
 	inner.Job = g.Job

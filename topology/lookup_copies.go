@@ -10,9 +10,14 @@ import (
 
 // LookupCopies restores the lookups that store their whole table once in each subtask. Unlike other
 // state, such a table does not follow its key groups when a job is rescaled.
+//
+// Each copy is stored under a fixed key, called a lane, that belongs to one subtask. If a job grows
+// from two subtasks to four, it needs four copies under other lanes. The restore then writes each
+// stored row to all of those.
 type LookupCopies struct {
 	stored *Blueprint
-	// lanes and groups are those of the new plan.
+	// lanes are the keys under which the new plan stores the copies. groups is its number of key
+	// groups.
 	lanes  []string
 	groups int
 }
@@ -22,7 +27,8 @@ func NewLookupCopies(p *Plan, stored *Blueprint) *LookupCopies {
 	return &LookupCopies{stored: stored, lanes: join.StoringLanes(p.Owners), groups: p.Groups}
 }
 
-// Move reports whether the entries of t must pass through Place, even if t.Rewrites is false.
+// Move reports whether the step of t has stored its copies under other lanes. Its entries must then
+// pass through Place, even if the edit does not rewrite them.
 func (c *LookupCopies) Move(t *Transition) bool { return HasEntries(t, c.hadOtherLanes) }
 
 func (c *LookupCopies) hadOtherLanes(step string) bool {

@@ -14,7 +14,7 @@ type Timed = dag.Timed
 // an aggregate that keeps long strings.
 type Parted = dag.Parted
 
-// Gated is an Operator behind a source that may need something before it can process a batch.
+// Gated is an Operator after a source that may need something before it can process a batch.
 type Gated = dag.Gated
 
 // OperatorContext is what an operator is built with.

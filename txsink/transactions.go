@@ -160,8 +160,8 @@ func (t *Transactions) tried(err error) {
 	}
 }
 
-// triedInTime is tried without CONCURRENT_TRANSACTIONS, which is normal while the previous
-// transaction completes.
+// triedInTime notes the outcome of a request, unless that is CONCURRENT_TRANSACTIONS, which is
+// normal while the previous transaction completes.
 func (t *Transactions) triedInTime(err error) {
 	if !errors.Is(err, sarama.ErrConcurrentTransactions) {
 		t.tried(err)

@@ -80,7 +80,7 @@ type Key struct {
 	ID int
 	// answered is true once an SSTable has yielded a value or a tombstone for the key.
 	answered bool
-	// hash is the result of filterHash.
+	// hash is the hash of the key that the filters of SSTables use.
 	hash uint32
 }
 

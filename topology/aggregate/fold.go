@@ -161,7 +161,8 @@ func (f *fold) upsert(group record.KeyGroup, key []byte) (entry []byte, found bo
 	return f.stored, true, nil
 }
 
-// current is upsert with the TTL by processing time.
+// current returns the entry of a key for a change in place. It first applies the TTL by processing
+// time, if there is one.
 func (f *fold) current(group record.KeyGroup, key []byte) ([]byte, error) {
 	entry, found, err := f.upsert(group, key)
 	if err != nil || f.uptime == nil {

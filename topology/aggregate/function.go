@@ -47,7 +47,7 @@ func Parse(name string) (Function, bool) {
 	return Function(f), ok
 }
 
-// Accepts says whether arguments of type t can be folded, and what is wanted if not.
+// Accepts reports whether arguments of type t can be folded, and tells what is wanted if not.
 func (f Function) Accepts(t row.Type) (ok bool, want string) {
 	return accumulate.Function(f).Accepts(t)
 }

@@ -52,7 +52,7 @@ func within(params ...any) (any, error) {
 	return v.Go(), err
 }
 
-// isWithin says whether v is one of the ints of a range. Floats that are whole count as such.
+// isWithin reports whether v is one of the ints of a range. Floats that are whole count as such.
 func isWithin(v, least, most row.Value) (row.Value, error) {
 	whole := func(v row.Value) bool {
 		if v.Kind() == row.IsDecimal {
@@ -80,7 +80,7 @@ func constants(list *ast.ArrayNode) ast.Node {
 	return &ast.ConstantNode{Value: texts}
 }
 
-// among says whether a list or a set of texts has an element.
+// among reports whether a list or a set of texts has an element.
 func among(params ...any) (any, error) {
 	if texts, ok := params[1].(map[string]bool); ok {
 		text, ok := params[0].(string)

@@ -28,7 +28,7 @@ type Frame struct {
 	document []byte
 	// further are the members that AlsoFind has added to those of the scope.
 	further []string
-	// found is the result of Found.
+	// found has the text of the members of the loaded record, with nil for an absent one.
 	found   [][]byte
 	finder  *lazyjson.Finder
 	decoded decodedMember

@@ -32,7 +32,7 @@ func (exactJSON) Visit(node *ast.Node) {
 	}
 }
 
-// readsJSON says whether an expression has a call of fromJSON.
+// readsJSON reports whether an expression has a call of fromJSON.
 func readsJSON(n ast.Node) bool {
 	return ast.Find(n, func(n ast.Node) bool {
 		b, ok := n.(*ast.BuiltinNode)

@@ -99,7 +99,7 @@ type Program struct {
 	objects map[string]row.Schema
 	// decimals is true if a part of the expression is a decimal.
 	decimals bool
-	// timesAsText is the result of ComparesTimesAsText.
+	// timesAsText is true if the program compares the texts of times that may have different forms.
 	timesAsText bool
 	// legacy is the program under the legacy rules, and isLegacy marks that one; see Legacy.
 	legacy                 *Program
@@ -139,7 +139,7 @@ func (p *Program) Names() (names []string) {
 	return names
 }
 
-// Constant says whether the expression names nothing of the record.
+// Constant reports whether the expression names nothing of the record.
 func (p *Program) Constant() bool { return p.literal }
 
 // attributes are the names that every record has, with their types.
@@ -368,7 +368,8 @@ func misjudged(n ast.Node) bool {
 	return false
 }
 
-// passesOn says whether the result of an operator has a type that follows from those of its operands.
+// passesOn reports whether the result of an operator has a type that follows from those of its
+// operands.
 func passesOn(operator string) bool { return slices.Contains([]string{"+", "-", "*", "??"}, operator) }
 
 // certain are the functions whose results have one type, whatever they are given.

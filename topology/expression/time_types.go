@@ -111,7 +111,7 @@ func (o *timeOperands) values(n ast.Node) []scalar.Node {
 	return []scalar.Node{o.scope.lower(o.source, n)}
 }
 
-// elements is values for the elements of a list.
+// elements returns the nodes whose values the elements of a list may have.
 func (o *timeOperands) elements(list ast.Node) []scalar.Node {
 	lowered := o.scope.lower(o.source, list)
 	if literal, ok := lowered.(scalar.Call); ok && literal.Fn == "list" {

@@ -123,7 +123,8 @@ func (w *valueWatch) around(read evaluator) evaluator {
 	}
 }
 
-// emit is around for the fast path. w and x may be nil.
+// emit adds an instruction to the fast path that shows the value of x to the watch. w and x may be
+// nil.
 func (w *valueWatch) emit(b *typed.Builder, x *typed.Register) *typed.Register {
 	if w == nil {
 		return x

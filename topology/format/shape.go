@@ -115,7 +115,7 @@ func (s *Shape) String() string {
 	return "the fields " + strings.Join(columns, ", ")
 }
 
-// Same says whether records of s can take the place of records of t.
+// Same reports whether records of s can take the place of records of t.
 func (s *Shape) Same(t *Shape) bool {
 	if !maps.EqualFunc(s.Objects, t.Objects, func(a, b row.Schema) bool { return slices.Equal(a.Columns, b.Columns) }) {
 		return false

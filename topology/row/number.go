@@ -43,7 +43,8 @@ func number(raw []byte) (Value, error) {
 	return floatOf(f, raw, isShort(raw)), nil
 }
 
-// floatOf returns the float f, which was read from raw. short is the result of isShort.
+// floatOf returns the float f, which was read from raw. short is true if raw has no exponent and at
+// most 15 digits.
 func floatOf(f float64, raw []byte, short bool) Value {
 	if short && raw[len(raw)-1] != '0' && math.Abs(f) >= 1e-6 {
 		return OfFloat(f)

@@ -113,7 +113,7 @@ func OfString(s string) Value { return Value{kind: IsString, view: s} }
 // Kind tells what v is.
 func (v Value) Kind() Kind { return v.kind }
 
-// IsNull says whether v is null.
+// IsNull reports whether v is null.
 func (v Value) IsNull() bool { return v.kind == Null }
 
 // ContainsNull reports whether v is a list or an object with a null at any depth.

@@ -18,7 +18,8 @@ func (v *Files) find(key []byte, entry func() ([]byte, error)) (r Reference, fou
 	return v.resolve(v.index.find(key), entry)
 }
 
-// resolve is find with the result of the index lookup given.
+// resolve returns the reference to the newest value of a key, given its location in the index. If
+// the index does not have the key, resolve calls entry for the database entry.
 func (v *Files) resolve(location uint64, entry func() ([]byte, error)) (r Reference, found bool, err error) {
 	switch location {
 	case deleted:

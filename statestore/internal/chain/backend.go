@@ -92,7 +92,8 @@ type snapshot struct {
 	kind   kind
 	// unflushed estimates the size of the live entries that the databases do not have.
 	unflushed int64
-	// mergeIsWasted is the result of planner.mergeIsWasted.
+	// mergeIsWasted is true if merging the deltas would not pay, because a flush or a delta
+	// compaction will soon replace them.
 	mergeIsWasted bool
 	// reviewed is true once the snapshot has advanced the reclaim.
 	reviewed bool

@@ -246,7 +246,8 @@ func (d *DB) Scan(table uint32, group record.KeyGroup, from []byte, f func(key, 
 	return d.scanValues(append(layout.AppendPrefix(nil, table, group), from...), layout.UpperBound(table, group), f)
 }
 
-// scanValues is scan with the operator's keys and values in place of the database's.
+// scanValues calls f for each key in [lower, upper), with the operator's key and value in place of
+// the database's.
 func (d *DB) scanValues(lower, upper []byte, f func(key, value []byte) error) error {
 	d.blobs.Readers.RLock()
 	defer d.blobs.Readers.RUnlock()

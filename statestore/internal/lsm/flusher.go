@@ -104,8 +104,8 @@ func (f *Flusher) beginSSTable(path string, d *DB, tables []string, from int) (*
 	return w, writeAbout(w, f.set.config.Groups, tables, from)
 }
 
-// ingestChanges is ingest for an SSTable with metadata for the given number of tables. Ingesting
-// the same content twice does no harm.
+// ingestChanges makes the database ingest an SSTable that has metadata for the given number of
+// tables. Ingesting the same content twice does no harm.
 func (f *Flusher) ingestChanges(ctx context.Context, d *DB, path string, tables int) error {
 	if err := f.ingest(ctx, d, path); err != nil {
 		return fmt.Errorf("ingesting state changes into Pebble: %w", err)

@@ -49,8 +49,8 @@ func (s *shard) takeOutgrown(key []byte, least, most int) (ref uint32, e entry) 
 	return ref, e
 }
 
-// outgrow is relocate for an entry of the current generation whose value grows by growth bytes, to
-// size. The old value stays readable until the next call.
+// outgrow gives a key a new entry in place of one of the current generation, whose value grows by
+// growth bytes, to size. The old value stays readable until the next call.
 func (t *Table) outgrow(s *shard, place int, hash uint32, size, growth int) (fresh entry, err error) {
 	ref := uint32(s.index[place])
 	old := s.arena.entry(ref)

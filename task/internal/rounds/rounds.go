@@ -51,7 +51,9 @@ type Input interface {
 
 // Local is what a subtask knows of itself.
 type Local struct {
-	// Passed and Loading are those of record.Rounds.
+	// Passed is the last round whose changes have reached all lookups of the subtask. Loading is
+	// true while the subtask reads the initial rows of a lookup's table, or the records of earlier
+	// rounds.
 	Passed  int64
 	Loading bool
 	// Undelivered is true while a batch of the Input has not reached the operators.

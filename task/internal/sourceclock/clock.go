@@ -63,7 +63,7 @@ type Clock struct {
 	// leads and surveyed are scratch memory.
 	leads    record.Leads
 	surveyed []record.Record
-	// own is the result of Job.
+	// own is what the other subtasks need to know of this one, as of the last Update.
 	own record.Watermark
 	// tick is the longest time between two calls of Update, while the input moves. moved is the time
 	// of the stopwatch at the last batch or change of a watermark.

@@ -121,7 +121,8 @@ func (p *checker) unread(what string, err error) {
 	}
 }
 
-// unreadSettings is unread for topic settings. It names the missing ACL once for all topics.
+// unreadSettings warns that the settings of a topic could not be checked, unless err is nil. It
+// names the missing ACL once for all topics.
 func (p *checker) unreadSettings(what string, err error) {
 	if errors.Is(err, kafka.ErrTopicDenied) {
 		p.warn("%s not checked: %s; grant this user the DescribeConfigs ACL on the job's topics",

@@ -37,7 +37,7 @@ func (v *verbCompilation) traceElements(made map[string]string) {
 		for field, source := range node.Scope.UnnestSources(p) {
 			made[field] = recipe.UnnestMeans(field, node.MeaningOf(source))
 		}
-	// This is map: top[0] behind a top, which takes the best row out of its list.
+	// This is map: top[0] downstream of a top, which takes the best row out of its list.
 	case node.Op == dag.Project && before != nil && before.Op == dag.TopN && isFirstElement(p.Scalar().Root):
 		for _, c := range before.In.Fields.Columns {
 			made[c.Name] = "top of " + dag.Meaning(&before.In, c.Name)

@@ -14,7 +14,7 @@ import (
 
 // When a row of a table changes, a reader takes back the effect of the old row, and adds that of
 // the new one. So it usually evaluates its expressions on the old row a second time, and must get
-// the same result. With filter: now() < expires, it might not, and a count behind the filter would
+// the same result. With filter: now() < expires, it might not, and a count downstream of the filter would
 // drift. This file makes a source a table, and refuses such uses of tables.
 //
 // ../doc.go defines "due time".

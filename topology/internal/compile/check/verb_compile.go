@@ -288,7 +288,7 @@ func (v *verbCompilation) edited(o written.OperatorSpec, edits []verb.Edit) {
 }
 
 // objects returns the known members of each column that only copies an object. After map: {buyer:
-// right} behind a join, buyer has the members of right, so buyer.name keeps its type.
+// right} downstream of a join, buyer has the members of right, so buyer.name keeps its type.
 func (v *verbCompilation) objects(columns []verb.Column) map[string]row.Schema {
 	objects := map[string]row.Schema{}
 	for _, c := range columns {

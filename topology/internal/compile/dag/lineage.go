@@ -31,10 +31,10 @@ type Lineage struct {
 	Tables []string
 	// Sources names the sources whose due times the records have. That excludes the table of a lookup.
 	Sources []string
-	// Joined is true behind a join other than a lookup.
+	// Joined is true downstream of a join other than a lookup.
 	Joined bool
 	// Computed is true if an operator has replaced the values of those sources. Edited is also true
-	// if one has changed single fields. Rekeyed is true behind a key change.
+	// if one has changed single fields. Rekeyed is true downstream of a key change.
 	Computed, Edited, Rekeyed bool
 	// Tolerant is true if on_error is not fail for some records.
 	Tolerant bool
@@ -111,7 +111,8 @@ func (g *Graph) AddOperator(o OperatorNode) {
 	if o.Compiled.MakesTable {
 		l.Sources = both.Sources
 	}
-	// The parts are unknown behind a join, and behind a verb that makes its own keys (KeyMeans).
+	// The parts are unknown downstream of a join, and downstream of a verb that makes its own keys
+	// (KeyMeans).
 	if o.Compiled.KeyMeans == "" && o.Sides == nil {
 		l.KeyParts = left.KeyPartsAfter(o.Key, o.In.Types)
 	}

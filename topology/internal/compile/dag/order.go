@@ -22,7 +22,7 @@ import (
 
 // Pace tells when the records of a stream come out.
 type Pace struct {
-	// Fixed is true behind a source with time.order: always, which is the default. OnDemand is true
+	// Fixed is true after a source with time.order: always, which is the default. OnDemand is true
 	// behind one with time.order: on_demand.
 	Fixed, OnDemand bool
 	// Waited is true if all records have waited for the watermark, so that sorting delays nothing.
@@ -185,7 +185,7 @@ func (o *OperatorNode) choosePace(inputsWaited, inOrder bool) {
 		return
 	}
 
-	// Behind the stage Sequence, the changes of each key ascend in time, so a reader can sort them.
+	// After the stage Sequence, the changes of each key ascend in time, so a reader can sort them.
 	p.ImmediateRows = !p.Waited && (!inOrder || o.Sequence != nil)
 	p.Waited = !p.ImmediateRows
 }

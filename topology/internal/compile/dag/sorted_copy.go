@@ -110,8 +110,8 @@ func (o *OperatorNode) SortedInputs() []string {
 }
 
 // CopyHasOtherRows reports whether an operator and its sorted copy can each get rows that the other
-// never gets. That is so behind a copied operator with state, whose intermediate rows depend on the
-// order of its input.
+// never gets. That is so downstream of a copied operator with state, whose intermediate rows depend
+// on the order of its input.
 func (g *Graph) CopyHasOtherRows(name string) bool {
 	edges := g.inputEdges()
 	for input := range reachable(edges, edges[name]) {

@@ -102,7 +102,7 @@ func (p *Plan) routeThrough(stream string, i int) ([]backfill.Route, error) {
 	switch {
 	case st.Owner.Kind == dag.SinkOwner:
 		// sink is nil if the backfill does not serve this sink. With Tombstones, the sink also
-		// deletes each scanned key whose row does not reach it, as behind a stricter filter.
+		// deletes each scanned key whose row does not reach it, as downstream of a stricter filter.
 		if sink := p.Backfill.Sink(st.Owner.Name, stream); sink != nil {
 			return []backfill.Route{{
 				Step: i, Tombstones: sink.Tombstones, Within: sink.Within, Guard: sink.Guard, Sink: sink.Name,
@@ -115,7 +115,7 @@ func (p *Plan) routeThrough(stream string, i int) ([]backfill.Route, error) {
 		return []backfill.Route{{Step: i}}, nil
 	case st.Keyed || st.Role == dag.RoleKey || st.Role == dag.RoleSide:
 		return nil, nil
-	// Behind this step, the records belong to its stream. The backfill lists its sinks and its
+	// Downstream of this step, the records belong to its stream. The backfill lists its sinks and its
 	// changed steps by such names.
 	case st.Role == dag.RoleVerb:
 		stream = st.Owner.Name

@@ -26,7 +26,7 @@ func madeBy(step string) results {
 	return results{step: step, origin: func(field string) string { return step + "." + field }}
 }
 
-// through returns r behind a step that passes the values on.
+// through returns r downstream of a step that passes the values on.
 func (r results) through(step string) results {
 	r.step = step
 	return r

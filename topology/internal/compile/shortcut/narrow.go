@@ -56,7 +56,7 @@ func filterInJoin(g *graph, o *dag.OperatorNode) []offer {
 
 	// f builds the plan of the join: the conditions to test, and the terms of an index (terms.go).
 	// Pairs is the scope in which conditions on both sides are compiled. j.inOn has the conditions
-	// of ON, and j.later has those behind the join.
+	// of ON, and j.later has those downstream of the join.
 	f := newTermFinder(j.storingJoin)
 	f.Pairs = expression.NewJoinScope(j.Sides[verb.Left].Shape, j.Sides[verb.Right].Shape)
 	conditions := slices.Clone(j.inOn)

@@ -66,7 +66,7 @@ func (g *graph) goesOnlyToNetSink(o *dag.OperatorNode) bool {
 	})
 }
 
-// copies describes the columns of a map behind a top, by their names.
+// copies describes the columns of a map downstream of a top, by their names.
 type copies map[string]copied
 
 // copied is a column that changes exactly when one column of the top does.

@@ -11,7 +11,7 @@ import (
 )
 
 // The rule key_lookup in pairs.go sends each record to the subtask of its lookup key, so two
-// records with one Kafka key can overtake each other. A SUM behind the lookup does not care.
+// records with one Kafka key can overtake each other. A SUM downstream of the lookup does not care.
 // LAST_VALUE does, and so does a sink. This file tells the two cases apart.
 //
 // ../doc.go defines "lookup".

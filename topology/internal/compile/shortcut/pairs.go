@@ -25,7 +25,7 @@ import (
 // scanningJoin is a join that would compare a record with all stored rows of its key.
 type scanningJoin struct {
 	*storingJoin
-	// inOn has the operands of the ANDs in join.on. later has the conditions behind the join, such as
+	// inOn has the operands of the ANDs in join.on. later has the conditions downstream of the join, such as
 	// those of WHERE.
 	inOn  []*expr.Expr
 	later []condition
@@ -241,7 +241,7 @@ func (j *scanningJoin) followsEdits() bool {
 }
 
 // filtering returns the plan in which the left join tests the comparison e itself, or nil. A row
-// that loses its match gets nulls, and must then fail e behind the join. That rules out a right
+// that loses its match gets nulls, and must then fail e downstream of the join. That rules out a right
 // operand such as COALESCE(right.n, 0).
 func (j *scanningJoin) filtering(e *expr.Expr) *pairing.Plan {
 	f := newTermFinder(j.storingJoin)

@@ -16,7 +16,7 @@ import (
 func warnOfRevisions(g *graph, o *dag.OperatorNode) {
 	j := g.asScanningJoin(o)
 	// TakesFilter is true for a left join with a table, which is how SQL joins such a subquery.
-	// j.later has the conditions behind the join.
+	// j.later has the conditions downstream of the join.
 	if j == nil || !j.state.TakesFilter() || !g.isRunningAggregate(o.Sides[verb.Right].From[0]) {
 		return
 	}

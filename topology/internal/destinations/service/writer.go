@@ -116,8 +116,9 @@ func (w *serviceWriter) succeeded() {
 }
 
 // failed prepares the next call after a failed one with sent records. If a record may be the cause,
-// the batch is halved at once. That delivers the records before a refused one, and gets below a size
-// limit of the service (413). suspect is the result of Caller.End.
+// the batch is halved at once. That delivers the records before a refused one, and gets below a
+// size limit of the service (413). suspect is true if a timeout points to the single record of the
+// call as its cause.
 func (w *serviceWriter) failed(cause *service.Error, sent int, suspect bool) error {
 	stats := &w.to.stats
 	stats.Retried()

@@ -143,7 +143,9 @@ func (p *page) seek(at int, key []byte) (before, found int) {
 	return before, at
 }
 
-// find is seek that also returns the end of the entry of key. Without such an entry, to equals from.
+// find searches for key from the position at on, and returns the range [from, to) of its entry.
+// Without such an entry, the range is empty, and lies where the entry belongs. before is the
+// position of the entry in front, or 0 if find has passed none.
 func (p *page) find(at int, key []byte) (before, from, to int) {
 	before, from = p.seek(at, key)
 	if from < len(p.bytes) {

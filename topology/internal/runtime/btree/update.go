@@ -57,7 +57,8 @@ func (t *Tree) updateLeaf(keys [][]byte, first int, f Updater) (next int, err er
 	return first + count, t.spliceUpdates(&p, start, end)
 }
 
-// descendWith is descend for the first of some sorted keys. It returns how many belong to that leaf.
+// descendWith opens the leaf for the first of some sorted keys. It returns how many belong to that
+// leaf.
 func (t *Tree) descendWith(p *page, keys [][]byte) (count int, err error) {
 	count = len(keys)
 	for depth, id := 0, uint64(root); ; depth++ {
@@ -77,7 +78,7 @@ func (t *Tree) descendWith(p *page, keys [][]byte) (count int, err error) {
 	}
 }
 
-// lookUp is find that returns the value of key, or nil.
+// lookUp returns the value of key, or nil, and the range of its entry in the page.
 func (p *page) lookUp(at int, key []byte) (value []byte, from, to int) {
 	_, from, to = p.find(at, key)
 	if from < to {

@@ -32,7 +32,7 @@ type Call struct {
 	resume  []byte
 	// due replaces the due time of the results, unless it is record.NoTime.
 	due int64
-	// inOrder is the result of InOrder.
+	// inOrder is true if the operator takes the record in the order of time.
 	inOrder bool
 	// released is true if the record has left the queue while record.Front.Settled was held back.
 	released bool

@@ -51,7 +51,7 @@ func (c *Call) UsedAt(t int64) int64 {
 	return t
 }
 
-// admitCarried is admit for a carried record.
+// admitCarried queues a record that has its time from a clock that an edit has replaced.
 func (b *backlog) admitCarried(r *record.Record) error {
 	b.carrying = true
 	b.waiting.add(r, carriedPlace)

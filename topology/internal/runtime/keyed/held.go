@@ -7,13 +7,22 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// An operator that is not Ordered may hold records: while a table is loading, while a record has
-// more results than one part, or after a change to Options.Arrival. Held records are queued at
-// record.Beginning, and leave the queue in their order of arrival. The order of such an item has a
-// sequence number in front of the origin, or no origin if the record has none of its own.
+// An operator that does not sort by time normally handles each record as it arrives. But sometimes
+// it must hold records back, and handle them later in their order of arrival:
 //
-// Items with the same time leave key by key. With Options.Holds, the records of different keys must keep
-// their order too, so their time is record.Beginning plus a sequence number. Plan version 2 adds nothing.
+//   - A lookup gets an order while its table of shops is still loading.
+//   - One record has more results than fit into one part, and the next records must not overtake
+//     it.
+//   - An edit has set order: arrival, and the state still has records that were waiting to be
+//     sorted.
+//
+// Held records use the same queue as timers, which sorts its items by time, key and a byte string
+// called the order. They get the earliest time, record.Beginning, so that they leave first. Their
+// order has a sequence number, followed by the origin if the record has one of its own.
+//
+// Items with the same time leave key by key. While a table is loading (Options.Holds), the records
+// of different keys must keep their order too, so the sequence number is added to their time as
+// well. Releases with plan version 2 did not add it.
 
 // afterHeld returns a time after all held records, and before every event time.
 func (o *Operator) afterHeld() int64 {

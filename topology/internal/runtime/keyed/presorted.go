@@ -14,7 +14,7 @@ import (
 // bypass tells whether the record of a call has bypassed the queue.
 type bypass struct {
 	active bool
-	// lastOfStep is the result of Call.LastOfStep.
+	// lastOfStep is true if no further record of the key has the same due time.
 	lastOfStep bool
 }
 

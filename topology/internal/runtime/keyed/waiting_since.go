@@ -36,7 +36,8 @@ func (m *barrierMarks) postpone(place int64) {
 	}
 }
 
-// pass notes barrier n. No record waits before the place least. The result is that of WaitingSince.
+// pass notes barrier n. No record waits before the place least. It returns the first barrier that
+// has found one of the waiting records, or 0 if none waits.
 func (m *barrierMarks) pass(n record.CheckpointID, least int64) record.CheckpointID {
 	switch {
 	case !m.added:

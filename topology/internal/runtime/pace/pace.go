@@ -47,7 +47,7 @@ type Step struct {
 	Mixes bool
 	// BothTimes is true for a deduplication that counts Kafka timestamps, even if its source replaces them.
 	BothTimes bool
-	// Joined is true behind a join. A pair has the Kafka timestamp of either of its records.
+	// Joined is true downstream of a join. A pair has the Kafka timestamp of either of its records.
 	Joined bool
 	// Retains is true if no later step depends on when the step removes a group over a stream.
 	Retains bool

@@ -22,8 +22,8 @@ import (
 // partition. Every release lets a change with a due time replace a row with a negative offset.
 type version struct{ partition, offset, due int64 }
 
-// noVersion is the version of an absent row, and of a row behind an operator. Earlier releases also
-// store it behind a source without event time.
+// noVersion is the version of an absent row, and of a row after an operator. Earlier releases also
+// store it after a source without event time.
 var noVersion = version{partition: -1, offset: -1}
 
 // onlyTopic is the topic tag of a source without a pattern.

@@ -27,7 +27,7 @@ func (s *State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
 	return keyed.Rewrite(buffered).Migration(eachRow(in.Row))
 }
 
-// RewriteRows returns the migration that converts the rows of the stage Rows behind an operator.
+// RewriteRows returns the migration that converts the rows of the stage Rows after an operator.
 func RewriteRows(convert func(row []byte) ([]byte, error)) verb.Migration {
 	buffered := keyed.Rewrite(func(r *record.Record) ([]byte, error) { return convert(r.Value) })
 	return buffered.Migration(eachRow(convert))

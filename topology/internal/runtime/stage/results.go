@@ -5,7 +5,7 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// StoreResults puts the stage Rows behind a verb if its input is a table. The operator
+// StoreResults puts the stage Rows after a verb if its input is a table. The operator
 // must then use OpenChange.
 func StoreResults(compiled *verb.Compiled, in *format.Shape) {
 	if in.Table {

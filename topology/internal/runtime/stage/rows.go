@@ -135,7 +135,7 @@ func (s *State) renderRow(e verb.Entry, _ verb.GroupValues) (verb.Rendered, erro
 type rows struct {
 	table verb.Table
 	group func(*record.Record) record.KeyGroup
-	// byOffset is true behind a source with event time. Its changes come in the order of their due
+	// byOffset is true after a source with event time. Its changes come in the order of their due
 	// times, but within a partition the highest offset must win, as in compaction. It is also true for
 	// each change that was waiting when the source lost its event time.
 	byOffset bool
@@ -147,7 +147,8 @@ type rows struct {
 	arrival bool
 	// ascends is true if a reader sorts changes that were made on arrival; see ascending.go.
 	ascends bool
-	// versions and datedDeletes are those of SourceOptions.
+	// versions makes the table emit changes for both kinds of Readers. datedDeletes is true if a
+	// tombstone may be due long after the changes that follow it.
 	versions, datedDeletes bool
 	// claims and encodedClaims are scratch memory.
 	claims        claims
@@ -156,7 +157,7 @@ type rows struct {
 	forgets, final bool
 	// borrowed is true if the operator upstream of the stage stores the rows; see borrowed.go.
 	borrowed bool
-	// ofSource is false behind an operator.
+	// ofSource is false after an operator.
 	ofSource  bool
 	reject    step.Reject
 	notices   *notice.Counters
@@ -171,7 +172,7 @@ type rows struct {
 	prune func(*record.Batch, *record.Record)
 }
 
-// NewRows returns the operator of the stage Rows behind an operator.
+// NewRows returns the operator of the stage Rows after an operator.
 func NewRows(ctx *verb.Context) (verb.Operator, error) { return newRows(ctx, &rows{}) }
 
 // SourceOptions describe the table of a source with event time.
@@ -186,7 +187,7 @@ type SourceOptions struct {
 	DatedDeletes bool
 }
 
-// NewSourceRows returns the operator of the stage Rows behind a source.
+// NewSourceRows returns the operator of the stage Rows after a source.
 func NewSourceRows(ctx *verb.Context, o SourceOptions) (verb.Operator, error) {
 	h := &rows{
 		byOffset: ctx.Timed, arrival: ctx.Timed && o.Arrival, ofSource: true, topicTags: topicTags(ctx),
@@ -257,7 +258,8 @@ func (h *rows) Record(c *keyed.Call, r *record.Record) error {
 	return h.apply(c, r, &s, last)
 }
 
-// apply applies a change to the state s of its key. last is the result of keyed.Call.LastOfStep.
+// apply applies a change to the state s of its key. last is true if no further record of the key
+// has the same due time.
 func (h *rows) apply(c *keyed.Call, r *record.Record, s *storedRow, last bool) error {
 	switch {
 	case h.forgets && r.Side == Forget:

@@ -1,4 +1,4 @@
-// Package stage holds the keyed steps that the planner adds around an operator or behind a source.
+// Package stage holds the keyed steps that the planner adds around an operator or after a source.
 // Each has state of its own, under a name such as totals.order, so an operator keeps its state when a
 // stage is added.
 package stage

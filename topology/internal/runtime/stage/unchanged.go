@@ -86,7 +86,8 @@ func (b baseRow) complete(r *record.Record, unchanged []rowkey.Unchanged, known 
 	return copied, nil
 }
 
-// completeOvertaken is complete for an older version of the row, which must not get a later value.
+// completeOvertaken gives an older version of the row the stored values of its unchanged columns.
+// That version must not get a value from a later one.
 func (b baseRow) completeOvertaken(r *record.Record, unchanged []rowkey.Unchanged, known []origin) error {
 	for _, u := range unchanged {
 		if u.Needed && !b.isAfter(r, b.originOf(u.Column, known)) {

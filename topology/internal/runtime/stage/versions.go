@@ -42,7 +42,8 @@ func (kind Readers) mark(headers []record.Header) []record.Header {
 	return append(slices.Clip(headers), record.Header{Key: []byte(kind), Value: []byte(record.InternalPrefix)})
 }
 
-// noteOvertaken updates the overtaken row after the change r. newer is the result of advance.
+// noteOvertaken updates the overtaken row after the change r. newer is true if r was newer than the
+// stored version.
 func (h *rows) noteOvertaken(c *keyed.Call, r *record.Record, s *storedRow, newer bool) {
 	switch {
 	case newer, s.row == nil, r.Value == nil && r.Offset > s.overtakenOffset:

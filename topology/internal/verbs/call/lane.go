@@ -23,7 +23,7 @@ type lane struct {
 	flight flight
 	landed atomic.Bool
 	err    error
-	// suspect is the result of caller.End.
+	// suspect is true if the call has timed out, and its single event seems to be the cause.
 	suspect bool
 	// size is the throttle's limit for the call, and took is the duration of the call.
 	size int

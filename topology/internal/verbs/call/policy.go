@@ -55,8 +55,9 @@ func (l *limits) failed(entries, events int, b blame) (isolated bool) {
 	return b != noBlame && l.blame >= maxStrikes*fullBlame
 }
 
-// timedOut is failed for a timeout, which counts only if the call was the only one in flight. suspect
-// is the result of service.Caller.End.
+// timedOut halves the size of calls after a timeout, and reports whether the call has a single
+// event that has failed often enough. The timeout counts against the event only if the call was the
+// only one in flight. suspect is true if the service had no other abandoned work either.
 func (l *limits) timedOut(entries, events int, suspect bool) (isolated bool) {
 	b := noBlame
 	if l.alone && suspect {

@@ -3,7 +3,7 @@
 // Package call batches the records, keeps their order, holds the watermark back and waits for the end
 // of an outage. This package supplies the keys, the cache and the results.
 //
-// Over a table, the verb looks up only the new row of a change. The stage Rows behind the verb
+// Over a table, the verb looks up only the new row of a change. The stage Rows after the verb
 // stores the result, and takes exactly that back later, whatever the database has by then.
 package lookup
 

@@ -127,7 +127,7 @@ func (e *evaluator) extend(r *boundReference, cell []byte, variable string) (_ [
 	return e.bytes[start:], err
 }
 
-// take is extend for all cells of a run.
+// take returns the cells of a run as they are once variable has taken the current record.
 func (e *evaluator) take(cells [][]byte, variable string) ([][]byte, error) {
 	start := len(e.lists)
 	for i, r := range e.cells {

@@ -164,7 +164,7 @@ func (t *treeChanges) store(tree *btree.Tree) error {
 	})
 }
 
-// countBelow is count for a row below the list.
+// countBelow changes the number of rows that equal the current row, which lies below the list.
 func (h *retracting) countBelow(c recount) error {
 	l := h.limit
 	if !l.isBusy() {

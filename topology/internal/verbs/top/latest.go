@@ -28,7 +28,7 @@ func latestProperty() verb.Property {
 	}
 }
 
-// compileWithLatest is compile for an operator that may have top.latest.
+// compileWithLatest compiles an operator that may have top.latest.
 func compileWithLatest(c *verb.Compiler) verb.Compiled {
 	own := c.Args.Get(name)
 	if !own.Get(latestKey).Given() || own.Get("output").Text == rowsOutput && !c.In.Table {

@@ -62,7 +62,8 @@ func (k *ranking) checkKey(key []byte) error {
 // rowWriter emits the results of top.output: rows.
 type rowWriter struct {
 	objects *packed.Objects
-	// numbered is true if a key ends with a slot. withOld is verb.Context.OldRows.
+	// numbered is true if a key ends with a slot. withOld is true if the verb emits whole changes,
+	// because the table of its results stores no rows.
 	numbered, withOld bool
 	// These are scratch memory. were and are have the indexes of rows by slot.
 	were, are     []int
@@ -98,7 +99,7 @@ func (w *rowWriter) address(c *keyed.Call, slot int) {
 	}
 }
 
-// sendObjects is send for rows that a listing has.
+// sendObjects emits the new row of a slot, from rows in the form that a listing has.
 func (w *rowWriter) sendObjects(c *keyed.Call, slot int, before, after []byte, emit func([]byte)) (err error) {
 	if before != nil && w.withOld {
 		if w.before, err = w.objects.AppendRow(w.before[:0], before); err != nil {

@@ -205,7 +205,7 @@ func (h *retracting) read(r *record.Record, value []byte) error {
 	return h.identify()
 }
 
-// readChanged is read for a row that is about to be counted. A typed row needs no JSON yet if its rank
+// readChanged reads a row that is about to be counted. A typed row needs no JSON yet if its rank
 // shows that the change will be deferred.
 func (h *retracting) readChanged(r *record.Record, value []byte) error {
 	if err := h.readRank(r, value); err != nil {

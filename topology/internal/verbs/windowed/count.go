@@ -9,7 +9,8 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/window"
 )
 
-// counts is contents for count() alone, which needs no expression. Its state is the same.
+// counts fills the panes of an aggregate that has only count(), which needs no expression. Its
+// state is that of any other aggregate.
 type counts struct{ *contents }
 
 // countSize is the size of the accumulator, which is the count.

@@ -25,7 +25,8 @@ func offsetsName(of sqltable.Name) sqltable.Name {
 
 func (o offsets) name() string { return offsetsName(o.of).String() }
 
-// shownName is name for a statement that an administrator runs.
+// shownName returns the quoted name of the table of offsets, for a statement that an administrator
+// runs.
 func (o offsets) shownName() string { return o.conn.dialect().quoteTable(offsetsName(o.of)) }
 
 func (o offsets) literal(text string) string { return o.conn.dialect().literal(text) }

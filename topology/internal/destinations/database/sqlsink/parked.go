@@ -19,7 +19,7 @@ const (
 
 // parkedKey has the changes of one row that a constraint has refused. Its slice is never modified.
 type parkedKey struct {
-	// row is the result of batch.rowOf.
+	// row identifies the row of the table that the Kafka key stands for.
 	row       string
 	partition int32
 	// table is set by parkedKeys.list.

@@ -188,7 +188,8 @@ func (r *round) run(ctx context.Context, b destination.Batch) (next cursor, err 
 	return next, storeRejects(ctx, r.conn, r.table, w.topic, next.Partition)
 }
 
-// claimParked is claim for a transaction that may change the parked changes. It returns their rows.
+// claimParked claims the cursor for a transaction that may change the parked changes, and returns
+// their rows.
 func (w *writer) claimParked(ctx context.Context, stored offsets) (parkedRows, error) {
 	if err := w.claim(ctx, stored, w.stored); err != nil {
 		return nil, err
@@ -203,8 +204,8 @@ func (w *writer) claimParked(ctx context.Context, stored offsets) (parkedRows, e
 	return rows, nil
 }
 
-// storeCursor stores that all records before next are written, apart from those at the sorted offsets
-// parked. old is the result of claimParked.
+// storeCursor stores that all records before next are written, apart from those at the sorted
+// offsets parked. old has the parked changes that the transaction found in the database.
 func (w *writer) storeCursor(
 	ctx context.Context, stored offsets, next cursor, old parkedRows, parked []int64,
 ) (cursor, error) {

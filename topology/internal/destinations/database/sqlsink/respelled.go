@@ -57,8 +57,9 @@ func (s *spellings) admit(row string, isStandard bool, r *record.Record, topic s
 	return true
 }
 
-// admitLoose is admit for a table with a looseColumn. An entry is then a Kafka key whose provisional
-// tombstone was applied. Any other repeated tombstone deletes, because compaction may have removed the first.
+// admitLoose reports whether a table with a looseColumn gets a record. An entry is then a Kafka key
+// whose provisional tombstone was applied. Any other repeated tombstone deletes, because compaction
+// may have removed the first.
 func (s *spellings) admitLoose(r *record.Record, topic string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

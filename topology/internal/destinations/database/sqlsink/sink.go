@@ -18,24 +18,29 @@ import (
 // maxTableAge is how long the description of the table is used while nothing fails.
 const maxTableAge = 5 * time.Second
 
-// Sink is a destination.Destination whose writers are destination.Resumers.
+// Sink copies an output topic to a table of PostgreSQL or MySQL. Each partition has a writer, which
+// stores its offset in the same transaction as its rows, and resumes from there. The writers share
+// a pool of connections.
 type Sink struct {
 	target  *sqltable.Spec
 	dialect *dialect
 	connect connector
 	logger  *slog.Logger
-	// topic and tombstones are those of destination.Env.
+	// topic is the output topic that the sink copies to the table. tombstones tells what its
+	// tombstones mean.
 	topic      string
 	tombstones destination.Tombstones
 	// deliveries may be nil.
 	deliveries destination.Deliveries
-	// openLog and others are those of destination.Env.
+	// openLog connects to that topic, for a writer that needs records of other partitions. others
+	// opens the job's other sinks that write a table.
 	openLog func(context.Context) (destination.Log, error)
 	others  func() []destination.Destination
 	// database is equal for sinks whose tables one connection reaches. It may hold a password.
 	database string
-	// A change that has been parked for searchAfter causes a search for cycles. After lastingAfter,
-	// it is reported or rejected.
+	// A change is parked if it has to wait for another one. One that has been parked for
+	// searchAfter causes a search for changes that wait for each other. After lastingAfter, it is
+	// reported or rejected.
 	searchAfter, lastingAfter time.Duration
 	// idle holds the connections that no writer uses.
 	idle chan *conn

@@ -133,7 +133,7 @@ func asTop(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) *ranking {
 	r.results = r.read
 
 	r.findUnwrapper(b)
-	// A table directly behind a top-1 has stored the list, and not the unwrapped row.
+	// A table directly after a top-1 has stored the list, and not the unwrapped row.
 	if !r.several && b.Operator(o.Name+stepname.Rows) != nil {
 		r.results.Form, r.results.From = packed.InList, rowOf([2]string{top.ListColumn, row.Any.String()})
 	}

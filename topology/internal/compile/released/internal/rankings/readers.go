@@ -145,7 +145,7 @@ var callField = regexp.MustCompile(`\binto: (\w+_[0-9a-f]{12})`)
 // adoptKeys gives the steps behind the rankings the meanings of their keys in the new pipeline, if the same
 // steps compute those keys. The stored meanings quote the former steps.
 //
-// A count by shop behind a top-1 has stored a meaning like "shop of top[0]". Its keys are the same
+// A count by shop downstream of a top-1 has stored a meaning like "shop of top[0]". Its keys are the same
 // today, so it gets the new text. Filters are ignored, because they change no key.
 func (c *Conversion) adoptKeys(rankings []string) {
 	stored, current := prose.WithSteps(c.plan, c.now)
