@@ -40,7 +40,7 @@ func (s *script) fault(e syntax.Error) Fault {
 	return Fault{Place: s.name, Line: line, Column: column, Message: e.Message, Excerpt: s.text.Excerpt(e.Pos)}
 }
 
-// places returns topology.Spec.Places. s may be nil.
+// places returns where the script defines each source, operator and sink, by name. s may be nil.
 func (s *script) places() map[string]string {
 	if s == nil {
 		return nil
@@ -52,7 +52,8 @@ func (s *script) places() map[string]string {
 	return places
 }
 
-// upserts returns topology.Spec.Upserts. s may be nil.
+// upserts returns the names of the sinks whose tables have a PRIMARY KEY in the script. s may be
+// nil.
 func (s *script) upserts() []string {
 	if s == nil {
 		return nil
@@ -60,7 +61,8 @@ func (s *script) upserts() []string {
 	return s.pipeline.Upserts
 }
 
-// nullFilters returns topology.Spec.NullFilters. s may be nil.
+// nullFilters returns the names of the filters with which the script enforces NOT NULL. s may be
+// nil.
 func (s *script) nullFilters() []string {
 	if s == nil {
 		return nil

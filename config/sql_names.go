@@ -5,7 +5,8 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// names returns topology.Spec.Names. s may be nil.
+// names returns the view or table of the script to which each source, operator and sink belongs, so
+// that messages can use the names that the user wrote. s may be nil.
 func (s *script) names(spec topology.Spec) *scriptnames.Names {
 	if s == nil {
 		return nil

@@ -22,7 +22,8 @@ func (c *Config) CheckFiles() error {
 	return invalid(faults)
 }
 
-// fileKeys returns SourceSpec.File. A relative path starts at the directory of the pipeline file.
+// fileKeys returns the keys of a source that reads a file. A relative path starts at the directory
+// of the pipeline file.
 func (d *document) fileKeys(it verb.Arg) []verb.Arg {
 	keys := d.schemaKeys(it, topology.FileProperties())
 	for i, a := range keys {

@@ -11,7 +11,7 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// warnings returns Config.Warnings.
+// warnings returns the likely mistakes that do not make the configuration invalid.
 func (d *document) warnings(c *Config) []Fault {
 	return slices.Concat(d.environmentWarnings(), c.tracingWarnings(), d.lint(c, nil))
 }

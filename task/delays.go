@@ -53,7 +53,8 @@ type ttlSorter interface {
 	WaitingSince(barrier record.CheckpointID) record.CheckpointID
 }
 
-// delaysOf returns Report.Behind and Report.Delays.
+// delaysOf reports whether input before the barrier may have results in a later checkpoint, and
+// tells for which topics.
 func delaysOf(cp *checkpoint, plan *topology.Plan) (behind bool, delays []Delay) {
 	if cp.unfinished.recomputing {
 		return true, nil

@@ -12,6 +12,11 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// If a service writes a customer and then an order, a lookup must find that customer for the order.
+// So the job holds the records of a stream back until it has read the table to its current end.
+// Each such wait is a numbered round, and package rounds has the protocol. This file finds the
+// sources and steps that take part, and passes the number of the round along with their watermarks.
+
 // allRounds is the round of a stream for which no lookup waits.
 const allRounds = math.MaxInt64
 
@@ -28,7 +33,8 @@ type holdingSource interface {
 type lookups struct {
 	member *rounds.Member
 	source holdingSource
-	// streams and tables are the arguments of HoldStreams. No source is in both, or it would wait for itself.
+	// streams tells for each source whether it waits, and tables whether others wait for it. No
+	// source is in both, or it would wait for itself.
 	streams, tables []bool
 	// joins has the node of each lookup.
 	joins []*watermarkNode
@@ -124,8 +130,8 @@ func (l *lookups) noteRead(s *Subtask, b *record.Batch) {
 	}
 }
 
-// awaits returns sourceclock.Options.Awaits. A stream that feeds a table may have any backlog, so it reads
-// ahead of the others only for a time.
+// awaits returns a function that reports whether streams wait for further records of a partition. A
+// stream that feeds a table may have any backlog, so it reads ahead of the others only for a time.
 func (l *lookups) awaits(s *Subtask) func(record.SourcePartition) bool {
 	if l == nil {
 		return nil
@@ -135,7 +141,8 @@ func (l *lookups) awaits(s *Subtask) func(record.SourcePartition) bool {
 	}
 }
 
-// clock returns topology.OperatorContext.LookupClock.
+// clock returns the clock that measures for how long a lookup remembers the previous rows of its
+// table.
 func (l *lookups) clock(s *Subtask) func() time.Duration {
 	if l == nil {
 		return nil

@@ -108,10 +108,11 @@ func (r *Replay) addReread(addresses []string, in *record.Record) {
 	r.rereads[subtask], r.route = list, route
 }
 
-// Rereads returns Options.Rereads of a subtask.
+// Rereads returns the input that a subtask reads again, in place of in-flight records that the plan
+// cannot use.
 func (r *Replay) Rereads(subtask int) []Reread { return r.rereads[subtask] }
 
-// Restored returns Options.Restored of a subtask.
+// Restored returns the in-flight records of the checkpoint that a subtask gets.
 func (r *Replay) Restored(subtask int) []Restored {
 	all := slices.Concat(r.own[subtask], r.others[subtask])
 	slices.SortStableFunc(all, furtherFirst)

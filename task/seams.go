@@ -343,10 +343,12 @@ type Options struct {
 	JobPositions []record.Position
 	// Idleness has Report.Idleness of all subtasks at that checkpoint, or is nil.
 	Idleness []Idleness
-	// StartingWatermarks is the result of topology.StartingWatermarks. If it is nil, an added
-	// source starts at the highest watermark in JobPositions.
+	// StartingWatermarks has, by name, the watermarks at which added sources start; see
+	// topology.StartingWatermarks. If it is nil, an added source starts at the highest watermark in
+	// JobPositions.
 	StartingWatermarks map[string]int64
-	// Cutoffs is the result of topology.Graph.Cutoffs. It may be nil.
+	// Cutoffs tells where the input of each operator with windows is incomplete; see
+	// topology.Graph.Cutoffs. It may be nil.
 	Cutoffs cutoff.ByOperator
 	// Skipped, unless it is nil, reports whether an administrator has given up the input record of r.
 	// Source omits such a record, but state may hold it already. It is dropped where it would end the job.

@@ -30,7 +30,7 @@ func (g *Graph) Files() (files []*FileSource) {
 	return files
 }
 
-// ReadFiles returns Plan.Files with the tables that the files have now.
+// ReadFiles reads the files of the graph as they are now, and returns their tables by name.
 func (g *Graph) ReadFiles() (tables map[string]*FileTable, err error) {
 	tables = map[string]*FileTable{}
 	for _, f := range g.Files() {

@@ -8,7 +8,8 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
 
-// ScriptNames returns Spec.Names of the spec of g, which may be nil. It is for Weir's commands.
+// ScriptNames returns the views and columns of the SQL script from which g was made. The result may
+// be nil. It is for Weir's commands.
 func ScriptNames(g *Graph) *scriptnames.Names {
 	if g == nil || g.compiled == nil {
 		return nil

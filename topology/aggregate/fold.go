@@ -12,7 +12,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// fold adds records to the entries of their keys, and makes their rows.
+// fold adds records to the entries of their keys, and makes their rows. For a sum by shop, it reads
+// the entry of the record's shop, adds the amount, and emits the new total.
+//
+// An entry is a header, a slot of fixed size for each function, and then the tails. A tail is the
+// part of a function's state that can grow, such as the text of a max. Entries are changed in
+// place.
 type fold struct {
 	ctx          *verb.Context
 	layout       *Layout
@@ -23,11 +28,14 @@ type fold struct {
 	rows         rowMaker
 	// onlyCounts is true for a single count() with a row for every record.
 	onlyCounts bool
-	// horizon is nil without a TTL, and uptime is nil unless that counts processing time.
+	// horizon removes the keys whose TTL has ended, and is nil without a TTL. uptime advances it if
+	// the TTL counts processing time, and is nil otherwise.
 	ttl     expiry.TTL
 	horizon *expiry.Horizon
 	uptime  *expiry.Uptime
-	// upcoming is nil if seen is empty.
+	// seen has the fields that count each value once, such as count_distinct, and store the values
+	// that they have seen. upcoming collects those values of the next records. It is nil if seen is
+	// empty.
 	seen     []seenField
 	upcoming *upcoming
 	// args are the arguments of the current record. room is what their tails take in a new entry.

@@ -106,7 +106,7 @@ func compileLifetime(c *verb.Compiler) *Lifetime {
 	return &Lifetime{TTL: d, By: cmp.Or(TimeKind(by.Text), EventTime)}
 }
 
-// paceOf returns verb.Traits.Pace.
+// paceOf returns what the aggregate needs of the order of its records, because of a TTL.
 func paceOf(columns accumulate.Columns, layout *Layout) pace.Needs {
 	needs := pace.Needs{Flexible: true, Order: pace.AnyBetweenExpiries, Picks: &scalar.Call{Fn: "list"}}
 	for _, column := range columns {

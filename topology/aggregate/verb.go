@@ -97,7 +97,8 @@ func compileVerb(c *verb.Compiler) verb.Compiled {
 	return compiled
 }
 
-// describe returns verb.Compiled.Does. Instances of different versions compare this text.
+// describe returns the text that says what the operator does. Instances of different versions
+// compare this text.
 func describe(args verb.Arg, layout *Layout) string {
 	does := "aggregate " + accumulate.Describe(args.Get("aggregate"))
 	if layout.Time {

@@ -53,7 +53,7 @@ func (s *Scope) identifiers(columns []scalar.Column) (names []string) {
 	return names
 }
 
-// inputs returns Program.Inputs for columns.
+// inputs returns the fields and attributes of the record that reading the given columns needs.
 func (s *Scope) inputs(columns []scalar.Column) (inputs []string) {
 	whole := slices.ContainsFunc(columns, func(c scalar.Column) bool { return c.Name() == "value" && !c.ViaValue })
 	for _, name := range s.identifiers(columns) {

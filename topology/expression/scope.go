@@ -93,7 +93,7 @@ type Program struct {
 	// names are the names that the machine needs, with how each is had from a record.
 	names   []binding
 	literal bool
-	// inputs are the result of Inputs.
+	// inputs are the fields and attributes of the record that the expression reads.
 	inputs []string
 	// objects are the known objects in the result; see Objects.
 	objects map[string]row.Schema

@@ -67,7 +67,7 @@ func UnnestColumns(e *expr.Expr) (columns []row.Column) {
 	return append(columns, row.Column{Name: expr.PositionField, Type: row.Int}, element)
 }
 
-// unnestCode returns typed.Code.Unnest.
+// unnestCode returns the parts of an expression that lists the rows of an UNNEST.
 func (s *Scope) unnestCode(e *expr.Expr, columns map[*expr.Expr]scalar.Column) *typed.Unnest {
 	if unnestArguments(e) == nil || e.Args[1].Op != expr.Literal {
 		return nil

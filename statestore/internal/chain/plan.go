@@ -94,7 +94,7 @@ type usage struct {
 	garbage bool
 	// saving estimates the bytes that SSTables would save. It is 0 unless wantsSaving is true.
 	saving int64
-	// window is the result of Config.Window, or 0.
+	// window is the number of bytes that a snapshot can upload in good time, or 0.
 	window int64
 }
 

@@ -17,45 +17,56 @@ type partition struct {
 	// end is the greatest end offset seen, and startEnd the first one of this attempt. Both are -1
 	// until the consumer knows the end.
 	end, startEnd int64
-	quiet         quiet
-	shared        sharing
+	// quiet tracks how long the partition has had no record, which decides whether it is idle.
+	quiet quiet
+	// shared serves the joins that have a watermark of their own for this table.
+	shared sharing
 	pacing
-	// hold is nil unless the source has a relay.
+	// hold delays the watermark of a topic that the job itself writes. It is nil for any other
+	// topic.
 	hold *hold
-	// cut is nil unless the input ends at one.
+	// cut is nil unless the input ends at given offsets, as it does during a repair.
 	cut *cutEnd
-	// counted is the part of Observer.Seen that quiet includes.
+	// counted is how much of the time for which the consumer has had the partition in sight is
+	// already included in quiet.
 	counted time.Duration
 	// first is the first event time in the last batch, or record.NoTime.
 	first int64
-	// unsorted is reset by each checkpoint.
+	// unsorted describes the records since the last checkpoint that were far behind the greatest
+	// event time.
 	unsorted Unsorted
-	// caughtUp is the last result of Input.CaughtUp.
+	// caughtUp is when a recent fetch was sent that found the partition at its end. It is zero
+	// while the partition has lag or an open transaction.
 	caughtUp time.Time
 	// finished is true once a bounded input is read to its end.
 	idle, paused, finished bool
-	// ahead lists what was read beyond the watermark of the source's group, and aheadBytes is its size.
+	// ahead lists the batches that were read beyond the lowest watermark of the partitions that
+	// this one meets. aheadBytes is their size, by which the partition pauses.
 	ahead      fifo.Queue[span]
 	aheadBytes int64
 }
 
 // pacing is the part of a partition that serves its front.
 type pacing struct {
-	front  record.Front
-	reach  reach
+	front record.Front
+	// reach is the last moment whose records the partition has all delivered.
+	reach reach
+	// future tracks the records whose times are ahead, as from a fast clock.
 	future future
-	// onKafkaTime is true until event time has taken over; see handover.go.
+	// onKafkaTime is true after an edit has given the source an event time, for as long as Kafka
+	// timestamps still count; see handover.go.
 	onKafkaTime bool
 	// kafkaTimes has the rest of the current batch if onKafkaTime is true.
 	kafkaTimes []kafkaTime
 	// wall is the wall clock when the last batch was read.
 	wall int64
-	// latest is the greatest Kafka timestamp that a partition without event time has believed.
+	// latest is the greatest Kafka timestamp of a partition without event time, apart from those of
+	// a fast clock.
 	latest int64
 	// greatestKafkaTime is the greatest Kafka timestamp that was read, but no later than the wall
 	// clock. A partition without unread records raises it to that of its backlog group.
 	greatestKafkaTime int64
-	// release is the next Front.Released.
+	// release is the time to which Front.Released will rise after releaseDelay.
 	release offer
 	// steadyLag is how far the partition is behind the wall clock, once that lag has stayed the
 	// same while the partition was live, as it does for a mirror. lagging is the moment from which

@@ -144,7 +144,8 @@ func (g *Graph) AddOperator(o OperatorNode) {
 	g.Operators = append(g.Operators, o)
 }
 
-// joined returns Lineage.Joined for the results of o. left is the lineage of its left side.
+// joined reports whether the results of o come from a join other than a lookup. left is the lineage
+// of its left side.
 func (o *OperatorNode) joined(left *Lineage) bool {
 	return left.Joined || o.Sides != nil && !o.looksUp()
 }

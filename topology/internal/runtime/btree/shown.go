@@ -15,7 +15,8 @@ const (
 	sortedBytes = 16 << 20
 )
 
-// Shown returns verb.TableSpec.Shown for a table of trees and logs; see ShowLeaves.
+// Shown returns the function that lists the entries which "weir state" shows for a table of trees
+// and logs; see ShowLeaves.
 func Shown(table string) func(verb.Scan, func(verb.Entry) error) error {
 	return func(stored verb.Scan, visit func(verb.Entry) error) error {
 		return ShowLeaves(func(add func(verb.Entry) error) error { return stored(table, add) }, visit)

@@ -98,7 +98,8 @@ func (t TTL) CheckTime(c *keyed.Call) error {
 // depend on whether the timer of the key has fired.
 func (t TTL) Passed(last, now int64) bool { return t.Expires() && now-last >= t.Millis }
 
-// LastLive returns keyed.Expirer.ExpiresAt for a key over a stream, given the time of its last record.
+// LastLive returns the last time at which a record of a stream still finds the state of a key,
+// given the time of the key's last record.
 func (t TTL) LastLive(last int64, found bool) int64 {
 	if !found || !t.Expires() {
 		return record.EndOfTime
@@ -106,7 +107,7 @@ func (t TTL) LastLive(last int64, found bool) int64 {
 	return last + t.Millis - 1
 }
 
-// Pace returns verb.Traits.Pace.
+// Pace returns what a verb with this TTL needs of the order of its records.
 func (t TTL) Pace(order pace.Order) pace.Needs {
 	if t.at != nil {
 		return pace.Needs{}
@@ -128,7 +129,7 @@ func (t TTL) In(ctx *verb.Context) TTL {
 	return t
 }
 
-// TimeUse returns verb.Compiled.Time for an operator of package keyed.
+// TimeUse tells how an operator of package keyed uses time.
 func (t TTL) TimeUse() verb.TimeUse {
 	if t.Expires() {
 		return verb.OnArrivalWithExpiry

@@ -14,7 +14,8 @@ import (
 // sameTime is how far the two times of a record may differ and still count as one.
 const sameTime = int64(time.Minute / time.Millisecond)
 
-// countsBothTimes returns Operator.bothTimes.
+// countsBothTimes reports whether Kafka timestamps count for the TTL of an operator, beside the
+// times of its records.
 func countsBothTimes(paced *pace.Step, opts Options) bool {
 	return !paced.WithoutKafka && (paced.BothTimes || paced.Sorts && !opts.Ordered)
 }

@@ -7,8 +7,18 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// State is removed once the watermark is a TTL beyond it, and the job has read all that Kafka held a TTL
-// after it was written. Timers follow the watermark. This file has the second condition.
+// Suppose that a join has a TTL of one day, and a loader writes last year's orders and payments
+// within one hour. The watermark then passes a day in seconds. If that alone removed state, an
+// order could be gone before the loader has written its payment.
+//
+// So state is removed only once two conditions hold:
+//
+//   - The watermark is a TTL beyond the time of the state. Timers ensure that.
+//   - The job has read all that Kafka held a TTL after the state was written. This file checks
+//     that, and tells a timer that fires too early when to try again.
+//
+// In this file, a group is what an aggregate has stored for one key, and a row is a record that a
+// join or a deduplication has stored.
 
 const (
 	// margin bounds a long backlog. State leaves once the job is a TTL and the margin beyond it.
@@ -19,6 +29,7 @@ const (
 
 // readProgress tells how far an operator has handled the records in Kafka, by the wall clock.
 type readProgress struct {
+	// upTo is a time by which Kafka had no record that the operator has yet to handle.
 	upTo int64
 	// caughtUp is when the sources first had no backlog, or 0.
 	caughtUp int64
@@ -47,7 +58,8 @@ func (o *Operator) unhandled() int64 {
 	return written
 }
 
-// handled is unhandled within the years from 1970 to the present.
+// handled returns the Kafka timestamp up to which the operator has handled all records, limited to
+// the years from 1970 to the present.
 func (o *Operator) handled() int64 { return min(max(o.unhandled(), 0), o.now) }
 
 // hasBacklog reports whether records that are not live are unread or wait.
@@ -56,8 +68,9 @@ func (o *Operator) hasBacklog() bool {
 	return o.watermark.Front.Current == record.NoTime || !b.isEmpty() && b.waiting.first <= b.end
 }
 
-// noteRead takes record.Front.Current. That time does not count at first, because an Ordered operator
-// upstream may still hold the end of a backlog.
+// noteRead notes how far the operator has got, from the wall-clock time at which no partition had a
+// backlog. That time does not count at first, because an operator upstream that sorts may still
+// hold the end of a backlog.
 func (o *Operator) noteRead() {
 	r, current := &o.read, o.watermark.Front.Current
 	switch {

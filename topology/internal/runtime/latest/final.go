@@ -14,7 +14,7 @@ import (
 
 const waitEntry = 'w'
 
-// TimeUse returns verb.Compiled.Time.
+// TimeUse tells how the verb uses time.
 func TimeUse(c *verb.Compiler) verb.TimeUse {
 	if c.In.Final {
 		return verb.OnArrivalWithExpiry

@@ -15,7 +15,8 @@ import (
 // Branches are the declared branches of an operator.
 type Branches []verb.Arg
 
-// side returns record.Record.Side for a branch, and reports whether the branch is declared.
+// side returns the number that marks the records of a branch, and reports whether the branch is
+// declared.
 func (b Branches) side(name string) (uint8, bool) {
 	if name == "" {
 		return 0, true

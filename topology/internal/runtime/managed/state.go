@@ -52,7 +52,7 @@ func NewState(c *verb.Compiler) *State {
 	return s
 }
 
-// TimeUse returns verb.Compiled.Time.
+// TimeUse tells how the verb uses time.
 func (s *State) TimeUse() verb.TimeUse {
 	if s.ttlClock() == eventTTL {
 		return verb.OnArrivalWithExpiry

@@ -48,7 +48,7 @@ type Queue struct {
 	sequence uint64
 	// bytes is the size of all items.
 	bytes int64
-	// peeked and popped are the results of Peek or Upcoming, and of Pop.
+	// peeked and popped hold the items that were last returned: by Peek or Upcoming, and by Pop.
 	peeked, popped Item
 }
 

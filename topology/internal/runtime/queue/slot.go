@@ -13,7 +13,8 @@ import (
 // the garbage collector does not scan it.
 type slot struct {
 	time int64
-	// lead is the result of leadOf, which decides most ties between different keys.
+	// lead encodes the length and the first bytes of the key, which decide most ties between
+	// different keys.
 	lead  uint64
 	group record.KeyGroup
 	at    place

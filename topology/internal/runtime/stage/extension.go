@@ -14,7 +14,7 @@ import (
 // claims, the change from emittedOvertaken to overtaken, and a change to the emitted row. The date of
 // the row may follow.
 type extension struct {
-	// claims is the result of claims.append, or empty.
+	// claims has the claims on the row in their stored form, or is empty.
 	claims []byte
 	// overtaken is the row that joins by event time have in place of the current one, or nil.
 	// emittedOvertaken is its value before a pending step.

@@ -44,7 +44,8 @@ type State struct {
 	Borrowed bool `json:"borrowed,omitempty"`
 	// Encoded is set if the stage Order holds finished records for a topic. It describes how new ones are encoded.
 	Encoded string `json:"encoded,omitempty"`
-	// Destination and DeliveredTable are the results of dag.DescribeDestination for the sink of those records.
+	// Destination and DeliveredTable describe where the sink of those records delivers them, and
+	// the exact database table if it has one.
 	Destination    string `json:"destination,omitempty"`
 	DeliveredTable string `json:"delivered_table,omitempty"`
 }

@@ -86,8 +86,8 @@ func (o *Options) Tables(input keyed.Values, render RenderFunc) []verb.TableSpec
 	return tables
 }
 
-// RenderByPane returns TableSpec.Render for a table whose key suffixes begin with Pane.AppendName.
-// An entry is omitted if render returns nil.
+// RenderByPane returns the function that shows an entry as JSON, for a table whose key suffixes
+// begin with Pane.AppendName. An entry is omitted if render returns nil.
 func (o *Options) RenderByPane(render RenderFunc) func(verb.Entry, verb.GroupValues) (verb.Rendered, error) {
 	return o.renderer(render).named
 }

@@ -17,7 +17,12 @@ import (
 // The outputs, as record.Record.Side.
 const matchSide, timeoutSide = 0, 1
 
-// handler loads the entry of a key, emits its decided attempts, and stores it.
+// handler runs the verb for each record and timer. It loads the state of the key, lets the matcher
+// offer the record to each partial match, emits the attempts that are now decided, and stores the
+// state.
+//
+// The package comment defines attempts and runs. Runs that are alike may be parked: they are stored
+// apart, and one of them stands for all; see parking.go.
 type handler struct {
 	*plan
 	ctx     *verb.Context

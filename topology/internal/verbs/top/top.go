@@ -201,7 +201,8 @@ func appendCandidates(dst []byte, rows [][]byte) []byte {
 	return append(append(append(dst, `{"candidates":[`...), bytes.Join(rows, []byte{','})...), "]}"...)
 }
 
-// describeRows returns verb.Compiled.Does without top.row_key, which affects no stored row.
+// describeRows returns the text that says what the operator does, without top.row_key, which
+// affects no stored row.
 func describeRows(all verb.Arg) string {
 	all.Items = slices.Clone(all.Items)
 	for i, a := range all.Items {
