@@ -5,7 +5,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// retype returns the cell of to that continues the cell c of from, whose argument had another type.
+// retype converts the stored state of one aggregate function after an edit has changed the type of
+// its argument, as when sum(price) goes from ints to decimals. c is that state, from describes the
+// stored field, and to describes the new one.
+//
 // It fails if a stored value does not fit the new type. Functions that it does not list store the
 // same for all types.
 func retype(c cell, from, to *field) (cell, error) {
