@@ -138,7 +138,7 @@ func (e *RecordError) Error() string {
 	return e.text(clip.Middle(fmt.Sprint(cause), topology.MaxErrorBytes))
 }
 
-// Redacted is Error without the cause, which may quote the record.
+// Redacted returns the message of the error without its cause, which may quote the record.
 func (e *RecordError) Redacted() string { return e.text(redact.Mark) }
 
 func (e *RecordError) text(cause string) string {
@@ -343,10 +343,12 @@ type Options struct {
 	JobPositions []record.Position
 	// Idleness has Report.Idleness of all subtasks at that checkpoint, or is nil.
 	Idleness []Idleness
-	// StartingWatermarks is the result of topology.StartingWatermarks. If it is nil, an added
-	// source starts at the highest watermark in JobPositions.
+	// StartingWatermarks has, by name, the watermarks at which added sources start; see
+	// topology.StartingWatermarks. If it is nil, an added source starts at the highest watermark in
+	// JobPositions.
 	StartingWatermarks map[string]int64
-	// Cutoffs is the result of topology.Graph.Cutoffs. It may be nil.
+	// Cutoffs tells where the input of each operator with windows is incomplete; see
+	// topology.Graph.Cutoffs. It may be nil.
 	Cutoffs cutoff.ByOperator
 	// Skipped, unless it is nil, reports whether an administrator has given up the input record of r.
 	// Source omits such a record, but state may hold it already. It is dropped where it would end the job.
@@ -358,8 +360,9 @@ type Options struct {
 	// Bounded declares that no record will be added to the input. The watermark of a partition then
 	// becomes infinite at its end, which closes all windows.
 	Bounded bool
-	// Finite is Bounded for a job whose results are committed. The subtask then sets Report.Settled
-	// and Report.Results.
+	// Finite declares that no record will be added to the input of a job whose results are
+	// committed. All windows then close at the end of the input, and the subtask sets
+	// Report.Settled and Report.Results.
 	Finite bool
 	// Cut is nil unless Source ends at these positions for a repair. Each watermark then ends at that of its
 	// position, and the subtask sets Report.Settled.

@@ -52,7 +52,8 @@ type Reader struct {
 // SSTables, and makes ingested files go directly into a level.
 func New(o *pebble.Options, files Files) *Reader { return NewWithPins(o, files, NewPins(o.Cache)) }
 
-// NewWithPins is New for databases that share their cache, and therefore its pins.
+// NewWithPins returns a reader for one of several databases that share their cache, and therefore
+// its pins. New describes what o must have, and how it is changed.
 func NewWithPins(o *pebble.Options, files Files, pins *Pins) *Reader {
 	r := &Reader{files: files, pins: pins, options: o.MakeReaderOptions(), schema: o.KeySchemas[o.KeySchema]}
 	r.options.CacheOpts.CacheHandle = o.Cache.NewHandle()
@@ -79,7 +80,7 @@ type Key struct {
 	ID int
 	// answered is true once an SSTable has yielded a value or a tombstone for the key.
 	answered bool
-	// hash is the result of filterHash.
+	// hash is the hash of the key that the filters of SSTables use.
 	hash uint32
 }
 

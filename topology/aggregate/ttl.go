@@ -42,7 +42,7 @@ const ClockSteps = expiry.Steps
 // String describes the TTL for messages.
 func (l *Lifetime) String() string { return fmt.Sprintf("%v of %s time", l.TTL, l.By) }
 
-// inMessage is String with a short duration.
+// inMessage describes the TTL for a message, with its duration in the short form.
 func (l *Lifetime) inMessage() string {
 	return fmt.Sprintf("%s of %s time", duration.Format(l.TTL), l.By)
 }
@@ -106,16 +106,16 @@ func compileLifetime(c *verb.Compiler) *Lifetime {
 	return &Lifetime{TTL: d, By: cmp.Or(TimeKind(by.Text), EventTime)}
 }
 
-// paceOf returns verb.Traits.Pace.
+// paceOf returns what the aggregate needs of the order of its records, because of a TTL.
 func paceOf(columns accumulate.Columns, layout *Layout) pace.Needs {
-	needs := pace.Needs{Flexible: true, Order: pace.ByLife, Picks: &scalar.Call{Fn: "list"}}
+	needs := pace.Needs{Flexible: true, Order: pace.AnyBetweenExpiries, Picks: &scalar.Call{Fn: "list"}}
 	for _, column := range columns {
 		if column.Function.Ordered() {
 			needs.Order = pace.ByArrival
 			if column.Argument != nil { // it has compiled
 				needs.Picks.Args = append(needs.Picks.Args, column.Argument.Scalar().Root)
 			}
-		} else if column.Function.Distinct() && needs.Order == pace.ByLife { // each value has a TTL of its own
+		} else if column.Function.Distinct() && needs.Order == pace.AnyBetweenExpiries { // each value has a TTL of its own
 			needs.Order = pace.ByTime
 		}
 	}

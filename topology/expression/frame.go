@@ -28,7 +28,7 @@ type Frame struct {
 	document []byte
 	// further are the members that AlsoFind has added to those of the scope.
 	further []string
-	// found is the result of Found.
+	// found has the text of the members of the loaded record, with nil for an absent one.
 	found   [][]byte
 	finder  *lazyjson.Finder
 	decoded decodedMember
@@ -93,7 +93,7 @@ func (p *Program) Eval(f *Frame) (row.Value, error) {
 	return p.general(f)
 }
 
-// EvalAny is Eval for a result that is only stored in a column of type Any. A JSON member that p
+// EvalAny runs p for a result that is only stored in a column of type Any. A JSON member that p
 // copies stays unparsed if its text is what the column would hold.
 func (p *Program) EvalAny(f *Frame) (row.Value, error) {
 	if p.member >= 0 && f.scan() == nil {

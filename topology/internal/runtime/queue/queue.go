@@ -48,7 +48,7 @@ type Queue struct {
 	sequence uint64
 	// bytes is the size of all items.
 	bytes int64
-	// peeked and popped are the results of Peek or Upcoming, and of Pop.
+	// peeked and popped hold the items that were last returned: by Peek or Upcoming, and by Pop.
 	peeked, popped Item
 }
 
@@ -122,7 +122,7 @@ func (q *Queue) Push(time int64, group record.KeyGroup, key, order, value []byte
 	return q.PushParts(time, group, key, order, value, nil)
 }
 
-// PushParts is Push for a value that consists of head and tail.
+// PushParts adds an item whose value consists of head and tail. It copies all its arguments.
 func (q *Queue) PushParts(time int64, group record.KeyGroup, key, order, head, tail []byte) error {
 	lengthSize := (bits.Len(uint(len(key))|1) + 6) / 7
 	sortSize, valueSize := timeSize+lengthSize+len(key)+len(order), len(head)+len(tail)

@@ -1,4 +1,4 @@
-// Package stage holds the keyed steps that the planner adds around an operator or behind a source.
+// Package stage holds the keyed steps that the planner adds around an operator or after a source.
 // Each has state of its own, under a name such as totals.order, so an operator keeps its state when a
 // stage is added.
 package stage
@@ -44,7 +44,8 @@ type State struct {
 	Borrowed bool `json:"borrowed,omitempty"`
 	// Encoded is set if the stage Order holds finished records for a topic. It describes how new ones are encoded.
 	Encoded string `json:"encoded,omitempty"`
-	// Destination and DeliveredTable are the results of dag.DescribeDestination for the sink of those records.
+	// Destination and DeliveredTable describe where the sink of those records delivers them, and
+	// the exact database table if it has one.
 	Destination    string `json:"destination,omitempty"`
 	DeliveredTable string `json:"delivered_table,omitempty"`
 }
@@ -104,7 +105,7 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 	return s.CompareIn(scriptnames.Terms{}, stored)
 }
 
-// CompareIn is Compare with the words of a script.
+// CompareIn tells whether the stored state fits s, in the terms of a SQL script.
 func (s *State) CompareIn(terms scriptnames.Terms, stored verb.State) verb.Comparison {
 	was, ok := stored.(*State)
 	switch {
