@@ -227,17 +227,11 @@ func (s *Subtask) passStep(c *chain, i int) (more bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if len(st.owed.Records) > 0 {
-		if s.opts.Plan.Steps[i].EventTime {
-			delay(st.owed.Records, st.watermark)
-		}
-		if err := s.emit(i, &st.owed); err != nil {
-			return false, err
-		}
-		st.owed.Reset()
+	if err := s.passOwed(i, s.emit); err != nil || more {
+		return more, err
 	}
-	if more {
-		return true, nil
+	if more, err := s.releaseMerged(i, cp.id); err != nil || more {
+		return more, err
 	}
 
 	noteWaitingForTTL(s, c, i)
@@ -250,6 +244,22 @@ func (s *Subtask) passStep(c *chain, i int) (more bool, err error) {
 		cp.froze += time.Since(begin)
 	}
 	return false, passFailing(s, c, i)
+}
+
+// passOwed gives pass the results that step i has made at a barrier, if there are any.
+func (s *Subtask) passOwed(i int, pass func(int, *record.Batch) error) error {
+	st, planned := &s.steps[i], &s.opts.Plan.Steps[i]
+	if len(st.owed.Records) == 0 {
+		return nil
+	}
+
+	// Nothing sorts the results that merging has put off, so they keep their times.
+	if planned.EventTime && !topology.MayMerge(planned) {
+		delay(st.owed.Records, st.watermark)
+	}
+	err := pass(i, &st.owed)
+	st.owed.Reset()
+	return err
 }
 
 // passSink switches the sink to the next transaction once every chain with a sink has passed the

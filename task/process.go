@@ -29,8 +29,16 @@ func (s *Subtask) process(i int, b *record.Batch) error {
 	return s.emit(i, b)
 }
 
-// emit passes the results of step i on.
+// emit passes the results of step i on, unless its merger holds them.
 func (s *Subtask) emit(i int, b *record.Batch) error {
+	if err := s.steps[i].merge(b); err != nil {
+		return err
+	}
+	return s.passResults(i, b)
+}
+
+// passResults gives b to the targets of step i.
+func (s *Subtask) passResults(i int, b *record.Batch) error {
 	if scan := s.steps[i].scan; scan != nil {
 		if err := scan.flush(); err != nil {
 			return err

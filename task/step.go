@@ -28,6 +28,8 @@ type step struct {
 	failing  *failing.Rows
 	name     string
 	operator topology.Operator
+	// merger is nil unless the results are merged; see merge.go.
+	merger topology.Operator
 	// probe is told the index of the step at each call.
 	probe *Probe
 	index int

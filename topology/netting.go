@@ -6,6 +6,7 @@ import (
 
 	"github.com/weirstream/weir/internal/remote/destination"
 	"github.com/weirstream/weir/topology/internal/compile/netting"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
 
 // The names of this file are for Weir's own packages.
@@ -13,6 +14,21 @@ import (
 // NettedByDefault names the sinks that write net changes without emit: on_checkpoint.
 func NettedByDefault(g *Graph) []string {
 	return slices.Sorted(maps.Keys(netting.Decide(g.inner()).ByDefault))
+}
+
+// NewMerger returns the operator that merges the results of a step until the barrier, or nil.
+func NewMerger(s *Step, ctx OperatorContext) Operator { return physical.NewMerger(s, ctx) }
+
+// MayMerge reports whether a step may put its results off until the barrier.
+func MayMerge(s *Step) bool { return physical.MayMerge(s) }
+
+// WithoutMerging returns g for a job in which expressions see each change of a table. Apply it to the
+// result of GraphFor.
+func WithoutMerging(g *Graph) *Graph {
+	with := *g
+	with.compiled = g.nodes()
+	with.compiled.Unmerged = true
+	return &with
 }
 
 // WithEveryUpdate returns g as Spec.EveryUpdate would make it. Apply it to the result of GraphFor.

@@ -83,6 +83,9 @@ type Context struct {
 	// LookupClock measures for how long a lookup remembers former rows. It is nil unless streams wait
 	// for their tables.
 	LookupClock func() time.Duration
+	// Merges is nil unless the built-in aggregate may emit only the last result of each key before a barrier.
+	// It reports whether the error of a record of a source stops the job.
+	Merges func(source int32) bool
 	// EachChange tells the built-in join that each of its records stands for one input record.
 	EachChange bool
 	// Reject applies on_error to a record. An error from it ends the attempt.

@@ -41,6 +41,9 @@ type attempt struct {
 func newAttempt(j *Job, counts topology.Partitions) (*attempt, error) {
 	o := &j.opts
 	graph := topology.GraphFor(o.Graph, j.last.storedPlan())
+	if o.Unmerged {
+		graph = topology.WithoutMerging(graph)
+	}
 	if o.EveryUpdate {
 		graph = topology.WithEveryUpdate(graph)
 	}

@@ -37,6 +37,8 @@ type Options struct {
 	IdleByWaiting bool
 	// EveryUpdate selects topology.WithEveryUpdate, and NetsCopies topology.WithNettedCopies.
 	EveryUpdate, NetsCopies bool
+	// Unmerged selects topology.WithoutMerging.
+	Unmerged bool
 	// Scripted selects task.FeedScript.
 	Scripted bool
 	// ReadAhead is task.Options.ReadAhead.

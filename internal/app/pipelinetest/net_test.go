@@ -2,6 +2,7 @@ package pipelinetest
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 )
 
@@ -52,5 +53,23 @@ tests:
 		if got := results(t, file, Options{Crash: true})[0].Failures; len(got) > 0 {
 			t.Errorf("%q has the failures %q", c, got)
 		}
+	}
+}
+
+func TestALaterRecordHidesNoInvalidRowFromATest(t *testing.T) {
+	const pipeline = `
+sources: {in: {topic: in, format: json, table: true}}
+operators: {sums: {from: in, key: k, aggregate: {n: sum(1 / n)}}}
+sinks: {out: {from: sums, topic: out}}
+`
+	const test = `
+tests:
+  - name: correction
+    inputs: {in: [{key: a, value: {k: a, n: ten}}, {key: a, value: {k: a, n: 1}}]}
+    expect: {out: [{key: a, value: {n: 1}}]}
+`
+	got := results(t, write(t, pipeline, test), Options{})[0].Failures
+	if !strings.Contains(fmt.Sprint(got), "cannot be processed") {
+		t.Errorf("got the failures %q, want the error of the first row", got)
 	}
 }

@@ -71,6 +71,7 @@ func (t *trial) execute(ctx context.Context, m mode) (*outcome, error) {
 	r.job, err = offline.Start(offline.Options{
 		Graph: graph, Partitions: t.partitions, Start: time.UnixMilli(t.timeline.start), IdleByWaiting: true, Scripted: true,
 		EveryUpdate: t.everyUpdate, NetsCopies: t.netsCopies,
+		Unmerged: true, // a later record must not hide an invalid row
 	})
 	if err != nil {
 		return nil, err

@@ -24,7 +24,7 @@ const (
 	FlinkRocksDB = "flink-rocksdb"
 )
 
-// FlinkMiniBatch is FlinkHeap with mini-batches, which net changes as Weir does by default.
+// FlinkMiniBatch is FlinkHeap with mini-batches.
 const FlinkMiniBatch = "flink-minibatch"
 
 var flinks = []string{FlinkHeap, FlinkRocksDB, FlinkMiniBatch}

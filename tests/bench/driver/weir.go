@@ -51,6 +51,9 @@ func (w *Weir) jobSettings(name, store string) []string {
 // WeirKafka is the kind of Weir that has its checkpoints in a topic.
 const WeirKafka = "weir-kafka"
 
+// WeirMiniBatch is the kind of Weir whose scripts have the setting that FlinkMiniBatch has.
+const WeirMiniBatch = "weir-minibatch"
+
 // store returns the URL of the checkpoint store of a job, and its meter.
 func (w *Weir) store(t *testing.T, name string) (string, meter) {
 	if KindOf(w.binary.name) == WeirKafka {
@@ -73,6 +76,9 @@ func clusterSettings(t *testing.T, peers []string, i int) []string {
 }
 
 func (w *Weir) start(t *testing.T, p Program, name string) job {
+	if KindOf(w.binary.name) == WeirMiniBatch {
+		p.Statements = append([]string{"SET 'table.exec.mini-batch.enabled' = 'true'"}, p.Statements...)
+	}
 	file := p.write(t)
 	peers := make([]string, w.rig.setup.instances)
 	for i := range peers {

@@ -72,7 +72,7 @@ func newRig(t *testing.T, setup driver.Setup, scripts []*script, systems []strin
 			r.Write(t, input.name, input.codec, r.input.records(t, input))
 		}
 	}
-	r.systems = r.Systems(t, systems, "weir", driver.WeirKafka)
+	r.systems = r.Systems(t, systems, "weir", driver.WeirKafka, driver.WeirMiniBatch)
 	return r
 }
 

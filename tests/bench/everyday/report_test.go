@@ -38,6 +38,9 @@ func isCompared(weir, other string) bool {
 	if weir == "weir" {
 		return other != weir
 	}
+	if weir == driver.WeirMiniBatch {
+		return other == driver.FlinkMiniBatch || other != weir && driver.KindOf(other) == weir
+	}
 	return driver.KindOf(weir) == "weir" && driver.KindOf(other) != "weir"
 }
 

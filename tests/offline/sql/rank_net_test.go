@@ -54,7 +54,9 @@ func TestATopMergesChangesWithoutChangingTheRecordsOfItsSink(t *testing.T) {
 
 // compareNetRanks reports whether the rules have saved changes of the table.
 func compareNetRanks(t *testing.T, random *rand.Rand, script string) (merged bool) {
-	job, plain := startRuleJob(t, script, offline.Options{}), startRuleJob(t, rulesOff+script, offline.Options{})
+	// Before a group, the job would also merge the changes of the table, which changes the order among keys.
+	job := startRuleJob(t, script, offline.Options{Unmerged: true})
+	plain := startRuleJob(t, rulesOff+script, offline.Options{})
 	crashing := startRuleGraph(t, offline.Options{Graph: job.Options().Graph, Random: random, Unaligned: true})
 
 	// Each commit has one batch of each partition.

@@ -178,6 +178,7 @@ func TestARankingOmitsOnlyChangesThatNoStepCouldSee(t *testing.T) {
 	} {
 		o := rankingOptions(t, "job.sql", c.script, 0)
 		o.Subtasks, o.Unaligned = 1, c.unaligned
+		o.Unmerged = true // merging would leave one change of each key in any case
 		job, err := offline.Start(o)
 		must(t, err)
 		appendRanked(t, job, 0, rankingsStored)

@@ -69,6 +69,7 @@ func (p *planner) layOut() {
 	// A basic plan must keep the steps of its release, which had no netting.
 	if p.full {
 		p.netted = netting.Decide(p.graph)
+		p.mergeable = p.netted.Mergeable(p.graph, p.plan.Shortcuts())
 		p.batched = p.netted.Batched(p.graph, p.plan.Shortcuts())
 		p.keepFormer = netting.KeepFormerRows(p.graph, p.plan.Shortcuts())
 	}
@@ -165,10 +166,10 @@ type planner struct {
 	// full is false for a basic plan; see topology.NewBasicPlan.
 	full bool
 	// These are the decisions of package netting. netted has the sinks that write net changes, and
-	// batched the aggregates of batch.go. An operator in keepFormer keeps the former result of a
+	// mergeable and batched the tables of batch.go. An operator in keepFormer keeps the former result of a
 	// row that now fails until the checkpoint.
 	netted              netting.Sinks
-	batched, keepFormer map[string]bool
+	mergeable, batched, keepFormer map[string]bool
 }
 
 // edgeKey identifies an edge that readers can share: the same records, sent by the same route.
@@ -331,6 +332,7 @@ func (p *planner) operator(o *dag.OperatorNode) {
 	all.shape = o.In
 	out := p.append(all, p.verbStep(o, verbValidation))
 	p.rejects[len(p.rejects)-1].describeVerb(o)
+	p.mergeVerb(o)
 	// Once a verb has written its own values, it no longer matters which fields the source has
 	// decoded (partial).
 	out.shape, out.made = o.Out, all.made || !o.Compiled.PassesValues

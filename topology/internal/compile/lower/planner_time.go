@@ -50,6 +50,7 @@ func (p *planner) sourceSteps(node *dag.SourceNode) {
 		out := s
 		if node.Rows != nil {
 			out = p.stage(node.Name, node.Rows, s, unchecked, node.Demand.Stamps)
+			p.mergeRows(node.Name)
 		}
 		out.shape = node.Shape
 		p.streams[node.Name] = out
@@ -95,6 +96,7 @@ func (p *planner) results(o *dag.OperatorNode, s *stream) *stream {
 	}
 	if o.Rows != nil {
 		s = p.stage(o.Name, o.Rows, p.batch(o, s), dag.ValidateNone, o.Out.Timed && o.Demand.Stamps)
+		p.mergeRows(o.Name)
 	}
 	if o.Unpacks {
 		s = p.unpack(o.Name, s)

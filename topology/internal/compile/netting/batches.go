@@ -4,27 +4,61 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/verb"
 )
 
 // A count that gets 1,000 records of one key emits 1,000 rows. If every sink behind it writes only
 // the last row of a checkpoint, and no operator in between depends on the others, 999 of them are
-// wasted. This file finds such aggregates, from the sinks backward. lower/batch.go gives each a
-// step that merges its rows.
+// wasted. This file finds such tables, from the sinks backward. lower/batch.go merges their changes.
 //
 // ../doc.go defines "shortcut".
 
-// Batched returns the aggregates over streams whose intermediate rows can affect no output. taken are
-// the shortcuts of the plan.
-func (s Sinks) Batched(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
-	// With at_least_once, no result may wait for a checkpoint.
-	if g.EveryUpdate {
+// Mergeable returns the tables whose intermediate rows can affect no output. taken are the shortcuts of
+// the plan.
+func (s Sinks) Mergeable(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
+	if g.Unmerged {
 		return nil
 	}
 
-	needsEveryRow := map[string]bool{}
-	need := func(streams ...string) {
-		for _, name := range streams {
-			needsEveryRow[name] = true
+	tables := s.unneeded(g, taken, takesMergedChanges)
+	for i := range g.Sources {
+		source := &g.Sources[i]
+		tables[source.Name] = tables[source.Name] && source.Rows != nil && passesAtOnce(&source.Stream)
+	}
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		tables[o.Name] = tables[o.Name] && o.Out.Table && !expires(g, o) && passesAtOnce(&o.Stream)
+	}
+	return tables
+}
+
+// Batched returns the aggregates that have the step NAME.batch. They are the running totals among
+// Mergeable that have no event time, nor any reader with it. Instances compare their steps.
+func (s Sinks) Batched(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
+	unneeded, batched := s.unneeded(g, taken, readsOnlyCurrentRows), map[string]bool{}
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		batched[o.Name] = unneeded[o.Name] && IsRunningTotal(o) && makesTimelessTable(g, o)
+	}
+	return batched
+}
+
+// unneeded returns the streams that lead only to sinks with net changes, and only through operators
+// that pass a test.
+func (s Sinks) unneeded(
+	g *dag.Graph, taken dag.Shortcuts, passes func(*dag.Graph, *dag.OperatorNode) bool,
+) map[string]bool {
+	streams := map[string]bool{}
+	for i := range g.Sources {
+		streams[g.Sources[i].Name] = !g.EveryUpdate // with at_least_once, no result may wait for a checkpoint
+	}
+	for i := range g.Operators {
+		streams[g.Operators[i].Name] = !g.EveryUpdate
+	}
+
+	need := func(names ...string) {
+		for _, name := range names {
+			streams[name] = false
 		}
 	}
 	for i := range g.Sinks {
@@ -32,26 +66,53 @@ func (s Sinks) Batched(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
 			need(k.From...)
 		}
 	}
-
-	batched := map[string]bool{}
 	for i := range slices.Backward(g.Operators) {
 		o := &g.Operators[i]
-		if needsEveryRow[o.Name] {
+		if !streams[o.Name] {
 			// A shortcut may let an equal operator compute the results of o.
 			need(taken.RunsAs(o.Name))
 		}
-		if needsEveryRow[o.Name] || !readsOnlyCurrentRows(g, o) {
+		if !streams[o.Name] || !passes(g, o) {
 			need(o.Inputs()...)
 		}
-		batched[o.Name] = !needsEveryRow[o.Name] && isRunningTotal(o) && makesTimelessTable(g, o)
 	}
-	return batched
+	return streams
 }
 
-// isRunningTotal reports whether o is an aggregate in which each result replaces the previous one
-// of its key (Supersedes), and which does not already emit only at checkpoints.
-func isRunningTotal(o *dag.OperatorNode) bool {
+// FeedingState returns the streams that lead to an operator with state, such as a join or a group. For any
+// other, the sink merges the changes at no greater cost.
+func FeedingState(g *dag.Graph) map[string]bool {
+	var inputs []string
+	for i := range g.Operators {
+		if o := &g.Operators[i]; o.Keyed {
+			inputs = append(inputs, o.Inputs()...)
+		}
+	}
+	return g.Feeding(inputs)
+}
+
+// Dimensions returns the streams that lead to the right side of a join. If a new row of such a table were
+// held back, the rows of the left side would first be joined without it.
+func Dimensions(g *dag.Graph) map[string]bool {
+	var right []string
+	for i := range g.Operators {
+		if o := &g.Operators[i]; o.Sides != nil {
+			right = append(right, o.Sides[verb.Right].From...)
+		}
+	}
+	return g.Feeding(right)
+}
+
+// IsRunningTotal reports whether o is an aggregate of a stream in which each result replaces the previous
+// one of its key (Supersedes), and which does not already emit only at checkpoints.
+func IsRunningTotal(o *dag.OperatorNode) bool {
 	return o.Op == dag.Aggregate && o.Compiled.Supersedes && !o.Compiled.EmitsAtBarriers
+}
+
+// passesAtOnce reports whether no step of a source or an operator sorts by time, now or in a backlog.
+func passesAtOnce(s *dag.Stream) bool {
+	steps := &s.Ordering
+	return !steps.Order.Sorts && !steps.Verb.Sorts && !steps.Rows.Sorts && !s.Pace.Copied && !s.Demand.Sorted
 }
 
 // makesTimelessTable reports whether the results of o are a table without event time and expiry.
@@ -59,15 +120,39 @@ func makesTimelessTable(g *dag.Graph, o *dag.OperatorNode) bool {
 	return o.Out.Table && !o.Out.Timed && !expires(g, o)
 }
 
-// readsOnlyCurrentRows reports whether the rows of o depend only on the current rows of its input
+// readsOnlyCurrentRows reports whether o has no event time, and its rows depend only on the current rows
+// of its input tables.
+func readsOnlyCurrentRows(g *dag.Graph, o *dag.OperatorNode) bool {
+	return makesTimelessTable(g, o) && ignoresFormerRows(o)
+}
+
+// takesMergedChanges is readsOnlyCurrentRows, but accepts event time that nothing in o uses. A source has
+// event time for all its readers as soon as one of them is a window.
+func takesMergedChanges(g *dag.Graph, o *dag.OperatorNode) bool {
+	if !o.In.Timed && !o.Out.Timed {
+		return readsOnlyCurrentRows(g, o) && !o.In.Final
+	}
+
+	// An aggregate with first or last compares the times of the changes.
+	state, tells := o.Compiled.State.(interface{ Recomputable() bool })
+	ignoresTime := o.PassesTable() && !o.ByKey() || o.AnyOrder() && o.Pace.Immediate && (!tells || state.Recomputable())
+	return o.Out.Table && !o.In.Final && !expires(g, o) && ignoresTime && passesAtOnce(&o.Stream) &&
+		!readsVersions(o) && ignoresFormerRows(o)
+}
+
+func readsVersions(o *dag.OperatorNode) bool {
+	return o.ReadsVersions(verb.Left) || o.ReadsVersions(verb.Right)
+}
+
+// ignoresFormerRows reports whether the rows of o depend only on the current rows of its input
 // tables, and not on the changes that led there. That holds for a sum over a table. It does not
 // hold for the stored result of a call, or for a lookup (AwaitsTable). A verb that keeps the latest
 // row of each key (LatestWins) qualifies only if no two rows share a key. A verb that the compiler
 // cannot see into (Extension) qualifies only if it unites tables (Merger).
-func readsOnlyCurrentRows(g *dag.Graph, o *dag.OperatorNode) bool {
+func ignoresFormerRows(o *dag.OperatorNode) bool {
 	traits := &o.Compiled.Traits
 	switch {
-	case !makesTimelessTable(g, o), o.Compiled.Async, traits.StoresResults, traits.Nondeterminism != nil:
+	case o.Compiled.Async, traits.StoresResults, traits.Nondeterminism != nil:
 		return false
 	case traits.LatestWins:
 		return traits.UniqueKey

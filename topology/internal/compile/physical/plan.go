@@ -168,6 +168,9 @@ type Step struct {
 	passive bool
 	// usesFront is explained at UsesFront.
 	usesFront bool
+	// merges is explained at MayMerge, and merger at NewMerger.
+	merges bool
+	merger func(dag.OperatorContext) dag.Operator
 }
 
 // LookupPart tells which part of a lookup a step is. It is zero for any other step.
@@ -179,6 +182,23 @@ const (
 	LookupTable
 	LookupJoin
 )
+
+// SetMerger marks a step for MayMerge. build serves NewMerger, and is nil if the verb itself merges.
+func SetMerger(s *Step, build func(dag.OperatorContext) dag.Operator) {
+	s.merges, s.merger = true, build
+}
+
+// MayMerge reports whether a step may put its results off until the barrier.
+func MayMerge(s *Step) bool { return s.merges }
+
+// NewMerger returns the operator through which the results of a step pass, or nil. It has no state, and
+// holds the last result of each key until the barrier.
+func NewMerger(s *Step, ctx dag.OperatorContext) dag.Operator {
+	if s.merger == nil {
+		return nil
+	}
+	return s.merger(ctx)
+}
 
 // SetUsesFront sets the result of UsesFront.
 func SetUsesFront(s *Step, uses bool) { s.usesFront = uses }

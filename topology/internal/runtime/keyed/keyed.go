@@ -227,10 +227,16 @@ func (o *Operator) arriveAll(b *record.Batch, in []record.Record, done *int, byt
 
 var errNoKey = errors.New("the record has no key, and an operator with state needs one")
 
-func (o *Operator) arrive(b *record.Batch, r *record.Record) error {
+// newCall returns the call for a record that does not come from the queue.
+func (o *Operator) newCall(b *record.Batch, r *record.Record) *Call {
 	c := &o.call
 	c.op, c.Batch, c.cause, c.order, c.Cursor, c.emitted = o, b, r, nil, nil, 0
 	c.resume, c.inOrder = c.resume[:0], false
+	return c
+}
+
+func (o *Operator) arrive(b *record.Batch, r *record.Record) error {
+	c := o.newCall(b, r)
 	if r.Key == nil {
 		return cmp.Or(o.opts.NoKey, errNoKey)
 	}
@@ -278,7 +284,10 @@ func (o *Operator) reject(r *record.Record, cause error) error {
 }
 
 // Barrier implements verb.Operator.
-func (o *Operator) Barrier(record.CheckpointID, *record.Batch) (more bool, err error) {
+func (o *Operator) Barrier(_ record.CheckpointID, b *record.Batch) (more bool, err error) {
+	if flushed, err := o.flush(b); flushed || err != nil {
+		return flushed, err
+	}
 	if planted.Is(planted.LoseTimers) {
 		return false, nil
 	}

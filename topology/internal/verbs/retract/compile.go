@@ -75,6 +75,9 @@ func Compile(c *verb.Compiler) verb.Compiled {
 			}
 			h.formulas = results.Evaluator()
 			h.formulas.Follow(ctx.Frame)
+			if ctx.Merges != nil {
+				h.open = newOpenGroups(ctx.Merges)
+			}
 			return keyed.New(ctx, keyed.Options{Ordered: timed, Estimates: ttl.Estimated()}, h)
 		},
 	}

@@ -31,6 +31,8 @@ type handler struct {
 	// folded are the sums and variances of different values.
 	folded []*counted
 	edges  []*edge
+	// open is nil if each change has a result.
+	open *openGroups
 	// group is that of the current call, and stored is the memory that it was read into.
 	group  group
 	stored []byte
@@ -101,10 +103,14 @@ func (h *handler) change(c *keyed.Call, r *record.Record, before, after []byte) 
 	if err != nil {
 		return err
 	}
-	if err := h.load(c); err != nil {
+	open, place := h.open.find(c.Key)
+	if open != nil {
+		h.group = open.group
+	} else if err := h.load(c); err != nil {
 		return err
 	}
-	if h.group.rows > 0 { // its result is replaced
+	existed := h.group.rows > 0
+	if existed { // its result is replaced
 		h.ctx.Failing.Retract(r, failing.ID{Key: c.Key})
 	}
 	if err := h.apply(c, r, before, -1); err != nil {
@@ -117,6 +123,10 @@ func (h *handler) change(c *keyed.Call, r *record.Record, before, after []byte) 
 		if err := field.apply(c); err != nil {
 			return err
 		}
+	}
+	if h.open.takes(open, existed) {
+		h.open.put(open, place, &h.group, r)
+		return nil
 	}
 	if last {
 		if err := h.emit(c, r); err != nil {

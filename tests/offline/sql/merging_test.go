@@ -1,0 +1,209 @@
+package sql
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/report/notice"
+	"github.com/weirstream/weir/internal/testhook/testrun"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/task"
+	"github.com/weirstream/weir/topology"
+)
+
+// besideWindows gives the inputs of truthScript event time, because a further statement has windows.
+func besideWindows(script string) string {
+	const timed = "c BIGINT, ts TIMESTAMP_LTZ(3) METADATA FROM 'timestamp', WATERMARK FOR ts AS ts) WITH"
+	return strings.ReplaceAll(script, "c BIGINT) WITH", timed) + `
+		CREATE TABLE hours (n BIGINT) WITH ('topic' = 'hours', 'connector' = 'kafka', 'format' = 'json');
+		INSERT INTO hours SELECT COUNT(*) FROM TUMBLE(s, ts, INTERVAL '1' HOUR) GROUP BY window_start, window_end;`
+}
+
+func TestEveryCommittedRecordWasTrueBesideAWindow(t *testing.T) {
+	eachSeed(t, 80, func(t *testing.T, random *rand.Rand) {
+		query := randomTruthQuery(random, 1+random.IntN(3))
+		t.Log(query.text)
+		script := besideWindows(fmt.Sprintf(truthScript, "0", "a", query.text))
+		r := startTruthScript(t, random, script, "a", query)
+		r.logs = slices.DeleteFunc(r.logs, func(l *truthLog) bool { return l.topic == "hours" })
+		for range truthRounds {
+			wantOnlyTrueRecords(t, r.round(0))
+		}
+	})
+}
+
+// sendVersions writes so many versions of one row to the stream s and to the table t.
+func sendVersions(t *testing.T, job *offline.Job, versions int, row func(i int) triple) {
+	inputs, _ := job.Options().Graph.Topics()
+	for _, topic := range slices.DeleteFunc(inputs, func(name string) bool { return name != "s" && name != "t" }) {
+		log := truthLog{topic: topic, prefixes: [][]triple{nil}}
+		for i := range versions {
+			sent := record.Record{Timestamp: job.Now().UnixMilli()}
+			sent.Key, sent.Value = log.add(row(i), false)
+			_, err := job.Append(topic, sent)
+			must(t, err)
+		}
+	}
+}
+
+// mostInputs returns the greatest number of records that a group over a table, or a sink, has received.
+func mostInputs(job *offline.Job) (ofGroup, ofSink int64) {
+	for i, s := range job.Plan().Steps {
+		in := job.Stats(0).Steps[i].RecordsIn.Load()
+		switch {
+		case strings.Contains(s.Does, "retracting"):
+			ofGroup = max(ofGroup, in)
+		case s.Role == topology.RoleNet:
+			ofSink = max(ofSink, in)
+		}
+	}
+	return ofGroup, ofSink
+}
+
+func TestChangesAreMergedBeforeTheWork(t *testing.T) {
+	const versions = 50
+	const last = `(SELECT a, b, c FROM s QUALIFY ROW_NUMBER() OVER (PARTITION BY a ORDER BY c DESC) = 1)`
+	const copyOfT = "CREATE TABLE p (a BIGINT PRIMARY KEY, c BIGINT) WITH ('topic' = 'p', " + cdcUpserts + ");" +
+		"INSERT INTO p SELECT a, c FROM t;"
+	plain := func(script string) string { return script }
+	for _, c := range []struct {
+		what, from string
+		edit       func(string) string
+		ofGroup    int64
+	}{
+		{"a table", "t", plain, 1},
+		{"a table with event time", "t", besideWindows, 1},
+		{"the last rows", last, plain, 1},
+		{"the last rows beside a window", last, besideWindows, 1},
+		{"a group beside a window", "(SELECT a, a AS b, MAX(c) AS c FROM s GROUP BY a)", besideWindows, 1},
+		{"a table that is also copied", "t", func(script string) string { return script + copyOfT }, versions},
+	} {
+		query := "(" + fmt.Sprintf(groupStep.text, c.from) + ")"
+		job, err := offline.Start(load(t, "job.sql", c.edit(fmt.Sprintf(truthScript, "0", "a", query))))
+		must(t, err)
+		sendVersions(t, job, 1, func(int) triple { return triple{1, 1, -1} })
+		must(t, job.Commit(t.Context()))
+		sendVersions(t, job, versions, func(i int) triple { return triple{1, 1, i} })
+		must(t, job.Commit(t.Context()))
+
+		if ofGroup, ofSink := mostInputs(job); ofGroup != 1+c.ofGroup || ofSink != 1+1 {
+			t.Errorf("%s: the group gets %d changes and the sink %d, want %d and 2", c.what, ofGroup, ofSink, 1+c.ofGroup)
+		}
+		wantCompacted(t, job, "o", map[string]string{`{"a":1}`: `{"a":1,"b":1,"c":49}`})
+	}
+}
+
+// The keys exceed the memory of the open groups.
+func TestAGroupThatDoesNotFitIsStoredAtOnce(t *testing.T) {
+	job, err := offline.Start(load(t, "job.yaml", `{version: 1, job: j,
+		sources: {t: {topic: t, format: json, table: true}},
+		operators: {sums: {from: t, key: k, aggregate: {n: sum(n)}}}, sinks: {o: {from: sums, topic: o}}}`))
+	must(t, err)
+
+	const keys = 2500
+	for i := range 3 * keys {
+		_, err := job.Append("t", record.Record{
+			Key: fmt.Append(nil, i), Value: fmt.Appendf(nil, `{"k":"%04000d","n":1}`, i%keys),
+		})
+		must(t, err)
+	}
+	must(t, job.Commit(t.Context()))
+
+	if _, ofSink := mostInputs(job); ofSink <= 2*keys || ofSink == 3*keys {
+		t.Errorf("the sink gets %d changes, so either all groups or none were open", ofSink)
+	}
+	rows := compactedTopic(job, "o")
+	for _, row := range rows {
+		if row != `{"n":3}` || len(rows) != keys {
+			t.Fatalf("one of %d sums is %s, want %d sums of 3", len(rows), row, keys)
+		}
+	}
+}
+
+// The second row makes the quotient fail.
+func TestTheErrorOfAGroupThatWasOpen(t *testing.T) {
+	script := fmt.Sprintf(truthScript, "0", "a", "(SELECT b AS a, COUNT(*) AS b, 1 / MIN(c) AS c FROM t GROUP BY b)")
+	run := func(script string, rows int) (*offline.Job, error) {
+		job, err := offline.Start(load(t, "job.sql", script))
+		must(t, err)
+		sendVersions(t, job, rows, func(i int) triple { return triple{i, 0, (i + 1) % 2} })
+		return job, job.Commit(t.Context())
+	}
+
+	for rows, source := range map[int]string{2: "t", 3: ""} {
+		_, err := run(script, rows)
+		if cause, ok := errors.AsType[*task.RecordError](err); !ok || cause.Source != source {
+			t.Errorf("after %d rows: got %v, want a record error with the source %q", rows, err, source)
+		}
+	}
+
+	const withLetters = "'topic' = 't', 'weir.on_error' = 'dead_letter', 'weir.dead_letter' = 'dead',"
+	job, err := run(strings.Replace(script, "'topic' = 't',", withLetters, 1), 3)
+	must(t, err)
+	letters := job.Output("dead")
+	namesOffset := func(h record.Header) bool {
+		return strings.HasSuffix(string(h.Key), "offset") && string(h.Value) == "2"
+	}
+	if len(letters) != 1 || !slices.ContainsFunc(letters[0].Headers, namesOffset) {
+		t.Errorf("got the dead letters %v, want one with the offset of the last change", letters)
+	}
+}
+
+// The orders exceed the memory of their merger, and that for failing rows.
+func TestAFactMeetsTheDimensionThatWasReadBeforeIt(t *testing.T) {
+	testrun.Slow(t)
+	const query = `(SELECT t.b AS a, COUNT(*) AS b, SUM(t.c / COALESCE(u.c, 0)) AS c
+		FROM t LEFT JOIN u ON t.b = u.a GROUP BY t.b)`
+	const withDrop = "'weir.on_error' = 'drop', 'topic' = '"
+	script := strings.NewReplacer("'topic' = 't'", withDrop+"t'", "'topic' = 'u'", withDrop+"u'").Replace(truthScript)
+	job, err := offline.Start(load(t, "job.sql", fmt.Sprintf(script, "0", "a", query)))
+	must(t, err)
+
+	send := func(topic string, row triple) {
+		sent := record.Record{Key: []byte(row.object("a")), Value: []byte(row.object(allColumns))}
+		_, err := job.Append(topic, sent)
+		must(t, err)
+	}
+	send("u", triple{0, 0, 1})
+	must(t, job.Settle(t.Context()))
+	for a := range 50_000 {
+		send("t", triple{a, 0, 1})
+	}
+	must(t, job.Commit(t.Context()))
+
+	if n := noticesOf(job, notice.ErrorReplaced); n > 0 {
+		t.Errorf("%d orders were joined without their rate", n)
+	}
+	wantCompacted(t, job, "o", map[string]string{`{"a":0}`: `{"a":0,"b":50000,"c":50000}`})
+}
+
+func TestAMergedRowKeepsItsTimestamp(t *testing.T) {
+	sums := "(SELECT a, a AS b, SUM(c) AS c FROM s GROUP BY a)"
+	script := besideWindows(fmt.Sprintf(truthScript, "0", "a", "("+fmt.Sprintf(groupStep.text, sums)+")"))
+	job, err := offline.Start(load(t, "job.sql", script))
+	must(t, err)
+
+	want := map[string]int64{}
+	for i := range 6 {
+		job.SetClock(job.Now().Add(time.Hour))
+		sendVersions(t, job, 1, func(int) triple { return triple{i / 2, 0, 1} })
+		must(t, job.Settle(t.Context()))
+		want[fmt.Sprintf(`{"a":%d}`, i/2)] = job.Now().UnixMilli()
+	}
+	must(t, job.Commit(t.Context()))
+
+	got := map[string]int64{}
+	for _, r := range job.Output("o") {
+		got[string(r.Key)] = r.Timestamp
+	}
+	if !maps.Equal(got, want) {
+		t.Errorf("the rows have the timestamps %v, want %v", got, want)
+	}
+}
