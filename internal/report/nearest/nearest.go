@@ -17,6 +17,17 @@ func Match(name string, known []string) string {
 	return best
 }
 
+// Typo returns the first known name that one keystroke turns into name, or "". Unlike Match, it suits
+// names whose meaning changes with a suffix.
+func Typo(name string, known []string) string {
+	for _, k := range known {
+		if distance(strings.ToLower(name), strings.ToLower(k)) <= 1 {
+			return k
+		}
+	}
+	return ""
+}
+
 // extended returns the first known name that is a prefix of name, or that begins with name.
 func extended(name string, known []string) string {
 	const enough = 2 // the shortest meaningful common prefix
