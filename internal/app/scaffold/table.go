@@ -246,6 +246,14 @@ func (t *Table) NeedsPipeline() bool {
 	return isBeyondSQL(t.values) || isBeyondSQL(t.keys) || hasOtherKeys
 }
 
+// IsKeyedTable reports whether the topic is compacted, and a script alone can read its current rows.
+func (t *Table) IsKeyedTable() bool {
+	return t.isCompacted() && t.hasPrimaryKey() && !t.NeedsPipeline()
+}
+
+// HasUpserts reports whether a record seems to replace the row of its key.
+func (t *Table) HasUpserts() bool { return t.hasUpserts }
+
 func (t *Table) isOfDatabase() bool { return t.isDebezium() || t.isFlattened }
 
 func (t *Table) isCompacted() bool { return strings.Contains(t.cleanupPolicy, "compact") }
