@@ -2,6 +2,9 @@
 //
 // Such a conversion has the result of the explicit one wherever that succeeds, and never fails. It
 // therefore changes no stored value, and checkpoints describe it as the explicit one.
+//
+// Checkpoints also describe KafkaMetadata by another name, that of the call which it corrects. A job
+// that has stored that call thus keeps its state.
 package implied
 
 import "strings"
@@ -15,20 +18,26 @@ const (
 	LenientCast = "IMPLIED_LENIENT_CAST"
 )
 
-// Explicit returns the name of the explicit form of a conversion, and any other name unchanged.
+// KafkaMetadata is METADATA for the column of a table. Its timestamp is that of the Kafka record, even
+// if the event time has replaced it.
+const KafkaMetadata = "KAFKA_METADATA"
+
+// Explicit returns the name by which checkpoints describe a call.
 func Explicit(name string) string {
 	switch name {
 	case Cast, LenientCast:
 		return "CAST"
 	case FromLocal:
 		return "FROM_LOCAL"
+	case KafkaMetadata:
+		return "METADATA"
 	}
 	return name
 }
 
 // Described returns a text with expressions as checkpoints store it.
 func Described(text string) string {
-	for _, name := range [...]string{Cast, LenientCast, FromLocal} {
+	for _, name := range [...]string{Cast, LenientCast, FromLocal, KafkaMetadata} {
 		text = strings.ReplaceAll(text, name+"(", Explicit(name)+"(")
 	}
 	return text
