@@ -47,6 +47,7 @@ var (
 	compactDate  = regexp.MustCompile(`^(19|20)\d\d[01]\d[0-3]\d$`)
 	beyondDay    = regexp.MustCompile(`^(-\d+|2[4-9]|[3-9]\d|\d{3,}):`)
 	withComma    = regexp.MustCompile(`^[-+]?\d[\d.]*,[\d.,]+$`)
+	withGroups   = regexp.MustCompile(`^[-+]?[1-9]\d{0,2}(,\d{3})+(\.\d+)?$`)
 	withSigns    = regexp.MustCompile(`\d.*[\p{Sc}%'’\p{Zs}]|[\p{Sc}\p{Zs}].*\d`)
 	paddedBase64 = regexp.MustCompile(`^[A-Za-z0-9+/]+==?$`)
 	startOfTime  = regexp.MustCompile(`^(\d{4}-\d\d-\d\d|\d\d:\d\d:\d\d)`)
@@ -127,8 +128,7 @@ func (e *unreadableError) numberAdvice() string {
 	}
 	switch {
 	case withComma.MatchString(e.text):
-		return fmt.Sprintf("%sCAST(REPLACE(REPLACE(x, '.', ''), ',', '.') AS %s) for a decimal comma, "+
-			"or CAST(REPLACE(x, ',', '') AS %[2]s) for commas between thousands", expected, e.to)
+		return expected + e.commaAdvice()
 	case paddedBase64.MatchString(e.text):
 		return "it is probably a decimal in base64; for a table from Debezium, declare the column as DECIMAL with " +
 			"the scale that it has in the database, and set 'weir.encoding.decimal' = 'precise'"
@@ -141,4 +141,23 @@ func (e *unreadableError) numberAdvice() string {
 		return expected + "TRY_CAST to get null for other values"
 	}
 	return ""
+}
+
+// commaAdvice names only the readings that fit the value. It removes points only if the value has one
+// before its comma, because other rows may have decimal points.
+func (e *unreadableError) commaAdvice() string {
+	decimalComma := fmt.Sprintf("CAST(REPLACE(x, ',', '.') AS %s) for a decimal comma", e.to)
+	thousands := fmt.Sprintf("CAST(REPLACE(x, ',', '') AS %s) for commas between thousands", e.to)
+	hasPoint, hasOneComma := strings.Contains(e.text, "."), strings.Count(e.text, ",") == 1
+
+	switch isGrouped := withGroups.MatchString(e.text); {
+	case isGrouped && hasOneComma && !hasPoint:
+		return decimalComma + ", or " + thousands
+	case isGrouped, !hasOneComma:
+		return thousands
+	case hasPoint:
+		return fmt.Sprintf("CAST(REPLACE(REPLACE(x, '.', ''), ',', '.') AS %s) for a decimal comma, "+
+			"but only if no value has a decimal point", e.to)
+	}
+	return decimalComma
 }
