@@ -129,7 +129,7 @@ func TestTheFixInAnErrorGivesTheRightValue(t *testing.T) {
 		},
 		{
 			asUpserts, "DECIMAL(6,2)", `"12,50"`, "decimal comma",
-			fix{typ: "STRING", selected: "CAST(REPLACE(REPLACE(x, '.', ''), ',', '.') AS DECIMAL(6,2))"}, "12.50",
+			fix{typ: "STRING", selected: "CAST(REPLACE(x, ',', '.') AS DECIMAL(6,2))"}, "12.50",
 		},
 	} {
 		t.Run(c.typ+" "+c.x, func(t *testing.T) {
