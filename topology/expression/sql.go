@@ -132,7 +132,7 @@ func (s *Scope) sqlColumn(name string) scalar.Column {
 
 // attributeOf returns the name of the attribute that a expr.Part reads, or expr.Tombstone.
 func attributeOf(e *expr.Expr) string {
-	if e.Name == "METADATA" {
+	if e.Name == "METADATA" || expr.IsKafkaTimestamp(e) {
 		return e.Args[0].Name
 	}
 	return strings.ToLower(e.Name)
@@ -163,6 +163,8 @@ func (s *Scope) sqlReader(e *expr.Expr) (read evaluator) {
 			text, _ := json.Marshal(headers(f.record)) // a map of strings always has a JSON form
 			return row.FromJSON(text)
 		}
+	case expr.IsKafkaTimestamp(e):
+		read = func(f *Frame) (row.Value, error) { return row.OfInt(f.record.KafkaTime()), nil }
 	case attributeOf(e) == expr.Tombstone:
 		read = func(f *Frame) (row.Value, error) { return row.OfBool(f.record.Value == nil), nil }
 	default:
@@ -186,4 +188,10 @@ func (s *Scope) sqlTree(e *expr.Expr) scalar.Node {
 		c.Args = append(c.Args, s.sqlTree(arg))
 	}
 	return c
+}
+
+// ReadsKafkaTimestamp reports whether p reads the Kafka timestamp even if the event time has replaced it.
+// It is for Weir's compiler.
+func (p *Program) ReadsKafkaTimestamp() bool {
+	return p.checked != nil && p.checked.Contains(expr.IsKafkaTimestamp)
 }

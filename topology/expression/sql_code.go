@@ -50,6 +50,8 @@ func (s *Scope) addSQLReaders(e *expr.Expr, columns map[*expr.Expr]scalar.Column
 		columns[e] = s.sqlColumn(e.Name)
 	case readsBinaryHeaders(e): // the reader of that attribute gives text
 		return
+	case expr.IsKafkaTimestamp(e):
+		columns[e] = scalar.Column{Kind: scalar.Attribute, Path: []scalar.Step{{Name: typed.RecordPrefix + typed.KafkaTime}}}
 	case e.Op == expr.Part:
 		columns[e] = scalar.Column{Kind: scalar.Attribute, Path: []scalar.Step{{Name: typed.RecordPrefix + attributeOf(e)}}}
 	default:

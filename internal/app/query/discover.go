@@ -31,9 +31,10 @@ type inputs struct {
 	inserted map[syntax.Pos]*Input
 	// started is the time of the first row of each datagen table.
 	started time.Time
-	// With asText, sampled times and nested values are strings. hasParsedText reports
-	// whether there are any.
-	asText, hasParsedText bool
+	// asText selects the sampled times and nested values that are strings.
+	asText func(syntax.ColumnDef) bool
+	// parsed lists all sampled times and nested values.
+	parsed []syntax.ColumnDef
 }
 
 func (in *inputs) catalog(ctx context.Context) *catalog.Catalog {
@@ -44,6 +45,12 @@ func (in *inputs) catalog(ctx context.Context) *catalog.Catalog {
 	}
 	if in.Cluster != nil || in.Job != nil {
 		c.Topic = func(name string) error { return in.note(in.findUndeclared(ctx, name)) }
+		c.TableOf = func(name string) (*syntax.CreateTable, []string) {
+			if in.views[name] != nil {
+				return nil, nil
+			}
+			return in.topics[name].asTable(ctx)
+		}
 	}
 	return c
 }

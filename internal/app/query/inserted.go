@@ -82,7 +82,7 @@ func (s *session) warnOfInserts() {
 // InsertsInMemory reports whether a script is valid, has no query, and inserts only into tables in
 // memory. It then warns if one of those tables has a topic.
 func InsertsInMemory(ctx context.Context, o Options) bool {
-	s, err := checked(ctx, o)
+	s, err := checked(ctx, o, (*session).isUnnamedNested)
 	defer s.close()
 	if err != nil || s.script == nil || s.script.Last != nil || slices.ContainsFunc(s.script.Inserts, isSkipped) {
 		return false

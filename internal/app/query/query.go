@@ -105,7 +105,7 @@ const separator = "\n;\n"
 
 // Run runs a script. A mistake in it is a *config.InvalidError, and a record error is a *RecordError.
 func Run(ctx context.Context, o Options) error {
-	s, err := checked(ctx, o)
+	s, err := checked(ctx, o, (*session).isUnnamedNested)
 	defer s.close()
 	if err == nil {
 		err = s.run(ctx)
@@ -118,7 +118,7 @@ func Run(ctx context.Context, o Options) error {
 
 // Describe checks a script, and returns the columns of its tables and views.
 func Describe(ctx context.Context, o Options) (map[string][]check.DescribedColumn, error) {
-	s, err := checked(ctx, o)
+	s, err := checked(ctx, o, noText)
 	defer s.close()
 	if err == nil {
 		err = s.flush()
@@ -126,52 +126,17 @@ func Describe(ctx context.Context, o Options) (map[string][]check.DescribedColum
 	if err != nil {
 		return nil, err
 	}
-
-	if s.inputs.asText && s.inputs.hasParsedText {
-		if typed := newSession(ctx, o, s.inputs.views, false); typed.script != nil {
-			s = typed
-		}
-	}
 	return s.script.Describe(), nil
-}
-
-// checked returns a session whose report has the mistakes of the script. Sampled times and nested
-// values get their types only if the script needs them: a string also holds what the sample missed.
-// The session must be closed, also after an error.
-func checked(ctx context.Context, o Options) (*session, error) {
-	views, err := findViews(ctx, o)
-	if err != nil {
-		return &session{}, err
-	}
-
-	s := newSession(ctx, o, views, true)
-	if s.inputs.failure == nil && s.inputs.hasParsedText && !s.compiles() {
-		if typed := newSession(ctx, o, views, false); typed.script != nil || s.script == nil {
-			s = typed
-		}
-	}
-	return s, s.inputs.failure
 }
 
 func (s *session) close() { s.inputs.views.close() }
 
-// compiles reports whether the script is valid.
-func (s *session) compiles() bool {
-	if s.script == nil || s.script.Last == nil || s.script.Explain {
-		return s.script != nil
-	}
-
-	trial := *s
-	trial.report, trial.Warn = syntax.Report{}, func(string) {}
-	_, _, err := trial.compile(&lower.Local{})
-	return err == nil
-}
-
-func newSession(ctx context.Context, o Options, views jobViews, asText bool) *session {
+// newSession checks the script. The sessions of one run share views and topics.
+func newSession(ctx context.Context, o Options, views jobViews, topics map[string]*topic, asText textRule) *session {
 	s := &session{Options: o, text: o.Parts[0].Text, inputs: inputs{
-		Options: &o, topics: map[string]*topic{}, inserted: map[syntax.Pos]*Input{}, started: time.Now(), asText: asText,
-		views: views,
+		Options: &o, topics: topics, views: views, inserted: map[syntax.Pos]*Input{}, started: time.Now(),
 	}}
+	s.inputs.asText = func(c syntax.ColumnDef) bool { return asText(s, c) }
 	for _, part := range o.Parts[1:] {
 		s.text += separator + part.Text
 	}

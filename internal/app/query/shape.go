@@ -128,8 +128,11 @@ func (in *inputs) sampled(columns []syntax.ColumnDef, timeColumn string) []synta
 			continue
 		}
 
-		in.hasParsedText = true
-		if in.asText || strings.EqualFold(c.Name.Text, timeColumn) {
+		isEventTime := strings.EqualFold(c.Name.Text, timeColumn)
+		if !isEventTime {
+			in.parsed = append(in.parsed, c)
+		}
+		if isEventTime || in.asText(c) {
 			columns[i].Type = types.Of(types.String)
 		}
 	}

@@ -51,6 +51,8 @@ type topic struct {
 	inspected bool
 	schema    *serde.Reader
 	columns   []syntax.ColumnDef
+	// table is nil until asTable has sampled the topic.
+	table *topicTable
 }
 
 // mistake is an error that the script or the command line must fix.

@@ -181,6 +181,34 @@ func TestAFollowedTopicIsLookedUpInAFile(t *testing.T) {
 	out.await(t, `+ {"title":"New"}`)
 }
 
+func TestACompactedTopicIsATable(t *testing.T) {
+	t.Parallel()
+	k := kafkatest.Fake(t)
+	views := func(page string, n int) kafkatest.Record {
+		return kafkatest.Record{Key: []byte(page), Value: fmt.Appendf(nil, `{"page":%q,"n":%d}`, page, n)}
+	}
+	for topic, policy := range map[string]string{"counts": "compact", "history": "delete"} {
+		k.CreateExactTopic(topic, 1, "cleanup.policy="+policy)
+		k.Produce(topic, views("a", 100), views("b", 50), views("a", 300), kafkatest.Record{Key: []byte("b")})
+	}
+
+	o := connect(t, k)
+	for script, want := range map[string]string{
+		"SELECT SUM(n) s FROM counts":                      `{"s":300}`,
+		"SELECT * FROM counts LIMIT 3":                     `{"page":"a","n":300}`,
+		"CREATE TABLE counts; SELECT SUM(n) s FROM counts": `{"s":450}`,
+	} {
+		var out strings.Builder
+		o.Final = true
+		runInto(t.Context(), &out, script, o)
+		if got := strings.TrimSpace(out.String()); got != want {
+			t.Errorf("%s gives %s, want %s", script, got, want)
+		}
+	}
+	wantFinal(t, o, "SELECT SUM(n) s FROM history", `{"s":450}`)
+	wantFinal(t, o, "SELECT SUM(n) s FROM history", "upsert-kafka")
+}
+
 func TestQueriesOnlyRead(t *testing.T) {
 	k := kafkatest.Fake(t, kfake.AllowAutoTopicCreation())
 	k.CreateExactTopic("test-views", 2)

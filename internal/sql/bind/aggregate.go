@@ -78,13 +78,16 @@ func distinctCall(
 // PercentileCall names the aggregate of PERCENTILE.
 const PercentileCall = "percentile_cont"
 
-// bindPercentile checks PERCENTILE. Each fraction of an ARRAY becomes an aggregate of its own.
+// bindPercentile checks PERCENTILE or MEDIAN. Each fraction of an ARRAY becomes an aggregate of its own.
 func bindPercentile(b *Binder, names Resolver, e *syntax.Expr) *expr.Expr {
+	isMedian := e.Text == "MEDIAN"
 	switch {
-	case len(e.Args) != 2:
+	case isMedian && len(e.Args) != 1:
+		return b.Fail(e.Pos, "MEDIAN takes one argument")
+	case !isMedian && len(e.Args) != 2:
 		return b.Fail(e.Pos, "expected PERCENTILE(x, 0.95) or PERCENTILE(x, ARRAY[0.5, 0.95]), without a frequency")
 	case e.Distinct:
-		return b.Refuse(e.Pos, "PERCENTILE(DISTINCT ...)", "read a subquery with SELECT DISTINCT")
+		return b.Refuse(e.Pos, e.Text+"(DISTINCT ...)", "read a subquery with SELECT DISTINCT")
 	}
 
 	value := b.Bind(names, e.Args[0])
@@ -92,6 +95,14 @@ func bindPercentile(b *Binder, names Resolver, e *syntax.Expr) *expr.Expr {
 		value = b.Apply(e.Pos, "CASE", b.Condition(names, e.Filter, "FILTER"), value, expr.Null())
 	}
 	value = b.PerRow(value, "an aggregate")
+
+	if isMedian {
+		half := syntax.LiteralAt(e.Pos, types.Double, "0.5")
+		if checked := b.Apply(e.Pos, e.Text, value); checked.Has(expr.HasError) {
+			return checked
+		}
+		return percentileAt(b, value, b.Bind(names, half))
+	}
 
 	fractions := e.Args[1]
 	if !syntax.IsCallOf(fractions, "ARRAY") || len(fractions.Args) == 0 {

@@ -191,11 +191,13 @@ func (b *Binder) call(names Resolver, e *syntax.Expr) *expr.Expr {
 	case f == nil:
 		return b.Fail(e.Pos, "unknown function %s%s", e.Text, function.Hint(e.Text))
 	case e.Listing != nil:
-		return listing{Binder: b, call: e}.check(names)
+		return aggregateCall{Binder: b, call: e}.list(names)
 	case f.Aggregate == GroupingCall:
 		return groupingBits(b, names, e)
 	case f.Aggregate == PercentileCall:
 		return bindPercentile(b, names, e)
+	case slices.Contains(derivedAggregates, e.Text):
+		return aggregateCall{Binder: b, call: e}.derived(names)
 	case f.Aggregate != "":
 		return b.aggregate(names, e)
 	case e.Distinct || e.Filter != nil:

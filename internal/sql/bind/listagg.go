@@ -9,42 +9,11 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// listing checks an aggregate that keeps a list, such as LISTAGG. The state has a ROW of the value
+// list checks an aggregate that keeps a list, such as LISTAGG. The state has a ROW of the value
 // and the terms of ORDER BY for each row, and SORTED_VALUES sorts those. A count beside the list tells
 // when the limit has cut it.
-type listing struct {
-	*Binder
-	call *syntax.Expr
-	// window is nil without OVER.
-	window *overBinder
-}
-
-// operand refuses an aggregate in e, except with OVER, which follows GROUP BY.
-func (l listing) operand(e *expr.Expr) *expr.Expr {
-	if l.window != nil {
-		return e
-	}
-	return l.PerRow(e, "an aggregate")
-}
-
-// store returns the call of a function of the verb.
-func (l listing) store(name string, t types.Type, item *expr.Expr) *expr.Expr {
-	switch {
-	case l.window == nil:
-		return l.Place(l.call.Pos, expr.New(expr.AggregateCall, name, t, item))
-	case name == "count":
-		return l.window.count(t, item)
-	}
-	return l.window.over(name, t, item)
-}
-
-func (l listing) check(names Resolver) *expr.Expr {
-	e := l.call
-	var args []*expr.Expr
-	for _, arg := range e.Args {
-		args = append(args, l.operand(l.Storable(l.Bind(names, arg))))
-	}
-
+func (l aggregateCall) list(names Resolver) *expr.Expr {
+	e, args := l.call, l.arguments(names)
 	terms := len(args) - len(e.Listing.By)
 	if e.Text == "JSON_ARRAYAGG" || e.Text == "JSON_OBJECTAGG" {
 		return l.document(names, args[0].Name == "TRUE", args[1:terms], args[terms:])
@@ -81,7 +50,7 @@ func (l listing) check(names Resolver) *expr.Expr {
 }
 
 // document checks JSON_ARRAYAGG or JSON_OBJECTAGG. The list has the JSON text of each row.
-func (l listing) document(names Resolver, keepsNulls bool, args, terms []*expr.Expr) *expr.Expr {
+func (l aggregateCall) document(names Resolver, keepsNulls bool, args, terms []*expr.Expr) *expr.Expr {
 	at := l.call.Pos
 	if checked := l.Apply(at, l.call.Text, args...); checked.Has(expr.HasError) {
 		return checked
@@ -107,12 +76,12 @@ func (l listing) document(names Resolver, keepsNulls bool, args, terms []*expr.E
 }
 
 // unlessNull returns item, or null if value is null. The list skips a null item.
-func (l listing) unlessNull(value, item *expr.Expr) *expr.Expr {
+func (l aggregateCall) unlessNull(value, item *expr.Expr) *expr.Expr {
 	return l.Apply(l.call.Pos, "CASE", l.Apply(l.call.Pos, "IS NULL", value), expr.Null(), item)
 }
 
 // filtered applies the FILTER of the call to item.
-func (l listing) filtered(names Resolver, item *expr.Expr) *expr.Expr {
+func (l aggregateCall) filtered(names Resolver, item *expr.Expr) *expr.Expr {
 	if l.call.Filter == nil {
 		return item
 	}
@@ -121,7 +90,7 @@ func (l listing) filtered(names Resolver, item *expr.Expr) *expr.Expr {
 }
 
 // item returns the ROW for the state. Its last fields are the terms.
-func (l listing) item(value *expr.Expr, terms []*expr.Expr) *expr.Expr {
+func (l aggregateCall) item(value *expr.Expr, terms []*expr.Expr) *expr.Expr {
 	pairs := []*expr.Expr{expr.StringLiteral("v"), value}
 	for i, term := range terms {
 		switch {
@@ -136,7 +105,7 @@ func (l listing) item(value *expr.Expr, terms []*expr.Expr) *expr.Expr {
 	return l.Apply(l.call.Pos, "NAMED_ROW", pairs...)
 }
 
-func (l listing) collect(item *expr.Expr) *expr.Expr {
+func (l aggregateCall) collect(item *expr.Expr) *expr.Expr {
 	if item.Has(expr.HasError) {
 		return item
 	}

@@ -108,12 +108,15 @@ func (b *Binder) RefuseOverOrder(at syntax.Pos, name string) *expr.Expr {
 func (o *overBinder) value(e *syntax.Expr) *expr.Expr { return o.Storable(o.Bind(o.names, e)) }
 
 func (o *overBinder) function() *expr.Expr {
-	switch e, known := o.e, slices.Concat(RunningAggregates, overNeighbours, overRanks); {
+	switch e, known := o.e, slices.Concat(RunningAggregates, derivedAggregates, overNeighbours, overRanks); {
 	case slices.Contains(RunningAggregates, e.Text):
 		return o.aggregate()
 	case e.Listing != nil:
 		o.frame()
-		return listing{Binder: o.Binder, call: e, window: o}.check(o.names)
+		return aggregateCall{Binder: o.Binder, call: e, window: o}.list(o.names)
+	case slices.Contains(derivedAggregates, e.Text):
+		o.frame()
+		return aggregateCall{Binder: o.Binder, call: e, window: o}.derived(o.names)
 	case !slices.Contains(known, e.Text):
 		return o.Refuse(e.Pos, e.Text+" with OVER", "use a list such as LISTAGG, or one of "+strings.Join(known, ", "))
 	case e.Distinct || e.Filter != nil:

@@ -15,7 +15,8 @@ import (
 const maxFollowing = 50
 
 // extensible are the aggregates whose result and further values give the result for all values.
-var extensible = []string{"COUNT", "SUM", "AVG", "MIN", "MAX", "FIRST_VALUE", "LAST_VALUE"}
+var extensible = append([]string{"COUNT", "SUM", "AVG", "MIN", "MAX", "FIRST_VALUE", "LAST_VALUE"},
+	derivedAggregates...)
 
 // frameEnd sets following.
 func (o *overBinder) frameEnd() {

@@ -26,6 +26,8 @@ func (b *Binder) shorthand(names Resolver, e *syntax.Expr) *expr.Expr {
 		return b.caseIn(names, e)
 	case "OVERLAPS":
 		return b.overlaps(names, e)
+	case "DATE_TRUNC":
+		return b.dateTrunc(names, e)
 	case "POSITION":
 		if len(e.Args) == 3 {
 			locate := *e
@@ -43,6 +45,33 @@ func (b *Binder) shorthand(names Resolver, e *syntax.Expr) *expr.Expr {
 		return b.Zone.Cast(b.Apply(e.Pos, "NOW"), LocalClocks[e.Text])
 	}
 	return nil
+}
+
+// dateTrunc returns FLOOR for a call of DATE_TRUNC, or nil if e has the clauses of an aggregate.
+func (b *Binder) dateTrunc(names Resolver, e *syntax.Expr) *expr.Expr {
+	switch {
+	case e.Distinct || e.Filter != nil || e.Frame != nil:
+		return nil
+	case len(e.Args) != 2 || e.Args[0].Kind != syntax.Literal:
+		return b.Fail(e.Pos, "expected a literal unit and a time, as in DATE_TRUNC('hour', t)")
+	}
+
+	at, unit := e.Pos, expr.StringLiteral(types.UnitName(e.Args[0].Text))
+	time := b.Bind(names, e.Args[1])
+	checked := b.Apply(at, e.Text, unit, time)
+	switch {
+	case checked.Has(expr.HasError):
+		return checked
+	case unit.Name != "WEEK":
+		return b.inZone(b.Apply(at, "FLOOR", checked.Args[1], unit))
+	}
+
+	// The week of FLOOR starts a day earlier. Dates are not affected by daylight saving time.
+	addDays := func(n int, date *expr.Expr) *expr.Expr {
+		return b.Apply(at, "TIMESTAMPADD", expr.StringLiteral("DAY"), expr.IntLiteral(n), date)
+	}
+	sunday := b.Apply(at, "FLOOR", addDays(-1, b.Zone.Cast(time, types.Of(types.Date))), unit)
+	return b.Zone.Cast(addDays(1, sunday), checked.Type)
 }
 
 // caseIn turns each WHEN of a syntax.CaseIn into a test with IN.

@@ -1,6 +1,7 @@
 package bind
 
 import (
+	"github.com/weirstream/weir/internal/formats/implied"
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/syntax"
 	"github.com/weirstream/weir/internal/sql/types"
@@ -40,6 +41,12 @@ func (fields Fields) Resolve(b *Binder, e *syntax.Expr) *expr.Expr {
 	}
 	if e.Kind == syntax.Call && (e.Text == "KEY" || e.Text == "VALUE" || e.Text == "METADATA") {
 		return b.part(e, stated)
+	}
+	if syntax.IsCallOf(e, implied.KafkaMetadata) {
+		if stated.Kind == types.Invalid || len(e.Args) != 1 || e.Args[0].Text != "timestamp" {
+			return b.Fail(e.Pos, "expected %s('timestamp')::TIMESTAMP_LTZ(3)", e.Text)
+		}
+		return expr.KafkaTimestamp(stated)
 	}
 	if e.Kind != syntax.Column {
 		return nil

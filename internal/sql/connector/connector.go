@@ -34,8 +34,10 @@ type Table struct {
 	Trial string
 	// Stream is the name in the pipeline file for the connector Pipeline, and otherwise empty.
 	Stream string
-	// Topic is empty with a pattern. It may refer to variables, so compare it with SharesTopic.
+	// Topic is empty with a pattern or a list. It may refer to variables, so compare it with SharesTopic.
 	Topic string
+	// Choice has the pattern or the list of topics among which each record of an INSERT chooses.
+	Choice *TopicChoice
 	// Upsert is true for the connector upsert-kafka, and for jdbc with a primary key.
 	Upsert bool
 	// Buffers is true if sink.buffer-flush asks for only the last change of each key.
@@ -203,6 +205,14 @@ func (t *Table) ownKeys(o *options) {
 	}
 }
 
+// TopicChoice is the option topic-pattern, or the option topic with a list.
+type TopicChoice struct {
+	Pos syntax.Pos
+	// Pattern is empty with a List. It may refer to variables.
+	Pattern string
+	List    []string
+}
+
 func (t *Table) topic(o *options) {
 	topic, named := o.take("topic")
 	pattern, matched := o.take("topic-pattern")
@@ -211,9 +221,12 @@ func (t *Table) topic(o *options) {
 		o.report.Errorf(o.at, "the table needs either 'topic' or 'topic-pattern'")
 	case matched:
 		t.Source = append(t.Source, setting(pattern, "topic_pattern"))
+		t.Choice = &TopicChoice{Pos: pattern.Pos, Pattern: pattern.Value}
 	case strings.Contains(peek(topic), ";"):
-		o.report.Unsupported(topic.Pos, "a list of topics", "to read them, write 'topic-pattern' = 'a|b'; "+
-			"to write them, use a table and an INSERT for each, or topic_from in a pipeline file")
+		t.Choice = &TopicChoice{Pos: topic.Pos}
+		for name := range strings.SplitSeq(peek(topic), ";") {
+			t.Choice.List = append(t.Choice.List, strings.TrimSpace(name))
+		}
 	default:
 		t.Topic = topic.Value
 		t.setOnBoth(setting(topic, "topic"))

@@ -20,8 +20,9 @@ const (
 	Literal Op = iota
 	// Field reads the field Name of the record's value as Type.
 	Field
-	// Part reads another part of the record as Type. Name is KEY, VALUE or METADATA. A literal in Args
-	// selects an element of the key from 1, a member of the key, or the kind of metadata.
+	// Part reads another part of the record as Type. Name is KEY, VALUE, METADATA or
+	// implied.KafkaMetadata. A literal in Args selects an element of the key from 1, a member of the
+	// key, or the kind of metadata.
 	Part
 	// Cast converts its argument to Type. Name is CAST, TRY_CAST or a name of package implied.
 	Cast
@@ -114,7 +115,7 @@ func New(op Op, name string, t types.Type, args ...*Expr) *Expr {
 		e.Traits |= abridged
 		texts = texts[:2]
 	}
-	if explicit := implied.Explicit(name); explicit != name && (op == Cast || op == Call) {
+	if explicit := implied.Explicit(name); explicit != name && (op == Cast || op == Call || op == Part) {
 		e.Traits |= abridged
 		name = explicit
 	}

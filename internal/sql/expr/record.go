@@ -1,6 +1,9 @@
 package expr
 
-import "github.com/weirstream/weir/internal/sql/types"
+import (
+	"github.com/weirstream/weir/internal/formats/implied"
+	"github.com/weirstream/weir/internal/sql/types"
+)
 
 // Tombstone is the metadata that tells whether a record has no value.
 const Tombstone = "tombstone"
@@ -8,12 +11,15 @@ const Tombstone = "tombstone"
 // Headers is the metadata with the headers of a record.
 const Headers = "headers"
 
+// Topic is the metadata with the name of the topic.
+const Topic = "topic"
+
 // MetadataNames lists the keys of MetadataKinds for a message.
 const MetadataNames = "topic, partition, offset, headers or timestamp"
 
 // MetadataKinds has the kind of each attribute that a METADATA column can read.
 var MetadataKinds = map[string]types.Kind{
-	"topic": types.String, "partition": types.Int, "offset": types.BigInt, "timestamp": types.TimestampLTZ,
+	Topic: types.String, "partition": types.Int, "offset": types.BigInt, "timestamp": types.TimestampLTZ,
 	Headers: types.Map,
 }
 
@@ -27,6 +33,14 @@ func MetadataType(kind types.Kind, declared types.Type) types.Type {
 	}
 	return types.Of(kind)
 }
+
+// KafkaTimestamp returns the timestamp that a record has in its topic, whatever its event time is.
+func KafkaTimestamp(t types.Type) *Expr {
+	return New(Part, implied.KafkaMetadata, t, StringLiteral("timestamp"))
+}
+
+// IsKafkaTimestamp reports whether e is a result of KafkaTimestamp.
+func IsKafkaTimestamp(e *Expr) bool { return e.Op == Part && e.Name == implied.KafkaMetadata }
 
 // The fields that UNNEST_ROWS adds to those of the parent.
 const (

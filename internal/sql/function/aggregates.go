@@ -1,6 +1,10 @@
 package function
 
-import "github.com/weirstream/weir/internal/sql/types"
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/types"
+)
 
 func aggregates() Group {
 	const doc = "Aggregates skip nulls. Without a value, `COUNT` gives 0 and the others give null, " +
@@ -30,5 +34,37 @@ func aggregates() Group {
 	}, {
 		Name: "LAST_VALUE", Params: "value", result: likeFirst,
 		Doc: "The last value of a stream, or the newest of changing rows", Aggregate: "last",
-	}}, groupAggregates()...)}
+	}}, slices.Concat(derivedAggregates(), groupAggregates())...)}
+}
+
+// derivedAggregates are those of other SQL systems. Package bind computes each with another aggregate.
+func derivedAggregates() []Function {
+	return []Function{{
+		Name: "COUNT_IF", Params: "boolean", result: gives(types.BigInt), Aggregate: "count",
+		Doc: "The number of rows for which the condition is true, or 0",
+	}, {
+		Name: "BOOL_OR", Params: "boolean", result: likeFirst, Aggregate: "max",
+		Doc: "Whether any value is true",
+	}, {
+		Name: "BOOL_AND", Params: "boolean", result: likeFirst, Aggregate: "min",
+		Doc: "Whether all values are true",
+	}, {
+		Name: "MAX_BY", Params: "value, value", result: firstByOrder, Aggregate: "max",
+		Doc: "The first argument of the row with the greatest second one. It skips a row in which either is null. " +
+			"Of tied rows, it takes the greatest value",
+	}, {
+		Name: "MIN_BY", Params: "value, value", result: firstByOrder, Aggregate: "min",
+		Doc: "The same for the least second argument. Of tied rows, it takes the least value",
+	}, {
+		Name: "MEDIAN", Params: "number", result: doubles, Aggregate: "percentile_cont",
+		Doc: "`PERCENTILE(x, 0.5)`, with its [limits](sql.md#percentiles)",
+	}, {
+		Name: "STRING_AGG", Params: "string, ['literal']", result: gives(types.String), Aggregate: "collect",
+		Doc: "Another name for `LISTAGG`",
+	}}
+}
+
+func firstByOrder(args []Arg) (types.Type, error) {
+	_, err := sortKey(args[1:])
+	return args[0].Type, err
 }

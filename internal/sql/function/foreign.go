@@ -1,7 +1,7 @@
 package function
 
-// Foreign lists functions of ksqlDB and of hosted versions of Flink. The manual leaves them out,
-// because the error for each one has its advice.
+// Foreign lists functions of ksqlDB, of hosted versions of Flink, and of databases. The manual leaves
+// them out, because the error for each one has its advice.
 func Foreign() []Lack {
 	const (
 		renamed = "use the function that Flink has"
@@ -31,6 +31,26 @@ func Foreign() []Lack {
 		{"STDDEV_SAMPLE", "use STDDEV_SAMP", ""},
 		{"TOPK TOPKDISTINCT", "rank the rows with QUALIFY ROW_NUMBER() OVER (PARTITION BY k ORDER BY x DESC) <= 3", ""},
 
+		{"ARG_MAX ARGMAX", "use MAX_BY", "MAX_BY(s, id)"},
+		{"ARG_MIN ARGMIN", "use MIN_BY", "MIN_BY(s, id)"},
+		{"EVERY LOGICAL_AND", "use BOOL_AND", "BOOL_AND(id > 0)"},
+		{"LOGICAL_OR", "use BOOL_OR", "BOOL_OR(id > 0)"},
+		{"SUM_IF SUMIF AVG_IF AVGIF", "give the aggregate a FILTER", "SUM(id) FILTER (WHERE id > 0)"},
+		{"PERCENTILE_CONT QUANTILE_CONT", "use PERCENTILE", "PERCENTILE(id, 0.95)"},
+		{"MODE", "count the rows of each value, and take the value with MAX_BY(value, n) in an outer query", ""},
+		{"LAST", "use LAST_VALUE, which skips nulls, or MAX_BY", ""},
+		{"FSUM FAVG", "use SUM or AVG", ""},
+		{"WAVG", "divide two sums", "SUM(id * 2.0) / SUM(2.0)"},
+
+		{"ACOSH ASINH ATANH LOG1P", "write the formula with LN", ""},
+		{"BROUND", "ROUND rounds a half away from zero, so handle halves with CASE", ""},
+		{"FMOD PMOD", "give the remainder the sign of the divisor", "MOD(MOD(id, 7) + 7, 7)"},
+		{"ISNULL", "write x IS NULL for a test, or COALESCE(x, y) for a default", ""},
+		{"DECADE", "use EXTRACT", "EXTRACT(DECADE FROM NOW())"},
+		{"SHA3", "Weir has only SHA-1 and SHA-2, so call your service through CREATE FUNCTION", ""},
+
+		{"LIST_VALUE", "write an array", "ARRAY[1, 2]"},
+		{"ARRAY_AGGR", "write a subquery", "(SELECT SUM(x) FROM UNNEST(ARRAY[1, 2]) AS u(x))"},
 		{"ARRAY_LENGTH", renamed, "CARDINALITY(ARRAY[1, 2])"},
 		{"SLICE", renamed, "ARRAY_SLICE(ARRAY[1, 2, 3], 1, 2)"},
 		{"AS_MAP", renamed, "MAP_FROM_ARRAYS(ARRAY['a'], ARRAY[1])"},

@@ -31,7 +31,6 @@ func Lacks() []Lack {
 		{"ML_PREDICT ML_EVALUATE VECTOR_SEARCH", "call your service through CREATE FUNCTION", ""},
 		{"LENGTH LEN", "use CHAR_LENGTH", ""},
 		{"REGEXP_SPLIT_TO_ARRAY", "split at a fixed separator", "SPLIT(REGEXP_REPLACE(s, ' +', ' '), ' ')"},
-		{"DATE_TRUNC", "use FLOOR(time TO unit)", ""},
 	}
 }
 
@@ -53,13 +52,18 @@ func Missing(name string) string {
 	return ""
 }
 
-// Hint returns ", did you mean NAME?" for an unknown function, or "". It suggests only names that a
-// user would call, and none that is less than half or more than twice as long.
+// Hint returns ", did you mean NAME?" for an unknown function, or "". A similar name often has another
+// meaning, as SUM_IF and COVAR_POP show, so it corrects only one keystroke in a name of four or more
+// letters. Foreign has the functions of other systems that are that near to one of Weir.
 func Hint(name string) string {
+	const shortest = 4
 	hidden := operators().Functions
 	candidates := slices.DeleteFunc(Callable(), func(known string) bool {
-		isHidden := slices.ContainsFunc(hidden, func(f Function) bool { return f.Name == known })
-		return isHidden || 2*len(known) < len(name) || len(known) > 2*len(name)
+		return slices.ContainsFunc(hidden, func(f Function) bool { return f.Name == known })
 	})
-	return nearest.Hint(name, candidates)
+
+	if meant := nearest.Typo(name, candidates); meant != "" && len(name) >= shortest {
+		return ", did you mean " + meant + "?"
+	}
+	return ""
 }

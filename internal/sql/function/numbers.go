@@ -22,6 +22,10 @@ func numbers() Group {
 		Doc:     "Rounds a number or a time down. A week starts on Sunday",
 		Example: "FLOOR(DATE '2026-05-17' TO QUARTER)", Gives: "2026-04-01",
 	}, {
+		Name: "DATE_TRUNC", Params: "unit, temporal", result: dateTrunc,
+		Doc:     "Rounds a time down as `FLOOR` does, but a week starts on Monday",
+		Example: "DATE_TRUNC('week', DATE '2026-05-17')", Gives: "2026-05-11",
+	}, {
 		Name: "CEIL", Params: "any, [unit]", result: floor,
 		Doc: "Rounds a number or a time up", Example: "CEIL(9.1)", Gives: "10",
 	}, {

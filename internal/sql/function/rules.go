@@ -199,6 +199,14 @@ func floor(args []Arg) (types.Type, error) {
 	return types.Type{}, errors.New("expected a number, or a time with a unit as in FLOOR(t TO HOUR)")
 }
 
+func dateTrunc(args []Arg) (types.Type, error) {
+	name := Arg{Text: types.UnitName(args[0].Text)}
+	if name.Text == "CENTURY" || name.Text == "MILLENNIUM" {
+		return types.Type{}, fmt.Errorf("SQL systems differ on where a %s starts; use FLOOR(time TO %[1]s)", name.Text)
+	}
+	return floor([]Arg{args[1], name})
+}
+
 func unit(a Arg) (types.Unit, error) {
 	u, ok := types.UnitOf(a.Text)
 	if !ok {

@@ -3,6 +3,7 @@ package lower
 import (
 	"strings"
 
+	"github.com/weirstream/weir/internal/sql/connector"
 	"github.com/weirstream/weir/internal/sql/expr"
 	"github.com/weirstream/weir/internal/sql/relation"
 	"github.com/weirstream/weir/internal/sql/syntax"
@@ -21,6 +22,8 @@ func writeMetadata(sink section, out *relation.Output) {
 		case def.Type.Holds(types.Bytes):
 			sink.at(def.Name.Pos).set("headers_from", expression("JSON_TIME("+name+"::MAP<STRING, BYTES>, 'T')"))
 			sink.set("headers_from_base64", "true")
+		case def.Metadata == expr.Topic:
+			sink.at(def.Name.Pos).set("topic_from", expression(name+"::STRING"))
 		case def.Metadata == expr.Headers:
 			sink.at(def.Name.Pos).set("headers_from", expression(name+"::MAP<STRING, STRING>"))
 		default:
@@ -29,6 +32,17 @@ func writeMetadata(sink section, out *relation.Output) {
 	}
 	if fields != nil {
 		sink.setList("omit", fields...)
+	}
+}
+
+// allowTopics names the topics among which topic_from chooses, unless an option has done so.
+func allowTopics(sink section, choice *connector.TopicChoice) {
+	switch {
+	case choice == nil, sink.index("topic_from") < 0, sink.index("topics") >= 0, sink.index("topic_pattern") >= 0:
+	case choice.List != nil:
+		sink.at(choice.Pos).setList("topics", choice.List...)
+	default:
+		sink.at(choice.Pos).setOption("topic_pattern", choice.Pattern)
 	}
 }
 

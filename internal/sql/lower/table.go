@@ -28,6 +28,7 @@ func (l *lowering) source(r *relation.Relation) stream {
 	if t.IsFilled() {
 		l.fill(s.sub("fill"), t)
 	}
+	l.refuseTopicList(t)
 	local := l.Local != nil || t.File != ""
 	if local {
 		s.set("topic", s.key.Value)
@@ -91,6 +92,13 @@ func requireFields(s section, t *tabledef.Table) {
 func (l *lowering) requireOptions(t *tabledef.Table) {
 	if t.Format == "" {
 		l.report.Errorf(t.Pos, "the table needs WITH ('connector' = 'kafka', 'topic' = '...', 'format' = 'json')")
+	}
+}
+
+// refuseTopicList reports a table that is read, and whose list of topics only a sink can use.
+func (l *lowering) refuseTopicList(t *tabledef.Table) {
+	if t.Choice != nil && t.Choice.List != nil && t.File == "" {
+		l.report.Unsupported(t.Choice.Pos, "reading a list of topics", "write 'topic-pattern' = 'a|b'")
 	}
 }
 
@@ -170,6 +178,7 @@ func (l *lowering) output(out *relation.Output) {
 	}
 	l.sinkOptions(sink, out)
 	writeMetadata(sink, out)
+	allowTopics(sink, t.Choice)
 	l.encodeKeys(sink, t)
 	if t.Format == connector.Avro {
 		l.writeAvro(sink, t)

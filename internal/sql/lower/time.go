@@ -144,26 +144,8 @@ func (l *lowering) eventTime(s section, r *relation.Relation) {
 // chooseTimestamp keeps the Kafka timestamps of a table whose WATERMARK serves only TTLs, so that a TTL
 // changes no result but by expiry. The lines of a file have no such timestamps.
 func (l *lowering) chooseTimestamp(s section, r *relation.Relation) {
-	if l.timedWithoutTTL[r] || r.Table.OnLines() {
-		l.warnOfReplacedTimestamps(r)
-		return
-	}
-	s.setDefault("timestamp", "keep")
-}
-
-// warnOfReplacedTimestamps warns of each column of a stream that asks for the Kafka timestamp, and gets
-// an event time from the value in its place.
-func (l *lowering) warnOfReplacedTimestamps(r *relation.Relation) {
-	if r.Updating || r.Table.OnLines() || appendFields(nil, []*expr.Expr{r.Table.Time}) == nil {
-		return
-	}
-
-	for _, c := range r.Table.Columns {
-		if c.Metadata == "timestamp" {
-			l.report.Warnf(c.Name.Pos, "queries read the event time in %s, because the job uses the WATERMARK of %s; "+
-				"for the Kafka timestamp, replace METADATA by the table option 'weir.metadata.%[1]s' = 'timestamp'",
-				c.Name.Text, r.Name)
-		}
+	if !l.timedWithoutTTL[r] && !r.Table.OnLines() {
+		s.setDefault("timestamp", "keep")
 	}
 }
 

@@ -33,7 +33,7 @@ func (p *parser) function() (e *Expr) {
 	case "JSON_OBJECTAGG":
 		e = p.document(t)
 		e.Listing = &Listing{}
-	case "LISTAGG", "ARRAY_AGG", "COLLECT":
+	case "LISTAGG", "STRING_AGG", "ARRAY_AGG", "COLLECT":
 		return p.afterCall(p.listing(t))
 	case "TRIM":
 		e = p.trim(t.pos)

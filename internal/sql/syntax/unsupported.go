@@ -59,8 +59,11 @@ var (
 		{"&&", "", "write AND"},
 		{"AT TIME ZONE", "", "use CONVERT_TZ"},
 	}
-	unsupportedAfterCall = []construct{{"WITHIN GROUP|IGNORE NULLS|RESPECT NULLS", "", useOver}}
-	unsupportedInCall    = []construct{
+	unsupportedAfterCall = []construct{
+		{"WITHIN GROUP", "", "write PERCENTILE(x, 0.95) for PERCENTILE_CONT; otherwise " + useOver},
+		{"IGNORE NULLS|RESPECT NULLS", "", useOver},
+	}
+	unsupportedInCall = []construct{
 		{"ORDER BY", "ORDER BY in a call", useTop},
 		{"=>", "a lambda or a named argument", "pass arguments by position; for the elements of an array, " +
 			"write a subquery such as ARRAY(SELECT x * 2 FROM UNNEST(xs) AS u(x) WHERE x > 0)"},

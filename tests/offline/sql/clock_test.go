@@ -196,23 +196,3 @@ func TestAPipelineThatDependsOnArrivalGetsAWarning(t *testing.T) {
 		wantArrivalWarning(t, "job.yaml", fmt.Sprintf(pipeline, c.source, c.operator), c.warns)
 	}
 }
-
-func TestAReplacedKafkaTimestampHasAWarningAndARemedy(t *testing.T) {
-	const query = "SELECT k, MAX(TIMESTAMPDIFF(HOUR, ts, CAST(written AS TIMESTAMP(3)))) FROM scans GROUP BY k"
-	declared := strings.Replace(scanTables, "pt AS PROCTIME()", "written TIMESTAMP_LTZ(3) METADATA FROM 'timestamp'", 1)
-	remedied := strings.Replace(declared, " METADATA FROM 'timestamp'", "", 1)
-	remedied = strings.Replace(remedied, "'json')", "'json', 'weir.metadata.written' = 'timestamp')", 1)
-
-	for script, warns := range map[string]bool{
-		declared: false, oneDay + declared: false, declaredTime + declared: true, declaredTime + remedied: false,
-	} {
-		loaded, err := config.Parse("job.sql", []byte(script+query), nil)
-		must(t, err)
-		if got := fmt.Sprint(loaded.Warnings); strings.Contains(got, "'weir.metadata.written'") != warns {
-			t.Errorf("%s\nhas the warnings %s", script, got)
-		}
-		if !warns {
-			wantScanResult(t, loadScans(t, script+query, hoursAfterStart(-5)), 5)
-		}
-	}
-}

@@ -47,9 +47,11 @@ var grammar = map[string][]string{
 		"COUNT(DISTINCT #s)", "SUM(#i) #f",
 		"MIN(#i) #f", "MAX(#i)", "«¦CAST(»AVG(#i) #f«¦ AS INT)»", "#I - #I", "CAST(MIN(#b) AS INT)",
 		"COUNT(DISTINCT #A)",
+		"«COUNT_IF(¦COUNT(CASE WHEN» #b«¦ THEN 1 END») #f", "CAST(«BOOL_OR¦MAX»(#b) #f AS INT)",
+		"CAST(«BOOL_AND¦MIN»(#b) #f AS INT)", "MAX_BY(#i, #d) #f", "MIN_BY(#i, #s) #f", "CAST(2 * MEDIAN(#N) #f AS INT)",
 	},
-	"S": {"MIN(#s) #f", "MAX(#s) #f"},
-	"D": {"SUM(#d) #f", "MIN(#d)", "MAX(#d) #f"},
+	"S": {"MIN(#s) #f", "MAX(#s) #f", "MAX_BY(#s, #i) #f"},
+	"D": {"SUM(#d) #f", "MIN(#d)", "MAX(#d) #f", "MIN_BY(#d, #i)"},
 	"w": {"", "WHERE #b"},
 	"h": {"TRUE", "TRUE", "#I #o #I", "#I #o 2"},
 	"L": {"#i AS a, #i AS b, #s AS t, #d AS d"},
@@ -76,6 +78,7 @@ var grammar = map[string][]string{
 	// F is a call with OVER that becomes a join, and G is its window.
 	"F": {
 		"SUM(#i) OVER (#G)", "COUNT(*) #f OVER (#G)", "MAX(b) OVER (#G) - MIN(a) OVER (#G)",
+		"«COUNT_IF(¦COUNT(CASE WHEN» #b«¦ THEN 1 END») OVER (#G)", "MAX_BY(b, t) OVER (#G)",
 		"RANK() OVER (#P ORDER BY t #v, a #v)", "DENSE_RANK() OVER (#P ORDER BY d #v)",
 	},
 	"G": {

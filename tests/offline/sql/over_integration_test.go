@@ -48,7 +48,7 @@ func (g overGenerator) framed() string {
 // number returns an integer expression with window functions.
 func (g overGenerator) number() string {
 	arguments := g.oneOf("(b)", "(b, 2)", "(b + a, 3, -1)", "(b, 1, a)")
-	switch n := g.IntN(10); {
+	switch n := g.IntN(12); {
 	case n == 0:
 		return g.oneOf("b", g.number()) + " - " + g.number()
 	case n == 1:
@@ -63,6 +63,10 @@ func (g overGenerator) number() string {
 		return g.oneOf("FIRST", "LAST") + "_VALUE(COALESCE(b, 5))" + g.window(g.partition(), true, "ROWS 3 PRECEDING")
 	case n == 6:
 		return "CAST(AVG(b)" + g.framed() + " AS INT)"
+	case n == 7:
+		return g.oneOf("MAX_BY(b, a)", "MIN_BY(b, t)", "«COUNT_IF(b > 0)¦COUNT(CASE WHEN b > 0 THEN 1 END)»") + g.framed()
+	case n == 8:
+		return "CAST(" + g.oneOf("«BOOL_OR¦MAX»", "«BOOL_AND¦MIN»") + "(b > a)" + g.framed() + " AS INT)"
 	}
 	// SQLite ignores the FILTER of MIN and MAX in a sliding frame.
 	argument := g.oneOf("(b)", "«(b) FILTER (WHERE a < 2)¦(CASE WHEN a < 2 THEN b END)»")
@@ -80,7 +84,7 @@ func (g overGenerator) query() string {
 	if shape > 0 {
 		g.leadPartition = g.partition()
 	}
-	list := "«LISTAGG¦group_concat»(t || '.')" +
+	list := "«" + g.oneOf("LISTAGG", "STRING_AGG") + "¦group_concat»(t || '.')" +
 		g.window(g.partition(), true, g.oneOf("ROWS 4", "ROWS UNBOUNDED")+" PRECEDING")
 	items := fmt.Sprintf("a, %s AS b, %s AS t, %s AS d",
 		g.number(), g.oneOf("t", list, "MAX(t)"+g.framed()), g.oneOf("b", g.number()))

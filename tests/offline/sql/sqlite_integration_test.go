@@ -105,7 +105,7 @@ func sameRows(t *testing.T, how string, got, want []json.RawMessage) {
 		return strings.Join(lines, "\n")
 	}
 	if sorted(got) != sorted(want) {
-		t.Errorf("the rows from %s:\n%s\nfrom SQLite:\n%s", how, sorted(got), sorted(want))
+		t.Errorf("the rows from %s:\n%s\nfrom the oracle:\n%s", how, sorted(got), sorted(want))
 	}
 }
 

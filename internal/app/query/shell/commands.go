@@ -179,8 +179,8 @@ func (s *Shell) showFunctions(builtIn []string) error {
 // columns returns the columns of all definitions and files, and of name if that is remote.
 func (s *Shell) columns(ctx context.Context, name, kind string) (map[string][]check.DescribedColumn, error) {
 	last := query.Part{Name: name}
-	if isRemote(kind) {
-		last.Text = syntax.Source("CREATE TABLE " + syntax.QuoteName(name))
+	if isRemote(kind) { // a declaration would make a stream of a compacted topic
+		last.Text = syntax.Source(fmt.Sprintf("CREATE VIEW %s AS SELECT * FROM %[1]s", syntax.QuoteName(name)))
 	}
 	o := s.script(s.definitions, last)
 	o.Warn = func(string) {}

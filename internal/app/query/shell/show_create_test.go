@@ -34,6 +34,8 @@ func TestShowCreateTable(t *testing.T) {
 	const declared = "CREATE TABLE d (n INT) WITH ('connector' = 'jdbc', 'table-name' = 'd', 'url' = 'hush');"
 	for _, c := range [][3]string{
 		{run("SHOW CREATE TABLE `shop.users`") + "SELECT home.town FROM `shop.users`", "Bonn", "Ulm"},
+		{"SELECT home.town FROM `shop.users`", "Bonn", "Ulm"},
+		{"DESCRIBE `shop.users`", "key", "event time"},
 		{"SHOW TOPICS", "shop.users", "orders"},
 		{"SHOW CREATE TABLE orders", "`Unit Price` BIGINT", "WITH"},
 		{declared + "SHOW CREATE TABLE d", "(n INT) WITH ('connector' = 'jdbc'", "hush"},

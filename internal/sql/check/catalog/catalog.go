@@ -21,6 +21,9 @@ type Catalog struct {
 	// Topic returns nil if a topic has the given name. The topic is then read like a file, unless
 	// the script gives a table of that name options. Topic may be nil.
 	Topic func(name string) error
+	// TableOf returns the declaration of a topic that has the rows of a table, and nil for a stream. It
+	// serves the topics that the script does not declare. It must be set if Topic is.
+	TableOf func(topic string) (_ *syntax.CreateTable, warnings []string)
 	// Columns returns the columns of a table that lists none. It may be nil.
 	Columns func(*tabledef.Table) ([]syntax.ColumnDef, error)
 	// InMemory is true if the caller runs the INSERT statements into the tables without an input.
@@ -78,11 +81,16 @@ func (d *Tables) FileOf(table syntax.Name) string {
 
 // inputOf returns Table.File. A topic with a PRIMARY KEY needs options, because of its tombstones.
 func (d *Tables) inputOf(def *syntax.CreateTable) string {
-	file := d.FileOf(def.Name)
-	if file == "" && d.Topic != nil && def.Options == nil && def.PrimaryKey == nil && d.Topic(def.Name.Text) == nil {
+	if d.isBareTopic(def) {
 		return def.Name.Text
 	}
-	return file
+	return d.FileOf(def.Name)
+}
+
+// isBareTopic reports whether a table without options has the name of a topic, and of no file.
+func (d *Tables) isBareTopic(def *syntax.CreateTable) bool {
+	isBare := def.Options == nil && def.PrimaryKey == nil && d.FileOf(def.Name) == ""
+	return isBare && d.Topic != nil && d.Topic(def.Name.Text) == nil
 }
 
 // UndeclaredTopic returns the relation of an undeclared topic, or nil after an error. known has the names of
@@ -93,7 +101,7 @@ func (d *Tables) UndeclaredTopic(name syntax.Name, known []string) *relation.Rel
 	}
 	var r *relation.Relation
 	if err := d.Topic(name.Text); err == nil {
-		r = d.Declare(&syntax.CreateTable{Name: name})
+		r = d.Declare(d.definitionOf(name))
 	} else if hint := nearest.Hint(name.Text, known); hint != "" {
 		d.Errorf(name.Pos, "unknown table %s%s", name.Text, hint)
 	} else {
@@ -104,6 +112,36 @@ func (d *Tables) UndeclaredTopic(name syntax.Name, known []string) *relation.Rel
 	}
 	d.topics[name.Text] = r
 	return r
+}
+
+// definitionOf returns the declaration of an undeclared topic. All its parts are at the given name.
+func (d *Tables) definitionOf(name syntax.Name) *syntax.CreateTable {
+	def := &syntax.CreateTable{Name: name}
+	if d.FileOf(name) != "" {
+		return def
+	}
+
+	found, warnings := d.TableOf(name.Text)
+	for _, warning := range warnings {
+		d.Warnf(name.Pos, "%s", warning)
+	}
+	if found == nil {
+		return def
+	}
+
+	for _, column := range found.Columns {
+		column.Name.Pos = name.Pos
+		def.Columns = append(def.Columns, column)
+	}
+	for _, column := range found.PrimaryKey {
+		column.Pos = name.Pos
+		def.PrimaryKey = append(def.PrimaryKey, column)
+	}
+	for _, option := range found.Options {
+		option.Pos = name.Pos
+		def.Options = append(def.Options, option)
+	}
+	return def
 }
 
 // infer puts the columns of the input before those of a table that has no physical column.

@@ -142,9 +142,26 @@ func (d *Tables) metadata(def syntax.ColumnDef, r *relation.Relation) *expr.Expr
 		return r.Table.Store("headers_base64", t)
 	case r.Updating:
 		return d.Zone.Cast(r.Table.Store(attribute, t), def.Type.Holding(t))
+	case attribute == "timestamp" && d.hasOtherEventTime(r.Table):
+		return d.Zone.Cast(expr.KafkaTimestamp(t), def.Type.Holding(t))
 	default:
 		return d.Zone.Cast(expr.New(expr.Part, "METADATA", t, expr.StringLiteral(attribute)), def.Type.Holding(t))
 	}
+}
+
+// hasOtherEventTime reports whether the WATERMARK of a topic can replace the timestamps of its records
+// by other times. The lines of a file and the results of an operator have no Kafka timestamps.
+func (d *Tables) hasOtherEventTime(t *tabledef.Table) bool {
+	def := t.Definition
+	isTopic := !t.OnLines() && t.Destination == nil && t.Stream == "" || d.isBareTopic(def)
+	if def.Watermark == nil || !isTopic {
+		return false
+	}
+
+	return !slices.ContainsFunc(t.Columns, func(c syntax.ColumnDef) bool {
+		isShifted := d.Zone != "" && c.Type.Kind != types.TimestampLTZ
+		return c.Metadata == "timestamp" && !isShifted && strings.EqualFold(c.Name.Text, def.TimeColumn.Text)
+	})
 }
 
 func (d *Tables) uniqueKey(r *relation.Relation) {

@@ -16,6 +16,7 @@ import (
 // Check writes r to t, which must take such rows. It returns nil after an error.
 func Check(b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *relation.Relation) *relation.Output {
 	earlier := len(b.Errors)
+	checkTopicChoice(b, s.Table.Pos, t)
 	r = enforceNotNull(b, s, t, r)
 	if !r.Updating && t.KeyIndexes != nil {
 		// An operator sets its new key first, and the columns of the query may read the old one.
@@ -44,6 +45,8 @@ func write(
 		if assigned[i].Value != nil && !t.OnlyInKey(i) {
 			value := toColumn(b, assigned[i].Value, def.Type, t.Format)
 			switch {
+			case def.Metadata == expr.Topic && assigned[i].Value.Type.Kind == types.Null:
+				b.Errorf(at, "each row of %s needs a topic; give the column %s a value", t.Name, def.Name.Text)
 			case def.Metadata != "":
 				value = b.Zone.Cast(value, expr.MetadataType(expr.MetadataKinds[def.Metadata], def.Type))
 				attributes = append(attributes, def)
@@ -79,10 +82,7 @@ func assign(b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *relation.
 	var writable []int
 	var names []string
 	for i, def := range t.Columns {
-		if def.Metadata != "" && !def.Virtual &&
-			(t.Topic == "" || t.Destination != nil || def.Metadata != "timestamp" && def.Metadata != expr.Headers) {
-			b.Errorf(def.Name.Pos, "INSERT can write only the metadata timestamp and headers of a topic; add VIRTUAL")
-		} else if def.Computed == nil && !def.Virtual {
+		if def.Computed == nil && !def.Virtual && (def.Metadata == "" || checkWritable(b, t, def)) {
 			writable, names = append(writable, i), append(names, def.Name.Text)
 			assigned[i] = relation.Column{Value: b.Place(s.Table.Pos, expr.Null()), FromKey: expr.Null()}
 		}

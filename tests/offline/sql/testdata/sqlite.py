@@ -1,11 +1,33 @@
 """Reads cases as JSON from stdin, and writes the rows that SQLite gives for their queries."""
 import json
 import sqlite3
+import statistics
 import sys
+
+
+def aggregate(result):
+    """Returns an aggregate that SQLite lacks. result gets the argument tuples that have no null."""
+    class Rows(list):
+        def step(self, *row):
+            self.append(row)
+
+        def inverse(self, *row):
+            self.remove(row)
+
+        def value(self):
+            complete = [row for row in self if None not in row]
+            return result(complete) if complete else None
+
+        finalize = value
+
+    return Rows
 
 
 def answer(case):
     db = sqlite3.connect(":memory:")
+    db.create_window_function("max_by", 2, aggregate(lambda rows: max((by, value) for value, by in rows)[1]))
+    db.create_window_function("min_by", 2, aggregate(lambda rows: min((by, value) for value, by in rows)[1]))
+    db.create_window_function("median", 1, aggregate(lambda rows: statistics.median(x for x, in rows)))
     db.executescript("""
         PRAGMA case_sensitive_like = ON;
         CREATE TABLE events (id, ts, a, b, t, d, seq, items);

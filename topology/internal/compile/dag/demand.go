@@ -45,8 +45,8 @@ type Demand struct {
 	// condition on the value drops those for a sink on purpose.
 	TableDeletes, SinkDeletes bool
 
-	// lookup is true if the records reach a join with at: latest, which dates deletions by Kafka timestamps.
-	lookup bool
+	// kafkaTime is true if a step reads the Kafka timestamps of the records beside their event times.
+	kafkaTime bool
 	// read is true if the stream has a reader. scanned is true if it has only one, which has no
 	// on_error of its own, and parses each value or leads to a step that does. The validation of
 	// JSON can then be left to that reader; see validate.go.
@@ -98,7 +98,7 @@ func (d *Demand) addReader(o *OperatorNode, side int, hasTTL bool) {
 	d.Lateness = d.Lateness || o.Demand.Lateness || c.ReportsLate
 	d.Expiry = d.Expiry || o.Demand.Expiry || c.Time == verb.InOrderWithExpiry || c.Time == verb.OnArrivalWithExpiry
 	d.Sorted = d.Sorted || o.Demand.Sorted || hasTTL
-	d.lookup = d.lookup || o.leadsToLookup()
+	d.kafkaTime = d.kafkaTime || o.Demand.kafkaTime || o.readsKafkaTime()
 	d.Order = d.Order || o.needsOrder(side)
 	d.History = d.History || o.needsHistory(side)
 	d.addVersionReader(o, side)
@@ -115,10 +115,19 @@ func (g *Graph) LooksUpTopic(o *OperatorNode) bool {
 	return o.Sides != nil && o.Compiled.TwoInputs.AwaitsTable && g.File(o.Sides[verb.Right].From[0]) == nil
 }
 
-// leadsToLookup reports whether o or an operator downstream is a join with at: latest. Only a verb
-// with two inputs has Sides, and AwaitsTable marks such a join.
-func (o *OperatorNode) leadsToLookup() bool {
-	return o.Demand.lookup || o.Sides != nil && o.Compiled.TwoInputs.AwaitsTable
+// readsKafkaTime reports whether an expression of o reads the Kafka timestamp, or o is a join with
+// at: latest, which dates deletions by it. Only a verb with two inputs has Sides, and AwaitsTable
+// marks such a join.
+func (o *OperatorNode) readsKafkaTime() bool {
+	for side := range o.InputsBySide() {
+		if key := o.KeyOf(side); key != nil && key.Program.ReadsKafkaTimestamp() {
+			return true
+		}
+	}
+
+	isLookup := o.Sides != nil && o.Compiled.TwoInputs.AwaitsTable
+	reads := func(e VerbExpression) bool { return e.Program.ReadsKafkaTimestamp() }
+	return isLookup || slices.ContainsFunc(o.Expressions, reads)
 }
 
 // addDeletes notes where the tombstones go that o passes on: to a table, or to a sink. A filter on

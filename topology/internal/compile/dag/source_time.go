@@ -186,13 +186,13 @@ func (s *SourceNode) DescribeTime() string {
 // BuildTime builds the step that assigns event times.
 func (s *SourceNode) BuildTime(ctx OperatorContext) (Operator, error) {
 	f := NewFrame(s.Extraction.Scope, ctx)
-	// The record keeps its Kafka timestamp beside the event time if a TTL or a lookup downstream
-	// needs it.
+	// The record keeps its Kafka timestamp beside the event time if a TTL, a lookup or an expression
+	// downstream needs it.
 	return ctx.each(&eventtime.Assigner{
 		From: s.Extraction.Program, Frame: f, Unit: s.Extraction.Unit, Ahead: s.Time.Ahead, Now: ctx.Now, Stamp: ctx.Stamp,
 		Tolerance: s.Time.ClockTolerance(), Early: ctx.Early, Notices: ctx.Notices, DatesDeletes: s.DatesDeletes(),
 		KeepsInvalid:   s.Time.KeepsInvalid,
-		KeepsKafkaTime: s.KeepsTimestamps || s.Demand.Sorted || s.Demand.Expiry || s.Demand.lookup,
+		KeepsKafkaTime: s.KeepsTimestamps || s.Demand.Sorted || s.Demand.Expiry || s.Demand.kafkaTime,
 		ShowsKafkaTime: s.KeepsTimestamps,
 	}, f), nil
 }

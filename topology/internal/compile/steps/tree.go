@@ -158,7 +158,7 @@ func treeOfSQL(e *expr.Expr) Tree {
 	case expr.Field:
 		t.Op = Field
 	case expr.Part:
-		t.Op, t.Name = Attribute, strings.ToLower(e.Name)
+		t.Op, t.Name = Attribute, strings.ToLower(implied.Explicit(e.Name))
 	case expr.Cast:
 		t.Op, t.Name = Cast, implied.Explicit(e.Name)
 	default:

@@ -102,6 +102,8 @@ func (in *input) Read(b *typed.Builder, c scalar.Column) *typed.Register {
 		}
 	case attribute == "timestamp":
 		read = func(out *typed.Register) bool { return out.Set(row.OfInt(r.record.Visible()), nil) }
+	case attribute == typed.KafkaTime:
+		read = func(out *typed.Register) bool { return out.Set(row.OfInt(r.record.KafkaTime()), nil) }
 	default:
 		return nil
 	}

@@ -11,6 +11,9 @@ import (
 // also the bool RecordPrefix + "tombstone".
 const RecordPrefix = "record."
 
+// KafkaTime follows RecordPrefix in the name of the timestamp that a record has in its topic.
+const KafkaTime = "kafka_time"
+
 // Branch returns the instructions that compile adds, for a caller that runs them only for some
 // records. No later instruction shares their registers.
 func (b *Builder) Branch(compile func() *Register) (Block, *Register) {

@@ -1,0 +1,83 @@
+package query
+
+import (
+	"context"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/weirstream/weir/internal/sql/lower"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// A sample gives a time or a nested value its own type, although JSON has it as text. A script may
+// also treat such a column as a string, as JSON_VALUE(address, '$.city') does. It is then checked
+// again, with more columns as strings.
+
+// textRule reports whether a sampled time or nested value is a string.
+type textRule func(*session, syntax.ColumnDef) bool
+
+func noText(*session, syntax.ColumnDef) bool           { return false }
+func nestedAsText(_ *session, c syntax.ColumnDef) bool { return c.Type.IsNested() }
+func allAsText(*session, syntax.ColumnDef) bool        { return true }
+
+// isUnnamedNested is the textRule for a nested value that only a star can select. Its text also has
+// the members that the sample lacks.
+func (s *session) isUnnamedNested(c syntax.ColumnDef) bool {
+	name := regexp.MustCompile(`(?i)(^|\W)` + regexp.QuoteMeta(c.Name.Text) + `($|\W)`)
+	return c.Type.IsNested() && !name.MatchString(string(s.text))
+}
+
+// checked returns the session of the first rule under which the script is valid, beginning with
+// preferred. If there is none, the report has the mistakes of the script. The session must be closed,
+// also after an error.
+func checked(ctx context.Context, o Options, preferred textRule) (*session, error) {
+	views, err := findViews(ctx, o)
+	if err != nil {
+		return &session{}, err
+	}
+
+	topics := map[string]*topic{}
+	first := newSession(ctx, o, views, topics, preferred)
+	if first.inputs.failure != nil || first.inputs.parsed == nil || first.compiles() {
+		return first, first.inputs.failure
+	}
+
+	for _, rule := range []textRule{noText, nestedAsText, allAsText} {
+		s := newSession(ctx, o, views, topics, rule)
+		if s.inputs.failure != nil || s.compiles() {
+			s.warnOfTimesAsText()
+			return s, s.inputs.failure
+		}
+		if first.script == nil && s.script != nil { // its mistake is not about these types
+			first = s
+		}
+	}
+	return first, nil
+}
+
+// compiles reports whether the script is valid.
+func (s *session) compiles() bool {
+	if s.script == nil || s.script.Last == nil || s.script.Explain {
+		return s.script != nil
+	}
+
+	trial := *s
+	trial.report, trial.Warn = syntax.Report{}, func(string) {}
+	_, _, err := trial.compile(&lower.Local{})
+	return err == nil
+}
+
+func (s *session) warnOfTimesAsText() {
+	var names []string
+	for _, c := range s.inputs.parsed {
+		if c.Type.IsTime() && s.inputs.asText(c) && !slices.Contains(names, c.Name.Text) {
+			names = append(names, c.Name.Text)
+		}
+	}
+
+	if names != nil {
+		s.Warn("the query uses a time as a string, so these columns are strings and compare as text: " +
+			strings.Join(names, ", ") + "; to keep their types, convert that time with CAST(... AS STRING)")
+	}
+}

@@ -1,0 +1,53 @@
+package query
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/weirstream/weir/internal/app/scaffold"
+	"github.com/weirstream/weir/internal/sql/syntax"
+)
+
+// topicTable tells how a query reads a topic that its script does not declare.
+type topicTable struct {
+	// definition is nil for a stream.
+	definition *syntax.CreateTable
+	warnings   []string
+}
+
+// asTable returns the statement that SHOW CREATE TABLE prints for a compacted topic, and nil for a
+// topic that is read as a stream.
+func (t *topic) asTable(ctx context.Context) (_ *syntax.CreateTable, warnings []string) {
+	if t.table == nil {
+		t.table = t.readTable(ctx)
+	}
+	return t.table.definition, t.table.warnings
+}
+
+func (t *topic) readTable(ctx context.Context) *topicTable {
+	const asStream = "each record counts as a further row, but %s; " +
+		"for the last row of each key, declare the table with 'connector' = 'upsert-kafka'"
+
+	table, err := scaffold.ReadTable(ctx, t.cluster.Client, t.cluster.Schemas, t.Name)
+	switch {
+	case err != nil: // the stream may still be readable, because it needs no keys
+		return &topicTable{warnings: []string{fmt.Sprintf(asStream, "the topic may be a table: "+err.Error())}}
+	case table.IsKeyedTable():
+	case table.HasUpserts():
+		return &topicTable{warnings: []string{fmt.Sprintf(asStream, "the topic seems to have rows that change")}}
+	default:
+		return &topicTable{}
+	}
+
+	statements, bad := syntax.Parse(syntax.Source(table.Create(t.Name, t.cluster.Registry)))
+	if bad != nil {
+		return &topicTable{warnings: []string{fmt.Sprintf(asStream, "the topic is compacted")}}
+	}
+
+	result := &topicTable{}
+	result.definition, _ = statements[0].(*syntax.CreateTable)
+	for _, w := range table.Warnings() {
+		result.warnings = append(result.warnings, w.String())
+	}
+	return result
+}
