@@ -47,7 +47,7 @@ func (g *Graph) Exceptions(spec Spec) []Exception {
 	}
 	list := exceptions{}
 	for i := range inner.Sources {
-		list.source(&inner.Sources[i])
+		list.source(inner, &inner.Sources[i])
 	}
 	for i := range spec.Operators {
 		if o := inner.Operator(spec.Operators[i].Name); o != nil {
@@ -75,14 +75,14 @@ const byCheckpoints = "The intermediate rows depend on when checkpoints are take
 
 const untimedTable = "The table has no event time, so its intermediate rows depend on the order of arrival. "
 
-func (e *exceptions) source(s *dag.SourceNode) {
+func (e *exceptions) source(g *dag.Graph, s *dag.SourceNode) {
 	path := "sources." + s.Name
 	if s.Time == nil {
 		e.addIf(s.Rows != nil, "table_without_time", path+".table",
 			untimedTable+"Its final rows do not. Give the source a time section to order its changes.")
 		return
 	}
-	e.addIf(s.OrderOnDemand, "arrival_order", path+".time.order",
+	e.addIf(s.OrderOnDemand && reachesImmediateStep(g, s), "arrival_order", path+".time.order",
 		"Tables whose order no reader needs change as records arrive, so their changes can differ in a replay.")
 	e.addIf(s.Time.Idle > 0, "idleness", path+".time.idle",
 		"A record that arrives after its partition was idle can be delayed or late, unlike in a replay. idle: "+
@@ -93,6 +93,18 @@ func (e *exceptions) source(s *dag.SourceNode) {
 	if p := s.Extraction.Program; p != nil {
 		e.clock(path+".time.from", p.Source())
 	}
+}
+
+// reachesImmediateStep reports whether a step that could sort takes the records of s, or their
+// results, as they arrive.
+func reachesImmediateStep(g *dag.Graph, s *dag.SourceNode) bool {
+	reached, found := map[string]bool{s.Name: true}, s.Pace.ImmediateRows
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		reached[o.Name] = slices.ContainsFunc(o.Inputs(), func(input string) bool { return reached[input] })
+		found = found || reached[o.Name] && (o.Pace.Immediate || o.Pace.ImmediateRows)
+	}
+	return found
 }
 
 func (e *exceptions) operator(o *dag.OperatorNode, spec *OperatorSpec) {

@@ -25,7 +25,7 @@ func newPlan(ask partitionsOf) *cobra.Command {
 		Use:   "plan FILE",
 		Short: "Show the layout of a job, or what an edit does to its state",
 		Long: `On a terminal, the plan of a SQL job begins with each query: what it stores, for how long, and when it writes.
---output queries prints only that part.
+--output queries prints only that part, and needs no brokers.
 
 The rest is the physical plan: the chains that each subtask runs, how records move between subtasks, and who reads
 and writes which partitions. The partition counts come from the brokers, unless --partitions gives them all.
@@ -71,7 +71,9 @@ checkpoint store, and lists what it has to assume.`,
 		if err != nil {
 			return err
 		}
-		if err := complete(cmd.Context(), c, partitions, ask); err != nil {
+		if *output == "queries" {
+			assumeOnePartition(c, partitions)
+		} else if err := complete(cmd.Context(), c, partitions, ask); err != nil {
 			return err
 		}
 		plan, err := topology.NewPlan(c.Graph, partitions, plannedSubtasks(c, partitions))
@@ -206,6 +208,17 @@ func plannedInputs(ctx context.Context, c *config.Config, given topology.Partiti
 		return nil, fmt.Errorf("the topics of a pattern are unknown, give them with --partitions TOPIC=COUNT: %w", err)
 	}
 	return inputs, nil
+}
+
+// assumeOnePartition fills in the counts that are not given, for an output that does not depend on them.
+func assumeOnePartition(c *config.Config, partitions topology.Partitions) {
+	_, outputs := c.Graph.Topics()
+	for _, topic := range slices.Concat(c.Graph.Inputs(partitions.Topics()), outputs) {
+		partitions[topic] = max(partitions[topic], 1)
+	}
+	for topic := range c.Graph.Fills() {
+		partitions[topic] = max(partitions[topic], 1)
+	}
 }
 
 // complete asks the brokers for the counts that are not given.
