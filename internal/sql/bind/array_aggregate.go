@@ -15,6 +15,8 @@ func (q *arrayQuery) overAllElements(e *expr.Expr) *expr.Expr {
 		return q.scope.capturedAs(e)
 	case !e.Args[0].Constant() && !e.Contains(isOfElement):
 		return q.Refuse(q.query.Pos, "an aggregate of the enclosing query in a subquery", "compute it in a view")
+	case e.Type.IsNested() && (e.Name == "min" || e.Name == "max"):
+		return q.Refuse(q.query.Pos, "MAX_BY or MIN_BY in a subquery over an array", joinUnnest)
 	}
 	return expr.CastTo(q.ofValues(e.Name, q.valuesOf(e.Args[0])), e.Type)
 }

@@ -15,8 +15,9 @@ import (
 const maxFollowing = 50
 
 // extensible are the aggregates whose result and further values give the result for all values.
-var extensible = append([]string{"COUNT", "SUM", "AVG", "MIN", "MAX", "FIRST_VALUE", "LAST_VALUE"},
-	derivedAggregates...)
+var extensible = []string{
+	"COUNT", "SUM", "AVG", "MIN", "MAX", "FIRST_VALUE", "LAST_VALUE", "COUNT_IF", "BOOL_OR", "BOOL_AND",
+}
 
 // frameEnd sets following.
 func (o *overBinder) frameEnd() {

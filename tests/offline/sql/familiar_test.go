@@ -22,6 +22,23 @@ func TestDerivedAggregatesFollowUpdates(t *testing.T) {
 	}
 }
 
+func TestDerivedAggregatesAreRefusedByName(t *testing.T) {
+	const frame = " OVER (ORDER BY PROCTIME() ROWS BETWEEN 1 PRECEDING AND 1 FOLLOWING)"
+	for call, want := range map[string]string{
+		"BOOL_OR(n)":           "BOOL_OR cannot take (INT)",
+		"MEDIAN(DISTINCT n)":   "MEDIAN(DISTINCT ...) is not supported",
+		"MEDIAN(n)" + frame:    "MEDIAN with OVER is not supported",
+		"MAX_BY(n, n)" + frame: "with FOLLOWING is not supported",
+
+		"(SELECT MAX_BY(x, -x) FROM UNNEST(ARRAY[n]) AS u(x))": "MAX_BY or MIN_BY in a subquery over an array",
+		"PERCENTILE_CONT(0.5) WITHIN GROUP (ORDER BY n)":       "PERCENTILE(x, 0.95)",
+	} {
+		if got := finalRowsOver(t, "n INT", `{"n":1}`, "SELECT "+call+" FROM t"); !strings.Contains(got, want) {
+			t.Errorf("%s gives %s", call, got)
+		}
+	}
+}
+
 func TestAUserFunctionHidesALaterBuiltInOne(t *testing.T) {
 	for name := range strings.FieldsSeq("max_by min_by count_if bool_or bool_and median string_agg date_trunc") {
 		script := fmt.Sprintf(routedLogs+`CREATE FUNCTION %[1]s(n INT) RETURNS INT WITH ('url' = 'http://127.0.0.1:1/f');

@@ -48,7 +48,7 @@ func (g overGenerator) framed() string {
 // number returns an integer expression with window functions.
 func (g overGenerator) number() string {
 	arguments := g.oneOf("(b)", "(b, 2)", "(b + a, 3, -1)", "(b, 1, a)")
-	switch n := g.IntN(12); {
+	switch n := g.IntN(13); {
 	case n == 0:
 		return g.oneOf("b", g.number()) + " - " + g.number()
 	case n == 1:
@@ -64,8 +64,11 @@ func (g overGenerator) number() string {
 	case n == 6:
 		return "CAST(AVG(b)" + g.framed() + " AS INT)"
 	case n == 7:
-		return g.oneOf("MAX_BY(b, a)", "MIN_BY(b, t)", "«COUNT_IF(b > 0)¦COUNT(CASE WHEN b > 0 THEN 1 END)»") + g.framed()
+		g.leadPartition = "" // these take no FOLLOWING
+		return g.oneOf("MAX_BY(b, a)", "MIN_BY(b, t)") + g.framed()
 	case n == 8:
+		return "«COUNT_IF(b > 0)¦COUNT(CASE WHEN b > 0 THEN 1 END)»" + g.framed()
+	case n == 9:
 		return "CAST(" + g.oneOf("«BOOL_OR¦MAX»", "«BOOL_AND¦MIN»") + "(b > a)" + g.framed() + " AS INT)"
 	}
 	// SQLite ignores the FILTER of MIN and MAX in a sliding frame.

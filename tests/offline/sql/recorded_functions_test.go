@@ -50,7 +50,8 @@ func TestEveryFunctionHasRecordedRowsOfFlink(t *testing.T) {
 	for name := range strings.FieldsSeq("CURRENT_DATE CURRENT_TIME CURRENT_TIMESTAMP LOCALTIME LOCALTIMESTAMP") {
 		uses[name] = name + `\b`
 	}
-	onlyInWeir := strings.Fields("ILIKE ->> NAMED_ROW HMACSHA256 SECRETENV SECRETFILE")
+	onlyInWeir := strings.Fields(`ILIKE ->> NAMED_ROW HMACSHA256 SECRETENV SECRETFILE
+		MAX_BY MIN_BY COUNT_IF BOOL_OR BOOL_AND MEDIAN STRING_AGG DATE_TRUNC`)
 	for _, group := range function.All() {
 		for _, f := range group.Functions {
 			switch group.Title {

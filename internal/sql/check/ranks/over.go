@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/weirstream/weir/internal/formats/implied"
 	"github.com/weirstream/weir/internal/sql/bind"
 	"github.com/weirstream/weir/internal/sql/check/clause"
 	"github.com/weirstream/weir/internal/sql/check/groups"
@@ -113,6 +114,10 @@ func (p *overPlanner) inputs() (columns []relation.Column) {
 	parts := map[string]*expr.Expr{}
 	for _, column := range p.whole.Columns {
 		column.Value.Walk(func(e *expr.Expr) {
+			// PROCTIME() shares the stored field of a column with the Kafka timestamp, and must not replace it.
+			if known := parts[e.Text]; known != nil && expr.IsKafkaTimestamp(known) {
+				return
+			}
 			if e.Op == expr.Field || e.Op == expr.Part || expr.IsSupplied(e) {
 				parts[e.Text] = p.Place(column.Value.Pos, e)
 			}
@@ -122,7 +127,7 @@ func (p *overPlanner) inputs() (columns []relation.Column) {
 		e := parts[text]
 		name := relation.FieldFor(e.Name)
 		if e.Op != expr.Field {
-			name = strings.ToLower(e.Name) + "_" + expr.ShortHash(text)
+			name = strings.ToLower(implied.Explicit(e.Name)) + "_" + expr.ShortHash(text)
 		}
 		name = p.taken.Claim(name)
 		p.reads[text] = expr.Stored(e, expr.Field, name)
