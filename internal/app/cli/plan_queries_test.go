@@ -25,11 +25,12 @@ func TestAPlanSaysOnlyOfUnsortedStepsThatTheyFollowArrival(t *testing.T) {
 		most, most + ", TUMBLE(ts, INTERVAL '1' HOUR)",
 	}
 
-	for without, want := range map[string]bool{"INSERT INTO tiers": false, "no statement": true} {
-		file := editedScript(t, append(timed, without, "-- ")...)
+	const running = "INSERT INTO tiers"
+	for start, want := range map[string]bool{running: true, "-- ": false} {
+		file := editedScript(t, append(timed, running, start)...)
 		_, out, errOut := weir(t, "plan", file, "--partitions", "orders=1,customers=1,tiers=1,shops=1")
 		if strings.Contains(out, "orders: Records are processed as they arrive") != want || !strings.Contains(out, "idle") {
-			t.Errorf("without %s:\n%s%s", without, out, errOut)
+			t.Errorf("with %q:\n%s%s", start, out, errOut)
 		}
 	}
 }
