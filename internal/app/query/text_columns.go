@@ -78,6 +78,6 @@ func (s *session) warnOfTimesAsText() {
 
 	if names != nil {
 		s.Warn("the query uses a time as a string, so these columns are strings and compare as text: " +
-			strings.Join(names, ", ") + "; to keep their types, convert that time with CAST(... AS STRING)")
+			strings.Join(names, ", ") + "; to keep the other types, list the columns in CREATE TABLE, with that one as STRING")
 	}
 }

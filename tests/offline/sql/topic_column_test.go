@@ -49,7 +49,8 @@ func TestTheColumnTopicRoutesRecords(t *testing.T) {
 func TestAChangingRowLeavesItsFormerTopic(t *testing.T) {
 	for _, query := range []string{
 		"SELECT IF(SUM(n) < 5, 'to-a', 'to-b'), app, SUM(n) FROM logs GROUP BY app",
-		"SELECT IF(s < 5, 'to-a', 'to-b'), LOWER(app), s FROM (SELECT app, SUM(n) AS s FROM logs GROUP BY app) WHERE s > 0",
+		"SELECT IF(s < 5, 'to-a', 'to-b'), LOWER(app), s FROM (SELECT app, SUM(n) AS s FROM logs GROUP BY app) WHERE s > 0" +
+			" ON CONFLICT DO DEDUPLICATE",
 	} {
 		job := startRouted(t, `CREATE TABLE routed (topic STRING METADATA, app STRING PRIMARY KEY NOT ENFORCED, n INT) `+
 			upserts+`'to-a;to-b'); INSERT INTO routed `+query)
@@ -59,6 +60,15 @@ func TestAChangingRowLeavesItsFormerTopic(t *testing.T) {
 
 		wantCompacted(t, job, "to-a", map[string]string{`{"app":"y"}`: `{"app":"y","n":1}`})
 		wantCompacted(t, job, "to-b", map[string]string{`{"app":"x"}`: `{"app":"x","n":6}`})
+	}
+}
+
+func TestRowsOfDifferentTopicsNeedDifferentKeys(t *testing.T) {
+	_, err := config.Parse("job.sql", []byte(routedLogs+
+		"CREATE TABLE routed (topic STRING METADATA, n INT PRIMARY KEY NOT ENFORCED, c BIGINT) "+upserts+"'to-a;to-b');"+
+		"INSERT INTO routed SELECT 'to-' || app, n, COUNT(*) FROM logs GROUP BY app, n"), nil)
+	if !strings.Contains(fmt.Sprint(err), "across all its topics") {
+		t.Errorf("got %v", err)
 	}
 }
 

@@ -27,6 +27,13 @@ func insertChanges(b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *re
 		return write(b, at, t, r, assigned, sinkKey(b, t, assigned, fromKey))
 	}
 
+	if slices.ContainsFunc(t.Columns, choosesTopic) && s.OnConflict.Text != syntax.Deduplicate &&
+		!keysDiffer(t, r, assigned) {
+		b.Errorf(at, "the PRIMARY KEY of %s holds across all its topics, so rows with one key would delete each other; "+
+			"add the columns that choose the topic to that key", t.Name)
+		return nil
+	}
+
 	r = lastRowByKey(b, t, r, assigned)
 	return write(b, at, t, r, assign(b, s, t, r), nil)
 }

@@ -26,11 +26,13 @@ func checkWritable(b *clause.Builder, t *tabledef.Table, def syntax.ColumnDef) b
 	return false
 }
 
+func choosesTopic(def syntax.ColumnDef) bool { return def.Metadata == expr.Topic && !def.Virtual }
+
 // checkTopicChoice reports a table with several topics unless exactly one column or option chooses among them.
 func checkTopicChoice(b *clause.Builder, at syntax.Pos, t *tabledef.Table) {
 	choosers := 0
 	for _, def := range t.Columns {
-		if def.Metadata == expr.Topic && !def.Virtual {
+		if choosesTopic(def) {
 			choosers++
 		}
 	}
