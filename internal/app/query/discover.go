@@ -49,7 +49,7 @@ func (in *inputs) catalog(ctx context.Context) *catalog.Catalog {
 			if in.views[name] != nil {
 				return nil, nil
 			}
-			return in.topics[name].asTable(ctx)
+			return in.tableOf(ctx, in.topics[name])
 		}
 	}
 	return c

@@ -15,13 +15,20 @@ type topicTable struct {
 	warnings   []string
 }
 
-// asTable returns the statement that SHOW CREATE TABLE prints for a compacted topic, and nil for a
+// tableOf returns the statement that SHOW CREATE TABLE prints for a compacted topic, and nil for a
 // topic that is read as a stream.
-func (t *topic) asTable(ctx context.Context) (_ *syntax.CreateTable, warnings []string) {
+// Its times and nested values may become strings, like those of any sample.
+func (in *inputs) tableOf(ctx context.Context, t *topic) (_ *syntax.CreateTable, warnings []string) {
 	if t.table == nil {
 		t.table = t.readTable(ctx)
 	}
-	return t.table.definition, t.table.warnings
+	if t.table.definition == nil {
+		return nil, t.table.warnings
+	}
+
+	definition := *t.table.definition
+	definition.Columns = in.sampled(definition.Columns, "")
+	return &definition, t.table.warnings
 }
 
 func (t *topic) readTable(ctx context.Context) *topicTable {
@@ -35,6 +42,8 @@ func (t *topic) readTable(ctx context.Context) *topicTable {
 	case table.IsKeyedTable():
 	case table.HasUpserts():
 		return &topicTable{warnings: []string{fmt.Sprintf(asStream, "the topic seems to have rows that change")}}
+	case table.MayBeCompacted():
+		return &topicTable{warnings: []string{fmt.Sprintf(asStream, "the cleanup.policy of the topic cannot be read")}}
 	default:
 		return &topicTable{}
 	}

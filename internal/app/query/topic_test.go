@@ -205,6 +205,9 @@ func TestACompactedTopicIsATable(t *testing.T) {
 			t.Errorf("%s gives %s, want %s", script, got, want)
 		}
 	}
+	k.CreateExactTopic("people", 1, "cleanup.policy=compact")
+	k.Produce("people", kafkatest.Record{Key: []byte("a"), Value: []byte(`{"id":"a","address":{"city":"Ulm"}}`)})
+	wantFinal(t, o, "SELECT JSON_VALUE(address, '$.city') c FROM people", `{"c":"Ulm"}`)
 	wantFinal(t, o, "SELECT SUM(n) s FROM history", `{"s":450}`)
 	wantFinal(t, o, "SELECT SUM(n) s FROM history", "upsert-kafka")
 }

@@ -254,6 +254,9 @@ func (t *Table) IsKeyedTable() bool {
 // HasUpserts reports whether a record seems to replace the row of its key.
 func (t *Table) HasUpserts() bool { return t.hasUpserts }
 
+// MayBeCompacted reports whether the records have keys, and the cleanup.policy of the topic is unknown.
+func (t *Table) MayBeCompacted() bool { return t.cleanupPolicy == "" && t.key.columns != nil }
+
 func (t *Table) isOfDatabase() bool { return t.isDebezium() || t.isFlattened }
 
 func (t *Table) isCompacted() bool { return strings.Contains(t.cleanupPolicy, "compact") }

@@ -62,7 +62,7 @@ func (t *Table) keyWarnings() []Warning {
 			"the sample suggests rows that change, so a query sees only the last row of each key",
 			"if every record counts, use 'connector' = 'kafka' with 'key.fields' in place of the PRIMARY KEY",
 		}}
-	case t.cleanupPolicy == "" && t.key.columns != nil:
+	case t.MayBeCompacted():
 		return []Warning{{
 			"the cleanup.policy of the topic cannot be read, so every record counts as a further row",
 			"if a record replaces the row of its key, use 'connector' = 'upsert-kafka' with a PRIMARY KEY",

@@ -2,6 +2,8 @@ package connector
 
 import (
 	"errors"
+	"regexp"
+	"slices"
 
 	"github.com/weirstream/weir/internal/formats/envref"
 	"github.com/weirstream/weir/internal/sql/syntax"
@@ -41,9 +43,32 @@ func peek(o syntax.Option) string {
 // expanded is peek for a setting.
 func (s Setting) expanded() string { return peek(syntax.Option{Value: s.Value}) }
 
-// SharesTopic reports whether two tables name the same topic once their variables are replaced.
+// SharesTopic reports whether two tables name the same topic once their variables are replaced. Two
+// patterns count only if they are equal.
 func (t *Table) SharesTopic(other *Table) bool {
-	return t.Topic != "" && peek(syntax.Option{Value: t.Topic}) == peek(syntax.Option{Value: other.Topic})
+	if t.Choice != nil && other.Choice != nil && t.Choice.Pattern != "" && t.Choice.Pattern == other.Choice.Pattern {
+		return true
+	}
+	return slices.ContainsFunc(t.namedTopics(), other.hasTopic) || slices.ContainsFunc(other.namedTopics(), t.hasTopic)
+}
+
+// namedTopics returns the topic or the list of topics, and nothing for a pattern.
+func (t *Table) namedTopics() []string {
+	switch {
+	case t.Choice != nil:
+		return t.Choice.List
+	case t.Topic == "":
+		return nil
+	}
+	return []string{peek(syntax.Option{Value: t.Topic})}
+}
+
+func (t *Table) hasTopic(name string) bool {
+	if t.Choice == nil || t.Choice.Pattern == "" {
+		return slices.Contains(t.namedTopics(), name)
+	}
+	matches, _ := regexp.MatchString("^(?:"+peek(syntax.Option{Value: t.Choice.Pattern})+")$", name)
+	return matches // the compiler reports an invalid pattern
 }
 
 // translated returns o with its value in Weir's spelling. A value that needs no change keeps its references.
