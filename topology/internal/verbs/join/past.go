@@ -30,7 +30,7 @@ type pastRow struct {
 	half
 	// then is the value that the row had by the timestamps, or nil if it did not exist.
 	then []byte
-	// deleted is true if the row does not exist now.
+	// deleted is true if the row does not exist now, or has certainly returned only after the record.
 	deleted bool
 }
 
@@ -108,6 +108,7 @@ func (p *past) goBefore(ch *recentChange, at moment) {
 	if ch.row.Value != nil && (undoesDeletion || at.precedesUpdate(ch)) {
 		row.Value = ch.row.Value
 	}
+	row.deleted = row.deleted || ch.row.Value == nil && at.precedesUpdate(ch)
 }
 
 // visitor takes a row, and reports whether it wants more.

@@ -115,7 +115,8 @@ func TestWhatARecordFindsAfterRecentChanges(t *testing.T) {
 				t.Errorf("%s, with each change %v: the record finds %q, want %q", c.what, eachChange, got, want)
 			}
 			table.elapsed += recentPeriod + 1
-			if table.find(10); len(table.byKey) > 0 || table.deletions.bytes+table.others.bytes > 0 {
+			table.find(10)
+			if len(table.byKey) > 0 || table.deletions.bytes+table.others.bytes > 0 {
 				t.Errorf("%s: changes are left after their period", c.what)
 			}
 		}
@@ -157,6 +158,8 @@ func TestDoubtfulTimestampsGiveTheCurrentRow(t *testing.T) {
 		{"an update after the margin", "a=2@31", "10", "a=1"},
 		{"updates on both sides of the margin", "a=2@30 a=3@31", "10", "a=2"},
 		{"an insert within the margin, and a replaced row", "b=1@30 a=2@31", "10", "a=1 b=1"},
+		{"a deletion within the margin, and a later return", "a=@11 a=2@31", "10", "a=1"},
+		{"a deletion and a return within the margin", "a=@11 a=2@30", "10", "a=2"},
 		{"a doubtful record", "a=2@50", "10?", "a=2"},
 		{"a doubtful update", "a=2@50?", "10", "a=2"},
 		{"a doubtful update after a certain one", "a=2@50 a=3@60?", "10", "a=1"},
