@@ -18,6 +18,9 @@ const (
 )
 
 // Handover makes an instance give away its subtasks and leadership while the process stays up.
+//
+// An implementation should also have the method Leaving() bool, which reports whether a handover
+// or a shutdown has begun. Without it, a request waits for the whole timeout even if none begins.
 type Handover interface {
 	// StartHandover begins the handover, unless it has begun. It does not block.
 	StartHandover()
@@ -39,9 +42,16 @@ type HandedOver struct {
 // Undrained is the Reason of a handover that has ended without a final checkpoint.
 const Undrained Reason = "undrained"
 
-// handoverGrace is how much longer than a handover a request waits. It covers a GET that arrives
-// before the POST.
-const handoverGrace = 5 * time.Second
+// handoverGrace is how long a GET waits for a handover to begin. Kubernetes runs the preStop hooks
+// of a pod at the same time, so the service's GET can arrive before the sidecar's POST. When only
+// the service restarts, no POST follows, and the restart is late by this time.
+const handoverGrace = 3 * time.Second
+
+// leaving reports whether the instance has begun to leave its job, and whether that is known.
+func (s *Server) leaving() (leaving, known bool) {
+	h, known := s.opts.Handover.(interface{ Leaving() bool })
+	return known && h.Leaving(), known
+}
 
 // startHandover serves the POST route.
 func (s *Server) startHandover(w http.ResponseWriter, r *http.Request) {
@@ -77,6 +87,14 @@ func (s *Server) awaitHandover(w http.ResponseWriter, r *http.Request) {
 	_ = http.NewResponseController(w).SetWriteDeadline(time.Now().Add(wait + writeTimeout))
 	ctx, cancel := context.WithTimeout(r.Context(), wait)
 	defer cancel()
+	grace := time.AfterFunc(handoverGrace, func() {
+		if leaving, known := s.leaving(); known && !leaving {
+			cancel()
+		}
+	})
+	defer grace.Stop()
+
+	began := time.Now()
 	outcome, err := h.AwaitHandover(ctx)
 	switch {
 	case err == nil:
@@ -84,7 +102,7 @@ func (s *Server) awaitHandover(w http.ResponseWriter, r *http.Request) {
 		s.answer(w, HandedOver{Job: own.Job, Instance: own.Instance, Outcome: outcome}, nil)
 	case ctx.Err() != nil && errors.Is(err, ctx.Err()):
 		s.answer(w, nil, NewChangeError(NotReady, "no handover was completed within %v; weir handover starts one",
-			duration.Format(wait)))
+			duration.Format(time.Since(began).Round(time.Second))))
 	case s.maySeeRecords(r):
 		s.answer(w, nil, NewChangeError(Undrained, "%v", err))
 	default:

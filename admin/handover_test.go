@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -23,6 +24,23 @@ type fakeHandover struct {
 func (h *fakeHandover) StartHandover()                 { h.once.Do(func() { close(h.started) }) }
 func (h *fakeHandover) HandoverTimeout() time.Duration { return 25 * time.Second }
 
+// slowHandover tells whether it has begun, and completes after 20 s.
+type slowHandover struct {
+	fakeHandover
+	begun atomic.Bool
+}
+
+func newSlowHandover() *slowHandover {
+	return &slowHandover{fakeHandover: fakeHandover{started: make(chan struct{})}}
+}
+
+func (h *slowHandover) Leaving() bool { return h.begun.Load() }
+
+func (h *slowHandover) StartHandover() {
+	h.begun.Store(true)
+	time.AfterFunc(20*time.Second, h.fakeHandover.StartHandover)
+}
+
 func (h *fakeHandover) AwaitHandover(ctx context.Context) (string, error) {
 	select {
 	case <-h.started:
@@ -36,9 +54,18 @@ const handoverToken = "0123456789abcdef"
 
 // handoverServer returns a function that sends one request to a server with a token.
 func handoverServer(t *testing.T, result error) func(method, path, token string) *httptest.ResponseRecorder {
+	return serverWith(t, &fakeHandover{started: make(chan struct{}), err: result})
+}
+
+// emptyViews answers each read with status 200.
+type emptyViews struct{ ViewServer }
+
+func (emptyViews) ServeHTTP(http.ResponseWriter, *http.Request) {}
+
+func serverWith(t *testing.T, h Handover) func(method, path, token string) *httptest.ResponseRecorder {
 	s := &Server{opts: Options{
 		Job: jobWith(healthy()), Metrics: NewMetrics(), Token: handoverToken, Logger: slog.New(slog.DiscardHandler),
-		Handover: &fakeHandover{started: make(chan struct{}), err: result},
+		Handover: h, Views: emptyViews{},
 	}}
 	handler := s.handler()
 	return func(method, path, token string) *httptest.ResponseRecorder {
@@ -87,10 +114,42 @@ func TestAWaiterGivesUpWithoutAHandover(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
 		w := handoverServer(t, nil)(http.MethodGet, handoverPath, "")
-		if took := time.Since(began); w.Code != http.StatusServiceUnavailable || took != 30*time.Second {
+		if took := time.Since(began); w.Code != http.StatusServiceUnavailable || took != 28*time.Second {
 			t.Errorf("%d after %v: %s", w.Code, took, w.Body)
 		}
 	})
+}
+
+// A service that fails its liveness probe runs its preStop hook, although the sidecar stays.
+func TestAWaiterStaysOnlyIfAHandoverBegins(t *testing.T) {
+	for _, c := range []struct {
+		beginsAfter, want time.Duration
+		code              int
+	}{
+		{2 * time.Second, 22 * time.Second, http.StatusOK},
+		{time.Hour, 3 * time.Second, http.StatusServiceUnavailable},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			h, began := newSlowHandover(), time.Now()
+			defer time.AfterFunc(c.beginsAfter, h.StartHandover).Stop()
+			w := serverWith(t, h)(http.MethodGet, handoverPath, "")
+			if took := time.Since(began); w.Code != c.code || took != c.want {
+				t.Errorf("with a handover after %v: %d after %v: %s", c.beginsAfter, w.Code, took, w.Body)
+			}
+		})
+	}
+}
+
+func TestALeavingInstanceAnswersReadersAndClosesTheirConnections(t *testing.T) {
+	h := newSlowHandover()
+	send := serverWith(t, h)
+	for _, want := range []string{"", "close"} {
+		w := send(http.MethodGet, viewsPath+"/totals/a", handoverToken)
+		if got := w.Header().Get("Connection"); w.Code != http.StatusOK || got != want {
+			t.Errorf("status %d with Connection: %q, want %q", w.Code, got, want)
+		}
+		h.begun.Store(true)
+	}
 }
 
 func TestAHandoverWithoutACheckpointIsAnError(t *testing.T) {

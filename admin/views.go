@@ -63,7 +63,10 @@ func (s *Server) withViews(others http.Handler) http.Handler {
 			s.writeStatus(w, status, kind, body)
 			return
 		}
-		s.connections.keepAlive(w)
+		// A client that must connect again reaches another instance, before this one exits.
+		if leaving, _ := s.leaving(); !leaving {
+			s.connections.keepAlive(w)
+		}
 		s.opts.Views.ServeHTTP(w, r)
 	})
 }

@@ -59,6 +59,9 @@ func closed(c <-chan struct{}) bool {
 // returns only after Stop. Status and Lookup keep working meanwhile.
 func (j *Job) StartHandover() { j.beginStop() }
 
+// Leaving reports whether StartHandover or Stop has been called.
+func (j *Job) Leaving() bool { return closed(j.departure.begun) }
+
 // AwaitHandover implements admin.Handover. It also returns if Run ends for another reason.
 func (j *Job) AwaitHandover(ctx context.Context) (outcome string, err error) {
 	select {
