@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/internal/formats/duration"
 )
 
 // handoverTimeout only guards against an instance that hangs. The instance itself answers within
@@ -21,7 +22,7 @@ func newHandover() *cobra.Command {
 		Use:   "handover [FILE]",
 		Short: "Make an instance give away its subtasks before it is stopped",
 		Long: `Makes an instance hand its subtasks and leadership to the others at a checkpoint, and returns when that is done. A single or
-last instance commits a final checkpoint. The process then serves only health, status and state reads, and exits with status 0
+last instance commits a final checkpoint. The process then serves only health, status, state and views, and exits with status 0
 at SIGTERM. A handover cannot be undone: restart the process to rejoin the job.
 
 Use the command as the preStop hook of a sidecar, so that the service still answers during the checkpoint. Without FILE it reads
@@ -31,8 +32,16 @@ the address, token and TLS settings from the WEIR__HTTP__ variables. Its exit st
 		Args: arguments(cobra.MaximumNArgs(1)),
 	}
 	addressFlags(cmd)
+	var linger time.Duration
+	cmd.Flags().Var(duration.NewFlag(&linger, 0), "linger",
+		"least time until the command returns, in which a load balancer can stop sending readers to the instance")
 	var output *string
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		// Readers need that time even if the handover fails.
+		lingering, cancel := context.WithTimeout(cmd.Context(), linger)
+		defer cancel()
+		defer func() { <-lingering.Done() }()
+
 		var done admin.HandedOver
 		err := callInstance(cmd, args, handoverTimeout, func(
 			ctx context.Context, client *http.Client, address string,

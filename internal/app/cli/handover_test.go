@@ -54,6 +54,15 @@ func TestHandoverAsAPreStopHook(t *testing.T) {
 	}
 }
 
+func TestAFailedHandoverLingersToo(t *testing.T) {
+	const linger = 200 * time.Millisecond
+	began := time.Now()
+	status, _, errOut := weir(t, "handover", "--address", ports.Free(t), "--linger", linger.String())
+	if took := time.Since(began); status != exitFailed || took < linger {
+		t.Errorf("status %d after %v: %s", status, took, errOut)
+	}
+}
+
 // TestAnInstanceIsHealthyWithoutItsService is what lets a native sidecar start before the service.
 func TestAnInstanceIsHealthyWithoutItsService(t *testing.T) {
 	r := newRig(t)
