@@ -49,8 +49,13 @@ checkpoint store, and lists what it has to assume.`,
 	against := cmd.Flags().String("against", "",
 		"compare with checkpoint, the last one committed, savepoint:NAME, or an older pipeline file")
 	cmd.Flags().Bool("steps", false, "with --against and SQL, list every step instead of the views that change")
+	var accepted consent
+	accepted.addFlags(cmd.Flags())
 	var output *string
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		if accepted.isGiven() && (*against == "" || namesFile(*against)) {
+			return usageError{errors.New("a flag such as --drop-state needs --against checkpoint or savepoint:NAME")}
+		}
 		if namesFile(*against) {
 			return planAgainstFile(cmd, args, *against, *output)
 		}
@@ -65,7 +70,7 @@ checkpoint store, and lists what it has to assume.`,
 			return err
 		}
 		if *against != "" {
-			return planAgainst(cmd, c, file, *against, *output)
+			return planAgainst(cmd, c, &accepted, file, *against, *output)
 		}
 		partitions, err := parsePartitions(*given)
 		if err != nil {

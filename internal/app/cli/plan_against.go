@@ -61,11 +61,15 @@ func (e *refusalAheadError) Error() string {
 func (e *refusalAheadError) OperatorDecides() bool { return true }
 
 // planAgainst shows the state compatibility of each operator with a checkpoint or savepoint.
-func planAgainst(cmd *cobra.Command, c *config.Config, file, against, output string) error {
+func planAgainst(cmd *cobra.Command, c *config.Config, accepted *consent, file, against, output string) error {
+	if err := knownLosses(c, accepted.acceptLoss); err != nil {
+		return err
+	}
 	settings, err := sidecar.FromConfig(c, programOf(cmd.Context()).Version, newLogger(c.Log, cmd.ErrOrStderr()))
 	if err != nil {
 		return err
 	}
+	accepted.applyTo(&settings)
 	catalog, err := openCatalog(c)
 	if err != nil {
 		return err

@@ -25,6 +25,9 @@ func TestANewFieldOfBufferedRowsNeedsAcceptNulls(t *testing.T) {
 	for _, against := range []string{"checkpoint", old} {
 		r.says("v1", []string{"plan", changed, "--against", against}, exitDecide, "the stored rows lack this field", flag)
 	}
+	r.says("v1", []string{"plan", changed, "--against", "checkpoint", flag}, exitFine, "the stored rows lack this field")
+	r.says("v1", []string{"plan", changed, "--against", "checkpoint", "--same-keys=count"}, exitDecide, flag)
+	r.says("v1", []string{"plan", changed, "--against", old, flag}, exitUsage, "needs --against checkpoint")
 	r.says("v1", []string{"upgrade", changed, "--dry-run"}, exitDecide, flag)
 	r.says("v1", []string{"upgrade", changed, "--dry-run", flag}, exitFine)
 	r.crash()

@@ -33,10 +33,11 @@ type rollCommand struct {
 	// dryRunOnlyReads keeps a dry run from writing the records with which a store in Kafka synchronizes.
 	dryRunOnlyReads bool
 
-	addresses, dropState, sameKeys, acceptNulls, acceptLoss []string
-	timeout                                                 time.Duration
-	dryRun                                                  bool
-	output                                                  *string
+	addresses []string
+	consent   consent
+	timeout   time.Duration
+	dryRun    bool
+	output    *string
 }
 
 // bind adds the flags. do returns the document for --output json, which is also written after an
@@ -73,10 +74,7 @@ func (r *rollCommand) addFlags() {
 	f.IntVar(&r.job.Instances, "instances", 0,
 		"number of instances after the roll (default as before, at most cluster.expect)")
 	f.BoolVar(&r.dryRun, "dry-run", false, "show what would happen, and change nothing")
-	f.StringSliceVar(&r.dropState, "drop-state", nil, "the instances are started with this --drop-state")
-	f.StringSliceVar(&r.acceptNulls, "accept-nulls", nil, "the instances are started with this --accept-nulls")
-	f.StringSliceVar(&r.sameKeys, "same-keys", nil, "the instances are started with this --same-keys")
-	f.StringSliceVar(&r.acceptLoss, "accept-loss", nil, "the instances are started with this --accept-loss")
+	r.consent.addFlags(f)
 }
 
 // parse checks the command line, and returns the arguments before the user's command.
@@ -111,7 +109,7 @@ func (r *rollCommand) open(ctx context.Context, args []string) (err error) {
 	if r.conf, r.file, err = loadNamed(r.cmd, args); err != nil {
 		return err
 	}
-	if err := errors.Join(knownLosses(r.conf, r.acceptLoss), loadSchemas(ctx, r.conf)); err != nil {
+	if err := errors.Join(knownLosses(r.conf, r.consent.acceptLoss), loadSchemas(ctx, r.conf)); err != nil {
 		return err
 	}
 	s := &r.job.Settings
@@ -119,9 +117,7 @@ func (r *rollCommand) open(ctx context.Context, args []string) (err error) {
 		newLogger(r.conf.Log, r.cmd.ErrOrStderr())); err != nil {
 		return err
 	}
-	s.Restore, s.AcceptLoss = sidecar.Restore{
-		DropState: r.dropState, SameKeys: r.sameKeys, AcceptNulls: r.acceptNulls,
-	}, r.acceptLoss
+	r.consent.applyTo(s)
 	r.job.Catalog, err = openCatalogFor(r.conf, !r.dryRun || !r.dryRunOnlyReads)
 	return err
 }

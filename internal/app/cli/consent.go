@@ -1,0 +1,31 @@
+package cli
+
+import (
+	"slices"
+
+	"github.com/spf13/pflag"
+
+	"github.com/weirstream/weir/sidecar"
+)
+
+// consent holds the flags of weir run that accept the effects of an edit, for the commands that
+// check a start in advance.
+type consent struct {
+	dropState, acceptNulls, sameKeys, acceptLoss []string
+}
+
+func (c *consent) addFlags(f *pflag.FlagSet) {
+	f.StringSliceVar(&c.dropState, "drop-state", nil, "the instances are started with this --drop-state")
+	f.StringSliceVar(&c.acceptNulls, "accept-nulls", nil, "the instances are started with this --accept-nulls")
+	f.StringSliceVar(&c.sameKeys, "same-keys", nil, "the instances are started with this --same-keys")
+	f.StringSliceVar(&c.acceptLoss, "accept-loss", nil, "the instances are started with this --accept-loss")
+}
+
+func (c *consent) isGiven() bool {
+	return len(slices.Concat(c.dropState, c.acceptNulls, c.sameKeys, c.acceptLoss)) > 0
+}
+
+func (c *consent) applyTo(s *sidecar.Settings) {
+	s.Restore = sidecar.Restore{DropState: c.dropState, SameKeys: c.sameKeys, AcceptNulls: c.acceptNulls}
+	s.AcceptLoss = c.acceptLoss
+}
