@@ -4,21 +4,39 @@
 #   kubectl patch deployment NAME --patch-file sidecar.yaml
 spec:
   template:
+    metadata:
+      labels: {weir/sidecar: "true"}
     spec:
+      # Keeps the pods of one version apart, so that the loss of a node or a zone leaves a majority.
+      # This list replaces the Deployment's own preferred anti-affinity, so add those terms to it.
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector: {matchLabels: {weir/sidecar: "true"}}
+                matchLabelKeys: [pod-template-hash]
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: topology.kubernetes.io/zone
+                labelSelector: {matchLabels: {weir/sidecar: "true"}}
+                matchLabelKeys: [pod-template-hash]
       # Covers the handover, the service's shutdown and Weir's shutdown, one after the other.
       # Raise it with shutdown_timeout for a large state; see docs/operate/moves.md.
       terminationGracePeriodSeconds: 90
       containers:
         - name: app # CHANGE: the name of your service's container
           lifecycle:
-            # Delays the service's SIGTERM until Weir has stopped calling it.
+            # Delays the service's SIGTERM until Weir has stopped calling it. If only the service
+            # restarts, the hook returns after 3 s.
             preStop:
               httpGet: {path: /api/v1/handover, port: 8470}
       initContainers:
         - name: weir
           image: WEIR_IMAGE # CHANGE
           restartPolicy: Always
-          args: [run, /etc/weir/pipeline.yaml]
+          args: [run, /etc/weir/job.sql]
           env:
             - {name: WEIR__CLUSTER__EXPECT, value: "3"} # CHANGE: the usual number of replicas
             - {name: WEIR__CLUSTER__EPHEMERAL, value: "true"}
@@ -51,7 +69,7 @@ spec:
             failureThreshold: 15
           lifecycle:
             preStop:
-              exec: {command: [/weir, handover, /etc/weir/pipeline.yaml, --address, "127.0.0.1:8470"]}
+              exec: {command: [/weir, handover, /etc/weir/job.sql, --address, "127.0.0.1:8470"]}
           resources:
             requests: {cpu: 250m, memory: 512Mi}
             limits: {memory: 512Mi}
@@ -69,7 +87,7 @@ spec:
             - {name: weir-data, mountPath: /var/lib/weir}
             - {name: weir-tmp, mountPath: /tmp}
       volumes:
-        # Put a changed pipeline into a new ConfigMap, or an old pod would read it at a restart.
+        # Put a changed script into a new ConfigMap, or an old pod would read it at a restart.
         - {name: weir-pipeline, configMap: {name: weir-pipeline-1}}
         - {name: weir-tls, secret: {secretName: weir-tls}}
         - {name: weir-data, emptyDir: {}}

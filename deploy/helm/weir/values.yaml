@@ -6,23 +6,41 @@ imagePullPolicy: IfNotPresent
 # Each entry is {name: SECRET}.
 imagePullSecrets: []
 
-# The text of the pipeline file: --set-file pipeline=pipeline.yaml. Required.
+# The text of a SQL script: --set-file sql=job.sql. Unless the script or the pipeline says otherwise,
+# the job has the name of the release, and each instance of a cluster runs one subtask.
+sql: ""
+# With sql, each pod first runs weir topics create, which creates the missing topics.
+createTopics: true
+# HOST:PORT of the brokers, with commas in between or as a list. It overrides kafka.brokers.
+brokers: ""
+
+# The text of a pipeline file: --set-file pipeline=pipeline.yaml. Required without sql. With sql, it
+# holds further settings, and needs the lines "version: 1" and "sql: job.sql".
 pipeline: ""
 # Text files beside the pipeline, by name: --set-file 'files.order\.avsc=order.avsc'.
 files: {}
-# Further flags of weir run, such as --from-savepoint=NAME.
+# Further flags of weir run, such as --from-savepoint=NAME. The check of an upgrade does not get them.
 args: []
+# The flags that one edit needs: --drop-state, --accept-nulls, --same-keys or --accept-loss. The check
+# and the pods get them only in the upgrade that changes id or args.
+edit:
+  id: ""
+  args: []
 
 # single:      one instance with a volume.
 # statefulset: a cluster of at least three instances, each with a volume.
 # deployment:  a cluster of ephemeral instances, which can be scaled freely.
 mode: single
+# After kubectl scale, upgrades keep the number of pods until this value changes.
 replicas: 1
+# Leaves the number of pods to an autoscaler. It needs the mode deployment, and expect.
+autoscaled: false
 # cluster.expect in the mode deployment; 0 means replicas, so that scaling rolls all pods.
 # Pods beyond expect times parallelism are spares.
 expect: 0
 
 # The checkpoint store. Either key overrides checkpoint.store of the pipeline.
+# With sql, the default is kafka://JOB-weir-checkpoints.
 store:
   # kafka://TOPIC or s3://BUCKET/PREFIX. With a topic, upgradeCheck fails while Kafka is down.
   url: ""
@@ -73,7 +91,8 @@ nodeSelector: {}
 tolerations: []
 affinity: {}
 priorityClassName: ""
-# The pods of a cluster are spread over the values of these node labels.
+# The pods of a cluster are spread over the values of these node labels. With DoNotSchedule, they run
+# only on nodes that have all the labels.
 spread:
   topologyKeys: [kubernetes.io/hostname, topology.kubernetes.io/zone]
   whenUnsatisfiable: ScheduleAnyway

@@ -25,26 +25,34 @@
 {{- end }}
 
 {{- define "weir.checkPipeline" -}}
-{{- /* A ConfigMap holds UTF-8, and U+0085 becomes a space on its way there. */}}
-{{- range $name, $text := merge (dict "pipeline" .Values.pipeline) (default dict .Values.files) }}
+{{- /* A manifest holds UTF-8, and U+0085 becomes a space on its way there. */}}
+{{- range $name, $text := merge (dict "pipeline" .Values.pipeline "sql" (default "" .Values.sql)) (default dict .Values.files) }}
   {{- if regexMatch `[\x00\x7f-\x9f\x{fffd}]` $text }}
     {{- fail (printf "%s is not UTF-8, or has a control character: convert the file, or escape the character" $name) }}
   {{- end }}
 {{- end }}
 {{- with include "weir.setting" (list . "Error") }}
-  {{- fail "pipeline is not a YAML mapping: pass the file with --set-file pipeline=FILE; weir validate FILE shows the line of a syntax error; a SQL script goes into files, and the pipeline names it with sql" }}
+  {{- fail "pipeline is not a YAML mapping: pass the file with --set-file pipeline=FILE; weir validate FILE shows the line of a syntax error; pass a SQL script with --set-file sql=FILE" }}
 {{- end }}
-{{- if not (fromYaml .Values.pipeline) }}
-  {{- fail "pipeline is missing: pass it with --set-file pipeline=FILE" }}
+{{- if not (include "weir.pipeline" . | fromYaml) }}
+  {{- fail "pipeline is missing: pass a script with --set-file sql=FILE, or a pipeline file with --set-file pipeline=FILE" }}
 {{- end }}
-{{- $script := include "weir.setting" (list . "sql") | trimPrefix "./" }}
-{{- if and (regexMatch `^[\w.-]+$` $script) (not (hasKey (default dict .Values.files) $script)) }}
+{{- $script := include "weir.scriptName" . }}
+{{- if .Values.sql }}
+  {{- if not (regexMatch `\s` .Values.sql) }}
+    {{- fail "sql is the text of the script, and not its path: pass it with --set-file sql=FILE" }}
+  {{- end }}
+  {{- if ne $script "job.sql" }}
+    {{- fail "the value sql becomes the file job.sql: add the line 'sql: job.sql' to the pipeline" }}
+  {{- end }}
+  {{- if hasKey (default dict .Values.files) $script }}
+    {{- fail "sql conflicts with job.sql in files: set one of them" }}
+  {{- end }}
+{{- end }}
+{{- if and (regexMatch `^[\w.-]+$` $script) (not (hasKey (include "weir.files" . | fromJson) $script)) }}
   {{- fail (printf "the script of the pipeline is missing: pass it with --set-file 'files.%s=%s'" (replace "." `\.` $script) $script) }}
 {{- end }}
-{{- $sql := regexReplaceAll `(?m)^\s*--.*$` (get (default dict .Values.files) $script) "" }}
-{{- /* The quotes of SET are optional. The checks below need them around the key and the value. */}}
-{{- $sql = regexReplaceAll `(?i)\bSET\s+([\w.-]+)\s*=` $sql "SET '${1}' =" }}
-{{- $sql = regexReplaceAll `(?i)(\bSET\s+'[^']*'\s*=)\s*([^'\s;][^;\n]*)` $sql "${1} '${2}'" }}
+{{- $sql := include "weir.script" . }}
 {{- with regexFind `'weir\.(cluster\.[^']*|checkpoint\.(store|guarantee))'` $sql }}
   {{- fail (printf "the chart cannot check %s in a script: move the setting to the pipeline" .) }}
 {{- end }}
@@ -74,6 +82,9 @@
 {{- end }}
 
 {{- define "weir.checkMode" -}}
+{{- if and .Values.autoscaled (or (ne .Values.mode "deployment") (not .Values.expect)) }}
+  {{- fail "autoscaled needs mode deployment and a fixed number of subtasks: set mode, and set expect to the most pods that should get work" }}
+{{- end }}
 {{- if and .Values.expect (ne .Values.mode "deployment") }}
   {{- fail "expect applies only to mode deployment: remove it" }}
 {{- end }}
@@ -84,14 +95,14 @@
   {{- if gt (int .Values.replicas) 1 }}
     {{- fail "mode single runs one instance: for several replicas, set mode to statefulset or deployment, with a shared store" }}
   {{- end }}
-  {{- if hasKey (fromYaml .Values.pipeline) "cluster" }}
+  {{- if hasKey (include "weir.pipeline" . | fromYaml) "cluster" }}
     {{- fail "the pipeline has a cluster section: remove it, or set mode to statefulset or deployment" }}
   {{- end }}
 {{- else }}
   {{- if and (eq .Values.mode "statefulset") (lt (int .Values.replicas) 3) }}
     {{- fail "mode statefulset needs at least 3 replicas to keep a majority while one restarts: raise replicas, or choose another mode" }}
   {{- end }}
-  {{- if not (include "weir.setting" (list . "parallelism")) }}
+  {{- if not (or .Values.sql (include "weir.parallelism" .)) }}
     {{- fail "a cluster needs the number of subtasks per instance: set parallelism in the pipeline" }}
   {{- end }}
   {{- range list "peers" "dns" "advertise" "ephemeral" "plaintext" "dir" }}
@@ -112,7 +123,7 @@
 {{- end }}
 {{- range $settings }}
   {{- if not (regexMatch "^$|^\\$\\{\\w+:?\\}$" (include "weir.setting" (list $ .))) }}
-    {{- fail (printf "%s would be stored in a ConfigMap: use %s_file with secretFiles, or ${NAME} with env" . .) }}
+    {{- fail (printf "%s would be stored in clear text: use %s_file with secretFiles, or ${NAME} with env" . .) }}
   {{- end }}
   {{- $secrets = append $secrets (print "WEIR__" (replace "." "__" . | upper)) }}
 {{- end }}
@@ -154,7 +165,7 @@ Names such as X-Routing-Key, author or X-Auth-Method only resemble those of cred
 {{- define "weir.checkHeaders" -}}
 {{- range regexSplit "[,\n]" (include "weir.setting" (list . "tracing.headers")) -1 }}
   {{- if include "weir.isLiteralCredential" . }}
-    {{- fail "tracing.headers would be stored in a ConfigMap: use tracing.headers_file with secretFiles, or NAME=${VALUE} with env" }}
+    {{- fail "tracing.headers would be stored in clear text: use tracing.headers_file with secretFiles, or NAME=${VALUE} with env" }}
   {{- end }}
 {{- end }}
 {{- range $variable := .Values.env }}
@@ -166,7 +177,7 @@ Names such as X-Routing-Key, author or X-Auth-Method only resemble those of cred
     {{- end }}
   {{- end }}
 {{- end }}
-{{- $pipeline := fromYaml .Values.pipeline }}
+{{- $pipeline := include "weir.pipeline" . | fromYaml }}
 {{- range $verb, $section := dict "call" "operators" "deliver" "sinks" "postgres" "sinks" "mysql" "sinks" "destination" "sinks" }}
   {{- if kindIs "map" (get $pipeline $section) }}
     {{- range $name, $node := get $pipeline $section }}
@@ -186,17 +197,17 @@ Names such as X-Routing-Key, author or X-Auth-Method only resemble those of cred
   {{- range $name, $value := $service.headers }}
     {{- $text := toString $value }}
     {{- if and (include "weir.isCredential" (list $name $text)) (include "weir.isLiteral" $text) }}
-      {{- fail (printf "%s.headers.%s would be stored in a ConfigMap: use header_files with secretFiles, or ${NAME} with env" $path (regexFind `^[\w-]*` $name)) }}
+      {{- fail (printf "%s.headers.%s would be stored in clear text: use header_files with secretFiles, or ${NAME} with env" $path (regexFind `^[\w-]*` $name)) }}
     {{- end }}
   {{- end }}
 {{- end }}
 {{- if and $service.password (include "weir.isLiteral" (toString $service.password)) }}
-  {{- fail (printf "%s.password would be stored in a ConfigMap: use ${NAME} with env" $path) }}
+  {{- fail (printf "%s.password would be stored in clear text: use ${NAME} with env" $path) }}
 {{- end }}
 {{- if kindIs "map" $service.options }}
   {{- range $name, $value := $service.options }}
     {{- if and (include "weir.isCredential" (list $name (toString $value))) (include "weir.isLiteral" (toString $value)) }}
-      {{- fail (printf "a credential in %s.options would be stored in a ConfigMap: use ${NAME} with env" $path) }}
+      {{- fail (printf "a credential in %s.options would be stored in clear text: use ${NAME} with env" $path) }}
     {{- end }}
   {{- end }}
 {{- end }}
@@ -211,7 +222,7 @@ Names such as X-Routing-Key, author or X-Auth-Method only resemble those of cred
 {{- with $login }}{{ $parts = append $parts (regexReplaceAll `^://(\$\{[^}]*\}|[^:$]*):` . "") }}{{ end }}
 {{- range $parts }}
   {{- if include "weir.isLiteral" . }}
-    {{- fail (printf "the credentials in %s.url would be stored in a ConfigMap: use ${NAME} with env" $path) }}
+    {{- fail (printf "the credentials in %s.url would be stored in clear text: use ${NAME} with env" $path) }}
   {{- end }}
 {{- end }}
 {{- end }}

@@ -1,31 +1,40 @@
 {{/*
 A Job that runs weir with the new image and pipeline before an upgrade. The argument is a dict with
-root (the chart's context), role, args and timeoutSeconds.
+root (the chart's context), role, args, timeoutSeconds and deletePolicy.
 */}}
 {{- define "weir.hook" -}}
 {{- $hook := . }}
 {{- with .root }}
 {{- $name := print (include "weir.name" .) "-" $hook.role }}
+{{- /* helm uninstall does not delete hooks. Kubernetes deletes them with their owner. */}}
+{{- $owners := list }}
+{{- with lookup "v1" "Service" .Release.Namespace (include "weir.name" .) }}
+  {{- $owners = list (dict "apiVersion" "v1" "kind" "Service" "name" .metadata.name "uid" .metadata.uid) }}
+{{- end }}
+{{- if include "weir.filesAreLarge" . }}
 # Helm runs hooks before it changes the release, so the Job needs its own copy of the pipeline.
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ $name }}
   labels: {{- include "weir.labels" . | nindent 4 }}
+  ownerReferences: {{ toJson $owners }}
   annotations:
     helm.sh/hook: pre-upgrade
     helm.sh/hook-weight: "-1"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 data: {{ include "weir.files" . }}
 ---
+{{- end }}
 apiVersion: batch/v1
 kind: Job
 metadata:
   name: {{ $name }}
   labels: {{- include "weir.labels" . | nindent 4 }}
+  ownerReferences: {{ toJson $owners }}
   annotations:
     helm.sh/hook: pre-upgrade
-    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+    helm.sh/hook-delete-policy: {{ $hook.deletePolicy }}
 spec:
   # Status 1 may pass, as when a broker restarts. An invalid or incompatible pipeline is final.
   backoffLimit: 1
@@ -33,14 +42,16 @@ spec:
     rules:
       - {action: FailJob, onExitCodes: {operator: In, values: [2, 3]}}
   activeDeadlineSeconds: {{ int $hook.timeoutSeconds }}
+  {{- if not $owners }}
   ttlSecondsAfterFinished: 86400
+  {{- end }}
   template:
     metadata:
-      # The other name keeps the pod out of the Service and the PodDisruptionBudget.
+      # The other name keeps the pod out of the Services and the PodDisruptionBudget.
       labels: {{ merge (dict "app.kubernetes.io/name" (print "weir-" $hook.role) "app.kubernetes.io/instance" .Release.Name) (default dict .Values.upgradeCheck.podLabels) (default dict .Values.podLabels) | toJson }}
       # A mesh proxy that is an ordinary container never exits, so the Job would never complete.
       {{- $nativeProxy := dict "sidecar.istio.io/nativeSidecar" "true" "config.alpha.linkerd.io/proxy-enable-native-sidecar" "true" "config.beta.linkerd.io/proxy-enable-native-sidecar" "true" }}
-      annotations: {{ merge (dict) (default dict .Values.upgradeCheck.podAnnotations) $nativeProxy (default dict .Values.podAnnotations) | toJson }}
+      annotations: {{ merge (include "weir.fileAnnotations" . | fromJson) (default dict .Values.upgradeCheck.podAnnotations) $nativeProxy (default dict .Values.podAnnotations) | toJson }}
     spec:
       {{- include "weir.podSettings" . | nindent 6 }}
       restartPolicy: Never
@@ -56,10 +67,11 @@ spec:
       affinity: {{ pick .Values.affinity "nodeAffinity" | toJson }}
       {{- end }}
       containers:
-        - {{ include "weir.container" . | indent 10 | trim }}
+        - name: weir
+          {{- include "weir.container" . | nindent 10 }}
           args: {{ toJson $hook.args }}
       volumes:
-        - {name: pipeline, configMap: {name: {{ $name }}}}
+        {{- include "weir.filesVolume" (list . $name) | nindent 8 }}
         {{- if include "weir.sharedStore" . }}
         - {name: data, emptyDir: {}}
         {{- else }}

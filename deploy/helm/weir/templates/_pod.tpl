@@ -8,8 +8,17 @@
 - {name: WEIR__HTTP__LISTEN, value: "0.0.0.0:8470"}
 - {name: WEIR__STATE__DIR, value: /var/lib/weir/state}
 - {name: WEIR__SHUTDOWN_TIMEOUT, value: {{ sub .Values.terminationGracePeriodSeconds 10 }}s}
-{{- if .Values.store.url }}
-- {name: WEIR__CHECKPOINT__STORE, value: {{ toJson .Values.store.url }}}
+{{- with .Values.brokers }}
+- {name: WEIR__KAFKA__BROKERS, value: {{ join "," . | toJson }}}
+{{- end }}
+{{- if and .Values.sql (not (include "weir.jobName" .)) }}
+- {name: WEIR__JOB, value: {{ toJson .Release.Name }}}
+{{- end }}
+{{- if and .Values.sql (ne .Values.mode "single") (not (include "weir.parallelism" .)) }}
+- {name: WEIR__PARALLELISM, value: "1"}
+{{- end }}
+{{- if include "weir.storeURL" . }}
+- {name: WEIR__CHECKPOINT__STORE, value: {{ include "weir.storeURL" . | toJson }}}
 {{- else if .Values.store.existingClaim }}
 - {name: WEIR__CHECKPOINT__STORE, value: "file:///mnt/weir-store"}
 {{- else if not (include "weir.sharedStore" .) }}
@@ -36,8 +45,8 @@
 {{- end }}
 {{- end }}
 
+{{/* A container with the job's image, settings and files. It lacks the name and the arguments. */}}
 {{- define "weir.container" -}}
-name: weir
 image: {{ toJson .Values.image }}
 imagePullPolicy: {{ .Values.imagePullPolicy }}
 env:

@@ -6,7 +6,7 @@ metadata:
   labels: {{- include "weir.labels" . | nindent 4 }}
 spec:
   maxUnavailable: 1
-  # While Kafka is down no pod is ready, and the default policy would block every node drain.
+  # While Kafka is down no new pod becomes ready, and the default policy would block its eviction.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels: {{- include "weir.selector" . | nindent 6 }}

@@ -1,8 +1,11 @@
 {{- /*
-Each version of the pipeline has an immutable ConfigMap of its own, so a pod that restarts during a
-roll reads the file that it started with. An earlier version stays while a pod uses it.
+Large files have an immutable ConfigMap for each version, as all files had with earlier charts. Such
+a ConfigMap stays while a pod uses it, so that the pod can be replaced during the roll.
 */}}
-{{- $versions := dict (include "weir.configMap" .) (include "weir.files" .) }}
+{{- $versions := dict }}
+{{- if include "weir.filesAreLarge" . }}
+  {{- $_ := set $versions (include "weir.configMap" .) (include "weir.files" .) }}
+{{- end }}
 {{- range $pod := get (lookup "v1" "Pod" .Release.Namespace "") "items" | default list }}
   {{- range $pod.spec.volumes }}
     {{- $used := dig "configMap" "name" "" . }}
