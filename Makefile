@@ -234,17 +234,14 @@ flink-test: ## checks the rows in tests/offline/sql/testdata/flink on a real Fli
 flink-search: ## compares the rows of random queries with Flink's; each difference needs a judgment, because Flink is wrong in some
 	$(GO) test -count=1 -v -timeout 2h -tags flink -run '^TestRowsOfTheDialectAgainstFlink$$' ./tests/offline/sql
 
-DEPLOY_TESTS := compose-test kubernetes-test web-test monitoring-test release-test
+DEPLOY_TESTS := compose-test web-test monitoring-test release-test
 .PHONY: deploy-test $(DEPLOY_TESTS)
-deploy-test: ## the next five targets, three at a time and without the build for arm64; they install their tools with micromamba and apt
+deploy-test: ## the next four targets, three at a time and without the build for arm64; they install their tools with micromamba and apt
 	$(MAKE) --no-print-directory --keep-going --jobs=3 --output-sync $(DEPLOY_TESTS) RELEASE_TEST_FLAGS=-skip=TestARM64
 
 DEPLOY_TEST = $(GO) test -count=1 -v -timeout 20m -parallel 4 -tags deploy
 compose-test: ## deploy/compose under kills and an upgrade, as local processes; COMPOSE_ENGINE=docker uses containers
 	$(DEPLOY_TEST) ./tests/real/deploy/compose
-
-kubernetes-test: ## the Helm chart and the sidecar patch, on a real kube-apiserver
-	$(DEPLOY_TEST) ./tests/real/deploy/kubernetes
 
 web-test: ## the web page in Chromium, against running jobs; SCREENSHOTS=/ABSOLUTE/DIR keeps pictures
 	$(DEPLOY_TEST) ./tests/real/deploy/web
@@ -254,6 +251,11 @@ monitoring-test: ## the alert rules and the dashboard, on a Prometheus that scra
 
 release-test: ## builds this platform's archive, deb and image, and runs the demo from them and from arm64 under QEMU; installs the deb in a scratch root
 	$(DEPLOY_TEST) $(RELEASE_TEST_FLAGS) ./tests/real/deploy/release
+
+# It measures pauses, so deploy-test does not run it beside others.
+.PHONY: kubernetes-test
+kubernetes-test: ## the Helm chart, the sidecar patch and their manual, on real kubelets; needs root; SCENARIO=manual runs one
+	$(GO) test -count=1 -v -timeout 40m -parallel 3 -tags deploy $(if $(SCENARIO),-run 'TestKubernetes/$(SCENARIO)') ./tests/real/deploy/kubernetes
 
 REFERENCES := ./config ./topology/expression ./topology/internal/eval/sqleval ./admin ./tests/real/docs
 .PHONY: reference

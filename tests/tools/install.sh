@@ -5,7 +5,7 @@
 #
 # With micromamba, a pinned version from conda-forge goes into the cache. Without micromamba, the
 # program must be on the PATH, except for golangci-lint, which Go then compiles.
-# Chromium, MariaDB, Prometheus, PgBouncer and QEMU come from the PATH or from Debian.
+# Chromium, MariaDB, Prometheus, PgBouncer, QEMU and the container runtime come from the PATH or from Debian.
 #
 # Environment: WEIR_CACHE is the directory of downloads (default: .cache in the project).
 set -euo pipefail
@@ -95,15 +95,20 @@ for program; do
 	case $program in
 	actionlint) from_conda "$program" actionlint 1.7.12 ;;
 	chromium) chromium_path ;;
+	containerd) from_debian "$program" containerd ;;
+	coredns) from_conda "$program" coredns 1.8.4 ;;
 	crane) from_conda "$program" crane 0.21.6 ;;
 	docker-compose) from_conda "$program" docker-compose 5.5.1 ;;
 	etcd) from_conda "$program" etcd 3.4.16 ;;
 	golangci-lint) linter 2.12.2 ;;
 	goreleaser) from_conda "$program" goreleaser 2.11.2 ;;
 	helm) from_conda "$program" kubernetes-helm 4.2.0 ;;
+	helm-3) from_conda helm kubernetes-helm 3.19.0 ;;
+	host-local) from_debian "$program" containernetworking-plugins lib/cni ;;
 	initdb) from_conda "$program" postgresql 17.10 ;;
-	kube-apiserver | kube-controller-manager) from_conda "$program" kubernetes-server 1.34.3 ;;
+	kube-apiserver | kube-controller-manager | kube-scheduler) from_conda "$program" kubernetes-server 1.34.3 ;;
 	kubectl) from_conda "$program" kubernetes-client 1.34.3 ;;
+	kubelet | kube-proxy) from_conda "$program" kubernetes-node 1.34.3 ;;
 	lychee) from_conda "$program" lychee 0.23.0 ;;
 	mariadbd) from_debian "$program" mariadb-server-core sbin ;;
 	mdbook) from_conda "$program" mdbook 0.5.2 ;;
@@ -112,7 +117,9 @@ for program; do
 	pgbouncer) from_debian "$program" pgbouncer sbin ;;
 	prometheus | promtool) from_debian "$program" prometheus ;;
 	qemu-aarch64-static) from_debian "$program" qemu-user-static ;;
+	runc) from_debian "$program" runc sbin ;;
 	syft) from_conda "$program" syft 1.44.0 ;;
+	xtables-legacy-multi) from_debian "$program" iptables sbin ;;
 	*) fail "unknown program $program: add it to tests/tools/install.sh" ;;
 	esac
 done

@@ -33,7 +33,8 @@ edit:
 mode: single
 # After kubectl scale, upgrades keep the number of pods until this value changes.
 replicas: 1
-# Leaves the number of pods to an autoscaler. It needs the mode deployment, and expect.
+# Leaves the number of pods to an autoscaler. It needs the mode deployment, and expect. The
+# autoscaler's minimum should be more than half of expect.
 autoscaled: false
 # cluster.expect in the mode deployment; 0 means replicas, so that scaling rolls all pods.
 # Pods beyond expect times parallelism are spares.

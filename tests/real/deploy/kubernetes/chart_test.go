@@ -1,195 +1,173 @@
-//go:build deploy
+//go:build deploy && linux
 
 package kubernetes
 
 import (
-	"crypto/rand"
 	"fmt"
-	"net/http"
+	"path/filepath"
 	"reflect"
 	"strings"
 
 	"github.com/weirstream/weir/internal/testhook/testrun"
+	"github.com/weirstream/weir/tests/history"
 )
 
-// chart returns the arguments of a helm command for the release orders.
-func (n *namespace) chart(command, pipeline string, flags ...string) []string {
-	return append([]string{
-		command, "orders", testrun.File("deploy/helm/weir"),
-		"--set", "image=" + weirImage, "--set-file", "pipeline=" + write(n.t, "pipeline.yaml", pipeline),
-	}, flags...)
-}
+// released is the last release whose chart kept each pipeline in a ConfigMap.
+const released = "be179e9"
 
-// install installs the chart, with the broker and a token in Secrets, and waits for results.
-func (j *job) install(workload, values string) {
-	j.t.Helper()
-	j.startKafka()
-	j.create("secrets", fmt.Sprintf(`{"metadata": {"name": "kafka"}, "stringData": {"BROKER": %q}}`, j.broker))
-	j.create("secrets", fmt.Sprintf(`{"metadata": {"name": "api"}, "stringData": {"token": %q}}`, rand.Text()))
-	j.create("persistentvolumeclaims",
-		`{"metadata": {"name": "store"}, "spec": {"accessModes": ["ReadWriteMany"], "resources": {"requests": `+
-			`{"storage": "1Gi"}}}}`)
-	notes := j.run(j.helm, j.chart("install", j.pipeline, "--set", values, "--set", "envFrom[0].secretRef.name=kafka",
-		"--set", "secretFiles={api},env[0].name=WEIR__HTTP__TOKEN_FILE,env[0].value=/etc/weir-secrets/api/token")...)
-	if want := "rollout status " + strings.Replace(workload, "s/", "/", 1); !strings.Contains(notes, want) {
-		j.t.Errorf("the notes lack %q:\n%s", want, notes)
+// testReleased upgrades a release of the earlier chart, and keeps its values. It changes only the
+// chart at first, and then the image.
+func testReleased(n *namespace, workload string, replicas int, mode string) {
+	j := newJob(n)
+	pipeline := write(n.t, "pipeline.yaml",
+		fmt.Sprintf("version: 1\nsql: job.sql\nparallelism: 1\nkafka: {brokers: [%q]}\n", broker))
+	script := filepath.Join(filepath.Dir(pipeline), "job.sql")
+	n.run("cp", write(n.t, "job.sql", j.sql), script)
+	n.run("weir", "topics", "create", pipeline)
+	values := []string{
+		"--set-file", "pipeline=" + pipeline, "--set-file", `files.job\.sql=` + script,
+		"--set", fmt.Sprintf("%s,replicas=%d,%s,image=%s", mode, replicas, smallPods, releasedImage),
 	}
-	j.awaitRollout(workload)
-	j.awaitMembers()
-	j.order()
-}
-
-func (n *namespace) create(resource, object string) {
-	n.t.Helper()
-	if err := n.call(http.MethodPost, n.path(resource), object, nil); err != nil {
-		n.t.Fatal(err)
+	oldChart, chart := filepath.Join(history.Source(released), "deploy/helm/weir"), testrun.File("deploy/helm/weir")
+	n.run(n.helm, append([]string{"install", "orders", oldChart}, values...)...)
+	j.start(workload, replicas)
+	if workload == deployment {
+		replicas++
+		n.kubectl("scale", workload, fmt.Sprint("--replicas=", replicas))
+		n.awaitRollout(workload, replicas)
 	}
+
+	configMap, certificate := "configmaps/"+n.pods()[0].configMap(), n.certificate()
+	n.run(n.helm, "upgrade", "orders", chart, "--reuse-values")
+	if err := n.get(configMap, nil); err != nil {
+		n.t.Errorf("the old pods have lost their pipeline: %v", err)
+	}
+	n.awaitRollout(workload, replicas)
+	j.traffic.awaitResults()
+
+	n.run(n.helm, append([]string{"upgrade", "orders", chart}, append(values, "--set", "image="+weirImage)...)...)
+	n.awaitRollout(workload, replicas)
+	if n.get(configMap, nil) == nil {
+		n.t.Errorf("%s remains, although no pod uses it", configMap)
+	}
+	if n.certificate() != certificate {
+		n.t.Error("the upgrades have replaced the certificate")
+	}
+	j.traffic.finish()
 }
 
-// refuseIncompatible tries a pipeline whose keys do not fit the state.
-func (j *job) refuseIncompatible() {
+// certificate returns the generated certificate of a cluster, or nothing.
+func (n *namespace) certificate() string {
+	return n.kubectl("get", "secrets", "--field-selector", "type=kubernetes.io/tls", "--output", "jsonpath={..data}")
+}
+
+// testSingle begins with a wrong installation. Its job has the checkpoints in a claim, and files that
+// need a ConfigMap.
+func testSingle(n *namespace) {
+	n.kubectl("create", "--filename", "testdata/claim.yaml")
+	j := newJob(n)
+	right := j.sql
+	j.sql = strings.Replace(right, "SUM(amount)", "SUM(amout)", 1)
+	j.install("store.existingClaim=store")
+	n.until("the reason in the log", func() error {
+		out, err := n.command("kubectl", "logs", statefulSet, "-c", "topics").CombinedOutput()
+		if !strings.Contains(string(out), "amout") {
+			return fmt.Errorf("%s: %w", out, err)
+		}
+		return nil
+	})
+
+	j.sql = right
+	j.upgrade("--set-file", "files.large="+write(n.t, "large", strings.Repeat("a line\n", 30000)))
+	j.start(statefulSet, 1)
+	j.refuseEdit("stored rows lack")
+	n.refused("runs in mode single", n.helm, j.chart("upgrade", "--reuse-values", "--set", "mode=deployment")...)
+	j.traffic.finish()
+
+	n.run(n.helm, "uninstall", "orders")
+	n.awaitOnly("persistentvolumeclaim/data-orders-weir-0", "persistentvolumeclaim/store", "secret/readers")
+}
+
+// refuseEdit tries an edit that needs a flag.
+func (j *job) refuseEdit(reason string) {
 	j.t.Helper()
-	before := j.pods()
-	changed := strings.Replace(j.pipeline, "key: customer", "key: cents", 1)
-	j.refused("pre-upgrade hooks failed", j.helm, j.chart("upgrade", changed, "--reuse-values")...)
-	j.wantCheck("incompatible", "exit status 3")
+	before, edited := j.pods(), *j
+	edited.sql = withColumn(j.sql, "MIN(amount) AS least")
+	j.refused("pre-upgrade hooks failed", j.helm, edited.chart("upgrade", "--reuse-values")...)
+	j.wantIn(j.kubectl("logs", "job/orders-weir-check"), reason)
 	if after := j.pods(); !reflect.DeepEqual(after, before) {
 		j.t.Errorf("a refused upgrade has changed the pods from %+v to %+v", before, after)
 	}
 }
 
-// addField upgrades to a pipeline whose results have a further field. It returns the name of the
-// earlier pipeline's ConfigMap.
-func (j *job) addField(workload, field string) string {
-	j.t.Helper()
-	old, oldText := j.pods(), j.pipeline
-	j.pipeline = strings.Replace(j.pipeline, "aggregate: {", "aggregate: {"+field+": sum(cents), ", 1)
-	j.run(j.helm, j.chart("upgrade", j.pipeline, "--reuse-values")...)
-	j.wantCheck("migrated", "exit status 0")
-
-	name, config := j.pipelineOf(old[0])
-	if !config.Immutable || config.Data["pipeline.yaml"] != oldText {
-		j.t.Errorf("an old pod would restart with %+v", config)
-	}
-	j.order() // during the roll
-	j.awaitRollout(workload)
-	j.awaitMembers()
-	if last := j.order(); !strings.Contains(last, field) {
-		j.t.Errorf("the result %s lacks the new field %s", last, field)
-	}
-	const checksum = "checksum/pipeline"
-	if sum := j.pods()[0].Metadata.Annotations[checksum]; sum == old[0].Metadata.Annotations[checksum] {
-		j.t.Errorf("%s is still %q", checksum, sum)
-	}
-	return name
-}
-
-// pipelineOf returns the ConfigMap that a pod mounts.
-func (n *namespace) pipelineOf(p pod) (name string, config configMap) {
+// awaitOnly waits until the namespace has only these objects, besides those of Kubernetes itself.
+func (n *namespace) awaitOnly(objects ...string) {
 	n.t.Helper()
-	for _, v := range p.Spec.Volumes {
-		if v.ConfigMap != nil {
-			name = v.ConfigMap.Name
+	n.until("the end of the release", func() error {
+		left := strings.Fields(n.kubectl("get", "all,poddisruptionbudgets,persistentvolumeclaims,configmaps,secrets",
+			"--output", "name", "--field-selector", "metadata.name!=kube-root-ca.crt"))
+		if fmt.Sprint(left) != fmt.Sprint(objects) {
+			return fmt.Errorf("the namespace has %v", left)
 		}
-	}
-	if err := n.get("configmaps/"+name, &config); err != nil {
-		n.t.Fatal(err)
-	}
-	return name, config
-}
-
-func testSingle(n *namespace, weir string) {
-	const workload = "statefulsets/orders-weir"
-	j := newJob(n, weir, nil)
-	j.install(workload, "mode=single")
-	j.refuseIncompatible()
-	first := j.addField(workload, "cents")
-	j.wantStopped(1)
-
-	n.run(n.helm, n.chart("upgrade", j.pipeline, "--reuse-values", "--set", "upgradeCheck.enabled=false")...)
-	if err := n.get("configmaps/"+first, nil); err == nil || !strings.Contains(err.Error(), "404") {
-		n.t.Errorf("ConfigMap %s, which no pod uses, is not deleted: %v", first, err)
-	}
-	n.refused("runs in mode single", n.helm,
-		n.chart("upgrade", j.pipeline, "--reuse-values", "--set", "mode=deployment,store.existingClaim=store")...)
-}
-
-func testRebuild(n *namespace, weir string) {
-	const workload = "statefulsets/orders-weir"
-	j := newJob(n, weir, nil)
-	j.install(workload, "mode=single")
-	changed := strings.Replace(j.pipeline, "orders: count()", "orders: sum(1), cents: sum(cents)", 1)
-	upgrade := func(flags ...string) []string { return n.chart("upgrade", changed, append(flags, "--reuse-values")...) }
-
-	n.refused("pre-upgrade hooks failed", n.helm, upgrade("--set", "rebuild.id=cents,rebuild.args={--dry-run}")...)
-	j.wantCheck("takes no --dry-run", "exit status 2")
-	j.order()
-
-	n.run(n.helm, upgrade("--set", "rebuild.id=cents")...)
-	j.wantCheck("The results then pause for the roll", "is requested", "exit status 0")
-	j.awaitRollout(workload)
-	if last := j.order(); !strings.Contains(last, `"cents":15`) {
-		n.t.Errorf("the result %s lacks the cents from before the rebuild", last)
-	}
-
-	n.run(n.helm, upgrade()...) // with the same ID, only the check runs
-	j.wantCheck("exit status 0")
-	if hooks := n.run(n.helm, "get", "hooks", "orders"); !strings.Contains(hooks, "orders-weir-check") {
-		n.t.Errorf("the upgrade has run other hooks:\n%s", hooks)
-	}
-}
-
-func testStatefulSet(n *namespace, weir string) {
-	const workload = "statefulsets/orders-weir"
-	j := newJob(n, weir, nil)
-	j.install(workload, "mode=statefulset,replicas=3,store.existingClaim=store")
-	var before, after secret
-	errBefore := n.get("secrets/orders-weir-peer-tls", &before)
-	j.addField(workload, "cents")
-	j.wantStopped(3)
-	if err := n.get("secrets/orders-weir-peer-tls", &after); errBefore != nil || err != nil ||
-		!reflect.DeepEqual(before, after) {
-		n.t.Errorf("the upgrade has not kept the certificate: %v, %v", errBefore, err)
-	}
-	n.awaitDisruptionBudget()
-	j.scale(workload, 5)
-}
-
-func testDeployment(n *namespace, weir string) {
-	const workload = "deployments/orders-weir"
-	j := newJob(n, weir, nil)
-	j.install(workload, "mode=deployment,replicas=3,store.existingClaim=store")
-	j.refuseIncompatible()
-	j.addField(workload, "cents")
-	j.wantStopped(3)
-	n.awaitDisruptionBudget()
-	j.scale(workload, 5, 2)
-}
-
-// scale upgrades to each number of replicas in turn, if LONG is set.
-func (j *job) scale(workload string, replicas ...int) {
-	if !testrun.Long() {
-		return
-	}
-	for _, count := range replicas {
-		j.run(j.helm, j.chart("upgrade", j.pipeline, "--reuse-values", "--set", fmt.Sprint("replicas=", count))...)
-		j.awaitRollout(workload)
-		j.awaitMembers()
-		j.order()
-	}
-}
-
-// awaitDisruptionBudget waits until the budget counts three pods and lets one of them go.
-func (n *namespace) awaitDisruptionBudget() {
-	n.t.Helper()
-	n.until("the PodDisruptionBudget", func() error {
-		var budget struct {
-			Status struct{ ExpectedPods, DisruptionsAllowed int }
-		}
-		err := n.call(http.MethodGet, "/apis/policy/v1/namespaces/"+n.name+"/poddisruptionbudgets/orders-weir", "", &budget)
-		if err == nil && (budget.Status.ExpectedPods != 3 || budget.Status.DisruptionsAllowed != 1) {
-			err = fmt.Errorf("%+v", budget.Status)
-		}
-		return err
+		return nil
 	})
+}
+
+// testHelm3 takes a StatefulSet through an edit and a rollback, with readers.
+func testHelm3(n *namespace) {
+	n.helm = "helm-3"
+	j := newJob(n)
+	j.install("mode=statefulset,replicas=3")
+	j.start(statefulSet, 3)
+	n.wantSpread()
+	stopReaders := j.startReaders()
+	j.refuseEdit("--accept-nulls=totals")
+	j.sql = withFilter(j.sql, 0)
+	j.upgrade()
+	n.awaitRollout(statefulSet, 3)
+	n.run(n.helm, "rollback", "orders", "1")
+	n.awaitRollout(statefulSet, 3)
+	stopReaders()
+	j.traffic.finish()
+
+	n.run(n.helm, "uninstall", "orders")
+	const claim = "persistentvolumeclaim/data-orders-weir-"
+	n.awaitOnly(claim+"0", claim+"1", claim+"2", "secret/readers")
+}
+
+// testScaling follows the number of pods, which are never scheduled.
+func testScaling(n *namespace, helm string, force ...string) {
+	n.helm = helm
+	j := newJob(n)
+	want := func(replicas int) {
+		n.t.Helper()
+		n.until("the number of pods", func() error {
+			if got := n.workload(deployment).Spec.Replicas; got != replicas {
+				return fmt.Errorf("got %d, want %d", got, replicas)
+			}
+			return nil
+		})
+	}
+	j.install("mode=deployment,replicas=3,nodeSelector.no=node")
+	j.upgrade("--set", "replicas=2")
+	want(2)
+	n.kubectl("scale", deployment, "--replicas=4")
+	j.upgrade()
+	j.upgrade()
+	want(4)
+	j.upgrade(append(force, "--set", "replicas=5")...)
+	want(5)
+	n.kubectl("scale", deployment, "--replicas=4")
+	n.run(n.helm, append([]string{"rollback", "orders", "1"}, force...)...)
+	want(3)
+
+	n.run(n.helm, "uninstall", "orders", "--wait")
+	n.kubectl("delete", "secret", "readers")
+	j.install("mode=deployment,autoscaled=true,expect=4,nodeSelector.no=node")
+	n.kubectl("autoscale", deployment, "--min=3", "--max=4")
+	want(3)
+	n.kubectl("delete", "hpa", "--all") // it would hide a wrong number
+	j.upgrade("--set", "podLabels.edited=yes")
+	n.run(n.helm, "rollback", "orders")
+	want(3)
 }

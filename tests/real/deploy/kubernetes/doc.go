@@ -1,6 +1,6 @@
 // Package kubernetes tests the Helm chart and the sidecar patch in deploy. The tests have the build
 // tag deploy; make kubernetes-test runs them.
 //
-// They start etcd, kube-apiserver and kube-controller-manager on loopback addresses. A stand-in for
-// the kubelet runs each pod's weir container as a local process, against kfake.
+// TestKubernetes starts the cluster of tests/kube/cluster.sh, which has real kubelets and needs
+// root. The other tests only render the chart.
 package kubernetes

@@ -1,133 +1,144 @@
-//go:build deploy
+//go:build deploy && linux
 
 package kubernetes
 
 import (
-	"encoding/json"
 	"fmt"
 	"net/http"
-	"net/netip"
-	"os"
 	"strings"
 
-	"github.com/twmb/franz-go/pkg/kfake"
-
-	"github.com/weirstream/weir/admin"
-	"github.com/weirstream/weir/tests/kafkatest"
-	"github.com/weirstream/weir/tests/ports"
+	"github.com/weirstream/weir/internal/testhook/testrun"
 )
 
-const customers = 12
+const (
+	deployment  = "deployments/orders-weir"
+	statefulSet = "statefulsets/orders-weir"
+	// smallPods lets the pods of several scenarios fit on the nodes.
+	smallPods = "resources.requests.cpu=10m,resources.requests.memory=64Mi"
+)
 
-// job feeds the pipeline of testdata, and checks its results.
+// job is the release orders. It runs the script of the manual, with a name and topics of its own.
 type job struct {
-	*kubelet
-	kafka            *kafkatest.FakeCluster
-	broker, pipeline string
-	// rounds is the number of orders of each customer so far.
-	rounds int
+	*namespace
+	traffic *traffic
+	sql     string
 }
 
-func newJob(n *namespace, weir string, service http.Handler) *job {
-	return &job{kubelet: startKubelet(n, weir, service), broker: ports.Free(n.t), pipeline: readPipeline(n)}
+func newJob(n *namespace) *job {
+	script := strings.NewReplacer("'orders'", "'"+n.name+"-orders'", "'totals'", "'"+n.name+"-totals'").
+		Replace(manualBlock(n.t, "Install the chart", "sql", 0))
+	return &job{namespace: n, sql: "SET 'pipeline.name' = '" + n.name + "';\n" + script}
 }
 
-func (j *job) startKafka() {
-	port := int(netip.MustParseAddrPort(j.broker).Port())
-	j.kafka = kafkatest.Fake(j.t, kfake.Ports(port), kfake.SeedTopics(3, "orders"), kfake.SeedTopics(1, "totals"))
+// withColumn returns the script with a further aggregate, which the stored groups lack.
+func withColumn(script, column string) string {
+	return strings.Replace(script, " FROM orders", ", "+column+" FROM orders", 1)
 }
 
-func readPipeline(n *namespace) string {
-	return string(must(os.ReadFile("testdata/pipeline.yaml"))(n.t))
+// withFilter returns another revision of the script for each number. The filter passes every order.
+func withFilter(script string, number int) string {
+	start, _, _ := strings.Cut(script, " FROM orders")
+	return fmt.Sprintf("%s FROM orders WHERE amount > -%d GROUP BY customer;\n", start, number+1)
 }
 
-// order writes one order for each customer, and waits until every order so far is counted exactly
-// once. It returns the last result.
-func (j *job) order() (last string) {
+// chart returns the arguments of a helm command with the job's script.
+func (j *job) chart(command string, flags ...string) []string {
+	return append([]string{
+		command, "orders", testrun.File("deploy/helm/weir"), "--set-file", "sql=" + write(j.t, "job.sql", j.sql),
+	}, flags...)
+}
+
+// install installs the chart with a token for readers.
+func (j *job) install(values string) {
 	j.t.Helper()
-	j.rounds++
-	for i := range int32(customers) {
-		j.kafka.Produce("orders", kafkatest.Record{
-			Partition: i % 3, Value: fmt.Appendf(nil, `{"customer":"c%d","cents":5}`, i),
+	j.kubectl("create", "secret", "generic", "readers", "--from-literal", "WEIR__HTTP__READ_TOKEN="+readToken)
+	j.run(j.helm, j.chart("install", "--set", values, "--set", smallPods,
+		"--set", "image="+weirImage+",brokers="+broker+",envFrom[0].secretRef.name=readers")...)
+}
+
+func (j *job) upgrade(flags ...string) {
+	j.t.Helper()
+	j.run(j.helm, j.chart("upgrade", append(flags, "--reuse-values")...)...)
+}
+
+// start waits for the pods of an installation, and starts the traffic.
+func (j *job) start(workload string, replicas int) {
+	j.t.Helper()
+	j.awaitRollout(workload, replicas)
+	j.traffic = j.startTraffic(j.name+"-orders", j.name+"-totals")
+}
+
+// startReaders reads the view through its Service, once each pod has the row.
+func (j *job) startReaders() (stop func()) {
+	const row = ":8470/api/v1/views/totals/c0"
+	service := "orders-weir-views." + j.name + ".svc.cluster.local"
+	hosts := []string{service}
+	for _, p := range j.pods() {
+		hosts = append(hosts, p.Status.PodIP)
+	}
+	for _, host := range hosts {
+		j.until("the row at "+host, func() error {
+			var reply struct{ Row *total }
+			err := send(j.client(false), http.MethodGet, "http://"+host+row, readToken, "", &reply)
+			if err == nil && reply.Row == nil {
+				err = fmt.Errorf("%s has no row", host)
+			}
+			return err
 		})
 	}
-	var results []kafkatest.Record
-	j.until("the results", func() error {
-		results = j.kafka.ReadCommitted("totals")
-		if len(results) < j.rounds*customers {
-			return fmt.Errorf("%d of %d are committed", len(results), j.rounds*customers)
+	return j.readView("http://" + service + row)
+}
+
+// awaitWorkers waits until each pod is ready for a roll, and the job runs subtasks on all of them.
+func (n *namespace) awaitWorkers() {
+	n.t.Helper()
+	pods, client := n.pods(), n.client(false)
+	for _, p := range pods {
+		n.until("a job of all pods at "+p.Metadata.Name, func() error {
+			var status struct{ Members []struct{ Role string } }
+			url := "http://" + p.Status.PodIP + ":8470"
+			if err := send(client, http.MethodGet, url+"/api/v1/job", "", "", &status); err != nil {
+				return err
+			}
+			workers := 0
+			for _, m := range status.Members {
+				if m.Role != "spare" {
+					workers++
+				}
+			}
+			if workers != len(pods) {
+				return fmt.Errorf("the members are %+v", status.Members)
+			}
+			return send(client, http.MethodGet, url+"/readyz", "", "", nil)
+		})
+	}
+}
+
+// awaitStall waits until a Deployment has its three ready pods, and a fourth that runs and is not ready.
+func (n *namespace) awaitStall() (ready []pod) {
+	n.t.Helper()
+	n.until("a stalled roll", func() error {
+		pods, running := n.pods(), 0
+		ready = nil
+		for _, p := range pods {
+			if p.isReady() {
+				ready = append(ready, p)
+			}
+			if s := p.Status.ContainerStatuses; len(s) > 0 && s[0].State.Running != nil {
+				running++
+			}
+		}
+		if len(pods) != 4 || running != 4 || len(ready) != 3 {
+			return fmt.Errorf("of %d pods, %d run and %d are ready", len(pods), running, len(ready))
 		}
 		return nil
 	})
-	counts := map[string]int{}
-	for _, r := range results {
-		var total struct{ Orders int }
-		counts[string(r.Key)]++
-		if err := json.Unmarshal(r.Value, &total); err != nil || total.Orders != counts[string(r.Key)] ||
-			total.Orders > j.rounds {
-			j.t.Fatalf("result %d of customer %s is %s after %d rounds: %v",
-				counts[string(r.Key)], r.Key, r.Value, j.rounds, err)
-		}
-		last = string(r.Value)
-	}
-	return last
+	return ready
 }
 
-// awaitMembers waits until each pod reports a running job, in which all pods are members that have
-// the job's revision.
-func (j *job) awaitMembers() {
-	j.t.Helper()
-	pods := j.pods()
-	for _, p := range pods {
-		j.until("a job of all pods at "+p.Metadata.Name, func() error {
-			text, err := j.fetch("http://" + j.address(p.Metadata.Name, "8470") + "/api/v1/job")
-			if err != nil {
-				return err
-			}
-			var status admin.Status
-			if err := json.Unmarshal(text, &status); err != nil {
-				return err
-			}
-			members := map[string]string{}
-			if len(pods) == 1 { // a single instance lists no members
-				members[status.Instance] = status.Revision
-			}
-			for _, m := range status.Members {
-				members[m.Instance] = m.Revision
-			}
-			for _, other := range pods {
-				if r := members[other.Metadata.Name]; r == "" || r != status.Revision || status.State != admin.Running {
-					return fmt.Errorf("the job is %s with revision %q and members %v", status.State, status.Revision, members)
-				}
-			}
-			return nil
-		})
-	}
-}
-
-// wantStopped checks how many pods have been stopped gracefully.
-func (j *job) wantStopped(want int) {
-	j.t.Helper()
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	if j.mu.stopped != want {
-		j.t.Errorf("%d pods have stopped gracefully, want %d", j.mu.stopped, want)
-	}
-}
-
-// wantCheck checks that one hook has run since the last call, with this output.
-func (j *job) wantCheck(parts ...string) {
-	j.t.Helper()
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	if len(j.mu.jobLogs) != 1 {
-		j.t.Fatalf("expected one run of a hook: %q", j.mu.jobLogs)
-	}
-	log := j.mu.jobLogs[0]
-	j.mu.jobLogs = nil
-	for _, part := range parts {
-		if !strings.Contains(log, part) {
-			j.t.Errorf("the hook does not say %q:\n%s", part, log)
-		}
-	}
+// replaceInStall deletes a pod that runs the job while a roll is stalled. Its replacement must start.
+func (n *namespace) replaceInStall() {
+	n.t.Helper()
+	n.kubectl("delete", "pod", n.awaitStall()[0].Metadata.Name)
+	n.awaitStall()
 }

@@ -1,65 +1,58 @@
-//go:build deploy
+//go:build deploy && linux
 
 package kubernetes
 
-import "time"
+import "slices"
 
 // The types in this file hold the fields of the Kubernetes API that the tests use.
 
+type workload struct {
+	Metadata struct{ Generation int }
+	Spec     struct{ Replicas int }
+	Status   struct{ ObservedGeneration, UpdatedReplicas, ReadyReplicas int }
+}
+
 type pod struct {
 	Metadata struct {
-		Name, UID         string
-		Annotations       map[string]string
-		DeletionTimestamp *time.Time
+		Name        string
+		Annotations map[string]string
 	}
 	Spec struct {
-		InitContainers, Containers []container
-		Volumes                    []volume
-		Subdomain, RestartPolicy   string
+		NodeName   string
+		Containers []container
+		Volumes    []struct{ ConfigMap *struct{ Name string } }
 	}
+	Status struct {
+		PodIP                                    string
+		Conditions                               []condition
+		InitContainerStatuses, ContainerStatuses []containerStatus
+	}
+}
+
+type condition struct{ Type, Status string }
+
+func (p pod) isReady() bool { return slices.Contains(p.Status.Conditions, condition{"Ready", "True"}) }
+
+// configMap returns the name of the ConfigMap that the pod mounts, or "".
+func (p pod) configMap() string {
+	for _, v := range p.Spec.Volumes {
+		if v.ConfigMap != nil {
+			return v.ConfigMap.Name
+		}
+	}
+	return ""
 }
 
 type container struct {
-	Name, Image, RestartPolicy string
-	Args                       []string
-	Env                        []variable
-	EnvFrom                    []struct{ SecretRef reference }
-	VolumeMounts               []struct{ Name, MountPath string }
-	Ports                      []struct {
+	Args  []string
+	Ports []struct {
 		Name          string
 		ContainerPort int
 	}
-	StartupProbe, LivenessProbe, ReadinessProbe *handler
-	Lifecycle                                   struct{ PreStop *handler }
+	ReadinessProbe struct{ HTTPGet struct{ Scheme string } }
 }
 
-type reference struct{ Name string }
-
-type variable struct {
-	Name, Value string
-	ValueFrom   *struct{ FieldRef struct{ FieldPath string } }
+type containerStatus struct {
+	RestartCount int
+	State        struct{ Running *struct{} }
 }
-
-type volume struct {
-	Name                  string
-	ConfigMap             *reference
-	Secret                *struct{ SecretName string }
-	PersistentVolumeClaim *struct{ ClaimName string }
-}
-
-// handler is a probe or a lifecycle hook.
-type handler struct {
-	Exec    *struct{ Command []string }
-	HTTPGet *struct {
-		Path, Scheme string
-		// Port is a name or a number.
-		Port any
-	}
-}
-
-type configMap struct {
-	Immutable bool
-	Data      map[string]string
-}
-
-type secret struct{ Data map[string][]byte }

@@ -1,70 +1,94 @@
-//go:build deploy
+//go:build deploy && linux
 
 package kubernetes
 
 import (
 	"encoding/json"
 	"fmt"
-	"os"
-	"os/exec"
-	"strconv"
+	"net/http"
+	"net/http/httputil"
+	"net/url"
 	"strings"
+	"sync/atomic"
+	"time"
 
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/programs"
 	"github.com/weirstream/weir/tests/servicetest"
 )
 
-func countOrders(in *servicetest.Invocation) error {
-	var orders int
-	if err := json.Unmarshal(in.State, &orders); err != nil {
+// serveShop is the service of testdata/shop.yaml. The fee of an order is its amount.
+func serveShop() error {
+	var broken atomic.Bool
+	mux := http.NewServeMux()
+	mux.Handle("/fee", servicetest.Service{Func: func(in *servicetest.Invocation) error {
+		var arguments struct{ Amount int }
+		err := json.Unmarshal(in.Event.Value, &arguments)
+		in.Results = []servicetest.Result{{Value: arguments.Amount}}
 		return err
-	}
-	in.State = json.RawMessage(strconv.Itoa(orders + 1))
-	in.Results = []servicetest.Result{{Value: map[string]int{"orders": orders + 1}}}
-	return nil
+	}})
+	mux.Handle("/fees/", httputil.NewSingleHostReverseProxy(
+		&url.URL{Scheme: "http", Host: "127.0.0.1:8470", Path: "/api/v1/views"}))
+	mux.HandleFunc("POST /break", func(http.ResponseWriter, *http.Request) { broken.Store(true) })
+	mux.HandleFunc("/healthz", func(w http.ResponseWriter, _ *http.Request) {
+		if broken.Load() {
+			w.WriteHeader(http.StatusInternalServerError)
+		}
+	})
+	return http.ListenAndServe(":8080", mux)
 }
 
-// testSidecar follows the steps of docs/operate/kubernetes.md, and then rolls the Deployment.
-func testSidecar(n *namespace, weir string) {
-	const workload = "deployments/shop"
-	j := newJob(n, weir, servicetest.Service{Func: countOrders})
-	n.run(n.kubectl, "create", "--filename", "testdata/shop.yaml")
-	n.awaitRollout(workload)
+// testSidecar follows the manual, rolls the Deployment, and lets the service fail its liveness probe.
+func testSidecar(n *namespace) {
+	const shop = "deployments/shop"
+	n.kubectl("create", "--filename", "testdata/shop.yaml")
+	n.awaitRollout(shop, 3)
 
-	certs := n.t.TempDir()
-	programs.Output(n.t, exec.Command(weir, "certs", "init", certs, "--name", "tls", "--days", "3650"))
-	n.run(n.kubectl, "create", "secret", "generic", "weir-tls",
-		"--from-file", fmt.Sprintf("%[1]s/tls.crt,%[1]s/tls.key,%[1]s/ca.crt", certs))
-	pipeline := strings.NewReplacer(
-		"${BROKER}", j.broker,
-		"checkpoint:", "checkpoint:\n  store: file://"+j.dir+"/store",
-		"aggregate: {orders: count()}", `call: {url: "http://127.0.0.1:8080/totals"}`,
-	).Replace(j.pipeline)
-	n.run(n.kubectl, "create", "configmap", "weir-pipeline-1", "--from-file", write(n.t, "pipeline.yaml", pipeline))
-	patch := strings.Replace(string(must(os.ReadFile(testrun.File("deploy/kubernetes/sidecar.yaml")))(n.t)),
-		"WEIR_IMAGE", weirImage, 1)
+	s, examples := n.shell(), testrun.File("deploy/kubernetes")
+	s.save("job.sql", strings.Replace(read(n.t, examples, "job.sql"), "kafka:9092", broker, 1))
+	s.save("sidecar.yaml", strings.Replace(read(n.t, examples, "sidecar.yaml"), "WEIR_IMAGE", weirImage, 1))
+	s.follow("GitOps", 0)
 	// A warning would report an unknown field, or a violation of the Pod Security Standard.
-	n.run(n.kubectl, "patch", "deployment", "shop",
-		"--warnings-as-errors", "--patch-file", write(n.t, "sidecar.yaml", patch))
-	n.awaitRollout(workload) // the service becomes ready without Kafka
-	j.startKafka()
-	j.awaitMembers()
-	j.order()
-
-	spec := n.pods()[0].Spec
-	sidecar := spec.InitContainers[0]
-	if sidecar.RestartPolicy != "Always" || sidecar.StartupProbe.HTTPGet.Path != "/healthz" ||
-		sidecar.ReadinessProbe.HTTPGet.Path != "/healthz?views=1" ||
-		sidecar.Lifecycle.PreStop == nil || len(spec.Containers) != 1 || spec.Containers[0].Lifecycle.PreStop == nil {
-		n.t.Fatalf("expected a native sidecar that starts with /healthz, has a readiness probe for views, "+
-			"and two preStop hooks: %+v", spec)
+	if out := s.follow("Beside a service", 0); strings.Contains(out, "Warning") {
+		n.t.Error(out)
 	}
+	traffic := n.startTraffic("shop-orders", "shop-fees")
+	for range 3 {
+		n.awaitRollout(shop, 3)
+		n.wantSpread()
+		n.kubectl("rollout", "restart", shop)
+	}
+	n.awaitRollout(shop, 3)
+	n.wantSpread()
+	n.awaitWorkers()
+	n.t.Logf("three rolls: the results paused for at most %v", traffic.longestPause())
 
-	n.run(n.kubectl, "rollout", "restart", "deployment", "shop")
-	j.order() // during the roll
-	n.awaitRollout(workload)
-	j.awaitMembers()
-	j.order()
-	j.wantStopped(6)
+	service := "http://" + n.pods()[0].Status.PodIP + ":8080"
+	var reply struct{ Row total }
+	err := send(n.client(false), http.MethodGet, service+"/fees/c0", "", "", &reply)
+	if err != nil || reply.Row.Orders == 0 || !reply.Row.isRight() {
+		n.t.Errorf("the service has read %+v: %v", reply.Row, err)
+	}
+	n.breakService(service)
+	traffic.finish()
+}
+
+// breakService checks that the service restarts long before Weir's shutdown_timeout, and alone.
+func (n *namespace) breakService(service string) {
+	client, began := n.client(false), time.Now()
+	if err := send(client, http.MethodPost, service+"/break", "", "", nil); err != nil {
+		n.t.Fatal(err)
+	}
+	programs.Wait{Patience: 15 * time.Second}.Until(n.t, "the restart of the service", func() error {
+		return send(client, http.MethodGet, service+"/healthz", "", "", nil)
+	})
+	n.t.Logf("the service was back %v after its fault", time.Since(began).Round(100*time.Millisecond))
+	n.awaitWorkers()
+	n.until("the count of restarts", func() error {
+		status := n.pods()[0].Status
+		if status.ContainerStatuses[0].RestartCount != 1 || status.InitContainerStatuses[0].RestartCount != 0 {
+			return fmt.Errorf("%+v", status)
+		}
+		return nil
+	})
 }

@@ -1,10 +1,11 @@
-//go:build deploy
+//go:build deploy && linux
 
 package kubernetes
 
 import (
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 
@@ -52,7 +53,7 @@ func TestTheChartRefusesLiteralSecrets(t *testing.T) {
 		}
 	}
 	for _, pipeline := range refused {
-		if out, err := render(t, pipeline); err == nil || !strings.Contains(out, "stored in a ConfigMap") ||
+		if out, err := render(t, pipeline); err == nil || !strings.Contains(out, "stored in clear text") ||
 			strings.Contains(out, "HUSH") {
 			t.Errorf("%s: %v: %.300s", pipeline, err, out)
 		}
@@ -82,6 +83,46 @@ sinks:
 	env := `env=[{"name": "OTEL_EXPORTER_OTLP_HEADERS", "value": "X-Scope-OrgID=shop,api-key=$(KEY)"}]`
 	if out, err := render(t, pipeline, "--set-json", env); err != nil {
 		t.Errorf("%v: %s", err, out)
+	}
+}
+
+func TestAScriptKeepsItsOwnSettings(t *testing.T) {
+	const job, parallelism = "WEIR__JOB", "WEIR__PARALLELISM"
+	for _, c := range []struct {
+		script, pipeline string
+		has, lacks       []string
+	}{
+		{"-- SET 'pipeline.name' = 'no';\n", "", []string{job, parallelism, "kafka://orders-weir-checkpoints"}, nil},
+		{"SET 'pipeline.name' = 'Daily totals'; SET 'parallelism.default' = '-1';", "", []string{job, parallelism}, nil},
+		{
+			"set pipeline.name = a.b;\nSET 'parallelism.default' = '2';", "",
+			[]string{"kafka://a.b-weir-checkpoints"}, []string{job, parallelism},
+		},
+		{"SET 'pipeline.name' = '${NAME}';", "", []string{"kafka://orders-weir-checkpoints"}, []string{job}},
+		{"SELECT 1", "{sql: job.sql, job: a, checkpoint: {store: 's3://b'}}", nil, []string{job, "kafka://"}},
+	} {
+		out, err := render(t, "", "--set-file", "pipeline="+write(t, "pipeline.yaml", c.pipeline),
+			"--set-file", "sql="+write(t, "job.sql", c.script), "--set", "mode=deployment,peerTLSSecret=tls")
+		for _, part := range slices.Concat(c.has, c.lacks) {
+			if want := slices.Contains(c.has, part); err != nil || strings.Contains(out, part) != want {
+				t.Errorf("%q: the presence of %s is not %v: %v", c.script, part, want, err)
+			}
+		}
+	}
+}
+
+func TestSpreadingKeepsTheUsersChoices(t *testing.T) {
+	const own = `affinity={"podAntiAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 7}]}}`
+	for _, c := range []struct{ flag, has, lacks string }{
+		{"--set-json=" + own, `[{"weight":7},{"podAffinityTerm"`, "topologySpreadConstraints"},
+		{"--set=spread.whenUnsatisfiable=DoNotSchedule", `["pod-template-hash"],"maxSkew":1`, "podAntiAffinity"},
+		{"--set=mode=statefulset", "podAntiAffinity", "matchLabelKeys"},
+		{"--kube-version=1.30.2-eks", "kind: Deployment", "podAntiAffinity"},
+	} {
+		out, err := render(t, "", "--set", "mode=deployment,replicas=3,store.url=s3://bucket,peerTLSSecret=tls", c.flag)
+		if err != nil || !strings.Contains(out, c.has) || strings.Contains(out, c.lacks) {
+			t.Errorf("%s: want %s without %s: %v\n%s", c.flag, c.has, c.lacks, err, out)
+		}
 	}
 }
 

@@ -1,4 +1,4 @@
-//go:build deploy
+//go:build deploy && linux
 
 package kubernetes
 
@@ -18,10 +18,20 @@ import (
 // awkward is text that a template engine or a YAML parser could take for its own.
 const awkward = "{{ fail \"evaluated\" }} <no value> $(POD_NAME) \\n 'ü😀'\t\r\n---\nkind: Secret\u2028  \n\n"
 
+// chart returns the arguments of a helm command for the release orders with a pipeline file.
+func (n *namespace) chart(command, pipeline string, flags ...string) []string {
+	return append([]string{
+		command, "orders", testrun.File("deploy/helm/weir"),
+		"--set", "image=" + weirImage, "--set-file", "pipeline=" + write(n.t, "pipeline.yaml", pipeline),
+	}, flags...)
+}
+
+func readPipeline(n *namespace) string { return read(n.t, "testdata/pipeline.yaml") }
+
 // testOptions installs a release with all options, whose pods are created but never run.
 func testOptions(n *namespace) {
-	n.run(n.kubectl, "create", "--filename", "testdata/crds.yaml")
-	n.run(n.kubectl, "wait", "--filename", "testdata/crds.yaml", "--for", "condition=Established",
+	n.kubectl("create", "--filename", "testdata/crds.yaml")
+	n.kubectl("wait", "--filename", "testdata/crds.yaml", "--for", "condition=Established",
 		"--timeout", programs.Patience.String())
 	pipeline := "---\n# {{ .Release.Name }} <no value>\r\n" + readPipeline(n) +
 		"http: {tls: {cert: tls.crt}, token: '${TOKEN}'}\n\n"
@@ -36,8 +46,8 @@ func testOptions(n *namespace) {
 		return nil
 	})
 	p := n.pods()[0]
-	if _, config := n.pipelineOf(p); config.Data["pipeline.yaml"] != pipeline || config.Data["order.avsc"] != awkward {
-		n.t.Errorf("the files have changed: %q", config.Data)
+	if files := p.Metadata.Annotations; files["weir/file-0"] != awkward || files["weir/file-1"] != pipeline {
+		n.t.Errorf("the files have changed: %q", files)
 	}
 	if scheme := p.Spec.Containers[0].ReadinessProbe.HTTPGet.Scheme; scheme != "HTTPS" {
 		n.t.Errorf("the probe of a job with http.tls uses %s", scheme)
@@ -50,10 +60,10 @@ func testOptions(n *namespace) {
 	strict := n.namespace(n.t, "strict")
 	for _, mode := range []string{"mode=single", "mode=statefulset,replicas=3", "mode=deployment,replicas=2,expect=4"} {
 		manifest := strict.run(n.helm, n.chart("template", pipeline, append(flags, "--set", mode)...)...)
-		strict.run(n.kubectl, "create", "--dry-run=server", "--validate=strict", "--warnings-as-errors", "--filename",
+		strict.kubectl("create", "--dry-run=server", "--validate=strict", "--warnings-as-errors", "--filename",
 			write(n.t, "all.yaml", manifest))
 	}
-	n.refused("violates PodSecurity", n.kubectl, "run", "plain", "--image", weirImage, "--dry-run=server")
+	n.refused("violates PodSecurity", "kubectl", "run", "plain", "--image", weirImage, "--dry-run=server")
 }
 
 func (n *namespace) monitoring(resource string, result any) {
@@ -158,7 +168,7 @@ func testRefusals(n *namespace) {
 		{pipeline, "prometheusRule.enabled=true", "serviceMonitor.enabled=true"},
 		{pipeline, "env[0].name=WEIR__STATE__DIR", "which the chart sets"},
 		{pipeline, "env[0].name=WEIR__HTTP__TOKEN,env[0].value=text", "use valueFrom.secretKeyRef"},
-		{pipeline + "http: {token: text}", "mode=single", "http.token would be stored in a ConfigMap"},
+		{pipeline + "http: {token: text}", "mode=single", "http.token would be stored in clear text"},
 		{pipeline + "cluster: {}", "mode=single", "has a cluster section"},
 		{pipeline + "cluster: {plaintext: true}", cluster, "remove cluster.plaintext"},
 		{strings.Replace(pipeline, "parallelism: 1", "", 1), cluster, "set parallelism"},
@@ -173,6 +183,12 @@ func testRefusals(n *namespace) {
 		{"sql: job", "files.job=WITH ('avro-confluent.basic-auth.user-info' = 'a:x')", "job has a literal password"},
 		{"sql: job", "files.job=SET weir.checkpoint.store=file:///tmp", "move the setting"},
 		{"sql: job", "files.job=SET 'weir.checkpoint.store' = 'file:///tmp'", "move the setting"},
+		{"", "sql=job.sql", "and not its path"},
+		{"version: 1", "sql=SELECT 1", "add the line 'sql: job.sql'"},
+		{"", `sql=SELECT 1,files.job\.sql=a`, "sql conflicts with job.sql"},
+		{"", "sql=SET weir.kafka.sasl.password=x", "job.sql has a literal password"},
+		{pipeline, "edit.args={--from-savepoint=a}", "/edit/args"},
+		{pipeline, cluster + ",autoscaled=true", "set expect"},
 		{"pipeline.yaml", "mode=single", "--set-file"},
 		{"\xff\xfej\x00", "mode=single", "not UTF-8"},
 		{pipeline + "# caf\xe9", "mode=single", "not UTF-8"},

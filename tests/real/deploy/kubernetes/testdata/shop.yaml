@@ -11,7 +11,13 @@ spec:
       automountServiceAccountToken: false
       containers:
         - name: app
-          image: shop:test
+          image: localhost/shop:test
+          livenessProbe:
+            httpGet: {path: /healthz, port: 8080}
+            initialDelaySeconds: 5
+            periodSeconds: 1
+            timeoutSeconds: 5
+            failureThreshold: 1
           securityContext:
             runAsNonRoot: true
             allowPrivilegeEscalation: false
