@@ -96,7 +96,7 @@ func (s shell) refuseUpgrade() {
 func testManual(n *namespace) {
 	s, script := n.shell(), manualBlock(n.t, "Install the chart", "sql", 0)
 	s.save("job.sql", script)
-	n.wantIn(s.follow("Install the chart", 0), "rollout status deployment/orders-weir", "job orders")
+	n.wantIn(s.follow("Install the chart", 0), "rollout status deployment/orders-weir", "orders, exactly_once")
 	traffic := n.startTraffic("orders", "totals")
 	n.wantIn(s.follow("Read a view", 0, 1), `"row":null`)
 

@@ -6,8 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
-	"net/http/httputil"
-	"net/url"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -27,8 +25,15 @@ func serveShop() error {
 		in.Results = []servicetest.Result{{Value: arguments.Amount}}
 		return err
 	}})
-	mux.Handle("/fees/", httputil.NewSingleHostReverseProxy(
-		&url.URL{Scheme: "http", Host: "127.0.0.1:8470", Path: "/api/v1/views"}))
+	mux.HandleFunc("/fees/{customer}", func(w http.ResponseWriter, r *http.Request) {
+		var reply json.RawMessage
+		url := "http://127.0.0.1:8470/api/v1/views/fees/" + r.PathValue("customer")
+		if err := send(http.DefaultClient, http.MethodGet, url, "", "", &reply); err != nil {
+			http.Error(w, err.Error(), http.StatusBadGateway)
+			return
+		}
+		fmt.Fprint(w, string(reply))
+	})
 	mux.HandleFunc("POST /break", func(http.ResponseWriter, *http.Request) { broken.Store(true) })
 	mux.HandleFunc("/healthz", func(w http.ResponseWriter, _ *http.Request) {
 		if broken.Load() {
