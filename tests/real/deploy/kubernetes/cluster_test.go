@@ -123,7 +123,9 @@ func (c *cluster) dial(ctx context.Context, network, address string) (net.Conn, 
 }
 
 // dialIP creates the socket on a thread in the cluster's network namespace.
-func (c *cluster) dialIP(ctx context.Context, network, address string) (conn net.Conn, err error) {
+func (c *cluster) dialIP(ctx context.Context, network, address string) (net.Conn, error) {
+	var conn net.Conn
+	var err error
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
