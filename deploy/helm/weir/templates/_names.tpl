@@ -15,5 +15,5 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 {{- end }}
 
 {{- define "weir.scheme" -}}
-{{ if include "weir.setting" (list . "http.tls.cert") }}https{{ else }}http{{ end }}
+{{ if or (include "weir.setting" (list . "http.tls.cert")) (include "weir.scriptSetting" (list . `weir\.http\.tls\.cert`)) }}https{{ else }}http{{ end }}
 {{- end }}

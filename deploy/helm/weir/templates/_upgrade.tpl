@@ -35,12 +35,19 @@ lacks the keys rebuild and edit.
 {{- if and $edit (ne $edit (include "weir.recorded" (list . "weir/edit"))) }}{{ toJson .Values.edit.args }}{{ else }}[]{{ end }}
 {{- end }}
 
+{{/* A digest of the job's name and store. With another one, the job would start without its state. */}}
+{{- define "weir.identity" -}}
+{{- $store := list (include "weir.storeURL" .) .Values.store.existingClaim (include "weir.setting" (list . "checkpoint.store")) }}
+{{- list (include "weir.jobName" .) $store | toJson | sha256sum | trunc 16 }}
+{{- end }}
+
 {{/*
-"true" if the workload exists and has no ready pod. The check then has no running job to protect,
-and after a failed installation it would have no checkpoint to read.
+"true" if the workload of this same job has no ready pod. The check then has no running job to
+protect, and after a failed installation it would have no checkpoint to read.
 */}}
 {{- define "weir.isDown" -}}
-{{- with include "weir.running" . | fromJson }}{{ if not (dig "status" "readyReplicas" 0 .) }}true{{ end }}{{ end }}
+{{- $ready := include "weir.running" . | fromJson | dig "status" "readyReplicas" 0 }}
+{{- if and (not $ready) (eq (include "weir.identity" .) (include "weir.recorded" (list . "weir/identity"))) }}true{{ end }}
 {{- end }}
 
 {{/*
@@ -51,9 +58,13 @@ may not change a field that another client has set, and Helm 3 would undo the sc
 {{- $replicas := int .Values.replicas }}
 {{- with include "weir.running" . | fromJson }}
   {{- $before := include "weir.recorded" (list $ "weir/replicas") }}
-  {{- /* Earlier charts did not record the value. Their workload shows only that it was scaled. */}}
+  {{- /* Earlier charts did not record the value. Without the value expect, their pods show it. */}}
+  {{- $shown := $replicas }}
+  {{- range (first .spec.template.spec.containers).env }}
+    {{- if and (eq .name "WEIR__CLUSTER__EXPECT") (not $.Values.expect) }}{{ $shown = .value }}{{ end }}
+  {{- end }}
   {{- range .metadata.managedFields }}
-    {{- if eq (get . "subresource") "scale" }}{{ $before = default $replicas $before }}{{ end }}
+    {{- if eq (get . "subresource") "scale" }}{{ $before = default $shown $before }}{{ end }}
   {{- end }}
   {{- if eq (int $before) $replicas }}{{ $replicas = int .spec.replicas }}{{ end }}
 {{- end }}

@@ -10,6 +10,7 @@ metadata:
     {{- include "weir.labels" . | nindent 4 }}
     weir/mode: {{ .Values.mode }}
   annotations:
+    weir/identity: "{{ include "weir.identity" . }}"
     weir/replicas: "{{ int .Values.replicas }}"
     {{- with include "weir.rebuildID" . }}
     weir/rebuild: {{ toJson . }}
