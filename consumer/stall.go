@@ -10,8 +10,10 @@ import (
 // means that nothing holds the partition up.
 type Stall struct {
 	Since time.Time
-	// Err is the last failure to fetch. It is nil if an open transaction hides the next record.
+	// Err is the last failure to fetch. It is nil if the broker responds without the next record.
 	Err error
+	// Unserved is true if that record is committed. Otherwise an open transaction hides it.
+	Unserved bool
 }
 
 // noteFailure begins or continues a stall. The holder calls it, or the manager if there is no holder.
@@ -27,10 +29,11 @@ func (p *partition) noteFailure(err error) {
 // has advanced the position.
 func (p *partition) noteResponse(got *wire.Fetched, moved bool) {
 	hidden := !moved && 0 <= got.LastStable && got.LastStable <= p.next && p.next < got.HighWatermark
-	if !hidden {
+	unserved := !moved && p.next < got.LastStable
+	if !hidden && !unserved {
 		p.stats.stall.Store(nil)
-	} else if before := p.stats.stall.Load(); before == nil || before.Err != nil {
-		p.stats.stall.Store(&Stall{Since: time.Now()})
+	} else if before := p.stats.stall.Load(); before == nil || before.Err != nil || before.Unserved != unserved {
+		p.stats.stall.Store(&Stall{Since: time.Now(), Unserved: unserved})
 	}
 }
 
@@ -53,8 +56,12 @@ func noteDue(parts []*partition, due *time.Time) {
 
 // stall returns the current stall. Any goroutine may call it.
 func (p *partition) stall() Stall {
-	if s := p.stats.stall.Load(); s != nil && !p.bound.excludes(p.stats.fetched.Load()) {
-		return *s
+	s := p.stats.stall.Load()
+	switch {
+	case s == nil, p.bound.excludes(p.stats.fetched.Load()):
+		return Stall{}
+	case s.Err == nil && p.flow.stopped(), s.Unserved && p.lane.Full(): // the job does not ask
+		return Stall{}
 	}
-	return Stall{}
+	return *s
 }
