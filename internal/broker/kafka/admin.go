@@ -50,6 +50,18 @@ func (c *Cluster) TopicSettings(ctx context.Context, topics []string, names ...s
 	})
 }
 
+// WhyNoSettings returns a clause that tells why TopicSettings has returned no setting for a topic. It
+// blames an ACL only if the brokers have. err may be nil.
+func WhyNoSettings(err error) string {
+	switch {
+	case errors.Is(err, ErrTopicDenied):
+		return "reading its settings needs the ACL DescribeConfigs"
+	case err != nil:
+		return "its settings cannot be read, so try again: " + Describe(err)
+	}
+	return "the brokers do not tell its settings"
+}
+
 func (c *Cluster) topicSettings(ctx context.Context, topics, names []string) (map[string]Settings, error) {
 	req := &sarama.DescribeConfigsRequest{Version: 2}
 	for _, t := range topics {

@@ -23,7 +23,16 @@ type brokerError struct {
 	err  error
 }
 
-func (e *brokerError) Error() string { return "broker " + e.addr + ": " + e.err.Error() }
+// Error names the broker once, although an error of the network has the address too.
+func (e *brokerError) Error() string {
+	text := e.err.Error()
+	if op, ok := errors.AsType[*net.OpError](e.err); ok && op.Addr != nil && op.Addr.String() == e.addr {
+		bare := net.OpError{Op: op.Op, Net: op.Net, Err: op.Err}
+		text = strings.Replace(text, op.Error(), bare.Error(), 1)
+	}
+	return "broker " + e.addr + ": " + text
+}
+
 func (e *brokerError) Unwrap() error { return e.err }
 
 // Permanent reports whether an error of a connection would be the same on any other attempt: an

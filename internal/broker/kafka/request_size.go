@@ -2,6 +2,7 @@ package kafka
 
 import (
 	"cmp"
+	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -29,6 +30,19 @@ func (c *Cluster) RequestRoom() (bytes int, isStrict bool) {
 		return Options{}.RequestRoom()
 	}
 	return c.opts.RequestRoom()
+}
+
+// largeRequest is the size from which a broker's limit is a likely cause of a closed connection.
+const largeRequest = 16 << 10
+
+// ExplainProduce takes the error of a produce request that got no response. It adds the remedy if the
+// size of the request is a likely cause.
+func ExplainProduce(err error, requestBytes int) error {
+	if requestBytes <= largeRequest || !IsClosed(err) {
+		return err
+	}
+	return fmt.Errorf("%w; the broker has closed the connection at a request of %d bytes, so if it limits that size, "+
+		"set kafka.max_request_bytes (max.request.size) to its limit", err, requestBytes)
 }
 
 // The most bytes that a record needs in a request, besides its content, if it begins a batch.
