@@ -32,8 +32,11 @@ const (
 	// LevelUnchanged lets a status leave out the parts that the previous one had. Each connection
 	// uses that if both of its ends have the level.
 	LevelUnchanged = 9
+	// LevelStopping adds the announcement of a graceful stop to the messages of KindJoin. Each
+	// connection uses it if both of its ends have the level.
+	LevelStopping = 10
 	// level is that of this binary.
-	level = LevelUnchanged
+	level = LevelStopping
 )
 
 const (

@@ -6,6 +6,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"sync"
@@ -120,7 +121,9 @@ func (n *Node) serve(ctx context.Context, pending *handshake, raw net.Conn) {
 	<-n.callers.greeting
 	if err != nil {
 		_ = raw.Close()
-		n.tell(raw, n.callers.end(pending), err)
+		if ended := n.callers.end(pending); ctx.Err() == nil { // the end of this node refuses nobody
+			n.tell(raw, ended, err)
+		}
 		return
 	}
 	defer conn.Close()
@@ -144,7 +147,11 @@ func (n *Node) tell(raw net.Conn, ended Reason, err error) {
 		reason = ReasonHello
 	}
 	n.opts.Refused(reason)
-	if reason != ReasonSelf { // a list of peers may include this instance
+	switch hungUp := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET); {
+	case reason == ReasonSelf: // a list of peers may include this instance
+	case hungUp && ended == "": // a caller that stops, or finds another leader, cancels its calls
+		n.opts.Logger.Debug("a caller has closed its connection during the handshake", "from", raw.RemoteAddr())
+	default:
 		n.refused.Warn(n.opts.Logger, "a connection to the port for peers was refused", "from", raw.RemoteAddr(),
 			"reason", reason, "error", err)
 	}
