@@ -79,7 +79,7 @@ type run struct {
 	done   *progress
 	// topics has the dead-letter topics, the input topics and the target.
 	topics  map[string]*scan.Topic
-	configs map[string]kafka.Settings
+	configs map[string]topicConfig
 	kinds   map[kind]*kind
 	pending []pending
 }
@@ -89,7 +89,7 @@ type run struct {
 // is nil or counts what is known to be committed.
 func (q *Queue) Redrive(ctx context.Context, o Options) (*Report, error) {
 	r := &run{
-		Queue: q, Options: o, topics: map[string]*scan.Topic{}, configs: map[string]kafka.Settings{}, kinds: map[kind]*kind{},
+		Queue: q, Options: o, topics: map[string]*scan.Topic{}, configs: map[string]topicConfig{}, kinds: map[kind]*kind{},
 		report: &Report{DryRun: o.DryRun, Records: map[string]int{}, Skipped: []Skipped{}, Risks: []Risk{}},
 	}
 	if err := r.collect(ctx); err != nil {
@@ -236,16 +236,21 @@ func (r *run) target(origin Position) string {
 
 const cleanupPolicy, maxMessageBytes = "cleanup.policy", "max.message.bytes"
 
+// topicConfig is the settings of a topic, or why they cannot be read.
+type topicConfig struct {
+	settings kafka.Settings
+	err      error
+}
+
 // settings returns settings of a topic. It returns none if the brokers do not tell them.
 func (r *run) settings(ctx context.Context, topic string) kafka.Settings {
-	s, known := r.configs[topic]
+	c, known := r.configs[topic]
 	if !known {
-		// Each caller has a default.
-		all, _ := r.Client.Cluster.TopicSettings(ctx, []string{topic}, cleanupPolicy, maxMessageBytes)
-		s = all[topic]
-		r.configs[topic] = s
+		all, err := r.Client.Cluster.TopicSettings(ctx, []string{topic}, cleanupPolicy, maxMessageBytes)
+		c = topicConfig{all[topic], err}
+		r.configs[topic] = c
 	}
-	return s
+	return c.settings
 }
 
 // outgoing returns the record to write for the input record of p.

@@ -55,7 +55,7 @@ var skipDetails = map[string]string{
 	unknownTopic: "they name a topic that the pipeline does not read",
 	gone:         "the input topic no longer has the record, and the dead letter is not a complete copy of it",
 	copyable:     "the input topic no longer has the record; --accept copies sends the dead letter in its place",
-	tooLarge:     "the uncompressed record exceeds max.message.bytes of the target topic",
+	tooLarge:     "the uncompressed record exceeds max.message.bytes of the target topic, or kafka.max_request_bytes",
 	overLimit:    "one run takes a limited number of dead letters; run the command again",
 }
 

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/weirstream/weir/internal/broker/kafka"
 	"github.com/weirstream/weir/internal/broker/scan"
 	"github.com/weirstream/weir/record"
 )
@@ -152,7 +153,7 @@ func (r *run) overwrites(ctx context.Context, input string) (reason string) {
 			return "topic " + topic + " is compacted, " + older
 		}
 		if policy == "" && reason == "" && !r.absent(ctx, topic) {
-			reason = "topic " + topic + " may be compacted, " + older + "; DescribeConfigs on it would tell"
+			reason = "topic " + topic + " may be compacted, " + older + "; " + kafka.WhyNoSettings(r.configs[topic].err)
 		}
 	}
 	return reason

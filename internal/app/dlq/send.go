@@ -72,10 +72,14 @@ func (r *run) send(ctx context.Context) (err error) {
 	return s.commit(ctx)
 }
 
+// messageLimit returns the size of the largest record batch that the topic and a request take.
 func (r *run) messageLimit(ctx context.Context, topic string) int {
 	n, err := strconv.Atoi(r.settings(ctx, topic)[maxMessageBytes])
 	if err != nil {
-		return defaultMessageBytes
+		n = defaultMessageBytes
+	}
+	if room, isStrict := r.Client.Options.RequestRoom(); isStrict {
+		n = min(n, room)
 	}
 	return min(max(n, 512), 64<<20) // the range that the client supports
 }

@@ -34,6 +34,7 @@ type writer struct {
 	topic      string
 	done       *progress
 	close      func()
+	unanswered *unanswered
 }
 
 // openWriter fences other runs, and then brings r.done up to date. limits are by target topic.
@@ -42,7 +43,8 @@ func (r *run) openWriter(ctx context.Context, limits map[string]int) (*writer, e
 	if err != nil {
 		return nil, err
 	}
-	client, err := kgo.NewClient(append(r.Client.Options.Franz(),
+	hook := new(unanswered)
+	client, err := kgo.NewClient(append(r.Client.Options.Franz(), kgo.WithHooks(hook),
 		kgo.TransactionalID(t.Name), kgo.TransactionTimeout(transactionTimeout),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.MetadataMinAge(100*time.Millisecond),
 		kgo.ProducerBatchMaxBytesFn(func(topic string) int32 {
@@ -53,6 +55,7 @@ func (r *run) openWriter(ctx context.Context, limits map[string]int) (*writer, e
 	}
 	w := &writer{
 		client: client, connection: r.Client.Options, topic: t.Name, done: r.done, close: sync.OnceFunc(client.Close),
+		unanswered: hook,
 	}
 	if err := w.takeOver(ctx, r.Client, t); err != nil {
 		w.close()
@@ -112,7 +115,7 @@ func (w *writer) transact(ctx context.Context, records []*scan.Record) error {
 		for _, result := range w.client.ProduceSync(ctx, request...) {
 			if result.Err != nil {
 				return fmt.Errorf("write to partition %d of topic %s: %w",
-					result.Record.Partition, result.Record.Topic, cmp.Or(ctx.Err(), result.Err))
+					result.Record.Partition, result.Record.Topic, w.unanswered.explain(cmp.Or(ctx.Err(), result.Err)))
 			}
 		}
 		records = records[len(request):]
