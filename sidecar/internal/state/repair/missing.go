@@ -99,7 +99,7 @@ func (j *Job) findLosses(ctx context.Context, from *checkpoint.Savepoint) (*loss
 
 	for _, i := range j.startingOver(from) {
 		s := &j.Sources[i]
-		policy := j.cleanupPolicy(ctx, s.Topic)
+		policy, _ := j.cleanupPolicy(ctx, s.Topic) // historyRisks reports an error
 		switch name := subscription.SourceOf(s.Name); {
 		case slices.Contains(lost, name):
 			l.add(s.Name, record.EndOfTime, "source %s has read a topic that was deleted or replaced since", name)

@@ -153,7 +153,8 @@ func Shortfalls(c *checkpoint.Correction) (reasons []string) {
 	}
 
 	add(c.Skipped != "", "%s", c.Skipped)
-	add(c.Denied, "the job cannot read the topic, which needs the ACL Read, and writes only the keys of the replay")
+	add(c.Denied, "the job writes only the keys of the replay, because it cannot read the topic: "+
+		"either the brokers have kept failing, as its log then shows, or its user lacks the ACL Read")
 	add(c.Unknown > 0 && c.Partial, "%d keys have no result in the remaining input, and keep their rows", c.Unknown)
 	add(c.Unknown > 0 && !c.Partial,
 		"%d keys stay as they are, because the topic may have lost their rows from before the savepoint; "+

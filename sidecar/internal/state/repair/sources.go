@@ -85,8 +85,11 @@ func (j *Job) historyRisks(ctx context.Context, plan *Rebuild, from *checkpoint.
 				"source %s has the start %s, but the replay reads all of topic %s",
 				s.Name, duration.Shorten(s.Start.String()), s.Topic)})
 		}
-		if needsEachRecord(s) && j.cleanupPolicy(ctx, s.Topic) == "" {
-			text := "topic " + s.Topic + " may be compacted; that check needs the ACL DescribeConfigs"
+		if !needsEachRecord(s) {
+			continue
+		}
+		if policy, err := j.cleanupPolicy(ctx, s.Topic); policy == "" {
+			text := "topic " + s.Topic + " may be compacted; " + kafka.WhyNoSettings(err)
 			risks = append(risks, Risk{Kind: UnknownHistory, Text: text})
 		}
 	}
@@ -112,10 +115,10 @@ func (j *Job) moveRisks(plan *Rebuild) (risks []Risk) {
 func needsEachRecord(s *topology.Source) bool { return !s.Table || s.ReadAsOf }
 
 // cleanupPolicy returns "" if the setting cannot be read.
-func (j *Job) cleanupPolicy(ctx context.Context, topic string) string {
+func (j *Job) cleanupPolicy(ctx context.Context, topic string) (string, error) {
 	const key = "cleanup.policy"
-	configs, _ := j.Kafka.TopicSettings(ctx, []string{topic}, key) // after an error, the topic has no entry
-	return configs[topic][key]
+	configs, err := j.Kafka.TopicSettings(ctx, []string{topic}, key) // after an error, the topic has no entry
+	return configs[topic][key], err
 }
 
 // maySkipInput reports whether --accept-loss lets a replay from the given positions pass deleted records.
