@@ -26,6 +26,8 @@ type acceptedConn struct {
 	net.Conn
 	// refuse closes the connection because of invalid input.
 	refuse func(error)
+	// left, unless it is nil, reports whether the peer has stopped gracefully.
+	left func() bool
 	// called counts the bytes read of the current RPC. limited is true if the connection has a
 	// deadline.
 	called  int
@@ -52,7 +54,16 @@ func (c *acceptedConn) Read(p []byte) (int, error) {
 	if c.called > maxCall || c.limited && errors.Is(err, os.ErrDeadlineExceeded) {
 		c.refuse(err)
 	}
-	return n, err
+	return n, c.excuse(err)
+}
+
+// excuse returns net.ErrClosed for an error that the graceful stop of the peer has caused. Raft logs
+// such an error without the name of the peer.
+func (c *acceptedConn) excuse(err error) error {
+	if err != nil && c.left != nil && c.left() {
+		return net.ErrClosed
+	}
+	return err
 }
 
 // limit sets the deadline of the next read. The first read of an RPC has none.
@@ -70,7 +81,8 @@ func (c *acceptedConn) limit() error {
 // Write implements net.Conn. Writing a response ends the current RPC.
 func (c *acceptedConn) Write(p []byte) (int, error) {
 	c.called = 0
-	return c.Conn.Write(p)
+	n, err := c.Conn.Write(p)
+	return n, c.excuse(err)
 }
 
 // Close implements net.Conn.

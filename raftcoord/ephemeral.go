@@ -17,7 +17,7 @@ func (n *Node) runEphemeral(ctx context.Context, lead func(context.Context) erro
 	err := n.takePart(ctx, lead, n.discover, n.removeSilent, n.reportSilent)
 	discard := errors.Is(err, ErrRejoin)
 	if err == nil {
-		discard = n.departAtEnd(context.WithoutCancel(ctx))
+		n.announceStop(ctx, func() { discard = n.departAtEnd(context.WithoutCancel(ctx)) })
 	}
 	if discard {
 		if err := n.discard(); err != nil {

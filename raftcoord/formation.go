@@ -122,6 +122,7 @@ func (n *Node) joinAt(ctx context.Context, leader string) error {
 	}
 	r, err := n.ask(ctx, leader, q)
 	switch {
+	case err != nil && n.stops.hasAddress(leader): // the next round asks its successor
 	case err != nil:
 		n.asking.Warn(n.log, "the leader did not answer", "leader", leader, "error", err)
 	case r.Refused != "":
@@ -177,7 +178,7 @@ func (n *Node) askEach(ctx context.Context, addresses []string, q question) ([]r
 func (n *Node) unanswered(address string, err error) error {
 	var refusal *peer.RefusedError
 	switch {
-	case errors.As(err, &refusal) && refusal.Reason == peer.ReasonSelf:
+	case errors.As(err, &refusal) && refusal.Reason == peer.ReasonSelf, n.stops.hasAddress(address):
 		return nil
 	case errors.As(err, &refusal) && refusal.Reason == peer.ReasonDuplicate && !n.bound():
 		return &RefusedError{Why: refusal.Detail}

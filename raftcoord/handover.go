@@ -20,6 +20,8 @@ type HandOverError struct {
 	// To is the ID of an instance.
 	To    string
 	Cause error
+	// Planned is true if nothing has failed, as when a roll has brought another revision.
+	Planned bool
 }
 
 // Error returns the cause and the instance.

@@ -29,6 +29,8 @@ type question struct {
 	Form bool `json:"form"`
 	// Leave asks the leader to remove the asker. Only ephemeral instances send it.
 	Leave bool `json:"leave,omitempty"`
+	// Stopping announces that the asker stops gracefully. It needs peer.LevelStopping.
+	Stopping bool `json:"stopping,omitempty"`
 	// Silent is set if the asker leads an ephemeral cluster. It needs peer.LevelSilence.
 	Silent silence `json:"silent,omitzero"`
 }
@@ -67,7 +69,8 @@ func (n *Node) ask(ctx context.Context, hostPort string, q question) (reply, err
 	if err := conn.SetDeadline(time.Now().Add(askTimeout)); err != nil {
 		return reply{}, err
 	}
-	q.Silent = n.silenceFor(conn.Peer())
+	n.stops.meet(conn.Peer())
+	q.Silent, q.Stopping = n.silenceFor(conn.Peer()), q.Stopping && conn.Peer().Level >= peer.LevelStopping
 	if err := writeMessage(conn, q); err != nil {
 		return reply{}, fmt.Errorf("peer %s: %w", hostPort, err)
 	}
@@ -103,6 +106,10 @@ func (n *Node) answer(conn *peer.Conn) {
 	}
 	n.addresses.hear(raft.ServerID(q.Server), conn.Peer().Address)
 	n.contact.hear(q.Silent)
+	n.stops.meet(conn.Peer())
+	if q.Stopping {
+		n.stops.note(raft.ServerID(q.Server), conn.Peer())
+	}
 	r := n.replyTo(q)
 	r.Silent = n.silenceFor(conn.Peer())
 	if err := writeMessage(conn, r); err != nil {

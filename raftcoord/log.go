@@ -10,22 +10,24 @@ import (
 	"sync"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
 
 	"github.com/weirstream/weir/internal/report/seldom"
 )
 
 // raftLogger forwards the log of hashicorp/raft at lower levels. Its errors are typically
 // unreachable peers, which it retries several times a second, so they become rate-limited warnings.
-// Everything else is logged at debug level.
-func raftLogger(to *slog.Logger) hclog.Logger {
+// Everything else is logged at debug level, and so is an error with an argument that is expected.
+func raftLogger(to *slog.Logger, expected func(arg any) bool) hclog.Logger {
 	from := hclog.NewInterceptLogger(&hclog.LoggerOptions{Name: "raft", Level: hclog.Debug, Output: io.Discard})
-	from.RegisterSink(&slogSink{to: to, told: map[string]*seldom.Log{}})
+	from.RegisterSink(&slogSink{to: to, expected: expected, told: map[string]*seldom.Log{}})
 	return from
 }
 
 type slogSink struct {
-	to *slog.Logger
-	mu sync.Mutex
+	to       *slog.Logger
+	expected func(arg any) bool
+	mu       sync.Mutex
 	// told has one rate-limited log for each message text. Raft has a few dozen texts.
 	told map[string]*seldom.Log
 }
@@ -33,7 +35,7 @@ type slogSink struct {
 // Accept implements hclog.SinkAdapter.
 func (s *slogSink) Accept(name string, level hclog.Level, msg string, args ...any) {
 	args = append([]any{"component", name}, args...)
-	if level < hclog.Error || slices.ContainsFunc(args, expected) {
+	if level < hclog.Error || slices.ContainsFunc(args, s.expected) {
 		s.to.Log(context.Background(), slog.LevelDebug, msg, args...)
 		return
 	}
@@ -47,8 +49,31 @@ func (s *slogSink) Accept(name string, level hclog.Level, msg string, args ...an
 	log.Warn(s.to, msg, args...)
 }
 
-// expected reports whether arg is an error that every stop or change of an address causes.
-func expected(arg any) bool {
+// expects reports whether an argument of Raft's log shows that nothing has failed: this server is
+// shutting down, or the argument names a server that has stopped gracefully.
+func (n *Node) expects(arg any) bool {
+	switch arg := arg.(type) {
+	case raft.Server:
+		return n.StoppedGracefully(instanceOf(arg.ID))
+	case raft.ServerID:
+		return n.StoppedGracefully(instanceOf(arg))
+	case raft.ServerAddress:
+		server, _ := splitAddress(arg)
+		return n.StoppedGracefully(instanceOf(server))
+	}
+	return n.stopping.Load() || isClosing(arg)
+}
+
+// levelAbout returns the level at which a failure of another instance is logged.
+func (n *Node) levelAbout(instance string) slog.Level {
+	if n.StoppedGracefully(instance) {
+		return slog.LevelInfo
+	}
+	return slog.LevelWarn
+}
+
+// isClosing reports whether arg is an error that every stop or change of an address causes.
+func isClosing(arg any) bool {
 	err, ok := arg.(error)
 	return ok && (errors.Is(err, net.ErrClosed) || errors.Is(err, errMoving))
 }

@@ -43,6 +43,7 @@ type Node struct {
 	addresses *addressBook
 	moves     *moveGate
 	promises  promises
+	stops     plannedStops
 	// appliedAt is the leader that discovery last asked for a place. Only discovery writes it.
 	appliedAt string
 	// answering has one unit taken by each pending Raft request. stopping is true from shutdown on.
@@ -109,7 +110,7 @@ func open(opts Options, logs func(dir string) (logStore, error)) (*Node, error) 
 
 // start starts Raft on the opened disk.
 func (n *Node) start() error {
-	logger := raftLogger(n.log)
+	logger := raftLogger(n.log, n.expects)
 	snapshots, err := raft.NewFileSnapshotStoreWithLogger(n.opts.Dir, 2, logger)
 	if err != nil {
 		return fmt.Errorf("snapshots of Raft: %w", err)
@@ -119,9 +120,9 @@ func (n *Node) start() error {
 	}
 	server := n.self().server()
 	n.stream = newStream(n.opts.Peer, server, n.addresses, n.letsIn)
-	n.stream.lost = n.succeed
+	n.stream.lost, n.stream.stops = n.succeed, &n.stops
 	n.stream.refused = func(from string, err error) {
-		n.log.Warn("a connection of Raft was refused", "from", from, "error", err)
+		n.log.Log(context.Background(), n.levelAbout(from), "a connection of Raft was refused", "from", from, "error", err)
 	}
 	// One call at a time, so that replication is not pipelined: when a follower refuses an entry,
 	// or is in a later term, the pipeline's goroutines can wait for each other for ever. The

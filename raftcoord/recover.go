@@ -58,7 +58,7 @@ func (o RecoverOptions) identity() (identity, error) {
 }
 
 func (o RecoverOptions) recover(log logStore) (State, error) {
-	logger := raftLogger(o.Logger)
+	logger := raftLogger(o.Logger, isClosing)
 	snapshots, err := raft.NewFileSnapshotStoreWithLogger(o.Dir, 2, logger)
 	if err != nil {
 		return State{}, fmt.Errorf("snapshots of Raft: %w", err)

@@ -42,7 +42,7 @@ func (n *Node) Run(ctx context.Context, lead func(context.Context) error) error 
 	}
 	err := n.takePart(ctx, lead, n.form)
 	if err == nil {
-		n.leave()
+		n.announceStop(ctx, n.leave)
 	}
 	return n.finish(err)
 }
@@ -173,10 +173,14 @@ func (n *Node) serve(ctx context.Context, lead func(context.Context) error) {
 		if ctx.Err() != nil {
 			return
 		}
-		if err == nil {
+		const resigns = "this instance does not coordinate the job any more; another one should take over"
+		switch handOver, _ := errors.AsType[*HandOverError](err); {
+		case err == nil:
 			n.log.Info("this instance does not coordinate the job any more, since it ends; another one should take over")
-		} else {
-			n.log.Warn("this instance does not coordinate the job any more; another one should take over", "error", err)
+		case handOver != nil && handOver.Planned:
+			n.log.Info(resigns, "because", err)
+		default:
+			n.log.Warn(resigns, "error", err)
 		}
 		if err := n.resign(ctx, err); err != nil {
 			n.log.Info("no instance took over the leadership", "error", err)

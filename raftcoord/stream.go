@@ -39,7 +39,9 @@ type stream struct {
 	refused func(from string, err error)
 	// lost is called when an incoming connection ends, with the server that opened it and its
 	// address.
-	lost     func(server raft.ServerID, hostPort string)
+	lost func(server raft.ServerID, hostPort string)
+	// stops learns of each process that this server connects with.
+	stops    *plannedStops
 	incoming chan net.Conn
 	closed   chan struct{}
 	once     sync.Once
@@ -63,7 +65,9 @@ func newStream(p *peer.Node, server raft.ServerID, addresses *addressBook, clust
 // handle is the peer.Node's handler of incoming connections: it lasts as long as the connection.
 func (s *stream) handle(conn *peer.Conn) {
 	refuse := func(err error) { conn.Refuse(peer.ReasonFrame, err) }
+	s.stops.meet(conn.Peer())
 	c := newAcceptedConn(conn, refuse)
+	c.left = func() bool { return s.stops.hasInstance(conn.Peer().Instance) }
 	s.accepted(c, true) // before the cluster is looked at: drain must not miss it
 	defer s.accepted(c, false)
 	from, err := s.welcome(conn)
@@ -218,6 +222,7 @@ func (s *stream) call(server raft.ServerID, hostPort string, timeout time.Durati
 	if err != nil {
 		return nil, err
 	}
+	s.stops.meet(conn.Peer())
 	if err := s.introduce(conn, server, timeout); err != nil {
 		return nil, errors.Join(fmt.Errorf("server %s: %w", server, err), conn.Close())
 	}

@@ -1,6 +1,7 @@
 package raftcoord
 
 import (
+	"context"
 	"errors"
 	"net"
 	"slices"
@@ -34,8 +35,8 @@ func (n *Node) succeed(leader raft.ServerID, hostPort string) {
 	if rank < 0 || !n.stream.pause(time.Duration(rank)*n.opts.Heartbeat/2) || !n.follows(leader) {
 		return
 	}
-	n.log.Warn("the process that led the cluster is gone: standing for election", "leader", instanceOf(leader),
-		"address", hostPort)
+	n.log.Log(context.Background(), n.levelAbout(instanceOf(leader)),
+		"the process that led the cluster is gone: standing for election", "leader", instanceOf(leader), "address", hostPort)
 	if err := n.stand(); err != nil {
 		n.log.Info("standing for election failed; the timeout will bring one about", "error", err)
 	}

@@ -106,10 +106,9 @@ func (c *Node) NeedsRebalance(team worker.Team) (string, <-chan struct{}) {
 	for i, m := range all {
 		if m.other {
 			mixed = true
-			m.told.Do(func() {
-				c.log().Warn("an instance is excluded; the job continues without it", "instance", m.id,
-					"because", otherPipelineReason(c.opts.Settings.Instance))
-			})
+			reason, unable := c.spareReason(m, all)
+			m.exclusion.note(c.log().With("instance", m.id), "an instance is excluded; the job continues without it",
+				reason, unable)
 		}
 		here[i].other = here[i].other || c.lacksTarget(m, all)
 		if !here[i].taken && !here[i].leaves && !here[i].other {

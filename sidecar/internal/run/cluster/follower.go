@@ -24,6 +24,8 @@ type follower struct {
 	toldOfDrains bool
 	// unannounced is true if the last run did not find the marker of its attempt in the store.
 	unannounced atomic.Bool
+	// exclusion logs that the coordinators exclude this instance.
+	exclusion exclusionLog
 	// viewed receives a value when a status of the job has arrived.
 	viewed chan struct{}
 	// runs counts the goroutines of attemptRuns.
@@ -36,8 +38,6 @@ type follower struct {
 		current *attemptRun
 		// job is the last job status from the coordinator, or nil while there is no coordinator.
 		job *jobstatus.Status
-		// leftOut is why the last coordinator excluded this instance, or "".
-		leftOut string
 	}
 }
 
@@ -105,8 +105,10 @@ func (f *follower) call(ctx context.Context, leader, address string) (*peer.Conn
 func (f *follower) follow(ctx context.Context, leader, address string) error {
 	raw, err := f.call(ctx, leader, address)
 	if err != nil {
-		f.missing.Warn(f.node.log(), "the coordinator is unreachable; retrying", "instance", leader,
-			"address", address, "error", err)
+		if now, _ := f.node.raft.Leader(); now == leader && !f.node.raft.StoppedGracefully(leader) {
+			f.missing.Warn(f.node.log(), "the coordinator is unreachable; retrying", "instance", leader,
+				"address", address, "error", err)
+		}
 		return nil
 	}
 	f.missing.Over(f.node.log(), "the coordinator is reachable again")

@@ -94,16 +94,13 @@ func (f *follower) look(view []byte) error {
 	f.node.progress.Observe(&s)
 	own := memberOf(f.node.port.Instance(), &s)
 	f.mu.Lock()
-	told := f.mu.leftOut
-	f.mu.job, f.mu.leftOut = &s, own.LeftOut
+	f.mu.job = &s
 	f.mu.Unlock()
 	select {
 	case f.viewed <- struct{}{}:
 	default:
 	}
-	if own.LeftOut != "" && told == "" { // log once, even if the coordinator changes
-		f.node.log().Warn("this instance is excluded; the job continues without it", "because", own.LeftOut)
-	}
+	f.exclusion.note(f.node.log(), "this instance is excluded; the job continues without it", own.LeftOut, own.Unable)
 	if own.Role == jobstatus.RoleSpare && f.current().over() {
 		f.node.opts.Status.SetState(jobstatus.Running, "") // there is nothing to restore here
 		if c := s.Checkpoints.Committed; c != nil && !c.Restored && s.Attempt > int64(f.current().number()) {

@@ -66,9 +66,7 @@ var errNoMember = errors.New("the instance is not a member of the cluster")
 // serve is the coordinator's end of the connection to an instance. While this one does not
 // coordinate it ends at once; the other tries again, here or elsewhere.
 func (r *registry) serve(c *peer.Conn) {
-	r.mu.Lock()
-	ctx := r.mu.term
-	r.mu.Unlock()
+	ctx := r.term()
 	if ctx == nil || ctx.Err() != nil {
 		return
 	}
@@ -87,9 +85,19 @@ func (r *registry) serve(c *peer.Conn) {
 	if errors.Is(err, control.ErrMessage) {
 		c.Refuse(peer.ReasonFrame, err)
 	}
-	if ctx.Err() == nil {
+	switch {
+	case ctx.Err() != nil, r.term() != ctx: // the instance goes to the next coordinator
+	case m.leaves() && m.present() == nil:
+		r.logger.Info("an instance has stopped gracefully", "instance", m.id)
+	default:
 		r.logger.Warn("an instance has disconnected", "instance", m.id, "because", err)
 	}
+}
+
+func (r *registry) term() context.Context {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.mu.term
 }
 
 func (r *registry) add(m *remote) {

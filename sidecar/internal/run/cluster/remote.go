@@ -22,10 +22,9 @@ type remote struct {
 	since time.Time
 	conn  *control.Conn
 	views viewSender
-	// other is true if the instance runs a different pipeline. told ensures that this is logged
-	// once.
-	other bool
-	told  sync.Once
+	// other is true if the instance runs a different pipeline, which exclusion logs.
+	other     bool
+	exclusion exclusionLog
 	// level, revision and version are from its hello.
 	level             int
 	revision, version string

@@ -180,7 +180,7 @@ func (c *Node) transfer(ctx context.Context, view revision.Cluster) error {
 	if !view.HasState(next.Revision) {
 		c.offers.add(next.Revision, time.Now())
 	}
-	return &raftcoord.HandOverError{To: next.ID, Cause: errTransfer}
+	return &raftcoord.HandOverError{To: next.ID, Cause: errTransfer, Planned: true}
 }
 
 // nominate records the choice of next, and registers an attempt that never runs, with the instances

@@ -1,0 +1,102 @@
+package raftcoord
+
+import (
+	"context"
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/weirstream/weir/internal/remote/peer"
+)
+
+// A server that stops gracefully tells the others. Their failures to reach it are then expected, and
+// they log no warning about them. An announcement changes nothing but the log.
+
+const (
+	// plannedAbsence is how long an announcement excuses a server. A roll brings it back sooner.
+	plannedAbsence = 5 * time.Minute
+	// maxAnnounceTime bounds the delay that an unreachable peer adds to a stop.
+	maxAnnounceTime = time.Second
+)
+
+// plannedStops holds the announcements that a server has received. The zero value is ready, and any
+// goroutine may use it.
+type plannedStops struct {
+	mu       sync.Mutex
+	byServer map[raft.ServerID]plannedStop
+}
+
+type plannedStop struct {
+	// from is the hello of the process that stops.
+	from peer.Hello
+	at   time.Time
+}
+
+func (s plannedStop) expired() bool { return time.Since(s.at) >= plannedAbsence }
+
+// note records an announcement.
+func (p *plannedStops) note(id raft.ServerID, from peer.Hello) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	maps.DeleteFunc(p.byServer, func(_ raft.ServerID, s plannedStop) bool { return s.expired() })
+	if p.byServer == nil {
+		p.byServer = map[raft.ServerID]plannedStop{}
+	}
+	if len(p.byServer) < maxMembers {
+		p.byServer[id] = plannedStop{from, time.Now()}
+	}
+}
+
+// meet takes the hello of any connection. Another process of an instance ends the excuse of that
+// instance, so that a crash of the new process is reported.
+func (p *plannedStops) meet(hello peer.Hello) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	maps.DeleteFunc(p.byServer, func(_ raft.ServerID, s plannedStop) bool {
+		return s.from.Process != hello.Process && (s.from.Instance == hello.Instance || s.from.Address == hello.Address)
+	})
+}
+
+// has reports whether a valid announcement comes from a process that matches.
+func (p *plannedStops) has(matches func(peer.Hello) bool) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for _, s := range p.byServer {
+		if !s.expired() && matches(s.from) {
+			return true
+		}
+	}
+	return false
+}
+
+func (p *plannedStops) hasInstance(instance string) bool {
+	return p.has(func(h peer.Hello) bool { return h.Instance == instance })
+}
+
+func (p *plannedStops) hasAddress(hostPort string) bool {
+	return p.has(func(h peer.Hello) bool { return h.Address == hostPort })
+}
+
+// StoppedGracefully reports whether an instance has announced its stop within the last five minutes,
+// and has not started again since.
+func (n *Node) StoppedGracefully(instance string) bool { return n.stops.hasInstance(instance) }
+
+// announceStop tells the other servers that this one stops, while leave runs.
+func (n *Node) announceStop(ctx context.Context, leave func()) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), min(n.opts.Heartbeat, maxAnnounceTime))
+	defer cancel()
+	var telling sync.WaitGroup
+	defer telling.Wait()
+
+	q := n.question()
+	q.Stopping = true
+	for _, s := range n.otherServers() {
+		if n.contact.lostFor(s.ID) == 0 {
+			address := n.addresses.find(s.ID, hostPortOf(s.Address))
+			telling.Go(func() { _, _ = n.ask(ctx, address, q) }) // a server that is not told only logs warnings
+		}
+	}
+	leave()
+}
