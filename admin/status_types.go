@@ -46,6 +46,7 @@ const (
 	VerdictSourceUnavailable  = jobstatus.VerdictSourceUnavailable
 	VerdictNotCommitting      = jobstatus.VerdictNotCommitting
 	VerdictWatermarkStalled   = jobstatus.VerdictWatermarkStalled
+	VerdictInputWaiting       = jobstatus.VerdictInputWaiting
 	VerdictDropping           = jobstatus.VerdictDropping
 	VerdictWatermarkBehind    = jobstatus.VerdictWatermarkBehind
 	VerdictDiskLow            = jobstatus.VerdictDiskLow

@@ -214,10 +214,10 @@ func (j *Job) run(ctx context.Context) (err error) {
 	ctx, cancel := j.boundStop(ctx)
 	defer cancel()
 	for _, w := range j.settings.Warnings {
-		j.status.Warn(w)
+		j.status.WarnUntilWithdrawn(w)
 	}
 	for _, advice := range j.settings.Advice {
-		j.settings.Logger.Warn(advice)
+		j.settings.Logger.Info(advice)
 	}
 	stopLogging := status.LogUnseenFields(j.settings.Graph, j.settings.Logger)
 	defer stopLogging()

@@ -13,7 +13,7 @@ import (
 // watchStoredFiles checks the manifest, the journal, the in-flight records and the tables of the last
 // checkpoint until ctx ends. Each worker checks the files of its own state. It returns nil.
 func (a *attempt) watchStoredFiles(ctx context.Context) error {
-	storeio.Audit(ctx, a.settings, a.status.Warn, a.replaceLostFiles)
+	storeio.Audit(ctx, a.settings, a.status.WarnUntilWithdrawn, a.replaceLostFiles)
 	return nil
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/weirstream/weir/admin"
@@ -39,8 +40,9 @@ func (j *Job) Views() admin.ViewServer {
 	j.startViews.Do(func() {
 		s := j.settings
 		files, _ := osprocess.FileLimit() // 0 if unknown
+		job := &jobCommits{job: j}
 		var server viewServer = serve.New(serve.Options{
-			Views: topology.ViewsOf(s.Graph), Job: &jobCommits{job: j}, Kafka: s.Kafka, Ledger: s.Ledger,
+			Views: topology.ViewsOf(s.Graph), Job: job, InputWait: job.inputWait, Kafka: s.Kafka, Ledger: s.Ledger,
 			ExactlyOnce: s.ExactlyOnce(), CacheBytes: reads.CacheBytes(s), Logger: s.Logger,
 			Memory: s.Memory, Files: files,
 			Revisions:    sync.OnceValue(func() []string { return append([]string{j.revision}, revision.Earlier(s)...) }),
@@ -75,6 +77,16 @@ type jobCommits struct {
 	job *Job
 	// ledger is nil until the instance has connected.
 	ledger *ops.CommitPoller
+	// waits is jobstatus.InputWaits as of the last call of Reported, or nil.
+	waits atomic.Pointer[map[string]time.Duration]
+}
+
+// inputWait is serve.Options.InputWait.
+func (c *jobCommits) inputWait(source string) time.Duration {
+	if waits := c.waits.Load(); waits != nil {
+		return (*waits)[source]
+	}
+	return 0
 }
 
 // NextCommit implements commits.Job.
@@ -90,7 +102,9 @@ func (c *jobCommits) Notified() checkpoint.Ref { return c.job.status.LastCommit(
 
 // Reported implements commits.Job.
 func (c *jobCommits) Reported() (checkpoint.Ref, time.Time) {
-	last := c.job.Status().Checkpoints.Committed
+	s := c.job.Status()
+	c.waits.Store(new(jobstatus.InputWaits(&s)))
+	last := s.Checkpoints.Committed
 	if last == nil {
 		return checkpoint.Ref{}, time.Time{}
 	}

@@ -2,6 +2,7 @@ package txsink
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/IBM/sarama"
 
@@ -43,12 +44,16 @@ func (l *Lane) sizeAlone(r *record.Record) (int, error) {
 	return len(data), nil
 }
 
-// warnExpired warns once per output if r is already older than the retention of its topic.
+// warnEvery is the least time between two warnings about one output.
+const warnEvery = time.Minute
+
+// warnExpired warns if r is already older than the retention of its topic.
 func (w *Writer) warnExpired(out *outputLimits, limits *topiclimits.Limits, r *record.Record) {
-	if out.warned.Load() {
+	last := out.warned.Load()
+	if last != nil && time.Since(*last) < warnEvery {
 		return
 	}
-	if text := limits.Expired(r.Timestamp); text != "" && !out.warned.Swap(true) {
+	if text := limits.Expired(r.Timestamp); text != "" && out.warned.CompareAndSwap(last, new(time.Now())) {
 		w.opts.Warn(text)
 	}
 }

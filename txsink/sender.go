@@ -3,7 +3,6 @@ package txsink
 import (
 	"context"
 	"errors"
-	"fmt"
 	"sync/atomic"
 	"time"
 
@@ -181,19 +180,13 @@ func (s *sender) drop() {
 	}
 }
 
-// largeRequest is the size from which a broker's limit is a likely cause of a closed connection.
-const largeRequest = 16 << 10
-
 // failed handles a request that got no response.
 func (s *sender) failed(sent []sending, err error) {
 	size := 0
 	for _, x := range sent {
 		size += len(x.batch.data)
 	}
-	if size > largeRequest && kafka.IsClosed(err) {
-		err = fmt.Errorf("%w; the broker has closed the connection at a request of %d bytes, so if it limits that size, "+
-			"set kafka.max_request_bytes (max.request.size) to its limit", err, size)
-	}
+	err = kafka.ExplainProduce(err, size)
 	for _, x := range sent {
 		s.writer.stats.retry(err)
 		s.writer.answered(x.partition, x.batch, outcome{offset: -1, err: err})

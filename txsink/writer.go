@@ -61,7 +61,8 @@ type WriterOptions struct {
 	// Limits, if not nil, says what the topics take, and learns from what they refuse. Without it a
 	// refusal ends Run with *TooLargeError or *InvalidError.
 	Limits *topiclimits.Registry
-	// Warn, if not nil, takes the warnings about topics in place of Logger.
+	// Warn, if not nil, takes the warnings about topics in place of Logger. It gets a text again every
+	// minute while its cause lasts.
 	Warn func(string)
 }
 
@@ -126,8 +127,8 @@ type Writer struct {
 // outputLimits are the limits of one output's topic.
 type outputLimits struct {
 	topic *topiclimits.Topic
-	// warned is set after the warning that results are older than the topic's retention.
-	warned atomic.Bool
+	// warned is the time of the last warning that results are older than the topic's retention, or nil.
+	warned atomic.Pointer[time.Time]
 }
 
 // partition is one output partition, guarded by the writer's lock.
@@ -336,9 +337,8 @@ func (w *Writer) refusing() error {
 	for _, p := range w.parts {
 		if since := time.Since(p.refusedSince); w.opts.RefusedFor > 0 && !p.refusedSince.IsZero() &&
 			since >= w.opts.RefusedFor {
-			_, _, err := w.cluster.Leader(p.tp.Topic, p.tp.Partition)
 			return fmt.Errorf("partition %v has taken no results for %v: %w",
-				p.tp, duration.Format(since.Round(time.Second)), cmp.Or(p.refusal, err, errNoAnswer))
+				p.tp, duration.Format(since.Round(time.Second)), w.refusalOf(p))
 		}
 	}
 	return nil

@@ -191,7 +191,7 @@ components:
       properties:
         checkpoint: {type: integer, format: int64, description: The committed checkpoint of all rows.}
         epoch: {type: string, description: "It changes if the job starts with a new ledger, and numbers its checkpoints again."}
-        age_ms: {type: integer, format: int64, minimum: 0, description: The age of the checkpoint.}
+        age_ms: {type: integer, format: int64, minimum: 0, description: "The age of the checkpoint, or the time for which an input of the view has been held up if that is longer."}
         incomplete: {type: string, description: Why the reply may lack an effect or a row.}
         behind: {type: boolean, description: Asks a client that sends the header Weir-Failover to go on with another instance.}
     Row:

@@ -19,7 +19,7 @@ import (
 )
 
 // savepointPrefix begins the name of the savepoint of an upgrade.
-const savepointPrefix = "upgrade-"
+const savepointPrefix = checkpoint.UpgradePrefix
 
 // Savepoint identifies the savepoint of an upgrade.
 type Savepoint struct {

@@ -26,6 +26,7 @@ declare namespace Weir {
     services?: Service[];
     deliveries?: { sink: string; partition: number; lag: number; buffered?: number; rejected?: number; error?: string }[];
     warnings?: string[];
+    past_warnings?: string[];
     notices?: Notice[];
     failures: { time: string; attempt: number; cause: string; error: string }[];
     last_retry?: { time: string; code: string; error: string };

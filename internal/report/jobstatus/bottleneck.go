@@ -202,7 +202,7 @@ func slowFetch(s *Status) *Diagnosis {
 			return &Diagnosis{Level: Degraded, Text: fmt.Sprintf("Source %s lags by %d offsets.", n.Name, lags[n.Name])}
 		}
 		return bottleneck(s, n.ID,
-			"Check the brokers and their fetch quota. An open transaction also hides records; see weir txn list.",
+			"Check the brokers and their fetch quota. An open transaction of a producer also hides records.",
 			"it lags by %d offsets while the subtasks wait for Kafka.", lags[n.Name])
 	}
 	return nil

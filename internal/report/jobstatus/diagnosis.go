@@ -45,9 +45,9 @@ const maxRefusalBytes = 1000
 // also looks slow, and a slow sink also delays checkpoints.
 func diagnose(s *Status) *Diagnosis {
 	for _, find := range []func(*Status) *Diagnosis{
-		notRunning, failingStore, fullOfRetries, unavailableService, blockedDelivery, expiringInput, unavailableSource,
-		longestWait, smallCache, busyProcessor, heldSources, overdueCheckpoint, slowDelivery, openTransaction, slowFetch,
-		costlyMisses, serviceOfIdleMember,
+		notRunning, failingStore, failingOutput, fullOfRetries, unavailableService, blockedDelivery, expiringInput,
+		unavailableSource, longestWait, smallCache, busyProcessor, heldSources, overdueCheckpoint, slowDelivery,
+		openTransaction, unservedSource, slowFetch, costlyMisses, serviceOfIdleMember,
 	} {
 		if d := find(s); d != nil {
 			return d

@@ -118,10 +118,10 @@ func TestDiagnosis(t *testing.T) {
 			"a source that is down", changes{lagging, unavailable(30)}, Blocked, "",
 			"0 of orders has been unavailable for 30s: no leader.",
 		},
-		{"a long transaction", changes{hidden(60)}, Healthy, "", "No bottleneck"},
-		{"a hanging transaction", changes{hidden(1000)}, Degraded, "", "an open transaction for 16m40s"},
+		{"a long transaction", changes{hidden(30)}, Healthy, "", "No bottleneck"},
+		{"a hanging transaction", changes{hidden(45)}, Degraded, "", "an open transaction for 45s"},
 		{
-			"a transaction before the bound", changes{hidden(60), func(s *Status) { s.Bounded = &Bounded{} }}, Degraded,
+			"a transaction before the bound", changes{hidden(30), func(s *Status) { s.Bounded = &Bounded{} }}, Degraded,
 			"", "an open transaction",
 		},
 		{

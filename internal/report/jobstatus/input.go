@@ -25,6 +25,9 @@ const (
 type InputRisk struct {
 	// Savepoint is the name of a savepoint; absent for the last committed checkpoint.
 	Savepoint string `json:"savepoint,omitempty"`
+	// Routine is true for a savepoint that Weir took by itself, and that is expected to outlive its
+	// input. Its risk does not affect the verdict.
+	Routine   bool   `json:"routine,omitempty"`
 	Source    string `json:"source"`
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`

@@ -60,7 +60,7 @@ func (s *Status) ExplainedNotices(ended bool) []Notice {
 		n := &all[i]
 		if cause, known := notice.Parse(n.Cause); known {
 			n.Text = s.explainNotice(*n, cause, ended)
-			n.Warning = n.Text != "" && cause.Effect() != notice.Intended
+			n.Warning = n.Text != "" && cause.Effect() != notice.Intended && cause.Effect() != notice.Passing
 		}
 	}
 	slices.SortFunc(all, func(a, b Notice) int {

@@ -9,7 +9,7 @@ import (
 	"github.com/weirstream/weir/internal/report/notice"
 )
 
-// Recently is how long a dropped record, a failure or a throttled request affects the verdict.
+// Recently is how long an event, such as a dropped record, affects the verdict.
 const Recently = 5 * time.Minute
 
 // Recent is what instances know from watching the job over time. It has durations and no times, so
@@ -23,6 +23,8 @@ type Recent struct {
 	Stalls []Stall `json:"stalls,omitempty"`
 	// Drifts lists the operators whose watermarks fall ever further behind the input.
 	Drifts []Drift `json:"drifts,omitempty"`
+	// NoProgressSeconds is how long the job has had input without processing any of it.
+	NoProgressSeconds float64 `json:"no_progress_seconds,omitempty"`
 }
 
 // RecordCount counts the records of one node that had the same fate.

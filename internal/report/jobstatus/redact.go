@@ -42,8 +42,11 @@ func Redact(s *Status) {
 	s.Reason = own(s.Reason)
 	s.Warnings, s.Failures = slices.Clone(s.Warnings), slices.Clone(s.Failures)
 	s.Deliveries, s.Services = slices.Clone(s.Deliveries), slices.Clone(s.Services)
-	for i := range s.Warnings {
-		s.Warnings[i] = own(s.Warnings[i])
+	s.PastWarnings = slices.Clone(s.PastWarnings)
+	for _, texts := range [][]string{s.Warnings, s.PastWarnings} {
+		for i := range texts {
+			texts[i] = own(texts[i])
+		}
 	}
 	for i := range s.Failures {
 		s.Failures[i].Error = own(s.Failures[i].Error)

@@ -49,11 +49,12 @@ func (r *Retries) Add(counts map[string]int64) {
 	}
 }
 
-// Fill adds the counts to s's and sets LastRetry.
+// Fill adds the counts to those of s, and sets LastRetry. s must already have its last commit.
 func (r *Retries) Fill(s *Status) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	s.LastRetry = r.mu.last
+	s.noteRetry()
 	sum := maps.Clone(r.mu.counts)
 	if sum == nil {
 		sum = map[string]int64{}

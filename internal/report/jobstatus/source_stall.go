@@ -2,13 +2,8 @@ package jobstatus
 
 import "fmt"
 
-const (
-	// stallSeconds is the shortest stall of a source that is diagnosed. A leader change takes less.
-	stallSeconds = 10
-	// hangingSeconds is the default of the brokers' transaction.max.timeout.ms. A live job may follow
-	// a producer whose transactions regularly take almost as long.
-	hangingSeconds = 15 * 60
-)
+// stallSeconds is the shortest failure of a broker that is diagnosed. A leader change takes less.
+const stallSeconds = 10
 
 // longestStall returns the first partition with the most seconds, or the zero value if none has any.
 func longestStall(s *Status, seconds func(SourcePartition) int64) (worst SourcePartition) {
@@ -37,10 +32,20 @@ func unavailableSource(s *Status) *Diagnosis {
 
 func openTransaction(s *Status) *Diagnosis {
 	p := longestStall(s, func(p SourcePartition) int64 { return p.TransactionWaitSeconds })
-	if p.TransactionWaitSeconds < stallSeconds || s.Bounded == nil && p.TransactionWaitSeconds < hangingSeconds {
+	if p.TransactionWaitSeconds < stallSeconds || s.Bounded == nil && p.TransactionWaitSeconds < inputWaitSeconds {
 		return nil
 	}
-	return &Diagnosis{Level: Degraded, Advice: "Let its producer commit or abort; weir txn list shows open transactions.",
+	return &Diagnosis{Level: Degraded, Advice: "Let its producer commit or abort. The brokers abort it at the producer's transaction.timeout.ms.",
 		Text: fmt.Sprintf("Partition %d of %s has waited at offset %d for an open transaction for %v.",
 			p.Partition, p.Topic, p.Position, rounded(float64(p.TransactionWaitSeconds)))}
+}
+
+func unservedSource(s *Status) *Diagnosis {
+	p := longestStall(s, func(p SourcePartition) int64 { return p.UnservedSeconds })
+	if p.UnservedSeconds < inputWaitSeconds {
+		return nil
+	}
+	return &Diagnosis{Level: Degraded, Advice: "Check the log of its broker, and its tiered storage.",
+		Text: fmt.Sprintf("Partition %d of %s has records from offset %d on, but its broker has returned none for %v.",
+			p.Partition, p.Topic, p.Position, rounded(float64(p.UnservedSeconds)))}
 }

@@ -111,6 +111,9 @@ type Status struct {
 
 	// Warnings describe likely mistakes in the pipeline or its topics that do not stop the job.
 	Warnings []string `json:"warnings,omitempty"`
+	// PastWarnings repeats those of Warnings on which nobody has to act now. They
+	// do not affect the verdict.
+	PastWarnings []string `json:"past_warnings,omitempty"`
 	// Redactions has the public form of each text that may quote a record; see AddRedaction. It passes
 	// between instances, and the server never shows it.
 	Redactions map[string]string `json:"redactions,omitempty"`
@@ -244,7 +247,7 @@ func (s *Status) AddShare(of *Status) {
 	s.Channels, s.States = append(s.Channels, of.Channels...), append(s.States, of.States...)
 	s.Deliveries = append(s.Deliveries, of.Deliveries...)
 	s.Views = append(s.Views, of.Views...)
-	s.addWarnings(of.Warnings)
+	s.addWarnings(of)
 	s.addRedactions(of.Redactions)
 	s.addRecent(of)
 	s.addDisks(of.Disks)
@@ -271,17 +274,7 @@ func (s *Status) AddShare(of *Status) {
 			s.Outputs = append(s.Outputs, o)
 			continue
 		}
-		s.Outputs[i].Records += o.Records
-		s.Outputs[i].Bytes += o.Bytes
-	}
-}
-
-// addWarnings adds the warnings that s does not have yet. It leaves the array of s.Warnings alone.
-func (s *Status) addWarnings(more []string) {
-	for _, w := range more {
-		if !slices.Contains(s.Warnings, w) {
-			s.Warnings = append(slices.Clip(s.Warnings), w)
-		}
+		s.Outputs[i].add(o)
 	}
 }
 
@@ -327,7 +320,7 @@ func (s *Status) Within(job *Status) Status {
 		all.Graph, all.Loads = s.Graph, s.Loads
 	}
 	all.Views = withOwnViews(job.Views, s)
-	all.addWarnings(s.Warnings)
+	all.addWarnings(s)
 	all.addRedactions(s.Redactions)
 	all.addDisks(s.Disks)
 	all.addFailingStore(job)
@@ -345,6 +338,8 @@ type Checkpoints struct {
 	Committed *Committed `json:"committed,omitempty"`
 	// InProgress are those between trigger and commit, oldest first.
 	InProgress []InProgress `json:"in_progress"`
+	// Error is the last failure of a request that the coordinator has repeated since the last commit.
+	Error string `json:"error,omitempty"`
 	// History has the latest checkpoints that the coordinator's process has committed, oldest first.
 	History []PastCheckpoint `json:"history,omitempty"`
 	// MaxInFlight is the number in progress at which the next barrier waits for a commit.
@@ -455,6 +450,8 @@ type SourcePartition struct {
 	Error string `json:"error,omitempty"`
 	// TransactionWaitSeconds is how long an open transaction has hidden the record at Position.
 	TransactionWaitSeconds int64 `json:"transaction_wait_seconds,omitempty"`
+	// UnservedSeconds is how long the broker has responded without the committed record at Position.
+	UnservedSeconds int64 `json:"unserved_seconds,omitempty"`
 	// Records and Bytes count what was handed to the operators.
 	Records int64 `json:"records"`
 	Bytes   int64 `json:"bytes"`
@@ -468,6 +465,10 @@ type Output struct {
 	// Records and Bytes count what the brokers have acknowledged; not all of it need be committed yet.
 	Records int64 `json:"records"`
 	Bytes   int64 `json:"bytes"`
+	// FailingSeconds is how long writes to a partition of the topic have failed, and Error is the last
+	// failure. Both are absent while writes succeed.
+	FailingSeconds int64  `json:"failing_seconds,omitempty"`
+	Error          string `json:"error,omitempty"`
 }
 
 // Subtask is one of the goroutines that process records.

@@ -41,6 +41,7 @@ const (
 	VerdictSourceUnavailable  VerdictKind = "source_unavailable"
 	VerdictNotCommitting      VerdictKind = "not_committing"
 	VerdictWatermarkStalled   VerdictKind = "watermark_stalled"
+	VerdictInputWaiting       VerdictKind = "input_waiting"
 	VerdictDropping           VerdictKind = "dropping_records"
 	VerdictWatermarkBehind    VerdictKind = "watermark_behind"
 	VerdictDiskLow            VerdictKind = "disk_low"
@@ -67,6 +68,7 @@ func healthChecks() []healthCheck {
 		{VerdictSourceUnavailable, unavailableSource},
 		{VerdictNotCommitting, notCommitting},
 		{VerdictWatermarkStalled, stalledWatermark},
+		{VerdictInputWaiting, waitingInput},
 		{VerdictDropping, droppedRecords},
 		{VerdictWatermarkBehind, driftingWatermark},
 		{VerdictDiskLow, lowDisk},
@@ -168,7 +170,7 @@ func blockedSink(s *Status) *Diagnosis {
 const (
 	// A commit is overdue after commitIntervals checkpoint intervals plus commitGraceSeconds.
 	commitIntervals, commitGraceSeconds = 3, 30
-	// failureLoop is the number of failures without a commit from which a job needs attention.
+	// failureLoop is the number of recent failures from which they are a finding.
 	failureLoop = 3
 )
 
@@ -179,7 +181,7 @@ func hasCommitted(s *Status) bool {
 }
 
 func notCommitting(s *Status) *Diagnosis {
-	return cmp.Or(failingStore(s), failingAttempts(s), overdueCommit(s))
+	return cmp.Or(failingStore(s), failingOutput(s), failingAttempts(s), overdueCommit(s))
 }
 
 // overdueCommit does not count the time in which the job was stopped, restoring or idle.
@@ -208,11 +210,14 @@ func awaitedCommit(s *Status) *Diagnosis {
 	return d
 }
 
-// addOverdueCheckpoint names the checkpoint that hangs, if there is one.
+// addOverdueCheckpoint names the checkpoint that hangs and the request that fails, where they exist.
 func addOverdueCheckpoint(s *Status, d *Diagnosis) {
 	if overdue := overdueCheckpoint(s); overdue != nil {
 		d.Text += " " + overdue.Text
 		d.Advice = overdue.Advice
+	}
+	if s.Checkpoints.Error != "" {
+		d.Text += " The last request to Kafka that failed: " + quoted(s.Checkpoints.Error)
 	}
 }
 
@@ -223,11 +228,13 @@ func failingAttempts(s *Status) *Diagnosis {
 		committed = c.Time
 	}
 
-	failures := slices.DeleteFunc(slices.Clone(s.Failures), func(f Failure) bool {
-		return f.Time.Before(committed) || s.Time.Sub(f.Time) > Recently
-	})
+	failures := slices.DeleteFunc(recentFailures(s), func(f Failure) bool { return f.Time.Before(committed) })
 	if len(failures) < failureLoop {
 		return nil
 	}
 	return &Diagnosis{Level: Blocked, Text: "Attempts keep failing: " + quoted(failures[len(failures)-1].Error)}
+}
+
+func recentFailures(s *Status) []Failure {
+	return slices.DeleteFunc(slices.Clone(s.Failures), func(f Failure) bool { return s.Time.Sub(f.Time) > Recently })
 }

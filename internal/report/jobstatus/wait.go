@@ -136,7 +136,7 @@ func (s *Status) waitOf(o *Operator) *Wait {
 func loadingText(p sourcedPartition) string {
 	text := fmt.Sprintf("Table %s is still loading, and streams wait for it: partition %d ", p.of.Source, p.Partition)
 	if p.OpenTransaction {
-		return text + "has an open transaction. Let its producer commit or abort; weir txn list shows open transactions."
+		return text + "has an open transaction. Let its producer commit or abort."
 	}
 	return text + fmt.Sprintf("has a lag of %d offsets. Wait until it is read.", p.Lag)
 }
@@ -155,7 +155,7 @@ func (s *Status) explain(p sourcedPartition) *Wait {
 	case p.OpenTransaction:
 		return p.wait(WaitTransaction,
 			"%s: an open transaction hides its next %d offsets, and the partition cannot become idle. "+
-				"Let the producer commit or abort; weir txn list shows open transactions.", holds, p.Lag)
+				"Let the producer commit or abort.", holds, p.Lag)
 	case p.Lag > 0:
 		return p.wait(WaitLag, "%s: it lags by %d offsets. Wait for the job to catch up; if the lag grows, "+
 			"raise the parallelism.", holds, p.Lag)

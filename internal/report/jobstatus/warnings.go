@@ -4,17 +4,18 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/weirstream/weir/internal/report/notice"
 )
 
 // firstWarning finds what deserves a look in a job that passes all health checks.
 func firstWarning(s *Status) *Diagnosis {
-	if d := cmp.Or(overdueCheckpoint(s), openTransaction(s), serviceOfIdleMember(s)); d != nil {
+	if d := cmp.Or(overdueCheckpoint(s), serviceOfIdleMember(s)); d != nil {
 		return d
 	}
 
-	texts := slices.Concat(operationWarnings(s), noticeWarnings(s), s.Warnings)
+	texts := slices.Concat(operationWarnings(s), noticeWarnings(s), presentWarnings(s))
 	if len(texts) == 0 {
 		return nil
 	}
@@ -26,11 +27,31 @@ func firstWarning(s *Status) *Diagnosis {
 	return d
 }
 
-func operationWarnings(s *Status) (texts []string) {
-	for _, f := range slices.Backward(s.Failures) {
-		if age := s.Time.Sub(f.Time); age <= Recently {
-			texts = append(texts, fmt.Sprintf("An attempt failed %v ago: %s", rounded(age.Seconds()), f.Error))
+// presentWarnings returns s.Warnings without s.PastWarnings.
+func presentWarnings(s *Status) []string {
+	return slices.DeleteFunc(slices.Clone(s.Warnings), func(w string) bool { return slices.Contains(s.PastWarnings, w) })
+}
+
+// addWarnings adds the warnings that s does not have yet. A warning is past unless it is present in
+// one of the two. addWarnings changes no memory that s shares.
+func (s *Status) addWarnings(of *Status) {
+	present := slices.Concat(presentWarnings(s), presentWarnings(of))
+	for _, w := range of.Warnings {
+		if !slices.Contains(s.Warnings, w) {
+			s.Warnings = append(slices.Clip(s.Warnings), w)
 		}
+	}
+	s.PastWarnings = slices.DeleteFunc(slices.Clone(s.Warnings), func(w string) bool { return slices.Contains(present, w) })
+}
+
+// throttleMemory is how long a quota is a finding after its last wait.
+const throttleMemory = time.Minute
+
+func operationWarnings(s *Status) (texts []string) {
+	if failures := recentFailures(s); len(failures) >= failureLoop { // the job recovers from fewer by design
+		last := failures[len(failures)-1]
+		texts = append(texts, fmt.Sprintf("%d attempts have failed within %v, the last one %v ago: %s",
+			len(failures), rounded(Recently.Seconds()), rounded(s.Time.Sub(last.Time).Seconds()), last.Error))
 	}
 	for _, m := range s.Members {
 		if m.LeftOut != "" && !m.Unable { // impairedMembers has the others
@@ -41,7 +62,7 @@ func operationWarnings(s *Status) (texts []string) {
 		}
 	}
 	for _, r := range s.Inputs {
-		if r.Level != InputSafe {
+		if r.Level != InputSafe && !r.Routine {
 			texts = append(texts, retentionText(r))
 		}
 	}
@@ -49,7 +70,7 @@ func operationWarnings(s *Status) (texts []string) {
 		texts = append(texts, "A scheduled savepoint has failed: "+p.Error)
 	}
 	for _, t := range s.Throttles {
-		if s.Time.Sub(t.Until) < Recently {
+		if s.Time.Sub(t.Until) < throttleMemory {
 			texts = append(texts, "Kafka has throttled "+t.Text(s.Time))
 		}
 	}

@@ -7,6 +7,8 @@ type Effect uint8
 const (
 	// Intended is for what a correct pipeline also does.
 	Intended Effect = iota + 1
+	// Passing is for results that are incomplete for a while, and that the job corrects by itself.
+	Passing
 	// Suspect is for records whose results may not be what the user expects.
 	Suspect
 	// Mistake is for a likely mistake in the pipeline, which lasts although its count stops growing.
@@ -17,20 +19,20 @@ const (
 
 var effects = [causes]Effect{
 	Unmatched: Intended, UnmatchedKept: Intended, TopCut: Intended, FailedInCopy: Intended,
+	PercentileRounded: Intended, NullDropped: Intended,
+
+	UnsettledHeld: Passing, UnsettledWritten: Passing, SplitByTTL: Passing, SplitByQuiet: Passing, ErrorReplaced: Passing,
 
 	Disorder: Suspect, FastClock: Suspect, Idleness: Suspect, Added: Suspect, Restored: Suspect,
 	TableBehind: Suspect, DeletionForgotten: Suspect,
 	DelayedPassed: Suspect, Epoch: Suspect, NullKeyPart: Suspect, KeyMoved: Suspect, FieldNulled: Suspect,
 	TimeReplaced: Suspect, FutureTime: Suspect, DelayedJoined: Suspect, ClockSkew: Suspect, HistoryMixed: Suspect,
 	KafkaKeyKept: Suspect, KeyShared: Suspect, LateRemoval: Suspect, EncodingInDoubt: Suspect,
-	UnsettledHeld: Suspect, UnsettledWritten: Suspect, DeletedEarly: Suspect, ErrorReplaced: Suspect,
-	SplitByTTL: Suspect, SplitByQuiet: Suspect,
+	DeletedEarly: Suspect, VersionExpired: Suspect,
 	// These follow from a start, an end or a limit that the user has chosen.
 	WindowCut: Suspect, WindowSkipped: Suspect, WindowPartial: Suspect, CollectCut: Suspect,
-	PercentileRounded: Suspect, NullDropped: Suspect,
 
 	RankedAsText: Mistake, LeftBeforeMatch: Mistake, RightBeforeMatch: Mistake, FirstMatch: Mistake,
-	VersionExpired: Mistake,
 
 	Late: Loss, LateDropped: Loss, DelayedDropped: Loss, Dropped: Loss, DeadLetter: Loss, MatchCut: Loss,
 	DeleteDropped: Loss, LateChange: Loss,

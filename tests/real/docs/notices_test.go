@@ -18,6 +18,9 @@ with its cause and the remedy.
 A running job shows its notices in [´weir status´](../operate/monitoring.md), on the web page and in the log. Only the log shows
 example records. ´weir dev´ ends with a summary of the notices. The counts start at zero whenever the job starts or recovers.
 
+A notice does not affect the [verdict](../operate/monitoring.md#the-verdict) if a correct job causes it too, or if the job corrects it by itself.
+A notice about a mistake in the job lasts. Any other notice affects the verdict for five minutes after its last record.
+
 Each heading below is a value of the label ´cause´ in the [metrics](metrics.md). Its text is the message that Weir prints, here for
 3 records of the table ´orders´ or the query ´totals´.
 `
@@ -95,6 +98,7 @@ var noticeRemarks = map[notice.Cause]string{
 
 var noticeEffects = map[notice.Effect]string{
 	notice.Intended: "A correct job does this too.",
+	notice.Passing:  "The job corrects this by itself.",
 	notice.Suspect:  "The results may not be what you expect.",
 	notice.Mistake:  "The job probably has a mistake.",
 	notice.Loss:     "Records are missing from the results.",

@@ -15,7 +15,7 @@ export function showErrors(s) {
     ...(s.services ?? []).flatMap(({ operator, outages = [] }) => outages.map((o) => entry("error", `Service of ${operator}, at ${o.instance}`, o.error))),
     ...(s.deliveries ?? []).flatMap((d) => (d.error ? entry("error", `Delivery of ${d.sink}, partition ${d.partition}`, d.error) : [])),
     ...s.failures.toReversed().map((f) => entry("error", `Attempt ${f.attempt} failed (${f.cause})`, f.error, f.time)),
-    ...(s.warnings ?? []).map((text) => entry("warning", "Likely mistake", text)),
+    ...(s.warnings ?? []).map((text) => (s.past_warnings?.includes(text) ? entry("past", "Earlier warning", text) : entry("warning", "Likely mistake", text))),
     ...(s.clocks ?? []).flatMap((c) => (c.advice ? entry("warning", "Late records", c.advice) : [])),
     ...(s.notices ?? []).flatMap((n) => (n.warning && n.text && !lateCauses.includes(n.cause) ? entry("warning", `Records of ${n.node}`, n.text) : [])),
     ...(s.last_retry ? [entry("retry", "Last retried Kafka request", s.last_retry.error, s.last_retry.time)] : []),

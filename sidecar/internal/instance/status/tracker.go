@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -206,9 +205,6 @@ func (t *Tracker) NoteRetry(err error) {
 	t.logger.Debug("retrying a Kafka request", "error", err)
 }
 
-// Warn logs a warning and keeps it for the status, unless the same text was added before.
-func (t *Tracker) Warn(text string) { t.warnings.add(text) }
-
 // SetRisks replaces the retention risks of the input. The caller must not modify list afterwards.
 func (t *Tracker) SetRisks(list []jobstatus.InputRisk) { t.risks.set(list) }
 
@@ -224,7 +220,7 @@ func (t *Tracker) Fill(s *jobstatus.Status) (coordinates bool) {
 	if cause != nil {
 		s.Reason = s.Describe(cause)
 	}
-	s.Warnings = slices.Concat(t.warnings.list(), s.Warnings)
+	t.warnings.fill(s)
 	t.failures.Fill(s)
 	if coordinated != nil {
 		coordinated.FillCheckpoints(s)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/internal/base/sleep"
+	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/topology"
 )
 
@@ -19,34 +20,64 @@ const maxWarnings = 100
 type warnings struct {
 	logger *slog.Logger
 	mu     sync.Mutex
-	texts  []string
+	kept   []warning
 }
 
-// add logs a warning and keeps it for the status, unless the same text was added before.
-func (w *warnings) add(text string) {
+type warning struct {
+	text string
+	// until is when the warning becomes past. It is zero for one that lasts.
+	until time.Time
+}
+
+// Warn logs a warning about an event, and keeps it for the status. It affects the verdict for
+// jobstatus.Recently. A further call with the same text extends that time, and logs nothing.
+func (t *Tracker) Warn(text string) {
+	t.warnings.add(slog.LevelWarn, warning{text, time.Now().Add(jobstatus.Recently)})
+}
+
+// Note is Warn for a fact on which nobody has to act. It never affects the verdict.
+func (t *Tracker) Note(text string) { t.warnings.add(slog.LevelInfo, warning{text, time.Now()}) }
+
+// WarnUntilWithdrawn is Warn for a cause that lasts until someone acts.
+func (t *Tracker) WarnUntilWithdrawn(text string) {
+	t.warnings.add(slog.LevelWarn, warning{text: text})
+}
+
+func (w *warnings) add(level slog.Level, added warning) {
 	w.mu.Lock()
-	isNew := len(w.texts) < maxWarnings && !slices.Contains(w.texts, text)
+	i := slices.IndexFunc(w.kept, func(k warning) bool { return k.text == added.text })
+	isNew := i < 0 && len(w.kept) < maxWarnings
 	if isNew {
-		w.texts = append(w.texts, text)
+		w.kept = append(w.kept, added)
+	} else if i >= 0 {
+		w.kept[i] = added
 	}
 	w.mu.Unlock()
 	if isNew {
-		w.logger.Warn(text)
+		w.logger.Log(context.Background(), level, added.text)
 	}
 }
 
-// Withdraw removes a text of Warn from the status.
+// Withdraw removes a warning from the status.
 func (t *Tracker) Withdraw(text string) {
 	t.warnings.mu.Lock()
 	defer t.warnings.mu.Unlock()
-	t.warnings.texts = slices.DeleteFunc(t.warnings.texts, func(kept string) bool { return kept == text })
+	t.warnings.kept = slices.DeleteFunc(t.warnings.kept, func(k warning) bool { return k.text == text })
 }
 
-// list returns the warnings in the order in which they were added.
-func (w *warnings) list() []string {
+// fill puts the warnings before those that s already has, in the order in which they were added.
+func (w *warnings) fill(s *jobstatus.Status) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return slices.Clone(w.texts)
+
+	var texts []string
+	for _, k := range w.kept {
+		texts = append(texts, k.text)
+		if !k.until.IsZero() && !time.Now().Before(k.until) {
+			s.PastWarnings = append(s.PastWarnings, k.text)
+		}
+	}
+	s.Warnings = append(texts, s.Warnings...)
 }
 
 // unseenFieldsEvery is the time between two checks for fields that no record has had.

@@ -122,10 +122,16 @@ func (w *watcher) check(ctx context.Context) error {
 	var list []jobstatus.InputRisk
 	for _, r := range found {
 		w.logRisk(r, now)
-		list = append(list, riskOf(r))
+		risk := riskOf(r)
+		risk.Routine = w.isRoutine(r)
+		list = append(list, risk)
 	}
 	w.Report(list)
 	return nil
+}
+
+func (w *watcher) isRoutine(r retention.Risk) bool {
+	return checkpoint.IsRoutine(r.Need, slices.Collect(maps.Keys(w.saved)))
 }
 
 func riskOf(r retention.Risk) jobstatus.InputRisk {
@@ -252,10 +258,17 @@ func (w *watcher) logRisk(r retention.Risk, now time.Time) {
 	if r.Known && (r.Level == retention.Near || r.Level == retention.Urgent) {
 		log = log.With("left", r.Left)
 	}
-	if r.Need != "" {
+	switch {
+	case r.Need == "":
+		logCheckpointRisk(log, r)
+	case !w.isRoutine(r):
 		logSavepointRisk(log, r)
-		return
+	case r.Level == retention.Gone:
+		log.Info("retention has deleted the input of an old savepoint that Weir took by itself")
 	}
+}
+
+func logCheckpointRisk(log *slog.Logger, r retention.Risk) {
 	switch r.Level {
 	case retention.Near:
 		log.Warn("retention may delete input before the job has processed it: " +

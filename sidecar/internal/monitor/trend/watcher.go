@@ -1,5 +1,5 @@
 // Package trend adds to the status what no single moment shows: which records were dropped lately,
-// whether a watermark or a sink has stopped, how state grows, and when a disk will be full.
+// whether the input, a watermark or a sink has stopped, how state grows, and when a disk will be full.
 //
 // Each instance watches its own counters, state and disks, and the coordinator adds them up.
 // Watermarks depend on all partitions, so the status of the job has the coordinator's stalls.
@@ -35,13 +35,15 @@ type Watcher struct {
 type attempt struct {
 	number int64
 	// running is when the attempt was first seen running.
-	running       time.Time
-	stallDetector jobstatus.StallDetector
-	driftDetector jobstatus.DriftDetector
-	silences      jobstatus.SilenceDetector
-	stalls        []jobstatus.Stall
-	drifts        []jobstatus.Drift
-	sinks         deliveryWaits
+	running           time.Time
+	stallDetector     jobstatus.StallDetector
+	driftDetector     jobstatus.DriftDetector
+	silences          jobstatus.SilenceDetector
+	progress          jobstatus.ProgressDetector
+	noProgressSeconds float64
+	stalls            []jobstatus.Stall
+	drifts            []jobstatus.Drift
+	sinks             deliveryWaits
 }
 
 // Watch takes samples until stop is called, so that trends do not depend on how often clients ask.
@@ -61,7 +63,7 @@ func (w *Watcher) Watch(job func() jobstatus.Status, volumes []*Volume) (stop fu
 	var running sync.WaitGroup
 	running.Go(func() {
 		for sleep.For(ctx, sampleInterval) == nil {
-			for _, hint := range w.sampleWatermarks(jobstatus.Complete(job())) {
+			for _, hint := range w.sampleJob(jobstatus.Complete(job())) {
 				if w.Logger != nil {
 					w.Logger.Info(hint)
 				}
@@ -87,13 +89,14 @@ func (w *Watcher) sampleDisks(volumes []*Volume) {
 	w.disks = disks
 }
 
-func (w *Watcher) sampleWatermarks(job jobstatus.Status) (hints []string) {
+func (w *Watcher) sampleJob(job jobstatus.Status) (hints []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
 	if job.Attempt == w.attempt.number && job.State == jobstatus.Running {
 		w.attempt.stalls = w.attempt.stallDetector.Observe(&job)
 		w.attempt.drifts = w.attempt.driftDetector.Observe(&job)
+		w.attempt.noProgressSeconds = w.attempt.progress.Observe(&job)
 		hints = w.attempt.silences.Observe(&job)
 	}
 	return hints
@@ -135,6 +138,7 @@ func (w *Watcher) fillRunning(now time.Time, own *jobstatus.Status) {
 	own.Recent.RunningSeconds = now.Sub(w.attempt.running).Seconds()
 	own.Recent.Stalls = w.attempt.stalls
 	own.Recent.Drifts = w.attempt.drifts
+	own.Recent.NoProgressSeconds = w.attempt.noProgressSeconds
 	w.attempt.sinks.fill(now, own.Deliveries)
 	w.states.fillGrowth(now, own.States)
 }

@@ -367,7 +367,7 @@ func (dep *Deployment) Run(ctx context.Context) error {
 		return nil
 	})
 	g.Go(func() error {
-		storeio.Audit(ctx, dep.env.Settings, dep.env.Status.Warn, dep.replaceLostFiles)
+		storeio.Audit(ctx, dep.env.Settings, dep.env.Status.WarnUntilWithdrawn, dep.replaceLostFiles)
 		return nil
 	})
 	g.Go(func() error { return dep.runMeter(ctx) })

@@ -13,10 +13,7 @@ import (
 func (dep *Deployment) Fill(to *jobstatus.Status) {
 	partitions := dep.consumer.Status()
 	dep.fillSources(to, partitions)
-	for i, o := range dep.plan.Outputs {
-		records, bytes := dep.writer.Written(i)
-		to.Outputs = append(to.Outputs, jobstatus.Output{Output: o.Name, Topic: o.Topic, Records: records, Bytes: bytes})
-	}
+	dep.fillOutputs(to)
 	to.Retries = dep.writer.Stats().Retries()
 	for _, err := range dep.consumer.Outages() {
 		to.Warnings = append(to.Warnings, "sources wait for an unreachable cluster: "+err.Error())
@@ -29,6 +26,18 @@ func (dep *Deployment) Fill(to *jobstatus.Status) {
 	}
 	dep.states.fill(to)
 	dep.deliveries.Fill(to)
+}
+
+func (dep *Deployment) fillOutputs(to *jobstatus.Status) {
+	failures := dep.writer.Failures()
+	for i, o := range dep.plan.Outputs {
+		out := jobstatus.Output{Output: o.Name, Topic: o.Topic}
+		out.Records, out.Bytes = dep.writer.Written(i)
+		if f := failures[i]; f.Err != nil {
+			out.FailingSeconds, out.Error = int64(time.Since(f.Since).Seconds()), f.Err.Error()
+		}
+		to.Outputs = append(to.Outputs, out)
+	}
 }
 
 func (dep *Deployment) fillSources(to *jobstatus.Status, partitions []consumer.PartitionStatus) {
@@ -48,6 +57,8 @@ func (dep *Deployment) fillSources(to *jobstatus.Status, partitions []consumer.P
 			if longest.Err == nil || p.Stall.Since.Before(longest.Since) {
 				longest, longestAt = p.Stall, len(to.Sources)
 			}
+		case p.Stall.Unserved:
+			s.UnservedSeconds = seconds
 		case !p.Stall.Since.IsZero():
 			s.TransactionWaitSeconds = seconds
 		}

@@ -134,7 +134,7 @@ func (a advisor) deletedHistory(
 
 func (a advisor) warnOfUnusedPartitions() {
 	for _, topic := range slices.Sorted(maps.Keys(a.layout.Widths)) {
-		a.status.Warn(fmt.Sprintf("output topic %s has %d partitions, and the job writes to the first %d so that each key "+
+		a.status.Note(fmt.Sprintf("output topic %s has %d partitions, and the job writes to the first %d so that each key "+
 			"stays in its partition; to use all, stop the job, create a savepoint, "+
 			"and start with --from-savepoint and --spread-keys",
 			topic, a.layout.Partitions[topic], a.layout.Widths[topic]))
@@ -143,7 +143,7 @@ func (a advisor) warnOfUnusedPartitions() {
 
 // warnOfCutTimestamps also withdraws the warning once a rebuild has given the job all digits.
 func (a advisor) warnOfCutTimestamps() {
-	report := a.status.Warn
+	report := a.status.WarnUntilWithdrawn
 	if a.layout.Plan.Features()[topology.FeatureMillis] == nil {
 		report = a.status.Withdraw
 	}
@@ -156,7 +156,7 @@ func (a advisor) warnOfCutTimestamps() {
 
 // warnOfLostOrder also withdraws the warning once the lookups keep the order.
 func (a advisor) warnOfLostOrder() {
-	report, g := a.status.Warn, a.settings.Graph
+	report, g := a.status.WarnUntilWithdrawn, a.settings.Graph
 	if plan := a.layout.Plan; plan.Subtasks == 1 || plan.Features()[topology.FeatureKeyOrder] != nil {
 		report = a.status.Withdraw
 	}

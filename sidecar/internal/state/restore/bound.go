@@ -32,7 +32,7 @@ func (f boundFinder) find(
 	}
 	if bound == nil {
 		f.status.SetState(f.status.State(), "finding the offsets of --until "+s.Until+
-			"; an open transaction in the input can delay this, see weir txn list")
+			"; an open transaction in the input can delay this")
 		if bound, err = bounded.Find(ctx, s, f.sources, f.starts); err != nil {
 			return nil, nil, err
 		}

@@ -20,7 +20,7 @@ import (
 )
 
 // wayBackPrefix begins the name of the savepoint that a job keeps before it converts its plan.
-const wayBackPrefix = "upgrade-checkpoint-"
+const wayBackPrefix = checkpoint.UpgradePrefix + "checkpoint-"
 
 // preparedWithin is the age up to which a savepoint of weir upgrade is the way back. That command
 // works beside the running job, whereas the job pauses for a savepoint of its own.

@@ -32,7 +32,7 @@ type column struct {
 func (s *Server) describe() map[string][]description {
 	list := []description{}
 	for _, v := range s.views {
-		d := v.describe()
+		d := s.describeView(v)
 		if !s.opts.ExactlyOnce {
 			d.State, d.Error = "failed", needsExactlyOnce
 		}
@@ -41,7 +41,7 @@ func (s *Server) describe() map[string][]description {
 	return map[string][]description{"views": list}
 }
 
-func (v *view) describe() description {
+func (s *Server) describeView(v *view) description {
 	def, state := v.Schema.View, v.State()
 	d := description{
 		Name: def.Name, Aliases: append([]string{}, def.Aliases...), Topic: def.Topic, Key: v.Schema.Key.Names,
@@ -57,7 +57,7 @@ func (v *view) describe() description {
 	switch version := state.Version; {
 	case version != nil:
 		d.State, d.Warning = "ready", version.Incomplete
-		d.Checkpoint, d.AgeMillis = int64(version.Checkpoint), new(version.Age().Milliseconds())
+		d.Checkpoint, d.AgeMillis = int64(version.Checkpoint), new(s.age(v, version).Milliseconds())
 	case state.Failed:
 		d.State = "failed"
 	case v.started.Load():

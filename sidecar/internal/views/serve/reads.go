@@ -33,7 +33,7 @@ func (s *Server) get(w http.ResponseWriter, q *request, segments []string) error
 	if err != nil {
 		return err
 	}
-	body := appendValue(append(a.head(), `,"row":`...), row)
+	body := appendValue(append(s.head(q.view, a), `,"row":`...), row)
 	send(w, append(body, '}'))
 	return nil
 }
@@ -69,7 +69,7 @@ func (s *Server) getMany(w http.ResponseWriter, q *request) error {
 		}
 		bytes += len(rows[i])
 	}
-	sendRows(w, a, rows, "")
+	sendRows(w, s.head(q.view, a), rows, "")
 	return nil
 }
 
@@ -146,7 +146,7 @@ func (s *Server) list(w http.ResponseWriter, q *request) error {
 	if page.Next != nil {
 		next = token{floor: a.floor(), Scope: q.pageScope(plan), Start: page.Next}.encode()
 	}
-	sendRows(w, a, page.Rows, next)
+	sendRows(w, s.head(q.view, a), page.Rows, next)
 	return nil
 }
 
@@ -154,8 +154,8 @@ func (q *request) pageScope(plan *query.Plan) string {
 	return q.scope(plan.Order.Prefix, plan.Order.Names, plan.Descending)
 }
 
-func sendRows(w http.ResponseWriter, a answer, rows [][]byte, next string) {
-	body := appendArray(append(a.head(), `,"rows":`...), rows)
+func sendRows(w http.ResponseWriter, head []byte, rows [][]byte, next string) {
+	body := appendArray(append(head, `,"rows":`...), rows)
 	body = appendString(body, "next", next)
 	send(w, append(body, '}'))
 }

@@ -109,12 +109,24 @@ type answer struct {
 	behind bool
 }
 
+// age returns how far the rows of a version may be behind. Checkpoints go on while an input is held
+// up, so the age of the checkpoint alone would hide that wait.
+func (s *Server) age(v *view, version *follow.Version) time.Duration {
+	age := version.Age()
+	if s.opts.InputWait != nil {
+		for _, input := range v.Schema.View.Inputs {
+			age = max(age, s.opts.InputWait(input.Source))
+		}
+	}
+	return age
+}
+
 // head returns an unclosed object with the members that all replies have.
-func (a answer) head() []byte {
+func (s *Server) head(v *view, a answer) []byte {
 	b := append(make([]byte, 0, 512), `{"checkpoint":`...)
 	b = strconv.AppendInt(b, int64(a.Checkpoint), 10)
 	b = appendString(b, "epoch", a.Epoch)
-	b = strconv.AppendInt(append(b, `,"age_ms":`...), a.Age().Milliseconds(), 10)
+	b = strconv.AppendInt(append(b, `,"age_ms":`...), s.age(v, a.Version).Milliseconds(), 10)
 	if a.behind {
 		b = append(b, `,"behind":true`...)
 	}

@@ -36,7 +36,9 @@ const changeShare = 4
 type Options struct {
 	Views []viewdef.View
 	Job   commits.Job
-	Kafka kafka.Options
+	// InputWait, unless it is nil, returns how long the input of a source has been held up. It must be cheap.
+	InputWait func(source string) time.Duration
+	Kafka     kafka.Options
 	// Memory is memory.limit, and Files is the limit of open files. Zero means none.
 	Memory int64
 	Files  int

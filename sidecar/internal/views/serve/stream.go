@@ -96,7 +96,7 @@ func (t *stream) advance(a answer) {
 		t.reset(a, "expired")
 	}
 	t.at = token{floor: a.floor(), Scope: scope, Position: a.Mark.Position, Horizon: a.Mark.Horizon}
-	t.sendWithID("checkpoint", t.at.encode(), append(a.head(), '}'))
+	t.sendWithID("checkpoint", t.at.encode(), append(t.server.head(t.request.view, a), '}'))
 }
 
 // replay sends the changes up to v, and reports whether all were still there.

@@ -1,0 +1,16 @@
+package checkpoint
+
+import (
+	"testing"
+	"time"
+)
+
+func TestOnlyBackupsAreNotRoutine(t *testing.T) {
+	older, newest := ScheduledName(time.Unix(1e9, 0)), ScheduledName(time.Unix(2e9, 0))
+	all := []string{older, newest, "upgrade-20260101-abcd", "v1"}
+	for name, want := range map[string]bool{older: true, all[2]: true, newest: false, "v1": false, "": false} {
+		if got := IsRoutine(name, all); got != want {
+			t.Errorf("IsRoutine(%q) is %v", name, got)
+		}
+	}
+}

@@ -1,0 +1,93 @@
+package jobstatus
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/weirstream/weir/internal/broker/subscription"
+)
+
+// inputWaitSeconds is how long input may wait before that is a finding. It leaves room for the
+// samples of a ProgressDetector, so that the verdict changes within a minute.
+const inputWaitSeconds = 45
+
+// ProgressDetector finds a job that has input and does not process it. It judges by the effect, so
+// it needs no list of the causes.
+//
+// The zero value is ready for one attempt. It is not safe for concurrent use.
+type ProgressDetector struct {
+	last progress
+	// since is when the job was first seen with input and with that progress. It is zero without input.
+	since time.Time
+}
+
+// progress changes whenever a job fetches, processes or recomputes a record.
+type progress struct{ fetched, processed, keysLeft int64 }
+
+func progressOf(s *Status) (p progress) {
+	for _, source := range s.Sources {
+		p.fetched += source.Position
+		p.processed += source.Records
+	}
+	for _, o := range s.Operators {
+		p.processed += o.RecordsIn + o.RecordsOut
+		if o.Backfill != nil {
+			p.keysLeft += o.Backfill.KeysLeft
+		}
+	}
+	return p
+}
+
+// Observe takes a completed status of the whole job, and returns Recent.NoProgressSeconds.
+func (d *ProgressDetector) Observe(s *Status) float64 {
+	if s.Waiting() == 0 && !slices.ContainsFunc(s.Sources, func(p SourcePartition) bool { return p.Lag > 0 }) {
+		d.since = time.Time{}
+		return 0
+	}
+	if now := progressOf(s); d.since.IsZero() || now != d.last {
+		d.last, d.since = now, s.Time
+	}
+	return s.Time.Sub(d.since).Seconds()
+}
+
+// InputWaits returns how long the input of each source has been held up, by the source's name in the
+// pipeline. A backlog that the job is working off is not held up.
+func InputWaits(s *Status) map[string]time.Duration {
+	waits, ofJob := map[string]time.Duration{}, int64(recentOf(s).NoProgressSeconds)
+	for _, p := range s.Sources {
+		longest := max(p.TransactionWaitSeconds, p.UnservedSeconds, p.UnavailableSeconds)
+		if p.HighWatermark > p.Position || s.Waiting() > 0 {
+			longest = max(longest, ofJob)
+		}
+		if name := subscription.SourceOf(p.Source); longest > 0 {
+			waits[name] = max(waits[name], time.Duration(longest)*time.Second)
+		}
+	}
+	return waits
+}
+
+// waitingInput finds input that yields no results although checkpoints may complete.
+func waitingInput(s *Status) *Diagnosis {
+	return cmp.Or(openTransaction(s), unservedSource(s), noProgress(s))
+}
+
+// noProgress leaves the cause to the diagnosis. It returns nil if that is a finding of its own.
+func noProgress(s *Status) *Diagnosis {
+	waited := recentOf(s).NoProgressSeconds
+	if waited < inputWaitSeconds {
+		return nil
+	}
+
+	d := &Diagnosis{Level: Degraded, Advice: "weir status --verbose shows where the records wait.",
+		Text: fmt.Sprintf("The job has input, but has processed none of it for %v.", rounded(waited))}
+	switch cause := diagnose(s); cause.Level {
+	case Blocked:
+		return nil
+	case Degraded:
+		d.Text, d.Advice, d.Node = d.Text+" "+cause.Text, cmp.Or(cause.Advice, d.Advice), cause.Node
+	case Healthy:
+	}
+	return d
+}

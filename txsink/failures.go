@@ -1,0 +1,36 @@
+package txsink
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+)
+
+// Failure describes writes that keep failing. The zero value means that writes succeed.
+type Failure struct {
+	Since time.Time
+	// Err names the partition and its last failure. It quotes no record.
+	Err error
+}
+
+// Failures returns the longest failure among the partitions of each output, in the order of
+// WriterOptions.Outputs. Any goroutine may call it.
+func (w *Writer) Failures() []Failure {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	all := make([]Failure, len(w.opts.Outputs))
+	for _, p := range w.parts {
+		longest := &all[p.output]
+		if !p.refusedSince.IsZero() && (longest.Err == nil || p.refusedSince.Before(longest.Since)) {
+			*longest = Failure{p.refusedSince, fmt.Errorf("partition %d: %w", p.tp.Partition, w.refusalOf(p))}
+		}
+	}
+	return all
+}
+
+// refusalOf returns why a partition takes no writes. The caller holds the writer's lock.
+func (w *Writer) refusalOf(p *partition) error {
+	_, _, noLeader := w.cluster.Leader(p.tp.Topic, p.tp.Partition)
+	return cmp.Or(p.refusal, noLeader, errNoAnswer)
+}
