@@ -37,7 +37,8 @@ func newStatus() *cobra.Command {
 --address or --http-listen, else http.listen of the pipeline file or WEIR__HTTP__LISTEN, else the default. The exit status
 is 0 if the job responds, whatever its state, and 1 otherwise.
 
---verbose adds transactions, retries, older failures, and the counters of each step.
+The status of a healthy job has at most 24 lines, so a total may replace a long table.
+--verbose shows all tables, and adds transactions, retries, older failures, and the counters of each step.
 Retries are Kafka requests that were sent again. A few are normal, such as COORDINATOR_LOAD_IN_PROGRESS (14) and
 COORDINATOR_NOT_AVAILABLE (15) while a coordinator starts. A key has several state entries if the operator stores several
 values for it, as count_distinct does.

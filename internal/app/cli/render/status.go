@@ -74,7 +74,11 @@ func problems(line func(name, format string, args ...any), sc Screen, s jobstatu
 		line("failure", "%s ago, attempt %d, %s: %s", age(s, f.Time), f.Attempt, f.Cause, f.Error)
 	}
 	for _, warning := range s.Warnings {
-		line("warning", "%s", sc.Paint(Yellow, warning))
+		if slices.Contains(s.PastWarnings, warning) {
+			line("note", "%s", warning)
+		} else {
+			line("warning", "%s", sc.Paint(Yellow, warning))
+		}
 	}
 	for _, text := range outageLines(sc, s) {
 		line("service", "%s", text)

@@ -12,26 +12,29 @@ import (
 )
 
 // Summary writes the verdict on a job, whatever needs attention, and what the job has read and
-// written. before is an earlier status for rates, or nil.
+// written. It fits a healthy job on one screen. before is an earlier status for rates, or nil.
 func Summary(w io.Writer, sc Screen, s jobstatus.Status, before *jobstatus.Status) error {
-	var b strings.Builder
-	line := lines(&b)
-	heading(&b, sc, s)
-	backlog(line, s)
+	var head, details strings.Builder
+	line := lines(&head)
+	heading(&head, sc, s)
 	line("checkpoint", "%s", committedText(s))
 	if s.SavepointSchedule != nil {
 		line("savepoints", "%s", scheduleText(sc, s.SavepointSchedule))
 	}
+
+	line = lines(&details)
+	backlog(line, s)
 	throttles(line, s)
 	s.Failures = recentFailures(s)
+	s.Inputs = slices.DeleteFunc(slices.Clone(s.Inputs), func(r jobstatus.InputRisk) bool { return r.Routine })
 	problems(line, sc, s)
-	err := tables(&b, memberRows(s), sourceRows(s, before), outputRows(s, before), deliveryRows(s),
-		storedRows(s), diskRows(fullestDisks(s.Disks)))
-	if err != nil {
-		return err
+
+	p := page{head: head.String(), tables: summaryTables(s, before)}
+	p.details = slices.Collect(strings.Lines(details.String()))
+	if jobstatus.VerdictOf(&s).Level == jobstatus.Healthy {
+		p.fit()
 	}
-	_, err = io.WriteString(w, b.String())
-	return err
+	return p.write(w)
 }
 
 // lines returns a function that writes a name and a text as one line.
@@ -91,7 +94,8 @@ func committedText(s jobstatus.Status) string {
 		return "none committed yet"
 	case c == nil: // a job that is starting has not asked Kafka yet
 		return "the last one is not known yet"
-	case c.IdleAt.IsZero() || len(s.Checkpoints.InProgress) > 0: // IdleAt stays until the next commit
+	case c.IdleAt.IsZero() || len(s.Checkpoints.InProgress) > 0, // IdleAt stays until the next commit
+		len(jobstatus.InputWaits(&s)) > 0:
 		return fmt.Sprintf("%d committed %s ago", c.ID, age(s, c.Time))
 	default:
 		return fmt.Sprintf("%d committed %s ago, no input since then", c.ID, age(s, c.Time))

@@ -1,6 +1,7 @@
 package render
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -69,7 +70,10 @@ func TestEveryOtherVerdictComesWithItsReason(t *testing.T) {
 			findings := []jobstatus.Finding{{Diagnosis: jobstatus.Diagnosis{Text: "why"}}}
 			s.Verdict = &jobstatus.Verdict{Summary: "is as the server says", Findings: findings}
 		}},
-		{warned, "broker gone", func(s *jobstatus.Status) { s.Failures[0].Time = s.Time }},
+		{warned, "broker gone", func(s *jobstatus.Status) {
+			s.Failures[0].Time = s.Time.Add(-time.Minute)
+			s.Failures = slices.Repeat(s.Failures, 3)
+		}},
 		{warned, "why", func(s *jobstatus.Status) { s.Warnings = []string{"why"} }},
 		{warned, "why", func(s *jobstatus.Status) { s.Notices = []jobstatus.Notice{{Text: "why", Warning: true}} }},
 		{warned, "why", func(s *jobstatus.Status) { s.Members = []jobstatus.Member{{LeftOut: "why"}} }},
