@@ -36,6 +36,11 @@
 // go back to an earlier one. Within three minutes, each key must reach its last step. The job has
 // then settled, and the next steps start from the rows that it has chosen.
 //
+// # The verdict
+//
+// No instance may call the job healthy while a readable record has waited a minute for the job's
+// commit. At the end of a life, each instance must call it healthy.
+//
 // # Extending it
 //
 //   - A query is an entry of queries, with its SQL and a function that gives its steps.

@@ -90,12 +90,14 @@ func run(t *testing.T, text string, counts map[string]int) {
 
 	virtual.Test(t, func(t *testing.T) {
 		l := newLife(t, operations[0], counts)
+		defer l.watchVerdicts()()
 		for _, o := range operations[1:] {
 			performed = append(performed, o.line)
 			t.Log(time.Now().UTC().Format(time.TimeOnly), o.line)
 			counts[o.name]++
 			l.perform(o)
 		}
+		l.awaitHealthy()
 		for _, o := range l.outputs {
 			counts["checked records"] += o.checked
 		}
