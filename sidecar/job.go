@@ -214,7 +214,7 @@ func (j *Job) run(ctx context.Context) (err error) {
 	ctx, cancel := j.boundStop(ctx)
 	defer cancel()
 	for _, w := range j.settings.Warnings {
-		j.status.WarnUntilWithdrawn(w)
+		j.status.Warn(w)
 	}
 	for _, advice := range j.settings.Advice {
 		j.settings.Logger.Info(advice)

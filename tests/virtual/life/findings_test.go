@@ -123,7 +123,7 @@ func TestAnAgedSavepointOfAnUpgradeIsNoFinding(t *testing.T) {
 }
 
 func TestAJobThatHasRecoveredIsHealthy(t *testing.T) {
-	live(t, "instances=3 parallelism=2 totals=90 windows=90 enriched=90 located=90 regions=90", func(l *life) {
+	live(t, "instances=3 parallelism=2 totals=90 windows=90 charged=100 mailed=90", func(l *life) {
 		l.continueWith("kill instance=1 count=10\nsettle")
 		l.awaitVerdict(15*time.Second, admin.VerdictHealthy)
 		if text := l.statusText(); strings.Count(text, "\n") > 24 {
@@ -167,8 +167,8 @@ func (l *life) warningsDuring(do func()) string {
 
 func TestAPlannedRollLogsNoWarning(t *testing.T) {
 	for _, instances := range []int{1, 3} {
-		live(t, fmt.Sprintf("instances=%d totals=90 windows=90", instances), func(l *life) {
-			for _, roll := range []string{"roll", "edit totals=70", "upgrade totals=80"} {
+		live(t, fmt.Sprintf("instances=%d totals=90 windows=90 mailed=90", instances), func(l *life) {
+			for _, roll := range []string{"roll", "edit mailed=70", "upgrade mailed=80"} {
 				if got := l.warningsDuring(func() { l.continueWith("trade count=5\n" + roll + "\nsettle") }); got != "" {
 					l.t.Errorf("%s of %d instances has logged:\n%s", roll, instances, got)
 				}
