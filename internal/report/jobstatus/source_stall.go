@@ -35,7 +35,8 @@ func openTransaction(s *Status) *Diagnosis {
 	if p.TransactionWaitSeconds < stallSeconds || s.Bounded == nil && p.TransactionWaitSeconds < inputWaitSeconds {
 		return nil
 	}
-	return &Diagnosis{Level: Degraded, Advice: "Let its producer commit or abort. The brokers abort it at the producer's transaction.timeout.ms.",
+	return &Diagnosis{Level: Degraded,
+		Advice: "Let its producer commit or abort. The brokers abort it at the producer's transaction.timeout.ms.",
 		Text: fmt.Sprintf("Partition %d of %s has waited at offset %d for an open transaction for %v.",
 			p.Partition, p.Topic, p.Position, rounded(float64(p.TransactionWaitSeconds)))}
 }

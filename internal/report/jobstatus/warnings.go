@@ -41,7 +41,8 @@ func (s *Status) addWarnings(of *Status) {
 			s.Warnings = append(slices.Clip(s.Warnings), w)
 		}
 	}
-	s.PastWarnings = slices.DeleteFunc(slices.Clone(s.Warnings), func(w string) bool { return slices.Contains(present, w) })
+	isPresent := func(w string) bool { return slices.Contains(present, w) }
+	s.PastWarnings = slices.DeleteFunc(slices.Clone(s.Warnings), isPresent)
 }
 
 // throttleMemory is how long a quota is a finding after its last wait.

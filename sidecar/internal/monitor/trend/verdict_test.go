@@ -108,6 +108,7 @@ func enters(state jobstatus.State) step { return func(s *jobstatus.Status) { s.S
 func reads(partition int) step {
 	return func(s *jobstatus.Status) {
 		p := &s.Clocks[0].Partitions[partition]
+		s.Operators[0].RecordsIn++
 		p.Greatest = jobstatus.WatermarkOf(time.Now().UnixMilli())
 		p.Watermark = jobstatus.WatermarkOf(time.Now().UnixMilli() - 1000)
 	}
@@ -275,6 +276,7 @@ func TestWatermarkMustNotFallBehind(t *testing.T) {
 	advances := func(partition int, d time.Duration) step {
 		return func(s *jobstatus.Status) {
 			p := &s.Clocks[0].Partitions[partition]
+			s.Operators[0].RecordsIn++
 			p.Greatest = jobstatus.WatermarkOf(p.Greatest.Time.Add(d).UnixMilli())
 			p.Watermark = jobstatus.WatermarkOf(p.Watermark.Time.Add(d).UnixMilli())
 		}
