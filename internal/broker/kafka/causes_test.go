@@ -10,8 +10,9 @@ import (
 
 func TestOnlyADenialIsBlamedOnAnACL(t *testing.T) {
 	denied := &Error{Op: "read the settings", Code: ErrTopicDenied}
-	for _, err := range []error{nil, denied, context.DeadlineExceeded, &brokerError{"k1:9092", syscall.ECONNRESET}} {
-		if got := WhyNoSettings(err); strings.Contains(got, "ACL") != (err == error(denied)) { //nolint:errorlint // identity
+	reset := &brokerError{"k1:9092", syscall.ECONNRESET}
+	for err, blamed := range map[error]bool{denied: true, nil: false, context.DeadlineExceeded: false, reset: false} {
+		if got := WhyNoSettings(err); strings.Contains(got, "ACL") != blamed {
 			t.Errorf("%v is explained as %q", err, got)
 		}
 	}
