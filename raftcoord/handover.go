@@ -41,6 +41,7 @@ func (n *Node) transfer(ctx context.Context, successors []raft.Server) error {
 	if n.raft.State() != raft.Leader {
 		return ErrNotLeader
 	}
+	n.transferred.Store(new(time.Now()))
 	failed := []error{ErrHandOver}
 	for _, s := range successors {
 		err := n.request(ctx, func() raft.Future { return n.raft.LeadershipTransferToServer(s.ID, s.Address) })

@@ -69,7 +69,7 @@ func (n *Node) ask(ctx context.Context, hostPort string, q question) (reply, err
 	if err := conn.SetDeadline(time.Now().Add(askTimeout)); err != nil {
 		return reply{}, err
 	}
-	n.stops.meet(conn.Peer())
+	n.stream.meet(conn.Peer())
 	q.Silent, q.Stopping = n.silenceFor(conn.Peer()), q.Stopping && conn.Peer().Level >= peer.LevelStopping
 	if err := writeMessage(conn, q); err != nil {
 		return reply{}, fmt.Errorf("peer %s: %w", hostPort, err)
@@ -106,7 +106,7 @@ func (n *Node) answer(conn *peer.Conn) {
 	}
 	n.addresses.hear(raft.ServerID(q.Server), conn.Peer().Address)
 	n.contact.hear(q.Silent)
-	n.stops.meet(conn.Peer())
+	n.stream.meet(conn.Peer())
 	if q.Stopping {
 		n.stops.note(raft.ServerID(q.Server), conn.Peer())
 	}

@@ -8,6 +8,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
@@ -50,11 +51,12 @@ func (s *slogSink) Accept(name string, level hclog.Level, msg string, args ...an
 }
 
 // expects reports whether an argument of Raft's log shows that nothing has failed: this server is
-// shutting down, or the argument names a server that has stopped gracefully.
+// shutting down or handing over, or the argument names a server that has stopped gracefully.
 func (n *Node) expects(arg any) bool {
 	switch arg := arg.(type) {
-	case raft.Server:
-		return n.StoppedGracefully(instanceOf(arg.ID))
+	case raft.Server: // a transfer of the leadership ends the replication to each follower with an error
+		began := n.transferred.Load()
+		return began != nil && time.Since(*began) < n.opts.Heartbeat || n.StoppedGracefully(instanceOf(arg.ID))
 	case raft.ServerID:
 		return n.StoppedGracefully(instanceOf(arg))
 	case raft.ServerAddress:

@@ -50,6 +50,8 @@ type Node struct {
 	answering *semaphore.Weighted
 	stopping  atomic.Bool
 	admitting chan struct{}
+	// transferred is when the last transfer of the leadership began, or nil.
+	transferred atomic.Pointer[time.Time]
 	// succeeding is held during fast failover; see succeed.
 	succeeding sync.Mutex
 	// leading receives Raft's notifications of leadership changes.

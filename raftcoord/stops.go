@@ -50,13 +50,34 @@ func (p *plannedStops) note(id raft.ServerID, from peer.Hello) {
 }
 
 // meet takes the hello of any connection. Another process of an instance ends the excuse of that
-// instance, so that a crash of the new process is reported.
-func (p *plannedStops) meet(hello peer.Hello) {
+// instance, so that a crash of the new process is reported. meet returns the process that is replaced, or "".
+func (p *plannedStops) meet(hello peer.Hello) (replaced string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	maps.DeleteFunc(p.byServer, func(_ raft.ServerID, s plannedStop) bool {
-		return s.from.Process != hello.Process && (s.from.Instance == hello.Instance || s.from.Address == hello.Address)
-	})
+	for id, s := range p.byServer {
+		if s.from.Process != hello.Process && (s.from.Instance == hello.Instance || s.from.Address == hello.Address) {
+			delete(p.byServer, id)
+			replaced = s.from.Process
+		}
+	}
+	return replaced
+}
+
+// meet is plannedStops.meet. Raft's pool may still hold connections to the replaced process, so meet
+// marks those.
+func (s *stream) meet(hello peer.Hello) {
+	replaced := s.stops.meet(hello)
+	if replaced == "" {
+		return
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for c := range s.mu.dialled {
+		if c.process == replaced {
+			c.obsolete.Store(true)
+		}
+	}
 }
 
 // has reports whether a valid announcement comes from a process that matches.

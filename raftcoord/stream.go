@@ -8,6 +8,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -65,7 +66,7 @@ func newStream(p *peer.Node, server raft.ServerID, addresses *addressBook, clust
 // handle is the peer.Node's handler of incoming connections: it lasts as long as the connection.
 func (s *stream) handle(conn *peer.Conn) {
 	refuse := func(err error) { conn.Refuse(peer.ReasonFrame, err) }
-	s.stops.meet(conn.Peer())
+	s.meet(conn.Peer())
 	c := newAcceptedConn(conn, refuse)
 	c.left = func() bool { return s.stops.hasInstance(conn.Peer().Instance) }
 	s.accepted(c, true) // before the cluster is looked at: drain must not miss it
@@ -182,7 +183,10 @@ func (s *stream) Dial(address raft.ServerAddress, timeout time.Duration) (net.Co
 	if err != nil {
 		return nil, err
 	}
-	c := &dialledConn{conn, s}
+	c := &dialledConn{Conn: conn, of: s}
+	if remote, ok := conn.(*peer.Conn); ok {
+		c.process = remote.Peer().Process
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.mu.dialled == nil {
@@ -222,7 +226,7 @@ func (s *stream) call(server raft.ServerID, hostPort string, timeout time.Durati
 	if err != nil {
 		return nil, err
 	}
-	s.stops.meet(conn.Peer())
+	s.meet(conn.Peer())
 	if err := s.introduce(conn, server, timeout); err != nil {
 		return nil, errors.Join(fmt.Errorf("server %s: %w", server, err), conn.Close())
 	}
@@ -250,6 +254,16 @@ func (s *stream) introduce(conn net.Conn, to raft.ServerID, timeout time.Duratio
 type dialledConn struct {
 	net.Conn
 	of *stream
+	// process is that of the peer. obsolete is true once it has stopped gracefully and has a successor.
+	process  string
+	obsolete atomic.Bool
+}
+
+func (c *dialledConn) Write(p []byte) (int, error) {
+	if c.obsolete.Load() {
+		return 0, net.ErrClosed
+	}
+	return c.Conn.Write(p)
 }
 
 func (c *dialledConn) Close() error {
