@@ -158,6 +158,9 @@ func (f *follower) afterDisconnect(ctx context.Context, leader string, err error
 	if f.current().over() {
 		return nil // it may not have begun to coordinate
 	}
+	if errors.Is(err, errAnother) && (f.node.opts.Host.Settled() || f.node.raft.StoppedGracefully(leader)) {
+		return nil // the coordinator has handed over on purpose, and the run is still closing
+	}
 	f.node.log().Warn("lost the connection to the coordinator; waiting for a new one", "instance", leader, "because", err)
 	f.node.opts.Status.SetState(jobstatus.Recovering, "lost the connection to the coordinator; waiting for a new one")
 	return nil
