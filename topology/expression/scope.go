@@ -93,13 +93,13 @@ type Program struct {
 	// names are the names that the machine needs, with how each is had from a record.
 	names   []binding
 	literal bool
-	// inputs are the result of Inputs.
+	// inputs are the fields and attributes of the record that the expression reads.
 	inputs []string
 	// objects are the known objects in the result; see Objects.
 	objects map[string]row.Schema
 	// decimals is true if a part of the expression is a decimal.
 	decimals bool
-	// timesAsText is the result of ComparesTimesAsText.
+	// timesAsText is true if the program compares the texts of times that may have different forms.
 	timesAsText bool
 	// legacy is the program under the legacy rules, and isLegacy marks that one; see Legacy.
 	legacy                 *Program
@@ -116,7 +116,8 @@ func (p *Program) UsesDecimals() bool { return p.decimals }
 // Type returns the static type of the result.
 func (p *Program) Type() row.Type { return p.result }
 
-// StaticType is Type with more detail, and nil for a nil program. It is for Weir's compiler.
+// StaticType returns the type of the result in the detail that the type checker knows, or nil for a
+// nil program. It is for Weir's compiler.
 func (p *Program) StaticType() *scalar.Type {
 	if p == nil {
 		return nil
@@ -138,7 +139,7 @@ func (p *Program) Names() (names []string) {
 	return names
 }
 
-// Constant says whether the expression names nothing of the record.
+// Constant reports whether the expression names nothing of the record.
 func (p *Program) Constant() bool { return p.literal }
 
 // attributes are the names that every record has, with their types.
@@ -367,7 +368,8 @@ func misjudged(n ast.Node) bool {
 	return false
 }
 
-// passesOn says whether the result of an operator has a type that follows from those of its operands.
+// passesOn reports whether the result of an operator has a type that follows from those of its
+// operands.
 func passesOn(operator string) bool { return slices.Contains([]string{"+", "-", "*", "??"}, operator) }
 
 // certain are the functions whose results have one type, whatever they are given.

@@ -15,7 +15,8 @@ import (
 // Branches are the declared branches of an operator.
 type Branches []verb.Arg
 
-// side returns record.Record.Side for a branch, and reports whether the branch is declared.
+// side returns the number that marks the records of a branch, and reports whether the branch is
+// declared.
 func (b Branches) side(name string) (uint8, bool) {
 	if name == "" {
 		return 0, true
@@ -44,8 +45,8 @@ func (b Branches) Check(results []invoke.Result) error {
 	return nil
 }
 
-// Emit is Record for an operator with key. The result gets the due time of c, so that the result of a
-// late record is not late.
+// Emit adds a checked result of an operator with key. The result gets the due time of c, so that
+// the result of a late record is not late.
 func (b Branches) Emit(c *keyed.Call, cause *record.Record, result *invoke.Result) {
 	r := b.Record(c.Batch, cause, result)
 	r.Timestamp = c.Time

@@ -205,7 +205,7 @@ func (h *retracting) read(r *record.Record, value []byte) error {
 	return h.identify()
 }
 
-// readChanged is read for a row that is about to be counted. A typed row needs no JSON yet if its rank
+// readChanged reads a row that is about to be counted. A typed row needs no JSON yet if its rank
 // shows that the change will be deferred.
 func (h *retracting) readChanged(r *record.Record, value []byte) error {
 	if err := h.readRank(r, value); err != nil {
@@ -291,7 +291,8 @@ func (h *retracting) readList() (below bool, err error) {
 	return h.scanList()
 }
 
-// scanList is readList without the deferred changes.
+// scanList lists the best rows in the tree, and ignores the deferred changes. It reports whether
+// the current change is below all of them.
 func (h *retracting) scanList() (below bool, err error) {
 	h.limit.forget()
 	err = h.tree.Scan(nil, func(e btree.Entry) (bool, error) {
