@@ -49,6 +49,9 @@ type Options struct {
 	// DiskTimeout is how long a write to the log may take before the disk counts as hung; 10 s where zero.
 	DiskTimeout time.Duration
 	Logger      *slog.Logger
+	// IsGraceful reports whether the cause with which the context of Run has ended is a planned stop.
+	// The other instances log no warnings about such a stop. If it is nil, every cause is.
+	IsGraceful func(cause error) bool
 }
 
 func (o Options) withDefaults() Options {

@@ -104,8 +104,14 @@ func (p *plannedStops) hasAddress(hostPort string) bool {
 // and has not started again since.
 func (n *Node) StoppedGracefully(instance string) bool { return n.stops.hasInstance(instance) }
 
-// announceStop tells the other servers that this one stops, while leave runs.
+// announceStop tells the other servers that this one stops, while leave runs. If a failure has
+// ended ctx, it only calls leave.
 func (n *Node) announceStop(ctx context.Context, leave func()) {
+	if n.opts.IsGraceful != nil && !n.opts.IsGraceful(context.Cause(ctx)) {
+		leave()
+		return
+	}
+
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), min(n.opts.Heartbeat, maxAnnounceTime))
 	defer cancel()
 	var telling sync.WaitGroup

@@ -1,5 +1,10 @@
 package cluster
 
+import (
+	"context"
+	"errors"
+)
+
 // Outcomes of a graceful shutdown. EndingDrained is also that of a single-instance job.
 const (
 	EndingDrained   = "the last checkpoint is committed"
@@ -14,3 +19,9 @@ type gracefulStop string //nolint:errname // it ends a group as an error does, a
 
 // Error returns the outcome.
 func (e gracefulStop) Error() string { return string(e) }
+
+// isGraceful reports whether the cause that ends a Node is a graceful stop or a cancellation.
+func isGraceful(cause error) bool {
+	var stopped gracefulStop
+	return errors.As(cause, &stopped) || errors.Is(cause, context.Canceled)
+}

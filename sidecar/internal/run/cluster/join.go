@@ -51,7 +51,7 @@ func raftOptions(node Options, port *peer.Node) raftcoord.Options {
 	job, s := node.Settings, node.Settings.Cluster
 	o := raftcoord.Options{
 		Job: job.Job, Peer: port, Dir: s.Dir, Peers: s.Peers, DNS: s.DNS, Expect: s.Expect,
-		Heartbeat: s.Heartbeat, Election: s.Election, Lease: s.Lease, Logger: job.Logger,
+		Heartbeat: s.Heartbeat, Election: s.Election, Lease: s.Lease, Logger: job.Logger, IsGraceful: isGraceful,
 	}
 	if s.Ephemeral {
 		o.Group = rendezvous.New(rendezvous.Options{
