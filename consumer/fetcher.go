@@ -149,7 +149,7 @@ func (f *fetcher) wanted() (parts []*partition, paused bool) {
 			continue
 		}
 		if p.lacksRoom() || p.rest != nil || p.flow.stopped() {
-			p.stats.stall.Store(nil) // no response would end it
+			p.notePause()
 			paused = true
 			continue
 		}

@@ -37,6 +37,16 @@ func (p *partition) noteResponse(got *wire.Fetched, moved bool) {
 	}
 }
 
+// notePause updates the stall of a partition that is left out of a fetch. No response would end a
+// stall, so notePause ends it. Only the wait for a transaction outlasts backpressure, because a busy
+// job pauses all the time and would never report that wait.
+func (p *partition) notePause() {
+	s := p.stats.stall.Load()
+	if s != nil && (s.Err != nil || s.Unserved || p.flow.stopped()) {
+		p.stats.stall.Store(nil)
+	}
+}
+
 // overdueAfter is how much longer than its wait a fetch may take before it counts as overdue.
 const overdueAfter = time.Second
 

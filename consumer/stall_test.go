@@ -11,6 +11,17 @@ import (
 	"github.com/weirstream/weir/tests/virtual"
 )
 
+func TestOnlyTheWaitForATransactionOutlastsBackpressure(t *testing.T) {
+	for stall, lasts := range map[*Stall]bool{{}: true, {Unserved: true}: false, {Err: sarama.ErrUnknown}: false} {
+		var p partition
+		p.stats.stall.Store(stall)
+		p.notePause()
+		if got := p.stats.stall.Load(); (got == stall) != lasts {
+			t.Errorf("the stall %+v is %+v after a pause", *stall, got)
+		}
+	}
+}
+
 func TestAPartitionIsStalledWhileItsFetchesFail(t *testing.T) {
 	virtual.Test(t, func(t *testing.T) {
 		f := newFixture(t)
