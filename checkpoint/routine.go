@@ -1,12 +1,16 @@
 package checkpoint
 
 import (
+	"regexp"
 	"slices"
-	"strings"
 )
 
 // UpgradePrefix begins the name of a savepoint that an upgrade has taken.
 const UpgradePrefix = "upgrade-"
+
+// upgradeName matches the names that weir upgrade gives, and those that a job gives before it
+// converts its plan. A user's savepoint may have the same prefix.
+var upgradeName = regexp.MustCompile(`^` + UpgradePrefix + `(\d{8}-\d{6}-[a-z2-7]{4}|checkpoint-\d+-[0-9a-f]{8})$`)
 
 // IsRoutine reports whether Weir took a savepoint by itself and expects it to outlive its input. The
 // newest scheduled savepoint is not routine, because it is the job's backup. all has the names of
@@ -15,5 +19,5 @@ func IsRoutine(name string, all []string) bool {
 	if IsScheduled(name) {
 		return slices.ContainsFunc(all, func(other string) bool { return IsScheduled(other) && other > name })
 	}
-	return IsAutomatic(name) || strings.HasPrefix(name, UpgradePrefix)
+	return IsAutomatic(name) || upgradeName.MatchString(name)
 }
