@@ -214,7 +214,7 @@ func (j *Job) run(ctx context.Context) (err error) {
 	ctx, cancel := j.boundStop(ctx)
 	defer cancel()
 	for _, w := range j.settings.Warnings {
-		j.status.Warn(w)
+		j.status.WarnUntilWithdrawn(w)
 	}
 	for _, advice := range j.settings.Advice {
 		j.settings.Logger.Info(advice)

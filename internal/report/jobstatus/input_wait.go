@@ -42,7 +42,8 @@ func progressOf(s *Status) (p progress) {
 
 // Observe takes a completed status of the whole job, and returns Recent.NoProgressSeconds.
 func (d *ProgressDetector) Observe(s *Status) float64 {
-	if s.Waiting() == 0 && !slices.ContainsFunc(s.Sources, func(p SourcePartition) bool { return p.Lag > 0 }) {
+	isReadable := func(p SourcePartition) bool { return p.Lag > 0 && p.TransactionWaitSeconds == 0 }
+	if s.Waiting() == 0 && !slices.ContainsFunc(s.Sources, isReadable) {
 		d.since = time.Time{}
 		return 0
 	}
@@ -70,7 +71,10 @@ func InputWaits(s *Status) map[string]time.Duration {
 
 // waitingInput finds input that yields no results although checkpoints may complete.
 func waitingInput(s *Status) *Diagnosis {
-	return cmp.Or(openTransaction(s), unservedSource(s), noProgress(s))
+	if hasHangingTransaction(s) {
+		return openTransaction(s)
+	}
+	return cmp.Or(unservedSource(s), noProgress(s))
 }
 
 // noProgress leaves the cause to the diagnosis. It returns nil if that is a finding of its own.
@@ -89,5 +93,22 @@ func noProgress(s *Status) *Diagnosis {
 		d.Text, d.Advice, d.Node = d.Text+" "+cause.Text, cmp.Or(cause.Advice, d.Advice), cause.Node
 	case Healthy:
 	}
+	if w := waitBehindPause(s); w != nil {
+		d.Text += " " + w.Text
+	}
 	return d
+}
+
+// waitBehindPause returns the wait of the first operator that reads a paused partition, or nil.
+func waitBehindPause(s *Status) *Wait {
+	isPaused := func(source string) bool {
+		c := s.clock(source)
+		return c != nil && slices.ContainsFunc(c.Partitions, func(p PartitionClock) bool { return p.Paused })
+	}
+	for _, o := range s.Operators {
+		if o.Wait != nil && slices.ContainsFunc(o.Sources, isPaused) {
+			return o.Wait
+		}
+	}
+	return nil
 }

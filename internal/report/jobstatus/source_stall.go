@@ -1,6 +1,9 @@
 package jobstatus
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // stallSeconds is the shortest failure of a broker that is diagnosed. A leader change takes less.
 const stallSeconds = 10
@@ -39,6 +42,16 @@ func openTransaction(s *Status) *Diagnosis {
 		Advice: "Let its producer commit or abort. The brokers abort it at the producer's transaction.timeout.ms.",
 		Text: fmt.Sprintf("Partition %d of %s has waited at offset %d for an open transaction for %v.",
 			p.Partition, p.Topic, p.Position, rounded(float64(p.TransactionWaitSeconds)))}
+}
+
+// hangingTransactionSeconds is the wait from which an open transaction is more than a warning. A
+// sound producer, such as a Flink job, keeps each transaction open for a whole checkpoint interval.
+const hangingTransactionSeconds = 600
+
+func hasHangingTransaction(s *Status) bool {
+	return slices.ContainsFunc(s.Sources, func(p SourcePartition) bool {
+		return p.TransactionWaitSeconds >= hangingTransactionSeconds
+	})
 }
 
 func unservedSource(s *Status) *Diagnosis {

@@ -140,6 +140,9 @@ func findings(s *Status) (all []Finding) {
 	if len(all) == 0 { // a warning often repeats another finding
 		add(VerdictWarning, firstWarning(s))
 	}
+	if !hasHangingTransaction(s) {
+		add(VerdictWarning, openTransaction(s))
+	}
 	add(VerdictWarning, missingMembers(s))
 	add(VerdictWarning, impairedMembers(s))
 	add(VerdictRetrying, waitingRetries(s)) // it is routine, so it must hide no other finding
@@ -172,6 +175,9 @@ const (
 	commitIntervals, commitGraceSeconds = 3, 30
 	// failureLoop is the number of recent failures from which they are a finding.
 	failureLoop = 3
+	// failureWindow is the time in which the failures of a job that commits in between are counted. It
+	// is that of the alert WeirAttemptsFailing.
+	failureWindow = 15 * time.Minute
 )
 
 // hasCommitted reports whether the current attempt has committed a checkpoint.
@@ -228,13 +234,13 @@ func failingAttempts(s *Status) *Diagnosis {
 		committed = c.Time
 	}
 
-	failures := slices.DeleteFunc(recentFailures(s), func(f Failure) bool { return f.Time.Before(committed) })
+	failures := slices.DeleteFunc(failuresWithin(s, Recently), func(f Failure) bool { return f.Time.Before(committed) })
 	if len(failures) < failureLoop {
 		return nil
 	}
 	return &Diagnosis{Level: Blocked, Text: "Attempts keep failing: " + quoted(failures[len(failures)-1].Error)}
 }
 
-func recentFailures(s *Status) []Failure {
-	return slices.DeleteFunc(slices.Clone(s.Failures), func(f Failure) bool { return s.Time.Sub(f.Time) > Recently })
+func failuresWithin(s *Status, window time.Duration) []Failure {
+	return slices.DeleteFunc(slices.Clone(s.Failures), func(f Failure) bool { return s.Time.Sub(f.Time) > window })
 }

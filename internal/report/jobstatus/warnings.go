@@ -49,10 +49,11 @@ func (s *Status) addWarnings(of *Status) {
 const throttleMemory = time.Minute
 
 func operationWarnings(s *Status) (texts []string) {
-	if failures := recentFailures(s); len(failures) >= failureLoop { // the job recovers from fewer by design
+	failures := failuresWithin(s, failureWindow)
+	if len(failures) >= failureLoop && len(failuresWithin(s, Recently)) > 0 { // the job recovers from fewer by design
 		last := failures[len(failures)-1]
 		texts = append(texts, fmt.Sprintf("%d attempts have failed within %v, the last one %v ago: %s",
-			len(failures), rounded(Recently.Seconds()), rounded(s.Time.Sub(last.Time).Seconds()), last.Error))
+			len(failures), rounded(failureWindow.Seconds()), rounded(s.Time.Sub(last.Time).Seconds()), last.Error))
 	}
 	for _, m := range s.Members {
 		if m.LeftOut != "" && !m.Unable { // impairedMembers has the others

@@ -73,7 +73,7 @@ func TestAnOpenTransactionIsAFinding(t *testing.T) {
 	live(t, "instances=3 totals=90 charged=100", func(l *life) {
 		l.viewAge("totals") // the first read makes the instance follow the commits
 		txn := l.broker.Transactional("upstream").Begin().Write(orders, kafkatest.Record{Partition: 1, Value: []byte("{}")})
-		l.awaitVerdict(time.Minute, "input_waiting", "Partition 1 of orders", "open transaction")
+		l.awaitVerdict(time.Minute, admin.VerdictWarning, "Partition 1 of orders", "open transaction")
 		if blocked, other := l.viewAge("totals"), l.viewAge("charged"); blocked < 40*time.Second || other > 5*time.Second {
 			l.t.Errorf("the view of the orders is %v old, and that of the fees %v", blocked, other)
 		}

@@ -77,6 +77,7 @@ func (l *life) repair(o operation, r repair, args ...string) {
 		return
 	}
 
+	l.repaired = true
 	l.letters.mayRepeat = r.rollsBack
 	var reply struct{ Decisions []decision }
 	l.decode(command, &reply)

@@ -84,6 +84,7 @@ func (t *Tracker) SetState(s jobstatus.State, reason string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.mu.state, t.mu.reason, t.mu.cause = s, reason, nil
+	t.warnings.setState(s)
 }
 
 // SetCause is SetState with an error as the reason. Use it for every error that an attempt may have
@@ -93,6 +94,7 @@ func (t *Tracker) SetCause(s jobstatus.State, cause error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.mu.state, t.mu.reason, t.mu.cause = s, reason, cause
+	t.warnings.setState(s)
 }
 
 // State returns the state of the instance.

@@ -21,22 +21,29 @@ type warnings struct {
 	logger *slog.Logger
 	mu     sync.Mutex
 	kept   []warning
+	// running is true while the state of the instance is Running.
+	running bool
 }
 
 type warning struct {
 	text string
 	// until is when the warning becomes past. It is zero for one that lasts.
 	until time.Time
+	// deferred is true for an event whose time begins when the instance runs. until is zero meanwhile.
+	deferred bool
 }
 
 // Warn logs a warning about an event, and keeps it for the status. It affects the verdict for
-// jobstatus.Recently. A further call with the same text extends that time, and logs nothing.
+// jobstatus.Recently. During a restore the verdict shows no warnings, so that time begins once the
+// instance runs. A further call with the same text extends the time, and logs nothing.
 func (t *Tracker) Warn(text string) {
-	t.warnings.add(slog.LevelWarn, warning{text, time.Now().Add(jobstatus.Recently)})
+	t.warnings.add(slog.LevelWarn, warning{text: text, deferred: true})
 }
 
 // Note is Warn for a fact on which nobody has to act. It never affects the verdict.
-func (t *Tracker) Note(text string) { t.warnings.add(slog.LevelInfo, warning{text, time.Now()}) }
+func (t *Tracker) Note(text string) {
+	t.warnings.add(slog.LevelInfo, warning{text: text, until: time.Now()})
+}
 
 // WarnUntilWithdrawn is Warn for a cause that lasts until someone acts.
 func (t *Tracker) WarnUntilWithdrawn(text string) {
@@ -52,9 +59,26 @@ func (w *warnings) add(level slog.Level, added warning) {
 	} else if i >= 0 {
 		w.kept[i] = added
 	}
+	w.beginDeferred()
 	w.mu.Unlock()
 	if isNew {
 		w.logger.Log(context.Background(), level, added.text)
+	}
+}
+
+func (w *warnings) setState(s jobstatus.State) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.running = s == jobstatus.Running
+	w.beginDeferred()
+}
+
+// beginDeferred starts the time of the deferred warnings if the instance runs. The caller holds mu.
+func (w *warnings) beginDeferred() {
+	for i, k := range w.kept {
+		if w.running && k.deferred {
+			w.kept[i] = warning{text: k.text, until: time.Now().Add(jobstatus.Recently)}
+		}
 	}
 }
 

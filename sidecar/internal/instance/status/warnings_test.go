@@ -27,6 +27,14 @@ func TestAWarningEndsWithItsCause(t *testing.T) {
 		worker.Note("a fact")
 		expect(jobstatus.VerdictHealthy, 1)
 
+		worker.Warn("an event")
+		time.Sleep(time.Hour) // a long restore
+		worker.SetState(jobstatus.Running, "")
+		time.Sleep(jobstatus.Recently - time.Second)
+		expect(jobstatus.VerdictWarning, 2)
+		time.Sleep(time.Second)
+		expect(jobstatus.VerdictHealthy, 2)
+
 		for range 2 {
 			worker.Warn("an event")
 			time.Sleep(jobstatus.Recently - time.Second)

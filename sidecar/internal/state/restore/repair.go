@@ -62,7 +62,7 @@ func (rc repairCloser) recordOutcome(ctx context.Context, r *checkpoint.Repair) 
 		rc.logger.Info("the repair of a topic has ended",
 			"topic", c.Topic, "changed", c.Changed, "deleted", c.Deleted)
 		for _, reason := range repair.Shortfalls(&c) {
-			rc.status.Warn(fmt.Sprintf("topic %s may still have wrong rows: %s", c.Topic, reason))
+			rc.status.WarnUntilWithdrawn(fmt.Sprintf("topic %s may still have wrong rows: %s", c.Topic, reason))
 		}
 	}
 	return rc.catalog.RecordRepair(ctx, r)
