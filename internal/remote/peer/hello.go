@@ -35,8 +35,11 @@ const (
 	// LevelDated adds record.Record.Dated to the batches of KindExchange. Each connection uses that if
 	// both of its ends have the level.
 	LevelDated = 10
+	// LevelStopping adds the announcement of a graceful stop to the messages of KindJoin. Each
+	// connection uses it if both of its ends have the level.
+	LevelStopping = 11
 	// level is that of this binary.
-	level = LevelDated
+	level = LevelStopping
 )
 
 const (

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -85,6 +84,7 @@ func (t *Tracker) SetState(s jobstatus.State, reason string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.mu.state, t.mu.reason, t.mu.cause = s, reason, nil
+	t.warnings.setState(s)
 }
 
 // SetCause is SetState with an error as the reason. Use it for every error that an attempt may have
@@ -94,6 +94,7 @@ func (t *Tracker) SetCause(s jobstatus.State, cause error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.mu.state, t.mu.reason, t.mu.cause = s, reason, cause
+	t.warnings.setState(s)
 }
 
 // State returns the state of the instance.
@@ -206,9 +207,6 @@ func (t *Tracker) NoteRetry(err error) {
 	t.logger.Debug("retrying a Kafka request", "error", err)
 }
 
-// Warn logs a warning and keeps it for the status, unless the same text was added before.
-func (t *Tracker) Warn(text string) { t.warnings.add(text) }
-
 // SetRisks replaces the retention risks of the input. The caller must not modify list afterwards.
 func (t *Tracker) SetRisks(list []jobstatus.InputRisk) { t.risks.set(list) }
 
@@ -224,7 +222,7 @@ func (t *Tracker) Fill(s *jobstatus.Status) (coordinates bool) {
 	if cause != nil {
 		s.Reason = s.Describe(cause)
 	}
-	s.Warnings = slices.Concat(t.warnings.list(), s.Warnings)
+	t.warnings.fill(s)
 	t.failures.Fill(s)
 	if coordinated != nil {
 		coordinated.FillCheckpoints(s)
