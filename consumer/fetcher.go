@@ -149,7 +149,7 @@ func (f *fetcher) wanted() (parts []*partition, paused bool) {
 			continue
 		}
 		if p.lacksRoom() || p.rest != nil || p.flow.stopped() {
-			p.stats.stall.Store(nil) // no response would end it
+			p.notePause()
 			paused = true
 			continue
 		}
@@ -216,6 +216,7 @@ func (f *fetcher) fetch(ctx context.Context, parts []*partition, maxWait time.Du
 		switch class {
 		case kafka.OK:
 			p.noteProgress(got, sent)
+			p.noteReadable(got, sent, maxWait, took)
 			f.adjustWait(p, got, took)
 		case kafka.Retry:
 			p.loseSight()

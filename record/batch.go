@@ -34,6 +34,9 @@ type Record struct {
 	Group KeyGroup
 	// Side tells an operator with two inputs which of them the record belongs to.
 	Side uint8
+	// Dated is true if the Kafka timestamp agrees with the time at which the consumer saw the record
+	// appear. Only jobs with lookups set it. Results carry that of their cause, and checkpoints omit it.
+	Dated bool
 	// Stamp is nil if the record is due at its Timestamp and its origin is its input record.
 	Stamp *Stamp
 	// Written keeps the Kafka timestamp beside an event time. Results carry that of their cause.
@@ -119,7 +122,7 @@ func (b *Batch) Keep(r *Record) {
 	own.Headers = slices.Clip(b.headers[at:])
 }
 
-// KeepAll is Keep for each of the records.
+// KeepAll appends copies of the records that refer to memory of b alone, and counts them in Bytes.
 func (b *Batch) KeepAll(records []Record) {
 	for i := range records {
 		b.Keep(&records[i])

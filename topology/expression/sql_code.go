@@ -12,7 +12,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/eval/typed"
 )
 
-// setSQLCode is setCode for the form sql("...").
+// setSQLCode gives a program of the form sql("...") its fast path, if it can have one.
 func (s *Scope) setSQLCode(p *Program, e *expr.Expr) {
 	columns := map[*expr.Expr]scalar.Column{}
 	s.addSQLReaders(e, columns)
@@ -50,6 +50,8 @@ func (s *Scope) addSQLReaders(e *expr.Expr, columns map[*expr.Expr]scalar.Column
 		columns[e] = s.sqlColumn(e.Name)
 	case readsBinaryHeaders(e): // the reader of that attribute gives text
 		return
+	case expr.IsKafkaTimestamp(e):
+		columns[e] = scalar.Column{Kind: scalar.Attribute, Path: []scalar.Step{{Name: typed.RecordPrefix + typed.KafkaTime}}}
 	case e.Op == expr.Part:
 		columns[e] = scalar.Column{Kind: scalar.Attribute, Path: []scalar.Step{{Name: typed.RecordPrefix + attributeOf(e)}}}
 	default:

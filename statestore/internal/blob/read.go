@@ -18,7 +18,8 @@ func (v *Files) find(key []byte, entry func() ([]byte, error)) (r Reference, fou
 	return v.resolve(v.index.find(key), entry)
 }
 
-// resolve is find with the result of the index lookup given.
+// resolve returns the reference to the newest value of a key, given its location in the index. If
+// the index does not have the key, resolve calls entry for the database entry.
 func (v *Files) resolve(location uint64, entry func() ([]byte, error)) (r Reference, found bool, err error) {
 	switch location {
 	case deleted:
@@ -55,8 +56,8 @@ func (v *Files) Get(buffer, key []byte, entry func() ([]byte, error)) (grown, va
 // Readers.
 func (v *Files) FindAll(keys []multiget.Key, slots []Slot) { v.index.findAll(keys, slots) }
 
-// GetAt is Get for a key that FindAll has looked up. It uses the database entry only if the slot is
-// not Known.
+// GetAt appends the newest value of a key that FindAll has looked up to buffer, and returns both.
+// It uses the database entry only if the slot is not Known. The caller holds Readers.
 func (v *Files) GetAt(buffer, key []byte, slot Slot, entry []byte) (grown, value []byte, found bool, err error) {
 	r, found, err := v.resolve(slot.rest&locationMask, func() ([]byte, error) { return entry, nil })
 	if found {

@@ -56,7 +56,7 @@ type Backend struct {
 	flusher *lsm.Flusher
 	uploads uploads
 	planner planner
-	// live is Frozen.LiveBytes of the last snapshot. It belongs to the owner goroutine.
+	// live is the size of the live state at the last snapshot. It belongs to the owner goroutine.
 	live int64
 
 	// hasBase is true if the chain holds all that the databases have: it has a base, or nothing
@@ -92,7 +92,8 @@ type snapshot struct {
 	kind   kind
 	// unflushed estimates the size of the live entries that the databases do not have.
 	unflushed int64
-	// mergeIsWasted is the result of planner.mergeIsWasted.
+	// mergeIsWasted is true if merging the deltas would not pay, because a flush or a delta
+	// compaction will soon replace them.
 	mergeIsWasted bool
 	// reviewed is true once the snapshot has advanced the reclaim.
 	reviewed bool

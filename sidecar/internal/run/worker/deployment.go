@@ -367,7 +367,7 @@ func (dep *Deployment) Run(ctx context.Context) error {
 		return nil
 	})
 	g.Go(func() error {
-		storeio.Audit(ctx, dep.env.Settings, dep.env.Status.Warn, dep.replaceLostFiles)
+		storeio.Audit(ctx, dep.env.Settings, dep.env.Status.WarnUntilWithdrawn, dep.replaceLostFiles)
 		return nil
 	})
 	g.Go(func() error { return dep.runMeter(ctx) })
@@ -387,6 +387,9 @@ func (dep *Deployment) Run(ctx context.Context) error {
 				link := dep.mesh.Link(i, conn)
 				link.SendLeads()
 				link.SendInternalHeaders()
+				if conn.Peer().Level >= peer.LevelDated {
+					link.SendDated()
+				}
 				err := link.Run(ctx)
 				if errors.Is(err, exchange.ErrProtocol) {
 					conn.Refuse(peer.ReasonFrame, err)

@@ -61,7 +61,7 @@ type OperatorContext struct {
 	Fronts bool
 	// WithoutKafka is true if the records come from files or a test. A TTL then ignores when they arrive.
 	WithoutKafka bool
-	// LookupClock measures for how long a lookup remembers deleted rows. It is nil unless streams wait
+	// LookupClock measures for how long a lookup remembers former rows. It is nil unless streams wait
 	// for their tables.
 	LookupClock func() time.Duration
 	// Now is the wall clock.
@@ -86,6 +86,8 @@ type OperatorContext struct {
 	// DeadLetters reports whether a record of a source becomes a dead letter if a function fails on
 	// it.
 	DeadLetters func(source int32) bool
+	// Stops reports whether the error of a record of a source stops the job.
+	Stops func(source int32) bool
 	// Retrier, Wake, NoRetries, Tracer and Notices are those of verb.Context.
 	Retrier   verb.Retrier
 	Wake      func()

@@ -64,7 +64,6 @@ func (w *writer) replay(t *table, b destination.Batch) (destination.Progress, bo
 		return cmp.Compare(r.Offset, offset)
 	})
 	if n == 0 && (len(b.Records) > 0 || b.Next.Offset >= p.replayTo) {
-		p.replayTo = 0
 		return destination.Progress{}, false
 	}
 
@@ -149,7 +148,8 @@ func (w *writer) parkedProgress(stored offsets) destination.Progress {
 		// The quotes keep redact.Error from finding a short key among the other words.
 		key := redact.Wrap(errors.New(`"` + shorten(string(k.newest().Key)) + `"`))
 		offset := k.newest().Offset
-		cause := fmt.Errorf("key %w at offset %d is parked until a later change ends its conflict: %w", key, offset, k.cause)
+		cause := fmt.Errorf("key %w at offset %d is parked until a later change ends its conflict: %w; other keys "+
+			"are still written; to end the conflict, correct the rows in the job's input", key, offset, k.cause)
 		done.Conflict = &destination.Conflict{
 			Offset: offset, Since: k.since, Cause: stored.withSteps(cause, w.stored, offset),
 		}
@@ -189,7 +189,8 @@ func (r *round) run(ctx context.Context, b destination.Batch) (next cursor, err 
 	return next, storeRejects(ctx, r.conn, r.table, w.topic, next.Partition)
 }
 
-// claimParked is claim for a transaction that may change the parked changes. It returns their rows.
+// claimParked claims the cursor for a transaction that may change the parked changes, and returns
+// their rows.
 func (w *writer) claimParked(ctx context.Context, stored offsets) (parkedRows, error) {
 	if err := w.claim(ctx, stored, w.stored); err != nil {
 		return nil, err
@@ -204,8 +205,8 @@ func (w *writer) claimParked(ctx context.Context, stored offsets) (parkedRows, e
 	return rows, nil
 }
 
-// storeCursor stores that all records before next are written, apart from those at the sorted offsets
-// parked. old is the result of claimParked.
+// storeCursor stores that all records before next are written, apart from those at the sorted
+// offsets parked. old has the parked changes that the transaction found in the database.
 func (w *writer) storeCursor(
 	ctx context.Context, stored offsets, next cursor, old parkedRows, parked []int64,
 ) (cursor, error) {

@@ -1,0 +1,89 @@
+package consumer
+
+import (
+	"time"
+
+	"github.com/weirstream/weir/internal/broker/wire"
+	"github.com/weirstream/weir/record"
+)
+
+// A lookup compares the Kafka timestamps of two topics, but a producer can set any timestamp. The fetches
+// tell when a record really became readable: after the last fetch that found the end of the partition,
+// and before the response that brought it. A record whose timestamp agrees with that is record.Record.Dated.
+
+const (
+	// datingSlack is how far a timestamp may precede those times. A record needs some time to get from its
+	// producer into the log.
+	datingSlack = 50 * time.Millisecond
+	// clockSlack is how far a timestamp may follow them. Synchronized clocks differ by less.
+	clockSlack = 20 * time.Millisecond
+	// distrust is for how long no timestamp of a table's partition counts after one from the future.
+	distrust = time.Minute
+	// oldestDated is the greatest age of a record at its fetch. A broker responds as soon as it has a record,
+	// so only the pause between two fetches can delay one.
+	oldestDated = 200 * time.Millisecond
+	// longestDating is the longest time between the two fetches that can still expose a wrong clock. It
+	// leaves room for two waits of an idle job, and for the pause between them.
+	longestDating = 3 * idleWait
+)
+
+// period is a range of Kafka timestamps that excludes both ends. The zero value is empty.
+type period struct{ after, before int64 }
+
+// noteReadable remembers that a response had all readable records. A broker that has none to return looks
+// once more at the end of its wait.
+func (p *partition) noteReadable(got *wire.Fetched, sent time.Time, maxWait, took time.Duration) {
+	if got == nil || got.LastStable < 0 || p.next < got.LastStable {
+		return
+	}
+	if len(got.Records) == 0 && took >= maxWait {
+		sent = sent.Add(maxWait)
+	}
+	p.readable = leaderEnd{offset: p.next, sent: sent}
+}
+
+// provenPeriod returns the timestamps that are plausible for the records that have just been fetched from
+// p.next on. It is empty in a backlog, after an outage, and in a job without lookups.
+func (p *partition) provenPeriod() period {
+	if p.lane.hold.streams.Load() == nil || p.next < p.readable.offset {
+		return period{}
+	}
+	now := time.Now()
+	if now.Sub(p.readable.sent) > longestDating {
+		return period{}
+	}
+	return period{
+		after:  max(p.readable.sent.Add(-datingSlack).UnixMilli(), now.Add(-oldestDated).UnixMilli()),
+		before: now.Add(clockSlack).UnixMilli(),
+	}
+}
+
+// date marks the records whose timestamps lie in the period of their fetch. It belongs to the goroutine
+// of the lane.
+func (p *partition) date(records []record.Record, proven period) {
+	if proven == (period{}) {
+		return
+	}
+
+	isTable := (*p.lane.consumer.tables.sources.Load())[p.at.Source]
+	for i := range records {
+		r := &records[i]
+		if isTable && r.Timestamp >= proven.before {
+			p.noteClockAhead(r, proven)
+		}
+		r.Dated = proven.after < r.Timestamp && r.Timestamp < proven.before && p.distrustedUntil < proven.before
+	}
+}
+
+// noteClockAhead takes a change whose timestamp is later than its fetch. No delay explains that, and the
+// same error would go unnoticed in a change that waits longer for its fetch.
+func (p *partition) noteClockAhead(r *record.Record, proven period) {
+	c := p.lane.consumer
+	if p.distrustedUntil == 0 {
+		ahead := time.Duration(r.Timestamp-proven.before)*time.Millisecond + clockSlack
+		c.tables.ahead.Warn(c.opts.Logger, "the timestamps of a table are ahead of this instance's clock, so a lookup "+
+			"can see an update that follows its record; synchronize the clocks",
+			"topic", p.topic, "partition", p.at.Partition, "offset", r.Offset, "ahead", ahead)
+	}
+	p.distrustedUntil = proven.before + distrust.Milliseconds()
+}
