@@ -168,7 +168,7 @@ type planner struct {
 	// These are the decisions of package netting. netted has the sinks that write net changes, and
 	// mergeable and batched the tables of batch.go. An operator in keepFormer keeps the former result of a
 	// row that now fails until the checkpoint.
-	netted              netting.Sinks
+	netted                         netting.Sinks
 	mergeable, batched, keepFormer map[string]bool
 }
 
