@@ -76,7 +76,8 @@ func TestAnEpochEndsWhereTheNextLeaderBegins(t *testing.T) {
 		t.Fatal(err)
 	}
 	for epoch, want := range []int64{2, 3} {
-		if end, err := c.EpochEnd(t.Context(), topic, 0, int32(epoch)); end != want || err != nil {
+		end, err := c.Cluster.EpochEnd(t.Context(), kafka.TopicPartition{Topic: topic.Name}, int32(epoch))
+		if end != want || err != nil {
 			t.Errorf("epoch %d ends at %d, %v; want %d", epoch, end, err, want)
 		}
 	}

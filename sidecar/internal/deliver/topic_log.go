@@ -49,7 +49,7 @@ func (l *topicLog) End(partition int32) int64 {
 
 // EpochEnd implements destination.Log.
 func (l *topicLog) EpochEnd(ctx context.Context, partition, epoch int32) (int64, error) {
-	return l.client.EpochEnd(ctx, l.topic, partition, epoch)
+	return l.client.Cluster.EpochEnd(ctx, kafka.TopicPartition{Topic: l.topic.Name, Partition: partition}, epoch)
 }
 
 // Close implements destination.Log.

@@ -137,11 +137,9 @@ func TestTheErrorOfAGroupThatWasOpen(t *testing.T) {
 		return job, job.Commit(t.Context())
 	}
 
-	for rows, source := range map[int]string{2: "t", 3: ""} {
-		_, err := run(script, rows)
-		if cause, ok := errors.AsType[*task.RecordError](err); !ok || cause.Source != source {
-			t.Errorf("after %d rows: got %v, want a record error with the source %q", rows, err, source)
-		}
+	_, err := run(script, 3)
+	if cause, ok := errors.AsType[*task.RecordError](err); !ok || cause.Source != "t" || cause.Offset != 1 {
+		t.Errorf("got %v, want an error that names the second record", err)
 	}
 
 	const withLetters = "'topic' = 't', 'weir.on_error' = 'dead_letter', 'weir.dead_letter' = 'dead',"

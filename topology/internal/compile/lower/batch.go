@@ -1,6 +1,9 @@
 package lower
 
 import (
+	"maps"
+	"slices"
+
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/netting"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
@@ -31,9 +34,15 @@ func (p *planner) merges() func(*dag.OperatorContext) bool {
 }
 
 // mergeVerb merges the results of the step that has just been added for the verb of o, if that is an
-// aggregate without the step NAME.batch.
-func (p *planner) mergeVerb(o *dag.OperatorNode) {
+// aggregate without the step NAME.batch. policies has on_error for each source that feeds it.
+func (p *planner) mergeVerb(o *dag.OperatorNode, policies map[int32]dag.ErrorPolicy) {
 	if !p.mergeable[o.Name] || p.batched[o.Name] || o.Op != dag.Aggregate || o.In.Final {
+		return
+	}
+	// An error that stops the job names the record since which the result has been failing, so that the
+	// user can skip it. That takes every result.
+	stops := func(e dag.ErrorPolicy) bool { return e.Policy == dag.Fail }
+	if slices.ContainsFunc(slices.Collect(maps.Values(policies)), stops) && netting.Fallible(p.graph)[o.Name] {
 		return
 	}
 

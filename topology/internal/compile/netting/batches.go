@@ -79,6 +79,22 @@ func (s Sinks) unneeded(
 	return streams
 }
 
+// Fallible returns the streams with results that can cause an error, in a formula of their own aggregate
+// or in an expression downstream.
+func Fallible(g *dag.Graph) map[string]bool {
+	var streams []string
+	for i := range g.Operators {
+		o := &g.Operators[i]
+		if canFailOnRows(o) {
+			streams = append(streams, o.Inputs()...)
+		}
+		if o.Op == dag.Aggregate && !o.Compiled.Traits.RejectsCleanly {
+			streams = append(streams, o.Name)
+		}
+	}
+	return g.Feeding(streams)
+}
+
 // FeedingState returns the streams that lead to an operator with state, such as a join or a group. For any
 // other, the sink merges the changes at no greater cost.
 func FeedingState(g *dag.Graph) map[string]bool {

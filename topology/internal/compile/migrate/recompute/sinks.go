@@ -57,8 +57,11 @@ func (p *planner) sink(k *blueprint.SinkBlueprint, stream string) error {
 	if in.table != "" && p.tables[in.table] == emptyTable {
 		p.warnOfFormerKeys(in)
 	}
+	if p.tables[in.table] == emptyTable {
+		return nil
+	}
 	in.refills = p.hasAllRows(k, stream)
-	if p.tables[in.table] == emptyTable || in.refills && !hasLostRows(p.before, p.now, k) {
+	if in.refills && !hasLostRows(p.before, p.now, k) {
 		return nil
 	}
 	writers := inspect.SinksOfSameTopic(p.now, k.Name)
