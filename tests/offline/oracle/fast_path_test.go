@@ -75,6 +75,8 @@ func traceWithCrashes(t *testing.T, graph *topology.Graph, seed uint64) (trace r
 	o := offline.Options{
 		Graph: graph, Partitions: topology.Partitions{"in": 2, "out": 3}, Start: wallClock, Groups: 6,
 		Random: rand.New(rand.NewPCG(seed, 1)),
+		// Merging would skip changes, and a job without rules never merges.
+		Unmerged: true,
 	}
 	job, err := offline.Start(o)
 	must(t, err)
