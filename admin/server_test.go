@@ -139,14 +139,14 @@ func TestHealthAndReadiness(t *testing.T) {
 			s.Peers, s.Members = &Peers{}, []Member{{Instance: s.Instance, Role: RoleSpare, LeftOut: "restart it"}}
 		}), 200, 200, "ok, but this instance is excluded: restart it"},
 		{"input about to go", with(func(s *Status) { s.Inputs[0].Level = InputUrgent }), 200, 200,
-			"ok, but input of in-0 from offset 0 on leaves Kafka before it is processed, in 1m or more: " +
-				"keep the topic longer"},
+			"ok, but retention will delete input of in-0 from offset 0 on before it is processed, in 1m or more: " +
+				"raise the topic's retention.ms"},
 		{"the same, standing still", with(func(s *Status) {
 			s.Checkpoints.Committed, s.Inputs[0].Level = committed(2*time.Hour), InputUrgent
-		}), 200, 503, "of 2 subtasks; input of in-0 from offset 0 on leaves Kafka"},
+		}), 200, 503, "of 2 subtasks; retention will delete input of in-0 from offset 0 on"},
 		{
 			"input gone", with(func(s *Status) { s.Inputs[0].Level = InputGone }), 200, 200,
-			"ok, but input of in-0 from offset 0 on has left Kafka",
+			"ok, but retention has deleted input of in-0 from offset 0 on",
 		},
 		{"failed", with(func(s *Status) { s.State, s.Reason = Failed, "topic gone" }), 503, 503, "topic gone"},
 	}

@@ -151,8 +151,9 @@ type RenamedError struct{ Source, Old, New string }
 // Error names both topics, and the two ways to go on.
 func (e *RenamedError) Error() string {
 	return fmt.Sprintf(
-		"source %s: the checkpoint has its positions in topic %s, but the pipeline names topic %s: name %s again, "+
-			"or give the source another name to read both; %s", e.Source, e.Old, e.New, e.Old, copyHint(e.Source))
+		"source %s: the checkpoint has the offsets of topic %s, but the source now reads topic %s: change the topic "+
+			"back to %s, or give the source another name to read both; %s",
+		e.Source, e.Old, e.New, e.Old, copyHint(e.Source))
 }
 
 // OperatorDecides reports that the error needs an administrator. A restart cannot fix it.
@@ -167,7 +168,7 @@ type RenamedSourceError struct{ Topic, Old, New string }
 
 // Error names both sources, and what reading under the new name would do.
 func (e *RenamedSourceError) Error() string {
-	return fmt.Sprintf("source %s: the checkpoint has positions in its topic %s under the name %s: "+
+	return fmt.Sprintf("source %s: the checkpoint has the offsets of its topic %s under the name %s: "+
 		"use that name for the source again, "+
 		"or the whole topic is read again", e.New, e.Topic, e.Old)
 }

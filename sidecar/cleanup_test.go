@@ -77,9 +77,12 @@ func TestAFailingCleanupShowsUntilItWorks(t *testing.T) {
 				}
 				return nil
 			})
+			b.produce(10)
+			b.awaitCopies()
 			bucket.mayDelete.Store(true)
 		}
 		b.stop()
+		b.check()
 	})
 }
 

@@ -36,7 +36,7 @@ func (p *loggedPulse) Send(ctx context.Context) error {
 			"the job takes every checkpoint while it is idle, because it cannot use the transactional ID %s: %v; "+
 				"set checkpoint.idle_interval to 0 to accept that", p.pulse.ID(), err))
 	default:
-		p.logger.Debug("the idle job could not send its pulse and takes checkpoints instead", "error", err)
+		p.logger.Debug("the idle job could not show that it is alive, and takes checkpoints instead", "error", err)
 	}
 	return err
 }

@@ -268,7 +268,7 @@ func TestPatternChanges(t *testing.T) {
 		if err != nil || len(compared.Refusals) != 1 || !errors.As(compared.Refusals[0], new(*consumer.RenamedError)) {
 			t.Errorf("Compare returned %+v, %v", compared, err)
 		}
-		_ = r.refusedWith("the checkpoint has its positions in topic")
+		_ = r.refusedWith("the checkpoint has the offsets of topic")
 
 		r.use(allRegions)
 		compared, err = sidecar.Compare(t.Context(), r.settings, r.catalog(), "checkpoint")

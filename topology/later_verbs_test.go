@@ -41,7 +41,7 @@ func TestAnAddedVerbOverIsComparedAsAWhole(t *testing.T) {
 		t.Fatal(err)
 	}
 	list := Compare(before, selecting("b", "a"), func(string) bool { return false })
-	if got := fmt.Sprint(list[len(list)-1].Changes); !strings.Contains(got, "the steps before it have changed") {
+	if got := fmt.Sprint(list[len(list)-1].Changes); !strings.Contains(got, "is now computed in another way") {
 		t.Errorf("the change is not noticed: %s", got)
 	}
 }

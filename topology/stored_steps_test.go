@@ -11,7 +11,7 @@ func TestAGraphThatAProgramDescribesIsComparedByThoseWords(t *testing.T) {
 	for want, edit := range map[string]func(*Graph){
 		"the key is now region":            func(g *Graph) { g.Operators[2].KeyedBy = "region" },
 		"the key is now shop (lower case)": func(g *Graph) { g.Operators[2].KeyMeans = "lower case" },
-		"the steps before it have changed": func(g *Graph) { g.Operators[0].Does = "drop the test shops" },
+		"is now computed in another way":   func(g *Graph) { g.Operators[0].Does = "drop the test shops" },
 	} {
 		spec := editableSpec()
 		spec.Operators[2].From = []string{"keyed"}

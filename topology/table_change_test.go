@@ -86,7 +86,7 @@ func TestCompareStages(t *testing.T) {
 		"filter changed": {edits{table, read}, edits{table, read, func(s *Spec) { s.Operators[0].Filter = "ms < 20" }},
 			[]string{
 				"*in.rows: incompatible, per_page starts empty and would miss the stored rows; its input is not read again",
-				`*per_page: incompatible, the steps before it now have ms < 20 in place of ms < 10`,
+				`*per_page: incompatible, its input is now computed with ms < 20 in place of ms < 10`,
 			}},
 		"source becomes a table": {edits{stateless}, edits{stateless, table}, []string{
 			"*in.rows: incompatible, the source continues from its offsets, " +

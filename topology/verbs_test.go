@@ -185,7 +185,7 @@ func TestChangesOfAVerbWithState(t *testing.T) {
 		`once.by was "b" and is now absent`:       graphWith(t, once(nil), onceSpec("a")),
 		`Keys was "0" and is now "1"`:             graphWith(t, composite, onceSpec("a", "by", "b")),
 		`the input was "json values"`:             reshaped,
-		"its verb is now aggregate":               graphWith(t, once(nil), OperatorSpec{Key: "a", Aggregate: countAll}),
+		"it is now a running aggregation":         graphWith(t, once(nil), OperatorSpec{Key: "a", Aggregate: countAll}),
 		"verb once, which this binary does not":   compile(t, linear(nil, OperatorSpec{Key: "a", Aggregate: countAll})),
 		"dropped, operator op0 has state of":      compile(t, linear(nil, OperatorSpec{Filter: "true"})),
 		"dropped, operator op0 has state of the ": compile(t, linear(nil)),

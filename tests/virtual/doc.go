@@ -4,6 +4,7 @@
 // server. Their broker is kfake. A test that only needs the results of a query belongs in
 // tests/offline. One that depends on how Kafka or a database really behaves belongs in tests/real.
 //
+//	advice   the runbook and the messages, tested by following them
 //	life     commands, edits and faults, checked against a reference for the rows
 //	managed  the logins and limits of managed Kafka services
 //	sim      faults of the network between instances, and limits on the time to recover

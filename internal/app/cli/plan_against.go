@@ -36,7 +36,7 @@ func (e *refusalAheadError) Error() string {
 	for _, r := range e.refusals {
 		reason := r.Error()
 		if loss := (*sidecar.StateLossError)(nil); errors.As(r, &loss) {
-			reason, rebuild = "it gives state up", loss.Rebuild() // the listing of the changes has the details
+			reason, rebuild = "it would drop state", loss.Rebuild() // the listing of the changes has the details
 			remedy = loss.Remedy
 		}
 		if errors.As(r, new(*sidecar.NullsError)) {
@@ -46,7 +46,8 @@ func (e *refusalAheadError) Error() string {
 	}
 	refused := fmt.Sprintf("a start from %s would be refused: %s. ", e.from, strings.Join(reasons, "; "))
 	if rebuild != "" {
-		return refused + "A table would lose its rows, and the job would not read them again. Undo the change, or " + rebuild
+		return refused + "The job would not read the dropped rows again, so results would be missing. " +
+			"Undo the change, or " + rebuild
 	}
 	if !slices.ContainsFunc(e.refusals, func(r error) bool { return override("run", r) != "" }) {
 		return strings.TrimSuffix(refused, ". ")
@@ -117,7 +118,7 @@ func writeComparison(w io.Writer, c *sidecar.Comparison, names *scriptnames.Name
 		_, err := fmt.Fprintf(w, "A rebuild is requested for this pipeline, so it need not fit %s.\n", c.Against)
 		return err
 	}
-	if _, err := fmt.Fprintf(w, "Going on from %s:\n\n", c.Against); err != nil {
+	if _, err := fmt.Fprintf(w, "Continuing from %s:\n\n", c.Against); err != nil {
 		return err
 	}
 	if err := render.Changes(w, c.Changes, names); err != nil {

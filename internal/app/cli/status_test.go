@@ -152,9 +152,9 @@ func TestStatusTellsOfInputThatLeavesKafka(t *testing.T) {
 	s.Inputs = []jobstatus.InputRisk{near, urgent, gone, safe}
 	_, got, _ := weir(t, "status", "--address", answering(t, s))
 	for _, want := range []string{
-		"input views leaves Kafka in 2h or more: the job is at 120 of in-3, which begins at 100",
-		"input views leaves Kafka in 2h or more: the job is at 120 of in-3, which begins at 100; " +
-			"keep the topic longer at once",
+		"input views expires in 2h or more: the job is at 120 of in-3, which begins at 100",
+		"input views expires in 2h or more: the job is at 120 of in-3, which begins at 100; " +
+			"raise the retention now",
 		"input views has a gap: savepoint v1 is at 120 of in-3, which begins at 130; a restore of it stops at the gap",
 	} {
 		if !strings.Contains(squeezed(got), "\n"+want+"\n") {

@@ -185,7 +185,7 @@ func TestThePlanObeysARebuildRequest(t *testing.T) {
 	cancel := func() { r.says("v1", []string{"rebuild", after, "--cancel"}, exitFine) }
 
 	r.says("v1", []string{"rebuild", after, "--request-only", "--dry-run"}, exitUsage)
-	plan(after, exitDecide, "gives state up")
+	plan(after, exitDecide, "would drop state")
 	request()
 	plan(after, exitFine, "A rebuild is requested")
 	cancel()

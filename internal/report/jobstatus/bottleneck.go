@@ -79,7 +79,8 @@ func longestWait(s *Status) *Diagnosis {
 		return slowWrites(s, l.KafkaWait)
 	case l.wait() == l.ServiceWait:
 		return bottleneck(s, l.Node,
-			"Make the service faster, or raise lanes or batch in the options of call or of CREATE FUNCTION.",
+			"Make the service faster, or raise batch (records per request) or lanes (parallel requests) in the "+
+				"options of call or of CREATE FUNCTION.",
 			"it waits for its service %s of the time.", percent(l.ServiceWait))
 	default:
 		return bottleneck(s, l.Node, "Check the speed of the checkpoint store and of state.dir, or raise state.cache. "+
@@ -140,7 +141,7 @@ func busyProcessor(s *Status) *Diagnosis {
 	if 2*len(busy) <= len(s.Subtasks) {
 		advice = fmt.Sprintf("Look for a hot key or partition in subtask %d.", busy[0].Subtask)
 	}
-	return bottleneck(s, l.Node, advice, "it computes %s of the time, and %d of %d subtasks have no time to spare.",
+	return bottleneck(s, l.Node, advice, "it computes %s of the time, and %d of %d subtasks are fully busy.",
 		percent(l.Busy), len(busy), len(s.Subtasks))
 }
 

@@ -193,7 +193,7 @@ func overdueCheckpoint(s *Status) *Diagnosis {
 	advice := map[string]string{
 		"barrier":  "A subtask is still aligning, storing its state, or waiting for the brokers to acknowledge its writes.",
 		"manifest": "Check the checkpoint store and the coordinator of the consumer group.",
-		"commit":   "Check the brokers, the transaction coordinator above all.",
+		"commit":   "Check the transaction coordinator, and the leaders of the output partitions.",
 	}
 	return &Diagnosis{Level: Degraded, Advice: advice[c.Phase],
 		Text: fmt.Sprintf("Results are late: checkpoint %d has been in the phase %s for %v.", c.ID, c.Phase, rounded(waited))}

@@ -53,10 +53,10 @@ func (s *Status) input(level InputLevel) *InputRisk {
 // RetentionWarning describes unprocessed input that Kafka has deleted or will soon delete. The
 // text begins with joined. It is empty if there is no such input.
 func RetentionWarning(s *Status, joined string) string {
-	const longer = "keep the topic longer at once (retention.ms, retention.bytes)"
+	const longer = "raise the topic's retention.ms or retention.bytes now"
 	if r := s.input(InputGone); r != nil {
-		return fmt.Sprintf("%sinput of %s-%d from offset %d on has left Kafka, and a restart stops there as long "+
-			"as weir status shows that: %s", joined, r.Topic, r.Partition, r.Position, longer)
+		return fmt.Sprintf("%sretention has deleted input of %s-%d from offset %d on, and a restart would stop "+
+			"at that gap as long as weir status shows it: %s", joined, r.Topic, r.Partition, r.Position, longer)
 	}
 	r := s.input(InputUrgent)
 	if r == nil {
@@ -66,6 +66,6 @@ func RetentionWarning(s *Status, joined string) string {
 	if r.LeftSeconds != nil {
 		left = fmt.Sprintf(", in %v or more", duration.Format(seconds(*r.LeftSeconds)))
 	}
-	return fmt.Sprintf("%sinput of %s-%d from offset %d on leaves Kafka before it is processed%s: %s",
+	return fmt.Sprintf("%sretention will delete input of %s-%d from offset %d on before it is processed%s: %s",
 		joined, r.Topic, r.Partition, r.Position, left, longer)
 }

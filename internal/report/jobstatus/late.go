@@ -110,7 +110,7 @@ func (s *Status) delayText(c *SourceClock, n Notice, cause notice.Cause) string 
 		remedy = "No setting reopens windows that have closed. To count that history, " + runRebuild
 	default:
 		reason = "behind the watermark of the restored checkpoint"
-		remedy = "Idleness, an added partition or a smaller disorder had raised it before this start. " +
+		remedy = "Idleness, an added partition or a smaller " + keys.disorder + " had raised it before this start. " +
 			"This ends once the partition has passed it."
 	}
 	return fmt.Sprintf("%s came %s.%s %s", subject, reason, effect, remedy)

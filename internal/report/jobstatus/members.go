@@ -15,7 +15,8 @@ func missingMembers(s *Status) *Diagnosis {
 	case len(s.AbsentMembers) > 0:
 		d.Text = fmt.Sprintf("The coordinator has no connection to %s: %s.",
 			counted(int64(len(s.AbsentMembers)), "instance"), strings.Join(s.AbsentMembers, ", "))
-		d.Advice = "The job stops without a majority. Bring each instance back, or run weir cluster remove."
+		d.Advice = "The job stops without a majority. Bring each instance back, " +
+			"or run weir cluster remove for it at the leader."
 	case len(s.Members) < min(s.ExpectedMembers, tolerantSize):
 		d.Text = fmt.Sprintf("The cluster has %d of %d instances (cluster.expect).", len(s.Members), s.ExpectedMembers)
 		d.Advice = "The next loss interrupts the job. Start another instance."

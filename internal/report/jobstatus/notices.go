@@ -100,7 +100,8 @@ func (s *Status) explainNotice(n Notice, cause notice.Cause, ended bool) string 
 	case notice.Dropped:
 		return fmt.Sprintf("%s dropped %s with an error. Set on_error to dead_letter to keep such records.", subject, records)
 	case notice.DeadLetter:
-		return fmt.Sprintf("%s sent %s with an error to the dead-letter topic.", subject, records)
+		return fmt.Sprintf("%s sent %s with an error to the dead-letter topic. weir dlq list shows the errors.",
+			subject, records)
 	case notice.Unmatched:
 		return fmt.Sprintf("%s dropped %s without a match. A left join keeps those of the left side, and a full join "+
 			"those of both (join.type).", subject, records)
@@ -131,25 +132,24 @@ func (s *Status) explainNotice(n Notice, cause notice.Cause, ended bool) string 
 			"skipped, read before the operator was added, or lie after --until. Do not rely on those rows.",
 			subject, counted(n.Count, "row"))
 	}
-	return explainInputNotice(n, cause, subject)
+	return s.explainInputNotice(n, cause, subject)
 }
 
 // explainInputNotice explains the notices about the times, keys and types of the input.
-func explainInputNotice(n Notice, cause notice.Cause, subject string) string {
+func (s *Status) explainInputNotice(n Notice, cause notice.Cause, subject string) string {
 	records := counted(n.Count, "record")
 	switch cause {
 	case notice.LateChange:
-		return fmt.Sprintf("%s left %s of a table out of windows that had closed. To keep windows open for longer, raise "+
-			"window_rows.wait (in SQL, SET 'weir.window_rows.wait'). To follow every change, group by a period "+
-			"without a window.", subject, counted(n.Count, "change"))
+		return fmt.Sprintf("%s left %s of a table out of windows that had closed. %s To follow every change, group "+
+			"by a period without a window.", subject, counted(n.Count, "change"), s.longerWindows())
 	case notice.LateRemoval:
 		return fmt.Sprintf("%s saw %s replaced or deleted after a window had closed. The results of such a window "+
-			"still count the old row. To keep windows open for longer, raise window_rows.wait (in SQL, SET "+
-			"'weir.window_rows.wait'). If old deletes are replayed with new timestamps, set time.deletes: partition.",
-			subject, counted(n.Count, "row"))
+			"still count the old row. %s If old deletes are replayed with new timestamps, set %s.",
+			subject, counted(n.Count, "row"), s.longerWindows(),
+			s.worded("time.deletes: partition", "'weir.time.deletes' = 'partition' on the table"))
 	case notice.FailedInCopy:
-		return fmt.Sprintf("%s left out %s that it could not process. The step runs twice, and only its other copy "+
-			"writes dead letters and warns of drops.", subject, records)
+		return fmt.Sprintf("%s left out %s that it could not process. The job runs this operator twice, once "+
+			"sorted by event time, and only the other run writes dead letters and warns of drops.", subject, records)
 	case notice.Epoch:
 		return fmt.Sprintf("%s read %s with an event time in 1970, probably seconds read as milliseconds. "+
 			"Set sources.%s.unit to the "+
@@ -168,23 +168,24 @@ func explainInputNotice(n Notice, cause notice.Cause, subject string) string {
 		return fmt.Sprintf("%s read %s with a time in the future, among records with the right time. Such a record "+
 			"raises no watermark. Correct the clock of its producer.", subject, records)
 	case notice.ClockSkew:
-		return fmt.Sprintf("%s took %s from sources whose clocks disagree. It sorts no backlog, and keeps rows "+
-			"beyond their TTL. Rows may have expired early before it found that out. Check the time zone of each "+
+		return fmt.Sprintf("%s took %s from sources whose clocks disagree. It reads a backlog unsorted, and keeps "+
+			"rows beyond their TTL. Rows may have expired early before it found that out. Check the time zone of each "+
 			"WATERMARK column or time.from, and the delay of its producer.", subject, records)
 	case notice.HistoryMixed:
 		return fmt.Sprintf("%s took %s while its sources were more than a TTL apart, because one of them gets old "+
-			"records. Records that far apart do not meet. If they should, raise the TTL, or give all these "+
-			"tables a WATERMARK on the same clock.", subject, records)
+			"records. The state of one record expires before another that far away can match it. To prevent that, "+
+			"raise the TTL, or give all these tables a WATERMARK on the same clock.", subject, records)
 	case notice.VersionExpired:
-		return fmt.Sprintf("%s found no version of its table for %s with a time before join.history. "+
-			"Matches may be missing. Raise join.history, or in SQL the TTL.", subject, counted(n.Count, "row"))
+		return fmt.Sprintf("%s found no version of its table for %s, because it keeps versions only for %s. "+
+			"Matches may be missing. Raise that setting.",
+			subject, counted(n.Count, "row"), s.worded("join.history", "the state TTL"))
 	case notice.TableBehind:
 		return fmt.Sprintf("%s read %s without waiting for the tables of lookups, because those had not caught up "+
 			"after 10s. Such a record can miss a new row or find an old one. Check the lag and the partition "+
 			"leaders of the tables.", subject, records)
 	case notice.DeletionForgotten:
-		return fmt.Sprintf("%s forgot %s early, because its table changed too fast. A record that was written just "+
-			"before such a deletion can miss its row. Delete more slowly, or join by event time.",
+		return fmt.Sprintf("%s stopped keeping %s early, because its table changed too fast. A record that was "+
+			"written just before such a deletion can miss its row. Delete more slowly, or join by event time.",
 			subject, counted(n.Count, "deleted row"))
 	case notice.NullKeyPart:
 		return fmt.Sprintf("%s received %s with a null part in the key, or an empty key. "+
@@ -211,33 +212,33 @@ func explainInputNotice(n Notice, cause notice.Cause, subject string) string {
 			"The later Kafka timestamp wins, but a deleted row can come back. If the topic has tombstones, set sources.%s.time "+
 			"to {disorder: 5s}, and "+runRebuild, subject, records, stepname.Owner(n.Node))
 	}
-	return explainSinkNotice(n, cause, subject)
+	return s.explainSinkNotice(n, cause, subject)
 }
 
 // explainSinkNotice explains the notices about rows that a sink writes early, late or never.
-func explainSinkNotice(n Notice, cause notice.Cause, subject string) string {
+func (s *Status) explainSinkNotice(n Notice, cause notice.Cause, subject string) string {
 	switch cause {
 	case notice.UnsettledHeld:
-		return fmt.Sprintf("%s put off %s to a later checkpoint, because a service or a large join had not finished a "+
-			"change. The input pauses until it has, unless a service is down. Make that step faster, "+
-			"or give the sink emit: every_update (in SQL, 'weir.emit').", subject, counted(n.Count, "write"))
+		return fmt.Sprintf("%s delayed %s to a later checkpoint, because a service or a large join had not yet "+
+			"produced all results of an input record. The input pauses until it has, unless a service is down. "+
+			"Make that service or join faster, or set %s to write intermediate results.",
+			subject, counted(n.Count, "write"), s.emit("every_update"))
 	case notice.UnsettledWritten:
-		return fmt.Sprintf("%s wrote %s that may show a part of a change, because they could not wait for a slow step. "+
-			"Later checkpoints correct them. Keep checkpoints aligned, raise parallelism or state.cache, "+
-			"and give the topic a single input.",
-			subject, counted(n.Count, "row"))
+		return fmt.Sprintf("%s wrote %s that may be intermediate results, because it could not hold them until a "+
+			"slow service or join had finished. Later checkpoints correct them. Keep checkpoints aligned, raise "+
+			"parallelism or state.cache, and let only one query write the topic.", subject, counted(n.Count, "row"))
 	case notice.DeletedEarly:
-		return fmt.Sprintf("%s wrote %s that could not wait for a settled checkpoint. If such a row returns, "+
-			"a database has deleted it in between. Raise parallelism, and give the topic a single input.",
+		return fmt.Sprintf("%s wrote %s before it knew whether the row would return. If it does, a database has "+
+			"deleted it in between. Raise parallelism, and let only one query write the topic.",
 			subject, counted(n.Count, "tombstone"))
 	case notice.SplitByTTL:
-		return fmt.Sprintf("%s passed checkpoints while %s waited before it for a TTL. Its rows of that time may show "+
-			"a part of a change. They are right once the backlog is read. A query without a TTL has no such rows.",
+		return fmt.Sprintf("%s committed results while %s of a backlog still waited to be sorted for a TTL. Those "+
+			"may be intermediate results, and are corrected once the backlog is read. A query without a TTL has none.",
 			subject, counted(n.Count, "record"))
 	case notice.SplitByQuiet:
-		return fmt.Sprintf("%s got %s for a time that a quiet period had already released. Its rows of that time "+
-			"may show a part of a change. Give its sink emit: on_checkpoint (in SQL, 'weir.emit') to get fewer of them.",
-			subject, counted(n.Count, "change"))
+		return fmt.Sprintf("%s got %s with an event time that the watermark had passed while the input was quiet. "+
+			"It may have written intermediate results for that time. Set %s to get fewer of them.",
+			subject, counted(n.Count, "change"), s.emit("on_checkpoint"))
 	case notice.ErrorReplaced:
 		return fmt.Sprintf("%s could not process %s that later input replaced before the checkpoint. "+
 			"on_error applies once such a row stays. Correct the producer, or guard the expression.",

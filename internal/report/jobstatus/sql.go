@@ -55,14 +55,14 @@ func (s *Status) worded(file, script string) string {
 }
 
 // timeSettings names the settings of a source's event time, and some of their values.
-type timeSettings struct{ ahead, idle, never, follow, followClock, unit, seconds string }
+type timeSettings struct{ ahead, idle, never, follow, followClock, unit, seconds, disorder string }
 
 func (s *Status) timeSettings(c *SourceClock) timeSettings {
 	if key := c.timeKey(); !s.isSQL() {
 		return timeSettings{
 			ahead: key + ".ahead", idle: key + ".idle", never: "never", follow: key + ".follow",
 			followClock: key + ".follow: clock",
-			unit:        key + ".unit", seconds: "set " + key + ".unit to s",
+			unit:        key + ".unit", seconds: "set " + key + ".unit to s", disorder: "disorder",
 		}
 	}
 	of := " of the table " + subscription.SourceOf(c.Source)
@@ -70,12 +70,24 @@ func (s *Status) timeSettings(c *SourceClock) timeSettings {
 		ahead: "'weir.time.ahead'" + of, idle: "'scan.watermark.idle-timeout'" + of, never: "'0'",
 		follow:      "'weir.time.follow'" + of,
 		followClock: "'weir.time.follow' = 'clock'", unit: "the WATERMARK column" + of, seconds: convertSeconds,
+		disorder: "WATERMARK delay",
 	}
 }
 
 // partialWindows names the setting that writes the windows which a start cuts.
 func (s *Status) partialWindows() string {
 	return s.worded("time.partial_windows: write on the source", "'weir.time.partial_windows' = 'write' on the table")
+}
+
+// longerWindows is the advice for changes of a table that come after their window has closed.
+func (s *Status) longerWindows() string {
+	return "To keep windows open for longer, raise " +
+		s.worded("window_rows.wait.", "'weir.window_rows.wait' with SET.")
+}
+
+// emit names a value of the setting that decides when a sink writes.
+func (s *Status) emit(value string) string {
+	return s.worded("emit: "+value+" on the sink", "'weir.emit' = '"+value+"' on the output table")
 }
 
 const convertSeconds = "compute the WATERMARK column with TO_TIMESTAMP_LTZ(seconds, 0)"
@@ -101,7 +113,9 @@ var sqlNotices = map[notice.Cause]string{
 	notice.Unmatched: "%s dropped %s without a match. LEFT JOIN keeps those of the left side, and FULL JOIN all.",
 	notice.TopCut:    "%s saw %s that other rows outrank or replace. That is normal for a top-N or a last row.",
 	notice.Epoch: "%s read %s with an event time in 1970, probably seconds read as milliseconds. If so, " +
-		convertSeconds + ".",
+		convertSeconds + ", and " + runRebuild,
+	notice.MatchCut: "%s discarded the partial matches that began with %s, because their key had reached its limit " +
+		"of partial matches or 4MiB. Results may be missing. Shorten WITHIN, or raise a LIMIT on PARTIAL MATCHES.",
 	notice.NullKeyPart: "%s received %s with a null in PARTITION BY. Nulls count as equal, " +
 		"so unrelated records may be dropped. " +
 		"Check the names of the columns, or leave such records out with WHERE.",

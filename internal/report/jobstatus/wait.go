@@ -127,7 +127,7 @@ func (s *Status) waitOf(o *Operator) *Wait {
 	w := s.explain(p)
 	if i := slices.IndexFunc(s.Channels, func(c Channel) bool { return c.Full }); i >= 0 &&
 		o.Watermark.compare(p.Watermark) < 0 {
-		w.Text += fmt.Sprintf(" The operator has not got that far, and the edge %q is full: "+
+		w.Text += fmt.Sprintf(" The operator has not got that far, and the buffer %q is full: "+
 			"the job is under backpressure.", s.Channels[i].Edge)
 	}
 	return w
@@ -161,7 +161,7 @@ func (s *Status) explain(p sourcedPartition) *Wait {
 			"raise the parallelism.", holds, p.Lag)
 	}
 	return p.wait(WaitLag, "%s: its fetched records are not processed yet, or its broker does not respond. "+
-		"If that lasts, look at the full edges and the retries.", holds)
+		"If that lasts, look for full buffers and retries in weir status --verbose.", holds)
 }
 
 func (s *Status) explainPause(p sourcedPartition, holds string) *Wait {
@@ -191,7 +191,7 @@ func (s *Status) explainCaughtUp(p sourcedPartition, holds string) *Wait {
 		return p.wait(WaitData, "%s: its greatest event time is %s. If the records have seconds since the epoch, %s.",
 			holds, p.Greatest, keys.seconds)
 	case empty && idle == 0:
-		return p.wait(WaitNoRecord, "%s: it has had no record, and idle is never. Write a record to it, "+
+		return p.wait(WaitNoRecord, "%s: it has had no record, and no idle timeout is set. Write a record to it, "+
 			"or set %s to a duration such as 10s.", holds, keys.idle)
 	case empty && !p.Idle:
 		return p.wait(WaitNoRecord,
@@ -199,30 +199,30 @@ func (s *Status) explainCaughtUp(p sourcedPartition, holds string) *Wait {
 			holds, duration.Format(idle))
 	case idle == 0:
 		return p.wait(WaitData,
-			"%s, its greatest event time minus the disorder of %v. Only a newer record in this partition moves it, "+
-				"because idle is never; if the partition can be quiet, set %s to a duration such as 10s.",
-			holds, duration.Format(disorder), keys.idle)
+			"%s, its greatest event time minus the %s of %v. Only a newer record in this partition moves it, because "+
+				"no idle timeout is set; if the partition can be quiet, set %s to a duration such as 10s.",
+			holds, keys.disorder, duration.Format(disorder), keys.idle)
 	case !p.Idle && p.Watermark.Time != nil && p.Watermark.Time.After(p.Greatest.Time.Add(-disorder)):
 		return p.wait(WaitData, "%s: idleness or its start has raised it, and its greatest event time is only %s. "+
 			"It moves on with a newer record, or once the partition is idle.", holds, p.Greatest)
 	case !p.Idle:
-		return p.wait(WaitData, "%s: its greatest event time is %s, and the disorder is %v. "+
+		return p.wait(WaitData, "%s: its greatest event time is %s, and the %s is %v. "+
 			"A window closes once the watermark reaches its end.",
-			holds, p.Greatest, duration.Format(disorder))
+			holds, p.Greatest, keys.disorder, duration.Format(disorder))
 	case t.FollowClock:
-		return p.wait(WaitIdle, "%s: it is idle, so it follows the wall clock at a distance of %v (idle plus "+
-			"disorder).", holds, duration.Format(idle+disorder))
+		return p.wait(WaitIdle, "%s: it is idle, so it follows the wall clock at a distance of %v (the idle "+
+			"timeout plus the %s).", holds, duration.Format(idle+disorder), keys.disorder)
 	}
 	if slowest, active := s.firstPartition(func(other sourcedPartition) bool {
 		return s.meet(p, other) && !other.Idle
 	}); active {
 		return p.wait(WaitIdle, "%s: it is idle, so it follows the slowest active partition, which is %s. "+
 			"A record there counts once it has "+
-			"been in Kafka for %v (idle). With %s, it follows the wall clock instead.",
+			"been in Kafka for %v (the idle timeout). With %s, it follows the wall clock instead.",
 			holds, slowest, duration.Format(idle), keys.followClock)
 	}
-	return p.wait(WaitQuiet, "%s: the whole topic is quiet, and follow is data, so only new records move the watermark. "+
-		"Write a newer record, or set %s to clock; records that lag the wall clock are then late after a quiet spell.",
+	return p.wait(WaitQuiet, "%s: the whole topic is quiet, and only new records move the watermark. "+
+		"Write a newer record, or set %s to clock; records that lag the wall clock are then late after a quiet period.",
 		holds, keys.follow)
 }
 

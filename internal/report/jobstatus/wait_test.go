@@ -60,8 +60,8 @@ func TestWaitsNameThePartitionAndTheFix(t *testing.T) {
 		},
 		"never idle": {func(s *Status, p *PartitionClock) {
 			s.Clocks[0].Time.IdleSeconds, p.Watermark, p.Greatest = 0, none, none
-		}, WaitNoRecord, "Partition 1 of orders has no watermark yet: it has had no record, and idle is never. " +
-			"Write a record to it, or set sources.orders.time.idle"},
+		}, WaitNoRecord, "Partition 1 of orders has no watermark yet: it has had no record, " +
+			"and no idle timeout is set. Write a record to it, or set sources.orders.time.idle"},
 		"raised": {
 			func(_ *Status, p *PartitionClock) { p.Greatest = WatermarkOf(noon - 60_000) }, WaitData,
 			"idleness or its start has raised it",

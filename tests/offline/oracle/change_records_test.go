@@ -39,7 +39,7 @@ func TestStoredRecordsAreNotMisread(t *testing.T) {
 		set     = "s: {from: a, set: {w: v}}; "
 		cents   = "s: {from: a, map: {v: v * 100}}; "
 		euros   = "s: {from: a, map: {v: v * 1}}; "
-		stale   = "both the steps that compute them and the steps that read them"
+		stale   = "both how its stored records are computed and how they are read"
 		renamed = "; end: {from: out, map: {%s: n}}; side: {from: end, filter: 'true'}"
 	)
 	f := fmt.Sprintf

@@ -90,7 +90,6 @@ var noticeRemarks = map[notice.Cause]string{
 	notice.Late: "A second notice tells [why the records were late](#why-a-record-is-late), and what to change.",
 	notice.LateDropped: "This counts the late records that `on_late` has dropped, and is part of the message of " +
 		"[`late`](#late). To keep such records, set `'weir.on_late' = 'dead_letter'` and `'weir.late_topic'`.",
-	notice.DeadLetter: "`weir dlq list` groups those records by their error.",
 	notice.Unmatched: "In a join of two streams, a running job counts unmatched records only on a side that the join " +
 		"emits. Counting the others would cost a write for each match.",
 	notice.ClockSkew: "Only instances of earlier releases count this cause.",

@@ -79,7 +79,7 @@ func TestASlowService(t *testing.T) {
 		}
 		u.job = u.start(runJob)
 		line := entry.find("Read the `(\\w+)` line of `weir status`")
-		option := u.awaitStatus("waits for its service").says(line).find(`raise \w+ or (\w+) in`)
+		option := u.awaitStatus("waits for its service").says(line).find(`or raise (\w+)`)
 
 		u.edit("'"+option+"' = '1'", "'"+option+"' = '100'")
 		u.restart()

@@ -62,7 +62,6 @@ func TestALostStore(t *testing.T) {
 func (u *user) refusedEdit(part, with string) text {
 	u.t.Helper()
 	u.stop()
-	u.save("old.sql")
 	u.edit(part, with)
 	return u.refused(runJob)
 }
@@ -72,8 +71,6 @@ func TestARefusedEditIsRebuilt(t *testing.T) {
 		u.order("ann", 30)
 		u.begin()
 		rebuild := u.refusedEdit("SUM(", "MAX(").find(`(weir rebuild) FILE`)
-		u.job = u.start("weir run old.sql")
-		u.awaitStatus("is healthy")
 		u.repair(rebuild + " job.sql")
 		u.order("ann", 1)
 		u.order("bob", 25)
@@ -110,7 +107,8 @@ func TestANewKeyReadsItsInputAgain(t *testing.T) {
 		u.edit(u.sql[strings.Index(u.sql, "CREATE TABLE totals"):], view)
 		u.begin()
 		u.refusedEdit("customer, SUM(amount) AS total FROM orders GROUP BY customer",
-			"UPPER(customer) AS name, SUM(amount) AS total FROM orders GROUP BY UPPER(customer)").says("copy the declaration of orders", "prefer a new topic")
+			"UPPER(customer) AS name, SUM(amount) AS total FROM orders GROUP BY UPPER(customer)").
+			says("copy the declaration of orders", "prefer a new topic")
 		u.edit("CREATE MATERIALIZED", "CREATE TABLE orders2 LIKE orders;\nCREATE MATERIALIZED")
 		u.edit("FROM orders GROUP", "FROM orders2 GROUP")
 		u.edit("'topic' = 'totals'", "'topic' = 'names'")

@@ -45,7 +45,8 @@ type user struct {
 	// settings has the keys after weir. in the SET statements of the file, and sql the rest of it.
 	settings map[string]string
 	sql      string
-	job      *process.Process
+	// job is nil after a stop.
+	job *process.Process
 	// totals are the rows that the topic totals should have.
 	totals map[string]int
 }
@@ -157,11 +158,14 @@ func (u *user) stop() {
 	if u.job.Stop() != 4 {
 		u.ends(u.job, 0)
 	}
+	u.job = nil
 }
 
 func (u *user) restart() {
 	u.t.Helper()
-	u.stop()
+	if u.job != nil {
+		u.stop()
+	}
 	u.job = u.start(runJob)
 }
 
@@ -186,14 +190,15 @@ func (u *user) repair(line string) {
 func (u *user) await(check func() error) {
 	u.t.Helper()
 	err := rig.Poll{Within: patience, Every: time.Second}.Until(func() error {
-		if u.job.Ended() {
+		if u.job != nil && u.job.Ended() {
 			u.t.Fatalf("the job has exited with status %d:\n%s", u.job.Wait(), u.job.Stderr.Tail())
 		}
 		return check()
 	})
-	if err != nil {
-		u.t.Fatalf("%v\nThe job has logged:\n%s", err, u.job.Stderr.Tail())
+	if err != nil && u.job != nil {
+		u.t.Logf("the job has logged:\n%s", u.job.Stderr.Tail())
 	}
+	must(u.t, err)
 }
 
 // awaitOutput repeats a command until its output has a phrase.

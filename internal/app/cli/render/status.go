@@ -144,9 +144,9 @@ func inputText(sc Screen, r jobstatus.InputRisk) string {
 			duration.Format(time.Duration(*r.LeftSeconds*float64(time.Second)).Round(time.Second)))
 	}
 	if r.Level == jobstatus.InputUrgent && r.Savepoint == "" {
-		return fmt.Sprintf("%s %s%s: %s; keep the topic longer at once", r.Source, sc.Paint(Red, "leaves Kafka"), left, where)
+		return fmt.Sprintf("%s %s%s: %s; raise the retention now", r.Source, sc.Paint(Red, "expires"), left, where)
 	}
-	return fmt.Sprintf("%s %s%s: %s", r.Source, sc.Paint(Yellow, "leaves Kafka"), left, where)
+	return fmt.Sprintf("%s %s%s: %s", r.Source, sc.Paint(Yellow, "expires"), left, where)
 }
 
 // attemptText formats the attempt number. It returns "" until the job knows that number.

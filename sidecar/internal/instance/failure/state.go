@@ -54,7 +54,7 @@ func (e *StateLossError) Rebuild() string {
 		return ""
 	}
 	if e.Remedy != "" {
-		return e.afterRemedy("run weir rebuild, which reads the input again")
+		return "run weir rebuild, which reads the input again. Without a rebuild, " + e.Remedy
 	}
 	return fmt.Sprintf("rebuild the table from its input: replace %s by a copy with a new name, and keep the original "+
 		"only for other operators that read it", strings.Join(e.resuming, " and "))

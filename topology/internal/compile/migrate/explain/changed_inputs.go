@@ -33,8 +33,8 @@ func warnOfChangedInputs(before, now *blueprint.Blueprint, list decision.List) {
 		is := provenance.Input{Pipeline: now, Streams: p.Is.From}
 		otherRecords := is.HasOtherRecords(was)
 		if !p.Aggregates() && (otherRecords || hasOtherArguments(p, was, is)) {
-			t.Warn("", verb.Kept, "the steps before it have changed, and its results also include what the former "+
-				"steps gave it; to avoid that, reprocess the input with weir rebuild")
+			t.Warn("", verb.Kept, "its input is now computed in another way, so its results mix old and new "+
+				"records; to avoid that, reprocess the input with weir rebuild")
 		}
 
 		for _, f := range blueprint.Accumulators(p.Is) {
@@ -45,8 +45,8 @@ func warnOfChangedInputs(before, now *blueprint.Blueprint, list decision.List) {
 			}
 
 			if otherRecords || stored[i].SameCall(f) && is.HasOtherValues(was, p.Argument(p.Is, f.Argument)) {
-				t.Warn(f.Name, verb.Kept, fmt.Sprintf("the steps before it have changed, and %s also includes what "+
-					"the former steps gave it; to avoid that, reprocess the input with weir rebuild", f.Name))
+				t.Warn(f.Name, verb.Kept, fmt.Sprintf("its input is now computed in another way, so %s mixes old and "+
+					"new records; to avoid that, reprocess the input with weir rebuild", f.Name))
 			}
 		}
 	}

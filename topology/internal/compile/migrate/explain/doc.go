@@ -16,10 +16,10 @@
 // Transitions:
 //
 //	large: kept, it has no state
-//	total: kept, its state is restored; the steps before it have changed, which applies only to
-//	      new records
-//	total.n: kept, the steps before it have changed, and n also includes what the former steps
-//	      gave it; to avoid that, reprocess the input with weir rebuild
+//	total: kept, its state is restored; its input is now computed in another way, which
+//	      applies only to new records
+//	total.n: kept, its input is now computed in another way, so n mixes old and new records;
+//	      to avoid that, reprocess the input with weir rebuild
 //
 // ../../doc.go defines "transition".
 package explain

@@ -158,6 +158,6 @@ func ownInput(now *blueprint.Blueprint, resuming, sinks []string) string {
 	if slices.ContainsFunc(resuming, func(name string) bool { return now.Source(name) == nil }) {
 		remedy += ", which you rename too"
 	}
-	remedy += "; rows that the new query lacks stay in its topic, so prefer a new topic"
-	return remedy + "; if that removes state, weir plan then prints the --drop-state for it"
+	remedy += "; prefer a new topic, because the old one keeps the rows that the new query lacks"
+	return remedy + "; weir plan then prints any --drop-state that this needs"
 }

@@ -69,7 +69,7 @@ func (all Obstacles) explain(now *blueprint.Blueprint, list, planned decision.Li
 	for _, o := range all {
 		i := slices.IndexFunc(list, func(t decision.Transition) bool { return t.Changes[0].Loses && o.concerns(now, t.To) })
 		if i >= 0 {
-			list[i].Note("the readers cannot be computed from the stored rows, because " + o.cause.Error())
+			list[i].Note("its stored rows are not enough to recompute the results, because " + o.cause.Error())
 		}
 	}
 

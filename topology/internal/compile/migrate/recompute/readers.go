@@ -79,8 +79,11 @@ func (p *planner) compute(o *dag.OperatorNode, stored []string) error {
 	case action.Lookup:
 		return p.computeLookup(o, p.scanAll(stored))
 	default:
-		return fmt.Errorf("%s may need the history of %s, and only the current rows are stored",
-			p.name(o.Name), p.name(stored[0]))
+		reader, input := p.name(o.Name), p.name(stored[0])
+		if input == reader { // a script has one name for a join and the steps that prepare its input
+			input = "its input"
+		}
+		return fmt.Errorf("%s may need the history of %s, and only the current rows are stored", reader, input)
 	}
 }
 

@@ -117,7 +117,7 @@ func (p *planner) checkTombstones(in sinkInput) error {
 	case p.tables[in.table] != recomputedTable:
 	// With mixesKeys, another sink writes the table's keys unchanged, and may need the former ones.
 	case p.misreadsFormerKeys(in) && !in.inherits && (in.replaces || p.mixesKeys(in)):
-		return fmt.Errorf("the key of the sink %s cannot be computed from the former keys of %s; "+
+		return fmt.Errorf("the keys that the sink %s must delete cannot be derived from the stored keys of %s; "+
 			"use weir rebuild or write to a new topic", p.name(in.Name), p.name(stepname.Owner(in.table)))
 	case in.replaces && in.shared:
 		return fmt.Errorf("a tombstone of %s could delete a row that another input has written to the topic %s",

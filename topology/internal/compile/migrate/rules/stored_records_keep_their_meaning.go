@@ -60,7 +60,7 @@ func (r recordPaths) judge(p diff.Pair, t *decision.Transition) string {
 	// The step has no input records, only encoded results, or only a backlog, which package waiting
 	// judges.
 	case !inspect.StoresRecords(blueprint.VerbsOf(p.Now), was), inspect.SortsResults(was), p.QueuesOnlyBacklog():
-		t.Note("the steps before it have changed, which applies only to new records")
+		t.Note("its input is now computed in another way, which applies only to new records")
 	// The steps before it have changed, but the stored columns in use still mean the same.
 	// SameResults checks that for the stored results of an aggregate.
 	case r.columns.SameWhereRead(t.From, t.To, t.Inputs()), diff.SameResults(p.Before, p.Now, was, is):
@@ -69,12 +69,12 @@ func (r recordPaths) judge(p diff.Pair, t *decision.Transition) string {
 			"dropping the state loses the stored records; to keep them, change one side at a time, " +
 			"with a copy of any step that both sides share"
 	case r.readers.ReadAsBefore(is, was):
-		t.Note("the steps before it have changed, and the records that it has stored keep their old fields and values")
+		t.Note("its input is now computed in another way, and its stored records keep their old fields and values")
 	default:
 		return fmt.Sprintf(
-			"it has stored records, and both the steps that compute them and the steps that read them have changed, "+
-				"so they may lack a field or mean something else; dropping the state loses them; to keep them, "+
-				"change the steps before it first, and the rest once %s", inspect.ReplacedWhen(is))
+			"the edit changes both how its stored records are computed and how they are read, so they could be "+
+				"misread; to keep them, deploy the change of its input first, and the rest once %s",
+			inspect.ReplacedWhen(is))
 	}
 	return ""
 }

@@ -60,7 +60,7 @@ func Compare(p diff.Pair) *Result {
 	case err != nil:
 		s.Refusal = err.Error()
 	case was.StateVerb() != is.StateVerb():
-		s.Refusal = fmt.Sprintf("its state belongs to the verb %s, and its verb is now %s", was.StateVerb(), is.StateVerb())
+		s.Refusal = fmt.Sprintf("its state belongs to %s, and it is now %s", operationOf(was), operationOf(is))
 	default:
 		// Each call removes one kind of difference. EntriesOf upgrades the layout of an earlier
 		// release. ttl.go, event_time.go and columns.go have examples.
@@ -78,6 +78,21 @@ func Compare(p diff.Pair) *Result {
 		s.include(s.compareRest())
 	}
 	return s
+}
+
+// operations has words for the kinds of state whose names a user does not write.
+var operations = map[string]string{
+	dag.LayoutVerb:     "a running aggregation of a stream",
+	"aggregate/table":  "an aggregation of rows that change",
+	"aggregate/window": "a window aggregation",
+	"deduplicate":      "a deduplication",
+	"join":             "a join",
+	"top":              "a ranking",
+}
+
+// operationOf returns the kind of a step's state for a message.
+func operationOf(o *blueprint.OperatorBlueprint) string {
+	return cmp.Or(operations[o.StateVerb()], "the verb "+o.StateVerb())
 }
 
 // Actions returns what the restore does for a step whose comparison has no refusal. Each such step

@@ -70,11 +70,11 @@ func changedTableSteps(p diff.Pair) string {
 	case removed+added == "":
 		return ""
 	case removed == "":
-		return "the steps before it now also have " + added
+		return "its input is now also computed with " + added
 	case added == "":
-		return "the steps before it no longer have " + removed
+		return "its input is no longer computed with " + removed
 	}
-	return "the steps before it now have " + added + " in place of " + removed
+	return "its input is now computed with " + added + " in place of " + removed
 }
 
 // tableFormulas returns the columns and the conditions between o and its stored tables.
