@@ -79,8 +79,10 @@ func (s *stateCommand) bind(cmd *cobra.Command, look func(context.Context, *view
 		defer catalog.Close()
 		ctx, stop := interruptible(cmd.Context())
 		defer stop()
-		signal.Ignore(syscall.SIGPIPE) // exit cleanly if a reader such as head closes the pipe
-		defer signal.Reset(syscall.SIGPIPE)
+		if programOf(ctx).Signals == nil {
+			signal.Ignore(syscall.SIGPIPE) // exit cleanly if a reader such as head closes the pipe
+			defer signal.Reset(syscall.SIGPIPE)
+		}
 		return s.verdict(sidecar.LookInto(ctx, s.settings, catalog, s.of, look))
 	}
 	return cmd

@@ -20,6 +20,7 @@ func on(instance int, line string) string {
 // beginCluster is begin for the instances weir-0 to weir-2. The last one is u.job, and has job.sql.
 func (u *user) beginCluster() (others [2]*process.Process) {
 	peers := []string{ports.Free(u.t), ports.Free(u.t), ports.Free(u.t)}
+	u.set("parallelism", "1")
 	u.set("cluster.peers", strings.Join(peers, ","))
 	for n, peer := range peers {
 		name := fmt.Sprint("weir-", n)

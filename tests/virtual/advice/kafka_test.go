@@ -132,7 +132,7 @@ func TestASourceWithoutALeader(t *testing.T) {
 		u.begin()
 		fault := u.fail(kmsg.Fetch, "orders", kerr.NotLeaderForPartition)
 		u.order("ann", 1)
-		u.awaitStatus("Partition 0 of orders has been unavailable").says(kerr.NotLeaderForPartition.Message)
+		u.awaitStatus("Partition 0 of orders has been unavailable").says("NOT_LEADER_OR_FOLLOWER")
 
 		entry.says("has a leader", "The job continues by itself")
 		fault.Remove()
@@ -210,10 +210,9 @@ func TestAnEmptyPasswordFile(t *testing.T) {
 
 func TestInputThatExpiresDuringAnOutage(t *testing.T) {
 	follow(t, "Input is about to expire", func(u *user, entry text) {
-		function := u.callFunction("")
 		u.configure("orders", "retention.ms", "150000")
 		u.begin()
-		function.down.Store(true)
+		fault := u.fail(kmsg.Produce, "totals", kerr.NotEnoughReplicas)
 		u.order("ann", 1)
 		u.awaitStatus("is about to delete records")
 
@@ -221,7 +220,7 @@ func TestInputThatExpiresDuringAnOutage(t *testing.T) {
 		time.Sleep(patience)
 		u.kafka.ApplyRetention()
 		u.job.Kill()
-		function.down.Store(false)
+		fault.Remove()
 		u.job = u.start(runJob)
 		u.finishHealthy()
 	})

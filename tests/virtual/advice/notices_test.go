@@ -14,6 +14,8 @@ func TestDroppedRecordsAreKeptAndRedriven(t *testing.T) {
 	asUser(t, func(u *user) {
 		const drop = "'weir.on_error' = 'drop'"
 		u.addOptions(drop)
+		u.edit("amount INT", "amount STRING")
+		u.edit("SUM(amount)", "SUM(CAST(amount AS INT))")
 		u.begin()
 		u.send(badOrder)
 		notice := u.awaitStatus("To keep such records")
@@ -22,9 +24,8 @@ func TestDroppedRecordsAreKeptAndRedriven(t *testing.T) {
 		u.restart()
 
 		u.send(`{"customer":"eve","amount":"ten"}`)
-		u.run(u.awaitStatus("to the dead-letter topic").find(`(weir dlq list)`) + " job.sql").says("amount")
-		u.edit("amount INT", "amount STRING")
-		u.edit("SUM(amount)", "SUM(CAST(REPLACE(amount, 'ten', '10') AS INT))")
+		u.run(u.awaitStatus("to the dead-letter topic").find(`(weir dlq list)`) + " job.sql").says("1 dead letter")
+		u.edit("CAST(amount AS", "CAST(REPLACE(amount, 'ten', '10') AS")
 		u.restart()
 		u.finish()
 		u.run("weir dlq redrive job.sql")

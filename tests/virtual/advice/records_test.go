@@ -8,9 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kfake"
-
 	"github.com/weirstream/weir/tests/kafkatest"
+	"github.com/weirstream/weir/tests/virtual"
 )
 
 // This file has the entries about wrong, bad and missing records.
@@ -72,11 +71,12 @@ func TestASourceThatStartsTooLate(t *testing.T) {
 func TestAnHourOfWrongAmounts(t *testing.T) {
 	for _, trimmed := range []bool{false, true} {
 		follow(t, "A producer has written wrong records", func(u *user, entry text) {
-			from, err := time.Parse(time.DateTime, entry.find(`BETWEEN TIMESTAMP '(.*?)'`))
-			must(u.t, err)
-			u.kafka.Close() // an idle broker would have to live through the weeks until then
-			time.Sleep(time.Until(from) - time.Minute)
-			u.connect(kafkatest.Fake(u.t, kfake.NumBrokers(1)))
+			// The second minute of the test stands in for the hour.
+			filter := entry.find("(?s)```sql\n(.*?)```")
+			for minutes, pattern := range []string{`BETWEEN TIMESTAMP '(.*?)'`, `AND TIMESTAMP '(.*?)'`} {
+				at := virtual.Start.Add(time.Duration(minutes+1) * time.Minute)
+				filter = strings.Replace(filter, entry.find(pattern), at.Format(time.DateTime), 1)
+			}
 			u.begin()
 			u.run("weir savepoint create job.sql before")
 			rebuild := entry.code("weir rebuild") + " job.sql"
@@ -86,16 +86,16 @@ func TestAnHourOfWrongAmounts(t *testing.T) {
 			}
 
 			u.stop()
-			time.Sleep(30 * time.Minute)
+			time.Sleep(time.Minute)
 			u.send(`{"customer":"ann","amount":500}`)
 			u.send(`{"customer":"eve","amount":700}`)
-			time.Sleep(time.Hour)
+			time.Sleep(time.Minute)
 			u.order("bob", 1)
 			u.job = u.start(runJob)
 			u.awaitRows("totals", map[string]int{"ann": 510, "bob": 21, "eve": 700})
 
 			u.edit("amount INT", "amount INT, "+entry.code("written "))
-			u.edit(query, entry.find("(?s)```sql\n(.*?)```"))
+			u.edit(query, filter)
 			u.repair(rebuild)
 			u.awaitTotals()
 			u.order("ann", 5)
@@ -131,16 +131,20 @@ INSERT INTO totals SELECT name, SUM(credit) FROM customers GROUP BY name;`)
 			u.kafka.CreateExactTopic("customers", 4, "cleanup.policy=compact")
 			for id := 6; id <= 8; id++ {
 				row := fmt.Sprintf(`{"id":%d,"name":"ann","credit":%[1]d}`, id)
+				key := fmt.Appendf(nil, `{"id":%d}`, id)
 				u.kafka.Produce("customers", kafkatest.Record{
-					Partition: kafkatest.ByKey, Key: fmt.Appendf(nil, `{"id":%d}`, id), Value: fmt.Appendf(nil, value, row),
+					Partition: kafkatest.ByKey, Key: key, Value: fmt.Appendf(nil, value, row),
 				})
 			}
 			u.job = u.start(runJob)
 			u.awaitRows("totals", map[string]int{"ann": 6 + 7 + 8})
 
-			u.run(entry.code("weir tail")).says(entry.find(`echo '\{("key":.*?\})`))
 			u.pipe(entry.code("echo"))
 			u.awaitRows("totals", map[string]int{"ann": 6 + 8})
+
+			key := u.run(entry.code("weir tail")).find(`"key":(.*8.*),"value"`)
+			u.pipe(strings.Replace(entry.code("echo"), entry.find(`"key":(.*),"value"`), key, 1))
+			u.awaitRows("totals", map[string]int{"ann": 6})
 			u.awaitStatus("is healthy")
 		})
 	}

@@ -47,7 +47,7 @@ func TestAServiceThatIsDown(t *testing.T) {
 		u.begin()
 		function.down.Store(true)
 		u.order("ann", 1)
-		u.awaitStatus("has been unavailable").says("worth")
+		u.awaitStatus("has been unavailable").says("The service of totals")
 
 		entry.says("fix the service")
 		function.down.Store(false)

@@ -53,7 +53,8 @@ func TestALostStore(t *testing.T) {
 
 		refusal := u.refused(runJob)
 		name := u.run(refusal.find(`(weir savepoint list)`) + " job.sql --output json").find(`"name": *"(.*?)"`)
-		u.job = u.start(strings.Replace(refusal.find(`to restore a backup: (.*)`), "NAME", name, 1))
+		restore := strings.Replace(refusal.find(`to restore a backup: (.*)`), "NAME", name, 1)
+		u.job = u.start(u.refused(restore).says("writes the results since a second time").override())
 		u.finish()
 	})
 }
@@ -87,11 +88,15 @@ func TestARefusedEditDropsItsState(t *testing.T) {
 	})
 }
 
+// writeByView replaces the output table with a view, whose columns follow its query.
+func (u *user) writeByView() {
+	u.edit(u.sql[strings.Index(u.sql, "CREATE TABLE totals"):strings.Index(u.sql, "SELECT")],
+		"CREATE MATERIALIZED VIEW sums WITH ('topic' = 'totals', 'key.format' = 'raw') AS ")
+}
+
 func TestANewColumnAcceptsNulls(t *testing.T) {
 	asUser(t, func(u *user) {
-		const view = "CREATE MATERIALIZED VIEW sums WITH ('topic' = 'totals', 'key.format' = 'raw') AS " +
-			"SELECT customer, SUM(amount) AS total FROM orders GROUP BY customer;"
-		u.edit(u.sql[strings.Index(u.sql, "CREATE TABLE totals"):], view)
+		u.writeByView()
 		u.begin()
 		u.job = u.start(u.refusedEdit("AS total", "AS total, COUNT(*) AS n").says("--accept-nulls").override())
 		u.finish()
@@ -102,18 +107,17 @@ func TestANewColumnAcceptsNulls(t *testing.T) {
 // The remedy replaces a rebuild, so it must read the input again by itself.
 func TestANewKeyReadsItsInputAgain(t *testing.T) {
 	asUser(t, func(u *user) {
-		const view = "CREATE MATERIALIZED VIEW sums WITH ('topic' = 'totals', 'key.format' = 'raw') AS " +
-			"SELECT customer, SUM(amount) AS total FROM orders GROUP BY customer;"
-		u.edit(u.sql[strings.Index(u.sql, "CREATE TABLE totals"):], view)
+		u.writeByView()
 		u.begin()
-		u.refusedEdit("customer, SUM(amount) AS total FROM orders GROUP BY customer",
-			"UPPER(customer) AS name, SUM(amount) AS total FROM orders GROUP BY UPPER(customer)").
-			says("copy the declaration of orders", "prefer a new topic")
+		refusal := u.refusedEdit("customer, SUM(amount) AS total FROM orders GROUP BY customer",
+			"UPPER(customer) AS name, SUM(amount) AS total FROM orders GROUP BY UPPER(customer)")
+		refusal.says("copy the declaration of orders", "prefer a new topic")
 		u.edit("CREATE MATERIALIZED", "CREATE TABLE orders2 LIKE orders;\nCREATE MATERIALIZED")
 		u.edit("FROM orders GROUP", "FROM orders2 GROUP")
 		u.edit("'topic' = 'totals'", "'topic' = 'names'")
 		u.run("weir topics create job.sql")
-		u.job = u.start(u.refused(runJob).override())
+		plan := u.refused(refusal.find(`(weir plan .*?) then prints`) + " job.sql")
+		u.job = u.start(plan.find(`(weir run .*) would continue anyway`))
 		u.awaitRows("names", map[string]int{"ANN": 10, "BOB": 20})
 	})
 }

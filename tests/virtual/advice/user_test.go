@@ -28,7 +28,7 @@ CREATE TABLE orders (customer STRING, amount INT) WITH ('connector' = 'kafka', '
 CREATE TABLE totals (customer STRING PRIMARY KEY NOT ENFORCED, total BIGINT)
   WITH ('connector' = 'upsert-kafka', 'topic' = 'totals', 'key.format' = 'raw', 'value.format' = 'json');
 `
-	query = "INSERT INTO totals SELECT customer, SUM(amount) FROM orders GROUP BY customer;"
+	query = "INSERT INTO totals SELECT customer, SUM(amount) AS total FROM orders GROUP BY customer;"
 
 	runJob = "weir run job.sql"
 	// statusDecide is the exit status with which a command asks for a decision.
@@ -173,7 +173,7 @@ func (u *user) restart() {
 func (u *user) repair(line string) {
 	u.t.Helper()
 	command := u.start(line + " --yes")
-	asks := func() bool { return strings.Contains(command.Stderr.String(), "Start the roll") }
+	asks := func() bool { return strings.Contains(command.Stdout.String(), "Start the roll") }
 	u.await(func() error {
 		if !command.Ended() && !asks() {
 			return errors.New("the command makes no progress:\n" + command.Stderr.Tail())

@@ -22,9 +22,9 @@ type CorruptError struct {
 	Cause error
 }
 
-// Error names the file and what to do.
+// Error names the file and the damage. The remedy depends on who needed the file.
 func (c *CorruptError) Error() string {
-	return fmt.Sprintf("checkpoint file %s is damaged (%v): restore from another checkpoint", c.File, c.Cause)
+	return fmt.Sprintf("checkpoint file %s is damaged (%v)", c.File, c.Cause)
 }
 
 // Unwrap returns the cause.

@@ -28,8 +28,8 @@ func (e *NullsError) Error() string {
 	for _, c := range e.Changes {
 		fields = appendNew(fields, e.names.Column(c.Operator, c.Field)+" in "+e.names.Step(c.Operator))
 	}
-	return fmt.Sprintf("%s has rows that lack a field which the pipeline reads: %s. "+
-		"Do not read the field, or accept null for those rows", e.From, strings.Join(fields, ", "))
+	return fmt.Sprintf("%s has stored rows without a value for a field that is new, changed or newly read: %s. "+
+		"Undo the change, or accept null for those rows", e.From, strings.Join(fields, ", "))
 }
 
 // OperatorDecides reports that a restart cannot fix the error: an administrator must act.

@@ -231,7 +231,7 @@ func (l *loader) checkLoss(at *draft, from stored.State, list []topology.Transit
 		l.settings.Logger.Warn("a sink begins to write net changes", "sink", sink, "detail", topology.NewlyNettedText)
 	}
 	if work := topology.BackfillOf(list); work != nil {
-		l.settings.Logger.Info("computing new and changed readers from stored tables", "tables", work.Tables,
+		l.settings.Logger.Info("recomputing new and changed queries from stored tables", "tables", work.Tables,
 			"operators", work.Readers)
 	}
 	for _, t := range list {

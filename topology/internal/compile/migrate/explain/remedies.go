@@ -159,5 +159,5 @@ func ownInput(now *blueprint.Blueprint, resuming, sinks []string) string {
 		remedy += ", which you rename too"
 	}
 	remedy += "; prefer a new topic, because the old one keeps the rows that the new query lacks"
-	return remedy + "; weir plan then prints any --drop-state that this needs"
+	return remedy + "; weir plan --against checkpoint then prints the flags that this needs"
 }
