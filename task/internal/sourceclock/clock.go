@@ -391,7 +391,12 @@ func (c *Clock) look(p *partition, wall, watch time.Time) {
 		c.passOpenTransaction(p, instant{wall, watch})
 		return
 	}
-	p.offset = max(p.offset, p.clock.InitialEnd, p.startEnd) // also if the topic was recreated, or never had a record
+	if end, known := c.opts.Input.End(p.at); known && !c.bounded && p.cut == nil {
+		// The stored end may belong to a longer log that has since been recreated or truncated. Later
+		// changes would otherwise count as initial rows, and checkpoints would show a loading table.
+		p.clock.InitialEnd = min(p.clock.InitialEnd, end)
+	}
+	p.offset = max(p.offset, p.clock.InitialEnd, p.startEnd) // also if the last offsets have no records
 	fetched := watch.Add(p.caughtUp.Sub(wall))
 	p.reach.raise(instant{p.caughtUp, fetched})
 	if fetched.After(p.quiet.checked) {
