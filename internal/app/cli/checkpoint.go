@@ -41,7 +41,7 @@ func openCatalogFor(c *config.Config, changes bool) (*checkpoint.Catalog, error)
 	}
 	store, err := open(sidecar.CheckpointLocation(c))
 	if err != nil {
-		return nil, fmt.Errorf("there is no checkpoint store: %w; the job has not run yet, "+
+		return nil, fmt.Errorf("there is no checkpoint store: %w; it was deleted, the job has not run yet, "+
 			"or checkpoint.store names another directory", err)
 	}
 	catalog, err := checkpoint.NewCatalog(store, c.Job)

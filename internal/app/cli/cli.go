@@ -75,7 +75,8 @@ func report(w io.Writer, err error, args []string) {
 	if option := override(command, err); option != "" {
 		if strings.HasPrefix(option, "--job=") {
 			text += "\nweir: to restore a backup: " + continueHint(args, "--from-savepoint=NAME") +
-				"\nweir: without a backup, the next command starts a new job with empty state"
+				"\nweir: without a backup, the next command starts a new job with empty state. " +
+				"It writes all results again, so first give it new output topics, unless their consumers can take duplicates"
 		}
 		text += "\nweir: to continue anyway: " + continueHint(args, option)
 	}

@@ -98,7 +98,8 @@ func (s *Store) begin(ctx context.Context, name string) error {
 	topic, err := s.log.describe(ctx)
 	switch {
 	case errors.Is(err, kafka.ErrTopicMissing):
-		return refusedf("%w %s; the job has not run yet, or checkpoint.store names another topic", ErrNoTopic, s.name)
+		return refusedf("%w %s; it was deleted, the job has not run yet, or checkpoint.store names another topic",
+			ErrNoTopic, s.name)
 	case err != nil:
 		return err
 	case topic.partitions < Partitions:

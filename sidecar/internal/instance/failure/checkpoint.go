@@ -93,7 +93,9 @@ type MissingStoreError struct {
 // Error names the remedies for a wrong name and for a lost store.
 func (e *MissingStoreError) Error() string {
 	return fmt.Sprintf("checkpoint.store: %s does not exist, but job %s has committed checkpoint %d; "+
-		"set checkpoint.store or --checkpoint-store to the store that the job has used. %s",
+		"set checkpoint.store or --checkpoint-store to the store that the job has used. %s. "+
+		"Without a backup, give the job another name and new output topics: "+
+		"it then starts with empty state, and writes all results again",
 		e.Store, e.Job, e.Checkpoint, restoreBackup)
 }
 

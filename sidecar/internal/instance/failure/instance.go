@@ -34,7 +34,7 @@ func (e *AnotherInstanceError) Error() string {
 // OperatorDecides reports that a restart cannot fix the error: an administrator must act.
 func (e *AnotherInstanceError) OperatorDecides() bool { return true }
 
-// StopError means that a graceful shutdown did not complete. Nothing is lost.
+// StopError means that a graceful shutdown did not complete. That alone loses nothing.
 type StopError struct {
 	// Cause is why the last checkpoint is not committed.
 	Cause error
@@ -50,8 +50,8 @@ func (e *StopError) Error() string {
 	if e.Checkpoint > 0 {
 		from = fmt.Sprintf("checkpoint %d, or one after it that turns out to be committed", e.Checkpoint)
 	}
-	text := fmt.Sprintf("stopped without a final checkpoint: %v; nothing is lost: the next start resumes from %s",
-		e.Cause, from)
+	text := fmt.Sprintf("stopped without a final checkpoint: %v; "+
+		"as long as the checkpoint store keeps its files, nothing is lost: the next start resumes from %s", e.Cause, from)
 	if e.Open != "" {
 		text += "; " + e.Open
 	}

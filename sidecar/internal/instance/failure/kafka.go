@@ -11,13 +11,13 @@ import (
 // ErrStartTimeout is the cause of contexts that kafka.start_timeout ends.
 var ErrStartTimeout = errors.New("the brokers did not respond within kafka.start_timeout")
 
-// TopicGoneError says that a topic of the job has been deleted and not created again.
+// TopicGoneError says that a topic of the job has been deleted, or was never created.
 type TopicGoneError struct{ Topic string }
 
 // Error names the topic.
 func (e *TopicGoneError) Error() string {
-	return fmt.Sprintf("topic %s no longer exists: create it again; if it was an input or output, "+
-		"the next start reports what was lost", e.Topic)
+	return fmt.Sprintf("topic %s does not exist: create it, for example with weir topics create FILE; "+
+		"if the job has read or written it before, the next start reports what was lost", e.Topic)
 }
 
 // OperatorDecides reports that a restart cannot fix the error: an administrator must act.

@@ -1,0 +1,80 @@
+package advice
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/weirstream/weir/tests/kafkatest"
+)
+
+// The window makes a rebuild wait for tables that are loading. The new topic is shorter than the
+// old one was at the first start.
+func TestARecreatedTableTopic(t *testing.T) {
+	follow(t, "A deleted row is still in the results", func(u *user, entry text) {
+		u.edit("amount INT)", "amount INT, ts TIMESTAMP(3) METADATA FROM 'timestamp', WATERMARK FOR ts AS ts)")
+		u.edit(query, `CREATE TABLE customers (id INT PRIMARY KEY NOT ENFORCED, name STRING, credit INT)
+  WITH ('topic' = 'customers', 'connector' = 'kafka', 'format' = 'debezium-json');
+INSERT INTO totals SELECT name, SUM(credit) FROM customers GROUP BY name;
+CREATE TABLE minutes WITH ('connector' = 'kafka', 'topic' = 'minutes', 'format' = 'json') AS
+SELECT window_start, COUNT(*) AS n FROM TUMBLE(orders, ts, INTERVAL '1' MINUTE) GROUP BY window_start, window_end;`)
+		snapshot := func(ids ...int) {
+			u.kafka.CreateExactTopic("customers", 1, "cleanup.policy=compact")
+			for _, id := range ids {
+				u.kafka.Produce("customers", kafkatest.Record{
+					Key:   fmt.Appendf(nil, `{"id":%d}`, id),
+					Value: fmt.Appendf(nil, `{"op":"r","before":null,"after":{"id":%d,"name":"ann","credit":%[1]d}}`, id),
+				})
+			}
+		}
+		u.kafka.CreateExactTopic("minutes", 1)
+		u.order("ann", 1)
+		snapshot(6, 7, 8, 6, 7, 8)
+		u.job = u.start(runJob)
+		u.awaitRows("totals", map[string]int{"ann": 6 + 7 + 8})
+		u.stop()
+
+		u.kafka.Endpoint.DeleteTopic("customers")
+		snapshot(6, 9)
+		u.job = u.start(u.refused(runJob).says("until you write a tombstone").override())
+		u.awaitRows("totals", map[string]int{"ann": 6 + 7 + 8 + 9})
+		u.pipe(entry.code("echo"))
+		u.awaitRows("totals", map[string]int{"ann": 6 + 8 + 9})
+
+		u.restart()
+		u.awaitStatus("is healthy")
+		u.edit("SUM(credit)", "SUM(2 * credit)")
+		u.edit("COUNT(*)", "COUNT(amount)")
+		u.repair("weir rebuild job.sql")
+		u.awaitRows("totals", map[string]int{"ann": 2 * (6 + 8 + 9)})
+	})
+}
+
+func TestARenamedField(t *testing.T) {
+	follow(t, "The results are wrong", func(u *user, entry text) {
+		u.begin()
+		u.send(`{"customer":"ann","cents":5}`)
+		u.finish()
+
+		u.edit("amount INT)", "amount INT, cents INT)")
+		u.edit("SUM(amount)", "SUM("+entry.code("COALESCE")+"(amount, cents))")
+		u.repair(entry.code("weir rebuild"))
+		u.send(`{"customer":"ann","cents":7}`)
+		u.totals["ann"] += 5 + 7
+		u.awaitTotals()
+		u.awaitStatus("has had the field amount")
+
+		entry.says("Remove its column, and restart the job")
+		u.edit("amount INT, cents", "cents")
+		u.edit("COALESCE(amount, cents)", "cents")
+		u.addOptions(entry.code("'json.fail"))
+		u.restart()
+		u.send(`{"customer":"ann","cents":9}`)
+		u.totals["ann"] += 9
+		u.awaitTotals()
+		u.awaitStatus("is healthy")
+
+		u.stop()
+		u.send(`{"customer":"ann","euros":5}`)
+		u.refused(runJob).says("is missing")
+	})
+}
