@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/ports"
 	"github.com/weirstream/weir/tests/virtual/process"
 )
@@ -48,7 +47,6 @@ func (u *user) awaitVoters(n int) {
 }
 
 func TestALostMember(t *testing.T) {
-	testrun.Slow(t)
 	follow(t, "A cluster member is lost", func(u *user, entry text) {
 		lost := u.beginCluster()[1]
 		lose := func() {
@@ -74,7 +72,6 @@ func TestALostMember(t *testing.T) {
 }
 
 func TestALostMajority(t *testing.T) {
-	testrun.Slow(t)
 	follow(t, "The cluster has lost its majority", func(u *user, entry text) {
 		for _, lost := range u.beginCluster() {
 			lost.Kill()

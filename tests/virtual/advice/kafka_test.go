@@ -210,16 +210,17 @@ func TestAnEmptyPasswordFile(t *testing.T) {
 
 func TestInputThatExpiresDuringAnOutage(t *testing.T) {
 	follow(t, "Input is about to expire", func(u *user, entry text) {
-		u.configure("orders", "retention.ms", "150000")
+		const retention = 90 * time.Second
+		u.configure("orders", "retention.ms", fmt.Sprint(retention.Milliseconds()))
 		u.begin()
 		fault := u.fail(kmsg.Produce, "totals", kerr.NotEnoughReplicas)
 		u.order("ann", 1)
 		u.awaitStatus("is about to delete records")
 
 		u.configure("orders", entry.find(`--add-config ([\w.]+)=`), entry.find(`--add-config [\w.]+=(\d+)`))
-		time.Sleep(patience)
-		u.kafka.ApplyRetention()
 		u.job.Kill()
+		time.Sleep(retention)
+		u.kafka.ApplyRetention()
 		fault.Remove()
 		u.job = u.start(runJob)
 		u.finishHealthy()

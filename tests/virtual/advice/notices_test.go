@@ -102,3 +102,12 @@ func TestAnEmptyPartitionThatHoldsTheWatermark(t *testing.T) {
 		u.awaitStatus("is healthy")
 	})
 }
+
+func TestAStartThatHasNoEffect(t *testing.T) {
+	asUser(t, func(u *user) {
+		u.beginTooLate()
+		u.restart()
+		u.repair(u.awaitStatus("has no effect").find(`(weir rebuild)`) + " job.sql")
+		u.finish()
+	})
+}

@@ -54,15 +54,19 @@ func TestAWrongEdit(t *testing.T) {
 	}
 }
 
+// beginTooLate starts a job that skips the first order, and corrects the start in its script.
+func (u *user) beginTooLate() {
+	u.addOptions("'scan.startup.mode' = 'latest-offset'")
+	u.order("ann", 10)
+	u.job = u.start(runJob)
+	u.awaitStatus("is healthy")
+	u.awaitRows("totals", map[string]int{})
+	u.edit("latest-offset", "earliest-offset")
+}
+
 func TestASourceThatStartsTooLate(t *testing.T) {
 	follow(t, "Consumers see duplicates, or nothing", func(u *user, entry text) {
-		u.addOptions("'scan.startup.mode' = 'latest-offset'")
-		u.order("ann", 10)
-		u.job = u.start(runJob)
-		u.awaitStatus("is healthy")
-		u.awaitRows("totals", map[string]int{})
-
-		u.edit("latest-offset", "earliest-offset")
+		u.beginTooLate()
 		u.repair(entry.code("weir rebuild"))
 		u.finishHealthy()
 	})

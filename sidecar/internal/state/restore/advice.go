@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/instance/status"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
 	"github.com/weirstream/weir/sidecar/internal/topics/groupstart"
 	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
 	"github.com/weirstream/weir/sidecar/internal/topics/seek"
@@ -34,6 +35,8 @@ type advisor struct {
 	positions, groupOffsets []record.Position
 	// moves are the requests by which this attempt moves sources.
 	moves []seek.Request
+	// startsOver is true if this attempt begins a rebuild of all state from the input.
+	startsOver bool
 }
 
 // noteStarts warns of each source whose changed start has no effect, and notes the current starts.
@@ -55,7 +58,10 @@ func (a advisor) replaceStarts(ctx context.Context) error {
 		return err
 	}
 	for _, c := range before.Ignored(a.settings.Graph, staying(a.positions, a.moves)) {
-		a.status.Warn(c.Reason)
+		start := inputs.Node(a.settings.Graph, c.Operator).Start
+		if !a.startsOver || repair.StartOf(start) != start {
+			a.status.Warn(c.Reason)
+		}
 	}
 
 	now := inputs.StartsOf(a.settings.Graph)

@@ -249,6 +249,9 @@ func (p *phases) advise(ctx context.Context) error {
 		settings: p.Settings, kafka: p.Kafka, catalog: p.Catalog, status: p.Status,
 		layout: at.Layout, positions: at.Base.Positions, groupOffsets: at.GroupOffsets, moves: at.moves,
 	}
+	if began := at.began; began != nil {
+		a.startsOver = began.From == nil && len(began.Kept)+len(began.Scope.StoredTables()) == 0
+	}
 	if !p.startsNoted {
 		p.startsNoted = a.noteStarts(ctx)
 	}

@@ -65,8 +65,8 @@ func (s Starts) Ignored(g *topology.Graph, positions []record.Position) (changes
 		}
 
 		reason := fmt.Sprintf("the start of source %s (%s) has no effect, because the source continues from its "+
-			"stored offsets; to read from that start, run the pipeline as a job with a new name, "+
-			"or keep the state and use --seek",
+			"stored offsets; weir rebuild computes the state again from the earliest offsets or a fixed time; "+
+			"otherwise give the job a new name, or keep the state and use --seek",
 			name, duration.Shorten(cmp.Or(now[name], topology.Start{}.String())))
 		changes = append(changes, topology.Change{Operator: name, Fate: topology.Kept, Warning: true, Reason: reason})
 	}
