@@ -165,7 +165,7 @@ func (b *bench) moveToAMirror() {
 		b.settings.Graph = b.summing()
 		b.produceAt(0, 4, 8)
 		b.translate(b.settings.Group, 1)
-		follow(b.t, &b.settings, b.refusedWith("the pipeline names topic"))
+		follow(b.t, &b.settings, b.refusedWith("the source now reads topic"))
 		b.reachSum(want)
 	}
 

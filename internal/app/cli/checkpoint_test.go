@@ -94,7 +94,7 @@ func TestCheckpointList(t *testing.T) {
 	}
 	damage(t, theFile(t, dir, "page-views/chk-0000000002-*/manifest.json"))
 	status, got, errOut = weir(t, "checkpoint", "list", file)
-	if status != exitFine || strings.Count(got, "DAMAGED") != 1 || !strings.Contains(got, "restore from another") {
+	if status != exitFine || strings.Count(got, "DAMAGED") != 1 || !strings.Contains(got, "is damaged") {
 		t.Errorf("list with a damaged manifest: status %d\n%s%s", status, got, errOut)
 	}
 	status, got, errOut = weir(t, "checkpoint", "list", file, "-o", "json")

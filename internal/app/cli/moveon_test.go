@@ -92,7 +92,7 @@ func TestThePrintedCommandMovesOn(t *testing.T) {
 			r.kafka.Produce(r.job+"-other", kafkatest.Record{Key: []byte("k"), Value: []byte("other")})
 			r.file(r.job+"-in", r.job+"-other")
 			r.input = "other"
-			return "but the pipeline names topic " + r.job + "-other"
+			return "but the source now reads topic " + r.job + "-other"
 		}, 111},
 		"operator renamed": {func(r *rig) string {
 			r.file("  count: {", "  counted: {", "{from: count,", "{from: counted,")

@@ -43,9 +43,9 @@ func TestReorderedColumnsHideNoOtherChange(t *testing.T) {
 	const swapped, ranked = `map: {«x: v, y: t¦y: t, x: v»}}; `, `out: {from: m, key: key, top: {n: 1, by: [x]}}`
 	for refusal, operators := range map[string]string{
 		"x was string and is now int": `m: {from: a, map: {«x: string(v), y: t¦y: t, x: int(v)»}}; ` + ranked,
-		"the steps that read them": `m: {from: a, map: {«x: v¦x: v * 100, y: t»}}; out: {from: m, key: ` +
+		"and how they are read": `m: {from: a, map: {«x: v¦x: v * 100, y: t»}}; out: {from: m, key: ` +
 			`key, aggregate: {n: sum(«x¦x / 100»)}}`,
-		"the steps that compute them": `m: {from: a, map: {x: v«¦, y: t»}}; j: {from: m, key: key, join: {with: p}}; ` +
+		"how its stored records are computed": `m: {from: a, map: {x: v«¦, y: t»}}; j: {from: m, key: key, join: {with: p}}; ` +
 			`out: {from: j, key: key, aggregate: {n: sum(left.«x¦y»)}}`,
 		`top.by was "x"`:                `m: {from: a, ` + swapped + strings.Replace(ranked, "[x]", "[«x¦y»]", 1),
 		"the key is now y":              `m: {from: a, ` + swapped + strings.Replace(ranked, "key: key", "key: «x¦y»", 1),

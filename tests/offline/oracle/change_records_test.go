@@ -45,7 +45,7 @@ func TestStoredRecordsAreNotMisread(t *testing.T) {
 	f := fmt.Sprintf
 	for name, c := range map[string]struct{ before, now, refusal string }{
 		"a new field before a buffer": {
-			f(sum, "a", "v"), set + f(sum, "s", "w"), "out.order: incompatible, it has stored records",
+			f(sum, "a", "v"), set + f(sum, "s", "w"), "out.order: incompatible, the edit changes both",
 		},
 		"a new field before sessions":    {f(last, "a", "v"), set + f(last, "s", "w"), stale},
 		"a new field before a join":      {f(join, "a", "b", "left.v"), set + f(join, "s", "b", "left.w"), stale},

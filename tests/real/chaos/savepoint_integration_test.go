@@ -77,7 +77,7 @@ func (b *bed) badChanges() map[string][]string {
 		"under the name views: use that name for the source again": {
 			"  views:", "  clicks:", "from: views", "from: clicks",
 		},
-		"but the pipeline names topic " + other: {"topic: " + b.Topics.Input, "topic: " + other},
+		"but the source now reads topic " + other: {"topic: " + b.Topics.Input, "topic: " + other},
 	}
 }
 
