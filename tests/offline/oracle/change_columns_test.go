@@ -45,7 +45,7 @@ func TestReorderedColumnsHideNoOtherChange(t *testing.T) {
 		"x was string and is now int": `m: {from: a, map: {«x: string(v), y: t¦y: t, x: int(v)»}}; ` + ranked,
 		"and how they are read": `m: {from: a, map: {«x: v¦x: v * 100, y: t»}}; out: {from: m, key: ` +
 			`key, aggregate: {n: sum(«x¦x / 100»)}}`,
-		"how its stored records are computed": `m: {from: a, map: {x: v«¦, y: t»}}; j: {from: m, key: key, join: {with: p}}; ` +
+		"records are computed": `m: {from: a, map: {x: v«¦, y: t»}}; j: {from: m, key: key, join: {with: p}}; ` +
 			`out: {from: j, key: key, aggregate: {n: sum(left.«x¦y»)}}`,
 		`top.by was "x"`:                `m: {from: a, ` + swapped + strings.Replace(ranked, "[x]", "[«x¦y»]", 1),
 		"the key is now y":              `m: {from: a, ` + swapped + strings.Replace(ranked, "key: key", "key: «x¦y»", 1),
