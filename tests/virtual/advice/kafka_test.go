@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/internal/provider"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/virtual"
@@ -209,6 +210,7 @@ func TestAnEmptyPasswordFile(t *testing.T) {
 }
 
 func TestInputThatExpiresDuringAnOutage(t *testing.T) {
+	testrun.Slow(t)
 	follow(t, "Input is about to expire", func(u *user, entry text) {
 		const retention = 90 * time.Second
 		u.configure("orders", "retention.ms", fmt.Sprint(retention.Milliseconds()))
