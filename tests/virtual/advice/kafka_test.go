@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/internal/provider"
 	"github.com/weirstream/weir/tests/kafkatest"
 	"github.com/weirstream/weir/tests/virtual"
@@ -209,17 +210,19 @@ func TestAnEmptyPasswordFile(t *testing.T) {
 }
 
 func TestInputThatExpiresDuringAnOutage(t *testing.T) {
+	testrun.Slow(t)
 	follow(t, "Input is about to expire", func(u *user, entry text) {
-		u.configure("orders", "retention.ms", "150000")
+		const retention = 90 * time.Second
+		u.configure("orders", "retention.ms", fmt.Sprint(retention.Milliseconds()))
 		u.begin()
 		fault := u.fail(kmsg.Produce, "totals", kerr.NotEnoughReplicas)
 		u.order("ann", 1)
 		u.awaitStatus("is about to delete records")
 
 		u.configure("orders", entry.find(`--add-config ([\w.]+)=`), entry.find(`--add-config [\w.]+=(\d+)`))
-		time.Sleep(patience)
-		u.kafka.ApplyRetention()
 		u.job.Kill()
+		time.Sleep(retention)
+		u.kafka.ApplyRetention()
 		fault.Remove()
 		u.job = u.start(runJob)
 		u.finishHealthy()
