@@ -26,6 +26,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/backup"
 	"github.com/weirstream/weir/sidecar/internal/state/ops"
 	"github.com/weirstream/weir/sidecar/internal/state/reads"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
 	"github.com/weirstream/weir/sidecar/internal/state/restore"
 	"github.com/weirstream/weir/sidecar/internal/topics/preflight"
 	"github.com/weirstream/weir/topology"
@@ -78,6 +79,8 @@ type services struct {
 	catalog *checkpoint.Catalog
 	// completion is nil in a job without --until.
 	completion *completion
+	// lastOrders holds the last result of readOrders, or nil.
+	lastOrders *atomic.Pointer[repair.Orders]
 }
 
 // New returns an instance that Run runs.
@@ -94,7 +97,7 @@ func New(s Settings) *Job {
 	j.services = services{
 		settings: &s, metrics: admin.NewMetrics(), status: status.NewTracker(s.Logger), writes: storeio.NewWrites(&s),
 		watchdog: osprocess.NewWatchdog(), shutdown: j.departure.draining, rollback: new(rollbackwatch.Watcher),
-		cleanup: new(storeio.Cleanup),
+		cleanup: new(storeio.Cleanup), lastOrders: new(atomic.Pointer[repair.Orders]),
 	}
 	j.revision, _ = Revision(s) // Run reports a pipeline that cannot be planned
 	j.job = j

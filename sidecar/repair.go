@@ -31,7 +31,7 @@ func (a *attempt) watchRepair(ctx context.Context) error {
 	for a.tracker.Await(ctx, pause.Next()) == nil {
 		a.quiet.Store(ctx, a.catalog)
 		a.unsorted.Store(ctx, a.catalog)
-		orders, err := repair.ReadOrders(ctx, a.catalog, a.WrittenBefore.Revision)
+		orders, err := a.readOrders(ctx, a.WrittenBefore.Revision)
 		if err != nil { // checkpoints report a failing store
 			continue
 		}
@@ -98,41 +98,57 @@ func (s *supervisor) handOver(ctx context.Context) error {
 	return s.membership.TransferIfOutvoted(ctx)
 }
 
-// pausePatience bounds the time in which a coordinator finds out whether it must pause before a handover.
+// readOrders is repair.ReadOrders, and keeps the result in s.lastOrders.
+func (s *services) readOrders(ctx context.Context, own string) (repair.Orders, error) {
+	orders, err := repair.ReadOrders(ctx, s.catalog, own)
+	if err == nil {
+		s.lastOrders.Store(new(orders))
+	}
+	return orders, err
+}
+
+// pausePatience bounds the time in which a coordinator finds out whether it has paused for a rebuild.
 const pausePatience = time.Minute
 
 // owesPause reports whether a rebuild needs a pause before another revision takes over.
 //
 // A wrong "no" is costly: the other revision cannot begin, hands the job back, and after three such
-// handovers is barred for a minute. So owesPause waits for a slow broker, and repeats a failed read.
+// handovers is barred for a minute. So if a rebuild is requested, owesPause waits for a slow broker.
 //
 // A wrong "yes" could make this pipeline abandon a replay. The result is therefore false if the reads
-// keep failing, which also lets a revision take over that fixes their cause.
+// keep failing.
+//
+// The other revision may be the fix for a failing store, and must not wait long for that store. So
+// the request that this instance has last read stands in for one that it cannot read now.
 func (s *services) owesPause(ctx context.Context) bool {
-	patient, cancel := context.WithTimeout(ctx, pausePatience)
-	defer cancel()
-	for pause := (backoff.Delay{Min: minRepairPoll, Max: maxRepairPoll}); ; {
-		owes, err := s.readOwedPause(patient)
-		switch {
-		case err == nil:
-			return owes
-		case ctx.Err() != nil || s.shutdown.Requested():
-			return false
-		case pause.Sleep(patient) != nil:
-			s.settings.Logger.Warn("cannot tell whether a rebuild needs a pause, so the job is handed over without one",
-				"error", err)
-			return false
-		}
+	own, _ := Revision(*s.settings) // the instance has joined its cluster with it
+	err := s.retryFor(ctx, maxRequestPoll, func(ctx context.Context) error {
+		_, err := s.readOrders(ctx, own)
+		return err
+	})
+
+	owes := false
+	if orders := s.lastOrders.Load(); orders != nil && orders.OwesPause(nil) {
+		err = s.retryFor(ctx, pausePatience, func(ctx context.Context) error {
+			last, err := ops.LastCommitted(ctx, *s.settings, s.catalog) // a restarted instance has seen no commit
+			owes = err == nil && last.Written != nil && last.Written.Revision == own && orders.OwesPause(last.Repair)
+			return err
+		})
 	}
+	if err != nil && ctx.Err() == nil && !s.shutdown.Requested() {
+		s.settings.Logger.Warn("cannot tell whether a rebuild needs a pause, so the job is handed over without one",
+			"error", err)
+	}
+	return owes
 }
 
-func (s *services) readOwedPause(ctx context.Context) (bool, error) {
-	own, _ := Revision(*s.settings) // the instance has joined its cluster with it
-	orders, err := repair.ReadOrders(ctx, s.catalog, own)
-	if err != nil || !orders.OwesPause(nil) {
-		return false, err
+// retryFor repeats a read until it succeeds, the time is up, or the instance stops.
+func (s *services) retryFor(ctx context.Context, limit time.Duration, read func(context.Context) error) error {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	for pause := (backoff.Delay{Min: minRepairPoll, Max: maxRepairPoll}); ; {
+		if err := read(ctx); err == nil || s.shutdown.Requested() || pause.Sleep(ctx) != nil {
+			return err
+		}
 	}
-
-	last, err := ops.LastCommitted(ctx, *s.settings, s.catalog) // a restarted instance has seen no commit
-	return err == nil && last.Written != nil && last.Written.Revision == own && orders.OwesPause(last.Repair), err
 }

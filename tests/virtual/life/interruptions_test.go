@@ -3,6 +3,8 @@ package life
 import (
 	"bytes"
 	"io"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -111,6 +113,32 @@ func TestASlowBrokerDoesNotSkipThePauseOfARebuild(t *testing.T) {
 			if strings.Contains(i.running.Stderr.String(), "the job has not paused") {
 				l.t.Errorf("%s has got the job without a pause", i.name)
 			}
+		}
+	})
+}
+
+func TestAFailingStoreDelaysAHandoverOnlyBriefly(t *testing.T) {
+	withLife(t, "job instances=3 totals=90\ntrade count=5", func(l *life) {
+		// A directory in the place of the request makes each read of it fail.
+		request := filepath.Join(l.job.dir, "checkpoints", jobName, "rollbacks", "rebuild.json")
+		var failed, gaveUp atomic.Pointer[time.Time]
+		l.job.log = tripwire{l.job.log, "the cluster has chosen another revision", func() {
+			if failed.CompareAndSwap(nil, new(time.Now())) {
+				must(l.t, os.MkdirAll(request, 0o700))
+			}
+		}}
+		l.job.log = tripwire{l.job.log, "handed over without one", func() {
+			if gaveUp.CompareAndSwap(nil, new(time.Now())) {
+				must(l.t, os.Remove(request))
+			}
+		}}
+
+		l.performAll("roll\nedit totals=50") // the roll gives the instances that log
+		if gaveUp.Load() == nil {
+			l.t.Fatal("the coordinator has not met the failure")
+		}
+		if delay := gaveUp.Load().Sub(*failed.Load()); delay > 10*time.Second {
+			l.t.Errorf("the handover has waited %v for the store", delay)
 		}
 	})
 }
