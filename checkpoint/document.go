@@ -17,7 +17,7 @@ const documentVersion = 1
 const RepairRecordVersion = 2
 
 // SelectiveRecordVersion adds the choice of queries and of stored tables to those records, and to
-// rollback requests.
+// rollback requests. The next version must be 5, because jobs report 4 for another ability.
 const SelectiveRecordVersion = 3
 
 // repairRecord is a document with several versions.

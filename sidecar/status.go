@@ -16,6 +16,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/storeio"
 	"github.com/weirstream/weir/sidecar/internal/monitor/load"
 	"github.com/weirstream/weir/sidecar/internal/monitor/trend"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
 	"github.com/weirstream/weir/txsink"
 )
 
@@ -49,7 +50,7 @@ func (j *Job) Own() admin.Status {
 		Revision: j.revision, Started: j.started,
 		Warnings: j.graphWarnings.List(),
 		Graph:    load.Describe(j.settings.Graph), SavepointVersion: checkpoint.InFlightSavepointVersion,
-		RepairVersion: checkpoint.SelectiveRecordVersion,
+		RepairVersion: repair.SharedLookupVersion,
 	}
 	if j.settings.ExactlyOnce() {
 		s.TransactionTimeoutSeconds = j.settings.Timeouts.Transaction.Seconds()

@@ -42,15 +42,20 @@ func (r *Rebuild) adoptScope(plan *repair.Rebuild) {
 	}
 }
 
-// checkRelease refuses a request that the running job would take for a damaged one.
-func (r *Rebuild) checkRelease(ctx context.Context) error {
+// checkRelease refuses a request that the running job would take for a damaged one, or would stop at.
+func (r *Rebuild) checkRelease(ctx context.Context, plan *repair.Rebuild) error {
 	needed := r.request.RecordVersion()
+	task, effect := "leave some rows unchanged", "would rewrite all of them"
+	if plan.KeepsSharedLookup {
+		needed = repair.SharedLookupVersion
+		task, effect = "keep a lookup that two queries share", "cannot do that"
+	}
 	if needed < checkpoint.RepairRecordVersion {
 		return nil
 	}
 	if s, _ := r.job.status(ctx); s != nil && s.RepairVersion < needed {
-		return &RefusedError{"this rebuild must leave some rows unchanged, and the job runs a release of Weir that " +
-			"would rewrite all of them; first deploy this release with the job's current pipeline"}
+		return removableError{&RefusedError{"this rebuild must " + task + ", and the job runs a release of Weir that " +
+			effect + "; first deploy this release with the job's current pipeline"}}
 	}
 	return nil
 }

@@ -66,6 +66,8 @@ type Rebuild struct {
 	Remedy *Remedy `json:"remedy,omitempty"`
 	// CanEdit is true if the rebuild would lose history, and weir upgrade accepts the pipeline as it is.
 	CanEdit bool `json:"can_edit,omitempty"`
+	// Unchecked is the first error that has left open whether a further remedy or an edit would work.
+	Unchecked string `json:"remedies_unchecked_because,omitempty"`
 	// InJob says why the job replays the history itself, and writes no results meanwhile. It is usually empty.
 	InJob string `json:"in_job_because,omitempty"`
 	// Differences is the result of a dry run. Uncounted says why that has none.
@@ -196,7 +198,7 @@ func (r *Rebuild) check(ctx context.Context, last *checkpoint.Manifest) (*repair
 	r.mustPause = r.request.Pause && canPause && !r.Unchanged
 	r.request.AtHandover = r.mustPause && r.instances >= rollingInstances
 	r.adoptScope(plan)
-	return plan, r.checkRelease(ctx)
+	return plan, r.checkRelease(ctx, plan)
 }
 
 // rollingInstances is the least number with which the former pipeline still runs when the new one has a majority.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/weirstream/weir/checkpoint"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/revision"
 	"github.com/weirstream/weir/sidecar/internal/state/ops"
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
@@ -15,6 +16,25 @@ import (
 // A refused repair should not leave the user with only a consent that loses data. So the command looks
 // for other rebuilds that correct the same outputs. It plans each one as if the user had asked for it,
 // and offers only those that pass. All of this only reads.
+//
+// A trial can also fail without a verdict, as when a broker is down. The refusal then says so, because
+// the user would otherwise conclude that no safe way exists.
+
+// removableError is a refusal that the user can overcome without a loss, for example with an ACL.
+type removableError struct{ *RefusedError }
+
+// Unwrap returns the refusal.
+func (e removableError) Unwrap() error { return e.RefusedError }
+
+// passes reports whether a check of a safe way has found no obstacle. If err does not prove the way
+// impossible, it sets r.Unchecked.
+func (r *Rebuild) passes(err error) bool {
+	isVerdict := failure.NeedsIntervention(err) && !errors.As(err, new(removableError))
+	if err != nil && !isVerdict && r.Unchecked == "" {
+		r.Unchecked = err.Error()
+	}
+	return err == nil
+}
 
 // Remedy is a rebuild that corrects outputs which the requested repair leaves wrong.
 type Remedy struct {
@@ -33,7 +53,7 @@ type Remedy struct {
 	Consents []string `json:"needs_consent,omitempty"`
 }
 
-// findSafeWays sets Remedies, Remedy and CanEdit. refusal is the error of Rebuild.plan.
+// findSafeWays sets Remedies, Remedy, CanEdit and Unchecked. refusal is the error of Rebuild.plan.
 func (r *Rebuild) findSafeWays(ctx context.Context, last *checkpoint.Manifest, refusal error) {
 	_, needsConsent := errors.AsType[*consentError](refusal)
 	if r.selection == nil || refusal != nil && !needsConsent && r.saved == nil {
@@ -104,7 +124,7 @@ func (r *Rebuild) try(ctx context.Context, last *checkpoint.Manifest, remedy Rem
 
 	trial := Rebuild{Revision: r.Revision, job: r.job, options: r.options, instances: r.instances, standIn: from}
 	trial.options.From, trial.options.Also, trial.options.Accepted = remedy.Savepoint, remedy.Also, nil
-	if trial.plan(ctx, last) != nil {
+	if !r.passes(trial.plan(ctx, last)) {
 		return nil
 	}
 	corrected := slices.DeleteFunc(slices.Clone(remedy.Topics), func(topic string) bool {
@@ -136,36 +156,40 @@ func (r *Rebuild) canEdit(ctx context.Context, last *checkpoint.Manifest) bool {
 	j := r.job
 	isEdit := last.Written != nil && last.Written.Revision != r.Revision
 	flags := j.Settings.Restore // with one of these, the edit would not keep the state as it is
-	if !isEdit || len(flags.DropState)+len(flags.AcceptNulls)+len(flags.SameKeys) > 0 || j.noRequest(ctx, last) != nil {
+	if !isEdit || len(flags.DropState)+len(flags.AcceptNulls)+len(flags.SameKeys) > 0 {
+		return false
+	}
+	if !r.passes(j.noRequest(ctx, last)) {
 		return false
 	}
 	found, err := ops.CompareUpgrade(ctx, &j.Settings, j.Catalog, last)
-	return err == nil && len(found.Refusals) == 0
+	return r.passes(err) && len(found.Refusals) == 0
 }
 
 // Remedy returns a rebuild with the old pipeline that can replace a rollback which would lose data. It
-// returns nil if there is none, and for any other rollback.
-func (r *Rollback) Remedy(ctx context.Context) *Remedy {
+// returns nil if there is none, and for any other rollback. unchecked is as Rebuild.Unchecked.
+func (r *Rollback) Remedy(ctx context.Context) (_ *Remedy, unchecked string) {
 	isGone := func(err error) bool { return errors.As(err, new(*goneError)) }
 	loses := slices.ContainsFunc(r.Refusals, isGone) || slices.ContainsFunc(r.unaccepted(r.Risks), losesData)
 	if !loses || r.Stage != Planned || r.To.Version != "" {
-		return nil
+		return nil, ""
 	}
 
 	j, o := r.job, r.options
 	own, err := revision.Of(&j.Settings)
 	if err != nil {
-		return nil
+		return nil, err.Error()
 	}
-	rebuild := &Rebuild{Revision: own, job: j, options: RebuildOptions{
-		Also: o.Also, ExceptionsWithout: o.Exceptions,
-	}}
-	_ = rebuild.plan(ctx, r.last) // only its selection is needed, and each trial has the same errors
-	if rebuild.selection == nil {
-		return nil
+	rebuild := &Rebuild{
+		Revision: own, job: j, request: &checkpoint.Rebuild{Also: o.Also},
+		options: RebuildOptions{Also: o.Also, ExceptionsWithout: o.Exceptions},
+	}
+	if _, err := rebuild.selectQueries(ctx, r.last); !rebuild.passes(err) {
+		return nil, rebuild.Unchecked
 	}
 
 	isKept := func(topic string) bool { return slices.Contains(r.Kept, topic) }
 	topics := slices.DeleteFunc(rebuild.uncorrected(true), isKept)
-	return rebuild.try(ctx, r.last, Remedy{Topics: topics}, nil)
+	remedy := rebuild.try(ctx, r.last, Remedy{Topics: topics}, nil)
+	return remedy, rebuild.Unchecked
 }

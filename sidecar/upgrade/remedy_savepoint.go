@@ -8,6 +8,7 @@ import (
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 	"github.com/weirstream/weir/topology"
@@ -26,7 +27,7 @@ type candidate struct {
 	sameQuery map[string]bool
 }
 
-// remedyFinder looks for the savepoint of a Remedy. It only advises, so it skips whatever it cannot read.
+// remedyFinder looks for the savepoint of a Remedy.
 type remedyFinder struct {
 	*Rebuild
 	last *checkpoint.Manifest
@@ -42,7 +43,7 @@ func (r *Rebuild) fromSavepoint(ctx context.Context, last *checkpoint.Manifest, 
 		return nil
 	}
 
-	f := remedyFinder{Rebuild: r, last: last, candidates: r.job.candidates(ctx)}
+	f := remedyFinder{Rebuild: r, last: last, candidates: r.readCandidates(ctx)}
 	remedy := Remedy{BeforeEdit: true}
 	var oldest *candidate
 	for _, topic := range topics {
@@ -115,18 +116,20 @@ func (f *remedyFinder) works(ctx context.Context, c *candidate, topic string) bo
 		return false
 	}
 	inputs, err := f.job.replayedInputs(ctx, c.Offsets(), f.last.Positions, kept)
-	return err == nil && f.job.firstGone(inputs) == nil
+	return f.passes(err) && f.job.firstGone(inputs) == nil
 }
 
-// candidates returns the job's readable savepoints, oldest first. It writes no files for automatic ones.
-func (j *Job) candidates(ctx context.Context) (list []candidate) {
-	written, _ := j.Catalog.Savepoints(ctx)
-	automatic, _ := j.Catalog.AutomaticNames(ctx)
+// readCandidates returns the job's readable savepoints, oldest first. It writes no files for automatic ones.
+func (r *Rebuild) readCandidates(ctx context.Context) (list []candidate) {
+	j := r.job
+	written, writtenErr := j.Catalog.Savepoints(ctx)
+	automatic, automaticErr := j.Catalog.AutomaticNames(ctx)
+	r.passes(cmp.Or(writtenErr, automaticErr)) // the other list may still have a savepoint that works
+
 	names := slices.Concat(written, automatic)
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
-		c, found := j.readCandidate(ctx, name)
-		if found {
+		if c, err := j.readCandidate(ctx, name); r.passes(failure.WrapSavepoint(name, err)) {
 			c.sameQuery = topology.UnchangedOutputs(topology.GraphFor(j.Settings.Graph, c.Blueprint()), c.Blueprint())
 			list = append(list, c)
 		}
@@ -135,25 +138,26 @@ func (j *Job) candidates(ctx context.Context) (list []candidate) {
 	return list
 }
 
-func (j *Job) readCandidate(ctx context.Context, name string) (_ candidate, found bool) {
-	if s, err := j.Catalog.Savepoint(ctx, name); err == nil {
+func (j *Job) readCandidate(ctx context.Context, name string) (candidate, error) {
+	s, unread := j.Catalog.Savepoint(ctx, name)
+	if unread == nil {
 		return candidate{
 			State: stored.Savepoint{Saved: s}, name: name, checkpoint: s.Checkpoint, taken: s.Taken, outputs: s.Outputs,
 			saved: s,
-		}, true
+		}, nil
 	}
 	kept, err := j.Catalog.Automatic(ctx, name)
 	if err != nil || kept == nil {
-		return candidate{}, false
+		return candidate{}, cmp.Or(err, unread)
 	}
 	m, err := j.Catalog.Read(ctx, j.Catalog.Ref(kept.Checkpoint, kept.Run).Location, "")
 	if err != nil {
-		return candidate{}, false
+		return candidate{}, err
 	}
 	return candidate{
 		State: stored.Checkpoint{Manifest: m}, name: name, checkpoint: m.Checkpoint, taken: m.Created, outputs: m.Outputs,
 		saved: standInFor(name, m),
-	}, true
+	}, nil
 }
 
 // standInFor describes the savepoint that would be written from m, without its files.

@@ -172,7 +172,7 @@ func (r *Rebuild) findOtherWriters(
 			r.addRisk(repair.OtherWriters, "topic %s has records of another producer, or of an earlier release; "+
 				"the rebuild deletes each row that the pipeline does not compute", c.Topic)
 		case scan.IsDenied(err):
-			return &RefusedError{"the job cannot be rebuilt without the ACL Read on topic " + c.Topic}
+			return removableError{&RefusedError{"the job cannot be rebuilt without the ACL Read on topic " + c.Topic}}
 		case err != nil:
 			return err
 		}

@@ -18,21 +18,26 @@ import (
 // queries of some topics; see topology.ReplayExceptionsWithout.
 type Exceptions func(without []string) []topology.Exception
 
-// selectAndCheck is the first check of a rebuild. It leaves as many unchanged queries alone as can be
-// kept, and replays the others.
-func (r *Rebuild) selectAndCheck(ctx context.Context, last *checkpoint.Manifest) (*repair.Rebuild, error) {
+// selectQueries sets r.selection, and returns the checkpoint that the rebuild would follow.
+func (r *Rebuild) selectQueries(ctx context.Context, last *checkpoint.Manifest) (*checkpoint.Manifest, error) {
 	j := r.job
 	former, err := restore.BeforeReplay(ctx, j.Catalog, last)
 	if err != nil {
 		return nil, err
 	}
-	err = j.withKafka(ctx, func(ctx context.Context, brokers *kafka.Cluster) error {
+	return former, j.withKafka(ctx, func(ctx context.Context, brokers *kafka.Cluster) error {
 		job, err := restore.RepairJob(ctx, j.Settings, brokers, j.Catalog, former)
 		if err == nil {
 			r.selection = job.SelectForRebuild(r.request)
 		}
 		return err
 	})
+}
+
+// selectAndCheck is the first check of a rebuild. It leaves as many unchanged queries alone as can be
+// kept, and replays the others.
+func (r *Rebuild) selectAndCheck(ctx context.Context, last *checkpoint.Manifest) (*repair.Rebuild, error) {
+	former, err := r.selectQueries(ctx, last)
 	if err != nil {
 		return nil, err
 	}

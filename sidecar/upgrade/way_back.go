@@ -99,6 +99,6 @@ func (j *Job) isFromEarlierVersion(ctx context.Context, u *checkpoint.Upgrade) b
 	if u.From.Revision == "" {
 		return true
 	}
-	c, found := j.readCandidate(ctx, u.Savepoint)
-	return found && stored.IsOutdated(c.State)
+	c, err := j.readCandidate(ctx, u.Savepoint)
+	return err == nil && stored.IsOutdated(c.State)
 }

@@ -19,14 +19,23 @@ func (c *rebuildCommand) safeWays(r *upgrade.Rebuild) (ways []string) {
 	for i := range r.Remedies {
 		ways = append(ways, c.describeRemedy(&r.Remedies[i]))
 	}
-	if !r.CanEdit {
-		return ways
+	if r.CanEdit {
+		how := "if the job is stopped, start it with " + c.file
+		if r.JobRuns() {
+			how = c.commandFor("upgrade")
+		}
+		ways = append(ways, "an ordinary edit keeps the job's state, and corrects no earlier result of a stream: "+how)
 	}
-	how := "if the job is stopped, start it with " + c.file
-	if r.JobRuns() {
-		how = c.commandFor("upgrade")
+	if r.Unchecked != "" {
+		ways = append(ways, describeUnchecked(r.Unchecked))
 	}
-	return append(ways, "an ordinary edit keeps the job's state, and corrects no earlier result of a stream: "+how)
+	return ways
+}
+
+// describeUnchecked says that the list of safe ways may be incomplete.
+func describeUnchecked(cause string) string {
+	return "there may be a way without a loss, but its check has failed (" + cause +
+		"); fix that cause, and run the same command again before you accept a loss"
 }
 
 // withSafeWays adds a line for each way to a refusal. The consent that overrides the refusal comes

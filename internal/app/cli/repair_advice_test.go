@@ -1,9 +1,17 @@
 package cli
 
 import (
+	"encoding/json"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/weirstream/weir/admin"
+	"github.com/weirstream/weir/checkpoint"
 )
 
 // The tests in this file follow the advice of a refusal, and check the rows. The lives of
@@ -28,6 +36,8 @@ func TestAnUnchangedQueryMayShareALookupWithACorrectedOne(t *testing.T) {
 			r.setItem(1, 11, "1")
 			r.want("1=10 2=10 3=10 4=10", "1=1000 2=1000 3=1000")
 
+			r.refuses([]string{"rebuild", file, "--since=2024-03-03", "--address", r.asEarlierRelease()},
+				"a lookup that two queries share", "first deploy this release")
 			r.repair("rebuild", file, "--since=2024-03-03", "--accept=timing")
 			r.want("1=10 2=10 3=10 4=10", "1=1000 2=1000 3=11")
 
@@ -39,6 +49,48 @@ func TestAnUnchangedQueryMayShareALookupWithACorrectedOne(t *testing.T) {
 			r.buy(5, 2, 1)
 			r.buy(6, 1, 1)
 			r.want("1=10 2=10 3=10 4=10 5=7 6=8 7=11", "1=1000 2=1000 3=11 4=11 5=15")
+		})
+	}
+}
+
+// asEarlierRelease returns an address at which the job has the status of a release that cannot keep a
+// shared lookup.
+func (r *marketRig) asEarlierRelease() string {
+	s, err := admin.Fetch(r.t.Context(), http.DefaultClient, "http://"+r.listen)
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	s.RepairVersion = checkpoint.SelectiveRecordVersion
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		_ = json.NewEncoder(w).Encode(s) // the command reports a broken response
+	}))
+	r.t.Cleanup(server.Close)
+	return server.Listener.Addr().String()
+}
+
+func TestARefusalSaysThatItCouldNotCheckASafeWay(t *testing.T) {
+	t.Parallel()
+	for cause, failure := range map[string]*kerr.Error{
+		"UNKNOWN_SERVER_ERROR": kerr.UnknownServerError, "ACL Read": kerr.TopicAuthorizationFailed,
+	} {
+		t.Run(cause, func(t *testing.T) {
+			r := newMarketRig(t)
+			good, bad := r.with(fmt.Sprintf(soldADay, "1", "buys")), r.with(fmt.Sprintf(soldADay, "100", "buys"))
+			r.buy(1, 1, 1)
+			r.deploy(good)
+			r.deploy(bad)
+			for day := 2; day <= 5; day++ {
+				r.buy(day, 1, 1)
+			}
+			r.trim("buys", 2)
+
+			allow := failFetches(r.fake, "a", failure)
+			r.refuses([]string{"rebuild", bad}, "its check has failed", cause, "run the same command again")
+			r.refuses([]string{"rollback", good}, "its check has failed", cause, "run the same command again")
+			allow()
+			r.refuses([]string{"rebuild", bad}, "weir rebuild "+bad+" --also a")
+			r.refuses([]string{"rollback", good}, "weir rebuild "+good)
 		})
 	}
 }

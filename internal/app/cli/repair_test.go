@@ -211,6 +211,10 @@ func TestARollbackKeepsTheRowsOfLostInput(t *testing.T) {
 }
 
 func denyFetches(fake *kafkatest.FakeCluster, topic string) (allow func()) {
+	return failFetches(fake, topic, kerr.TopicAuthorizationFailed)
+}
+
+func failFetches(fake *kafkatest.FakeCluster, topic string, failure *kerr.Error) (allow func()) {
 	var allowed atomic.Bool
 	id := fake.TopicInfo(topic).TopicID
 	fake.ControlKey(kmsg.Fetch.Int16(), func(request kmsg.Request) (kmsg.Response, error, bool) {
@@ -223,7 +227,7 @@ func denyFetches(fake *kafkatest.FakeCluster, topic string) (allow func()) {
 		denied := kmsg.FetchResponseTopic{Topic: topic, TopicID: id}
 		for _, p := range topics[0].Partitions {
 			denied.Partitions = append(denied.Partitions,
-				kmsg.FetchResponseTopicPartition{Partition: p.Partition, ErrorCode: kerr.TopicAuthorizationFailed.Code})
+				kmsg.FetchResponseTopicPartition{Partition: p.Partition, ErrorCode: failure.Code})
 		}
 		return &kmsg.FetchResponse{Version: request.GetVersion(), Topics: []kmsg.FetchResponseTopic{denied}}, nil, true
 	})

@@ -84,8 +84,11 @@ func (c *rollbackCommand) run(ctx context.Context) (any, error) {
 
 // withRemedy adds the rebuild that would lose no data to a refusal, if there is one.
 func (c *rollbackCommand) withRemedy(ctx context.Context, r *upgrade.Rollback, refusal error) error {
-	if remedy := r.Remedy(ctx); remedy != nil {
+	switch remedy, unchecked := r.Remedy(ctx); {
+	case remedy != nil:
 		return withSafeWays(refusal, c.describeRemedy(remedy))
+	case unchecked != "":
+		return withSafeWays(refusal, describeUnchecked(unchecked))
 	}
 	return refusal
 }

@@ -46,8 +46,8 @@ type Status struct {
 	// SavepointVersion is the newest format of savepoints that the instance restores. It is absent
 	// before format 5.
 	SavepointVersion int `json:"savepoint_version,omitempty"`
-	// RepairVersion is the newest format of rebuild requests that the instance reads. It is absent
-	// before format 2.
+	// RepairVersion tells which rebuild requests the instance can read and carry out. It is absent
+	// before version 2.
 	RepairVersion int   `json:"repair_version,omitempty"`
 	State         State `json:"state"`
 	// Reason says why the job failed, or what it waits for; empty where there is nothing to say.

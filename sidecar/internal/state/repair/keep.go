@@ -54,7 +54,7 @@ func (j *Job) Keep(plan *Rebuild, request *checkpoint.Rebuild) error {
 	if err := j.checkKept(d); err != nil {
 		return j.withOpenWindow(err, plan.Scope)
 	}
-	plan.KeptSteps = d.Owners
+	plan.KeptSteps, plan.KeepsSharedLookup = d.Owners, d.KeepsRekeying
 	err := j.requirePause(plan, request, d.SharesState(now))
 	if refusal, found := errors.AsType[*RefusedError](err); found {
 		return &KeepError{RefusedError: refusal, Cause: CannotPause}

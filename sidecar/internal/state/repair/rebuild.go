@@ -71,7 +71,13 @@ type Rebuild struct {
 	Counted []string
 	// Unfinished is true if the last checkpoint may hold appended records that are due and not yet written.
 	Unfinished bool
+	// KeepsSharedLookup is true if only a job with SharedLookupVersion can carry the rebuild out.
+	KeepsSharedLookup bool
 }
+
+// SharedLookupVersion is the Status.RepairVersion of a job that can keep a lookup in a rekeyed table
+// for one query while it corrects another. No stored record has this version.
+const SharedLookupVersion = checkpoint.SelectiveRecordVersion + 1
 
 // PlanRebuild returns the repair for a request, or a *RefusedError. from is nil for an empty state.
 func (j *Job) PlanRebuild(

@@ -24,6 +24,9 @@ type Division struct {
 	Topics []string
 	// Owners are the sources and operators whose steps restore the former state.
 	Owners []string
+	// KeepsRekeying is true if Divide has added an owner only because it gives a table the key of a
+	// kept join.
+	KeepsRekeying bool
 }
 
 // Divide returns the division of b for the kept topics. incomplete names the sources whose old
@@ -40,7 +43,7 @@ func Divide(b *blueprint.Blueprint, topics, incomplete []string) Division {
 	}
 	for _, o := range blueprint.GraphOf(b).Operators {
 		if !d.Keeps(o.Name) && d.rekeysForKeptReaders(b, &o) {
-			d.Owners = append(d.Owners, o.Name)
+			d.Owners, d.KeepsRekeying = append(d.Owners, o.Name), true
 		}
 	}
 	slices.Sort(d.Owners)
