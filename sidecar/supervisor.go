@@ -57,6 +57,7 @@ func (s *supervisor) run(ctx context.Context) error {
 	})
 	defer unwatch()
 	defer s.cleanup.Reset()
+	defer s.status.StopCoordinating()
 	stopBackups := s.backups.Start(ctx)
 	defer stopBackups()
 	stopRollbackWatch := s.rollback.Start(ctx, s.catalog, s.lastCommit)

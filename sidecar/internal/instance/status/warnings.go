@@ -31,6 +31,8 @@ type warning struct {
 	until time.Time
 	// deferred is true for an event whose time begins when the instance runs. until is zero meanwhile.
 	deferred bool
+	// topic is the output whose rows the warning is about, or "".
+	topic string
 }
 
 // Warn logs a warning about an event, and keeps it for the status. It affects the verdict for
@@ -48,6 +50,30 @@ func (t *Tracker) Note(text string) {
 // WarnUntilWithdrawn is Warn for a cause that lasts until someone acts.
 func (t *Tracker) WarnUntilWithdrawn(text string) {
 	t.warnings.add(slog.LevelWarn, warning{text: text})
+}
+
+// WarnOfRows is Warn for an output topic that may have wrong rows, or lack some. If a rebuild can
+// correct them, the warning lasts until WithdrawOfRows or StopCoordinating.
+func (t *Tracker) WarnOfRows(topic, text string, needsRebuild bool) {
+	t.warnings.add(slog.LevelWarn, warning{text: text, topic: topic, deferred: !needsRebuild})
+}
+
+// WithdrawOfRows removes the warnings about the rows of a topic.
+func (t *Tracker) WithdrawOfRows(topic string) {
+	t.warnings.remove(func(k warning) bool { return k.topic == topic })
+}
+
+// StopCoordinating turns each lasting warning about rows into an event. Only the coordinator learns
+// of the rebuild that corrects the rows, so the warning could otherwise outlast its cause.
+func (t *Tracker) StopCoordinating() {
+	w := &t.warnings
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for i, k := range w.kept {
+		if k.topic != "" && k.until.IsZero() {
+			w.kept[i].deferred, w.kept[i].until = false, time.Now().Add(jobstatus.Recently)
+		}
+	}
 }
 
 func (w *warnings) add(level slog.Level, added warning) {
@@ -77,16 +103,20 @@ func (w *warnings) setState(s jobstatus.State) {
 func (w *warnings) beginDeferred() {
 	for i, k := range w.kept {
 		if w.running && k.deferred {
-			w.kept[i] = warning{text: k.text, until: time.Now().Add(jobstatus.Recently)}
+			w.kept[i].deferred, w.kept[i].until = false, time.Now().Add(jobstatus.Recently)
 		}
 	}
 }
 
 // Withdraw removes a warning from the status.
 func (t *Tracker) Withdraw(text string) {
-	t.warnings.mu.Lock()
-	defer t.warnings.mu.Unlock()
-	t.warnings.kept = slices.DeleteFunc(t.warnings.kept, func(k warning) bool { return k.text == text })
+	t.warnings.remove(func(k warning) bool { return k.text == text })
+}
+
+func (w *warnings) remove(matches func(warning) bool) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.kept = slices.DeleteFunc(w.kept, matches)
 }
 
 // fill puts the warnings before those that s already has, in the order in which they were added.

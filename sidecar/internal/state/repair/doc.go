@@ -68,4 +68,7 @@
 // at the savepoint, and so gives no row for a key whose input has not changed since. If the bad
 // deployment has written such a key, its right row is the one that the topic had at the savepoint.
 // Compaction may have removed that row. The key then stays as it is, and [Shortfalls] reports it.
+//
+// A topic that is deleted and created again cannot be corrected. The job fills it from the state once
+// the repair has ended (recreated.go).
 package repair

@@ -154,6 +154,12 @@ func (j *Job) Corrections(from *checkpoint.Savepoint) (list []checkpoint.Correct
 		if c.Skipped == "" {
 			c.From, c.Skipped = t.offsetsAt(from)
 		}
+		if from != nil {
+			c.TopicID, _ = replacedID(from.Outputs, t.Topic)
+		}
+		if _, isEmpty := replacedID(j.Last.Outputs, t.Topic); isEmpty && c.Skipped != "" {
+			c.From = make([]int64, t.Partitions)
+		}
 		list = append(list, c)
 	}
 	return list
@@ -188,6 +194,7 @@ func (j *Job) Fit(ctx context.Context, r *checkpoint.Repair, w *checkpoint.Writt
 		return err
 	}
 
+	j.noteRecreated(r)
 	for i := range r.Outputs {
 		c := &r.Outputs[i]
 		c.Partial = c.Partial || skips || len(rollbackRisks(r)) > 0

@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 	"github.com/weirstream/weir/sidecar/internal/instance/status"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
 	"github.com/weirstream/weir/sidecar/internal/topics/groupstart"
 	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
 	"github.com/weirstream/weir/sidecar/internal/topics/seek"
@@ -163,4 +164,38 @@ func (a advisor) warnOfLostOrder() {
 	for _, note := range topology.KeyOrderNotes(g) {
 		report(topology.ScriptNames(g).Step(note.Operator) + ": " + note.Reason)
 	}
+}
+
+// warnOfMissingRows names each recreated upsert topic that the attempt does not give all its rows.
+func (a advisor) warnOfMissingRows(at *draft) {
+	const waits = "topic %s was recreated, and lacks rows until the repair has ended"
+	for _, topic := range repair.Recreated(at.Outputs, repair.KnownOutputs(&checkpoint.Manifest{Repair: at.Repair})) {
+		a.status.Warn(fmt.Sprintf(waits, topic))
+	}
+	if at.continuing == nil {
+		return
+	}
+
+	g := at.continuing.Graph
+	for _, topic := range at.continuing.Restore.Recreated {
+		a.status.Withdraw(fmt.Sprintf(waits, topic))
+		if topology.UseOf(g, topic).Upserts && !isFilled(g, at.Transitions, topic) {
+			text := "topic " + topic + " was recreated, and lacks rows that the job cannot write again from its state"
+			warnOfRows(a.settings, a.status, topic, text, true)
+		}
+	}
+}
+
+// isFilled reports whether each sink of a topic gets all its rows from the state.
+func isFilled(g *topology.Graph, list []topology.Transition, topic string) bool {
+	computed, doubtful := map[string]bool{}, map[string]bool{}
+	for _, t := range list {
+		for _, c := range t.Changes {
+			computed[c.Operator] = computed[c.Operator] || c.Fate == topology.Computed
+			doubtful[c.Operator] = doubtful[c.Operator] || c.Warning
+		}
+	}
+	return !slices.ContainsFunc(g.Sinks, func(k topology.SinkNode) bool {
+		return k.Topic == topic && (!computed[k.Name] || doubtful[k.Name] || len(k.From) > 1)
+	})
 }

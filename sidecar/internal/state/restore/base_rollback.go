@@ -55,11 +55,13 @@ func rollBack(
 	}
 
 	at.began = &repair.Beginning{From: saved.Savepoint, Kept: kept}
+	isRecreated := len(r.Outputs) > 0 && repair.Recreated(at.Outputs, saved.Outputs) != nil
+	refillsLater := isRecreated && repair.Unsupported(s) == "" // the end of a repair fills such a topic
 	switch {
-	case len(r.Corrected())+len(kept) > 0:
+	case len(r.Corrected())+len(kept) > 0 || refillsLater:
 		at.Repair = r
 	case len(r.Outputs) > 0 && !load.isDryRun():
-		err = repairCloser{catalog: load.catalog, status: load.status, logger: s.Logger}.recordOutcome(ctx, r)
+		err = repairCloser{settings: s, catalog: load.catalog, status: load.status}.recordOutcome(ctx, r)
 	}
 	return at, err
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
+	"github.com/weirstream/weir/sidecar/internal/state/repair"
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 	"github.com/weirstream/weir/sidecar/internal/topics/outputs"
 	"github.com/weirstream/weir/topology"
@@ -166,12 +167,7 @@ func (l *Layout) checkOutputs(s *settings.Settings, m *checkpoint.Manifest) erro
 // those settings then fills the upsert topics among them from the state.
 func (l *Layout) refilling(s *settings.Settings, outputs []checkpoint.Topic) *settings.Settings {
 	refilling := *s
-	for _, is := range l.Outputs {
-		isReplaced := func(was checkpoint.Topic) bool { return was.Topic == is.Topic && is.ID.Replaces(was.ID) }
-		if slices.ContainsFunc(outputs, isReplaced) {
-			refilling.Restore.Recreated = append(refilling.Restore.Recreated, is.Topic)
-		}
-	}
+	refilling.Restore.Recreated = repair.Recreated(l.Outputs, outputs)
 	return &refilling
 }
 

@@ -62,8 +62,8 @@ func (l *loader) checkpoint(ctx context.Context, m *checkpoint.Manifest, manifes
 		return nil, err
 	}
 
-	if !m.Repair.In(checkpoint.Replaying) { // the state of a replay is incomplete
-		at.continuing = at.refilling(at.continuing, m.Outputs)
+	if !at.Repair.In(checkpoint.Replaying, checkpoint.Correcting) { // see repair/recreated.go
+		at.continuing = at.refilling(at.continuing, repair.KnownOutputs(m))
 	}
 	_, at.Transitions, err = from.Compare(ctx, at.continuing, stored.WalkCheckpoint(from, l.settings, l.catalog))
 	if err != nil {
@@ -151,7 +151,7 @@ func (l *loader) savepoint(ctx context.Context, chosen chosenSavepoint) (*draft,
 	at.FromSavepoint = chosen.byFlag
 	at.Base.Cursors = stored.MergeCursors(at.Base.Cursors, s.Cursors)
 
-	if chosen.byFlag {
+	if chosen.byFlag || repair.Unsupported(l.settings) != "" { // no repair follows
 		at.continuing = at.refilling(at.continuing, s.Outputs)
 	}
 	compare := stored.Transitions

@@ -178,7 +178,7 @@ func (p *phases) placeRepair(ctx context.Context) error {
 	defer cancel()
 
 	if last := p.requests.last; last != nil {
-		closer := repairCloser{catalog: p.Catalog, status: p.Status, logger: p.Settings.Logger}
+		closer := repairCloser{settings: p.Settings, catalog: p.Catalog, status: p.Status}
 		if err := closer.end(ctx, last.Repair, p.requests.orders.Request); err != nil {
 			return err
 		}
@@ -256,5 +256,6 @@ func (p *phases) advise(ctx context.Context) error {
 	a.warnOfUnusedPartitions()
 	a.warnOfCutTimestamps()
 	a.warnOfLostOrder()
+	a.warnOfMissingRows(at)
 	return nil
 }

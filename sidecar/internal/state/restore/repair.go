@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"log/slog"
 	"slices"
+	"strings"
 
 	"github.com/weirstream/weir/checkpoint"
 	"github.com/weirstream/weir/internal/broker/kafka"
@@ -35,9 +35,9 @@ func newRepairJob(
 
 // repairCloser stores the outcome of a repair, and removes its request.
 type repairCloser struct {
-	catalog *checkpoint.Catalog
-	status  *status.Tracker
-	logger  *slog.Logger
+	settings *settings.Settings
+	catalog  *checkpoint.Catalog
+	status   *status.Tracker
 }
 
 // end acts on the repair r of the last checkpoint, before any manifest can lack it.
@@ -59,13 +59,27 @@ func (rc repairCloser) end(ctx context.Context, r *checkpoint.Repair, request *c
 
 func (rc repairCloser) recordOutcome(ctx context.Context, r *checkpoint.Repair) error {
 	for _, c := range r.Outputs {
-		rc.logger.Info("the repair of a topic has ended",
+		rc.settings.Logger.Info("the repair of a topic has ended",
 			"topic", c.Topic, "changed", c.Changed, "deleted", c.Deleted)
-		for _, reason := range repair.Shortfalls(&c) {
-			rc.status.WarnUntilWithdrawn(fmt.Sprintf("topic %s may still have wrong rows: %s", c.Topic, reason))
+		if repair.ReplacesAllRows(r, &c) {
+			rc.status.WithdrawOfRows(c.Topic)
+		}
+		if reasons := repair.Shortfalls(&c); len(reasons) > 0 {
+			text := fmt.Sprintf("topic %s may still have wrong rows: %s", c.Topic, strings.Join(reasons, "; "))
+			warnOfRows(rc.settings, rc.status, c.Topic, text, repair.NeedsRebuild(r, &c))
 		}
 	}
 	return rc.catalog.RecordRepair(ctx, r)
+}
+
+// warnOfRows warns of wrong or missing rows in a topic. If they need a rebuild, and the job can have
+// one, the warning names that command and lasts until it has run.
+func warnOfRows(s *settings.Settings, tracker *status.Tracker, topic, text string, needsRebuild bool) {
+	needsRebuild = needsRebuild && repair.Unsupported(s) == ""
+	if needsRebuild {
+		text += "; to correct the topic, run weir rebuild FILE --also " + topic
+	}
+	tracker.WarnOfRows(topic, text, needsRebuild)
 }
 
 // describeOutputs returns the state of the outputs before the first write of the revision own.

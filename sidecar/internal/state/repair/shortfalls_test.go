@@ -1,0 +1,32 @@
+package repair
+
+import (
+	"testing"
+
+	"github.com/weirstream/weir/checkpoint"
+)
+
+func TestOnlyAShortfallThatARebuildCorrectsNeedsOne(t *testing.T) {
+	type tally = checkpoint.Tally
+	for name, tc := range map[string]struct {
+		checkpoint.Correction
+		want bool
+	}{
+		"compacted rows":      {checkpoint.Correction{Tally: tally{Unknown: 1}}, true},
+		"refused corrections": {checkpoint.Correction{Partial: true, Tally: tally{Refused: 1}}, true},
+		"a missing ACL":       {checkpoint.Correction{Tally: tally{Denied: true}}, true},
+		"a skipped topic":     {checkpoint.Correction{Skipped: "x"}, true},
+
+		"lost input":               {checkpoint.Correction{Partial: true, Tally: tally{Unknown: 1}}, false},
+		"another producer":         {checkpoint.Correction{Tally: tally{Foreign: 1}}, false},
+		"keys without a record":    {checkpoint.Correction{Tally: tally{Thinned: true}}, false},
+		"a topic that was emptied": {checkpoint.Correction{Skipped: "x", From: []int64{0}}, false},
+	} {
+		if len(Shortfalls(&tc.Correction)) == 0 {
+			t.Errorf("%s is no shortfall", name)
+		}
+		if got := NeedsRebuild(new(checkpoint.Repair), &tc.Correction); got != tc.want {
+			t.Errorf("%s: got %t, want %t", name, got, tc.want)
+		}
+	}
+}
