@@ -13,7 +13,7 @@ import (
 
 // KeyOrderNotes returns a warning for each lookup of g, a result of GraphFor, that loses such an order.
 func KeyOrderNotes(g *Graph) (notes []Change) {
-	if g.compiled == nil || g.compiled.InKeyOrder == nil {
+	if g.compiled == nil || g.compiled.InKeyOrder == nil || g.compiled.InKeyOrder.Declined {
 		return nil
 	}
 	for _, name := range g.compiled.InKeyOrder.OrderedLookups {
@@ -35,7 +35,10 @@ func inKeyOrder(g *Graph) *Graph {
 // withKeyOrderOf returns the form of g whose lookups continue from a stored plan.
 func withKeyOrderOf(g *Graph, stored []byte) *Graph {
 	ordered := inKeyOrder(g)
-	if ordered == g || ordered.compiled.Preferred {
+	if ordered == g || ordered.compiled.Declined {
+		return g
+	}
+	if ordered.compiled.Preferred {
 		return ordered
 	}
 	before, err := ParseBlueprint(stored)

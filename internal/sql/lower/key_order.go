@@ -16,7 +16,7 @@ import (
 
 // lookupsToOrder returns the lookups that would lose the order of a declared key, although a result needs it.
 func lookupsToOrder(o Options) (lookups []*relation.Relation) {
-	if o.hasChosenOrder() {
+	if o.hasChosenOrder() && (!o.InKeyOrder || !o.Script.Session.AcceptsArrival) {
 		return nil
 	}
 
@@ -54,17 +54,19 @@ func keyedUseOf(out *relation.Output) *arrivalUse {
 	return nil
 }
 
-// lowerJob is Lower, and also sets Pipeline.InKeyOrder.
+// lowerJob is Lower, and also sets Pipeline.InKeyOrder. A script that accepts the order of arrival gets
+// that form too, as a declined one. That setting does not change the revision, so during its roll the
+// instance must be able to work for a coordinator that still runs the form.
 func lowerJob(o Options, report *syntax.Report) *Pipeline {
 	p := Lower(o, report)
-	if p == nil || p.LookupsToOrder == nil {
+	o.InKeyOrder = true
+	if p == nil || p.LookupsToOrder == nil && (!o.Script.Session.AcceptsArrival || lookupsToOrder(o) == nil) {
 		return p
 	}
 
-	o.InKeyOrder = true
 	p.InKeyOrder = Lower(o, new(syntax.Report))
 	if p.InKeyOrder != nil {
-		p.InKeyOrder.Preferred = o.Script.Session.InKeyOrder
+		p.InKeyOrder.Preferred, p.InKeyOrder.Declined = o.Script.Session.InKeyOrder, o.Script.Session.AcceptsArrival
 	}
 	return p
 }

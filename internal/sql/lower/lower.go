@@ -63,6 +63,8 @@ type Pipeline struct {
 	// job with Options.InKeyOrder, or nil. It is Preferred if even a running job is to take it.
 	LookupsToOrder []string
 	InKeyOrder     *Pipeline
+	// Declined is true in an InKeyOrder that no job is to choose.
+	Declined bool
 	// Upserts names the sinks whose tables have a PRIMARY KEY.
 	Upserts []string
 	// NullFilters names the filters of the queries with DropsNulls.

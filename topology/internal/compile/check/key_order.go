@@ -41,6 +41,9 @@ func (c *compilation) offerKeyOrder() {
 	}
 
 	g.InKeyOrder = c.compileInKeyOrder(form)
+	if form.Declined {
+		return
+	}
 	for _, name := range form.LookupsToOrder {
 		if g.InKeyOrder != nil {
 			g.Explanation.Rules = append(g.Explanation.Rules, dag.Note{
@@ -80,7 +83,7 @@ func (c *compilation) compileInKeyOrder(form *written.Form) *dag.Graph {
 		}
 	}
 	// Preferred is true if even a running job takes this form. Unordered leads back to the first.
-	other.OrderedLookups, other.Preferred = form.LookupsToOrder, form.Preferred
+	other.OrderedLookups, other.Preferred, other.Declined = form.LookupsToOrder, form.Preferred, form.Declined
 	other.Unordered = c.graph
 	return other
 }

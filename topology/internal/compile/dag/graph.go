@@ -101,6 +101,8 @@ type Graph struct {
 	// Preferred is true if even a running job takes it.
 	InKeyOrder     *Graph
 	OrderedLookups []string
+	// Declined is true in an InKeyOrder that runs only if the coordinator has chosen it.
+	Declined bool
 	// Unordered is the graph whose InKeyOrder this one is, or nil.
 	Unordered *Graph
 	// Edited is true if a program has changed the Wiring, so that the specs no longer describe the nodes.

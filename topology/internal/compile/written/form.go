@@ -28,6 +28,8 @@ type Form struct {
 	FactJoins []string
 	// LookupsToOrder names the lookups that differ in Spec.InKeyOrder.
 	LookupsToOrder []string
+	// Declined is true in Spec.InKeyOrder if the form only lets an instance follow its coordinator.
+	Declined bool
 }
 
 // InForm returns spec in the form f. ok is false if f is nil, or if a program has changed a part of the
