@@ -26,7 +26,8 @@ type savepoint struct {
 // edited returns the script with the limits of an operation. It creates the topics of new queries.
 // A query that a rollback has removed stays removed, because its topic has rows without state.
 func (l *life) edited(o operation) script {
-	next := script{l.script.ordersTopic, maps.Clone(l.script.limits)}
+	next := l.script
+	next.limits = maps.Clone(next.limits)
 	for name, limit := range o.numbers {
 		q := queries[name]
 		if q == nil {
@@ -93,7 +94,8 @@ func (l *life) edit(o operation, next script) { l.change(func() { l.deploy(o, ne
 func (l *life) move(o operation) {
 	l.change(func() {
 		l.movedAt = len(l.services.history)
-		next := script{fmt.Sprint("orders-", l.movedAt), l.script.limits}
+		next := l.script
+		next.ordersTopic = fmt.Sprint("orders-", l.movedAt)
 		l.broker.CreateExactTopic(next.ordersTopic, partitions)
 		l.services.ordersTopic = next.ordersTopic
 		l.services.orderInEachPartition()

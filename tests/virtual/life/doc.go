@@ -41,8 +41,8 @@
 // # The verdict
 //
 // No instance may call the job healthy while a readable record has waited a minute for the job's
-// commit. At the end of a life, each instance must call it healthy. The only exceptions are the
-// warnings that validation gives the script, and that of a repair which may have left wrong rows.
+// commit. At the end of a life, each instance must call it healthy. If a warning lasts until
+// someone acts, the life first does what it says.
 //
 // # Extending it
 //

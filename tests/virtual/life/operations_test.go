@@ -34,8 +34,6 @@ type life struct {
 	settled int
 	// disturbed is true if there was a fault or a deployment since then.
 	disturbed bool
-	// repaired is true once a rebuild or a rollback has succeeded.
-	repaired bool
 	// counts has the number of operations, and of each outcome.
 	counts map[string]int
 }

@@ -87,7 +87,6 @@ func (l *life) repair(o operation, r repair, args ...string) {
 
 // checkRepair tells the references of a repair that has succeeded, and counts the rows that must change.
 func (l *life) checkRepair(r repair, command *process.Process) (corrected int) {
-	l.repaired = true
 	l.letters.mayRepeat = r.rollsBack
 	var reply struct{ Decisions []decision }
 	l.decode(command, &reply)

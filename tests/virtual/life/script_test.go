@@ -46,7 +46,12 @@ type script struct {
 	ordersTopic string
 	// limits has an entry for each query.
 	limits map[string]int
+	// ordersTwice is true if the lookups read the orders from a declaration of their own.
+	ordersTwice bool
 }
+
+// secondOrders begins where the first declaration has stopped, if the job has settled before the edit.
+const secondOrders = "CREATE TABLE orders_again WITH ('scan.startup.mode' = 'latest-offset') LIKE orders;\n"
 
 func (s script) names() []string { return slices.Sorted(maps.Keys(s.limits)) }
 
@@ -70,6 +75,9 @@ func (s script) sql() string {
 	if s.hasHandler() { // a pipeline file has no default for late records
 		text = fmt.Sprintf(tables, s.ordersTopic, ", 'weir.on_late' = 'drop'") + handlerTables
 	}
+	if s.ordersTwice {
+		text += secondOrders
+	}
 	for _, name := range s.names() {
 		q := queries[name]
 		columns, connector := "id INT PRIMARY KEY NOT ENFORCED, a BIGINT, b BIGINT", "'upsert-kafka'"
@@ -88,6 +96,9 @@ func (s script) sql() string {
 		text += fmt.Sprintf("CREATE TABLE %s (%s)\n  WITH ('connector' = %s, 'topic' = '%[1]s', "+
 			"'key.format' = 'json', 'value.format' = 'json');\n", name, columns, connector)
 		text += "INSERT INTO " + name + " " + strings.ReplaceAll(q.sql, "@limit", strconv.Itoa(s.limits[name])) + ";\n"
+	}
+	if s.ordersTwice {
+		return strings.ReplaceAll(text, "FROM orders o ", "FROM orders_again o ")
 	}
 	return text
 }

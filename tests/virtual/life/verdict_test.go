@@ -12,7 +12,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/weirstream/weir/admin"
-	"github.com/weirstream/weir/internal/report/jobstatus"
 	"github.com/weirstream/weir/tests/virtual"
 	"github.com/weirstream/weir/tests/virtual/internal/rig"
 )
@@ -33,16 +32,15 @@ func (d *deployment) status(ctx context.Context, i *instance) (admin.Status, err
 	return admin.Fetch(ctx, d.client, "http://"+i.http)
 }
 
-// awaitHealthy requires that each instance calls the job healthy once the faults are over, apart
-// from the warnings that last by design.
+// awaitHealthy requires that each instance calls the job healthy once the faults are over.
 func (l *life) awaitHealthy() {
 	l.t.Helper()
-	lasting := l.lastingWarnings()
+	l.followWarnings()
 	began := time.Now()
 	for _, i := range l.job.instances {
 		must(l.t, rig.Poll{Within: eventMemory + 2*watchInterval - time.Since(began), Every: time.Second}.Until(func() error {
 			s, err := l.job.status(l.t.Context(), i)
-			if err == nil && !isHealthyBut(s, lasting) {
+			if err == nil && s.Verdict.Kind != admin.VerdictHealthy {
 				findings, _ := json.Marshal(s.Verdict.Findings)
 				return fmt.Errorf("%s does not call the job healthy: %s", i.name, findings)
 			}
@@ -52,43 +50,35 @@ func (l *life) awaitHealthy() {
 	l.counts["seconds until healthy"] += int(time.Since(began).Seconds())
 }
 
-// lastingWarnings returns a part of each warning that may outlast the faults: the messages that
-// validation gives the script, and the shortfall of a repair if the life has had one.
-func (l *life) lastingWarnings() (parts []string) {
-	l.t.Helper()
-	command := l.job.command(l.script, "validate")
-	if command.Wait() != 0 {
-		l.t.Fatal(command.Stderr.Tail())
+// followWarnings does what the lasting warnings of the job say. It reads them as a user does.
+//
+// The life does so only at its end, so that its faults also meet the scripts with those mistakes. No
+// request follows the last edit, which gives up the order of all lookups.
+func (l *life) followWarnings() {
+	if l.warns("declare its topic a second time") {
+		l.counts["declared the orders twice"]++
+		next := l.script
+		next.ordersTwice = true
+		l.edit(operation{}, next)
+		l.performAll(lastOperations)
 	}
-	var files []struct {
-		Warnings []struct {
-			Message string `json:"message"`
-		} `json:"warnings"`
+	if l.warns("or to 'arrival' to accept that") {
+		l.counts["accepted the order of arrival"]++
+		l.job.set("weir.order", "arrival")
+		l.edit(operation{}, l.script)
 	}
-	must(l.t, json.Unmarshal([]byte(command.Stdout.String()), &files))
-	for _, w := range files[0].Warnings {
-		parts = append(parts, w.Message)
-	}
-	if l.repaired {
-		parts = append(parts, "may still have wrong rows")
-	}
-	return parts
 }
 
-// isHealthyBut reports whether a job is healthy without the warnings that have one of the parts.
-func isHealthyBut(s admin.Status, parts []string) bool {
-	if s.Verdict.Kind != admin.VerdictWarning || len(s.Verdict.Findings) > 1 {
-		return s.Verdict.Kind == admin.VerdictHealthy
-	}
-
-	past := len(s.PastWarnings)
-	for _, w := range s.Warnings {
-		if slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(w, part) }) {
-			s.PastWarnings = append(s.PastWarnings, w)
-		}
-	}
-	s.Verdict = nil
-	return len(s.PastWarnings) > past && jobstatus.VerdictOf(&s).Kind == admin.VerdictHealthy
+// warns reports whether the job has a warning that affects its verdict and contains part.
+func (l *life) warns(part string) bool {
+	var s admin.Status
+	l.job.await(func() (err error) {
+		s, err = l.job.status(l.t.Context(), l.job.instances[0])
+		return err
+	})
+	return slices.ContainsFunc(s.Warnings, func(w string) bool {
+		return strings.Contains(w, part) && !slices.Contains(s.PastWarnings, w)
+	})
 }
 
 // verdictWatcher compares the verdicts with what the broker shows: which records a read_committed
