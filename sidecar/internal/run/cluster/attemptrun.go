@@ -89,6 +89,9 @@ func (t *attemptRun) end(cause error) {
 	}
 }
 
+// ended reports whether the run is over, or is closing because its coordinator has ended the attempt.
+func (t *attemptRun) ended() bool { return t.over() || errors.Is(context.Cause(t.ctx), errOver) }
+
 // over reports whether the run has released everything.
 func (t *attemptRun) over() bool {
 	if t == nil {

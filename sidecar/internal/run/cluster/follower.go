@@ -155,11 +155,11 @@ func (f *follower) afterDisconnect(ctx context.Context, leader string, err error
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
 	}
-	if f.current().over() {
-		return nil // it may not have begun to coordinate
+	if f.current().ended() {
+		return nil // it has ended the attempt itself, or has not begun to coordinate
 	}
 	if errors.Is(err, errAnother) && (f.node.opts.Host.Settled() || f.node.raft.StoppedGracefully(leader)) {
-		return nil // the coordinator has handed over on purpose, and the run is still closing
+		return nil // the coordinator has handed over on purpose
 	}
 	f.node.log().Warn("lost the connection to the coordinator; waiting for a new one", "instance", leader, "because", err)
 	f.node.opts.Status.SetState(jobstatus.Recovering, "lost the connection to the coordinator; waiting for a new one")
