@@ -17,6 +17,9 @@ import (
 const (
 	// plannedAbsence is how long an announcement excuses a server. A roll brings it back sooner.
 	plannedAbsence = 5 * time.Minute
+	// lateReports is how long the excuse outlasts the return. Raft logs a failure some time after it has
+	// happened, and does not say which process it has failed to reach.
+	lateReports = time.Second
 	// maxAnnounceTime bounds the delay that an unreachable peer adds to a stop.
 	maxAnnounceTime = time.Second
 )
@@ -30,11 +33,11 @@ type plannedStops struct {
 
 type plannedStop struct {
 	// from is the hello of the process that stops.
-	from peer.Hello
-	at   time.Time
+	from  peer.Hello
+	until time.Time
 }
 
-func (s plannedStop) expired() bool { return time.Since(s.at) >= plannedAbsence }
+func (s plannedStop) expired() bool { return !time.Now().Before(s.until) }
 
 // note records an announcement.
 func (p *plannedStops) note(id raft.ServerID, from peer.Hello) {
@@ -45,18 +48,21 @@ func (p *plannedStops) note(id raft.ServerID, from peer.Hello) {
 		p.byServer = map[raft.ServerID]plannedStop{}
 	}
 	if len(p.byServer) < maxMembers {
-		p.byServer[id] = plannedStop{from, time.Now()}
+		p.byServer[id] = plannedStop{from, time.Now().Add(plannedAbsence)}
 	}
 }
 
 // meet takes the hello of any connection. Another process of an instance ends the excuse of that
-// instance, so that a crash of the new process is reported. meet returns the process that is replaced, or "".
+// instance after lateReports, so that a crash of the new process is reported. meet returns the process
+// that is replaced, or "".
 func (p *plannedStops) meet(hello peer.Hello) (replaced string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for id, s := range p.byServer {
 		if s.from.Process != hello.Process && (s.from.Instance == hello.Instance || s.from.Address == hello.Address) {
-			delete(p.byServer, id)
+			if end := time.Now().Add(lateReports); end.Before(s.until) {
+				p.byServer[id] = plannedStop{s.from, end}
+			}
 			replaced = s.from.Process
 		}
 	}
@@ -101,7 +107,7 @@ func (p *plannedStops) hasAddress(hostPort string) bool {
 }
 
 // StoppedGracefully reports whether an instance has announced its stop within the last five minutes,
-// and has not started again since.
+// and has not been back for more than a second.
 func (n *Node) StoppedGracefully(instance string) bool { return n.stops.hasInstance(instance) }
 
 // announceStop tells the other servers that this one stops, while leave runs. If a failure has

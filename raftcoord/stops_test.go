@@ -3,7 +3,10 @@ package raftcoord
 import (
 	"errors"
 	"testing"
+	"testing/synctest"
+	"time"
 
+	"github.com/weirstream/weir/internal/remote/peer"
 	"github.com/weirstream/weir/tests/virtual"
 )
 
@@ -40,4 +43,23 @@ func TestOnlyAGracefulStopIsAnnounced(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAnExcuseEndsSoonAfterTheReturn(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var stops plannedStops
+		stops.note("weir-1/a", peer.Hello{Instance: "weir-1", Process: "old"})
+		for range 2 { // a further connection must not extend the excuse
+			if replaced := stops.meet(peer.Hello{Instance: "weir-1", Process: "new"}); replaced != "old" {
+				t.Errorf("the new process replaces %q", replaced)
+			}
+			if !stops.hasInstance("weir-1") {
+				t.Error("a failure of the old process, which Raft has yet to log, is not excused")
+			}
+			time.Sleep(lateReports / 2)
+		}
+		if stops.hasInstance("weir-1") {
+			t.Error("a crash of the new process is excused")
+		}
+	})
 }

@@ -147,9 +147,10 @@ func (n *Node) tell(raw net.Conn, ended Reason, err error) {
 		reason = ReasonHello
 	}
 	n.opts.Refused(reason)
-	switch hungUp := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET); {
+	hungUp := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
+	switch {
 	case reason == ReasonSelf: // a list of peers may include this instance
-	case hungUp && ended == "": // a caller that stops, or finds another leader, cancels its calls
+	case hungUp && ended == "" && refusal == nil: // a caller that stops, or finds another leader, cancels its calls
 		n.opts.Logger.Debug("a caller has closed its connection during the handshake", "from", raw.RemoteAddr())
 	default:
 		n.refused.Warn(n.opts.Logger, "a connection to the port for peers was refused", "from", raw.RemoteAddr(),
