@@ -36,8 +36,11 @@ func TestAnUnchangedQueryMayShareALookupWithACorrectedOne(t *testing.T) {
 			r.setItem(1, 11, "1")
 			r.want("1=10 2=10 3=10 4=10", "1=1000 2=1000 3=1000")
 
-			r.refuses([]string{"rebuild", file, "--since=2024-03-03", "--address", r.asEarlierRelease()},
-				"a lookup that two queries share", "first deploy this release")
+			answer := "--accept=timing" // only the lookup by the key has a step that an earlier release cannot keep
+			if name == "by the primary key" {
+				answer = "first deploy this release"
+			}
+			r.refuses([]string{"rebuild", file, "--since=2024-03-03", "--address", r.asEarlierRelease()}, answer)
 			r.repair("rebuild", file, "--since=2024-03-03", "--accept=timing")
 			r.want("1=10 2=10 3=10 4=10", "1=1000 2=1000 3=11")
 
