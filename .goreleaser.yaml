@@ -2,6 +2,10 @@
 version: 2
 project_name: weir
 
+# "make dist" needs no tag. The deb of a candidate gets the version 1.2.3~rc.1, which sorts before 1.2.3.
+snapshot:
+  version_template: "{{ .Env.PACKAGE_VERSION }}"
+
 # The flags are those of "make build".
 builds:
   - id: weir

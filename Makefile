@@ -3,8 +3,11 @@
 SHELL := /bin/bash -o pipefail
 GO ?= go
 BIN := bin/weir
-VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
-COMMIT ?= $(shell git rev-parse HEAD 2>/dev/null || echo unknown)
+# The version number is in the source, so a build needs no tag. VERSION= gives a build another version.
+VERSION ?=
+PACKAGE_VERSION = $(or $(VERSION),$(shell sed -n 's/^const Number = "\(.*\)"$$/\1/p' internal/app/version/version.go))
+# The whole hash, and "-dirty" if there are uncommitted changes.
+COMMIT ?= $(shell git describe --always --dirty --abbrev=40 --exclude='*' 2>/dev/null || echo unknown)
 
 CACHE := $(or $(WEIR_CACHE),$(CURDIR)/.cache)
 
@@ -15,7 +18,7 @@ export KAFKA_VERSION
 # Property tests draw the same cases in every run, so that a result depends only on the commit. 0 draws new cases.
 export RAPID_SEED ?= 1
 
-# Settings of a job of yours, as the README has them, are not for the tests.
+# Settings of a job of yours, as the tutorial has them, are not for the tests.
 unexport $(filter WEIR__%,$(.VARIABLES))
 
 # Every target compiles with these settings, and so do the go commands that tests and goreleaser start. So the tests run
@@ -249,8 +252,9 @@ web-test: ## the web page in Chromium, against running jobs; SCREENSHOTS=/ABSOLU
 monitoring-test: ## the alert rules and the dashboard, on a Prometheus that scrapes running jobs
 	$(DEPLOY_TEST) ./tests/real/deploy/monitoring
 
-release-test: ## builds this platform's archive, deb and image, and runs the demo from them and from arm64 under QEMU; installs the deb in a scratch root
+release-test: ## builds this platform's archive, deb and image, and runs the demo from them and from arm64 under QEMU; runs the tutorial after an installation from the deb and from git
 	$(DEPLOY_TEST) $(RELEASE_TEST_FLAGS) ./tests/real/deploy/release
+	$(DEPLOY_TEST) -run '^TestInstalled' ./tests/real/docs
 
 # It measures pauses, so deploy-test does not run it beside others.
 .PHONY: kubernetes-test
@@ -276,10 +280,12 @@ dist: override GORELEASER += --snapshot
 dist: ## archives, debs, SBOMs and the image for all platforms, in dist/
 release: ## the same for the tag at HEAD; creates a draft on GitHub, and pushes the image to IMAGE if that is set
 dist release:
+	@[ $@ = dist ] || [ -n "$$(git tag --points-at HEAD 'v$(PACKAGE_VERSION)')" ] || \
+		{ echo 'HEAD lacks the tag v$(PACKAGE_VERSION); see "Cut a release" in CONTRIBUTING.md.' >&2; exit 2; }
 	tools=$$(tests/tools/install.sh goreleaser syft crane | sed 's|/[^/]*$$||' | paste -sd: -) && \
-	export PATH="$$tools:$$PATH" VERSION='$(VERSION)' COMMIT='$(COMMIT)' && \
-	goreleaser release --clean $(GORELEASER) && deploy/image/build.sh '$(DIST)' && \
-	if [ $@ = release ] && [ -n "$$IMAGE" ]; then crane push '$(DIST)/image' "$$IMAGE:$$VERSION"; fi
+	export PATH="$$tools:$$PATH" VERSION='$(VERSION)' PACKAGE_VERSION='$(PACKAGE_VERSION)' COMMIT='$(COMMIT)' && \
+	goreleaser release --clean $(GORELEASER) && VERSION=$$PACKAGE_VERSION deploy/image/build.sh '$(DIST)' && \
+	if [ $@ = release ] && [ -n "$$IMAGE" ]; then crane push '$(DIST)/image' "$$IMAGE:$$PACKAGE_VERSION"; fi
 
 FAULTS ?= 150
 SEED ?= 1

@@ -35,8 +35,9 @@ func WithVerb(v verb.Verb) Option {
 	return Option{func(p *program) { p.verbs = append(p.verbs, v) }}
 }
 
-// WithVersion sets what "weir version", the status and savepoints report. An empty value is taken
-// from the build information of the Go tool.
+// WithVersion sets what "weir version", the status and savepoints report. An empty version stands
+// for Weir's own number and the commit, as in 1.2.3+0123456. An empty commit is taken from the build
+// information of the Go tool. "weir upgrade" tells two binaries apart by their versions.
 func WithVersion(version, commit string) Option {
 	return Option{func(p *program) { p.Version, p.Commit = version, commit }}
 }

@@ -6,7 +6,8 @@ WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
-ARG VERSION=unknown
+# Without VERSION, the binary reports the number in its source.
+ARG VERSION
 ARG COMMIT=unknown
 ENV CGO_ENABLED=0
 RUN go build -trimpath -ldflags "-s -w -X main.version=${VERSION} -X main.commit=${COMMIT}" -o /out/weir ./cmd/weir
@@ -25,7 +26,7 @@ USER 65532:65532
 ENTRYPOINT ["/weircheck"]
 
 FROM scratch AS weir
-ARG VERSION=unknown
+ARG VERSION=1.0.0-rc.1
 ARG COMMIT=unknown
 COPY --from=build /out/weir /weir
 COPY LICENSE /LICENSE

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds the container image from goreleaser's Linux binaries, without a Docker engine.
 #
-#   VERSION=v1.2.3 COMMIT=... deploy/image/build.sh DIST
+#   VERSION=1.2.3 COMMIT=... deploy/image/build.sh DIST
 #
 # It writes DIST/image, an OCI layout with all architectures for "crane push", and one file
 # DIST/weir_image_ARCH.tar for "docker load". It needs crane and GNU tar. tests/real/deploy/release compares the

@@ -15,6 +15,7 @@ import (
 
 	"github.com/weirstream/weir/config"
 	"github.com/weirstream/weir/internal/app/dev"
+	"github.com/weirstream/weir/internal/app/version"
 	"github.com/weirstream/weir/internal/base/tcp"
 	"github.com/weirstream/weir/sidecar"
 	"github.com/weirstream/weir/topology"
@@ -22,7 +23,7 @@ import (
 
 // Program describes the binary that the commands run in.
 type Program struct {
-	// Version and Commit come from the Go build information if they are empty.
+	// Version and Commit are those of Weir's own source if they are empty.
 	Version, Commit string
 	// Verbs are the verbs that pipelines may use; nil stands for the built-in ones.
 	Verbs *topology.Registry
@@ -42,7 +43,7 @@ func programOf(ctx context.Context) Program {
 
 // Run executes one command line and returns the exit status.
 func Run(ctx context.Context, p Program, args []string, out, errOut io.Writer) int {
-	p = p.withBuildInfo()
+	p.Version, p.Commit = version.Resolve(p.Version, p.Commit)
 	ctx = context.WithValue(ctx, programKey{}, p)
 	root := newRoot(p)
 	root.SetArgs(args)

@@ -76,7 +76,7 @@ func (a assumedCheckpoint) Offsets() []record.Position { return a.positions }
 func assumptions(before, now *topology.Graph, name string) []string {
 	list := []string{
 		"The job runs " + name + " with the variables of this environment, and no rollback is requested.",
-		"Every operator with state has entries, and none has state from the first release.",
+		"Every operator with state has entries, and none has state from Weir 0.1.0.",
 	}
 	added := func(s topology.SourceNode) bool { return inputs.Node(before, s.Name) == nil }
 	if slices.ContainsFunc(now.Sources, added) {

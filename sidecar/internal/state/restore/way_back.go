@@ -69,7 +69,7 @@ func (w wayBack) keep(ctx context.Context, c stored.Checkpoint) error {
 	w.settings.Logger.Info("continuing from the state of an earlier release, which cannot read later checkpoints; "+
 		"a savepoint is the way back", "savepoint", saved.Name, "of_checkpoint", saved.Checkpoint)
 	if len(saved.InFlight) > 0 {
-		w.settings.Logger.Warn("the savepoint has in-flight records, so releases 3763dbf and 049076b cannot read it",
+		w.settings.Logger.Warn("the savepoint has in-flight records, so releases 0.1.0 and 0.2.0 cannot read it",
 			"savepoint", saved.Name)
 	}
 	return nil

@@ -11,11 +11,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/weirstream/weir/internal/app/version"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 )
 
-func testDeb(t *testing.T, dist string) {
-	deb, root, control := only(t, dist, "*.deb"), publicDir(t), t.TempDir()
+func testDeb(t *testing.T, built string) {
+	deb, root, control := only(t, built, "*.deb"), publicDir(t), t.TempDir()
 	run(t, "dpkg-deb", "--extract", deb, root)
 	run(t, "dpkg-deb", "--control", deb, control)
 	for _, dir := range []string{"etc/weir", "var/lib/weir"} {
@@ -25,6 +26,11 @@ func testDeb(t *testing.T, dist string) {
 	}
 	for _, script := range []string{"postinst", "prerm", "postrm"} {
 		run(t, "sh", "-n", filepath.Join(control, script))
+	}
+	// In Debian, only a tilde makes a candidate sort before its release.
+	want := strings.Replace(version.Number, "-", "~", 1)
+	if got := run(t, "dpkg-deb", "--field", deb, "Version"); got != want+"\n" {
+		t.Errorf("the deb has the version %q, expected %s", got, want)
 	}
 	runDemo(t, filepath.Join(root, "usr/bin/weir"))
 	t.Run("unit", func(t *testing.T) {

@@ -15,31 +15,27 @@ import (
 	"syscall"
 	"testing"
 
-	"go.yaml.in/yaml/v3"
-
+	"github.com/weirstream/weir/internal/app/version"
 	"github.com/weirstream/weir/internal/testhook/testrun"
+	"github.com/weirstream/weir/tests/real/internal/dist"
 	"github.com/weirstream/weir/tests/tools"
 )
 
-const (
-	version = "v0.0.0-test"
-	commit  = "0123456789abcdef0123456789abcdef01234567"
-	// imageUser is the user of the image. A test that runs as root also uses it for the deb.
-	imageUser = 65532
-)
+// imageUser is the user of the image. A test that runs as root also uses it for the deb.
+const imageUser = 65532
 
 var demo = []string{"demo", "--duration", "3s", "--kill-every", "1500ms", "--rate", "200"}
 
 func TestDist(t *testing.T) {
 	t.Parallel()
-	dist := build(t, runtime.GOARCH)
+	built := dist.Build(t, runtime.GOARCH)
 	for name, test := range map[string]func(*testing.T, string){
 		"archive": testArchive, "checksums": testChecksums, "sbom": testSBOM, "deb": testDeb, "image": testImage,
 		"installation": testInstallation,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			test(t, dist)
+			test(t, built)
 		})
 	}
 }
@@ -53,47 +49,30 @@ func TestConfiguration(t *testing.T) {
 	run(t, "env", "--chdir", dir, tools.Path(t, "goreleaser"), "check", testrun.File(".goreleaser.yaml"))
 }
 
-// build runs make dist for one architecture, and returns the directory of the results.
-func build(t *testing.T, arch string) string {
-	var config map[string]any
-	must(t, yaml.Unmarshal(read(t, testrun.File(".goreleaser.yaml")), &config))
-	dist, file := filepath.Join(t.TempDir(), "dist"), filepath.Join(t.TempDir(), "goreleaser.yaml")
-	config["dist"] = dist
-	for _, b := range config["builds"].([]any) {
-		b.(map[string]any)["targets"] = []string{runtime.GOOS + "_" + arch}
-	}
-	text, err := yaml.Marshal(config)
-	must(t, err)
-	must(t, os.WriteFile(file, text, 0o600))
-	run(t, "make", "-C", testrun.File("."), "dist", "DIST="+dist, "GORELEASER=--config "+file,
-		"VERSION="+version, "COMMIT="+commit)
-	return dist
-}
-
-func testArchive(t *testing.T, dist string) {
+func testArchive(t *testing.T, built string) {
 	dir := t.TempDir()
-	run(t, "tar", "-xf", only(t, dist, "*.tar.gz"), "-C", dir)
+	run(t, "tar", "-xf", only(t, built, "weir_"+version.Number+"_linux_*.tar.gz"), "-C", dir)
 	only(t, dir, "LICENSE")
-	if got := run(t, filepath.Join(dir, "weir"), "version"); !strings.Contains(got, version) ||
-		!strings.Contains(got, commit[:7]) {
-		t.Errorf("weir version prints %q", got)
+	want := "weir " + version.Number + "+" + dist.Commit[:7] + " (commit " + dist.Commit
+	if got := run(t, filepath.Join(dir, "weir"), "version"); !strings.HasPrefix(got, want) {
+		t.Errorf("weir version prints %q, expected %q", got, want)
 	}
 }
 
-func testChecksums(t *testing.T, dist string) {
-	sums := string(read(t, filepath.Join(dist, "checksums.txt")))
+func testChecksums(t *testing.T, built string) {
+	sums := string(read(t, filepath.Join(built, "checksums.txt")))
 	for _, pattern := range []string{"*.tar.gz", "*.deb", "*.sbom.json"} {
-		file := only(t, dist, pattern)
+		file := only(t, built, pattern)
 		if line := fmt.Sprintf("%x  %s\n", sha256.Sum256(read(t, file)), filepath.Base(file)); !strings.Contains(sums, line) {
 			t.Errorf("checksums.txt lacks %q:\n%s", line, sums)
 		}
 	}
 }
 
-func testSBOM(t *testing.T, dist string) {
+func testSBOM(t *testing.T, built string) {
 	type entry struct{ Name string }
 	var sbom struct{ Packages []entry }
-	must(t, json.Unmarshal(read(t, only(t, dist, "*.sbom.json")), &sbom))
+	must(t, json.Unmarshal(read(t, only(t, built, "*.sbom.json")), &sbom))
 	for module, want := range map[string]bool{
 		"stdlib": true, "github.com/IBM/sarama": true, "github.com/compose-spec/compose-go/v2": false,
 	} {

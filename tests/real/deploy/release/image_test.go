@@ -20,8 +20,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/weirstream/weir/internal/app/version"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/dockerfile"
+	"github.com/weirstream/weir/tests/real/internal/dist"
 	"github.com/weirstream/weir/tests/tools"
 )
 
@@ -39,16 +41,19 @@ type manifest struct {
 	}
 }
 
-func testImage(t *testing.T, dist string) {
-	crane, saved := tools.Path(t, "crane"), only(t, dist, "weir_image_*.tar")
+func testImage(t *testing.T, built string) {
+	crane, saved := tools.Path(t, "crane"), only(t, built, "weir_image_*.tar")
 	run(t, crane, "validate", "--tarball", saved)
+	if tags := run(t, "tar", "-xOf", saved, "manifest.json"); !strings.Contains(tags, `weir:`+version.Number+`"`) {
+		t.Errorf("the image lacks the tag weir:%s: %s", version.Number, tags)
+	}
 	exported, root := filepath.Join(t.TempDir(), "root.tar"), publicDir(t)
 	run(t, "sh", "-c", `"$0" export - "$1" <"$2"`, crane, exported, saved)
 	run(t, "tar", "-xpf", exported, "-C", root)
 
 	stages, err := dockerfile.Parse(string(read(t, testrun.File("deploy/compose/Dockerfile"))))
 	must(t, err)
-	compareConfiguration(t, configuration(t, filepath.Join(dist, "image")), stages["weir"])
+	compareConfiguration(t, configuration(t, filepath.Join(built, "image")), stages["weir"])
 	compareFiles(t, headers(t, exported), stages["weir"])
 	if !x509.NewCertPool().AppendCertsFromPEM(read(t, filepath.Join(root, "etc/ssl/certs/ca-certificates.crt"))) {
 		t.Error("the image has no certificate authorities")
@@ -73,7 +78,7 @@ func configuration(t *testing.T, layout string) manifest {
 func compareConfiguration(t *testing.T, image manifest, stage *dockerfile.Stage) {
 	labels, ports := map[string]string{}, map[string]struct{}{}
 	for key, value := range stage.Labels {
-		labels[key] = strings.NewReplacer("${VERSION}", version, "${COMMIT}", commit).Replace(value)
+		labels[key] = strings.NewReplacer("${VERSION}", version.Number, "${COMMIT}", dist.Commit).Replace(value)
 	}
 	for _, port := range stage.Exposed {
 		ports[port+"/tcp"] = struct{}{}
