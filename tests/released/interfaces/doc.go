@@ -32,9 +32,13 @@
 //
 // # If a test fails
 //
-// Additions always pass. A finding names something that a release has and the working tree has lost or
-// changed. A hidden flag or command counts as removed. Restore the name: a type that has moved leaves
-// an alias, and a renamed function leaves one that calls it.
+// Most findings name something that a release has and the working tree has lost or changed. A hidden
+// flag or command counts as removed. Restore the name: a type that has moved leaves an alias, and a
+// renamed function leaves one that calls it.
+//
+// Additions pass, with one exception. TestOnlyPackagesForUsersGainNames finds a new Go name or method
+// in a public package that docs/reference/versions.md does not list for users. Declare it in an
+// internal package, and pass it through a type of that package.
 //
 // If the difference breaks no user, as with a higher format version, copy the finding into
 // testdata/accepted.txt and write the reason above it. Never edit the files of a release.

@@ -3,6 +3,7 @@
 //
 //	apicheck record DIRECTORY           print the API of the module in DIRECTORY
 //	apicheck compare DIRECTORY FILE...  print the incompatible changes since each recorded FILE
+//	apicheck added DIRECTORY FILE...    print the exported names that no recorded FILE has
 //
 // The output of compare is a JSON object with a list of changes for each file. The command exits with
 // 0 if it could compare them, whatever it found.
@@ -40,8 +41,10 @@ func run(args []string) error {
 		return record(args[1])
 	case len(args) > 2 && args[0] == "compare":
 		return compare(args[1], args[2:])
+	case len(args) > 2 && args[0] == "added":
+		return added(args[1], args[2:])
 	}
-	return errors.New("expected record DIRECTORY, or compare DIRECTORY FILE...")
+	return errors.New("expected record DIRECTORY, compare DIRECTORY FILE..., or added DIRECTORY FILE...")
 }
 
 // record prints the API of a module. It first reads the text back, and fails if apidiff can tell it
