@@ -19,6 +19,9 @@
 //
 // Some guides show only parts of files. A page in testdata/fragments completes and runs those.
 //
+// With the build tag deploy, the tutorial also runs outside any checkout, after an installation from
+// the deb and from a git URL. make release-test runs those tests.
+//
 // Further tests hold the navigation, the addresses that releases have printed, and the options on
 // the connector pages. With the flag -update, the tests rewrite the references of commands and notices.
 package docs
