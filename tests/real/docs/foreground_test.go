@@ -56,3 +56,9 @@ func (p page) onFreePort(t *testing.T) page {
 	_, port, _ := strings.Cut(ports.Free(t), ":")
 	return p.replacing(t, "19092", port)
 }
+
+// tutorial returns the page, with its HTTP requests sent to the address in WEIR__HTTP__LISTEN.
+func tutorial(t *testing.T) page {
+	p := readPage(t, "docs/start/getting-started.md")
+	return p.replacing(t, "127.0.0.1:8470", "--noproxy 127.0.0.1 $WEIR__HTTP__LISTEN")
+}
