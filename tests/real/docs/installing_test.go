@@ -14,7 +14,7 @@ import (
 	"github.com/weirstream/weir/internal/app/version"
 	"github.com/weirstream/weir/tests/ports"
 	"github.com/weirstream/weir/tests/programs"
-	"github.com/weirstream/weir/tests/real/internal/dist"
+	"github.com/weirstream/weir/tests/real/internal/packaging"
 )
 
 // TestInstalledFromGit follows the first section of Installing, with a repository that has the files
@@ -43,15 +43,15 @@ func TestInstalledFromGit(t *testing.T) {
 
 func TestInstalledFromDeb(t *testing.T) {
 	t.Parallel()
-	scratch := dist.ScratchRoot(t)
-	debs, err := filepath.Glob(filepath.Join(dist.Build(t, runtime.GOARCH), "*.deb"))
+	scratch := packaging.ScratchRoot(t)
+	debs, err := filepath.Glob(filepath.Join(packaging.Build(t, runtime.GOARCH), "*.deb"))
 	if err != nil || len(debs) != 1 {
 		t.Fatalf("make dist has built %v, expected one deb: %v", debs, err)
 	}
-	dist.Dpkg(t, scratch, "--install", debs[0])
+	packaging.Dpkg(t, scratch, "--install", debs[0])
 
 	bin := filepath.Join(scratch, "usr/bin")
-	wantVersion(t, bin, dist.Commit)
+	wantVersion(t, bin, packaging.Commit)
 	followTutorial(t, bin)
 }
 

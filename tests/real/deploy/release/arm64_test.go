@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/weirstream/weir/internal/testhook/testrun"
-	"github.com/weirstream/weir/tests/real/internal/dist"
+	"github.com/weirstream/weir/tests/real/internal/packaging"
 	"github.com/weirstream/weir/tests/tools"
 )
 
@@ -32,7 +32,7 @@ func TestARM64(t *testing.T) {
 	testrun.Require(t, "binfmt_misc in a user namespace (Linux 6.7)", emulated("true").Run())
 
 	dir := t.TempDir()
-	run(t, "tar", "-xf", only(t, dist.Build(t, "arm64"), "*_linux_arm64.tar.gz"), "-C", dir)
+	run(t, "tar", "-xf", only(t, packaging.Build(t, "arm64"), "*_linux_arm64.tar.gz"), "-C", dir)
 	weir := filepath.Join(dir, "weir")
 	judgeDemo(t, output(t, emulated(weir, "demo", "--duration", "30s", "--kill-every", "10s", "--rate", "100")))
 }

@@ -17,7 +17,7 @@ import (
 
 	"github.com/weirstream/weir/internal/app/version"
 	"github.com/weirstream/weir/internal/testhook/testrun"
-	"github.com/weirstream/weir/tests/real/internal/dist"
+	"github.com/weirstream/weir/tests/real/internal/packaging"
 	"github.com/weirstream/weir/tests/tools"
 )
 
@@ -28,7 +28,7 @@ var demo = []string{"demo", "--duration", "3s", "--kill-every", "1500ms", "--rat
 
 func TestDist(t *testing.T) {
 	t.Parallel()
-	built := dist.Build(t, runtime.GOARCH)
+	built := packaging.Build(t, runtime.GOARCH)
 	for name, test := range map[string]func(*testing.T, string){
 		"archive": testArchive, "checksums": testChecksums, "sbom": testSBOM, "deb": testDeb, "image": testImage,
 		"installation": testInstallation,
@@ -53,7 +53,7 @@ func testArchive(t *testing.T, built string) {
 	dir := t.TempDir()
 	run(t, "tar", "-xf", only(t, built, "weir_"+version.Number+"_linux_*.tar.gz"), "-C", dir)
 	only(t, dir, "LICENSE")
-	want := "weir " + version.Number + "+" + dist.Commit[:7] + " (commit " + dist.Commit
+	want := "weir " + version.Number + "+" + packaging.Commit[:7] + " (commit " + packaging.Commit
 	if got := run(t, filepath.Join(dir, "weir"), "version"); !strings.HasPrefix(got, want) {
 		t.Errorf("weir version prints %q, expected %q", got, want)
 	}

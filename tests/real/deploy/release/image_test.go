@@ -23,7 +23,7 @@ import (
 	"github.com/weirstream/weir/internal/app/version"
 	"github.com/weirstream/weir/internal/testhook/testrun"
 	"github.com/weirstream/weir/tests/dockerfile"
-	"github.com/weirstream/weir/tests/real/internal/dist"
+	"github.com/weirstream/weir/tests/real/internal/packaging"
 	"github.com/weirstream/weir/tests/tools"
 )
 
@@ -78,7 +78,7 @@ func configuration(t *testing.T, layout string) manifest {
 func compareConfiguration(t *testing.T, image manifest, stage *dockerfile.Stage) {
 	labels, ports := map[string]string{}, map[string]struct{}{}
 	for key, value := range stage.Labels {
-		labels[key] = strings.NewReplacer("${VERSION}", version.Number, "${COMMIT}", dist.Commit).Replace(value)
+		labels[key] = strings.NewReplacer("${VERSION}", version.Number, "${COMMIT}", packaging.Commit).Replace(value)
 	}
 	for _, port := range stage.Exposed {
 		ports[port+"/tcp"] = struct{}{}
