@@ -7,8 +7,8 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// lane is the part of consumer.Lane that a collector reads.
-type lane interface {
+// recordSource is the part of consumer.Lane that a collector reads.
+type recordSource interface {
 	Poll() *record.Batch
 	Release(*record.Batch)
 	End(record.SourcePartition) (offset int64, known bool)
@@ -36,7 +36,7 @@ func (c *collector) full() bool {
 
 // take returns the batch that follows the position from, and reports whether there is one. It may
 // have only a new offset. The caller passes the batch to drop once it is written.
-func (c *collector) take(l lane, from record.Position) (b destination.Batch, ok bool) {
+func (c *collector) take(l recordSource, from record.Position) (b destination.Batch, ok bool) {
 	for ok = c.full(); !c.full(); ok = true {
 		polled := l.Poll()
 		if polled == nil {

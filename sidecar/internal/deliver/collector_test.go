@@ -8,15 +8,15 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// choppyLane returns the records 0 to end in random pieces, with pauses.
-type choppyLane struct {
+// choppySource returns the records 0 to end in random pieces, with pauses.
+type choppySource struct {
 	random    *rand.Rand
 	to        *collector
 	starts    []int64
 	next, end int64
 }
 
-func (l *choppyLane) Poll() *record.Batch {
+func (l *choppySource) Poll() *record.Batch {
 	if l.next == l.end || l.random.IntN(3) == 0 {
 		return nil
 	}
@@ -31,15 +31,15 @@ func (l *choppyLane) Poll() *record.Batch {
 	return b
 }
 
-func (*choppyLane) Release(*record.Batch) {}
+func (*choppySource) Release(*record.Batch) {}
 
-func (l *choppyLane) End(record.SourcePartition) (int64, bool) { return l.end, true }
+func (l *choppySource) End(record.SourcePartition) (int64, bool) { return l.end, true }
 
 func TestWritesDivideOnlyTransactionsThatDoNotFit(t *testing.T) {
 	const limit = 10
 	for seed := range uint64(200) {
 		c := &collector{maxRecords: limit, maxBytes: 1 << 20, whole: true}
-		l := &choppyLane{random: rand.New(rand.NewPCG(seed, 0)), to: c}
+		l := &choppySource{random: rand.New(rand.NewPCG(seed, 0)), to: c}
 		for range 20 {
 			l.starts = append(l.starts, l.end)
 			l.end += 1 + l.random.Int64N(limit+5)

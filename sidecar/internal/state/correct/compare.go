@@ -2,7 +2,12 @@ package correct
 
 import "github.com/weirstream/weir/record"
 
-// compare applies a chunk of the topic to the entries.
+// This file applies the records that are read back from the output topic to the entries of their
+// keys. These are steps 2 and 3 of the package comment. Afterward, each entry tells which row the
+// topic has and which row it should have.
+
+// compare notes a chunk of the topic's records in their entries, and advances the reading position.
+// The meaning of a record depends on whether it was written before or after the savepoint.
 func (p *partition) compare(c *chunk) error {
 	defer p.countUnread()
 
@@ -34,7 +39,8 @@ func (p *partition) compare(c *chunk) error {
 	})
 }
 
-// compareSince notes a record from after the savepoint.
+// compareSince notes a record from after the savepoint as the current row of its key. If the replay
+// has no result for the key, the wanted row is a tombstone until compareBefore finds an older row.
 func (p *partition) compareSince(r *record.Record, isForeign bool) error {
 	e, err := p.get(r.Key)
 	if err != nil || e.is(live) {
@@ -59,7 +65,8 @@ func (p *partition) compareSince(r *record.Record, isForeign bool) error {
 	return p.put(r.Key, &e)
 }
 
-// compareBefore notes a record from before the savepoint.
+// compareBefore notes a record from before the savepoint. It becomes the wanted row, unless the
+// replay has a result for the key. A key without an entry needs no correction.
 func (p *partition) compareBefore(r *record.Record) error {
 	e, err := p.get(r.Key)
 	if err != nil || e.flags == 0 || e.is(live) {

@@ -45,17 +45,21 @@ type Output struct {
 	State      task.State
 	// Preview is nil in the job itself. It gets each correction, and whether the topic has a row for its key.
 	Preview func(topic string, r *record.Record, hasRow bool)
-	// PartitionOf is the method of the sink.
+	// PartitionOf returns the partition to which the sink writes a key. known is false if the key
+	// does not determine it.
 	PartitionOf func(key []byte, partitions int) (partition int32, known bool)
 }
 
-// Corrector is the task.Corrector of one subtask.
+// Corrector does one subtask's part of a repair, and implements task.Corrector. During the replay
+// it stores the results instead of writing them. Afterward it compares them with the topics, and
+// writes the rows that differ.
 type Corrector struct {
 	opts Options
 	// topics is keyed by Output.Index.
 	topics     map[int]*topic
 	partitions []*partition
-	// unread is the work of Read for each of partitions. Read sends its records to chunks.
+	// unread has the offsets that Read has yet to fetch, for each of partitions. Read sends the
+	// records to chunks.
 	unread []spans
 	chunks chan *chunk
 	out    record.Batch
@@ -65,7 +69,8 @@ type Corrector struct {
 	}
 }
 
-// topic is an Output with its tables.
+// topic is an output under correction. The table entries has an entry for each key, and lists has
+// the undecided keys and the progress of each partition.
 type topic struct {
 	Output
 	horizon        horizon
@@ -137,7 +142,8 @@ func (c *Corrector) States() map[string]task.State {
 	return states
 }
 
-// Admit implements task.Corrector. A record without a key is no row, and counts as appended.
+// Admit implements task.Corrector. It takes the results for an output, and returns those that the
+// sink writes now. A record without a key is no row, and counts as appended.
 func (c *Corrector) Admit(output int, records []record.Record) (appended []record.Record, err error) {
 	t := c.topics[output]
 	switch {
@@ -166,7 +172,8 @@ func withoutKeys(records []record.Record) (keyless []record.Record) {
 	return keyless
 }
 
-// Step implements task.Corrector.
+// Step implements task.Corrector. It writes some corrections of a partition that is fully read, or
+// else compares one chunk. It reports whether it found work.
 func (c *Corrector) Step(write func(int, []record.Record) error) (bool, error) {
 	if c.opts.Replays {
 		return false, nil
@@ -252,8 +259,8 @@ func (t *topic) each(records []record.Record, visit func(*partition, *record.Rec
 	return nil
 }
 
-// rowOf returns the result of appendRow, which is valid until the next call. No record follows a
-// correction, so its tombstone is never provisional.
+// rowOf returns r in the form in which an entry stores a row. The result is valid until the next
+// call. A provisional tombstone becomes a plain one, because no record follows a correction.
 func (t *topic) rowOf(r *record.Record) []byte {
 	plain := deletion.Plain(*r, t.Topic)
 	t.row = appendRow(t.row[:0], &plain)

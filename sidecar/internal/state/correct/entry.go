@@ -33,14 +33,15 @@ const (
 // fingerprint identifies the content of a row. It is zero for a tombstone.
 type fingerprint [16]byte
 
-// entry is what is known about one key. It is stored as its fields in their order, with offset as a uvarint.
+// entry is what is known about one key: the row that the topic has, and the row that it should
+// have. It is stored as its fields in their order, with offset as a uvarint.
 type entry struct {
 	flags byte
-	// have is that of the key's last record in the topic.
+	// have is the fingerprint of the key's last record in the topic.
 	have fingerprint
-	// offset is that of the last record before the savepoint, or else that of the first one after it.
+	// offset locates the key's last record before the savepoint, or else its first one after it.
 	offset int64
-	// want is a result of appendRow.
+	// want is the row that the key should have, encoded by appendRow.
 	want []byte
 }
 
@@ -94,7 +95,8 @@ func decodeRow(row []byte) (r record.Record, err error) {
 	return r, d.err
 }
 
-// fingerprintOf leaves out a timestamp and headers that only come from the input.
+// fingerprintOf hashes the value of r. Its timestamp and headers count only if the sink sets them,
+// and not if they are merely copied from the input.
 func (t *topic) fingerprintOf(r *record.Record) fingerprint {
 	if deletion.IsProvisional(r, t.Topic) { // a database may still have any row
 		return fingerprint{1}

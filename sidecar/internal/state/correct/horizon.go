@@ -10,7 +10,13 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// horizon tells the rows that a rebuild must leave alone.
+// If Kafka has deleted the input up to noon on March 2, a rebuild can compute the daily totals only
+// from March 3 on. That time is the horizon, and earlier rows must stay as they are. This file
+// decides on which side of it a row lies. The best evidence is a time in the row's key, such as the
+// start of its window. Without one, the record's timestamp decides.
+
+// horizon is the time from which a rebuild may change the rows of a topic. The zero value protects
+// no row.
 type horizon checkpoint.Horizon
 
 // isEarly reports whether the timestamp of r is before the horizon.
@@ -29,7 +35,8 @@ func (h horizon) later(records []record.Record) []record.Record {
 	})
 }
 
-// timeIn returns the time that a key has in the notation of h.Last, or "".
+// timeIn returns the time in a key, as text that can be compared with h.last(). It returns "" if
+// the key has no time, or writes it in another format.
 func (h horizon) timeIn(key []byte) string {
 	if h.Column != "" {
 		var members map[string]json.RawMessage
@@ -55,7 +62,8 @@ func shapeOf(text string) string {
 	}, text[:min(len(text), len(time.DateTime))])
 }
 
-// protects reports whether a key may belong before the horizon. want is its wanted row.
+// protects reports whether the row of a key must stay as it is, because it may be older than the
+// horizon. want is the row that the correction would write.
 //
 // A timestamp in the topic may be that of an earlier correction. It can show that a row is old,
 // but never that the replay had its input.

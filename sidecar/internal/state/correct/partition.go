@@ -17,7 +17,8 @@ const progressKey = "progress"
 
 func pageKey(index int64) []byte { return binary.AppendVarint([]byte{'#'}, index) }
 
-// partition is the correction of one partition. State has no order, so a stack of pages lists its keys.
+// partition is the correction of one partition. A state table cannot be scanned in order, so the
+// keys that await a decision are also listed in pages, which form a stack.
 type partition struct {
 	topic *topic
 	group record.KeyGroup
@@ -26,18 +27,19 @@ type partition struct {
 	page []byte
 }
 
-// progress is stored as JSON.
+// progress tells how far the correction of a partition has come. It is stored as JSON.
 type progress struct {
 	checkpoint.Tally
 	spans
 	Pages int64 `json:"pages"`
 	// Trimmed is true if retention has deleted records.
 	Trimmed bool `json:"trimmed"`
-	// Uncleaned is Fetched.Uncleaned of the last fetch.
+	// Uncleaned is an offset that the log cleaner had not reached at the last fetch, or 0.
 	Uncleaned int64 `json:"uncleaned,omitempty"`
 	// Rewriting is true in the second pass; see rewrite.go.
 	Rewriting bool `json:"rewriting,omitempty"`
-	// Notations are those of the replay's rows, if the readers of the topic decode its keys.
+	// Notations lists the ways in which the replay has written its keys. It is filled only if the
+	// readers of the topic decode the keys.
 	Notations notation.Set `json:"notations,omitempty"`
 }
 
@@ -125,7 +127,7 @@ func (p *partition) put(key []byte, e *entry) error {
 	return t.entries.Put(p.group, key, t.encoded)
 }
 
-// hold keeps a result of the replay.
+// hold stores a result of the replay as the row that its key should have.
 func (p *partition) hold(r *record.Record) error {
 	if p.topic.Use.DecodesKeys && r.Value != nil {
 		p.Notations.Add(r.Key)
@@ -141,7 +143,8 @@ func (p *partition) hold(r *record.Record) error {
 	return p.put(r.Key, &entry{flags: replayed, want: p.topic.rowOf(r)})
 }
 
-// settle notes a live result.
+// settle notes that the job has written a new result for a key after the replay. That row is right,
+// so the key needs no correction.
 func (p *partition) settle(r *record.Record) error {
 	if p.Finished() {
 		return nil

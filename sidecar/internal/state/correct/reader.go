@@ -12,6 +12,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// One goroutine of each subtask reads the output topic back, and passes its records to the subtask
+// in chunks. A span is a range of offsets; spans.go has the order in which they are read.
+
 // A subtask compares up to chunkRecords records in one step. It has up to queuedChunks chunks waiting.
 const chunkRecords, queuedChunks = 1024, 2
 
@@ -26,11 +29,12 @@ type chunk struct {
 	gaps scan.Gaps
 	// denied is true if the partition cannot be read.
 	denied bool
-	// uncleaned is Fetched.Uncleaned in the last chunk of a fetch.
+	// uncleaned is an offset that the log cleaner had not reached, or 0. Only the last chunk of a
+	// fetch has it.
 	uncleaned int64
 }
 
-// Fetched is the start of a span.
+// Fetched holds the records that one fetch has read from the start of a span.
 type Fetched struct {
 	Records []*scan.Record
 	// Next is the offset at which the span continues.

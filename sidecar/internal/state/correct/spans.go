@@ -4,10 +4,11 @@ import "github.com/weirstream/weir/internal/broker/scan"
 
 // spans are the unread offsets of a partition, in the order in which they are read.
 type spans struct {
-	// Since and Before are on each side of the savepoint.
+	// Since is the range after the savepoint, and Before the range up to it.
 	Since  scan.Span `json:"since"`
 	Before scan.Span `json:"before"`
-	// Again is the part of Before that precedes its last gap; see partition.confirm.
+	// Again is the part of Before that is read a second time, because a later gap in the offsets
+	// shows that the log cleaner may have removed records meanwhile; see partition.confirm.
 	Again scan.Span `json:"again"`
 }
 

@@ -6,6 +6,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// Once a partition is fully read back, the subtask goes through its listed keys, and writes the
+// wanted row of each key whose row in the topic differs. This is step 4 of the package comment. A
+// key is left alone and counted if its right row is unknown, or if another producer may own it.
+
 // sweepBytes is the size of the corrections at which a step ends.
 const sweepBytes = 256 << 10
 
@@ -121,7 +125,8 @@ func (p *partition) wasAbsent(e *entry) bool {
 	return !p.Thinned && p.Uncleaned > 0 && e.offset >= p.Uncleaned
 }
 
-// hasOtherNotation reports whether the subtask has replayed rows, and none in the notation of a key.
+// hasOtherNotation reports whether a key is written differently from all keys that the replay has
+// produced in this subtask. It is false if the replay has produced none.
 func (t *topic) hasOtherNotation(key []byte) (other bool) {
 	for _, p := range t.partitions {
 		if p == nil || len(p.Notations) == 0 {

@@ -14,6 +14,11 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// The cut is the point at which a replay ends: an offset for each input partition, with the
+// watermark that the job had there. The watermarks make the replay close the same windows as the
+// job, and no others.
+
+// eventTimes describes how each source with event time computes its watermark in the new pipeline.
 func (j *Job) eventTimes() map[string]checkpoint.EventTime {
 	g, times := j.Settings.Graph, map[string]checkpoint.EventTime{}
 	for _, s := range g.Sources {
@@ -26,10 +31,9 @@ func (j *Job) eventTimes() map[string]checkpoint.EventTime {
 	return times
 }
 
-// cut returns a position for each partition of the plan, in their order. It keeps those that r has.
-//
-// If the replay discards records or counts rows, the cut is where the last checkpoint is. Otherwise it
-// is at the ends of the topics, so that no partition lags behind another.
+// cut returns the end of the replay for each partition of the plan, in their order. If r has a cut
+// already, its offsets stay. If the replay discards records or counts rows, it ends where the last
+// checkpoint is. Otherwise it ends at the ends of the topics, so that no partition lags another.
 func (j *Job) cut(ctx context.Context, r *checkpoint.Repair) (cut []record.Position, err error) {
 	known, keepsOffsets := r.Cut, true
 	if known == nil {
@@ -111,7 +115,9 @@ func positionsOf(s *topology.Source, all []record.Position) map[int32]record.Pos
 	return found
 }
 
-// clockAfter returns the watermark of a position for a source whose event time is now the given one.
+// clockAfter translates the stored watermark of p to the new pipeline, whose source has the event
+// time is. A changed delay shifts the watermark. If the time comes from another expression, the
+// result has no watermark.
 func (j *Job) clockAfter(p record.Position, is checkpoint.EventTime) record.Clock {
 	if !p.Clock.Timed || j.Last.Written == nil {
 		return record.Clock{}
@@ -128,7 +134,7 @@ func (j *Job) clockAfter(p record.Position, is checkpoint.EventTime) record.Cloc
 	return clock
 }
 
-// Ends returns the offsets of a cut as consumer.Options.Ends.
+// Ends returns the offsets of a cut by source and partition, as the consumer takes them.
 func Ends(cut []record.Position) map[string][]int64 {
 	ends := map[string][]int64{}
 	for _, p := range cut {
@@ -137,7 +143,8 @@ func Ends(cut []record.Position) map[string][]int64 {
 	return ends
 }
 
-// Distance returns the number of offsets by which the positions to are ahead.
+// Distance returns the number of offsets between two lists of positions, summed over all
+// partitions. A partition in which to is not later counts as 0.
 func Distance(from, to []record.Position) (offsets int64) {
 	type partition struct {
 		topic  string

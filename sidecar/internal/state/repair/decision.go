@@ -8,6 +8,14 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// This file decides what a rebuild does to one output: compute it in full, correct it only from
+// some time on, keep it as it is, or compute it although history is lost. It uses only the facts
+// that scope.go has gathered.
+//
+// A reach describes the results that some missing input can affect. If the orders up to noon on
+// March 2 are deleted, their reach in a daily total ends with March 2. In an all-time total it
+// never ends, and Reach.Obstacle then says why.
+
 // evidence is what is known about one output of a rebuild.
 type evidence struct {
 	topic   string
@@ -16,7 +24,8 @@ type evidence struct {
 	exists, unchanged bool
 	// named is true if the user has accepted lost history for this very topic.
 	named bool
-	// keep and also are true if the topic is in those lists of the request.
+	// keep is true if the request lists the topic as one to leave alone, and also if the user has
+	// named it with --also.
 	keep, also bool
 	// hasStart is true if a source has a start time.
 	hasStart bool
@@ -40,6 +49,9 @@ func (e *evidence) decide() checkpoint.Decision {
 	return e.withLostInput()
 }
 
+// withLostInput decides for an output whose input is partly gone. An unchanged query is kept unless
+// the user asks for it. Later rows can be corrected if all windows that need the lost records have
+// closed.
 func (e *evidence) withLostInput() checkpoint.Decision {
 	closed := !e.lost.Stateful || e.watermark > e.lost.Time+e.lost.Wait
 	proven := closed && e.lost.Obstacle == ""
@@ -61,8 +73,8 @@ func (e *evidence) withLostInput() checkpoint.Decision {
 	return e.withOpenWindow()
 }
 
-// protected returns the rows that stay despite a loss of history. Lost rows of a table belong to no
-// time, but --since still does.
+// protected returns the reach of the rows that stay as they are, although the output loses history.
+// Lost rows of a table belong to no time, so only --since protects rows then.
 func (e *evidence) protected() *topology.Reach {
 	if e.both.Timeless {
 		return e.excluded
@@ -70,6 +82,8 @@ func (e *evidence) protected() *topology.Reach {
 	return e.both
 }
 
+// withOpenWindow decides for an output in which a window that needs lost records may still be open.
+// An existing topic is kept unless the user accepts the loss. The reason says how long to wait.
 func (e *evidence) withOpenWindow() checkpoint.Decision {
 	reason := e.cause + ", and a window that needs those records may still be open"
 	if closes := e.lost.Time + e.lost.Wait; closes >= record.MinTime && closes <= record.MaxTime {
@@ -84,6 +98,7 @@ func (e *evidence) withOpenWindow() checkpoint.Decision {
 
 const sinceIsSet = "--since is set"
 
+// withWholeInput decides for an output whose input is complete. Only --since can limit it.
 func (e *evidence) withWholeInput() checkpoint.Decision {
 	switch {
 	case e.excluded == nil:
@@ -94,7 +109,7 @@ func (e *evidence) withWholeInput() checkpoint.Decision {
 	return e.decision(checkpoint.FromHorizon, e.excluded, sinceIsSet)
 }
 
-// decision protects the rows within a reach, which may be nil.
+// decision returns a decision whose horizon protects the rows that r can affect. r may be nil.
 func (e *evidence) decision(t checkpoint.Treatment, r *topology.Reach, reason string) checkpoint.Decision {
 	d := checkpoint.Decision{Topic: e.topic, Treatment: t, Reason: reason}
 	if r != nil && !r.Timeless {

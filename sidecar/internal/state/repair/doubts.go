@@ -9,6 +9,11 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 )
 
+// Some risks cannot be seen while a rebuild is planned. The replay may drop many more records as
+// late than the job did, or end with fewer rows in a table. Its checkpoints record such findings as
+// doubts. A rebuild with doubts stops before it corrects a row, until the user accepts them or
+// cancels it.
+
 // The kinds of risk that only a replay shows.
 const (
 	Late     = "late"
@@ -18,8 +23,8 @@ const (
 // A replay may have lateFactor times as many late records as the job, plus lateMargin.
 const lateFactor, lateMargin = 2, 10
 
-// countLate adds the late records of a checkpoint to those of the replay, or else to those of the
-// job. It follows the other changes of that checkpoint, which have copied the values of s.
+// countLate adds the late records of a checkpoint to the count of the replay, or else to that of
+// the job. It changes s.written and s.repair in place, so the caller must have copied them.
 func (s *summary) countLate(all *reports) {
 	job, r := &s.written.Lateness, s.repair
 	if !r.In(checkpoint.Replaying) {
@@ -112,7 +117,8 @@ func rollbackRisks(r *checkpoint.Repair) []Risk {
 	return replayRisks(r, nil)
 }
 
-// consents has a note for each risk that was accepted after the request, which cannot change.
+// consents returns the notes that hold the risks which the user has accepted during a rebuild. They
+// are stored apart, because the request itself cannot change.
 func consents(catalog *checkpoint.Catalog, id string) checkpoint.Notes {
 	return catalog.Notes("accepted-" + id)
 }

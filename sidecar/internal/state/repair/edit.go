@@ -12,6 +12,11 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// A repair must know which queries the new pipeline changes, and whether a query has stopped
+// reading a topic. If a total has read orders-v1 and now reads orders-v2, it still includes the
+// records of orders-v1, which a replay would not read. Such a topic is called a former input.
+// "Former query" means the query as of the last checkpoint.
+
 // edit compares a pipeline with that of the last checkpoint.
 type edit struct {
 	*Job
@@ -44,7 +49,8 @@ func (e *edit) changes(topic string) bool {
 	return !e.unchanged[topic] || was != "" && was != e.optionsOf(topic)
 }
 
-// formerPositions returns the positions in the streams of a topic's former query.
+// formerPositions returns the last checkpoint's offsets in the stream sources that fed an output
+// topic at that time.
 func (e *edit) formerPositions(topic string) []record.Position {
 	sources := topology.StreamSources(e.before, topic)
 	return slices.DeleteFunc(slices.Clone(e.Last.Positions), func(p record.Position) bool {
@@ -52,8 +58,9 @@ func (e *edit) formerPositions(topic string) []record.Position {
 	})
 }
 
-// formerInputs returns those of an output as of the last checkpoint. A new output gets those of the
-// queries that read one of its streams, because it may continue their state.
+// formerInputs returns the topics that the query of an output had already stopped reading at the
+// last checkpoint. A new output inherits them from the queries that read one of its streams,
+// because it may continue their state.
 func (e *edit) formerInputs(output string) (all []checkpoint.FormerInput) {
 	if e.Last.Written.Topic(output).Topic != "" {
 		return e.Last.Written.Query(output).FormerInputs
@@ -77,8 +84,8 @@ func (e *edit) hasMovedSource(topic string) bool {
 	})
 }
 
-// leftInputs returns the topics with records that the former query of the topic was has read, and
-// that the query of output does not read.
+// leftInputs returns the topics that an edit stops reading. The query of the output topic was has
+// read records from them, and the new query of output does not read them.
 func (e *edit) leftInputs(was, output string) (left []checkpoint.FormerInput) {
 	latest, current := map[string]int64{}, e.inputsOf(output)
 	for _, p := range e.formerPositions(was) {

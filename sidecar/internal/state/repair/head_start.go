@@ -12,7 +12,12 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// basis returns checkpoint.Rebuilding.Basis. While it stays the same, the job's offsets and watermarks only rise.
+// To keep the job's pause short, weir rebuild first replays most of the input beside the running
+// job. The checkpoint of that replay is called the head start. This file checks whether the job can
+// still continue from it, and finds the partitions that such a replay must not treat as idle.
+
+// basis returns a digest of the job's revision, savepoint, seeks and outputs. While it stays the
+// same, the job's offsets and watermarks only rise, so a head start stays valid.
 func (j *Job) basis() string {
 	seeks, _ := checkpoint.SeeksIn([]byte(j.Last.Plan)) // the restore reports the error
 	var origin checkpoint.Origin

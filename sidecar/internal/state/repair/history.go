@@ -8,6 +8,11 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// Each checkpoint has a short history of each query: when it was last edited, which repairs it has
+// had, and which input topics it no longer reads (its former inputs). A later repair uses that to
+// leave unchanged queries alone, and to warn before it undoes an earlier repair or loses old input.
+// This file updates the history at the start of an attempt.
+
 // maxFacts limits the repairs and the former inputs in the history of one query. The two oldest are
 // then merged, which can only make a repair more careful.
 const maxFacts = 8
@@ -50,7 +55,9 @@ func (j *Job) History(revision string, began *Beginning) *checkpoint.History {
 	return h
 }
 
-// after returns the history of a topic that the repair replays up to the checkpoint last.
+// after returns q, the history of a topic, with this repair added. The replay ends at the
+// checkpoint last. A full replay also removes the former inputs whose records it no longer
+// includes.
 func (b *Beginning) after(q checkpoint.QueryHistory, topic string, last record.CheckpointID) checkpoint.QueryHistory {
 	span := checkpoint.RepairedSpan{To: last}
 	if b.From != nil {
@@ -66,7 +73,8 @@ func (b *Beginning) after(q checkpoint.QueryHistory, topic string, last record.C
 	return q
 }
 
-// noteTables sets h.Tables and h.Mixed. began may be nil.
+// noteTables stores a digest of the options of each table source in h. A table whose options have
+// changed since it was loaded has rows of both kinds, and goes into h.Mixed. began may be nil.
 func (j *Job) noteTables(h *checkpoint.History, began *Beginning) {
 	g, former := j.Settings.Graph, new(checkpoint.History)
 	if j.Last.Written.HasHistory() {
@@ -97,7 +105,8 @@ func (j *Job) optionsOf(topic string) string {
 	return short(topology.QueryOptions(j.Settings.Graph, topic))
 }
 
-// addRepair returns a copy of spans with one that ends later than all others.
+// addRepair returns a copy of spans with added, which must end later than all others. It removes
+// the parts that added covers.
 func addRepair(spans []checkpoint.RepairedSpan, added checkpoint.RepairedSpan) (all []checkpoint.RepairedSpan) {
 	for _, span := range spans {
 		if span.From < added.From {
@@ -113,7 +122,7 @@ func addRepair(spans []checkpoint.RepairedSpan, added checkpoint.RepairedSpan) (
 	return all
 }
 
-// addInputs returns a copy of inputs with those that the query gives up now.
+// addInputs returns a copy of inputs, followed by added. Beyond maxFacts, it merges the oldest.
 func addInputs(inputs, added []checkpoint.FormerInput) []checkpoint.FormerInput {
 	all := slices.Compact(slices.Concat(inputs, added))
 	for len(all) > maxFacts {

@@ -10,6 +10,11 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// A repair need not replay every query. A kept query takes its state from the last checkpoint
+// before the repair, and its topic is not corrected. This file checks that this is safe: the stored
+// state must fit the new pipeline, and it must stand for exactly the input at which the replay
+// ends. A topology.Division lists the kept topics and the operators that have their state.
+
 // KeepError is the refusal of a repair because a query cannot keep its state.
 type KeepError struct {
 	*RefusedError
@@ -22,8 +27,8 @@ type KeepError struct {
 // Unwrap returns the refusal.
 func (e *KeepError) Unwrap() error { return e.RefusedError }
 
-// DivisionOf returns what the replay r leaves to the former state. r may be nil, or in another
-// phase.
+// DivisionOf returns the topics and operators that the replay r does not compute, because they keep
+// their state. It is empty if r is nil or in another phase.
 func DivisionOf(r *checkpoint.Repair) topology.Division {
 	if !r.In(checkpoint.Replaying) {
 		return topology.Division{}
@@ -31,8 +36,8 @@ func DivisionOf(r *checkpoint.Repair) topology.Division {
 	return topology.Division{Topics: r.Kept, Owners: r.KeptSteps}
 }
 
-// Keep completes a plan for its kept outputs. It returns a *RefusedError if state that the replay
-// cannot compute would be lost.
+// Keep adds to plan the operators whose state is kept, and the pause that they need. It returns a
+// *RefusedError if state that the replay cannot compute would be lost.
 func (j *Job) Keep(plan *Rebuild, request *checkpoint.Rebuild) error {
 	d := topology.Divide(j.Settings.Graph, plan.Kept, plan.Incomplete)
 	now := j.Settings.Graph.Blueprint()
@@ -62,8 +67,8 @@ func (j *Job) Keep(plan *Rebuild, request *checkpoint.Rebuild) error {
 	return err
 }
 
-// withOpenWindow adds to a *KeepError that waiting would do. A changed query is kept only while a
-// window that lacks input is open, and the reason in scope says for how long.
+// withOpenWindow extends the reason of a *KeepError if waiting would solve the problem. A changed
+// query is kept only while a window that lacks input is open, and scope says for how long.
 func (j *Job) withOpenWindow(err error, scope *checkpoint.Scope) error {
 	refusal, found := errors.AsType[*KeepError](err)
 	if found && refusal.Consent != "" && scope != nil && !j.edit().unchanged[refusal.Topic] {
@@ -151,7 +156,8 @@ func formerTransitions(
 	return stored.Transitions(&part, stored.Checkpoint{Manifest: former})
 }
 
-// NeededTransitions returns those from a savepoint that matter to a replay without the kept topics.
+// NeededTransitions filters list, the transitions from a savepoint to the pipeline g. It leaves out
+// those that only the kept topics need, because the replay does not use their state.
 func NeededTransitions(
 	g *topology.Graph, from stored.State, kept []string, list []topology.Transition,
 ) []topology.Transition {

@@ -19,9 +19,17 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// This file finds the input that a replay can no longer read, because retention or compaction has
+// removed it, a topic was replaced, or the source starts later. For each source, it estimates the
+// latest event time of a missing record. decision.go then tells which results that can affect.
+//
+// The deleted records cannot be read, so the estimate starts from the remaining ones. The event
+// times that the job noted while it ran improve it; see quiet.go and unsorted.go.
+
 // losses describes the input that a replay lacks.
 type losses struct {
-	// latest and starts are Missing and Starts of checkpoint.Scope. causes explains latest.
+	// latest has the latest event time of a missing record, for each source that lacks any, and
+	// causes has the reason. starts has the first offsets of the replay, for which latest holds.
 	latest map[string]int64
 	starts map[string][]int64
 	causes map[string]string
@@ -89,7 +97,8 @@ func (l *losses) cause(streams map[string]bool) (text string) {
 	return text
 }
 
-// findLosses checks the sources that have no position in from, which may be nil.
+// findLosses returns the input that is missing for the sources that the replay reads from their
+// start. These are the sources without a position in the savepoint from, which may be nil.
 func (j *Job) findLosses(ctx context.Context, from *checkpoint.Savepoint) (*losses, error) {
 	l := &losses{latest: map[string]int64{}, starts: map[string][]int64{}, causes: map[string]string{}}
 	lost, err := j.lostTopics(ctx)
@@ -152,7 +161,8 @@ func (j *Job) findTrimmed(ctx context.Context, source int, l *losses) error {
 	return err
 }
 
-// marksFor returns the marks and the ranges that have the topic and the event time of a source.
+// marksFor returns what the job has noted about the event times in the topic of a source. It leaves
+// out the notes for an earlier topic of that name, or for another time column.
 func (j *Job) marksFor(
 	ctx context.Context, s *topology.Source,
 ) ([]checkpoint.TimeMark, []checkpoint.UnsortedRange, error) {
@@ -172,7 +182,9 @@ func (j *Job) marksFor(
 	return slices.DeleteFunc(marks, isOther), ranges, cmp.Or(marksErr, err)
 }
 
-// latestDeleted corrects m.Deleted by what the job has seen.
+// latestDeleted returns the latest event time of the deleted records of p. It starts from the
+// estimate m.Deleted. A mark at or after the first remaining offset is an upper bound, and one at
+// or before it is a lower bound.
 func latestDeleted(m inputs.Missing, p kafka.TopicPartition, marks []checkpoint.TimeMark) int64 {
 	most, least := m.Deleted, record.NoTime
 	for _, mark := range marks {

@@ -13,6 +13,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// A repair compares the rows in the output topics with those of its replay, so it must know which
+// offsets the job has written, and with which encoding of the keys. This file records that at the
+// start of each attempt, and derives from it the offsets that a repair corrects.
+
 // Job is a pipeline that is about to follow a checkpoint.
 type Job struct {
 	Settings *settings.Settings
@@ -22,9 +26,9 @@ type Job struct {
 	// Outputs are the topics of the pipeline, with the number of partitions that it writes.
 	Outputs []checkpoint.Topic
 	Sources []topology.Source
-	// SharedTables is the result of task.SharedTables.
+	// SharedTables names the tables for which a join has a watermark that no checkpoint stores.
 	SharedTables []string
-	// Plan has the Sources, and Catalog the marks of their event times.
+	// Plan is the plan to which Sources belong. Catalog is the job's checkpoint store.
 	Plan    *topology.Plan
 	Catalog *checkpoint.Catalog
 }
@@ -142,8 +146,9 @@ func Unsupported(s *settings.Settings) string {
 	return ""
 }
 
-// Corrections returns an entry for each upsert topic, without To. from is nil for an empty state. It does
-// not use Kafka.
+// Corrections returns an entry for each upsert topic, with the offsets from which the repair
+// replaces its records. Fit later adds the end offsets. from is the savepoint, or nil for a replay
+// from an empty state. Corrections does not use Kafka.
 func (j *Job) Corrections(from *checkpoint.Savepoint) (list []checkpoint.Correction) {
 	for _, t := range j.sinkTopics() {
 		if !t.use.Upserts {

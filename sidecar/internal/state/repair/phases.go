@@ -10,16 +10,21 @@ import (
 	"github.com/weirstream/weir/checkpoint"
 )
 
-// Orders is what a coordinator has been asked to do.
+// This file has the state machine of a repair. From the stored request and the repair in the last
+// checkpoint, the coordinator learns whether to end the current attempt, and which phase the next
+// one runs: pausing, replaying or correcting. A revision identifies a version of the pipeline.
+
+// Orders holds the stored request for a rebuild, and what a coordinator needs to tell whether the
+// request is meant for its own pipeline.
 type Orders struct {
-	// Request may be nil. Revision is that of the coordinator.
+	// Request is nil if no rebuild is requested. Revision identifies the coordinator's pipeline.
 	Request  *checkpoint.Rebuild
 	Revision string
-	// Earlier has the revisions of the coordinator's pipeline in earlier releases.
+	// Earlier has the revisions that earlier releases of Weir compute for the same pipeline.
 	Earlier []string
 	// HandsOver is true if the cluster has chosen another revision.
 	HandsOver bool
-	// acceptedLater are the kinds that AcceptLater has stored for the request.
+	// acceptedLater lists the kinds of risk that the user has accepted since the request.
 	acceptedLater []string
 }
 
@@ -46,7 +51,8 @@ func (o Orders) IsOwn(revision string) bool {
 	return revision == o.Revision || slices.Contains(o.Earlier, revision)
 }
 
-// Pauses reports whether a job without another repair is to read no input.
+// Pauses reports whether the job must stop reading for a requested rebuild, provided that no other
+// repair is under way.
 func (o Orders) Pauses() bool {
 	return o.Request.Pending(time.Now()) && o.Request.Pause && (o.HandsOver || o.Rebuilds() || !o.Request.AtHandover)
 }
@@ -57,8 +63,9 @@ func (o Orders) OwesPause(r *checkpoint.Repair) bool {
 	return o.Request.Pending(time.Now()) && o.Request.AtHandover && !o.Rebuilds() && !paused
 }
 
-// Abandons reports whether the job returns to the checkpoint from before the replay r. The new pipeline
-// cannot do that after a cancellation, and waits for the former one.
+// Abandons reports whether the job gives up the replay r, and returns to the checkpoint from before
+// it. Deploying any other pipeline does that. After weir rebuild --cancel, a changed pipeline
+// cannot use that checkpoint, so the job waits for the previous pipeline.
 func (o Orders) Abandons(r *checkpoint.Repair) bool {
 	switch {
 	case r.Former().Name == "":
@@ -69,6 +76,8 @@ func (o Orders) Abandons(r *checkpoint.Repair) bool {
 	return o.cancels(r) && (r.Rebuilding.Unchanged || o.Rebuilds())
 }
 
+// cancels reports whether the request for the rebuild r was removed or replaced while r could still
+// be given up.
 func (o Orders) cancels(r *checkpoint.Repair) bool {
 	return r.Former().Name != "" && !o.Request.Caused(r)
 }

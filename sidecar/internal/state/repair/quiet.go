@@ -12,6 +12,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A rebuild must know how old the records were that Kafka has deleted. If a topic gets one batch
+// each night, the first remaining record is a day newer than the last deleted one, and is a poor
+// estimate. So the job stores a mark at each such gap: an offset, and the greatest event time
+// before it. missing.go reads the marks.
+
 const (
 	// quietPeriod is the least step in the event time of a partition that gets a mark.
 	quietPeriod = 10 * time.Minute

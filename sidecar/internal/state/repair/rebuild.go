@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// [Job.PlanRebuild] turns the request of weir rebuild into a plan: the outputs to correct, the
+// outputs to leave alone, and the risks that the user must accept. The package comment has an
+// example.
+
 // The kinds of risk. A rebuild needs consent to each that applies.
 const (
 	LostHistory    = "lost-history"
@@ -61,7 +65,7 @@ func refuse(format string, args ...any) *RefusedError {
 // Rebuild is a planned rebuild.
 type Rebuild struct {
 	*checkpoint.Repair
-	// Risks has those that concern the input.
+	// Risks lists the risks that come from the input.
 	Risks []Risk
 	// Scope is nil if the replay computes all outputs from all input.
 	Scope *checkpoint.Scope
@@ -114,7 +118,8 @@ func (j *Job) PlanRebuild(
 	return plan, nil
 }
 
-// sharedTableRisks covers both pipelines, because the former one pauses and the new one replays.
+// sharedTableRisks returns a risk for each table that a temporal join shares with another stream.
+// It covers both pipelines, because the previous one pauses and the new one replays.
 func (j *Job) sharedTableRisks() (risks []Risk) {
 	tables := slices.Concat(j.Last.Written.SharedTables, j.SharedTables)
 	slices.Sort(tables)
@@ -148,7 +153,9 @@ func (j *Job) whyNoRebuild(from *checkpoint.Savepoint) string {
 	return ""
 }
 
-// silence finds the topics that have the results up to the cut already.
+// silence lists the topics to which the replay writes nothing, because the job has already written
+// their results. If such a topic holds appended records, the replay must end exactly where the job
+// has stopped, and the windows must be unchanged. Otherwise records would be lost or repeated.
 func (j *Job) silence(plan *Rebuild) error {
 	for _, t := range j.Outputs {
 		if t.Topic != j.Settings.Ledger && includes(j.Last.Outputs, t) {
@@ -179,7 +186,9 @@ func (j *Job) silence(plan *Rebuild) error {
 	return j.checkPause(plan, waits)
 }
 
-// checkPause sets plan.Unfinished. waits is true if appended records can wait in the former state.
+// checkPause sets plan.Unfinished if the job must pause first, to write the records that are still
+// due. It refuses a job that cannot pause. waits is true if such records can wait in the job's
+// state.
 func (j *Job) checkPause(plan *Rebuild, waits bool) error {
 	loads := func(p record.Position) bool { return p.Offset < p.Clock.InitialEnd }
 	if waits && slices.ContainsFunc(j.Last.Positions, loads) {

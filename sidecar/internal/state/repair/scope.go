@@ -11,6 +11,9 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// The scope of a rebuild says, for each output topic, which rows it may change. This file gathers
+// the facts about each output, lets decision.go decide, and applies the result to the plan.
+
 // scopeOf decides what the request does to each output. It returns nil if the replay computes all
 // outputs from all input.
 func (j *Job) scopeOf(
@@ -41,7 +44,7 @@ func (j *Job) scopeOf(
 			addMissing(scope, own)
 		}
 	}
-	j.dropUnusedInput(scope)
+	j.trimStartsAndTables(scope)
 
 	isLimited := func(d checkpoint.Decision) bool { return d.Treatment != checkpoint.Complete }
 	if len(scope.Missing)+len(scope.Tables) == 0 && request.Since.IsZero() &&
@@ -59,8 +62,11 @@ func addMissing(scope *checkpoint.Scope, l *losses) {
 	}
 }
 
-// dropUnusedInput removes the starts on which no proof depends, and the tables of kept outputs.
-func (j *Job) dropUnusedInput(scope *checkpoint.Scope) {
+// trimStartsAndTables removes from scope what no decision depends on. It keeps a source's start
+// offsets only if an output that is corrected in full, or from a horizon, reads that source.
+// CheckStarts would otherwise restart the rebuild for deletions that do not matter. It keeps a
+// stored table only if a replayed output reads it.
+func (j *Job) trimStartsAndTables(scope *checkpoint.Scope) {
 	proven, replayed := map[string]bool{}, map[string]bool{}
 	for _, d := range scope.Decisions {
 		upstream := topology.StreamsBefore(j.Settings.Graph, d.Topic)
@@ -75,7 +81,8 @@ func (j *Job) dropUnusedInput(scope *checkpoint.Scope) {
 	scope.Tables = slices.DeleteFunc(scope.Tables, func(source string) bool { return !replayed[source] })
 }
 
-// evidenceFor sets all fields but unchanged.
+// evidenceFor gathers the facts from which the treatment of one output is decided. l is the input
+// that its query lacks. The caller sets the field unchanged.
 func (j *Job) evidenceFor(t *sinkTopic, request *checkpoint.Rebuild, l *losses) evidence {
 	g, topic, floor := j.Settings.Graph, t.written.Topic, record.NoTime
 	if !request.Since.IsZero() {
@@ -105,7 +112,8 @@ func (j *Job) evidenceFor(t *sinkTopic, request *checkpoint.Rebuild, l *losses) 
 	return e
 }
 
-// watermarkOf returns the watermark that a source has at the cut at least, or record.NoTime.
+// watermarkOf returns a lower bound for the watermark of a source at the end of the replay, or
+// record.NoTime. is describes the source's event time in the new pipeline.
 func (j *Job) watermarkOf(s *topology.Source, is checkpoint.EventTime) int64 {
 	var all []int64
 	for _, p := range positionsOf(s, j.Last.Positions) {
@@ -160,8 +168,8 @@ func dropKeptCorrections(r *checkpoint.Repair) {
 	})
 }
 
-// HidesPartialRows reports whether a source lacks records, and no window without them reaches an
-// output. s may be nil.
+// HidesPartialRows reports whether a source lacks records, but the scope s already keeps the
+// windows that need them out of all outputs. s may be nil.
 func HidesPartialRows(s *checkpoint.Scope, source string) bool {
 	if s == nil {
 		return false

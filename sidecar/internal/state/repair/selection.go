@@ -21,7 +21,7 @@ type Selection struct {
 	Reasons map[string]string
 }
 
-// GiveUp makes the repair replay the queries of some topics after all.
+// GiveUp removes topics from Keep, so that the repair replays their queries, and notes the reason.
 func (s *Selection) GiveUp(reason string, topics ...string) {
 	for _, topic := range topics {
 		s.Reasons[topic] = reason
@@ -29,7 +29,8 @@ func (s *Selection) GiveUp(reason string, topics ...string) {
 	s.Keep = slices.DeleteFunc(slices.Clone(s.Keep), func(topic string) bool { return s.Reasons[topic] != "" })
 }
 
-// Avoid gives up the topics in Keep that are the cause of err. It reports whether there were any.
+// Avoid removes from Keep the topics that have caused err, if that is a *KeepError. It reports
+// whether there were any, in which case the caller can plan again.
 func (s *Selection) Avoid(err error) bool {
 	obstacle, found := errors.AsType[*KeepError](err)
 	switch {
@@ -53,8 +54,9 @@ func (j *Job) SelectForRebuild(request *checkpoint.Rebuild) *Selection {
 	})
 }
 
-// SelectForRollback keeps the queries that have been the same ever since a savepoint, unless they
-// are in also, or that savepoint is the way back from their rebuild.
+// SelectForRollback keeps the queries that have been the same ever since the savepoint to. It
+// replays a query anyway if it is in also, or if the savepoint was taken right before its rebuild,
+// which the rollback then undoes.
 func (j *Job) SelectForRollback(to *checkpoint.Savepoint, also []string) *Selection {
 	e := j.edit()
 	removesQuery := slices.ContainsFunc(e.before.Sinks, func(k topology.SinkBlueprint) bool {

@@ -8,8 +8,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// A job with a TTL may never have a settled checkpoint, because some record always waits. Each upsert topic
-// therefore follows the input of each checkpoint through the steps that hold records, in the order of the plan.
+// A checkpoint is settled if the topics have all results of its input. A job with a TTL may never
+// have one, because some record always waits. For each upsert topic, this file therefore follows
+// the input of each checkpoint through the steps that hold records, in the order of the plan.
 //
 // For example, steps 2 and 5 hold records at every checkpoint. The input of checkpoint 10 is at step 2. At
 // checkpoint 14, all records in step 2 have arrived after barrier 10, so that input is now at step 5. It has
@@ -27,7 +28,8 @@ type pendingInput struct {
 	arrived record.CheckpointID
 }
 
-// waitingSteps has task.Delay.Since for each step that holds records.
+// waitingSteps has, for each step that holds records, the first barrier that found one of them
+// there.
 type waitingSteps map[int]record.CheckpointID
 
 // advance takes p as far as it has come at checkpoint n. It reports whether p has reached the topic.
@@ -44,7 +46,8 @@ func (p *pendingInput) advance(n record.CheckpointID, waiting waitingSteps) bool
 	return true
 }
 
-// noteSettled updates Settled and SettledTopics of checkpoint.Written with the reports of checkpoint n.
+// noteSettled records, after checkpoint n, the latest input whose results have all been written:
+// for the whole job, and for each upsert topic that is further.
 func (s *summary) noteSettled(n record.CheckpointID, all *reports) {
 	read, behind := checkpoint.Settled{Checkpoint: n}, false
 	for _, subtask := range slices.Sorted(maps.Keys(all.bySubtask)) {
@@ -133,7 +136,8 @@ func withTopic(groups []checkpoint.SettledTopics, topic string, at checkpoint.Se
 	return append(groups, checkpoint.SettledTopics{Topics: []string{topic}, Settled: at})
 }
 
-// settledTopicsOf returns those of m, each with its positions.
+// settledTopicsOf returns the topics that have their own settled checkpoint in m, grouped by that
+// checkpoint and with its input positions.
 func settledTopicsOf(m *checkpoint.Manifest) (groups []checkpoint.SettledTopics) {
 	for _, group := range m.Written.SettledTopics {
 		for _, topic := range group.Topics {

@@ -15,6 +15,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// This file checks whether the sources can give a replay the same records that the job has read.
+// They cannot if a topic was deleted, recreated or compacted, or if the source had a relative
+// start.
+
 // StartOf returns where a rebuild from an empty state reads a source. Only a fixed time means the same as it
 // did at the job's first start.
 func StartOf(s topology.Start) topology.Start { return topology.Start{At: s.At} }
@@ -31,7 +35,8 @@ func (j *Job) isGone(ctx context.Context, p record.Position) (bool, error) {
 	return err == nil && record.TopicID(t.ID).Replaces(p.TopicID), err
 }
 
-// lostTopics returns checkpoint.Written.LostTopics.
+// lostTopics returns the sources that have read a topic which no longer exists, including those
+// that earlier checkpoints have noted.
 func (j *Job) lostTopics(ctx context.Context) ([]string, error) {
 	sources, err := j.goneTopics(ctx)
 	if j.Last.Written != nil {

@@ -13,6 +13,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// The topic of a table source may no longer have every row, but the job has the rows in its state.
+// A rebuild can therefore start with those stored rows instead of reading the topic. If it does
+// read the topic, it compares its number of rows with the job's at the end, to detect lost ones.
+
 // canUseRows reports whether the job's rows of a source can replace the records in its topic.
 func (e *edit) canUseRows(source string) bool {
 	g, last := e.Settings.Graph, e.Last
@@ -75,8 +79,8 @@ func (j *Job) tablesToCount(plan *Rebuild, request *checkpoint.Rebuild) (tables 
 	return tables
 }
 
-// CountJobRows returns checkpoint.Repair.JobRows for the job's checkpoint m. A change that the job
-// has read and not applied may be a deletion, so each counts as one.
+// CountJobRows returns the least number of rows that each of the tables has in the job's checkpoint
+// m. A change that the job has read and not applied may be a deletion, so each counts as one.
 func CountJobRows(
 	ctx context.Context, s *settings.Settings, catalog *checkpoint.Catalog, m *checkpoint.Manifest, tables []string,
 ) (map[string]int64, error) {
@@ -93,8 +97,8 @@ func CountJobRows(
 	return counts, nil
 }
 
-// CompareRows returns the repair of m. If m ends a replay, the result has a doubt about the table
-// that lacks most of the job's rows.
+// CompareRows returns the repair of m. If m ends a replay, it counts the rows of the replayed
+// tables. The table that falls furthest short of the job's count, if any, goes into Repair.Doubts.
 func CompareRows(
 	ctx context.Context, s *settings.Settings, catalog *checkpoint.Catalog, m *checkpoint.Manifest,
 ) (*checkpoint.Repair, error) {

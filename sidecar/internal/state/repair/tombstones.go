@@ -15,6 +15,11 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// A database can take two different keys for one row, as '070' and '70' in an integer column. If a
+// repair deletes the first and writes the second, the tombstone can remove the right row. This file
+// asks the database whether it merges keys in that way. If so, the repair waits until the database
+// has applied the tombstones, and then writes all rows again; see correct/rewrite.go.
+
 // databasePoll is the time between two reads of a database's offsets.
 const databasePoll = 200 * time.Millisecond
 
@@ -40,7 +45,8 @@ func hasNewTombstones(c *checkpoint.Correction) bool {
 	return c.Finished() && c.Deleted > 0 && !c.Rewrite
 }
 
-// judgeTombstones sets Correction.Rewrite, and reports whether tombstones leave no work.
+// judgeTombstones marks the outputs whose rows must be written again. It reports whether the repair
+// may end as far as its tombstones are concerned.
 func judgeTombstones(outputs []checkpoint.Correction, effects map[string]tombstoneEffect) bool {
 	harmless := true
 	for i := range outputs {

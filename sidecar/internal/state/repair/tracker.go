@@ -16,13 +16,15 @@ import (
 const (
 	// maxProducers limits Written.Producers. A producer ID lasts for about 32,000 checkpoints.
 	maxProducers = 256
-	// settledCheckpoints in a row end a phase at its cut. The first may precede a watermark that one subtask
-	// derives from the progress of another.
+	// settledCheckpoints is the number of checkpoints in a row that must find no work left before a
+	// pause or a replay is done. One is too few, because it may precede a watermark that one
+	// subtask derives from the progress of another.
 	settledCheckpoints = 2
 )
 
-// Tracker derives the Written and the Repair of each checkpoint from the reports of an attempt. Any goroutine
-// may use it. The nil Tracker belongs to a job without transactions.
+// Tracker adds up the reports of the subtasks for each checkpoint of an attempt. From them it
+// derives how far the outputs are written, and how far a repair has come. Any goroutine may use it.
+// The nil Tracker belongs to a job without transactions.
 type Tracker struct {
 	ends     map[string][]int64
 	advanced chan struct{}
@@ -35,7 +37,7 @@ type Tracker struct {
 	}
 }
 
-// reports are those of one checkpoint.
+// reports holds the reports of all subtasks for one checkpoint.
 type reports struct {
 	bySubtask map[int]*control.Report
 	effects   map[string]tombstoneEffect
@@ -80,7 +82,7 @@ func (t *Tracker) Report(r *control.Report) {
 	t.mu.open[r.Checkpoint].bySubtask[r.Subtask] = r
 }
 
-// Complete adds the two parts to a manifest for which all subtasks have reported.
+// Complete sets Written and Repair in a manifest for which all subtasks have reported.
 func (t *Tracker) Complete(m *checkpoint.Manifest) {
 	if t == nil {
 		return

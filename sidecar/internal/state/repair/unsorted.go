@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/task"
 )
 
+// A rebuild estimates the event time of deleted records from the first record that remains. That
+// estimate is too low if the partition was out of order there. So the job stores the ranges of
+// offsets in which it has seen that, and missing.go reads them.
+
 const (
 	// maxRanges limits the unsorted ranges of a job, in memory and in the store.
 	maxRanges = 256
@@ -118,7 +122,8 @@ func mergeRanges(ranges []checkpoint.UnsortedRange) (merged []checkpoint.Unsorte
 	return worthiest(merged, maxRanges, func(r checkpoint.UnsortedRange) (int64, int64) { return r.Records, r.Greatest })
 }
 
-// allowForDisorder raises m.Deleted if the first remaining record was behind the deleted ones.
+// allowForDisorder returns the latest event time of the deleted records of a partition. That is
+// m.Deleted, or a later time if the record from which it was estimated lies in an unsorted range.
 func allowForDisorder(m inputs.Missing, partition int32, ranges []checkpoint.UnsortedRange) int64 {
 	latest := m.Deleted
 	for _, r := range ranges {

@@ -12,8 +12,8 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 )
 
-// cursorPlacer finds the offsets from which sinks deliver their topics.
-type cursorPlacer struct {
+// cursorFinder finds the offsets from which sinks deliver their topics.
+type cursorFinder struct {
 	settings *settings.Settings
 	kafka    *kafka.Cluster
 	outputs  []checkpoint.Topic
@@ -21,16 +21,16 @@ type cursorPlacer struct {
 	restored []record.Position
 }
 
-// place gives each partition of each sink that delivers a cursor, and drops all others. It
-// runs before the attempt writes. So the checkpoint that commits a result also holds a cursor that
-// is not after that result.
-func (cp cursorPlacer) place(ctx context.Context) ([]record.Position, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, cp.settings.Timeouts.Start, failure.ErrStartTimeout)
+// find returns a cursor, which is the next offset to deliver, for each partition of each sink with
+// deliver. It drops all other cursors. It runs before the attempt writes. So the checkpoint that
+// commits a result also holds a cursor that is not after that result.
+func (cf cursorFinder) find(ctx context.Context) ([]record.Position, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, cf.settings.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()
 	var all []record.Position
-	for _, sink := range cp.settings.Graph.Delivering() {
-		topic := cp.outputs[slices.IndexFunc(cp.outputs, func(t checkpoint.Topic) bool { return t.Topic == sink.Topic })]
-		cursors, err := cp.completeCursors(ctx, topic, cp.storedCursors(topic))
+	for _, sink := range cf.settings.Graph.Delivering() {
+		topic := cf.outputs[slices.IndexFunc(cf.outputs, func(t checkpoint.Topic) bool { return t.Topic == sink.Topic })]
+		cursors, err := cf.completeCursors(ctx, topic, cf.storedCursors(topic))
 		if err != nil {
 			return nil, fmt.Errorf("sink %s: find the offsets at which deliver starts: %w", sink.Name, err)
 		}
@@ -44,15 +44,15 @@ func (cp cursorPlacer) place(ctx context.Context) ([]record.Position, error) {
 
 // storedCursors returns the cursors that the base has in a topic. It returns none if the topic was
 // recreated and that is accepted.
-func (cp cursorPlacer) storedCursors(t checkpoint.Topic) (cursors []record.Position) {
-	for _, c := range cp.restored {
+func (cf cursorFinder) storedCursors(t checkpoint.Topic) (cursors []record.Position) {
+	for _, c := range cf.restored {
 		if c.Topic != t.Topic {
 			continue
 		}
 		if !t.ID.Replaces(c.TopicID) && int(c.Partition) < t.Partitions {
 			c.TopicID = t.ID // the cursor may be from before the brokers reported IDs
-		} else if settings.AcceptsLoss(cp.settings, t.Topic) {
-			cp.settings.Logger.Warn("discarding the deliver cursors of a recreated topic because of --accept-loss",
+		} else if settings.AcceptsLoss(cf.settings, t.Topic) {
+			cf.settings.Logger.Warn("discarding the deliver cursors of a recreated topic because of --accept-loss",
 				"topic", t.Topic)
 			return nil
 		}
@@ -64,7 +64,7 @@ func (cp cursorPlacer) storedCursors(t checkpoint.Topic) (cursors []record.Posit
 // completeCursors adds a cursor for each partition that has none. A partition that was added since
 // the checkpoint starts at its beginning. A topic without cursors starts at its high watermarks:
 // the last stable offset could be before earlier results whose commit marker is still in flight.
-func (cp cursorPlacer) completeCursors(
+func (cf cursorFinder) completeCursors(
 	ctx context.Context, t checkpoint.Topic, cursors []record.Position,
 ) ([]record.Position, error) {
 	var missing []kafka.TopicPartition
@@ -79,9 +79,9 @@ func (cp cursorPlacer) completeCursors(
 	at := kafka.Earliest
 	if len(cursors) == 0 {
 		at = kafka.Latest
-		cp.settings.Logger.Info("deliver starts at the end of the topic; earlier records are not delivered", "topic", t.Topic)
+		cf.settings.Logger.Info("deliver starts at the end of the topic; earlier records are not delivered", "topic", t.Topic)
 	}
-	offsets, err := cp.kafka.ListOffsets(ctx, missing, at, kafka.ReadUncommitted)
+	offsets, err := cf.kafka.ListOffsets(ctx, missing, at, kafka.ReadUncommitted)
 	for _, tp := range missing {
 		cursors = append(cursors, record.Position{
 			Topic: t.Topic, TopicID: t.ID, Partition: tp.Partition, Offset: offsets[tp], LeaderEpoch: -1,

@@ -17,13 +17,18 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// If a source starts at 10:20, the hourly window from 10:00 lacks the first records, and its count
+// would be too low. A cutoff holds the latest event time of such missing records, so that an
+// operator can recognize the incomplete windows. This file takes that time from the checkpoint if
+// the job has read the source before, and otherwise from the records around the start.
+
 // cutoffFinder finds the windows whose input is incomplete.
 type cutoffFinder struct {
 	settings *settings.Settings
 	plan     *topology.Plan
-	// scope is that of the rebuild that the attempt begins, or nil.
+	// scope says what the rebuild that the attempt begins may change. It is nil without one.
 	scope *checkpoint.Scope
-	// positions are those of the base. starts also has those of new sources.
+	// positions are the offsets in the restored state. starts adds the offsets of new sources.
 	positions, starts []record.Position
 	// ends is nil in a job without --until.
 	ends map[string][]int64

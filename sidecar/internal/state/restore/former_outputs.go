@@ -21,6 +21,11 @@ import (
 	"github.com/weirstream/weir/txsink"
 )
 
+// Suppose that an edit removes a sink while results for it still wait in the stored state. Their
+// input is committed as read, so they would be lost. The attempt therefore writes them to the
+// removed topic, which the code calls a former output. This file finds that topic and checks that
+// the job may still write it. former_writers.go looks for other producers.
+
 // FormerOutputs are the topics that an edit has removed while records were waiting for them. The
 // attempt writes those records before its first checkpoint, and then ends.
 type FormerOutputs map[string]*formerOutput

@@ -39,6 +39,8 @@ func runPhases(ctx context.Context, list ...func(context.Context) error) error {
 	return nil
 }
 
+// checkCluster verifies that the brokers are those of the job's checkpoints. Once that is certain,
+// later attempts skip the check.
 func (p *phases) checkCluster(ctx context.Context) (err error) {
 	if p.kafkaVerified {
 		return nil
@@ -49,6 +51,8 @@ func (p *phases) checkCluster(ctx context.Context) (err error) {
 	return err
 }
 
+// recoverLastCommit fences the earlier attempts, commits or aborts their transactions, and finds
+// the last committed checkpoint.
 func (p *phases) recoverLastCommit(ctx context.Context) (err error) {
 	r := recovery{
 		settings: p.Settings, catalog: p.Catalog, lease: p.Lease, duplicates: p.Duplicates, txns: p.txns,
@@ -65,12 +69,15 @@ func (p *phases) recoverLastCommit(ctx context.Context) (err error) {
 	return err
 }
 
+// readRequests reads what administrators have asked for in the checkpoint store, such as a seek, a
+// rollback or a rebuild.
 func (p *phases) readRequests(ctx context.Context) (err error) {
 	r := requestReader{settings: p.Settings, catalog: p.Catalog, ownRevision: p.ownRevision, handsOver: p.HandsOver}
 	p.requests, err = r.read(ctx, p.recovered.committed)
 	return err
 }
 
+// restoreBase chooses and loads the state from which the attempt starts.
 func (p *phases) restoreBase(ctx context.Context) (err error) {
 	p.at, err = chooseBase(ctx, p.loader(), p.recovered, p.requests)
 	if err != nil {
@@ -100,6 +107,8 @@ func (p *phases) chooseFeatures(context.Context) error {
 	return nil
 }
 
+// forwardWaiting sends on the stored records whose step an edit has removed. They become in-flight
+// records of the attempt.
 func (p *phases) forwardWaiting(ctx context.Context) (err error) {
 	at := p.at
 	f := forwarder{
@@ -117,6 +126,8 @@ func (p *phases) formerFinder() formerFinder {
 	}
 }
 
+// applySeeks moves the sources to the offsets of the seek requests that the job has not applied
+// yet.
 func (p *phases) applySeeks(ctx context.Context) error {
 	at := p.at
 	s := seekApplier{
@@ -128,6 +139,8 @@ func (p *phases) applySeeks(ctx context.Context) error {
 	return err
 }
 
+// startNewSources finds the first offsets of new sources that start at a consumer group's offsets
+// or at a relative time.
 func (p *phases) startNewSources(ctx context.Context) (err error) {
 	at := p.at
 	n := newSources{
@@ -138,7 +151,8 @@ func (p *phases) startNewSources(ctx context.Context) (err error) {
 	return err
 }
 
-// checkLayout follows the wait for a group, which may have read a partition that the plan lacks.
+// checkLayout fails with errStaleLayout if the topics have changed since the job was planned. It
+// runs after the wait for a consumer group, which may have read a partition that the plan lacks.
 // The job would later read that partition from its beginning.
 func (p *phases) checkLayout(ctx context.Context) error {
 	now, err := p.LayOut(ctx)
@@ -148,13 +162,15 @@ func (p *phases) checkLayout(ctx context.Context) error {
 	return err
 }
 
-func (p *phases) placeCursors(ctx context.Context) (err error) {
-	c := cursorPlacer{settings: p.Settings, kafka: p.Kafka, outputs: p.at.Outputs, restored: p.at.Base.Cursors}
-	p.at.Base.Cursors, err = c.place(ctx)
+// findDeliveryOffsets finds the offsets from which the sinks with deliver read their own topics.
+func (p *phases) findDeliveryOffsets(ctx context.Context) (err error) {
+	c := cursorFinder{settings: p.Settings, kafka: p.Kafka, outputs: p.at.Outputs, restored: p.at.Base.Cursors}
+	p.at.Base.Cursors, err = c.find(ctx)
 	return err
 }
 
-func (p *phases) placeBound(ctx context.Context) (err error) {
+// findUntilOffsets finds the input offsets at which a job with --until ends.
+func (p *phases) findUntilOffsets(ctx context.Context) (err error) {
 	at := p.at
 	b := boundFinder{
 		settings: p.Settings, kafka: p.Kafka, status: p.Status, sources: at.Plan.Sources, starts: at.StartPositions(),
@@ -163,7 +179,9 @@ func (p *phases) placeBound(ctx context.Context) (err error) {
 	return err
 }
 
-func (p *phases) placeCutoffs(ctx context.Context) (err error) {
+// findIncompleteWindows finds, for each operator that starts empty, the event times for which it
+// lacks input because its sources do not start at the beginning.
+func (p *phases) findIncompleteWindows(ctx context.Context) (err error) {
 	at := p.at
 	f := cutoffFinder{
 		settings: p.Settings, plan: at.Plan, scope: at.scope,
@@ -173,7 +191,9 @@ func (p *phases) placeCutoffs(ctx context.Context) (err error) {
 	return err
 }
 
-func (p *phases) placeRepair(ctx context.Context) error {
+// advanceRepair stores the outcome of a repair that has ended, and prepares the attempt for one
+// that goes on. A job without transactions cannot be repaired.
+func (p *phases) advanceRepair(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, p.Settings.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()
 
@@ -187,11 +207,13 @@ func (p *phases) placeRepair(ctx context.Context) error {
 		p.at.Repair = nil
 		return nil
 	}
-	return p.placeCut(ctx)
+	return p.findReplayEnd(ctx)
 }
 
-// placeCut is the part of placeRepair that writes nothing.
-func (p *phases) placeCut(ctx context.Context) error {
+// findReplayEnd notes where the output topics end before the attempt writes. During a repair, it
+// also finds the input offsets at which the replay stops, which package repair calls the cut. It
+// writes nothing, so it can run beside the job.
+func (p *phases) findReplayEnd(ctx context.Context) error {
 	at := p.at
 	job := newRepairJob(p.Settings, p.Kafka, p.Catalog, at.Layout, p.requests.last)
 	own, err := p.ownRevision()
@@ -209,12 +231,14 @@ func (p *phases) placeCut(ctx context.Context) error {
 	return at.endAtCut(ctx, job, at.scope)
 }
 
-func (p *phases) placeReplay(ctx context.Context) (err error) {
+// trackRereadInput notes which input a rebuild or a rollback reads for the second time, so that a
+// redriven record does not count twice.
+func (p *phases) trackRereadInput(ctx context.Context) (err error) {
 	at := p.at
 	r := replayRange{
 		catalog: p.Catalog, status: p.Status, plan: at.Plan, base: at.Base, seeks: at.Seeks, repair: at.Repair,
 	}
-	at.rewound, err = r.place(ctx, p.requests.last)
+	at.rewound, err = r.track(ctx, p.requests.last)
 	return err
 }
 
@@ -227,6 +251,8 @@ func (p *phases) noteDestinations(ctx context.Context) error {
 	return d.note(ctx)
 }
 
+// keepSavepoint keeps the state from before a change of the pipeline as an automatic savepoint, to
+// which weir rollback can return. A bounded run has none.
 func (p *phases) keepSavepoint(ctx context.Context) error {
 	if p.at.Bound != nil {
 		return nil

@@ -40,7 +40,9 @@ type repairCloser struct {
 	logger  *slog.Logger
 }
 
-// end acts on the repair r of the last checkpoint, before any manifest can lack it.
+// end removes the request for r, the repair of the last checkpoint, once the corrections have
+// begun. If they are done, it also stores their outcome. It runs before the attempt writes a
+// manifest, because that manifest may no longer mention r.
 func (rc repairCloser) end(ctx context.Context, r *checkpoint.Repair, request *checkpoint.Rebuild) error {
 	if !r.In(checkpoint.Correcting) {
 		return nil
@@ -85,7 +87,8 @@ func describeOutputs(
 	return written, nil
 }
 
-// endAtCut completes at.Repair, and makes the sources end at its cut. scope may be nil.
+// endAtCut completes at.Repair, and makes the sources stop at the cut, which is the list of offsets
+// at which the replay ends. It also restores the progress of the corrections. scope may be nil.
 func (at *Point) endAtCut(ctx context.Context, job *repair.Job, scope *checkpoint.Scope) error {
 	if at.Repair.In(checkpoint.Replaying) && at.Repair.Starts == nil {
 		at.Repair.Starts = at.StartPositions()
@@ -105,8 +108,8 @@ func (at *Point) endAtCut(ctx context.Context, job *repair.Job, scope *checkpoin
 	return nil
 }
 
-// skipKeptInput moves the sources that feed only kept outputs to the cut, so that the replay does
-// not read them.
+// skipKeptInput moves a source straight to the end of the replay if it feeds only outputs that the
+// repair leaves alone. The replay then does not read that source.
 func (at *Point) skipKeptInput() {
 	muted := topology.MutedTargets(at.Plan, repair.DivisionOf(at.Repair))
 	isNeeded := func(t topology.Target) bool { return !muted[t] }

@@ -29,9 +29,10 @@ type replayRange struct {
 // rewoundInput is the input that a rollback without a repair reads again.
 type rewoundInput struct{ starts, ends []record.Position }
 
-// place stores how far a rebuild has read once that cannot be canceled. Otherwise it returns the
-// input of a rollback. last is the checkpoint that the attempt follows.
-func (r replayRange) place(ctx context.Context, last *checkpoint.Manifest) (rewoundInput, error) {
+// track stores how far a rebuild has replayed, once the rebuild can no longer be canceled. In any
+// other attempt, it returns the input that the last rollback still has to read again. last is the
+// checkpoint that the attempt follows.
+func (r replayRange) track(ctx context.Context, last *checkpoint.Manifest) (rewoundInput, error) {
 	if r.repair.In(checkpoint.Correcting) && last.Repair.Former().Name != "" {
 		return rewoundInput{}, r.catalog.RecordReplay(ctx, last)
 	}

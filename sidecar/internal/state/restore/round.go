@@ -55,7 +55,7 @@ func ResolveRound(
 	if p.at, err = round.restoreBase(ctx, p.loader(), plan); err != nil {
 		return nil, err
 	}
-	err = runPhases(ctx, p.chooseFeatures, p.forwardWaiting, p.startNewSources, p.placeCutoffs, p.placeCut)
+	err = runPhases(ctx, p.chooseFeatures, p.forwardWaiting, p.startNewSources, p.findIncompleteWindows, p.findReplayEnd)
 	if err != nil {
 		return nil, err
 	}

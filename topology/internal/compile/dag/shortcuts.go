@@ -47,9 +47,9 @@ type Shortcut struct {
 	// Pairing is the plan by which the join finds its matches. It replaces OperatorNode.Pairing,
 	// even if Off is true. A shortcut with Pairing has Skips, and no Test.
 	Pairing *pairing.Plan
-	// Lanes is set for a join that stores a copy of its table once in each subtask that has a lane.
-	// Skips.InLanes then notes that for checkpoints.
-	Lanes *Lanes
+	// TableCopies is set for a lookup that stores a copy of its table once in each subtask that has
+	// a lane. Checkpoints record that in Skips.InLanes.
+	TableCopies *TableCopies
 	// Fields lists, for each input, the only fields that are stored. A nil element stands for all.
 	Fields [][]string
 	// Follows names the joins upstream. If one of them takes a shortcut with Fields, the rows that
@@ -62,8 +62,9 @@ type Shortcut struct {
 	Off bool
 }
 
-// Lanes describes an operator that stores a table once in each subtask.
-type Lanes struct {
+// TableCopies has the functions that a restore needs to rescale a lookup whose subtasks each store
+// the whole table.
+type TableCopies struct {
 	// Storing returns the lanes that store the table. owners has the subtask of each key group.
 	Storing func(owners []int32) []string
 	// CopyChanges gives each of those lanes the changes of the table among in-flight records.

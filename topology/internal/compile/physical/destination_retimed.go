@@ -101,7 +101,7 @@ func AddedColumns(d *Destination) []string {
 
 // Convert returns stored records with the columns that the destination takes. It leaves records as
 // they are, because other destinations may share them. A lookup with lanes may get several copies
-// of a record; see lanes.go.
+// of a record; see table_copies.go.
 func (d *Destination) Convert(records []record.Record) []record.Record {
 	if d.former != nil {
 		records = rewritten(records, d.rewriteFormerRows())
@@ -109,8 +109,8 @@ func (d *Destination) Convert(records []record.Record) []record.Record {
 	if d.convert != nil {
 		records = rewritten(records, func(r *record.Record) ([]byte, error) { return (*d.convert)(r.Value) })
 	}
-	if lanes := d.lanes(); lanes != nil {
-		records = lanes.CopyChanges(records, lanes.Storing(d.plan.Owners))
+	if copies := d.tableCopies(); copies != nil {
+		records = copies.CopyChanges(records, copies.Storing(d.plan.Owners))
 	}
 	return records
 }

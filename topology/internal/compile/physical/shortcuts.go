@@ -78,8 +78,8 @@ func (p *Plan) noteShortcuts(b *blueprint.Blueprint) {
 				o.Pruned = s.Fields
 			case s.Skips != nil && o.Name == s.Operator:
 				o.Skips = append(o.Skips, *s.Skips)
-				if s.Lanes != nil {
-					o.Lanes = s.Lanes.Storing(p.Owners)
+				if s.TableCopies != nil {
+					o.Lanes = s.TableCopies.Storing(p.Owners)
 				}
 			}
 		}

@@ -165,7 +165,7 @@ func keyLookup(g *graph, o *dag.OperatorNode) []offer {
 	ordered := *f.Plan
 	ordered.KeepsOrder = true
 	lanes := j.offering(&ordered, skip.Rows{Copies: &texts, InLanes: true}, false)
-	lanes.Lanes = &dag.Lanes{Storing: join.StoringLanes, CopyChanges: join.CopyChanges}
+	lanes.TableCopies = &dag.TableCopies{Storing: join.StoringLanes, CopyChanges: join.CopyChanges}
 	if g.orderMatters(o) || !g.followOffsets(o.Sides[verb.Left].From, map[string]bool{}) {
 		return []offer{lanes}
 	}

@@ -14,7 +14,7 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// If a source loses its event time, a count behind it no longer sorts:
+// If a source loses its event time, a count downstream no longer sorts:
 //
 //	stored:  orders -> total.order -> total
 //	now:     orders ----------------> total
@@ -22,13 +22,14 @@ import (
 // The records in total.order were read from Kafka, and have not been counted yet.
 //
 // When an edit removes a stage Order, its records can move to the queue of the step that they were
-// waiting for. That step is the heir. It handles them in their order, before any newer record of
-// their key.
+// waiting for. That step is called the receiver. It handles them in their order, before any newer
+// record of their key.
 //
 // ../../doc.go defines "stage", "backlog" and "transition".
 
-// heirOf returns the heir if t removes a stage Order, and nil if there is none.
-func (r *planner) heirOf(t *decision.Transition) *decision.Transition {
+// queueReceiver returns the transition of the step that takes over the records of t, if t removes a
+// stage Order. It returns nil for any other transition, and if no step can take the records.
+func (r *planner) queueReceiver(t *decision.Transition) *decision.Transition {
 	was := r.before.Operator(t.From)
 	if t.To != "" || was == nil || was.StateKind != stage.Order {
 		return nil
@@ -47,30 +48,30 @@ func (r *planner) heirOf(t *decision.Transition) *decision.Transition {
 	case owner.State != nil:
 		return r.successor(owner.Name)
 	}
-	return r.heirBehind(owner)
+	return r.receiverAfterSorter(owner)
 }
 
-// heirBehind returns the heir for an operator that only sorts, or nil. SQL can put such an operator
-// before the verbs over and match, for OVER and MATCH_RECOGNIZE. Both have a queue that can take
-// its records.
+// receiverAfterSorter returns the step that takes over the records of an operator that only sorts,
+// or nil. SQL can put such an operator upstream of the verbs over and match, for OVER and
+// MATCH_RECOGNIZE. Both have a queue that can take its records.
 //
 // The stage has its keys in the current key form, so the reader must too. The reader must also no
 // longer sort by event time.
-func (r *planner) heirBehind(sorter *blueprint.OperatorBlueprint) *decision.Transition {
+func (r *planner) receiverAfterSorter(sorter *blueprint.OperatorBlueprint) *decision.Transition {
 	reader := inspect.SortsFor(r.before, sorter)
 	if reader == nil || reader.KeyForm != blueprint.CanonicalKeyForm {
 		return nil
 	}
 
-	heir := r.successor(reader.Name)
+	receiver := r.successor(reader.Name)
 	hasQueue := reader.Step.Kind == steps.Over || reader.Step.Kind == steps.Match
-	if heir == nil || !hasQueue {
+	if receiver == nil || !hasQueue {
 		return nil
 	}
-	if o := r.graph.Operator(heir.To); o.In.Timed && !o.Compiled.Arrival {
+	if o := r.graph.Operator(receiver.To); o.In.Timed && !o.Compiled.Arrival {
 		return nil
 	}
-	return heir
+	return receiver
 }
 
 // successor returns the transition that continues with the state of a stored step, or nil.
@@ -81,25 +82,25 @@ func (r *planner) successor(step string) *decision.Transition {
 	return nil
 }
 
-// handOver gives the records of a removed stage to its heir. If they cannot move, the outcome
+// handOver gives the records of a removed stage to its receiver. If they cannot move, the outcome
 // depends on the stage. One that waits for the watermark nearly always has records, so its removal
 // stays a loss. One that queues only backlogs is usually empty, so the edit is accepted, and the
 // restore fails if it finds a record.
-func (r *planner) handOver(t, heir *decision.Transition) {
+func (r *planner) handOver(t, receiver *decision.Transition) {
 	// Obstacle, if set, tells why the records cannot move, such as "they lack the field tip".
-	records := r.planRecords(t, heir)
+	records := r.planRecords(t, receiver)
 	if records.Obstacle != "" && !r.queuesBacklog(t.From) {
 		t.Note("its records cannot move on, because " + records.Obstacle)
 		return
 	}
 
-	heir.DoAlso(action.InheritWaiting{Records: records})
+	receiver.DoAlso(action.InheritWaiting{Records: records})
 	// The reported loss stays, because it also covers the sorted copy of the stage.
 	if r.before.Operator(t.From).Copied {
 		return
 	}
 	t.Changes = nil
-	t.Report(verb.Dropped, "%s takes over any records that wait in it", r.name(heir.To))
+	t.Report(verb.Dropped, "%s takes over any records that wait in it", r.name(receiver.To))
 }
 
 // LosesQueue reports whether t gives up a stage Order that is removed or has lost its topic. Such a
@@ -109,11 +110,11 @@ func LosesQueue(t *decision.Transition) bool {
 }
 
 // sortedRecords describes the records in a stage that sorts. input describes those that reach its
-// heir.
+// receiver.
 func (r *planner) sortedRecords(
-	order, heir *blueprint.OperatorBlueprint, input blueprint.Backlog,
+	order, receiver *blueprint.OperatorBlueprint, input blueprint.Backlog,
 ) (stored blueprint.Backlog) {
-	state, _ := blueprint.StateOf(nil, order) // heirOf has checked it
+	state, _ := blueprint.StateOf(nil, order) // queueReceiver has checked it
 	if s, ok := state.(*stage.State); ok {
 		stored.Values, stored.Changes = s.Values, s.Changes
 	}
@@ -122,7 +123,7 @@ func (r *planner) sortedRecords(
 	// Dated lists the sources whose times come from a field. Equal lists in stored and input tell
 	// getsOtherClock that the clock stays.
 	stored.Dated = inspect.SourcesOf(r.before, order.Name)
-	if inspect.CarriesEventTimes(r.now, heir.From) || diff.NewPair(r.before, r.now, order, heir).StaysOnKafkaTime() {
+	if inspect.CarriesEventTimes(r.now, receiver.From) || diff.NewPair(r.before, r.now, order, receiver).StaysOnKafkaTime() {
 		stored.Dated = input.Dated
 	}
 	return stored

@@ -72,7 +72,7 @@ func keepOnlyRecords(t *decision.Transition, w *action.WaitingRecords, reason st
 
 // convertQueues plans for each stored step what becomes of the input records that may wait in it.
 func (r *planner) convertQueues() {
-	affected := func(t decision.Transition) bool { return r.queuesBacklog(t.From) || r.heirOf(&t) != nil }
+	affected := func(t decision.Transition) bool { return r.queuesBacklog(t.From) || r.queueReceiver(&t) != nil }
 	if slices.ContainsFunc(r.list, affected) {
 		r.findBypassed()
 	}
@@ -80,8 +80,8 @@ func (r *planner) convertQueues() {
 	for i := range r.list {
 		switch t := &r.list[i]; {
 		// The edit removes a stage Order; see removed_queues.go.
-		case r.heirOf(t) != nil:
-			r.handOver(t, r.heirOf(t))
+		case r.queueReceiver(t) != nil:
+			r.handOver(t, r.queueReceiver(t))
 		// A stage Order passes live records on at once, but may hold a backlog; see arrival.go.
 		case r.isAffectedStage(t):
 			r.planOrderStage(t)
@@ -115,8 +115,8 @@ func (r *planner) findBypassed() {
 		if owner := stepname.Owner(t.From); r.queuesBacklog(t.From) && wiring.current[owner] != "" {
 			wiring.waiting[owner] = ordering.Always
 		}
-		if heir := r.heirOf(&t); heir != nil {
-			wiring.waiting[heir.From] = ordering.Always
+		if receiver := r.queueReceiver(&t); receiver != nil {
+			wiring.waiting[receiver.From] = ordering.Always
 		}
 	}
 

@@ -8,15 +8,15 @@ import "github.com/weirstream/weir/topology/internal/compile/dag"
 //
 // ../doc.go defines "lookup", "lane" and "sorted copy".
 
-// lanes returns nil unless d is the keyed step of a lookup with lanes, or its sorted copy.
-func (d *Destination) lanes() *dag.Lanes {
+// tableCopies returns nil unless d is the keyed step of a lookup with lanes, or its sorted copy.
+func (d *Destination) tableCopies() *dag.TableCopies {
 	p, t := d.plan, d.Target
 	if p == nil || t.Kind != ToStep || t.Index < 0 || p.Steps[t.Index].Role != dag.RoleVerb {
 		return nil
 	}
 	for _, s := range p.shortcuts {
-		if s.Lanes != nil && s.Operator == p.Steps[t.Index].Owner.Name {
-			return s.Lanes
+		if s.TableCopies != nil && s.Operator == p.Steps[t.Index].Owner.Name {
+			return s.TableCopies
 		}
 	}
 	return nil
