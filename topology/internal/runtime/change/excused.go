@@ -8,9 +8,14 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// LiftExcused turns an operator for rows into one for changes, where a guard may have excused its
-// errors before an edit. If an old row fails, excused computes the result that it had in that case,
-// and that result is deleted.
+// A guard is a condition under which SQL ignores the error of an expression, because a filter
+// further on drops the row anyway; see compile/dag/excused.go. The error is then excused. An edit
+// can remove the guard while the readers still have results from such rows, and this file deletes
+// those results when their rows change.
+
+// LiftExcused turns an operator for rows into one for changes, where errors may have been excused
+// before an edit. If an old row fails, the operator excused computes the result that the row had in
+// that case, and that result is deleted.
 //
 // The row may instead have been rejected. A reader must therefore ignore the deletion of a row that
 // it does not have. If some readers cannot, set marked, and put a SelectExcused before each reader.

@@ -7,6 +7,8 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 )
 
+// Equal rows of a key are stored once, with their number.
+
 // The value of a counted row in a tree is the number of such rows (uvarint), which is never 0, and the
 // row. From plan 2 on, a row with which its key ends is not stored again. The value is then rowInKey,
 // the number, and the length of the row (uvarint).

@@ -7,6 +7,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// The functions in this file read and convert the stored rows during an edit. If the edit changes
+// where the times come from, old and new versions cannot be compared. The stored versions are then
+// aged: they keep their order among themselves, and sort before all new ones.
+
 // Table is the name of the table that New gets.
 const Table = "rows"
 
@@ -60,7 +64,7 @@ func Age(e verb.Entry) (value []byte, keep bool, err error) {
 	return value, true, err
 }
 
-// AgePlace applies Version.Aged to a result of PlacesIn.
+// AgePlace applies Version.Aged to the stored position of a row, as PlacesIn returns it.
 func AgePlace(stored []byte) []byte {
 	p := readPlace(stored)
 	p.version = p.version.Aged()

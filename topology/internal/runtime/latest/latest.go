@@ -2,7 +2,11 @@
 //
 // Several rows can share the new key. Even under a unique key they do so for a moment, because the
 // deletion of a row and the insertion of its successor may come from different subtasks. The step
-// therefore stores all current rows of a key, and passes on the one with the greatest version.
+// therefore stores all current rows of a key, and passes on the one with the greatest version,
+// which is the one that has changed last.
+//
+// The origin of a row is a hash of its key in the input table, and tells equal rows apart. A final
+// row can no longer change, as after its TTL. A backfill computes the rows again after an edit.
 package latest
 
 import (
@@ -159,6 +163,7 @@ func (o *operator) remove(r *record.Record, row, origin []byte) (v Version, err 
 	return v, err
 }
 
+// watch tracks the keys that have several rows, so that Barrier can report them in a notice.
 func (o *operator) watch(r *record.Record, several bool) {
 	_, watched := o.shared[string(r.Key)]
 	switch {

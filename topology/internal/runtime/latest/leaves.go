@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// The index of a key is a B+ tree with the versions of its rows; see rows.go. Each node of the tree
+// is an entry of the state. An edit needs the index of a key in one piece, so this file joins its
+// leaves.
+
 // maxMergedEntries limits the entries that WalkMerged holds. A larger index can be read leaf by
 // leaf: its key has many rows, so each has an entry in the order and the final row is not alone.
 const maxMergedEntries = 4096

@@ -7,7 +7,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/btree"
 )
 
-// place is where a row stands among the rows of its key.
+// This file maintains the index of a key, which sorts the key's rows by version so that the latest
+// is found first. rows.go has the layout of its entries.
+
+// place is the position of a row in the order of its key's rows.
 type place struct {
 	version Version
 	// tie orders rows with equal versions. It is empty if the ID of the row does so. Otherwise it is
@@ -23,7 +26,7 @@ func readPlace(stored []byte) (p place) {
 	return p
 }
 
-// placed is a row in the index.
+// placed identifies a row in the index, and has its position. id is derived from the row's content.
 type placed struct {
 	// origin tells which row of the input table this is. It is empty under a unique key.
 	id, origin []byte
@@ -125,7 +128,8 @@ func (s *rows) unindexAll(id []byte) (v Version, err error) {
 	}
 }
 
-// order gives the only row of a key the entry that it has not needed so far.
+// order adds the sorting entry for the row with the given ID. A key with a single row has none, and
+// needs it once a second row arrives.
 func (s *rows) order(id []byte) error {
 	row, found, err := s.findAny(id)
 	if err != nil || !found {

@@ -12,9 +12,11 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
 
-// An outer join inserts an unmatched row, deletes it, and inserts a pair. The pair can arrive before,
-// between or after the other two changes. With only one half of the replacement, the key may have no
-// row, or the unmatched row may displace the pair. The operator holds such a result until the other half comes.
+// When a row of an outer join finds its first match, the join deletes the unmatched row and inserts
+// the pair. These two changes are the halves of a replacement, and they may come from different
+// subtasks. The pair can even arrive before the unmatched row. With only one half of the
+// replacement, the key may have no row, or the unmatched row may displace the pair. The operator
+// holds such a result until the other half comes.
 //
 // That half may never come, because a filter can drop it. A barrier therefore releases all results, and no
 // checkpoint has one. The stored rows do not depend on any of this.

@@ -9,9 +9,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// A backfill replaces the values of the rows, and must not reorder them. So the restore saves the place
-// of each row under its key and its origin. The scanned row with that origin
-// takes the place back. The places that are left at the end of the scan are deleted.
+// A backfill replaces the values of the rows, and must not reorder them. So the restore saves the
+// position of each row in the order, called its place, under the row's key and origin. The scanned
+// row with that origin takes the place back. The places that are left at the end of the scan are
+// deleted.
 //
 // Both tables have entries only in a checkpoint with a backfill of backfill.SecondVersion.
 const savedTable, savedListTable = "saved_places", "saved_places_list"

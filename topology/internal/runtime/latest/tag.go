@@ -14,12 +14,15 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Tagging tells what the operator must know of the key that a row has had in its table. An internal
-// header carries that: the result of Dating, and then the origin.
+// A step upstream replaces the key of each row, but this operator needs two facts about the old
+// key: a hash that identifies the row, and the time in that key, if it has one. An internal header,
+// the tag, carries them across.
+
+// Tagging selects what the tag contains: first the time, and then the hash.
 type Tagging struct {
-	// Dating may be nil.
+	// Dating extracts the time from a key. It may be nil.
 	Dating Dating
-	// Origins is true if rows may share their new key. The origin of a row is a hash of its former key.
+	// Origins is true if rows may share their new key, so that the hash is needed.
 	Origins bool
 }
 

@@ -34,14 +34,14 @@ func (v Version) Parts() (time, offset int64) {
 	return record.ReadTime(v[:]), int64(binary.BigEndian.Uint64(v[timeBytes:])) - 1
 }
 
-// At returns v with the result of a Dating.
+// At returns v with another time, which is in the form that a Dating returns.
 func (v Version) At(time uint64) Version {
 	binary.BigEndian.PutUint64(v[:], time)
 	return v
 }
 
-// Capped limits the time of v to that of a call in the order of time. A Dating can exceed it only if
-// the join has stored the row under another clock.
+// Capped limits the time of v to that of the call c, if the operator sorts by time. The time in a
+// key can be later only if a join has stored the row before an edit changed the source's time.
 func (v Version) Capped(c *keyed.Call) Version {
 	if time, offset := v.Parts(); c.InOrder() && !c.ShowsKafkaTime() && c.Time > record.Beginning && time > c.Time {
 		return NewVersion(c.Time, offset)
@@ -49,7 +49,8 @@ func (v Version) Capped(c *keyed.Call) Version {
 	return v
 }
 
-// Of returns v as the version of the call's record, which may be from before a change of the clock.
+// Of returns v, or an aged v if the call's record has waited since before an edit that changed the
+// source's time.
 func (v Version) Of(c *keyed.Call) Version {
 	if c.Carried() {
 		return v.Aged()

@@ -5,9 +5,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
 
-// A reader that sorts a backlog by time must keep the changes of each row in order. A table that takes
-// its rows on arrival therefore stores the due time of each row's last change, and emits no earlier
-// one. A deleted key is remembered until the watermark has passed that time.
+// While a job catches up, a reader with a TTL sorts its input by due time. It must still get the
+// changes of each row in order. A table that takes its rows on arrival therefore stores the due
+// time of each row's last change, and emits no earlier one. A deleted key is remembered until the
+// watermark has passed that time.
 
 // lastChange is the due time of the last change of a row, if the table has stored one.
 type lastChange struct {
@@ -15,7 +16,8 @@ type lastChange struct {
 	due   int64
 }
 
-// ascend sets the due time of the change that r causes.
+// ascend sets the due time of the change that r causes, so that it is not before that of the row's
+// previous change.
 func (h *rows) ascend(c *keyed.Call, r *record.Record, s *storedRow) {
 	if !h.ascends || c.Time < record.MinTime {
 		return

@@ -11,10 +11,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// In a backfill, the stage Rows gives its stored rows to readers that start empty. One invariant
-// makes that exact: those readers have no row for a key with storedRow.unscanned, and the emitted
-// row for every other key. A list has all keys with that mark. Marks and list are keyed state, so
-// each checkpoint has them together with the state of the readers.
+// Suppose that an edit adds a count over an existing table. The count starts empty, so the stage
+// Rows scans its stored rows and sends them to it, while live changes go on. That is a backfill.
+// One invariant makes it exact: those readers have no row for a key with storedRow.unscanned, and
+// the emitted row for every other key. A list has all keys with that mark. Marks and list are keyed
+// state, so each checkpoint has them together with the state of the readers.
 //
 // The watermark reports Loading until the list is empty. Lookups wait for that, and so does a
 // recomputed table before its own scan.
@@ -150,8 +151,8 @@ func (h *rows) scanKey(group record.KeyGroup, key []byte) (size int, err error) 
 	return size, h.table.Put(group, key, h.buf)
 }
 
-// admit keeps the invariant for a row that changes, and reports whether the change is emitted.
-// s is nil outside a backfill.
+// admit keeps the invariant at the top of this file when a row changes during the scan. It reports
+// whether the change is emitted now. s is nil outside a backfill.
 func (s *scan) admit(c *keyed.Call, row *storedRow) (bool, error) {
 	s.noteKey(c.Key, row)
 	switch {

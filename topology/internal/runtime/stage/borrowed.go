@@ -9,9 +9,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// A table with State.Borrowed stores no rows, because its operator has them and sends whole changes.
-// If a backfill or a later pipeline needs the rows here, the restore copies them from that operator.
-// Such a copy is ahead of the readers by the changes that were in flight to the stage.
+// Some operators, such as a top-1, already store each current result. A stage Rows after them would
+// store it a second time. With State.Borrowed it stores no rows, and the operator sends it whole
+// changes. If a backfill or a later pipeline needs the rows here, the restore copies them from that
+// operator. Such a copy already includes the changes that were in flight to the stage, which the
+// readers have not seen.
 //
 // If a top-1 starts empty, its table keeps each row until the operator sends another for that key.
 
@@ -64,8 +66,9 @@ func CopiedRow(group record.KeyGroup, key, value []byte) verb.Entry {
 	return verb.Entry{Table: rowsTable, Group: group, Key: key, Value: row.append(nil)}
 }
 
-// WithOwnRows returns all rows in the table of a top-1. lent has the copies from the operator, and own the
-// entries of the stage. No copy is ahead of the readers, because both steps are in one chain.
+// WithOwnRows returns all rows in the table of a top-1. lent has the copies from the operator, and
+// own the entries of the stage. The readers have seen each copy, because both steps are in one
+// chain, with no record in flight between them.
 func WithOwnRows(lent, own keyed.Entries) keyed.Entries {
 	return overlaid(SettledRows(lent), SettledRows(own))
 }

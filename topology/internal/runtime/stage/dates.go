@@ -8,8 +8,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// If several rows of a table get the same key downstream, the latest wins. Such a table stores the date
-// of each row's last change, which orders the scanned rows for which the reader has saved no place.
+// If several rows of a table get the same key downstream, as two users with one email do, the row
+// that has changed last wins. A backfill sends the rows in the order of their keys, so that order
+// would be lost. Such a table therefore stores a date with each row: the time and the offset of its
+// last change. The reader sorts a scanned row by that date, unless it has kept the row's position
+// from before the edit; see latest/saved.go.
 
 // Dates makes the stage Rows store the dates of its rows.
 type Dates struct {

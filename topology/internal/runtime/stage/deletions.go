@@ -1,5 +1,8 @@
 package stage
 
+// An older change of a key can arrive from another partition after the key's tombstone, and must
+// not bring the row back. The table therefore remembers its recent deletions; see moved.go.
+
 // A generation of deletions is full at generationBytes. A key counts with its length plus
 // deletionBytes, which covers its slot in the map.
 const generationBytes, deletionBytes = 1 << 20, 64

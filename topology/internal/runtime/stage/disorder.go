@@ -7,8 +7,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// disorderTable has, for each key group, the greatest disorder that the source of a table has had, in
-// milliseconds as record.AppendTime writes them. Buffered changes may have been read under that one.
+// The disorder of a source is how far its watermark stays behind its event times. A table remembers
+// a deleted key for that long, because an older change may still arrive. An edit can lower the
+// disorder while such changes are buffered, so the table stores the greatest one that it has had.
+
+// disorderTable has that disorder for each key group, in milliseconds as record.AppendTime writes
+// them.
 const disorderTable = "disorder"
 
 func greater(a, b []byte) []byte {

@@ -10,14 +10,16 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
-// A stage with State.Encoded sorts by the key and the event time of a row. The sink may replace both, so
-// the value that waits contains the whole record for the topic.
+// A stage Order in front of a sink can hold records that are already encoded for the topic
+// (State.Encoded). It sorts by the key and the event time of the row, but the sink may write
+// another key and timestamp. The whole Kafka record is therefore wrapped into the value that waits.
 
 const hashBytes = 4
 
 var errNotEncoded = errors.New("a record that waits for its topic is damaged")
 
-// AppendEncoded appends that value. hash selects the partition for any number of key groups.
+// AppendEncoded appends the wrapped form of r. hash selects the partition for any number of key
+// groups.
 func AppendEncoded(dst []byte, r *record.Record, hash uint32) []byte {
 	written := record.Record{Value: r.Value, Headers: r.Headers, Timestamp: r.Visible(), Side: r.Side, Source: -1}
 

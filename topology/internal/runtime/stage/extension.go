@@ -7,8 +7,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/change"
 )
 
-// extension is the part of a storedRow that most rows lack. With extendedFlag, it takes the place
-// of the emitted row, which earlier releases ignore unless the row is pending.
+// extension holds the parts of a stored row that only unusual sources need: the rows of several
+// Kafka keys for one primary key (claims.go), and a second version for joins by event time
+// (versions.go). With extendedFlag, it is stored in place of the emitted row, which earlier
+// releases ignore unless the row is pending.
 //
 // Version 1 is the version and overtakenOffset as varints, and three fields with their lengths: the
 // claims, the change from emittedOvertaken to overtaken, and a change to the emitted row. The date of
@@ -60,8 +62,8 @@ func (s *storedRow) readExtension() error {
 	return d.err
 }
 
-// append appends since, and five varints and a field for each claim. The field is a change to the
-// claim's row, or is empty if that row is shown.
+// append appends the stored form of the claims: the field since, and then five varints and a row
+// for each claim. That row is left out if it equals shown, the current row of the table.
 func (all *claims) append(dst, shown []byte) []byte {
 	dst = binary.AppendVarint(dst, all.since)
 	for _, c := range all.list {

@@ -7,6 +7,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A row is final if it can no longer change, as after its TTL. The stage Rows can then free its
+// state, while the row stays in the output. This file has the record by which an operator declares
+// that, and its handling.
+
 // Forget is the record.Record.Side of a tombstone that declares a row final. The stage Rows then
 // removes the row from its state, and its readers keep it.
 const Forget = keyed.FinalSide
@@ -36,7 +40,8 @@ func NewFinalRows(ctx *verb.Context) (verb.Operator, error) {
 	return newRows(ctx, &rows{forgets: true, final: true})
 }
 
-// forget ends the step of a key and removes its row. The readers of a backfill get the row first.
+// forget removes the final row of a key, after it has emitted any pending change. The readers of a
+// backfill get the row first.
 func (h *rows) forget(c *keyed.Call, r *record.Record, s *storedRow) error {
 	s.pending = false
 	if !change.Same(s.emitted, s.row) {

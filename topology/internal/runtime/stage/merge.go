@@ -12,10 +12,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// In a foreign-key join, the result of a left row comes from the owner of its foreign key. When the
-// foreign key changes, the updates of the old and the new owner race. The updates of one owner keep
-// their order. The stage Merge keeps the last result of each owner that has not ended, and sums the
-// moves of which it has seen only one half. It emits when no move is open and at most one owner is left.
+// Take a join of shops with their cities. The result for a shop comes from the subtask that has its
+// city, which is called the owner of that foreign key. When a shop moves to another city, the old
+// owner ends the result and the new owner begins one. These two updates are the halves of a move,
+// and may arrive in either order. The updates of one owner keep their order. The stage Merge keeps
+// the last result of each owner that has not ended, and sums the moves of which it has seen only
+// one half. It emits when no move is open and at most one owner is left.
 //
 // The stage Rows follows and stores that result, so Merge then keeps only its owner. If left rows can
 // become final, Merge keeps the result too: the final result of an earlier row with the same key may

@@ -8,6 +8,9 @@ import (
 	"github.com/weirstream/weir/internal/testhook/planted"
 )
 
+// merge.go explains why the stage Merge must know whether a change of a foreign key is complete.
+// The old key's owner reports an end, and the new key's owner a beginning.
+
 // Move identifies a change from one foreign key to another. It is 0 for any other change.
 //
 // The stage Merge adds the Move of each end, and subtracts that of each beginning. The sum is 0 once

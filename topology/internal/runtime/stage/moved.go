@@ -11,15 +11,17 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Keys move to other partitions when a topic grows, and a key's former partition may be read last.
-// Due times cannot order such changes if the source has no event time, or while it is preloaded.
-// The functions of this file order them by their timestamps.
+// Keys move to other partitions when a topic grows, and a key's old partition may be read last. Due
+// times cannot order such changes if the source has no event time, or while it is preloaded. The
+// functions of this file order them by their timestamps.
 
-// version tells which change of a source has made a row.
+// version tells which record of a source has made a row, so that an older record cannot replace it.
+// Usually it has that record's partition, offset and due time.
 //
-// A change that is ordered by its timestamp needs no offset, because those of one partition come
-// in order. Its offset is a negative topic tag, and due is the greatest timestamp of the key in the
-// partition. Every release lets a change with a due time replace a row with a negative offset.
+// A change that is ordered by its timestamp needs no offset, because those of one partition come in
+// order. The field offset then holds a negative number that identifies the topic, its tag, and due
+// is the greatest timestamp of the key in the partition. Every release lets a change with a due
+// time replace a row with a negative offset.
 type version struct{ partition, offset, due int64 }
 
 // noVersion is the version of an absent row, and of a row after an operator. Earlier releases also
@@ -40,7 +42,8 @@ func topicTags(ctx *verb.Context) []int64 {
 	return tags
 }
 
-// advanceByTimestamp is advance. r is newer unless the key has a later timestamp in another partition.
+// advanceByTimestamp reports whether the change r is newer than the stored version s, and then
+// updates s. r is newer unless the key has a later timestamp in another partition.
 func (h *rows) advanceByTimestamp(r *record.Record, s *version) bool {
 	v := version{partition: int64(r.Partition), offset: onlyTopic, due: r.Timestamp}
 	if r.Source >= 0 && int(r.Source) < len(h.topicTags) {

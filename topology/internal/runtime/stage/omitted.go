@@ -5,6 +5,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// The compiler leaves the stage Rows out if no reader needs it. If an edit then adds such a reader,
+// the restore derives the rows from the state of the verb, through the interface in this file.
+
 // RowHolder is the verb.State of a verb that can stand in for a stage Rows during an edit, because
 // its entries determine its current results.
 type RowHolder interface {

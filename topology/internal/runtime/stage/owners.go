@@ -10,10 +10,14 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// owners is the state of a primary key. It is stored as openMoves (varint), followed by the last
-// update of each owner with its length.
+// This file has the state of the stage Merge for one left row of a foreign-key join. An owner is
+// the subtask of a foreign key that the row has or has had. merge.go explains the protocol.
+
+// owners holds the last update from each owner of one left row. It is stored as openMoves (varint),
+// followed by those updates, each with its length.
 type owners struct {
-	// openMoves is the sum of Update.Move over the ends, minus that over the other updates.
+	// openMoves is 0 if both halves of each change of the foreign key have arrived. It is the sum
+	// of Update.Move over the ends, minus that over the other updates.
 	openMoves int64
 	live      []Update
 	// replaced are the owners whose final row has given way to a new one. They are stored with Ends, and
@@ -65,6 +69,7 @@ func (o *owners) read(stored []byte) error {
 
 func (o *owners) isEmpty() bool { return o.openMoves == 0 && len(o.live)+len(o.replaced) == 0 }
 
+// apply replaces the last update of an owner by u, or removes the owner if u ends it.
 func (o *owners) apply(u Update) {
 	sameOwner := func(other Update) bool { return bytes.Equal(other.Owner, u.Owner) }
 	if slices.ContainsFunc(o.replaced, sameOwner) {
@@ -95,7 +100,7 @@ func (o *owners) apply(u Update) {
 	o.replaceFinal()
 }
 
-// replaceFinal ends the final rows beside which the key has a new one.
+// replaceFinal moves a final result out of live once another owner has a new row for the key.
 func (o *owners) replaceFinal() {
 	for o.openMoves == 0 && len(o.live) > 1 {
 		i := slices.IndexFunc(o.live, func(u Update) bool { return u.Final })

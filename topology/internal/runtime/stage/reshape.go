@@ -6,6 +6,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// An edit can add, remove or reorder the columns of the rows that a stage has stored. The functions
+// in this file convert the stage's entries and its waiting records to the new columns.
+
 // Reshaped implements keyed.Reshaper. The columns of the stage Merge change only with the select of
 // its join, whose rows must then be computed again.
 func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {
@@ -72,8 +75,8 @@ func eachRow(convert func(row []byte) ([]byte, error)) func(verb.Entry) ([]byte,
 	}
 }
 
-// CopyRows returns the migration from the stage Rows to such a stage downstream, which has got the rows
-// that the first has emitted. convert returns nil for a row that does not get there.
+// CopyRows returns the migration that fills a stage Rows downstream from the entries of this one.
+// convert does what the steps between them do to a row, and returns nil if they drop it.
 func CopyRows(convert func(*record.Record) ([]byte, error)) verb.Migration {
 	return verb.Migration{Value: func(e verb.Entry) ([]byte, bool, error) {
 		if e.Table != rowsTable {

@@ -5,6 +5,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Some verbs cannot compute a result a second time, as when it comes from a service. If their input
+// is a table, they could not take back the result of an old row. A stage Rows after the verb
+// therefore stores each result.
+
 // StoreResults puts the stage Rows after a verb if its input is a table. The operator
 // must then use OpenChange.
 func StoreResults(compiled *verb.Compiled, in *format.Shape) {

@@ -18,6 +18,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file has the core of the stage Rows: the stored form of a row, and the handler that turns a
+// new row or a tombstone into a change. All changes of a key with the same due time form a step,
+// and the readers get only its net effect.
+
 const rowsTable = "rows"
 
 // storedRow is the state of a key. It is stored as three varints (partition, offset, due), a byte
@@ -147,8 +151,9 @@ type rows struct {
 	arrival bool
 	// ascends is true if a reader sorts changes that were made on arrival; see ascending.go.
 	ascends bool
-	// versions makes the table emit changes for both kinds of Readers. datedDeletes is true if a
-	// tombstone may be due long after the changes that follow it.
+	// versions is true if joins by event time need other rows than the remaining readers; see
+	// versions.go. datedDeletes is true if a tombstone may be due long after the changes that
+	// follow it.
 	versions, datedDeletes bool
 	// claims and encodedClaims are scratch memory.
 	claims        claims

@@ -13,6 +13,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// NewSequence explains the purpose of the stage Sequence. The origin of a record breaks the tie
+// between equal due times.
+
 // latestTable has the position of each key's last row, until the watermark has passed it. A position
 // is the due time as record.AppendTime writes it, the origin, and a big-endian uint64. That number
 // counts the later rows that share the time and the origin.

@@ -1,6 +1,14 @@
 // Package stage holds the keyed steps that the planner adds around an operator or after a source.
-// Each has state of its own, under a name such as totals.order, so an operator keeps its state when a
-// stage is added.
+// Each has state of its own, under a name such as totals.order, so an operator keeps its state when
+// a stage is added.
+//
+// Most files belong to the stage Rows, which stores a table. If the row of a key goes from 5 to 7,
+// Rows receives only the 7, and emits the change from 5 to 7. Its readers, the operators and sinks
+// downstream, can then take back the 5.
+//
+// The due time of a record is the time by which steps sort it: its event time, or later if it was
+// behind the watermark. A backfill sends all stored rows to readers that an edit has added or
+// changed. ../../compile/doc.go defines the other terms.
 package stage
 
 import (

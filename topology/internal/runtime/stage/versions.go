@@ -8,9 +8,11 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
 
-// A row is overtaken if a row with a higher offset has an earlier event time. The current row is
-// the one with the highest offset, as in the compacted topic and in the database. With
-// SourceOptions.Versions, a join by event time gets the overtaken row from its time on.
+// Suppose that offset 7 sets a price as of 10:05, and offset 8 sets it as of 10:00. The row of
+// offset 7 is then called overtaken, because a row with a higher offset has an earlier event time.
+// The current row is the one with the highest offset, as in the compacted topic and in the
+// database. With SourceOptions.Versions, a join by event time gets the overtaken row from its time
+// on.
 //
 // While the two kinds of readers have different rows for a key, the table emits a change for each
 // kind, and names the kind in a header. A step before each reader selects its changes.

@@ -5,23 +5,30 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Reading the state of one record at a time would wait for memory or the disk once per record. The
+// functions in this file prefetch the state of the next few records together. They also keep the
+// keys that they have computed, so that the handler need not compute them again. spec.go explains
+// panes and cells.
+
 // warmAhead is the number of cells that are prefetched together.
 const warmAhead = 32
 
 // lookahead has the keys of the cells that the next records change, unless they are late.
 type lookahead struct {
 	records []record.Record
-	// shadows stand for the records in Table.Warm, with the keys of their cells.
+	// shadows are stand-ins for the records in Table.Warm. Each has the key of the state entry that
+	// its record changes.
 	shadows [warmAhead]record.Record
 	keys    []byte
 	// next is the index of the first record that keyOf has not passed.
 	next int
 }
 
-// Ahead implements step.Ahead.
+// Ahead implements step.Ahead. It prefetches the cells of the first records.
 func (h *fixed) Ahead(records []record.Record) int { return h.warm(h.cells, records, true) }
 
-// Ahead implements step.Ahead. The keys of the lookahead are those of the packs.
+// Ahead implements step.Ahead. It prefetches the packs of the first records, and their separate
+// cells too if a record has needed one since the last call.
 func (h *packed) Ahead(records []record.Record) int {
 	if h.usedCells {
 		records, h.usedCells = records[:h.fixed.Ahead(records)], false

@@ -8,6 +8,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A window of a day that hops every minute merges 1,440 cells for each result. To make that
+// cheaper, this file caches merged cells for runs of 8, 64, 512 and more consecutive panes of a
+// key. Such a run is a block, and a window is then made of a few blocks. spec.go explains panes and
+// cells.
+
 // CellMerger is a Contents whose Merge accepts one cell for several sealed panes of a key.
 type CellMerger interface {
 	// MergeCells adds src to dst, which it may overwrite. The caller owns the result.
@@ -62,7 +67,8 @@ func newBlockCache(contents Contents, s Spec, trees verb.Table) *blockCache {
 	return b
 }
 
-// firstBlocked returns the least Last that the blocks cover when a window closes.
+// firstBlocked returns the first window number at which a block begins after the given window.
+// Panes that end earlier are merged one by one.
 func firstBlocked(window int64) int64 { return (window>>blockBits + 1) << blockBits }
 
 func (b *blockCache) resize(k *keyBlocks, by int) {

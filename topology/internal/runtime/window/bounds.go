@@ -5,7 +5,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// This file serves a verb that keeps and closes its windows itself.
+// Some verbs store their windows and close them without the operator of this package. This file
+// gives them the bounds of those windows, and the checks of cutoff.go for incomplete input.
 
 // Bounds are the start and the end of a window, in epoch milliseconds.
 type Bounds struct{ Start, End int64 }
@@ -25,13 +26,15 @@ func (g Grid) FirstOf(t int64) Bounds {
 	return Bounds{s.opens, s.closes}
 }
 
-// Admit reports whether the rows of a window may be written, and counts it if its input is incomplete.
+// Admit reports whether the rows of the window w may be written. They may not if the source has
+// skipped records of that window at its start. A skipped or incomplete window gets a notice.
 func (s *Spec) Admit(ctx *verb.Context, c *keyed.Call, w Bounds) bool {
 	windows := store{ctx: ctx, gap: s.Gap}
 	return windows.admit(c, w.Start, w.End)
 }
 
-// NoteCut counts a row if its first window, which begins at start, will be skipped.
+// NoteCut counts a row in a notice if its first window, which begins at start, will not be written
+// because the source has started within it.
 func (s *Spec) NoteCut(ctx *verb.Context, start int64) {
 	windows := store{ctx: ctx}
 	windows.noteCut(start - s.Gap)

@@ -9,11 +9,12 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
-// cumulative is the handler of cumulative windows with final rows.
+// cumulative is the handler of windows that share their start and grow in steps, such as a daily
+// total that is emitted every hour. It emits a row only when a window closes.
 //
-// A record changes the pane of its step. The timer of that pane moves it into the total, which is
-// the pane from stepZero to the last window of the period. The timer of a window emits the total.
-// A step thus costs one merge, however many steps precede it.
+// A record changes the pane of its step. The timer of that pane moves it into the running total,
+// which is stored as the pane from stepZero to the last window of the period. The timer of a window
+// emits the total. A step thus costs one merge, however many steps precede it.
 type cumulative struct {
 	*fixed
 	// closed is the pane that is being moved, and closedCell is a copy of its cell.

@@ -7,8 +7,14 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
 
-// LastResult implements cutoff.Delayer. A session has no latest end, so the result is the end of one
-// with a single further record.
+// If a source starts at 10:20, the hourly window from 10:00 lacks its first records. The cutoff of
+// an operator holds the event times for which input is missing. A window with records that the
+// source has skipped is not written, and any other window that may lack input is reported as
+// partial.
+
+// LastResult implements cutoff.Delayer. It returns the event time of the last result that a record
+// of the time t can change. A session has no latest end, so it is assumed to have one further
+// record.
 func (o *Options) LastResult(t int64) int64 {
 	if o.Sessions() {
 		return t + 2*o.Gap

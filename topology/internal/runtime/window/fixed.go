@@ -9,8 +9,9 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
-// fixed is the handler of tumbling windows and of provisional rows. For packed, it keeps the panes
-// that are outside the packs.
+// fixed is the handler that stores each pane as an entry of its own; spec.go explains panes and
+// cells. It runs tumbling windows, and windows that emit a row for each record. The handler of
+// hopping windows also uses it for the panes that do not fit into a pack.
 //
 // A new pane gets a timer for the last millisecond of its first window. If windows do not overlap,
 // that timer emits the pane and removes it. Otherwise the timer seals the pane: it moves the cell

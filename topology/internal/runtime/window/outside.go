@@ -6,12 +6,17 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A hopping window keeps the panes of a key together in one entry, its pack; see pack.go. A pane
+// can also be stored in an entry of its own. The header of the pack must cover such panes, so a
+// conversion of stored state uses this file to make a pack for a key that has none.
+
 // Outside describes panes of one key of a hopping window that are not in the pack of that key.
 type Outside struct {
 	Group record.KeyGroup
 	// Key is that of the pack.
 	Key []byte
-	// CellsUntil and TreeUntil are those of the pack's header.
+	// CellsUntil is the latest first window of a pane that still gets records, and TreeUntil is the
+	// latest last window of any of the panes.
 	CellsUntil, TreeUntil int64
 }
 

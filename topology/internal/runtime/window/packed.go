@@ -14,8 +14,9 @@ import (
 // The panes of a key share one pack and have no timers. The key has the timer of its next window,
 // which sets the timer of the window after it.
 //
-// A pane that does not fit is kept by fixed: an open one in cellsTable with a timer, and a sealed
-// one in the tree of the key. No pane is in two places, and the pack outlasts all panes of its key.
+// A pane that does not fit into the pack is kept by the embedded handler: an open one in cellsTable
+// with a timer, and a sealed one in the tree of the key. No pane is in two places, and the pack
+// outlasts all panes of its key.
 type packed struct {
 	*fixed
 	packs verb.Table

@@ -2,7 +2,8 @@ package window
 
 import "github.com/weirstream/weir/record"
 
-// Panes tells which pane of fixed windows a record is added to. It belongs to one goroutine.
+// Panes maps a record to its pane, which is the slice of time whose records all count in the same
+// fixed windows. It belongs to one goroutine.
 type Panes struct{ grid *grid }
 
 // NewPanes returns the Panes of fixed windows.

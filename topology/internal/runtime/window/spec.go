@@ -2,8 +2,16 @@
 // the [Contents] of a window, such as accumulators or the best rows.
 //
 // Fixed windows have consecutive numbers. A record counts in a range of them, and all records of a
-// key with the same range share a [Pane]. A record therefore changes one entry of the state, however
-// many hopping windows it belongs to.
+// key with the same range share a [Pane]. A record therefore changes one entry of the state,
+// however many hopping windows it belongs to.
+//
+// Take windows of an hour that start every 10 minutes. The records of a key from 10:20 to 10:30 all
+// count in the six windows that start from 09:30 to 10:20, so they form one pane. The stored value
+// of a pane, such as its count, is called its cell. A pane is sealed once its first window has
+// closed, because it then gets no more records. The result of a window merges six cells.
+//
+// Each kind of window has a handler: fixed for tumbling windows, packed for hopping windows,
+// cumulative, and sessions. A provisional row is a result that is emitted before its window closes.
 package window
 
 import (

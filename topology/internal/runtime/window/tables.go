@@ -15,6 +15,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file describes the state tables of a windowed operator, and renders their entries for "weir
+// state". spec.go explains panes, cells and sealing.
+
 // The tables. A change of their layout needs a new Form in the state of each verb with windows.
 const (
 	// cellsTable has the cell of each pane that still gets records. The suffix of the composite key

@@ -9,6 +9,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// When many windows close at once, each timer would wait for its own read of the state. These
+// methods prefetch the state of a run of timers together, as ahead.go does for records.
+
 // AheadOfTimers implements keyed.TimerPrefetcher. It prefetches the cells of the panes that close,
 // and the trees of sealed panes.
 func (h *fixed) AheadOfTimers(timers []record.Record, keys *tables.Keys) {
@@ -26,7 +29,8 @@ func (h *fixed) AheadOfTimers(timers []record.Record, keys *tables.Keys) {
 	}
 }
 
-// AheadOfTimers implements keyed.TimerPrefetcher.
+// AheadOfTimers implements keyed.TimerPrefetcher. It prefetches the packs of the keys, and their
+// other panes too if a timer has needed one since the last call.
 func (h *packed) AheadOfTimers(timers []record.Record, keys *tables.Keys) {
 	if h.usedTree {
 		h.usedTree = false

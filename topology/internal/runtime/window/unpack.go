@@ -11,8 +11,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Programs read the panes that "weir state" lists, so a pane looks the same inside and outside a pack.
-// The functions in this file turn packs into cells and trees.
+// A hopping window stores the panes of a key together in one entry, its pack; see pack.go. Programs
+// read the output of "weir state", so that output must not depend on the packing. The functions in
+// this file therefore show each pane as if it were stored apart: as a cell if it is open, and in
+// the key's tree if it is sealed.
 
 // shownCells visits the entries that "weir state" shows for cellsTable. It merges the open panes of
 // the packs into the table.

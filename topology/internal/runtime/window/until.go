@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// With the option until, each record computes the end of its own window, as an auction does. The
+// records of a key with the same end share a window. This file runs that as tumbling windows of one
+// millisecond, and adds each record to the one before its end.
+
 // eachMillisecond has a window for every possible end.
 func eachMillisecond() Spec { return Spec{Size: 1, Every: 1} }
 
