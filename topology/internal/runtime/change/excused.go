@@ -8,10 +8,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// A guard is a condition under which SQL ignores the error of an expression, because a filter
-// further on drops the row anyway; see compile/dag/excused.go. The error is then excused. An edit
-// can remove the guard while the readers still have results from such rows, and this file deletes
-// those results when their rows change.
+// A guard is a condition under which SQL ignores the error of an expression, because the query
+// excludes the row anyway; see compile/dag/excused.go. The error is then excused. An edit can
+// remove the guard while the readers still have results from such rows, and this file deletes those
+// results when their rows change.
 
 // LiftExcused turns an operator for rows into one for changes, where errors may have been excused
 // before an edit. If an old row fails, the operator excused computes the result that the row had in

@@ -12,9 +12,10 @@ import (
 // A price goes from 5 to "ten" and on to 10 between two barriers. The error of "ten" never counts,
 // so the readers of the step should get one change, from 5 to 10.
 //
-// With Errors.KeepsFormer, the step therefore puts off the deletion of a row that begins to fail.
-// It passes the remaining deletions on at each barrier, so no checkpoint has any of them. Each such
-// deletion has the mark of deletion.MarkFailed, by which an output holds its tombstone back.
+// With Errors.KeepsFormer, the step therefore puts off the deletion of a row that begins to fail,
+// and remembers the last good row, 5, as the key's former row. It passes the remaining deletions on
+// at each barrier, so no checkpoint has any of them. Each such deletion is marked as the result of
+// an error, so that a sink can hold its tombstone back.
 
 const (
 	// maxFormerBytes is the memory for the former rows of a step. Further deletions pass at once.

@@ -5,9 +5,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Package fuse describes the methods of this file, with which it runs several maps in one loop.
+// Package fuse runs consecutive maps in one loop. The methods in this file let it do that over a
+// table: it takes the maps out of their wrappers, and applies all of them to the old and the new
+// row of each change.
 
-// RowOperator returns the operator that Lift was given.
+// RowOperator returns the wrapped operator, which works on single rows. It returns nil if old rows
+// need the extra handling of excused.go.
 func (l *lifted) RowOperator() verb.Operator {
 	if l.excused != nil {
 		return nil
@@ -15,7 +18,8 @@ func (l *lifted) RowOperator() verb.Operator {
 	return l.Operator
 }
 
-// MapChange applies f to the rows of a change.
+// MapChange applies f to both rows of a change, and returns the new change. It returns nil if f
+// returns nil for a row, if the two results are equal, or if the change is corrupt.
 func (*lifted) MapChange(b *record.Batch, change []byte, f func(row []byte) []byte) []byte {
 	before, after, err := Rows(change)
 	if err != nil {

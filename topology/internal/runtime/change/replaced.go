@@ -6,9 +6,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Part tells how a result of an outer join relates to the replacement of an unmatched row by a pair, or
-// of a pair by an unmatched row. Those rows have different keys, so their changes may pass different subtasks.
-// Like the mark of MarkMoved, a Part is a hint that results inherit.
+// Part marks the role of a change in a replacement. When a row of an outer join finds its first
+// match, the join deletes the unmatched row and inserts the pair. When it loses its last match, the
+// join does the reverse. The two rows have different keys, so their changes may pass different
+// subtasks, and package latest uses the marks to wait for both. A mark is only a hint, which
+// results inherit.
 type Part uint8
 
 // The parts. A record with several marks has the greatest.

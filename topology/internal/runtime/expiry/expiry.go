@@ -115,7 +115,8 @@ func (t TTL) Pace(order pace.Order) pace.Needs {
 	return pace.Needs{Flexible: true, TTL: t.Millis, Order: order}
 }
 
-// Floor returns the earliest time at which a record counts for an Estimated TTL.
+// Floor returns the earliest time at which a record counts if the watermark is only estimated from
+// Kafka timestamps. A record with an older timestamp thus still keeps its key for a TTL.
 func (t TTL) Floor(c *keyed.Call) int64 {
 	if t.announced {
 		return max(c.Estimate(), 0)

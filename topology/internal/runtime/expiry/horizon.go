@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A timer for each key would double the state of a simple aggregate. Instead, each entry can begin
+// with the time of its last use (use.go), and one threshold, the horizon, tells which entries have
+// expired. The state store drops them in the background.
+
 // Steps is the number of times in one TTL that the store is told to remove entries.
 const Steps = 100
 
@@ -86,7 +90,8 @@ func OpenHorizon(ctx *verb.Context, name string, ttl TTL, cleared []verb.Table) 
 		}
 		h.owned = append(h.owned, group)
 
-		// The sources heal a watermark in the far future.
+		// A stored time in the far future is ignored, because the sources reset such a watermark
+		// too.
 		mark, found := ReadMark(stored)
 		if found && (!ttl.Timed || mark.Now <= ctx.Now().UnixMilli()+record.FarFuture) {
 			h.marks[group] = mark

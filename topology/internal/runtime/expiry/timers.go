@@ -8,8 +8,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// renewedTable has the time at which the last record of a key has counted (8 bytes, big endian), if
-// that record was more than a TTL behind the estimate. The store removes the entries by that time.
+// renewedTable serves sources without event time, whose watermark is estimated from Kafka
+// timestamps. A record that is far older than that estimate must still keep its key alive. For such
+// a key, the table has the later time at which the record counts (8 bytes, big endian). The store
+// removes the entries by that time.
 const renewedTable = "renewed"
 
 // TimersTable describes the table of Timers.
@@ -76,7 +78,9 @@ func (t *Timers) End(c *keyed.Call, last int64) (int64, error) {
 	return t.Removal(int64(binary.BigEndian.Uint64(stored))), nil
 }
 
-// Due is TTL.Due with the records that Renew has noted.
+// Due reports, in the call for a timer, whether a key with the given last record has expired. It
+// allows for the old records that Renew has noted. If the key has not expired, it sets the timer
+// again.
 func (t *Timers) Due(c *keyed.Call, last int64) (bool, error) {
 	end, err := t.End(c, last)
 	if err != nil {

@@ -6,8 +6,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Uptime moves a Horizon by processing time. It advances only at barriers, so that a replayed record
-// finds the same state. A restart resumes the stored time, so downtime expires no key.
+// Uptime measures a TTL in processing time, and moves the threshold of a Horizon accordingly. It
+// advances only at barriers, so that a replayed record finds the same state. A restart resumes the
+// stored time, so downtime expires no key.
 type Uptime struct {
 	horizon *Horizon
 	now     func() time.Time

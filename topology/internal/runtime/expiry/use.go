@@ -7,8 +7,8 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
 
-// Use begins each entry of a table that a Horizon clears. It is stored as Kept and Last, with eight
-// bytes each, big endian.
+// Use tells when a key was last used. It begins each entry of a table whose keys expire without
+// timers; see horizon.go. It is stored as Kept and Last, with eight bytes each, big endian.
 type Use struct {
 	// Kept is the time from which the removal of the entry counts. It is later than Last if the
 	// records were behind an estimated watermark. It is never negative.
@@ -48,7 +48,8 @@ func (h *Horizon) FirstUse(c *keyed.Call, at int64) Use {
 	return u
 }
 
-// NextUse returns the Use of a dated key after a further record. It has the rule of Timers.Renew.
+// NextUse returns the Use of a dated key after a further record. Without event time, an old record
+// counts at least at TTL.Floor, so that it still keeps its key alive.
 func (h *Horizon) NextUse(c *keyed.Call, was Use, at int64) Use {
 	if at == Undated {
 		return was

@@ -1,9 +1,9 @@
 // Package latest keeps the last row for each key of a table that has got a new key.
 //
-// Several rows can share the new key. Even under a unique key they do so for a moment, because the
-// deletion of a row and the insertion of its successor may come from different subtasks. The step
-// therefore stores all current rows of a key, and passes on the one with the greatest version,
-// which is the one that has changed last.
+// Several rows can share the new key, as two users do if a table of users gets the key email. Even
+// under a unique key they do so for a moment, because the deletion of a row and the insertion of
+// its successor may come from different subtasks. The step therefore stores all current rows of a
+// key, and passes on the one with the greatest version, which is the one that has changed last.
 //
 // The origin of a row is a hash of its key in the input table, and tells equal rows apart. A final
 // row can no longer change, as after its TTL. A backfill computes the rows again after an edit.

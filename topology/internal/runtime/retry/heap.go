@@ -1,6 +1,7 @@
 package retry
 
-// holdHeap has the key with the least hold first.
+// holdHeap orders the keys that wait for a retry by the time of their last tried event. The first
+// one tells how far the operator's watermark may advance.
 type holdHeap []*Key
 
 // Len implements heap.Interface.

@@ -9,10 +9,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// packed is the handler of hopping windows.
+// packed is the handler of hopping windows; spec.go explains their panes and cells.
 //
-// The panes of a key share one pack and have no timers. The key has the timer of its next window,
-// which sets the timer of the window after it.
+// The panes of a key share one entry of the state, called a pack, and have no timers. The key has
+// the timer of its next window, which sets the timer of the window after it.
 //
 // A pane that does not fit into the pack is kept by the embedded handler: an open one in cellsTable
 // with a timer, and a sealed one in the tree of the key. No pane is in two places, and the pack

@@ -40,8 +40,9 @@ func Verb() verb.Verb {
 	}
 }
 
-// State describes the state. The value of a key in the table "passed" is the passage of its last
-// record. Each key has a timer that removes it. earlier.go describes the table "earlier".
+// State describes the state. The table "passed" has, for each key, the times of the last record
+// that has passed; see passage.go. Each key has a timer that removes it. earlier.go describes the
+// table "earlier".
 type State struct {
 	top.Resorter
 

@@ -8,9 +8,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/eventtime"
 )
 
-// watchDelay counts r under cause if r was judged by a time that is at least within after its own.
-// The keys of the record's own period may have expired, and records of different periods look like
-// duplicates of each other.
+// watchDelay reports r in a notice if it was compared at the time judgedAt, and that is a whole
+// period (within) or more after its own time. The result may then be wrong: the keys of the
+// record's own period may have expired, and records of different periods look like duplicates of
+// each other.
 func (h *handler) watchDelay(cause notice.Cause, r *record.Record, judgedAt int64) {
 	if judgedAt-r.Timestamp < h.within || !h.ctx.Notices.Count(cause) {
 		return

@@ -10,9 +10,9 @@ import (
 
 // earlierTable serves order: arrival. One partition may be far ahead of another, so a key can pass
 // with a time long before that in the table "passed". Such a record is no duplicate, but it has
-// duplicates of its own. The table has a tree for each key, with the other times at which the key has
-// passed as entry keys. The value of an entry is the rest of its passage. Each entry has a timer that
-// removes it, whose tag is the whole passage.
+// duplicates of its own. The table has a tree for each key, with the other times at which the key
+// has passed as entry keys. The value of an entry has the record's other times; see passage.go.
+// Each entry has a timer that removes it, whose tag is the whole passage.
 const earlierTable = "earlier"
 
 // repeatsEarlier reports whether next is a duplicate of a record that has passed before the last one.

@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
 
+// A record has two times: its event time and its Kafka timestamp. Two records of a key can be
+// duplicates if they are close by either one. The operator therefore stores both for each record
+// that it lets through, and calls them the record's passage.
+
 // passage has the times of a record. It is stored as record.AppendTime writes at, followed by arrival if
 // that differs, and by newest as a uvarint if that is set. Plan version 1 stores neither.
 type passage struct {
@@ -50,7 +54,8 @@ func (p passage) kafkaTime() int64 { return cmp.Or(p.arrival.Timestamp, p.at) }
 // latest returns a time by which the record was in Kafka.
 func (p passage) latest() int64 { return cmp.Or(p.arrival.Latest, p.kafkaTime()) }
 
-// outlasting returns p with an arrival that is not before that of an earlier passage.
+// outlasting returns p with the Kafka times of an earlier passage of its key, where those are
+// later. The key then stays in the state for as long as either passage needs it.
 func (p passage) outlasting(earlier passage) passage {
 	if earlier.latest() > p.latest() {
 		p.arrival.Latest = earlier.latest()

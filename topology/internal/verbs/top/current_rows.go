@@ -2,6 +2,9 @@ package top
 
 import "github.com/weirstream/weir/topology/internal/runtime/keyed"
 
+// If an edit adds a reader that needs the results as a stored table, the restore builds that table
+// from the lists of the top. This works only for packed lists, which have one entry for each key.
+
 // KeysTable implements stage.RowHolder.
 func (s *State) KeysTable() string {
 	if !s.Packed {
@@ -15,7 +18,8 @@ func (s *State) CurrentRows(entries keyed.Entries, _ keyed.Values, groups int) k
 	return s.UnpackRows(groups).Entries(entries)
 }
 
-// resend emits the rows in the entry of the call's key, for stage.ResendTag.
+// resend emits all rows in the packed list of the call's key again. An edit asks for that with a
+// timer that has stage.ResendTag.
 func (h *keeper) resend(c *keyed.Call, entry []byte) error {
 	l, err := readPackedList(entry)
 	if err != nil {

@@ -12,9 +12,11 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
-// Changes below a busy list wait in memory. Those of one row cancel out there. Only the others
-// become JSON, and reach the tree in the order of their keys. They are stored before the list needs
-// them, and at each barrier.
+// A top 10 over a table of a million rows must store them all, but most changes concern rows far
+// below the tenth, and change no result. Once a list has had many such changes, it is busy, and
+// further ones wait in memory. The changes of one row cancel out there. Only the others become
+// JSON, and reach the tree in the order of their keys. They are stored before the list needs them,
+// and at each barrier.
 const (
 	// These are the bounds of retracting.deferredLimit.
 	leastDeferredBytes, maxDeferredBytes = 256 << 10, 4 << 20

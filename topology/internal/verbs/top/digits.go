@@ -5,6 +5,9 @@ import (
 	"math/bits"
 )
 
+// This file is a fast path for encoding the rank of a row. It gives positive integers the same
+// bytes as appendInt in rank.go, without a loop over their digits.
+
 // wordLimit is the least number with more digits than a word has bytes.
 const wordLimit = 100_000_000
 
@@ -31,8 +34,9 @@ func appendPositive(dst []byte, n uint64, descending bool) []byte {
 	return append(dst[:len(dst)-unused], byte(flip))
 }
 
-// spreadDigits returns the eight decimal digits of n, one in each byte. It splits n into lanes of four,
-// two and one digit. Each multiplication and shift divides all lanes at once, by 100 and then by 10.
+// spreadDigits returns the eight decimal digits of n, one in each byte. It splits n into groups of
+// four, two and one digit. Each multiplication and shift divides all groups at once, by 100 and
+// then by 10.
 func spreadDigits(n uint64) uint64 {
 	n = n/10_000<<32 | n%10_000
 	hundreds := n * 10486 >> 20 & 0x0000007f0000007f

@@ -9,14 +9,19 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Three edits must touch every stored list, even if its key gets no further record: adding a TTL,
+// removing one, and changing top.row_key from slot to position. The restore does that by setting or
+// removing a timer for each key. The other methods describe the state to the compiler.
+
 // EmitsRows reports whether the operator has top.output: rows.
 func (s *State) EmitsRows() bool { return s.Rows }
 
 // RanksSeveral reports whether the keys of those rows end with a slot.
 func (s *State) RanksSeveral() bool { return s.Several }
 
-// EditsAsAggregate reports whether the operator has the last row of each key of a stream, by arrival or
-// with a TTL.
+// EditsAsAggregate reports whether an edit can treat the operator like an aggregate, because it
+// holds just the last row of each key of a stream. That is so for top.latest, and for the last row
+// by time with a TTL.
 func (s *State) EditsAsAggregate() bool {
 	return s.Latest || s.Packed && !s.Several && s.ByOffset && s.HasTTL()
 }
@@ -50,6 +55,7 @@ func withoutTTL(stored keyed.Entries, groups int) keyed.Entries {
 	}
 }
 
+// renumbers reports whether an edit changes the keys of the results from slots to positions.
 func (s *State) renumbers(was *State) bool { return was.Slots && !s.Slots }
 
 // StartsSlots reports whether s has Slots, and differs from the stored state only in that.

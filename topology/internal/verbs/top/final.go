@@ -12,6 +12,10 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
+// A row is final if it can no longer change, as after its TTL. A top over a table can then drop the
+// final rows that other final rows keep out of the list for good. It removes a whole key once its
+// TTL has passed and all its rows are final.
+
 // finalTable has a tree for each key over a table. It repeats the entries of the key's final rows,
 // of which only those are kept that would fill the list on their own.
 const finalTable = "final"

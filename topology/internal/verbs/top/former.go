@@ -13,7 +13,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Packer makes the entries for State.Packed from what the former steps of a ranking have stored.
+// Earlier releases ran a SQL ranking as other steps, such as a top with trees or an aggregate with
+// the last row. This file converts their stored state into packed lists. "Former" refers to those
+// steps and their readers.
+
+// Packer converts that state into the entries for State.Packed.
 type Packer struct {
 	codec   *packed.Codec
 	objects *packed.Objects

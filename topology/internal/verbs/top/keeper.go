@@ -12,11 +12,14 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// keeper is the handler for a stream with packed lists.
+// keeper is the handler for a stream whose lists are each packed into one entry; see
+// packed_list.go. It applies a run of records to decoded lists in memory. Finish then emits the
+// changed rows, and stores each list once.
 type keeper struct {
 	*ranking
 	table verb.Table
-	// written is true for each of verb.Context.NetColumns. It is nil if the readers need every update.
+	// written tells, for each column, whether it reaches a sink that writes only net changes. It is
+	// nil if the readers need every update.
 	written []bool
 	// open and updates are the work that Finish completes.
 	open    *openLists

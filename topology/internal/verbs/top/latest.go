@@ -15,8 +15,9 @@ import (
 )
 
 // SQL jobs of release 23b9540 give the results of a join the key of their sink with a top-1. With
-// top.latest, such an operator does the work of last_row. Its stored rows and its description stay the
-// same, so those jobs continue.
+// top.latest, such an operator does the work of the verb last_row: of several rows with one key,
+// the one that has changed last wins. Its stored rows and its description stay the same, so those
+// jobs continue.
 
 const latestKey = "latest"
 
@@ -85,7 +86,7 @@ func (s *State) CarryFinal(in *keyed.Reshaping, stored []byte) (converted, resul
 	return stored, result, err
 }
 
-// listOfOne stores and emits rows as retracting does.
+// listOfOne lets package latest store and emit rows in the format of a top-1 over a table.
 type listOfOne struct{ top *retracting }
 
 // Store implements latest.Form.

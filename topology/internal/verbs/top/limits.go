@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// Over a table, most changes concern rows that are too low to be in the list of their key. This
+// file caches the position of each list's last row, so that such a change is recognized by one
+// comparison. deferred.go then collects those changes in memory.
+
 // The cache has cachedLimits entries, each of at most maxLimitBytes.
 const cachedLimits, maxLimitBytes = 1024, 512
 

@@ -8,8 +8,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/latest"
 )
 
-// A list with ties can be larger than the state cache. Beyond listedBytes, its listing has an empty
-// text for each row. The few rows that a change emits are read from the tree again.
+// A list with ties can be larger than the state cache. Its copy in memory, the listing, therefore
+// omits the text of the rows beyond listedBytes. The few rows that a change emits are read from the
+// tree again.
 const listedBytes = 256 << 10
 
 // omittedRows has what is needed to read such rows.

@@ -9,10 +9,14 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A batch often has many records of the same key. The handler for packed lists therefore opens each
+// list once: it decodes only as many of the worst rows as it must compare, applies all records, and
+// then stores the list.
+
 // none is the index of no row and of no update.
 const none = -1
 
-// openLists has the lists of a keeper that the current batch changes. Each is read and stored once.
+// openLists has the lists that the current batch changes.
 type openLists struct {
 	codec *packed.Codec
 	index *keyindex.Index
@@ -25,6 +29,7 @@ type openLists struct {
 	entry []byte
 }
 
+// openList is a list that is being changed.
 type openList struct {
 	key   []byte
 	group record.KeyGroup
@@ -37,7 +42,7 @@ type openList struct {
 	lastUpdates []int
 }
 
-// openRow is a candidate that is packed only when that is needed.
+// openRow is a row of an open list. A new row is encoded only when that is needed.
 type openRow struct {
 	candidate
 	// from has the value while candidate.row is nil.

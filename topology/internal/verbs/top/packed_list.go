@@ -10,9 +10,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// With State.Packed, a list is one entry of listsTable. The entry has the number of rows in one byte.
-// If that byte has slottedFlag, a slotting follows with its length. The candidates come last, worst
-// first. Most records are thus refused by the first one.
+// With State.Packed, a list is one entry of listsTable. The entry has the number of rows in one
+// byte. If that byte has slottedFlag, the slots of the rows follow with their length; see slots.go.
+// The rows, called candidates, come last, worst first. Most records are thus refused after one
+// comparison.
 
 // maxPackedRows is the greatest n for such an entry, which each record of its key reads.
 const maxPackedRows = 100

@@ -14,7 +14,7 @@ import (
 
 // CompareArgument reports whether the state continues when the argument at path changes, and how.
 // Only n may change, and only over a stream: a table would keep the stored lists of its quiet keys.
-// A reader of top.output: changes or rows would keep the former positions.
+// A reader of top.output: changes or rows would keep the old positions.
 func (s *State) CompareArgument(path, was, is string, terms scriptnames.Terms) (c verb.Comparison, ok bool) {
 	before, badBefore := strconv.Atoi(was)
 	now, badNow := strconv.Atoi(is)
@@ -36,7 +36,8 @@ func (s *State) CompareArgument(path, was, is string, terms scriptnames.Terms) (
 	return c, true
 }
 
-// liftCutoffs lets the lists in an entry admit rows of any rank, until they are full again.
+// liftCutoffs lets the lists in an entry admit rows of any rank, until they are full again. A list
+// normally refuses a row that is worse than one which it has discarded; see cellSize.
 func liftCutoffs(e verb.Entry) (value []byte, keep bool, err error) {
 	lift := func(dst, cell []byte) ([]byte, error) {
 		if len(cell) != cellSize {

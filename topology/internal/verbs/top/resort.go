@@ -9,6 +9,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// The verbs that sort records by then_by store a sort key with each buffered record. If an edit
+// changes the first entry of that list, the restore rewrites the stored keys with this conversion.
+
 var errSortKey = errors.New("the sort key of a buffered record is corrupt")
 
 // Resorter is embedded in the state of each verb that uses SortKey.OfRecords.

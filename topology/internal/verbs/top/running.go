@@ -12,7 +12,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// running is the handler for a stream without a window. Each key has one pane, which never closes.
+// running is the handler for a stream without a window, whose lists are stored as trees. It reuses
+// the code for windows, with one window for each key that never closes. cells has a small entry for
+// each key, with the size of its list and the rank that a new row must beat; see cellSize.
 type running struct {
 	lists
 	cells verb.Table

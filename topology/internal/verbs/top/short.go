@@ -8,12 +8,15 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
+// This file is a fast path for a short list whose tree is a single leaf. It inserts the row and
+// reads the new list in that leaf, without the general operations of the tree.
+
 // shortRows is the greatest n for which a list is kept in one entry.
 const shortRows = 64
 
-// enterShort offers a row that qualifies to a list without ties that is stored as one entry. It
-// leaves the same rows and the same cell as the general path, enterLong. done is false for any
-// other list, and nothing has changed then.
+// enterShort offers the current row, which has passed the list's cutoff, to such a list without
+// ties. It leaves the same state as the general path, enterLong. listed reports whether the row has
+// entered. done is false for any other list, and nothing has changed then.
 func (h *running) enterShort(p *window.Pane, cell []byte) (done, listed bool, err error) {
 	count, added := binary.BigEndian.Uint64(cell), binary.BigEndian.Uint64(cell[addedAt:])
 	if h.shared || h.n > shortRows || count > uint64(h.n) {

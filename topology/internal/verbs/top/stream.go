@@ -16,6 +16,11 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
+// Over a stream, a row that has dropped out of a list never returns, so only the best rows are
+// stored. Each key, or each pane of a window, has a tree of those rows and a small entry called its
+// cell. The cell remembers the best rank that was discarded, its cutoff, so that most records are
+// refused without reading the tree.
+
 // A cell has the number of rows in its tree and the number of rows that were ever put there, each as
 // a big-endian uint64. The cutoff follows: the first bytes of the best key that was removed, padded
 // with zeros. It is valid once the two numbers differ.

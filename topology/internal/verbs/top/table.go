@@ -26,7 +26,8 @@ type retracting struct {
 	key, text []byte
 	// rankSize is the length of the rank with which key begins.
 	rankSize int
-	// first is the least key that the current change has touched, apart from those beyond limit.
+	// first is the best rank that the current change has touched, as a key of the tree. Rows that
+	// are known to lie below the list do not count.
 	first   []byte
 	counter counter
 	// storing is the scratch memory of storeDeferred.
@@ -205,8 +206,8 @@ func (h *retracting) read(r *record.Record, value []byte) error {
 	return h.identify()
 }
 
-// readChanged reads a row that is about to be counted. A typed row needs no JSON yet if its rank
-// shows that the change will be deferred.
+// readChanged reads a row that is about to be counted. If its rank shows that the change will only
+// wait in memory (deferred.go), a typed row is not converted to JSON yet.
 func (h *retracting) readChanged(r *record.Record, value []byte) error {
 	if err := h.readRank(r, value); err != nil {
 		return err

@@ -1,4 +1,17 @@
-// Package top defines the verb top, which keeps the best rows of each key.
+// Package top defines the verb top, which keeps the best rows of each key, such as the three
+// largest orders of each shop. SQL's ROW_NUMBER, RANK and DENSE_RANK run as a top.
+//
+// The best rows of a key are its list. The rank of a row is the values of top.by, encoded as bytes
+// that sort best first. A list is stored in one of two forms: as a B+ tree ordered by rank, or
+// packed into a single entry of the state. There are four handlers:
+//
+//	keeper a stream with packed lists, for top.output: rows without ties
+//	running any other stream without a window
+//	lists the contents of a window, or of a list with top.until
+//	retracting a table, where a row can be taken back and a worse one moves up
+//
+// With top.output: rows, each ranked row is a result with its own key. That key ends with a number,
+// the row's slot; see slots.go. ../../compile/doc.go defines the other terms.
 package top
 
 import (

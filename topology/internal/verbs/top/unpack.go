@@ -13,6 +13,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A packed list holds all rows of a key in one entry. A restore sometimes needs those rows in
+// another form: as the stored table of a reader, or as the trees of a top that is not packed. This
+// file makes both from the packed lists.
+
 // Unpacker turns packed lists into the entries of a stage Rows, or into trees. It belongs to one goroutine.
 type Unpacker struct {
 	unpack func(dst, packed []byte) ([]byte, error)
@@ -21,7 +25,7 @@ type Unpacker struct {
 	groups int
 }
 
-// UnpackRows returns the Unpacker for the table that borrows the rows of s.
+// UnpackRows returns the Unpacker that makes the stored table of the results of s.
 func (s *State) UnpackRows(groups int) *Unpacker {
 	u := &Unpacker{unpack: codecOf(s.Input).Unpack, keys: SameKeys, groups: groups}
 	if s.Several {

@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
 
+// A new leader can move every row of its list, and a batch can do that many times. The handler for
+// packed lists therefore collects the changes of a batch first. If the sink needs only net changes,
+// it merges the updates of each result key before it emits them.
+
 // updateBytes is the memory of an update and of its share of openLists, without keys and values.
 const updateBytes = 64
 

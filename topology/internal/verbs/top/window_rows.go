@@ -6,7 +6,8 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
-// closingLists returns the contents of the windows of an operator with window or top.until.
+// closingLists returns what the windows of an operator with window or top.until contain: a list
+// that is emitted once, when its window closes.
 func closingLists(r *ranking) window.Contents {
 	l := &lists{ranking: r, slack: r.n}
 	if r.asRows {
@@ -15,7 +16,8 @@ func closingLists(r *ranking) window.Contents {
 	return l
 }
 
-// windowRows emits each row of a closed list under its position.
+// windowRows emits each row of a closed list as a result of its own, whose key ends with its
+// position. It serves top.output: rows.
 type windowRows struct{ *lists }
 
 // Result implements window.Contents.

@@ -12,6 +12,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Pre-aggregation folds the records of a key and pane into one partial result before the exchange;
+// see package combine. This file builds those partial results, and merges them into the panes.
+
 // compileCombiner returns nil if the operator cannot merge partial results.
 func compileCombiner(c *verb.Compiler, columns accumulate.Columns, s *State) *verb.Combiner {
 	switch {

@@ -6,8 +6,13 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// total is the sum or the variance of the values in a union, which has its accumulator under totalKey.
-// The trees of the panes have each number as the payload. The methods of a nil total do nothing.
+// SUM(DISTINCT x) over a hopping window cannot add the sums of its panes, because a value may be in
+// several. distinct.go keeps the union of their values, and this file keeps the sum or the variance
+// of that union up to date as values enter and leave it.
+
+// total is that running result. Its accumulator is stored in the union's tree under totalKey. The
+// trees of the panes store each number as the payload of its entry. The methods of a nil total do
+// nothing.
 type total struct {
 	accumulators *accumulate.Accumulators
 	// current is the accumulator between load and store, and inResult is that of the current result.

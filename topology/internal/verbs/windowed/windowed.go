@@ -1,4 +1,9 @@
 // Package windowed adds windows to the verb aggregate.
+//
+// Package window assigns the records to panes, which are the slices of time whose records all count
+// in the same windows. This package supplies the value of each pane, called its cell: an
+// accumulator with the state of each aggregate function. The result of a hopping window merges the
+// accumulators of its panes. A pane is sealed once it gets no more records.
 package windowed
 
 import (

@@ -46,6 +46,8 @@ func (o *operator) Barrier(n record.CheckpointID, b *record.Batch) (more bool, e
 // CatchesUpAtStop reports that an edit needs a checkpoint in which no window is closing.
 func (*operator) CatchesUpAtStop() bool { return true }
 
+// handler applies the changes of the table to the stored rows, and emits the rows of each window
+// that closes.
 type handler struct {
 	*State
 	ctx      *verb.Context

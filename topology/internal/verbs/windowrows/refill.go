@@ -9,8 +9,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// After an edit, a backfill gives the operator all rows of its table again. Each row enters only the
-// windows that had not closed.
+// After an edit, the operator can start empty and get all rows of its table again, in a backfill.
+// Each row must then enter only the windows that had not closed, or those would be emitted twice.
+// The operator therefore stores how far its windows have closed, and the edit keeps only that.
 
 // progressTable has two times for each key group. The windows that end by the first have closed or are
 // closing. Those that end by the second had closed before the last edit, and take no row.
@@ -103,6 +104,7 @@ func (s *State) Emptying(closing error) verb.Migration {
 	return verb.Migration{Value: m.read, Finish: m.finish}
 }
 
+// emptying reads the stored entries for State.Emptying, and writes only the progress.
 type emptying struct {
 	*State
 	closing  error
