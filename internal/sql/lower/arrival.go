@@ -8,6 +8,13 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
+// Some results depend on the order of a key's records: LAST_VALUE, ORDER BY PROCTIME(), or the row
+// that an upsert table keeps. That order is well defined only if all records of the key take one
+// way through the job, from one partition and through the same subtasks.
+//
+// This file finds such parts of a script, and follows their key upstream to see whether that holds.
+// If it does not, the script gets a warning, or with 'weir.order' = 'time' the records are sorted.
+
 // arrivalUse is a part of a script whose results follow the order in which the records of a key arrive.
 type arrivalUse struct {
 	pos syntax.Pos
@@ -69,7 +76,8 @@ type keyPath struct {
 	partitioned bool
 	// direct is true if only queries follow origin.
 	direct bool
-	// scattering has the lookups behind origin that send the records of a key to several subtasks.
+	// scattering has the lookups downstream of origin that send the records of one key to several
+	// subtasks.
 	scattering []*relation.Relation
 }
 
@@ -137,7 +145,8 @@ func readsOnly(e *expr.Expr, parts []*expr.Expr) bool {
 	return !e.Contains(func(read *expr.Expr) bool { return read.Op == expr.Field && !containsAll(parts, read) })
 }
 
-// isPartitionedBy reports whether the key of the records of r consists of some of the given values.
+// isPartitionedBy reports whether all records of r that agree in parts come from one partition or
+// subtask, because the key of r consists of some of those values.
 func isPartitionedBy(r *relation.Relation, parts []*expr.Expr) bool {
 	switch {
 	case r.Table != nil:
@@ -226,7 +235,9 @@ func (l *lowering) warnOfArrival(u *arrivalUse) {
 		"SET 'weir.order' to 'time' to sort them, or to 'arrival' to accept that", u.subject)
 }
 
-// orderFor sorts s for a step of r that cannot sort without dropping late records, or warns. u may be nil.
+// orderFor handles the order of s for the use u, which may be nil. It warns if that order is
+// undefined. If the script asks for the order of time, it adds an operator that sorts. That is for
+// a step of r that could not sort by itself without dropping late records.
 func (l *lowering) orderFor(s *stream, r *relation.Relation, role string, u *arrivalUse) {
 	l.warnOfArrival(u)
 	if u == nil || !l.Script.Session.InTimeOrder || !l.timed[u.input] {

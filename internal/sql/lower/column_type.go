@@ -9,6 +9,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// This file spells SQL types as a pipeline file does, for the columns of Parquet files and of
+// derived Avro schemas.
+
 // declareParquetColumns passes on the types of a table, including the nested ones.
 func declareParquetColumns(files section, t *tabledef.Table) {
 	for _, c := range t.Fields {

@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// Debezium encodes some values in a way that only their type explains, such as a date as a number
+// of days. This file lists the declared types of a table in the source's option column_types, so
+// that the source can convert them.
+
 // columnTypes lets a source convert Debezium's values to the declared types of t.
 func (l *lowering) columnTypes(s section, t *tabledef.Table) {
 	if !t.FromDebezium() || t.File != "" {

@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// A sink for a jdbc or a filesystem table first writes a Kafka topic. The job reads that topic back
+// and writes its records to the database or the files, the destination. This file sets the keys of
+// such a sink.
+
 // columnTypes has the types of the key fields of a destination, apart from decimals.
 var columnTypes = map[types.Kind]string{
 	types.Boolean: "bool", types.TinyInt: "int", types.SmallInt: "int", types.Int: "int", types.BigInt: "int",

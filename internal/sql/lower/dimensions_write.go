@@ -8,8 +8,14 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// withDimensionsFirst lowers the written job and each of its other orders with Options.DimensionsFirst.
-// It leaves out those in which no join can move.
+// dimensions.go decides which joins of a chain can run among the dimension tables, before the large
+// table, the fact, is joined. This file writes the operators of that form. "Written" means the
+// order of the joins in the script, and the host of a moved join is the join whose right input it
+// extends.
+
+// withDimensionsFirst returns the further forms of a job in which the dimensions are joined first:
+// one for the script's own order of joins, and one for each other order. It leaves out those in
+// which no join can move.
 func withDimensionsFirst(written *Pipeline) (forms []*Pipeline) {
 	ofNewJob := written
 	if i := slices.IndexFunc(written.Reordered, func(p *Pipeline) bool { return p.Preferred }); i >= 0 {

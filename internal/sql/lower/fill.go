@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// Some input does not come from Kafka: a filesystem or jdbc table, VALUES, or a query without FROM.
+// Its source gets the section fill, with which the job loads those rows once. This file writes that
+// section.
+
 // fill writes the section with which a source gets all rows of a filesystem or a jdbc table.
 func (l *lowering) fill(s section, t *tabledef.Table) {
 	l.checkFill(t)

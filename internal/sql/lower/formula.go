@@ -11,6 +11,11 @@ import (
 	"github.com/weirstream/weir/internal/sql/expr"
 )
 
+// The lowering writes expressions into the pipeline file as text. To move the calls of user
+// functions into operators of their own (user_functions.go), it must change them afterward. This
+// file finds the expressions in the file, parses them again, and writes them back. A guard is a
+// condition under which an error of the expression is ignored.
+
 // These patterns match what the function expression writes.
 var (
 	quotedText = regexp.MustCompile(`"(?:[^"\\]|\\.)*"`)

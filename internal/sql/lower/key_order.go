@@ -10,9 +10,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// A lookup by primary key sends each record to the subtask of its row, so the events of one order can
-// overtake each other. A script in which that matters has a second form. There, such a lookup is a
-// broadcast with equalities, which the rule key_lookup runs in the order of each Kafka key.
+// A lookup by primary key sends each record to the subtask of its row, so the events of one order
+// can overtake each other. A script in which that matters has a second form. There, each subtask
+// has a copy of the table (a broadcast), so the records of a Kafka key stay together and in order.
+// The optimizer's rule key_lookup still finds each row by its key.
 
 // lookupsToOrder returns the lookups that would lose the order of a declared key, although a result needs it.
 func lookupsToOrder(o Options) (lookups []*relation.Relation) {
@@ -54,7 +55,8 @@ func keyedUseOf(out *relation.Output) *arrivalUse {
 	return nil
 }
 
-// lowerJob is Lower, and also sets Pipeline.InKeyOrder.
+// lowerJob lowers a job, and also its second form if one of its lookups must keep the order of a
+// key.
 func lowerJob(o Options, report *syntax.Report) *Pipeline {
 	p := Lower(o, report)
 	if p == nil || p.LookupsToOrder == nil {

@@ -7,13 +7,18 @@ import (
 	"github.com/weirstream/weir/internal/sql/relation"
 )
 
-// keyRoute is one way from a table to an arrivalUse. Unlike a keyPath, it passes unions and steps with
-// another key.
+// arrival.go explains the results that depend on the order of a key's records. This file finds
+// every way by which records reach such a result, also through unions and through steps with
+// another key. That tells which lookups must keep the order, and where it is lost anyway.
+
+// keyRoute is one way from a table to a result that depends on the order of arrival.
 type keyRoute struct {
 	table *relation.Relation
-	// declared is true if the table's key.fields put each key of the use into one partition.
+	// declared is true if the table's key.fields put all records of one key of that result into one
+	// partition.
 	declared bool
-	// lookups has all lookups on the way, and scattering those of keyPath.scattering.
+	// lookups has all lookups on the way. scattering has those that send the records of one key to
+	// several subtasks.
 	lookups, scattering []*relation.Relation
 	// regrouping is a step that distributes the records by another key, or nil.
 	regrouping *relation.Relation
@@ -58,7 +63,8 @@ func (route keyRoute) follow(r *relation.Relation, parts []*expr.Expr) (routes [
 	return routes
 }
 
-// scatters reports whether r, which has a streamSide, sends equal values of parts to several subtasks.
+// scatters reports whether r is a lookup that can send records with equal values of parts to
+// different subtasks, because its join key reads other columns.
 func scatters(r *relation.Relation, parts []*expr.Expr) bool {
 	return r.Join != nil && !r.Join.Broadcast && !readsOnly(r.Join.Left.Key, parts)
 }
@@ -78,7 +84,8 @@ func (l *lowering) warnOfRegrouping(u *arrivalUse, remedy string) bool {
 	return false
 }
 
-// warnOfAppends is warnOfArrival for an output that appends records with a key.
+// warnOfAppends warns if an output appends records with a key, and a step with another key upstream
+// loses the order of that key.
 func (l *lowering) warnOfAppends(out *relation.Output) {
 	if u := keyedUseOf(out); u != nil && !l.hasChosenOrder() && !out.Target.Upsert {
 		u.subject = "the order of a key in " + out.Target.Name

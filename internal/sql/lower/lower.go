@@ -1,6 +1,15 @@
 // Package lower writes a checked script as a pipeline file, from which package config makes the
 // topology.Spec. A job and the output of its EXPLAIN are therefore the same pipeline.
 //
+// The input is the graph of package relation. A relation is a table or one step of a query, and
+// becomes one or more operators, each named after the relation and its role: a view totals with
+// WHERE and GROUP BY gives totals-where, totals-group and totals-select. query.go dispatches on the
+// kind of the relation, and document.go builds the YAML.
+//
+// A stream only appends rows, while the rows of a table change by key. A lookup is a join that adds
+// the current row of a table to each record. A rank is a top-N or a deduplication. A final row can
+// no longer change, and so leaves the state. A local run is one of weir sql, in a single process.
+//
 // State belongs to the names, keys and fields that this package writes. They must stay the same for
 // a script from one release to the next; the files in testdata pin them.
 package lower
@@ -57,7 +66,8 @@ type Pipeline struct {
 	// Sources are in the order of their first use.
 	Sources []Source
 	Lookups []Lookup
-	// InMillis is the same job with catalog.Catalog.InMillis, or nil if that changes nothing.
+	// InMillis is the same job with all timestamps held in milliseconds, or nil if that changes
+	// nothing; see millis.go.
 	InMillis *Pipeline
 	// LookupsToOrder names the lookups that must keep the order of a declared key. InKeyOrder is the same
 	// job with Options.InKeyOrder, or nil. It is Preferred if even a running job is to take it.
@@ -69,7 +79,7 @@ type Pipeline struct {
 	NullFilters []string
 	// Tables describes their tables.
 	Tables map[string]*scriptnames.Table
-	// DeclaredViews is the result of check.Script.Views.
+	// DeclaredViews names the views of the script.
 	DeclaredViews []string
 	// Probes has, with Options.Local, an entry for each aggregate without GROUP BY. Inputs come first.
 	Probes []Probe
@@ -87,9 +97,9 @@ type Pipeline struct {
 
 	// relations has the relation of each source and operator, by name.
 	relations map[string]*relation.Relation
-	// views has scriptnames.Item.View of each source, operator and sink.
+	// views names, for each source, operator and sink, the part of the script to which it belongs.
 	views map[string]string
-	// summaries has scriptnames.Item.Summary by operator.
+	// summaries has the description of each operator with state, for weir plan.
 	summaries map[string]scriptnames.Summary
 	// lineStarts has the position of each line of the script.
 	lineStarts []syntax.Pos
@@ -110,6 +120,7 @@ type Probe struct {
 	Group *relation.Group
 }
 
+// lowering is the state of one call of Lower: the file so far, and what the analyses have found.
 type lowering struct {
 	Options
 	*Pipeline
@@ -124,7 +135,7 @@ type lowering struct {
 	validTimes []*relation.Relation
 	// unbatched has the relations whose intermediate rows matter to a reader.
 	unbatched []*relation.Relation
-	// toOrder is the result of lookupsToOrder.
+	// toOrder has the lookups that must keep the order of a declared key; see key_order.go.
 	toOrder []*relation.Relation
 	// stateOf has the last operator with state of each relation.
 	stateOf map[*relation.Relation]string
@@ -259,7 +270,8 @@ func (l *lowering) operator(in *stream, r *relation.Relation, role string, at sy
 	return o
 }
 
-// stateful is operator for one with state, which belongs to its name.
+// stateful adds an operator with state, as operator does. State belongs to the operator's name, so
+// it warns if that name depends on the position of the query in the script.
 func (l *lowering) stateful(in *stream, r *relation.Relation, role, about string) section {
 	o := l.operator(in, r, role, r.Pos, about)
 	l.stateOf[r] = o.key.Value

@@ -9,8 +9,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/relation"
 )
 
-// merge writes a union with rows that change. The tag of a branch is the name of its input. The tags
-// are sorted, so that the order of the branches may change.
+// merge writes a UNION ALL of which at least one branch has changing rows. The verb merge adds a
+// tag to each key, so that the rows of different branches stay apart. The tag is the name of the
+// branch. The tags are sorted, so that the order of the branches may change without a loss of
+// state.
 func (l *lowering) merge(r *relation.Relation) (s stream) {
 	inputs := map[string]string{}
 	for _, branch := range r.Union {
@@ -52,7 +54,8 @@ func (l *lowering) unionBound(r *relation.Relation) string {
 	return "state is bounded by the rows of the tables"
 }
 
-// totals returns those results of the group of r that an empty input would have too.
+// totals filters the results of a group with grouping sets down to its grand totals, which an empty
+// input would have too. It returns s unchanged for any other group.
 func (l *lowering) totals(s stream, r *relation.Relation) stream {
 	if total := r.Query.Group.Total; total != nil {
 		l.operator(&s, r, "total", r.Pos, "the rows of the empty grouping set").setExpr("filter", total.Is)

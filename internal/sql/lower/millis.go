@@ -12,7 +12,12 @@ import (
 	"github.com/weirstream/weir/internal/sql/tabledef"
 )
 
-// inMillis returns p.InMillis. It is also nil if the script is not valid in that form.
+// Event time has milliseconds, but a column such as TIMESTAMP(6) has more digits. Its type is then
+// called fine. This file has the parts of the lowering that deal with those digits.
+
+// inMillis lowers the script again with all timestamps held in milliseconds, so that a job whose
+// state has that form can continue. It returns nil if the result equals p, or if the script is not
+// valid in that form.
 func inMillis(text syntax.Source, known catalog.Catalog, p *Pipeline) *Pipeline {
 	known.InMillis = true
 	other := Job(text, &known, new(syntax.Report))
@@ -22,7 +27,8 @@ func inMillis(text syntax.Source, known catalog.Catalog, p *Pipeline) *Pipeline 
 	return other
 }
 
-// firstByAllDigits completes the operator of a first row whose time has more digits than event time.
+// firstByAllDigits makes a deduplication break ties within a millisecond by the further digits of
+// its time column.
 func firstByAllDigits(o section, k *relation.Rank) {
 	i := slices.IndexFunc(k.By, func(t relation.Term) bool { return t.Value.Type.Fine })
 	if k.Kind == relation.First && i >= 0 && o.index("order") < 0 {

@@ -6,6 +6,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/relation"
 )
 
+// With Flink's mini-batch setting, an aggregate emits only the last row of each changed key at a
+// checkpoint. That saves work, but is wrong if a reader needs the intermediate rows or their times.
+// This file decides which aggregates may do it.
+
 // batches reports whether a group without a window emits only at checkpoints. The verb cannot do that
 // over a table.
 func (l *lowering) batches(r *relation.Relation) bool {

@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/relation"
 )
 
+// Messages about a running job or an edit must speak of views, clauses and columns, and not of
+// generated operators and fields. This file derives those words for each item of the pipeline file;
+// see package scriptnames.
+
 // Item describes a source, an operator or a sink in the words of the script. One of a pipeline file is its
 // own view. linesBefore is the number of lines that precede the script in its file.
 func (p *Pipeline) Item(name string, linesBefore int) scriptnames.Item {
@@ -151,7 +155,8 @@ func columnIn(e *expr.Expr) (name string) {
 	return cmp.Or(name, field)
 }
 
-// generatedColumns returns scriptnames.Item.Columns.
+// generatedColumns maps the generated field names of r, such as those of aggregates and of join
+// inputs, to the columns that the script has for them.
 func generatedColumns(r *relation.Relation) map[string]string {
 	columns := map[string]string{}
 	if r.Join != nil {

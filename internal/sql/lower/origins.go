@@ -11,6 +11,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
+// An error in a record should name the column and the line of the script that computes the failing
+// field. This file finds both for each field of an operator.
+
 // fieldOrigin is a field of a record with its column. at is 0 if the script has no text for it.
 type fieldOrigin struct {
 	field, column string
@@ -26,7 +29,8 @@ func lineStarts(text syntax.Source) (starts []syntax.Pos) {
 	return starts
 }
 
-// origins returns scriptnames.Item.Fields.
+// origins returns the column and the line for each field that an operator or a source computes.
+// linesBefore is the number of lines that precede the script in its file.
 func (p *Pipeline) origins(item string, linesBefore int) map[string]scriptnames.Origin {
 	r := p.relations[item]
 	if r == nil {

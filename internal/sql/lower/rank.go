@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/relation"
 )
 
+// This file writes the operators for ROW_NUMBER, RANK and LIMIT. The first row of each key becomes
+// the verb deduplicate, and other rankings become top. The steps that give a table the key of its
+// sink are ranks too, and become last_row, top or aggregate.
+
 // rank writes a top-N or a deduplication.
 func (l *lowering) rank(r *relation.Relation) stream {
 	k := r.Rank

@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/relation"
 )
 
+// If each row of a top 10 has its position as its key, a new leader changes ten rows. If nothing
+// reads the position, a row can keep its key while it is in the list, and a new leader changes one.
+// This file checks whether any reader downstream can observe the position.
+
 // showsPositions reports whether a result can depend on the position of a row in the top-N r. If none
 // can, each row keeps its key while it is in the list.
 func (l *lowering) showsPositions(r *relation.Relation) bool {
@@ -33,6 +37,8 @@ func (reads numberReads) has(e *expr.Expr) bool {
 
 func (reads numberReads) usedBy(e *expr.Expr) bool { return e.Contains(reads.has) }
 
+// shownBehind reports whether an output or a reader downstream of r can observe the position. reads
+// are the expressions by which they would read it from r.
 func (p positions) shownBehind(r *relation.Relation, reads numberReads) bool {
 	if out := p.outputs[r]; out != nil {
 		showsKeys := out.Target == nil || isOfPipeline(out.Target)
@@ -43,6 +49,7 @@ func (p positions) shownBehind(r *relation.Relation, reads numberReads) bool {
 	return slices.ContainsFunc(p.readers[r], func(reader *relation.Relation) bool { return p.shownBy(reader, reads) })
 }
 
+// shownBy reports whether the reader r uses the position, or passes it on to something that does.
 func (p positions) shownBy(r *relation.Relation, reads numberReads) bool {
 	switch q := r.Query; {
 	case r.Join != nil:

@@ -8,6 +8,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
+// A regular join stores the rows of both sides, and keeps its results up to date. This file writes
+// the options that limit its state, TTLs and time bounds, and warns if nothing does.
+
 func expires(side *relation.Side) bool { return connector.Expires(side.TTL) }
 
 // sideTTL returns an entry of join.ttl.

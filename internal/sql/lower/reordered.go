@@ -11,11 +11,18 @@ import (
 	"github.com/weirstream/weir/internal/sql/tabledef"
 )
 
+// FROM a, b, c WHERE a.x = c.x AND b.y = c.y joins a with b first, without any equality. Another
+// order avoids that cross join. But the order decides which state a job has, so a running job must
+// keep the one with which it started.
+//
+// This file therefore lowers the script once for each order that a job may have, and marks the one
+// that a new job takes. A range is a run of joins that can be reordered together.
+
 // maxFreeRanges is the most ranges of joins that switch their order one by one. Each combination is lowered.
 const maxFreeRanges = 3
 
-// reordered returns written.Reordered. It leaves out the choices with which the script is not valid, and
-// those that differ from another only in unused views.
+// reordered returns the job in each other order of its joins. It leaves out the orders with which
+// the script is not valid, and those that differ from another only in unused views.
 func reordered(text syntax.Source, known catalog.Catalog, order check.JoinOrder, written *Pipeline) (all []*Pipeline) {
 	commas := slices.DeleteFunc(slices.Clone(order.Ranges), hasOn)
 	for _, choice := range orderChoices(order.Ranges) {

@@ -12,6 +12,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// A job serves each table with a PRIMARY KEY that it writes, so that clients can read its rows over
+// HTTP. This file describes those tables, and gives their sinks the indexes and the further names
+// that the script declares.
+
 // servedOutput is an INSERT into a table with a PRIMARY KEY, whose rows the job serves.
 type servedOutput struct {
 	*relation.Output

@@ -6,8 +6,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/relation"
 )
 
-// netChanges makes a sink write the last change of each key in a checkpoint, if the script asks for
-// buffers. Statements that share a topic have a buffer each, which would change their order.
+// netChanges makes a sink write only the last change of each key in a checkpoint, if the script
+// asks for buffering or mini-batches. It only warns if several statements share the topic, because
+// a buffer for each would change the order of their writes.
 func (l *lowering) netChanges(sink section, out *relation.Output) {
 	t := out.Target
 	sharesTopic := func(other *relation.Output) bool {

@@ -21,7 +21,8 @@ const (
 // summarizer describes the clauses with state for weir plan. Their lifetimes are those that EXPLAIN prints.
 type summarizer struct{ *lowering }
 
-// summaries returns Pipeline.summaries once all relations are written.
+// summaries returns, by operator, what each clause with state stores, for how long, and when it
+// writes. All relations must have been written.
 func summaries(l *lowering) map[string]scriptnames.Summary {
 	all := map[string]scriptnames.Summary{}
 	for r, operator := range l.stateOf {

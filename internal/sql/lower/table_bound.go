@@ -6,7 +6,8 @@ import (
 	"github.com/weirstream/weir/internal/sql/connector"
 )
 
-// endWith takes the bound of the newest source as that of the job, which has one for all its sources.
+// endWith checks the options 'scan.bounded.*' of the source s, which was just added, and makes them
+// the end of the job. All sources of a job end together, so they must agree.
 func (l *lowering) endWith(s Source) {
 	first := slices.IndexFunc(l.Sources, func(s Source) bool { return s.Table != nil && !s.Table.IsFilled() })
 	switch t := s.Table; {

@@ -24,7 +24,8 @@ func (l *lowering) primaryKey(s section, t *tabledef.Table) {
 	}
 }
 
-// versionsByTime makes the topics behind the table of a temporal join order versions by event time.
+// versionsByTime makes the topics upstream of the table of a temporal join order versions by event
+// time.
 func (l *lowering) versionsByTime(table *relation.Relation) {
 	for _, r := range upstream(nil, table) {
 		if r.Table != nil && r.Updating && r.Table.LineKey == nil && l.timed[r] {

@@ -8,6 +8,11 @@ import (
 	"github.com/weirstream/weir/internal/sql/relation"
 )
 
+// This file handles two uses of time for rows that change. One is the time at which such a row
+// reads the table of FOR SYSTEM_TIME AS OF. The other is the wall clock in a SELECT list. It would
+// have another value when the row is taken back, so it is computed once and stored, by the verb
+// map_once.
+
 // lookupTime sets the time at which the left side of a temporal join reads its table.
 func (l *lowering) lookupTime(o section, r *relation.Relation) {
 	j, verb := r.Join, o.sub("join")

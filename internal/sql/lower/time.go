@@ -65,7 +65,7 @@ func timedFor(all []*relation.Relation, measures func(*relation.Relation) bool) 
 	}
 	spreadTime(all, timed, func(*relation.Relation) bool { return true })
 
-	// The bounds of a join need event time only before it, so the steps behind it stay as they are.
+	// The bounds of a join need event time only upstream, so the steps downstream stay as they are.
 	for _, r := range all {
 		if isBoundedJoin(r) {
 			timed[r.Join.Left.Input], timed[r.Join.Right.Input] = true, true
@@ -149,7 +149,8 @@ func (l *lowering) chooseTimestamp(s section, r *relation.Relation) {
 	}
 }
 
-// inEventTime prepares the relations before a step for which a record can be late.
+// inEventTime prepares the relations upstream of a step for which a record can be late. Their
+// sources get a policy for late records.
 func (l *lowering) inEventTime(step *relation.Relation) {
 	for _, r := range upstream(nil, step) {
 		switch {

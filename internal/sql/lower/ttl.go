@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/relation"
 )
 
+// A TTL removes the state of a key. If a step downstream has stored the rows of that key too, they
+// must become final there: they stay in the results, but leave the state. This file works out which
+// steps get a TTL, and whose rows become final.
+
 // expiry tells what the TTLs of a script do to the relations with changing rows.
 type expiry struct {
 	// ttl has the TTL of each group, top-N, last row and union whose keys expire.
@@ -17,7 +21,8 @@ type expiry struct {
 	// final has, for each relation whose rows become final, the TTL that causes that. If no later step
 	// needs its old rows, a step over a stream stores none, and so has none to make final.
 	final map[*relation.Relation]string
-	// rest has the option left_rest of each join that needs it.
+	// rest has, for a join that feeds a subquery with its parameters, how long it keeps a parameter
+	// that has become final. That is its option left_rest.
 	rest map[*relation.Relation]string
 	// retracted are the relations whose old rows a later step needs.
 	retracted []*relation.Relation
@@ -73,7 +78,8 @@ func (e *expiry) addReader(r *relation.Relation) {
 	}
 }
 
-// derive sets the entries of r, and returns that in final.
+// derive decides on the TTL of r and of its inputs. It returns the TTL that makes the rows of r
+// final, or "".
 func (e *expiry) derive(r *relation.Relation) (final string) {
 	if final, done := e.final[r]; done || !r.Updating {
 		return final
@@ -137,8 +143,9 @@ func (e *expiry) grows(r *relation.Relation) bool {
 // century is a TTL that never ends.
 const century = "36500d"
 
-// ofGroup is ofKeys for a group. A single total never starts again. Without a table it keeps a TTL,
-// as the plans of running jobs do.
+// ofGroup gives a group its TTL, and returns that TTL if it makes rows final. A single total never
+// starts again. If it stores no table of its results, it still gets a TTL that never ends, as the
+// plans of running jobs have one.
 func (e *expiry) ofGroup(r *relation.Relation) string {
 	ttl := r.Query.Group.TTL
 	if len(r.Key) == 0 {
@@ -147,7 +154,8 @@ func (e *expiry) ofGroup(r *relation.Relation) string {
 	return e.ofKeys(r, ttl, true)
 }
 
-// ofKeys gives a group or a rank its TTL, and returns its entry in final.
+// ofKeys gives a group or a rank the TTL if applies is true and its input can grow. It returns that
+// TTL if it makes rows final, and otherwise "".
 func (e *expiry) ofKeys(r *relation.Relation, ttl string, applies bool) string {
 	if !applies || !connector.Expires(ttl) || !e.grows(r) {
 		return ""
@@ -160,7 +168,8 @@ func (e *expiry) ofKeys(r *relation.Relation, ttl string, applies bool) string {
 	return ttl
 }
 
-// ofJoin returns the entry of a join in final. inherited is that of its inputs.
+// ofJoin returns the TTL that makes the rows of a join final, or "". inherited is the one that does
+// so for its inputs.
 func (e *expiry) ofJoin(r *relation.Relation, inherited string) string {
 	if r.Join.Kind != relation.Regular {
 		return e.final[r.Join.Left.Input]
@@ -202,7 +211,8 @@ func (e *expiry) write(o section, r *relation.Relation) {
 	}
 }
 
-// writeAggregate is write for the verb aggregate, whose results over a stream are no table yet.
+// writeAggregate gives the operator o of a group or a top its TTL. Over a stream it also makes the
+// results a table, unless a TTL applies and no reader needs their old rows.
 func (e *expiry) writeAggregate(o section, r *relation.Relation) {
 	e.write(o, r)
 	if isStream(r.Inputs()[0]) && !e.omitsTable(r) {

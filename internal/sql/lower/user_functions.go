@@ -32,6 +32,7 @@ type contents struct {
 	boxed bool
 }
 
+// hoisting is the state of the pass that moves the calls.
 type hoisting struct {
 	*lowering
 	// written has the operators as they were before.
@@ -53,6 +54,8 @@ func filterAfterJoins(outputs []*relation.Output) {
 	}
 }
 
+// hoistCalls moves each call of a user's function into an operator of its own, and refuses the
+// calls for which that is not possible.
 func hoistCalls(l *lowering) {
 	h := hoisting{lowering: l, written: l.operators, streams: map[string]contents{}}
 	for _, s := range l.Sources {

@@ -7,9 +7,11 @@ import (
 	"github.com/weirstream/weir/internal/sql/relation"
 )
 
-// A step with a window bound in its key can become final with that window. It then drops late
-// records, and release 23b9540 cannot read its state. So a script must ask for that, unless a join
-// would otherwise keep every row, no record can be late, and no sink mixes windows under one key.
+// A GROUP BY window_end over the results of a window could free each key once that window has
+// closed. Its rows then become final with the window, and so can those of any step with a window
+// bound in its key. Such a step drops late records, and release 23b9540 cannot read its state. So a
+// script must ask for that, unless a join would otherwise keep every row, no record can be late,
+// and no sink mixes windows under one key.
 
 // endsWithWindow describes the state of a window, and that of a step that becomes final with one.
 const endsWithWindow = "state ends with its window"
@@ -135,7 +137,8 @@ func closingSteps(next []*relation.Relation, found *analysis.FinalWindows) (step
 	return steps
 }
 
-// punctuality tells whether a step before a stream has removed the late records.
+// punctuality caches, for each stream, whether it is free of late records because a step upstream
+// has removed them.
 type punctuality map[*relation.Relation]bool
 
 func (p punctuality) of(r *relation.Relation) bool {

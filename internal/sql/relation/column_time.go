@@ -7,6 +7,11 @@ import (
 	"github.com/weirstream/weir/internal/sql/expr"
 )
 
+// A window or a time-bounded join can use a column only if its value is known to lie near the event
+// time of its record. The timing of a column states that distance. If ts is the event time, ts +
+// INTERVAL '1' HOUR is always an hour later. This file derives the timings of expressions and of
+// window bounds.
+
 // TimingOf returns the timing of an expression over inputs.
 func TimingOf(e *expr.Expr, inputs []Column) eventtime.Timing {
 	e = expr.Unrefined(e)
@@ -51,7 +56,9 @@ func IsProcTime(e *expr.Expr, inputs []Column) bool {
 	return e.Op == expr.Cast && e.Text == expr.ProcTime().Text
 }
 
-// RetimeColumns is eventtime.RetimeTo, and also makes columns describe the records after the move.
+// RetimeColumns returns the step that makes time the event time of the records, or nil if none is
+// needed. t is the timing of that value. It also updates the timings of columns to describe the
+// records after that step.
 func RetimeColumns(columns []Column, time *expr.Expr, t eventtime.Timing) *eventtime.Retime {
 	move := eventtime.RetimeTo(time, t)
 	if move == nil {
@@ -82,7 +89,8 @@ func WithoutTiming(columns []Column) []Column {
 	return columns
 }
 
-// ReadsRepeatedBound reports whether e reads one of inputs that has Column.Repeats.
+// ReadsRepeatedBound reports whether e reads a local window bound that two windows can share, as
+// they do when the clocks go back.
 func ReadsRepeatedBound(e *expr.Expr, inputs []Column) bool {
 	return slices.ContainsFunc(inputs, func(in Column) bool { return in.Repeats && expr.Includes(e, in.Read) })
 }

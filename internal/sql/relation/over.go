@@ -22,7 +22,7 @@ type Over struct {
 	ThenBy []Term
 	// Calls are in the order of the names of their columns.
 	Calls []OverCall
-	// TTL is as in Group.
+	// TTL limits the state. It is a duration, connector.Forever, or empty.
 	TTL string
 	// Retime is nil if the order is that of arrival, or of the event time of Input.
 	Retime *eventtime.Retime

@@ -50,7 +50,7 @@ type Rank struct {
 	LatestWins bool
 	// UniqueKey is true if no two rows can share that key.
 	UniqueKey bool
-	// TTL is as in Group.
+	// TTL limits the state. It is a duration, connector.Forever, or empty.
 	TTL string
 
 	// Number reads the result of ROW_NUMBER, RANK or DENSE_RANK.
@@ -91,7 +91,8 @@ type Numbering struct {
 	Ranks map[int]*Relation
 }
 
-// HasTwoForms reports whether the rank that a reader makes of n may have two forms. n may be nil.
+// HasTwoForms reports whether the ranking can be planned in two ways, depending on whether the
+// planner relies on what it has inferred about a time column. n may be nil.
 func (n *Numbering) HasTwoForms() bool {
 	if n == nil {
 		return false
@@ -104,7 +105,8 @@ func (n *Numbering) HasTwoForms() bool {
 	return n.StartsByOtherTime() || slices.ContainsFunc(n.PartitionColumns, isInferredBound)
 }
 
-// StartsByOtherTime reports whether n numbers rows by an ascending time that needs a Retime.
+// StartsByOtherTime reports whether n numbers rows by one ascending time that is near the event
+// time, but not equal to it. The records must then get that time as their event time first.
 func (n *Numbering) StartsByOtherTime() bool {
 	if len(n.SortColumns) != 1 || n.By[0].Descending || n.Number < 0 {
 		return false

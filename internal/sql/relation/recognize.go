@@ -24,7 +24,8 @@ type Recognize struct {
 	Conditions []Column
 	// Tested and Measured have, by field, the values that DEFINE and MEASURES read.
 	Tested, Measured map[string]MatchValue
-	// Within is in milliseconds. If it is 0, TTL applies, which is as in Group.
+	// Within limits a match, in milliseconds. If it is 0, TTL applies, which is a duration,
+	// connector.Forever, or empty.
 	Within int64
 	TTL    string
 	// Limit is 0 for the default.

@@ -18,7 +18,7 @@ type Relation struct {
 	Pos     syntax.Pos
 	Columns []Column
 	Facts
-	// Previously is the former Name, or empty.
+	// Previously is the name that the relation had before the user renamed it, or empty.
 	Previously string
 	// Hidden are further fields of a Query, which SQL cannot name; see positionsOf in package ranks.
 	Hidden []Column
@@ -43,7 +43,7 @@ type Relation struct {
 	// SessionRows is set if that window is a SESSION. It returns the query with steps of its own, or nil
 	// after an error.
 	SessionRows func() *Relation
-	// Scan is the result of catalog.Tables.ScanOf.
+	// Scan caches a second reading of a table; see catalog.Tables.ScanOf.
 	Scan *Relation
 	// Untimed is the second source of a table, for lookups of its current rows.
 	Untimed *Relation
@@ -89,13 +89,14 @@ type Facts struct {
 	// Key has the parts of the unique key of a table, each with its Name. SELECT may have
 	// dropped the columns.
 	Key UniqueKey
-	// Timed is true if the tables behind the relation have a WATERMARK.
+	// Timed is true if the tables upstream of the relation have a WATERMARK.
 	Timed bool
-	// Grows is true behind a regular join or a set operation whose result can get a further row for
-	// each record of a stream.
+	// Grows is true downstream of a regular join or a set operation whose result can get a further
+	// row for each record of a stream.
 	Grows bool
 
-	// Branches counts the inputs of the unions and joins behind the relation, with all views written out.
+	// Branches counts the inputs of the unions and joins upstream of the relation, with all views
+	// written out.
 	Branches int
 	KeyForm  KeyForm
 	// Versioned is true for a table whose changes have the event times of their rows.
@@ -116,7 +117,7 @@ const (
 	_ KeyForm = iota
 	// TextKey is the text of the only part.
 	TextKey
-	// ObjectKey is a Table.KeyType.
+	// ObjectKey is a JSON object with a member for each part.
 	ObjectKey
 	// ForeignKey is the key of a change event, which need not have the declared columns.
 	ForeignKey

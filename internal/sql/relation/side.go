@@ -7,13 +7,15 @@ import (
 	"github.com/weirstream/weir/internal/sql/expr"
 )
 
-// Side is an input of a join or of UNNEST. Its columns have the same fields before and after that
-// step, so one expression can read them in both places.
+// Side is an input of a join or of UNNEST. The step stores and passes on only the columns that the
+// query uses, which it is said to carry. They have the same fields before and after that step, so
+// one expression can read them in both places.
 type Side struct {
 	Input *Relation
 	// Key computes the join key from Carried. It is nil for a table that has that key already.
 	Key *expr.Expr
-	// TTL is as in Group, for a side of a regular join.
+	// TTL limits the stored rows of a side of a regular join. It is a duration, connector.Forever,
+	// or empty.
 	TTL string
 	// Until computes the last event time of the other side that a row can match. It may be nil.
 	Until *expr.Expr
@@ -59,7 +61,8 @@ func (s *Side) Holds(e *expr.Expr, part Column) bool {
 // Grows reports whether the side gets a further row for each record of a stream.
 func (s *Side) Grows() bool { return s.Input.GrowsWithStream() }
 
-// OpenParts returns the parts of the unique key that no value holds.
+// OpenParts returns the parts of the side's unique key that are not among values. If there is none,
+// values identify a row. A stream has no key, and so always has one such part.
 func (s *Side) OpenParts(values []*expr.Expr) []Column {
 	if !s.Input.Updating {
 		return []Column{HiddenPart("row of " + s.Alias)}

@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// The planner must know whether some columns identify the rows of a table, as when they become the
+// PRIMARY KEY of a sink. It tracks that through Column.FromKey, which says how a column is read
+// from the record's key.
+
 // UniqueKey has the parts of the unique key of a table. Columns with the same FromKey hold the same part.
 type UniqueKey []Column
 

@@ -14,6 +14,11 @@ import (
 	"github.com/weirstream/weir/internal/sql/tabledef"
 )
 
+// The rows of a query can have one key, such as that of its GROUP BY, while the target table
+// declares another PRIMARY KEY. If both identify the same rows, the sink just encodes the key.
+// Otherwise several rows may share a key of the target, and this file adds a step that keeps the
+// latest one.
+
 // insertChanges writes the changing rows of r under the PRIMARY KEY of t. The columns of r must fit t.
 func insertChanges(b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *relation.Relation) *relation.Output {
 	if r = withReleasedKeyStep(b, s, t, r); r == nil {
@@ -121,8 +126,8 @@ func withReleasedKeyStep(
 	return cmp.Or(withOwnKey(b, s, t, r, assigned), r)
 }
 
-// keysDiffer reports whether no two rows of r can have the same key in t. Unlike with keysAgree, the
-// key of a row may change, or be computed as in 'shop-' || id.
+// keysDiffer reports whether no two rows of r can have the same key in t. That key may still change
+// with an update of the row, or be computed as in 'shop-' || id.
 func keysDiffer(t *tabledef.Table, r *relation.Relation, assigned []relation.Column) bool {
 	var reads []unique.Read
 	for _, i := range t.KeyIndexes {

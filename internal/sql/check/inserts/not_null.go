@@ -12,7 +12,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/tabledef"
 )
 
-// enforceNotNull applies Session.OnNull to the rows that r gives t. A PRIMARY KEY implies NOT NULL.
+// enforceNotNull returns r with a filter that drops or refuses each row that has a null for a NOT
+// NULL column of t, as the session's setting asks. A PRIMARY KEY implies NOT NULL. Without that
+// setting, it returns r unchanged.
 func enforceNotNull(b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *relation.Relation) *relation.Relation {
 	if b.Session.OnNull == "" {
 		return r

@@ -11,8 +11,14 @@ import (
 	"github.com/weirstream/weir/internal/sql/tabledef"
 )
 
-// withOwnKey returns the rows of a top-N under the PRIMARY KEY of t, if that identifies the ranked
-// rows instead of their positions. It returns nil for other queries and keys.
+// A top-N has the position of a row in its key, and a regular join the identities of both rows.
+// Neither is usually the PRIMARY KEY of the target table. This file adds the steps with which
+// release 23b9540 has given such rows that key. They stay, because running jobs have their state;
+// see withReleasedKeyStep.
+
+// withOwnKey handles a top-N whose target t identifies a row by the row's own columns, such as an
+// order's ID, and not by its position. It returns the rows under that key, and nil for other
+// queries and keys. assigned has the column of r for each column of t.
 func withOwnKey(
 	b *clause.Builder, s *syntax.Insert, t *tabledef.Table, r *relation.Relation, assigned []relation.Column,
 ) *relation.Relation {
@@ -57,7 +63,8 @@ func rankedColumns(r *relation.Relation, columns []relation.Column) (*relation.R
 	})
 }
 
-// byPrimaryKey returns the rows of a regular join under the PRIMARY KEY of t, or nil after an error.
+// byPrimaryKey returns the rows of a regular join under the PRIMARY KEY of t, or nil after an
+// error. It builds a top-1 for each such key, in which the latest row wins.
 func byPrimaryKey(
 	b *clause.Builder, at syntax.Pos, t *tabledef.Table, r *relation.Relation, assigned []relation.Column,
 ) *relation.Relation {

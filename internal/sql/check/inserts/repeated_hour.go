@@ -8,8 +8,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// checkRepeatedHour reports a PRIMARY KEY with a local window bound and no instant. That is an error
-// for the plain bound of a group. Other keys may be unique anyway, or coarser on purpose.
+// checkRepeatedHour reports a PRIMARY KEY that has a window bound in local time, and no column with
+// the instant. When the clocks go back, two windows have the same local bounds, and the second
+// would replace the first. That is an error if the key has the plain bound of a group. Other keys
+// get a warning, because they may be unique anyway, or coarser on purpose.
 func checkRepeatedHour(b *bind.Binder, at syntax.Pos, t *tabledef.Table, assigned []relation.Column) {
 	var repeats, certain, instant bool
 	for _, i := range t.KeyIndexes {

@@ -20,7 +20,8 @@ func mayBeBounded(j *relation.Join) bool {
 	return j.Type == syntax.Inner && !l.Updating && !r.Updating && l.Timed && r.Timed
 }
 
-// findBounds sets Until of both sides of a regular join, if the script allows that.
+// findBounds sets, for each side of a regular join, the last event time of the other side that a
+// row can match. It does so only if the script allows that.
 func findBounds(b *clause.Builder, j *relation.Join, on []*expr.Expr, where func() []*expr.Expr) {
 	if !b.Session.BoundedJoins || !mayBeBounded(j) {
 		return

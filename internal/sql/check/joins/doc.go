@@ -1,3 +1,8 @@
 // Package joins chooses the kind, the keys and the time bounds of a join. It also builds lookups
 // and UNNEST.
+//
+// Package relation lists the kinds. A regular join stores both sides and updates its results. An
+// interval join has time bounds, and so can drop old rows. A temporal join, written FOR SYSTEM_TIME
+// AS OF, reads a table at one time. The timing of a column tells how far its value can lie from the
+// event time of its record; see package eventtime.
 package joins

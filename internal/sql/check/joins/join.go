@@ -172,8 +172,11 @@ func describeResults(j *relation.Join) {
 	}
 }
 
-// delay adds the time from a record to its results. A pair has the later of its two event times. If
-// the side is preserved, a record with a null key has its result at once.
+// delay updates the timings of the columns of s to describe the results of an interval join. A pair
+// has the later of its two event times, so a column can lie further behind it. other is the range
+// of the other side's time relative to this one. preserved is true if the side's unmatched rows are
+// kept, which happens at once for a null key. nullable is true if the side can be absent from a
+// result.
 func delay(s *relation.Side, absent eventtime.Absence, other eventtime.Span, preserved, nullable bool) {
 	for i := range s.Columns {
 		t := &s.Columns[i].Timing

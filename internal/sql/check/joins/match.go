@@ -14,7 +14,11 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// comparisons are sorted, so that the order of the conditions may change.
+// This file sorts the conditions of a join into three parts: equalities that become its key,
+// comparisons of times that become its bounds, and the rest, which is tested for each pair.
+
+// comparisons returns the conditions that compare a value of the left side with one of the right.
+// They are sorted, so that their order in the query may change without a loss of state.
 func comparisons(j *relation.Join, conditions []*expr.Expr) (all []relation.Comparison) {
 	for _, e := range conditions {
 		switch {
@@ -31,7 +35,8 @@ func comparisons(j *relation.Join, conditions []*expr.Expr) (all []relation.Comp
 	return all
 }
 
-// matching is what the verb join checks of some conditions.
+// matching holds the join keys that some conditions give, and the conditions that need no further
+// test.
 type matching struct {
 	// left and right are the parts of the keys.
 	left, right []*expr.Expr
@@ -137,6 +142,8 @@ func matchingOf(j *relation.Join, conditions []*expr.Expr) *matching {
 	return m
 }
 
+// byKey returns the keys for a join that finds its right row by that table's unique key. It returns
+// nil unless the conditions have an equality for each part of that key.
 func byKey(j *relation.Join, conditions []*expr.Expr) *matching {
 	if j.Right.Input.KeyForm == relation.PairKey { // no columns give the key of its records
 		return nil
@@ -184,7 +191,8 @@ func mayFilterByTime(j *relation.Join, on []*expr.Expr) bool {
 	return j.Filters() && ofStreams && byTime(&trial, on) != nil && trial.Between.Lower <= trial.Between.Upper
 }
 
-// byTime also sets j.Between and j.WindowEnd.
+// byTime returns the keys for an interval join, or nil unless the conditions bound the distance of
+// the two event times on both ends. It also sets j.Between and j.WindowEnd.
 func byTime(j *relation.Join, conditions []*expr.Expr) *matching {
 	m := &matching{}
 	j.Between, j.WindowEnd = eventtime.Unbounded, nil
@@ -231,8 +239,8 @@ func decidedByEventTime(c relation.Comparison, left, right eventtime.Timing) boo
 	return left.IsExact() && right.IsExact() && !c.Left.Type.Fine
 }
 
-// windowEnd returns relation.Join.WindowEnd. It prefers the end of a window to its start, which
-// several cumulative windows share.
+// windowEnd returns the time at which the window of a row closes, for a join whose key has a window
+// bound. It prefers the end of a window to its start, which several cumulative windows share.
 func windowEnd(j *relation.Join, m *matching) (end *expr.Expr) {
 	var fromEnd int64
 	for i := range m.left {

@@ -8,7 +8,13 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// marked replaces the FromKey of columns by marks for one side, and returns columns.
+// A result of a regular join is a pair of rows, and its record key is opaque. The planner must
+// still know which columns identify a pair, to compare them with the PRIMARY KEY of a sink. This
+// file finds them. It labels each part of that key with a mark, an expression that is only compared
+// and never computed.
+
+// marked replaces the FromKey of each column by a mark that also names the side, so that equal
+// parts of the two sides stay distinct. It returns columns.
 func marked(side string, columns []relation.Column) []relation.Column {
 	for i, c := range columns {
 		if c.FromKey != nil {

@@ -12,7 +12,8 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// Expand completes u, and returns the columns of parent followed by added. It is nil after an error.
+// Expand completes u, which repeats each row of parent for the elements of a collection. It returns
+// an input with the columns of parent followed by added, or nil after an error.
 func Expand(
 	b *clause.Builder, q clause.Context, parent *clause.Input, u *relation.Unnest, added []relation.Column,
 ) *clause.Input {

@@ -30,7 +30,7 @@ func keyByPosition(r *relation.Relation, columns []relation.Column) {
 	}
 }
 
-// inParentKey returns e for records whose former key is the first element of their key.
+// inParentKey returns e for records whose parent's key is the first element of their key.
 func inParentKey(e *expr.Expr) *expr.Expr {
 	if e == nil || !expr.ReadsKey(e) {
 		return e

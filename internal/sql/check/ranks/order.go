@@ -98,7 +98,9 @@ func withoutRows(b *clause.Builder, ordered *relation.Relation) *relation.Relati
 	return r
 }
 
-// Complete is Limited for a reader that has no WHERE.
+// Complete finishes r for a reader that has no WHERE, and so brings no limit. It applies the LIMIT
+// of r, or numbers all rows by time. It reports a ROW_NUMBER or a window that cannot be finished,
+// and then returns nil.
 func Complete(b *clause.Builder, r *relation.Relation) *relation.Relation {
 	if r != nil && r.SessionRows != nil {
 		return r.SessionRows()

@@ -18,8 +18,13 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// stageOf orders the Overs of a query. Sorting by time loses the order of arrival, and the rows
-// of lead are behind the watermark.
+// The verb over computes the window functions that share one partition and one order. A SELECT list
+// may use several, so this file splits it: first the query's input, then a chain with one Over for
+// each partition and order, and last the list, which reads their results.
+
+// stageOf returns the position of an Over in that chain. Those by arrival come first, because
+// sorting by time loses the order of arrival. LEAD comes last, because its rows leave after the
+// watermark has passed them.
 func stageOf(o *relation.Over) int {
 	switch {
 	case slices.ContainsFunc(o.Calls, func(c relation.OverCall) bool { return c.Function == "lead" }):
@@ -51,7 +56,8 @@ func UsesOver(c relation.Column) bool { return c.Value.Has(expr.HasOver) }
 
 func isOver(e *expr.Expr) bool { return e.Op == expr.Call && e.Name == bind.OverName }
 
-// ComputeOver is groups.Finish for a SELECT list with OVER.
+// ComputeOver finishes a query whose SELECT list has calls with OVER. It completes WHERE, GROUP BY
+// and HAVING, and then adds the steps for the calls and for DISTINCT.
 func ComputeOver(
 	b *clause.Builder, r *relation.Relation, in *clause.Input, s *syntax.Select, group relation.Group,
 ) *relation.Relation {
@@ -221,7 +227,8 @@ func (p *overPlanner) overFor(e *expr.Expr, time int) *relation.Over {
 	return p.overs[role]
 }
 
-// chain connects the Overs behind in, and returns the last. It updates the timings of results.
+// chain connects the Overs downstream of in, and returns the last. It updates the timings of
+// results.
 func (p *overPlanner) chain(in *relation.Relation, results []relation.Column, ttl string) *relation.Relation {
 	byStage := func(a, b *relation.Over) int { return cmp.Or(stageOf(a)-stageOf(b), strings.Compare(a.Role, b.Role)) }
 	for _, o := range slices.SortedFunc(maps.Values(p.overs), byStage) {

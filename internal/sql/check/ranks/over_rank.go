@@ -10,7 +10,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// A rank by time is a top-N if a limit follows, and otherwise a call of the verb over.
+// ROW_NUMBER() OVER (ORDER BY ts) can run in two ways. If a filter such as rn <= 3 follows, it is a
+// top-N. Otherwise the verb over numbers every row as the watermark passes it. This file chooses
+// between the two, and builds the second.
 
 // NeedsOverVerb reports whether the window functions of s are more than a possible top-N.
 func NeedsOverVerb(s *syntax.Select) bool {

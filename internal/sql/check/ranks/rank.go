@@ -120,7 +120,8 @@ func rankByTime(b *clause.Builder, r *relation.Relation, n *relation.Numbering) 
 	}
 }
 
-// closeWith gives r tumbling windows that end after the last record of each value of a bound.
+// closeWith makes the ranking r close together with a window whose bound is in its PARTITION BY. It
+// gives r tumbling windows that end after the last record of each value of that bound.
 func closeWith(r *relation.Relation, bound eventtime.Timing) {
 	w, last := bound.Window, bound.FromEnd+bound.Lag.Upper
 	r.Rank.Window = &eventtime.Window{
@@ -163,7 +164,8 @@ func deduplicate(b *clause.Builder, r *relation.Relation, by relation.Column, la
 	}
 }
 
-// storeVersion makes k keep the greatest of the rows that share a key.
+// storeVersion gives k an aggregate that keeps one row for each key: it encodes each row as a text,
+// and takes the greatest.
 func storeVersion(b *bind.Binder, k *relation.Rank, at syntax.Pos) {
 	args := []*expr.Expr{expr.CastTo(expr.Null(), types.Of(types.Timestamp)), expr.IntLiteral(0)}
 	for _, field := range k.Fields {
@@ -175,7 +177,8 @@ func storeVersion(b *bind.Binder, k *relation.Rank, at syntax.Pos) {
 	}
 }
 
-// readFromList describes the columns of rows that have been stored whole.
+// readFromList updates the columns of r for rows that the ranking has stored whole. They no longer
+// count as PROCTIME(), and in a table they have no known distance from the event time.
 func readFromList(r *relation.Relation) {
 	weight := 0
 	for _, field := range r.Rank.Fields {

@@ -9,6 +9,11 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// If two rows have the same time, the last row by that time must be the one that came later. The
+// Kafka offset decides that. But UNNEST makes several rows of one record, so those rows also carry
+// their positions in the array, in a hidden field. This file threads that field through the steps
+// before a ranking.
+
 // positionsField is the field of Relation.Hidden, and carriedPositions is the same in a Side.
 const positionsField, carriedPositions = "positions$", "positions"
 
