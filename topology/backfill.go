@@ -12,6 +12,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// If an edit adds or changes a query over a stored table, that query starts empty, and the job
+// sends it all stored rows. That is a backfill. This file has what a restore needs to start one;
+// package migrate decides on it.
+
 // Computed is the fate of a reader that gets all stored rows of its tables in a backfill.
 const Computed = decision.Computed
 

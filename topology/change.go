@@ -17,6 +17,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// When a job restarts with a changed pipeline, Compare matches the graph in its checkpoint, the
+// blueprint, with the new one. The result has a transition for each operator, which says whether
+// its state is kept, converted or lost. The other functions of this file apply the transitions to a
+// plan, or derive warnings from them. internal/compile/migrate has the rules.
+
 // Fate is the compatibility result for an operator, or for a part of its state, when a changed
 // pipeline restores a checkpoint or savepoint.
 type Fate = verb.Fate
@@ -102,22 +107,25 @@ func (p *Plan) KeepKeyForms(transitions []Transition) {
 	setup.KeepKeyForms(p.inner().KeyRules(), migrate.Decisions(transitions))
 }
 
-// KeepLacking makes the blueprint of p remember the unread fields that stored rows lack. holds reports
+// KeepLacking records in the blueprint of p which fields the stored rows lack, because no step read
+// them when they were stored. A later edit then knows that it cannot read them. holds reports
 // whether a stored step may have entries.
 func (p *Plan) KeepLacking(transitions []Transition, holds func(step string) bool) {
 	p.inner().SetLacking(setup.LackingAfter(migrate.Decisions(transitions), holds))
 }
 
-// CopyLacking gives p the result of KeepLacking on another plan of the same pipeline.
+// CopyLacking copies the record of lacking fields, which KeepLacking has made, from another plan of
+// the same pipeline.
 func (p *Plan) CopyLacking(from *Plan) { p.inner().SetLacking(blueprint.LackingOf(from.Blueprint())) }
 
-// KeyFormNotes returns a change for each operator that continues with key form 0 where that form
-// may matter. No state is lost by them.
+// KeyFormNotes returns a note for each operator that keeps the first release's encoding of keys
+// (key form 0), where that encoding may matter. No state is lost by them.
 func (g *Graph) KeyFormNotes(transitions []Transition) []Change {
 	return explain.KeyFormNotes(g.inner(), migrate.Decisions(transitions))
 }
 
-// RemovedArrivalSteps returns the steps NAME.order of before that let no record wait, and that now lacks.
+// RemovedArrivalSteps returns the sorting steps (NAME.order) that the blueprint before has and now
+// lacks, if they passed their records on at once.
 func RemovedArrivalSteps(before, now *Blueprint) []string {
 	return waiting.RemovedArrivalSteps(before, now)
 }
@@ -125,7 +133,9 @@ func RemovedArrivalSteps(before, now *Blueprint) []string {
 // LosesQueue reports whether t gives up a removed step that stores only waiting records.
 func LosesQueue(t *Transition) bool { return waiting.LosesQueue(migrate.Decision(t)) }
 
-// Forwards reports whether the waiting records of t become in-flight records; see [Plan.Forward].
+// Forwards reports whether records that wait in the stored state of t must be sent on to another
+// step or topic, because the edit has removed the wait. They become in-flight records; see
+// [Plan.Forward].
 func Forwards(t *Transition) bool { return migrate.Forwards(t) }
 
 // Forward calls emit with those records and their target, oldest first. They are valid during that
@@ -143,7 +153,8 @@ func (p *Plan) Forward(
 // is for Weir's own packages.
 type FormerRows = action.FormerRows
 
-// FormerRows returns all such steps in list. Before Forward, discard each or pass its topic to SetFormerOutputs.
+// FormerRows returns the steps in list whose records wait for a topic that the pipeline no longer
+// writes. Before Forward, discard the records of each, or pass its topic to SetFormerOutputs.
 func (p *Plan) FormerRows(list []Transition) []*FormerRows {
 	return migrate.FormerRowsIn(p.inner(), list)
 }

@@ -6,9 +6,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/setup"
 )
 
-// Cutoffs returns where the input of each operator with windows is incomplete. transitions is the
-// result of Compare, or nil for a new job. ofSource is called once for each source that feeds such an
-// operator without stored state.
+// Cutoffs returns, for each operator with windows, the event times for which its input is
+// incomplete, as when its source starts within a window. transitions is the result of Compare, or
+// nil for a new job. ofSource is called once for each source that feeds such an operator without
+// stored state.
 func (g *Graph) Cutoffs(transitions []Transition, ofSource func(name string) cutoff.Cutoff) cutoff.ByOperator {
 	return setup.Cutoffs(g.inner(), migrate.Decisions(transitions), ofSource)
 }

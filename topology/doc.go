@@ -25,5 +25,7 @@
 // A third: the bytes of a key are part of stored state. A change to what an expression yields needs
 // a new key form; see internal/compile/dag/key_rules.go.
 //
-// Each phase of the compiler is an internal package; see docs/internals/compiler.md.
+// Each phase of the compiler is an internal package; see docs/internals/compiler.md. Many files
+// here only pass on the names of those packages to the runtime and the commands, which cannot
+// import them. internal/compile/doc.go defines their terms.
 package topology

@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A sink with net changes writes only the last row of each key in a checkpoint. Its readers should
+// then never see half of an update, such as a debit without its credit. This file lists the parts
+// of a pipeline that can break that promise.
+
 // NetExceptions lists where a transaction of a sink with net changes can hold a part of an
 // update. The result is nil if g has no such sink. The kinds are input_partitions, shared_topic, ttl,
 // call and watermark. The second argument, whether barriers are aligned, has no effect.

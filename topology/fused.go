@@ -5,10 +5,12 @@ import (
 	"github.com/weirstream/weir/topology/internal/eval/scanshare"
 )
 
-// The names of this file are for package task, and are not public API.
+// Consecutive steps without state, such as a filter and a map, can be fused: one loop then runs
+// them all for each record. The names of this file let package task do that, and are not public
+// API.
 
-// Fuse returns a run of fused steps whose first step is op, or nil if op cannot start one. The type of
-// the run may change in any release.
+// Fuse returns an object that runs op and can take in the steps that follow it, or nil if op cannot
+// be fused. Its type may change in any release.
 func Fuse(op Operator) any {
 	if run := fuse.Start(op); run != nil {
 		return run

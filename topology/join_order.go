@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/written"
 )
 
+// A SQL script can compile to several graphs, its forms: with another order of its joins, with
+// timestamps in milliseconds, or with lookups that keep the order of a key. They give the same kind
+// of results, but store different state. This file picks the form that fits a job's stored state.
+
 // ScriptForm is a form in Spec.Reordering, Spec.InKeyOrder and Spec.InMillis. It is for Weir's commands.
 type ScriptForm = written.Form
 
@@ -83,7 +87,8 @@ func reordered(g *Graph) (others []*Graph) {
 	return others
 }
 
-// inForm returns another form of g, or g if that form is nil or would lack a change of a program.
+// inForm returns form as a public graph. It returns g if form is nil, or if a Go program has
+// changed g, because form would lack that change.
 func inForm(g *Graph, form *dag.Graph) *Graph {
 	if form == nil || g.inner().Edited || isChanged(g) {
 		return g

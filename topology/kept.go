@@ -7,6 +7,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A rebuild or a rollback replays only the queries that have changed. The others are kept: they
+// continue with their stored state. The functions of this file find the unchanged queries, and
+// divide a graph into the kept and the replayed part. Package internal/compile/kept does the work.
+
 // UnchangedOutputs returns the topics for which g has the same query as a stored plan. It is for
 // Weir's own packages.
 func UnchangedOutputs(g *Graph, stored []byte) map[string]bool {
@@ -26,8 +30,8 @@ func Divide(g *Graph, topics, incomplete []string) Division {
 	return kept.Divide(g.Blueprint(), topics, incomplete)
 }
 
-// DividedGraphs returns the forms of g that are compared with the former state and with the
-// replayed one. It is for Weir's own packages.
+// DividedGraphs returns two forms of g: the one that is compared with the state from before the
+// repair, and the one that is compared with the replayed state. It is for Weir's own packages.
 func DividedGraphs(g *Graph, d Division) (continued, replayed *Graph) {
 	return graphOf(kept.Continued(g.inner(), d)), graphOf(kept.Replayed(g.inner(), d))
 }

@@ -9,7 +9,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
 
-// The names of this file are for Weir's own packages.
+// A sink with net changes writes only the last row of each key in a checkpoint, much as Flink's
+// mini-batch does. Some steps upstream may merge the changes of a key too. This file tells where
+// that happens, and why a sink writes every update instead. Package internal/compile/netting
+// decides. The names of this file are for Weir's own packages.
 
 // NettedByDefault names the sinks that write net changes without emit: on_checkpoint.
 func NettedByDefault(g *Graph) []string {
@@ -31,7 +34,8 @@ func WithoutMerging(g *Graph) *Graph {
 	return &with
 }
 
-// WithEveryUpdate returns g as Spec.EveryUpdate would make it. Apply it to the result of GraphFor.
+// WithEveryUpdate returns a copy of g in which no sink writes net changes unless it asks for them.
+// Apply it to the result of GraphFor.
 func WithEveryUpdate(g *Graph) *Graph {
 	with := *g
 	with.compiled = g.nodes()
@@ -39,8 +43,8 @@ func WithEveryUpdate(g *Graph) *Graph {
 	return &with
 }
 
-// WithNettedCopies returns g with net changes also behind a union or another key over the tables of
-// sources, as in plan version 2. Apply it to the result of GraphFor.
+// WithNettedCopies returns g with net changes also downstream of a union or another key over the
+// tables of sources, as in plan version 2. Apply it to the result of GraphFor.
 func WithNettedCopies(g *Graph) *Graph {
 	with := *g
 	with.compiled = g.nodes()

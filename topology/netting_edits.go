@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/netting"
 )
 
+// An edit or a newer release can make a sink write net changes, that is, only the last row of each
+// key in a checkpoint. A consumer that relied on every update must learn of that, so this file
+// finds those sinks.
+
 // firstNettingVersion is the first plan version with default net changes. Only later ones list them.
 const firstNettingVersion = 2
 
@@ -41,7 +45,8 @@ func NewlyNetted(g *Graph, stored []byte) (sinks []string) {
 	return sinks
 }
 
-// hasNewOperator reports whether an operator before k is new, or has another key or other inputs.
+// hasNewOperator reports whether an operator upstream of k is new, or has another key or other
+// inputs.
 func hasNewOperator(before, now *Blueprint, k *dag.SinkNode) bool {
 	return slices.ContainsFunc(now.Operators, func(is blueprint.OperatorBlueprint) bool {
 		was := before.Operator(is.Name)

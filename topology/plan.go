@@ -167,8 +167,9 @@ func (p *Plan) heldSteps(source int) []int {
 
 func entersLookup(st *Step) bool { return st.Role == RoleSide && st.Timed }
 
-// Fronts lists, for each source, the sources with which it shares a step that follows the record.Front.
-// A list includes its own source, and is nil if that reaches no such step.
+// Fronts lists, for each source, the sources with which it shares a step that waits for the
+// record.Front, which tells how far Kafka has been read. A list includes its own source, and is nil
+// if that reaches no such step.
 func (p *Plan) Fronts() [][]int {
 	steps := make([][]int, len(p.Sources))
 	for i, s := range p.Sources {

@@ -13,6 +13,9 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
 )
 
+// After the replay of a repair, the job rewrites the rows of its upsert topics that differ. This
+// file previews those corrections, waits for them, and reports their outcome.
+
 // Corrected is the outcome of a repair for one upsert topic.
 type Corrected struct {
 	Topic   string `json:"topic"`
@@ -86,7 +89,8 @@ func (j *Job) awaitRepair(ctx context.Context, id string, progress Progress) (*c
 	}
 }
 
-// describeRepair returns "" unless the repair is requested or under way. doubt is repair.Orders.Doubt.
+// describeRepair returns a line about the progress of a repair, or "" unless it is requested or
+// under way. doubt is an error if the replay has shown a risk that awaits the user's consent.
 func (j *Job) describeRepair(ctx context.Context, id string) (line string, doubt error) {
 	orders, last, err := j.readRepair(ctx)
 	switch {

@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
 )
 
+// If Kafka has deleted old input, a rebuild cannot correct every row. Its plan then has a decision
+// for each output: correct it fully, only from some time on (its horizon), or not at all. This file
+// puts those decisions into the request and the report, and checks that they still hold later.
+
 // Decision says what a rebuild does to one output.
 type Decision struct {
 	Topic     string               `json:"topic"`
@@ -22,7 +26,8 @@ type Decision struct {
 	NotKept string `json:"not_kept_because,omitempty"`
 }
 
-// adoptScope puts the decisions of a plan into the request, so that a head start keeps them.
+// adoptScope copies the decisions of a plan into the report and into the request. The job and the
+// replay beside it then use the same ones.
 func (r *Rebuild) adoptScope(plan *repair.Rebuild) {
 	r.request.Scope, r.Decisions = plan.Scope, nil
 	r.StoredTables = plan.Scope.StoredTables()
@@ -55,7 +60,8 @@ func (r *Rebuild) checkRelease(ctx context.Context) error {
 	return nil
 }
 
-// decideAgain precedes a replay, because retention goes on while the user reads the plan.
+// decideAgain plans the rebuild once more right before a replay, because Kafka goes on deleting
+// while the user reads the plan. A horizon may move. Any other change of a decision is refused.
 func (r *Rebuild) decideAgain(ctx context.Context, progress Progress) error {
 	if r.request.Scope == nil {
 		return nil

@@ -18,6 +18,14 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
 )
 
+// A job writes no results while it replays its history. To keep that pause short, the command
+// replays the history in its own process first, while the job goes on. The state of that replay is
+// the head start.
+//
+// The replay runs in rounds. Each round reads up to the job's latest checkpoint, and stores its
+// state in the checkpoint store. Once little input is left, the job takes that state over, and
+// replays only the rest. A pin keeps the job from deleting those files meanwhile.
+
 const (
 	// fewOffsets take the job about as long as another round would take the command.
 	fewOffsets = 50_000
@@ -46,7 +54,8 @@ type headStart struct {
 	offsets int64
 	// reached is the job's checkpoint of the last published round, or nil.
 	reached *checkpoint.Manifest
-	// releaseCut is nil unless the checkpoint of the first round is pinned.
+	// releaseCut lets the job delete the checkpoint up to which the first round replays. It is nil
+	// unless that checkpoint is pinned.
 	releaseCut func()
 	// requested is true once a request may name the head start.
 	requested bool
@@ -236,7 +245,8 @@ func (r *Rebuild) recheck(ctx context.Context) error {
 	return r.head.retry(func(ctx context.Context) error { return r.checkUnchanged(ctx, basis) })
 }
 
-// checkUnchanged fails if the job no longer has the given basis, or the rebuild has a new risk.
+// checkUnchanged fails if the rebuild has a new risk, or if the job was upgraded, rewound or given
+// other outputs since the head start began. basis is the digest of those facts at that time.
 func (r *Rebuild) checkUnchanged(ctx context.Context, basis string) error {
 	last, err := r.job.lastCommitted(ctx)
 	if err != nil {

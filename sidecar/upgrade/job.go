@@ -50,8 +50,9 @@ func (j *Job) lastCommitted(ctx context.Context) (*checkpoint.Manifest, error) {
 	}
 }
 
-// lastForReplay is lastCommitted for the first round of a replay, which reads the job's tables. The
-// files of that checkpoint stay until release is called, unless this user may only read the store.
+// lastForReplay returns the last committed checkpoint for the first round of a replay, which reads
+// the job's stored tables from it. Its files stay until release is called, unless this user may
+// only read the store.
 func (j *Job) lastForReplay(ctx context.Context) (_ *checkpoint.Manifest, release func(), _ error) {
 	hasTables := slices.ContainsFunc(j.Settings.Graph.Sources, func(s topology.SourceNode) bool { return s.Shape.Table })
 	for try := 1; ; try++ {
@@ -70,7 +71,8 @@ func (j *Job) lastForReplay(ctx context.Context) (_ *checkpoint.Manifest, releas
 	}
 }
 
-// findUpgrade is Catalog.FindUpgrade, and returns a *RefusedError for a record that cannot be read.
+// findUpgrade returns the newest recorded upgrade that matches. It returns a *RefusedError for a
+// record that cannot be read.
 func (j *Job) findUpgrade(ctx context.Context, match func(*checkpoint.Upgrade) bool) (*checkpoint.Upgrade, error) {
 	u, err := j.Catalog.FindUpgrade(ctx, match)
 	if errors.Is(err, checkpoint.ErrUnreadable) {

@@ -16,7 +16,13 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// whyInJob returns Rebuild.InJob.
+// weir rebuild normally replays the history in its own process, beside the running job; see
+// head_start.go. That is not always possible, because this host may lack a secret, a file or a
+// service that the pipeline needs. This file finds such obstacles. The job then replays the history
+// itself, and writes no results meanwhile.
+
+// whyInJob returns the reason why the job must replay the history itself, or "" if this process
+// can.
 func (r *Rebuild) whyInJob(plan *repair.Rebuild, last *checkpoint.Manifest) string {
 	calls := callsOf(r.job.Settings.Graph)
 	switch {

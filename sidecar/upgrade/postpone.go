@@ -9,11 +9,13 @@ import (
 	"github.com/weirstream/weir/internal/base/sleep"
 )
 
-// Postpone lets the former pipeline continue after a failed deployment. It reports whether that
-// pipeline writes results. It changes nothing once an instance has the new pipeline.
+// Postpone lets the running pipeline write results again if the deployment of the new one has
+// failed after the job paused for it. It reports whether the job does write results. It changes
+// nothing once an instance has the new pipeline.
 //
-// The request stays, with its pause put off until a handover. So the next command reuses the head
-// start, and a deployment that arrives after all does not become an ordinary edit.
+// The request stays, with its pause put off until the cluster switches to the new pipeline. So the
+// next command reuses the replay that this one has made, and a deployment that arrives after all
+// does not become an ordinary edit.
 func (r *Rebuild) Postpone(ctx context.Context) (continues bool, _ error) {
 	j := r.job
 	s, _ := j.status(ctx)

@@ -79,9 +79,11 @@ type Rebuild struct {
 	selection *repair.Selection
 	// saved is nil for an empty state.
 	saved *checkpoint.Saved
-	// standIn is nil except in a trial from a savepoint; see Rebuild.try.
+	// standIn describes the savepoint of a trial plan, whose files may not exist; see Rebuild.try.
+	// It is nil otherwise.
 	standIn *checkpoint.Saved
-	// basis is checkpoint.Rebuilding.Basis as of the last check.
+	// basis is a digest of the job's revision, savepoint, seeks and outputs at the last check. A
+	// replay beside the job stays valid while it is the same.
 	basis string
 	// head is nil unless this process has begun a replay.
 	head    *headStart
@@ -390,7 +392,8 @@ func (j *Job) allow(ctx context.Context, barred string) error {
 	return notes.Remove(ctx, barred)
 }
 
-// readmit is allow for an upgrade or a rollback. It also removes the expired request of that revision.
+// readmit lets an upgrade or a rollback start a revision that a canceled rebuild has barred. It
+// also removes the expired request of that revision.
 func (j *Job) readmit(ctx context.Context, barred string) error {
 	orders, err := repair.ReadOrders(ctx, j.Catalog, "")
 	if r := orders.Request; r != nil && r.Revision == barred && !r.Pending(time.Now()) {

@@ -11,10 +11,14 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
 )
 
+// A redrive appends a copy of a dead letter to the input topic. A replay with a corrected pipeline
+// may accept the original, so it leaves the copy out. But if the job has not read that copy yet, it
+// reads it after the replay, and counts the record twice. This file looks for such copies.
+
 var errRedriven = errors.New("the record is a redriven copy")
 
-// findUnreadCopies looks for redriven records after the job's positions. A replay may end between
-// such a copy and its original, and only a replay leaves copies out.
+// findUnreadCopies adds a risk for each input topic that has a redriven record after the job's
+// positions.
 func (r *Rebuild) findUnreadCopies(ctx context.Context, client *scan.Client, positions []record.Position) error {
 	_, err := client.Describe(ctx, redrive.ProgressTopic(r.Job))
 	if errors.Is(err, scan.ErrNoTopic) { // nothing was redriven

@@ -33,7 +33,8 @@ type Remedy struct {
 	Consents []string `json:"needs_consent,omitempty"`
 }
 
-// findSafeWays sets Remedies, Remedy and CanEdit. refusal is the error of Rebuild.plan.
+// findSafeWays looks for alternatives to a rebuild that is refused or leaves outputs wrong: another
+// rebuild, or an ordinary edit. refusal is the error of planning it, or nil.
 func (r *Rebuild) findSafeWays(ctx context.Context, last *checkpoint.Manifest, refusal error) {
 	_, needsConsent := errors.AsType[*consentError](refusal)
 	if r.selection == nil || refusal != nil && !needsConsent && r.saved == nil {

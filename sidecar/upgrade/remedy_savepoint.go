@@ -13,6 +13,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// If Kafka has deleted old input, a rebuild from an empty state loses history. A rebuild from a
+// savepoint may not, because it needs only the input since. This file searches the job's savepoints
+// for one that would work, so that the command can suggest it; see remedy.go.
+
 // candidate is a savepoint from which a rebuild might start.
 type candidate struct {
 	stored.State
@@ -34,8 +38,9 @@ type remedyFinder struct {
 	candidates []candidate
 }
 
-// fromSavepoint returns a rebuild from a savepoint for the outputs that r leaves wrong, or nil. refused
-// is true if r has no plan.
+// fromSavepoint returns a rebuild from a savepoint for the outputs that r leaves wrong, or nil. Of
+// the best savepoints for those outputs, it takes the oldest. refused is true if r could not be
+// planned.
 func (r *Rebuild) fromSavepoint(ctx context.Context, last *checkpoint.Manifest, refused bool) *Remedy {
 	topics := r.uncorrected(refused)
 	if len(topics) == 0 {
@@ -63,9 +68,10 @@ func (r *Rebuild) fromSavepoint(ctx context.Context, last *checkpoint.Manifest, 
 	return r.try(ctx, last, remedy, oldest.saved)
 }
 
-// choose returns the best savepoint for a topic that would work, or nil. Best is one with the query of
-// the rebuild, after which the job ran another query. For a changed query, the savepoints before its
-// last edit follow, and then the oldest one.
+// choose returns the best savepoint from which a topic can be rebuilt, or nil. Best is one that has
+// the wanted query, and after which the job ran another, because its state is still right. If the
+// rebuild changes the query, the savepoints from before its last edit come next, newest first. The
+// later ones come last, oldest first.
 func (f *remedyFinder) choose(ctx context.Context, topic string) *candidate {
 	history, isUnchanged := f.last.Written.Query(topic), slices.Contains(f.selection.Unchanged, topic)
 	var beforeOther, beforeEdit, later []*candidate

@@ -13,6 +13,9 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// A rollback returns to a savepoint, so the job reads some input again, and writes its results a
+// second time. This file works out both for the preview of weir rollback.
+
 // Input is the part of an input partition that a rollback reads again: the offsets from From up to,
 // but not including, To.
 type Input struct {

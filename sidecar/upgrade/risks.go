@@ -103,7 +103,8 @@ func (r *Rebuild) addRisk(kind, format string, args ...any) {
 	r.Risks = append(r.Risks, Risk{Kind: kind, Text: fmt.Sprintf(format, args...)})
 }
 
-// inputRisks returns the risks that the job checks again.
+// inputRisks returns the risks that come from the input and from the pause. The job checks these
+// again when it begins the rebuild.
 func (r *Rebuild) inputRisks(plan *repair.Rebuild) []Risk {
 	if !plan.Unfinished || r.mustPause || plan.Rebuilding.Unchanged {
 		return plan.Risks

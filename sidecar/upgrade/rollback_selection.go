@@ -14,6 +14,9 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// A rollback leaves a query alone, with its state and its rows, if that query has not changed since
+// the savepoint. This file selects those kept queries, and finds the risks of replaying the others.
+
 // RollbackOptions are the user's choices for a rollback.
 type RollbackOptions struct {
 	// Savepoint selects the change, or is empty for the newest one.
@@ -95,9 +98,10 @@ func (r *Rollback) dropUnkeepable(ctx context.Context, job *repair.Job) error {
 	return nil
 }
 
-// risksWithout returns the risks of a rollback that keeps the given topics. Any timing is a risk for
-// an unchanged query. In a changed one only a lookup is, because its replay gives each record the
-// current row of the table. Appended results are written twice in any case.
+// risksWithout returns the risks of a rollback that keeps the given topics. An unchanged query has
+// right rows, so any dependence on timing is a risk for it. In a changed query only a lookup is,
+// because its replay gives each record the current row of the table. Appended results are written
+// twice in any case.
 func (r *Rollback) risksWithout(job *repair.Job, kept []string) []Risk {
 	risks := job.RepairsUndoneBy(r.saved.Savepoint, kept)
 	if r.options.Exceptions == nil {

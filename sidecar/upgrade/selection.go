@@ -14,6 +14,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// A rebuild leaves unchanged queries alone, with their state and their rows. That is not always
+// possible, as when the job cannot pause. This file plans the rebuild again with fewer kept queries
+// until the plan works, and checks that Kafka still has the input of the others.
+
 // Exceptions returns the parts of a pipeline whose results can differ in a replay that leaves out the
 // queries of some topics; see topology.ReplayExceptionsWithout.
 type Exceptions func(without []string) []topology.Exception

@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 )
 
+// A job can go back from an upgrade, an edit or a rebuild to the savepoint from before it. weir
+// upgrade records its savepoint, and the job takes an automatic one before the other changes. This
+// file finds the change that weir rollback is to undo.
+
 // changeToUndo returns the newest change from the pipeline in the settings. This binary cannot
 // compute the revisions of earlier plan versions, so a change from one matches any pipeline if it
 // is the newest or is named.
@@ -82,7 +86,7 @@ func (j *Job) isLater(ctx context.Context, u *checkpoint.Upgrade, kept *checkpoi
 	return saved.Checkpoint > kept.Checkpoint
 }
 
-// savepointBefore returns the savepoint of a result of findChange.
+// savepointBefore opens the savepoint from before the change u.
 func (j *Job) savepointBefore(ctx context.Context, u *checkpoint.Upgrade) (*checkpoint.Saved, error) {
 	if checkpoint.IsAutomatic(u.Savepoint) {
 		return j.openSavepoint(ctx, u.Savepoint)

@@ -97,7 +97,7 @@ type Pipeline struct {
 
 	// relations has the relation of each source and operator, by name.
 	relations map[string]*relation.Relation
-	// views names, for each source, operator and sink, the part of the script to which it belongs.
+	// views names, for each source, operator and sink, the table or the view of its statement.
 	views map[string]string
 	// summaries has the description of each operator with state, for weir plan.
 	summaries map[string]scriptnames.Summary

@@ -43,13 +43,14 @@ type Relation struct {
 	// SessionRows is set if that window is a SESSION. It returns the query with steps of its own, or nil
 	// after an error.
 	SessionRows func() *Relation
-	// Scan caches a second reading of a table; see catalog.Tables.ScanOf.
+	// Scan caches the rows of a filesystem or a jdbc table as a stream; see catalog.Tables.ScanOf.
 	Scan *Relation
 	// Untimed is the second source of a table, for lookups of its current rows.
 	Untimed *Relation
-	// Retimed is the result of windows.ByKafkaTime.
+	// Retimed caches a copy of the relation whose event time is the Kafka timestamp.
 	Retimed *Relation
-	// WithTime is the copy that windows.WithAnyTime has made.
+	// WithTime caches a copy with event time of a relation that has none, for a window on
+	// PROCTIME().
 	WithTime *Relation
 }
 
@@ -117,7 +118,7 @@ const (
 	_ KeyForm = iota
 	// TextKey is the text of the only part.
 	TextKey
-	// ObjectKey is a JSON object with a member for each part.
+	// ObjectKey is a ROW with named parts, to which the source converts its keys.
 	ObjectKey
 	// ForeignKey is the key of a change event, which need not have the declared columns.
 	ForeignKey

@@ -11,11 +11,14 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// A window on PROCTIME() goes by the timestamps of the records. Behind a step with state, those are
-// event times, because the step itself may depend on them. The functions of this file turn
-// PROCTIME() into an ordinary time column for such a window. useKafkaTime handles all other inputs.
+// A window on PROCTIME() does not read the wall clock, which would give other windows after a
+// restart. It goes by the timestamps of the records. Directly after a source, those can be the
+// Kafka timestamps. Downstream of a step with state they are event times, because that step may
+// depend on them. The functions of this file turn PROCTIME() into an ordinary time column for such
+// a window. useKafkaTime handles all other inputs.
 
-// followRecordTime prepares in for a window, if that is one on PROCTIME() behind a step with state.
+// followRecordTime makes PROCTIME() in the input in read the record's own time, if call is a window
+// on PROCTIME() downstream of a step with state. It warns that it does so.
 func followRecordTime(b *clause.Builder, q clause.Context, call *syntax.Window, in *clause.Input) {
 	in.Names.Updating = in.Updating
 	trial := bind.Binder{Report: &syntax.Report{}, Weight: b.Weight, Zone: b.Zone}

@@ -71,7 +71,7 @@ func (c *Commit) topicID(topic string) record.TopicID {
 	return record.TopicID{}
 }
 
-// Cut is the part of a view's topic that belongs to a checkpoint.
+// Cut returns the offsets up to which the topic of a view belongs to this checkpoint.
 type Cut struct {
 	*Commit
 	TopicID record.TopicID

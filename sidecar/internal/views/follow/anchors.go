@@ -10,8 +10,12 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/views/snapshots"
 )
 
-// The results of checkAnchors. A log that loses its end, as in an unclean election, keeps its ID and
-// uses the same offsets again.
+// After an unclean leader election, a partition can lose its last records and use their offsets
+// again. A view that had read them would then be wrong without any error. So it remembers the
+// offset and a digest of the last record in each partition, its anchor, and reads that record again
+// from time to time.
+
+// The results of checkAnchors.
 var (
 	errAnchorReplaced = errors.New("Kafka has lost records that the view had read, so the view is loaded again")
 	errAnchorRemoved  = errors.New("compaction or retention has removed the last record that the view had read")

@@ -8,12 +8,16 @@ import (
 	"github.com/weirstream/weir/internal/base/fifo"
 )
 
+// A client that follows a view needs the changes since the rows that it has. Each instance keeps
+// the latest changes in memory for that. A client that is further behind gets all rows again.
+
 // changeOverhead is the memory of a Change beside its rows. A reader copies chunkBytes at a time.
 const changeOverhead, chunkBytes = 128, 256 << 10
 
 // Mark identifies the rows of a view on every instance. Neither field decreases in a replica.
 type Mark struct {
-	// Position is that of a cut. Horizon is the time before which rows have expired, or 0.
+	// Position is the sum of the topic's end offsets at a checkpoint. Horizon is the time before
+	// which rows have expired, or 0.
 	Position, Horizon int64
 }
 

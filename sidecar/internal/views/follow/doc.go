@@ -3,6 +3,11 @@
 // One goroutine for each view reads the topic up to the ends in a manifest, and then publishes a
 // Version. A reader takes the current Version, and never waits for that goroutine.
 //
+// The end offsets of the topic at a checkpoint are called a cut. A replica is the local index
+// together with the offsets up to which it has read. It is loaded first, and published once it has
+// reached a cut. A gap is a range of offsets whose records Kafka has removed: by compaction, or by
+// trimming the start of the log.
+//
 // # Compaction
 //
 // Kafka may remove a record below a cut because of a later record above it. A replica that has

@@ -14,6 +14,10 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/views/snapshots"
 )
 
+// A view with a retention drops the rows whose time column is older than that period. The limit is
+// called the horizon. It depends only on the topic and the checkpoint, so all instances have the
+// same rows.
+
 const (
 	// The horizon moves in steps of the retention divided by stepsPerPeriod. Each step scans the view.
 	stepsPerPeriod = 10

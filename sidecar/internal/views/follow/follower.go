@@ -17,11 +17,15 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/views/snapshots"
 )
 
+// This file has the loop of a view. For each new commit of the job, it brings the local copy of the
+// topic (the replica) to that checkpoint's end offsets (the cut), and publishes the result. If the
+// copy cannot get there, it loads a new one.
+
 // The pause after a failure grows to maxRetry, or to maxReload if the whole topic must be read again.
 const minRetry, maxRetry, maxReload = 100 * time.Millisecond, 5 * time.Second, 5 * time.Minute
 
 // applyCost is about how many records can be loaded in the time that one takes to be applied to a
-// large index, which needs a read of the former row.
+// large index, which needs a read of the old row.
 const applyCost = 5
 
 // waitingError is a reason for which only a later checkpoint can be served.
@@ -182,6 +186,8 @@ func (f *follower) publish(ctx context.Context, cut commits.Cut) (err error) {
 	return nil
 }
 
+// cutOf returns the end offsets of the view's topic at the latest known commit. It fails with a
+// waitingError if that commit cannot be served.
 func (f *follower) cutOf(known *commits.State) (commits.Cut, error) {
 	if known.Commit == nil {
 		return commits.Cut{}, waitingError{known.Err}
@@ -196,8 +202,9 @@ func (f *follower) cutOf(known *commits.State) (commits.Cut, error) {
 	return cut, nil
 }
 
-// readsOn reports whether the replica can reach the cut, and a new one would not do so sooner.
-// A backlog that may fit the changelog is always applied, so that streams go on.
+// readsOn reports whether the current replica should read on to the cut. It should not if it cannot
+// reach the cut, or if loading a new one would be faster. A backlog that may fit into the changelog
+// is always applied, so that clients who follow the view miss no change.
 func (f *follower) readsOn(ctx context.Context, cut commits.Cut) bool {
 	r := f.replica
 	backlog := cut.Position() - r.position()

@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/views/commits"
 )
 
+// Kafka may remove records before a view has read them. If compaction has replaced a row by a later
+// one, or removed a tombstone, the view would not match its checkpoint. This file detects such gaps
+// in the offsets, and decides whether the view may be served; see Compaction in doc.go.
+
 const (
 	// quickLoad is the duration up to which a load does not check the retention of tombstones.
 	quickLoad = time.Minute

@@ -10,14 +10,15 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/views/commits"
 )
 
+// Each transaction leaves a commit marker in every partition, also in those without new rows. In a
+// quiet partition, retention can thus move the start of the log beyond the last record that the
+// view has read. That looks like lost records. So the view reads those markers in time, and
+// remembers that their offsets held nothing else.
+
 // A replica reads the markers once in markerPoll, within markerTimeout. A commit waits meanwhile.
 const markerPoll, markerTimeout = 5 * time.Second, time.Second
 
-// markers describes the offsets after a replica's position that hold no record for it.
-//
-// A cut ends after the last record of a partition, but each transaction leaves a marker in every
-// partition. So the log of a quiet partition can come to start after the cut, although the replica
-// has read all of its records.
+// markers describes the offsets after a replica's position that are known to hold no record for it.
 type markers struct {
 	// ends has the end of those offsets in each partition. A read does not skip to it, because a log
 	// that loses its end uses the offsets again.

@@ -28,8 +28,8 @@ const batchRows = 16 << 10
 // registryTimeout is the time after which a view reports that it waits for a schema.
 const registryTimeout = 30 * time.Second
 
-// replica is an index with the offsets up to which it has a topic. A read that fails can be
-// repeated, also for a later cut.
+// replica is the local copy of a view's topic: an index of its rows, and the offsets up to which it
+// has read. A read that fails can be repeated, also for a later checkpoint.
 type replica struct {
 	view    *View
 	client  *scan.Client
@@ -146,7 +146,8 @@ func (r *replica) noteLoaded(position, target int64) {
 	r.view.setLoaded(float64(position-skipped) / float64(max(target-skipped, 1)))
 }
 
-// decodeAll moves the replica behind records. The caller must apply the writes, also after an error.
+// decodeAll decodes records, and advances the replica's offsets past them. The caller must apply
+// the writes, also after an error.
 func (r *replica) decodeAll(ctx context.Context, records []*scan.Record) ([]index.Write, error) {
 	decoding, cancel := context.WithTimeout(ctx, registryTimeout)
 	defer cancel()
@@ -212,7 +213,7 @@ func (r *replica) skip(fetched *scan.Record, cause error) {
 	r.malformed++
 }
 
-// incomplete returns Version.Incomplete.
+// incomplete returns the reasons why the rows may differ from the job's results, or "".
 func (r *replica) incomplete(cut commits.Cut, revisions []string, kept topicRetention) string {
 	const remedy = "give the view a new topic with cleanup.policy=compact, and check with weir plan that it is filled"
 	var reasons []string

@@ -14,6 +14,9 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/views/snapshots"
 )
 
+// Reading a long topic from its start is slow, so a new replica begins with a stored snapshot of
+// the view if one fits. doc.go lists the conditions, and saver.go writes the snapshots.
+
 // commitWait is how long a load waits to learn of the commit from which its snapshot was made.
 const commitWait = 3 * time.Second
 
@@ -23,10 +26,11 @@ type snapshotError struct {
 	snapshot *snapshots.Info
 }
 
-// snapshotName returns snapshots.Info.View.
+// snapshotName returns the name under which the snapshots of a view are stored.
 func snapshotName(def *viewdef.View) string { return snapshots.Digest(def.Name, def.Topic) }
 
-// snapshotScope returns snapshots.Info.Scope, or "" if offsets do not identify the rows of the cut.
+// snapshotScope returns a digest of everything that must be unchanged for a snapshot to be valid.
+// It returns "" if offsets do not determine the rows, so that no snapshot may be used.
 func snapshotScope(def *viewdef.View, cut commits.Cut) string {
 	if cut.TopicID.IsZero() || cut.Rekeyed {
 		return ""

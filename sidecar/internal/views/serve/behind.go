@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/views/follow"
 )
 
+// Every instance serves every view. If one lags, as when it has lost its connection to Kafka, a
+// client is better off with another. This file detects that, and asks the clients that can fail
+// over to move on.
+
 const (
 	// behindAfter is the delay from which an instance sends its clients to the others.
 	behindAfter = 3 * time.Second
@@ -26,8 +30,9 @@ func (s *Server) shouldLeave(q *request, v *follow.Version) bool {
 	return behind && viewhttp.FailsOver(q.Request) && !known.Commit.Cut(q.view.Schema.View).Mixed
 }
 
-// awaitReply is await for a single reply. An instance that is behind still answers, because the others
-// may be no better. It asks the client to send the next request elsewhere.
+// awaitReply waits for a version that satisfies q, for a request with a single reply. An instance
+// that lags still answers, because the others may be no better. It asks the client to send the next
+// request elsewhere.
 func (s *Server) awaitReply(w http.ResponseWriter, q *request) (answer, error) {
 	a, err := s.await(q)
 	if err != nil || !s.shouldLeave(q, a.Version) {

@@ -12,6 +12,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A client that has just produced a record can read its own write with the parameter
+// after=TOPIC:PARTITION:OFFSET. The reply then waits for a checkpoint that includes that record.
+// This file parses the parameter, and compares it with the positions of a checkpoint.
+
 // The name of a topic in another cluster has a colon too.
 var offsetForm = regexp.MustCompile(`^(.{1,512}):(\d{1,9}):(\d{1,18})$`)
 
@@ -71,8 +75,8 @@ func topicOf(name string, inputs []viewdef.Input) string {
 	return name
 }
 
-// passedBy reports whether each source that reads the record for the view is beyond it. delay is
-// the Input.Delay of any of them.
+// passedBy reports whether each source that reads the record for the view is beyond it. delay,
+// unless it is empty, says why the record's effect may still be missing from the view.
 func (o *inputOffset) passedBy(positions []record.Position) (passed bool, delay string) {
 	for _, in := range o.inputs {
 		i := slices.IndexFunc(positions, func(p record.Position) bool {

@@ -42,7 +42,7 @@ type Options struct {
 	// Memory is memory.limit, and Files is the limit of open files. Zero means none.
 	Memory int64
 	Files  int
-	// Revisions returns that of follow.Options.
+	// Revisions returns the revisions that a checkpoint of this instance's pipeline can have.
 	Revisions func() []string
 	// Ledger is the name of the job's ledger topic.
 	Ledger       string
@@ -51,7 +51,7 @@ type Options struct {
 	NewDirectory func() (index.Directory, error)
 	Snapshots    follow.Snapshots
 	Logger       *slog.Logger
-	// markerTimeout is that of follow.Options. Only tests set it.
+	// markerTimeout limits a view's read of transaction markers, unless it is 0. Only tests set it.
 	markerTimeout time.Duration
 }
 
@@ -67,7 +67,7 @@ type Server struct {
 	followers        sync.WaitGroup
 	// started counts the views that have a follower.
 	started atomic.Int64
-	// hinted is when a reply last had the field behind, or nil.
+	// hinted is when a reply last asked its client to use another instance, or nil; see behind.go.
 	hinted atomic.Pointer[time.Time]
 
 	limits

@@ -9,13 +9,20 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/views/follow"
 )
 
+// The reply with a page of a list, and each checkpoint event of a stream, has a token. The client
+// sends it back to continue, perhaps to another instance. The token holds all that is needed for
+// that, so the server keeps no state for a client.
+
 // tokenVersion must rise if the meaning of a token or the encoding of package sortkey changes.
 const tokenVersion = 1
 
-// token lets a client continue a list or a stream on any instance.
+// token is the content of such a token. It embeds the checkpoint of its reply, which the next reply
+// must have reached.
 type token struct {
 	floor
-	// Scope is a digest of all that gives Start, Position and Horizon their meaning.
+	// Scope is a digest of the view's definition and the request's filters. The other fields are
+	// valid only while it stays the same. Start is the index key at which the next page begins.
+	// Position and Horizon identify the rows that a stream has sent; see follow.Mark.
 	Scope    string `json:"s"`
 	Start    []byte `json:"k,omitempty"`
 	Position int64  `json:"p,omitempty"`
@@ -31,7 +38,8 @@ func (t token) encode() string {
 	return base64.RawURLEncoding.EncodeToString(text)
 }
 
-// parseToken returns the zero token for an empty text. The request then waits for its checkpoint.
+// parseToken decodes a token, and makes the request wait for that token's checkpoint. It returns
+// the zero token for an empty text. name is that of the parameter, for errors.
 func (q *request) parseToken(name, text string) (t token, err error) {
 	if text == "" {
 		return t, nil

@@ -6,6 +6,11 @@ import (
 	"github.com/weirstream/weir/internal/formats/rowpattern"
 )
 
+// A pattern such as A B+ C is a list of steps, each a variable with a quantifier. A run is a
+// partial match: it has reached some step, and taken some records there. This file derives what
+// each step needs to decide whether a run is complete, and where the search continues after a
+// match.
+
 // patternStep is a step with facts about the rest of the pattern.
 type patternStep struct {
 	rowpattern.Step
@@ -49,7 +54,9 @@ const pastLast, toNext, toFirst, toLast = "past_last", "to_next", "to_first", "t
 // skip tells where the search continues after a match.
 type skip struct{ strategy, variable string }
 
-// resume returns run.resume after variable has taken the record with a number.
+// resume returns the number of the record at which the search would continue if the run became a
+// match, or 0 if it has no such record yet. It is called when variable has taken the record with
+// the given number. before is the previous result.
 func (s skip) resume(before, number int64, variable string) int64 {
 	switch {
 	case s.strategy == pastLast:
