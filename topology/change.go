@@ -134,8 +134,7 @@ func RemovedArrivalSteps(before, now *Blueprint) []string {
 func LosesQueue(t *Transition) bool { return waiting.LosesQueue(migrate.Decision(t)) }
 
 // Forwards reports whether records that wait in the stored state of t must be sent on to another
-// step or topic, because the edit has removed the wait. They become in-flight records; see
-// [Plan.Forward].
+// step or topic. They become in-flight records; see [Plan.Forward].
 func Forwards(t *Transition) bool { return migrate.Forwards(t) }
 
 // Forward calls emit with those records and their target, oldest first. They are valid during that

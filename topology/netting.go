@@ -34,8 +34,8 @@ func WithoutMerging(g *Graph) *Graph {
 	return &with
 }
 
-// WithEveryUpdate returns a copy of g in which no sink writes net changes unless it asks for them.
-// Apply it to the result of GraphFor.
+// WithEveryUpdate returns a copy of g in which no result waits for a checkpoint, unless emit asks
+// for that. Apply it to the result of GraphFor.
 func WithEveryUpdate(g *Graph) *Graph {
 	with := *g
 	with.compiled = g.nodes()

@@ -7,9 +7,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
 
-// A checkpoint can hold in-flight records that wait for a service. After an edit, the step that
-// would get them may be gone. The job can then read the input records that caused them from Kafka
-// again. The functions of this file let a restore arrange that.
+// The checkpoints of a job that calls a service often hold in-flight records. After an edit, the
+// step that would get them may be gone. The job can then read the input records that caused them
+// from Kafka again. The functions of this file let a restore arrange that.
 
 // FormerPrefix turns the name of a destination into one that no plan has.
 const FormerPrefix = inflight.FormerPrefix

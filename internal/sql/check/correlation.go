@@ -12,6 +12,11 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// A correlated subquery reads a column of the query around it, as in (SELECT MAX(price) FROM bids b
+// WHERE b.item = i.id). A job cannot run it once for each outer row. It computes the subquery for
+// all values of b.item at once, with a GROUP BY, and joins the results. This file makes that
+// rewrite. An equality such as b.item = i.id is called a link.
+
 // correlation has the rows of a subquery for all rows of the enclosing query. Those of one
 // enclosing row are the rows of in that meet the conditions.
 type correlation struct {
@@ -86,7 +91,7 @@ func (s *subquery) links(rows correlation) (links []link, others []*syntax.Expr)
 // isUnique reports whether the links of rows cover their unique key.
 func (s *subquery) isUnique(rows correlation) bool { return len(s.openParts(rows)) == 0 }
 
-// OpenParts returns the parts of the unique key of rows that no link covers.
+// openParts returns the parts of the unique key of rows that no link covers.
 func (s *subquery) openParts(rows correlation) []relation.Column {
 	links, _ := s.links(rows)
 	var values []*expr.Expr

@@ -87,7 +87,8 @@ func tryQuery(c *checker, name string, s *syntax.Select) *relation.Relation {
 	return r
 }
 
-// withColumnsOf is expandAs for the result r of the query.
+// withColumnsOf returns def with the columns of r, the result of its query, and the INSERT that
+// fills the table.
 func withColumnsOf(c *checker, r *relation.Relation, def syntax.CreateTable) (*syntax.CreateTable, *syntax.Insert) {
 	insert := &syntax.Insert{Table: def.Name, Query: def.Query}
 	declared := slices.Clone(def.Columns)

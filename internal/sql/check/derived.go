@@ -66,7 +66,7 @@ func (t *derivedTable) add(e *syntax.Expr) *syntax.Expr {
 	return syntax.ColumnAt(e.Pos, t.qualifier, t.names[bound.Text])
 }
 
-// addAs is add with a given name.
+// addAs selects e under the given name, and returns a reference to it.
 func (t *derivedTable) addAs(e *syntax.Expr, name string) *syntax.Expr {
 	if len(t.items) <= clause.MaxColumns { // beyond that, the query is refused
 		name = t.taken.Claim(name)
@@ -187,7 +187,8 @@ func (l *selectList) named(e *syntax.Expr) *syntax.Expr {
 	return nil
 }
 
-// byAlias is named where a column hides an alias.
+// byAlias returns the item whose alias is e, or nil. If the input has a column of that name, the
+// column wins, and the result is e.
 func (l *selectList) byAlias(e *syntax.Expr) *syntax.Expr {
 	if syntax.IsColumnName(e) && l.names.Knows(e) {
 		return e

@@ -24,7 +24,8 @@ type enclosing struct {
 	earlier int
 	// filtered is true once WHERE has been joined.
 	filtered bool
-	// ReadIf is the entry of branches for the subquery that is being joined.
+	// readIf has the conditions under which the value of the subquery that is being joined is read.
+	// branches has them for all subqueries; see subquery_guards.go.
 	readIf   []*syntax.Expr
 	branches branchConditions
 }
@@ -35,7 +36,8 @@ func newEnclosing(c *checker, q clause.Context) *enclosing {
 	}
 }
 
-// withSubqueries is checker.block for such a query, once its WITH is declared.
+// withSubqueries checks a query that has subqueries in its expressions. Its WITH must be declared
+// already.
 func withSubqueries(c *checker, q clause.Context, s *syntax.Select) *relation.Relation {
 	o := newEnclosing(c, q)
 	if joinsBeforeGroups(s) { // a join needs a row for each window of HOP

@@ -15,7 +15,11 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// input returns nil after an error.
+// This file checks the entries of FROM: tables, views, subqueries and set operations. from_join.go
+// has the joins.
+
+// input checks an entry of FROM, and returns its rows with the names of their columns. It returns
+// nil after an error.
 func (c *checker) input(q clause.Context, f *syntax.From) (in *clause.Input) {
 	switch {
 	case c.checked[f] != nil:
@@ -38,7 +42,8 @@ func (c *checker) input(q clause.Context, f *syntax.From) (in *clause.Input) {
 	return in
 }
 
-// joinedInput is checker.input for a join.
+// joinedInput checks a join in FROM. For a whole FROM of a job, it also handles the other orders of
+// its joins; see product_on.go.
 func joinedInput(c *checker, q clause.Context, def *syntax.Join) *clause.Input {
 	mayReorder := !q.Joined && !c.RunsOnce
 	var moved []*syntax.Expr
@@ -63,7 +68,7 @@ func joinedInput(c *checker, q clause.Context, def *syntax.Join) *clause.Input {
 	return in
 }
 
-// single is input for a table, a view or a subquery.
+// single checks a table, a view or a subquery in FROM, with its window or its MATCH_RECOGNIZE.
 func (c *checker) single(q clause.Context, f *syntax.From) *clause.Input {
 	if f.Recognize != nil {
 		return patterns.Check(c.Builder, q, f, ranks.Complete(c.Builder, c.tables.ScanOf(c.relation(q.Name, f))))

@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
+// A materialized view with a topic stands for three statements: a view, an upsert table with the
+// view's columns, and an INSERT from the one into the other. This file makes the last two, and
+// warns of a materialized view that the job would never compute.
+
 // createView checks CREATE VIEW.
 func createView(c *checker, v *syntax.View) {
 	start := progressOf(c)

@@ -10,8 +10,13 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// sortOutside checks a query with syntax.Select.SortsRanked. Its subquery also selects the values that
-// only ORDER BY reads, and the result leaves them out.
+// A query can have a rank such as ROW_NUMBER, and also an ORDER BY of its own. Those are two steps,
+// so the parser has wrapped the query in another one that only sorts (syntax.Select.SortsRanked).
+// The ORDER BY may still read columns that the inner query does not select, and this file passes
+// them on.
+
+// sortOutside checks such a wrapped query. The inner query also selects the values that only ORDER
+// BY reads, and the result leaves them out.
 func sortOutside(c *checker, name string, s *syntax.Select) *relation.Relation {
 	written := s.From.Query
 	inner := *written

@@ -14,6 +14,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// over_join.go computes some calls with OVER by a join. This file groups those calls by their
+// frames, and builds one join for each frame. over_pair.go has its conditions.
+
 // joinsFrame reports whether a join can compute the call e with OVER. It cannot tell equal rows apart,
 // so the result must depend only on the values of PARTITION BY and ORDER BY.
 func joinsFrame(e *syntax.Expr) bool {

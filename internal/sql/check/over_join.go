@@ -24,7 +24,7 @@ type overJoins struct {
 	ranksAll bool
 }
 
-// withWindowCalls is selectFrom for a query that may have calls with OVER.
+// withWindowCalls checks a query that may have calls with OVER, once its FROM is checked as in.
 func withWindowCalls(c *checker, q clause.Context, s *syntax.Select, in *clause.Input) *relation.Relation {
 	j := overJoins{c: c, q: q, def: *s, in: c.checked.open(c.checked.from(in), in.Where)}
 	j.def.With, j.def.From, j.def.Where = nil, c.checked.from(j.in), in.Where

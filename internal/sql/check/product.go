@@ -43,7 +43,7 @@ func (o *JoinOrder) add(chain []*syntax.Join, added catalog.JoinRange) {
 	}
 }
 
-// factor is an input of a product.
+// factor is one of the inputs that such a FROM lists.
 type factor struct {
 	*clause.Input
 	at syntax.Pos
@@ -69,7 +69,8 @@ func isPlainInner(def *syntax.Join) bool {
 		def.Right.Unnest == nil && def.Right.AsOf == nil && !def.Lateral
 }
 
-// joinProduct is checker.join for the result of crossJoins.
+// joinProduct checks a series of joins without conditions, as crossJoins returns it. The conditions
+// come from WHERE.
 func joinProduct(c *checker, q clause.Context, chain []*syntax.Join) *clause.Input {
 	p := product{c: c, q: q}
 	q.Joined = true

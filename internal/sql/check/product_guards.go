@@ -11,10 +11,13 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// A guard is a condition that drops the rows for which another expression would fail. It must still do
-// so after it has moved from ON to WHERE.
+// A guard is a condition that drops the rows for which another expression would fail, as b.n <> 0
+// does for a.x / b.n. To reorder joins, product_on.go moves their conditions from ON to WHERE. This
+// file keeps the guards in front there, and rules out the orders in which a guard would come too
+// late.
 
-// mayFail also counts an expression that cannot be checked on trial, such as a subquery.
+// mayFail reports whether e can fail for some row. An expression that cannot be checked by itself,
+// such as a subquery, counts too.
 func mayFail(e *expr.Expr) bool { return e.Has(expr.HasError) || e.CanFail() }
 
 func trialConjuncts(e *syntax.Expr, names *clause.Scope) []*expr.Expr {

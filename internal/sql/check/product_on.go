@@ -10,8 +10,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// An edit can rewrite a reordered product with JOIN and ON. To continue in its stored order, the job
-// turns those joins back into a product.
+// A FROM with commas, called a product, may run in another order than it is written; see
+// product.go. Suppose that the user later rewrites it with JOIN and ON. The job's state still has
+// that other order. To continue, the job moves the conditions back to WHERE, and reorders the joins
+// as before. This file finds the joins for which that is possible.
 
 // joinsBeforeWhere returns the joins with which def ends, from left to right. None of them pads its
 // left side with nulls, so WHERE can check the condition of each inner one.
@@ -74,8 +76,8 @@ func forTrials(names *clause.Scope) *clause.Scope {
 	return &trial
 }
 
-// findOrders is findProducts for the first n of the remaining joins, which are inner ones. The stored
-// product may have ended at any of them.
+// findOrders notes the other orders of the first n joins of rest, which are inner ones. The product
+// of an earlier version of the script may have ended at any of them.
 func (p product) findOrders(rest []*syntax.Join, n int, from *clause.Input) {
 	chain := rest[:n]
 	p.factors = []*factor{{Input: p.c.sides[chain[0].Left]}}

@@ -21,7 +21,8 @@ func (c *checker) query(name string, s *syntax.Select) *relation.Relation {
 	return ranks.Complete(c.Builder, c.block(name, s))
 }
 
-// block is query without the limit of ORDER BY or ROW_NUMBER. With those, the result has a numbering.
+// block checks a SELECT without applying the limit of its ORDER BY or ROW_NUMBER. If it has one of
+// those, the result has a Numbering, and its reader supplies the limit; see package ranks.
 func (c *checker) block(name string, s *syntax.Select) *relation.Relation {
 	if s.SortsRanked {
 		return sortOutside(c, name, s)
@@ -56,7 +57,7 @@ func (c *checker) block(name string, s *syntax.Select) *relation.Relation {
 	return selectFrom(c, q, s, in)
 }
 
-// selectFrom is block once FROM is checked.
+// selectFrom checks the clauses of s after FROM, whose result is in.
 func selectFrom(c *checker, q clause.Context, s *syntax.Select, in *clause.Input) *relation.Relation {
 	if in.SessionRows != nil {
 		return overSessions(c, q, s, in)
@@ -64,7 +65,8 @@ func selectFrom(c *checker, q clause.Context, s *syntax.Select, in *clause.Input
 	return c.selectOver(q, s, in)
 }
 
-// selectOver is selectFrom for one form of the sessions of in, if it has any.
+// selectOver checks the SELECT list, WHERE, GROUP BY, HAVING and ORDER BY of s over in. If in has
+// sessions, the caller has chosen how they are computed; see sessions.go.
 func (c *checker) selectOver(q clause.Context, s *syntax.Select, in *clause.Input) *relation.Relation {
 	name, previously := q.Name, q.Previously
 	if !windows.InGroupBy(c.Builder, q, in, s) {

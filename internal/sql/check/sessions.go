@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
+// A SESSION window can run in two ways. If the query groups by the session, an aggregate computes
+// it, and stores no rows. Otherwise each row is stored until its session closes, and is then
+// emitted with the bounds. This file tries the first way, and falls back on the second.
+
 // withSessionRows returns in with its sessions computed for each row. It returns nil after an error.
 func withSessionRows(in *clause.Input) *clause.Input {
 	if in.SessionRows == nil {
@@ -26,7 +30,8 @@ func withSessionRows(in *clause.Input) *clause.Input {
 	return &clause.Input{Relation: rows.Relation, Names: clause.ScopeOf(columns), Alias: in.Alias, Where: in.Where}
 }
 
-// overSessions is checker.selectOver for an input with sessions. It prefers their Group.
+// overSessions checks a query whose input has sessions. It uses the stored rows only if the query
+// is not valid as a GROUP BY over the sessions.
 func overSessions(c *checker, q clause.Context, s *syntax.Select, in *clause.Input) *relation.Relation {
 	perRow := func() *relation.Relation {
 		if rows := withSessionRows(in); rows != nil {
@@ -48,8 +53,8 @@ func overSessions(c *checker, q clause.Context, s *syntax.Select, in *clause.Inp
 	return r
 }
 
-// sharedRows returns Relation.SessionRows or Numbering.ByJoin for view.
-// All its readers get one result of check.
+// sharedRows returns a function that builds another variant of view on demand, by calling check. It
+// caches the result, so that all readers share the same steps.
 func sharedRows(c *checker, view *relation.Relation, check func() *relation.Relation) func() *relation.Relation {
 	var shared *relation.Relation
 	var warnings []syntax.Error

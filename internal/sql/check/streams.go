@@ -9,6 +9,15 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
+// Some steps can be planned in two forms. In the first, a join or a ranking gives a table whose
+// rows change. In the second, it relies on what the planner has inferred about the times, and gives
+// a stream. Released jobs have the first form, so a statement takes the second only if it is not
+// valid otherwise. If neither is valid, costly fallbacks are allowed, such as OVER by a join.
+//
+// This file checks a statement again for each of those choices. clause.StreamForms has the
+// switches.
+
+// declaredView is what is needed to check a view again in the second form.
 type declaredView struct {
 	definition *syntax.View
 	visible    []binding
@@ -57,7 +66,8 @@ func inEitherForm[T any](c *checker, check func() *T) (result *T, second bool) {
 	return result, second
 }
 
-// withFewestFallbacks is inFirstValidForm, but prefers the second form if that saves a fallback.
+// withFewestFallbacks checks a statement in both forms, and takes the second if it is valid and
+// needs fewer fallbacks. Otherwise it takes the first valid form.
 func withFewestFallbacks[T any](c *checker, check func() *T) (result *T, second bool) {
 	start := progressOf(c)
 	c.Forms.Fallbacks = 0
@@ -72,7 +82,8 @@ func withFewestFallbacks[T any](c *checker, check func() *T) (result *T, second 
 	return inFirstValidForm(c, check)
 }
 
-// inFirstValidForm is inEitherForm for one value of StreamForms.Lenient.
+// inFirstValidForm checks a statement in the first form, and after an error in the second. It
+// reports whether the result has the second form.
 func inFirstValidForm[T any](c *checker, check func() *T) (result *T, second bool) {
 	start := progressOf(c)
 	first := check()

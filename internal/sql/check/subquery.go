@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// A subquery in an expression becomes a join with the input of the query around it; see
+// enclosing.go. This file checks the subquery itself, and separates the conditions that read the
+// enclosing query from the others. subquery_value.go then builds the joins that give its value.
+
 // subquery is a query in an expression.
 type subquery struct {
 	outer *enclosing
@@ -40,7 +44,8 @@ func openSubquery(o *enclosing, e *syntax.Expr) *subquery {
 	return s
 }
 
-// readSubquery is openSubquery for any number of columns. alias may be empty.
+// readSubquery checks the query of e, which may have any number of columns. alias may be empty. It
+// returns nil after an error.
 func readSubquery(o *enclosing, e *syntax.Expr, alias string) *subquery {
 	c := o.c
 	s := &subquery{outer: o, expr: e, alias: cmp.Or(alias, firstAlias(e.Query.From))}
@@ -161,7 +166,7 @@ func (s *subquery) effectiveOrder(order *syntax.Order) *syntax.Order {
 	return nil
 }
 
-// readIndependent is read for a query whose rows are the same for all enclosing rows.
+// readIndependent checks a subquery whose rows are the same for all enclosing rows.
 func (s *subquery) readIndependent(def syntax.Select, in *clause.Input) {
 	t := newDerivedTable(s.outer.c, in.Names)
 	s.rows = (correlation{at: s.expr.Pos, table: t, in: s.derive("", t, def, in)})
@@ -224,7 +229,7 @@ func distinctByGroups(s *syntax.Select) *syntax.Select {
 	return &grouped
 }
 
-// selecting returns the rewriter that moves the subquery's own columns into t. With PerRow, nested
+// selecting returns the rewriter that moves the subquery's own columns into t. With perRow, nested
 // subqueries move too. Otherwise only those in aggregates do, and the others follow the groups.
 func (s *subquery) selecting(t *derivedTable, isOuter func(*syntax.Expr) bool, perRow bool) syntax.Rewriter {
 	isOwn := func(e *syntax.Expr) bool { return syntax.IsColumnName(e) && !isOuter(e) }

@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
+// A subquery is joined for every row, even where OR or CASE would never read its value. An error in
+// that join, such as a division by zero, must not count for those rows. This file finds the
+// conditions under which each subquery is read, and gives them to its join.
+
 // branchConditions has, for each subquery, the conditions under which its value is read. For
 // n = 0 OR 7 / n IN (SELECT ...), that is the condition that n = 0 is not true.
 type branchConditions map[*syntax.Select][]*syntax.Expr

@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// This file computes the value of a scalar subquery, EXISTS, IN, ANY or ALL. Each becomes a left
+// join with an aggregate of the subquery's rows, and an expression over the joined columns. EXISTS,
+// for example, becomes the test that MAX(1) is not null.
+
 func (s *subquery) call(name string, args ...*syntax.Expr) *syntax.Expr {
 	return syntax.CallAt(s.expr.Pos, name, args...)
 }
@@ -43,7 +47,8 @@ func (s *subquery) comparisons() (all []*syntax.Expr) {
 	return all
 }
 
-// scalar counts the rows, unless a unique key rules out a second one.
+// scalar returns the value of a scalar subquery. It also counts the rows, because a second one is
+// an error, unless a unique key rules that out.
 func (s *subquery) scalar() *syntax.Expr {
 	value := s.rows.values[0]
 	if s.isUnique(s.rows) {
@@ -83,7 +88,7 @@ func (s *subquery) selectsOneRow() bool {
 	})
 }
 
-// IsFixed reports whether a WHERE equates a part of the unique key of r with a constant.
+// isFixed reports whether a WHERE equates a part of the unique key of r with a constant.
 func isFixed(b *bind.Binder, r *relation.Relation, part relation.Column) bool {
 	q := r.Query
 	i := r.Key.Index(part)

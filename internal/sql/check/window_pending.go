@@ -7,8 +7,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/relation"
 )
 
-// A single row does not tell the bounds of some windows, such as sessions. A view or a subquery that
-// merely selects and filters their rows has no steps. The query that groups it takes its place.
+// A single row does not tell the bounds of some windows, such as sessions. A view or a subquery
+// that merely selects and filters their rows therefore gets no operators of its own. Its window
+// stays pending, and the query that groups its rows takes over its columns and its filter.
 // sessions.go serves the other readers of a session.
 
 // resume returns the input of a query with a pending window, with the columns of that query.

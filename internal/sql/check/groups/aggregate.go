@@ -84,7 +84,8 @@ func (g *grouping) edgeOfRows(field string, e, value *expr.Expr) *expr.Expr {
 	return g.Apply(e.Pos, "ITEM", g.store(field, e.Name, pair, pair.Type, e.Pos), expr.StringLiteral("v"))
 }
 
-// percentile is store for the call e of percentileAt.
+// percentile stores the aggregate for the call e of a percentile, with its fraction, and returns
+// the expression that reads it.
 func (g *grouping) percentile(field string, e, arg *expr.Expr) *expr.Expr {
 	read := g.store(field, e.Name, arg, e.Type, e.Pos)
 

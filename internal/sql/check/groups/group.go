@@ -117,8 +117,9 @@ func ByKeys(b *clause.Builder, r *relation.Relation, in *clause.Input, keys []*e
 	b.Project(r, append(available, r.Key...))
 }
 
-// saveInputs sets Inputs if an aggregate reads the key of its input record. The operator replaces
-// that key by the key of the group before it computes the arguments. Retime does so with the timestamp.
+// saveInputs adds a map before the aggregate if an argument reads the key or the timestamp of the
+// input record. The group replaces that key before it computes the arguments, and Retime replaces
+// the timestamp. The map computes those values first, as Group.Inputs.
 func saveInputs(g *relation.Group) {
 	needsKey := func(a relation.Aggregate) bool { return a.Argument != nil && expr.ReadsKey(a.Argument) }
 	if g.Retime == nil && !slices.ContainsFunc(g.Aggregates, needsKey) {
@@ -144,7 +145,7 @@ func saveInputs(g *relation.Group) {
 	}
 }
 
-// relation.WindowColumns makes the bounds of w available, and returns them.
+// windowColumns makes the bounds of w available, and returns them.
 func (g *grouping) windowColumns(w *eventtime.Window) []relation.Column {
 	from, to := expr.Stored(w.Start, expr.Field, "window_start"), expr.Stored(w.End, expr.Field, "window_end")
 	g.reads[w.Start.Text], g.reads[w.End.Text], g.reads[w.Time.Text] = w.FromInstants(from, to)

@@ -37,7 +37,8 @@ func periodOf(b *bind.Binder, w *eventtime.Window, at syntax.Pos, time *expr.Exp
 	return b.Apply(at, "WINDOW_START", time, expr.IntLiteral(w.Size), expr.IntLiteral(w.Offset))
 }
 
-// eachStep is eachWindow for CUMULATE.
+// eachStep returns the step that copies a record into each CUMULATE window that contains it, and
+// makes the bounds of w read the copy.
 func eachStep(b *bind.Binder, w *eventtime.Window, at syntax.Pos) *relation.Unnest {
 	ends := b.Apply(at, "CUMULATE_ENDS", w.Of, expr.IntLiteral(w.Size), expr.IntLiteral(w.Offset),
 		expr.IntLiteral(w.Every))

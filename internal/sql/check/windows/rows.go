@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
+// A window usually runs inside an aggregate. That is not possible over rows that change, or for the
+// single rows of a session. A step of its own then stores each row until its windows close, and
+// emits it with their bounds. This file builds that step.
+
 // windowRows returns the columns of in followed by the bounds of w, or nil after an error. where
 // precedes the window, and may be nil.
 func windowRows(

@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
+// A window over rows that change must know the event time at which each row appears, so that it can
+// tell when no further change will fall into it. This file finds the columns that are tied to that
+// time, and how long such a window waits.
+
 // rowTime returns the timing of e, an expression over changing rows. It reports an error unless that
 // is known.
 func rowTime(b *clause.Builder, e *expr.Expr, in *clause.Input) eventtime.Timing {
@@ -111,8 +115,9 @@ func followsWatermark(r *relation.Relation) bool {
 	return r.Recognize != nil || r.WindowRows != nil
 }
 
-// tableWait returns TableWindows.Wait. A window is open until the watermark reaches its end, and so
-// it takes the changes whose own times are up to the watermark's delay after that end.
+// tableWait returns how many milliseconds after its end a window over table still takes changes. A
+// window is open until the watermark reaches its end, and so it takes the changes whose own times
+// are up to the watermark's delay after that end.
 func tableWait(b *clause.Builder, w *eventtime.Window, table *relation.Relation) int64 {
 	wait := watermarkDelay(table)
 	if chosen := b.Session.WindowWait; chosen != nil {

@@ -24,7 +24,8 @@ func needsNoWatermark(b *clause.Builder, w *eventtime.Window, in *clause.Input) 
 	return !relation.TimingOf(w.By, columns).Known && b.Forms.FallBack()
 }
 
-// untimedRows is windowRows for such a window.
+// untimedRows returns the rows of in, once for each window of w that contains them, with the bounds
+// as columns.
 func untimedRows(
 	b *clause.Builder, q clause.Context, w eventtime.Window, in *clause.Input, where *syntax.Expr,
 ) *clause.Input {

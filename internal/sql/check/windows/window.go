@@ -85,7 +85,8 @@ func InFrom(b *clause.Builder, q clause.Context, call *syntax.Window, in *clause
 	return windowedStream(b, q, w, in)
 }
 
-// windowedStream is InFrom for a stream whose rows need not wait for their window.
+// windowedStream applies a window in FROM to a stream whose rows need not wait for their window. It
+// either copies each row into its windows, or leaves the window to the GROUP BY that follows.
 func windowedStream(b *clause.Builder, q clause.Context, w *eventtime.Window, in *clause.Input) *clause.Input {
 	call := w.Call
 	perRow := !w.OnlyGroups() && (q.Joined || !q.Grouped || b.Forms.Expanded[call] && b.Forms.Take())

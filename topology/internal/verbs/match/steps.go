@@ -54,8 +54,8 @@ const pastLast, toNext, toFirst, toLast = "past_last", "to_next", "to_first", "t
 // skip tells where the search continues after a match.
 type skip struct{ strategy, variable string }
 
-// resume returns the number of the record at which the search would continue if the run became a
-// match, or 0 if it has no such record yet. It is called when variable has taken the record with
+// resume returns the number of the earliest record that may start another match if this run becomes
+// one, or 0 if the run has no such record yet. It is called when variable has taken the record with
 // the given number. before is the previous result.
 func (s skip) resume(before, number int64, variable string) int64 {
 	switch {
