@@ -56,7 +56,8 @@ func (b bound) trim(records []record.Record) []record.Record {
 // exhausted reports whether the subtask has polled all records before the end of the partition.
 func (p *partition) exhausted() bool { return p.bound.excludes(p.stats.polled.Load()) }
 
-// caughtUpWithBound is CaughtUp for a partition with an end. No fetch is needed to prove that end.
+// caughtUpWithBound returns the current time if a partition that is read up to a fixed offset has
+// reached it, and zero otherwise. Unlike in CaughtUp, no fetch is needed as proof.
 func (l *Lane) caughtUpWithBound(p *partition) time.Time {
 	if p.exhausted() && !l.damaged {
 		return time.Now()

@@ -65,7 +65,7 @@ type partition struct {
 	lane   *Lane
 	start  record.Position
 	bound  bound
-	// skipped is the result of Options.Skipped.
+	// skipped has the offsets of the records to leave out.
 	skipped []int64
 	// progress and flow are shared between the holder and the subtask.
 	progress progress

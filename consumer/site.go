@@ -14,7 +14,7 @@ import (
 // of one cluster delays no leader change in another.
 type site struct {
 	cluster *kafka.Cluster
-	// id is record.Position.ClusterID.
+	// id is the ID of the Kafka cluster, which is stored with the positions of its topics.
 	id string
 	// sources has indexes in Options.Sources, and topics has their topics.
 	sources []int32

@@ -58,7 +58,7 @@ type assignment struct {
 	// before and of are the previous and the current member of each subtask. load is the number of
 	// subtasks of each member.
 	before, of, load []int
-	// costs is the result of restoreCosts.
+	// costs tells what it takes to restore each subtask at each member.
 	costs   [][]int
 	writers writers
 }

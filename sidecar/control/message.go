@@ -66,17 +66,21 @@ type Deploy struct {
 	CanonicalKeys []string `json:"canonical_keys,omitempty"`
 	// SecondForms is not used: each operator has one state form.
 	SecondForms []string `json:"second_forms,omitempty"`
-	// Features is topology.Plan.Features.
+	// Features has the optional forms of state that the plan uses; see topology.Plan.Features.
 	Features map[topology.StateFeature][]string `json:"features,omitempty"`
 	// FormerOutputs is for topology.Plan.SetFormerOutputs. Plan covers it.
 	FormerOutputs topology.Partitions `json:"former_outputs,omitempty"`
-	// StartingWatermarks is task.Options.StartingWatermarks. An empty map differs from none.
+	// StartingWatermarks has, by name, the watermarks at which added sources start. An empty map
+	// differs from none.
 	StartingWatermarks map[string]int64 `json:"starting_watermarks,omitzero"`
-	// Idleness is task.Options.Idleness. An instance that does not know this field counts from zero.
+	// Idleness tells how long each partition had been quiet at the restored checkpoint. An instance
+	// that does not know this field counts from zero.
 	Idleness []task.Idleness `json:"idleness,omitempty"`
-	// Cutoffs is task.Options.Cutoffs. An instance that does not know this field writes all windows.
+	// Cutoffs tells where the input of each operator with windows is incomplete. An instance that
+	// does not know this field writes all windows.
 	Cutoffs cutoff.ByOperator `json:"cutoffs,omitempty"`
-	// Backfill is topology.Plan.Backfill. Plan covers it, so a worker that ignores it refuses to run.
+	// Backfill describes the stored rows that go to new or changed readers. The digest in Plan
+	// covers it, so a worker that ignores it refuses to run.
 	Backfill *topology.Backfill `json:"backfill,omitempty"`
 	// Checkpoint is the checkpoint to restore, or 0. Manifest is the location of its manifest.
 	// Positions and States are its content.
@@ -88,7 +92,8 @@ type Deploy struct {
 	// "". Restoring is true if no checkpoint has been committed since that restore.
 	Savepoint string `json:"savepoint,omitempty"`
 	Restoring bool   `json:"restoring,omitempty"`
-	// Inherited is checkpoint.Written.Inherited.
+	// Inherited is true if an upsert topic had records before the job first wrote it, or if an edit
+	// has dropped state.
 	Inherited bool `json:"inherited,omitempty"`
 	// Seeks are the requests that the job has applied. The worker leaves out their skipped records.
 	Seeks []checkpoint.Seek `json:"seeks,omitempty"`
@@ -103,7 +108,8 @@ type Deploy struct {
 	// ReportIdle asks the subtasks to report when they are idle. An instance that does not know this
 	// field never does, and the job then takes every checkpoint.
 	ReportIdle bool `json:"report_idle,omitempty"`
-	// TailBytes is statestore.Options.TailBytes. A coordinator without a journal leaves it 0.
+	// TailBytes is the size up to which changes of the state go to the journal instead of being
+	// uploaded. A coordinator without a journal leaves it 0.
 	TailBytes int `json:"tail_bytes,omitempty"`
 	// Ends has the end offsets of a bounded run, by the names of the plan's sources.
 	Ends map[string][]int64 `json:"ends,omitempty"`
@@ -172,7 +178,8 @@ type End struct {
 	Drained bool `json:"drained,omitempty"`
 }
 
-// Idleness has task.Report.Idleness of all subtasks at the checkpoint whose manifest is Manifest.
+// Idleness tells how long the partitions of all subtasks had been quiet at the checkpoint whose
+// manifest is Manifest.
 type Idleness struct {
 	Manifest   string          `json:"manifest"`
 	Partitions []task.Idleness `json:"partitions,omitempty"`
@@ -192,7 +199,7 @@ type Services struct {
 
 // Outage is a service that an instance cannot reach.
 type Outage struct {
-	// Name and Call are those of topology.Service.
+	// Name is that of the operator, or SINK.deliver. Call is true if barriers wait for the replies.
 	Name string `json:"name"`
 	Call bool   `json:"call,omitempty"`
 	// Error is that of the last probe.
@@ -222,7 +229,8 @@ type Report struct {
 	Tallies map[string]checkpoint.Tally `json:",omitempty"`
 	// Lateness counts the subtask's records since its previous acknowledgement.
 	Lateness checkpoint.Lateness `json:",omitzero"`
-	// Redriven is that of checkpoint.Doubts.
+	// Redriven is true if a replay has left out a redriven record whose original is in another
+	// topic.
 	Redriven bool `json:",omitempty"`
 }
 

@@ -28,7 +28,8 @@ type RebuildOptions struct {
 	Accepted []string
 	// Since is the time before which no row is to change, or zero.
 	Since time.Time
-	// Exceptions is the result of topology.ReplayExceptions.
+	// Exceptions lists the parts of the pipeline whose final rows can change if they get the same
+	// input again.
 	Exceptions []topology.Exception
 	// ExceptionsWithout, unless it is nil, replaces Exceptions. A kept query then needs no consent.
 	ExceptionsWithout Exceptions

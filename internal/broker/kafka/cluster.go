@@ -207,7 +207,7 @@ func (c *Cluster) InSyncReplica(topic string, partition, broker int32) (addr str
 	return addr, ok
 }
 
-// Rack returns Options.Rack.
+// Rack returns the rack in which this client is configured to be, or "".
 func (c *Cluster) Rack() string { return c.opts.Rack }
 
 // ID is the id that the brokers have for their cluster, "" where they tell none.

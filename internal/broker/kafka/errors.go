@@ -122,7 +122,8 @@ func (c Class) String() string {
 	return [...]string{"ok", "retry", "refresh", "fenced", "witness", "stop"}[c]
 }
 
-// NameOfCode is CodeName for packages that do not import the Kafka client.
+// NameOfCode returns the name of a Kafka error code. It takes a plain number, so that the caller
+// need not import the Kafka client.
 func NameOfCode(code int16) string { return CodeName(sarama.KError(code)) }
 
 // CodeError returns the *Error for a code in a response of package wire.

@@ -41,7 +41,8 @@ func (c *Cluster) ListOffsets(
 	return c.listAll(ctx, parts, offsetQuery{at, isolation, Control})
 }
 
-// LastStable is ListOffsets for the last stable offsets, on connections that no other request delays.
+// LastStable returns the last stable offset of each partition. It asks on connections that no other
+// request delays.
 func (c *Cluster) LastStable(ctx context.Context, parts []TopicPartition) (map[TopicPartition]int64, error) {
 	return c.listAll(ctx, parts, offsetQuery{Latest, ReadCommitted, Ends})
 }

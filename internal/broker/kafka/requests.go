@@ -116,7 +116,8 @@ func AnyBroker[T any](ctx context.Context, c *Cluster, request func(*sarama.Brok
 	return anyConn(ctx, c, throughSarama(request))
 }
 
-// anyConn is AnyBroker for a request that needs the connection itself.
+// anyConn tries request on one broker after the other. Unlike AnyBroker, it passes the connection
+// itself.
 func anyConn[T any](ctx context.Context, c *Cluster, request func(*Conn) (T, error)) (T, error) {
 	return outlastRefusals(ctx, func() (T, error) { return tryEachBroker(ctx, c, request) })
 }

@@ -79,7 +79,8 @@ type Route struct {
 	Repeats bool
 	// Tombstones is true if the step needs a deletion for each scanned key that has no row here.
 	Tombstones bool
-	// Within is Sink.Within. It names an earlier step of the route.
+	// Within names an earlier step of the route, which all rows that the topic has so far have
+	// passed. See Sink.Within.
 	Within string
 	Guard  Guard
 	// Sink is the name of the sink that the step belongs to, or "".

@@ -39,7 +39,8 @@ func (i *Inventory) AddText(setting, path string) {
 // one, because bundles keep authorities that have expired or are being replaced.
 func (i *Inventory) AddTLS(section, ca, cert, key string) { i.AddStores(section, ca, cert, key, nil) }
 
-// AddStores is AddTLS for files that may be Java's stores.
+// AddStores adds the CA, certificate and key files of a section to the inventory. They may be PEM
+// files, or a Java truststore and keystore.
 func (i *Inventory) AddStores(section, ca, cert, key string, stores *Stores) {
 	if ca != "" {
 		source := Source{Setting: section + ".ca", Paths: []string{ca}, Stores: stores}

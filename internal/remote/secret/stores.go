@@ -39,7 +39,8 @@ func (s *Stores) OpenTruststore(path string, content []byte) ([]byte, error) {
 	return text, storeError(path, "truststore", err)
 }
 
-// OpenKeystore is OpenTruststore for a certificate chain and its key.
+// OpenKeystore converts a Java keystore to a certificate chain and its key in PEM. It returns any
+// other content as it is.
 func (s *Stores) OpenKeystore(path string, content []byte) ([]byte, error) {
 	if s == nil || !javastore.Is(content) {
 		return content, nil

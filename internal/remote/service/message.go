@@ -26,7 +26,8 @@ const (
 type Call struct {
 	// Operator is the name of the operator, or of the sink that delivers.
 	Operator string
-	// Checkpoint is destination.Batch.Checkpoint for a delivery. It is not sent if it is 0.
+	// Checkpoint is, for a sink, the checkpoint that has committed the last of the records, or a
+	// later one. It is not sent if it is 0.
 	Checkpoint record.CheckpointID
 	// Now is the wall clock. It is 0, and not sent, if timers run on event time.
 	Now int64

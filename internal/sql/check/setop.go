@@ -50,7 +50,7 @@ func (s setOperation) check(name string, branches []*syntax.Select) *relation.Re
 	return r
 }
 
-// grows returns Facts.Grows of the result.
+// grows reports whether the result can get a further row for each record of a stream.
 func (s setOperation) grows(branches []*relation.Relation) bool {
 	switch s.op {
 	case syntax.Except, syntax.ExceptAll:

@@ -9,10 +9,11 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// Some steps can be planned in two forms. In the first, a join or a ranking gives a table whose
-// rows change. In the second, it relies on what the planner has inferred about the times, and gives
-// a stream. Released jobs have the first form, so a statement takes the second only if it is not
-// valid otherwise. If neither is valid, costly fallbacks are allowed, such as OVER by a join.
+// Some steps can be planned in two forms. In the first, a GROUP BY, a join or a ranking emits
+// changes at once, and gives a table. In the second, it relies on what the planner has inferred
+// about the times, and gives a stream. Released jobs have the first form, so a statement takes the
+// second only if it is not valid otherwise. If neither is valid, costly fallbacks are allowed, such
+// as OVER by a join.
 //
 // This file checks a statement again for each of those choices. clause.StreamForms has the
 // switches.

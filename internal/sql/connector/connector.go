@@ -95,7 +95,7 @@ func (t *Table) NamesSchema() bool {
 	return t.namesSchemaIn("schema")
 }
 
-// NamesKeySchema is NamesSchema for the keys.
+// NamesKeySchema reports whether the options name a schema for the record keys.
 func (t *Table) NamesKeySchema() bool {
 	return t.namesSchemaIn("key_schema")
 }
@@ -268,7 +268,7 @@ func (t *Table) start(o *options) {
 	}
 }
 
-// UntilEnd is Table.Until for the offsets at which a topic ends when the reading starts.
+// UntilEnd says that a topic is read up to the offsets at which it ends when the reading starts.
 const UntilEnd = "end"
 
 func (t *Table) end(o *options) {

@@ -15,7 +15,7 @@ import (
 // Datagen is the connector whose rows are made up.
 const Datagen = "datagen"
 
-// Endless is Generator.Rows of a table without an end.
+// Endless is the number of rows of a generated table without an end.
 const Endless = math.MaxInt64
 
 const (

@@ -88,7 +88,7 @@ func branchesText(args []string) string {
 	return b.String() + " ELSE " + args[0] + " END"
 }
 
-// documentText is callText for JSON_OBJECT and JSON_ARRAY.
+// documentText returns the SQL text of a call of JSON_OBJECT or JSON_ARRAY.
 func documentText(name string, args []string) string {
 	nulls, parts := " ABSENT ON NULL)", args[1:]
 	if args[0] == "TRUE" {

@@ -77,7 +77,8 @@ func onlyCopies(side *relation.Side) bool {
 
 func (c joinChain) moves(i int) bool { return c[i].host != i }
 
-// hostFor returns chainLink.host for join i, once the earlier joins have theirs.
+// hostFor returns the position of the join on whose right input join i can run, or i if it must
+// stay where it is. The earlier joins must have their hosts.
 func (c joinChain) hostFor(i int) int {
 	j := c[i].Join
 	host := c.keyHost(i)

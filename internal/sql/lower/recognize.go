@@ -52,7 +52,8 @@ func (l *lowering) recognize(r *relation.Relation) stream {
 	return s
 }
 
-// matchWithin returns match.within. A job gets a warning if its partial matches have no bound.
+// matchWithin returns the option within of the verb match: how long a partial match is kept. A job
+// gets a warning if its partial matches have no bound.
 func (l *lowering) matchWithin(r *relation.Relation) string {
 	switch k := r.Recognize; {
 	case k.Within > 0:

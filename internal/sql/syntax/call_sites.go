@@ -30,7 +30,8 @@ func (p *parser) restartSites() {
 	}
 }
 
-// next returns Expr.Site for a call of a function.
+// next returns a label that tells a call such as RAND() from the other calls in the script. It
+// returns "" for a function whose result depends only on its arguments.
 func (s *callSites) next(function string) string {
 	if s.owner == "" || !unrepeatable[function] {
 		return ""

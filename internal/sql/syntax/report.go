@@ -28,7 +28,8 @@ func (r *Report) WarnOnce(at Pos, message string) {
 	}
 }
 
-// Advise is WarnOnce for a warning that shows no mistake, and so leaves a job healthy.
+// Advise adds a warning, unless the report has it already. The warning shows no mistake, and so
+// leaves a job healthy.
 func (r *Report) Advise(at Pos, message string) {
 	if !r.hasWarning(message) {
 		r.Warnings = add(r.Warnings, maxWarnings, &Error{Pos: at, Message: message, IsAdvice: true})

@@ -72,7 +72,7 @@ func (e *Expr) Contains(test func(*Expr) bool) bool {
 	return e != nil && (test(e) || anyContains(e.Args, test) || e.Filter.Contains(test) || e.window().contains(test))
 }
 
-// Contains is Expr.Contains for all expressions of s outside WITH and FROM.
+// Contains reports whether test holds for any part of an expression of s outside WITH and FROM.
 func (s *Select) Contains(test func(*Expr) bool) bool {
 	return slices.ContainsFunc(s.Items, func(i Item) bool { return i.Expr.Contains(test) }) ||
 		anyContains(s.GroupBy, test) || anyContains([]*Expr{s.Where, s.Having, s.Qualify}, test) || s.Order.contains(test)

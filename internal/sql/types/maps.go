@@ -37,7 +37,7 @@ func CountsOf(value Type) Type {
 	return Type{Kind: Map, members: link{Member: Member{Type: Of(Int)}, counted: value}}
 }
 
-// Counted returns the argument of CountsOf, and reports whether t is a result of that function.
+// Counted returns the type whose values t counts. It reports false unless CountsOf has made t.
 func (t Type) Counted() (Type, bool) {
 	l, _ := t.members.(link)
 	value, ok := l.counted.(Type)

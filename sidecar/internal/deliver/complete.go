@@ -11,7 +11,8 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// AwaitDurable is AwaitEnd that also waits for the partitions that are stuck.
+// AwaitDurable waits until each partition has delivered all that it holds now. Unlike AwaitEnd, it
+// also waits for those that are stuck.
 func (g *Group) AwaitDurable(ctx context.Context, cluster *kafka.Cluster) error {
 	ends := map[*partition]int64{}
 	for _, r := range g.readers {

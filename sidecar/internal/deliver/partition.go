@@ -51,7 +51,7 @@ type progress struct {
 	rejected int64
 	// buffered counts the offsets after the cursor that the writer has taken.
 	buffered int64
-	// parks is destination.Progress.Parks.
+	// parks is true while the writer has records that it tries again.
 	parks bool
 	// problem is nil unless the partition is blocked.
 	problem *problem

@@ -44,7 +44,8 @@ type target struct {
 	calls *service.Stats
 	// acknowledged is that of the Group if checkpoints store the cursors, and nil otherwise.
 	acknowledged chan<- struct{}
-	// covering returns destination.Batch.Checkpoint for the records that have been fetched. It may be nil.
+	// covering returns the checkpoint that has committed the fetched records, or a later one. It
+	// may be nil.
 	covering func() record.CheckpointID
 }
 

@@ -38,7 +38,7 @@ type Type struct {
 	Digits int
 }
 
-// unstated is Type.Digits for a type without parentheses.
+// unstated stands for the number of digits of a type that is written without parentheses.
 const unstated = -1
 
 var (

@@ -83,7 +83,8 @@ func InfiniteDate(value []byte) string {
 	return ""
 }
 
-// InfiniteTimestamp is InfiniteDate for a timestamp.
+// InfiniteTimestamp recognizes the JSON values that stand for an infinite timestamp, as
+// InfiniteDate does for dates.
 func InfiniteTimestamp(value []byte) string {
 	switch string(value) {
 	case `"infinity"`, "9223372036825200", "9223372036825200000", "9223372036854775807",

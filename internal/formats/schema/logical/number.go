@@ -84,7 +84,7 @@ func ParseInt(value []byte, size int) (int64, error) {
 	return int64(abs), nil
 }
 
-// ParseUint is ParseInt for an unsigned int.
+// ParseUint parses a JSON value as an unsigned integer of size bits.
 func ParseUint(value []byte, size int) (uint64, error) {
 	abs, negative, err := parseWhole(value)
 	if err == nil && (negative || bits.Len64(abs) > size) {

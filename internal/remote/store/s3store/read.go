@@ -101,7 +101,8 @@ func (s *S3) OpenAt(ctx context.Context, name string) (contract.File, error) {
 	})
 }
 
-// OpenBlob is S3.OpenAt for a file whose size is known, which saves a request.
+// OpenBlob opens a checkpoint file for reads at any offset. The size is known, so it needs no
+// request.
 func OpenBlob(ctx context.Context, s *S3, blob record.Blob) (contract.File, error) {
 	if !contract.ValidName(blob.Name) {
 		return nil, fmt.Errorf("%q is no name for a checkpoint file", blob.Name)

@@ -79,7 +79,8 @@ func (d *Tables) FileOf(table syntax.Name) string {
 	return ""
 }
 
-// inputOf returns Table.File. A topic with a PRIMARY KEY needs options, because of its tombstones.
+// inputOf returns the name of the input that a declared table reads. A topic with a PRIMARY KEY
+// needs options, because of its tombstones.
 func (d *Tables) inputOf(def *syntax.CreateTable) string {
 	if d.isBareTopic(def) {
 		return def.Name.Text

@@ -135,7 +135,8 @@ func columnAmong(b *bind.Binder, columns []relation.Column, name syntax.Name) *e
 	return expr.Invalid()
 }
 
-// member is bareMember for a name without a table. With s.exact, a later input may have such a column.
+// member resolves a name without a table to a member of a ROW column, or returns nil. With s.exact
+// it does not try, because a later input may have such a column.
 func (s *Scope) member(b *bind.Binder, name syntax.Name) *expr.Expr {
 	if s.exact {
 		return nil

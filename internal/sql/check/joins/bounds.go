@@ -67,7 +67,9 @@ func lastTime(b *bind.Binder, s *relation.Side, own, limit *expr.Expr) *expr.Exp
 	return expr.InMillis(limit)
 }
 
-// lastEpoch is lastTime for the integer from which a table computes its event time.
+// lastEpoch returns the greatest event time of a row of s for which own <= limit, or nil. own is
+// the integer column from which the table computes its event time, perhaps plus or minus a
+// constant.
 func lastEpoch(b *bind.Binder, s *relation.Side, own, limit *expr.Expr) *expr.Expr {
 	if own.Calls("+", "-") && len(own.Args) == 2 && own.Args[1].Constant() {
 		inverse := map[string]string{"+": "-", "-": "+"}[own.Name]

@@ -118,8 +118,9 @@ func without(conditions, ensured []*expr.Expr) []*expr.Expr {
 	return slices.DeleteFunc(slices.Clone(conditions), func(e *expr.Expr) bool { return slices.Contains(ensured, e) })
 }
 
-// pairCondition returns Join.On. It sorts the conditions, so that their order in the query may
-// change. Those that can fail keep their order and come last, because another may guard them.
+// pairCondition combines the conditions that the join checks for each pair of rows. It sorts them,
+// so that their order in the query may change. Those that can fail keep their order and come last,
+// because another may guard them.
 func pairCondition(b *bind.Binder, conditions []*expr.Expr) *expr.Expr {
 	safe := slices.DeleteFunc(slices.Clone(conditions), expr.MayFail)
 	slices.SortFunc(safe, func(a, b *expr.Expr) int { return cmp.Compare(a.Text, b.Text) })

@@ -123,7 +123,8 @@ func (m *recognition) orderRows() bool {
 	return t.Known
 }
 
-// orderByArrival is orderRows for PROCTIME(). The rows still need a time, which ends partial matches.
+// orderByArrival checks ORDER BY PROCTIME(), which takes the rows as they arrive. The rows still
+// need a time, which ends partial matches.
 func (m *recognition) orderByArrival() bool {
 	for _, key := range m.def.By[1:] {
 		m.Bind(m.names, key.Expr)

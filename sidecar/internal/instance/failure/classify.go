@@ -41,7 +41,8 @@ func NeedsIntervention(err error) bool {
 	return errors.As(err, &decides) && decides.OperatorDecides()
 }
 
-// MayBeFenced is txsink.MayBeFenced for errors of other instances too.
+// MayBeFenced reports whether err may mean that Kafka has fenced the job's producer, here or on
+// another instance.
 func MayBeFenced(err error) bool {
 	var remote *RemoteError
 	return txsink.MayBeFenced(err) || errors.As(err, &remote) && remote.Fault.Fenced

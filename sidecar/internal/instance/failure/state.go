@@ -21,7 +21,8 @@ type StateLossError struct {
 	Changes   []topology.Change
 	// keys are those of Operators that only have another key expression.
 	keys []string
-	// resuming has topology.Transition.Resuming of all tables among Operators.
+	// resuming names the sources and operators that continue upstream of a table among Operators,
+	// and so will not send its rows again.
 	resuming []string
 	// Remedy is the first topology.Transition.Remedy of Operators.
 	Remedy string
@@ -80,7 +81,7 @@ func (e *StateLossError) what() string {
 	return fmt.Sprintf("%s has state that the pipeline would drop: %s", e.From, strings.Join(changes, "; "))
 }
 
-// inScript is c.String in the words of the script.
+// inScript describes c with the names that the SQL script uses.
 func (e *StateLossError) inScript(c topology.Change) string {
 	subject := e.names.Step(c.Operator)
 	if c.Field != "" {

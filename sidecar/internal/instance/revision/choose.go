@@ -32,7 +32,8 @@ type Cluster struct {
 	// Connecting counts the members that answer the leader, but have yet to connect or to become
 	// able to work. Absent counts the other members that are not connected.
 	Connecting, Absent int
-	// Expect is cluster.expect. With 0, the connected instances alone decide.
+	// Expect is the number of instances that the setting cluster.expect announces. With 0, the
+	// connected instances alone decide.
 	Expect int
 }
 

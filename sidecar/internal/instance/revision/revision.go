@@ -57,7 +57,7 @@ func withProvisionalSinks(p *topology.Plan, g *topology.Graph) string {
 	return sum
 }
 
-// planDigest is plans.Digest for one plan version.
+// planDigest computes the digest of a plan as one plan version defines it.
 type planDigest func(*topology.Plan, *topology.Graph) string
 
 // withNettedSinks adds to a digest the sinks that hold their rows or all their tombstones, which the

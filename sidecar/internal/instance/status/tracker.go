@@ -87,8 +87,9 @@ func (t *Tracker) SetState(s jobstatus.State, reason string) {
 	t.warnings.setState(s)
 }
 
-// SetCause is SetState with an error as the reason. Use it for every error that an attempt may have
-// ended with, so that clients without authorization do not see the records that it quotes.
+// SetCause sets the job's state, with an error as the reason. Use it for every error that an
+// attempt may have ended with, so that clients without authorization do not see the records that it
+// quotes.
 func (t *Tracker) SetCause(s jobstatus.State, cause error) {
 	reason := cause.Error()
 	t.mu.Lock()

@@ -139,7 +139,8 @@ func (s *Set) FileOf(blob record.Blob) *topology.FileSource {
 	return nil
 }
 
-// Load returns topology.Plan.Files for a worker. stored is the result of Set.Stored.
+// Load returns, for a worker, the table of each source that reads a file. stored is the result of
+// Set.Stored.
 func Load(
 	ctx context.Context, store Store, files []*topology.FileSource, stored []checkpoint.TableFile,
 ) (map[string]*topology.FileTable, error) {

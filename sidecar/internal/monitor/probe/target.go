@@ -36,7 +36,7 @@ const (
 // target is the state of a Target. The lock of the Monitor guards it.
 type target struct {
 	Target
-	// call is topology.Service.Call.
+	// call is true for the service of a call step, and false for that of a sink.
 	call bool
 	// stop ends the probes. It is nil while none run.
 	stop context.CancelFunc

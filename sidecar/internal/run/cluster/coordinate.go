@@ -159,7 +159,8 @@ func (c *Node) joinWait(workers int, joined []time.Time) time.Duration {
 	return time.Until(joinDeadline(joined, c.settings.JoinDelay))
 }
 
-// candidates is memberStatuses, and also marks excluded instances as unable to take part.
+// candidates returns the status of each connected instance. One on the blocklist counts as unable
+// to take part.
 func (c *Node) candidates(all []*remote, workers []worker.Worker) []memberStatus {
 	here := memberStatuses(all, workers)
 	for i, m := range all {

@@ -24,7 +24,8 @@ var errStopping = errors.New("shutdown was requested before the attempt began")
 // processed are committed.
 func (c *Node) stopsSettled() bool { return c.opts.Shutdown.Requested() && c.opts.Host.Settled() }
 
-// gather is registry.gather, except that it returns errStopping if stopsSettled becomes true.
+// gather waits for the instances that take part in the next attempt. It gives up with errStopping
+// once a shutdown is requested and all records that this instance has processed are committed.
 func (c *Node) gather(ctx context.Context, wait time.Duration, enough func([]*remote) bool) ([]*remote, error) {
 	all, err := c.registry.gather(ctx, wait, func(here []*remote) bool { return c.stopsSettled() || enough(here) })
 	if err == nil && c.stopsSettled() {

@@ -57,9 +57,9 @@ var (
 	errNotAwaited = errors.New("this instance expects no such connection")
 )
 
-// dialTimeouts is links.dialWithin in multiples of cluster.member_timeout, or of a second if that is
-// longer. A port accepts a connection before its instance has reached the attempt, so a dial does not
-// need all of linkWithin.
+// dialTimeouts limits the tries to connect to one member, in multiples of cluster.member_timeout,
+// or of a second if that is longer. A port accepts a connection before its instance has reached the
+// attempt, so a dial does not need all of linkWithin.
 const dialTimeouts = 6
 
 func newLinks(port *peer.Node, memberTimeout time.Duration) *links {

@@ -24,7 +24,8 @@ type movePlanner struct {
 	released string
 	// admitted are the instances of a move that waits no longer.
 	admitted []string
-	// standbys is the result of standbysOf.standbys, which is too costly to repeat at each commit.
+	// standbys has the subtasks of which each instance should keep a copy, as computed for the view
+	// standbysOf. That is too costly to repeat at each commit.
 	standbys   map[string][]int
 	standbysOf moveView
 }
@@ -92,8 +93,8 @@ func (p *movePlanner) due(c moveView, gains map[string][]int, now time.Time) boo
 	return now.Sub(p.since) >= p.Timeout || c.lacking(gains, func(in moveCandidate) []int { return in.Ready }) == 0
 }
 
-// preloads returns movePlan.Preload. No new standby begins during a move. Complete copies stay until
-// the move is over and their successors are complete.
+// preloads returns the subtasks whose files each instance should keep. No new standby begins during
+// a move. Complete copies stay until the move is over and their successors are complete.
 func (p *movePlanner) preloads(c moveView, gains map[string][]int) map[string][]int {
 	wanted := gains
 	if p.Standbys && len(gains) == 0 {

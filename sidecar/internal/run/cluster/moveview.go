@@ -22,11 +22,11 @@ type moveView struct {
 	Instances []moveCandidate
 	// Owners has the instance that runs each subtask, or ran it last.
 	Owners []string
-	// Brokers is assign.Input.Brokers.
+	// Brokers has, for each subtask, the brokers that lead its output partitions.
 	Brokers [][]string
 }
 
-// Holdings returns assign.Input.Holdings.
+// Holdings returns the state files that each instance has, by its ID.
 func (c moveView) Holdings() map[string]assign.Holding {
 	holdings := map[string]assign.Holding{}
 	for _, in := range c.Instances {

@@ -44,13 +44,15 @@ type Options struct {
 	Watchdog osprocess.Watchdog
 	Shutdown osprocess.Shutdown
 	View     View
-	// Advertise is the result of OwnAddress.
+	// Advertise is the address that an ephemeral instance has found for itself, or ""; see
+	// OwnAddress.
 	Advertise string
 	// Check returns an error if the pipeline of this instance could not continue the job.
 	Check func(context.Context) error
 	// OwesPause reports whether that pipeline must pause for a rebuild before another one takes over.
 	OwesPause func(context.Context) bool
-	// LeaveBy is raftcoord.Options.LeaveBy.
+	// LeaveBy returns the time by which an ephemeral instance that stops should have left the
+	// cluster.
 	LeaveBy func() time.Time
 }
 

@@ -168,7 +168,8 @@ func (c *Node) Outvoted() bool {
 	return outvoted
 }
 
-// transfer is TransferIfOutvoted for a given view.
+// transfer returns a *raftcoord.HandOverError if, according to view, the next attempt belongs to
+// another revision. It first nominates an instance of that revision.
 func (c *Node) transfer(ctx context.Context, view revision.Cluster) error {
 	next, outvoted := c.outvoted(view)
 	if !outvoted {

@@ -15,11 +15,12 @@ import (
 type Bystander interface {
 	// Append is told of the records that the job would write to a topic. An error ends the attempt.
 	Append(topic string, records int) error
-	// Correct is correct.Output.Preview.
+	// Correct gets each correction that the job would write. hasRow tells whether the topic has a
+	// row for its key.
 	Correct(topic string, r *record.Record, hasRow bool)
 }
 
-// sinkOf returns task.Options.Sink.
+// sinkOf returns where a subtask sends its results: to Kafka, or to the Bystander if there is one.
 func (dep *Deployment) sinkOf(subtask int) task.Sink {
 	if dep.env.Bystander != nil {
 		return bystanderSink{dep, subtask}
@@ -27,7 +28,8 @@ func (dep *Deployment) sinkOf(subtask int) task.Sink {
 	return dep.writer.Lane(subtask)
 }
 
-// activeAtCut returns task.Options.ActiveAtCut.
+// activeAtCut returns, for a Bystander, the partitions that do not count as quiet when the input
+// ends.
 func (dep *Deployment) activeAtCut() []record.Position {
 	if dep.env.Bystander != nil {
 		return dep.deploy.Repair.Active

@@ -15,7 +15,7 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// cut returns task.Options.Cut.
+// cut returns the positions at which the input ends for a repair, or nil without one.
 func (dep *Deployment) cut() []record.Position {
 	if r := dep.deploy.Repair; r != nil {
 		return r.Cut

@@ -8,7 +8,8 @@ import (
 	"github.com/weirstream/weir/task"
 )
 
-// filterRedriven returns consumer.Options.Omits.
+// filterRedriven returns the test by which the consumer leaves out redriven records during a
+// replay. It returns nil if there is no replay.
 func (dep *Deployment) filterRedriven() func(*record.Record) bool {
 	if len(dep.deploy.ReplayEnds) == 0 {
 		return nil
@@ -23,8 +24,9 @@ type reportedLateness struct {
 	bySubtask map[int]checkpoint.Lateness
 }
 
-// next returns control.Report.Lateness. Only the step with the most late records counts, so that a
-// further query over the same input adds none.
+// next returns how many records a subtask has read since the previous call, and how many were late.
+// Only the step with the most late records counts, so that a further query over the same input adds
+// none.
 func (l *reportedLateness) next(subtask int, stats *task.Stats) checkpoint.Lateness {
 	l.mu.Lock()
 	defer l.mu.Unlock()

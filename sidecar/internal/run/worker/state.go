@@ -34,7 +34,8 @@ type states struct {
 	restore []record.StateHandle
 	// corrected is the number of topics that have a store for a repair.
 	corrected int
-	// tailBytes is control.Deploy.TailBytes.
+	// tailBytes is the size up to which changes of the state go to the journal instead of being
+	// uploaded.
 	tailBytes int
 	// preloaded is files behind the cache of preloads.
 	preloaded statestore.Fetcher

@@ -24,7 +24,8 @@ type Worker interface {
 	Resume()
 	Trigger(b record.Barrier)
 	Committed(n record.CheckpointID)
-	// Flush is control.Flush. It does not block.
+	// Flush says that a bounded run has read its input. Unless n is 0, that checkpoint has the last
+	// results. It does not block.
 	Flush(n record.CheckpointID)
 	// Run returns when ctx ends or a subtask fails. It is called after Deploy.
 	Run(ctx context.Context) error

@@ -15,7 +15,7 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 )
 
-// OpenSavepoint is stored.FindSavepoint, but first writes the files of an automatic savepoint that
+// OpenSavepoint finds a savepoint by name. It first writes the files of an automatic savepoint that
 // has none yet. catalog may be read-only.
 func OpenSavepoint(
 	ctx context.Context, s settings.Settings, catalog *checkpoint.Catalog, name string,

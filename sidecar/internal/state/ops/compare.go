@@ -56,7 +56,8 @@ func CompareSavepoint(
 	return c, c.compareStarts(ctx, &s, catalog, saved.Positions)
 }
 
-// CompareLast is CompareUpgrade, and also checks the in-flight records.
+// CompareLast compares the pipeline with a checkpoint as CompareUpgrade does. It also checks the
+// records that were in flight at the checkpoint.
 func CompareLast(
 	ctx context.Context, s settings.Settings, catalog *checkpoint.Catalog, last *checkpoint.Manifest,
 ) (*Comparison, error) {
@@ -69,7 +70,8 @@ func CompareLast(
 	return c, c.checkInFlight(ctx, &s, from.InFlightRecords(catalog, list), last.Outputs)
 }
 
-// CompareUpgrade is CompareCheckpoint, and also checks the entries and warns of changed starts.
+// CompareUpgrade compares the pipeline with a checkpoint. Unlike CompareCheckpoint, it also checks
+// the stored entries, and warns if the start of a source has changed.
 func CompareUpgrade(
 	ctx context.Context, s *settings.Settings, catalog *checkpoint.Catalog, m *checkpoint.Manifest,
 ) (*Comparison, error) {
@@ -222,7 +224,7 @@ func compareState(
 	return c
 }
 
-// conversionOf returns Comparison.Conversion.
+// conversionOf returns the notice that an earlier release wrote the state, or "" if it is current.
 func conversionOf(from stored.State) string {
 	if !stored.IsOutdated(from) {
 		return ""

@@ -72,7 +72,8 @@ func (a assumedCheckpoint) Blueprint() []byte          { return []byte(a.bluepri
 func (a assumedCheckpoint) Holds(step string) bool     { return !slices.Contains(a.empty, step) }
 func (a assumedCheckpoint) Offsets() []record.Position { return a.positions }
 
-// assumptions returns Comparison.Assumptions.
+// assumptions lists what a comparison of two pipelines takes for granted, because it sees no stored
+// state.
 func assumptions(before, now *topology.Graph, name string) []string {
 	list := []string{
 		"The job runs " + name + " with the variables of this environment, and no rollback is requested.",

@@ -37,7 +37,7 @@ func CreateSavepoint(ctx context.Context, s settings.Settings, name string, p Pr
 	return createSavepoint(ctx, s, name, Export{Progress: p})
 }
 
-// CreateAlignedSavepoint is CreateSavepoint, but fails with ErrInFlight if the checkpoint has
+// CreateAlignedSavepoint creates a savepoint. It fails with ErrInFlight if the checkpoint has
 // in-flight records.
 func CreateAlignedSavepoint(
 	ctx context.Context, s settings.Settings, name string, p Progress,

@@ -76,7 +76,8 @@ func (o *formerOutput) cursor(client *scan.Client, from, to []int64) *scan.Curso
 	return client.Cursor(&scan.Topic{Name: o.was.Topic, ID: o.was.ID}, spans)
 }
 
-// visitLater is topology.FormerRows.Later. It waits for the open transactions of other writers.
+// visitLater visits the upserts that the topic has got since the state was stored. It waits for the
+// open transactions of other writers.
 func (o *formerOutput) visitLater(
 	ctx context.Context, s *settings.Settings, oldest int64, visit func(*record.Record, int64) error,
 ) error {

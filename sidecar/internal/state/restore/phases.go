@@ -15,7 +15,7 @@ import (
 // result. No phase receives this struct.
 type phases struct {
 	*Resolver
-	// layout is the result of LayOut. It does not yet fit the stored state.
+	// layout has the partition counts and the plan. It does not yet fit the stored state.
 	layout Layout
 	// txns is nil beside a running job.
 	txns  *txsink.Transactions
@@ -25,7 +25,7 @@ type phases struct {
 
 	recovered recovered
 	requests  requests
-	// at is the result of restoreBase. The later phases complete its Point.
+	// at is the state from which the attempt starts. The later phases complete its Point.
 	at *draft
 }
 

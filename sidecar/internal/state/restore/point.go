@@ -61,7 +61,8 @@ type Point struct {
 	FromSavepoint bool
 	// Claimed is the savepoint that the job deletes after its next checkpoint, or nil.
 	Claimed *checkpoint.Saved
-	// EarlierRevisions is the result of revision.Earlier. It may be empty if the job has no rebuild.
+	// EarlierRevisions has the revisions that earlier releases give to the same pipeline. It may be
+	// empty if the job has no rebuild.
 	EarlierRevisions []string
 
 	// deleted are the sources of Base.Positions whose topics no longer exist.

@@ -65,7 +65,7 @@ type rebuildPlanner struct {
 	catalog  *checkpoint.Catalog
 	layout   Layout
 	last     *checkpoint.Manifest
-	// standIn is that of PlanRebuild.
+	// standIn replaces the savepoint of the request in a dry run. It is nil otherwise.
 	standIn *checkpoint.Saved
 }
 

@@ -82,7 +82,7 @@ func (p *Plan) addOutput(ctx context.Context, name string) (stays bool, _ error)
 	return stays, err
 }
 
-// whyKept returns Item.Kept of an output topic.
+// whyKept returns the reason why an output topic must stay, or "" if it can be removed.
 func (p *Plan) whyKept(ctx context.Context, topic *kafka.Topic) (string, error) {
 	_, named := p.settings.Graph.Topics()
 	isSame := func(t checkpoint.Topic) bool {

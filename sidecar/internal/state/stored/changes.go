@@ -55,8 +55,8 @@ func transitions(s *settings.Settings, from State, rebuilding bool) ([]topology.
 	return list, nil
 }
 
-// compare is topology.Compare, without the losses, the nulls and the warnings about fields of
-// operators that have no entries.
+// compare tells what becomes of each stored operator in the new pipeline. It leaves out the losses,
+// the nulls and the warnings about fields of operators that have no entries.
 func compare(s *settings.Settings, from State, before *topology.Blueprint) []topology.Transition {
 	same := func(operator string) bool {
 		view := topology.ScriptNames(s.Graph).View(operator)

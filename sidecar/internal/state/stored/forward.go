@@ -75,7 +75,7 @@ func (e Entries) Steps(ctx context.Context, s *settings.Settings) func(string, f
 	}
 }
 
-// scan is walkStep in a scratch directory of its own.
+// scan visits the entries of a stored step, using a scratch directory of its own.
 func (e Entries) scan(
 	ctx context.Context, s *settings.Settings, step string, visit func(statestore.Entry) error,
 ) error {

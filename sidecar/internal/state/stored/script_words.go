@@ -22,7 +22,7 @@ func InScript(s *settings.Settings, list []topology.Transition, err error) error
 	return refusal.Worded(scriptnames.StepWords{Subject: names.Step(step), DropName: soleDropName(s, list, step)})
 }
 
-// soleDropName is dropName for a flag that must drop nothing besides the records of step.
+// soleDropName returns a value of --drop-state that drops nothing besides the records of step.
 func soleDropName(s *settings.Settings, list []topology.Transition, step string) string {
 	names := topology.ComparedNames(s.Graph, list)
 	alsoAtRisk := func(t topology.Transition) bool {

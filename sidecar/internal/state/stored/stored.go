@@ -69,7 +69,8 @@ func WalkCheckpoint(c Checkpoint, s *settings.Settings, files storeio.Files) Wal
 	return WalkCheckpointWithin(c, s, files, WalkCache)
 }
 
-// WalkCheckpointWithin is WalkCheckpoint with a state cache of the given size.
+// WalkCheckpointWithin returns a Walker over the entries of a checkpoint, with a state cache of the
+// given size.
 func WalkCheckpointWithin(c Checkpoint, s *settings.Settings, files storeio.Files, cacheBytes int64) Walker {
 	return func(ctx context.Context, operator, dir string, visit func(statestore.Entry) error) error {
 		o := statestore.Options{

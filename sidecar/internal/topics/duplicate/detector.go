@@ -70,9 +70,9 @@ func (d *Detector) CheckTransactions(ctx context.Context, txns *txsink.Transacti
 	return d.anotherInstance(m, what, false)
 }
 
-// CheckStore is CheckTransactions for a job without transactions, whose instances are visible only
-// through their checkpoints. Settings.TakeOver does not skip it, because nothing would fence the
-// other instance.
+// CheckStore fails if another instance runs the job. It is for a job without transactions, whose
+// instances are visible only through their checkpoints. Settings.TakeOver does not skip it, because
+// nothing would fence the other instance.
 func (d *Detector) CheckStore(ctx context.Context, txns *txsink.Transactions) error {
 	s := d.opts.Settings
 	before, err := ask(ctx, s, d.opts.Catalog.List)

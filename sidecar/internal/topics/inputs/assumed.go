@@ -41,7 +41,8 @@ func AssumedPositions(before, now *topology.Graph) (positions []record.Position)
 	return positions
 }
 
-// CheckAssumedNames is CheckStoredNames for the result of AssumedPositions.
+// CheckAssumedNames fails if an edit seems to have mixed up the names or topics of sources. It
+// needs no brokers and no checkpoint: positions come from AssumedPositions.
 func CheckAssumedNames(s *settings.Settings, positions []record.Position) error {
 	assumed := *s
 	assumed.Graph = &topology.Graph{Sources: slices.Clone(s.Graph.Sources)}

@@ -90,7 +90,8 @@ func checkNames(s *settings.Settings, planned []topology.Source, positions []rec
 	return consumer.Renamed(ForConsumer(s, planned, positions), positions)
 }
 
-// CheckStoredNames is CheckNames without brokers. It assumes that the topics of the positions exist.
+// CheckStoredNames makes the checks of CheckNames without asking the brokers. It assumes that the
+// topics of the positions exist.
 func CheckStoredNames(s *settings.Settings, positions []record.Position) error {
 	plan, err := StoredPlan(s, positions, 1)
 	if err != nil {

@@ -18,7 +18,8 @@ import (
 )
 
 const (
-	// DefaultSlack is Snapshots.Slack of a job. That many records load in less than a second.
+	// DefaultSlack is the value of Snapshots.Slack that a job uses. That many records load in less
+	// than a second.
 	DefaultSlack = 100_000
 	// A snapshot is replaced at the age maxSnapshotAge, well before the default compaction lag ends.
 	maxSnapshotAge = 24 * time.Hour

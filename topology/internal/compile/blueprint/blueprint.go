@@ -337,7 +337,8 @@ func (o *OperatorBlueprint) noteArrival(immediate bool) {
 	}
 }
 
-// declaredTimes returns Blueprint.Times, which is nil if it would be empty.
+// declaredTimes returns the type of each field that a source declares as a time, by SOURCE.FIELD.
+// It returns nil if there is none.
 func declaredTimes(g *dag.Graph) (times map[string]string) {
 	for _, s := range g.Sources {
 		for _, f := range s.Decoding.DeclaredTimes() {

@@ -75,7 +75,8 @@ func Lint(spec written.Spec, graph *dag.Graph, o LintOptions) []written.Fault {
 // linter gathers the warnings of one pipeline.
 type linter struct {
 	options LintOptions
-	// members has LintOptions.Members for each stream that keeps the fields of a source.
+	// members has the top-level members of the sample values, for each stream that keeps the fields
+	// of a source.
 	members  map[string][]string
 	warnings []written.Fault
 }

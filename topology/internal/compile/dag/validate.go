@@ -113,7 +113,8 @@ type StepSetup struct {
 	AwaitsReplacements bool
 	// Merges lets the verb leave out all but the last result of each key between two barriers.
 	Merges bool
-	// EachChange is the result of Graph.PassesEachChange for the inputs of a lookup.
+	// EachChange is true if each record that reaches a lookup stands for exactly one input record,
+	// and has its Kafka timestamp.
 	EachChange bool
 	// Lookup and LookupKeys give a join the rows and the keys of a file; see lower/file_table.go.
 	Lookup     func(key []byte) []byte

@@ -57,7 +57,7 @@ func anyJoin(o *dag.OperatorNode) *storingJoin {
 	return &storingJoin{OperatorNode: o, state: state, copies: o.Copies()}
 }
 
-// on returns join.on, or nil.
+// on returns the compiled condition of the join's option on, or nil.
 func (j *storingJoin) on() *expression.Program {
 	path := arguments(j.OperatorNode).Get(j.Verb).Get("on").Path
 	for _, e := range j.Expressions {
@@ -121,10 +121,10 @@ func (l *conditionList) addParts(p *expression.Program, inOn bool, rename func(s
 	}
 }
 
-// conditions returns those of join.on, of the filters that follow j, and of the next join. Their
-// fields have names such as left.id. The search ends at a stream with several readers. It passes
-// one map, and only if a join reads that map directly. So it ends at the SELECT of a view, which a
-// later query may read too.
+// conditions returns the conditions of the option on, of the filters that follow j, and of the next
+// join. Their fields have names such as left.id. The search ends at a stream with several readers.
+// It passes one map, and only if a join reads that map directly. So it ends at the SELECT of a
+// view, which a later query may read too.
 func (g *graph) conditions(j *storingJoin) []condition {
 	var list conditionList
 	if on := j.on(); on != nil {

@@ -104,7 +104,8 @@ func (s *Source) Conversions() map[string]dbcolumn.Conversion {
 	return all
 }
 
-// keyConversions returns the result of dbcolumn.Encoding.InKey for each column of the primary key that has one.
+// keyConversions returns, by column, the name of the conversion that a column of the primary key
+// needs. Columns that need none are absent.
 func (s *Source) keyConversions() map[string]string {
 	conversions := map[string]string{}
 	columns := slices.Clone(s.primaryKey)

@@ -22,7 +22,7 @@ func compileCSV(r *schemas.Resolver, spec Spec) *csvtext.Decoder {
 	return csvtext.NewDecoder(dialect, spec.Columns)
 }
 
-// csvValue is Operator.value for format: csv.
+// csvValue decodes the value of a record with format: csv. keep is false if it has no row.
 func (o *Operator) csvValue(b *record.Batch, r *record.Record) (value []byte, keep bool, err error) {
 	if o.csv == nil {
 		o.csv = new(*o.source.csv)

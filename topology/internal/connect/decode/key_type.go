@@ -78,7 +78,8 @@ func (o *Operator) typedKey(r *record.Record) (_ row.Value, err error) {
 	return o.source.typedKey.Read(text)
 }
 
-// decodeBinaryKey is fixedwidth.Decode with the remedy for the usual cause of its errors.
+// decodeBinaryKey appends the text of a key that is a binary number. Its error gives the remedy for
+// the usual cause: the key is text.
 func decodeBinaryKey(dst []byte, keyFormat string, key []byte) ([]byte, error) {
 	text, err := fixedwidth.Decode(dst, keyFormat, key)
 	if err != nil {

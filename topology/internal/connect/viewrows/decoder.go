@@ -36,7 +36,7 @@ type Layout struct {
 	Encoding    *encode.Sink
 }
 
-// Digest returns viewdef.View.Decoding.
+// Digest returns a digest of the columns and formats by which the decoder makes a row.
 func (l *Layout) Digest() string {
 	return digest.Of(fmt.Appendf(nil, "%v %v %t %q %q %q %q %v %q %t", l.Key, l.Columns, l.Open, l.Members, l.Cells,
 		l.ValueColumn, l.ValueFormat, l.CSV, l.Encoding.KeyFormat, l.Encoding.HasSchema()))

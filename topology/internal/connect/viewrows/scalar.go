@@ -52,7 +52,8 @@ func ofText(text []byte, kind viewdef.Kind) []byte {
 	return lazyjson.AppendQuoted(nil, text)
 }
 
-// ofString is ofText for a JSON string. It returns other JSON values as they are.
+// ofString converts a JSON string to a value of the given kind. It returns other JSON values as
+// they are.
 func ofString(value []byte, kind viewdef.Kind) []byte {
 	if value[0] != '"' || kind == viewdef.Text {
 		return value

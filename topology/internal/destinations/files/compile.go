@@ -184,7 +184,8 @@ func levelScope(known []schema.Field) *expression.Scope {
 	return expression.NewScope(shape)
 }
 
-// levelCompiler returns Target.CompileLevels for the files of a topic.
+// levelCompiler returns a function that compiles the expressions of the directory levels, as an
+// earlier layout of the topic's files has them.
 func levelCompiler(topic string) func(_, _ []string, _ []schema.Field) (func() files.Partitioner, error) {
 	return func(names, expressions []string, known []schema.Field) (func() files.Partitioner, error) {
 		scope := levelScope(known)

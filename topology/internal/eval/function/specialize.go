@@ -22,7 +22,8 @@ func (c *Call) Specialize() Special {
 	return c.specialize(c.constants)
 }
 
-// formatByPeriod is formatTime that remembers the period in which its last result holds.
+// formatByPeriod formats times with a constant pattern. It remembers the period in which its last
+// result holds.
 func formatByPeriod(constants []Arg) Special {
 	format, zone := constants[1].prepared.(*timeFormat), preparedOr(constants, 2, time.UTC)
 	size := format.period().Milliseconds()
@@ -75,7 +76,8 @@ func (f *timeFormat) period() time.Duration {
 	return 0
 }
 
-// extractByMatcher is regexExtract for the patterns that a matcher supports.
+// extractByMatcher is a faster regexExtract for the simple patterns that a matcher supports. It
+// returns nil for the others.
 func extractByMatcher(constants []Arg) Special {
 	re := constants[1].prepared.(*pattern)
 	group, _ := groupOf(constants) // Bind has checked it
@@ -95,8 +97,8 @@ func extractByMatcher(constants []Arg) Special {
 	}
 }
 
-// replaceByMatcher is regexReplace for the patterns that a matcher supports, and a short replacement
-// without references.
+// replaceByMatcher is a faster regexReplace for the simple patterns that a matcher supports, and a
+// short replacement without references.
 func replaceByMatcher(constants []Arg) Special {
 	const sharedBytes = 4 << 10 // results share an allocation
 	m, literal := newMatcher(constants[1].prepared.(*pattern).String(), 0), constants[2].Text()

@@ -116,8 +116,9 @@ func (s *subtotals) finish(b *record.Batch) error {
 	return s.err
 }
 
-// foldOrCopy is copyParent for a run with subtotals. The first row of a group has shown that the keys
-// of all its copies can be computed.
+// foldOrCopy adds a row to the subtotal of its group. The first row of a group is copied for each
+// grouping set instead. The first row of a group has shown that the keys of all its copies can be
+// computed.
 func (r *UnnestRun) foldOrCopy(in *record.Record, out []record.Record) ([]record.Record, int, bool) {
 	g := r.subtotals.find(in)
 	if g == nil {

@@ -29,7 +29,7 @@ type TableRun struct {
 	paused int
 	// current is the record of a change with one of its rows.
 	current record.Record
-	// rowFunc is mapRow, bound once.
+	// rowFunc holds the method value mapRow, so that it is allocated only once.
 	rowFunc func(row []byte) []byte
 }
 
@@ -44,7 +44,8 @@ func StartTable(op verb.Operator) *TableRun {
 	return r
 }
 
-// Add is Run.Add.
+// Add makes op the next step, and reports whether it could. Only a map over a table's rows
+// qualifies.
 func (r *TableRun) Add(op verb.Operator) bool {
 	table, ok := op.(tableStep)
 	if !ok {
@@ -59,7 +60,8 @@ func (r *TableRun) Add(op verb.Operator) bool {
 // Encode reports false, because a sink does not encode changes.
 func (*TableRun) Encode(verb.Operator, func(*record.Record) bool) bool { return false }
 
-// Begin is Run.Begin.
+// Begin starts a batch. If too few changes of the previous one took the fused path, it pauses that
+// path for some batches.
 func (r *TableRun) Begin(b *record.Batch, encode bool) {
 	r.paused = max(r.paused-1, 0)
 	if 4*r.fused < 3*r.kept {
@@ -68,7 +70,7 @@ func (r *TableRun) Begin(b *record.Batch, encode bool) {
 	r.Run.Begin(b, encode)
 }
 
-// Step is Run.Step.
+// Step completes step n, and returns the number of its results.
 func (r *TableRun) Step(n int) (results int, err error) {
 	if r.paused > 0 {
 		err = r.operators[n].Process(r.batch)

@@ -85,7 +85,8 @@ func (r *UnnestRun) compileParent(u *typed.Unnest) bool {
 	return r.collection != nil
 }
 
-// Add is Run.Add. The run of Sets ends with the key change. It does not prune, because few rows are left.
+// Add makes op the next step, and reports whether it could. The run of Sets ends with the key
+// change. It does not prune, because few rows are left.
 func (r *UnnestRun) Add(op verb.Operator) bool {
 	if r.sets == nil {
 		return r.Run.Add(op)
@@ -135,7 +136,7 @@ func (u soleUnnest) Process(b *record.Batch) error {
 	return err
 }
 
-// Step is Run.Step.
+// Step completes step n, and returns the number of its results.
 func (r *UnnestRun) Step(n int) (results int, err error) {
 	if n == 0 {
 		return r.results(0), nil

@@ -54,7 +54,7 @@ func withMillis(at time.Time, millis int64) time.Time {
 	return time.UnixMilli(millis).Add(time.Duration(at.Nanosecond()) % time.Millisecond)
 }
 
-// addFractions is addUnits for a part of a millisecond.
+// addFractions adds n units to a time, for a unit that is smaller than a millisecond.
 func addFractions(v row.Value, t types.Type, n int64, unit types.Unit) (row.Value, error) {
 	at, size := timeOf(v, t), nanosPerDigit[unit.Digits]
 	perSecond := 1e9 / size

@@ -15,7 +15,8 @@ import (
 // timeWriter returns one piece of a formatted time.
 type timeWriter func(time.Time) string
 
-// formatInPieces is formatTime for a Fine timestamp, or for a pattern with letters that strftime lacks.
+// formatInPieces formats a time one piece of the pattern after the other. That is needed for a
+// timestamp finer than milliseconds, and for a pattern with letters that strftime lacks.
 func formatInPieces(e *expr.Expr, at Eval, of types.Type) (Eval, error) {
 	rules, zoneErr := zoneOf(e)
 	writers, patternErr := timeWriters(e)

@@ -110,7 +110,7 @@ func orNull(b builder) builder {
 // fallback gives the result of a function that cannot read its first argument.
 type fallback func(argument row.Value, cause error) (row.Value, error)
 
-// orElse is orNull with another result than null.
+// orElse wraps b, so that otherwise gives the result where b fails. orNull gives null there.
 func orElse(b builder, otherwise fallback) builder {
 	return func(e *expr.Expr, args []Eval) (Eval, error) {
 		computed := func(f *Frame) (row.Value, error) { return f.stack[len(f.stack)-1], nil }

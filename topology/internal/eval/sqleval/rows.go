@@ -124,15 +124,15 @@ func EachElement(collection row.Value, visit func(element row.Value) error) erro
 	})
 }
 
-// Elements is EachElement for a stream of collections, whose rows repeat their fields. The zero value
-// is ready for use. It belongs to one goroutine.
+// Elements visits the elements of one collection after another. It is faster than EachElement if
+// their rows repeat their fields. The zero value is ready for use. It belongs to one goroutine.
 type Elements struct {
 	rows lazyjson.Finder
 	// ends has the end of each element of a short array.
 	ends [256]int
 }
 
-// Each is EachElement.
+// Each visits the elements of an array, or the entries of an object as rows.
 func (e *Elements) Each(collection row.Value, visit func(element row.Value) error) error {
 	text, start := collection.Text(), len("[")
 	ends := e.locate(text)

@@ -239,7 +239,7 @@ func (s site) formatTime() fast.Instruction {
 	return s.specialize("formatTime", withZone(s.e, operand{}, pattern))
 }
 
-// formatSeconds is formatTime for the seconds since 1970.
+// formatSeconds returns a fast instruction that formats a number of seconds since 1970 as a time.
 func (s site) formatSeconds() fast.Instruction {
 	pattern, err := patternOf(s.e)
 	if err != nil || !s.e.Args[0].Type.IsInteger() {

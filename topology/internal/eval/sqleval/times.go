@@ -271,7 +271,7 @@ func (l *layout) written(v row.Value, separator []byte) (row.Value, error) {
 	return l.change(v, l, func(v row.Value, t, _ types.Type) (row.Value, error) { return written(v, t, separator) })
 }
 
-// written is layout.written for a scalar.
+// written returns a time or bytes as text, and any other scalar as it is.
 func written(v row.Value, t types.Type, separator []byte) (row.Value, error) {
 	switch {
 	case t.Kind == types.Bytes:

@@ -56,8 +56,8 @@ func fromLocal(e *expr.Expr, args []Eval) (Eval, error) {
 	}), err
 }
 
-// instantOf is zone.Instant, except that a skipped local time is read with the offset from before the
-// change, as Flink reads it.
+// instantOf converts a local time to an instant. Unlike in zone.Instant, a skipped local time is
+// read with the offset from before the change, as Flink reads it.
 func instantOf(rules *time.Location, local int64) int64 {
 	instant := zone.Instant(rules, local)
 	if instant+offsetAt(rules, instant) != local {

@@ -48,5 +48,5 @@ func (r *Register) SetSmall(s decimal.Small, ok bool) bool {
 	return ok
 }
 
-// NoteSmall is SetSmall for a register whose Value already is the text of s.
+// NoteSmall records s as the decimal of a register whose Value already is the text of s.
 func (r *Register) NoteSmall(s decimal.Small, ok bool) { r.small, r.hasSmall = s, ok }

@@ -103,7 +103,7 @@ func AppendShort(dst, text []byte) []byte {
 	return dst[:n+len(text)]
 }
 
-// AppendJSON is r.Value.AppendJSON. It may overwrite the spare capacity of dst.
+// AppendJSON appends the register's value as JSON. It may overwrite the spare capacity of dst.
 func (r *Register) AppendJSON(dst []byte) ([]byte, error) {
 	switch {
 	case r.JSON != nil:

@@ -9,7 +9,7 @@ import (
 // forever is longer than the distance of any two times. A key that passes under it gets no timer.
 const forever = 1 << 60
 
-// compileWithin returns deduplicate.within in milliseconds.
+// compileWithin returns the option within, in milliseconds.
 func compileWithin(c *verb.Compiler) int64 {
 	within := c.Args.Get("deduplicate").Get("within")
 	if within.Text == "forever" {

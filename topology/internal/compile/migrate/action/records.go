@@ -60,7 +60,7 @@ type Forward struct {
 	// LosesSink is true if Changes[1] of the step's transition warns that the topic has no sink any
 	// more.
 	LosesSink bool
-	// Former is the result of ToFormerTopic, or nil.
+	// Former is set if the records go to a topic that the new plan no longer writes.
 	Former *FormerRows
 }
 

@@ -51,9 +51,10 @@ type RememberNulls struct{ Columns []string }
 
 func (RememberNulls) effects() effects { return none }
 
-// RememberHiddenNulls is RememberNulls for a top without the stage Rows. If the top never emits a
-// stored row again, an edit may leave Columns null in those rows without consent. A later edit that
-// makes a table of the rows would show the nulls, so later checkpoints list the Columns.
+// RememberHiddenNulls makes later checkpoints list the Columns that the stored rows of a top lack.
+// It is for a top whose results do not pass the stage Rows. If the top never emits a stored row
+// again, an edit may leave Columns null in those rows without consent. A later edit that makes a
+// table of the rows would show the nulls, so later checkpoints list the Columns.
 type RememberHiddenNulls struct{ Columns []string }
 
 func (RememberHiddenNulls) effects() effects { return none }

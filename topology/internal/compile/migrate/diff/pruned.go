@@ -40,7 +40,8 @@ func WithShortcutFields(
 	return stored, successor
 }
 
-// PrunedNeed is DescribeNeed with the names of the pipeline file, and not those of a script.
+// PrunedNeed returns the text of DescribeNeed. It uses the names of the pipeline file, even for a
+// script.
 func PrunedNeed(was, is *blueprint.OperatorBlueprint) string {
 	return DescribeNeed(was, is, scriptnames.Terms{})
 }

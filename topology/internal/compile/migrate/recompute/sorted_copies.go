@@ -11,18 +11,23 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// A table runs twice if one reader wants its changes at once and another by time; see
-// dag/sorted_copy.go. The restore needs a transition for each of the two, and this file derives the
-// second from the first. A new copy, as for an added join with at: as_of, starts from the state of
-// the original.
+// One reader of a table may want its changes at once, and another in the order of their times. The
+// steps that make the table then run twice: the original works on arrival, and the sorted copy
+// waits for the watermark. dag/sorted_copy.go has an example.
 //
-// A step and its sorted copy have one description, so all rules judge them together. The sorted
-// copy is behind its original by the changes that wait in it. Each reader must therefore go on with
-// the state of the one that it has read so far.
+// Both have state, so after an edit the restore needs a transition for each: a decision on which
+// stored state the step continues with, and how that is converted. The rules decide only for the
+// original. This file derives the transition of the copy from that. A new copy, as for an added
+// join with at: as_of, starts from the state of the original.
+//
+// A step and its sorted copy have one description, so all rules judge them together. But their
+// states differ: the copy has not yet applied the changes that wait in it. Each reader must
+// therefore go on with the state of the one that it has read so far.
 //
 // ../../doc.go defines "transition".
 
-// withSortedCopies returns list with a transition for each sorted copy that has state.
+// withSortedCopies returns list with a transition for each sorted copy that has state. It also
+// adjusts the transition of a step that gains a copy, loses it, or runs only sorted from now on.
 func withSortedCopies(before, now *blueprint.Blueprint, list decision.List) (all decision.List) {
 	for _, t := range list {
 		// how tells whether the step gains, loses or becomes its copy. FollowSortedCopy sends the
