@@ -66,7 +66,8 @@ type Deploy struct {
 	CanonicalKeys []string `json:"canonical_keys,omitempty"`
 	// SecondForms is not used: each operator has one state form.
 	SecondForms []string `json:"second_forms,omitempty"`
-	// Features has the optional forms of state that the plan uses; see topology.Plan.Features.
+	// Features has the ways to store state that were chosen for this attempt; see
+	// topology.StateFeature.
 	Features map[topology.StateFeature][]string `json:"features,omitempty"`
 	// FormerOutputs is for topology.Plan.SetFormerOutputs. Plan covers it.
 	FormerOutputs topology.Partitions `json:"former_outputs,omitempty"`

@@ -13,6 +13,11 @@ import (
 	"github.com/weirstream/weir/internal/broker/kafka"
 )
 
+// Log compaction can remove a record from a sink's topic before it is delivered. A destination that
+// keeps one row for each key only misses something if that record was a tombstone. Any other
+// destination needs every record. This file watches the topic's settings, so that loss.go can tell
+// which removals matter.
+
 const (
 	cleanupPolicy, tombstoneRetention = "cleanup.policy", "delete.retention.ms"
 	// defaultTombstoneRetention is Kafka's default, for a user without the DescribeConfigs ACL.

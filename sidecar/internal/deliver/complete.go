@@ -11,6 +11,8 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// A bounded run must not end before its destinations have all results. This file waits for that.
+
 // AwaitDurable waits until each partition has delivered all that it holds now. Unlike AwaitEnd, it
 // also waits for those that are stuck.
 func (g *Group) AwaitDurable(ctx context.Context, cluster *kafka.Cluster) error {

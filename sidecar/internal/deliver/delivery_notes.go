@@ -8,8 +8,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// deliveryNotes implements destination.Deliveries. Only the existence of a note counts, so its kind
-// and its key are the stored format.
+// deliveryNotes remembers in the checkpoint store which topics have been delivered. It implements
+// destination.Deliveries. Only the existence of a note counts, so its kind and its key are the
+// stored format.
 type deliveryNotes struct{ notes checkpoint.Notes }
 
 func newDeliveryNotes(c *checkpoint.Catalog) deliveryNotes {

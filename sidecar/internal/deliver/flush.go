@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A writer of files takes records long before it makes them durable, because it fills a file for
+// the time roll.every. This file makes it finish early: when someone waits for the results, and
+// when reading ends.
+
 // Flush ends the wait for roll.every. From now on, a partition makes its records durable whenever it
 // has reached the end of its topic. Call it before waiting for a lag of zero. It does not block.
 func (g *Group) Flush() {

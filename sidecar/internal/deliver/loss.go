@@ -8,6 +8,12 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// Retention or compaction can remove records from a sink's topic before the destination has them.
+// This file decides when that leaves the destination incomplete, and reports it.
+//
+// A fill is the first delivery of a partition to an empty destination that keeps one row for each
+// key. A recent fill cannot miss a delete, because it has not read the deleted value either.
+
 // losses decides whether a destination lacks records of one partition that Kafka has removed. Any
 // goroutine may use it. The consumer reports retention that overtakes a stored cursor.
 type losses struct {

@@ -9,6 +9,9 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 )
 
+// The warning that a destination lacks records must outlast a restart. This file stores what
+// loss.go knows about each partition as a note in the checkpoint store.
+
 const (
 	// lossNotes is the kind of the notes in the checkpoint store.
 	lossNotes       = "losses"

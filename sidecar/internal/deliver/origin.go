@@ -8,7 +8,8 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 )
 
-// tellOrigin passes the origin of the topic to a destination that wants it.
+// tellOrigin tells a destination which Kafka cluster and which job the topic belongs to, if it
+// wants to know. The ID of the ledger topic stands for the job.
 func (r *reader) tellOrigin(ctx context.Context, cluster *kafka.Cluster) error {
 	aware, ok := r.to.(destination.OriginAware)
 	if !ok {

@@ -42,7 +42,8 @@ type target struct {
 	to destination.Destination
 	// calls is nil unless the destination is a service.
 	calls *service.Stats
-	// acknowledged is that of the Group if checkpoints store the cursors, and nil otherwise.
+	// acknowledged tells the Group that a cursor has moved. It is nil unless checkpoints store the
+	// cursors.
 	acknowledged chan<- struct{}
 	// covering returns the checkpoint that has committed the fetched records, or a later one. It
 	// may be nil.

@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// A database or a directory of files stores its own cursors, together with the records. This file
+// asks such a destination where to continue, and checks that the cursors belong to the present
+// topic.
+
 // unknownOffset is the offset of a cursor that the destination has not reported yet.
 const unknownOffset = -1
 

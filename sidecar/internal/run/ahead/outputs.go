@@ -13,6 +13,9 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
 )
 
+// A replay beside the job writes no topics. This file takes its results instead. For a dry run, it
+// counts the rows that a rebuild would change, add and delete, and keeps a few examples of each.
+
 // examplesPerKind limits the examples of changed, of added and of deleted rows in one topic.
 const examplesPerKind = 3
 
@@ -125,7 +128,8 @@ func (r *Replay) Compare(ctx context.Context, last *checkpoint.Manifest) (list [
 	return list, nil
 }
 
-// findFormerRows reads the partitions of the examples again, because a corrector keeps only digests.
+// findFormerRows finds the row that the topic has now for each example. It reads their partitions
+// again, because a corrector keeps only digests.
 func (r *Replay) findFormerRows(ctx context.Context, c *checkpoint.Correction, examples []Example) error {
 	client, err := scan.Open(ctx, r.env.Settings.Kafka)
 	if err != nil {

@@ -1,8 +1,10 @@
 // Package ahead replays the history for a rebuild in the process of the command, while the job runs on.
 //
-// A round is an attempt with the job's own workers and correctors. Its cut is that of a rebuild after the job's
-// last checkpoint, so no later cut is before it. Rounds have no transactions and no outputs, and their
-// checkpoints are in a scratch directory. Only Publish writes to the job's store.
+// It works in rounds, each of which catches up with the job's latest checkpoint. A round is an
+// attempt with the same workers and correctors as the job has. Its input ends where a rebuild after
+// that checkpoint would end it, so the job's own rebuild never has to go back. Rounds have no
+// transactions and no outputs, and their checkpoints are in a scratch directory. Only Publish
+// writes to the job's store.
 package ahead
 
 import (
@@ -193,7 +195,8 @@ func (r *Replay) resolve(
 	return at, previous, nil
 }
 
-// Publish makes the state after CatchUp the head start of the request.
+// Publish copies the state after CatchUp to the job's store. The job's rebuild starts from there,
+// and only has to read the input that has come since.
 func (r *Replay) Publish(ctx context.Context) error {
 	m, err := r.env.Catalog.Read(ctx, r.latest, "")
 	if err != nil {

@@ -22,6 +22,9 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// A round needs checkpoints, but has no cluster and no transactions. This file is the small
+// coordinator that drives the one local worker, and writes the manifests to the scratch directory.
+
 const (
 	// interval is the time between two checkpoints of a replay, each of which shows its progress.
 	interval = 5 * time.Second

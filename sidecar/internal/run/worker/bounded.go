@@ -12,6 +12,10 @@ import (
 	"github.com/weirstream/weir/task"
 )
 
+// A bounded run reads its input up to fixed offsets, and so does a repair. When an instance has
+// read its share, it asks for a checkpoint. Once all input is read, the coordinator calls Flush,
+// and the instance waits until its destinations have the last results.
+
 // boundPoll is the time between two checks for the end of the input, or for a call of Flush.
 const boundPoll = 50 * time.Millisecond
 
@@ -27,7 +31,7 @@ func (dep *Deployment) Flush(n record.CheckpointID) {
 }
 
 // runBounded requests a checkpoint once this instance has read its input, and then carries out the
-// calls of Flush until ctx ends. It returns nil at once in a job without a bound or a cut.
+// calls of Flush until ctx ends. It returns nil at once in a job whose input does not end.
 func (dep *Deployment) runBounded(ctx context.Context) (err error) {
 	for exhausted := false; (dep.env.Settings.Until != "" || dep.cut() != nil) && err == nil; {
 		switch n := dep.flush.requested.Load(); {

@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/task"
 )
 
+// A command can replay a job's history in its own process while the job runs on; see package ahead.
+// It uses the same workers as the job, but must not write to the job's topics. This file hands the
+// results of such a process to a Bystander instead.
+
 // Bystander takes the place of the outputs in a process that replays beside the job. Several subtasks may
 // call it at once.
 type Bystander interface {

@@ -34,15 +34,19 @@ import (
 	"github.com/weirstream/weir/txsink"
 )
 
+// This file builds the parts of a Deployment from the coordinator's message, runs them, and passes
+// the coordinator's calls on to the subtasks. Host.restore has the order in which they are built.
+
 // Deployment is the part of one attempt that runs in this instance: its subtasks with their
 // consumer, writer, state and channels.
 type Deployment struct {
 	env Env
-	// uncommitted is that of the Host.
+	// uncommitted is shared with the Host. Begin sets it, because records are processed from then
+	// on.
 	uncommitted *atomic.Bool
-	// filesNeeded is that of the Host.
+	// filesNeeded is shared with the Host, and has the number of files in the last warning.
 	filesNeeded *atomic.Int64
-	// slot is that of the Host. Close empties it.
+	// slot is shared with the Host. Close empties it, which lets the next deployment be restored.
 	slot   <-chan struct{}
 	limits *topiclimits.Registry
 	deploy control.Deploy

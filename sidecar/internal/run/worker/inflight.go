@@ -16,6 +16,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// An unaligned barrier overtakes the records that wait in channels and operators. These in-flight
+// records belong to the checkpoint. This file writes them to the checkpoint store, one file for
+// each subtask, and reads them back at a restore.
+
 // keepInFlight stores the in-flight records of a subtask for checkpoint n.
 func (dep *Deployment) keepInFlight(
 	ctx context.Context, subtask int, n record.CheckpointID, overtaken []task.Overtaken,
@@ -117,11 +121,15 @@ func (dep *Deployment) readInFlight(replay *task.Replay, h *record.InFlight, fil
 	})
 }
 
-// briefAlignment replaces unaligned barriers in a plan whose outputs wait for settled ones.
+// briefAlignment is how long a barrier stays aligned in a plan that cannot use unaligned ones; see
+// alignment.
 const briefAlignment = 50 * time.Millisecond
 
-// alignment returns that of the subtasks. A barrier that is unaligned from the start is never settled, even
-// without any load, so each result of a netted output would need two checkpoints.
+// alignment tells the subtasks when a barrier may overtake records.
+//
+// An output of net changes writes only at a settled checkpoint: one whose results reflect all input
+// before it. A barrier that is unaligned from the start is never settled, even without any load, so
+// each result would need two checkpoints. Such a plan aligns for a moment first.
 func (dep *Deployment) alignment() task.Alignment {
 	waits := func(o topology.Output) bool { return o.AwaitsSettled() }
 	if dep.deploy.Alignment.Unaligned && slices.ContainsFunc(dep.plan.Outputs, waits) {

@@ -60,7 +60,8 @@ type Preloader struct {
 		// cancel ends the present round. began is its start, or zero between rounds.
 		cancel context.CancelFunc
 		began  time.Time
-		// current and ready are those of control.Preloaded.
+		// current has the subtasks whose files a round has loaded. ready has those for which a move
+		// need not wait any longer.
 		current, ready []int
 		// behind counts the slow or failed rounds in a row, and err is the result of the last round.
 		behind int
@@ -105,7 +106,7 @@ func (l *Preloader) schedule() {
 	}
 }
 
-// Order returns the argument of the last Follow.
+// Order returns the coordinator's latest order.
 func (l *Preloader) Order() control.Preload {
 	l.mu.Lock()
 	defer l.mu.Unlock()

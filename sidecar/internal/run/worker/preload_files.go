@@ -16,6 +16,9 @@ import (
 	"github.com/weirstream/weir/statestore"
 )
 
+// This file does the work of one round of the Preloader: it removes the cached files that are no
+// longer wanted, checks the free disk space, and downloads the missing files.
+
 const (
 	// downloadsAtOnce is a quarter of what one store's restore uses, to leave room for checkpoints.
 	downloadsAtOnce = 2

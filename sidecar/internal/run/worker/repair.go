@@ -15,6 +15,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// A repair reads the input again, and then corrects the rows of the output topics that differ from
+// the new results. See package repair. This file gives each subtask its corrector, which compares
+// the two for the output partitions that the subtask owns.
+
 // cut returns the positions at which the input ends for a repair, or nil without one.
 func (dep *Deployment) cut() []record.Position {
 	if r := dep.deploy.Repair; r != nil {
@@ -56,6 +60,8 @@ func (dep *Deployment) addCorrector(ctx context.Context, subtask int) (_ task.Co
 	return dep.correctors[subtask], err
 }
 
+// correctedOutput describes one topic for the corrector of a subtask, and opens the store in which
+// it keeps the topic's keys.
 func (dep *Deployment) correctedOutput(
 	ctx context.Context, subtask, index int, c checkpoint.Correction,
 ) (o correct.Output, err error) {

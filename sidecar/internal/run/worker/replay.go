@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/task"
 )
 
+// This file has what a worker adds for replays, which read the input again: a filter for records
+// that would count twice, and the counts of late records by which a replay is compared with the
+// job.
+
 // filterRedriven returns the test by which the consumer leaves out redriven records during a
 // replay. It returns nil if there is no replay.
 func (dep *Deployment) filterRedriven() func(*record.Record) bool {

@@ -14,7 +14,8 @@ func (dep *Deployment) graph() *topology.Graph {
 	return topology.GraphWith(dep.env.Settings.Graph, dep.deploy.Features)
 }
 
-// registerSchemas serves a new sink of a job that keeps milliseconds. The start of the instance has
+// registerSchemas registers the schemas of a job that writes its times in milliseconds, as an
+// earlier release did. A new sink of such a job needs that. The start of the instance has
 // registered only the schemas with all digits.
 func (dep *Deployment) registerSchemas(ctx context.Context) error {
 	if dep.deploy.Features[topology.FeatureMillis] == nil {
@@ -28,6 +29,8 @@ func (dep *Deployment) registerSchemas(ctx context.Context) error {
 	return err
 }
 
+// buildDeliveries prepares the readers that pass the sinks' topics on to services, databases and
+// files.
 func (dep *Deployment) buildDeliveries() {
 	s, d := *dep.env.Settings, dep.deploy
 	s.Graph = dep.graph()

@@ -11,9 +11,12 @@ import (
 	"github.com/weirstream/weir/task"
 )
 
+// With weir run --seek, an administrator can skip an input record on which the job fails. This file
+// recognizes the skipped records, and suggests the flag in the error of such a record.
+
 func (dep *Deployment) seeks() seek.History { return dep.deploy.Seeks }
 
-// isSkipped implements task.Options.Skipped.
+// isSkipped reports whether an administrator has asked to skip r.
 func (dep *Deployment) isSkipped(r *record.Record) bool {
 	source := &dep.plan.Sources[r.Source]
 	at := record.Position{Source: source.Name, Topic: source.Topic, TopicID: source.TopicID, Partition: r.Partition}

@@ -37,7 +37,7 @@ type states struct {
 	// tailBytes is the size up to which changes of the state go to the journal instead of being
 	// uploaded.
 	tailBytes int
-	// preloaded is files behind the cache of preloads.
+	// preloaded reads a file from the cache of the Preloader, or else from files.
 	preloaded statestore.Fetcher
 	// pool is where the stores get their files from while they are opened, in the directory scratch.
 	pool    *statestore.Pool
@@ -89,7 +89,7 @@ func (s *states) dirs() []string {
 	return slices.Concat(slices.Collect(maps.Values(statedir.Stores(s.settings)))...)
 }
 
-// dir is that of a store.
+// dir returns the local directory of a store.
 func (s *states) dir(operator string, subtask int) string {
 	return statedir.Store(s.settings, operator, subtask)
 }
@@ -154,6 +154,8 @@ func (s *states) store(ctx context.Context, subtask, step int) (task.State, erro
 	return s.openStore(ctx, subtask, s.plan.Steps[step].Name, owns)
 }
 
+// openStore opens the store of the given name in a subtask. It restores the key groups for which
+// owns is true.
 func (s *states) openStore(
 	ctx context.Context, subtask int, name string, owns func(record.KeyGroup) bool,
 ) (task.State, error) {
@@ -230,9 +232,10 @@ func spillsOf(p *topology.Plan, g *topology.Graph) (names []string) {
 	return names
 }
 
-// journalReserve returns the part of state.cache that pays for the tails of the job. The coordinator's
-// instance may have each three times: in its store, in the journal, and in a file on its way. The memory
-// limit counts a cache one and a half times, so twice their size is enough.
+// journalReserve returns the part of state.cache that pays for the job's tails: the small changes
+// of state that go to the journal instead of being uploaded. The coordinator's instance may have
+// each three times: in its store, in the journal, and in a file on its way. The memory limit counts
+// a cache one and a half times, so twice their size is enough.
 func (s *states) journalReserve() int64 {
 	if s.settings.State.Backend != statestore.Pebble {
 		return 0

@@ -9,6 +9,9 @@ import (
 	"github.com/weirstream/weir/task"
 )
 
+// This file copies the counters of a Deployment's consumer, subtasks, writer and stores into the
+// job's status.
+
 // Fill implements status.Deployment.
 func (dep *Deployment) Fill(to *jobstatus.Status) {
 	partitions := dep.consumer.Status()

@@ -42,7 +42,8 @@ type Team struct {
 	Members []control.Member
 	// CoordinatorExcluded is true if the first worker gets no subtasks.
 	CoordinatorExcluded bool
-	// Holdings and Brokers are those of assign.Input.
+	// Holdings has the state files on each instance, and Brokers the leaders of each subtask's
+	// output partitions. The assignment of subtasks goes by both.
 	Holdings map[string]assign.Holding
 	Brokers  [][]string
 	Attempt  record.Attempt

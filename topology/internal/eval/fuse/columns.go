@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// Within a fused run, the row that a map produces is never encoded. Each of its columns stays in a
+// register, from which the next step reads it. This file makes such a column behave as if it had
+// been written to a row and read back, and encodes the row that leaves the run.
+
 // column is a column of a row that exists only in registers.
 type column struct {
 	value *typed.Register
@@ -74,7 +78,7 @@ func (c column) read(b *typed.Builder) *typed.Register {
 	}, c.value)
 }
 
-// input is the typed.Input of one step behind the first map.
+// input lets a step downstream of the run's first map read its columns from the registers.
 type input struct {
 	run  *Run
 	step int

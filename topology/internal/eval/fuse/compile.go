@@ -1,6 +1,7 @@
 // Package fuse runs consecutive filters, maps and key changes in one loop, together with the JSON
 // encoder of a sink. The rows between these steps exist only in registers. A record for which an
-// instruction fails passes through the steps' own operators instead. See docs/internals/fast-path.md.
+// instruction fails is called unusual. It takes the general path instead, through the steps' own
+// operators. See docs/internals/fast-path.md.
 package fuse
 
 import (
@@ -44,6 +45,7 @@ func funcOf(op verb.Operator) step.Func {
 // Add makes op the next step, and reports whether it could. It must not be called again after false.
 func (r *Run) Add(op verb.Operator) bool { return r.add(op, funcOf(op)) }
 
+// add compiles apply, the function of op, as the next step. It reports whether it could.
 func (r *Run) add(op verb.Operator, apply step.Func) (ok bool) {
 	if r.prunes {
 		return false

@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
+// With GROUPING SETS, each row is copied once for each set before it reaches the window. Rows that
+// agree in all grouping columns and in their pane, a finest group, have the same copies. So this
+// file first aggregates those rows, and copies only their subtotal.
+
 // Sets is the flat_map that copies each row for the grouping sets of a window. Its run copies only the
 // first row of each finest group in a part. If the group has further rows, each of those copies gets
 // their partial result as its value. A row that is late or fails is copied as usual.
@@ -21,7 +25,8 @@ type Sets struct {
 
 // Folder builds the partial results of a window.
 type Folder interface {
-	// Pane and Read are those of combine.Folder.
+	// Pane returns the slice of time that r belongs to, and false if r is late. Read evaluates the
+	// arguments of the aggregates for r.
 	Pane(r *record.Record) (pane int64, ok bool)
 	Read(r *record.Record) error
 	// AddTo adds the record of the last Read to a partial result, which may be empty. It reuses the
@@ -116,9 +121,8 @@ func (s *subtotals) finish(b *record.Batch) error {
 	return s.err
 }
 
-// foldOrCopy adds a row to the subtotal of its group. The first row of a group is copied for each
-// grouping set instead. The first row of a group has shown that the keys of all its copies can be
-// computed.
+// foldOrCopy adds a row to the subtotal of its group. Only the first row of a group is copied for
+// each grouping set, which shows that the keys of all its copies can be computed.
 func (r *UnnestRun) foldOrCopy(in *record.Record, out []record.Record) ([]record.Record, int, bool) {
 	g := r.subtotals.find(in)
 	if g == nil {

@@ -6,6 +6,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A change of a table has an old and a new row, and a map must compute both. This file fuses
+// consecutive maps over a table, so that each change is opened and encoded only once.
+
 // tableStep is the operator of a step that handles both rows of each change of a table.
 type tableStep interface {
 	// RowOperator returns the operator for one row, or nil if the step does more than apply it.
@@ -33,7 +36,8 @@ type TableRun struct {
 	rowFunc func(row []byte) []byte
 }
 
-// StartTable is Start for a step over a table.
+// StartTable returns a run whose first step is op, a map over a table. It returns nil if op cannot
+// be fused.
 func StartTable(op verb.Operator) *TableRun {
 	table, _ := op.(tableStep)
 	r := &TableRun{Run: new(Run), table: table}

@@ -36,7 +36,8 @@ type UnnestRun struct {
 // errUnusual ends a loop over elements. It never leaves the package.
 var errUnusual = errors.New("an element needs the general path")
 
-// StartUnnest is Start for the flat_map of an UNNEST.
+// StartUnnest returns a run whose first step is op, the flat_map of an UNNEST. It returns nil if op
+// cannot be fused.
 func StartUnnest(op verb.Operator) *UnnestRun {
 	sets, _ := op.(*Sets)
 	if sets != nil {
@@ -151,7 +152,8 @@ func (r *UnnestRun) markUnusual(end int) {
 	}
 }
 
-// expand is the shortcut of step.FlatMap.With.
+// expand appends the results of one record to out. If ok is false, the flat_map handles the record
+// itself.
 func (r *UnnestRun) expand(in *record.Record, out []record.Record) (_ []record.Record, written int, ok bool) {
 	r.markUnusual(len(out))
 	if in.Value == nil || !r.parent.Run() {

@@ -14,6 +14,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// The verb apply runs a user's function for SQL: it evaluates the arguments, calls a service or a
+// Go function, and puts the result into a field. This file declares and compiles the verb.
+// applier.go has its operator.
+
 // ApplyVerb returns the definition of the verb apply, for a program with the given Go functions.
 func ApplyVerb(functions []invoke.Function) verb.Verb {
 	return verb.Verb{

@@ -2,7 +2,7 @@ package call
 
 import "github.com/weirstream/weir/record"
 
-// backlog holds the items of one lane in their order.
+// backlog holds the records and wake-ups that wait for a call in one lane, in their order.
 type backlog struct {
 	items []*item
 	// bytes is the sum of the items' sizes.
@@ -37,7 +37,7 @@ func (b *backlog) sweep(n int) (remaining int) {
 	return n - kept
 }
 
-// hold returns the least hold of the items.
+// hold returns the greatest watermark that may leave the operator while these items wait.
 func (b *backlog) hold() int64 {
 	least := record.EndOfTime
 	for _, it := range b.items {

@@ -27,8 +27,8 @@ type controller interface {
 // control has copies of the arguments for control calls.
 type control [][]byte
 
-// passes reports whether the function accepts more of the arguments than it fails on. A call has at
-// most size events.
+// passes makes the control calls, and reports whether the function accepts more of the arguments
+// than it fails on. A call has at most size events.
 func (c control) passes(ctx context.Context, client transport, beside *service.Call, size int) bool {
 	var t tally
 	for part := range slices.Chunk(c, size) {

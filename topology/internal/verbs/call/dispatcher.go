@@ -12,6 +12,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// The operators of this package share the dispatcher. It puts each record into the backlog of a
+// lane, starts a call for each idle lane that has work, and applies the replies.
+//
+// A flight is one piece of I/O on a goroutine of its own: a call, or a probe that tests whether the
+// service is reachable. It has landed when its result is ready for the subtask's goroutine.
+
 // handler is the part of the operator that depends on whether it has a key. Its errors end the attempt
 // unless they are an outcomeError.
 type handler interface {

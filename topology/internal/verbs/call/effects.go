@@ -9,6 +9,9 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
+// This file turns the service's answer for one key, its outcome, into the form that a Go function
+// gives, and handles the events that the service has rejected.
+
 // convert sets effects to those of an outcome, and checks the results of each event.
 func convert(effects *invoke.Effects, o *service.Outcome, branches managed.Branches) error {
 	*effects = invoke.Effects{State: o.State, Results: effects.Results[:0], Timers: effects.Timers[:0]}

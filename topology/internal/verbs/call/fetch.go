@@ -12,6 +12,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// The verb lookup can ask a database for each record. That needs the same batching, retries and
+// checkpoints as a call of a service, so this file puts a database in the place of the service.
+
 // Store answers keys, as a database does. The subtasks of an instance share it. Each of its errors
 // is an outage, and no record is ever blamed for one.
 type Store interface {

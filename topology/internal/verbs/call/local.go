@@ -15,6 +15,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// The verb apply can call a Go function of the program. This file makes that function look like a
+// service, so that the dispatcher treats both alike.
+
 // newLocalDispatcher returns a dispatcher that calls the Go function of s.
 func newLocalDispatcher(ctx *verb.Context, s *settings, h handler) (*dispatcher, error) {
 	d, err := newLanes(ctx, s, h, false)

@@ -10,6 +10,11 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
+// This file handles the end of a call or a probe. A good reply is applied. A failure is one of two
+// kinds. In an outage the service is at fault, so the lane waits and repeats the call. Otherwise an
+// event may be at fault, so the lane sends smaller calls until that event is alone, and then gives
+// it to on_error. policy.go has the limits for both.
+
 // outcomeError is an outcome that exceeds a limit or names an unknown branch. Its entry counts as a
 // failed call.
 type outcomeError struct{ error }

@@ -8,6 +8,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/managed"
 )
 
+// This file builds a call from the first items of a lane's backlog. The items of one key form an
+// entry, which the service gets together with the key's state.
+
 // entry is one key of a request, with either records or one timer.
 type entry struct {
 	// first is the first item of the key in the backlog.
@@ -23,7 +26,8 @@ type entry struct {
 	timerAt, firedAt int64
 	// tries is how often the first event has been postponed.
 	tries int
-	// horizon is the greatest due time of a further record.
+	// horizon is the latest time that a further record may have. After it, a timer of the key might
+	// fire first.
 	horizon int64
 	// closed is true if the entry takes no further record.
 	closed bool

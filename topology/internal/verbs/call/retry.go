@@ -12,8 +12,12 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
-// While a key is held, the backlog has only copies of the key's first waiting events. Checkpoints
-// omit those copies, because the events stay in the state until their reply is applied.
+// With the option retry, a service can ask to get an event again later. The event's key is then
+// held: that event and all later ones of the key wait in the state, while other keys go on. See
+// package retry.
+//
+// When the pause is over, copies of the key's first waiting events are lent to the backlog.
+// Checkpoints omit those copies, because the events stay in the state until their reply is applied.
 
 var errNeedsRetry = errors.New("the reply has the field retry, which requires key and retry in the operator, " +
 	"as in retry: {after: [1s, 1m]}")

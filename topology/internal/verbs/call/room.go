@@ -5,6 +5,9 @@ import (
 	"time"
 )
 
+// A slow service must not let records pile up in the operator. This file estimates from the last
+// call how many records the service would finish soon.
+
 const (
 	// queueTime is how much work may wait for a service whose calls are quick.
 	queueTime = 2 * time.Second

@@ -16,6 +16,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// With a key, the service has state and timers, which Weir stores. keyed.Operator passes each
+// record and each due timer to this operator, which only queues it. The key's state is read when a
+// request is built (open), and written when the reply is applied (apply).
+
 // stateful is the operator with key.
 type stateful struct {
 	*dispatcher
@@ -152,7 +156,7 @@ func (o *stateful) Timer(c *keyed.Call, tag []byte) error {
 	return nil
 }
 
-// earliest returns the watermark that the results of c are not behind.
+// earliest returns the earliest time that a result of c can have.
 func (o *stateful) earliest(c *keyed.Call) int64 {
 	if o.ctx.Timed {
 		return c.Time
@@ -160,6 +164,8 @@ func (o *stateful) earliest(c *keyed.Call) int64 {
 	return o.watermark.Time
 }
 
+// open implements handler. It adds the key's state to the entry. If a timer of the key is due
+// before the first item, the entry is for that timer instead.
 func (o *stateful) open(e *entry) error {
 	r := &e.first.record
 	k := o.held.Find(r.Key)
@@ -220,6 +226,7 @@ func (o *stateful) applyHandled(e *entry, outcome *service.Outcome) error {
 	return o.pop(k, events)
 }
 
+// applyRecords saves the key's new state and timers, and emits the results of the entry's records.
 func (o *stateful) applyRecords(e *entry, outcome *service.Outcome) error {
 	latest, accepted := latestAccepted(e, outcome)
 	o.call.ForRecord(latest, 0)
@@ -256,6 +263,7 @@ func latestAccepted(e *entry, o *service.Outcome) (latest *record.Record, found 
 	return latest, found
 }
 
+// applyTimer removes the timer that has fired, saves the key, and emits the results.
 func (o *stateful) applyTimer(e *entry, outcome *service.Outcome) error {
 	if err := o.store.LoadAt(o.call, &e.first.record, e.firedAt, e.timer); err != nil {
 		return err

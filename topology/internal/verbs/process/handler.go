@@ -13,6 +13,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// With a key, the function has state and timers. For each record and each timer, the handler loads
+// the key, calls the function, applies its effects and saves the key.
+//
+// With the option retry, a key is held while one of its events waits for another try; see retry.go.
+
 // handler runs a function with state and timers.
 type handler struct {
 	invoker

@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// With the option retry, a function can ask to get an event again later. The event's key is then
+// held: that event and all later ones of the key wait in the state, while other keys go on. This
+// file tries the waiting events when their pause is over. Package retry stores them.
+
 // partEvents is the number of waiting events that are handled between two chances for a barrier.
 const partEvents = 4096
 
