@@ -7,6 +7,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A bounded run or a repair reads each partition only up to a fixed offset, which Options.Ends
+// gives. This file has that limit.
+
 // bound is where the reading of a partition ends. The zero value is no end.
 type bound struct {
 	set bool

@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// This file takes the data of one partition from a fetch response to the subtask, in two steps. The
+// fetcher verifies and decompresses the record batches, and queues them (convert). The subtask
+// decodes the records when it polls (read).
+
 const (
 	// fetchOverhead is the memory of a fetch without records, such as one that only skips aborted
 	// data. encodedOverhead is the memory added by each record batch.
@@ -31,7 +35,7 @@ type fetched struct {
 	fromEpoch int32
 	// proven has the timestamps that agree with the time of the fetch.
 	proven period
-	// rewound is flow.rewound at the time of the fetch.
+	// rewound is how often the partition had been rewound at the time of the fetch.
 	rewound int
 	// bytes is the memory that the fetch retains. views is true if any record refers to the
 	// response's buffer, which is then retained whole.
@@ -67,7 +71,7 @@ func (p *partition) convert(r *wire.Fetched, d *wire.Decompressor) (moved bool, 
 	return moved || p.rest != nil, err
 }
 
-// resume is convert for p.rest.
+// resume queues the data that had stayed compressed in p.rest.
 func (p *partition) resume(d *wire.Decompressor) error {
 	f, err := p.split(p.rest, d)
 	if p.next != f.from {

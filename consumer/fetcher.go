@@ -79,6 +79,8 @@ func (f *fetcher) leave(left map[*partition]bool) {
 	f.giveUp()
 }
 
+// run fetches for the held partitions, one request after another, until ctx ends or an error ends
+// the consumer.
 func (f *fetcher) run(ctx context.Context) error {
 	for ctx.Err() == nil {
 		f.leaveDeposed()

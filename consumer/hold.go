@@ -8,6 +8,11 @@ import (
 	"github.com/weirstream/weir/internal/base/fifo"
 )
 
+// A record of a stream that is looked up in a table must see all changes that the table had when
+// the record was written. So the subtask works in rounds. It notes how far the streams reach
+// (NoteStreams), reads the tables to their present ends (TablesRead), and only then takes the noted
+// records (ReleaseNoted). This file holds the fetches of the streams back meanwhile.
+
 // hold keeps the fetches of streams unread until the tables of their lookups are current. It lies
 // between the queue of a lane and Lane.admit. Its fields and the methods in this file belong to the
 // goroutine of the subtask, unless they say otherwise.

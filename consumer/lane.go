@@ -27,7 +27,7 @@ type Lane struct {
 	out     outstanding
 	spare   *record.Batch
 	damaged bool
-	// most is the argument of Limit, or 0.
+	// most limits the records of a batch, unless it is 0.
 	most int
 	// known is the subtask's own index of the partitions, and listed has them in the order of their discovery.
 	known  map[record.SourcePartition]*partition
@@ -170,8 +170,8 @@ func (l *Lane) Unpolled() (offsets int64) {
 // Full reports whether fetching for the lane is paused by backpressure. Any goroutine may call it.
 func (l *Lane) Full() bool { return l.full(l.bytes.Load()) }
 
-// full is Full for the given number of held bytes. A fetch requests the free capacity, and is worth
-// its cost only if that is at least half of the limit.
+// full reports whether fetching pauses at the given number of held bytes. A fetch requests the free
+// capacity, and is worth its cost only if that is at least half of the limit.
 func (l *Lane) full(held int64) bool { return held > l.limit/2 }
 
 // push appends what was fetched and wakes the subtask.

@@ -14,6 +14,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// Each Kafka cluster with sources has a manager goroutine. It gives every partition to the fetcher
+// of its broker, does so again after a leader change, and looks for added partitions and recreated
+// topics.
+
 // Run reads until ctx ends or an error ends the attempt. It is called once.
 func (c *Consumer) Run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
@@ -155,6 +159,8 @@ func (c *Consumer) unheard(at *site, err error) error {
 	return nil
 }
 
+// discover starts to read the partitions that were added to a source. It fails if the topic was
+// recreated, or is now in another cluster.
 func (c *Consumer) discover(ctx context.Context, source int32, s Source) error {
 	topic, err := c.cluster.Topic(ctx, s.Topic)
 	if err != nil {

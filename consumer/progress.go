@@ -15,6 +15,13 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A quiet partition must not hold the watermark back for ever. But no records also arrive if a
+// broker is down, a follower lags, or a transaction is open. So the subtask needs proof that a
+// partition has nothing more: a recent fetch that reached its end. This file keeps that proof.
+//
+// A partition is in sight while the consumer would notice new records in it. Only that time counts
+// toward idleness. The holder is the fetcher that reads the partition.
+
 const (
 	// staleSlack is how long a response counts as recent after the next one was due.
 	staleSlack = 2 * time.Second

@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// Before records of a stream are looked up in a table, the table must be read to its present end.
+// The subtasks do that in numbered rounds; see hold.go. For each round, this file asks the leaders
+// where the tables end. That offset is the goal of a partition.
+
 // tableEnds finds the offsets to which a round must read the tables of lookups. One request serves all
 // lanes. The end in the last fetch response would not do, because it may be older than the stream's record.
 type tableEnds struct {

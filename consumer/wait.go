@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/internal/broker/wire"
 )
 
+// This file times the fetches. There are two delays: how long a broker may wait for records before
+// it responds, and how long the fetcher lingers before its next request, so that more records
+// gather.
+
 // An idle job skips checkpoints. Once a barrier is overdue by idleAfter, an empty fetch may take idleWait.
 // A broker still answers as soon as a record arrives. idleWait is below sight.Jitter, so it is no outage.
 const (

@@ -8,8 +8,8 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 )
 
-// tellOrigin tells a destination which Kafka cluster and which job the topic belongs to, if it
-// wants to know. The ID of the ledger topic stands for the job.
+// tellOrigin tells a destination which Kafka cluster the topic is in, if it wants to know. Clusters
+// can share an ID, so it also passes the ID of the ledger topic.
 func (r *reader) tellOrigin(ctx context.Context, cluster *kafka.Cluster) error {
 	aware, ok := r.to.(destination.OriginAware)
 	if !ok {

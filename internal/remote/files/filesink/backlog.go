@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// An edit may change the columns or directories of a file sink while its topic still has records
+// from before. Those may not fit the new layout. The checkpoint store therefore notes from which
+// offsets on each layout applies, and this file chooses the layout for each record.
+
 // layout is one way to put records into columns and directories.
 type layout struct {
 	target *files.Target
@@ -15,7 +19,8 @@ type layout struct {
 	schema *parquetfile.Schema
 }
 
-// columns returns fileKey.columns.
+// columns returns the layout whose columns a file must have. It returns nil for JSON Lines, whose
+// files take the records of all layouts.
 func (l *layout) columns() *layout {
 	if l.target.Format == files.JSONL {
 		return nil

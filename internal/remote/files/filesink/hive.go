@@ -6,6 +6,9 @@ import (
 	"unicode/utf8"
 )
 
+// With partition_by, files go into directories in the style of Hive, such as day=2026-01-31/. This
+// file makes a safe directory name from a value.
+
 const (
 	// nullValue is Hive's name for a partition value that is null or empty.
 	nullValue = "__HIVE_DEFAULT_PARTITION__"

@@ -12,6 +12,10 @@ import (
 	"github.com/weirstream/weir/internal/remote/destination"
 )
 
+// The sink's progress is stored in the target directory. If an instance sees another directory
+// under the same path, such as an empty mount point, it would write all records again. So the
+// directory has a random ID, which the checkpoint store also has. This file compares the two.
+
 const (
 	// idName is the file with the random ID of a store.
 	idName     = logsDir + "/id"

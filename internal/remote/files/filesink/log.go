@@ -18,6 +18,13 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// Each Kafka partition has a log of commits in the target directory. A commit is a small numbered
+// file that lists the data files of one roll, and the offset at which they end. Only one writer can
+// create a given number, which makes the output exactly once.
+//
+// Data files are first staged under names that readers ignore. After the commit they are published,
+// that is, moved to their real names. doc.go has the steps.
+
 const (
 	// logsDir holds the logs. Readers of Hive-style tables skip names that start with an underscore.
 	logsDir       = "_weir"

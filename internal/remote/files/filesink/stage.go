@@ -10,6 +10,9 @@ import (
 	"strings"
 )
 
+// The first step of a roll encodes the spooled records of each directory as JSON Lines, CSV or
+// Parquet. The file is stored under a name that readers ignore, until its commit exists.
+
 // encoder writes the values of a spool in the format of a file.
 type encoder interface {
 	Add(object []byte) error

@@ -14,6 +14,10 @@ import (
 	"github.com/weirstream/weir/internal/report/redact"
 )
 
+// With files.success, a directory gets an empty marker file some time after its data, which tells
+// batch jobs that they may read it. That wait must outlast a restart, so each commit leaves a small
+// reminder file for it in the store.
+
 // remindersDir is below a commit log, and its number is the version of its format. It has a reminder
 // for each file whose directory still awaits its success file. A reminder is called MILLIS-TOKEN,
 // after the time of the commit, and holds the directory.

@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A writer collects the records of its partition in a spool on the local disk. When the spool is
+// large or old enough, it rolls: it turns the spool into files and commits them. Only then does the
+// cursor pass those records.
+
 // idleCommit is the time after which an offset is stored although it has passed no value, but only
 // transaction markers or tombstones. Retention would otherwise overtake the stored offset.
 const idleCommit = 10 * time.Minute

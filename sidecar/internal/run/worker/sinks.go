@@ -14,9 +14,9 @@ func (dep *Deployment) graph() *topology.Graph {
 	return topology.GraphWith(dep.env.Settings.Graph, dep.deploy.Features)
 }
 
-// registerSchemas registers the schemas of a job that writes its times in milliseconds, as an
-// earlier release did. A new sink of such a job needs that. The start of the instance has
-// registered only the schemas with all digits.
+// registerSchemas registers the schemas of a job that keeps its timestamps in milliseconds. A new
+// sink of such a job needs that. The start of the instance has registered only the schemas with all
+// digits.
 func (dep *Deployment) registerSchemas(ctx context.Context) error {
 	if dep.deploy.Features[topology.FeatureMillis] == nil {
 		return nil

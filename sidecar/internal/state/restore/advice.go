@@ -30,7 +30,7 @@ type advisor struct {
 	catalog  *checkpoint.Catalog
 	status   *status.Tracker
 	layout   Layout
-	// positions are those of the base, and groupOffsets those of new sources.
+	// positions are the restored offsets, and groupOffsets the first offsets of new sources.
 	positions, groupOffsets []record.Position
 	// moves are the requests by which this attempt moves sources.
 	moves []seek.Request
@@ -141,7 +141,8 @@ func (a advisor) warnOfUnusedPartitions() {
 	}
 }
 
-// warnOfCutTimestamps also withdraws the warning once a rebuild has given the job all digits.
+// warnOfCutTimestamps warns that the job keeps only the milliseconds of its timestamps. It
+// withdraws the warning once a rebuild has given the job all digits.
 func (a advisor) warnOfCutTimestamps() {
 	report := a.status.WarnUntilWithdrawn
 	if a.layout.Plan.Features()[topology.FeatureMillis] == nil {
@@ -154,7 +155,8 @@ func (a advisor) warnOfCutTimestamps() {
 	}
 }
 
-// warnOfLostOrder also withdraws the warning once the lookups keep the order.
+// warnOfLostOrder warns of lookups that may reorder the records of a key. It withdraws the warning
+// once they keep the order.
 func (a advisor) warnOfLostOrder() {
 	report, g := a.status.WarnUntilWithdrawn, a.settings.Graph
 	if plan := a.layout.Plan; plan.Subtasks == 1 || plan.Features()[topology.FeatureKeyOrder] != nil {

@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 )
 
+// An edit of the pipeline may turn out to be wrong. So before an attempt applies one, or begins a
+// rebuild, it keeps the last checkpoint as an automatic savepoint, to which weir rollback can
+// return. It recognizes an edit by the revision, a digest of the pipeline.
+
 // revisionNote is the kind and the key of the note with the revision of a job without transactions.
 // The checkpoints of such a job do not name their revision.
 const revisionNote = "revision"

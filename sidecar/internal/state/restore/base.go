@@ -12,11 +12,15 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/topics/seek"
 )
 
+// The base is the stored state that an attempt continues from. This file decides which of the
+// candidates it is. The other base*.go files each handle one of them.
+
 // draft is a Point with its layout and its base, and what the later phases must know about that
 // base.
 type draft struct {
 	Point
-	// continuing has the graph of the plan; see stored.Continuing. It is nil in a new job.
+	// continuing has the settings with the form of the pipeline that fits the stored state; see
+	// stored.Continuing. It is nil in a new job.
 	continuing *settings.Settings
 	// entries are those of the restored checkpoint or savepoint.
 	entries stored.Entries

@@ -12,6 +12,10 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 )
 
+// A rebuild computes the state again by replaying the input. This file chooses where that replay
+// begins: with no state, at a savepoint, or at a head start. A head start is the state that the
+// command weir rebuild has already computed beside the running job.
+
 // rebuilder chooses the state with which the replay of a rebuild begins.
 type rebuilder struct {
 	load *loader
@@ -34,8 +38,8 @@ func (b rebuilder) beginIfDue(ctx context.Context, orders repair.Orders) (*draft
 	return b.begin(ctx, orders.Request)
 }
 
-// refuseCanceled keeps a roll that outlasts the request of its rebuild from becoming an ordinary
-// edit.
+// refuseCanceled fails if this pipeline was deployed for a rebuild that has since been canceled or
+// has expired. It would otherwise continue from the old state as an ordinary edit.
 func refuseCanceled(
 	ctx context.Context, catalog *checkpoint.Catalog, orders repair.Orders, written *checkpoint.Written,
 ) error {
@@ -57,7 +61,8 @@ func (b rebuilder) planner() rebuildPlanner {
 	return rebuildPlanner{settings: l.settings, kafka: l.kafka, catalog: l.catalog, layout: l.layout, last: b.last}
 }
 
-// begin returns nil if the job must pause first.
+// begin plans the requested rebuild, checks the user's consent, and returns its base. It returns
+// nil if the job must pause first.
 func (b rebuilder) begin(ctx context.Context, request *checkpoint.Rebuild) (*draft, error) {
 	plan, err := b.planner().plan(ctx, request)
 	if err == nil && plan.Unfinished && plan.Rebuilding.Unchanged && request.Pause {

@@ -13,8 +13,13 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/topics/outputs"
 )
 
+// weir rollback leaves a request in the checkpoint store. The next attempt with the old pipeline
+// finds it here, and restores the savepoint instead of the last checkpoint. It begins a repair if
+// wrong rows must be corrected, or if unchanged queries keep their newer state.
+
 // rollBack restores the savepoint of a rollback request. It returns nil if no request applies to
-// the last checkpoint m. manifest and returnTo are those of rebuilder.
+// the last checkpoint m. manifest is the file of the last committed checkpoint, and returnTo is the
+// file of m.
 func rollBack(
 	ctx context.Context, load *loader, m *checkpoint.Manifest, manifest, returnTo record.Blob,
 ) (*draft, error) {

@@ -17,6 +17,10 @@ import (
 	"github.com/weirstream/weir/txsink"
 )
 
+// --from-savepoint often stays in a job's command line after it has been obeyed. Restoring the
+// savepoint at each start would write results twice. This file tells a new instruction from an old
+// one, and refuses to go back behind committed results unless --replay allows it.
+
 // savepointFlag decides what --from-savepoint means for this attempt. The flag may be left from an
 // earlier start.
 type savepointFlag struct {
@@ -97,7 +101,8 @@ func (f savepointFlag) replaceLostCheckpoint(ctx context.Context, last *txsink.W
 	return f.useSavepoint(ctx, saved, base, nil)
 }
 
-// refuseDoubtfulMoves is for a job that restores a savepoint because the manifest lost is missing.
+// refuseDoubtfulMoves refuses a --seek that the lost checkpoints may have applied already. lost is
+// the missing manifest.
 func (f savepointFlag) refuseDoubtfulMoves(saved *checkpoint.Saved, lost record.Blob) error {
 	if saved.Manifest == lost.Digest {
 		return nil

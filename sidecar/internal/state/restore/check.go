@@ -16,6 +16,10 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/topics/seek"
 )
 
+// Before a running job is handed to an edited pipeline, it helps to know whether that pipeline
+// could start. This file runs the phases of a restore as a dry run, which writes nothing and fences
+// nobody.
+
 // trialPauseFactor is the pause between two trial conversions, as a multiple of the time that one
 // takes. It bounds the load on the checkpoint store.
 const trialPauseFactor = 10
@@ -23,7 +27,8 @@ const trialPauseFactor = 10
 // Checker repeatedly checks one pipeline. The zero value is ready, and any goroutine may use it.
 type Checker struct{ last atomic.Pointer[trial] }
 
-// trial is the result of converting entries that were stored with a blueprint.
+// trial is the outcome of a trial conversion of the stored entries. blueprint describes the
+// pipeline that stored them.
 type trial struct {
 	blueprint []byte
 	refusal   error
@@ -46,7 +51,8 @@ func (c *Checker) Check(
 	return c.checkEntries(ctx, p.at)
 }
 
-// checkEntries has no timeout, because its time depends on the size of the state.
+// checkEntries converts the stored entries on trial, unless a recent trial has the answer. It has
+// no timeout, because its time depends on the size of the state.
 func (c *Checker) checkEntries(ctx context.Context, at *draft) error {
 	began := time.Now()
 	if last := c.last.Load(); last != nil && began.Before(last.expires) &&

@@ -16,6 +16,10 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 )
 
+// A destination, such as a database or a directory of files, is fed from an output topic.
+// Checkpoints do not name it. So each attempt notes its destinations in the checkpoint store, and
+// can then warn if an edit has dropped one, or if a new job would deliver old records.
+
 // destinationNotes is the kind of the notes that name the topics with a destination.
 const destinationNotes = "destinations"
 

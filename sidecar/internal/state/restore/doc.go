@@ -4,7 +4,8 @@
 // phases, and the workers restore from the resulting [Point]. A phase is a small type whose fields
 // are its inputs. The file phases.go passes the result of each phase to the later ones.
 //
-// These phases decide which state the attempt has:
+// The base is the stored state that the attempt continues from, with its input positions. These
+// phases decide what it is:
 //
 //   - recover*.go commits or aborts the in-doubt transactions of the previous attempt, numbers the
 //     new attempt, and finds the last committed checkpoint.

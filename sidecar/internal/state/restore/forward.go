@@ -16,6 +16,11 @@ import (
 	"github.com/weirstream/weir/txsink"
 )
 
+// A step may have stored records that still wait, for example for the watermark. If an edit removes
+// or changes that step, they must not be lost. This file sends them on as in-flight records of the
+// new attempt. Some belong to a former output: a topic that the new pipeline no longer writes. The
+// attempt then opens that topic for them.
+
 // forwarder turns the waiting records that have no place in the new state into in-flight records.
 type forwarder struct {
 	settings *settings.Settings

@@ -18,6 +18,13 @@ import (
 	"github.com/weirstream/weir/txsink"
 )
 
+// A plan depends on the partition counts of the topics, so each attempt first reads those. The
+// result is its layout. Once the stored state is chosen, the job is planned again to fit that
+// state.
+//
+// The width of an output topic is the number of partitions that the job writes. It stays the same
+// when partitions are added, so that each key stays in its partition.
+
 // Layout is the job as planned for the current topics.
 type Layout struct {
 	Partitions topology.Partitions
@@ -113,7 +120,8 @@ func (r *Resolver) chooseSubtasks(partitions topology.Partitions) {
 // fitted is a layout whose plan can continue from some stored state.
 type fitted struct {
 	Layout
-	// continuing has the graph of the plan; see stored.Continuing.
+	// continuing has the settings with the form of the pipeline that fits that state; see
+	// stored.Continuing.
 	continuing *settings.Settings
 }
 
@@ -162,8 +170,9 @@ func (l *Layout) checkOutputs(s *settings.Settings, m *checkpoint.Manifest) erro
 	return nil
 }
 
-// refilling returns s with the recreated topics among the outputs of stored state. A comparison with
-// those settings then fills the upsert topics among them from the state.
+// refilling returns s with a list of the output topics that were deleted and created again since
+// the state was stored. With those settings, the restore fills the upsert topics among them from
+// the state.
 func (l *Layout) refilling(s *settings.Settings, outputs []checkpoint.Topic) *settings.Settings {
 	refilling := *s
 	for _, is := range l.Outputs {

@@ -21,6 +21,10 @@ import (
 	"github.com/weirstream/weir/txsink"
 )
 
+// Once a checkpoint or savepoint is chosen, this file checks it against the pipeline and the
+// topics. It plans the job to fit the state, decides what becomes of each stored operator, and
+// fails if state would be lost without the user's consent.
+
 // loader checks that the pipeline can continue from a checkpoint or a savepoint, and makes that the
 // base of a draft. It leaves all writes to its writer.
 type loader struct {

@@ -9,6 +9,9 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// A rebuild usually starts without state. But it may take the rows of some tables from the job's
+// last checkpoint instead of reading their topics again. This file restores only those tables.
+
 // storedTables are the sources whose rows a replay takes from the job's checkpoint last.
 type storedTables struct {
 	sources []string

@@ -18,6 +18,10 @@ import (
 	"github.com/weirstream/weir/txsink"
 )
 
+// An input topic may be replaced by a mirrored copy, for example after a move to another Kafka
+// cluster. The stored offsets mean nothing there. This file recognizes that case, and makes the
+// error suggest the --seek that continues at the offsets which the mirror has translated.
+
 // mirrorCheck refuses replaced input topics that seem to be copies, whose records --accept-loss
 // would count twice. Kafka deletes a group's offsets with their topic. So if the job's group has
 // offsets in the new topic, somebody has translated them, and the error offers --seek.

@@ -62,8 +62,8 @@ func (n newSources) startOf(ctx context.Context, s *groupstart.Source) ([]record
 }
 
 // needingOffsets returns the sources that start at a group or at a relative time, and have no
-// positions in the base. Any other later start counts too if it feeds new windows, because their
-// cutoff must be that of the offsets at which the workers start.
+// positions in the base. Any other later start counts too if it feeds new windows, because the
+// offsets at which the workers start decide which of those windows are incomplete.
 func (n newSources) needingOffsets() (list []groupstart.Source) {
 	resuming := inputs.Resuming(n.settings.Graph, n.positions)
 	windowed := n.feedingNewWindows()

@@ -15,6 +15,9 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/topics/outputs"
 )
 
+// This file plans a rebuild without starting it. The command weir rebuild uses that to show what
+// would happen, and the coordinator uses the same code when it begins the rebuild.
+
 // PlanRebuild returns what a coordinator would make of a request after the checkpoint last. It
 // changes nothing. standIn, unless it is nil, replaces the savepoint of the request, which then need
 // not have its files yet.
@@ -91,8 +94,8 @@ func (p rebuildPlanner) job(l Layout) *repair.Job {
 	return newRepairJob(p.settings, p.kafka, p.catalog, l, p.last)
 }
 
-// plan prefers the order of joins, the timestamps and the key groups of the last checkpoint if an
-// output is kept.
+// plan decides what the rebuild computes again, and in which layout. If it keeps the state of an
+// output, it prefers the order of joins, the timestamps and the key groups of the last checkpoint.
 func (p rebuildPlanner) plan(ctx context.Context, request *checkpoint.Rebuild) (plan plannedRebuild, err error) {
 	plan.catalog = p.catalog
 	var from *checkpoint.Savepoint
@@ -122,8 +125,8 @@ func (p rebuildPlanner) plan(ctx context.Context, request *checkpoint.Rebuild) (
 	return plan, p.job(plan.layout.Layout).Keep(plan.Rebuild, request)
 }
 
-// planInStoredLayout returns nil and fresh, unless the last checkpoint has another layout and an
-// output is kept in that layout.
+// planInStoredLayout plans the rebuild in the layout of the last checkpoint, if that differs from
+// fresh and lets an output keep its state. Otherwise it returns nil and fresh.
 func (p rebuildPlanner) planInStoredLayout(
 	ctx context.Context, request *checkpoint.Rebuild, fresh fitted,
 ) (*repair.Rebuild, fitted, error) {
@@ -170,7 +173,8 @@ func (p rebuildPlanner) tryKeptState(ctx context.Context, plan plannedRebuild) e
 	return nil
 }
 
-// misfit returns why the rebuild cannot continue from the head start m, or "".
+// misfit returns why the rebuild cannot continue from m, the state that was computed beside the
+// job. It returns "" if it can.
 func (p rebuildPlanner) misfit(ctx context.Context, plan plannedRebuild, m *checkpoint.Manifest) (string, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, p.settings.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()

@@ -67,8 +67,8 @@ func (t inDoubtTransactions) resolve(ctx context.Context) (*txsink.Witness, erro
 	return last, nil
 }
 
-// formerOutputs returns the former outputs that may lack the marker of the last commit or of a
-// prepared checkpoint. hint may be nil.
+// formerOutputs returns the topics that the pipeline no longer writes, but that may lack the marker
+// of the last commit or of a prepared checkpoint. hint may be nil.
 func (t inDoubtTransactions) formerOutputs(
 	ctx context.Context, hint *txsink.Witness, prepared []txsink.Witness,
 ) ([]txsink.Output, error) {

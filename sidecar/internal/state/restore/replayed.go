@@ -15,6 +15,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// After a rebuild or a rollback, the job reads some input for the second time. A record that had
+// failed and was redriven is in that input twice, as the original and as the copy. This file finds
+// the range that is read again, so that the workers can leave out the copies.
+
 // replayRange keeps track of the input that the job reads for the second time.
 type replayRange struct {
 	catalog *checkpoint.Catalog

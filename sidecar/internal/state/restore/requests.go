@@ -16,6 +16,10 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/topics/seek"
 )
 
+// Commands such as weir rebuild leave requests in the checkpoint store. This file reads them at the
+// start of an attempt. It also decides which checkpoint the attempt follows: if a rebuild was
+// canceled during its replay, that is the one from before the rebuild.
+
 // requestReader reads what the user has asked of the job before this attempt.
 type requestReader struct {
 	settings    *settings.Settings

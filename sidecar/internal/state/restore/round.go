@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
 )
 
+// weir rebuild can replay the history in its own process while the job runs on; see package ahead.
+// It does so in rounds, each of which catches up with the job's latest checkpoint. This file finds
+// the starting point of a round, with those phases of a restore that fence nobody.
+
 // Round is an attempt that replays beside the job, up to one of the job's checkpoints.
 type Round struct {
 	Request *checkpoint.Rebuild

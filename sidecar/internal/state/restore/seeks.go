@@ -71,8 +71,8 @@ func (s seekApplier) apply(ctx context.Context, positions []record.Position) (se
 	return seekResult{positions: seeker.Positions, translated: seeker.Translated, applied: applied}, nil
 }
 
-// fitMoves refuses a --seek that would move a source beyond or before the cut. A rollback that is
-// just beginning has no cut yet, but may then lack input.
+// fitMoves refuses a --seek that would move a source while a repair replays it up to fixed offsets.
+// A rollback that is just beginning has no such offsets yet, but may then lack input.
 func (s seekApplier) fitMoves() error {
 	r, moves := s.repair, pendingMoves(s.settings, s.applied)
 	if len(moves) == 0 || !r.In(checkpoint.Pausing, checkpoint.Replaying) {

@@ -19,6 +19,10 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/topics/bounded"
 )
 
+// A new release of Weir may write checkpoints that the earlier release cannot read. Before the
+// first such checkpoint, the job makes sure that a savepoint of the old state exists. That
+// savepoint is the way back.
+
 // wayBackPrefix begins the name of the savepoint that a job keeps before it converts its plan.
 const wayBackPrefix = checkpoint.UpgradePrefix + "checkpoint-"
 

@@ -13,6 +13,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// A repair may keep some outputs as they are, because their queries have not changed. Their steps
+// take no part in the replay. When the replay has ended, this file combines the two: the kept steps
+// get their state from before the repair, and the others get the state of the replay.
+
 // mergesKeptState reports whether an attempt with the repair next is the first after a replay that
 // has kept outputs. last is the repair of the restored checkpoint.
 func mergesKeptState(last, next *checkpoint.Repair) bool {
@@ -62,7 +66,7 @@ func (m migration) mergeKeptState(
 	return mergedState{states: slices.Concat(keptState, otherState), positions: positions, transitions: list}, nil
 }
 
-// replayedTransitions returns those of the steps that continue from the replay.
+// replayedTransitions tells what becomes of the steps that continue from the replay.
 func replayedTransitions(
 	continuing *settings.Settings, replayed stored.Checkpoint, d topology.Division,
 ) ([]topology.Transition, error) {

@@ -20,6 +20,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Stored state can be used as it is unless an edit has changed its form, or the number of key
+// groups differs. Then this file reads each entry, converts it, and uploads a new file for each
+// subtask. A transition tells, for one step, which stored state it gets and how to convert that.
+
 // migration fits stored state to the key groups and the state layout of a plan.
 type migration struct {
 	settings *settings.Settings

@@ -9,9 +9,11 @@ import (
 	"github.com/weirstream/weir/internal/remote/service"
 )
 
-// A run of bad records looks like a broken release. A control call tells them apart: it has other
-// arguments, and its results are discarded. If control calls succeed just before and just after a call,
-// the failures in that call are those of its records.
+// If many records fail in a row, either they are bad, or a broken release of the service was
+// deployed. Bad records should go to on_error, whereas a broken service should stop the flow. A
+// control call tells the two apart: it has arguments that are expected to work, and its results are
+// discarded. If control calls succeed just before and just after a call, the failures in that call
+// are those of its records.
 //
 // Only the verb apply makes control calls, because the events of call may have outside effects.
 
@@ -55,6 +57,7 @@ type samples struct {
 	count int
 }
 
+// note keeps the last arguments of a call as samples, except for rejected and large ones.
 func (s *samples) note(r *request, outcomes []service.Outcome) {
 	for i := max(0, len(outcomes)-controlEvents); i < len(outcomes); i++ {
 		if arguments := r.entries[i].first.value; len(outcomes[i].Rejections) == 0 && len(arguments) <= maxControlBytes {
@@ -63,8 +66,8 @@ func (s *samples) note(r *request, outcomes []service.Outcome) {
 	}
 }
 
-// adopt makes a control that has passed the first samples. Its records will leave the backlog, perhaps
-// without any call in which nothing fails.
+// adopt takes the arguments of a control that has passed as the first samples, if there are none
+// yet. Their records will leave the backlog, perhaps without any call in which nothing fails.
 func (s *samples) adopt(c control) {
 	if s.count > 0 {
 		return

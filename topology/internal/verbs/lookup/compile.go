@@ -26,6 +26,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file compiles the section lookup: which table of which database, by which key, and what a
+// result looks like. enricher.go does the work for each record.
+
 const (
 	defaultBatch, maxBatch              = 1000, 10_000
 	defaultCacheRows, defaultCacheBytes = 100_000, 32 << 20
@@ -253,7 +256,8 @@ func (c *compiler) output() *verb.Output {
 	return &verb.Output{Format: format.Row, Columns: columns}
 }
 
-// recipeOf returns the recipe of a column of the table.
+// recipeOf describes how a column of the table is computed, so that a later edit can be compared
+// with it.
 func (c *compiler) recipeOf(column string) *recipe.Recipe {
 	by := map[string]*recipe.Recipe{}
 	for i, value := range c.by {

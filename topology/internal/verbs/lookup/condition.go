@@ -14,6 +14,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A lookup may have conditions besides its key. Weir can check them all, but it is cheaper if the
+// database leaves out the rows that fail. So each condition that can be translated is offered to
+// the database. Its answer tells which ones it has decided, and Weir checks the rest.
+
 // conditions are the compiled keys on and prefilter. Their programs read a result.
 type conditions struct {
 	scope *expression.Scope

@@ -16,6 +16,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file does a lookup's work for each record. It computes the key to ask for, and turns the
+// answer into results. An answer is the encoded list of the rows that the database has for the key.
+// Package call batches the keys and runs the queries.
+
 // maxResultBytes limits the results of one record.
 const maxResultBytes = 64 << 20
 

@@ -9,7 +9,8 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// foundRow is a part of an answer.
+// foundRow is one row that the database has returned. decided has the conditions that the database
+// has already checked for it.
 type foundRow struct {
 	decided dblookup.Decided
 	// unreadable has, in two bytes each, the columns whose values do not fit their declared types.

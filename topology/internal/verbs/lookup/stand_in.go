@@ -13,10 +13,13 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// standIn is a finder with fixed rows, by their encoded keys.
+// A test of a pipeline should not need a database. The key stand_in gives the rows of the table as
+// lines of JSON, and this file answers the lookups from them.
+
+// standIn has the rows of the table, by their encoded keys. It implements finder.
 type standIn map[string][]dblookup.Row
 
-// object is a line of the key stand_in.
+// object is one row as it is written.
 type object map[string]json.RawMessage
 
 // cell finds a column as the database does. An absent member is null.
@@ -27,6 +30,7 @@ func (o object) cell(name string) []byte {
 	return o[postgres.Fold(name)]
 }
 
+// newStandIn parses text, which has one JSON object for each row.
 func newStandIn(table *dblookup.Options, text string) (standIn, error) {
 	s := standIn{}
 	lines := json.NewDecoder(strings.NewReader(text))
@@ -42,6 +46,7 @@ func newStandIn(table *dblookup.Options, text string) (standIn, error) {
 	return s, nil
 }
 
+// add stores a row under its key. It leaves out a row with null in its key.
 func (s standIn) add(table *dblookup.Options, members object) error {
 	var key []byte
 	for _, f := range table.Key {

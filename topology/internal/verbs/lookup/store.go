@@ -9,6 +9,9 @@ import (
 	"github.com/weirstream/weir/internal/remote/dblookup"
 )
 
+// This file runs the queries of a lookup. For each key it makes an answer: the encoded rows, or an
+// error that concerns only this key. The cache stores answers in the same form.
+
 // An answer starts with one of these bytes.
 const (
 	// hasRows is followed by a part for each foundRow.
@@ -46,7 +49,7 @@ func (s *store) Probe(ctx context.Context) error {
 }
 
 // Fetch implements call.Store. If some keys make the query fail, it asks for fewer at a time, and
-// may leave out the last ones. It continues behind a key that fails on its own, because otherwise
+// may leave out the last ones. It continues after a key that fails on its own, because otherwise
 // each record with that key would repeat the search.
 func (s *store) Fetch(ctx context.Context, encoded [][]byte) (answers [][]byte, _ error) {
 	keys, deadline := s.decode(encoded), time.Now().Add(s.table.Timeout)

@@ -17,6 +17,8 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// This file converts values to the declared type of a column, and encodes them as parts of a key.
+
 // Keys and answers are lists of parts, each after its length in four bytes.
 const lengthSize = 4
 

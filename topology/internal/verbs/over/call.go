@@ -14,6 +14,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A call is one window function in a field of over, such as sum(amount).rows(10) or lag(price). Its
+// frame is the range of the key's records that it covers. This file parses and describes calls.
+
 // The functions that are not aggregates.
 const lag, lead, rowNumber, rank, denseRank = "lag", "lead", "row_number", "rank", "dense_rank"
 
@@ -32,7 +35,8 @@ type Call struct {
 	Range bool  `json:"range,omitempty"`
 }
 
-// String returns the call as in a pipeline file. Checkpoints store it as a meaning.
+// String returns the call as in a pipeline file. Checkpoints store that text, and compare it after
+// an edit.
 func (c Call) String() string { return c.spelled(time.Duration.String) }
 
 // inMessage returns the call as in a pipeline file, with its durations in the form that messages

@@ -12,6 +12,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// After an edit, the stored state of over may have other calls than the pipeline. This file matches
+// the calls, moves their state to their new positions, and warns of those that start empty.
+
 // Reshaped implements keyed.Reshaper.
 func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {
 	reshaped := *s

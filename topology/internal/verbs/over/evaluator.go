@@ -14,6 +14,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A field of over is made of calls, such as lag(price), and of reads, which are expressions over
+// the current record. A formula may combine them, as in price - lag(price). This file evaluates the
+// arguments and the reads for a record, and builds its row once the calls have their results.
+
 // evaluator runs the expressions of a plan in one subtask.
 type evaluator struct {
 	*plan

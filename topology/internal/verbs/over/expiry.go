@@ -5,6 +5,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
 
+// With a TTL, a key that has had no record for that long is removed. Each key has one timer for
+// that. A record does not move the timer. When it fires, it is set again if the key is still in
+// use. Records that still wait for lead get their rows when the key is removed.
+
 // endWithoutTTL returns when the current key is removed if it has no TTL, or record.EndOfTime for never.
 func (h *handler) endWithoutTTL() int64 {
 	if h.ahead > 0 || h.head.settled > h.head.waiting.first { // only the end of the input gets this far

@@ -12,6 +12,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file compiles one field of over, such as price - lag(price). It splits the text into
+// operands: the calls, and the names that read the current record. The text around them becomes a
+// formula over those operands.
+
 // compiler adds fields to a plan.
 type compiler struct {
 	*verb.Compiler

@@ -13,6 +13,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file handles one record of a key. It removes the items that have left each call's frame,
+// adds the record's arguments, and emits the row. If a result is not known yet, the record waits;
+// see waiting.go.
+//
+// A key's head is its main entry, with its counters and the running value of each call. The items
+// of the frames are further entries.
+
 // stepsPerCall limits the old items and waiting records that one call of the handler deals with,
 // beyond one item for each frame. A large frame thus empties in parts, with barriers in between.
 const stepsPerCall = 32
@@ -123,6 +130,7 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	return h.save(c, h.process(c, r))
 }
 
+// process adds r to all calls, and then emits its row or stores it to wait.
 func (h *handler) process(c *keyed.Call, r *record.Record) (err error) {
 	defer step.Recover(&err)
 	now, waited := max(c.UsedAt(c.Time), h.head.time), h.head.waiting

@@ -17,6 +17,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file describes the stored state of over: its tables, the calls that they belong to, and how
+// the entries are shown to a user. stored.go has their encoding.
+
 // form is the version of the stored entries.
 const form = 1
 

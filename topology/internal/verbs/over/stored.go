@@ -10,6 +10,9 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
+// This file encodes the two main entries of over: the head, of which each key has one, and a record
+// that waits for its results.
+
 var errCorrupt = step.Fatal(errors.New("an entry in the state of over is corrupt"))
 
 // extent says that a list has the numbers from first up to but not including end.

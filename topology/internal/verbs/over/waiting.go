@@ -7,6 +7,10 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
+// A record's row may depend on later records. lead needs one of the following records. A range
+// includes all records of the same time, so it is known only when the last of them has come. Such
+// records wait here, in their order. A record is settled once it has the results of its ranges.
+
 // waitingRoom has the records that wait for lead, or for the other records of their time.
 type waitingRoom struct {
 	list
