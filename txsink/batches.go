@@ -11,6 +11,9 @@ import (
 	"github.com/weirstream/weir/internal/broker/wire"
 )
 
+// This file reads raw record batches, including transaction markers and aborted records. Recovery
+// needs them to find out how a transaction ended.
+
 const (
 	fetchBytes = 256 << 10
 	fetchWait  = 100 * time.Millisecond

@@ -16,6 +16,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// The job publishes its offsets in a consumer group, so that ordinary tools can show its lag. If
+// another application uses the same group, those commits would move its offsets. So Weir marks each
+// offset that it commits, and stops publishing once it finds members or offsets without the mark.
+
 // GroupHistory is the durable knowledge of a job about its consumer group. It outlives the
 // process, and all instances of the job share it.
 type GroupHistory interface {

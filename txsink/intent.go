@@ -14,6 +14,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// Because of a broker bug (KAFKA-20734), a partition can miss the commit marker of a transaction.
+// Weir then writes the marker itself, which is called a repair here. A crash in the middle of that
+// could lose committed records without a trace. So each repair is first announced in the ledger,
+// and the next recovery checks how it ended.
+
 const intentVersion = 1
 
 // intent announces the repair of a missing commit marker (rule 23). A timeout or a fence can abort

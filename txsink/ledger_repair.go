@@ -11,6 +11,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// The ledger itself can miss a transaction's marker (KAFKA-20734). The commit record of that
+// transaction, its witness, is then invisible, and recovery cannot tell whether the checkpoint was
+// committed. This file takes the answer from the markers in the output topics, and writes the
+// missing marker. If an interrupted repair has aborted a witness, it writes that witness again.
+
 // repairLedger writes the missing marker of each transaction from before the fence that is still
 // open in the ledger. The witness of such a transaction is hidden, so the outputs decide.
 func (r *recovery) repairLedger(ctx context.Context) error {

@@ -12,6 +12,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// Usually the ledger shows whether a transaction was committed. If the ledger has missed the
+// marker, this file searches the output partitions for theirs.
+
 // evidence is what one output partition shows about the end of a transaction. Of several
 // partitions, the highest value counts.
 type evidence int

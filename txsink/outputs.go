@@ -9,6 +9,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// After an edit, a job may still have to write to, or recover in, a topic that its pipeline no
+// longer has. This file adds such topics to the transactions.
+
 func (o Output) partitions() (list []kafka.TopicPartition) {
 	for p := range o.Partitions {
 		list = append(list, kafka.TopicPartition{Topic: o.Topic, Partition: p})

@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A topic refuses records that are too large, have no key, or have a timestamp out of range. The
+// broker then fails a whole batch, which ends the attempt. So this file checks each record against
+// the topic's known limits beforehand, and learns further limits from each refusal.
+
 // screen checks one record against the limits of its topic. It reports whether the record must be
 // sent in a batch of its own. The error is a *record.RefusedError if the topic does not take it.
 func (l *Lane) screen(limits *topiclimits.Limits, r *record.Record, index int) (alone bool, err error) {

@@ -21,6 +21,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A job has a few transactional IDs, called slots, and uses them in turn, so that one checkpoint
+// can commit while the next is written. This file opens, commits and aborts the transaction of a
+// slot. doc.go explains the witness and the ledger.
+
 // TransactionOptions are what the transactions of a job are made from.
 type TransactionOptions struct {
 	// Job is the key of the witness, and the prefix of the transactional ids: Job-0, Job-1, …

@@ -7,6 +7,8 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// This file expands address.* in a SELECT list, where address is a ROW and not a table.
+
 // SpreadRows returns a SELECT list with the fields of a ROW in place of each item such as address.*.
 func (s *Scope) SpreadRows(b *bind.Binder, items []syntax.Item) (spread []syntax.Item) {
 	for _, item := range items {

@@ -11,6 +11,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
+// This file has what passes between a query and its FROM while they are checked. The query gives a
+// Context, and gets back an Input: the rows, with the names by which expressions can read them.
+
 // Input is a checked FROM.
 type Input struct {
 	*relation.Relation
@@ -20,7 +23,7 @@ type Input struct {
 	Window *eventtime.Window
 	// Closed has the bounds of a window over changing rows, which has been applied already.
 	Closed *eventtime.Window
-	// SessionRows is set if window is a SESSION in FROM; see withSessionRows.
+	// SessionRows is set if Window is a SESSION in FROM; see withSessionRows.
 	SessionRows func() *Input
 	// Times are the expressions besides the columns that give the event time.
 	Times []relation.Column

@@ -10,6 +10,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// A query may write city for address.city, if no column has that name. This file finds the member
+// of a ROW that such a name stands for.
+
 // memberPath leads from a column to a member of a ROW, at any depth.
 type memberPath struct {
 	types.Member

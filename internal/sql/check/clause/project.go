@@ -8,6 +8,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
+// This file builds the result columns of a query from its SELECT list. Each column inherits what is
+// known about the input column that it copies, such as being the event time or a part of the key.
+
 // Project completes the columns of r. One that copies one of inputs stays a key or the event time.
 func (b *Builder) Project(r *relation.Relation, inputs []relation.Column) {
 	special := map[string]relation.Column{}

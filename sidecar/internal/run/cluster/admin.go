@@ -14,6 +14,8 @@ import (
 	"github.com/weirstream/weir/raftcoord"
 )
 
+// This file serves the commands weir cluster status and weir cluster remove.
+
 // Describe returns the Raft view of the cluster, and true.
 func (c *Node) Describe() (admin.Cluster, bool) {
 	s := c.status()

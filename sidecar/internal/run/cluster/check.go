@@ -15,9 +15,10 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/topics/preflight"
 )
 
-// An instance whose pipeline differs from the coordinator's checks whether it could continue the
-// job, and reports the result in its status. It repeats the check, because topics, state and
-// rollback requests change.
+// During a rolling deployment, instances run different pipelines. Each pipeline is a revision,
+// named by its digest. An instance whose pipeline differs from the coordinator's checks whether it
+// could continue the job, and reports the result in its status. It repeats the check, because
+// topics, state and rollback requests change.
 const minCheckPause, maxCheckPause = 200 * time.Millisecond, 5 * time.Second
 
 // verdict is the last result of an instance's check.

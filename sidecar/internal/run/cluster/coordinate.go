@@ -15,6 +15,10 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/run/worker"
 )
 
+// This file has what the coordinator needs from the cluster: the workers for an attempt, the
+// replication of its steps through Raft, and the decision to end an attempt so that the subtasks
+// can be divided anew.
+
 // Owner returns the ID of the cluster in the names of runs. All attempts with one owner are
 // numbered in sequence.
 func (c *Node) Owner() string {

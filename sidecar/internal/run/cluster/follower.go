@@ -15,6 +15,10 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/failure"
 )
 
+// An instance that does not lead is a follower. This file keeps it connected to whichever instance
+// coordinates the job, and sends that one its status. obey.go carries out the coordinator's
+// messages.
+
 // follower works for the coordinator while that is another instance.
 type follower struct {
 	node       *Node

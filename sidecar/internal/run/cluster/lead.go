@@ -12,6 +12,9 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/topics/seek"
 )
 
+// This file frames one term of an instance as the coordinator: from its election until it steps
+// down, hands the job to another instance, or ends the job with an error.
+
 // lead coordinates the job while this instance is the Raft leader. After a shutdown has drained the
 // job or failed, lead returns so that another instance can take over, which the follower awaits.
 // Another call of lead then means that none did.
@@ -45,8 +48,9 @@ func (c *Node) lead(ctx context.Context, coordinate func(context.Context) error)
 	return c.endTerm(ctx, err)
 }
 
-// coordinateOncePaused calls coordinate again for as long as a rebuild lacks its pause, and no instance of the
-// former pipeline is there to make it. The last of those may have crashed, which must not end the job.
+// coordinateOncePaused calls coordinate, and repeats that while a rebuild cannot begin because the
+// previous pipeline has not paused for it. It waits for an instance with that pipeline. The last of
+// those may have crashed, which must not end the job.
 func (c *Node) coordinateOncePaused(ctx context.Context, coordinate func(context.Context) error) error {
 	for {
 		cause := coordinate(ctx)

@@ -6,6 +6,10 @@ import (
 	"time"
 )
 
+// A subtask that moves to another instance must download its state there, and the job stands still
+// meanwhile. So a planned move, for a join or a stop, waits until the receiving instances have
+// preloaded the files. A standby is a copy that an instance keeps in case a worker is lost.
+
 // movePlanner decides which subtasks each instance preloads, and when a planned move may happen. It
 // serves one coordinator's term, and does no I/O.
 //

@@ -8,6 +8,9 @@ import (
 	"github.com/weirstream/weir/sidecar/control"
 )
 
+// This file has the facts from which the movePlanner decides: who runs each subtask, who could, and
+// which state files each instance has. From them it derives which subtasks an instance would gain.
+
 // moveCandidate is an instance that is connected to the coordinator, or the coordinator itself.
 type moveCandidate struct {
 	ID string

@@ -13,6 +13,9 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/run/worker"
 )
 
+// This file carries out the coordinator's messages in a follower: it starts and ends attempts,
+// passes barriers and commits to the subtasks, and reports failures back.
+
 // handle carries out what the coordinator says.
 func (f *follower) handle(
 	ctx context.Context, cancel context.CancelCauseFunc, conn *control.Conn, m control.Message,
@@ -85,6 +88,8 @@ func (f *follower) seen() *jobstatus.Status {
 	return f.mu.job
 }
 
+// look stores the status of the job that the coordinator has sent. A spare learns from it that the
+// job runs, and that the records of its own last attempt are committed.
 func (f *follower) look(view []byte) error {
 	s, err := decodeView(view, f.seen())
 	if err != nil {

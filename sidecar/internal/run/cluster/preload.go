@@ -12,6 +12,10 @@ import (
 	"github.com/weirstream/weir/sidecar/control"
 )
 
+// Before subtasks move to an instance, it downloads their state while the job runs on. This file is
+// an instance's part of that: it follows the coordinator's orders, reports its progress, and delays
+// its own shutdown until the others are ready. moveplanner.go makes the decisions.
+
 // preloadPoll is how often an instance looks at the state of its preload. It divides the interval
 // of the heartbeats, to share their wake-ups.
 const preloadPoll = 125 * time.Millisecond

@@ -15,6 +15,9 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/monitor/probe"
 )
 
+// The coordinator has one remote for each connected instance. It turns the calls of worker.Worker
+// into messages, and keeps what the instance last reported about itself.
+
 // remote is the worker of another instance, at the end of a connection.
 type remote struct {
 	id, address string

@@ -10,6 +10,9 @@ import (
 	"github.com/weirstream/weir/internal/report/jobstatus"
 )
 
+// This file assembles the status of the whole job from that of this instance and what the others
+// have sent.
+
 // JobStatus returns the status of the whole job. own returns that of this instance.
 func (c *Node) JobStatus(own func() jobstatus.Status) jobstatus.Status {
 	attempt := c.opts.Status.Attempt()

@@ -13,6 +13,9 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// An instance may be cut off from a broker or a destination that the other instances can reach.
+// This file lists those targets, and probes them when the job makes no progress.
+
 // brokerRefresh is the time between two metadata requests while a broker is unreachable.
 const brokerRefresh = 3 * time.Second
 

@@ -11,6 +11,9 @@ import (
 	"github.com/weirstream/weir/sidecar/control"
 )
 
+// Instances send each other their status every second. Such a message is called a view. The large
+// parts of a status rarely change, so a view leaves out those that the previous one had.
+
 // statusView is the content of control.Message.View.
 type statusView struct {
 	jobstatus.Status

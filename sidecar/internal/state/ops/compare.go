@@ -18,6 +18,9 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// This file tells a user what a start would do with stored state: which operators are kept,
+// converted or dropped, and what would make the start fail. It changes nothing.
+
 // Comparison is the state compatibility of a pipeline with a checkpoint or savepoint.
 type Comparison struct {
 	// Against names the checkpoint or savepoint.

@@ -84,8 +84,8 @@ func LastCommitted(
 	return catalog.Read(ctx, ref.Location, "")
 }
 
-// newestPlain returns the newest checkpoint of a list that was taken without a transaction, nil
-// where there is none: it counts as soon as it is stored.
+// newestPlain returns the newest checkpoint in refs that was taken without a transaction, or nil.
+// Such a checkpoint counts as committed as soon as it is stored.
 func newestPlain(ctx context.Context, catalog *checkpoint.Catalog, refs []checkpoint.Ref) (*checkpoint.Ref, error) {
 	for i, r := range refs {
 		m, err := catalog.Read(ctx, r.Location, "")
@@ -101,6 +101,8 @@ func newestPlain(ctx context.Context, catalog *checkpoint.Catalog, refs []checkp
 	return nil, nil
 }
 
+// lastCommitted finds the last committed checkpoint: the one that the ledger names, or a newer one
+// that was taken without a transaction.
 func lastCommitted(ctx context.Context, s *settings.Settings, catalog *checkpoint.Catalog) (checkpoint.Ref, error) {
 	refs, err := catalog.List(ctx)
 	if err != nil {

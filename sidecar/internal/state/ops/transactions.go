@@ -18,6 +18,9 @@ import (
 	"github.com/weirstream/weir/txsink"
 )
 
+// A job that was killed can leave transactions open, which block the consumers of its outputs. This
+// file serves weir txn, which lists them, and commits or aborts them without starting the job.
+
 // JobTransactions are the transactions of a job that does not run in this process, for an
 // administrator to inspect and to end. One goroutine uses them.
 type JobTransactions struct {
@@ -120,7 +123,8 @@ func (t *JobTransactions) openCatalog() {
 	t.storeErr = err
 }
 
-// formerOutputs returns those of the newest checkpoint. The command must also work without the store.
+// formerOutputs returns the topics that the newest checkpoint wrote although its pipeline no longer
+// has them. It returns nil after an error, because the command must also work without the store.
 func (t *JobTransactions) formerOutputs(ctx context.Context) []checkpoint.Topic {
 	if t.catalog == nil {
 		return nil

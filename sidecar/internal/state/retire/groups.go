@@ -10,6 +10,9 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
 )
 
+// This file adds the job's consumer groups to the list of things to remove. A group stays if
+// another job or application may use it.
+
 // addGroups adds the group that shows the job's offsets, and that of its ephemeral instances.
 func (p *Plan) addGroups(ctx context.Context) error {
 	if err := p.addOffsetGroup(ctx); errors.Is(err, kafka.ErrGroupDenied) {

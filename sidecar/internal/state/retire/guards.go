@@ -16,6 +16,9 @@ import (
 	"github.com/weirstream/weir/txsink"
 )
 
+// Removing a job cannot be undone. These checks refuse it while the job runs, and if the settings
+// seem to mix the brokers of one job with the checkpoint store of another.
+
 func (p *Plan) running(evidence string) error {
 	return refuse("job %s is running: %s; stop all its instances first", p.Job, evidence)
 }

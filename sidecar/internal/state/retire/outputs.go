@@ -14,6 +14,9 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// This file adds the job's output topics to the list of things to remove, together with the offsets
+// that a database stores for them. A topic stays unless it is clearly the job's alone.
+
 const keptOutput = "--outputs removes it"
 
 // addOutputs adds the topics of sinks and dead letters, and what depends on their offsets.

@@ -11,6 +11,9 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/topics/groupstart"
 )
 
+// This file adds the job's checkpoints and savepoints to the list of things to remove, and the
+// topic of a store in Kafka if nothing else is in it.
+
 // store is the job's part of a store.
 type store struct {
 	location checkpoint.Location

@@ -14,6 +14,9 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// This file adds the topics that Weir itself has made for a job to the list of things to remove:
+// the ledger, and the copies of finite inputs. It also finds out which topics other jobs read.
+
 var errNoDelete = errors.New("grant this user the Delete ACL on it")
 
 // topic returns nil for a topic that does not exist.

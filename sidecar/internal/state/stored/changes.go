@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// This file compares a pipeline with the one that stored a checkpoint or savepoint. The result is a
+// transition for each operator, which says whether its state is kept, converted or dropped. A start
+// is refused if state would be lost, unless a flag accepts that.
+
 // Continuing returns s with the graph that continues from the stored state; see topology.GraphFor.
 // Transitions needs these settings, and so does each function that takes its result.
 func Continuing(s *settings.Settings, from State) *settings.Settings {
@@ -29,8 +33,9 @@ func Transitions(s *settings.Settings, from State) ([]topology.Transition, error
 	return transitions(s, from, false)
 }
 
-// RebuildTransitions is Transitions for the state from which a rebuild replays. A rebuild corrects
-// formulas, so an aggregate without an alias may continue with another argument.
+// RebuildTransitions returns what happens to each operator of the state from which a rebuild
+// replays. A rebuild corrects formulas, so an aggregate without an alias may continue with another
+// argument.
 func RebuildTransitions(s *settings.Settings, from State) ([]topology.Transition, error) {
 	return transitions(s, from, true)
 }

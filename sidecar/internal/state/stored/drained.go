@@ -15,8 +15,9 @@ import (
 
 var errHasEntries = errors.New("the step has entries")
 
-// Compare is Transitions, but reads each queue that would be lost, because the files of an empty queue
-// still have its deleted records. It also returns c without those files.
+// Compare returns what happens to each operator, as Transitions does. A queue that would be lost
+// may be empty, although its files still have the deleted records. So Compare reads each such
+// queue. It also returns c without the files of the empty ones.
 func (c Checkpoint) Compare(
 	ctx context.Context, s *settings.Settings, walk Walker,
 ) (Checkpoint, []topology.Transition, error) {

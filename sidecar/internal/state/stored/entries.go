@@ -23,6 +23,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file reads the entries of a checkpoint or savepoint and converts them for an edited
+// pipeline. It can also do so on trial, to find out beforehand whether a start would refuse a
+// value.
+
 // Entries are the stored entries of a checkpoint or a savepoint.
 type Entries struct {
 	State

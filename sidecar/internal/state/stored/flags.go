@@ -8,6 +8,9 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// --drop-state and --accept-nulls take the name of an operator, or of a view in a SQL script. This
+// file finds the steps that such a name covers, and the name that an error should suggest.
+
 // covers reports whether names has a step, or the operator or source that it belongs to.
 func covers(names []string, step string) bool {
 	return slices.Contains(names, step) || slices.Contains(names, stepname.Owner(step))

@@ -19,6 +19,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A step's state may hold records that wait, for example for the watermark. If an edit removes the
+// step or changes its key, those records are read from the state and sent on. This file writes them
+// to files of in-flight records, which the next attempt processes first.
+
 // forwardedFileBytes is the size at which a file of forwarded records ends.
 const forwardedFileBytes = 4 << 20
 
@@ -54,7 +58,7 @@ func (e Entries) Forward(
 	return files.flush()
 }
 
-// tryForward is Forward with a plan of its own, and discards the files.
+// tryForward forwards the records on trial, with a plan of its own, and discards the files.
 func (e Entries) tryForward(ctx context.Context, s *settings.Settings, list []topology.Transition) error {
 	plan, err := inputs.StoredPlan(s, e.Offsets(), 1)
 	if err != nil {

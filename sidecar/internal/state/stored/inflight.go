@@ -13,6 +13,11 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// A checkpoint may hold records that were on their way between two steps. Each has a destination,
+// the step that it goes to. After an edit, that step may be gone or may expect another form. This
+// file finds such records. They are replaced by their input records if possible (reread.go).
+// Otherwise the start is refused, unless the user accepts their loss.
+
 // InFlight is the in-flight records of a checkpoint or savepoint.
 type InFlight struct {
 	// Moved is true if --seek moves a source, whose offsets may then name other records.
@@ -21,7 +26,7 @@ type InFlight struct {
 	Files []record.InFlight
 	// Content reads one of the files.
 	Content func(context.Context, record.Blob) ([]byte, error)
-	// Transitions is the result of Transitions for From.
+	// Transitions tells what becomes of each operator of From.
 	Transitions []topology.Transition
 }
 

@@ -15,6 +15,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// In-flight records that no longer fit the pipeline can be replaced by the input records that they
+// came from, their originals. reread.go makes a claim for each. This file fetches the claimed
+// records from Kafka, and writes them as a new file of in-flight records.
+
 const (
 	// maxOriginalBytes limits Originals.File.
 	maxOriginalBytes = 256 << 20

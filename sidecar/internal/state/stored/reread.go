@@ -14,6 +14,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// After an edit, an in-flight record may not fit the step that it was going to. It still has the
+// partition and offset of its input record, which can be read again and sent through the new steps.
+// This file decides for which records that is safe. originals.go fetches them.
+
 // claim asks for the input record of an in-flight record.
 type claim struct {
 	at          record.SourcePartition

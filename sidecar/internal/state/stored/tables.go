@@ -15,6 +15,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A rebuild may take the rows of some table sources from the job's checkpoint, instead of reading
+// their topics again. This file cuts that part out of a checkpoint, and counts its rows.
+
 // OnlyTables returns the part of c that belongs to some sources: their rows, their positions, and
 // the changes that are in flight between the two.
 func (c Checkpoint) OnlyTables(sources []string) (Checkpoint, error) {

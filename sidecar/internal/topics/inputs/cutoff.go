@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// A job that starts in the middle of a topic, or ends before its end, has only a part of the
+// records of some windows. The cutoff gives the event times at which that is so. This file finds it
+// by reading a sample of the records beside the start and the end.
+
 // A sample has the firstSample offsets beside an edge. It grows while it has no event time, up to
 // lastSample offsets.
 const firstSample, sampleGrowth, lastSample = 1000, 16, 256_000
@@ -115,7 +119,7 @@ func (s *sampler) sample(ctx context.Context, spans []scan.Span, at edge, visit 
 	return s.sampleRecords(ctx, spans, at, func(r *scan.Record, t int64) { visit(r.Partition, t) })
 }
 
-// sampleRecords is sample with the records.
+// sampleRecords calls visit with the records at one edge of each span, and their event times.
 func (s *sampler) sampleRecords(
 	ctx context.Context, spans []scan.Span, at edge, visit func(r *scan.Record, t int64),
 ) error {

@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// A topic that a source's pattern matches may be deleted while the job runs. The job may go on
+// without it if it had read the topic to its end. Once the topic is gone, nobody can ask for that
+// end, so the job stores the last one that it saw.
+
 const deletionVersion = 1
 
 // Deletion is what a running job has last seen of a matching topic that was then deleted. It is a

@@ -11,6 +11,9 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// A source with fill reads a finite input, such as a file, that Weir has copied to a topic. If that
+// input or the source's name changes, the job would add all its rows again. This file refuses that.
+
 // checkFillNames fails if a new source has the input of a removed one. Their topics can differ,
 // because the default topic depends on the name of the source.
 func checkFillNames(s *settings.Settings, resuming map[string]bool, positions []record.Position) error {

@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// A replay lacks the records that Kafka has deleted, and those before the start of a source. This
+// file estimates the latest event time that those records can have. Results after that time are
+// complete.
+
 // Missing describes the records of a partition before its start. The times are Kafka timestamps if
 // the source has no event time. They are record.NoTime if there is no such record.
 type Missing struct {
@@ -92,7 +96,7 @@ func latestBefore(records []dated, disorder time.Duration) int64 {
 }
 
 // recordsPerOutlier is how many records of a sample allow for one wrong time at its start. In a
-// sparse partition, the horizon moves past the same share of the sample.
+// sparse partition, the estimate moves past the same share of the sample.
 const recordsPerOutlier = 50
 
 // usualStart returns the median event time of the first records, which ignores a fast clock too.

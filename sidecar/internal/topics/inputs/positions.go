@@ -12,6 +12,9 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// A position is the stored offset of one partition, with the name of its source. This file matches
+// the positions of a checkpoint with the sources of a pipeline that may have been edited.
+
 // Node returns the source of g to which a name in a plan or a position belongs, or nil.
 func Node(g *topology.Graph, name string) *topology.SourceNode {
 	name = subscription.SourceOf(name)

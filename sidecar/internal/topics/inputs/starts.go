@@ -12,6 +12,9 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// The start of a source applies only until it has stored offsets. A user who changes it later may
+// expect the job to read from there. So the job notes its starts, and warns of such a change.
+
 // The kind and the key of the note that has Starts as JSON. The key has the version of that format.
 const startsKind, startsKey = "sources", "starts-1"
 
@@ -43,7 +46,7 @@ func ReadStarts(ctx context.Context, catalog *checkpoint.Catalog) (Starts, error
 	return starts, nil
 }
 
-// Write sets the result of ReadStarts.
+// Write stores s as the starts with which the job runs.
 func (s Starts) Write(ctx context.Context, catalog *checkpoint.Catalog) error {
 	notes := catalog.Notes(startsKind)
 	if err := notes.Remove(ctx, startsKey); err != nil {

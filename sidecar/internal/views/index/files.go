@@ -10,6 +10,9 @@ import (
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
+// An index can always be built again, so it need not survive a crash, and its failure must not end
+// the job. This file keeps Pebble from exiting or panicking when the disk fails or fills up.
+
 const (
 	// An index leaves the job a tenth of the disk or maxReserve bytes, whichever is less.
 	reserveShare, maxReserve = 10, 1 << 30

@@ -13,6 +13,9 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/views/query"
 )
 
+// This file writes to the index in batches, and makes the writer wait when Pebble's compactions
+// fall behind. The first load has a cheaper path than later changes; see apply.go for those.
+
 const (
 	batchBytes = 64 << 10
 	// The writer waits while level 0 has more sublevels. Many make loading cheap and reads slow.

@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// An event is a record as the user's function sees it: with its value as JSON, and with an ID that
+// is the same after a restart. The ID is the topic, partition and offset of the input record. Each
+// flat_map on the way adds the index of its result, because it makes several records from one.
+
 // Events turns the records of an operator into events. It belongs to one goroutine.
 type Events struct {
 	// encoder is nil for JSON and for raw bytes.

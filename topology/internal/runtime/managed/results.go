@@ -12,6 +12,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A function can send a result to a named branch instead of the operator's main output. This file
+// checks the results of one event, and turns them into records.
+
 // Branches are the declared branches of an operator.
 type Branches []verb.Arg
 

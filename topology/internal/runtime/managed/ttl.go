@@ -8,6 +8,9 @@ import (
 	"github.com/weirstream/weir/topology/invoke"
 )
 
+// With ttl, the state of a key is removed if the key has had no record for that long. The time is
+// that of the records, or the wall clock. This file tracks the last use and removes the state.
+
 // ttlClock is the time that a TTL is measured in. It is also the tag of the queue item that removes
 // expired state. A key has one such item, which is queued again if the key was used meanwhile.
 type ttlClock byte

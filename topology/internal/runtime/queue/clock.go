@@ -2,6 +2,10 @@ package queue
 
 import "github.com/weirstream/weir/record"
 
+// Timers that remove old state go by times that the records have shown, such as an estimate of the
+// watermark. Those times must outlast a restart, and move with their key group. The queue stores
+// them beside its items, and does not interpret them.
+
 // Clock has the times of a key group that its timers depend on.
 // They are 0 until they are set.
 type Clock struct {

@@ -10,6 +10,9 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
+// This file gives stored items the earliest possible time, so that they leave the queue before all
+// others. It works in parts, because a queue may be much larger than memory.
+
 // moveBytes bounds the items that one call of MoveToFront moves, apart from one for each key group.
 const moveBytes = 4 << 20
 

@@ -9,6 +9,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// To sort the items in memory quickly, the queue moves small slots instead of the items. A slot has
+// enough of the sort key to decide most comparisons.
+
 // slot stands for an item in an arena. It has no pointers, so moving it needs no write barrier and
 // the garbage collector does not scan it.
 type slot struct {

@@ -9,6 +9,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file describes a queue's table to the code that works on stored state: how weir state shows
+// its items, and how they are divided when the number of key groups changes.
+
 // Table describes the table of a queue, which "weir state" omits.
 func Table(name string) verb.TableSpec {
 	return verb.TableSpec{
@@ -57,8 +60,9 @@ func Items(e verb.Entry) ([]Item, error) {
 	return items, err
 }
 
-// regrouper divides each leaf among the inboxes of the new key groups. Building the new trees here
-// would need them all in memory.
+// regrouper divides the items of each leaf among the new key groups. They go to an inbox, from
+// which the queue moves them into its tree after the restore. Building the new trees here would
+// need them all in memory.
 type regrouper struct {
 	table     string
 	groups    int
