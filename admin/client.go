@@ -35,8 +35,8 @@ func askStatus(ctx context.Context, client *http.Client, method, address, path s
 	return s, known(at, s.SchemaVersion, SchemaVersion)
 }
 
-// FetchCluster is Fetch for an instance's view of its cluster. It fails with a *ChangeError if the
-// instance has no cluster.
+// FetchCluster asks the instance at address for its view of the cluster. It fails with a
+// *ChangeError if the instance has no cluster.
 func FetchCluster(ctx context.Context, client *http.Client, address string) (Cluster, error) {
 	var c Cluster
 	at, err := ask(ctx, client, http.MethodGet, address, clusterPath, &c)

@@ -65,8 +65,8 @@ func StopJob(ctx context.Context, client *http.Client, address string) (Status, 
 	return askStatus(ctx, client, http.MethodDelete, address, jobPath)
 }
 
-// FollowStop is Fetch for a caller of StopJob. Poll it until the server is gone. The job delays its
-// exit briefly so that the final status can be fetched.
+// FollowStop asks for the status of a job after StopJob. Poll it until the server is gone. The job
+// delays its exit briefly so that the final status can be fetched.
 func FollowStop(ctx context.Context, client *http.Client, address string) (Status, error) {
 	return askStatus(ctx, client, http.MethodGet, address, jobPath+"?"+followed)
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/weirstream/weir/statestore/internal/snapfile"
 )
 
-// full is the Memory and FS backends: the cache holds the whole state, and every snapshot writes
-// all of it.
+// full implements the Memory and FS backends: the cache holds the whole state, and every snapshot
+// writes all of it.
 type full struct {
 	cache  *memtable.Cache
 	groups int

@@ -30,7 +30,8 @@ type cachedState struct {
 	}
 }
 
-// OfCachedCheckpoint is OfCheckpoint with a cache of the same files. The caller closes the result.
+// OfCachedCheckpoint returns a view of the checkpoint m that reads through a cache of its files.
+// The caller closes the result.
 func OfCachedCheckpoint(m *checkpoint.Manifest, files Files, cache *lookup.Cache, g *topology.Graph) (*Cached, error) {
 	s := &cachedState{manifestState: &manifestState{manifest: m, files: files}, cache: cache}
 	s.mu.operators = map[string]*lookup.State{}

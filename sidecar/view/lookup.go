@@ -101,7 +101,7 @@ func (r *reader) readError(err error) error {
 	return fmt.Errorf("state of operator %s in %s: %w", r.row.Operator, r.view.Origin, err)
 }
 
-// getText is get for a key that is given as text.
+// getText returns the row of a key that is given as text, or nil.
 func (r *keyReader) getText(ctx context.Context, key string) (*Row, error) {
 	keys, misfit := r.form.Parse(key)
 	if row, err := r.getAny(ctx, keys); row != nil || err != nil {
@@ -193,7 +193,8 @@ func (l *keyLookup) find(ctx context.Context, t *verb.TableSpec) ([]byte, error)
 	return l.scan(ctx, t)
 }
 
-// scan is find for a table with composite or mixed keys. With mixed keys it reads the whole key group.
+// scan collects the entries of the key in a table with composite or mixed keys. With mixed keys it
+// reads the whole key group.
 func (l *keyLookup) scan(ctx context.Context, t *verb.TableSpec) (text []byte, err error) {
 	var prefix []byte
 	if t.Keys == verb.CompositeKeys {

@@ -168,8 +168,9 @@ func (v *View) Get(ctx context.Context, operator, key string) (row *Row, err err
 	return row, err
 }
 
-// GetEach is Get for several keys. It calls visit with the index of each key and its row, which is
-// nil if the operator keeps nothing for the key. The row is valid until the next call of visit.
+// GetEach reads an operator's state for several keys. It calls visit with the index of each key and
+// its row, which is nil if the operator keeps nothing for the key. The row is valid until the next
+// call of visit.
 func (v *View) GetEach(ctx context.Context, operator string, keys []string, visit func(i int, row *Row) error) error {
 	resolved := v.resolve(operator)
 	f, err := v.finder(ctx, resolved)

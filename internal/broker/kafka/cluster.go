@@ -231,7 +231,8 @@ func (c *Cluster) Refresh(ctx context.Context, topics ...string) error {
 	return c.askEach(ctx, refreshGap, topics)
 }
 
-// Look is Refresh without the rate limit, for callers that do not poll.
+// Look reloads the metadata of the topics at once. Unlike Refresh it has no rate limit, so it is
+// for callers that do not poll.
 func (c *Cluster) Look(ctx context.Context, topics ...string) error { return c.askEach(ctx, 0, topics) }
 
 // load asks for the metadata of topics.

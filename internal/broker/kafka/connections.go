@@ -200,7 +200,8 @@ func throughSarama[T any](request func(*sarama.Broker) (T, error)) func(*Conn) (
 	}
 }
 
-// CallConn is Call for requests that go in Weir's own encoding.
+// CallConn makes one request in Weir's own encoding. It chooses and ends the connection as Call
+// does.
 func CallConn[T any](
 	ctx context.Context, c *Cluster, p Purpose, addr string, request func(*Conn) (T, error),
 ) (T, error) {

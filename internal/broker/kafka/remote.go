@@ -100,7 +100,8 @@ func (c *Cluster) partitionsIn(cluster *Cluster, parts []TopicPartition) (own []
 	return own
 }
 
-// listEach is listOnce for partitions in any cluster.
+// listEach asks the leaders once for the offsets that found lacks. The partitions may be in any
+// cluster.
 func (c *Cluster) listEach(
 	ctx context.Context, parts []TopicPartition, q offsetQuery, found map[TopicPartition]int64,
 ) error {

@@ -29,8 +29,8 @@ func (c *Cluster) Extents(ctx context.Context, parts []TopicPartition) (map[Topi
 	return all, err
 }
 
-// ExtentsNow is Extents without retries. A partition whose request fails has no entry, and the
-// error says why.
+// ExtentsNow asks once for the first and the end offset of each partition. A partition whose
+// request fails has no entry, and the error says why.
 func (c *Cluster) ExtentsNow(ctx context.Context, parts []TopicPartition) (map[TopicPartition]Extent, error) {
 	first, err := c.listNow(ctx, parts, Earliest)
 	end, endErr := c.listNow(ctx, slices.Collect(maps.Keys(first)), Latest)

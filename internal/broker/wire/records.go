@@ -110,8 +110,9 @@ func (r *Records) place(into *record.Record, delta, stamp int64) {
 	r.left--
 }
 
-// nextPlain is next for the usual record: it has a value and no headers, and each of its numbers
-// takes at most two bytes. For any other record it changes nothing and returns false.
+// nextPlain reads one record quickly if it is of the usual kind: it has a value and no headers, and
+// each of its numbers takes at most two bytes. For any other record it changes nothing and returns
+// false.
 func (r *Records) nextPlain(into *record.Record) bool {
 	data := r.data
 	if len(data) < 9 { // the attributes and four numbers

@@ -5,6 +5,10 @@ import (
 	"math"
 )
 
+// Some readers need all members of each JSON object, and not only those with known names. A Lister
+// finds them with a Finder that looks for no name. That Finder remembers the text that led up to
+// each value in the previous object, its leads, and the Lister keeps the member's name for each.
+
 // Lister locates all members of the objects in a stream, as a Finder locates some. It belongs to one
 // goroutine.
 type Lister struct {
@@ -32,7 +36,8 @@ func (l *Lister) List(data []byte) (names [][]byte, values []Span, ok bool) {
 	return l.Listed(data)
 }
 
-// Within makes f list the value of its name with the given index, in the scan of the whole document.
+// Within attaches l to one of the names that f looks for. When f scans a document, l then lists the
+// object under that name in the same pass.
 func (l *Lister) Within(f *Finder, index int) {
 	if f.listers == nil {
 		f.listers = make([]*Lister, len(f.names))
@@ -41,8 +46,8 @@ func (l *Lister) Within(f *Finder, index int) {
 	l.finder.depth = f.depth + 1
 }
 
-// Listed is List without a scan. It reports false unless data is the very slice that List or the Finder
-// of Within has just passed.
+// Listed returns the names and the values that the last scan has found. It reports false unless
+// data is the very slice that List or the Finder of Within has just passed.
 func (l *Lister) Listed(data []byte) (names [][]byte, values []Span, ok bool) {
 	if len(data) == 0 || len(data) != len(l.object) || &data[0] != &l.object[0] {
 		return nil, nil, false
@@ -54,7 +59,8 @@ func (l *Lister) Listed(data []byte) (names [][]byte, values []Span, ok bool) {
 	return l.names[:n], l.spans[:n], true
 }
 
-// Fields is f.Fields. It needs no scan if data is Listed.
+// Fields sets out to the values of the members that f looks for. It needs no scan if data is the
+// object that l has just listed.
 func (l *Lister) Fields(f *Finder, data []byte, out [][]byte) error {
 	names, values, ok := l.Listed(data)
 	if !ok {

@@ -68,7 +68,8 @@ func unescape(dst, text []byte) ([]byte, int) {
 	return dst, 0
 }
 
-// unescapeUnicode is unescape for a text that starts with the escape sequence of r.
+// unescapeUnicode appends r, with whose escape sequence text starts, and returns the length that it
+// has read. It joins a surrogate pair.
 func unescapeUnicode(dst, text []byte, r rune) ([]byte, int) {
 	if utf16.IsSurrogate(r) {
 		if low, ok := unicodeEscape(text[6:]); ok {

@@ -28,7 +28,7 @@ func (s Span) In(document []byte) []byte {
 	return document[s.Start:s.End]
 }
 
-// Locate is Fields with spans as its results.
+// Locate finds members of the JSON object data as Fields does, but returns their places in data.
 func (f *Finder) Locate(data []byte, out []Span) error {
 	for _, l := range f.listers {
 		if l != nil {

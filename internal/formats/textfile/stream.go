@@ -9,8 +9,9 @@ import (
 	"unicode/utf16"
 )
 
-// NewReader is Decode for a stream of any length, except that every lone CR is a line end. It waits
-// for the first four bytes.
+// NewReader returns the text of r without a byte order mark and with LF line ends, and converts
+// UTF-16 to UTF-8. Unlike in Decode, every lone CR is a line end. It waits for the first four
+// bytes.
 func NewReader(r io.Reader) (io.Reader, error) {
 	in := bufio.NewReaderSize(r, 64<<10)
 	head, err := in.Peek(4)

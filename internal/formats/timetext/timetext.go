@@ -25,7 +25,8 @@ func Parse(text string) (t time.Time, hasOffset, ok bool) {
 	return parseByLayout(text)
 }
 
-// parseByLayout is Parse for a text that is at least as long as a date.
+// parseByLayout reads a time with the layouts of package time. text must be at least as long as a
+// date.
 func parseByLayout(text string) (t time.Time, hasOffset, ok bool) {
 	if looksLikeRFC3339(text) { // the time package has a fast path for this layout
 		if t, err := time.Parse(time.RFC3339, text); err == nil {

@@ -62,7 +62,7 @@ func storeError(path, store string, err error) error {
 	return fmt.Errorf("%s: %w", path, err)
 }
 
-// newPEM is New for files that open converts to PEM before parse gets them.
+// newPEM returns a File whose contents open converts to PEM before parse gets them.
 func newPEM[T any](s Source, open func(string, []byte) ([]byte, error), parse func([][]byte) (T, error)) *File[T] {
 	return New(s, func(contents [][]byte) (none T, err error) {
 		pem := make([][]byte, len(contents))

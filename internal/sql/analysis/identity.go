@@ -61,7 +61,8 @@ func (known readSet) identifies(r *relation.Relation) bool {
 	return false
 }
 
-// identifiesPairs is identifies for a join. It is false unless that is an inner or a left join.
+// identifiesPairs reports whether no two current rows of a join agree in all known values. It is
+// false unless that is an inner or a left join.
 func (known readSet) identifiesPairs(j *relation.Join) bool {
 	if j.Type != syntax.Inner && j.Type != syntax.Left {
 		return false

@@ -36,7 +36,8 @@ func (o *overBinder) frameEnd() {
 		"use ROWS with up to %d FOLLOWING, and one of %s without DISTINCT", maxFollowing, strings.Join(extensible, ", ")))
 }
 
-// inFrame is over for an aggregate, including the rows that follow.
+// inFrame returns an aggregate over the whole frame, including the rows that follow the current
+// one.
 func (o *overBinder) inFrame(name string, t types.Type, arg *expr.Expr) *expr.Expr {
 	at, parts := o.e.Pos, []*expr.Expr{o.over(name, t, arg)}
 	if o.following <= 0 {

@@ -25,7 +25,8 @@ func Expand(o syntax.Option, report *syntax.Report) (string, bool) {
 	return text, true
 }
 
-// read is take with the variables replaced. After an error, the option counts as absent.
+// read takes an option, and replaces the variables in its value. After an error, the option counts
+// as absent.
 func (o *options) read(key string) (syntax.Option, bool) {
 	option, ok := o.take(key)
 	if ok {
@@ -34,13 +35,14 @@ func (o *options) read(key string) (syntax.Option, bool) {
 	return option, ok
 }
 
-// peek is Expand without errors. A reference that cannot be replaced stays in the result.
+// peek returns the value of an option with its variables replaced, and reports no errors. A
+// reference that cannot be replaced stays in the result.
 func peek(o syntax.Option) string {
 	text, _ := envref.Expand(o.Value)
 	return text
 }
 
-// expanded is peek for a setting.
+// expanded returns the value of a setting with its variables replaced, as far as they can be.
 func (s Setting) expanded() string { return peek(syntax.Option{Value: s.Value}) }
 
 // SharesTopic reports whether two tables name the same topic once their variables are replaced. Two

@@ -87,7 +87,8 @@ func mapping(args []Arg) (types.Type, error) {
 	return types.MapOf(key, list.Element()), err
 }
 
-// valueOfKey is item for a MAP. It converts the keys and the second argument to their common type.
+// valueOfKey returns the type of map[key]. It converts the keys and the second argument to their
+// common type.
 func valueOfKey(args []Arg) (types.Type, error) {
 	of, by := args[0].Type, args[1].Type
 	key, ok := types.Common(of.Key(), by)

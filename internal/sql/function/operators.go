@@ -142,8 +142,9 @@ func choices() Group {
 	}}}
 }
 
-// compareOrder is compare, except that it takes strings beside numbers. Beside integers and decimals
-// a string stays as it is, because a cast would lose digits. The evaluator reads its exact value.
+// compareOrder is the type rule of comparisons that also take strings beside numbers. Beside
+// integers and decimals a string stays as it is, because a cast would lose digits. The evaluator
+// reads its exact value.
 func compareOrder(args []Arg) (types.Type, error) {
 	isString := func(a Arg) bool { return a.Type.Kind == types.String }
 	number, err := unify(slices.DeleteFunc(slices.Clone(args), isString))

@@ -10,8 +10,8 @@ import (
 
 // This file has what a shell needs besides Parse.
 
-// lexLeniently is lex, but skips invalid characters. It stops in an open quote or comment.
-// The tokens have no endToken. ends has the offset after each token.
+// lexLeniently splits text into tokens, and skips invalid characters. It stops in an open quote or
+// comment. The tokens have no endToken. ends has the offset after each token.
 func lexLeniently(text Source) (tokens []token, ends []int) {
 	l := lexer{text: string(text)}
 	for l.at < len(text) {

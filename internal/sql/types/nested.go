@@ -91,7 +91,8 @@ func byMember(a, b Type, fits func(a, b Type) bool) bool {
 		(a.Kind != Map || fits(a.Key(), b.Key()))
 }
 
-// commonNested is Common for nested types. The fields have the names of a.
+// commonNested returns the type that holds the values of two nested types, and reports whether
+// there is one. The fields have the names of a.
 func commonNested(a, b Type) (Type, bool) {
 	if a.Kind == Map && b.Kind == Map {
 		key, keysFit := Common(a.Key(), b.Key())

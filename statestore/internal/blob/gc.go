@@ -18,6 +18,10 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
+// A blob file is never changed, so it keeps values that have been replaced. This file reclaims that
+// space. It picks the files with the fewest live values, and copies those values to the blob file
+// of the next flush. The old files can then be deleted.
+
 const (
 	// spaceAmplification is how many times the size of the live values the files may take. With
 	// changes all over the state, uploads are then 1.4 times the changes. A threshold for the live

@@ -11,6 +11,9 @@ import (
 	"github.com/weirstream/weir/statestore/multiget"
 )
 
+// This file reads a large value. Its location comes from the index in memory, or else from the
+// key's entry in the database.
+
 // find returns the reference to the newest value of key. If the index does not have the key, find
 // calls entry for the database entry, which is nil for an absent key. The caller holds Readers
 // until it has read the value.

@@ -2,6 +2,9 @@ package blob
 
 import "github.com/weirstream/weir/record"
 
+// The index from keys to the locations of their values is only in memory. After a restart, package
+// lsm reads the locations from the database in the background, and this file adds them.
+
 // Located is the location of a value as read from the database.
 type Located struct {
 	slot Slot

@@ -14,6 +14,11 @@ import (
 	"github.com/weirstream/weir/statestore/internal/snapfile"
 )
 
+// Uploading a file for every small checkpoint would cost many requests. So the newest small changes
+// of a store, its tail, are kept apart: the latest inside the handle, and earlier ones in journal
+// files that all stores of the job share. An extent is one store's range in such a file. This file
+// reads a tail back.
+
 // ReadTail calls visit for the owned entries in the tail of a Pebble handle, and returns the whole
 // tail. The journal files stay on disk until Close, because the next handle needs the same ones.
 func (r *Reader) ReadTail(ctx context.Context, h record.StateHandle, visit snapfile.Visitor) (snapfile.Page, error) {

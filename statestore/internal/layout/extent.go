@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// The small changes of all stores of a job go into shared journal files, which saves uploads. A
+// store's changes that are kept in that way are its tail. This file encodes how a handle names its
+// part of a journal file.
+
 // Extent is the range of a journal file that belongs to one store. A handle has the file among its
 // blobs, and the range as the path of that blob. So all that keeps, copies or verifies the files of
 // a checkpoint includes the journal, also in a release that cannot restore it.

@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A handle describes the stored state of one operator in one subtask. With Pebble, it lists a base,
+// which is a copy of the database, and the files with the changes since then. This file checks a
+// handle, and splits it into those parts.
+
 // Names of the backends in a handle.
 const (
 	BackendPebble = "pebble"

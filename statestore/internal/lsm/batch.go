@@ -17,6 +17,10 @@ import (
 	"github.com/weirstream/weir/statestore/internal/memtable"
 )
 
+// At a checkpoint, the changed entries are written as SSTables, which are both uploaded and given
+// to Pebble. This file writes them (Write), and makes Pebble take them over (Ingest). doc.go
+// explains separated tables and pending SSTables.
+
 // sstableKind says what an SSTable of a Batch holds. The SSTables of one checkpoint are ingested in
 // this order, which is also the order of their names (ingestRestored).
 type sstableKind int

@@ -16,8 +16,9 @@ import (
 // Flusher writes frozen memory into the databases of a Set. One goroutine at a time uses it. Every
 // method may be called again after an error.
 //
-// Flush is for a base, where only Pebble's own files are uploaded. Write and Ingest are for a
-// checkpoint that uploads the ingested SSTables themselves.
+// Flush is for a base, a checkpoint that copies the whole database, where only Pebble's own files
+// are uploaded. Write and Ingest are for a checkpoint that uploads the ingested SSTables
+// themselves.
 type Flusher struct {
 	set *Set
 	// ingested is called when Pebble has ingested a pending SSTable.

@@ -14,6 +14,9 @@ import (
 	"github.com/weirstream/weir/statestore/multiget"
 )
 
+// This file looks up many keys at once. The blob index answers for those that it knows, and package
+// multiget reads the others from the SSTables in one pass.
+
 // batchLookup is the scratch memory of GetAll.
 type batchLookup struct {
 	// keys are the database keys, whose bytes point into names. Their IDs count from 0.

@@ -7,6 +7,8 @@ import (
 	"github.com/weirstream/weir/statestore/multiget"
 )
 
+// This file speeds up the lookup of a single key while many SSTables are not yet compacted.
+
 // manyTables is the number of overlapping SSTables from which package multiget finds a single key
 // faster than Pebble. Pebble opens an iterator on each SSTable, but it also caches data blocks.
 const manyTables = 4

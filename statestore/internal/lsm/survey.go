@@ -10,6 +10,9 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
+// The files of a store can be much larger than its live entries, because of deleted and expired
+// ones. A survey measures that, so that the store can decide whether to reclaim the space.
+
 // One step of a survey examines stepBytes of state. An entry counts as at least leastEntry bytes,
 // so a step has at most 65,536 entries.
 const stepBytes, leastEntry = 32 << 20, 512

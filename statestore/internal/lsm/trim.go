@@ -9,6 +9,9 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
+// After a rescale, a restored database also has key groups that now belong to other subtasks. This
+// file removes them.
+
 // trim excises the entries of all key groups that are not wanted, and reports whether there were
 // any. Pebble only records new bounds for the files and does not rewrite them.
 func (d *DB) trim(ctx context.Context, groups int, wanted func(record.KeyGroup) bool) (some bool, err error) {

@@ -1,5 +1,9 @@
 package memtable
 
+// When the tables outgrow their memory, entries that the database also has are dropped. Both that
+// and the removal of garbage are done by rebuilding a shard: its remaining entries are copied to
+// new memory. doc.go has the rules.
+
 // eviction is the state that Maintain keeps between calls.
 type eviction struct {
 	// grown are the shards that have allocated memory since the last call.

@@ -104,10 +104,11 @@ func (f *Frozen) LiveBytes() int64 { return int64(f.liveBytes) }
 // Tombstones returns at most how many keys of the cold tier are deleted only in memory.
 func (f *Frozen) Tombstones() int64 { return int64(f.tombstones) }
 
-// Thresholds returns ExpiredBefore for all tables, by ID. The caller must not change the slice.
+// Thresholds returns, by table ID, the TTL stamp below which entries have expired. The caller must
+// not change the slice.
 func (f *Frozen) Thresholds() []int64 { return f.expired }
 
-// Scope returns the argument of Freeze.
+// Scope tells which entries the view holds.
 func (f *Frozen) Scope() Scope { return f.scope }
 
 // freeze captures the shard and starts a new dirty list. It reports whether the snapshot needs the

@@ -5,6 +5,9 @@ import (
 	"slices"
 )
 
+// An SSTable stores the common prefix of neighbouring keys only once, whereas a delta stores each
+// key whole. This file estimates how much that would save.
+
 // SharedKeyBytes looks at no more than sampledSlots slots of one index for each table.
 const sampledSlots = 2048
 

@@ -102,7 +102,8 @@ func takesDecimal(n *node, own, t *schema.Type) bool {
 	return own.Kind == schema.Decimal && (n.logical != logicalDecimal || t.Scale <= own.Scale)
 }
 
-// takesText is takes for the kinds whose JSON form is a string with a fixed syntax.
+// takesText reports whether n takes values of t, for the kinds whose JSON form is a string with a
+// fixed syntax.
 func takesText(n *node, own, t *schema.Type) bool {
 	alike := own.Kind == t.Kind || own.Kind == schema.LocalTimestamp && t.Kind == schema.Timestamp
 	return alike && t.Scale <= own.Scale || n.kind == kindString && n.logical == logicalNone

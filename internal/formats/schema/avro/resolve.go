@@ -29,7 +29,8 @@ func counterpart(writer, reader *node) (best *node) {
 	return best
 }
 
-// decodedAs is counterpart for a decoder, which also follows the aliases of the writer.
+// decodedAs returns the alternative of reader that reads writer, or nil. Unlike counterpart, it
+// also follows the aliases of the writer.
 func decodedAs(writer, reader *node) *node {
 	if found := counterpart(writer, reader); found != nil || len(writer.aliases) == 0 {
 		return found
@@ -85,8 +86,8 @@ func matchFields(writer, reader *node) (matched, missing []*field) {
 	return matched, missing
 }
 
-// decodedFields is matchFields for a decoder, which also follows the aliases of the writer. A
-// producer may rename a field after the reader has loaded its schema.
+// decodedFields pairs the fields of two records. Unlike matchFields, it also follows the aliases of
+// the writer. A producer may rename a field after the reader has loaded its schema.
 func decodedFields(writer, reader *node) (matched, missing []*field) {
 	matched, missing = matchFields(writer, reader)
 	open := make(map[string]*field, len(missing))

@@ -150,8 +150,9 @@ func (u *Unwrapper) appendRow(dst, row []byte, c *converter) ([]byte, error) {
 	return u.rebuildRow(dst, row, c)
 }
 
-// copyRow is Unwrapper.rebuildRow for a row without space, placeholders and errors. It copies the text
-// between the converted values, and reports false for any other row.
+// copyRow appends a row with converted values. It is the fast path for a row without space,
+// placeholders and errors. It copies the text between the converted values, and reports false for
+// any other row.
 func (r *connectReader) copyRow(dst, row []byte, c *converter) ([]byte, bool) {
 	names, values, ok := r.list(row)
 	var copied, end uint32

@@ -55,7 +55,8 @@ func (n *infinities) count(value []byte) (count int64, ok bool) {
 	return 0, false
 }
 
-// AppendTimestampOrInfinity is AppendTimestamp, except for the counts that stand for infinity.
+// AppendTimestampOrInfinity appends a timestamp as a JSON string, or the word for infinity if count
+// stands for that.
 func AppendTimestampOrInfinity(dst []byte, count int64, scale int) []byte {
 	if text := infiniteTimestamps(scale).json(count); text != "" {
 		return append(dst, text...)
@@ -63,7 +64,8 @@ func AppendTimestampOrInfinity(dst []byte, count int64, scale int) []byte {
 	return AppendTimestamp(dst, count, scale)
 }
 
-// AppendDateOrInfinity is AppendDate, except for the days that stand for infinity.
+// AppendDateOrInfinity appends a date as a JSON string, or the word for infinity if days stands for
+// that.
 func AppendDateOrInfinity(dst []byte, days int32) []byte {
 	if text := cmp.Or(infiniteDays.json(int64(days)), infiniteSnapshotDays.json(int64(days))); text != "" {
 		return append(dst, text...)

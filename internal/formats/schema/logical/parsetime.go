@@ -45,8 +45,9 @@ func ParseInstant(value []byte) (seconds int64, nanos int32, err error) {
 	return seconds, int32(fraction), nil
 }
 
-// ParseLocalTimestamp is ParseTimestamp for a string without an offset. It accepts Z too. Any other
-// offset is an error, because it would be unclear whose local time is meant.
+// ParseLocalTimestamp returns the time since 1970 of a timestamp without an offset, in the unit of
+// scale. It accepts Z too. Any other offset is an error, because it would be unclear whose local
+// time is meant.
 func ParseLocalTimestamp(value []byte, scale int) (int64, error) {
 	if IsNumber(value) {
 		return ParseInt(value, 64)

@@ -15,13 +15,13 @@ func AppendTimestamp(dst []byte, count int64, scale int) []byte {
 	return append(appendDateTime(dst, seconds, fraction, scale), 'Z', '"')
 }
 
-// AppendInstant is AppendTimestamp with a scale of 9, for times whose nanoseconds since 1970 may
-// not fit into an int64. nanos is between 0 and 999,999,999.
+// AppendInstant appends an RFC 3339 string in UTC with nine digits after the seconds. It is for
+// times whose nanoseconds since 1970 may not fit into an int64. nanos is between 0 and 999,999,999.
 func AppendInstant(dst []byte, seconds int64, nanos int32) []byte {
 	return append(appendDateTime(dst, seconds, int64(nanos), 9), 'Z', '"')
 }
 
-// AppendLocalTimestamp is AppendTimestamp without the final Z.
+// AppendLocalTimestamp appends a timestamp as AppendTimestamp does, but without the final Z.
 func AppendLocalTimestamp(dst []byte, count int64, scale int) []byte {
 	seconds, fraction := floorDivide(count, unitsPerSecond[scale])
 	return append(appendDateTime(dst, seconds, fraction, scale), '"')

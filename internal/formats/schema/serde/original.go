@@ -98,7 +98,7 @@ func (w *Writer) newRestorer() (r *restorer, err error) {
 	return r, err
 }
 
-// EncodeCopy is Encode for a value that comes from a source, perhaps with edited fields. headers are
+// EncodeCopy encodes a value that comes from a source, perhaps with edited fields. headers are
 // those of its record. If they have the original payload, the unedited fields keep their bytes.
 func (e *Encoder) EncodeCopy(dst, value []byte, headers []record.Header) ([]byte, error) {
 	r := e.restorer

@@ -21,7 +21,7 @@ func Options(topic string, t *connector.Table, dir string) serde.Options {
 	return optionsIn("schema", topic, t, dir)
 }
 
-// KeyOptions is Options for the keys.
+// KeyOptions returns where the schema of a table's keys is.
 func KeyOptions(topic string, t *connector.Table, dir string) serde.Options {
 	o := optionsIn("key_schema", topic, t, dir)
 	o.Key = true

@@ -54,7 +54,8 @@ func (s *Store) firstRecords(ctx context.Context, partition int32) ([]record.Rec
 	}
 }
 
-// fetchFrom is fetch with retries. Before the start of the log, it returns an empty page that leads there.
+// fetchFrom reads a page of the log from offset on, and retries after errors. Before the start of
+// the log, it returns an empty page that leads there.
 func (s *Store) fetchFrom(ctx context.Context, partition int32, offset int64, maxBytes int32) (p page, err error) {
 	err = retry(ctx, func() (err error) {
 		p, err = s.log.fetch(ctx, partition, offset, maxBytes)

@@ -12,7 +12,7 @@ func (s *Store) Remove(ctx context.Context, name string) error {
 	return s.RemoveAll(ctx, []string{name})
 }
 
-// RemoveAll is Remove for many names, in no particular order. Their removals share requests.
+// RemoveAll removes many files, in no particular order. Their removals share requests.
 func (s *Store) RemoveAll(ctx context.Context, names []string) error {
 	var entries [firstChunkPartition][]*entry
 	for _, name := range names {

@@ -177,7 +177,7 @@ func regionOf(answer minio.ErrorResponse) string {
 	return " to " + answer.Region
 }
 
-// refusedConnection is refusal for errors that occur before a response.
+// refusedConnection returns the fix for a permanent error that occurs before a response, or "".
 func refusedConnection(err error) string {
 	var verify *tls.CertificateVerificationError
 	var header tls.RecordHeaderError

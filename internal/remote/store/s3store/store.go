@@ -185,7 +185,7 @@ func (s *S3) List(ctx context.Context, folder string) (names []string, err error
 	return ListPrefixed(ctx, s, folder, "")
 }
 
-// ListPrefixed is List for the names whose part after the folder begins with prefix.
+// ListPrefixed lists the files in a folder whose name below it begins with prefix.
 func ListPrefixed(ctx context.Context, s *S3, folder, prefix string) (names []string, err error) {
 	if !s.validName(folder) {
 		return nil, fmt.Errorf("%q is not a valid name for a directory of checkpoints", folder)

@@ -16,14 +16,16 @@ func Digest(p *topology.Plan, g *topology.Graph) string {
 	return digestOf(topology.PlanVersion, p, g.Blueprint())
 }
 
-// DigestInVersion1 is Digest for a binary with plan version 1 that plans the same steps.
+// DigestInVersion1 returns the digest that a binary with plan version 1 computes if it plans the
+// same steps.
 func DigestInVersion1(p *topology.Plan, g *topology.Graph) string {
 	b := *g.Blueprint()
 	b.KeptTimestamps = nil
 	return digestOf(1, p, &b)
 }
 
-// DigestInVersion2 is Digest for a binary with plan version 2 that plans the same steps.
+// DigestInVersion2 returns the digest that a binary with plan version 2 computes if it plans the
+// same steps.
 func DigestInVersion2(p *topology.Plan, g *topology.Graph) string {
 	return digestOf(2, p, g.Blueprint())
 }

@@ -40,12 +40,14 @@ func (t *Tracker) Warn(text string) {
 	t.warnings.add(slog.LevelWarn, warning{text: text, deferred: true})
 }
 
-// Note is Warn for a fact on which nobody has to act. It never affects the verdict.
+// Note logs a fact on which nobody has to act, and keeps it for the status. It never affects the
+// verdict.
 func (t *Tracker) Note(text string) {
 	t.warnings.add(slog.LevelInfo, warning{text: text, until: time.Now()})
 }
 
-// WarnUntilWithdrawn is Warn for a cause that lasts until someone acts.
+// WarnUntilWithdrawn logs a warning whose cause lasts until someone acts, and keeps it in the
+// status until Withdraw.
 func (t *Tracker) WarnUntilWithdrawn(text string) {
 	t.warnings.add(slog.LevelWarn, warning{text: text})
 }

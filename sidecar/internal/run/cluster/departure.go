@@ -34,9 +34,10 @@ func (c *Node) gather(ctx context.Context, wait time.Duration, enough func([]*re
 	return all, err
 }
 
-// gatherWorkers is gather for an attempt. It also waits for a majority that stays, and for the
-// instances' first reports on their services. If that majority is gone, this instance loses its
-// leadership meanwhile. The wait is bounded because a voter need not be connected.
+// gatherWorkers waits until enough accepts the connected instances, and returns them. It also waits
+// for a majority that stays, and for the instances' first reports on their services. If that
+// majority is gone, this instance loses its leadership meanwhile. The wait is bounded because a
+// voter need not be connected.
 func (c *Node) gatherWorkers(ctx context.Context, wait time.Duration, enough func([]*remote) bool) ([]*remote, error) {
 	c.needsMajority.Store(true)
 	canBegin := func(here []*remote) bool {

@@ -111,7 +111,8 @@ func (c *Node) takesOver(m *remote, all []*remote) bool {
 	return m.other && revision.Choose(c.surveyAssuming(all, passes)).Revision == m.revision
 }
 
-// surveyAssuming is survey, in which the instances that passes selects are fit and reach their services.
+// surveyAssuming describes the cluster for revision.Choose. It assumes that the instances which
+// passes selects could run the job and reach their services.
 func (c *Node) surveyAssuming(all []*remote, passes func(*remote) bool) revision.Cluster {
 	raft, own := c.raft.Status(), c.port.Instance()
 	view := revision.Cluster{Record: revision.Stored(raft.State), Leader: own}

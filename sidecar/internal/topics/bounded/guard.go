@@ -47,8 +47,9 @@ func CheckInputs(s *settings.Settings) error {
 	return nil
 }
 
-// CheckStore is Check for the newest readable checkpoint in the store. It changes nothing, so it
-// can refuse a run before that run fences a live job or joins its cluster.
+// CheckStore fails unless a run with s may continue from the newest readable checkpoint in the
+// store. It changes nothing, so it can refuse a run before that run fences a live job or joins its
+// cluster.
 func CheckStore(ctx context.Context, s *settings.Settings, catalog *checkpoint.Catalog) error {
 	refs, err := catalog.List(ctx)
 	if err != nil {

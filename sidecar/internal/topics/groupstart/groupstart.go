@@ -106,7 +106,8 @@ func (r *Reader) Offsets(ctx context.Context, s *Source) (map[kafka.TopicPartiti
 	return group.Offsets, r.checkRange(ctx, s, group.Offsets)
 }
 
-// withoutOffsets is Positions for a group that has offsets only in the topics others.
+// withoutOffsets decides where s starts if its group has no offsets for it. others are the topics
+// in which the group has some.
 func (r *Reader) withoutOffsets(ctx context.Context, s *Source, others []string) ([]record.Position, error) {
 	if !s.Start.Optional {
 		return nil, noOffsetsError(s, others)

@@ -66,8 +66,8 @@ func (d *Deferred) Retry(ctx context.Context) error {
 	return d.Await(ctx, func(string) {}, func() bool { return false })
 }
 
-// Await is Retry that waits for a missing topic while awaitsTopic returns true, for
-// kafka.start_timeout at most. report is told why it waits.
+// Await repeats the check unless it has passed. Unlike Retry, it waits for a missing topic while
+// awaitsTopic returns true, for kafka.start_timeout at most. report is told why it waits.
 func (d *Deferred) Await(ctx context.Context, report func(reason string), awaitsTopic func() bool) error {
 	if d == nil || d.passed.Load() {
 		return nil

@@ -56,7 +56,8 @@ func (e *events) send(name string, data []byte) {
 	e.write("event: %s\ndata: %s\n\n", name, data)
 }
 
-// sendWithID is send for data of one line. An empty id makes the client forget the last one.
+// sendWithID sends an event with an ID. data must be one line. An empty id makes the client forget
+// the last one.
 func (e *events) sendWithID(name, id string, data []byte) {
 	e.write("event: %s\nid: %s\ndata: %s\n\n", name, id, data)
 }

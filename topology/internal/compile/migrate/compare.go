@@ -41,7 +41,8 @@ func Compare(before, now *blueprint.Blueprint, sameKeys func(operator string) bo
 	return list
 }
 
-// Decide is Compare with the internal form of the result, which also names the broken rules.
+// Decide decides what becomes of each step's state after an edit. It returns the internal form of
+// what Compare returns, which also names the broken rules.
 func Decide(before, now *blueprint.Blueprint, sameKeys func(operator string) bool) decision.List {
 	// If an earlier release has stored the plan, conversion has it in today's form.
 	conversion := match.Released(before, now)

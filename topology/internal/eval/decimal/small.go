@@ -160,7 +160,8 @@ func (s Small) Round(scale int) (Small, bool) {
 	return s.Divide(Small{coefficient: 1}, scale)
 }
 
-// roundBy is Round for HalfUp, Floor, Ceiling and Down. It may report false for any other mode.
+// roundBy returns s with the given scale, rounded by HalfUp, Floor, Ceiling and Down. It may report
+// false for any other mode.
 func (s Small) roundBy(mode Rounding, scale int) (Small, bool) {
 	dropped := s.scale - scale
 	if mode == HalfUp || dropped <= 0 {
@@ -221,7 +222,7 @@ func multiplySmall(a, b []byte) []byte {
 	return nil
 }
 
-// compareSmall is Compare for small decimals.
+// compareSmall orders two JSON numbers. It reports false unless both fit into a Small.
 func compareSmall(a, b []byte) (order int, ok bool) {
 	if x, y, ok := parseBoth(a, b); ok {
 		return x.Compare(y)

@@ -34,7 +34,7 @@ func Note(made map[string]string, edits []verb.Edit, meaning func(verb.Expressio
 	return out
 }
 
-// NoteConversion is Note for a field that a source converts to a type.
+// NoteConversion returns a copy of made with an entry for a field that a source converts to a type.
 func NoteConversion(made map[string]string, path Path, typeName string) map[string]string {
 	out := map[string]string{mark + path.String(): "read as " + typeName}
 	maps.Copy(out, made)

@@ -34,7 +34,7 @@ func layout(t *Type) string {
 	return ""
 }
 
-// eitherTime is Either for two types of which at least one is a time.
+// eitherTime returns a type that has the values of both a and b, of which at least one is a time.
 func eitherTime(a, b *Type) *Type {
 	t := &Type{Kind: schema.String, Mixed: true}
 	if layout(a) == layout(b) && layout(a) != "" {

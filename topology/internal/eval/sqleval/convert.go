@@ -153,7 +153,7 @@ func fit(digits []byte, t types.Type) (row.Value, error) {
 	return row.OfDecimal(digits), nil
 }
 
-// fitSmall is fit without an error.
+// fitSmall rounds a decimal to the scale of t, and reports whether it fits the precision.
 func fitSmall(number decimal.Small, t types.Type) (decimal.Small, bool) {
 	number, ok := number.Round(t.Scale)
 	return number, ok && number.Fits(t.Precision, t.Scale)

@@ -62,7 +62,8 @@ func readItems(list row.Value, members []types.Member) ([][]row.Value, error) {
 	return slices.AppendSeq(items, slices.Chunk(values, len(members))), nil
 }
 
-// readMember is parse for a part of a nested value. A nested part already has the text of its type.
+// readMember reads a part of a nested value as type t. A nested part already has the text of its
+// type.
 func readMember(text []byte, t types.Type) (row.Value, error) {
 	if t.IsNested() {
 		return row.FromJSON(text)

@@ -104,7 +104,7 @@ func skipText(text []byte, at int, want string) int {
 	return -1
 }
 
-// skipArray is skip for the elements of type l and the closing bracket.
+// skipArray passes the elements of type l and the closing bracket. It returns their end, or -1.
 func (l *layout) skipArray(text []byte, at int) int {
 	for end := at; end >= 0; at = skipText(text, end, ",") {
 		if skipText(text, end, "]") >= 0 {
@@ -115,7 +115,8 @@ func (l *layout) skipArray(text []byte, at int) int {
 	return -1
 }
 
-// skipMap is skip for the entries with values of type l and the closing brace.
+// skipMap passes the entries with values of type l and the closing brace. It returns their end, or
+// -1.
 func (l *layout) skipMap(text []byte, at int) int {
 	end := at
 	for last := []byte(nil); at >= 0 && skipText(text, end, "}") < 0; at = skipText(text, end, ",") {

@@ -57,7 +57,7 @@ func newMap(e *expr.Expr, args []Eval) (Eval, error) {
 	return call(args, false, func(pairs []row.Value) (row.Value, error) { return mapOf(pairs, key) }), nil
 }
 
-// mapOf is mapping for keys of type t. It overwrites the keys in pairs.
+// mapOf builds a MAP from pairs of a key of type t and a value. It overwrites the keys in pairs.
 func mapOf(pairs []row.Value, t types.Type) (_ row.Value, err error) {
 	for pair := range slices.Chunk(pairs, 2) {
 		if pair[0].IsNull() {
@@ -70,7 +70,7 @@ func mapOf(pairs []row.Value, t types.Type) (_ row.Value, err error) {
 	return mapping(pairs)
 }
 
-// valueOfKey is item for a MAP with keys of type t.
+// valueOfKey evaluates map[key] for a MAP with keys of type t.
 func valueOfKey(t types.Type, result *layout) body {
 	return func(v []row.Value) (row.Value, error) {
 		name, err := nameOfKey(v[1], t)

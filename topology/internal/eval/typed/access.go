@@ -29,7 +29,7 @@ func (r *Register) Decode(document []byte, at lazyjson.Span, t row.Type) (ok boo
 	return r.decodeText(raw, t)
 }
 
-// decodeText is Decode for valid JSON of any form. No text is null.
+// decodeText sets r to valid JSON of any form, as a value of type t. No text is null.
 func (r *Register) decodeText(raw []byte, t row.Type) bool {
 	var err error
 	r.JSON = nil

@@ -51,7 +51,8 @@ func (c *compiler) define(get Getter) *Register {
 	})
 }
 
-// defineRead is define for a part of the record.
+// defineRead adds an instruction that reads a part of the record, and rounds it if floats are
+// rounded.
 func (c *compiler) defineRead(get Getter) *Register {
 	x := c.define(get)
 	if !c.RoundsFloats {

@@ -74,7 +74,8 @@ var storedAsIs = [...]uint16{
 	row.Decimal: 1<<row.Null | 1<<row.IsDecimal,
 }
 
-// SparseRow is Row for registers that are all null, apart from those with the given indexes.
+// SparseRow encodes a row, as Row does, from registers that are all null, apart from those with the
+// given indexes.
 func SparseRow(b *record.Batch, schema *row.Schema, values []*Register, indexes []int) []byte {
 	size := schema.FixedSize()
 	for _, i := range indexes {

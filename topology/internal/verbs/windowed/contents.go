@@ -14,6 +14,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Package window divides a key's time into panes, the slices of which windows are made, and decides
+// when a window ends. This file supplies what a pane holds: its cell, which has the accumulators of
+// the aggregates. A window's row is computed from the merged cells of its panes.
+//
+// The values of count_distinct and its kin do not fit into a cell, so they are stored beside it.
+
 // contents keeps accumulators in panes. It implements window.Contents.
 type contents struct {
 	schema       row.Schema
@@ -25,7 +31,8 @@ type contents struct {
 	call   *keyed.Call
 	values []row.Value
 	order  func() []byte
-	// partial is the value of the last Read, if isPartial is true.
+	// isPartial is true if the last Read was of a subtotal that an earlier step has aggregated.
+	// partial is then its value.
 	partial   []byte
 	isPartial bool
 	// merged is the accumulator of the next result. It is empty until the first Merge.

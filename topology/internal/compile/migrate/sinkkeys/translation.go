@@ -98,10 +98,10 @@ func Solve(before, now *expr.Expr, inTopic string, layout unique.Key, only strin
 	return keys, decides && writes
 }
 
-// TranslateToTopicKeys is Translate for a sink that loses its key expression, was. The parameter is
-// holds the key expression of the operator that makes the new table. Both must give the same
-// columns and types. The new table then has the keys of the topic, so the translation evaluates
-// was.
+// TranslateToTopicKeys returns the translation of the keys for a sink that loses its key
+// expression, was. The parameter is holds the key expression of the operator that makes the new
+// table. Both must give the same columns and types. The new table then has the keys of the topic,
+// so the translation evaluates was.
 func TranslateToTopicKeys(was, is string) (Translation, bool) {
 	// Both give SQL trees. An outline may read the fields of a record, and shows only how the key
 	// is composed.
@@ -119,9 +119,9 @@ func TranslateToTopicKeys(was, is string) (Translation, bool) {
 	return translateBy(was)
 }
 
-// TranslateFromTopicKeys is Translate for a sink that gains a key expression, is. The parameter was
-// holds the key expression of the operator that made the former table, whose keys the topic has
-// unchanged.
+// TranslateFromTopicKeys returns the translation of the keys for a sink that gains a key
+// expression, is. The parameter was holds the key expression of the operator that made the former
+// table, whose keys the topic has unchanged.
 func TranslateFromTopicKeys(was, is string, layout unique.Key, only string) (Translation, bool) {
 	written := keycover.Outline(was)
 	if written == nil || !keycover.EscapeAlike(was, is) {
