@@ -5,6 +5,12 @@ import (
 	"math"
 )
 
+// This file has the times that travel with records and between subtasks.
+//
+// A record has an event time, and a due time at which operators process it. The two differ only for
+// a record that was behind its partition's watermark. Records with the same due time are ordered by
+// their origin, which is the input record that they come from. A stamp holds both.
+
 // Times are milliseconds since the Unix epoch.
 const (
 	// MinTime is the start of the year 1. No event time is earlier.

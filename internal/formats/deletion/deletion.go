@@ -1,4 +1,12 @@
-// Package deletion has the headers of a deletion whose row may return before the checkpoint.
+// Package deletion marks the deletions of rows that may come back soon.
+//
+// A row can leave a table for a moment, for example because an expression fails on one version of
+// it and succeeds on the next. Consumers should not see such a deletion. So a sink may hold its
+// tombstone back until the checkpoint, and drop it if the row returns. Hold tells which tombstones
+// wait.
+//
+// Some topics must announce a deletion at once. They get a provisional tombstone first, and a
+// second one if the row has not returned. Headers tell these apart from ordinary tombstones.
 package deletion
 
 import (
@@ -44,12 +52,12 @@ func withHeader(tombstone record.Record, name, topic string) record.Record {
 	return tombstone
 }
 
-// IsProvisional reports whether a record of a topic is a result of Provisional.
+// IsProvisional reports whether a record of a topic is a provisional tombstone.
 func IsProvisional(r *record.Record, topic string) bool {
 	return r.Value == nil && slices.ContainsFunc(r.Headers, marks(provisionalHeader, topic))
 }
 
-// IsRepeated reports whether a record of a topic is a result of Repeated.
+// IsRepeated reports whether a record of a topic is a tombstone that confirms a provisional one.
 func IsRepeated(r *record.Record, topic string) bool {
 	return r.Value == nil && slices.ContainsFunc(r.Headers, marks(repeatedHeader, topic))
 }
@@ -69,8 +77,8 @@ func marks(name, topic string) func(record.Header) bool {
 	return func(h record.Header) bool { return string(h.Key) == name && string(h.Value) == topic }
 }
 
-// Hold tells which tombstones of a topic wait for a settled barrier. A later record of the same key
-// cancels such a tombstone.
+// Hold tells which tombstones of a topic wait for a barrier that follows all results of the input
+// before it. A later record of the same key cancels such a tombstone.
 type Hold uint8
 
 // The values of Hold, each of which includes the previous one.

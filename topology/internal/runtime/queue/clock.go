@@ -11,8 +11,9 @@ import "github.com/weirstream/weir/record"
 type Clock struct {
 	// Estimate is the estimated watermark.
 	Estimate int64
-	// Renewed is the latest time at which a record far behind the estimate has counted. With event
-	// time, it is the latest time at which a record was queued behind an earlier offset.
+	// Renewed is the latest time at which a record has counted although its own time was far behind
+	// the estimate. With event time, it is the latest time at which a record was queued behind an
+	// earlier offset.
 	Renewed int64
 	// Skew is how far apart the clocks of the sources were. Only plan version 1 has set it.
 	Skew int64

@@ -66,7 +66,7 @@ func (g *grid) end(window int64) int64 {
 // at returns the time that is n milliseconds or months after the start of window 0.
 func (g *grid) at(n int64) int64 { return g.instant(g.wall(n)) }
 
-// wall is at on the wall clock.
+// wall returns the local time that is n milliseconds or months after the start of window 0.
 func (g *grid) wall(n int64) int64 {
 	if g.Months {
 		return time.Date(1970, time.Month(1+g.OffsetMonths+n), 1, 0, 0, 0, 0, time.UTC).UnixMilli() + g.Offset

@@ -9,9 +9,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// A batch often has many records of the same key. The handler for packed lists therefore opens each
-// list once: it decodes only as many of the worst rows as it must compare, applies all records, and
-// then stores the list.
+// The list of a key is its best rows. A short list is packed: it is stored as one entry, worst row
+// first. A batch often has many records of the same key, and decoding the entry for each would be
+// wasteful. So the keeper opens each list once for a batch: it decodes only as many of the worst
+// rows as it must compare, applies all records, and then stores the list.
+//
+// A slot is the number that ends the key of a result row; see slots.go. An update is a pending
+// result for one slot.
 
 // none is the index of no row and of no update.
 const none = -1

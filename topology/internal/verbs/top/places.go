@@ -5,6 +5,9 @@ import (
 	"fmt"
 )
 
+// With ties, a list can have more than n rows, because equal rows share a place. This file numbers
+// the places as ROW_NUMBER, RANK and DENSE_RANK do, and bounds the size of such a list.
+
 // The values of top.ties.
 const (
 	breakTies = "row_number"

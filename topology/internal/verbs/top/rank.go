@@ -15,6 +15,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// The rank of a row is the values of top.by, encoded so that the best row has the smallest bytes.
+// This file has that encoding, and the parts that all handlers of a top share.
+
 // ranking ranks rows and makes the result. Every kind of top operator has one.
 type ranking struct {
 	settings

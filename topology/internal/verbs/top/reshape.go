@@ -6,6 +6,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// An edit may add, remove or convert fields of a top's input. The stored lists hold rows with the
+// old fields. This file rewrites them to the new ones.
+
 // Reshaped implements keyed.Reshaper. Over a table, the text of a row is part of its key in the tree,
 // so a converted row could not be retracted.
 func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {

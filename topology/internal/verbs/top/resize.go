@@ -12,6 +12,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// An edit may change n, the length of the lists. A smaller n is harmless. With a larger one, the
+// stored lists lack the rows that they have discarded, so this file warns of that.
+
 // CompareArgument reports whether the state continues when the argument at path changes, and how.
 // Only n may change, and only over a stream: a table would keep the stored lists of its quiet keys.
 // A reader of top.output: changes or rows would keep the old positions.

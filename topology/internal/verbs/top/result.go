@@ -11,6 +11,9 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
+// This file turns the list of a key, its best rows, into results. top.output chooses the form: the
+// whole list as JSON, the positions that have changed, or one result for each row.
+
 // The values of top.output.
 const listOutput, changesOutput, rowsOutput = "list", "changes", "rows"
 

@@ -8,6 +8,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// With top.output: rows, each ranked row has a key of its own, made of the key of its list and a
+// number. This file converts between the two kinds of keys.
+
 // RowKeys tells how the key of a table's row follows from the key of a list and a position in it.
 // Checkpoints of release d4beb77 store these names.
 type RowKeys string

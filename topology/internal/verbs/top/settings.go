@@ -23,8 +23,10 @@ type settings struct {
 	placeField []byte
 	// changes is true for top.output: changes.
 	changes bool
-	// asRows, several, keepsSlots and latest are Rows, Several, Slots and Latest of State. The state
-	// of lists that close has none of them, because it does not depend on the form of the results.
+	// asRows is true for top.output: rows. several is then true if a list can have more than one
+	// row, and keepsSlots if a row keeps its key when its position changes. latest is true for
+	// top.latest. The state of lists that close has none of them, because it does not depend on the
+	// form of the results.
 	asRows, several, keepsSlots, latest bool
 	// until is nil without top.until.
 	until *verb.Expression

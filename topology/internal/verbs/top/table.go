@@ -16,6 +16,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Over a table, a row of the top can be updated or deleted, and a worse row then moves up. So the
+// operator stores all rows of each key in a tree, ordered by rank, with a count for equal rows.
+// After a change that reaches the best rows, it reads them again and emits the difference.
+
 // retracting is the handler for a table. It keeps every row that may move up when a better one is
 // taken back.
 type retracting struct {
@@ -32,7 +36,8 @@ type retracting struct {
 	counter counter
 	// storing is the scratch memory of storeDeferred.
 	storing treeChanges
-	// limit is the entry of the current list in limits.
+	// limit caches where the current list ends, so that a change below it needs no scan. It is an
+	// entry of limits.
 	limit  *limit
 	limits *limits
 	// calls counts the uses of limits. deferredBytes is at least the size of their deferred changes.

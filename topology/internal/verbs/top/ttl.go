@@ -11,6 +11,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// This file compares the stored state of a top with an edited pipeline, and removes the lists of
+// keys that expire by ttl or final_at.
+
 // Compare implements verb.Comparer. Weir names the keys of window that have changed.
 func (s *State) Compare(stored verb.State) (c verb.Comparison) {
 	was, ok := stored.(*State)

@@ -13,18 +13,25 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// The comparison treats each stored step as if it had entries of its own, in today's layout. That
-// is untrue in three cases:
+// After an edit, the migration rules compare the stored steps with the new ones. They assume that
+// each stored step has entries of its own in the checkpoint, in today's layout. That is untrue in
+// three cases:
 //
 //	a borrowed table  its rows are in the lists of its top
 //	an omitted table  the old pipeline had no such table, but its rows follow from an aggregate
 //	a converted step  an earlier release has stored it in another layout, or under another name
 //
 // This file makes the entries of such steps while they are read, so that the rest of the package
-// need not know. The steps that really have the data are called holders. In a transition t, From
-// names the stored step, and Empty discards its entries. Source is From too, unless an equal step
-// has run in its place. t.Checkpoint has the omitted tables, and the Conversion that reads
-// converted steps.
+// need not know. The steps that really have the data are called holders.
+//
+// A borrowed table belongs to a top, such as the three largest orders of each shop. The top stores
+// those rows anyway, so the table does not store them again. An omitted table is, for example, the
+// current totals of a sum that nobody has read as a table so far.
+//
+// Each function takes the transition t of one step: the decision on which stored state it gets.
+// t.From names the stored step, and t.Empty discards its entries. t.Source() is t.From too, unless
+// an equal step has run in its place. t.Checkpoint lists the omitted tables, and its Conversion
+// reads the converted steps.
 //
 // ../../doc.go defines "top".
 
@@ -78,8 +85,9 @@ func copiesBorrowed(t *decision.Transition, step string) bool {
 }
 
 // asCompared returns a Walk over the stored steps as the comparison has seen them, including the
-// three cases above. It also adds the timers of AddListTimers. files visits the entries that the
-// checkpoint really has. c.from is the checkpoint's number of key groups, and c.taken is its time.
+// three cases above. If t has the action AddListTimers, it also adds those timers to the entries of
+// a top. files visits the entries that the checkpoint really has. c.from is the checkpoint's number
+// of key groups, and c.taken is its time.
 func asCompared(t *decision.Transition, c *Converter, files Walk) Walk {
 	plan, conversion := t.Checkpoint.Plan, t.Checkpoint.Conversion
 	walk := withOmitted(t.Checkpoint.Omitted, c, files)
