@@ -10,6 +10,13 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// Which files the store has follows from the records in an entry partition. Each process reads that
+// partition into an index in memory. This file decides when the index is recent enough for a call,
+// and reads the records that it lacks.
+//
+// A broker that has lost its leadership may answer with an old end of the partition. To prove where
+// the end is, a view writes a sync record and reads up to it. The numbered rules are in doc.go.
+
 // freshness says which changes a view must include.
 type freshness int
 

@@ -14,7 +14,8 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// Go's fmt would print Go's types for a wrong argument, and round money as a float.
+// This file implements the function sprintf of expressions, with a formatter of its own. Go's fmt
+// would print Go's types for a wrong argument, and round money as a float.
 
 // template is a compiled format of sprintf: conversions, each after its literal text, and a tail.
 type template struct {

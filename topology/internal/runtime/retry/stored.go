@@ -20,7 +20,8 @@ const headTable, eventTable, scheduleTable = "retry", "waiting", "retry_times"
 
 var errCorrupt = step.Fatal(errors.New("the stored events of a key that waits for a retry are corrupt"))
 
-// head describes a held key. It is stored as a varint for each number, followed by the reason.
+// head describes a key whose events wait for a retry. It is stored as a varint for each number,
+// followed by the reason.
 type head struct {
 	// The events have the sequence numbers [first, end), and bytes is their size.
 	first, end, bytes int64
