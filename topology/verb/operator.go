@@ -61,6 +61,9 @@ type Func func(b *record.Batch, r *record.Record) (keep bool, err error)
 func (f Func) Apply(b *record.Batch, r *record.Record) (bool, error) { return f(b, r) }
 
 // Context is what [Compiled.New] builds an operator with. It belongs to one subtask.
+//
+// Many fields are decisions of the compiler for one built-in verb. Their comments say so, and a
+// verb of another program can ignore them.
 type Context struct {
 	// Each returns an operator that calls f for each record and applies on_error to its errors and
 	// panics. If the operator has state, records without a key are rejected before f sees them.

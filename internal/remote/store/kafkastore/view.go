@@ -15,7 +15,8 @@ import (
 // and reads the records that it lacks.
 //
 // A broker that has lost its leadership may answer with an old end of the partition. To prove where
-// the end is, a view writes a sync record and reads up to it. The numbered rules are in doc.go.
+// the end is, a view writes a sync record and reads up to it.
+// docs/internals/decisions/025-checkpoints-in-kafka.md has the numbered rules.
 
 // freshness says which changes a view must include.
 type freshness int

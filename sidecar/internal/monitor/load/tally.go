@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// The load of a subtask is measured by sampling. Each sample notes which step is running, and what
+// keeps each chain from working, its obstacle, such as a full sink. This file counts the samples,
+// and turns the counts into shares of time for each node of the job's graph.
+
 // tally counts the samples of one subtask.
 type tally struct {
 	reading int

@@ -79,7 +79,8 @@ func (cf cursorFinder) completeCursors(
 	at := kafka.Earliest
 	if len(cursors) == 0 {
 		at = kafka.Latest
-		cf.settings.Logger.Info("deliver starts at the end of the topic; earlier records are not delivered", "topic", t.Topic)
+		cf.settings.Logger.Info("deliver starts at the end of the topic; earlier records are not delivered",
+			"topic", t.Topic)
 	}
 	offsets, err := cf.kafka.ListOffsets(ctx, missing, at, kafka.ReadUncommitted)
 	for _, tp := range missing {

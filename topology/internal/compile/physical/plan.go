@@ -238,7 +238,8 @@ type Rejection struct {
 // caused (NoSource), the strictest policy of the sources applies.
 func (s *Step) Rejection(source int32) Rejection { return rejectionOf(s.Rejections, source) }
 
-// RejectionFor is Rejection for a record that has failed with cause. A function may have its own policy.
+// RejectionFor returns what becomes of a record that has failed with cause. A function may have its
+// own policy.
 func (s *Step) RejectionFor(source int32, cause error) Rejection {
 	if s.FunctionError != nil && errors.As(cause, new(deadletter.FunctionError)) {
 		return *s.FunctionError

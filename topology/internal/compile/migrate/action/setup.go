@@ -54,7 +54,7 @@ func (RememberNulls) effects() effects { return none }
 // RememberHiddenNulls makes later checkpoints list the Columns that the stored rows of a top lack.
 // It is for a top whose results do not pass the stage Rows. If the top never emits a stored row
 // again, an edit may leave Columns null in those rows without consent. A later edit that makes a
-// table of the rows would show the nulls, so later checkpoints list the Columns.
+// table of the rows would show the nulls.
 type RememberHiddenNulls struct{ Columns []string }
 
 func (RememberHiddenNulls) effects() effects { return none }

@@ -123,7 +123,8 @@ func (r *planner) sortedRecords(
 	// Dated lists the sources whose times come from a field. Equal lists in stored and input tell
 	// getsOtherClock that the clock stays.
 	stored.Dated = inspect.SourcesOf(r.before, order.Name)
-	if inspect.CarriesEventTimes(r.now, receiver.From) || diff.NewPair(r.before, r.now, order, receiver).StaysOnKafkaTime() {
+	if inspect.CarriesEventTimes(r.now, receiver.From) ||
+		diff.NewPair(r.before, r.now, order, receiver).StaysOnKafkaTime() {
 		stored.Dated = input.Dated
 	}
 	return stored

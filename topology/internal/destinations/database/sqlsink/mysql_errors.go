@@ -13,6 +13,10 @@ import (
 	"github.com/weirstream/weir/internal/report/redact"
 )
 
+// What the sink does after an error depends on its kind: a bad row concerns one record, whereas a
+// deadlock only needs another try. This file sorts the errors of MySQL and MariaDB into those
+// kinds, and adds the fix to the message.
+
 // Error numbers.
 const (
 	myDatabaseDenied, myTableDenied, myColumnDenied = 1044, 1142, 1143
@@ -81,6 +85,7 @@ func (e *myRowError) isOfGuard() bool {
 	return e.cause.Number == myGuardFailed && len(e.table.conflicts) > 0
 }
 
+// with returns the text of the error around the server's message, with the fix if one is known.
 func (e *myRowError) with(message string) string {
 	if e.isOfGuard() {
 		causes := strings.Join(e.table.conflicts, "; or ")
@@ -112,6 +117,7 @@ func narrowColumns(t *table) (list []int) {
 
 func (e *myRowError) Unwrap() error { return e.cause }
 
+// classifyMySQL tells which kind of failure err is.
 func classifyMySQL(err error) failure {
 	number := mydial.Number(err)
 	_, isListed := myRowErrors[number]
