@@ -27,7 +27,8 @@ type Channel struct {
 	limit        int
 	wakeSender   func()
 	wakeReceiver func()
-	// now is nil if the window is always the limit. window and full change only under mu; see window.go.
+	// The window is the number of queued bytes at which the channel is full. now is nil if it is
+	// always the limit. window and full change only under mu; see window.go.
 	now    func() time.Time
 	window atomic.Int64
 	full   atomic.Bool
@@ -39,10 +40,10 @@ type Channel struct {
 	// size is the memory of the queued batches in bytes. length counts the queued messages, and
 	// barriers counts the barriers among them.
 	size, length, barriers atomic.Int64
-	// passed is the newest barrier that was taken out.
+	// passed is the checkpoint of the newest barrier that was taken out.
 	passed atomic.Int64
-	// open is the sender's open batch with the newest watermark behind it, and lingering counts its
-	// records for other goroutines; see open.go.
+	// open is the batch that the sender is still filling, with the newest watermark that follows
+	// it. lingering counts its records for other goroutines; see open.go.
 	open      Message
 	lingering atomic.Int64
 	// lastFlushed is the number of records that the previous open batch had.

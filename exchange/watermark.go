@@ -6,9 +6,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// SendWatermark puts w behind everything that was sent so far. It replaces the watermark of the last
-// queued batch if there is one, so watermarks add at most one message per barrier to a channel. Like
-// a barrier, a watermark needs neither capacity nor credit.
+// SendWatermark queues w after everything that was sent so far. It replaces the watermark of the
+// last queued batch if there is one, so watermarks add at most one message per barrier to a
+// channel. Like a barrier, a watermark needs neither capacity nor credit.
 func (c *Channel) SendWatermark(w record.Watermark) {
 	if c.open.Batch != nil {
 		c.open.Watermark, c.open.HasWatermark = w, true

@@ -12,6 +12,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// All channels to another instance share one connection, the link. This file is the goroutine that
+// writes to it. It serves this process's end of each channel, called a half, in turn: a sending
+// half writes records, barriers and watermarks, and a receiving half grants credit for more.
+
 const (
 	// writeSize is the number of bytes buffered for one write. Much larger writes are slower on
 	// loopback and no faster elsewhere.

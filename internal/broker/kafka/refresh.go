@@ -50,8 +50,8 @@ func (c *Cluster) ask(ctx context.Context, gap time.Duration, topics []string) e
 	}
 }
 
-// joinRefresh adds topics to the wanted ones, and returns the running request. The caller must send
-// a new one.
+// joinRefresh adds topics to the wanted ones, and returns the running request. If none is running,
+// it returns a new one, which the caller must send.
 func (c *Cluster) joinRefresh(topics []string) (r *refresh, isNew bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -8,6 +8,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
+// A command that reads a topic may need to know whether it has seen every record. Missing offsets
+// suggest that compaction has removed some, but certain brokers also leave offsets unused. This
+// file notes the gaps that a cursor passes, and lag.go rules out the harmless ones.
+
 // Gaps tells which records of a partition Kafka had removed before a cursor could read them.
 type Gaps struct {
 	// Compacted is the offset after the last place at which compaction may have removed records, or 0.
@@ -16,7 +20,8 @@ type Gaps struct {
 	// Trimmed is true if the log began after the cursor's position.
 	Trimmed bool
 
-	// first is the offset at which the first such place begins. shape is the highest of all places.
+	// first is the offset at which the first gap begins. shape is that of the gap that points most
+	// strongly to compaction.
 	first int64
 	shape gapShape
 }
@@ -36,7 +41,8 @@ const (
 // Gaps returns what the cursor has passed in a partition so far.
 func (c *Cursor) Gaps(partition int32) Gaps { return c.gaps[partition] }
 
-// MayHaveUnused reports whether the cursor has passed gaps in a partition that Lag.RuleOut might remove.
+// MayHaveUnused reports whether the cursor has passed gaps in a partition that may be unused
+// offsets, and not removed records.
 func (c *Cursor) MayHaveUnused(partition int32) bool {
 	return c.gaps[partition].Compacted > 0 && c.gaps[partition].shape < inBatch
 }
@@ -84,7 +90,8 @@ func (g *Gaps) add(gap Span, shape gapShape) {
 	g.Compacted, g.shape = gap.To, max(g.shape, shape)
 }
 
-// skipKnown removes the first batches that are from known producers, and moves the offset behind them.
+// skipKnown removes the first batches that are from known producers, and moves the offset past
+// them.
 func skipKnown(batches []byte, offset int64, known []int64) (rest []byte, next int64) {
 	const withProducer = 2 // the format of a batch
 	rest, next = batches, offset

@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/internal/broker/kafka"
 )
 
+// A gap in the offsets of a topic may be records that compaction has removed, or offsets that the
+// broker never used. Kafka's log cleaner leaves alone all records that are younger than the topic's
+// compaction lag. This file uses that to prove that a recent gap has lost nothing.
+
 // LagSetting keeps the log cleaner from recent records.
 const LagSetting = "min.compaction.lag.ms"
 

@@ -13,6 +13,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A broker refuses a whole batch because of one record, for example one that is too large or has no
+// key. The job then restarts, and would send the same batch again. This file turns the refusal into
+// a limit, or remembers the records, so that the next attempt recognizes the bad record before it
+// is sent.
+
 // RefusedBatch is a batch that a broker has refused.
 type RefusedBatch struct {
 	Records []record.Record
@@ -85,8 +90,9 @@ func (l *Limits) learnSize(b RefusedBatch) bool {
 // allowedRange matches the end of Apache Kafka's message for INVALID_TIMESTAMP.
 var allowedRange = regexp.MustCompile(`within \[(-?\d+), (-?\d+)\]`) //nolint:gochecknoglobals // a constant
 
-// learnRule returns the refusal of r, and keeps the rule behind it if the message states one. No
-// error code tells these rules apart. A message of another wording only costs further restarts.
+// learnRule returns the refusal of r, and keeps the rule that r has broken if the message states
+// one. No error code tells these rules apart. A message of another wording only costs further
+// restarts.
 func (l *Limits) learnRule(r *record.Record, reason record.RefusalReason, message string) *record.RefusedError {
 	if ends := allowedRange.FindStringSubmatch(message); ends != nil {
 		l.learnRange(r.Timestamp, ends[1], ends[2])

@@ -7,11 +7,16 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema"
 )
 
+// An edit may change the columns or the directories of a file sink while its topic still has
+// records from before. Those records may not fit the new definition. So the job stores each layout
+// that it has used, and this file derives from it the ways in which an older record may be written.
+
 // Layout is the part of a Target that depends on the fields of the records. It is a stored format.
 type Layout struct {
 	Path   string `json:"path"`
 	Format string `json:"format"`
-	// Known and Columns are those of the Target.
+	// Known has the fields that the records are known to have, and Columns has the columns of the
+	// files.
 	Known       []StoredField `json:"known,omitempty"`
 	Columns     []StoredField `json:"columns,omitempty"`
 	Declared    bool          `json:"declared,omitempty"`

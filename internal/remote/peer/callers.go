@@ -5,7 +5,8 @@ import (
 	"sync"
 )
 
-// callers knows every incoming connection: those in the handshake, oldest first, and those after it.
+// callers tracks and limits the incoming connections from other instances: those in the handshake,
+// oldest first, and those after it.
 type callers struct {
 	maxHandshakes, maxConnections int
 	// greeting is a semaphore with one element for each goroutine in a handshake. That includes a
@@ -71,8 +72,8 @@ func (c *callers) end(h *handshake) Reason {
 	return h.reason
 }
 
-// admit turns a handshake into an open connection, unless there are too many or its instance is
-// here from another address.
+// admit turns a handshake into an open connection, unless too many are open, or an instance with
+// the same ID is connected from another address.
 func (c *callers) admit(h *handshake, conn io.Closer, hello Hello) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

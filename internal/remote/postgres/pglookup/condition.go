@@ -8,6 +8,9 @@ import (
 	"github.com/weirstream/weir/internal/remote/dblookup"
 )
 
+// A lookup join may have conditions besides its key, such as c.active IS TRUE. The server can test
+// those and return fewer rows. This file translates such a condition to PostgreSQL's SQL.
+
 // operators has the SQL of each operator. The last operand of IN is the list, and that of LIKE is
 // the escape character.
 var operators = map[string]string{

@@ -10,6 +10,9 @@ import (
 	"github.com/weirstream/weir/internal/remote/dblookup"
 )
 
+// One query looks up many keys. It has a parameter for each part of the key, which is an array with
+// that part of every key. This file writes those arrays in PostgreSQL's text format.
+
 // parameter is an array with the part at index of each Key.
 type parameter struct {
 	index    int
@@ -40,7 +43,8 @@ func (s *statement) textsOf(key dblookup.Key) (texts [][]byte, ok bool) {
 var uuidText = regexp.MustCompile(`^\{?([[:xdigit:]]{4}-?){8}\}?$`)
 
 // inputText returns a part as the server reads it. It reports false for the common texts that the
-// type cannot hold, which spares the search of appendValid.
+// type cannot hold, because one of them would fail the whole query, which is then bisected to find
+// it.
 func inputText(part []byte, typeName string) (text []byte, ok bool) {
 	switch {
 	case part == nil:

@@ -13,21 +13,28 @@ import (
 	"github.com/weirstream/weir/internal/remote/dblookup"
 )
 
+// A lookup asks the server for a batch of keys in one query. The SQL depends on the table's
+// columns, on the further conditions of the join that the server accepts, and on the size of the
+// batch. This file prepares and caches it for one connection.
+//
+// A condition may have arguments, which are values from the record that is looked up.
+
 // planTime is how long a plan is used. A new index, collation or label of an enum counts after it.
 const planTime = time.Minute
 
 // plan has the statements for the table as it was at one time.
 type plan struct {
 	made time.Time
-	// byKey has no conditions.
+	// byKey compares only the key.
 	byKey *statement
-	// statements has one with arguments, if any, and then one without.
+	// statements are tried in order: one with all accepted conditions, and one without those that
+	// have arguments. If the two are equal, it is listed once.
 	statements []*statement
 	// forms has the SQL that was chosen for each size of a batch.
 	forms map[batchSize]string
 }
 
-// batchSize stands for the numbers of keys that have the same number of bits.
+// batchSize is a class of batches for one statement: those with 1 key, 2 to 3, 4 to 7, and so on.
 type batchSize struct {
 	of   *statement
 	bits int
@@ -55,7 +62,7 @@ func newPlan(ctx context.Context, pg *pgconn.PgConn, o *dblookup.Options) (*plan
 	return &plan{made: time.Now(), byKey: byKey, statements: statements, forms: map[batchSize]string{}}, nil
 }
 
-// form returns the SQL of s for inputs.
+// form chooses between a join with all keys and a subquery for each key, and returns that SQL of s.
 func (p *plan) form(ctx context.Context, pg *pgconn.PgConn, s *statement, inputs []input) (sql string, err error) {
 	size := batchSize{s, bits.Len(uint(len(inputs)))}
 	switch {

@@ -55,8 +55,9 @@ func newStatement(c *catalog, o *dblookup.Options) (*statement, error) {
 	return s, nil
 }
 
-// narrowed returns s with the conditions that the server accepts: either those with arguments, or
-// those without. It returns s itself if there are none.
+// narrowed adds those further conditions of the join that the server accepts. If arguments is true,
+// it takes the conditions that read values of the record, and otherwise the rest. It returns s
+// itself if it adds none.
 func (s *statement) narrowed(
 	ctx context.Context, pg *pgconn.PgConn, all []*dblookup.Expr, arguments bool,
 ) (*statement, error) {
@@ -91,7 +92,8 @@ func (s *statement) addParameter(index int, typeName string) string {
 	return fmt.Sprint("k.k", len(s.parameters))
 }
 
-// keys returns the parameters as the table k.
+// keys returns the SQL that turns the arrays in the parameters into a table k, with a row for each
+// key.
 func (s *statement) keys() string {
 	var arrays, names []string
 	for i, p := range s.parameters {

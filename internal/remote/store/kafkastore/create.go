@@ -20,6 +20,13 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A file in Kafka consists of chunks, which hold its content, and an entry, which lists their
+// offsets. The file exists once the entry is written, so the chunks go first. Kafka has no
+// conditional write, so this file must also settle who wins when two processes create the same
+// name.
+//
+// docs/internals/decisions/025-checkpoints-in-kafka.md has the numbered rules.
+
 const (
 	// chunksAtOnce bounds the requests, and so the memory, of one upload or download.
 	chunksAtOnce = 4
@@ -181,8 +188,9 @@ func (x *index) conflict(e *entry) error {
 	return nil
 }
 
-// publishOwned writes an entry to partition 1 (rule 4). used is true if an entry may name the chunks.
-// It does not rely on an existing entry with the same content, whose chunks may have been removed.
+// publishOwned writes the entry of a name that only this process creates, to partition 1 (rule 4).
+// used is true if an entry may name the chunks. It does not rely on an existing entry with the same
+// content, whose chunks may have been removed.
 func (s *Store) publishOwned(ctx context.Context, e *entry) (used bool, err error) {
 	v := s.views[ownedPartition]
 	check := func(x *index) error {
@@ -208,7 +216,9 @@ func (s *Store) publishOwned(ctx context.Context, e *entry) (used bool, err erro
 	return used, err
 }
 
-// publishShared writes an entry to partition 0 (rule 3). used is true if an entry may name the chunks.
+// publishShared writes the entry of a name for which processes may compete, to partition 0 (rule
+// 3). The entry counts only if it lands at the offset that it states. used is true if an entry may
+// name the chunks.
 //
 // After a lost response, the next sync record settles the outcome: either the entry precedes that
 // record, or it can no longer land at its offset.

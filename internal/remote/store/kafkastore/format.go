@@ -13,6 +13,13 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// The store keeps files in one compacted topic. Each file has a record called its entry, with its
+// name, size and digest. A small file is inside its entry. A larger one is cut into chunks, whose
+// offsets the entry lists.
+//
+// Partition 0, the shared one, has the entries of names that several processes may try to create.
+// Partition 1, the owned one, has those of names with a single author. The others have the chunks.
+
 // The layout of the topic.
 const (
 	sharedPartition     = 0
@@ -45,7 +52,8 @@ func newID() (random id) {
 }
 
 // partitionOf returns the partition with the entries of a name. It is a part of the format. A name
-// has one author if it contains a run or the token of a pin.
+// has a single author if it contains the ID of a run or the token of a pin, which no other process
+// has.
 func partitionOf(name string) int32 {
 	parts := strings.Split(name, "/")
 	if len(parts) < 3 {

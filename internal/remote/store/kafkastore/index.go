@@ -8,13 +8,17 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// Each file of the store has one record, its entry, in partition 0 or 1 of the topic. This file
+// applies the records of such a partition in order, and so learns which files exist.
+
 // index is the result of reading an entry partition from its start up to next.
 type index struct {
 	partition int32
 	next      int64
 	byKey     map[id]*entry
 	byName    map[string][]*entry
-	// void has the keys of the entries in partition 0 that missed their offset.
+	// void has the keys of the entries in partition 0 that do not count. Such an entry has not
+	// landed at the offset that it states, because another record came first.
 	void map[id]bool
 	// unusable has the reason for each entry that cannot be read or was written to another topic.
 	unusable map[id]error

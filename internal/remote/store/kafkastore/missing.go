@@ -7,14 +7,18 @@ import (
 	"slices"
 )
 
+// Retention or a truncation can remove the chunks that hold a file's content, while the entry that
+// lists them stays. This file finds such files without reading all their chunks.
+
 // seenFiles has the keys of the entries whose last chunk Missing has found. It is never changed
 // after the call that fills it.
 type seenFiles map[id]bool
 
 // Missing returns those of names that have no entry, or whose chunks Kafka has lost (rule 10).
 //
-// A log loses only its beginning or its end. So the start of the log and the last chunk decide for a
-// file, and the last of the files that earlier calls have seen decides for all of those.
+// A log loses only its beginning or its end. So a file is whole if the log starts before its first
+// chunk and still has its last one. Of the files that earlier calls have found whole, only the one
+// with the highest offset has its last chunk fetched again.
 func (s *Store) Missing(ctx context.Context, names []string) (missing []string, _ error) {
 	if len(names) == 0 {
 		return nil, nil

@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// An upload writes the chunks of a file first, and then the entry that lists them. If the process
+// dies in between, no entry refers to those chunks, and compaction would keep them forever. A sweep
+// finds such chunks, and deletes them with tombstones.
+
 // sweepAge is the time between two sweeps, and the age of the chunks that a sweep deletes.
 const sweepAge = 24 * time.Hour
 
@@ -18,7 +22,8 @@ type sweep struct {
 	// offsets has the offsets of live chunks by partition.
 	offsets [Partitions]map[int64]bool
 	void    []record.Record
-	// before is the time, in milliseconds, from which on a chunk may still get an entry.
+	// before is a time in milliseconds. A later chunk may belong to an upload that is still
+	// running.
 	before int64
 	// last is the time of the previous sweep by any process.
 	last int64
@@ -56,7 +61,8 @@ func (s *Store) Sweep(ctx context.Context, folder string, _ time.Time) error {
 			return err
 		}
 	}
-	// A void entry may take a tombstone: it is still void on a replica that misses the tombstone.
+	// A void entry has lost the race for its offset, and may take a tombstone: it is still void on
+	// a replica that misses the tombstone.
 	if err := s.appendRepeatable(ctx, sharedPartition, w.void...); err != nil {
 		return err
 	}

@@ -12,6 +12,10 @@ import (
 	"github.com/weirstream/weir/internal/report/seldom"
 )
 
+// The topic that holds the checkpoints can be misconfigured, truncated or recreated while a job
+// runs. This file checks it at the start and once a minute. After a loss, all requests fail, so
+// that no process acts on an incomplete list of files.
+
 const (
 	checkInterval = time.Minute
 	// rateWindow is long enough that one large checkpoint causes no warning.

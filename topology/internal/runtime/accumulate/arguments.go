@@ -14,13 +14,15 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Arguments evaluates the arguments of columns. It belongs to one subtask.
+// Arguments computes the value that a record adds to each aggregate, such as amount for
+// sum(amount). It belongs to one subtask.
 type Arguments struct {
 	columns Columns
 	frame   *expression.Frame
 	values  []row.Value
 	buf     []byte
-	// watches has an entry for each column. notices may be nil.
+	// watches has an entry for each column, for the notice that min or max compares texts. notices
+	// may be nil.
 	watches []textrank.Watch
 	notices *notice.Counters
 	// typed is nil if the fast path is off.

@@ -7,6 +7,11 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// An accumulator is one byte string: a slot of fixed size for each aggregate, and then their tails,
+// whose lengths vary. The general way to add a value takes it apart and builds it again. Most
+// values change no length, so this file adds them directly to the stored bytes, which is much
+// cheaper.
+
 // tailSize returns the length of the tail of a field that has one.
 func (f *field) tailSize(acc []byte) int { return int(binary.BigEndian.Uint32(acc[f.end:])) }
 
@@ -19,7 +24,7 @@ func (a *Accumulators) tail(acc []byte, f *field) []byte {
 	return acc[start : start+f.tailSize(acc)]
 }
 
-// isWhole reports whether split would accept acc.
+// isWhole reports whether the length of acc agrees with the lengths of the tails in its slots.
 func (a *Accumulators) isWhole(acc []byte) bool {
 	rest := len(acc) - a.size
 	if rest < 0 {
@@ -31,8 +36,9 @@ func (a *Accumulators) isWhole(acc []byte) bool {
 	return rest == 0
 }
 
-// addInPlace adds the common values that move no tail, without taking acc apart. values belong to the
-// fields from first on. It returns the fields that are left.
+// addInPlace adds the common values that move no tail, without taking acc apart. values belong to
+// the fields from first on. It returns the fields whose values still have to be added in the
+// general way.
 func (a *Accumulators) addInPlace(acc []byte, first int, values []row.Value, ordered bool, weight int64) []int {
 	left := a.left[:0]
 	for i, v := range values {
@@ -76,8 +82,9 @@ func (a *Accumulators) addFractionInPlace(acc []byte, f *field, v row.Value, wei
 	return true
 }
 
-// addDecimalInPlace changes the tail of a decimalSum that has one word, and only the scale of plain. It
-// changes nothing and reports false unless the result has that form too.
+// addDecimalInPlace adds the decimal plain to the tail of a decimal sum. The total must fit into
+// one word, and all its terms must have the scale of plain. It changes nothing and reports false
+// unless the result has that form too.
 func addDecimalInPlace(tail, plain []byte, weight int64) bool {
 	var total narrow
 	term, isNarrow := narrowDecimal(plain)
@@ -97,8 +104,9 @@ func addDecimalInPlace(tail, plain []byte, weight int64) bool {
 	return true
 }
 
-// keepExtremeInPlace overwrites kept with a decimal that beats it. It reports false unless their
-// texts have their order: both have no sign, and as many digits on each side of the point.
+// keepExtremeInPlace overwrites kept with a decimal that is a new minimum or maximum. It reports
+// false unless their texts sort as the numbers do: both have no sign, and as many digits on each
+// side of the point.
 func keepExtremeInPlace(kept, plain []byte, greatest bool) bool {
 	if len(kept) != len(plain) || kept[0] == '-' || plain[0] == '-' ||
 		bytes.IndexByte(kept, '.') != bytes.IndexByte(plain, '.') {

@@ -8,9 +8,17 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Match returns, for each field, the index of the stored field whose accumulator it would continue, or
-// -1. Fields match by their call, and else by name. A further field with the call of one that stays
-// starts empty, unless a formula uses it. Several fields may continue one stored field.
+// An edit may rename, add or remove the aggregates of an operator that already has state. This file
+// decides which stored accumulator each new field continues, and describes the result for weir
+// plan.
+//
+// A call is a function with its arguments, such as sum(amount). A formula computes a field from
+// calls, such as sum(amount) / count(). Each of its calls has an accumulator of its own.
+
+// Match returns, for each field, the index of the stored field whose accumulator it would continue,
+// or -1. Fields match by their call, and else by name. A new field that repeats the call of an
+// unchanged field starts empty, unless a formula uses it. Several fields may continue one stored
+// field.
 func (fs Fields) Match(stored Fields) (sources []int) {
 	for _, is := range fs {
 		sources = append(sources, fs.source(is, stored))
@@ -52,7 +60,8 @@ func (f Field) SameCall(g Field) bool {
 	return f.Function == g.Function && f.Parameter == g.Parameter && expression.SameSyntax(f.Argument)(g.Argument)
 }
 
-// FormulaChanges returns what a plan says about the formulas, for the result of Match.
+// FormulaChanges returns the lines of a plan for the calls of formulas that start empty, and for
+// the fields that continue one of another name. sources is the result of Match.
 func (fs Fields) FormulaChanges(stored Fields, sources []int) (changes []verb.FieldChange) {
 	for i, is := range fs {
 		switch {

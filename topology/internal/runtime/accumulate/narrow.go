@@ -6,9 +6,10 @@ import (
 	"math/bits"
 )
 
-// narrow is a number of the type exact whose magnitude has two words. Nearly all totals fit, and
-// need no big numbers. It reads and writes the same bytes. An operation that reports false leaves
-// the number undefined, and the caller repeats it with exact.
+// narrow is a total that is never rounded, and whose digits fit into 128 bits. Nearly all totals
+// do. It is the fast form of the type exact, which uses math/big, and both have the same stored
+// bytes. An operation that reports false leaves the number undefined, and the caller repeats it
+// with exact.
 type narrow struct {
 	high, low uint64
 	exponent  int

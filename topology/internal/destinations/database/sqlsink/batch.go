@@ -57,7 +57,8 @@ type batch struct {
 	rejected []rejection
 	// otherBytes is the memory for rejected and for the columns of runs.
 	otherBytes int
-	// spared has the offsets of the tombstones that admit has skipped.
+	// spared has the offsets of the tombstones that were skipped to protect a row with several
+	// spellings of its key; see respelled.go.
 	spared map[int64]bool
 	// cleared has the columns that are set to NULL; see clear.
 	cleared []int
@@ -70,14 +71,16 @@ type batch struct {
 	leftOut string
 	// generated is the name of a generated column whose field was left out, or "".
 	generated string
-	// wholeKeys has the keys that useWholeKeys looks for. usedWholeKeys is true if it has found one.
+	// wholeKeys has the keys that useWholeKeys looks for. usedWholeKeys is true if it has found
+	// one.
 	wholeKeys     []wholeKey
 	usedWholeKeys bool
 	// askedWhole has the keys whose value repeats them whole in the field of the key column.
 	askedWhole map[string]bool
-	// otherCase is the buffer of setFields.
+	// otherCase is scratch memory for the fields of a record that differ in case from their
+	// columns.
 	otherCase []member
-	// written is the buffer of addToRun.
+	// written is scratch memory for the columns that a change writes.
 	written []int
 }
 
@@ -113,7 +116,8 @@ func (b *batch) fill(t *table, records []record.Record) error {
 	return nil
 }
 
-// fillFitting is fill as without a table of rejects.
+// fillFitting replaces the batch with the first of records, and stops before one that does not fit
+// the table. If that is the first record, it returns the reason.
 func (b *batch) fillFitting(t *table, records []record.Record) (misfit error) {
 	b.reset()
 	for b.taken < len(records) && !b.isFull() {

@@ -9,8 +9,13 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// clustersName names the table that tells a recreated topic from its namesake in another Kafka cluster.
-// The table is optional, so that a user without privileges for it can still write.
+// A topic can appear under a known name with a new ID for two reasons. It was deleted and created
+// again, which loses records. Or it belongs to another Kafka cluster that feeds the same table, and
+// then needs offsets of its own. The table weir_clusters tells the two apart: it has the cluster of
+// each topic ID.
+
+// clustersName returns the name of weir_clusters in the schema of a sink's table. That table is
+// optional, so that a user without privileges for it can still write.
 func clustersName(of sqltable.Name) sqltable.Name {
 	return sqltable.Name{Schema: of.Schema, Table: sqltable.ClustersTable}
 }

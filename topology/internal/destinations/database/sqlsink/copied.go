@@ -10,12 +10,18 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A sink without a key appends rows. If it finds a table with rows but no stored offsets, it would
+// append the whole topic. That duplicates the rows if the table is a copy of one that the sink has
+// filled. This file looks for signs of such a copy, and then stops with the statements that resolve
+// it.
+
 // noteTimeout limits a request to the checkpoint store.
 const noteTimeout = time.Minute
 
-// noteDelivery tells resume whether the job has appended the topic before, and then notes that it does.
-// The note is read before the offsets and written after them, so that the first start of another
-// instance is not taken for an earlier delivery.
+// noteDelivery calls resume, and tells it whether the job has appended this topic to a table
+// before. Afterwards it notes in the checkpoint store that the job does so. The note is read before
+// the offsets and written after them, so that the first start of another instance is not taken for
+// an earlier delivery.
 func (s *Sink) noteDelivery(ctx context.Context, first record.Position, resume func(delivered bool) error) error {
 	if s.deliveries == nil || len(s.target.Key) > 0 {
 		return resume(false)

@@ -9,15 +9,19 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Parked changes can wait for each other: two rows swap a unique value, or refer to each other. The
-// topic may have no step between. A tangle loosens such rows. It sets the columns of their constraints to
-// NULL, and deletes a row only if that does not help. It keeps the result only if each loosened row has
-// got its change. So no query sees a loosened row, and a conflict that is not a cycle changes nothing.
+// Changes that a constraint has refused are parked for a retry, and can wait for each other: two
+// rows swap a unique value, or refer to each other. The topic may have no intermediate value that
+// would resolve this.
+//
+// This file loosens such rows within one transaction. It sets the columns of their constraints to
+// NULL, and deletes a row only if that does not help. It keeps the result only if each loosened row
+// has got its change. So no query sees a loosened row, and a conflict that is not a cycle changes
+// nothing.
 
 // tangle writes parked changes that wait for each other.
 type tangle struct {
 	*trial
-	// clearable has the result of clearableColumns for each table.
+	// clearable has the columns of each table that may be set to NULL for a moment.
 	clearable map[*table][]int
 }
 
@@ -42,8 +46,9 @@ func clearableColumns(ctx context.Context, c *conn, t *table) (columns []int, _ 
 	return columns, err
 }
 
-// untangle writes the greatest part of keys that succeeds as a whole. Until it knows that part, it
-// deletes all rows at once, and rolls back.
+// untangle writes the largest subset of keys that can be written together. To find that subset
+// quickly, it deletes all their rows at once and rolls back. The final run deletes as few rows as
+// it can.
 func (x *tangle) untangle(ctx context.Context, keys []parkedKey) (untangled, error) {
 	stuck, err := x.settle(ctx, keys)
 	if err != nil {
@@ -97,8 +102,8 @@ func (x *tangle) waitingForOthers(ctx context.Context, keys []parkedKey) (waitin
 	return waiting, nil
 }
 
-// loosen tries each way to make room. If it is sparing, it deletes one row at a time for half of the
-// remaining time.
+// loosen clears columns and then deletes rows, and retries the keys after each measure. If sparing
+// is true, it first deletes one row at a time for half of the remaining time.
 func (x *tangle) loosen(ctx context.Context, keys []parkedKey, sparing bool) (result untangled, err error) {
 	left := keys
 	if sparing { // deferred constraints may accept all changes together

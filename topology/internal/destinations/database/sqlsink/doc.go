@@ -36,10 +36,11 @@
 //
 // # Parked changes
 //
-// The job keeps only the order of each key. So the change that frees a unique value, or adds a parent,
-// can come behind the change that needs it. If a constraint between rows refuses a change of a table with
-// a key, the writer parks the change and goes on. A later change of the key replaces it, and the writer
-// retries it from time to time (parking.go). Only such a partition uses savepoints (trial.go).
+// The job keeps only the order of each key. So the change that frees a unique value, or adds a
+// parent, can arrive after the change that needs it. If a constraint between rows refuses a change
+// of a table with a key, the writer parks the change: it sets the change aside and goes on with
+// other keys. A later change of the key replaces it, and the writer retries it from time to time
+// (parking.go). Only such a partition uses savepoints (trial.go).
 //
 // The transaction that passes a parked change stores its offset (parked_store.go), and the one that writes
 // it deletes that offset. After a restart, the writer reads the partition again from the oldest parked

@@ -10,6 +10,12 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// When a topic gains partitions, a key can move to a new partition while its older values are still
+// unwritten in the old one. If those were written last, the table would keep an outdated row. So
+// the writer of a partition first waits for its predecessors, the partitions from which its keys
+// may have come. A change that a predecessor has parked, or set aside for a retry, is dropped once
+// the key has a newer record here.
+
 // predecessors returns the ends of the partitions that may hold older values of the keys in the
 // partition of p. While the topic had n partitions, those keys were in partition p mod n. Kafka does
 // not tell the earlier counts, so each divisor of the present one is assumed.

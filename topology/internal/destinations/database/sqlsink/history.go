@@ -9,6 +9,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A redrive writes rejected records to the table again. It must not overwrite a newer value of the
+// same key, so it first reads the topic to see whether such a value exists.
+
 // history finds the last record of some keys in the topic.
 //
 // Retention and compaction remove the records of a key from its oldest on. So if a rejected record

@@ -14,6 +14,10 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema"
 )
 
+// The key columns of a row come from the record's Kafka key, because a tombstone has no value to
+// take them from. A key may be plain text, a binary number, a JSON list or a JSON object. This file
+// splits it into the columns, and checks that fields of the same names agree with it.
+
 var (
 	errNoKey = errors.New("the record has no key; set the sink's key for later records, " +
 		"and skip this one or set rejects")

@@ -77,8 +77,8 @@ func myDelete(t *table, removal string) myStatement {
 	return s
 }
 
-// writeRows waits for the result of each statement. A deadlock ends the transaction, and a statement
-// that was sent behind it would commit alone.
+// writeRows waits for the result of each statement. A deadlock ends the transaction, and a
+// statement that was sent after it would commit alone.
 func (c *mySession) writeRows(ctx context.Context, t *table) error {
 	if c.batch.replaces || c.batch.returns {
 		if err := c.deleteReplaced(ctx, t); err != nil || c.batch.returns {

@@ -31,7 +31,8 @@ func (o offsets) shownName() string { return o.conn.dialect().quoteTable(offsets
 
 func (o offsets) literal(text string) string { return o.conn.dialect().literal(text) }
 
-// withRelation returns a part of a statement, or "" if the offsets lack the column relation.
+// withRelation returns part if weir_offsets has the column relation in this database, and otherwise
+// "".
 func (o offsets) withRelation(part string) string {
 	if o.conn.dialect().hasRelation {
 		return part
@@ -59,17 +60,21 @@ func moved(from record.Position) error {
 	return fmt.Errorf("partition %d is not at offset %d: %w", from.Partition, from.Offset, destination.ErrMoved)
 }
 
-// cursor is the stored state of a partition. All records before its position are written.
+// cursor is a partition's progress, as weir_offsets stores it. All records before its position are
+// written.
 type cursor struct {
 	record.Position
-	// parks is true if the partition has parked changes. Each record before taken is written or parked.
+	// parks is true if the partition has parked changes, which a constraint has refused and which
+	// wait for a retry. The position is then that of the oldest one. Each record before taken is
+	// written or parked.
 	parks bool
 	taken int64
 }
 
 func cursorAt(p record.Position) cursor { return cursor{Position: p, taken: p.Offset} }
 
-// sign is that of the column partitions.
+// sign returns the sign with which the partition count is stored. A negative count marks a
+// partition with parked changes.
 func (c cursor) sign() int {
 	if c.parks {
 		return -1

@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A change that a constraint refuses because of another row is parked: set aside and tried again
+// later (see parking.go). This file holds the parked changes of a partition in memory, by row. It
+// keeps a few versions of each row, because the table may accept an earlier one before the newest.
+
 const (
 	// maxParkedBytes limits the parked changes of a partition. A change also counts parkedOverhead.
 	maxParkedBytes, parkedOverhead = 32 << 20, 512
@@ -36,7 +40,7 @@ type parkedKey struct {
 
 func (k parkedKey) newest() *record.Record { return &k.changes[len(k.changes)-1] }
 
-// places returns those of all changes.
+// places returns the partition and the offset of each change.
 func (k parkedKey) places() (places []place) {
 	for i := range k.changes {
 		places = append(places, place{k.partition, k.changes[i].Offset})
@@ -123,7 +127,8 @@ func (p *parkedKeys) remaining(stored []int64) *parkedKeys {
 	return left
 }
 
-// list returns the keys for a trial on t, and begins with those whose last try is longest ago.
+// list returns the keys in the order for a retry on t. The key that was tried longest ago comes
+// first.
 func (p *parkedKeys) list(t *table) []parkedKey {
 	keys := slices.SortedFunc(maps.Values(p.byRow), func(a, b parkedKey) int {
 		return cmp.Or(a.tried.Compare(b.tried), cmp.Compare(a.newest().Offset, b.newest().Offset))
@@ -134,7 +139,7 @@ func (p *parkedKeys) list(t *table) []parkedKey {
 	return keys
 }
 
-// offsets returns those of all changes, in order.
+// offsets returns the offsets of all changes, in order.
 func (p *parkedKeys) offsets() []int64 {
 	all := make([]int64, 0, p.changes)
 	for _, k := range p.byRow {

@@ -10,8 +10,13 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// The database stores only the offsets of parked changes, which are the changes that wait for a
+// conflict to end. This file reads their records back from the topic, for a writer that needs the
+// parked changes of other partitions: to resolve a cycle, or because a key has moved to its
+// partition.
+
 const (
-	// maxReadGap is the distance between two parked changes from which each gets a read of its own.
+	// maxReadGap is the distance in offsets from which two parked changes are read separately.
 	maxReadGap = 10_000
 	// maxLookAhead limits the offsets in which a search looks for later changes of the parked keys.
 	maxLookAhead = 100_000
@@ -33,8 +38,8 @@ func (s *Sink) parkingPartitions(ctx context.Context, c *conn, t *table) ([]reco
 	return found, err
 }
 
-// readParked reads the parked changes of some results of parkingPartitions from the topic, for as long
-// as visit returns true.
+// readParked reads the parked changes of each partition from the topic, and passes them to visit
+// until it returns false. partitions come from parkingPartitions.
 func (s *Sink) readParked(
 	ctx context.Context, c *conn, t *table, partitions []record.Position, visit func(offsets, *parkedKeys) bool,
 ) error {

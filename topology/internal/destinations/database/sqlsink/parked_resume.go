@@ -10,6 +10,13 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// After a restart, the changes that a writer had parked, or set aside, are no longer in memory. The
+// writer therefore reads its partition again from the oldest of them. In this replay it collects
+// the parked changes, and skips the records that the table already has.
+//
+// Kafka may have truncated the log meanwhile, so that the skipped offsets now belong to other
+// records. Most of this file detects that case.
+
 // resumeParked returns the position at which a partition with parked changes is read. That is its oldest
 // parked change, unless the log was truncated.
 //
@@ -36,9 +43,9 @@ func (w *writer) resumeParked(end int64) (record.Position, error) {
 	return at, nil
 }
 
-// endReplay makes sure that the replay has skipped the records that the table has had. The consumer began
-// at the oldest parked change, so it would not notice if the log had been truncated behind that change, and
-// had grown again. From here on, it notices each truncation itself.
+// endReplay makes sure that the replay has skipped the records that the table has had. The consumer
+// began at the oldest parked change, so it would not notice if the log had been truncated after
+// that change, and had grown again. From here on, it notices each truncation itself.
 func (w *writer) endReplay(ctx context.Context) error {
 	if w.parking.replayTo == 0 {
 		return nil

@@ -13,13 +13,23 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A constraint can refuse a change only because another change has not arrived yet, as when an
+// order precedes its customer. The writer then parks the change: it sets it aside, and goes on with
+// the other keys.
+//
+// While a partition has parked changes, each of its transactions is a round. A round writes new
+// records, parks those that conflict, and tries the parked changes again. A conflict is lasting
+// once a key has waited for Sink.lastingAfter. The change then goes to the table of rejects, or is
+// reported if the sink has none.
+
 const (
-	// lastingAfter is the default of Sink.lastingAfter.
+	// lastingAfter is how long a change is parked, by default, before its conflict counts as
+	// lasting.
 	lastingAfter = 30 * time.Second
-	// maxRoundTime limits the time for new records in a round, and that for retries. So does a sixth of
-	// the timeout.
+	// maxRoundTime limits the time that a round spends on new records, and again the time for
+	// retries. The limit is a sixth of the sink's timeout if that is less.
 	maxRoundTime = time.Second
-	// After retries in vain, the next ones wait retryShare times as long as those took.
+	// After retries that wrote nothing, the next ones wait retryShare times as long as those took.
 	retryShare = 4
 	// maxRetryPause limits the pause between retries in a quiet partition, which grows with the wait.
 	maxRetryPause = 5 * time.Second
@@ -42,7 +52,7 @@ type parking struct {
 	nextRetry, nextSearch time.Time
 }
 
-// isDue reports whether a round with so many new records should retry the parked changes.
+// isDue reports whether a round should retry the parked changes. records counts its new records.
 func (p *parking) isDue(records int) bool {
 	pause := min(p.retried.Sub(p.changed)/2, maxRetryPause)
 	return !time.Now().Before(p.nextRetry) && (records > 0 || time.Since(p.retried) >= pause)
@@ -57,7 +67,8 @@ func (p *parking) knows(offsets []int64) bool {
 	})
 }
 
-// replay takes the records that the table has had before. It reports whether b begins with such a part.
+// replay consumes the records that are read a second time after Resume. It writes nothing, and only
+// collects the parked changes among them. It reports false if b has no such records at its start.
 func (w *writer) replay(t *table, b destination.Batch) (destination.Progress, bool) {
 	p := &w.parking
 	n, _ := slices.BinarySearchFunc(b.Records, p.replayTo, func(r record.Record, offset int64) int {
@@ -79,7 +90,8 @@ type round struct {
 	*trial
 	writer *writer
 	table  *table
-	// keys replaces those of the writer after the commit.
+	// keys has the parked changes as this round leaves them. The writer adopts them after the
+	// commit.
 	keys *parkedKeys
 	// mayReject is true if there is a table of rejects, and the description of the table is fresh.
 	mayReject bool

@@ -12,6 +12,11 @@ import (
 	"github.com/weirstream/weir/internal/report/redact"
 )
 
+// After an error of PostgreSQL, the sink must decide whether one record is at fault, or the table.
+// A bad record can go to the table of rejects. A bad table, such as one whose sequence has run out,
+// would send all records there, so it must stop the writer instead. The SQLSTATE decides most
+// cases, and this file asks the server about the rest.
+
 // These lists have SQLSTATE classes and codes.
 var (
 	// transientStates are failures of the connection, the transaction or the server's resources.
@@ -46,7 +51,8 @@ func isPGRefusal(err error) bool {
 }
 
 // blame takes the result of an ended transaction on c.batch. Where the SQLSTATE can stand for a bad
-// row or a bad table, it asks the server. It returns an error for which isPGRefusal is right.
+// row or a bad table, it asks the server. It returns an error that isPGRefusal classifies
+// correctly.
 func (c *pgSession) blame(ctx context.Context, t *table, err error) error {
 	e, ok := errors.AsType[*rowError](err)
 	switch {

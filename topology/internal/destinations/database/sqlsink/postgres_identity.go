@@ -7,6 +7,11 @@ import (
 	"github.com/weirstream/weir/internal/remote/destination/sqltable"
 )
 
+// Stored offsets are valid only for the table that has received their rows. PostgreSQL lets a user
+// rename a table, move it to another schema, or give its name to a new one. So weir_offsets has
+// both the table's name and its OID, in the column relation. This file handles the cases in which
+// they disagree.
+
 // The offsets of a table that has lost its name to another one are kept under NAME.OID. No sink has
 // such a table_name, because the name of its table has no dot.
 const (

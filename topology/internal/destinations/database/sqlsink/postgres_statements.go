@@ -16,6 +16,10 @@ import (
 	"github.com/weirstream/weir/internal/remote/postgres"
 )
 
+// This file writes a batch to PostgreSQL. A table without a key gets its rows by COPY where that is
+// possible. A table with a key gets upserts and deletes, each of which takes many rows as one array
+// for each column.
+
 // Constants of PostgreSQL's protocol.
 const (
 	binaryFormat = 1
@@ -118,8 +122,8 @@ func (b *batch) appendTextArray(dst []byte, changes []change, column int) []byte
 	return dst
 }
 
-// statement has one parameter for each of columns. That is a text in the form for one row, whose
-// plan the server can reuse, and a text[] in the form for many.
+// statement is SQL with one parameter for each of columns, in two forms. The form for one row takes
+// texts, and the server can reuse its plan. The form for many rows takes arrays of texts.
 type statement struct {
 	columns   []int
 	one, many string
@@ -143,7 +147,8 @@ func (t *table) statement(columns []int, before, after string) statement {
 	}
 }
 
-// insertStatement returns an upsert if the sink has a key. It gives the row the spelling of its key.
+// insertStatement returns an upsert if the sink has a key. If a key column takes different texts
+// for equal, as citext does, the upsert stores the record's text.
 func (t *table) insertStatement(columns []int) statement {
 	insert := fmt.Sprintf("INSERT INTO %s AS target (%s) OVERRIDING SYSTEM VALUE ", t.name, t.names(columns))
 	if len(t.key) == 0 {
@@ -165,7 +170,8 @@ func (t *table) insertStatement(columns []int) statement {
 	return t.statement(columns, insert, fmt.Sprintf(" ON CONFLICT (%s) DO %s", t.names(t.key), action))
 }
 
-// deleteStatement completes the result of batch.removal. It spares the row of another spelling.
+// deleteStatement adds the WHERE clause to removal, which is a DELETE or an UPDATE. It compares
+// such keys as those of citext byte by byte, so that a tombstone of ann spares the row of Ann.
 func (t *table) deleteStatement(removal string) statement {
 	compared := t.names(t.key)
 	for _, i := range t.key {

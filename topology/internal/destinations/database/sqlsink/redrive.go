@@ -9,6 +9,13 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A sink can put the records that the database refuses into a table of rejects. Once the cause is
+// fixed, weir dlq redrive writes them again, while the job keeps running.
+//
+// A redrive must not overwrite a newer value. A record is superseded if the sink has taken a later
+// one of its key, and unverified if the topic cannot rule that out. Neither kind is written, except
+// an unverified one with the option Overwrite.
+
 // These errors roll back the transaction of a rejected record, and let the redrive continue.
 var (
 	errSuperseded = errors.New("the record is superseded")
@@ -24,14 +31,15 @@ type redrive struct {
 	topicID record.TopicID
 	table   *table
 	store   rejectStore
-	// history is that of the current page.
+	// history has the latest records of the keys in the current page of rejects.
 	history *history
 	report  sqltable.RedriveReport
 }
 
 // progress is how far the writers of a table have got.
 type progress struct {
-	// next has cursor.taken for each partition of the topic.
+	// next has, for each partition of the topic, the offset of the first record that no writer has
+	// taken.
 	next map[int32]int64
 	// shared is true if another topic writes the table too.
 	shared bool

@@ -10,9 +10,13 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// The key 070 becomes 70, and an integer column takes both for one row. The job compares bytes, so it
-// repeats the tombstone of 070 behind the new row. The sink skips that tombstone if another spelling has
-// written the row.
+// Different Kafka keys can stand for one row: to an integer column, 070 and 70 are two spellings of
+// one key. The job compares bytes, so it takes a change from 070 to 70 for a deletion and an
+// insert.
+//
+// It sends a deletion twice: as a provisional tombstone at once, and as a repeated one if the key
+// has not returned (see package deletion). The repeated tombstone of 070 thus follows the row of
+// 70, and would delete it. The sink skips that tombstone if another spelling has written the row.
 //
 // A text column stores the spelling, so its DELETE compares the bytes instead; see column.mergesTexts.
 //

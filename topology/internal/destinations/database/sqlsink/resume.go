@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A writer does not take its position from a checkpoint. It reads it from the table weir_offsets,
+// which changes in the same transactions as the rows. This file loads that position at a start and
+// after a failure, and creates it for a partition that has none.
+
 // Resume implements destination.Resumer.
 func (w *writer) Resume(ctx context.Context, first record.Position, ends []int64) (record.Position, error) {
 	w.partitions, w.after, w.inherited = len(ends), nil, nil

@@ -10,8 +10,13 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// Changes that are parked, or set aside after a conflict, can wait for each other, as when two rows
+// swap a unique value. No retry resolves such a cycle, and its changes may be in different
+// partitions or tables. A writer whose change has waited for a while therefore starts a search.
+// This file collects and locks the parked changes for it, and cycles.go writes them.
+
 const (
-	// searchAfter is the default of Sink.searchAfter.
+	// searchAfter is how long a change is parked, by default, before its writer looks for a cycle.
 	searchAfter = 2 * time.Second
 	// After a search, the next one waits searchShare times as long as that took.
 	searchShare = 10
@@ -29,7 +34,8 @@ type party struct {
 	sink   *Sink
 	table  *table
 	stored offsets
-	// partitions has those with parked changes, and read has the changes of some or all of them.
+	// partitions lists the partitions with parked changes, and read has the changes of some or all
+	// of them.
 	partitions []record.Position
 	read       []*parkedKeys
 }
@@ -42,7 +48,8 @@ func (w *writer) isSearchDue() bool {
 	return w.parking.keys.hasWaited(w.sink.searchAfter)
 }
 
-// breakCycles runs a search. Until a conflict is lasting, the search ends before the other writers time out.
+// breakCycles runs a search. The other writers wait for it, so it gets an eighth of the timeout. It
+// gets half once a change has been parked for Sink.lastingAfter.
 func (w *writer) breakCycles(ctx context.Context, c *conn) error {
 	began, p := time.Now(), &w.parking
 	defer func() { p.nextSearch = time.Now().Add(max(2*w.sink.searchAfter, searchShare*time.Since(began))) }()
@@ -90,7 +97,8 @@ func (w *writer) breakCycles(ctx context.Context, c *conn) error {
 	return nil
 }
 
-// addOthers leaves out a table that cannot be written. Its own sink reports that.
+// addOthers adds the job's other tables in the database that have parked changes. It leaves out a
+// table that cannot be written, which its own sink reports.
 func (s *search) addOthers(ctx context.Context, of *Sink) error {
 	for _, to := range of.others() {
 		other, isSQL := to.(*Sink)
@@ -114,7 +122,8 @@ func (s *search) addOthers(ctx context.Context, of *Sink) error {
 	return nil
 }
 
-// read takes the partitions of a table until their changes have maxParkedBytes.
+// read loads the parked changes of each table, one partition after another, up to maxParkedBytes
+// for each table.
 func (s *search) read(ctx context.Context) error {
 	for _, p := range s.parties {
 		size := 0

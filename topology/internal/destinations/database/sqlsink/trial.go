@@ -9,12 +9,17 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A refused statement normally ends its transaction. A writer that parks changes must go on
+// instead: it sets the refused change aside, writes the other keys, and retries later. This file
+// therefore writes in steps, each under a savepoint that a refusal rolls back to.
+
 // trial writes records in a transaction that goes on after a refusal. Each step has a savepoint.
 type trial struct {
 	conn *conn
 	// deadline is the time after which a loop starts no further step.
 	deadline time.Time
-	// window is the most records in the next step.
+	// window limits the records of the next step. It is halved after a refusal, until the refused
+	// record is alone.
 	window int
 }
 
@@ -24,8 +29,9 @@ func newTrial(c *conn, budget time.Duration) *trial {
 
 func (x *trial) isLate() bool { return time.Now().After(x.deadline) }
 
-// step writes n of the first records, or returns the refusal of the first one. It leaves the records
-// of its last try in the batch of the connection. adjust may be nil. It is called before each try.
+// step writes a prefix of records and returns its length, or returns the refusal of the first
+// record. It leaves the records of its last try in the batch of the connection. adjust may be nil.
+// It is called before each try.
 func (x *trial) step(
 	ctx context.Context, t *table, records []record.Record, adjust func(*batch),
 ) (n int, refusal, err error) {

@@ -10,6 +10,13 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// This file is the main path of the sink: it writes a batch of one partition and the offset after
+// it in one transaction. If the database refuses the batch, the writer halves it until the bad
+// record is alone. That record goes to the table of rejects, or blocks the partition.
+//
+// A change that only conflicts with another row is parked instead, that is, set aside for a retry;
+// see parking.go.
+
 // writer writes one partition, with one transaction in flight.
 type writer struct {
 	sink *Sink
@@ -18,21 +25,22 @@ type writer struct {
 	// stored is the cursor that the writer expects in weir_offsets.
 	stored  cursor
 	parking parking
-	// lastTaken is the number of records that the writer had taken at the last Resume with parked
-	// changes.
+	// lastTaken is the offset up to which all records were written or parked, as of the last Resume
+	// that found parked changes.
 	lastTaken int64
 	// truncatedTo is the offset to which endReplay has found the log truncated, or nil. Resume takes it.
 	truncatedTo *int64
 	// limit is the most records in the next transaction.
 	limit int
-	// deadlocks counts those since the last success.
+	// deadlocks counts the deadlocks since the last success.
 	deadlocks int
 	// partitions is the partition count of the topic.
 	partitions int
 	// after has the positions that other partitions must reach before the first write of this one.
 	after []record.Position
-	// inherited has, by row, the changes that predecessors have parked. unread has the predecessors
-	// until inherit has run.
+	// After a topic has gained partitions, keys may have moved here from others; see growth.go.
+	// inherited has, by row, the changes that those partitions have parked. unread lists those
+	// partitions until their parked changes have been read.
 	inherited map[string][]place
 	unread    []record.Position
 }
@@ -82,8 +90,8 @@ func (w *writer) searchAndWrite(
 	}
 }
 
-// write blames a record only with a description of the table that is not older than began. A column
-// may just have been added or widened for that record.
+// write makes one try to write b. It blames a record only with a description of the table that is
+// not older than began. A column may just have been added or widened for that record.
 func (w *writer) write(
 	ctx context.Context, c *conn, b destination.Batch, began time.Time,
 ) (destination.Progress, error) {
@@ -226,7 +234,8 @@ func (w *writer) claim(ctx context.Context, stored offsets, next cursor) error {
 	return stored.reached(ctx, w.after) // a restore may have preceded the locks
 }
 
-// adaptLimit takes the result of a transaction with so many records.
+// adaptLimit halves the size of the next transaction after a timeout, and doubles it after a quick
+// success.
 func (w *writer) adaptLimit(t *table, records int, took time.Duration, err error) {
 	switch {
 	case errors.Is(err, context.DeadlineExceeded), t.dialect.classify(err) == tooSlow:
