@@ -13,6 +13,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A trial run on this machine uses a copy of the pipeline without its deployment settings; see
+// local.go. This file handles the schemas of that copy: the registry that the original names, and
+// the paths of schema files, which must work from another directory.
+
 const registrySection = "schema_registry"
 
 // registryFaults returns the faults in the section schema_registry.

@@ -6,6 +6,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// The default parallelism and buffers of a large job may not fit into the memory limit of its
+// container. This file lowers the settings that the user has not set, until enough memory is left
+// for the cache of the state.
+
 // ampleEach is the cache of one store below which the default buffers give up memory. A store
 // requests a checkpoint whenever a quarter of its cache has changed, so a small cache makes the job
 // wait for checkpoints.

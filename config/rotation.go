@@ -14,6 +14,10 @@ import (
 	"github.com/weirstream/weir/internal/remote/tracing"
 )
 
+// A password or a token can be given as a file, whose content may be replaced while the job runs.
+// This file makes such settings follow their files, and lists all secret files and certificates, so
+// that a failed rotation or an expiry can be reported.
+
 // secretCheck returns the rule that the value of a secret key must meet after a rotation too, or nil.
 func secretCheck(key string) func(string) error {
 	switch key {

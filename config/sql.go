@@ -16,6 +16,11 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// A job can be a SQL script, or a pipeline file that includes one under the key sql. The script is
+// lowered, that is, translated to the same YAML tree that a pipeline file has, and merged with the
+// file's own keys. Validation then runs on that tree, and this file moves its errors back to the
+// lines of the script.
+
 // sqlKey names or holds a script.
 const sqlKey = "sql"
 

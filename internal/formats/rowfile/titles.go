@@ -11,6 +11,9 @@ import (
 	"unicode"
 )
 
+// A CSV file from a spreadsheet or a bank often has a title above its header. This file finds the
+// line with the header, and reads as little as it can.
+
 // maxTitleLines limits the lines above a header.
 const maxTitleLines = 20
 

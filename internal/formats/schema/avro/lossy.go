@@ -8,6 +8,10 @@ import (
 	"slices"
 )
 
+// Records pass through a job as JSON, which cannot hold all that an Avro payload can. If a sink
+// writes with the source's schema, the original payload therefore travels along. This file tells
+// which schemas need that, and copies from the original each part that the job has not changed.
+
 // Fingerprint implements schema.Lossy. JSON loses the branch of a union that has a choice of types,
 // and the offset of a zoned timestamp.
 func (m *message) Fingerprint() (sum uint64, ok bool) {

@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema"
 )
 
+// An Avro payload can be read only with the schema of its writer, while the job's expressions
+// expect the fields of the reader's schema. This file compares the two once, and compiles a graph
+// of steps. Each step tells the decoder how to turn one value into JSON, or to skip it.
+
 var errTooComplex = errors.New("the schemas are too complex to compare")
 
 // step decodes one value.

@@ -2,6 +2,10 @@ package avro
 
 import "slices"
 
+// A record may have been written with another version of a schema than the job reads with. This
+// file has Avro's rules of schema resolution: which of the reader's types and fields corresponds to
+// one of the writer's. An alternative is a branch of a union, or the type itself if it is no union.
+
 // maxResolutionWork bounds the types, fields and branches that are looked at to compare two
 // schemas. Their product can be far larger than either.
 const maxResolutionWork = 1 << 22

@@ -9,6 +9,9 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema/logical"
 )
 
+// A value in JSON does not say which branch of an Avro union it belongs to. The encoder ranks the
+// branches by how well they suit the value, and takes the first that can encode it.
+
 // Nested unions could try exponentially many branches. The encoder therefore reads at most
 // minRetryBytes, plus retryFactor times the size of the value, in branches beyond the first.
 const (

@@ -12,10 +12,16 @@ import (
 	"github.com/weirstream/weir/internal/formats/lazyjson"
 )
 
+// A JSON Schema has no plain list of fields: $ref, allOf, oneOf and anyOf spread them over many
+// subschemas. To derive types and compare schemas, this file flattens a schema into its variants,
+// one for each combination of choices. A variant can then be asked for its types and its
+// properties.
+
 const (
 	// maxVariants is the number of variants beyond which a oneOf or anyOf is not followed.
 	maxVariants = 1024
-	// maxSteps is the number of subschemas that one walk visits. It takes later ones for any value.
+	// maxSteps is the number of subschemas that one walk visits. Further ones count as allowing any
+	// value.
 	maxSteps = 200000
 )
 

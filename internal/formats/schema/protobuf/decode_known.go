@@ -22,7 +22,8 @@ const (
 // ints are the int fields of a well-known message, in the order of their numbers.
 type ints [4]int64
 
-// known appends a message that is not a record.
+// known appends a well-known message, such as a Timestamp or a wrapper, whose JSON is not an object
+// of its fields.
 func (d *decoder) known(dst []byte, p *plan, slots []slot, depth int) (_ []byte, err error) {
 	switch p.shape {
 	case bareShape:

@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema"
 )
 
+// A record may have been written with another version of a message than the job reads with. This
+// file pairs the fields of the two versions, and lists the changes that make them incompatible.
+// Throughout, w is the writer's field and r is the reader's.
+
 // class groups the kinds that have the same JSON form.
 type class uint8
 

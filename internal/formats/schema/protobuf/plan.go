@@ -13,6 +13,10 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema/logical"
 )
 
+// Walking the descriptors of a schema for each record would be slow. This file compiles a message
+// once into a plan: a table of its fields by number, with their JSON names and defaults. For a
+// decoder, the plan pairs the message of the record's writer with that of the job, the reader.
+
 const (
 	// maxPlannedFields bounds the plans of one decoder. A writer and a reader can pair each of their
 	// messages with each of the other's.

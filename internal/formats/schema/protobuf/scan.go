@@ -7,6 +7,10 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
+// The fields of a Protobuf message may come in any order, and one field may occur several times.
+// The decoder therefore makes two passes. This file is the first: it notes where each wanted field
+// lies in the payload. The second pass writes the JSON from those notes.
+
 // part is one occurrence of a field. Its value is payload[start:end]. The zero part is an empty
 // value, which reads as the zero of every type.
 type part struct {
@@ -19,11 +23,12 @@ type part struct {
 // slot holds the occurrences of a field, or the member of a oneof that is set.
 type slot struct {
 	part
-	// last is the next value that leads to the last part. For a oneof it is 1 + the member's index.
+	// last is 1 + the index in decoder.parts of the last occurrence, or 0 if there is only one. For
+	// a oneof it is 1 + the member's index.
 	last int32
 }
 
-// isSet relies on the tag that precedes every value.
+// isSet reports whether the field has occurred. A tag precedes every value, so none starts at 0.
 func (s *slot) isSet() bool { return s.start != 0 }
 
 // following returns the occurrence after p.
@@ -34,8 +39,9 @@ func (d *decoder) following(p part) (part, bool) {
 	return d.parts[p.next-1], true
 }
 
-// scan finds the planned fields of a message, whose parts are merged. It pushes their slots onto
-// d.slots and returns them. They stay readable when d.slots grows.
+// scan finds the wanted fields of a message. If the message occurs several times, its occurrences
+// are merged. It pushes their slots onto d.slots and returns them. They stay readable when d.slots
+// grows.
 func (d *decoder) scan(p *plan, at part, depth int) ([]slot, error) {
 	base := len(d.slots)
 	d.slots = slices.Grow(d.slots, p.slots)[:base+p.slots]

@@ -23,7 +23,8 @@ type Decoder struct {
 	key    bool
 	fields []string
 	wake   func()
-	// copiedTo has the originalPrefix of each message that sinks write these records with.
+	// copiedTo identifies each message that sinks write these records with. Such a record may need
+	// to keep its original payload; see original.go.
 	copiedTo []string
 
 	// fixed is the writer schema of all records if the reader looks up no IDs.
@@ -171,8 +172,9 @@ func (d *Decoder) Decode(dst []byte, r *record.Record) ([]byte, error) {
 	return m.decode(dst, payload)
 }
 
-// usual is the shortcut of Decoder.message for a schema's first message. It returns nil if b has
-// another message or the decoder does not exist yet.
+// usual returns the decoder and the payload if b, the bytes after the schema ID, selects the
+// schema's first message. It returns nil if b has another message or the decoder does not exist
+// yet.
 func (k *knownSchema) usual(b []byte) (*messageDecoder, []byte) {
 	switch {
 	case k.first == nil || k.first.indexes == nil:

@@ -13,6 +13,11 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema/registry"
 )
 
+// A record names its schema by an ID, which is looked up in the schema registry in the background.
+// If the registry does not know the ID, the record is invalid and may become a dead letter. But an
+// empty or wrong registry gives the same answer for every record. So before this file believes "not
+// found", it checks that the registry still has a schema that it had before, the landmark.
+
 // The limits of the lookups of one Reader.
 const (
 	maxLookups     = 256
@@ -48,7 +53,7 @@ type landmark struct {
 type writerSchemas struct {
 	catalog *Catalog
 	options Options
-	// subjects stand in for the landmark until there is one. Without both, the registry is trusted.
+	// subjects stand in for the landmark until there is one. With neither, the registry is trusted.
 	subjects []string
 
 	// mu guards the fields below.

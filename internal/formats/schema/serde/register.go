@@ -12,6 +12,10 @@ import (
 	"github.com/weirstream/weir/internal/formats/schema/registry"
 )
 
+// A sink's records carry the ID of their schema, so the schema must be in the registry before the
+// first one is written. This file first checks that the registry would accept it, which changes
+// nothing, and later registers it together with the schemas that it refers to.
+
 // draft is a schema that the registry may not have. The Subject of each of its references is a key
 // of files.
 type draft struct {
@@ -19,7 +23,8 @@ type draft struct {
 	files map[string]registry.Schema
 }
 
-// locator is Client.Find or Client.Register.
+// locator returns the registry's entry for a schema. It either only looks the schema up, or
+// registers it.
 type locator func(ctx context.Context, subject string, s registry.Schema) (registry.Entry, error)
 
 // link returns s with references to the versions that locate returns. As in Confluent's

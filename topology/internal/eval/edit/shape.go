@@ -13,6 +13,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// The compiler knows some or all fields of a stream's values, with their types. That is the
+// stream's shape. This file checks the edits of an operator against it, for example to catch a
+// misspelled field, and derives the shape of the results.
+
 // members returns the known members of the object at a path. Without any, it may have any member.
 func members(s *format.Shape, object Path) row.Schema {
 	if len(object) == 0 {
@@ -29,8 +33,8 @@ func NeedsField(e verb.Edit) bool {
 		slices.ContainsFunc(p.Paths(), func(read []string) bool { return Path(e.Path).Contains(read) })
 }
 
-// Check returns an error if the shape rules out an edit of the field at path. needed is the result
-// of NeedsField.
+// Check returns an error if the shape rules out an edit of the field at path. needed is true if the
+// field must exist.
 func Check(in *format.Shape, path Path, needed bool) error {
 	for depth, name := range path {
 		known := members(in, path[:depth])
@@ -62,7 +66,8 @@ func unknownField(in *format.Shape, path Path, known row.Schema) error {
 	return fmt.Errorf("there is no field %s%s (%s)", path, nearest.Hint(path[len(path)-1], names), fix)
 }
 
-// Shape returns format.Shape.Fields and format.Shape.Objects after the edits.
+// Shape returns the top-level fields after the edits, and the members of each nested object by its
+// path.
 func Shape(in *format.Shape, edits []verb.Edit) (row.Schema, map[string]row.Schema) {
 	out := &format.Shape{Fields: in.Fields, Objects: map[string]row.Schema{}}
 	maps.Copy(out.Objects, in.Objects)

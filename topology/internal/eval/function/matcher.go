@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// The patterns that jobs apply to each record are mostly simple, and their texts short. This file
+// is a faster matcher for that case. It gives up on other patterns, on text beyond ASCII and after
+// too much backtracking, and package regexp then does the work.
+
 // matcher extracts one group of a simple pattern from ASCII text, by backtracking. A simple
 // pattern has literals, anchors, groups, alternatives, and greedy repetitions of one character.
 type matcher struct {
@@ -46,7 +50,7 @@ func newMatcher(source string, group int) *matcher {
 	return m
 }
 
-// extract returns the group of the first match. It reports false if it cannot tell.
+// extract returns the group of the first match. It reports false if it gives up.
 func (m *matcher) extract(text []byte) (row.Value, bool) {
 	if !isASCII(text) {
 		return row.Value{}, false
@@ -74,8 +78,8 @@ func (m *matcher) nextStart(at int) int {
 	return at
 }
 
-// appendReplaced appends text with a literal in place of each match. The group must be 0. It reports
-// false if it cannot tell, and for an empty match.
+// appendReplaced appends text with a literal in place of each match. The group must be 0. It
+// reports false if it gives up, and for an empty match.
 func (m *matcher) appendReplaced(dst, text, literal []byte) ([]byte, bool) {
 	if !isASCII(text) {
 		return dst, false

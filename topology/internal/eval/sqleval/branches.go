@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// AND, OR, CASE and COALESCE must not compute an argument that they do not need, because it might
+// fail. On the fast path, each such argument therefore has a block of instructions of its own,
+// which runs only on demand. The file instructions.go introduces the fast path.
+
 // branches are the arguments of a call. An element of values is valid once its block has run.
 type branches struct {
 	blocks []fast.Block
@@ -44,7 +48,8 @@ func (m Emitter) lazy(e *expr.Expr) *fast.Register {
 	}, first)
 }
 
-// connective is the function connective as an instruction.
+// connective returns the instruction for AND or OR, with SQL's rules for null. deciding is the
+// value of the left side that makes the right one needless: false for AND, and true for OR.
 func (b branches) connective(out *fast.Register, deciding bool) fast.Instruction {
 	left, rest, right := b.values[0], b.blocks[1], b.values[1]
 	return func() bool {

@@ -12,6 +12,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// This file has the functions that select a part of a JSON text by a path, such as
+// JSON_VALUE(payload, '$.items[0].price'). It also builds the lists and objects of keys.
+
 var documents = map[string]builder{
 	"JSON_VALUE": atPath, "JSON_QUERY": atPath, "JSON_EXISTS": atPath, "->>": typed(member),
 	"ROW": withNulls(list), "KEY_OBJECT": withNulls(object),

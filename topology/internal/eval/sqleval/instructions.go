@@ -10,13 +10,22 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// A SQL expression is compiled in two ways. Its general evaluator handles every value and reports
+// errors. The fast path is a list of instructions, which read and write slots called registers. An
+// instruction may give up on an unusual value, and the record then takes the general path.
+//
+// This file compiles the fast path. A shortcut is a special instruction for a common function.
+// docs/internals/fast-path.md has the design.
+
 // Emitter compiles expressions to typed instructions. A call without an entry in shortcuts runs its
 // general evaluator on registers, so a new function needs no code here.
 type Emitter struct {
 	Builder *fast.Builder
-	// Record is equal for the emitters of one Builder only if they have the same inputs.
+	// Record identifies the record that Input reads. Emitters of one Builder share results only if
+	// it is equal.
 	Record string
-	// Input is Inputs for registers. It may return nil.
+	// Input returns the register with a field or another part of the record, or nil if there is
+	// none.
 	Input func(*expr.Expr) *fast.Register
 }
 

@@ -120,7 +120,10 @@ func unquoteJSON(v []row.Value) (row.Value, error) {
 	return v[0], nil
 }
 
-// pathWithClauses builds JSON_PATH. It computes a fallback only when that is needed.
+// pathWithClauses builds JSON_PATH, which the parser makes of a JSON_VALUE, JSON_QUERY or
+// JSON_EXISTS with clauses such as ON ERROR. The arguments are the text, the path, the form of the
+// result, the fallbacks for ON EMPTY and ON ERROR, and the events that are errors. It computes a
+// fallback only when that is needed.
 func pathWithClauses(e *expr.Expr, args []Eval) (Eval, error) {
 	source, wanted := e.Args[1].Name, e.Args[2].Name
 	fallback := func(event string, value Eval) Eval {

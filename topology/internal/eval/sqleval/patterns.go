@@ -13,6 +13,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// SQL scripts write time patterns with Java's letters, such as yyyy-MM-dd, because Flink does.
+// Package function formats and parses times with the directives of strftime, such as %Y-%m-%d. This
+// file translates between them.
+
 // directives translates Java's pattern letters into the directives of package function.
 var directives = map[string]string{
 	"yyyy": "%Y", "yy": "%y", "MMMM": "%B", "MMM": "%b", "MM": "%m", "M": "%-m", "dd": "%d", "d": "%-d",
@@ -110,7 +114,8 @@ func orNull(b builder) builder {
 // fallback gives the result of a function that cannot read its first argument.
 type fallback func(argument row.Value, cause error) (row.Value, error)
 
-// orElse wraps b, so that otherwise gives the result where b fails. orNull gives null there.
+// orElse wraps the function that b builds. Where it fails on its first argument, otherwise gives
+// the result.
 func orElse(b builder, otherwise fallback) builder {
 	return func(e *expr.Expr, args []Eval) (Eval, error) {
 		computed := func(f *Frame) (row.Value, error) { return f.stack[len(f.stack)-1], nil }

@@ -10,9 +10,13 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// A value of ROW, ARRAY or MAP is held as JSON in a normal form, in which equal values have equal
+// texts; see nested.go. A record may spell it otherwise, and a CAST may change the types inside it.
+// This file writes such a value again, member by member.
+
 // rewriter writes nested values in their normal form. It belongs to one goroutine.
 type rewriter struct {
-	// change is nil for a value that is only read.
+	// change casts each scalar inside the value. It is nil for a value that is only read.
 	change conversion
 	// text is the memory of the result.
 	text []byte

@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// Some SQL functions, such as those for regular expressions and time patterns, are also functions
+// of the expressions in pipeline files. Package function implements them once. This file converts
+// the arguments of a SQL call, and passes them there.
+
 // operand is an argument for package function. constant is null unless the argument is a literal.
 type operand struct {
 	eval     Eval
@@ -19,8 +23,8 @@ func fixed(v row.Value) operand {
 	return operand{eval: func(*Frame) (row.Value, error) { return v, nil }, constant: v}
 }
 
-// operandsOf passes a time as epoch milliseconds. It passes the text of one with further digits, except
-// to sprintf, whose pattern expects a number.
+// operandsOf converts the arguments of a call. A time becomes epoch milliseconds. One with digits
+// below the millisecond is passed as text, except to sprintf, whose pattern expects a number.
 func operandsOf(e *expr.Expr, args []Eval) (list []operand) {
 	for i, arg := range e.Args {
 		o := operand{eval: args[i]}

@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// A key of several columns is JSON, such as [7,"a"] or {"id":7}. This file has the instructions of
+// the fast path that read one part of such a list, and that write such an object. They handle only
+// the usual spellings, and leave the rest to the general evaluator.
+
 // partPath returns the index at each depth if e reads an integer, a timestamp or a string from a key
 // that is a list, or nil.
 func partPath(e *expr.Expr) (path []int) {

@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// An expression reads each field of a record as the SQL type of its column. This file has the
+// instructions of the fast path for that. They check the usual values without copying them, and
+// call the general conversion for the others.
+
 // read compiles an input.
 func (m Emitter) read(e *expr.Expr) *fast.Register {
 	x := m.Input(e)
@@ -26,7 +30,8 @@ func (m Emitter) read(e *expr.Expr) *fast.Register {
 	}, x)
 }
 
-// convert compiles layout.convert. A value that needs no conversion keeps its JSON text. x may be nil.
+// convert returns a register with the value of x as type t. A value that needs no conversion keeps
+// its JSON text. x may be nil.
 func (m Emitter) convert(x *fast.Register, t types.Type) *fast.Register {
 	if x == nil || KeepsValues(t) && x.Type == Storage(t) {
 		return x

@@ -13,6 +13,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// This file has the instructions of the fast path that read times from records and write them as
+// text. A timestamp is held as milliseconds since 1970, or as text if its type has more digits (see
+// fine_times.go). Each instruction leaves unusual values to the general evaluator.
+
 // jsonTime writes a timestamp into the memory of its register. It remembers the last date.
 func (s site) jsonTime() fast.Instruction {
 	const day = 24 * 60 * 60 * 1000
@@ -74,7 +78,7 @@ func (s site) jsonFineTime() fast.Instruction {
 	}
 }
 
-// cutToMillis casts a Fine timestamp.
+// cutToMillis casts a timestamp with more than three digits to one of milliseconds.
 func (s site) cutToMillis() fast.Instruction {
 	return timeReader(s.out, s.args[0], s.e.Type, s.general)
 }

@@ -36,7 +36,8 @@ func (e *unreadableError) Error() string {
 }
 
 const (
-	// asString must fit both a column of another type and the CAST of a string.
+	// asString begins an advice. Its words must suit both a column of another type and the CAST of
+	// a string.
 	asString   = "make sure that the column is a STRING, and use "
 	ofDebezium = "for a table from Debezium, set 'weir.encoding.time' to the connector's time.precision.mode, " +
 		"by default 'adaptive' or for MySQL 'adaptive_time_microseconds', and declare the column as in the database"

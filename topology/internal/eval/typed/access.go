@@ -10,6 +10,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// This file compiles the access to the parts of a JSON value, such as order.customer or items[0].
+// The instructions read the text in place, and build no map and no list.
+
 // errUnusual ends a walk over JSON text. It never leaves the package.
 var errUnusual = errors.New("no instruction handles this value")
 

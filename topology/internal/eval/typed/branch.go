@@ -8,13 +8,18 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// The operators and, or, ?? and the conditional compute an operand only if they need it, because it
+// might fail. This file gives each such operand a block of instructions of its own, which runs on
+// demand.
+
 // branch compiles an operand that runs only for some records.
 func (c *compiler) branch(n scalar.Node) (Block, *Register) {
 	return c.Branch(func() *Register { return c.operand(n) })
 }
 
-// nameOf returns the name under which a call with branches is shared. The text of the call tells
-// neither the values of variables nor the secrets of library calls.
+// nameOf returns the name by which equal calls find each other and share a register. It returns ""
+// if the call must not be shared, because its text tells neither the values of variables nor the
+// secrets of library calls.
 func (c *compiler) nameOf(n scalar.Call) string {
 	if c.general != nil || len(c.variables) > 0 || len(c.Library) > 0 {
 		return ""

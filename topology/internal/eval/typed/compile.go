@@ -10,6 +10,12 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// This file walks the tree of an expression, and adds an instruction for each node.
+//
+// The expressions of pipeline files are written in the language of the library expr. Weir computes
+// many of them itself, and leaves the others to that library's virtual machine, here called the
+// machine. The instructions must give the same result as whichever of the two defines it.
+
 // Code is an expression with the definitions of its functions. Several goroutines may compile it.
 type Code struct {
 	// Root has explicit calls for the conversions to decimals and the comparisons of times.
@@ -18,13 +24,13 @@ type Code struct {
 	// and fails even for a column that the expression does not reach.
 	Machine bool
 	Preload []scalar.Column
-	// Library has the calls of package function.
+	// Library has the expression's calls of Weir's own functions, from package function.
 	Library map[string]*function.Call
 	// General returns the definition of any other call with n arguments, or nil.
 	General func(fn string, n int) Operation
-	// Within defines x in least..most.
+	// Within computes the range test "x in least..most".
 	Within func(x, least, most row.Value) (row.Value, error)
-	// RoundsFloats makes a General round each float that it reads from the record.
+	// RoundsFloats makes the general evaluator round each float that it reads from the record.
 	RoundsFloats bool
 	// Foreign compiles an expression of another language. If it is set, the fields above are empty.
 	Foreign func(*Builder, Input) *Register
@@ -35,8 +41,8 @@ type Code struct {
 	Unnest *Unnest
 }
 
-// Unnest gives a row for each element of Collection. Columns has one for each of
-// Carried, then the position and the element.
+// Unnest gives a row for each element of Collection. Carried are the values of the record that each
+// row repeats. Columns has a column for each of them, then the position and the element.
 type Unnest struct {
 	Collection *Code
 	Carried    []*Code

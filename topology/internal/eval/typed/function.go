@@ -12,6 +12,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// This file compiles the calls of functions: Weir's own, and the few built-in ones of the library
+// expr that have an instruction.
+
 // library compiles a call of package function.
 func (c *compiler) library(bound *function.Call, operands []*Register) *Register {
 	if c.Machine && !slices.Contains([]function.Result{function.Bool, function.Int, function.String}, bound.Result) {

@@ -9,9 +9,11 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// General evaluates an expression for any record. Its instructions share no register, read a column
-// only when they reach it, and call only general definitions. One that fails therefore has the error
-// of the expression.
+// General evaluates an expression for any record, also one on which the fast path has given up.
+//
+// It is compiled from the same tree, but without optimizations. Its instructions share no register,
+// read a column only when they reach it, and call the definitions that handle all values. So if an
+// instruction fails, its error is that of the expression.
 type General struct {
 	read   func(scalar.Column) Getter
 	block  Block
@@ -22,8 +24,8 @@ type General struct {
 // Getter computes one value for the current record.
 type Getter = func() (row.Value, error)
 
-// NewGeneral compiles code, which must have neither Machine nor Foreign. read provides the first name
-// of a column's path.
+// NewGeneral compiles code, in which Machine and Foreign must not be set. read provides the first
+// name of a column's path.
 func NewGeneral(code *Code, read func(scalar.Column) Getter) *General {
 	g := &General{read: read}
 	c := compiler{Builder: new(Builder), Code: code, general: g}

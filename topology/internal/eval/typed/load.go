@@ -7,6 +7,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// Expressions read the fields of a record from registers. An instruction for each field would be
+// slow, so one instruction fills the registers of all fields that a block reads. This file collects
+// those fields, and loads them from a JSON object whose members have been located.
+
 // Load copies one field of a record into a register.
 type Load struct {
 	// Index is that of a JSON member's span, or of a row's column.
@@ -20,8 +24,9 @@ type Load struct {
 // Loads are the fields that one instruction reads.
 type Loads []Load
 
-// Load returns the register of a field, which is shared by name as in Emit. A block reads all its
-// fields of one source with one instruction, which build returns. source must be comparable.
+// Load returns the register of a field, which all readers with the same name share. A block reads
+// all its fields of one source with one instruction, which build returns. source must be
+// comparable.
 func (b *Builder) Load(name string, l Load, source any, build func(*Loads) Instruction) *Register {
 	if r := b.known[name]; r != nil && name != "" {
 		return r

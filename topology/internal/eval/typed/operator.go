@@ -128,8 +128,8 @@ func (o *binary) calculate() bool {
 	return out.SetSmall(x, ok) || o.apply()
 }
 
-// among compiles x in least..most, and x in a short list of string and int literals. The machine has a
-// set for a long list of strings.
+// among compiles x in least..most, and x in a short list of string and int literals. The virtual
+// machine of the library expr has a set for a long list of strings.
 func (c *compiler) among(value, set scalar.Node) *Register {
 	ends, isRange := callOf(set, "..")
 	if c.general != nil {

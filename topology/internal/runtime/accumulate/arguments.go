@@ -21,8 +21,8 @@ type Arguments struct {
 	frame   *expression.Frame
 	values  []row.Value
 	buf     []byte
-	// watches has an entry for each column, for the notice that min or max compares texts. notices
-	// may be nil.
+	// watches has an entry for each column, to notice that min or max ranks numbers as text.
+	// notices may be nil.
 	watches []textrank.Watch
 	notices *notice.Counters
 	// typed is nil if the fast path is off.

@@ -71,8 +71,8 @@ type batch struct {
 	leftOut string
 	// generated is the name of a generated column whose field was left out, or "".
 	generated string
-	// wholeKeys has the keys that useWholeKeys looks for. usedWholeKeys is true if it has found
-	// one.
+	// wholeKeys has the keys whose rows an earlier release may have stored under the key's whole
+	// JSON text; see wholekeys.go. usedWholeKeys is true if the table has such a row.
 	wholeKeys     []wholeKey
 	usedWholeKeys bool
 	// askedWhole has the keys whose value repeats them whole in the field of the key column.
