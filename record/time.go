@@ -44,8 +44,8 @@ func (r *Record) Due() int64 {
 	return r.Timestamp
 }
 
-// AppendOrigin appends bytes that order r among the records with the same due time. sources are the
-// names behind r.Source.
+// AppendOrigin appends bytes that order r among the records with the same due time. sources has the
+// name for each value of r.Source.
 func (r *Record) AppendOrigin(dst []byte, sources []string) []byte {
 	if r.Stamp != nil && r.Stamp.Origin != "" {
 		return append(dst, r.Stamp.Origin...)

@@ -101,7 +101,8 @@ func (s *search) answer(t *table, k Key) (bool, error) {
 	}
 }
 
-// seek returns the block that the index at a place names for a key. There is none for a key behind the last.
+// seek returns the block that the index at a place names for a key. There is none for a key after
+// the last.
 func (x *index) seek(at place, key []byte) (next place, ok bool, err error) {
 	if x.at != at {
 		b, err := at.table.blocks.Read(context.Background(), block.NoReadEnv, nil, at.Handle, blockkind.Index,

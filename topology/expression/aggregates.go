@@ -34,7 +34,7 @@ type CallSite struct {
 func (c CallSite) Arguments(source string) string { return source[c.Open+1 : c.End-1] }
 
 // FindCalls returns the outermost calls for which wanted is true, in the order of the text. Methods
-// and calls behind the operator | do not count. The result is nil if source has an invalid token or
+// and calls after the operator | do not count. The result is nil if source has an invalid token or
 // unbalanced brackets.
 func FindCalls(source string, wanted func(CallSite) bool) (calls []CallSite) {
 	tokens, err := lexer.Lex(file.NewSource(source))

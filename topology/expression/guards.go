@@ -109,7 +109,7 @@ func (s *Scope) compileGuarded(source string, arguments []file.Location) (*Progr
 	return s.withGuards(source, programs[0], programs[1:]), nil
 }
 
-// placedAfter moves the position of a *CompileError behind the text that precedes its expression.
+// placedAfter moves the position of a *CompileError past the text that precedes its expression.
 func placedAfter(prefix string, err error) error {
 	var at *CompileError
 	if errors.As(err, &at) {

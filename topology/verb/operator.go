@@ -96,7 +96,7 @@ type Context struct {
 	// Late applies on_late to a record. An error from it ends the attempt. A redrive assumes that the
 	// operator has still used the record, unless the cause has a method Unused() bool that returns true.
 	Late step.Reject
-	// Sources are the names behind record.Record.Source.
+	// Sources has the name for each value of record.Record.Source.
 	Sources []string
 	// Topic returns the topic of one of the Sources.
 	Topic func(source int32) string

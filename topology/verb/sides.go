@@ -45,11 +45,11 @@ type TwoInputs struct {
 	Watermarks [2]bool
 	// Timed is true if the keyed operator and its results have event time.
 	Timed bool
-	// Preload tells whether the initial content of the tables behind the second input is valid from
-	// the beginning of time. It is nil if the operator works either way.
+	// Preload tells whether the initial content of the tables that feed the second input is valid
+	// from the beginning of time. It is nil if the operator works either way.
 	Preload *bool
-	// AwaitsTable makes every attempt report record.Watermark.Loading until the tables behind the
-	// second input are read to the end that they have then.
+	// AwaitsTable makes every attempt report record.Watermark.Loading until the tables that feed
+	// the second input are read to the end that they have then.
 	AwaitsTable bool
 	// ReadsVersions declares that an operator which makes a table reads the table of its second input
 	// by event time.

@@ -185,7 +185,7 @@ func (c *Cursor) fetch(ctx context.Context, leader int32, req *kmsg.FetchRequest
 	return records, err
 }
 
-// take returns the records in the response for one partition, and moves behind them.
+// take returns the records in the response for one partition, and moves past them.
 func (c *Cursor) take(
 	ctx context.Context, part *kmsg.FetchResponseTopicPartition, took time.Duration,
 ) ([]*Record, error) {

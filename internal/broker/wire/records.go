@@ -144,7 +144,7 @@ func (r *Records) nextPlain(into *record.Record) bool {
 // longVarint is the least unsigned number that needs three bytes.
 const longVarint = 1 << 14
 
-// shortVarint reads an unsigned number of one or two bytes, and returns the position behind it. For
+// shortVarint reads an unsigned number of one or two bytes, and returns the position after it. For
 // a longer number it returns longVarint or more.
 func shortVarint(data []byte, at int) (v, next int) {
 	v = int(data[at])

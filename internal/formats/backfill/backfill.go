@@ -72,8 +72,8 @@ type Scan struct {
 type Route struct {
 	// Step is the index of a step in the chain of the table.
 	Step int
-	// Next continues the route behind a stateless step. It is empty for the first step of a reader,
-	// whose results take their usual way.
+	// Next continues the route downstream of a stateless step. It is empty for the first step of a
+	// reader, whose results take their usual way.
 	Next []Route
 	// Repeats is true if the step has already applied on_error to these rows.
 	Repeats bool

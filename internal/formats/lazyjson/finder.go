@@ -2,9 +2,10 @@ package lazyjson
 
 import "encoding/binary"
 
-// Finder is Fields for a stream of documents. Consecutive documents nearly always have the same
-// members in the same order. A Finder remembers the text before each value, such as `,"price":`,
-// and compares that text instead of parsing it and looking up the name. It belongs to one goroutine.
+// Finder locates the members with given names in a stream of JSON objects. Consecutive documents
+// nearly always have the same members in the same order. A Finder remembers the text before each
+// value, such as `,"price":`, and compares that text instead of parsing it and looking up the name.
+// It belongs to one goroutine.
 type Finder struct {
 	names []string
 	// leads has the last lead that was seen at each position in an object.

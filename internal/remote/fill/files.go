@@ -26,7 +26,7 @@ type Files struct {
 	Levels []string
 }
 
-// describe writes a part of the text behind Input.Topic.
+// describe writes a part of the text from which the name of the topic is derived.
 func (f *Files) describe(w io.Writer) {
 	l := &f.Layout
 	fmt.Fprintf(w, " path %q %q csv %q %q %t %t %t",

@@ -13,7 +13,8 @@ const (
 	secretWindow = 6
 	// minSecretBytes is the length below which a value, such as "1", matches too much to be hidden.
 	minSecretBytes = 3
-	// minTokenBytes is minSecretBytes for the text of a rejection, which should stay as written.
+	// minTokenBytes is the higher limit that applies in the text of a rejection, which should stay
+	// as written.
 	minTokenBytes = 8
 )
 

@@ -47,7 +47,7 @@ type Session struct {
 // DropNull is the value of Session.OnNull that leaves a row out.
 const DropNull = "DROP"
 
-// Forever is the result of Duration for zero.
+// Forever is the TTL of state that never expires.
 const Forever = "0s"
 
 // Expires reports whether a TTL is set and is not Forever.

@@ -55,7 +55,7 @@ func newParser(text Source, limit int) *parser {
 // Parse returns the statements of a script, or its first error. A statement set becomes its inserts.
 func Parse(text Source) ([]Statement, *Error) { return ParseWith(text, &Digits{Keep: true}) }
 
-// ParseWith is Parse with a rule for timestamps, which it updates.
+// ParseWith parses a script with the given rule for the digits of timestamps, which it updates.
 func ParseWith(text Source, digits *Digits) ([]Statement, *Error) {
 	p := newParser(text, maxDepth)
 	p.digits = *digits

@@ -7,10 +7,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Records may wait for a slow service when the job stops. If an edit changes the steps before the
-// call, the job can discard those records and read their input from Kafka again. That is safe
-// behind a map, but a count would count them twice. The old graph is gone by then, so its blueprint
-// notes which parts are safe. migrate/inflight/reread.go uses that.
+// Records may wait for a slow service when the job stops. If an edit changes the steps upstream of
+// the call, the job can discard those records and read their input from Kafka again. That is safe
+// if only a map is upstream, but a count there would count them twice. The old graph is gone by
+// then, so its blueprint notes which parts are safe. migrate/inflight/reread.go uses that.
 //
 // ../doc.go defines "in-flight record".
 

@@ -25,7 +25,7 @@ func (v *verbCompilation) checkMerge(o written.OperatorSpec) bool {
 	}
 	errorf := func(a verb.Arg, message string, values ...any) { v.fault(a.Path, message, values...) }
 	m.BindInputs(v.args, tables, o.Key != "", errorf)
-	// A step behind each input tags the keys. The verb thus gets no table, and no named key.
+	// A step after each input tags the keys. The verb thus gets no table, and no named key.
 	v.node.In.Table, v.node.In.Key = false, row.Column{}
 	return true
 }

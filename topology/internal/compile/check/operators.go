@@ -65,7 +65,7 @@ func (c *compilation) previously(path string, o written.OperatorSpec) {
 }
 
 // sorted returns the operators so that each comes after those that it reads. It reports the
-// operators on or behind a cycle, and leaves them out.
+// operators on a cycle or downstream of one, and leaves them out.
 func (c *compilation) sorted() []written.OperatorSpec {
 	var done []string
 	for _, s := range c.spec.Sources {

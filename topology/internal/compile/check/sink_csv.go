@@ -12,7 +12,7 @@ import (
 )
 
 // A CSV record has no field names, so the order of its columns must be fixed at compile time. It
-// comes from csv.columns, or else from the input: behind map: {id: id, total: price}, the columns
+// comes from csv.columns, or else from the input: after map: {id: id, total: price}, the columns
 // are id and total. A JSON stream without declared fields needs the list.
 
 // sinkCSV compiles format: csv of a sink whose inputs are compiled.

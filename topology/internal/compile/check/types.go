@@ -9,7 +9,7 @@ import (
 
 // A static type tells more than how a value is stored: a string may be a timestamp, and an object
 // has typed members. These functions carry such types from the sources through each operator. If at
-// is a timestamp, then so is placed behind map: {placed: at}. A nil type is unknown.
+// is a timestamp, then so is placed after map: {placed: at}. A nil type is unknown.
 
 // sourceTypes returns the static types of the key and the value of a source. It starts with those
 // of the schemas, and adds the declared fields.

@@ -51,7 +51,7 @@ type Demand struct {
 	// on_error of its own, and parses each value or leads to a step that does. The validation of
 	// JSON can then be left to that reader; see validate.go.
 	read, scanned bool
-	// onlyJoins is true if all readers are joins, directly or behind projections of a table.
+	// onlyJoins is true if all readers are joins, directly or through projections of a table.
 	onlyJoins bool
 	// joinKeys are the columns from which such joins compute their keys.
 	joinKeys needed.Columns
@@ -157,7 +157,7 @@ func (o *OperatorNode) readsKafkaTime() bool {
 }
 
 // addDeletes notes where the tombstones go that o passes on: to a table, or to a sink. A filter on
-// the value, such as price > 100, drops tombstones on purpose, so a sink behind it expects none.
+// the value, such as price > 100, drops tombstones on purpose, so a sink downstream expects none.
 func (d *Demand) addDeletes(o *OperatorNode) {
 	d.TableDeletes = d.TableDeletes || o.Demand.TableDeletes || o.Rows != nil
 	d.SinkDeletes = d.SinkDeletes || o.Demand.SinkDeletes && !(o.Compiled.Traits.Filters && o.Scope.ReadsValue())

@@ -204,7 +204,7 @@ type OperatorNode struct {
 	Outputs  []OutputField
 	Tables   []verb.TableSpec
 	Stored   StoredState
-	// Order is the stage before the verb and Rows the one behind it. Either may be nil.
+	// Order is the stage before the verb and Rows the one after it. Either may be nil.
 	Order, Rows *StageNode
 	// Unpacks is true if the results are a table that the operators downstream see as a stream.
 	Unpacks bool

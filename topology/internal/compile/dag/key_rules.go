@@ -43,7 +43,8 @@ func (r *KeyRules) Program(p *expression.Program) *expression.Program {
 // keys then stay the same if the other is removed.
 func (r *KeyRules) Choose(wanted func(operator string) bool) {
 	r.Canonical, r.legacy = nil, nil
-	// sources has, by operator, the expressions behind its keys whose results depend on the form.
+	// sources has, by operator, the expressions that compute its keys and whose results depend on
+	// the form.
 	sources := map[string][]*expression.Program{}
 	for i := range r.Graph.Operators {
 		o := &r.Graph.Operators[i]

@@ -249,7 +249,7 @@ func (id Identity) merged(other Identity) Identity {
 
 // behind returns the identity of the results of o. A verb with at most one result for a record
 // keeps it. A flat_map (Elements) extends it by the index of each result. A table ends it, and so
-// does a verb with state behind a flat_map, which does not keep those indexes.
+// does a verb with state downstream of a flat_map, which does not keep those indexes.
 func (id Identity) behind(o *OperatorNode) Identity {
 	replacesIndexes := o.Keyed && id.Numberers != nil
 	switch results := o.Compiled.Traits.Results; {

@@ -97,8 +97,8 @@ func Where(source string, made []string) string {
 // OrElse separates the meanings of a name whose records come from several paths.
 const OrElse = " or "
 
-// Either returns Made for the union of two streams. A name that means x in one and y in the other
-// means "x or y".
+// Either returns the meaning of each computed name in the union of two streams. A name that means x
+// in one and y in the other means "x or y".
 func Either(a, b *format.Shape) map[string]string {
 	made := map[string]string{}
 	for _, one := range []*format.Shape{a, b} {

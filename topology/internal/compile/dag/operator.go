@@ -36,8 +36,8 @@ type Parted interface {
 	ProcessPart(b *record.Batch, bytes int) (rest []record.Record, err error)
 }
 
-// Gated is an Operator behind a source that may have to wait before it can process a batch, as a
-// decoder waits for a schema from the registry.
+// Gated is an Operator that follows a source and that may have to wait before it can process a
+// batch, as a decoder waits for a schema from the registry.
 type Gated interface {
 	Operator
 	// Ready reports whether Process can take the records. It never blocks. After false, the operator
@@ -70,7 +70,7 @@ type OperatorContext struct {
 	// the record is dropped, or goes to the dead-letter topic in the same transaction. An error
 	// ends the attempt, which is the current run of the job.
 	Reject func(r *record.Record, cause error) error
-	// SourceName and TopicName give the names behind record.Record.Source.
+	// SourceName and TopicName give the names for a value of record.Record.Source.
 	SourceName func(source int32) string
 	TopicName  func(source int32) string
 	// Sources are the names of all sources.

@@ -23,7 +23,7 @@ import (
 // Pace tells when the records of a stream come out.
 type Pace struct {
 	// Fixed is true after a source with time.order: always, which is the default. OnDemand is true
-	// behind one with time.order: on_demand.
+	// downstream of one with time.order: on_demand.
 	Fixed, OnDemand bool
 	// Waited is true if all records have waited for the watermark, so that sorting delays nothing.
 	Waited bool
@@ -130,7 +130,7 @@ func (o *OperatorNode) timeInputs() []string {
 	return o.Inputs()
 }
 
-// spreadOrderSettings passes the setting time.order of each source on to the operators behind it.
+// spreadOrderSettings passes the setting time.order of each source on to the operators downstream.
 func (g *Graph) spreadOrderSettings() {
 	for i := range g.Sources {
 		s := &g.Sources[i]

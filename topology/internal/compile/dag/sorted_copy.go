@@ -6,10 +6,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// One reader of a table may need its changes in the order of time, and another may want them at once.
-// A buffer behind the table cannot serve the first: on arrival, a table never emits a version that a
-// newer one has overtaken, and each change takes back the row of the previous arrival. The steps that
-// make the table therefore run twice. Each reader gets exactly the steps that it would have alone.
+// One reader of a table may need its changes in the order of time, and another may want them at
+// once. A buffer downstream of the table cannot serve the first: on arrival, a table never emits a
+// version that a newer one has overtaken, and each change takes back the row of the previous
+// arrival. The steps that make the table therefore run twice. Each reader gets exactly the steps
+// that it would have alone.
 //
 // The graph has one node for both. The planner adds the sorted copy, and package migrate gives it
 // its state.

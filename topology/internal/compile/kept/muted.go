@@ -9,8 +9,8 @@ import (
 
 // A replay runs the whole plan, although the kept queries will continue from their former state. If
 // orders feeds both a replayed sum and a kept query that calls a service, the replay would repeat
-// each call for nothing. So the first step that only the kept query uses is muted, and all behind
-// it.
+// each call for nothing. So the first step that only the kept query uses is muted, and all steps
+// downstream of it.
 //
 // ../doc.go defines "sorted copy".
 
@@ -35,7 +35,7 @@ func Muted(p *physical.Plan, d Division) map[physical.Target]bool {
 	return muted
 }
 
-// reach is the set of the kinds of outputs behind a target.
+// reach is the set of the kinds of outputs downstream of a target.
 type reach uint8
 
 const (
@@ -50,7 +50,8 @@ type router struct {
 	known map[physical.Target]reach
 }
 
-// ofAll returns the kinds of outputs behind any of the targets, and caches those of each in known.
+// ofAll returns the kinds of outputs downstream of any of the targets, and caches those of each in
+// known.
 func (r *router) ofAll(targets []physical.Target) (outputs reach) {
 	for _, t := range targets {
 		if _, known := r.known[t]; !known {
@@ -61,7 +62,7 @@ func (r *router) ofAll(targets []physical.Target) (outputs reach) {
 	return outputs
 }
 
-// of returns the kinds of outputs behind one target, which is a step, an edge or an output.
+// of returns the kinds of outputs downstream of one target, which is a step, an edge or an output.
 func (r *router) of(t physical.Target) reach {
 	switch {
 	case t.Kind == physical.ToStep:
@@ -74,9 +75,9 @@ func (r *router) of(t physical.Target) reach {
 	return otherOutput
 }
 
-// ofStep returns the kinds of outputs behind a step. State that the replay must rebuild counts as
-// otherOutput, even if all its readers are kept, as with the sorted copy of a shared table. The
-// step for net changes is exempt, because it is empty at each checkpoint.
+// ofStep returns the kinds of outputs downstream of a step. State that the replay must rebuild
+// counts as otherOutput, even if all its readers are kept, as with the sorted copy of a shared
+// table. The step for net changes is exempt, because it is empty at each checkpoint.
 func (r *router) ofStep(s *physical.Step) reach {
 	outputs := r.ofAll(s.Out)
 	if s.Keyed && s.Role != dag.RoleNet && !r.Keeps(s.Name) {

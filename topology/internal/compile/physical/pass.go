@@ -16,8 +16,9 @@ import (
 //
 // ../doc.go defines "in-flight record" and "lookup".
 
-// Passage takes records through stateless steps before the job runs. It ends at the next edges, because
-// only a record that is restored behind an edge is sure to precede the newer ones of all subtasks.
+// Passage takes records through stateless steps before the job runs. It ends at the next edges,
+// because only a record that is restored downstream of an edge is sure to precede the newer ones of
+// all subtasks.
 type Passage struct {
 	// Rejected counts the records that on_error has dropped or made into dead letters.
 	Rejected int

@@ -18,7 +18,8 @@ import (
 // EveryReader addresses a record that no reader has had.
 const EveryReader = "reread"
 
-// ReaderAddress addresses a record to an operator or a sink, and so to everything behind that.
+// ReaderAddress addresses a record to an operator or a sink, and so to everything downstream of
+// that.
 func ReaderAddress(reader dag.Owner) string {
 	return EveryReader + " " + string(reader.Kind) + " " + reader.Name
 }
@@ -34,15 +35,15 @@ func IsReread(destinations []string) bool {
 // in a step that holds it, so nothing can be skipped beyond those.
 //
 // In the example, the search from orders takes the way to the call, and skips the first step of the
-// sink. If the two ways parted only behind an edge, the sink would get the record again, so ok
-// would be false.
+// sink. If the two ways parted only downstream of an edge, the sink would get the record again, so
+// ok would be false.
 func (p *Plan) RereadRoute(source int, addresses []string) (skipped map[Target]bool, ok bool) {
 	if slices.Contains(addresses, EveryReader) {
 		return nil, true
 	}
 
-	// A target strays if it is an output that has had the record. It leaves the route if no addressed
-	// reader lies at or behind it.
+	// A target strays if it is an output that has had the record. It leaves the route if no
+	// addressed reader lies there or downstream.
 	addressed := func(t Target) bool { return slices.Contains(addresses, ReaderAddress(p.ownerOf(t))) }
 	strays := func(t Target) bool { return t.Kind == ToOutput && !addressed(t) }
 	leavesRoute := func(t Target) bool { return !slices.ContainsFunc(p.reach([]Target{t}, addressed), addressed) }
@@ -58,7 +59,8 @@ func (p *Plan) RereadRoute(source int, addresses []string) (skipped map[Target]b
 		}
 	}
 
-	// A skipped target must not also lie behind a taken one, as a union may. It would miss the record.
+	// A skipped target must not also lie downstream of a taken one, as a union may. It would miss
+	// the record.
 	behind := p.reach(taken, func(Target) bool { return false })
 	missed := slices.ContainsFunc(behind, func(t Target) bool { return skipped[t] })
 	return skipped, len(taken) > 0 && !missed && !slices.ContainsFunc(p.reach(taken, addressed), strays)

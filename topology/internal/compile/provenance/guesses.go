@@ -15,8 +15,8 @@ import (
 // costs or adds a warning, and never any state.
 //
 // The results of an aggregate, a flat_map or a join have no exact term, except for the left fields
-// that a lookup copies. Their terms list what they depend on, so that a change before the operator
-// still shows behind it.
+// that a lookup copies. Their terms list what they depend on, so that a change upstream of the
+// operator still shows downstream.
 
 // Input is the input of an operator: the union of Streams, which are sources or operators of
 // Pipeline.
@@ -126,7 +126,7 @@ func (r *tracer) guessResult(o *blueprint.OperatorBlueprint, name, as string) *T
 		return r.value(o.From, c.Tree)
 	case s.Kind == steps.FlatMap:
 		return dependsOn("", r.value(o.From, element(s, name)))
-	// The new rows lack the field, as with shop behind a count by shop, where the name reads the
+	// The new rows lack the field, as with shop after a count by shop, where the name reads the
 	// key.
 	case !c.Given() && s.Columns != nil && !s.PassesOn(""):
 		return dependsOn("")

@@ -40,7 +40,7 @@ func derived(label string, parts ...Identity) Identity {
 	return Identity{digest.Of(fmt.Appendf(nil, "%q%v", label, parts))}
 }
 
-// either returns the identity of a value that can come in any of several ways, as behind a union.
+// either returns the identity of a value that can come in any of several ways, as after a union.
 func either(ways ...Identity) Identity {
 	if slices.ContainsFunc(ways, Identity.unknown) {
 		return nil
@@ -65,7 +65,7 @@ type Lineage struct {
 }
 
 // part is what an expression reads of a record. With the op Field, it is a field. With Attribute,
-// it is the key or the whole value. With NamedKey, it is a field or else the key: behind key: shop,
+// it is the key or the whole value. With NamedKey, it is a field or else the key: after key: shop,
 // the name shop can read the key.
 type part struct {
 	op   steps.Op

@@ -1,7 +1,7 @@
 // Package provenance follows the expressions of a plan back to the fields of its sources.
 // Two pipelines can then be compared whatever views, aliases and lookups lie on the way.
 //
-// Suppose that sum(p) behind map: {p: price} becomes sum(cost) behind map: {cost: price}. Both have
+// Suppose that sum(p) after map: {p: price} becomes sum(cost) after map: {cost: price}. Both have
 // the [Term] "price of orders", so the stored sums continue. There are three kinds of answer:
 //
 //	an exact Term   proves equal values, but passes only maps, filters and lookups

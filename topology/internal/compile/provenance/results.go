@@ -47,7 +47,7 @@ func (l *Lineage) resultKey(o *blueprint.OperatorBlueprint) Identity {
 func (l *Lineage) followsOrigins(s *steps.Step) bool { return s.Kind != steps.Added || !l.byArguments }
 
 // field returns the identity of one field of the results of o. A name that the results lack may
-// read their key, as shop does behind a count by shop. It then depends on that key. A field without
+// read their key, as shop does after a count by shop. It then depends on that key. A field without
 // a known origin depends on the whole result.
 func (l *Lineage) field(o *blueprint.OperatorBlueprint, p part) Identity {
 	s := o.Step

@@ -93,7 +93,7 @@ func (e *explainer) rows(stage *dag.StageNode, in results, ordered bool) results
 	return e.add("materialize", out, &stage.In, ordered, in)
 }
 
-// operator adds the lines of o: the steps before its verb, the verb, and the steps behind it.
+// operator adds the lines of o: the steps before its verb, the verb, and the steps after it.
 func (e *explainer) operator(o *dag.OperatorNode) {
 	var inputs []results
 	for side := range o.InputsBySide() {

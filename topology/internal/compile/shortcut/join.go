@@ -15,7 +15,7 @@ import (
 //
 //	FROM orders JOIN refunds ON id = order_id AND amount > 0 WHERE price > 100
 //
-// this file collects amount > 0 from the join and price > 100 from the filter behind it, and tells
+// this file collects amount > 0 from the join and price > 100 from the filter downstream, and tells
 // which side each one reads.
 //
 // A rule must not hide an error. In WHERE 10 / amount > 1 AND price > 100, testing the price first

@@ -28,7 +28,8 @@ func (g *graph) netColumns(o *dag.OperatorNode) []string {
 		return nil
 	}
 
-	// Start with each input column as a copy of itself, and follow those through the maps behind o.
+	// Start with each input column as a copy of itself, and follow those through the maps
+	// downstream of o.
 	row := copies{}
 	for name, value := range columnsOf(input) {
 		row[name] = copied{value, name}

@@ -39,8 +39,8 @@ func (g *graph) orderMatters(from *dag.OperatorNode) bool {
 }
 
 // followOffsets reports whether sorting the records of the streams by their source offsets restores
-// their order. That fails behind a table. It also fails if two paths lead from one stream, because
-// two records then share an offset. seen has the streams that were visited so far.
+// their order. That fails downstream of a table. It also fails if two paths lead from one stream,
+// because two records then share an offset. seen has the streams that were visited so far.
 //
 // That matters for a later edit which makes the order relevant. The records that wait in the lookup
 // are then spread over its keys, and only their offsets tell which came first.

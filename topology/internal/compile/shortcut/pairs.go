@@ -232,9 +232,10 @@ func compareInJoin(g *graph, o *dag.OperatorNode) (offers []offer) {
 	return offers
 }
 
-// followsEdits reports whether j can form its pairs again after an edit of the conditions behind
-// it; see migrate/rules/join_has_the_pairs_it_needs.go. No stored row may expire (Revisable).
-// Neither j nor a copy of it may sort by time, because older results could then wait behind it.
+// followsEdits reports whether j can form its pairs again after an edit of the conditions
+// downstream; see migrate/rules/join_has_the_pairs_it_needs.go. No stored row may expire
+// (Revisable). Neither j nor a copy of it may sort by time, because older results could then wait
+// downstream of it.
 func (j *scanningJoin) followsEdits() bool {
 	onArrival := !j.state.HasEventTime() || j.Compiled.Arrival || j.Pace.Immediate
 	return j.state.Revisable() && onArrival && !j.Pace.Copied

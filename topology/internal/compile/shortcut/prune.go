@@ -16,7 +16,7 @@ const readingMore = "reading another field of those rows, or adding a topic for 
 // pruneBeforeJoin drops the fields that a join only copies into columns which nothing uses. The rule
 // prune_state has already dropped those that the join does not mention.
 //
-// Below, the join selects the note of an order, but the map behind it drops that column.
+// Below, the join selects the note of an order, but the map downstream drops that column.
 //
 // Example of prune_before_join:
 //

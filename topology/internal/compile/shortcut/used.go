@@ -14,7 +14,7 @@ import (
 )
 
 // The rules in prune.go drop stored columns, and this file tells them which. If a join selects note
-// and the map behind it drops note, that column is unused.
+// and the map downstream drops note, that column is unused.
 //
 // An unused column can still matter. A pruned table emits no change if only that column changes,
 // and such a change may have renewed a TTL. So the walk runs twice: for the used columns, and for

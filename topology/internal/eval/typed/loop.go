@@ -9,8 +9,8 @@ func (l *Loop) Hold(x *Register) { x.heldBy = l }
 // Start must be called before the first element of each list.
 func (l *Loop) Start() { l.round++ }
 
-// Pure is Emit for an instruction whose result depends only on its operands. If a Loop holds them
-// all, the instruction runs at most once for each list.
+// Pure adds an instruction whose result depends only on its operands. If a Loop holds them all, the
+// instruction runs at most once for each list.
 func (b *Builder) Pure(name string, build func(out *Register) Instruction, operands ...*Register) *Register {
 	return b.Emit(name, func(out *Register) Instruction {
 		run, loop := build(out), holderOf(operands)

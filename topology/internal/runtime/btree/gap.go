@@ -102,7 +102,7 @@ func (t *Tree) Fill(g *Gap, e Entry) error {
 	return t.putDecoded([]Entry{e}, fullPages)
 }
 
-// startLeaf stores an encoded entry in a new leaf behind p, the last one. With ascending keys, an
+// startLeaf stores an encoded entry in a new leaf after p, the last one. With ascending keys, an
 // even split would copy each entry again and leave every leaf half empty.
 //
 // Keys with the same head arrive in any order, so the new leaf takes all keys from the head of key

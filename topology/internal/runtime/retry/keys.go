@@ -179,7 +179,7 @@ func (ks *Keys) reach(k *Key, at int64) {
 	ks.changed[k] = true
 }
 
-// Append stores a record or a wake-up behind the other events of k.
+// Append stores a record or a wake-up after the other events of k.
 func (ks *Keys) Append(k *Key, r *record.Record) error {
 	ks.scratch = appendEvent(ks.scratch[:0], r, ks.ctx.Sources)
 	if err := ks.events.Put(k.group, eventKey(k.name, k.end), ks.scratch); err != nil {

@@ -44,7 +44,7 @@ type sequence struct {
 //
 // With order: arrival, an aggregate may count a record of 10:00 after one of 10:05. An operator
 // downstream sorts by time, and would take the row of 10:05 for the newer one. The stage therefore
-// moves a row behind the previous row of its key, which raises its event time if necessary.
+// moves a row after the previous row of its key, which raises its event time if necessary.
 func NewSequence(ctx *verb.Context) (verb.Operator, error) {
 	table, err := ctx.Table(latestTable)
 	if err != nil {

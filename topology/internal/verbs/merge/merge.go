@@ -1,7 +1,7 @@
 // Package merge defines the verb merge, which makes one table of several tables and streams.
 //
-// The planner puts a Tagger behind each input. The verb then numbers the rows of streams, and the
-// stage behind it stores all rows.
+// The planner puts a Tagger after each input. The verb then numbers the rows of streams, and the
+// stage after it stores all rows.
 package merge
 
 import (
@@ -62,8 +62,8 @@ func compile(c *verb.Compiler) verb.Compiled {
 	}
 }
 
-// State describes the state. The table "origins" has the number of rows (uvarint) for each origin in
-// a stream. Several records have one origin behind flat_map or a join.
+// State describes the state. The table "origins" has the number of rows (uvarint) for each origin
+// in a stream. Several records have one origin downstream of flat_map or a join.
 type State struct {
 	Form int `json:"form"`
 	// Tags has the tag of each input.

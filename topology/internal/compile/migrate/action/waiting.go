@@ -33,7 +33,7 @@ type WaitingRecords struct {
 	// Carried is true if their source gets another clock.
 	Carried bool
 	// Accumulators has, for each accumulator of a changed aggregate, the index of the stored one
-	// that it continues, or a negative number. Adding a sum behind a count gives [0, -1]. With
+	// that it continues, or a negative number. Adding a sum after a count gives [0, -1]. With
 	// Precede, the restore marks all records. Otherwise it only updates the marks of an earlier
 	// edit.
 	Accumulators []int

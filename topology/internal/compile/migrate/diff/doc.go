@@ -2,7 +2,7 @@
 // Throughout, before and now are the plans, and was and is are their steps.
 //
 // Start with [Pair], which holds a stored step and its successor, and with [Paths], which tells
-// whether the steps before or behind them have changed.
+// whether the steps upstream or downstream have changed.
 //
 // Several facts about a blueprint recur. Only a plan that was just compiled has a graph, so
 // blueprint.GraphOf is nil for a parsed one. The field Mirrors of a step names the steps from whose

@@ -8,8 +8,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// A stored record was made by the steps before its operator, and will be read by the steps behind
-// it. The rules must know which of the two an edit has changed:
+// A stored record was made by the steps upstream of its operator, and will be read by the steps
+// downstream. The rules must know which of the two an edit has changed:
 //
 //	orders -> map -> join -> filter -> sink
 //	<- SameInputs -|      |- SameReaders ->

@@ -12,7 +12,7 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// If an edit changes a map from cents to euros, a sum behind it still fits its state, and adds
+// If an edit changes a map from cents to euros, a sum downstream still fits its state, and adds
 // euros to the stored cents. The user may intend such an edit, so it is accepted with a warning.
 
 // warnOfChangedInputs warns of each accumulator that continues although the steps before it now

@@ -12,8 +12,8 @@ import (
 // should know why two jobs of one file can differ.
 
 // KeyFormNotes returns a change for each operator that continues with key form 0 (the old rules).
-// KeySources are the expressions behind a key whose results depend on the form. An operator without
-// any gets no note. These changes lose no state.
+// KeySources are the expressions that compute a key and whose results depend on the form. An
+// operator without any gets no note. These changes lose no state.
 func KeyFormNotes(g *dag.Graph, transitions decision.List) []decision.Change {
 	var notes []decision.Change
 	for _, t := range transitions {

@@ -100,8 +100,8 @@ func adviseEventTime(before, now *blueprint.Blueprint, list decision.List) {
 //
 // Suppose that a new query needs the history of shops, so no backfill can compute it: it is
 // blocked. shops.rows must then start empty, and an old query over shops loses its state too. The
-// advice is to declare the topic again for the new query alone. So it names only the sinks behind
-// the causes: the blocked readers, and the emptied tables that lead to none of those.
+// advice is to declare the topic again for the new query alone. So it names only the sinks
+// downstream of the causes: the blocked readers, and the emptied tables that lead to none of those.
 func adviseOwnInput(now *blueprint.Blueprint, list decision.List, blocked recompute.Obstacles) {
 	advised := slices.ContainsFunc(list, func(t decision.Transition) bool { return t.Remedy != "" })
 	if advised || !blueprint.SettingsOf(now).FollowRenames {
@@ -113,7 +113,7 @@ func adviseOwnInput(now *blueprint.Blueprint, list decision.List, blocked recomp
 		causes = append(causes, o.Stream)
 	}
 	// A Collateral table is no cause: it loses its state only together with another. Follows
-	// reports whether a blocked reader lies behind a table.
+	// reports whether a blocked reader lies downstream of a table.
 	for _, t := range list {
 		if len(t.Resuming) == 0 || t.Changes[0].Collateral {
 			continue

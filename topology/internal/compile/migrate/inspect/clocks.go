@@ -72,8 +72,9 @@ func ContinuesFromKafkaTime(now *blueprint.Blueprint, source string) bool {
 }
 
 // CarriesEventTimes reports whether the timestamps of streams are event times. That is also so
-// behind a join on arrival, whose results have no order of time. The search therefore goes upstream
-// past each operator whose results are not Timed, and fails only at a source without event time.
+// downstream of a join on arrival, whose results have no order of time. The search therefore goes
+// upstream past each operator whose results are not Timed, and fails only at a source without event
+// time.
 func CarriesEventTimes(now *blueprint.Blueprint, streams []string) bool {
 	g := blueprint.GraphOf(now)
 	if g == nil {

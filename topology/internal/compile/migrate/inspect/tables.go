@@ -93,9 +93,9 @@ type Rekeyer interface {
 	Unwrap(*record.Record) error
 	// StoredRows returns the rows of the table in an entry.
 	StoredRows(verb.Entry) ([]record.Record, error)
-	// UnwrapRow is Unwrap for such a row. place identifies the row in the stored lookup. With
-	// inLanes, each lane has a copy of the row, and place is nil for the copies outside the first
-	// lane.
+	// UnwrapRow turns such a row back into an input record. place identifies the row in the stored
+	// lookup. With inLanes, each lane has a copy of the row, and place is nil for the copies
+	// outside the first lane.
 	UnwrapRow(r *record.Record, inLanes bool) (place []byte, _ error)
 }
 

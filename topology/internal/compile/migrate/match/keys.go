@@ -85,7 +85,7 @@ func (m keyMatcher) matchEventTime(stored *blueprint.Blueprint, is *blueprint.Op
 
 // unreadAdditions returns the columns that the rows of each top have gained, and that nothing
 // reads. The results of a top depend on its whole rows. Adding a column note would thus seem to
-// change the key of each step behind the top, unless the comparison ignores that column.
+// change the key of each step downstream of the top, unless the comparison ignores that column.
 func unreadAdditions(before, now *blueprint.Blueprint) map[string][]string {
 	g, added := cmp.Or(blueprint.GraphOf(now), new(dag.Graph)), map[string][]string{}
 	for i := range g.Operators {

@@ -240,7 +240,7 @@ func (p *planner) sameTable(was, is string) bool {
 }
 
 // sameRows reports whether a stored stream and a current one have the same rows: their table
-// continues, and the steps behind it are unchanged.
+// continues, and the steps downstream are unchanged.
 func (p *planner) sameRows(was, is string) bool {
 	_, did := inspect.TablePath(p.before, was)
 	table, does := inspect.TablePath(p.now, is)

@@ -174,8 +174,8 @@ func looksUp(b *blueprint.Blueprint, o *blueprint.OperatorBlueprint, source stri
 }
 
 // sameStreamSide reports whether two lookups store the records of their streams alike: under the
-// same key, with the same columns (dag.InputArg), and behind the same steps. Kept[0] lists the
-// stream's columns that pruning has left.
+// same key, with the same columns (dag.InputArg), and downstream of the same steps. Kept[0] lists
+// the stream's columns that pruning has left.
 func (p *planner) sameStreamSide(was, is *blueprint.OperatorBlueprint) bool {
 	wasLeft, _ := inspect.JoinSides(was)
 	left, _ := inspect.JoinSides(is)

@@ -66,7 +66,7 @@ func joinToRevise(p diff.Pair, lacksPairs bool) action.Reviser {
 }
 
 // reviserOf returns the state of the join o, and reports whether an edit of b can revise the pairs
-// of o. It cannot if o sorts by time, because older results may then wait behind it.
+// of o. It cannot if o sorts by time, because older results may then wait downstream of it.
 func reviserOf(p diff.Pair, b *blueprint.Blueprint, o *blueprint.OperatorBlueprint) (action.Reviser, bool) {
 	state, _ := blueprint.StateOf(blueprint.VerbsOf(p.Now), o) // it continues, so it is valid
 	join, ok := state.(action.Reviser)

@@ -82,7 +82,7 @@ func seesReshaping(g *dag.Graph, reader string, side int, in *keyed.Reshaping) b
 	}
 	looksUp := o.Sides != nil && !o.Compiled.MakesTable // a lookup stores rows, and retracts nothing
 	seen := !looksUp && sees(o.ReadColumns(side, nil))
-	// Walk upstream to the table. A filter keeps the fields, so what is read behind it still
+	// Walk upstream to the table. A filter keeps the fields, so what is read downstream of it still
 	// counts. A map makes new fields, so only what the map itself reads counts.
 	for o = g.Operator(o.InputsBySide()[side][0]); o != nil && o.Rows == nil; o = g.Operator(o.From[0]) {
 		seen = seen && o.KeepsFields() || sees(o.ReadColumns(verb.Left, nil))

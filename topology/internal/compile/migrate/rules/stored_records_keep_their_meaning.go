@@ -9,9 +9,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
 )
 
-// Suppose that a map before a join changes price from cents to euros, and the map behind it drops
-// its division by 100. Each pipeline is right, but a stored order would come out 100 times too
-// high.
+// Suppose that a map upstream of a join changes price from cents to euros, and the map downstream
+// drops its division by 100. Each pipeline is right, but a stored order would come out 100 times
+// too high.
 //
 // Some state consists of whole records: those that wait for the watermark or for a match, and the
 // rows of a list or a table. The old pipeline has computed them, and the new one reads them. If
@@ -33,7 +33,7 @@ func (r OnInputs) StoredRecordsKeepTheirMeaning(p diff.Pair, t *decision.Transit
 
 // recordPaths compares the paths to and from stored records. It caches its results for all steps.
 // inputs compares the steps before the state, and contents does so without the filters. columns
-// compares them for single columns. readers compares the steps behind the state.
+// compares them for single columns. readers compares the steps downstream of the state.
 type recordPaths struct {
 	inputs, contents, readers *diff.Paths
 	columns                   *diff.ColumnPaths

@@ -23,7 +23,7 @@ import (
 // those columns. Only a Debezium source has that key, so the rule does not concern upsert-kafka.
 //
 // With compiler.keep_kafka_keys, a table that gains primary_key keeps its Kafka keys, because the
-// operators behind it and the output topics have those keys too.
+// operators downstream and the output topics have those keys too.
 func (OnStep) StoredRowsKeepTheirPrimaryKey(p diff.Pair, t *decision.Transition) string {
 	graph := blueprint.GraphOf(p.Now)
 	if graph == nil {

@@ -14,13 +14,13 @@ import (
 )
 
 // The verb retime gives records another event time, and holds the watermark back by a wait. If an
-// edit raises that wait from one minute to one hour, the watermark behind it falls by 59 minutes.
+// edit raises that wait from one minute to one hour, the watermark downstream falls by 59 minutes.
 // Windows that were already written would get records again.
 
 // WindowKeepsItsEventTime concerns a step that treats the time before its watermark as complete
 // (ClosesTime), such as a window. It refuses the state if a retime upstream is added, removed or
-// changed. The watermark behind a retime is not stored, so a longer wait would set it back and
-// reopen closed windows.
+// changed. The watermark downstream of a retime is not stored, so a longer wait would set it back
+// and reopen closed windows.
 func (OnInputs) WindowKeepsItsEventTime(p diff.Pair, t *decision.Transition) string {
 	retimes := func(o blueprint.OperatorBlueprint) bool { return o.Retimes != "" }
 	if !slices.ContainsFunc(p.Before.Operators, retimes) && !slices.ContainsFunc(p.Now.Operators, retimes) {

@@ -8,7 +8,8 @@ import (
 )
 
 // One key can be written in several ways. Kafka takes 7 and {"id":7} for two keys, but a database
-// behind the topic takes them for one row, so a tombstone for the old key could delete the new row.
+// that is fed from the topic takes them for one row, so a tombstone for the old key could delete
+// the new row.
 //
 //	key: {id: id}         by name
 //	key: id or [id, day]  by position

@@ -13,8 +13,8 @@ import (
 )
 
 // In SQL, adding a window to one query gives its source event time, and so changes the description
-// of each other step behind that source. Such an edit should not cost the other queries their
-// state, and neither should the opposite edit.
+// of each other step downstream of that source. Such an edit should not cost the other queries
+// their state, and neither should the opposite edit.
 //
 // The danger is a jump of the clock, as for a topic that was loaded today with the events of last
 // year. If it loses event time, the clock jumps ahead, and would expire all keys. A TTL therefore

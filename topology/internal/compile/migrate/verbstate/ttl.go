@@ -84,8 +84,8 @@ func survivesQueueOf(p diff.Pair, o *blueprint.OperatorBlueprint) bool {
 		return !o.Copied
 	}
 
-	// The step's own stage Rows lies behind the TTL. And a reader of tables (Mirrors) keeps its
-	// keys until their rows are final, whatever times the changes have.
+	// The step's own stage Rows lies downstream of the TTL. And a reader of tables (Mirrors) keeps
+	// its keys until their rows are final, whatever times the changes have.
 	isOwnTable := o.Name == p.Was.Name+stepname.Rows
 	ofTable := o.StateKind == stage.Rows || len(o.Mirrors) > 0
 	return !o.Copied && (isOwnTable || ofTable && len(p.Was.Mirrors) > 0)

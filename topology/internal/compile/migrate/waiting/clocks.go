@@ -50,8 +50,8 @@ func (r *planner) canCarry(was *blueprint.OperatorBlueprint, o *dag.OperatorNode
 // guardNewReaders makes the restore fail if it finds a record that an earlier edit has carried,
 // upstream of a new or changed operator that needs the times of its records.
 //
-// Suppose that one edit carries the records before a count, and the next adds a window behind that
-// count. If a carried record still waits, the window would get a time of the former clock.
+// Suppose that one edit carries the records before a count, and the next adds a window downstream
+// of that count. If a carried record still waits, the window would get a time of the former clock.
 func (r *planner) guardNewReaders() {
 	var readers []string
 	for _, t := range r.list {

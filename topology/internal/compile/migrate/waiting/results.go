@@ -22,7 +22,7 @@ import (
 // results of the old pipeline, and need only their topic.
 
 // waitingResultsReachTheirDestination is the rule that encoded results must still reach that topic,
-// and the destination behind it.
+// and the destination that it feeds.
 const waitingResultsReachTheirDestination decision.Rule = "WaitingResultsReachTheirDestination"
 
 // forwardResults calls forwardResultsOf for each stored stage that sorts encoded results.

@@ -190,8 +190,8 @@ func (r *planner) planRecords(from, to *decision.Transition) *action.WaitingReco
 	// The edit removes the TTL for which the records wait, and the new step would not release them.
 	case isBacklog && !drains && r.pairOf(to).EndsTTL():
 		w.Obstacle = action.LacksTTL
-	// Such an aggregate does not hold the watermark back for its queue, so a window behind it could
-	// close before it has their results.
+	// Such an aggregate does not hold the watermark back for its queue, so a window downstream
+	// could close before it has their results.
 	case drains && o.Out.Timed && r.hasOrderedReader(o.Name):
 		w.Obstacle = "the watermark could overtake their results"
 	}
@@ -225,7 +225,7 @@ func (r *planner) matchColumns(
 	}
 }
 
-// usesTimes reports whether the times of its records matter to o, or to a TTL behind it.
+// usesTimes reports whether the times of its records matter to o, or to a TTL downstream.
 // Demand.Sorted is true if an operator downstream may sort a backlog for its TTL.
 func (r *planner) usesTimes(o *dag.OperatorNode) bool {
 	return r.graph.TTLOf(o) > 0 || o.Demand.Sorted || o.In.Timed

@@ -35,7 +35,8 @@ type mySession struct {
 	// lastUsed is the end of the last request.
 	lastUsed time.Time
 	broken   bool
-	// onlyByKey is the result of isReferencedOnlyByKey for the table inspected.
+	// onlyByKey is true if all foreign keys to the table inspected refer only to columns of its
+	// key.
 	inspected *table
 	onlyByKey bool
 }

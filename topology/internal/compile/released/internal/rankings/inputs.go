@@ -17,9 +17,9 @@ import (
 )
 
 // An old ranking has emitted JSON objects such as {"id":7,"price":30}, and today's emits typed
-// rows. The steps behind it may have stored those objects. For one such step, this file changes the
-// description in the stored plan, and registers the conversion of its entries. A packed.FormerRows
-// has the old and the new form of the rows.
+// rows. The steps downstream may have stored those objects. For one such step, this file changes
+// the description in the stored plan, and registers the conversion of its entries. A
+// packed.FormerRows has the old and the new form of the rows.
 
 // convertInput converts the records that wait for an operator with one input, and those that it
 // stores. A state that is a keyed.Reshaper converts its own entries. In any other, only the waiting

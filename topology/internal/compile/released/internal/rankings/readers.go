@@ -18,7 +18,7 @@ import (
 )
 
 // A converted ranking emits typed rows in place of JSON objects or arrays. That affects the steps
-// behind it in two ways. Those that store the rows need a conversion, up to the first step that
+// downstream in two ways. Those that store the rows need a conversion, up to the first step that
 // makes new rows, such as a map. And the stored descriptions further on quote the old steps, as in
 // a key that means "shop of top[0]", which would look like an edit. This file corrects both.
 
@@ -53,8 +53,8 @@ func (c *Conversion) convertReaders(stream string, rows packed.FormerRows) {
 
 // withResults adds the columns that the call of a function adds to its rows.
 //
-// If a function behind the ranking adds the field t, the steps behind the call have stored t too. A
-// JSON object lists no columns, so only the new form needs it then.
+// If a function downstream of the ranking adds the field t, the steps after the call have stored t
+// too. A JSON object lists no columns, so only the new form needs it then.
 func withResults(rows packed.FormerRows, call *dag.OperatorNode) packed.FormerRows {
 	for _, column := range keyed.ValuesOf(&call.Out).Columns {
 		if call.In.Fields.Index(column[0]) >= 0 {
@@ -89,8 +89,9 @@ func (c *Conversion) downstream(operators ...string) (steps []*blueprint.Operato
 	return steps
 }
 
-// unwrapColumns edits the expressions behind a last row by arrival. The old aggregate wrapped each
-// column in an array, so its readers took the first item. They now read the column itself.
+// unwrapColumns edits the expressions downstream of a last row by arrival. The old aggregate
+// wrapped each column in an array, so its readers took the first item. They now read the column
+// itself.
 func (c *Conversion) unwrapColumns(r *ranking) {
 	var reads []string
 	for _, array := range r.last.arguments {
@@ -142,8 +143,8 @@ func (c *Conversion) renameCall(ranking string, was *blueprint.OperatorBlueprint
 // callField matches the generated result field in the description of a call.
 var callField = regexp.MustCompile(`\binto: (\w+_[0-9a-f]{12})`)
 
-// adoptKeys gives the steps behind the rankings the meanings of their keys in the new pipeline, if the same
-// steps compute those keys. The stored meanings quote the former steps.
+// adoptKeys gives the steps downstream of the rankings the meanings of their keys in the new
+// pipeline, if the same steps compute those keys. The stored meanings quote the former steps.
 //
 // A count by shop downstream of a top-1 has stored a meaning like "shop of top[0]". Its keys are the same
 // today, so it gets the new text. Filters are ignored, because they change no key.

@@ -17,7 +17,7 @@ import (
 )
 
 // In the releases up to d4beb77, an UNNEST emitted each element as a JSON object. Today it emits
-// typed rows. The UNNEST has no state, but a step behind it may have stored those objects, for
+// typed rows. The UNNEST has no state, but a step downstream may have stored those objects, for
 // example while they wait for the watermark. They need the same conversion as the objects of an old
 // ranking.
 

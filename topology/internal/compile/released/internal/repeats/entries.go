@@ -31,8 +31,8 @@ type storedResults struct {
 	added []verb.Edit
 }
 
-// resultsOf returns nil unless step has the rows of a repeat, or of a call behind one. It walks
-// upstream from that call. The nearest call with stored rows that is not a repeat becomes the
+// resultsOf returns nil unless step has the rows of a repeat, or of a call downstream of one. It
+// walks upstream from that call. The nearest call with stored rows that is not a repeat becomes the
 // holder.
 func (r *Added) resultsOf(step string) *storedResults {
 	name, hasRows := strings.CutSuffix(step, stepname.Rows)

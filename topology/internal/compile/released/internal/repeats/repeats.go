@@ -145,9 +145,9 @@ func (r *Added) formerInputs(o *blueprint.OperatorBlueprint) (streams []string) 
 	return streams
 }
 
-// insert returns stored with the repeats, and with the new descriptions of the operators behind
-// them. affected comes from affectedSteps. Other operators keep their descriptions, so an edit of
-// those still shows.
+// insert returns stored with the repeats, and with the new descriptions of the operators downstream
+// of them. affected comes from affectedSteps. Other operators keep their descriptions, so an edit
+// of those still shows.
 func (r *Added) insert(stored, now *blueprint.Blueprint, affected []string) *blueprint.Blueprint {
 	rebased := blueprint.Clone(stored)
 	for _, is := range slices.Backward(now.Operators) {
