@@ -7,11 +7,15 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
 )
 
-// A script whose lookups would reorder the records of a declared key has a second graph, in which they
-// keep the order. A new job runs that graph. A job that has stored those lookups in the written form
-// changes only on request, because their tables are then recomputed and take more memory.
+// A lookup join sends each record to the subtask that has its row, so two records with the same
+// Kafka key can overtake each other. If the script declares that key, the compiler makes a second
+// graph whose lookups keep the order. This file chooses between the two.
+//
+// A new job runs the second graph. A job that has stored the lookups of the first one changes only
+// on request, because their tables are then recomputed and take more memory.
 
-// KeyOrderNotes returns a warning for each lookup of g, a result of GraphFor, that loses such an order.
+// KeyOrderNotes returns a warning for each lookup that loses such an order. g is the graph that the
+// job runs.
 func KeyOrderNotes(g *Graph) (notes []Change) {
 	if g.compiled == nil || g.compiled.InKeyOrder == nil {
 		return nil

@@ -6,6 +6,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// Each node of a tree is an entry in the state store, and one that is not cached costs a read from
+// disk. This file loads the nodes that a batch of records will need together, before the records
+// are processed.
+
 // WarmRoots prefetches the root of the tree called name for the key of each record. The root is all
 // of a small tree. A tree must be selected again afterwards.
 func (t *Tree) WarmRoots(records []record.Record, group func(*record.Record) record.KeyGroup, name []byte) {

@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// The leaves of a tree split at places that depend on the order of the inserts. The output of weir
+// state should depend only on the content. This file therefore collects the entries of each tree,
+// and cuts them into leaves again.
+
 const (
 	// shownBytes is the size at which a shown leaf ends. No stored leaf of several entries is larger.
 	shownBytes = shortBytes

@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A filter or a map is written for single rows, but a table travels as changes, each with an old
+// and a new row. This file lifts such an operator to changes: it applies it to both rows, and makes
+// changes of the two results. If they have different keys, that is a deletion and an insert.
+
 // Pack returns a change in the memory of b.
 func Pack(b *record.Batch, before, after []byte) []byte {
 	return Append(b.Alloc(Size(before, after))[:0], before, after)
@@ -43,8 +47,8 @@ type Errors struct {
 	Reject step.Reject
 	// Failing may be nil.
 	Failing *failing.Rows
-	// KeepsFormer lets the results of a row stay until the barrier, once its new version fails. The
-	// input must have no final changes.
+	// KeepsFormer is true if a row whose new version fails keeps its previous results until the
+	// barrier. The input must have no final changes.
 	KeepsFormer bool
 	// Filtered, unless it is nil, gets each change whose new row has neither a result nor an error.
 	Filtered func(*record.Record)
@@ -63,9 +67,10 @@ type lifted struct {
 	// retracting is true while the operator has an old row.
 	retracting bool
 	out, one   []record.Record
-	// excused is set by LiftExcused.
+	// excused is nil unless old rows need the extra handling of excused.go.
 	excused *excusing
-	// marksMoves is set by LiftMarking.
+	// marksMoves is true if a deletion is marked when its row has only moved to another key or
+	// branch.
 	marksMoves bool
 	// apply adds the results of one change to out.
 	apply func(*record.Batch, *record.Record) error

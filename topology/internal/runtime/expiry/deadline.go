@@ -12,8 +12,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A TTL ends a key some time after its last record. Some keys have a fixed end instead, such as a
+// total by day, whose key names the day. The option final_at computes that end from a row.
+
 // DeadlineOption is the name of the option that makes a key final at a time that its rows name. It
-// works as a TTL of one millisecond, for which each record counts as the last one before that time.
+// reuses the code for TTLs: the TTL is one millisecond, and each record counts as if it came in the
+// last millisecond before that time.
 const DeadlineOption = "final_at"
 
 // DeadlineProperty returns the definition of the option final_at.

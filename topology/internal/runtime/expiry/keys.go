@@ -12,6 +12,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A verb with a TTL must know when each key has had its last record, and must be woken when the key
+// expires. This file does that for verbs whose own entries do not have that time. It stores the
+// time in a table of its own, and keeps one timer for each key.
+
 // usedTable has the greatest time of each key's records, as record.AppendTime writes it.
 const usedTable, timeSize = "used", 8
 

@@ -7,11 +7,16 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
 
+// A key with a TTL needs two times. The time of its last record decides whether the next record
+// finds it expired. Its removal from the store may have to wait longer: a source without event time
+// estimates its watermark from Kafka timestamps, and the key of an old record must not vanish at
+// once.
+
 // Use tells when a key was last used. It begins each entry of a table whose keys expire without
 // timers; see horizon.go. It is stored as Kept and Last, with eight bytes each, big endian.
 type Use struct {
-	// Kept is the time from which the removal of the entry counts. It is later than Last if the
-	// records were behind an estimated watermark. It is never negative.
+	// Kept is the time from which the TTL runs for the removal of the entry. It is later than Last
+	// if the records were older than an estimated watermark. It is never negative.
 	Kept int64
 	// Last is the greatest time of the records. It alone decides whether a record starts the key again.
 	Last int64
@@ -38,8 +43,8 @@ func (u Use) Dated() bool { return u.Last != Undated }
 
 func readTime(b []byte) int64 { return int64(binary.BigEndian.Uint64(b)) }
 
-// FirstUse returns the Use of a key whose first record counts at the given time. The key stays
-// until TTL.FirstTimer.
+// FirstUse returns the Use of a new key whose record has the time at. Without event time, the TTL
+// for its removal starts no earlier than the estimated watermark.
 func (h *Horizon) FirstUse(c *keyed.Call, at int64) Use {
 	u := Use{Kept: max(at, h.since(c.Group)), Last: at}
 	if !h.ttl.Timed {
@@ -48,8 +53,8 @@ func (h *Horizon) FirstUse(c *keyed.Call, at int64) Use {
 	return u
 }
 
-// NextUse returns the Use of a dated key after a further record. Without event time, an old record
-// counts at least at TTL.Floor, so that it still keeps its key alive.
+// NextUse returns the Use of a dated key after a further record. Without event time, even a record
+// far older than the estimated watermark keeps its key alive.
 func (h *Horizon) NextUse(c *keyed.Call, was Use, at int64) Use {
 	if at == Undated {
 		return was

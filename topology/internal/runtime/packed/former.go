@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// Earlier releases computed a ranking with several steps, which wrapped each row in JSON. A
+// checkpoint can still have such values, in the state of later steps or in waiting records. This
+// file unwraps them into the plain rows that the verb top emits today.
+
 // RowForm is a way in which the former steps of a ranking have wrapped a row.
 type RowForm string
 

@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// This file evaluates the parts of a join's condition that the index needs. It turns the values
+// that a row compares into a span of numbers, and a change into probes: the spans in which the rows
+// of the other side can match. It also runs the filters that rule out a row or a pair early.
+
 // Row is a row of one side. Its Value is nil if it is absent.
 type Row struct{ Key, Value []byte }
 
@@ -45,7 +49,7 @@ func (e *Evaluator) recordOf(side uint8, r Row) *record.Record {
 	return &e.rows[side]
 }
 
-// Passes is false if Filters or RowFilters drop a pair.
+// Passes reports whether both rows, and the pair as a whole, pass the filters of the plan.
 func (e *Evaluator) Passes(left, right Row) bool {
 	if !e.admits(0, left) || !e.admits(1, right) {
 		return false
@@ -59,7 +63,7 @@ func (e *Evaluator) Passes(left, right Row) bool {
 	return passesAll(e.Filters, e.pairs)
 }
 
-// admits is false if RowFilters drop all pairs of a row.
+// admits reports whether a row passes the filters that read only its side.
 func (e *Evaluator) admits(side uint8, r Row) bool {
 	if e.RowFilters[side] == nil {
 		return true

@@ -5,7 +5,8 @@ import (
 	"iter"
 )
 
-// Index has the spans of the rows of one side and join key. It is only in memory.
+// Index finds the rows of one side and join key that can meet the join's condition. It holds the
+// span of each row, which is the range of the values that the row compares. It is only in memory.
 type Index struct {
 	eval *Evaluator
 	side uint8

@@ -9,9 +9,9 @@ import (
 
 // sorter is a priority queue of items in memory.
 //
-// An item waits unsorted in the wheel. When its time is next, it moves to the run, and only the
-// items of one time are compared. An item for a time that the wheel has reached goes to the end of
-// the run if it belongs there, and otherwise to a heap.
+// An item waits unsorted in a timing wheel; see wheel.go. When its time is next, it moves to a
+// sorted slice, the run, so only the items of one time are compared. An item for a time that the
+// wheel has reached goes to the end of the run if it belongs there, and otherwise to a heap.
 type sorter struct {
 	arena arena
 	wheel wheel

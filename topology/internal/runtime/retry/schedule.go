@@ -10,6 +10,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A function can ask to get an event again later. Its key is then held: all its events wait until
+// the pause is over. This file tells which held key is next, and wakes the subtask at that time.
+
 // maxSleep is the longest time in milliseconds for which a schedule does not look at the clock. It
 // also bounds how long the timer of an attempt outlives that attempt.
 const maxSleep = 10_000

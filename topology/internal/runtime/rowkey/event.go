@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A table from Debezium may declare a primary key that differs from the Kafka key of its change
+// events. Several Kafka keys can then write one row, and a tombstone of one must not delete the row
+// of another. So each change takes its kind and its Kafka key along to the stored rows.
+
 // ErrNoOldKey is the error of a change event that does not tell which row it removes or replaces.
 var ErrNoOldKey = errors.New("the change event lacks the old value of the PRIMARY KEY in its field before; " +
 	"run ALTER TABLE ... REPLICA IDENTITY FULL in PostgreSQL, or set binlog_row_image=FULL in MySQL")

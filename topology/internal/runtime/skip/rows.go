@@ -6,6 +6,10 @@ import (
 	"strings"
 )
 
+// A join can save state by not storing rows that cannot affect its results. After an edit, the new
+// query may need those rows. So each checkpoint describes what the join has left out, and this file
+// has that description.
+
 // Version is the value of Rows.Version that this binary reads and writes.
 const Version = 1
 
@@ -24,7 +28,7 @@ type Rows struct {
 	// InLanes comes with Copies. It is true if each row is stored under that key once in each subtask
 	// that has a lane.
 	InLanes bool `json:"in_lanes,omitempty"`
-	// Pairs is the condition that the pairs fail which the table of the results lacks.
+	// Pairs is a condition on pairs. The table of the results lacks the pairs that fail it.
 	Pairs string `json:"pairs,omitempty"`
 	// Updates is such a condition too. The pairs that meet it may have an earlier version of their right row.
 	Updates string `json:"updates,omitempty"`
@@ -33,7 +37,7 @@ type Rows struct {
 // OfInput reports whether the join lacks rows of its input, and not only what it derives from them.
 func (r *Rows) OfInput() bool { return r.Unless != "" || r.Best != nil }
 
-// Best identifies the rows that Beaten drops.
+// Best identifies the rows that are dropped because their window and group have a better value.
 type Best struct {
 	// Function is max or min.
 	Function string   `json:"function"`

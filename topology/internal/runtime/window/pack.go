@@ -7,6 +7,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Hopping windows overlap, so a key has many panes at once. A pane is the records that count in the
+// same windows, and its cell is their small partial result. To save reads and writes, the panes of
+// a key share one entry of the state, the pack. This file has its bytes, and packed.go uses them.
+
 // pack is the entry with the panes of one key. It is stored in sealedTable under the
 // record key and an empty suffix, which no node of a tree has.
 //

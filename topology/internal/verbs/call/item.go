@@ -7,8 +7,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// item is a record that waits for its reply, or a wake-up. Once it is done, its memory stays valid
-// until the operator gets the next record or watermark.
+// item is a record that waits for the service's reply, or a wake-up, which stands for the due
+// timers of a key. Once it is done, its memory stays valid until the operator gets the next record
+// or watermark.
 type item struct {
 	record record.Record
 	// value is the value of the record as the service gets it.
@@ -25,7 +26,7 @@ type item struct {
 	headers []record.Header
 }
 
-// set makes it a copy of r; see backlog.add.
+// set makes the item a copy of r. value is what the service gets, or nil for the value of r.
 func (it *item) set(r *record.Record, value []byte) {
 	size := len(r.Key) + len(r.Value) + len(value) + 1 // the copy of empty bytes must not be nil
 	for _, h := range r.Headers {

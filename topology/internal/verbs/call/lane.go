@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/internal/remote/service"
 )
 
+// A subtask calls its service through several lanes at once. A key always uses the same lane, which
+// keeps its records in order. Each lane has a backlog of waiting items and at most one flight: a
+// goroutine that makes a call, or probes the service after a failure.
+
 // The pause after a failure doubles from minPause to maxPause.
 const minPause, maxPause = 100 * time.Millisecond, 5 * time.Second
 
@@ -28,8 +32,9 @@ type lane struct {
 	// size is the throttle's limit for the call, and took is the duration of the call.
 	size int
 	took time.Duration
-	// doubted is true from a call that the breaker has refused until most events succeed again. Such calls
-	// may have a control. cleared is true if the control has passed before and after the call.
+	// doubted is true from a call that the breaker has refused until most events succeed again.
+	// Such calls may have a control, a further call that tests the service. cleared is true if the
+	// control has passed before and after the call.
 	doubted, cleared bool
 	control          control
 	// guesses counts the calls of guess.

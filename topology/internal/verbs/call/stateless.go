@@ -10,7 +10,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// stateless is the operator without key. Each record is an entry of its own.
+// A call without a key has neither state nor timers. This operator only queues each record for the
+// dispatcher, which sends the requests, and turns the replies into results.
+
+// stateless is the operator without key. A request groups its records by key, so here each record
+// forms a group of its own.
 type stateless struct {
 	*dispatcher
 	*step.Each

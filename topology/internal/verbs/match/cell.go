@@ -10,11 +10,17 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// A partial match, called a run, does not store its records. It stores only the values that a later
+// condition or the result will read, such as sum(amount) or first(price). Each such value is a
+// cell. A cell is either an aggregate, or positional: a field of the first or the last record, or
+// of one at some offset from it.
+
 // Cell describes a value that each run stores. The bytes of a cell are empty before its first record.
 //
-// An aggregate then has its accumulator. A positional cell has a list of up to Offset+1 rows of one
-// column, each as sized.Append writes it, and its value is the element at Offset. The list of
-// last begins with the newest record. That of first has empty elements before Offset.
+// After that, an aggregate has its accumulator. A positional cell has a list of up to Offset+1 rows
+// of one column, each as sized.Append writes it, and its value is the element at Offset. For the
+// function last, the list begins with the newest record. For first, it has empty elements before
+// Offset.
 type Cell struct {
 	accumulate.Field
 	// Variable is empty if the cell covers all records of the match.
@@ -25,7 +31,7 @@ type Cell struct {
 	Tested bool `json:"tested,omitempty"`
 }
 
-// unknown is the content of a cell that was added after its run had started.
+// unknown is the content of a cell that an edit has added after its run had started.
 const unknown = "\xff"
 
 // describe returns the call with the given text as its argument.

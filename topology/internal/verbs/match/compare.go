@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// An edit may change the verb while partial matches are stored. They continue if the pattern stays,
+// and if they have each value that a condition reads. This file decides that, and rearranges their
+// stored values, the cells.
+
 // Compare implements verb.Comparer.
 func (s *State) Compare(stored verb.State) (c verb.Comparison) {
 	was := stored.(*State)

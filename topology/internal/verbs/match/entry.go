@@ -9,9 +9,14 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
+// This file has the stored form of a key's partial matches. Each record that fits the start of the
+// pattern begins an attempt, and an attempt has a run for each way in which its records fit so far.
+// Runs that behave alike may be parked in another table; see parking.go.
+
 var errCorrupt = step.Fatal(errors.New("a partial match in the state is corrupt"))
 
-// complete is the step of a run that is a match, and waits only for earlier attempts.
+// complete stands in place of a step in a run that is a match, and that waits only for earlier
+// attempts.
 const complete = -1
 
 // parkedMark is the varint -1, with which no run begins.
@@ -23,8 +28,9 @@ type run struct {
 	first, start int64
 	// resume is the number of the earliest record that may start a match after this one, or 0.
 	resume int64
-	// step has taken the last record, and count records in all. In a step without an upper bound,
-	// count stops at the lower bound.
+	// step is the index of the pattern's step that has taken the last record, and count is the
+	// number of records in that step. In a step without an upper bound, count stops at the lower
+	// bound.
 	step, count int
 	// cells are never changed in place, so runs may share them.
 	cells [][]byte

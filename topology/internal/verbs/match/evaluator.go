@@ -13,14 +13,16 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// evaluator computes conditions, cells and results for one subtask. It evaluates an argument only
-// for the records that need it, so order.total may fail for a payment.
+// evaluator computes the conditions and the results for one subtask, and the cells: the values that
+// a partial match, or run, stores in place of its records. It evaluates an argument only for the
+// records that need it, so order.total may fail for a payment.
 type evaluator struct {
 	ctx                *verb.Context
 	conditions, fields []boundFormula
 	// references has an element for each of plan.references, and cells for each of plan.cells.
 	references, cells []*boundReference
-	// record is the current record, and turn counts the records.
+	// record is the current record, and turn counts the records. A cached result is valid if it has
+	// the current turn.
 	record *record.Record
 	turn   int64
 	// bytes and lists hold the cells that the current record has changed.

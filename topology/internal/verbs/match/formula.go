@@ -14,6 +14,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A condition such as price > last(up.price) reads several records, but an expression runs on one
+// row. This file therefore replaces each part that reads records by a generated name, an operand,
+// and compiles the rest for a row with those columns. A partial match stores the values of the
+// operands, in cells.
+
 // maxOperands limits the names and calls in one formula that read records.
 const maxOperands = 1000
 

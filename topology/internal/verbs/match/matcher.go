@@ -8,6 +8,13 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// This file is the automaton of the verb. It offers one record to each partial match of a key,
+// called a run. A run may take the record, end, or split if the record fits several steps of the
+// pattern. The runs that began with the same record form an attempt.
+//
+// Many runs that behave alike may be parked: stored apart, with one proxy that advances for all of
+// them. See parking.go.
+
 // matcher advances the runs of a key by one record. It does not change the state.
 type matcher struct {
 	*plan
@@ -126,7 +133,7 @@ func (m *matcher) isNew(r *run) bool {
 	return true
 }
 
-// advanceRun sets m.successors.
+// advanceRun sets m.successors to the runs that r becomes after the current record.
 func (m *matcher) advanceRun(r run) error {
 	m.successors = m.successors[:0]
 	if r.step != complete {

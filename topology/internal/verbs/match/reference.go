@@ -12,18 +12,24 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Conditions and results read the records that a pattern's variables have matched, as in
+// last(failed.ip) or sum(amount). Each such call is a reference. This file compiles them, and equal
+// ones only once.
+
 // reference is a value that is computed from the records of a variable.
 type reference struct {
 	Cell
 	column accumulate.Column
-	// index is that in plan.references. cell is that in plan.cells, or -1.
+	// index is the reference's place in plan.references. cell is its place in plan.cells, or -1 if
+	// no partial match needs to store its value.
 	index, cell int
 }
 
 // covers reports whether the records of a variable count towards r.
 func (r *reference) covers(variable string) bool { return r.Variable == "" || r.Variable == variable }
 
-// skipsNulls has the names of the aggregates first and last, which select a position here.
+// skipsNulls maps first_value and last_value to the aggregates first and last, which skip nulls. In
+// this verb, the names first and last select a record by its position instead.
 var skipsNulls = map[string]string{"first_value": "first", "last_value": "last"}
 
 // isReference tells an aggregate from a function of the same name, such as max(a, b).

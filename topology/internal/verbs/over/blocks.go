@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// When a record leaves a sliding frame, a sum can subtract its value, but max cannot. Reading the
+// whole frame for each record would be slow. This file stores the aggregates of aligned blocks of
+// 2, 4, 8 and more values, and puts a result together from a few of them.
+
 // blocks tracks an aggregate that cannot retract, such as max, over a sliding frame.
 //
 // The items are the arguments that are not null. Entry n of level k is the accumulator of the 2^k

@@ -12,6 +12,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// To count the different values in a sliding frame, the verb must know when the last copy of a
+// value leaves. This file stores a count for each value, and changes the result only when such a
+// count starts or reaches zero. Distinct sums and variances work in the same way.
+
 // countsLevel begins the suffix of the key under which a value has its number of items.
 const countsLevel = 0xff
 
@@ -27,7 +31,7 @@ type distinct struct {
 	total *running
 }
 
-// identify sets id.
+// identify sets d.id to the bytes that stand for v.
 func (d *distinct) identify(v row.Value) (err error) {
 	if d.total != nil {
 		d.id = appendValue(d.id[:0], v)

@@ -8,6 +8,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A function over a sliding frame must remember the values in that frame, to remove them later. The
+// state store has no lists, so each value, an item, is an entry of its own with a running number.
+
 // list gives access to the numbered entries of each key in one table. The suffix of an entry's key is
 // a level of one byte and a number of eight. Level 0 has the items, and blocks.go describes the others.
 type list struct {

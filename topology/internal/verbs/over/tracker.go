@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Each function call of the verb, such as rank() or sum(amount), has a tracker. The tracker updates
+// a small stored value for each record of the key. If the frame slides, it also keeps a list of
+// items, the arguments that are still in the frame; see list.go.
+
 // tracker keeps the state of one call for the current key.
 type tracker interface {
 	// add takes the argument of a record. All its errors are fatal.

@@ -13,6 +13,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// The different values in a window can be too many for its accumulator, so they are stored in trees
+// of their own. The unit of storage is the pane: the records of a key that count in the same
+// windows. A pane is sealed once it can get no further record.
+
 // The names of a field's tables are these prefixes and the name of the field.
 const distinctPrefix, unionPrefix = "distinct.", "union."
 
@@ -29,7 +33,8 @@ const maxPlain = 64
 
 var errCorrupt = step.Fatal(errors.New("a window of an aggregate in the state is corrupt"))
 
-// distinct keeps the values of one count_distinct field, or those of a field with a total.
+// distinct keeps the values of one count_distinct field, or those of another aggregate of distinct
+// values, such as a sum.
 //
 // Each pane has a tree of its values, without payload. Counts of panes cannot be added, so hopping
 // windows also keep the union of each key's sealed panes. That tree maps a value to the last window

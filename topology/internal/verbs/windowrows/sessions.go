@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/window"
 )
 
+// A session window has no fixed bounds: it lasts while the rows of a key follow each other within
+// the gap. A new row can extend a session, or connect two. This file stores the open sessions of
+// each key in a tree, ordered by their ends.
+
 // session is an open session with the size of its current rows.
 type session struct {
 	window.Bounds
