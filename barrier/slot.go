@@ -7,6 +7,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A checkpoint's transaction stays open until its commit, while the sinks already write to the next
+// one. Kafka allows one open transaction for each transactional ID, so a job has several IDs, its
+// slots, and uses them in turn. This file tracks the state of each.
+
 // slotState is what the transaction of one transactional id is doing.
 type slotState uint8
 

@@ -9,6 +9,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// Weir commits its input offsets to a consumer group, only so that tools can show its lag. It must
+// not overwrite the offsets of another application with the same group ID. This file reads what
+// tells the two apart: the members, and a mark in the metadata of each offset that Weir has
+// written.
+
 // groupState is what the group coordinator reports about a consumer group.
 type groupState struct {
 	// members is true if the group has members now.

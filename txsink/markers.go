@@ -14,6 +14,14 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// Kafka ends a transaction by writing a marker, commit or abort, to each of its partitions. A
+// broker can lose such a marker. The records then hang: consumers stop before them, and the next
+// transaction of the same ID would decide them. This file detects that before a transactional ID, a
+// slot, is used again, and writes the missing marker.
+//
+// The ledger is the job's commit-log topic, and a witness is the commit record of a checkpoint
+// there.
+
 // Release makes sure that the last transaction of a slot, committed under id, has its marker in
 // every partition, so that the slot may be used again. Kafka 4.3 can complete a transaction without
 // the marker of a partition that has no leader at that moment (KAFKA-20734): its records stay

@@ -6,6 +6,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// An attempt that is fenced must find out whether another instance has taken over the job, or
+// whether it has fenced itself with a repeated request. This file asks Kafka who holds each of the
+// job's transactional IDs, its slots.
+
 // Takeover is how many of an attempt's transactional IDs another process has taken.
 type Takeover int
 

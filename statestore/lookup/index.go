@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// The entries of a snapshot file are not sorted, so a lookup would have to read all of them. When a
+// file is first read, each part of it, a page, gets a small hash index in memory. A later lookup
+// reads only the pages whose index has its hash.
+
 // hasher hashes the prefixes of the keys of one table and key group.
 type hasher struct {
 	seed maphash.Seed

@@ -12,6 +12,10 @@ import (
 	"github.com/weirstream/weir/statestore/internal/snapfile"
 )
 
+// Besides a database, a checkpoint has snapshot files, whose entries are in no order. This file
+// looks keys up in one of them. The first use reads the whole file, divides it into pages and
+// indexes each; see index.go. A later lookup reads only the pages that may have its key.
+
 // pageSize is the size of a page. A page of a snapshot file continues to the end of its last block.
 const pageSize = 32 << 10
 

@@ -10,8 +10,8 @@ import (
 	"github.com/cockroachdb/pebble/v2/sstable/colblk"
 )
 
-// search is one pass over the SSTables. It keeps the blocks of the previous key, because the next
-// key is often nearby.
+// search looks up a batch of keys in one SSTable after another, from the newest on. It keeps the
+// blocks of the previous key, because the next key is often nearby.
 type search struct {
 	reader *Reader
 	found  func(Key, []byte) error

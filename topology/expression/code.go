@@ -14,6 +14,11 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// Package typed compiles an expression to instructions, which is the fast path. This file prepares
+// its input: the tree of the expression after the library expr has compiled and patched it, the
+// definitions of its functions, and a reader for each column. The machine is expr's virtual
+// machine, which runs the expressions that are not simple.
+
 // Code returns the input of package typed, or nil if p has none. p may belong to any scope.
 func (*fastPath) Code(p *Program) *typed.Code { return p.code }
 

@@ -7,6 +7,11 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// A frame first tries the fast path for a record: the instructions that package typed has compiled
+// for the expression. They give up on an unusual value, and the record then takes the general path.
+// This file compiles each program at its first use, and gives Weir's own operators access to the
+// instructions.
+
 // fastPath implements fastpath.Frame.
 type fastPath struct {
 	frame *Frame
@@ -16,7 +21,7 @@ type fastPath struct {
 	// scans and reader are nil unless the frame shares its scans.
 	scans  *scanshare.Table
 	reader *scanshare.Reader
-	// first is set only in the result of Behind.
+	// first is the frame of an earlier step whose record and scan this one shares, or nil.
 	first *Frame
 }
 

@@ -11,6 +11,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// The instructions of the fast path read fields from slots called registers; see package typed.
+// This file fills those registers from the frame's record, which is JSON or a row.
+
 // Behind returns the fast path for a step that sees the record of first, with the same value. Both
 // steps then share one scan and their registers. It must be called before first loads a record.
 func (x *fastPath) Behind(b *typed.Builder, first *Frame) any {
@@ -24,8 +27,8 @@ func (x *fastPath) Behind(b *typed.Builder, first *Frame) any {
 	return &fastPath{frame: f, first: first}
 }
 
-// Verbatim returns a lazy register, or nil unless p only copies a JSON member of type t, which is Any
-// or Int.
+// Verbatim returns a register that keeps the text of a JSON member, and avoids parsing it. It
+// returns nil unless p only copies a member of type t, which is Any or Int.
 func (x *fastPath) Verbatim(b *typed.Builder, p *Program, t row.Type) *typed.Register {
 	if p.code == nil || p.code.Copies == nil || t != row.Any && t != row.Int {
 		return nil

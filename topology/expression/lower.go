@@ -13,6 +13,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// The library expr parses an expression into a syntax tree of its own. This file lowers that tree,
+// that is, translates it to one of package scalar, in which each name is resolved. The compiler
+// uses the result to see what an expression reads, and whether two expressions are the same.
+
 // Scalar returns the tree of the expression. It is for Weir's compiler, and its type is internal.
 func (p *Program) Scalar() scalar.Expr { return scalar.Expr{Root: p.tree, Type: p.result} }
 
@@ -66,8 +70,9 @@ func (s *Scope) newLowering(source string, root ast.Node) lowering {
 	return l
 }
 
-// markOpaque wraps the tree of p unless it is simple under both sets of rules. A variable counts
-// even in a part that the optimizer has removed, because decimalTypes knows variables by name.
+// markOpaque hides the tree of p from the compiler's analysis, unless Weir evaluates it without
+// expr's virtual machine, under both today's rules and the legacy ones. A variable counts even in a
+// part that the optimizer has removed, because decimalTypes knows variables by name.
 func (p *Program) markOpaque() {
 	isVariable := func(c scalar.Column) bool { return c.Kind == scalar.Variable }
 	if !p.simple || !p.Legacy().simple || slices.ContainsFunc(p.Scalar().Columns(), isVariable) {

@@ -12,6 +12,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/eval/typed"
 )
 
+// A SQL script becomes a pipeline whose expressions have the form sql("..."). This file connects
+// those to the fast path: package sqleval compiles the instructions, and the scope provides the
+// fields that they read.
+
 // setSQLCode gives a program of the form sql("...") its fast path, if it can have one.
 func (s *Scope) setSQLCode(p *Program, e *expr.Expr) {
 	columns := map[*expr.Expr]scalar.Column{}

@@ -11,6 +11,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 )
 
+// A misspelled field of a JSON record reads as null, without any error. To report that mistake, a
+// scope watches which of the fields that its expressions name have ever occurred.
+
 // fieldWatch records which of the JSON members that a scope reads have occurred in a record. All
 // frames of the scope share it.
 type fieldWatch struct {

@@ -12,6 +12,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// A call of a user's function may go to a service, so it cannot run inside an expression. It is
+// hoisted: an earlier step makes the call and puts the result into a field, which the expression
+// then reads. This file finds those calls, and lets equal ones share a result.
+
 // maxCalls limits the calls of functions whose results one record holds.
 const maxCalls = 100
 
@@ -253,7 +257,7 @@ func unmet(conditions, known []*expr.Expr) []*expr.Expr {
 	})
 }
 
-// Behind returns c for the records that have passed a filter.
+// Behind returns c as it is downstream of a filter, without the conditions that the filter ensures.
 func (c HoistedCall) Behind(filter *expr.Expr) HoistedCall {
 	c.conditions = unmet(c.conditions, expr.OperandsOfAnd(filter))
 	return c

@@ -7,6 +7,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// The runtime has no aggregate of its own for functions such as COUNT_IF or MAX_BY. This file
+// rewrites each as a count, a min or a max of a derived argument. For example, COUNT_IF(c) counts
+// CASE WHEN c THEN 1 END.
+
 // derivedAggregates are the aggregates that count, min or max computes from a derived argument.
 var derivedAggregates = []string{"COUNT_IF", "BOOL_OR", "BOOL_AND", "MAX_BY", "MIN_BY"}
 

@@ -7,6 +7,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// An OVER that is not ordered by time cannot be computed as the rows arrive. It is rewritten as a
+// join of the query with itself, which pairs each row with the rows in its frame, and an aggregate
+// over those pairs. This file writes the conditions of that join, and the aggregate.
+
 // framePair writes the expressions that compare the current row with a peer, which is any row of
 // the same query.
 type framePair struct {

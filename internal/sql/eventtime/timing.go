@@ -47,7 +47,8 @@ func (t Timing) ClockChange() int64 {
 // LongestWait bounds the time from a record to the last one with the same value of the column.
 func (t Timing) LongestWait() int64 { return t.Lag.Width() + t.ClockChange() }
 
-// Deadline returns Rank.Until for a bound with this timing, or nil if the windows of closeWith suffice.
+// Deadline returns the time at which a top-N for a window bound with this timing becomes final. It
+// returns nil if plain windows can close that top-N.
 func (t Timing) Deadline(bound *expr.Expr) *expr.Expr {
 	if w := t.Window; t.Lag.Width() < w.Every && (w.Zone == "" || t.FromEnd+t.Lag.Upper+1 == 0) {
 		return nil
@@ -92,8 +93,8 @@ func (t Timing) ByValue() Timing {
 	return t
 }
 
-// PairsWindows reports whether an equality of two local bounds needs no margin for their offsets. The
-// event times then tell the two windows of a repeated hour apart.
+// PairsWindows reports whether an equality of two local bounds needs no margin for their offsets.
+// The event times then tell the two windows of a repeated hour apart.
 func (t Timing) PairsWindows(other Timing) bool {
 	if t.Local == nil || other.Local == nil || t.FromEnd != other.FromEnd || t.Window.Zone != other.Window.Zone {
 		return false

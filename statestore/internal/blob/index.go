@@ -12,6 +12,10 @@ import (
 	"github.com/weirstream/weir/statestore/multiget"
 )
 
+// The database tells where in a blob file the value of a key lies, so reading it takes two lookups.
+// This file keeps those locations in memory too, which saves the first. It also lets the database
+// ingest the SSTables with such keys later; until then, they are pending.
+
 // index maps keys to the locations of their values. It has every key that was written since the
 // database last ingested its pending SSTables, and older keys too. It takes precedence over the
 // database. A key takes about 21 bytes. Keys are identified by 80 bits of a hash with a per-process

@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/statestore/internal/diskio"
 )
 
+// Large values are stored in blob files, outside the database, so that compactions need not copy
+// them. A file ends with a sample of its records' offsets. Garbage collection looks those records
+// up, to estimate how much of the file is still in use.
+
 // Writer writes one blob file. It creates the file at the first value.
 type Writer struct {
 	files  *Files

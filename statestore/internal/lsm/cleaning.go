@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
+// Expired entries and replaced values leave the disk only as a side effect of flushes, a little
+// with each. This file lets a store ask for a whole pass over its dead data, and chooses the blob
+// files whose live values a flush moves.
+
 // cleaning is a series of flushes that removes dead data. The first flushes take TTL cleanup once
 // through all tables. The others collect blob files, which until then would copy expired values.
 type cleaning struct {

@@ -1,5 +1,9 @@
 package memtable
 
+// A key that is not in memory may have been evicted to the database on disk, the cold tier. Or it
+// is new, and a lookup there would be wasted. To tell the two apart, each shard keeps a short hash,
+// a fingerprint, of each evicted key.
+
 // coldKeys is what a shard knows about the keys that only the cold tier has. Any other key that is
 // not in memory is new. It needs no lookup, which would test the filter of every SSTable. The zero
 // value means that memory has all keys.
@@ -40,8 +44,8 @@ func (k *coldKeys) mayHave(hash uint32) bool {
 	return found
 }
 
-// noteCold adds c.marks to the cold keys of s. It gives up those keys if they take too much memory
-// or save too few lookups.
+// noteCold adds the fingerprints in c.marks to the cold keys of s. It gives up those keys if they
+// take too much memory or save too few lookups.
 func (c *Cache) noteCold(s *shard) {
 	k := &s.coldKeys
 	if len(c.marks) == 0 || k.untracked {

@@ -5,6 +5,11 @@ import (
 	"slices"
 )
 
+// A snapshot reads entries in the background, so a change to such an entry makes a copy. The old
+// entry is garbage once the snapshot is stored. Rebuilding the shard would free it, but copies all
+// live entries. This file lets a later copy reuse its memory instead. doc.go explains freezes and
+// generations.
+
 // A freeEntry is an entry that was replaced by a copy because a snapshot may be reading it. Once no
 // snapshot does, a later copy reuses its memory. Entries of one size that change all the time
 // therefore take their own size plus what changes during one snapshot. A free entry of the wrong

@@ -7,6 +7,11 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
+// At a barrier, the store freezes its tables: it ends the current generation of changes, and takes
+// a view that a background goroutine writes to the checkpoint. The view copies no entries. doc.go
+// explains why it needs no lock. The cold tier is the database on disk, to which entries are
+// flushed.
+
 // Scope says which entries a snapshot holds.
 type Scope uint8
 
@@ -36,7 +41,8 @@ type Frozen struct {
 	// dirtyLimit is a copy of the configured limit on unpersisted changes. Only the owner goroutine
 	// may read the original.
 	dirtyLimit int64
-	// liveBytes and tombstones are the results of the methods with those names.
+	// liveBytes estimates the entries in use, and tombstones bounds the deletions that are not
+	// flushed.
 	liveBytes, tombstones int
 }
 

@@ -1,11 +1,12 @@
 package memtable
 
-// Values that grow by Splice pass through the same sizes, so the entry that one value has outgrown
-// soon fits another. Without that reuse most of an arena would be dead entries, and rebuilds would
-// copy the live ones again and again.
+// A value that grows, such as a list, must move to a larger entry from time to time. Such values
+// pass through the same sizes, so the entry that one value has outgrown soon fits another. Without
+// that reuse most of a shard's memory, its arena, would be dead entries, and the rebuilds that
+// collect those would copy the live ones again and again.
 //
-// Only entries of the current generation are reused, because no snapshot reads those. Such an entry
-// keeps its size and its place in the dirty list.
+// Only entries of the current generation, written since the last barrier, are reused, because no
+// snapshot reads those. Such an entry keeps its size and its place in the list of changed entries.
 
 // maxOutgrown limits the outgrown entries that a shard remembers. The others are left to a rebuild.
 const maxOutgrown = 16

@@ -10,6 +10,9 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
+// The tables in memory are hash tables, but a flush to the database on disk, the cold tier, writes
+// an SSTable in key order. This file sorts the entries of a frozen view for that.
+
 // Sink receives entries in key order. Keys have the prefix of layout.AppendPrefix. The slices are
 // valid only during the call.
 type Sink interface {

@@ -6,6 +6,10 @@ import (
 	"github.com/weirstream/weir/statestore/internal/snapfile"
 )
 
+// This file writes a frozen view of the tables to a snapshot file, without sorting it. The file has
+// either the changes since the last barrier, or all that the database on disk (the cold tier)
+// lacks, or the whole state.
+
 // WriteAll adds the entries that are neither deleted nor expired to w. The scope must be
 // Everything.
 func (f *Frozen) WriteAll(w *snapfile.Writer) error { return f.write(w, f.writeAll) }

@@ -10,6 +10,9 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
+// This file joins snapshot files without decoding their entries. A file consists of blocks of
+// entries. If it is compressed, runs of blocks form frames, and a large frame is copied as it is.
+
 // keptFrame is the compressed size from which a copy takes a frame as it is. Smaller frames shrink
 // when they are compressed again, together with their neighbours.
 const keptFrame = 4 << 10

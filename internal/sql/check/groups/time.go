@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// This file has the parts of GROUP BY that concern time. A group is emitted once if the event time
+// tells when it is complete. That is so for a window, and also for a key that stays close to the
+// event time, such as the window_end of a view.
+
 // closingKey is a key of GROUP BY with a bounded distance from the event time, such as window_end
 // from a view. Its rows move to the last time at which their group can get a row, and a window of
 // one millisecond closes the group there.
@@ -44,7 +48,7 @@ func findClosingKey(in *clause.Input, keys []*expr.Expr, sets relation.GroupingS
 	}))
 }
 
-// OverTable reports whether the key is a bound of a window over changing rows.
+// overTable reports whether the key is a bound of a window over changing rows.
 func (k *closingKey) overTable() bool { return k.timing.Window != nil && k.timing.Window.OverTable }
 
 // close makes g emit each group once.

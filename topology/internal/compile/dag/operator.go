@@ -30,7 +30,7 @@ type Timed = verb.Timed
 // an aggregate that keeps long strings.
 type Parted interface {
 	Operator
-	// ProcessPart is Process, but stops once the results reach about the given number of bytes.
+	// ProcessPart processes records only until the results reach about the given number of bytes.
 	// rest holds the unprocessed records, which must be processed before any others. Later changes
 	// to b.Records do not affect rest.
 	ProcessPart(b *record.Batch, bytes int) (rest []record.Record, err error)
@@ -88,13 +88,15 @@ type OperatorContext struct {
 	DeadLetters func(source int32) bool
 	// Stops reports whether the error of a record of a source stops the job.
 	Stops func(source int32) bool
-	// Retrier, Wake, NoRetries, Tracer and Notices are those of verb.Context.
+	// These go to the verb; verb.Context describes each. They let it repeat requests, wake the
+	// subtask, trace its calls and count what it drops.
 	Retrier   verb.Retrier
 	Wake      func()
 	NoRetries bool
 	Tracer    *tracing.Tracer
 	Notices   *notice.Counters
-	// KeyRetries and Failing are those of verb.Context.
+	// KeyRetries reports the keys that wait for a retry. Failing holds the errors of a table's rows
+	// until the checkpoint. Both may be nil.
 	KeyRetries *keyretry.Monitor
 	Failing    *failing.Rows
 	// Aligned promises that no barrier of the attempt overtakes records.

@@ -17,6 +17,10 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
+// A source of Debezium events may declare a primary key that differs from its Kafka key. Each event
+// then gets the key of its row. An update that changes this key becomes two records: a tombstone
+// for the old key, and the row under the new one.
+
 // rekeyer gives the change events of a source with primary_key the keys of their rows.
 type rekeyer struct {
 	keys   *rowKeys

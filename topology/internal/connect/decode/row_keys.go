@@ -16,6 +16,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/rowkey"
 )
 
+// This file finds the old and the new primary key in a Debezium event, for a source that declares
+// one. The old row is often incomplete: a database may log only some of its columns, and a
+// tombstone has none. The Kafka key fills those gaps where it can.
+
 // errNullOldKey is the error of an event whose old row has null in its key. Debezium also writes null
 // for a column that the database has not logged.
 var errNullOldKey = fmt.Errorf("%w; if the row really had null there, let on_error take the event", rowkey.ErrNoOldKey)

@@ -33,8 +33,8 @@ type lane struct {
 	size int
 	took time.Duration
 	// doubted is true from a call that the breaker has refused until most events succeed again.
-	// Such calls may have a control, a further call that tests the service. cleared is true if the
-	// control has passed before and after the call.
+	// Such calls may have a control, a further call with arguments that are expected to work; see
+	// control.go. cleared is true if the control has passed before and after the call.
 	doubted, cleared bool
 	control          control
 	// guesses counts the calls of guess.

@@ -15,6 +15,8 @@ import (
 // To count the different values in a sliding frame, the verb must know when the last copy of a
 // value leaves. This file stores a count for each value, and changes the result only when such a
 // count starts or reaches zero. Distinct sums and variances work in the same way.
+//
+// An item is a value in the stored list of the frame; see list.go.
 
 // countsLevel begins the suffix of the key under which a value has its number of items.
 const countsLevel = 0xff
@@ -27,7 +29,8 @@ type distinct struct {
 	slides   bool
 	spelling *accumulate.Arguments
 	id       []byte
-	// total is set for a sum or a variance. It owns the value, and a payload is a result of appendValue.
+	// total is set for a sum or a variance. The stored result is then its accumulator, and each
+	// item holds the whole argument.
 	total *running
 }
 
