@@ -6,8 +6,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 )
 
-// The functions of this file are views of scalar.Expr.Columns. Stored descriptions and key forms
-// derive from them, so a more precise result would count as a changed pipeline.
+// The functions of this file tell which fields and other parts of a record an expression reads.
+// Stored descriptions and key forms derive from them, so a more precise result would count as a
+// changed pipeline.
 
 // Paths returns the parts of the value that the expression may read, each as the names that lead to
 // it. The path of the whole value is empty.

@@ -39,7 +39,8 @@ func (compareAll) Visit(node *ast.Node) {
 	}
 }
 
-// within is `x in from..to`, for which the machine would make a list of all ints between.
+// within is `x in from..to`, for which expr's virtual machine would make a list of all ints
+// between.
 func within(params ...any) (any, error) {
 	var of [3]row.Value
 	for i, x := range params {

@@ -13,7 +13,8 @@ import (
 
 const decimalName, exactName, halfUpName, halfEvenName = "$decimal", "$exact", "$round", "$roundHalfEven"
 
-// valueFunctions are the functions that package typed and the machine share. An absent argument is null.
+// valueFunctions are the functions that package typed and the virtual machine of the library expr
+// share. An absent argument is null.
 var valueFunctions = map[string]func(x, y row.Value) (row.Value, error){
 	decimalName:  func(x, _ row.Value) (row.Value, error) { return x.As(row.Decimal) },
 	exactName:    exact,

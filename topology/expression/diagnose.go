@@ -13,8 +13,9 @@ import (
 	"github.com/expr-lang/expr/vm"
 )
 
-// expr does not tell which argument of its functions has the wrong type. After such a function has
-// failed, the record runs again through a program that checks the arguments of that one call.
+// The library expr, whose virtual machine runs an expression, does not tell which argument of its
+// functions has the wrong type. After such a function has failed, the record runs again through a
+// program that checks the arguments of that one call.
 
 // site is a call of one of expr's functions.
 type site struct {

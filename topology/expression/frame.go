@@ -176,7 +176,7 @@ func (f *Frame) decode(i int, want row.Type) (row.Value, error) {
 	return v, nil
 }
 
-// binding is one name that the machine needs.
+// binding is one name that expr's virtual machine needs.
 type binding struct {
 	// reads is the name of the record behind name.
 	name, reads string

@@ -10,13 +10,13 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// expr parses every JSON number as a float, which rounds IDs. It also cannot encode its own maps
-// with keys of any type.
+// The library expr parses every JSON number as a float, which rounds IDs. It also cannot encode its
+// own maps with keys of any type.
 
 const readName, namedName, listName = "$read", "$named", "$list"
 
-// exactJSON has the machine call read in the place of fromJSON, named for what toJSON is given, and
-// list for the result of concat.
+// exactJSON patches a syntax tree. It replaces fromJSON by the function read, passes the argument
+// of toJSON through named, and the result of concat through list.
 type exactJSON struct{}
 
 // Visit implements ast.Visitor.

@@ -14,9 +14,11 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// The machine passes three kinds of number on that expr does not know: ints of more than 64 bits
-// (json.Number), floats with their source text (row.Literal) and decimals (row.DecimalNumber). For a
-// record that has one, the careful program runs. It converts a number only where the number is
+// Expressions that are not simple run in the virtual machine of the library expr, which calculates
+// only with Go's ints and floats. Records can have three further kinds of number: ints of more than
+// 64 bits (json.Number), floats with their source text (row.Literal) and decimals
+// (row.DecimalNumber). For a record that has one, a second version of the program runs, called the
+// careful one. This file makes that version. It converts a number only where the number is
 // calculated with, so a copy keeps its digits.
 
 const (

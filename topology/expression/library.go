@@ -155,7 +155,7 @@ func signatureOf(result function.Result) any {
 	return new(func(...any) map[string]any)
 }
 
-// boxedCall adapts a call to the machine.
+// boxedCall adapts a call to the virtual machine of the library expr.
 func boxedCall(c *function.Call) func(params ...any) (any, error) {
 	return func(params ...any) (_ any, err error) {
 		args := make([]function.Arg, len(params))

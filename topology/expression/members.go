@@ -14,7 +14,8 @@ import (
 
 const orderedName = "$ordered"
 
-// orderMembers has the machine call ordered for what lists the members of a map.
+// orderMembers patches a syntax tree, so that each function that lists the members of a map gets
+// them in order.
 type orderMembers struct{}
 
 // Visit implements ast.Visitor.

@@ -15,8 +15,8 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// Integers wrap around in Go and in expr. A sum of money must not, so an overflow is a record
-// error.
+// Integers wrap around in Go and in the virtual machine of the library expr. A sum of money must
+// not, so an overflow is a record error.
 
 // constantsOverflow reports whether arithmetic on int literals overflows anywhere in source. The
 // optimizer of expr would fold it to a wrapped value.
@@ -46,7 +46,8 @@ func constantInt(node ast.Node) (row.Value, error) {
 	return row.Value{}, errNotConstant
 }
 
-// checkInts has the machine call checked, numeric and sum for what may overflow.
+// checkInts patches a syntax tree, so that each operation that may overflow calls a function that
+// checks it.
 type checkInts struct{}
 
 const checkedName, sumName = "$checked", "$sum"

@@ -51,8 +51,8 @@ func followsRules(n ast.Node) bool {
 		slices.Contains([]string{"string", "indexOf", "lastIndexOf", "toJSON", "int", "uniq", "groupBy"}, name)
 }
 
-// build compiles a checked expression for package typed and for the machine, under both sets of rules.
-// All names in env have the type any.
+// build compiles a checked expression for package typed and for the virtual machine of the library
+// expr, under both today's rules and the legacy ones. All names in env have the type any.
 func (s *Scope) build(d *decimalTypes, tree scalar.Node, typed ast.Node, env expr.Option) (*Program, error) {
 	p := &Program{
 		source: d.source, tree: tree, result: d.resultType(typed), composed: isComposed(typed), decimals: d.used(typed),

@@ -76,7 +76,7 @@ type Program struct {
 	static *scalar.Type
 	// composed says that the result is a list or a map.
 	composed bool
-	// simple is true if the machine does not run the expression; see simple.go.
+	// simple is true if expr's virtual machine does not run the expression; see simple.go.
 	simple bool
 	// general has the result or the error for any record.
 	general evaluator

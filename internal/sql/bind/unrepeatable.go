@@ -9,9 +9,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// The checker copies expressions, and a row that is taken back must have the values that it had when
-// it was new. So a call such as RAND() becomes a expr.UserCall. One operator then supplies its value as a
-// field, and stores it with a row that can change.
+// The checker copies expressions, and a row that is taken back must have the values that it had
+// when it was new. So a call such as RAND() is treated like a call of a user's function. One
+// operator then supplies its value as a field, and stores it with a row that can change.
 
 func bindUnrepeatable(b *Binder, names Resolver, e *syntax.Expr) *expr.Expr {
 	var args []*expr.Expr

@@ -7,9 +7,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/relation"
 )
 
-// arrival.go explains the results that depend on the order of a key's records. This file finds
-// every way by which records reach such a result, also through unions and through steps with
-// another key. That tells which lookups must keep the order, and where it is lost anyway.
+// Some results depend on the order in which the records of a key arrive, such as LAST_VALUE or the
+// row of an upsert table. Each is called a use of that order; see arrival.go. This file finds every
+// way by which records reach such a result, also through unions and through steps with another key.
+// That tells which lookups must keep the order, and where it is lost anyway.
 
 // keyRoute is one way from a table to a result that depends on the order of arrival.
 type keyRoute struct {

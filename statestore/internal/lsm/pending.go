@@ -10,9 +10,9 @@ import (
 )
 
 // In a large state every ingested SSTable spans all keys, so compacting a few of them costs as much
-// as compacting many. The SSTables of separated tables therefore stay pending, and the blob index
-// answers lookups for their keys. Checkpoints contain them all the same, and a restore ingests
-// them.
+// as compacting many. A separated table has all its values in blob files. Its SSTables therefore
+// stay pending, which means that the database does not ingest them yet, and the blob index answers
+// lookups for their keys. Checkpoints contain them all the same, and a restore ingests them.
 
 // indexShare is the inverse of the share of Config.CacheBytes that the blob indexes may take. When
 // memory is short, an index entry saves more time than a few cached values.

@@ -10,9 +10,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// A local copy is a directory with a base and the deltas that follow it. It is kept until a
-// checkpoint with a newer base is committed. A restart on the same disk links these files instead
-// of downloading them. A crash may have damaged them: digestList explains which ones are trusted.
+// A local copy is a directory with the files of a checkpoint: a base, which is a copy of the whole
+// database, and the deltas that follow it. It is kept until a checkpoint with a newer base is
+// committed. A restart on the same disk links these files instead of downloading them. A crash may
+// have damaged them: digestList explains which ones are trusted.
 
 // LocalCopy returns the directory of the local copy that begins at checkpoint n. Deltas before the
 // first base are in that of checkpoint 0.

@@ -6,8 +6,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// The instructions of this file serve both languages. They avoid branches that depend on the values
-// of records, which a processor cannot predict. Each calls general for the values that it leaves out.
+// The instructions of this file serve both SQL and the expressions of pipeline files. They avoid
+// branches that depend on the values of records, which a processor cannot predict. Each calls
+// general for the values that it leaves out.
 
 // intTest compares a register with a constant.
 type intTest struct {

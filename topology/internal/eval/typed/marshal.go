@@ -10,8 +10,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// The machine writes a list or an object with encoding/json, which sorts members by name, removes
-// space and escapes <, > and &. The instructions of this file write the same bytes.
+// The virtual machine of the library expr writes a list or an object with encoding/json, which
+// sorts members by name, removes space and escapes <, > and &. The instructions of this file write
+// the same bytes.
 
 // list compiles a list that is the result of an expression, such as a key of several fields.
 func (c *compiler) list(elements []*Register) *Register {

@@ -6,8 +6,8 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// Normalizer writes a JSON value as it appears inside a list or an object that the machine returns.
-// The zero value is ready for use by one goroutine.
+// Normalizer writes a JSON value as it appears inside a list or an object that the virtual machine
+// of the library expr returns. The zero value is ready for use by one goroutine.
 type Normalizer struct{ marshaller marshaller }
 
 // Append appends the valid JSON text raw with sorted members, without space and with escaped markup.

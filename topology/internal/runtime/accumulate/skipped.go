@@ -8,8 +8,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// A new accumulator covers only the records after its edit. A record that has waited through that edit
-// may lack the argument, so an internal header names the accumulators that skip the record.
+// An edit may add an aggregate, whose accumulator then covers only later records. A record that was
+// already waiting in the state may lack the field that it reads. So an internal header names the
+// accumulators that skip the record.
 
 var skippedHeader = []byte("skipped accumulators")
 

@@ -8,8 +8,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// A row and its final change can overtake the row that it replaces, which comes from another subtask.
-// The deletion of that row would then delete the key from a sink. So a key whose rows are all final
+// A final change declares that a row will not change again, so its state can go. A row and its
+// final change can overtake the row that it replaces, which comes from another subtask. The
+// deletion of that row would then delete the key from a sink. So a key whose rows are all final
 // stays until the watermark has passed their final changes.
 
 const waitEntry = 'w'

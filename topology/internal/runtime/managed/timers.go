@@ -11,8 +11,9 @@ import (
 	"github.com/weirstream/weir/topology/invoke"
 )
 
-// The queue cannot remove an item. So timers are kept in the entry of their key, and the queue only
-// has wake-ups. A key needs a new wake-up only if it has none at or before its first timer.
+// A user's function can delete its timers, but the operator's queue of due times cannot remove an
+// item. So timers are kept in the entry of their key, and the queue only has wake-ups. A key needs
+// a new wake-up only if it has none at or before its first timer.
 
 // exactWakeups is the number of a key's wake-ups that are placed at the time of a timer. Each further
 // one is placed halfway to it. That bounds the wake-ups of a key whose timers get earlier and earlier

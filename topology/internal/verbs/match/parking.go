@@ -11,9 +11,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// In a long series of records for high+ low, each record starts an attempt, and all those attempts
-// accept the same further records. Only the newest, the proxy, then stays in the entry of the key.
-// The older ones are parked in parkedTable, where a record costs them nothing.
+// Take the pattern high+ low, and a long series of high records. Each of them starts a partial
+// match, an attempt, and all those attempts accept the same further records. Only the newest, the
+// proxy, then stays in the entry of the key. The older ones are parked in parkedTable, where a
+// record costs them nothing.
 //
 // A delta has the cells and the resume of the records that the proxy has taken during some time.
 // A parked run catches up by merging all later deltas.
