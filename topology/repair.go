@@ -13,6 +13,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/window"
 )
 
+// A repair, such as a rebuild, computes the results of a job again and corrects its output topics.
+// This file gives the code for repairs the facts that it needs about a graph: how each topic is
+// written, and which operators may give other results in a replay.
+
 // TopicUse is what a repair must know about the topic of sinks. It is for Weir's own packages.
 type TopicUse struct {
 	// Upserts is true if the last record of each key is its row.

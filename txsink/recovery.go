@@ -17,6 +17,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// After a failure, a checkpoint may be durable while its transaction is still open. This file tries
+// to commit such transactions, which is called rolling forward, and fences all transactional IDs of
+// the job, its slots. It then reads the ledger, the job's commit-log topic. The last commit record
+// there, called a witness, tells which checkpoint to restore.
+
 // Hint returns the last visible witness, or nil. A later commit may still be in progress, so the
 // result only shows which checkpoints may be worth rolling forward.
 func (t *Transactions) Hint(ctx context.Context) (*Witness, error) {

@@ -22,6 +22,14 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A Writer takes the place of a Kafka producer for all subtasks of an instance. Each subtask builds
+// record batches in a lane of its own (lane.go). A finished batch waits in the queue of its
+// partition (partition.go), and the sender for the partition's leader takes it from there
+// (sender.go).
+//
+// This file has what they share, and the manager: the goroutine that finds the leaders and starts
+// the senders. A period is the writes of one lane to one transaction.
+
 // Output is a topic to write.
 type Output struct {
 	Topic      string
@@ -118,7 +126,7 @@ type Writer struct {
 	// stale is true if the manager should refresh the metadata, because no response has named the
 	// new leader.
 	stale bool
-	// retryAt is the last result of retryTime.
+	// retryAt is when the partitions that have failed last may send again.
 	retryAt time.Time
 	// noMetadata and refused rate-limit recurring warnings.
 	noMetadata, refused seldom.Log

@@ -9,6 +9,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/relation"
 )
 
+// A WATERMARK in a script does not by itself give its source event time, which has a cost. This
+// file decides which sources need it, and writes their section time in the pipeline file.
+
 // upstream appends r and all relations that it reads, except those that list has.
 func upstream(list []*relation.Relation, r *relation.Relation) []*relation.Relation {
 	if slices.Contains(list, r) {

@@ -9,10 +9,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// A backfill replaces the values of the rows, and must not reorder them. So the restore saves the
-// position of each row in the order, called its place, under the row's key and origin. The scanned
-// row with that origin takes the place back. The places that are left at the end of the scan are
-// deleted.
+// After an edit, this step may get all rows of its input table again, from a scan of that table's
+// state. That is a backfill. It replaces the values of the rows, but must not change which of them
+// counts as the last.
+//
+// So the restore saves the position of each row in that order, called its place. It is saved under
+// the row's key and its origin, which identifies the row in the input. The scanned row with that
+// origin takes the place back. The places that are left at the end of the scan are deleted.
 //
 // Both tables have entries only in a checkpoint with a backfill of backfill.SecondVersion.
 const savedTable, savedListTable = "saved_places", "saved_places_list"

@@ -13,7 +13,8 @@ const timeBytes, versionBytes = 8, 16
 // Version is the time of a row, and the offset of the record that has caused it. The order of arrival
 // cannot serve, because the rows of one key come from different subtasks. The zero value is the least.
 //
-// Times do not need the first byte. An edit that changes the clock lowers it; see Aged.
+// Times do not need the first byte. An edit that changes a source's time lowers that byte in the
+// stored versions, which ages them: they then precede all new ones.
 type Version [versionBytes]byte
 
 func (v Version) after(other Version) bool { return bytes.Compare(v[:], other[:]) > 0 }
@@ -58,7 +59,8 @@ func (v Version) Of(c *keyed.Call) Version {
 	return v
 }
 
-// Header returns the internal header with which a scanned row keeps its version.
+// Header returns the internal header with which a row keeps its version when a backfill sends it
+// again.
 func (v Version) Header(b *record.Batch) record.Header {
 	value := append(b.Alloc(len(record.InternalPrefix) + versionBytes)[:0], record.InternalPrefix...)
 	return record.Header{Key: versionHeader, Value: append(value, v[:]...)}

@@ -6,8 +6,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Before a backfill, the restore marks the stored rows that the scan must send to the new readers,
-// and lists their keys. backfill.go has the scan itself.
+// If an edit adds readers to a table, a scan sends them its stored rows, which is called a
+// backfill. Before that, the restore marks the stored rows that the scan must send to the new
+// readers, and lists their keys. backfill.go has the scan itself.
 
 // Marking is how a restore prepares the state of the stage Rows for a backfill. Each one replaces
 // the marks of an unfinished backfill.

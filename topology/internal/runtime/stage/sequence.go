@@ -13,8 +13,8 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// NewSequence explains the purpose of the stage Sequence. The origin of a record breaks the tie
-// between equal due times.
+// NewSequence explains the purpose of the stage Sequence. Records are sorted by their due times. If
+// those are equal, their origins decide: the input records that they come from.
 
 // latestTable has the position of each key's last row, until the watermark has passed it. A position
 // is the due time as record.AppendTime writes it, the origin, and a big-endian uint64. That number

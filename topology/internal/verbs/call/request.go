@@ -8,8 +8,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/managed"
 )
 
-// This file builds a call from the first items of a lane's backlog. The items of one key form an
-// entry, which the service gets together with the key's state.
+// Each lane of an operator has a backlog of items, which are records and due timers, and one call
+// in flight. This file builds a call from the first items. The items of one key form an entry,
+// which the service gets together with the key's state.
 
 // entry is one key of a request, with either records or one timer.
 type entry struct {

@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
 
+// The verb merge combines several inputs into one table, as UNION ALL does. Rows of different
+// inputs may have equal keys, and the records of a stream have no identity at all. So a step after
+// each input gives its rows keys that begin with the input's tag.
+
 // Tagger is the step.Func for one input. It gives the verb new rows and tombstones with these keys:
 //
 //	[tag, key]                    a row of a table

@@ -8,14 +8,16 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
 
-// A new leader can move every row of its list, and a batch can do that many times. The handler for
-// packed lists therefore collects the changes of a batch first. If the sink needs only net changes,
-// it merges the updates of each result key before it emits them.
+// A row that takes first place in a top-N can move every other row of that list, and a batch can do
+// that many times. The keeper, which handles the lists that are stored as one entry, therefore
+// collects the changes of a batch first. If the sink needs only the last row of each key at a
+// checkpoint, it merges the updates of each result key before it emits them.
 
 // updateBytes is the memory of an update and of its share of openLists, without keys and values.
 const updateBytes = 64
 
-// update is a change of one slot of a list, which the keeper has yet to emit.
+// update is a change that the keeper has yet to emit. It concerns one slot of a list, which is the
+// number that ends the key of a result.
 type update struct {
 	// cause is nil once another update stands for this one.
 	cause *record.Record
