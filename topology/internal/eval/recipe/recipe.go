@@ -1,5 +1,6 @@
-// Package recipe lets a built-in verb state what one of its results is computed from, without quoting
-// the spelling of an expression.
+// Package recipe lets a built-in verb state what one of its results is computed from, without
+// quoting the spelling of an expression. After an edit, the compiler can thus tell whether a result
+// still means the same.
 package recipe
 
 import "github.com/weirstream/weir/topology/expression"

@@ -12,8 +12,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// cardinality implements approx_distinct. It has no slot. Up to maxHashes values, the tail is the
-// sorted list of the XXH64 hashes of their canonical JSON. Beyond that it is a sketch.
+// cardinality implements approx_distinct. Its accumulator has no part of fixed size, but only a
+// tail, whose length varies. Up to maxHashes values, that is the sorted list of the XXH64 hashes of
+// their canonical JSON. Beyond that it is a sketch.
 type cardinality struct {
 	buf, text []byte
 	hash      [hashSize]byte

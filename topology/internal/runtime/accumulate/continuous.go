@@ -11,10 +11,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// continuous implements percentile_cont. The slot has the number of values, and then the number of low
-// bits that each has lost (1 byte). The tail has a tally for each different value, in ascending order:
-// the value as a float (8 bytes) and its count (8 bytes). Since plan version 2, zeroed tallies may
-// follow. They are room for new values, so that a long entry seldom has to move.
+// continuous implements percentile_cont. The fixed part of its accumulator, the slot, has the
+// number of values, and then the number of low bits that each has lost (1 byte). The variable part,
+// the tail, has a tally for each different value, in ascending order: the value as a float (8
+// bytes) and its count (8 bytes). Since plan version 2, zeroed tallies may follow. They are room
+// for new values, so that a long entry seldom has to move.
 //
 // Values lose the fewest bits that leave maxTallies, which gives the same tail in any order.
 type continuous struct {

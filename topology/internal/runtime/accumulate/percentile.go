@@ -8,9 +8,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// percentile implements percentile as a DDSketch whose bins are changed in place. The slot has the
-// number of values, and the tail is a histogram by Bin. Beyond maxBins the lowest bins are combined,
-// which gives the same histogram in any order.
+// percentile implements percentile as a DDSketch whose bins are changed in place. The fixed part of
+// its accumulator, the slot, has the number of values. The variable part, the tail, is a histogram
+// by Bin. Beyond maxBins the lowest bins are combined, which gives the same histogram in any order.
 type percentile struct {
 	percent float64
 	buf     []byte

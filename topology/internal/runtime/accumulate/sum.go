@@ -11,8 +11,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// sum implements sum and avg of ints and floats. The slot has the number of values, the number of
-// floats among them, and the sum of the ints in 16 bytes. The tail is the exact sum of the floats.
+// sum implements sum and avg of ints and floats. The fixed part of its accumulator, the slot, has
+// the number of values, the number of floats among them, and the sum of the ints in 16 bytes. The
+// variable part, the tail, is the exact sum of the floats.
 type sum struct {
 	average     bool
 	total, term exact

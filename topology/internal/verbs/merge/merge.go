@@ -1,7 +1,7 @@
 // Package merge defines the verb merge, which makes one table of several tables and streams.
 //
-// The planner puts a Tagger after each input. The verb then numbers the rows of streams, and the
-// stage after it stores all rows.
+// The planner puts a Tagger after each input, which begins each key with the input's tag. The verb
+// then numbers the rows of streams, and the stage after it stores all rows.
 package merge
 
 import (
@@ -63,7 +63,8 @@ func compile(c *verb.Compiler) verb.Compiled {
 }
 
 // State describes the state. The table "origins" has the number of rows (uvarint) for each origin
-// in a stream. Several records have one origin downstream of flat_map or a join.
+// in a stream, which is the input record that a row comes from. Several records have one origin
+// downstream of flat_map or a join.
 type State struct {
 	Form int `json:"form"`
 	// Tags has the tag of each input.
