@@ -13,7 +13,7 @@ import (
 // plan.
 //
 // A call is a function with its arguments, such as sum(amount). A formula computes a field from
-// calls, such as sum(amount) / count(). Each of its calls has an accumulator of its own.
+// calls, such as sum(amount) / count(). Only its calls have accumulators.
 
 // Match returns, for each field, the index of the stored field whose accumulator it would continue,
 // or -1. Fields match by their call, and else by name. A new field that repeats the call of an
