@@ -110,8 +110,9 @@ func (r *Records) place(into *record.Record, delta, stamp int64) {
 	r.left--
 }
 
-// nextPlain is next for the usual record: it has a value and no headers, and each of its numbers
-// takes at most two bytes. For any other record it changes nothing and returns false.
+// nextPlain reads one record quickly if it is of the usual kind: it has a value and no headers, and
+// each of its numbers takes at most two bytes. For any other record it changes nothing and returns
+// false.
 func (r *Records) nextPlain(into *record.Record) bool {
 	data := r.data
 	if len(data) < 9 { // the attributes and four numbers
@@ -143,7 +144,7 @@ func (r *Records) nextPlain(into *record.Record) bool {
 // longVarint is the least unsigned number that needs three bytes.
 const longVarint = 1 << 14
 
-// shortVarint reads an unsigned number of one or two bytes, and returns the position behind it. For
+// shortVarint reads an unsigned number of one or two bytes, and returns the position after it. For
 // a longer number it returns longVarint or more.
 func shortVarint(data []byte, at int) (v, next int) {
 	v = int(data[at])

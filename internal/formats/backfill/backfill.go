@@ -72,14 +72,15 @@ type Scan struct {
 type Route struct {
 	// Step is the index of a step in the chain of the table.
 	Step int
-	// Next continues the route behind a stateless step. It is empty for the first step of a reader,
-	// whose results take their usual way.
+	// Next continues the route downstream of a stateless step. It is empty for the first step of a
+	// reader, whose results take their usual way.
 	Next []Route
 	// Repeats is true if the step has already applied on_error to these rows.
 	Repeats bool
 	// Tombstones is true if the step needs a deletion for each scanned key that has no row here.
 	Tombstones bool
-	// Within is Sink.Within. It names an earlier step of the route.
+	// Within names an earlier step of the route, which all rows that the topic has so far have
+	// passed. See Sink.Within.
 	Within string
 	Guard  Guard
 	// Sink is the name of the sink that the step belongs to, or "".

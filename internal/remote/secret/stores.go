@@ -39,7 +39,8 @@ func (s *Stores) OpenTruststore(path string, content []byte) ([]byte, error) {
 	return text, storeError(path, "truststore", err)
 }
 
-// OpenKeystore is OpenTruststore for a certificate chain and its key.
+// OpenKeystore converts a Java keystore to a certificate chain and its key in PEM. It returns any
+// other content as it is.
 func (s *Stores) OpenKeystore(path string, content []byte) ([]byte, error) {
 	if s == nil || !javastore.Is(content) {
 		return content, nil
@@ -61,7 +62,7 @@ func storeError(path, store string, err error) error {
 	return fmt.Errorf("%s: %w", path, err)
 }
 
-// newPEM is New for files that open converts to PEM before parse gets them.
+// newPEM returns a File whose contents open converts to PEM before parse gets them.
 func newPEM[T any](s Source, open func(string, []byte) ([]byte, error), parse func([][]byte) (T, error)) *File[T] {
 	return New(s, func(contents [][]byte) (none T, err error) {
 		pem := make([][]byte, len(contents))

@@ -9,6 +9,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/relation"
 )
 
+// A WATERMARK in a script does not by itself give its source event time, which has a cost. This
+// file decides which sources need it, and writes their section time in the pipeline file.
+
 // upstream appends r and all relations that it reads, except those that list has.
 func upstream(list []*relation.Relation, r *relation.Relation) []*relation.Relation {
 	if slices.Contains(list, r) {
@@ -65,7 +68,7 @@ func timedFor(all []*relation.Relation, measures func(*relation.Relation) bool) 
 	}
 	spreadTime(all, timed, func(*relation.Relation) bool { return true })
 
-	// The bounds of a join need event time only before it, so the steps behind it stay as they are.
+	// The bounds of a join need event time only upstream, so the steps downstream stay as they are.
 	for _, r := range all {
 		if isBoundedJoin(r) {
 			timed[r.Join.Left.Input], timed[r.Join.Right.Input] = true, true
@@ -149,7 +152,8 @@ func (l *lowering) chooseTimestamp(s section, r *relation.Relation) {
 	}
 }
 
-// inEventTime prepares the relations before a step for which a record can be late.
+// inEventTime prepares the relations upstream of a step for which a record can be late. Their
+// sources get a policy for late records.
 func (l *lowering) inEventTime(step *relation.Relation) {
 	for _, r := range upstream(nil, step) {
 		switch {

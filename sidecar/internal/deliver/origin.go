@@ -8,7 +8,8 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 )
 
-// tellOrigin passes the origin of the topic to a destination that wants it.
+// tellOrigin tells a destination which Kafka cluster the topic is in, if it wants to know. Clusters
+// can share an ID, so it also passes the ID of the ledger topic.
 func (r *reader) tellOrigin(ctx context.Context, cluster *kafka.Cluster) error {
 	aware, ok := r.to.(destination.OriginAware)
 	if !ok {

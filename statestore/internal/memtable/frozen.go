@@ -7,6 +7,11 @@ import (
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
 
+// At a barrier, the store freezes its tables: it ends the current generation of changes, and takes
+// a view that a background goroutine writes to the checkpoint. The view copies no entries. doc.go
+// explains why it needs no lock. The cold tier is the database on disk, to which entries are
+// flushed.
+
 // Scope says which entries a snapshot holds.
 type Scope uint8
 
@@ -36,7 +41,8 @@ type Frozen struct {
 	// dirtyLimit is a copy of the configured limit on unpersisted changes. Only the owner goroutine
 	// may read the original.
 	dirtyLimit int64
-	// liveBytes and tombstones are the results of the methods with those names.
+	// liveBytes estimates the entries in use, and tombstones bounds the deletions that are not
+	// flushed.
 	liveBytes, tombstones int
 }
 
@@ -104,10 +110,11 @@ func (f *Frozen) LiveBytes() int64 { return int64(f.liveBytes) }
 // Tombstones returns at most how many keys of the cold tier are deleted only in memory.
 func (f *Frozen) Tombstones() int64 { return int64(f.tombstones) }
 
-// Thresholds returns ExpiredBefore for all tables, by ID. The caller must not change the slice.
+// Thresholds returns, by table ID, the TTL stamp below which entries have expired. The caller must
+// not change the slice.
 func (f *Frozen) Thresholds() []int64 { return f.expired }
 
-// Scope returns the argument of Freeze.
+// Scope tells which entries the view holds.
 func (f *Frozen) Scope() Scope { return f.scope }
 
 // freeze captures the shard and starts a new dirty list. It reports whether the snapshot needs the

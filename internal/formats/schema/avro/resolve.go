@@ -2,6 +2,10 @@ package avro
 
 import "slices"
 
+// A record may have been written with another version of a schema than the job reads with. This
+// file has Avro's rules of schema resolution: which of the reader's types and fields corresponds to
+// one of the writer's. An alternative is a branch of a union, or the type itself if it is no union.
+
 // maxResolutionWork bounds the types, fields and branches that are looked at to compare two
 // schemas. Their product can be far larger than either.
 const maxResolutionWork = 1 << 22
@@ -29,7 +33,8 @@ func counterpart(writer, reader *node) (best *node) {
 	return best
 }
 
-// decodedAs is counterpart for a decoder, which also follows the aliases of the writer.
+// decodedAs returns the alternative of reader that reads writer, or nil. Unlike counterpart, it
+// also follows the aliases of the writer.
 func decodedAs(writer, reader *node) *node {
 	if found := counterpart(writer, reader); found != nil || len(writer.aliases) == 0 {
 		return found
@@ -85,8 +90,8 @@ func matchFields(writer, reader *node) (matched, missing []*field) {
 	return matched, missing
 }
 
-// decodedFields is matchFields for a decoder, which also follows the aliases of the writer. A
-// producer may rename a field after the reader has loaded its schema.
+// decodedFields pairs the fields of two records. Unlike matchFields, it also follows the aliases of
+// the writer. A producer may rename a field after the reader has loaded its schema.
 func decodedFields(writer, reader *node) (matched, missing []*field) {
 	matched, missing = matchFields(writer, reader)
 	open := make(map[string]*field, len(missing))

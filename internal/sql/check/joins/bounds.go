@@ -20,7 +20,8 @@ func mayBeBounded(j *relation.Join) bool {
 	return j.Type == syntax.Inner && !l.Updating && !r.Updating && l.Timed && r.Timed
 }
 
-// findBounds sets Until of both sides of a regular join, if the script allows that.
+// findBounds sets, for each side of a regular join, the last event time of the other side that a
+// row can match. It does so only if the script allows that.
 func findBounds(b *clause.Builder, j *relation.Join, on []*expr.Expr, where func() []*expr.Expr) {
 	if !b.Session.BoundedJoins || !mayBeBounded(j) {
 		return
@@ -66,7 +67,9 @@ func lastTime(b *bind.Binder, s *relation.Side, own, limit *expr.Expr) *expr.Exp
 	return expr.InMillis(limit)
 }
 
-// lastEpoch is lastTime for the integer from which a table computes its event time.
+// lastEpoch returns the greatest event time of a row of s for which own <= limit, or nil. own is
+// the integer column from which the table computes its event time, perhaps plus or minus a
+// constant.
 func lastEpoch(b *bind.Binder, s *relation.Side, own, limit *expr.Expr) *expr.Expr {
 	if own.Calls("+", "-") && len(own.Args) == 2 && own.Args[1].Constant() {
 		inverse := map[string]string{"+": "-", "-": "+"}[own.Name]

@@ -15,6 +15,10 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/run/worker"
 )
 
+// This file has what the coordinator needs from the cluster: the workers for an attempt, the
+// replication of its steps through Raft, and the decision to end an attempt so that the subtasks
+// can be divided anew.
+
 // Owner returns the ID of the cluster in the names of runs. All attempts with one owner are
 // numbered in sequence.
 func (c *Node) Owner() string {
@@ -159,7 +163,8 @@ func (c *Node) joinWait(workers int, joined []time.Time) time.Duration {
 	return time.Until(joinDeadline(joined, c.settings.JoinDelay))
 }
 
-// candidates is memberStatuses, and also marks excluded instances as unable to take part.
+// candidates returns the status of each connected instance. One on the blocklist counts as unable
+// to take part.
 func (c *Node) candidates(all []*remote, workers []worker.Worker) []memberStatus {
 	here := memberStatuses(all, workers)
 	for i, m := range all {

@@ -24,7 +24,8 @@ var errStopping = errors.New("shutdown was requested before the attempt began")
 // processed are committed.
 func (c *Node) stopsSettled() bool { return c.opts.Shutdown.Requested() && c.opts.Host.Settled() }
 
-// gather is registry.gather, except that it returns errStopping if stopsSettled becomes true.
+// gather waits for the instances that take part in the next attempt. It gives up with errStopping
+// once a shutdown is requested and all records that this instance has processed are committed.
 func (c *Node) gather(ctx context.Context, wait time.Duration, enough func([]*remote) bool) ([]*remote, error) {
 	all, err := c.registry.gather(ctx, wait, func(here []*remote) bool { return c.stopsSettled() || enough(here) })
 	if err == nil && c.stopsSettled() {
@@ -33,9 +34,10 @@ func (c *Node) gather(ctx context.Context, wait time.Duration, enough func([]*re
 	return all, err
 }
 
-// gatherWorkers is gather for an attempt. It also waits for a majority that stays, and for the
-// instances' first reports on their services. If that majority is gone, this instance loses its
-// leadership meanwhile. The wait is bounded because a voter need not be connected.
+// gatherWorkers waits until enough accepts the connected instances, and returns them. It also waits
+// for a majority that stays, and for the instances' first reports on their services. If that
+// majority is gone, this instance loses its leadership meanwhile. The wait is bounded because a
+// voter need not be connected.
 func (c *Node) gatherWorkers(ctx context.Context, wait time.Duration, enough func([]*remote) bool) ([]*remote, error) {
 	c.needsMajority.Store(true)
 	canBegin := func(here []*remote) bool {

@@ -6,6 +6,10 @@ import (
 	"time"
 )
 
+// A subtask that moves to another instance must download its state there, and the job stands still
+// meanwhile. So a planned move, for a join or a stop, waits until the receiving instances have
+// preloaded the files. A standby is a copy that an instance keeps in case a worker is lost.
+
 // movePlanner decides which subtasks each instance preloads, and when a planned move may happen. It
 // serves one coordinator's term, and does no I/O.
 //
@@ -24,7 +28,8 @@ type movePlanner struct {
 	released string
 	// admitted are the instances of a move that waits no longer.
 	admitted []string
-	// standbys is the result of standbysOf.standbys, which is too costly to repeat at each commit.
+	// standbys has the subtasks of which each instance should keep a copy, as computed for the view
+	// standbysOf. That is too costly to repeat at each commit.
 	standbys   map[string][]int
 	standbysOf moveView
 }
@@ -92,8 +97,8 @@ func (p *movePlanner) due(c moveView, gains map[string][]int, now time.Time) boo
 	return now.Sub(p.since) >= p.Timeout || c.lacking(gains, func(in moveCandidate) []int { return in.Ready }) == 0
 }
 
-// preloads returns movePlan.Preload. No new standby begins during a move. Complete copies stay until
-// the move is over and their successors are complete.
+// preloads returns the subtasks whose files each instance should keep. No new standby begins during
+// a move. Complete copies stay until the move is over and their successors are complete.
 func (p *movePlanner) preloads(c moveView, gains map[string][]int) map[string][]int {
 	wanted := gains
 	if p.Standbys && len(gains) == 0 {

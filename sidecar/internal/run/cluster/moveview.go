@@ -8,6 +8,9 @@ import (
 	"github.com/weirstream/weir/sidecar/control"
 )
 
+// This file has the facts from which the movePlanner decides: who runs each subtask, who could, and
+// which state files each instance has. From them it derives which subtasks an instance would gain.
+
 // moveCandidate is an instance that is connected to the coordinator, or the coordinator itself.
 type moveCandidate struct {
 	ID string
@@ -22,11 +25,11 @@ type moveView struct {
 	Instances []moveCandidate
 	// Owners has the instance that runs each subtask, or ran it last.
 	Owners []string
-	// Brokers is assign.Input.Brokers.
+	// Brokers has, for each subtask, the brokers that lead its output partitions.
 	Brokers [][]string
 }
 
-// Holdings returns assign.Input.Holdings.
+// Holdings returns the state files that each instance has, by its ID.
 func (c moveView) Holdings() map[string]assign.Holding {
 	holdings := map[string]assign.Holding{}
 	for _, in := range c.Instances {

@@ -111,7 +111,8 @@ func (c *Node) takesOver(m *remote, all []*remote) bool {
 	return m.other && revision.Choose(c.surveyAssuming(all, passes)).Revision == m.revision
 }
 
-// surveyAssuming is survey, in which the instances that passes selects are fit and reach their services.
+// surveyAssuming describes the cluster for revision.Choose. It assumes that the instances which
+// passes selects could run the job and reach their services.
 func (c *Node) surveyAssuming(all []*remote, passes func(*remote) bool) revision.Cluster {
 	raft, own := c.raft.Status(), c.port.Instance()
 	view := revision.Cluster{Record: revision.Stored(raft.State), Leader: own}
@@ -168,7 +169,8 @@ func (c *Node) Outvoted() bool {
 	return outvoted
 }
 
-// transfer is TransferIfOutvoted for a given view.
+// transfer returns a *raftcoord.HandOverError if, according to view, the next attempt belongs to
+// another revision. It first nominates an instance of that revision.
 func (c *Node) transfer(ctx context.Context, view revision.Cluster) error {
 	next, outvoted := c.outvoted(view)
 	if !outvoted {

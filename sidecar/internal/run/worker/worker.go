@@ -24,7 +24,8 @@ type Worker interface {
 	Resume()
 	Trigger(b record.Barrier)
 	Committed(n record.CheckpointID)
-	// Flush is control.Flush. It does not block.
+	// Flush says that a bounded run has read its input. Unless n is 0, that checkpoint has the last
+	// results. It does not block.
 	Flush(n record.CheckpointID)
 	// Run returns when ctx ends or a subtask fails. It is called after Deploy.
 	Run(ctx context.Context) error
@@ -41,7 +42,8 @@ type Team struct {
 	Members []control.Member
 	// CoordinatorExcluded is true if the first worker gets no subtasks.
 	CoordinatorExcluded bool
-	// Holdings and Brokers are those of assign.Input.
+	// Holdings has the state files on each instance, and Brokers the leaders of each subtask's
+	// output partitions. The assignment of subtasks goes by both.
 	Holdings map[string]assign.Holding
 	Brokers  [][]string
 	Attempt  record.Attempt

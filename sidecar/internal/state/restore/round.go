@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/repair"
 )
 
+// weir rebuild can replay the history in its own process while the job runs on; see package ahead.
+// It does so in rounds, each of which catches up with the job's latest checkpoint. This file finds
+// the starting point of a round, with those phases of a restore that fence nobody.
+
 // Round is an attempt that replays beside the job, up to one of the job's checkpoints.
 type Round struct {
 	Request *checkpoint.Rebuild
@@ -55,7 +59,7 @@ func ResolveRound(
 	if p.at, err = round.restoreBase(ctx, p.loader(), plan); err != nil {
 		return nil, err
 	}
-	err = runPhases(ctx, p.chooseFeatures, p.forwardWaiting, p.startNewSources, p.placeCutoffs, p.placeCut)
+	err = runPhases(ctx, p.chooseFeatures, p.forwardWaiting, p.startNewSources, p.findIncompleteWindows, p.findReplayEnd)
 	if err != nil {
 		return nil, err
 	}

@@ -14,6 +14,9 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// This file adds the job's output topics to the list of things to remove, together with the offsets
+// that a database stores for them. A topic stays unless it is clearly the job's alone.
+
 const keptOutput = "--outputs removes it"
 
 // addOutputs adds the topics of sinks and dead letters, and what depends on their offsets.
@@ -82,7 +85,7 @@ func (p *Plan) addOutput(ctx context.Context, name string) (stays bool, _ error)
 	return stays, err
 }
 
-// whyKept returns Item.Kept of an output topic.
+// whyKept returns the reason why an output topic must stay, or "" if it can be removed.
 func (p *Plan) whyKept(ctx context.Context, topic *kafka.Topic) (string, error) {
 	_, named := p.settings.Graph.Topics()
 	isSame := func(t checkpoint.Topic) bool {

@@ -12,6 +12,9 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// A position is the stored offset of one partition, with the name of its source. This file matches
+// the positions of a checkpoint with the sources of a pipeline that may have been edited.
+
 // Node returns the source of g to which a name in a plan or a position belongs, or nil.
 func Node(g *topology.Graph, name string) *topology.SourceNode {
 	name = subscription.SourceOf(name)
@@ -90,7 +93,8 @@ func checkNames(s *settings.Settings, planned []topology.Source, positions []rec
 	return consumer.Renamed(ForConsumer(s, planned, positions), positions)
 }
 
-// CheckStoredNames is CheckNames without brokers. It assumes that the topics of the positions exist.
+// CheckStoredNames makes the checks of CheckNames without asking the brokers. It assumes that the
+// topics of the positions exist.
 func CheckStoredNames(s *settings.Settings, positions []record.Position) error {
 	plan, err := StoredPlan(s, positions, 1)
 	if err != nil {

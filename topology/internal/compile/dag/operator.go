@@ -30,14 +30,14 @@ type Timed = verb.Timed
 // an aggregate that keeps long strings.
 type Parted interface {
 	Operator
-	// ProcessPart is Process, but stops once the results reach about the given number of bytes.
+	// ProcessPart processes records only until the results reach about the given number of bytes.
 	// rest holds the unprocessed records, which must be processed before any others. Later changes
 	// to b.Records do not affect rest.
 	ProcessPart(b *record.Batch, bytes int) (rest []record.Record, err error)
 }
 
-// Gated is an Operator behind a source that may have to wait before it can process a batch, as a
-// decoder waits for a schema from the registry.
+// Gated is an Operator that follows a source and that may have to wait before it can process a
+// batch, as a decoder waits for a schema from the registry.
 type Gated interface {
 	Operator
 	// Ready reports whether Process can take the records. It never blocks. After false, the operator
@@ -70,7 +70,7 @@ type OperatorContext struct {
 	// the record is dropped, or goes to the dead-letter topic in the same transaction. An error
 	// ends the attempt, which is the current run of the job.
 	Reject func(r *record.Record, cause error) error
-	// SourceName and TopicName give the names behind record.Record.Source.
+	// SourceName and TopicName give the names for a value of record.Record.Source.
 	SourceName func(source int32) string
 	TopicName  func(source int32) string
 	// Sources are the names of all sources.
@@ -88,13 +88,15 @@ type OperatorContext struct {
 	DeadLetters func(source int32) bool
 	// Stops reports whether the error of a record of a source stops the job.
 	Stops func(source int32) bool
-	// Retrier, Wake, NoRetries, Tracer and Notices are those of verb.Context.
+	// These go to the verb; verb.Context describes each. They let it repeat requests, wake the
+	// subtask, trace its calls and count what it drops.
 	Retrier   verb.Retrier
 	Wake      func()
 	NoRetries bool
 	Tracer    *tracing.Tracer
 	Notices   *notice.Counters
-	// KeyRetries and Failing are those of verb.Context.
+	// KeyRetries reports the keys that wait for a retry. Failing holds the errors of a table's rows
+	// until the checkpoint. Both may be nil.
 	KeyRetries *keyretry.Monitor
 	Failing    *failing.Rows
 	// Aligned promises that no barrier of the attempt overtakes records.

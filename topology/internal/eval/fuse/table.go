@@ -6,6 +6,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A change of a table has an old and a new row, and a map must compute both. This file fuses
+// consecutive maps over a table, so that each change is opened and encoded only once.
+
 // tableStep is the operator of a step that handles both rows of each change of a table.
 type tableStep interface {
 	// RowOperator returns the operator for one row, or nil if the step does more than apply it.
@@ -29,11 +32,12 @@ type TableRun struct {
 	paused int
 	// current is the record of a change with one of its rows.
 	current record.Record
-	// rowFunc is mapRow, bound once.
+	// rowFunc holds the method value mapRow, so that it is allocated only once.
 	rowFunc func(row []byte) []byte
 }
 
-// StartTable is Start for a step over a table.
+// StartTable returns a run whose first step is op, a map over a table. It returns nil if op cannot
+// be fused.
 func StartTable(op verb.Operator) *TableRun {
 	table, _ := op.(tableStep)
 	r := &TableRun{Run: new(Run), table: table}
@@ -44,7 +48,8 @@ func StartTable(op verb.Operator) *TableRun {
 	return r
 }
 
-// Add is Run.Add.
+// Add makes op the next step, and reports whether it could. Only a map over a table's rows
+// qualifies.
 func (r *TableRun) Add(op verb.Operator) bool {
 	table, ok := op.(tableStep)
 	if !ok {
@@ -59,7 +64,8 @@ func (r *TableRun) Add(op verb.Operator) bool {
 // Encode reports false, because a sink does not encode changes.
 func (*TableRun) Encode(verb.Operator, func(*record.Record) bool) bool { return false }
 
-// Begin is Run.Begin.
+// Begin starts a batch. If too few changes of the previous one took the fused path, it pauses that
+// path for some batches.
 func (r *TableRun) Begin(b *record.Batch, encode bool) {
 	r.paused = max(r.paused-1, 0)
 	if 4*r.fused < 3*r.kept {
@@ -68,7 +74,7 @@ func (r *TableRun) Begin(b *record.Batch, encode bool) {
 	r.Run.Begin(b, encode)
 }
 
-// Step is Run.Step.
+// Step completes step n, and returns the number of its results.
 func (r *TableRun) Step(n int) (results int, err error) {
 	if r.paused > 0 {
 		err = r.operators[n].Process(r.batch)

@@ -36,7 +36,8 @@ type UnnestRun struct {
 // errUnusual ends a loop over elements. It never leaves the package.
 var errUnusual = errors.New("an element needs the general path")
 
-// StartUnnest is Start for the flat_map of an UNNEST.
+// StartUnnest returns a run whose first step is op, the flat_map of an UNNEST. It returns nil if op
+// cannot be fused.
 func StartUnnest(op verb.Operator) *UnnestRun {
 	sets, _ := op.(*Sets)
 	if sets != nil {
@@ -85,7 +86,8 @@ func (r *UnnestRun) compileParent(u *typed.Unnest) bool {
 	return r.collection != nil
 }
 
-// Add is Run.Add. The run of Sets ends with the key change. It does not prune, because few rows are left.
+// Add makes op the next step, and reports whether it could. The run of Sets ends with the key
+// change. It does not prune, because few rows are left.
 func (r *UnnestRun) Add(op verb.Operator) bool {
 	if r.sets == nil {
 		return r.Run.Add(op)
@@ -135,7 +137,7 @@ func (u soleUnnest) Process(b *record.Batch) error {
 	return err
 }
 
-// Step is Run.Step.
+// Step completes step n, and returns the number of its results.
 func (r *UnnestRun) Step(n int) (results int, err error) {
 	if n == 0 {
 		return r.results(0), nil
@@ -150,7 +152,8 @@ func (r *UnnestRun) markUnusual(end int) {
 	}
 }
 
-// expand is the shortcut of step.FlatMap.With.
+// expand appends the results of one record to out. If ok is false, the flat_map handles the record
+// itself.
 func (r *UnnestRun) expand(in *record.Record, out []record.Record) (_ []record.Record, written int, ok bool) {
 	r.markUnusual(len(out))
 	if in.Value == nil || !r.parent.Run() {

@@ -10,6 +10,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// This file compiles the access to the parts of a JSON value, such as order.customer or items[0].
+// The instructions read the text in place, and build no map and no list.
+
 // errUnusual ends a walk over JSON text. It never leaves the package.
 var errUnusual = errors.New("no instruction handles this value")
 
@@ -29,7 +32,7 @@ func (r *Register) Decode(document []byte, at lazyjson.Span, t row.Type) (ok boo
 	return r.decodeText(raw, t)
 }
 
-// decodeText is Decode for valid JSON of any form. No text is null.
+// decodeText sets r to valid JSON of any form, as a value of type t. No text is null.
 func (r *Register) decodeText(raw []byte, t row.Type) bool {
 	var err error
 	r.JSON = nil

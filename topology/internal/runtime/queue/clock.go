@@ -2,13 +2,18 @@ package queue
 
 import "github.com/weirstream/weir/record"
 
+// Timers that remove old state go by times that the records have shown, such as an estimate of the
+// watermark. Those times must outlast a restart, and move with their key group. The queue stores
+// them beside its items, and does not interpret them.
+
 // Clock has the times of a key group that its timers depend on.
 // They are 0 until they are set.
 type Clock struct {
 	// Estimate is the estimated watermark.
 	Estimate int64
-	// Renewed is the latest time at which a record far behind the estimate has counted. With event
-	// time, it is the latest time at which a record was queued behind an earlier offset.
+	// Renewed is the latest time at which a record has counted although its own time was far behind
+	// the estimate. With event time, it is the latest time at which a record was queued behind an
+	// earlier offset.
 	Renewed int64
 	// Skew is how far apart the clocks of the sources were. Only plan version 1 has set it.
 	Skew int64

@@ -13,6 +13,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// NewSequence explains the purpose of the stage Sequence. Records are sorted by their due times. If
+// those are equal, their origins decide: the input records that they come from.
+
 // latestTable has the position of each key's last row, until the watermark has passed it. A position
 // is the due time as record.AppendTime writes it, the origin, and a big-endian uint64. That number
 // counts the later rows that share the time and the origin.
@@ -41,7 +44,7 @@ type sequence struct {
 //
 // With order: arrival, an aggregate may count a record of 10:00 after one of 10:05. An operator
 // downstream sorts by time, and would take the row of 10:05 for the newer one. The stage therefore
-// moves a row behind the previous row of its key, which raises its event time if necessary.
+// moves a row after the previous row of its key, which raises its event time if necessary.
 func NewSequence(ctx *verb.Context) (verb.Operator, error) {
 	table, err := ctx.Table(latestTable)
 	if err != nil {

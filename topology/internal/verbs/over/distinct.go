@@ -12,6 +12,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// To count the different values in a sliding frame, the verb must know when the last copy of a
+// value leaves. This file stores a count for each value, and changes the result only when such a
+// count starts or reaches zero. Distinct sums and variances work in the same way.
+//
+// An item is a value in the stored list of the frame; see list.go.
+
 // countsLevel begins the suffix of the key under which a value has its number of items.
 const countsLevel = 0xff
 
@@ -23,11 +29,12 @@ type distinct struct {
 	slides   bool
 	spelling *accumulate.Arguments
 	id       []byte
-	// total is set for a sum or a variance. It owns the value, and a payload is a result of appendValue.
+	// total is set for a sum or a variance. The stored result is then its accumulator, and each
+	// item holds the whole argument.
 	total *running
 }
 
-// identify sets id.
+// identify sets d.id to the bytes that stand for v.
 func (d *distinct) identify(v row.Value) (err error) {
 	if d.total != nil {
 		d.id = appendValue(d.id[:0], v)

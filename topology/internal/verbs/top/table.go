@@ -16,6 +16,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Over a table, a row of the top can be updated or deleted, and a worse row then moves up. So the
+// operator stores all rows of each key in a tree, ordered by rank, with a count for equal rows.
+// After a change that reaches the best rows, it reads them again and emits the difference.
+
 // retracting is the handler for a table. It keeps every row that may move up when a better one is
 // taken back.
 type retracting struct {
@@ -26,12 +30,14 @@ type retracting struct {
 	key, text []byte
 	// rankSize is the length of the rank with which key begins.
 	rankSize int
-	// first is the least key that the current change has touched, apart from those beyond limit.
+	// first is the best rank that the current change has touched, as a key of the tree. Rows that
+	// are known to lie below the list do not count.
 	first   []byte
 	counter counter
 	// storing is the scratch memory of storeDeferred.
 	storing treeChanges
-	// limit is the entry of the current list in limits.
+	// limit caches where the current list ends, so that a change below it needs no scan. It is an
+	// entry of limits.
 	limit  *limit
 	limits *limits
 	// calls counts the uses of limits. deferredBytes is at least the size of their deferred changes.
@@ -205,8 +211,8 @@ func (h *retracting) read(r *record.Record, value []byte) error {
 	return h.identify()
 }
 
-// readChanged reads a row that is about to be counted. A typed row needs no JSON yet if its rank
-// shows that the change will be deferred.
+// readChanged reads a row that is about to be counted. If its rank shows that the change will only
+// wait in memory (deferred.go), a typed row is not converted to JSON yet.
 func (h *retracting) readChanged(r *record.Record, value []byte) error {
 	if err := h.readRank(r, value); err != nil {
 		return err

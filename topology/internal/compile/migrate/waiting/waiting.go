@@ -72,7 +72,7 @@ func keepOnlyRecords(t *decision.Transition, w *action.WaitingRecords, reason st
 
 // convertQueues plans for each stored step what becomes of the input records that may wait in it.
 func (r *planner) convertQueues() {
-	affected := func(t decision.Transition) bool { return r.queuesBacklog(t.From) || r.heirOf(&t) != nil }
+	affected := func(t decision.Transition) bool { return r.queuesBacklog(t.From) || r.queueReceiver(&t) != nil }
 	if slices.ContainsFunc(r.list, affected) {
 		r.findBypassed()
 	}
@@ -80,8 +80,8 @@ func (r *planner) convertQueues() {
 	for i := range r.list {
 		switch t := &r.list[i]; {
 		// The edit removes a stage Order; see removed_queues.go.
-		case r.heirOf(t) != nil:
-			r.handOver(t, r.heirOf(t))
+		case r.queueReceiver(t) != nil:
+			r.handOver(t, r.queueReceiver(t))
 		// A stage Order passes live records on at once, but may hold a backlog; see arrival.go.
 		case r.isAffectedStage(t):
 			r.planOrderStage(t)
@@ -115,8 +115,8 @@ func (r *planner) findBypassed() {
 		if owner := stepname.Owner(t.From); r.queuesBacklog(t.From) && wiring.current[owner] != "" {
 			wiring.waiting[owner] = ordering.Always
 		}
-		if heir := r.heirOf(&t); heir != nil {
-			wiring.waiting[heir.From] = ordering.Always
+		if receiver := r.queueReceiver(&t); receiver != nil {
+			wiring.waiting[receiver.From] = ordering.Always
 		}
 	}
 
@@ -190,8 +190,8 @@ func (r *planner) planRecords(from, to *decision.Transition) *action.WaitingReco
 	// The edit removes the TTL for which the records wait, and the new step would not release them.
 	case isBacklog && !drains && r.pairOf(to).EndsTTL():
 		w.Obstacle = action.LacksTTL
-	// Such an aggregate does not hold the watermark back for its queue, so a window behind it could
-	// close before it has their results.
+	// Such an aggregate does not hold the watermark back for its queue, so a window downstream
+	// could close before it has their results.
 	case drains && o.Out.Timed && r.hasOrderedReader(o.Name):
 		w.Obstacle = "the watermark could overtake their results"
 	}
@@ -225,7 +225,7 @@ func (r *planner) matchColumns(
 	}
 }
 
-// usesTimes reports whether the times of its records matter to o, or to a TTL behind it.
+// usesTimes reports whether the times of its records matter to o, or to a TTL downstream.
 // Demand.Sorted is true if an operator downstream may sort a backlog for its TTL.
 func (r *planner) usesTimes(o *dag.OperatorNode) bool {
 	return r.graph.TTLOf(o) > 0 || o.Demand.Sorted || o.In.Timed
