@@ -44,6 +44,8 @@ type Remedy struct {
 	// Topics are those outputs. Also is the value of --also.
 	Topics []string `json:"topics"`
 	Also   []string `json:"also,omitempty"`
+	// Appended are those of Topics that have no key to overwrite. Only their later results are corrected.
+	Appended []string `json:"appended,omitempty"`
 	// BeforeEdit is false if the savepoint has the running query, so that earlier wrong results stay.
 	BeforeEdit bool `json:"before_edit"`
 	// Horizon is the latest horizon of the topics, or zero.
@@ -144,6 +146,7 @@ func (r *Rebuild) try(ctx context.Context, last *checkpoint.Manifest, remedy Rem
 	if losesAnywhere(remedy.Consents) || from == nil && slices.ContainsFunc(remedy.Consents, losesData) {
 		return nil
 	}
+	remedy.Appended = slices.DeleteFunc(corrected, func(t string) bool { return !slices.Contains(trial.Appends, t) })
 	for _, d := range trial.Decisions {
 		if slices.Contains(remedy.Topics, d.Topic) && d.Horizon.After(remedy.Horizon) {
 			remedy.Horizon = d.Horizon

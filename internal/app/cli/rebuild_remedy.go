@@ -59,6 +59,9 @@ func (r *rollCommand) describeRemedy(remedy *upgrade.Remedy) string {
 	}
 
 	text := effectOf(remedy)
+	if len(remedy.Appended) > 0 {
+		text += ", except for the records that are already appended to " + strings.Join(remedy.Appended, " and ")
+	}
 	if len(remedy.Consents) > 0 {
 		text += ", and then asks for consent to " + strings.Join(remedy.Consents, " and ")
 	}

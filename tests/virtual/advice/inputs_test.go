@@ -7,16 +7,44 @@ import (
 	"github.com/weirstream/weir/tests/kafkatest"
 )
 
+// addWindow adds a query that appends the number of orders in each minute to a topic.
+func (u *user) addWindow() {
+	u.kafka.CreateExactTopic("minutes", 1)
+	u.edit("amount INT)", "amount INT, ts TIMESTAMP(3) METADATA FROM 'timestamp', WATERMARK FOR ts AS ts)")
+	u.edit(query, query+`
+CREATE TABLE minutes WITH ('connector' = 'kafka', 'topic' = 'minutes', 'format' = 'json') AS
+SELECT window_start, COUNT(*) AS n FROM TUMBLE(orders, ts, INTERVAL '1' MINUTE) GROUP BY window_start, window_end;`)
+}
+
+func TestARemedyDoesNotPromiseToCorrectAppendedRecords(t *testing.T) {
+	asUser(t, func(u *user) {
+		const all, some = "FROM orders GROUP", "FROM orders WHERE amount > 5 GROUP"
+		u.addWindow()
+		u.begin()
+		u.trim()
+		u.edit(all, some)
+		u.edit("MINUTE) GROUP", "MINUTE) WHERE amount > 5 GROUP")
+		u.restart()
+		u.order("ann", 1)
+		u.order("bob", 30)
+		u.awaitRows("totals", map[string]int{"ann": 10, "bob": 50})
+
+		u.edit(some, all)
+		u.edit("MINUTE) WHERE amount > 5 GROUP", "MINUTE) GROUP")
+		refusal := u.refused("weir rebuild job.sql")
+		u.repair(refusal.find(`except for the records that are already appended to minutes: (.*)`))
+		u.finishHealthy()
+	})
+}
+
 // The window makes a rebuild wait for tables that are loading. The new topic is shorter than the
 // old one was at the first start.
 func TestARecreatedTableTopic(t *testing.T) {
 	follow(t, "A deleted row is still in the results", func(u *user, entry text) {
-		u.edit("amount INT)", "amount INT, ts TIMESTAMP(3) METADATA FROM 'timestamp', WATERMARK FOR ts AS ts)")
+		u.addWindow()
 		u.edit(query, `CREATE TABLE customers (id INT PRIMARY KEY NOT ENFORCED, name STRING, credit INT)
   WITH ('topic' = 'customers', 'connector' = 'kafka', 'format' = 'debezium-json');
-INSERT INTO totals SELECT name, SUM(credit) FROM customers GROUP BY name;
-CREATE TABLE minutes WITH ('connector' = 'kafka', 'topic' = 'minutes', 'format' = 'json') AS
-SELECT window_start, COUNT(*) AS n FROM TUMBLE(orders, ts, INTERVAL '1' MINUTE) GROUP BY window_start, window_end;`)
+INSERT INTO totals SELECT name, SUM(credit) FROM customers GROUP BY name;`)
 		snapshot := func(ids ...int) {
 			u.kafka.CreateExactTopic("customers", 1, "cleanup.policy=compact")
 			for _, id := range ids {
@@ -26,7 +54,6 @@ SELECT window_start, COUNT(*) AS n FROM TUMBLE(orders, ts, INTERVAL '1' MINUTE) 
 				})
 			}
 		}
-		u.kafka.CreateExactTopic("minutes", 1)
 		u.order("ann", 1)
 		snapshot(6, 7, 8, 6, 7, 8)
 		u.job = u.start(runJob)
