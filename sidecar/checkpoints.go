@@ -53,6 +53,7 @@ func newCheckpoints(a *attempt) *checkpoints {
 	c := &checkpoints{attempt: a, unread: a.UnreadPositions(), latest: make(chan record.CheckpointID, 1), cancel: cancel}
 	c.plans.Seeks = a.Seeks.Text()
 	c.journal = statestore.NewJournal(a.Base.Checkpoint+1, c.putJournalFile)
+	c.journal.FreeRequests = a.settings.Checkpoint.Store.S3 == nil
 	c.done.Go(func() { c.collect(ctx) })
 	return c
 }

@@ -44,7 +44,7 @@ func newBackend(o Options, config lsm.Config, cache *memtable.Cache) backend {
 			Window: o.Pace.window,
 			Config: config, Prefix: prefix, DeltaBytes: o.DeltaBytes, BackgroundFlushBytes: o.backgroundFlush,
 			Ahead: o.Ahead, AlwaysBase: o.bases, TailBytes: o.TailBytes, Compression: o.Compression,
-			FreeRequests: o.FreeRequests, AlwaysReclaim: o.alwaysReclaim,
+			FreeRequests: o.FreeRequests, Volume: o.Volume, AlwaysReclaim: o.alwaysReclaim,
 		}, cache)
 	}
 }

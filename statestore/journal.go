@@ -2,6 +2,7 @@ package statestore
 
 import (
 	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/statestore/internal/chain"
 	"github.com/weirstream/weir/statestore/internal/journal"
 	"github.com/weirstream/weir/statestore/internal/layout"
 )
@@ -16,6 +17,9 @@ type Journal = journal.Journal
 func NewJournal(first record.CheckpointID, put journal.PutFunc) *Journal {
 	return journal.New(first, put)
 }
+
+// Volume adds up the changes of several stores in each checkpoint; see Options.Volume.
+type Volume = chain.Volume
 
 // FileBytes returns the size of the files of a handle. A journal file counts with the handle's part.
 func FileBytes(h record.StateHandle) int64 { return layout.FileBytes(h) }

@@ -74,6 +74,37 @@ func TestASmallCheckpointWritesAtMostOneFile(t *testing.T) {
 	}
 }
 
+func TestTheJournalWritesLessWhereRequestsAreFree(t *testing.T) {
+	const checkpoints, size = 200, 5 << 10
+	o := onDisk(t)
+	o.CacheBytes, o.TailBytes = 64<<20, 2*checkpoints*size
+	s := open(t, o, new(storetest.Files))
+	defer s.close(t)
+
+	written := map[bool]int{}
+	var journals []*statestore.Journal
+	for _, free := range []bool{false, true} {
+		j := statestore.NewJournal(1, func(_ context.Context, name string, content []byte) (record.Blob, error) {
+			written[free] += len(content)
+			return record.Blob{Name: name, Size: int64(len(content))}, nil
+		})
+		j.FreeRequests = free
+		journals = append(journals, j)
+	}
+	for n := range checkpoints {
+		s.put(t, fmt.Sprint(n), burstValue(n, size))
+		reported := []record.StateHandle{s.persisted(t)}
+		for _, j := range journals {
+			if _, err := j.Append(t.Context(), record.CheckpointID(n+1), reported); err != nil || len(j.Files()) > 8 {
+				t.Fatalf("checkpoint %d has %d journal files: %v", n+1, len(j.Files()), err)
+			}
+		}
+	}
+	if 4*written[true] > 3*written[false] {
+		t.Errorf("the journal writes %d bytes with free requests, and %d without", written[true], written[false])
+	}
+}
+
 func TestAFullTailBecomesADelta(t *testing.T) {
 	const keys = 400
 	c := newCrew(t)

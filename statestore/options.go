@@ -57,6 +57,9 @@ type Options struct {
 	// FreeRequests tells that an upload costs only its bytes. The Journal saves requests by writing
 	// changes several times, so it then gets only the smallest ones.
 	FreeRequests bool
+	// Volume, if not nil, tells that a free upload still costs fsyncs. While the stores that share it
+	// have few changes, the Journal then gets the same ones as without FreeRequests.
+	Volume *Volume
 	// Compression, if not nil, compresses the deltas. No release before plan version 2 can read them.
 	Compression *Compression
 	// Groups is the number of key groups of the job.

@@ -145,6 +145,28 @@ func TestMediumChangesGoIntoTheJournalOnlyToSaveRequests(t *testing.T) {
 	}
 }
 
+func TestMediumChangesOfAQuietProcessGoIntoTheJournal(t *testing.T) {
+	volume := new(statestore.Volume)
+	o, busy := onDisk(t), onDisk(t)
+	o.CacheBytes, o.TailBytes, o.FreeRequests, o.Volume = 64<<20, 256<<10, true, volume
+	busy.CacheBytes, busy.Volume = 64<<20, volume
+	s, other := open(t, o, new(storetest.Files)), open(t, busy, new(storetest.Files))
+	defer s.close(t)
+	defer other.close(t)
+
+	for n, c := range []struct {
+		ofOther   int
+		journaled bool
+	}{{1 << 10, true}, {300 << 10, false}, {1 << 10, false}, {1 << 10, true}} {
+		other.put(t, fmt.Sprint(n), burstValue(n, c.ofOther))
+		other.persisted(t)
+		s.put(t, "key", burstValue(n, 8<<10))
+		if journaled := len(s.persisted(t).Inline) > 0; journaled != c.journaled {
+			t.Errorf("checkpoint %d: the changes are journaled: %v", n+1, journaled)
+		}
+	}
+}
+
 func TestALargeDeltaIsGoneBeforeAMerge(t *testing.T) {
 	o := onDisk(t)
 	o.CacheBytes = 64 << 20

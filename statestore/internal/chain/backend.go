@@ -28,8 +28,10 @@ type Config struct {
 	DeltaBytes int64
 	// TailBytes limits the tail. With 0, all changes go into files.
 	TailBytes int
-	// FreeRequests keeps changes above tinyDelta out of the tail.
+	// FreeRequests keeps changes above tinyDelta out of the tail, unless Volume is not nil and
+	// shows that the process is quiet.
 	FreeRequests bool
+	Volume       *Volume
 	// Compression, if not nil, selects the compressed format for deltas.
 	Compression *snapfile.Allowance
 	// BackgroundFlushBytes is the size from which a flush may run in the background; 0 means never.
@@ -151,6 +153,7 @@ func (b *Backend) Freeze(n record.CheckpointID) (*memtable.Frozen, PersistFunc) 
 		b.flushing.Store(true)
 	}
 	s.frozen = b.cache.Freeze(s.kind.scope())
+	b.config.Volume.add(n, s.frozen.Bytes())
 	b.live = s.frozen.LiveBytes()
 	s.unflushed = min(b.planner.sinceFlush, b.live)
 	return s.frozen, func(ctx context.Context, up Uploader) (record.StateHandle, error) {

@@ -25,8 +25,9 @@ import (
 const (
 	// maxInline limits the bytes of all tails in one manifest.
 	maxInline = 4 << 10
-	// sizeRatio is how many times larger than a new file the previous one must be to stay.
-	sizeRatio = 3
+	// sizeRatio is how many times larger than a new file the previous one must be to stay. With
+	// freeSizeRatio, the journal writes a third fewer bytes, and has about twice as many files.
+	sizeRatio, freeSizeRatio = 3.0, 1.25
 )
 
 // PutFunc stores a file durably. The name is unique within one Journal.
@@ -34,6 +35,9 @@ type PutFunc = func(ctx context.Context, name string, content []byte) (record.Bl
 
 // Journal holds the tails of one attempt. Any goroutine may call its methods.
 type Journal struct {
+	// FreeRequests tells that a restore pays nothing for reading more files. Set it before the first Append.
+	FreeRequests bool
+
 	put PutFunc
 	// files and tails belong to the call of Append whose turn it is. files has the oldest first, and
 	// may include some without extents.
@@ -181,9 +185,14 @@ func (j *Journal) liveBytes() map[string]int64 {
 
 // filesToKeep returns how many of the oldest files stay beside a file with size new bytes.
 func (j *Journal) filesToKeep(size int64) int {
+	ratio := sizeRatio
+	if j.FreeRequests {
+		ratio = freeSizeRatio
+	}
+
 	live := j.liveBytes()
 	for i, file := range slices.Backward(j.files) {
-		if live[file.Name] >= sizeRatio*size {
+		if float64(live[file.Name]) >= ratio*float64(size) {
 			return i + 1
 		}
 		size += live[file.Name]

@@ -45,6 +45,7 @@ type states struct {
 	shared      *statestore.Shared
 	compression *statestore.Compression
 	pace        *statestore.Pace
+	volume      statestore.Volume
 	mu          sync.Mutex
 	open        []*operatorState
 	// budgets has the cache that the stores of each subtask share. mu guards open and budgets.
@@ -168,6 +169,9 @@ func (s *states) openStore(
 		Run: s.run, Log: s.settings.Logger, Shared: s.shared, Budget: s.budgetOf(subtask), Ahead: s.files,
 		Pace: s.pace, TailBytes: s.tailBytes, Compression: s.compression,
 		FreeRequests: s.settings.Checkpoint.Store.S3 == nil,
+	}
+	if s.settings.Checkpoint.Store.Dir != "" {
+		o.Volume = &s.volume
 	}
 	fetch := statestore.Fetcher(s.files)
 	if s.pool != nil {
