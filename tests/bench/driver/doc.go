@@ -9,7 +9,7 @@
 //	EVENTS       the size of the input, 1000000 by default
 //	SYSTEMS      weir, flink-heap, flink-minibatch or flink-rocksdb, separated by commas. weir is
 //	             the working tree, weir@d4beb77 is a commit, and weir@/usr/bin/weir is a binary.
-//	             The benchmark everyday also takes weir-minibatch
+//	             The benchmark everyday also takes weir-minibatch, with or without a commit
 //	RUNS         how often each system runs each query, 1 by default; the median run counts
 //	INTERVAL_MS  the time between checkpoints, 5000 by default
 //	PARALLELISM  the subtasks of each instance, 1 by default

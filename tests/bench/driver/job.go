@@ -19,6 +19,8 @@ type job struct {
 	used func() float64
 	// written watches the checkpoint store.
 	written meter
+	// counts reads the figures of a job at rest. It is nil for Flink.
+	counts func(events int) Counts
 	// stop ends the job and returns the size of its last checkpoint in bytes.
 	stop func() int64
 }

@@ -22,6 +22,8 @@ type Result struct {
 	BusySeconds  float64 `json:"busy_seconds"`
 	PeakMB       float64 `json:"peak_mb"`
 	CheckpointMB float64 `json:"checkpoint_mb"`
+	// Only Measure sets Counts.
+	Counts
 	// Only MeasureSteady sets the memory at the end, and the bytes that go to the checkpoint store.
 	FinalMB      float64 `json:"final_mb,omitempty"`
 	WrittenBytes float64 `json:"written_bytes_per_event,omitempty"`

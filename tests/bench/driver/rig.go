@@ -116,6 +116,9 @@ func (r *Rig) Measure(t *testing.T, s System, w Workload) (got Result) {
 		got = Result{Micros: j.used() * 1e6 / float64(w.Events), PeakMB: j.sum(proc.PeakMB), BusySeconds: busy().Seconds()}
 		err := r.verify(t, w, name)
 		if err == nil {
+			if j.counts != nil {
+				got.Counts = j.counts(w.Events)
+			}
 			return got
 		} else if tries == 3 {
 			t.Fatal(err)

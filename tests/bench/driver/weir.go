@@ -88,9 +88,11 @@ func (w *Weir) start(t *testing.T, p Program, name string) job {
 	store, written := w.store(t, name)
 	j := job{inputs: p.Inputs, written: written}
 	var processes []*Process
-	var env []string
+	var env, listening []string
 	for i := range peers {
 		env = slices.Concat(commonSettings(t, w.rig.Broker()), w.jobSettings(name, store), clusterSettings(t, peers, i))
+		listening = append(listening, ports.Free(t))
+		env = append(env, "WEIR__HTTP__LISTEN="+listening[i])
 		process := w.binary.launch(t, fmt.Sprint(name, "-", i), env,
 			"taskset", "-c", w.rig.setup.systemCores(), w.binary.path, "run", file)
 		processes = append(processes, process)
@@ -103,6 +105,7 @@ func (w *Weir) start(t *testing.T, p Program, name string) job {
 			return seconds
 		})
 	}
+	j.counts = func(events int) Counts { return readCounts(t, listening, events) }
 	j.stop = func() int64 {
 		for _, process := range processes {
 			w.checkMemory(t, process)

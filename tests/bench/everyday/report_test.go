@@ -34,14 +34,20 @@ func tables(all *driver.Results, scripts []*script) string {
 	return text.String()
 }
 
+// isCompared leaves out two systems that differ in both their version and their settings, and Weir with
+// mini-batches against Flink without them.
 func isCompared(weir, other string) bool {
-	if weir == "weir" {
-		return other != weir
+	kind := driver.KindOf(weir)
+	switch {
+	case !strings.HasPrefix(kind, "weir"):
+		return false
+	case strings.HasPrefix(other, "weir"):
+		isOtherKind := weir == "weir" && other == driver.KindOf(other)
+		return other != weir && (isOtherKind || weir == driver.KindOf(other))
+	case kind == driver.WeirMiniBatch:
+		return other == driver.FlinkMiniBatch
 	}
-	if weir == driver.WeirMiniBatch {
-		return other == driver.FlinkMiniBatch || other != weir && driver.KindOf(other) == weir
-	}
-	return driver.KindOf(weir) == "weir" && driver.KindOf(other) != "weir"
+	return kind == "weir"
 }
 
 // table compares the digests again, because the two results of a script may come from separate runs.
@@ -60,7 +66,8 @@ func table(all *driver.Results, title string, scripts []*script, weir, other str
 		return ""
 	}
 
-	text := fmt.Sprintf("## %s: %s and %s\n\n%s\n", title, weir, other, driver.Table(other, pairs))
+	text := fmt.Sprintf("## %s: %s and %s\n\n%s\n%s\n",
+		title, weir, other, driver.Table(other, pairs), driver.CountsTable(other, pairs))
 	if len(omitted) > 0 {
 		text += fmt.Sprintf("These scripts lack a result, or their rows differ: %s.\n\n", strings.Join(omitted, ", "))
 	}
