@@ -107,6 +107,12 @@ var themes = map[string]theme{
 		sometimes: []string{"windows", "recent", "located", "regions", "notes", "residents"},
 		menu:      slices.Concat(edits, faults, faults, traffic, redrives), length: 10,
 	},
+	"batches": {
+		job:       "instances={1|1|3} parallelism={1..3} {mini-batch|mini-batch|}",
+		always:    []string{"totals", "regions", "residents"},
+		sometimes: []string{"windows", "recent", "located", "notes", "neighbors"},
+		menu:      slices.Concat(edits, faults, traffic), length: 6,
+	},
 	"services": {
 		job:       "instances={1|1|3} parallelism={1..3} {unaligned||}",
 		always:    []string{"totals", "appraised", "wealth", "mailed"},

@@ -60,6 +60,9 @@ func newLife(t *testing.T, o operation, counts map[string]int) *life {
 	if o.has("unaligned") {
 		l.job.set("weir.checkpoint.alignment", "unaligned")
 	}
+	if o.has("mini-batch") {
+		l.job.set("table.exec.mini-batch.enabled", "true")
+	}
 	if o.has("managed") {
 		l.useManagedKafka(o.numbers["request-bytes"])
 	}

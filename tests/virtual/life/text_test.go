@@ -28,7 +28,7 @@ const (
 // usage has the arguments of each operation. Those in brackets are optional. TOPIC is an input,
 // POLICY is compact or delete, and QUERY= is the name of a query with its limit.
 var usage = map[string]string{
-	"job": "QUERY= [instances=] [parallelism=] [batch=] [unaligned] [managed] [request-bytes=]" + meanwhile,
+	"job": "QUERY= [instances=] [parallelism=] [batch=] [unaligned] [mini-batch] [managed] [request-bytes=]" + meanwhile,
 
 	"trade":       "count= [seed=]",
 	"burst":       "count= [seed=]",
