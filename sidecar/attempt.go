@@ -54,6 +54,8 @@ type attempt struct {
 	unsorted  repair.UnsortedInput
 	// handsOver is true if the attempt is the pause before another revision rebuilds the job.
 	handsOver bool
+	// unmerged is control.Deploy.Unmerged.
+	unmerged bool
 	// draining is true once drain was called.
 	draining atomic.Bool
 	// resumed is true after the first call of Resume. The coordinator's loop owns it.
@@ -96,6 +98,7 @@ func (a *attempt) deploy(ctx context.Context) error {
 		return err
 	}
 	d.Members, d.TableFiles = a.team.Members, a.tables.Stored()
+	d.Unmerged = a.unmerged
 	d.TailBytes = tailBytes(a.settings, plans.KeyedSteps(a.Plan)*a.Plan.Subtasks)
 	if !a.FromSavepoint {
 		d.Idleness = a.membership.Idleness(d.Manifest)

@@ -34,6 +34,8 @@ type supervisor struct {
 	worked *attempt
 	// left describes an attempt that could not be drained in time.
 	left *leftovers
+	// unmerged is true if the last attempt has failed on a merged row.
+	unmerged bool
 	// copier serves fillTopics.
 	copier filling.Copier
 }
@@ -70,6 +72,7 @@ func (s *supervisor) run(ctx context.Context) error {
 			return err
 		}
 		a, err := s.once(ctx)
+		s.unmerged = failure.OfMergedRow(err)
 		if err == nil {
 			_ = s.membership.AttemptEnded(a.team.Members, a.committed(), nil) // only a failure leads to a step-down
 			if s.shutdown.Requested() {
@@ -86,8 +89,8 @@ func (s *supervisor) run(ctx context.Context) error {
 			s.relinquish(ctx)
 			return context.Cause(ctx)
 		}
-		if needsOtherWorkers(err) && !s.shutdown.Requested() {
-			s.settings.Logger.Warn("aborting the attempt to reassign its subtasks", "attempt", a.Number, "because", err)
+		if reason := repeatsAtOnce(err); reason != "" && !s.shutdown.Requested() {
+			s.settings.Logger.Warn(reason, "attempt", a.Number, "because", err)
 			_ = s.membership.AttemptEnded(a.team.Members, a.committed(), nil) // no instance is to blame
 			a.abandon(ctx)
 			continue
@@ -127,9 +130,16 @@ func (s *supervisor) run(ctx context.Context) error {
 	}
 }
 
-// needsOtherWorkers reports whether an attempt was aborted so that its subtasks can move.
-func needsOtherWorkers(err error) bool {
-	return errors.Is(err, errDrainBlocked) || errors.Is(err, cluster.ErrCutOff)
+// repeatsAtOnce returns the line for the log if err only calls for an attempt that is set up in
+// another way. Otherwise it returns "".
+func repeatsAtOnce(err error) string {
+	switch {
+	case errors.Is(err, errDrainBlocked), errors.Is(err, cluster.ErrCutOff):
+		return "aborting the attempt to reassign its subtasks"
+	case failure.OfMergedRow(err):
+		return "a row has failed after its changes were merged; the next attempt merges none, to find the input record"
+	}
+	return ""
 }
 
 // explain adds the likely cause to the error of an attempt: the limit of open files, the copy of an
@@ -210,7 +220,7 @@ func (s *supervisor) once(ctx context.Context) (*attempt, error) {
 func (s *supervisor) newAttempt(ctx context.Context) (*attempt, error) {
 	a := &attempt{
 		services: s.services, membership: s.membership, began: time.Now(), handsOver: s.resolver.HandsOver,
-		written: written{by: map[record.Identity][]txsink.LastOffset{}},
+		written: written{by: map[record.Identity][]txsink.LastOffset{}}, unmerged: s.unmerged,
 	}
 	err := s.completion.check(ctx) // the previous coordinator may have finished the run
 	if err != nil {

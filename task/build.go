@@ -201,11 +201,11 @@ func buildStep(s *Subtask, i int, st topology.Step) (err error) {
 	ctx.DeadLetters = func(source int32) bool {
 		return st.RejectionFor(source, deadletter.FunctionError{}).Policy == topology.DeadLetter
 	}
-	ctx.Stops = stopsJob(s.opts.Plan, i)
+	ctx.Merges = topology.Merges(s.opts.Plan, i, ctx.Aligned)
 	ctx.LookupClock = s.lookups.clock(s)
 	connectClock(s, &ctx)
 	s.steps[i].operator, err = st.New(ctx)
-	s.steps[i].merger = topology.NewMerger(&st, ctx)
+	s.steps[i].merges, s.steps[i].merger = ctx.Merges, topology.NewMerger(&st, ctx)
 	if st.Async && err == nil {
 		attachAsync(s, i)
 	}

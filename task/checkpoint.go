@@ -248,13 +248,13 @@ func (s *Subtask) passStep(c *chain, i int) (more bool, err error) {
 
 // passOwed gives pass the results that step i has made at a barrier, if there are any.
 func (s *Subtask) passOwed(i int, pass func(int, *record.Batch) error) error {
-	st, planned := &s.steps[i], &s.opts.Plan.Steps[i]
+	st := &s.steps[i]
 	if len(st.owed.Records) == 0 {
 		return nil
 	}
 
 	// Nothing sorts the results that merging has put off, so they keep their times.
-	if planned.EventTime && !topology.MayMerge(planned) {
+	if s.opts.Plan.Steps[i].EventTime && !st.merges {
 		delay(st.owed.Records, st.watermark)
 	}
 	err := pass(i, &st.owed)

@@ -68,6 +68,12 @@
 // The coordinator then pauses the sources, so the unfinished work ends. It does not while calls
 // wait for a service that is down.
 //
+// # Merged changes
+//
+// Some steps hold their results until the barrier, and pass on only the last one of each key
+// (merge.go). An error behind such a step cannot tell which input record is to blame, so the owner
+// of the subtask repeats the attempt without merging.
+//
 // # Asynchronous steps
 //
 // A step that calls a service (verb.Async) is the first of a chain of its own (async.go). Each turn

@@ -1,8 +1,7 @@
 package task
 
 import (
-	"slices"
-	"sync"
+	"errors"
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology"
@@ -36,16 +35,13 @@ func (s *Subtask) releaseMerged(i int, n record.CheckpointID) (more bool, err er
 	return more, s.passOwed(i, s.passResults)
 }
 
-// stopsJob returns topology.OperatorContext.Stops for step i. A later operator may have a stricter
-// policy than the source.
-func stopsJob(plan *topology.Plan, i int) func(source int32) bool {
-	isOverridden := func(r topology.Rejection) bool { return r.Overridden }
-	overridden := sync.OnceValue(func() bool {
-		return slices.ContainsFunc(plan.Steps, func(s topology.Step) bool {
-			return slices.ContainsFunc(s.Rejections, isOverridden)
-		})
-	})
-	return func(source int32) bool {
-		return plan.Steps[i].Rejection(source).Policy == topology.Fail || overridden()
+// markMerged sets RecordError.Merged in an error of step i. A merged row has the position of its last
+// change, which may be harmless, so the error must not advise skipping that record.
+func markMerged(s *Subtask, i int, err error) error {
+	bad, ok := errors.AsType[*RecordError](err)
+	if ok && topology.FailsOnMerged(s.opts.Plan, i, s.opts.Alignment.never()) {
+		bad.Merged = true
+		bad.Source, bad.Topic, bad.Partition, bad.Offset = "", "", 0, 0
 	}
+	return err
 }

@@ -32,7 +32,7 @@ func (s *Subtask) reject(i int, r *record.Record, cause error) error {
 	if st.Partial && rejection.Policy == topology.DeadLetter {
 		r = s.gate.behind(r.Source).Complete(r)
 	}
-	return s.applyPolicy(st.Chain, st.Name, rejection, r, cause)
+	return markMerged(s, i, s.applyPolicy(st.Chain, st.Name, rejection, r, cause))
 }
 
 // rejectedRecord is a record with the error of a step or a sink.

@@ -106,6 +106,9 @@ type RecordError struct {
 	Partition     int32
 	Offset        int64
 	Cause         error
+	// Merged is true if the row may stand for several changes. The error then names no input record.
+	// Another attempt with topology.Plan.Unmerged finds that record.
+	Merged bool
 	// Overridden is true if an operator sets on_error to fail, and the source does not.
 	Overridden bool
 	// Place is the line of the error in a SQL script, as in job.sql:12, or empty.

@@ -28,7 +28,9 @@ type step struct {
 	failing  *failing.Rows
 	name     string
 	operator topology.Operator
-	// merger is nil unless the results are merged; see merge.go.
+	// merges is the result of topology.Merges. merger is nil unless the subtask merges for the
+	// operator; see merge.go.
+	merges bool
 	merger topology.Operator
 	// probe is told the index of the step at each call.
 	probe *Probe

@@ -19,16 +19,13 @@ func NettedByDefault(g *Graph) []string {
 // NewMerger returns the operator that merges the results of a step until the barrier, or nil.
 func NewMerger(s *Step, ctx OperatorContext) Operator { return physical.NewMerger(s, ctx) }
 
-// MayMerge reports whether a step may put its results off until the barrier.
-func MayMerge(s *Step) bool { return physical.MayMerge(s) }
+// Merges reports whether step i puts its results off until the barrier, and passes on only the last
+// one of each key. aligned is OperatorContext.Aligned.
+func Merges(p *Plan, i int, aligned bool) bool { return physical.Merges(p.inner(), i, aligned) }
 
-// WithoutMerging returns g for a job in which expressions see each change of a table. Apply it to the
-// result of GraphFor.
-func WithoutMerging(g *Graph) *Graph {
-	with := *g
-	with.compiled = g.nodes()
-	with.compiled.Unmerged = true
-	return &with
+// FailsOnMerged reports whether an error of step i may concern a row that stands for several changes.
+func FailsOnMerged(p *Plan, i int, aligned bool) bool {
+	return physical.FailsOnMerged(p.inner(), i, aligned)
 }
 
 // WithEveryUpdate returns g as Spec.EveryUpdate would make it. Apply it to the result of GraphFor.

@@ -90,6 +90,9 @@ type Deploy struct {
 	Restoring bool   `json:"restoring,omitempty"`
 	// Inherited is checkpoint.Written.Inherited.
 	Inherited bool `json:"inherited,omitempty"`
+	// Unmerged is topology.Plan.Unmerged. An instance that does not know this field merges the rows of
+	// some aggregates all the same.
+	Unmerged bool `json:"unmerged,omitempty"`
 	// Seeks are the requests that the job has applied. The worker leaves out their skipped records.
 	Seeks []checkpoint.Seek `json:"seeks,omitempty"`
 	// InFlight locates the in-flight records of the checkpoint.
@@ -257,6 +260,8 @@ type Fault struct {
 	Unlinked string `json:"unlinked,omitempty"`
 	// Record is zero unless one input record has caused the error.
 	Record FailedRecord `json:"record,omitzero"`
+	// Merged is task.RecordError.Merged.
+	Merged bool `json:"merged,omitempty"`
 }
 
 // FailedRecord is the position of an input record that cannot be processed.

@@ -141,7 +141,7 @@ func New(o Options) (*Operator, error) {
 
 func newOperator(f *fold) *Operator {
 	var apply step.Func = f
-	if f.onlyCounts && f.layout.Life == nil {
+	if f.onlyCounts && f.layout.Life == nil && f.held == nil {
 		apply = &counter{table: f.table, group: f.ctx.Group}
 	}
 	return &Operator{Each: step.NewEach(f.ctx.Validator().Around(apply), f.ctx.Reject), fold: f}
@@ -158,6 +158,9 @@ func (o Operator) Process(b *record.Batch) error {
 func (o Operator) Part(b *record.Batch, bytes int) (rest []record.Record, err error) {
 	if o.expiring != nil {
 		return o.expiring.ProcessPart(b, bytes)
+	}
+	if o.fold.held != nil {
+		return o.mergingPart(b, bytes)
 	}
 	return o.Each.Part(b, bytes)
 }
@@ -176,11 +179,14 @@ func (o *Operator) Advance(w record.Watermark, b *record.Batch) (verb.Progress, 
 	return verb.Progress{Watermark: w}, nil
 }
 
-// Barrier lets the store drop expired keys. With OnCheckpoint, it first emits the rows of the keys
-// that changed since the last barrier.
+// Barrier lets the store drop expired keys. It first emits the rows that have been put off: with
+// OnCheckpoint, those of all keys that changed since the last barrier.
 func (o *Operator) Barrier(n record.CheckpointID, b *record.Batch) (more bool, err error) {
 	if o.expiring != nil {
 		return o.expiring.Barrier(n, b)
+	}
+	if more, err := o.fold.emitHeld(b); more || err != nil {
+		return more, err
 	}
 	if more, err := o.fold.emitChanged(b); more || err != nil || o.fold.uptime == nil {
 		return more, err

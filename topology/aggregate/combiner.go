@@ -154,7 +154,7 @@ var errCorruptPartial = errors.New("the partial result is corrupt")
 // to the records in it, so every error ends the attempt.
 func (f *fold) merge(r *record.Record) error {
 	group := f.ctx.Group(r)
-	entry, err := f.current(group, r.Key)
+	entry, _, err := f.current(group, r.Key)
 	if err != nil {
 		return step.Fatal(err)
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/internal/runtime/expiry"
+	"github.com/weirstream/weir/topology/internal/runtime/netchange"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
@@ -43,6 +44,8 @@ type fold struct {
 	room int
 	// stored is the entry of the last upsert, with its room.
 	stored []byte
+	// held is nil unless the results are merged; see merging.go.
+	held *netchange.Batch
 	// emitting is the key group whose rows a barrier emits next.
 	emitting record.KeyGroup
 	scratch  struct {
@@ -109,9 +112,12 @@ func (f *fold) Apply(b *record.Batch, r *record.Record) (bool, error) {
 	}
 
 	group := f.ctx.Group(r)
-	entry, err := f.current(group, r.Key)
+	entry, found, err := f.current(group, r.Key)
 	if err != nil {
 		return false, step.Fatal(err)
+	}
+	if f.held != nil && (found || !f.ctx.IsDimension) {
+		return false, f.addAndHold(b, group, r, entry)
 	}
 	result, err := f.add(b, group, r, entry)
 	if result == nil { // a dead letter needs the value of the record
@@ -171,10 +177,10 @@ func (f *fold) upsert(group record.KeyGroup, key []byte) (entry []byte, found bo
 
 // current returns the entry of a key for a change in place. It first applies the TTL by processing
 // time, if there is one.
-func (f *fold) current(group record.KeyGroup, key []byte) ([]byte, error) {
-	entry, found, err := f.upsert(group, key)
+func (f *fold) current(group record.KeyGroup, key []byte) (entry []byte, found bool, err error) {
+	entry, found, err = f.upsert(group, key)
 	if err != nil || f.uptime == nil {
-		return entry, err
+		return entry, found, err
 	}
 
 	was, now := expiry.ReadUse(entry), f.uptime.Now(group)
@@ -183,7 +189,7 @@ func (f *fold) current(group record.KeyGroup, key []byte) ([]byte, error) {
 	}
 	now = max(now, was.Last)
 	expiry.Use{Kept: now, Last: now}.Put(entry)
-	return entry, nil
+	return entry, found, nil
 }
 
 // emptied clears a result of upsert. It is then like a new entry.
@@ -195,31 +201,34 @@ func (f *fold) emptied(entry []byte) []byte {
 
 // add folds the arguments of read into the entry of r's key. It returns the row to emit, or nil. If
 // only the row fails, the record stays counted.
-func (f *fold) add(b *record.Batch, group record.KeyGroup, r *record.Record, entry []byte) (_ []byte, err error) {
-	acc := entry[f.header.size:]
+func (f *fold) add(b *record.Batch, group record.KeyGroup, r *record.Record, entry []byte) ([]byte, error) {
 	if f.onlyCounts {
-		return countOne(b, acc), nil
+		return countOne(b, entry[f.header.size:]), nil
 	}
+	if err := f.accumulate(group, r, entry); err != nil || f.layout.Time {
+		return nil, err
+	}
+	return f.rows.row(b, f.stored[f.header.size:])
+}
 
-	err = f.accumulators.Admit(acc, f.args)
+// accumulate is add without the row.
+func (f *fold) accumulate(group record.KeyGroup, r *record.Record, entry []byte) error {
+	acc := entry[f.header.size:]
+	err := f.accumulators.Admit(acc, f.args)
 	if err == nil && len(f.seen) > 0 {
 		err = f.addDistinct(group, r.Key, entry)
 	}
 	if err != nil {
-		return nil, cmp.Or(f.store(group, r.Key, acc), err)
+		return cmp.Or(f.store(group, r.Key, acc), err)
 	}
 
 	if acc, err = f.accumulators.Add(acc, f.args, nil); err != nil {
-		return nil, err
+		return err
 	}
 	if f.layout.Time {
 		f.header.noteRecord(entry, r.Visible())
-		return nil, f.store(group, r.Key, acc)
 	}
-	if err := f.store(group, r.Key, acc); err != nil {
-		return nil, err
-	}
-	return f.rows.row(b, f.stored[f.header.size:])
+	return f.store(group, r.Key, acc)
 }
 
 func (f *fold) addCount(acc []byte, column int, n int64) {

@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/accumulate"
 	"github.com/weirstream/weir/topology/internal/runtime/combine"
 	"github.com/weirstream/weir/topology/internal/runtime/expiry"
+	"github.com/weirstream/weir/topology/internal/runtime/netchange"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
 	"github.com/weirstream/weir/topology/internal/verbs/retract"
 	"github.com/weirstream/weir/topology/verb"
@@ -91,6 +92,9 @@ func compileVerb(c *verb.Compiler) verb.Compiled {
 		}
 		if layout.Life.counts(EventTime) {
 			return newExpiring(f, ttl.Deadline(ctx))
+		}
+		if ctx.Merges {
+			f.held = netchange.NewBatch(ctx.Sources)
 		}
 		return withLeftovers(ctx, newOperator(f))
 	}

@@ -83,9 +83,10 @@ type Context struct {
 	// LookupClock measures for how long a lookup remembers former rows. It is nil unless streams wait
 	// for their tables.
 	LookupClock func() time.Duration
-	// Merges is nil unless the built-in aggregate may emit only the last result of each key before a barrier.
-	// It reports whether the error of a record of a source stops the job.
-	Merges func(source int32) bool
+	// Merges lets the built-in aggregate emit only the last result of each key before a barrier.
+	// With IsDimension, it still emits the first result of a key at once, because a join would
+	// otherwise lack that row until the barrier.
+	Merges, IsDimension bool
 	// EachChange tells the built-in join that each of its records stands for one input record.
 	EachChange bool
 	// Reject applies on_error to a record. An error from it ends the attempt.

@@ -41,9 +41,6 @@ type attempt struct {
 func newAttempt(j *Job, counts topology.Partitions) (*attempt, error) {
 	o := &j.opts
 	graph := topology.GraphFor(o.Graph, j.last.storedPlan())
-	if o.Unmerged {
-		graph = topology.WithoutMerging(graph)
-	}
 	if o.EveryUpdate {
 		graph = topology.WithEveryUpdate(graph)
 	}
@@ -54,6 +51,7 @@ func newAttempt(j *Job, counts topology.Partitions) (*attempt, error) {
 	if err != nil {
 		return nil, err
 	}
+	plan.Unmerged = o.Unmerged
 	j.streams.markTables(plan)
 	if plan.Files, err = o.Graph.ReadFiles(); err != nil {
 		return nil, err

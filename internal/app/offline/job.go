@@ -37,7 +37,7 @@ type Options struct {
 	IdleByWaiting bool
 	// EveryUpdate selects topology.WithEveryUpdate, and NetsCopies topology.WithNettedCopies.
 	EveryUpdate, NetsCopies bool
-	// Unmerged selects topology.WithoutMerging.
+	// Unmerged is topology.Plan.Unmerged.
 	Unmerged bool
 	// Scripted selects task.FeedScript.
 	Scripted bool
@@ -211,7 +211,7 @@ func (j *Job) Step(ctx context.Context, turns int) error {
 			cancel()
 		}
 		if _, err := j.attempt.turn(ctx, j.opts.Random.IntN(j.opts.Subtasks)); err != nil {
-			return err
+			return j.repeatUnmerged(ctx, err)
 		}
 	}
 	return nil
@@ -236,7 +236,7 @@ func (j *Job) run(ctx context.Context, done func() bool) error {
 		for i := range j.opts.Subtasks {
 			worked, err := j.attempt.turn(ctx, i)
 			if err != nil {
-				return err
+				return j.repeatUnmerged(ctx, err)
 			}
 			if worked {
 				resting = 0
@@ -259,6 +259,23 @@ func (j *Job) run(ctx context.Context, done func() bool) error {
 		}
 	}
 	return nil
+}
+
+// repeatUnmerged returns the error of a turn, unless that concerns a merged row. It then does what weir
+// run does: it restores the last checkpoint, and reads the input again without merging.
+func (j *Job) repeatUnmerged(ctx context.Context, err error) error {
+	bad, ok := errors.AsType[*task.RecordError](err)
+	if !ok || !bad.Merged || j.finite || j.attempt.stopping {
+		return err
+	}
+
+	unmerged := j.opts
+	unmerged.Unmerged = true
+	if err := j.Restart(unmerged); err != nil {
+		return err
+	}
+	j.opts.Unmerged = false // a restart with Options merges again
+	return j.Commit(ctx)
 }
 
 // Trigger starts a checkpoint unless one is in progress. It completes during later turns.

@@ -62,7 +62,7 @@ func TestAnUpdateWithAnUnusedPlaceholderMovesTheRow(t *testing.T) {
 	newRig(t).start(fmt.Sprintf(changes, "", "o: {from: in, key: plan, aggregate: {n: count()}}"), offline.Options{}).
 		run(keyed("1", change("r", `{"plan":"free","essay":"long"}`))).
 		run(keyed("1", change("u", `{"plan":"paid","essay":"__debezium_unavailable_value"}`))).
-		want("out", `free {"n":1}`, `paid {"n":1}`, "free")
+		want("out", `free {"n":1}`, "free", `paid {"n":1}`)
 }
 
 func TestADeleteWithoutAKeyDoesNotVanish(t *testing.T) {

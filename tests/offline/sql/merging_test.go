@@ -83,7 +83,10 @@ func TestChangesAreMergedBeforeTheWork(t *testing.T) {
 		{"the last rows", last, plain, 1},
 		{"the last rows beside a window", last, besideWindows, 1},
 		{"a group beside a window", "(SELECT a, a AS b, MAX(c) AS c FROM s GROUP BY a)", besideWindows, 1},
+		{"a group", "(SELECT a, a AS b, MAX(c) AS c FROM s GROUP BY a)", plain, 1},
+		{"a group whose reader can fail", "(SELECT a, a AS b, MAX(c) / MAX(b) AS c FROM s GROUP BY a)", plain, 1},
 		{"a table that is also copied", "t", func(script string) string { return script + copyOfT }, versions},
+		{"a table whose copy has mini-batches", "t", func(script string) string { return miniBatch + script + copyOfT }, 1},
 	} {
 		query := "(" + fmt.Sprintf(groupStep.text, c.from) + ")"
 		job, err := offline.Start(load(t, "job.sql", c.edit(fmt.Sprintf(truthScript, "0", "a", query))))
@@ -100,29 +103,29 @@ func TestChangesAreMergedBeforeTheWork(t *testing.T) {
 	}
 }
 
-// The keys exceed the memory of the open groups.
-func TestAGroupThatDoesNotFitIsStoredAtOnce(t *testing.T) {
+// The keys exceed the memory of the open groups. Each has two runs of three changes.
+func TestOpenGroupsAreStoredWhenTheyAreFull(t *testing.T) {
 	job, err := offline.Start(load(t, "job.yaml", `{version: 1, job: j,
 		sources: {t: {topic: t, format: json, table: true}},
 		operators: {sums: {from: t, key: k, aggregate: {n: sum(n)}}}, sinks: {o: {from: sums, topic: o}}}`))
 	must(t, err)
 
-	const keys = 2500
-	for i := range 3 * keys {
+	const keys = 1500
+	for i := range 6 * keys {
 		_, err := job.Append("t", record.Record{
-			Key: fmt.Append(nil, i), Value: fmt.Appendf(nil, `{"k":"%04000d","n":1}`, i%keys),
+			Key: fmt.Append(nil, i), Value: fmt.Appendf(nil, `{"k":"%04000d","n":1}`, i/3%keys),
 		})
 		must(t, err)
 	}
 	must(t, job.Commit(t.Context()))
 
-	if _, ofSink := mostInputs(job); ofSink <= 2*keys || ofSink == 3*keys {
-		t.Errorf("the sink gets %d changes, so either all groups or none were open", ofSink)
+	if _, ofSink := mostInputs(job); ofSink < 2*keys || ofSink > 3*keys {
+		t.Errorf("the sink gets %d changes, want about one for each of %d runs", ofSink, 2*keys)
 	}
 	rows := compactedTopic(job, "o")
 	for _, row := range rows {
-		if row != `{"n":3}` || len(rows) != keys {
-			t.Fatalf("one of %d sums is %s, want %d sums of 3", len(rows), row, keys)
+		if row != `{"n":6}` || len(rows) != keys {
+			t.Fatalf("one of %d sums is %s, want %d sums of 6", len(rows), row, keys)
 		}
 	}
 }
@@ -204,4 +207,101 @@ func TestAMergedRowKeepsItsTimestamp(t *testing.T) {
 	if !maps.Equal(got, want) {
 		t.Errorf("the rows have the timestamps %v, want %v", got, want)
 	}
+}
+
+// resultsOfGroup returns the number of rows that the first aggregate of a job has emitted.
+func resultsOfGroup(job *offline.Job) int64 {
+	i := slices.IndexFunc(job.Plan().Steps, func(s topology.Step) bool { return strings.HasPrefix(s.Does, "aggregate ") })
+	return job.Stats(0).Steps[i].RecordsOut.Load()
+}
+
+// A group on the right side of a join also emits its first row.
+func TestAGroupEmitsOneRowForEachCheckpoint(t *testing.T) {
+	const lookedUp = "(SELECT x.a, y.b, y.c FROM u x JOIN %s y ON x.b = y.a)"
+	for _, from := range []string{"s", "t"} {
+		for _, column := range []string{"COUNT(*)", "SUM(c)", "SUM(c) / MAX(b)"} {
+			for reader, want := range map[string]int64{"%s": 1, lookedUp: 2} {
+				group := fmt.Sprintf("(SELECT b AS a, MAX(b) AS b, %s AS c FROM %s GROUP BY b)", column, from)
+				query := "(" + fmt.Sprintf(groupStep.text, fmt.Sprintf(reader, group)) + ")"
+				job, err := offline.Start(load(t, "job.sql", besideWindows(fmt.Sprintf(truthScript, "0", "a", query))))
+				must(t, err)
+				if reader == lookedUp {
+					_, err = job.Append("u", record.Record{Key: []byte(`{"a":1}`), Value: []byte(`{"a":1,"b":1,"c":1}`)})
+					must(t, err)
+				}
+				sendVersions(t, job, 50, func(i int) triple { return triple{i, 1, 1} })
+				must(t, job.Commit(t.Context()))
+
+				if n := resultsOfGroup(job); n != want {
+					t.Errorf("%s: the group emits %d rows, want %d", query, n, want)
+				}
+				wantCompacted(t, job, "o", map[string]string{`{"a":1}`: `{"a":1,"b":1,"c":50}`})
+			}
+		}
+	}
+}
+
+// The stage Sequence has an entry for each row until the watermark has passed it.
+func TestAWindowGivesItsSiblingNoFurtherState(t *testing.T) {
+	sums := "(SELECT a, a AS b, SUM(c) AS c FROM s GROUP BY a)"
+	plain := fmt.Sprintf(truthScript, "0", "a", "("+fmt.Sprintf(groupStep.text, sums)+")")
+	job, err := offline.Start(load(t, "job.sql", besideWindows(plain)))
+	must(t, err)
+	sendVersions(t, job, 50, func(i int) triple { return triple{i, 1, 1} })
+	must(t, job.Commit(t.Context()))
+	sendVersions(t, job, 50, func(i int) triple { return triple{i, 1, 1} })
+	must(t, job.Commit(t.Context()))
+
+	i := slices.IndexFunc(job.Plan().Steps, func(s topology.Step) bool { return s.Role == topology.RoleSequence })
+	for _, e := range job.State()[job.Plan().Steps[i].Name] {
+		if e.Table == "latest" {
+			t.Fatalf("the stage has an entry for the key %q", e.Key)
+		}
+	}
+}
+
+// streamGroup takes the options of the source, and the fields of a group over it.
+const streamGroup = `{version: 1, job: j, sources: {s: {topic: s, format: json %s}},
+	operators: {sums: {from: s, key: k, table: true, aggregate: {%s}}},
+	sinks: {o: {from: sums, topic: o, emit: on_checkpoint}}}`
+
+// The keys exceed the memory of the held results.
+func TestAGroupOverAStreamReleasesItsOldestKeys(t *testing.T) {
+	o := load(t, "job.yaml", fmt.Sprintf(streamGroup, "", "n: sum(n)"))
+	job, err := offline.Start(o)
+	must(t, err)
+
+	const keys, repeats = 2500, 3
+	for i := range 2 * keys * repeats {
+		_, err := job.Append("s", record.Record{Value: fmt.Appendf(nil, `{"k":"%04000d","n":1}`, i/repeats%keys)})
+		must(t, err)
+	}
+	must(t, job.Commit(t.Context()))
+
+	if n := resultsOfGroup(job); n <= keys || n > 2*keys {
+		t.Errorf("the group emits %d rows, want more than one for each key, and at most one for each run", n)
+	}
+	rows := compactedTopic(job, "o")
+	for _, row := range rows {
+		if row != `{"n":6}` || len(rows) != keys {
+			t.Fatalf("one of %d sums is %s, want %d sums of 6", len(rows), row, keys)
+		}
+	}
+}
+
+// The formula fails for the third and the fifth record.
+func TestAFormulaOverAStreamFailsForEachOfItsRecords(t *testing.T) {
+	const withLetters = ", on_error: dead_letter, dead_letter: dead"
+	job, err := offline.Start(load(t, "job.yaml", fmt.Sprintf(streamGroup, withLetters, "n: 12 / sum(n)")))
+	must(t, err)
+	for _, n := range []int{1, 1, -2, 3, -3} {
+		_, err := job.Append("s", record.Record{Value: fmt.Appendf(nil, `{"k":"a","n":%d}`, n)})
+		must(t, err)
+	}
+	must(t, job.Commit(t.Context()))
+
+	if letters, rows := len(job.Output("dead")), resultsOfGroup(job); letters != 2 || rows != 1 {
+		t.Errorf("got %d dead letters and %d rows, want 2 and 1", letters, rows)
+	}
+	wantCompacted(t, job, "o", map[string]string{"a": `{"n":4}`})
 }

@@ -145,7 +145,7 @@ func TestDefaultNetChangesDeleteAnExpiredRowWhoseKeyReturns(t *testing.T) {
 	wantCompacted(t, r.Job, "o", nil)
 }
 
-func TestTheErrorOfAMergedRowBlamesNoInputRecord(t *testing.T) {
+func TestTheErrorOfAMergedRowBlamesTheFirstFailure(t *testing.T) {
 	const query = "(SELECT b AS a, COUNT(*) AS b, 1 / MIN(e) AS c FROM s CROSS JOIN UNNEST(ARRAY[c]) AS w (e) GROUP BY b)"
 	job, err := offline.Start(load(t, "job.sql", fmt.Sprintf(truthScript, "0", "a", query)))
 	must(t, err)
@@ -155,8 +155,8 @@ func TestTheErrorOfAMergedRowBlamesNoInputRecord(t *testing.T) {
 	}
 
 	err = job.Commit(t.Context())
-	if cause, ok := errors.AsType[*task.RecordError](err); !ok || cause.Source != "" {
-		t.Errorf("got %v, want a record error without a source", err)
+	if cause, ok := errors.AsType[*task.RecordError](err); !ok || cause.Source != "s" || cause.Offset != 0 {
+		t.Errorf("got %v, want an error that names the first record", err)
 	}
 }
 

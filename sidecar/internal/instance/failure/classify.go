@@ -47,6 +47,14 @@ func MayBeFenced(err error) bool {
 	return txsink.MayBeFenced(err) || errors.As(err, &remote) && remote.Fault.Fenced
 }
 
+// OfMergedRow reports whether err is the error of a row that stands for several changes, on any
+// instance. Only an attempt with control.Deploy.Unmerged can tell which input record is to blame.
+func OfMergedRow(err error) bool {
+	var bad *task.RecordError
+	var remote *RemoteError
+	return errors.As(err, &bad) && bad.Merged || errors.As(err, &remote) && remote.Fault.Merged
+}
+
 // CauseOf returns the cause under which the status and the metrics count a failed attempt.
 func CauseOf(err error) jobstatus.Cause {
 	var (

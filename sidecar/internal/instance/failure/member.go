@@ -61,6 +61,7 @@ func ToFault(instance string, err error) control.Fault {
 	}
 	if bad, ok := errors.AsType[*task.RecordError](err); ok {
 		f.Record = control.FailedRecord{Source: bad.Source, Topic: bad.Topic, Partition: bad.Partition, Offset: bad.Offset}
+		f.Merged = bad.Merged
 	}
 	if link := (*LinkError)(nil); errors.As(err, &link) {
 		f.Unlinked = link.Instance

@@ -45,6 +45,8 @@ type Replay struct {
 	rounds  record.Attempt
 	// latest is the location of the last local checkpoint, or empty.
 	latest string
+	// unmerged is true once a round has failed on a merged row.
+	unmerged bool
 	// Offsets is the number of input offsets in the last round.
 	Offsets int64
 }
@@ -146,6 +148,10 @@ func (r *Replay) CatchUp(ctx context.Context, last *checkpoint.Manifest) error {
 		_, err = r.run(ctx, at)
 		if err == nil {
 			return r.check(ctx)
+		}
+		if failure.OfMergedRow(err) && ctx.Err() == nil {
+			r.unmerged = true
+			continue
 		}
 		if ctx.Err() != nil || r.latest == before || r.opts.DryRun || failure.IsFinal(err) {
 			return err

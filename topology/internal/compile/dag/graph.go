@@ -63,8 +63,6 @@ type Graph struct {
 	// NetsCopies makes package netting ignore that a result only copies rows of a source's table. Such
 	// a result may then get net changes too; see topology.WithNettedCopies.
 	NetsCopies bool
-	// Unmerged makes each change of a table reach its readers; see topology.WithoutMerging.
-	Unmerged bool
 	// SQLRules is the version of the translation from SQL. It is only stored; decisions depend on
 	// Settings.
 	SQLRules int

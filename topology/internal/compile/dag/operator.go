@@ -86,8 +86,8 @@ type OperatorContext struct {
 	// DeadLetters reports whether a record of a source becomes a dead letter if a function fails on
 	// it.
 	DeadLetters func(source int32) bool
-	// Stops reports whether the error of a record of a source stops the job.
-	Stops func(source int32) bool
+	// Merges is the result of physical.Merges for the step.
+	Merges bool
 	// Retrier, Wake, NoRetries, Tracer and Notices are those of verb.Context.
 	Retrier   verb.Retrier
 	Wake      func()

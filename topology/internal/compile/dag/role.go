@@ -40,7 +40,7 @@ const (
 	RoleMerge      Role = "merge"      // merges the results of a foreign-key join
 	RoleNumber     Role = "number"     // numbers the results of each record
 	RoleSequence   Role = "sequence"   // keeps the results of each key in order
-	RoleBatch      Role = "batch"      // merges the rows of an aggregate before sinks with net changes
+	RoleBatch      Role = "batch"      // follows an aggregate that merges its rows before sinks with net changes
 	RoleRows       Role = "rows"       // stores the rows of a table
 	RoleNet        Role = "net"        // holds the last change of each key for a sink
 	RoleChanges    Role = "changes"    // turns the changes of a table into rows and tombstones

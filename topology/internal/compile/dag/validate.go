@@ -111,8 +111,8 @@ type StepSetup struct {
 	// moves.go and replacements.go explain MarksMoves and AwaitsReplacements.
 	MarksMoves         bool
 	AwaitsReplacements bool
-	// Merges lets the verb leave out all but the last result of each key between two barriers.
-	Merges bool
+	// IsDimension is true if the results of an aggregate reach the right side of a join.
+	IsDimension bool
 	// EachChange is the result of Graph.PassesEachChange for the inputs of a lookup.
 	EachChange bool
 	// Lookup and LookupKeys give a join the rows and the keys of a file; see lower/file_table.go.

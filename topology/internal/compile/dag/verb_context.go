@@ -81,16 +81,11 @@ func (ctx *OperatorContext) verbContext(kind string, specs []verb.TableSpec, f *
 		paced.WithoutKafka = ctx.WithoutKafka
 	}
 
-	var merges func(source int32) bool
-	if ctx.setup.Merges {
-		merges = ctx.Stops
-	}
-
 	return &verb.Context{
 		Frame: f, Groups: ctx.Groups, Owns: ctx.Owns, Now: ctx.Now, Reject: ctx.Reject, Late: ctx.Late, Sources: ctx.Sources,
 		Topic: ctx.TopicName, Wake: ctx.Wake, Retrier: ctx.Retrier, NoRetries: ctx.NoRetries, Tracer: ctx.Tracer,
 		Notices: ctx.Notices, Failing: ctx.Failing, LookupClock: ctx.LookupClock, EachChange: ctx.setup.EachChange,
-		KeyRetries: ctx.KeyRetries, DeadLetters: ctx.DeadLetters, Merges: merges,
+		KeyRetries: ctx.KeyRetries, DeadLetters: ctx.DeadLetters, Merges: ctx.Merges, IsDimension: ctx.setup.IsDimension,
 		Pairing: ctx.setup.Pairing, WholeLists: ctx.setup.WholeLists,
 		Presorted: ctx.setup.Marks.Presorted, Prune: ctx.pruner(f), Stamps: ctx.setup.Stamps,
 		Lookup: ctx.setup.Lookup, LookupKeys: ctx.setup.LookupKeys, LendsStamps: ctx.setup.Marks.LendsStamps,

@@ -1,9 +1,6 @@
 package lower
 
 import (
-	"maps"
-	"slices"
-
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/netting"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
@@ -11,56 +8,38 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
-// If all sinks behind a table write only the last row of each key in a checkpoint, its earlier rows are
-// wasted work. netting/batches.go finds such tables, and this file merges their changes as early as it can:
+// If all sinks behind a table write only the last row of each key in a checkpoint, its earlier rows
+// are wasted work. netting/batches.go finds such tables, and this file merges their changes as early
+// as it can:
 //
 //	a source, or the last rows of a stream  behind the stage Rows, whose stored rows stay current
-//	an aggregate of a stream                behind the verb
-//	an aggregate of a table                 in the verb, which computes each result once
+//	an aggregate                            in the verb, which computes each result once
 //
-// Nothing is held across a checkpoint, so a job gains or loses this at any restart. Some obstacles are
-// known only when an attempt starts.
+// Nothing is held across a checkpoint, so a job gains or loses this at any restart. Some obstacles
+// are known only when an attempt starts; see physical.Merges.
 
-// merges returns the test whether an attempt may merge changes.
-func (p *planner) merges() func(*dag.OperatorContext) bool {
-	plan, rulesOff := p.plan, p.graph.Explanation.RulesOff
-	return func(ctx *dag.OperatorContext) bool {
-		// The topic may have rows that the state does not know, as after a savepoint is restored
-		// (OutputsAhead) or state is dropped (OutputsInherited). An intermediate row may be the
-		// only cause of their tombstones, so each must pass. Merging also needs aligned
-		// checkpoints, because an unaligned barrier would overtake the rows that it releases.
-		return !plan.OutputsAhead && !plan.OutputsInherited && plan.Backfill == nil && ctx.Aligned && !rulesOff
+// mergeVerb lets the step that has just been added for the verb of o merge, if that is an aggregate.
+func (p *planner) mergeVerb(o *dag.OperatorNode) {
+	if !p.mergesInVerb(o) {
+		return
+	}
+
+	st, isDimension := &p.plan.Steps[len(p.plan.Steps)-1], netting.Dimensions(p.graph)[o.Name]
+	st.New = dag.Configure(st.New, func(s *dag.StepSetup) { s.IsDimension = isDimension })
+	physical.AllowMerging(st, nil)
+}
+
+// mergeSequence lets the stage Sequence that has just been added for o pass merged rows on as they are.
+// No reader sorts those.
+func (p *planner) mergeSequence(o *dag.OperatorNode) {
+	if p.mergesInVerb(o) {
+		physical.AllowMerging(&p.plan.Steps[len(p.plan.Steps)-1], nil)
 	}
 }
 
-// mergeVerb merges the results of the step that has just been added for the verb of o, if that is an
-// aggregate without the step NAME.batch. policies has on_error for each source that feeds it.
-func (p *planner) mergeVerb(o *dag.OperatorNode, policies map[int32]dag.ErrorPolicy) {
-	if !p.mergeable[o.Name] || p.batched[o.Name] || o.Op != dag.Aggregate || o.In.Final {
-		return
-	}
-	// An error that stops the job names the record since which the result has been failing, so that the
-	// user can skip it. That takes every result.
-	stops := func(e dag.ErrorPolicy) bool { return e.Policy == dag.Fail }
-	if slices.ContainsFunc(slices.Collect(maps.Values(policies)), stops) && netting.Fallible(p.graph)[o.Name] {
-		return
-	}
-
-	st, merges := &p.plan.Steps[len(p.plan.Steps)-1], p.merges()
-	switch build := st.New; {
-	case netting.IsRunningTotal(o) && !netting.Dimensions(p.graph)[o.Name]:
-		physical.SetMerger(st, func(ctx dag.OperatorContext) dag.Operator {
-			if !merges(&ctx) {
-				return nil
-			}
-			return netchange.NewRowBatch(ctx.Sources)
-		})
-	case o.In.Table:
-		physical.SetMerger(st, nil)
-		st.New = func(ctx dag.OperatorContext) (dag.Operator, error) {
-			return dag.Configure(build, func(s *dag.StepSetup) { s.Merges = merges(&ctx) })(ctx)
-		}
-	}
+func (p *planner) mergesInVerb(o *dag.OperatorNode) bool {
+	hasFinalRows := o.In.Table && o.In.Final
+	return p.mergeable[o.Name] && o.Op == dag.Aggregate && !o.Compiled.EmitsAtBarriers && !hasFinalRows
 }
 
 // mergeRows merges the changes of the stage Rows that has just been added for a source or an operator.
@@ -70,11 +49,8 @@ func (p *planner) mergeRows(owner string) {
 		return
 	}
 
-	merges, isDimension := p.merges(), netting.Dimensions(p.graph)[owner]
-	physical.SetMerger(&p.plan.Steps[len(p.plan.Steps)-1], func(ctx dag.OperatorContext) dag.Operator {
-		if !merges(&ctx) {
-			return nil
-		}
+	isDimension := netting.Dimensions(p.graph)[owner]
+	physical.AllowMerging(&p.plan.Steps[len(p.plan.Steps)-1], func(ctx dag.OperatorContext) dag.Operator {
 		return netchange.NewChangeBatch(ctx.Sources, isDimension)
 	})
 }
@@ -85,18 +61,16 @@ func keepsOneRecord(o *dag.OperatorNode) bool {
 	return o.Op == dag.TopN && !o.In.Table && ranked.Rows && !ranked.Numbered
 }
 
-// batch adds the step that merges the rows of the aggregate o, if it has one.
+// batch adds the step NAME.batch behind the aggregate o, if it has one. The step only passes on the
+// rows that the verb has merged. Releases with the current plan version merge in that step, and all
+// instances of an attempt must describe the same steps. The next plan version can drop it.
 func (p *planner) batch(o *dag.OperatorNode, s *stream) *stream {
 	if !p.batched[o.Name] {
 		return s
 	}
 
-	merges := p.merges() // instances that do not merge have the same steps
 	build := func(ctx dag.OperatorContext) (dag.Operator, error) {
-		if !merges(&ctx) {
-			return step.NewEach(step.Keep{}, ctx.Reject), nil
-		}
-		return netchange.NewRowBatch(ctx.Sources), nil
+		return step.NewEach(step.Keep{}, ctx.Reject), nil
 	}
 
 	// The results of the verb are plain rows so far. Only the stage Rows makes them a table.

@@ -332,7 +332,7 @@ func (p *planner) operator(o *dag.OperatorNode) {
 	all.shape = o.In
 	out := p.append(all, p.verbStep(o, verbValidation))
 	p.rejects[len(p.rejects)-1].describeVerb(o)
-	p.mergeVerb(o, all.policies)
+	p.mergeVerb(o)
 	// Once a verb has written its own values, it no longer matters which fields the source has
 	// decoded (partial).
 	out.shape, out.made = o.Out, all.made || !o.Compiled.PassesValues

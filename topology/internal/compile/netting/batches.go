@@ -16,18 +16,18 @@ import (
 // Mergeable returns the tables whose intermediate rows can affect no output. taken are the shortcuts of
 // the plan.
 func (s Sinks) Mergeable(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
-	if g.Unmerged {
+	if g.Explanation.RulesOff {
 		return nil
 	}
 
-	tables := s.unneeded(g, taken, takesMergedChanges)
+	tables, batched := s.unneeded(g, taken, takesMergedChanges), s.Batched(g, taken)
 	for i := range g.Sources {
 		source := &g.Sources[i]
 		tables[source.Name] = tables[source.Name] && source.Rows != nil && passesAtOnce(&source.Stream)
 	}
 	for i := range g.Operators {
 		o := &g.Operators[i]
-		tables[o.Name] = tables[o.Name] && o.Out.Table && !expires(g, o) && passesAtOnce(&o.Stream)
+		tables[o.Name] = batched[o.Name] || tables[o.Name] && o.Out.Table && !expires(g, o) && passesAtOnce(&o.Stream)
 	}
 	return tables
 }
@@ -38,7 +38,7 @@ func (s Sinks) Batched(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
 	unneeded, batched := s.unneeded(g, taken, readsOnlyCurrentRows), map[string]bool{}
 	for i := range g.Operators {
 		o := &g.Operators[i]
-		batched[o.Name] = unneeded[o.Name] && IsRunningTotal(o) && makesTimelessTable(g, o)
+		batched[o.Name] = unneeded[o.Name] && isRunningTotal(o) && makesTimelessTable(g, o)
 	}
 	return batched
 }
@@ -79,22 +79,6 @@ func (s Sinks) unneeded(
 	return streams
 }
 
-// Fallible returns the streams with results that can cause an error, in a formula of their own aggregate
-// or in an expression downstream.
-func Fallible(g *dag.Graph) map[string]bool {
-	var streams []string
-	for i := range g.Operators {
-		o := &g.Operators[i]
-		if canFailOnRows(o) {
-			streams = append(streams, o.Inputs()...)
-		}
-		if o.Op == dag.Aggregate && !o.Compiled.Traits.RejectsCleanly {
-			streams = append(streams, o.Name)
-		}
-	}
-	return g.Feeding(streams)
-}
-
 // FeedingState returns the streams that lead to an operator with state, such as a join or a group. For any
 // other, the sink merges the changes at no greater cost.
 func FeedingState(g *dag.Graph) map[string]bool {
@@ -119,9 +103,9 @@ func Dimensions(g *dag.Graph) map[string]bool {
 	return g.Feeding(right)
 }
 
-// IsRunningTotal reports whether o is an aggregate of a stream in which each result replaces the previous
+// isRunningTotal reports whether o is an aggregate of a stream in which each result replaces the previous
 // one of its key (Supersedes), and which does not already emit only at checkpoints.
-func IsRunningTotal(o *dag.OperatorNode) bool {
+func isRunningTotal(o *dag.OperatorNode) bool {
 	return o.Op == dag.Aggregate && o.Compiled.Supersedes && !o.Compiled.EmitsAtBarriers
 }
 

@@ -51,6 +51,9 @@ type Plan struct {
 	// OutputsInherited is true if the outputs may have rows from another job, from dropped state,
 	// or from a run without transactions.
 	OutputsInherited bool
+	// Unmerged makes each change of a table reach its readers. The job sets it before it builds the
+	// steps, to find the input record behind an error.
+	Unmerged bool
 	// Files has the table of each source with a file. The job sets it before it builds the steps.
 	Files map[string]*filetable.Table
 
@@ -168,7 +171,7 @@ type Step struct {
 	passive bool
 	// usesFront is explained at UsesFront.
 	usesFront bool
-	// merges is explained at MayMerge, and merger at NewMerger.
+	// merges and merger are explained in merging.go.
 	merges bool
 	merger func(dag.OperatorContext) dag.Operator
 }
@@ -182,23 +185,6 @@ const (
 	LookupTable
 	LookupJoin
 )
-
-// SetMerger marks a step for MayMerge. build serves NewMerger, and is nil if the verb itself merges.
-func SetMerger(s *Step, build func(dag.OperatorContext) dag.Operator) {
-	s.merges, s.merger = true, build
-}
-
-// MayMerge reports whether a step may put its results off until the barrier.
-func MayMerge(s *Step) bool { return s.merges }
-
-// NewMerger returns the operator through which the results of a step pass, or nil. It has no state, and
-// holds the last result of each key until the barrier.
-func NewMerger(s *Step, ctx dag.OperatorContext) dag.Operator {
-	if s.merger == nil {
-		return nil
-	}
-	return s.merger(ctx)
-}
 
 // SetUsesFront sets the result of UsesFront.
 func SetUsesFront(s *Step, uses bool) { s.usesFront = uses }

@@ -85,6 +85,8 @@ type Operator struct {
 	// finisher may be nil. defers is true while it can count on a call of Finish.
 	finisher Finisher
 	defers   bool
+	// flusher may be nil.
+	flusher Flusher
 	// alarms is nil without Options.Alarms.
 	queue, alarms *queue.Queue
 	due           lookahead
@@ -125,6 +127,7 @@ func New(ctx *verb.Context, opts Options, h Handler) (*Operator, error) {
 	}
 	o.due.handler, _ = h.(step.Ahead)
 	o.finisher, _ = h.(Finisher)
+	o.flusher, _ = h.(Flusher)
 	o.due.timers, _ = h.(TimerPrefetcher)
 	if !opts.Ordered || ctx.Presorted || ctx.Immediate {
 		o.ahead = o.due.handler
@@ -173,6 +176,12 @@ var ErrPaused = errors.New("the operator waits for a retry")
 // ProcessPart implements topology.Parted.
 func (o *Operator) ProcessPart(b *record.Batch, bytes int) (rest []record.Record, err error) {
 	in := b.Records
+	if o.mustFlush() && bytes < math.MaxInt {
+		b.Records = nil
+		_, err = o.flush(b)
+		return in, err
+	}
+
 	o.out, o.outBytes = o.out[:0], 0
 	o.defers = o.finisher != nil && !o.opts.Ordered
 	o.readClock()

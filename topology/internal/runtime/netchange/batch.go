@@ -8,52 +8,82 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// batchBytes is the size of the rows that a batch holds. It bounds the work that a barrier causes downstream.
-const batchBytes = 2 << 20
+// changeBytes and resultBytes are the sizes of the records that a Batch holds, for the changes of a
+// table and for the results of an aggregate. They bound the work that a barrier causes downstream.
+const changeBytes, resultBytes = 2 << 20, 8 << 20
 
-// batch holds the last rows or changes of the keys that have changed most recently. It only saves work,
-// so it has no state, and passes on what does not fit in memory.
-type batch struct {
-	*operator
-	// passesInserts is the argument of NewChangeBatch.
-	passesInserts bool
+// Batch holds the last record of each key that has changed recently. It only saves work, so it has no
+// state. Its owner takes the oldest records while it is full, and all of them at a barrier.
+type Batch struct {
+	operator
+	limit int
 }
 
-// NewRowBatch returns an operator that merges the rows of an aggregate. sources is Options.Sources.
-func NewRowBatch(sources []string) verb.Operator {
-	return &batch{operator: newInMemory(Options{Sources: sources})}
+// NewBatch returns an empty Batch for the results of an aggregate. sources is Options.Sources.
+func NewBatch(sources []string) *Batch { return newBatch(sources, resultBytes) }
+
+func newBatch(sources []string, limit int) *Batch {
+	const neverSpills = math.MaxInt / 4
+	return &Batch{operator{opts: Options{Sources: sources}, held: newBuffer(neverSpills, nil, 0)}, limit}
+}
+
+// Hold keeps a copy of r in place of the record of its key. A record of the same size keeps its place
+// in the order, so that frequent keys stay in the processor's cache.
+func (m *Batch) Hold(r *record.Record) error {
+	at, err := m.held.find(r.Key)
+	if err != nil {
+		return err
+	}
+	encoded := m.encode(r, always)
+	if len(encoded) == len(at.value) {
+		copy(at.value, encoded)
+		return nil
+	}
+	return m.held.put(&at, encoded)
+}
+
+// IsFull reports whether the records exceed the memory of the Batch.
+func (m *Batch) IsFull() bool { return m.held.live > m.limit }
+
+// IsEmpty reports whether the Batch has no record.
+func (m *Batch) IsEmpty() bool { return m.held.isEmpty() }
+
+// Release moves the oldest record to the end of b. The Batch must not be empty.
+func (m *Batch) Release(b *record.Batch) error {
+	key, held, err := m.held.take()
+	if err != nil {
+		return err
+	}
+	return m.release(b, key, held)
+}
+
+// changeBatch is a Batch of the changes of a table, as an operator.
+type changeBatch struct {
+	*Batch
+	// passesInserts is the argument of NewChangeBatch.
+	passesInserts bool
 }
 
 // NewChangeBatch returns an operator that merges the changes of a table whose rows are input records. A
 // merged change keeps the position of the last one, which has brought its row. With passesInserts, a new
 // row does not wait.
 func NewChangeBatch(sources []string, passesInserts bool) verb.Operator {
-	return &batch{operator: newInMemory(Options{Sources: sources, Table: true}), passesInserts: passesInserts}
+	return &changeBatch{newBatch(sources, changeBytes), passesInserts}
 }
 
-func newInMemory(o Options) *operator {
-	const neverSpills = math.MaxInt / 4
-	return &operator{opts: o, held: newBuffer(neverSpills, nil, 0)}
-}
-
-// hold merges r with what is held for its key, or reports that r passes at once.
-func (m *batch) hold(r *record.Record) (passes bool, err error) {
+// hold merges r with the change that is held for its key, or reports that r passes at once.
+func (m *changeBatch) hold(r *record.Record) (passes bool, err error) {
 	at, err := m.held.find(r.Key)
 	if err != nil {
 		return false, err
 	}
-
-	when := always
-	switch {
-	case m.passesInserts && at.value == nil && isInsert(r):
+	if m.passesInserts && at.value == nil && isInsert(r) {
 		return true, nil
-	case m.opts.Table:
-		if when, err = m.combine(nil, &at, r); err != nil { // it needs a batch only for a routed table
-			return false, err
-		}
-	case at.value != nil:
-		// The row stands for several input records. An error must not blame the last one, which may be valid.
-		r.Source, r.Partition, r.Offset = -1, -1, -1
+	}
+
+	when, err := m.combine(nil, &at, r) // it needs a batch only for a routed table
+	if err != nil {
+		return false, err
 	}
 	return false, m.held.put(&at, m.encode(r, when))
 }
@@ -64,7 +94,7 @@ func isInsert(r *record.Record) bool {
 }
 
 // Process implements verb.Operator.
-func (m *batch) Process(b *record.Batch) error {
+func (m *changeBatch) Process(b *record.Batch) error {
 	in := b.Records
 	b.Records = in[:0]
 	for i := range in {
@@ -78,9 +108,8 @@ func (m *batch) Process(b *record.Batch) error {
 	}
 	clear(in[len(b.Records):])
 
-	for m.held.live > batchBytes {
-		key, held := m.held.takeFromMemory()
-		if err := m.release(b, key, held); err != nil {
+	for m.IsFull() {
+		if err := m.Release(b); err != nil {
 			return err
 		}
 	}

@@ -171,7 +171,11 @@ func (b *buffer) take() (key, value []byte, err error) {
 
 	key, value = b.takeFromMemory()
 	if b.live == 0 {
-		b.compact() // which has nothing to copy over the results
+		isOversized := cap(b.log) > 8*len(b.log)+slackBytes // as after a backlog
+		b.compact()                                         // which has nothing to copy over the results
+		if isOversized {
+			b.log = nil
+		}
 	}
 	return key, value, nil
 }

@@ -1,5 +1,5 @@
 // Package netchange is the step of a sink with net changes. It holds the last change of each key
-// until the barrier. NewMoves and the batches hold only some changes.
+// until the barrier. NewMoves and Batch hold only some changes.
 //
 // The step passes everything on before its state is frozen, so no checkpoint holds an entry of it.
 // It is therefore not in the blueprint, and a job can gain or lose it at any restart.

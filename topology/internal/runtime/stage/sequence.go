@@ -35,6 +35,8 @@ type sequence struct {
 	group    func(*record.Record) record.KeyGroup
 	stamps   record.Stamps
 	position []byte
+	// passes is true if no reader sorts the rows. Only the timers of an earlier attempt have work then.
+	passes bool
 }
 
 // NewSequence returns the operator of the stage Sequence.
@@ -47,7 +49,7 @@ func NewSequence(ctx *verb.Context) (verb.Operator, error) {
 	if err != nil {
 		return nil, err
 	}
-	return keyed.New(ctx, keyed.Options{}, &sequence{table: table, group: ctx.Group})
+	return keyed.New(ctx, keyed.Options{}, &sequence{table: table, group: ctx.Group, passes: ctx.Merges})
 }
 
 // latest returns the position of the key's last row, or nil.
@@ -64,6 +66,11 @@ func (h *sequence) latest(c *keyed.Call) ([]byte, error) {
 
 // Record implements keyed.Handler.
 func (h *sequence) Record(c *keyed.Call, r *record.Record) error {
+	if h.passes {
+		c.Forward()
+		return nil
+	}
+
 	latest, err := h.latest(c)
 	if err != nil {
 		return err

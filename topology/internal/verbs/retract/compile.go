@@ -75,8 +75,8 @@ func Compile(c *verb.Compiler) verb.Compiled {
 			}
 			h.formulas = results.Evaluator()
 			h.formulas.Follow(ctx.Frame)
-			if ctx.Merges != nil {
-				h.open = newOpenGroups(ctx.Merges)
+			if ctx.Merges {
+				h.open = newOpenGroups(ctx.IsDimension)
 			}
 			return keyed.New(ctx, keyed.Options{Ordered: timed, Estimates: ttl.Estimated()}, h)
 		},

@@ -124,7 +124,7 @@ func (h *handler) change(c *keyed.Call, r *record.Record, before, after []byte) 
 			return err
 		}
 	}
-	if h.open.takes(open, existed) {
+	if h.open.takes(open, !existed) {
 		h.open.put(open, place, &h.group, r)
 		return nil
 	}

@@ -1,6 +1,7 @@
 package retract
 
 import (
+	"slices"
 	"unsafe"
 
 	"github.com/weirstream/weir/record"
@@ -12,9 +13,9 @@ import (
 // results, the group stays open in memory, and its result is computed, emitted and stored once, at the
 // barrier. No checkpoint has an open group.
 
-// Once the open groups take fullBytes, further ones are stored and emitted at each change. That bounds the
-// work of a barrier. If the open groups still grow to maxOpenBytes, each is closed at its next change.
-const fullBytes, maxOpenBytes = 6 << 20, 8 << 20
+// Once the open groups take fullBytes, all are stored and emitted. That bounds the work of a barrier. Until
+// the batch ends, each change then closes its group.
+const fullBytes = 8 << 20
 
 // openGroup is a group that has changed since the last barrier.
 type openGroup struct {
@@ -23,9 +24,6 @@ type openGroup struct {
 	// cause is the last change. Its key and its value are in memory.
 	cause  record.Record
 	memory []byte
-	// several is true if there was an earlier change. stops is true if the error of any of them would
-	// have stopped the job.
-	several, stops bool
 	// closed is true once the group is stored again.
 	closed bool
 }
@@ -70,14 +68,14 @@ type openGroups struct {
 	list  []*openGroup
 	index *keyindex.Index
 	bytes int
-	// flushed is the number of groups that the passing barrier has emitted.
+	// flushed is the number of groups at the start of the list that next has closed.
 	flushed int
-	// stops is verb.Context.Merges.
-	stops func(source int32) bool
+	// passesFirst is verb.Context.IsDimension.
+	passesFirst bool
 }
 
-func newOpenGroups(stops func(source int32) bool) *openGroups {
-	all := &openGroups{stops: stops}
+func newOpenGroups(passesFirst bool) *openGroups {
+	all := &openGroups{passesFirst: passesFirst}
 	all.index = keyindex.New(func(i int) []byte { return all.list[i].cause.Key })
 	return all
 }
@@ -95,51 +93,73 @@ func (all *openGroups) find(key []byte) (*openGroup, keyindex.Place) {
 }
 
 // takes reports whether a change may be put off. g is the result of find, and it is closed otherwise.
-//
-// The first result of a group is never put off. A join would otherwise lack that row until the barrier.
-func (all *openGroups) takes(g *openGroup, existed bool) bool {
-	if g == nil {
-		return all != nil && existed && all.bytes < fullBytes
+// isFirst is true if the group has had no row.
+func (all *openGroups) takes(g *openGroup, isFirst bool) bool {
+	switch {
+	case all == nil:
+		return false
+	case g == nil:
+		return !all.isFull() && (!isFirst || !all.passesFirst)
 	}
-	g.closed = all.bytes >= maxOpenBytes
+	g.closed = all.isFull()
 	return !g.closed
 }
+
+func (all *openGroups) isFull() bool { return all != nil && all.bytes >= fullBytes }
 
 // put notes a change of the group for which find has returned g and place.
 func (all *openGroups) put(g *openGroup, place keyindex.Place, state *group, r *record.Record) {
 	if g != nil {
 		all.bytes -= g.size()
-		g.several = true
 	} else {
-		g = new(openGroup)
 		all.index.Set(place, len(all.list))
-		all.list = append(all.list, g)
+		g = all.add()
 	}
 	g.update(state, r)
-	g.stops = g.stops || all.stops(r.Source)
 	all.bytes += g.size()
 }
 
-// Unflushed implements keyed.Flusher.
-func (h *handler) Unflushed() *record.Record {
-	all := h.open
-	if all == nil {
-		return nil
+// add appends a group to the list. It reuses the memory of a small one from before the last reset.
+func (all *openGroups) add() *openGroup {
+	all.list = slices.Grow(all.list, 1)[:len(all.list)+1]
+	last := &all.list[len(all.list)-1]
+	if *last == nil || (*last).size() > maxReusedBytes {
+		*last = new(openGroup)
 	}
-	for all.flushed < len(all.list) && all.list[all.flushed].closed {
-		all.flushed++
-	}
-	if all.flushed == len(all.list) {
-		clear(all.list)
-		all.list, all.bytes, all.flushed = all.list[:0], 0, 0
-		all.index.Reset()
-		return nil
+	(*last).closed = false
+	return *last
+}
+
+const maxReusedBytes = 1 << 10
+
+// next closes and returns the next open group. If there is none, it empties the list.
+func (all *openGroups) next() *openGroup {
+	for ; all.flushed < len(all.list); all.flushed++ {
+		if g := all.list[all.flushed]; !g.closed {
+			g.closed = true
+			return g
+		}
 	}
 
-	g := all.list[all.flushed]
-	all.flushed++
-	if g.several && g.stops { // the error would advise skipping the last record, which may be valid
-		g.cause.Source, g.cause.Partition, g.cause.Offset = -1, -1, -1
+	if len(all.list) > 0 { // a barrier asks twice
+		clear(all.list[len(all.list):cap(all.list)])
+		all.list, all.bytes, all.flushed = all.list[:0], 0, 0
+		all.index.Reset()
+	}
+	return nil
+}
+
+// IsFull implements keyed.Flusher.
+func (h *handler) IsFull() bool { return h.open.isFull() }
+
+// Unflushed implements keyed.Flusher.
+func (h *handler) Unflushed() *record.Record {
+	if h.open == nil {
+		return nil
+	}
+	g := h.open.next()
+	if g == nil {
+		return nil
 	}
 	h.group = g.group
 	return &g.cause

@@ -1,0 +1,94 @@
+package aggregate
+
+import (
+	"errors"
+	"fmt"
+	"math"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// A key may get a thousand records between two barriers. If nothing downstream needs each of its
+// rows (verb.Context.Merges), fold.held keeps only the last record of the key, without its value.
+// The row is computed when that record leaves: at the barrier, or earlier to make room.
+//
+// A formula is still evaluated for each record, because on_error applies to each record for which it
+// fails. The held record then has the last row that has not failed.
+
+// addAndHold is add for a key whose result is put off.
+func (f *fold) addAndHold(b *record.Batch, group record.KeyGroup, r *record.Record, entry []byte) (err error) {
+	var row []byte
+	if f.onlyCounts || f.rows.formulas != nil { // a count is its own row
+		row, err = f.add(b, group, r, entry)
+	} else {
+		err = f.accumulate(group, r, entry)
+	}
+	if err != nil {
+		return err
+	}
+
+	r.Value = row
+	return step.Fatal(f.held.Hold(r))
+}
+
+// release appends held results to b, until done reports true or they have the given size.
+func (f *fold) release(b *record.Batch, bytes int, done func() bool) error {
+	for count := 0; count < emitted && bytes > 0 && !done(); count++ {
+		if err := f.held.Release(b); err != nil {
+			return err
+		}
+
+		last := len(b.Records) - 1
+		r := &b.Records[last]
+		if cause := f.complete(b, r); cause != nil {
+			if err := step.Refuse(f.ctx.Reject, r, cause); err != nil {
+				return err
+			}
+			b.Records = b.Records[:last]
+			continue
+		}
+		bytes -= len(r.Value)
+	}
+	return nil
+}
+
+var errLostEntry = errors.New("the state lacks a key whose row is still to be emitted")
+
+// complete gives a released record the current row of its key, unless it has a row.
+func (f *fold) complete(b *record.Batch, r *record.Record) error {
+	if r.Value != nil {
+		return nil
+	}
+	entry, found, err := f.get(f.ctx.Group(r), r.Key)
+	if err != nil {
+		return err
+	}
+	if !found {
+		return step.Fatal(fmt.Errorf("key %q: %w", r.Key, errLostEntry))
+	}
+	r.Value, err = f.rows.row(b, entry[f.header.size:])
+	return err
+}
+
+// mergingPart is Operator.Part for an operator that merges. While results of earlier records exceed
+// the memory, it takes no further record, unless the caller needs all of them processed.
+func (o Operator) mergingPart(b *record.Batch, bytes int) (rest []record.Record, err error) {
+	held, room := o.fold.held, bytes
+	if held.IsFull() && bytes < math.MaxInt {
+		room = 0
+	}
+	if rest, err = o.Each.Part(b, room); err != nil {
+		return nil, err
+	}
+	return rest, o.fold.release(b, bytes, func() bool { return !held.IsFull() })
+}
+
+// emitHeld appends a part of the held results to b, and reports whether more remain.
+func (f *fold) emitHeld(b *record.Batch) (more bool, err error) {
+	if f.held == nil {
+		return false, nil
+	}
+	err = f.release(b, emittedBytes, f.held.IsEmpty)
+	return !f.held.IsEmpty(), err
+}

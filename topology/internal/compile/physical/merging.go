@@ -1,0 +1,64 @@
+package physical
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+)
+
+// A step that merges holds its results until the barrier, and passes on only the last one of each
+// key. lower/batch.go chooses the steps that may. Whether they do is decided for each attempt, and
+// does not change the description of the plan.
+
+// AllowMerging marks a step whose intermediate results no output needs. merger builds the operator
+// through which those results pass. It is nil if the verb itself merges them.
+func AllowMerging(s *Step, merger func(dag.OperatorContext) dag.Operator) {
+	s.merges, s.merger = true, merger
+}
+
+// Merges reports whether step i merges in this attempt. aligned is true if no barrier can become
+// unaligned. Such a barrier would overtake the results that it releases.
+//
+// An output topic may have rows that the state does not know, as after the restore of a savepoint
+// (OutputsAhead) or after state is dropped (OutputsInherited). An intermediate row may be the only
+// cause of their tombstones, so each must pass.
+func Merges(p *Plan, i int, aligned bool) bool {
+	return p.Steps[i].merges && aligned && !p.Unmerged && !p.OutputsAhead && !p.OutputsInherited && p.Backfill == nil
+}
+
+// NewMerger returns the operator through which the results of a step pass, or nil. It has no state.
+func NewMerger(s *Step, ctx dag.OperatorContext) dag.Operator {
+	if s.merger == nil || !ctx.Merges {
+		return nil
+	}
+	return s.merger(ctx)
+}
+
+// FailsOnMerged reports whether an error of step i may concern a row that stands for several
+// changes. That holds behind a step that merges, and in a verb that does.
+func FailsOnMerged(p *Plan, i int, aligned bool) bool {
+	var targets []Target
+	for at := range p.Steps {
+		switch {
+		case !Merges(p, at, aligned):
+		case at == i && p.Steps[i].merger == nil:
+			return true
+		default:
+			targets = append(targets, p.Steps[at].Out...)
+		}
+	}
+
+	visited := map[Target]bool{}
+	for ; len(targets) > 0; targets = slices.Delete(targets, 0, 1) {
+		t := targets[0]
+		switch {
+		case visited[t]:
+		case t.Kind == ToStep:
+			targets = append(targets, p.Steps[t.Index].Out...)
+		case t.Kind == ToEdge:
+			targets = append(targets, p.Edges[t.Index].Out...)
+		}
+		visited[t] = true
+	}
+	return visited[Target{Kind: ToStep, Index: i}]
+}
