@@ -35,8 +35,8 @@ func (s *Subtask) releaseMerged(i int, n record.CheckpointID) (more bool, err er
 	return more, s.passOwed(i, s.passResults)
 }
 
-// markMerged sets RecordError.Merged in an error of step i. A merged row has the position of its last
-// change, which may be harmless, so the error must not advise skipping that record.
+// markMerged sets RecordError.Merged in an error of step i. A merged row has the position of its
+// last change, which may be harmless, so the error must not advise skipping that record.
 func markMerged(s *Subtask, i int, err error) error {
 	bad, ok := errors.AsType[*RecordError](err)
 	if ok && topology.FailsOnMerged(s.opts.Plan, i, s.opts.Alignment.never()) {

@@ -23,7 +23,8 @@ func NewMerger(s *Step, ctx OperatorContext) Operator { return physical.NewMerge
 // one of each key. aligned is OperatorContext.Aligned.
 func Merges(p *Plan, i int, aligned bool) bool { return physical.Merges(p.inner(), i, aligned) }
 
-// FailsOnMerged reports whether an error of step i may concern a row that stands for several changes.
+// FailsOnMerged reports whether an error of step i may concern a row that stands for several
+// changes.
 func FailsOnMerged(p *Plan, i int, aligned bool) bool {
 	return physical.FailsOnMerged(p.inner(), i, aligned)
 }

@@ -90,8 +90,8 @@ type Deploy struct {
 	Restoring bool   `json:"restoring,omitempty"`
 	// Inherited is checkpoint.Written.Inherited.
 	Inherited bool `json:"inherited,omitempty"`
-	// Unmerged is topology.Plan.Unmerged. An instance that does not know this field merges the rows of
-	// some aggregates all the same.
+	// Unmerged is topology.Plan.Unmerged. An instance that does not know this field merges the rows
+	// of some aggregates all the same.
 	Unmerged bool `json:"unmerged,omitempty"`
 	// Seeks are the requests that the job has applied. The worker leaves out their skipped records.
 	Seeks []checkpoint.Seek `json:"seeks,omitempty"`

@@ -13,8 +13,8 @@ import (
 // rows (verb.Context.Merges), fold.held keeps only the last record of the key, without its value.
 // The row is computed when that record leaves: at the barrier, or earlier to make room.
 //
-// A formula is still evaluated for each record, because on_error applies to each record for which it
-// fails. The held record then has the last row that has not failed.
+// A formula is still evaluated for each record, because on_error applies to each record for which
+// it fails. The held record then has the last row that has not failed.
 
 // addAndHold is add for a key whose result is put off.
 func (f *fold) addAndHold(b *record.Batch, group record.KeyGroup, r *record.Record, entry []byte) (err error) {

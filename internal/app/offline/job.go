@@ -261,8 +261,8 @@ func (j *Job) run(ctx context.Context, done func() bool) error {
 	return nil
 }
 
-// repeatUnmerged returns the error of a turn, unless that concerns a merged row. It then does what weir
-// run does: it restores the last checkpoint, and reads the input again without merging.
+// repeatUnmerged returns the error of a turn, unless that concerns a merged row. It then does what
+// weir run does: it restores the last checkpoint, and reads the input again without merging.
 func (j *Job) repeatUnmerged(ctx context.Context, err error) error {
 	bad, ok := errors.AsType[*task.RecordError](err)
 	if !ok || !bad.Merged || j.finite || j.attempt.stopping {

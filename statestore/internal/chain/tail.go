@@ -35,8 +35,8 @@ const deltasPerTail, tinyDelta = 4, 4 << 10
 
 // tailLimit returns the size up to which the changes of a snapshot go into the tail. The journal
 // writes them about three times without compression. Above tinyDelta, that takes more bytes than a
-// further file in the manifests, so it pays only by saving requests or fsyncs. A file in a directory
-// takes two fsyncs, and those are the main cost of a quiet job.
+// further file in the manifests, so it pays only by saving requests or fsyncs. A file in a
+// directory takes two fsyncs, and those are the main cost of a quiet job.
 func (c *Config) tailLimit() int64 {
 	if c.FreeRequests && !c.Volume.isQuiet() {
 		return tinyDelta

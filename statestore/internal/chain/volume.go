@@ -9,8 +9,8 @@ import (
 // quietBytes is the size of all changes in a checkpoint up to which a process is quiet.
 const quietBytes = 256 << 10
 
-// Volume adds up the changes that all stores of a process have in each checkpoint. The zero value is
-// ready for use, and any goroutine may use it.
+// Volume adds up the changes that all stores of a process have in each checkpoint. The zero value
+// is ready for use, and any goroutine may use it.
 type Volume struct {
 	mu struct {
 		sync.Mutex
@@ -33,7 +33,8 @@ func (v *Volume) add(n record.CheckpointID, bytes int64) {
 	v.mu.latest += bytes
 }
 
-// isQuiet reports whether the current and the previous checkpoint are small. It reports false for nil.
+// isQuiet reports whether the current and the previous checkpoint are small. It reports false for
+// nil.
 func (v *Volume) isQuiet() bool {
 	if v == nil {
 		return false

@@ -35,7 +35,8 @@ type PutFunc = func(ctx context.Context, name string, content []byte) (record.Bl
 
 // Journal holds the tails of one attempt. Any goroutine may call its methods.
 type Journal struct {
-	// FreeRequests tells that a restore pays nothing for reading more files. Set it before the first Append.
+	// FreeRequests tells that a restore pays nothing for reading more files. Set it before the first
+	// Append.
 	FreeRequests bool
 
 	put PutFunc

@@ -34,8 +34,8 @@ func tables(all *driver.Results, scripts []*script) string {
 	return text.String()
 }
 
-// isCompared leaves out two systems that differ in both their version and their settings, and Weir with
-// mini-batches against Flink without them.
+// isCompared leaves out two systems that differ in both their version and their settings, and Weir
+// with mini-batches against Flink without them.
 func isCompared(weir, other string) bool {
 	kind := driver.KindOf(weir)
 	switch {

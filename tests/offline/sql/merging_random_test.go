@@ -23,7 +23,8 @@ type mergingPair struct {
 	logs             []*truthLog
 }
 
-// fallibleScript returns a random query. Some rows of its tables fail, and so do some of its results.
+// fallibleScript returns a random query. Some rows of its tables fail, and so do some of its
+// results.
 func fallibleScript(t *testing.T, random *rand.Rand) string {
 	query := randomTruthQuery(random, 1+random.IntN(3)).text
 	query = tableName.ReplaceAllString(query, oneAmong(random, fallibleCopies...))

@@ -9,8 +9,8 @@ import (
 )
 
 // If all sinks behind a table write only the last row of each key in a checkpoint, its earlier rows
-// are wasted work. netting/batches.go finds such tables, and this file merges their changes as early
-// as it can:
+// are wasted work. netting/batches.go finds such tables, and this file merges their changes as
+// early as it can:
 //
 //	a source, or the last rows of a stream  behind the stage Rows, whose stored rows stay current
 //	an aggregate                            in the verb, which computes each result once
@@ -18,7 +18,8 @@ import (
 // Nothing is held across a checkpoint, so a job gains or loses this at any restart. Some obstacles
 // are known only when an attempt starts; see physical.Merges.
 
-// mergeVerb lets the step that has just been added for the verb of o merge, if that is an aggregate.
+// mergeVerb lets the step that has just been added for the verb of o merge, if that is an
+// aggregate.
 func (p *planner) mergeVerb(o *dag.OperatorNode) {
 	if !p.mergesInVerb(o) {
 		return
@@ -29,8 +30,8 @@ func (p *planner) mergeVerb(o *dag.OperatorNode) {
 	physical.AllowMerging(st, nil)
 }
 
-// mergeSequence lets the stage Sequence that has just been added for o pass merged rows on as they are.
-// No reader sorts those.
+// mergeSequence lets the stage Sequence that has just been added for o pass merged rows on as they
+// are. No reader sorts those.
 func (p *planner) mergeSequence(o *dag.OperatorNode) {
 	if p.mergesInVerb(o) {
 		physical.AllowMerging(&p.plan.Steps[len(p.plan.Steps)-1], nil)

@@ -103,8 +103,8 @@ func Dimensions(g *dag.Graph) map[string]bool {
 	return g.Feeding(right)
 }
 
-// isRunningTotal reports whether o is an aggregate of a stream in which each result replaces the previous
-// one of its key (Supersedes), and which does not already emit only at checkpoints.
+// isRunningTotal reports whether o is an aggregate of a stream in which each result replaces the
+// previous one of its key (Supersedes), and which does not already emit only at checkpoints.
 func isRunningTotal(o *dag.OperatorNode) bool {
 	return o.Op == dag.Aggregate && o.Compiled.Supersedes && !o.Compiled.EmitsAtBarriers
 }

@@ -7,7 +7,8 @@
 // A sink with net changes writes only the last row of each key in a checkpoint. That hides the rows
 // which show half of an update. Below, an order moves a shop from one count to the next. In
 // between, sizes would count that shop twice or not at all. So the plan gets the step sink.out.net.
-// No output then needs each row of total, so total merges those too. The step total.batch marks that.
+// No output then needs each row of total, so total merges those too. The step total.batch marks
+// that.
 //
 // Example:
 //

@@ -5,11 +5,11 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
-// Flusher is a Handler that puts results off, to compute them once for each key. It emits them at the
-// barrier, or when it is full. It must not be Ordered.
+// Flusher is a Handler that puts results off, to compute them once for each key. It emits them at
+// the barrier, or when it is full. It must not be Ordered.
 type Flusher interface {
-	// IsFull reports whether the results that are put off have reached their limit. It stays true until
-	// Unflushed has returned nil.
+	// IsFull reports whether the results that are put off have reached their limit. It stays true
+	// until Unflushed has returned nil.
 	IsFull() bool
 	// Unflushed returns the last record of the next key that owes a result, or nil. The record must stay
 	// valid until the next record arrives.
@@ -21,7 +21,8 @@ type Flusher interface {
 // flushedRecords is the number of results in one part, which is about the size of a batch.
 const flushedRecords = 1024
 
-// mustFlush reports whether the handler has to emit what it has put off before it takes further records.
+// mustFlush reports whether the handler has to emit what it has put off before it takes further
+// records.
 func (o *Operator) mustFlush() bool { return o.flusher != nil && o.flusher.IsFull() }
 
 // flush appends a part of the results that the handler has put off to b, and reports whether it has.

@@ -12,8 +12,8 @@ import (
 // table and for the results of an aggregate. They bound the work that a barrier causes downstream.
 const changeBytes, resultBytes = 2 << 20, 8 << 20
 
-// Batch holds the last record of each key that has changed recently. It only saves work, so it has no
-// state. Its owner takes the oldest records while it is full, and all of them at a barrier.
+// Batch holds the last record of each key that has changed recently. It only saves work, so it has
+// no state. Its owner takes the oldest records while it is full, and all of them at a barrier.
 type Batch struct {
 	operator
 	limit int
@@ -27,8 +27,8 @@ func newBatch(sources []string, limit int) *Batch {
 	return &Batch{operator{opts: Options{Sources: sources}, held: newBuffer(neverSpills, nil, 0)}, limit}
 }
 
-// Hold keeps a copy of r in place of the record of its key. A record of the same size keeps its place
-// in the order, so that frequent keys stay in the processor's cache.
+// Hold keeps a copy of r in place of the record of its key. A record of the same size keeps its
+// place in the order, so that frequent keys stay in the processor's cache.
 func (m *Batch) Hold(r *record.Record) error {
 	at, err := m.held.find(r.Key)
 	if err != nil {

@@ -35,7 +35,8 @@ type sequence struct {
 	group    func(*record.Record) record.KeyGroup
 	stamps   record.Stamps
 	position []byte
-	// passes is true if no reader sorts the rows. Only the timers of an earlier attempt have work then.
+	// passes is true if no reader sorts the rows. Only the timers of an earlier attempt have work
+	// then.
 	passes bool
 }
 

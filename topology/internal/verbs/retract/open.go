@@ -13,8 +13,8 @@ import (
 // results, the group stays open in memory, and its result is computed, emitted and stored once, at the
 // barrier. No checkpoint has an open group.
 
-// Once the open groups take fullBytes, all are stored and emitted. That bounds the work of a barrier. Until
-// the batch ends, each change then closes its group.
+// Once the open groups take fullBytes, all are stored and emitted. That bounds the work of a
+// barrier. Until the batch ends, each change then closes its group.
 const fullBytes = 8 << 20
 
 // openGroup is a group that has changed since the last barrier.
