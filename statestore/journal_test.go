@@ -95,7 +95,7 @@ func TestTheJournalWritesLessWhereRequestsAreFree(t *testing.T) {
 		s.put(t, fmt.Sprint(n), burstValue(n, size))
 		reported := []record.StateHandle{s.persisted(t)}
 		for _, j := range journals {
-			if _, err := j.Append(t.Context(), record.CheckpointID(n+1), reported); err != nil || len(j.Files()) > 8 {
+			if _, err := j.Append(t.Context(), record.CheckpointID(n+1), reported); err != nil || len(j.Files()) > 12 {
 				t.Fatalf("checkpoint %d has %d journal files: %v", n+1, len(j.Files()), err)
 			}
 		}

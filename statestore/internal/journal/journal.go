@@ -25,9 +25,10 @@ import (
 const (
 	// maxInline limits the bytes of all tails in one manifest.
 	maxInline = 4 << 10
-	// sizeRatio is how many times larger than a new file the previous one must be to stay. With
-	// freeSizeRatio, the journal writes a third fewer bytes, and has about twice as many files.
-	sizeRatio, freeSizeRatio = 3.0, 1.25
+	// A new file takes the content of an older one, and of all between them, if it is then growth
+	// times as large as that one. With freeGrowth, the journal writes about half as many bytes, and
+	// has about twice as many files.
+	growth, freeGrowth = 1.5, 4.0
 )
 
 // PutFunc stores a file durably. The name is unique within one Journal.
@@ -186,19 +187,19 @@ func (j *Journal) liveBytes() map[string]int64 {
 
 // filesToKeep returns how many of the oldest files stay beside a file with size new bytes.
 func (j *Journal) filesToKeep(size int64) int {
-	ratio := sizeRatio
+	factor := growth
 	if j.FreeRequests {
-		ratio = freeSizeRatio
+		factor = freeGrowth
 	}
 
-	live := j.liveBytes()
+	keep, live := len(j.files), j.liveBytes()
 	for i, file := range slices.Backward(j.files) {
-		if float64(live[file.Name]) >= ratio*float64(size) {
-			return i + 1
-		}
 		size += live[file.Name]
+		if factor*float64(live[file.Name]) <= float64(size) {
+			keep = i
+		}
 	}
-	return 0
+	return keep
 }
 
 // truncate drops all but the first keep files, which makes their content inline again.
