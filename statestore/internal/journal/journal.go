@@ -25,8 +25,10 @@ import (
 const (
 	// maxInline limits the bytes of all tails in one manifest.
 	maxInline = 4 << 10
-	// sizeRatio is how many times larger than a new file the previous one must be to stay.
-	sizeRatio = 3
+	// A new file takes the content of an older one, and of all between them, if it is then growth
+	// times as large as that one. With freeGrowth, the journal writes about half as many bytes, and
+	// has about twice as many files.
+	growth, freeGrowth = 1.5, 4.0
 )
 
 // PutFunc stores a file durably. The name is unique within one Journal.
@@ -34,6 +36,10 @@ type PutFunc = func(ctx context.Context, name string, content []byte) (record.Bl
 
 // Journal holds the tails of one attempt. Any goroutine may call its methods.
 type Journal struct {
+	// FreeRequests tells that a restore pays nothing for reading more files. Set it before the first
+	// Append.
+	FreeRequests bool
+
 	put PutFunc
 	// files and tails belong to the call of Append whose turn it is. files has the oldest first, and
 	// may include some without extents.
@@ -181,14 +187,19 @@ func (j *Journal) liveBytes() map[string]int64 {
 
 // filesToKeep returns how many of the oldest files stay beside a file with size new bytes.
 func (j *Journal) filesToKeep(size int64) int {
-	live := j.liveBytes()
-	for i, file := range slices.Backward(j.files) {
-		if live[file.Name] >= sizeRatio*size {
-			return i + 1
-		}
-		size += live[file.Name]
+	factor := growth
+	if j.FreeRequests {
+		factor = freeGrowth
 	}
-	return 0
+
+	keep, live := len(j.files), j.liveBytes()
+	for i, file := range slices.Backward(j.files) {
+		size += live[file.Name]
+		if factor*float64(live[file.Name]) <= float64(size) {
+			keep = i
+		}
+	}
+	return keep
 }
 
 // truncate drops all but the first keep files, which makes their content inline again.

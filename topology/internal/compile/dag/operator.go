@@ -86,8 +86,8 @@ type OperatorContext struct {
 	// DeadLetters reports whether a record of a source becomes a dead letter if a function fails on
 	// it.
 	DeadLetters func(source int32) bool
-	// Stops reports whether the error of a record of a source stops the job.
-	Stops func(source int32) bool
+	// Merges lets the verb leave out all but the last result of each key between two barriers.
+	Merges bool
 	// These go to the verb; verb.Context describes each. They let it repeat requests, wake the
 	// subtask, trace its calls and count what it drops.
 	Retrier   verb.Retrier

@@ -111,8 +111,8 @@ type StepSetup struct {
 	// moves.go and replacements.go explain MarksMoves and AwaitsReplacements.
 	MarksMoves         bool
 	AwaitsReplacements bool
-	// Merges lets the verb leave out all but the last result of each key between two barriers.
-	Merges bool
+	// IsDimension is true if the results of an aggregate reach the right side of a join.
+	IsDimension bool
 	// EachChange is true if each record that reaches a lookup stands for exactly one input record,
 	// and has its Kafka timestamp.
 	EachChange bool
