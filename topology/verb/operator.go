@@ -130,6 +130,9 @@ type Context struct {
 	Prune func(b *record.Batch, value []byte) []byte
 	// Pairing tells the built-in join how to find its pairs. It may be nil.
 	Pairing *pairing.Plan
+	// Answer is set if the built-in join is a part of a star join. It appends the record that gives
+	// a right row to a left one. left is nil if the right row has changed.
+	Answer func(dst, owner, left, right []byte, refers bool) ([]byte, error)
 	// WholeLists is compiler.whole_lists.
 	WholeLists bool
 	// Lookup returns the row of a key, or nil. It is set if the second input has [Side.File].

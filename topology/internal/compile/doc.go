@@ -40,6 +40,8 @@
 //	top          The verb that keeps the first N rows of each key. SQL's ROW_NUMBER becomes a top.
 //	accumulator  The stored value of one aggregate function for one key.
 //	shortcut     An optimization that changes what an operator stores; see dag/shortcuts.go.
+//	star         Several foreign-key joins of one table, which store its rows only once. Without
+//	             that shortcut, they are a chain; see runtime/star.
 //	meaning      An expression in terms of source fields, such as "n > 1 where n = a + b".
 //	key form     The version of the rules that turn a key into bytes; see dag/key_rules.go.
 //	last_row     The verb that gives a table a new key. If several rows get the same key, as two

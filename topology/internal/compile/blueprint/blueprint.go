@@ -22,6 +22,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/connect/schemas"
 	"github.com/weirstream/weir/topology/internal/eval/scalar"
 	"github.com/weirstream/weir/topology/internal/runtime/skip"
+	"github.com/weirstream/weir/topology/internal/runtime/star"
 )
 
 // At a restart, the old pipeline file is gone. If it had key: shop and the new one has key: city,
@@ -179,6 +180,9 @@ type OperatorBlueprint struct {
 	Pruned [][]string `json:"pruned,omitempty"`
 	// Bypassed is true if the operator and its table have stored nothing; see dag.Shortcut.RowsOf.
 	Bypassed bool `json:"bypassed,omitempty"`
+	// Star is set for the last of several joins that have stored their state as a star. Plan version 3
+	// lacks it.
+	Star *star.Layout `json:"star,omitempty"`
 	// KeptBy names the top that has the rows of this table, and RowKeys is their top.RowKeys. Only
 	// release d4beb77 sets them.
 	KeptBy  string `json:"kept_by,omitempty"`
@@ -422,6 +426,9 @@ func ParseCurrent(text []byte) (*Blueprint, error) {
 		if o.KeyForm != 0 && o.KeyForm != CanonicalKeyForm {
 			return nil, fmt.Errorf("operator %s has the unknown key form %d: %w", o.Name, o.KeyForm, ErrVersion)
 		}
+		if o.Star != nil && o.Star.Version != star.Version {
+			return nil, fmt.Errorf("operator %s has a star join of the unknown version %d: %w", o.Name, o.Star.Version, ErrVersion)
+		}
 		if slices.ContainsFunc(o.Skips, func(r skip.Rows) bool { return r.Version != skip.Version }) {
 			return nil, fmt.Errorf("operator %s has skipped rows by an unknown version of a rule: %w", o.Name, ErrVersion)
 		}
@@ -513,6 +520,16 @@ func (b *Blueprint) Operator(name string) *OperatorBlueprint {
 	for i := range b.Operators {
 		if o := &b.Operators[i]; o.Name == name && name != "" || o.Copied && o.Name == original {
 			return o
+		}
+	}
+	return nil
+}
+
+// StarOf returns the star in which a step of b has stored its state, or nil. b may be nil.
+func StarOf(b *Blueprint, step string) *star.Layout {
+	for i := 0; b != nil && i < len(b.Operators); i++ {
+		if l := b.Operators[i].Star; l.Index(step) >= 0 {
+			return l
 		}
 	}
 	return nil

@@ -7,16 +7,18 @@ import (
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/internal/runtime/pairing"
 	"github.com/weirstream/weir/topology/internal/runtime/skip"
+	"github.com/weirstream/weir/topology/internal/runtime/star"
 	"github.com/weirstream/weir/topology/step"
 )
 
-// Package shortcut finds the shortcuts, and has an example of each. A Shortcut is of one of four
+// Package shortcut finds the shortcuts, and has an example of each. A Shortcut is of one of five
 // kinds, by the field that it sets:
 //
 //	SameAs  the operator does not run, because an equal one does
 //	RowsOf  a top stores nothing, because the table of its source has the same rows
 //	Skips   a join leaves out rows or pairs that cannot be in a result
 //	Fields  a join or a table stores only some fields
+//	Star    several joins of one table store its rows only once
 //
 // An attempt is one run of the job, from a start or a recovery. migrate/setup chooses its
 // shortcuts.
@@ -52,6 +54,9 @@ type Shortcut struct {
 	Lanes *Lanes
 	// Fields lists, for each input, the only fields that are stored. A nil element stands for all.
 	Fields [][]string
+	// Star has the joins of a star, of which Operator is the last. Between names the maps between them.
+	Star    *star.Layout
+	Between []string
 	// Follows names the joins upstream. If one of them takes a shortcut with Fields, the rows that
 	// arrive here lack fields too. This shortcut is then taken in any case, so that checkpoints say so.
 	Follows []string
@@ -74,6 +79,9 @@ type Lanes struct {
 func (s *Shortcut) ID() string {
 	if s.Fields != nil {
 		return s.Operator + " pruned"
+	}
+	if s.Star != nil {
+		return s.Operator + " star"
 	}
 	if s.RowsOf != "" {
 		return s.Operator + " bypassed"
@@ -100,6 +108,16 @@ func (list Shortcuts) RunsAs(operator string) string {
 // Bypass reports whether the list has a shortcut with RowsOf for an operator.
 func (list Shortcuts) Bypass(operator string) bool {
 	return slices.ContainsFunc(list, func(s *Shortcut) bool { return s.Operator == operator && s.RowsOf != "" })
+}
+
+// StarOf returns the shortcut with Star to which a step belongs, or nil.
+func (list Shortcuts) StarOf(step string) *Shortcut {
+	for _, s := range list {
+		if s.Star.Index(step) >= 0 || slices.Contains(s.Between, step) {
+			return s
+		}
+	}
+	return nil
 }
 
 // Allow reports whether s can apply together with the list. A join that serves two queries omits nothing,

@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/topology/expression"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/internal/runtime/star"
 	"github.com/weirstream/weir/topology/verb"
 )
 
@@ -91,6 +92,9 @@ func (s *StageNode) Operator(ctx OperatorContext) (Operator, error) {
 	// The top before this table stores the rows for it; see ranked.go.
 	if s.State.Borrowed {
 		stage.Borrow(o)
+	}
+	if l := ctx.setup.Star; l != nil {
+		stage.Assemble(o, star.NewHome(l, ctx.Sources))
 	}
 	return o, err
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/pace"
 	"github.com/weirstream/weir/topology/internal/runtime/pairing"
+	"github.com/weirstream/weir/topology/internal/runtime/star"
 	"github.com/weirstream/weir/topology/row"
 	"github.com/weirstream/weir/topology/step"
 )
@@ -115,6 +116,9 @@ type StepSetup struct {
 	Merges bool
 	// EachChange is the result of Graph.PassesEachChange for the inputs of a lookup.
 	EachChange bool
+	// Star makes a stage Rows the home of a star, and Answer makes a join a part of one.
+	Star   *star.Layout
+	Answer func(dst, owner, left, right []byte, refers bool) ([]byte, error)
 	// Lookup and LookupKeys give a join the rows and the keys of a file; see lower/file_table.go.
 	Lookup     func(key []byte) []byte
 	LookupKeys func() []string

@@ -91,7 +91,7 @@ func (ctx *OperatorContext) verbContext(kind string, specs []verb.TableSpec, f *
 		Topic: ctx.TopicName, Wake: ctx.Wake, Retrier: ctx.Retrier, NoRetries: ctx.NoRetries, Tracer: ctx.Tracer,
 		Notices: ctx.Notices, Failing: ctx.Failing, LookupClock: ctx.LookupClock, EachChange: ctx.setup.EachChange,
 		KeyRetries: ctx.KeyRetries, DeadLetters: ctx.DeadLetters, Merges: merges,
-		Pairing: ctx.setup.Pairing, WholeLists: ctx.setup.WholeLists,
+		Pairing: ctx.setup.Pairing, WholeLists: ctx.setup.WholeLists, Answer: ctx.setup.Answer,
 		Presorted: ctx.setup.Marks.Presorted, Prune: ctx.pruner(f), Stamps: ctx.setup.Stamps,
 		Lookup: ctx.setup.Lookup, LookupKeys: ctx.setup.LookupKeys, LendsStamps: ctx.setup.Marks.LendsStamps,
 		Immediate: ctx.setup.Immediate, NetColumns: ctx.setup.NetColumns, Pace: paced,

@@ -18,6 +18,17 @@ import (
 
 // twoInputs plans an operator with two inputs: a step for each input, the exchange, and the verb.
 func (p *planner) twoInputs(o *dag.OperatorNode) {
+	out := p.meet(o, nil)
+	// In a foreign-key join, the stage Merge unites the results for a row's old and new foreign
+	// key.
+	if o.Merge != nil {
+		out = p.stage(o.Name, o.Merge, out, dag.ValidateNone, o.Out.Timed)
+	}
+	p.streams[o.Name] = p.results(o, out)
+}
+
+// meet adds the steps of o up to its verb. left, unless it is nil, has passed the step of the left side.
+func (p *planner) meet(o *dag.OperatorNode, left *stream) *stream {
 	var inputs []*stream
 	st := p.verbStep(o, dag.ValidateNone)
 	// The optimizer may have given the join an index or a filter; see shortcut/pairs.go.
@@ -30,11 +41,14 @@ func (p *planner) twoInputs(o *dag.OperatorNode) {
 	// restore can tell whether in-flight records fit.
 	for side := range o.Sides {
 		for _, from := range o.Sides[side].From {
-			if p.graph.File(from) != nil {
+			switch {
+			case p.graph.File(from) != nil:
 				p.lookUpIn(from, &st)
-				continue
+			case side == verb.Left && left != nil:
+				inputs = addInput(inputs, left)
+			default:
+				inputs = addInput(inputs, p.side(o, side, from))
 			}
-			inputs = addInput(inputs, p.side(o, side, from))
 		}
 		st.Takes += ", " + dag.SideNames[side] + ": " + o.Sides[side].Shape.String()
 		if o.Sides[side].Shape.Table {
@@ -50,12 +64,7 @@ func (p *planner) twoInputs(o *dag.OperatorNode) {
 	if two := o.Compiled.TwoInputs; two.ByLeftKey || two.ByPair || two.Broadcast {
 		out.route = unrouted
 	}
-	// In a foreign-key join, the stage Merge unites the results for a row's old and new foreign
-	// key.
-	if o.Merge != nil {
-		out = p.stage(o.Name, o.Merge, out, dag.ValidateNone, o.Out.Timed)
-	}
-	p.streams[o.Name] = p.results(o, out)
+	return out
 }
 
 // side adds the step through which the stream called from enters o. The step validates any JSON

@@ -26,6 +26,10 @@ func (p *planner) operators() {
 			shared := *p.streams[other]
 			shared.shape = o.Out
 			p.streams[o.Name] = &shared
+		} else if s := p.plan.Shortcuts().StarOf(o.Name); s != nil {
+			if o.Name == s.Operator { // the dimensions of all its joins are planned by now
+				p.star(s.Star)
+			}
 		} else if !unneeded[o.Name] && !sortsEncoded(o) {
 			p.operatorAndCopy(p.serving(o))
 		}

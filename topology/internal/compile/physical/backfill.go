@@ -23,14 +23,14 @@ import (
 // SetBackfill makes the plan run a backfill, unless work is nil. It must be called before any step
 // is built. It adds no step and no edge, so in-flight records also fit the plan without the
 // backfill. work.Tables names the stages Rows to scan, and their sorted copies are scanned too. It
-// fails if the plan lacks such a table, unless a shortcut has removed that table (Bypass).
+// fails if the plan lacks such a table, unless a shortcut has removed that table.
 func (p *Plan) SetBackfill(work *backfill.Work) error {
 	p.Backfill = work
 	if work == nil {
 		return nil
 	}
 	for _, name := range work.Tables {
-		if p.rowsStep(name) == nil && !p.shortcuts.Bypass(stepname.Owner(name)) {
+		if p.rowsStep(name) == nil && !p.shortcuts.Bypass(stepname.Owner(name)) && p.shortcuts.StarOf(name) == nil {
 			return fmt.Errorf("the recomputation scans %s, which the pipeline does not have", name)
 		}
 		if err := errors.Join(p.setScan(name), p.setScan(name+stepname.Sorted)); err != nil {

@@ -65,7 +65,8 @@ func (p *Plan) layOutAgain() {
 
 // noteShortcuts records the shortcuts of p in its blueprint. A later restore learns from this what
 // the state lacks. The cases are an operator that shares the state of an equal one, a top that
-// stores nothing, a step that stores only some fields, and a join that skips rows.
+// stores nothing, the last join of a star, a step that stores only some fields, and a join that
+// skips rows.
 func (p *Plan) noteShortcuts(b *blueprint.Blueprint) {
 	for _, s := range p.shortcuts {
 		for i := range b.Operators {
@@ -74,6 +75,8 @@ func (p *Plan) noteShortcuts(b *blueprint.Blueprint) {
 				o.SameAs = s.SameAs + strings.TrimPrefix(o.Name, s.Operator)
 			case s.RowsOf != "" && o.Name == s.Operator:
 				o.Bypassed = true
+			case s.Star != nil && o.Name == s.Operator:
+				o.Star = s.Star
 			case s.Fields != nil && o.Name == s.Operator:
 				o.Pruned = s.Fields
 			case s.Skips != nil && o.Name == s.Operator:

@@ -36,6 +36,7 @@ var rules = []rule{
 	{name: "filter_in_join", find: filterInJoin},
 	{name: "filter_fact", find: filterFact},
 	{name: "own_key", find: ownKey},
+	{name: "star_join", find: starJoin},
 	{name: "prune_table", ofSource: pruneTable},
 	{name: "prune_before_join", find: pruneBeforeJoin},
 }
@@ -118,6 +119,8 @@ func describe(s *dag.Shortcut) string {
 	switch {
 	case s.SameAs != "":
 		return "takes the results of " + s.SameAs + ", if both start empty"
+	case s.Star != nil:
+		return "stores each row once for all joins from " + s.Star.Joins[0].Name + " on, if they start empty"
 	case s.RowsOf != "":
 		return "does not store the rows of " + stepname.Owner(s.RowsOf) + " again, if it starts empty"
 	case s.Skips != nil && s.Skips.InLanes:

@@ -143,7 +143,7 @@ func (h *rows) scanKey(group record.KeyGroup, key []byte) (size int, err error) 
 		return size, err
 	}
 	h.scan.emit(group, key, &row)
-	if row.row == nil && !row.pending {
+	if row.row == nil && !row.pending && len(row.parts) == 0 {
 		return size, h.table.Delete(group, key)
 	}
 	h.buf = row.append(h.buf[:0])

@@ -42,6 +42,12 @@ type Update struct {
 	emitted bool
 }
 
+// AppendOwner appends the Update.Owner for a foreign key. Only the owner of a null key is empty.
+func AppendOwner(dst, foreignKey []byte) []byte { return append(append(dst, 1), foreignKey...) }
+
+// OwnedKey returns the foreign key in a result of AppendOwner.
+func OwnedKey(owner []byte) []byte { return owner[min(len(owner), 1):] }
+
 const endsFlag, movedFlag, rowFlag, finalFlag, emittedFlag, hashFlag = 1, 2, 4, 8, 16, 32
 
 // Append appends a byte of flags, the owner with its length, Move if it has a hash, and the row.

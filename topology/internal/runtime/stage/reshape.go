@@ -84,7 +84,7 @@ func CopyRows(convert func(*record.Record) ([]byte, error)) verb.Migration {
 			return nil, false, err
 		}
 
-		stored.pending = false
+		stored.pending, stored.parts = false, nil
 		stored.row, err = convert(&record.Record{Key: e.Key, Value: stored.emitted, Source: -1})
 		return stored.append(nil), stored.row != nil, err
 	}}

@@ -21,8 +21,8 @@ import (
 const rowsTable = "rows"
 
 // storedRow is the state of a key. It is stored as three varints (partition, offset, due), a byte
-// of flags, with changedFlag a time as record.AppendTime writes it, with originsFlag a field, and a
-// change from emitted to row.
+// of flags, with changedFlag a time as record.AppendTime writes it, with originsFlag a field, with
+// partsFlag another, and a change from emitted to row.
 type storedRow struct {
 	version
 	// row is nil for a deleted key that is remembered for its offset.
@@ -38,10 +38,12 @@ type storedRow struct {
 	changed lastChange
 	// origins is empty unless row has values that its change event left out.
 	origins origins
+	// parts is empty in a table without an Assembler.
+	parts []byte
 	extension
 }
 
-const pendingFlag, unscannedFlag, extendedFlag, changedFlag, originsFlag = 1, 2, 4, 8, 16
+const pendingFlag, unscannedFlag, extendedFlag, changedFlag, originsFlag, partsFlag = 1, 2, 4, 8, 16, 32
 
 func (s *storedRow) append(dst []byte) []byte {
 	v := s.storedVersion()
@@ -69,6 +71,10 @@ func (s *storedRow) appendFlags(dst []byte, flags byte) []byte {
 	if len(s.origins) > 0 {
 		dst[at] |= originsFlag
 		dst = sized.Append(dst, s.origins)
+	}
+	if len(s.parts) > 0 {
+		dst[at] |= partsFlag
+		dst = sized.Append(dst, s.parts)
 	}
 	return dst
 }
@@ -105,12 +111,15 @@ func readRow(stored []byte) (s storedRow, err error) {
 		}
 		s.changed, stored = lastChange{known: true, due: record.ReadTime(stored)}, stored[timeSize:]
 	}
+	ok := true
 	if flags&originsFlag != 0 {
-		var ok bool
 		s.origins, stored, ok = sized.Cut(stored)
-		if !ok {
-			return s, errCorrupt
-		}
+	}
+	if ok && flags&partsFlag != 0 {
+		s.parts, stored, ok = sized.Cut(stored)
+	}
+	if !ok {
+		return s, errCorrupt
 	}
 	s.emitted, s.row, err = change.Rows(stored)
 	if err == nil && flags&extendedFlag != 0 {
@@ -157,6 +166,8 @@ type rows struct {
 	forgets, final bool
 	// borrowed is true if the operator upstream of the stage stores the rows; see borrowed.go.
 	borrowed bool
+	// assembler is nil if the stage gets whole rows; see assembled.go.
+	assembler Assembler
 	// ofSource is false after an operator.
 	ofSource  bool
 	reject    step.Reject
@@ -230,6 +241,9 @@ func (h *rows) load(group record.KeyGroup, key []byte) (storedRow, error) {
 
 // Record implements keyed.Handler.
 func (h *rows) Record(c *keyed.Call, r *record.Record) error {
+	if h.assembler != nil {
+		return h.assemble(c, r)
+	}
 	if r.Side == ChangeSide {
 		return h.applyBorrowed(c, r)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/expiry"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/ordering"
+	"github.com/weirstream/weir/topology/internal/runtime/star"
 	"github.com/weirstream/weir/topology/step"
 	"github.com/weirstream/weir/topology/verb"
 )
@@ -23,7 +24,7 @@ const (
 	// leftTable and rightTable hold the row of each key of a table, as it is.
 	leftTable, rightTable = "left", "right"
 	// referrersTable holds, for each foreign key, a tree of the left rows by their primary keys.
-	referrersTable = "referrers"
+	referrersTable = star.ReferrersTable
 	// waitingTable holds, for each key of an interval join, a tree for each side; see waiting.
 	// In form 2 it also holds a log for each side; see logHead.
 	waitingTable = "waiting"
@@ -329,6 +330,9 @@ func (s *State) appendReferrer(dst []byte, e btree.Entry) ([]byte, error) {
 	dst, err := keyed.Values{Format: format.String.String()}.AppendJSON(append(dst, `{"key":`...), present(e.Key))
 	if err != nil {
 		return nil, err
+	}
+	if len(e.Value) == 0 && len(s.Values[verb.Left].Columns) > 0 { // a star stores only the key here
+		return append(dst, '}'), nil
 	}
 	dst, err = s.Values[verb.Left].AppendJSON(append(dst, `,"left":`...), present(e.Value))
 	return append(dst, '}'), err

@@ -85,8 +85,11 @@ func (h *foreignKeyJoin) setReferrer(c *keyed.Call, key, row []byte) error {
 		h.indexes.add(c, referrer(key, row))
 	}
 
-	if row == nil {
+	switch {
+	case row == nil:
 		return tree.Delete(key)
+	case h.ctx.Answer != nil: // the entry stays while the row keeps its foreign key, so its leaf can be larger
+		return tree.Put(btree.Entry{Key: key, Value: row[:0]})
 	}
 	return tree.PutSmall(btree.Entry{Key: key, Value: row})
 }
@@ -159,7 +162,7 @@ func readFanOutTag(tag []byte) (cause record.Record, next []byte) {
 func (h *foreignKeyJoin) leftChange(c *keyed.Call, r *record.Record, e *envelope) (err error) {
 	pair, update := [2]half{verb.Left: e.own()}, stage.Update{Ends: e.row == nil, Move: e.move}
 	if e.nullKey { // its owner is the empty one
-		return h.send(c, r, pair, update)
+		return h.send(c, r, pair, update, false)
 	}
 	if e.nullPart {
 		err = h.setReferrer(c, e.key, nil)
@@ -173,12 +176,12 @@ func (h *foreignKeyJoin) leftChange(c *keyed.Call, r *record.Record, e *envelope
 		return err
 	}
 	update.Owner = h.ownerOf(c)
-	return h.send(c, r, pair, update)
+	return h.send(c, r, pair, update, !e.nullPart)
 }
 
 // ownerOf returns stage.Update.Owner for the key of the call. It is never empty.
 func (h *foreignKeyJoin) ownerOf(c *keyed.Call) []byte {
-	h.owner = append(append(h.owner[:0], 1), c.Key...)
+	h.owner = stage.AppendOwner(h.owner[:0], c.Key)
 	return h.owner
 }
 
@@ -227,13 +230,19 @@ func (h *foreignKeyJoin) sendPart(
 			}
 		}
 		owed--
-		return true, h.send(c, r, [2]half{{Key: present(e.Key), Value: present(e.Value)}, right}, update)
+		return true, h.send(c, r, [2]half{{Key: present(e.Key), Value: present(e.Value)}, right}, update, true)
 	})
 	return next, err
 }
 
-// send emits the update with the result of a pair. r is the change that causes it.
-func (h *foreignKeyJoin) send(c *keyed.Call, r *record.Record, pair [2]half, update stage.Update) (err error) {
+// send emits the update with the result of a pair. r is the change that causes it. refers is false if
+// the foreign key can match nothing.
+func (h *foreignKeyJoin) send(
+	c *keyed.Call, r *record.Record, pair [2]half, update stage.Update, refers bool,
+) (err error) {
+	if h.ctx.Answer != nil {
+		return h.answer(c, r, pair, &update, refers)
+	}
 	result := *r
 	result.Key, result.Group = format.Copy(c.Batch, pair[verb.Left].Key), record.NoGroup
 	if update.Row, err = h.tableRow(c, &result, pair); err != nil {

@@ -98,6 +98,12 @@ type KeepBorrowing struct{ Step string }
 
 func (KeepBorrowing) effects() effects { return none }
 
+// KeepStar concerns a step of a stored star, which goes on. Without this action, the step gets the
+// entries that it would have in a chain of joins.
+type KeepStar struct{}
+
+func (KeepStar) effects() effects { return none }
+
 // OutliveTop keeps the rows of a table although its top-1 starts empty. That is safe because the
 // next record of a key replaces its only row.
 type OutliveTop struct{}

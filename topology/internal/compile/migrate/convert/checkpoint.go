@@ -4,20 +4,23 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/borrowed"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/inspect"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/internal/runtime/star"
 	"github.com/weirstream/weir/topology/verb"
 )
 
 // The comparison treats each stored step as if it had entries of its own, in today's layout. That
-// is untrue in three cases:
+// is untrue in four cases:
 //
 //	a borrowed table  its rows are in the lists of its top
 //	an omitted table  the old pipeline had no such table, but its rows follow from an aggregate
+//	a join of a star  its rows are in the table of the last join
 //	a converted step  an earlier release has stored it in another layout, or under another name
 //
 // This file makes the entries of such steps while they are read, so that the rest of the package
@@ -32,7 +35,7 @@ import (
 // of key groups stays the same.
 func Rewrites(t *decision.Transition) bool {
 	return t.Actions.Rewrites() || copiesBorrowed(t, t.From) || t.Checkpoint.Conversion.Rewrites(t.From) ||
-		t.Checkpoint.Omitted[t.From] != nil
+		t.Checkpoint.Omitted[t.From] != nil || unfoldedStar(t, t.From) != nil
 }
 
 // Restores reports whether the checkpoint has any entries that the step must read: its own, those
@@ -63,6 +66,10 @@ func holders(t *decision.Transition, step string) []string {
 		return holders(&table.Owner, table.Owner.Source())
 	}
 
+	if l := unfoldedStar(t, step); l != nil {
+		return l.Holders(step)
+	}
+
 	conversion := t.Checkpoint.Conversion
 	if copiesBorrowed(t, step) {
 		return slices.Concat(conversion.Holders(stepname.Owner(step)), conversion.Holders(step))
@@ -77,8 +84,17 @@ func copiesBorrowed(t *decision.Transition, step string) bool {
 	return plan != nil && step != action.Get[action.KeepBorrowing](t.Actions).Step && borrowed.IsTable(plan, step)
 }
 
+// unfoldedStar returns the star from which the restore of t must make the entries of a step, or nil.
+// A recomputed table keeps only the keys that sinks may have, which are those of its own entries.
+func unfoldedStar(t *decision.Transition, step string) *star.Layout {
+	if step == t.From && (action.Has[action.KeepStar](t.Actions) || t.Marking() == stage.MarkKeys) {
+		return nil
+	}
+	return blueprint.StarOf(t.Checkpoint.Plan, step)
+}
+
 // asCompared returns a Walk over the stored steps as the comparison has seen them, including the
-// three cases above. It also adds the timers of AddListTimers. files visits the entries that the
+// four cases above. It also adds the timers of AddListTimers. files visits the entries that the
 // checkpoint really has. c.from is the checkpoint's number of key groups, and c.taken is its time.
 func asCompared(t *decision.Transition, c *Converter, files Walk) Walk {
 	plan, conversion := t.Checkpoint.Plan, t.Checkpoint.Conversion
@@ -89,7 +105,9 @@ func asCompared(t *decision.Transition, c *Converter, files Walk) Walk {
 
 	return func(step string, visit func(verb.Entry) error) error {
 		entries := conversion.Entries(step, stored, c.from)
-		if copiesBorrowed(t, step) {
+		if l := unfoldedStar(t, step); l != nil {
+			entries = (&star.Checkpoint{Layout: l, Stored: stored, Groups: c.from, Scratch: c.scratch}).Unfold(step)
+		} else if copiesBorrowed(t, step) {
 			lent := borrowed.Rows(plan, step, conversion.Entries(stepname.Owner(step), stored, c.from), c.from)
 			if inspect.RanksSeveral(plan, step) {
 				return lent(visit)

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/diff"
@@ -25,6 +26,7 @@ func Redirect(list decision.List, destinations []string) []string {
 	destinations = afterConversion(list, destinations)
 	destinations = withSharers(list, destinations)
 	destinations = afterBackfill(list, destinations)
+	destinations = withoutDroppedStars(list, destinations)
 	return withSortedCopies(list, destinations)
 }
 
@@ -79,6 +81,16 @@ func afterBackfill(list decision.List, destinations []string) (remaining []strin
 		}
 	}
 	return remaining
+}
+
+// withoutDroppedStars leaves out the steps of a star whose state is dropped. Their records are halves
+// of questions and answers, for whose other halves a fact would wait forever.
+func withoutDroppedStars(list decision.List, destinations []string) []string {
+	return slices.DeleteFunc(destinations, func(name string) bool {
+		return slices.ContainsFunc(list, func(t decision.Transition) bool {
+			return t.Empty && t.To != "" && namesKeyedStep(name, t.From) && blueprint.StarOf(t.Checkpoint.Plan, t.From) != nil
+		})
+	})
 }
 
 // namesKeyedStep reports whether a destination begins with "operator STEP by ".

@@ -25,6 +25,7 @@ import (
 func LocateEntries(c *decision.Comparison, conversion released.Conversion) {
 	noteRankings(withOmittedTables(c, conversion.Before), conversion.Now, conversion, c.List)
 	noteOmittedTables(c)
+	continueStars(c.Before, c.Now, c.List)
 }
 
 // noteRankings sets the Checkpoint of each transition, and adds the actions for the tops and for

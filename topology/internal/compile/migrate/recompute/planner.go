@@ -32,9 +32,9 @@ func reconcileTables(before, now *blueprint.Blueprint, list decision.List) Obsta
 	}
 	abandonBackfill(before, now, list)
 
-	planned, blocked := bestBackfill(before, now, list)
+	planned, blocked := bestBackfill(before, now, list, nil)
 	if blocked == nil {
-		copy(list, planned)
+		copy(list, withWholeStars(before, now, list, planned))
 		keepTablesWhole(before, now, list)
 		return nil
 	}
@@ -43,10 +43,10 @@ func reconcileTables(before, now *blueprint.Blueprint, list decision.List) Obsta
 	// that fails too, compute no operator at all. whole_tables.go has spreadEmptiness and
 	// keepTablesWhole.
 	spreadEmptiness(diff.NamesOf(before, now), list, blocked.tiedSteps(now))
-	rest, further := bestBackfill(before, now, list)
+	rest, further := bestBackfill(before, now, list, nil)
 	if further != nil {
 		spreadEmptiness(diff.NamesOf(before, now), list, now.Operators)
-		rest, further = planBackfill(before, now, list, false) // only the sinks of the remaining tables are left
+		rest, further = planBackfill(before, now, list, false, nil) // only the sinks of the remaining tables are left
 	}
 	if further == nil {
 		copy(list, rest)
@@ -58,12 +58,12 @@ func reconcileTables(before, now *blueprint.Blueprint, list decision.List) Obsta
 }
 
 // bestBackfill plans a backfill that also refreshes outdated results. If that meets an obstacle, it
-// plans one for only the readers that cannot continue.
-func bestBackfill(before, now *blueprint.Blueprint, list decision.List) (decision.List, Obstacles) {
-	if planned, blocked := planBackfill(before, now, list, true); blocked == nil {
+// plans one for only the readers that cannot continue. forced is as in planner.
+func bestBackfill(before, now *blueprint.Blueprint, list decision.List, forced []string) (decision.List, Obstacles) {
+	if planned, blocked := planBackfill(before, now, list, true, forced); blocked == nil {
 		return planned, nil
 	}
-	return planBackfill(before, now, list, false)
+	return planBackfill(before, now, list, false, forced)
 }
 
 // tableFate is what a backfill can expect of a table.
@@ -89,17 +89,21 @@ type planner struct {
 	// refresh also computes the readers whose state could continue, but whose stored results would
 	// stay outdated until their rows change.
 	refresh bool
+	// forced names operators that are computed although they could continue; see stars.go.
+	forced []string
 }
 
 // planBackfill returns a copy of list in which new and changed readers are computed from the stored
-// tables. That copy is valid only without obstacles. refresh is as in planner. If now has no graph,
-// the result is list itself.
-func planBackfill(before, now *blueprint.Blueprint, list decision.List, refresh bool) (decision.List, Obstacles) {
+// tables. That copy is valid only without obstacles. refresh and forced are as in planner. If now
+// has no graph, the result is list itself.
+func planBackfill(
+	before, now *blueprint.Blueprint, list decision.List, refresh bool, forced []string,
+) (decision.List, Obstacles) {
 	if blueprint.GraphOf(now) == nil {
 		return list, nil
 	}
 	p := planner{
-		before: before, now: now, list: slices.Clone(list), refresh: refresh,
+		before: before, now: now, list: slices.Clone(list), refresh: refresh, forced: forced,
 		work: &backfill.Work{Version: backfill.Version}, tables: map[string]tableFate{},
 	}
 	for i, t := range list {
@@ -132,7 +136,7 @@ func (p *planner) operator(o *dag.OperatorNode) error {
 	// stored has the inputs whose tables will have rows, and recomputed is one whose table the
 	// backfill replaces. o is intact if it keeps its state, and all its tables keep theirs.
 	var stored []string
-	intact, recomputed := p.continues(o) && !p.outdated(o), ""
+	intact, recomputed := p.continues(o) && !p.outdated(o) && !slices.Contains(p.forced, o.Name), ""
 	for _, input := range o.Inputs() {
 		table := inspect.TableOf(p.now, input)
 		if table == "" {

@@ -65,7 +65,7 @@ func pipelineText(b *blueprint.Blueprint) string {
 		plain.Operators[i].State = inspect.WithoutForm(plain.Operators[i].State)
 		plain.Operators[i].PrimaryKey, plain.Operators[i].Pruned = nil, nil
 		plain.Operators[i].SameAs, plain.Operators[i].Skips = "", nil
-		plain.Operators[i].Bypassed = false
+		plain.Operators[i].Bypassed, plain.Operators[i].Star = false, nil
 	}
 	return plain.Text()
 }

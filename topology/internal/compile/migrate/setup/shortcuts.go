@@ -4,10 +4,12 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/blueprint"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/action"
 	"github.com/weirstream/weir/topology/internal/compile/migrate/decision"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/internal/runtime/star"
 )
 
 // The graph offers shortcuts, and this file chooses those that the job takes:
@@ -44,6 +46,9 @@ func chooseShortcuts(p *physical.Plan, list decision.List, mayStart bool) {
 	for _, s := range p.KeyRules().Graph.Shortcuts {
 		// If s shares the results of an equal operator (SameAs), both must be empty.
 		empty := !hasState[stepname.Owner(s.Operator)] && !hasState[s.SameAs] || PairsAnew(list, s)
+		if s.Star != nil {
+			empty = startsEmpty(list, s.Star)
+		}
 		starts := mayStart && !s.Off && empty && HoldingLookup(list, s) == nil && !hindersBypass(list, s) && taken.Allow(s)
 		// Force is true if a join upstream drops fields, so that the rows here lack them in any case.
 		if starts || slices.Contains(stored, s.ID()) || taken.Force(s) {
@@ -51,6 +56,19 @@ func chooseShortcuts(p *physical.Plan, list decision.List, mayStart bool) {
 		}
 	}
 	p.TakeShortcuts(taken)
+}
+
+// startsEmpty reports whether no step of a star continues. In-flight records must not reach it from
+// a chain either, as they would after --drop-state.
+func startsEmpty(list decision.List, l *star.Layout) bool {
+	return !slices.ContainsFunc(list, func(t decision.Transition) bool {
+		if l.Index(t.To) < 0 || t.From == "" {
+			return false
+		}
+		stored := t.Checkpoint.Plan
+		getsRecords := stored.InFlight && t.ComputedAs() == action.NotRecomputable && blueprint.StarOf(stored, t.From) == nil
+		return t.Continues() || getsRecords
+	})
 }
 
 // hindersBypass reports whether the stored state rules out a bypass. That is the shortcut with

@@ -1,0 +1,484 @@
+package sql
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/weirstream/weir/internal/app/offline"
+	"github.com/weirstream/weir/internal/testhook/testrun"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology"
+)
+
+// wideTable is a star of three joins. Its view is the result of the first.
+const wideTable = "CREATE VIEW owned AS SELECT a.id, a.owner, a.balance, o.tier FROM accounts a " +
+	"JOIN owners o ON o.id = a.owner; " +
+	"SELECT a.id, a.balance + 10 * a.tier + COALESCE(t.tier, 7) + COALESCE(b.id, 9) FROM owned a " +
+	"LEFT JOIN owners t ON t.id = a.id LEFT JOIN blocked b ON b.id = a.owner"
+
+func hasStar(job *offline.Job) bool {
+	return slices.ContainsFunc(job.Shortcuts(), func(id string) bool { return strings.HasSuffix(id, " star") })
+}
+
+// joinsOfStars counts the joins that run in a star.
+func joinsOfStars(job *offline.Job) (joins int) {
+	for _, st := range job.Plan().Steps {
+		if strings.HasSuffix(st.Name, ".ask") {
+			joins++
+		}
+	}
+	return joins
+}
+
+func TestWhichJoinsFormAStar(t *testing.T) {
+	const sums = "(SELECT payer AS id, MAX(amount) AS tier FROM payments GROUP BY payer)"
+	const counts = "INSERT INTO all_owners SELECT COUNT(*) FROM owned;"
+	for name, c := range map[string]struct {
+		edit  []string
+		joins int
+	}{
+		"three dimensions":         {nil, 3},
+		"inner joins":              {[]string{"LEFT JOIN", "JOIN"}, 3},
+		"a computed key":           {[]string{"t.id = a.id", "t.id = COALESCE(a.owner, a.id)"}, 3},
+		"a table from a stream":    {[]string{"owners t", sums + " t"}, 3},
+		"a key of a dimension":     {[]string{"b.id = a.owner", "b.id = t.tier"}, 2},
+		"a key that can fail":      {[]string{"b.id = a.owner", "b.id = 6 / a.owner"}, 2},
+		"a further condition":      {[]string{"b.id = a.owner", "b.id = a.owner AND b.id < a.id"}, 2},
+		"a computed column":        {[]string{"a.balance, o.tier", "a.balance, o.tier + 1 AS tier"}, 2},
+		"another reader":           {[]string{"a.owner; ", "a.owner; " + counts}, 2},
+		"a comparison in the join": {[]string{"b.id = a.owner", "b.id = a.owner WHERE b.id < a.id"}, 0},
+		"the last row wins":        {[]string{"SELECT a.id, a.balance +", "SELECT a.owner, a.balance +"}, 0},
+		"no rules":                 {[]string{"CREATE VIEW", rulesOff + "CREATE VIEW"}, 0},
+	} {
+		job := newBank(t, 0)
+		job.start(bankScript(strings.NewReplacer(c.edit...).Replace(wideTable)))
+		if got := joinsOfStars(job.Job); got != c.joins {
+			t.Errorf("%s: %d joins are in a star, want %d", name, got, c.joins)
+		}
+	}
+}
+
+// starClauses make a script over bank. Most of its joins can form a star.
+var starClauses = []string{
+	"[|||||SET 'weir.order' = 'time';|SET 'table.exec.state.ttl' = '1000 d';|" + rulesOff + "]",
+	"CREATE VIEW facts AS SELECT id, [owner|owner|NULLIF(owner, 3) AS owner], balance, CAST(balance AS STRING) AS label",
+	"FROM accounts [||WHERE balance > 2000];",
+	"CREATE VIEW owned AS SELECT a.*, o.id AS found, o.tier FROM facts a [|LEFT] JOIN owners o ON o.id = a.owner;",
+	"[|||INSERT INTO extra SELECT id, owner + 10 * tier + 100 * found FROM owned;|" +
+		"INSERT INTO extra SELECT payer, SUM(amount) FROM payments GROUP BY payer;]",
+	"CREATE VIEW wide AS SELECT a.id, a.balance + CHAR_LENGTH(a.label) + COALESCE([t.tier|t.id|t.tier + a.tier], 7) AS v",
+	"FROM owned a [|LEFT] JOIN owners t ON t.id = [a.id|a.id|a.owner|COALESCE(a.owner, 1)|a.tier] [|||||AND t.tier < a.id]",
+	"[|[|LEFT|LEFT] JOIN blocked b ON b.id = [a.owner|a.id|t.tier]]",
+	"[||LEFT JOIN accounts s ON s.id = a.owner]",
+	"[|||WHERE a.balance > 4000|WHERE t.tier < a.id];",
+	"[SELECT * FROM wide|SELECT * FROM wide|SELECT id, v + 1 FROM wide|SELECT MOD(id, 3), SUM(v) FROM wide GROUP BY 1]",
+}
+
+const extraTable = "CREATE TABLE extra (k BIGINT PRIMARY KEY NOT ENFORCED, v BIGINT) " + upserts + "'extra');"
+
+// withClocks gives accounts and owners event time, which only the order of time uses.
+var withClocks = strings.NewReplacer(
+	"balance INT)", "balance INT, at_ms TIMESTAMP(3), WATERMARK FOR at_ms AS at_ms)",
+	"tier INT)", "tier INT, at_ms TIMESTAMP(3), WATERMARK FOR at_ms AS at_ms)",
+)
+
+// starJobs are two jobs with the same input and the same edits. chain never starts a shortcut.
+type starJobs struct{ star, chain *bankJob }
+
+func startStarJobs(t *testing.T, seed uint64, script string) starJobs {
+	jobs := starJobs{newBank(t, seed), newBank(t, seed)}
+	jobs.star.start(script)
+	jobs.chain.start(rulesOff + script)
+	return jobs
+}
+
+func (j starJobs) feed(n int) {
+	sent := len(j.star.input)
+	j.star.feed(n)
+	for _, r := range j.star.input[sent:] {
+		j.chain.send(r.topic, r.Record)
+	}
+}
+
+// stumble feeds both jobs, and crashes the star at random moments. With unaligned barriers, its last
+// checkpoint may have in-flight records.
+func (j starJobs) stumble(unaligned bool) {
+	b := j.star
+	for range b.random.IntN(5) {
+		o := b.Options()
+		o.Subtasks, o.Groups, o.Unaligned = 1+b.random.IntN(3), 0, unaligned
+		must(b.t, b.Restart(o))
+		j.feed(b.random.IntN(6))
+		must(b.t, b.Step(b.t.Context(), b.random.IntN(30)))
+		if b.random.IntN(3) > 0 {
+			must(b.t, b.Checkpoint(b.t.Context()))
+		}
+	}
+}
+
+func (j starJobs) commit() {
+	j.star.commit()
+	j.chain.commit()
+}
+
+// edit reports whether the chain accepts a script. The star must then accept it too.
+func (j starJobs) edit(script string) bool {
+	t := j.star.t
+	t.Helper()
+	o := j.chain.options(rulesOff + script)
+	for _, tr := range topology.Compare(j.chain.Plan().Blueprint(), o.Graph.Blueprint(), func(string) bool { return false }) {
+		if len(tr.Losses())+len(tr.Nulls()) > 0 {
+			return false
+		}
+	}
+
+	for job, text := range map[*bankJob]string{j.chain: rulesOff + script, j.star: script} {
+		_, err := job.edit(text)
+		must(t, err)
+	}
+	return true
+}
+
+func (j starJobs) expectSameRows() {
+	j.star.t.Helper()
+	j.star.End()
+	j.chain.End()
+	j.commit()
+	for _, topic := range []string{"res", "extra"} {
+		if got, want := compactedTopic(j.star.Job, topic), compactedTopic(j.chain.Job, topic); !maps.Equal(got, want) {
+			j.star.t.Errorf("%s has\n%v, want\n%v", topic, got, want)
+		}
+	}
+}
+
+// Each edit changes one clause. A third of the jobs read change events.
+func TestRandomStarsKeepTheRowsOfTheirChainsThroughEdits(t *testing.T) {
+	t.Parallel()
+	fates := map[string]int{}
+	for seed := range testrun.Seeds(t, 40) {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			random := rand.New(rand.NewPCG(seed, 1))
+			clauses := []string{""}
+			for _, clause := range starClauses[1:] {
+				clauses = append(clauses, spellOut(random, clause))
+			}
+			source := bankJob{captures: seed%3 == 0}
+			script := func(clauses []string) string {
+				text := extraTable + strings.Replace(strings.Join(clauses, " "), "GROUP BY 1", "GROUP BY MOD(id, 3)", 1)
+				t.Log(text)
+				return source.withConnectors(withClocks.Replace(bankScript(text)))
+			}
+			jobs := startStarJobs(t, seed, script(clauses))
+			jobs.star.captures = source.captures
+			jobs.feed(20)
+
+			for range 4 {
+				jobs.stumble(random.IntN(2) == 0)
+				jobs.commit()
+				edited, i := slices.Clone(clauses), random.IntN(len(clauses))
+				edited[i] = spellOut(random, starClauses[i])
+
+				had := hasStar(jobs.star.Job)
+				if jobs.edit(script(edited)) {
+					clauses = edited
+					fates[fmt.Sprint("from ", had, " to ", hasStar(jobs.star.Job))]++
+				}
+			}
+			jobs.stumble(random.IntN(2) == 0)
+			jobs.feed(10)
+			jobs.expectSameRows()
+		})
+	}
+
+	t.Log("whether a job has a star before and after an edit:", fates)
+	if (fates["from true to true"] == 0 || fates["from true to false"] == 0) && !testing.Short() {
+		t.Fail()
+	}
+}
+
+// starEdits change wideTable. The star has three joins before each.
+var starEdits = map[string]struct {
+	edit []string
+	// joins counts those that are in a star afterwards. computes is true if a backfill computes the first.
+	joins    int
+	computes bool
+}{
+	"no edit":           {nil, 3, false},
+	"no rules":          {[]string{"CREATE VIEW", rulesOff + "CREATE VIEW"}, 3, false},
+	"another formula":   {[]string{"10 *", "20 *"}, 3, false},
+	"a comparison":      {[]string{"b.id = a.owner", "b.id = a.owner WHERE b.id <= a.owner"}, 3, false},
+	"an inner join":     {[]string{"LEFT JOIN blocked", "JOIN blocked"}, 3, true},
+	"another key":       {[]string{"b.id = a.owner", "b.id = a.id"}, 3, true},
+	"a further join":    {[]string{"b.id = a.owner", "b.id = a.owner JOIN owners s ON s.id = a.owner"}, 4, true},
+	"a snowflake":       {[]string{"b.id = a.owner", "b.id = t.tier"}, 0, false},
+	"a reader in it":    {[]string{"a.owner; ", "a.owner; INSERT INTO extra SELECT id, owner + tier FROM owned;"}, 0, false},
+	"the order of time": {[]string{"CREATE VIEW", "SET 'weir.order' = 'time'; CREATE VIEW"}, 0, false},
+}
+
+func wideScript(edit ...string) string {
+	return withClocks.Replace(bankScript(extraTable + strings.NewReplacer(edit...).Replace(wideTable)))
+}
+
+func TestWhatAnEditDoesToAStar(t *testing.T) {
+	t.Parallel()
+	for name, c := range starEdits {
+		t.Run(name, func(t *testing.T) {
+			jobs := startStarJobs(t, 3, wideScript())
+			jobs.feed(30)
+			jobs.commit()
+			if !jobs.edit(wideScript(c.edit...)) {
+				t.Fatal("the edit is refused")
+			}
+
+			joins, computes := joinsOfStars(jobs.star.Job), jobs.star.Plan().Backfill.Computes("owned-join-o")
+			if joins != c.joins || computes != c.computes {
+				t.Errorf("%d joins are in a star, and the first is computed: %t", joins, computes)
+			}
+			jobs.feed(30)
+			jobs.expectSameRows()
+		})
+	}
+}
+
+// A scan includes the in-flight records, which no chain could take.
+func TestAStarWithRecordsInFlightTakesEachEdit(t *testing.T) {
+	testrun.Slow(t)
+	inFlight := 0
+	for name, c := range starEdits {
+		for seed := range uint64(3) {
+			t.Run(fmt.Sprint(name, seed), func(t *testing.T) {
+				job := newBank(t, seed)
+				o := job.options(wideScript())
+				o.Unaligned = true
+				job.start(wideScript())
+				must(t, job.Restart(o))
+				job.feed(30)
+				must(t, job.Step(t.Context(), 10+10*int(seed)))
+				must(t, job.Checkpoint(t.Context()))
+				if job.HasInFlight() {
+					inFlight++
+				}
+
+				o.Graph = job.options(wideScript(c.edit...)).Graph
+				if name == "the order of time" && job.Restart(o) != nil {
+					return // the records in flight to the tables of the sources lack their event time
+				}
+				must(t, job.Restart(o))
+				job.feed(10)
+				job.expectRowsOf(rulesOff + wideScript(c.edit...))
+			})
+		}
+	}
+	if inFlight == 0 {
+		t.Error("no checkpoint had in-flight records")
+	}
+}
+
+// The readers of the chain get no record from the edit, and a later backfill scans the new tables.
+func TestAnUnfoldedStarHasTheEntriesOfItsChain(t *testing.T) {
+	for seed := range testrun.Seeds(t, 10) {
+		nulls := []string{"o.id = a.owner", "o.id = NULLIF(a.owner, 3)"}
+		if seed%2 == 0 {
+			nulls = append(nulls, "JOIN owners o", "LEFT JOIN owners o")
+		}
+		jobs := startStarJobs(t, seed, wideScript(nulls...))
+		jobs.feed(40)
+		jobs.commit()
+		written := len(jobs.star.Output("res"))
+		if joinsOfStars(jobs.star.Job) != 3 {
+			t.Fatal("the job has no star")
+		}
+
+		const reader = "INSERT INTO extra SELECT id, owner + tier FROM owned;"
+		jobs.edit(strings.Replace(wideScript(nulls...), " INSERT INTO res", reader+" INSERT INTO res", 1))
+		jobs.commit()
+		if hasStar(jobs.star.Job) || len(jobs.star.Output("res")) != written {
+			t.Errorf("the job has %q, and has written %v", jobs.star.Shortcuts(), jobs.star.Output("res")[written:])
+		}
+		for _, join := range []string{"owned-join-o", "res-join-t", "res-join-b"} {
+			for _, table := range []string{join + " right", join + ".merge owners", join + ".rows rows"} {
+				got, want := entriesOf(jobs.star.Job, table), entriesOf(jobs.chain.Job, table)
+				if !maps.Equal(got, want) || len(want) == 0 && !strings.HasSuffix(table, "right") {
+					t.Errorf("seed %d: %s has\n%q, want\n%q", seed, table, got, want)
+				}
+			}
+		}
+		jobs.feed(20)
+		jobs.expectSameRows()
+	}
+}
+
+// versionsScript joins a fact with two dimensions. Each row has the number of its record as n.
+const versionsScript = `SET 'pipeline.name' = 'j';
+CREATE TABLE f (id INT PRIMARY KEY NOT ENFORCED, x INT, y STRING, n INT) ` + upserts + `'f');
+CREATE TABLE x (id INT PRIMARY KEY NOT ENFORCED, n INT) ` + upserts + `'x');
+CREATE TABLE y (id STRING PRIMARY KEY NOT ENFORCED, n INT) ` + upserts + `'y');
+CREATE TABLE o (id INT PRIMARY KEY NOT ENFORCED, n INT, x INT, xn INT, y STRING, yn INT) ` + upserts + `'o');
+INSERT INTO o SELECT f.id, f.n, x.id, x.n, y.id, y.n FROM f
+LEFT JOIN x ON x.id = f.x LEFT JOIN y ON y.id = LOWER(f.y);`
+
+// versionFeed writes the tables of versionsScript.
+type versionFeed struct {
+	*offline.Job
+	t      *testing.T
+	random *rand.Rand
+	// sent has the numbers of the versions of each fact.
+	sent   map[int][]int
+	serial int
+}
+
+func startVersionFeed(t *testing.T, random *rand.Rand, o offline.Options) *versionFeed {
+	o.Graph, o.Groups = load(t, "job.sql", versionsScript).Graph, 12
+	job, err := offline.Start(o)
+	must(t, err)
+	return &versionFeed{Job: job, t: t, random: random, sent: map[int][]int{}}
+}
+
+// send updates a random row. Two spellings of a foreign key lead to the same row of y.
+func (f *versionFeed) send() {
+	pick := f.random.IntN
+	f.serial++
+	id, topic := pick(3), "f"
+	key, members := fmt.Sprint(id), fmt.Sprintf(`,"x":%d,"y":"%c"`, pick(3), "abAB"[pick(4)])
+	switch pick(4) {
+	case 0:
+		topic, members = "x", ""
+	case 1:
+		topic, key, members = "y", fmt.Sprintf(`"%c"`, "ab"[pick(2)]), ""
+	default:
+		f.sent[id] = append(f.sent[id], f.serial)
+	}
+	_, err := f.Append(topic, record.Record{
+		Key: fmt.Appendf(nil, `{"id":%s}`, key), Value: fmt.Appendf(nil, `{"id":%s,"n":%d%s}`, key, f.serial, members),
+		Timestamp: int64(f.serial),
+	})
+	must(f.t, err)
+}
+
+// check compares the output with the versions that were sent.
+func (f *versionFeed) check() {
+	got, newest := map[int][]int{}, map[string]int{}
+	for _, r := range f.Output("o") {
+		var row struct {
+			ID, N, X, Xn, Yn int
+			Y                string
+		}
+		must(f.t, json.Unmarshal(r.Value, &row))
+		if !slices.Contains(got[row.ID], row.N) && r.Timestamp != int64(row.N) {
+			f.t.Errorf("the first record of version %d has the timestamp %d", row.N, r.Timestamp)
+		}
+		got[row.ID] = slices.Compact(append(got[row.ID], row.N))
+
+		for dimension, n := range map[string]int{fmt.Sprint(row.ID, "x", row.X): row.Xn, fmt.Sprint(row.ID, "y", row.Y): row.Yn} {
+			if n != 0 && n < newest[dimension] {
+				f.t.Errorf("%s goes back from %d in %s", dimension, newest[dimension], r.Value)
+			}
+			newest[dimension] = max(n, newest[dimension])
+		}
+	}
+	if !maps.EqualFunc(got, f.sent, slices.Equal) {
+		f.t.Errorf("the sink has the versions\n%v, want\n%v", got, f.sent)
+	}
+}
+
+func TestAStarWritesEveryVersionAndNoRowGoesBack(t *testing.T) {
+	eachSeed(t, 60, func(t *testing.T, random *rand.Rand) {
+		o := offline.Options{Random: random, Subtasks: 1 + random.IntN(4), Unaligned: random.IntN(2) == 0}
+		seed := random.Uint64()
+		f := startVersionFeed(t, rand.New(rand.NewPCG(seed, 0)), o)
+		for range 120 {
+			f.send()
+			must(t, f.Step(t.Context(), random.IntN(4)))
+			if random.IntN(10) == 0 {
+				f.Trigger()
+			}
+			if random.IntN(25) == 0 {
+				o = f.Options()
+				o.Subtasks = 1 + random.IntN(4)
+				must(t, f.Restart(o))
+			}
+		}
+		must(t, f.Commit(t.Context()))
+		f.check()
+
+		// Whatever has waited is gone, so the entries depend only on the last rows.
+		fresh := startVersionFeed(t, rand.New(rand.NewPCG(seed, 0)), offline.Options{})
+		for range f.serial {
+			fresh.send()
+			must(t, fresh.Settle(t.Context()))
+		}
+		must(t, fresh.Commit(t.Context()))
+		const home = "o-join-y.rows rows"
+		if got, want := entriesOf(f.Job, home), entriesOf(fresh.Job, home); !hasStar(f.Job) || !maps.Equal(got, want) {
+			t.Errorf("the job has %q and the entries\n%q, want\n%q", f.Shortcuts(), got, want)
+		}
+	})
+}
+
+// The stored checkpoint has versions and answers that wait, and others in flight.
+func TestAStoredStarContinues(t *testing.T) {
+	random := rand.New(rand.NewPCG(5, 0))
+	f := startVersionFeed(t, rand.New(rand.NewPCG(6, 0)), offline.Options{Random: random, Subtasks: 3, Unaligned: true})
+	for range 80 {
+		f.send()
+	}
+	waits := func() bool {
+		return slices.ContainsFunc(slices.Collect(maps.Values(entriesOf(f.Job, "o-join-y.rows rows"))), func(e string) bool {
+			return len(e) > 300
+		})
+	}
+	for tries := 0; !f.HasInFlight() || !waits(); tries++ {
+		if tries == 100 {
+			t.Fatal("no checkpoint has versions that wait")
+		}
+		must(t, f.Step(t.Context(), 2))
+		must(t, f.Checkpoint(t.Context()))
+	}
+
+	must(t, f.Restore(storedCheckpoint(t, "testdata/star-1.json", f.Job), f.Options()))
+	for range 10 {
+		f.send()
+	}
+	must(t, f.Commit(t.Context()))
+
+	chain := startVersionFeed(t, rand.New(rand.NewPCG(6, 0)), offline.Options{FirstForms: true})
+	for range 90 {
+		chain.send()
+	}
+	must(t, chain.Commit(t.Context()))
+	got, want := compactedTopic(f.Job, "o"), compactedTopic(chain.Job, "o")
+	if !hasStar(f.Job) || hasStar(chain.Job) || !maps.Equal(got, want) {
+		t.Errorf("the job has %q and the rows\n%v, want\n%v", f.Shortcuts(), got, want)
+	}
+}
+
+func TestEveryCommittedRecordOfAStarWasTrue(t *testing.T) {
+	facts, rates, sums := truthInput("t"), truthInput("u"), groupStep.over(truthInput("s"), truthInput("s"))
+	eachSeed(t, 40, func(t *testing.T, random *rand.Rand) {
+		second := []truthQuery{facts, rates, sums}[random.IntN(3)]
+		query := enrichStep.over(enrichStep.over(facts, rates), second)
+		query.text = "(SELECT x.a, x.b, x.c + COALESCE(y.c, 0) + COALESCE(z.c, 0) AS c FROM t x " +
+			"LEFT JOIN u y ON x.b = y.a LEFT JOIN " + second.text + " z ON x.b = z.a)"
+		if random.IntN(2) == 0 {
+			query = groupStep.over(query, query)
+		}
+
+		sendsBadRows := random.IntN(2) == 0
+		if sendsBadRows {
+			query.text = tableName.ReplaceAllString(query.text, fallibleCopies[random.IntN(len(fallibleCopies))])
+		}
+		r := startTruthRun(t, random, "0", "a", query)
+		r.sendsBadRows = sendsBadRows
+		if !hasStar(r.Job) {
+			t.Fatal("the job has no star")
+		}
+		for range truthRounds {
+			wantOnlyTrueRecords(t, r.round(0))
+		}
+	})
+}

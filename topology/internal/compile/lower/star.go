@@ -1,0 +1,87 @@
+package lower
+
+import (
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/compile/physical"
+	"github.com/weirstream/weir/topology/internal/runtime/star"
+	"github.com/weirstream/weir/topology/step"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// The joins a and b of a star have these steps. The maps between them have none.
+//
+//	orders.rows -> a.in -+-> a.ask -> a.left -> (exchange) -> a -> (exchange) -+
+//	                     +-> b.ask -> b.left -> (exchange) -> b -> (exchange) -+-> b.rows
+//	                     +-> b.fact -------------------------------------------+
+//
+// Each dimension enters its join through the usual step, such as a.right. Package star explains the
+// protocol.
+
+// inStar ends Step.Takes and Step.Does of the steps with state, whose records fit no step of a chain.
+const inStar = " in a star"
+
+// star plans all joins of a star. The inputs of all must be planned.
+func (p *planner) star(l *star.Layout) {
+	fact := p.fact(p.graph.Operator(l.Joins[0].Name))
+	var pieces []*stream
+	for i := range l.Joins {
+		pieces = append(pieces, p.dimension(l, i, fact))
+	}
+
+	last := p.graph.Operator(l.Last())
+	pieces = append(pieces, p.append(fact, factStep(last.Name+".fact", "send the new row", l.Versions)))
+	home := *p.gather(last.Name+stepname.Rows, pieces, mainRoute, false)
+	home.shape = last.Out
+	p.streams[last.Name] = p.results(last, &home)
+	p.markStar(func(s *dag.StepSetup) { s.Star = l })
+}
+
+// fact adds the step through which the left table of the first join enters the star. A backfill
+// delivers its rows there, and a shortcut skips some there.
+func (p *planner) fact(first *dag.OperatorNode) *stream {
+	p.owner = first.Owner()
+	side := &first.Sides[verb.Left]
+	s := *p.read(first.Name+".left", side.From[0], first.ReadsVersions(verb.Left))
+	s.shape = side.Shape
+
+	st := factStep(first.Name+".in", "take the changes", func() step.Func { return step.Keep{} })
+	st.New = p.plan.Shortcuts().Skipping(first.Name, verb.Left, st.New)
+	return p.append(&s, st)
+}
+
+// dimension adds the steps of join i, and returns its answers.
+func (p *planner) dimension(l *star.Layout, i int, fact *stream) *stream {
+	o := p.graph.Operator(l.Joins[i].Name)
+	p.owner = o.Owner()
+	left := &o.Sides[verb.Left]
+
+	ask := func() step.Func { return l.Ask(i) }
+	questions := p.append(fact, factStep(o.Name+".ask", "take the changes of the foreign key", ask))
+	questions.shape = left.Shape
+	questions = p.append(questions, physical.Step{
+		Name: o.Name + ".left", Role: dag.RoleSide, Does: "key " + left.Key.String() + " as the left input",
+		New: p.setUp(o.BuildSide(verb.Left, left.From[0]), dag.ValidateNone, &left.Shape),
+	})
+	questions.route = unrouted
+
+	answers := p.meet(o, questions)
+	p.markStar(func(s *dag.StepSetup) { s.Answer = l.Answers(i) })
+	return answers
+}
+
+// factStep returns a step without state that prepares the changes of the fact.
+func factStep(name, does string, build func() step.Func) physical.Step {
+	return physical.Step{
+		Name: name, Role: dag.RoleInput, Does: does,
+		New: func(ctx dag.OperatorContext) (dag.Operator, error) { return step.NewEach(build(), ctx.Reject), nil },
+	}
+}
+
+// markStar makes the newest step a part of a star.
+func (p *planner) markStar(set func(*dag.StepSetup)) {
+	st := &p.plan.Steps[len(p.plan.Steps)-1]
+	st.Takes += inStar
+	st.Does += "," + inStar
+	st.New = dag.Configure(st.New, set)
+}

@@ -1,0 +1,161 @@
+package shortcut
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/compile/dag"
+	"github.com/weirstream/weir/topology/internal/runtime/star"
+	"github.com/weirstream/weir/topology/row"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// starJoin runs a chain of foreign-key joins as a star, which stores each row of the first table once;
+// see package star. The chain begins with o. All its keys must come from the first table, and
+// between its joins, columns may only be copied. So nothing in a star can fail.
+//
+// An edit that leaves this scope needs no backfill, because the restore turns the star into a chain.
+//
+// Example of star_join:
+//
+//	INSERT INTO report SELECT a.id, b.seats + c.seats FROM shops a
+//	JOIN shops b ON a.code = b.id LEFT JOIN shops c ON a.seats = c.id;
+//
+// Before:
+//
+//	shops.rows <- shops
+//
+// After:
+//
+//	shops.rows <- shops
+func starJoin(g *graph, o *dag.OperatorNode) []offer {
+	if g.Shortcuts.StarOf(o.Name) != nil || !g.fitsStar(o) {
+		return nil
+	}
+
+	s := dag.Shortcut{Star: &star.Layout{Version: star.Version}}
+	left := inputColumns(star.Fact, &o.Sides[verb.Left].Shape)
+	var between []string
+	for o != nil && len(s.Star.Joins) < star.MaxJoins {
+		j, ok := starMember(o, len(s.Star.Joins)+1, left)
+		if !ok {
+			break
+		}
+		s.Star.Joins = append(s.Star.Joins, j)
+		s.Operator, s.Between = o.Name, append(s.Between, between...)
+		o, between, left = g.nextOfChain(o, j.Results)
+	}
+
+	if len(s.Star.Joins) < 2 || g.ordersKeys(g.Operator(s.Operator)) {
+		return nil
+	}
+	// A join that tests a later comparison needs the columns of its left rows.
+	s.Off = slices.ContainsFunc(g.Shortcuts, func(other *dag.Shortcut) bool {
+		return other.Pairing != nil && !other.Off && s.Star.Index(other.Operator) >= 0
+	})
+	return []offer{{Shortcut: s}}
+}
+
+// fitsStar reports whether o is a foreign-key join of typed rows that takes each change at once,
+// and whose tables keep all their rows. o may be nil.
+func (g *graph) fitsStar(o *dag.OperatorNode) bool {
+	j := anyJoin(o)
+	if j == nil || !j.state.JoinsStar() || o.OnError != nil || o.Unpacks || o.Pairing != nil {
+		return false
+	}
+	isUnfit := func(s dag.SideNode) bool { return s.Shape.Format != format.Row || len(s.From) != 1 }
+	waits := o.Out.Timed || o.Demand.Sorted || o.Pace.Copied || g.TTLOf(o) > 0
+	return !waits && !slices.ContainsFunc(o.Sides, isUnfit) && !g.hindersScan(inputs(o))
+}
+
+// inputColumns returns all columns of one input of a star.
+func inputColumns(input int, s *format.Shape) (columns []star.Column) {
+	for i, c := range s.Fields.Columns {
+		text := c.Type == row.String || c.Type == row.Decimal || c.Type == row.Any
+		columns = append(columns, star.Column{Input: input, Index: i, Text: text})
+	}
+	return columns
+}
+
+// starMember describes the join o, whose dimension is the given input. left has the origins of its
+// left columns. ok is false if its key or its results rule a star out.
+func starMember(o *dag.OperatorNode, input int, left []star.Column) (j star.Join, ok bool) {
+	leftShape, rightShape := &o.Sides[verb.Left].Shape, &o.Sides[verb.Right].Shape
+	key := o.Sides[verb.Left].Key.Program
+	readsRecord := func(e *expr.Expr) bool { return e.Op == expr.Part }
+	if e := key.SQL(); e == nil || e.CanFail() || !e.Repeatable() || e.Contains(readsRecord) || len(left) == 0 {
+		return j, false
+	}
+
+	right := inputColumns(input, rightShape)
+	j = star.Join{Name: o.Name, Inner: !anyJoin(o).state.EmitsUnmatched(verb.Left), Width: len(right), Left: left}
+	for _, name := range key.Names() {
+		at := leftShape.Fields.Index(name)
+		if at < 0 || left[at].Input != star.Fact {
+			return j, false
+		}
+		j.Key = append(j.Key, at)
+	}
+	slices.Sort(j.Key)
+
+	j.Results, ok = copiedColumns(o, []*format.Shape{leftShape, rightShape}, [][]star.Column{left, right})
+	return j, ok
+}
+
+// copiedColumns returns the origins of the results of o, given those of each side. ok is false unless
+// each column is a copy.
+func copiedColumns(o *dag.OperatorNode, sides []*format.Shape, origins [][]star.Column) (all []star.Column, ok bool) {
+	copies := o.Copies()
+	for _, c := range o.Out.Fields.Columns {
+		from, isCopy := copies[c.Name]
+		fields := &sides[from.Input].Fields
+		at := fields.Index(from.Name)
+		if !isCopy || at < 0 || fields.Columns[at].Type != c.Type {
+			return nil, false
+		}
+		all = append(all, origins[from.Input][at])
+	}
+	return all, true
+}
+
+// nextOfChain returns the join that alone reads the results of o, as its left side, or nil. between
+// names the maps on the way. results has the origins of the columns of o, and left those of the side.
+func (g *graph) nextOfChain(
+	o *dag.OperatorNode, results []star.Column,
+) (next *dag.OperatorNode, between []string, left []star.Column) {
+	left = results
+	for next = g.onlyReader(o); isMap(next) && next.OnError == nil; next = g.onlyReader(o) {
+		var ok bool
+		left, ok = copiedColumns(next, []*format.Shape{&next.In}, [][]star.Column{left})
+		if !ok {
+			return nil, nil, nil
+		}
+		o, between = next, append(between, next.Name)
+	}
+
+	if !g.fitsStar(next) || next.Sides[verb.Left].From[0] != o.Name {
+		return nil, nil, nil
+	}
+	return next, between, left
+}
+
+// ordersKeys reports whether a result behind the table of o depends on the order of the changes of
+// different keys. In a star, a fact that waits for an answer is overtaken by one that does not.
+func (g *graph) ordersKeys(o *dag.OperatorNode) bool {
+	tables := map[string]bool{o.Name: true}
+	for i := range g.Operators {
+		next := &g.Operators[i]
+		if !slices.ContainsFunc(inputs(next), func(name string) bool { return tables[name] }) {
+			continue
+		}
+
+		tables[next.Name] = next.Out.Table
+		traits := &next.Compiled.Traits
+		ignoresOrder := next.PassesTable() || isRecomputable(next) || next.Merger() != nil && next.Key == nil
+		if !ignoresOrder || next.Unpacks || traits.LatestWins && !traits.UniqueKey {
+			return true
+		}
+	}
+	return false
+}

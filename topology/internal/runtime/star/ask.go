@@ -1,0 +1,103 @@
+package star
+
+import (
+	"bytes"
+
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/change"
+	"github.com/weirstream/weir/topology/step"
+)
+
+// The changes of the fact go to one step for each join, and to one for home. All decide in the same
+// way whether a change asks a join, so home knows which answers to wait for.
+
+// keyWatch tells whether a change of the fact concerns the foreign key of one join.
+type keyWatch struct{ before, after picker }
+
+func (l *Layout) watchKey(i int) keyWatch { return keyWatch{l.questionPicker(i), l.questionPicker(i)} }
+
+// changes reports whether the fact is new or deleted, or has other values in the columns of the key.
+func (w *keyWatch) changes(before, after []byte) (bool, error) {
+	if before == nil || after == nil {
+		return before != nil || after != nil, nil
+	}
+	was, err := w.before.pick(before)
+	if err != nil {
+		return false, err
+	}
+	is, err := w.after.pick(after)
+	return !bytes.Equal(was, is), err
+}
+
+// asker is the result of Layout.Ask.
+type asker struct {
+	key           keyWatch
+	before, after picker
+}
+
+// Ask returns the function that turns the changes of the fact into those of the left table of join
+// i. It drops a change that keeps the foreign key, and leaves all other columns null.
+func (l *Layout) Ask(i int) step.Func {
+	j := &l.Joins[i]
+	left := picker{columns: make([]Column, len(j.Left)), width: l.factWidth()}
+	for at := range left.columns {
+		left.columns[at].Input = 1
+	}
+	for _, at := range j.Key {
+		left.columns[at] = j.Left[at]
+	}
+	return &asker{key: l.watchKey(i), before: left, after: left}
+}
+
+// Apply implements step.Func.
+func (a *asker) Apply(b *record.Batch, r *record.Record) (keep bool, err error) {
+	before, after, err := change.Rows(r.Value)
+	if err == nil {
+		keep, err = a.key.changes(before, after)
+	}
+	if err != nil || !keep {
+		return false, err
+	}
+
+	if before != nil {
+		before, err = a.before.pick(before)
+	}
+	if err == nil && after != nil {
+		after, err = a.after.pick(after)
+	}
+	r.Value = change.Pack(b, before, after)
+	return err == nil, err
+}
+
+// versioner is the result of Layout.Versions. It has an element for each join.
+type versioner []keyWatch
+
+// Versions returns the function that turns the changes of the fact into records for home.
+func (l *Layout) Versions() step.Func {
+	var keys versioner
+	for i := range l.Joins {
+		keys = append(keys, l.watchKey(i))
+	}
+	return keys
+}
+
+// Apply implements step.Func.
+func (keys versioner) Apply(b *record.Batch, r *record.Record) (keep bool, err error) {
+	before, after, err := change.Rows(r.Value)
+	if err != nil || before == nil && after == nil {
+		return false, err
+	}
+
+	v := version{row: after}
+	for i := 0; i < len(keys) && after != nil; i++ {
+		asks, err := keys[i].changes(before, after)
+		if err != nil {
+			return false, err
+		}
+		if asks {
+			v.asked |= 1 << i
+		}
+	}
+	r.Value = v.append(b.Alloc(v.sizeBound())[:0])
+	return true, nil
+}

@@ -1,0 +1,32 @@
+// Package star runs several foreign-key joins of one table as a unit. That table is the fact, and
+// the right tables are its dimensions.
+//
+// As written, orders JOIN customers JOIN products is a chain. Each join stores every order under
+// its foreign key, and stores its results again under the order's key. In a star, the order travels
+// to no join, and only the last table of results exists:
+//
+//	orders -+---------------- the new row ------------------+
+//	        +- ask -> join with customers -- an answer -----+-> home -> changes
+//	        +- ask -> join with products --- an answer -----+
+//
+// An order asks a join only if its foreign key has changed. The join stores the dimension and the
+// keys of the orders that refer to each row. It answers each question with the current row, and
+// sends each later change of that row too. The stage Rows of the last join is the home of the fact.
+// It stores the result as usual, and beside it the few things that the result lacks.
+//
+// # Order
+//
+// The versions of a fact take one channel, and so do the answers for one foreign key. The channels
+// race. So home queues the versions, and applies the oldest as soon as each of its questions has an
+// answer. An answer that comes early waits for its version. A change of a dimension counts only if
+// the fact or a waiting answer has its key, and is otherwise meant for a key that the fact has left.
+// Hence no version is skipped, and neither a fact nor a dimension goes back to an earlier row.
+//
+// Whatever waits in home has its counterpart in a channel. The capacity of the channels therefore
+// bounds it, and nothing waits at an aligned barrier.
+//
+// # Edits
+//
+// A stored plan describes the chain, and notes the Layout. Home has enough to make every entry of
+// the chain, so a restore can turn a star into a chain if an edit needs that; see unfold.go.
+package star

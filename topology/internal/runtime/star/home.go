@@ -1,0 +1,236 @@
+package star
+
+import (
+	"slices"
+
+	"github.com/weirstream/weir/internal/base/sized"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+)
+
+// Home implements stage.Assembler. It belongs to one goroutine.
+type Home struct {
+	joins   []Join
+	sources []string
+	// wide and rest build the two rows of an entry.
+	wide, rest builder
+	// inputs has the fact, the dimensions, and the two stored rows.
+	inputs    []input
+	questions []picker
+
+	entry entry
+	// update is a change of a current dimension that Next has yet to apply, if updates is true.
+	update  answer
+	updates bool
+
+	claims                []int
+	queue, parts, scratch []byte
+}
+
+// builder makes a row in which the columns of some inputs are replaced.
+type builder struct {
+	// fresh has the place of each column in its input, and stored its place in the stored rows.
+	fresh, stored []Column
+	chosen        []Column
+	// The last row stays valid while the next is built.
+	buf, spare []byte
+}
+
+// build takes the columns of the input i from that input if replaced has the bit i.
+func (b *builder) build(inputs []input, replaced uint64) (_ []byte, err error) {
+	b.chosen = append(b.chosen[:0], b.stored...)
+	for i, c := range b.fresh {
+		if replaced>>c.Input&1 != 0 {
+			b.chosen[i] = c
+		}
+	}
+	b.buf, b.spare = b.spare, b.buf
+	b.buf, err = appendRow(b.buf[:0], b.chosen, inputs)
+	return b.buf, err
+}
+
+// NewHome returns the home of a star for one subtask. sources has the names of the job's sources.
+func NewHome(l *Layout, sources []string) *Home {
+	h := &Home{joins: l.Joins, sources: sources, inputs: []input{{width: l.factWidth()}}}
+	h.entry.links = make([]link, len(l.Joins))
+	for i, j := range l.Joins {
+		h.inputs = append(h.inputs, input{width: j.Width})
+		h.questions = append(h.questions, l.questionPicker(i))
+	}
+
+	newBuilder := func(columns []Column) builder {
+		stored := l.storedAs(columns)
+		for i := range stored {
+			stored[i].Input += len(l.Joins) + 1
+		}
+		return builder{fresh: columns, stored: stored}
+	}
+	h.wide, h.rest = newBuilder(l.results()), newBuilder(l.rest())
+	h.inputs = append(h.inputs, input{width: len(h.wide.fresh)}, input{width: len(h.rest.fresh)})
+	return h
+}
+
+// Take implements stage.Assembler.
+func (h *Home) Take(r *record.Record, row, parts []byte) error {
+	h.updates = false
+	if err := h.entry.read(row, parts); err != nil {
+		return err
+	}
+	if len(r.Value) > 0 && r.Value[0] == Fact {
+		h.enqueue(r)
+		return nil
+	}
+
+	var a answer
+	if err := a.read(r.Value, len(h.joins)); err != nil {
+		return err
+	}
+	h.takeAnswer(&a)
+	return nil
+}
+
+// enqueue adds the version in r to the queue. The first in the queue is released by itself or by its
+// own answer, which has the same timestamp, headers and offset. Any other must keep those.
+func (h *Home) enqueue(r *record.Record) {
+	item := r.Value
+	if len(h.entry.queue) > 0 {
+		h.scratch = keyed.AppendRecord(append(h.scratch[:0], recordMark), r, h.sources)
+		item = h.scratch
+	}
+	h.queue = sized.Append(append(h.queue[:0], h.entry.queue...), item)
+	h.entry.queue = h.queue
+}
+
+func (h *Home) takeAnswer(a *answer) {
+	e := &h.entry
+	// Several questions can lead to one row. None may keep an older version of it.
+	for i := range e.early {
+		if early := &e.early[i]; early.join == a.join && early.follows(&a.link) {
+			early.matched, early.row = a.matched, a.row
+		}
+	}
+
+	if a.question == nil {
+		h.update, h.updates = *a, e.links[a.join].follows(&a.link)
+	} else if i := e.findEarly(a.join, a.question); i >= 0 {
+		e.early[i].count++
+	} else {
+		e.early = append(e.early, earlyAnswer{*a, 1})
+	}
+}
+
+// Next implements stage.Assembler.
+func (h *Home) Next(b *record.Batch, r *record.Record) (row []byte, ok bool, err error) {
+	for i := range h.inputs {
+		h.inputs[i].row = nil
+	}
+	if h.updates {
+		h.updates = false
+		return h.rebuild(h.use(&h.update))
+	}
+	if len(h.entry.queue) == 0 {
+		return nil, false, nil
+	}
+
+	item, later, ok := sized.Cut(h.entry.queue)
+	if !ok || len(item) == 0 {
+		return nil, false, errCorrupt
+	}
+	v, err := readQueued(item)
+	if err == nil {
+		ok, err = h.isAnswered(&v)
+	}
+	if err != nil || !ok {
+		return nil, false, err
+	}
+
+	h.entry.queue = later
+	if item[0] == recordMark {
+		if err := h.restore(b, r, item[1:]); err != nil {
+			return nil, false, err
+		}
+	}
+	return h.apply(&v)
+}
+
+func readQueued(item []byte) (_ version, err error) {
+	if item[0] == recordMark {
+		if _, item, err = keyed.ReadValue(item[1:]); err != nil {
+			return version{}, err
+		}
+	}
+	return readVersion(item)
+}
+
+// restore replaces r by a stored record with the same key.
+func (h *Home) restore(b *record.Batch, r *record.Record, stored []byte) error {
+	cause, err := keyed.ReadRecord(format.Copy(b, stored), h.sources)
+	cause.Key, cause.Group = r.Key, r.Group
+	*r = cause
+	return err
+}
+
+// isAnswered reports whether each question of v has an early answer, and lists those in h.claims.
+func (h *Home) isAnswered(v *version) (bool, error) {
+	h.claims = h.claims[:0]
+	for i := range h.joins {
+		if v.asked>>i&1 == 0 {
+			continue
+		}
+		question, err := h.questions[i].pick(v.row)
+		at := h.entry.findEarly(i, question)
+		if err != nil || at < 0 {
+			return false, err
+		}
+		h.claims = append(h.claims, at)
+	}
+	return true, nil
+}
+
+// apply makes v the current version, with the answers in h.claims.
+func (h *Home) apply(v *version) (row []byte, ok bool, err error) {
+	e := &h.entry
+	if v.row == nil {
+		e.wide, e.rest = nil, nil
+		clear(e.links)
+		return nil, true, nil
+	}
+
+	h.inputs[Fact].row = v.row
+	replaced := uint64(1 << Fact)
+	for _, at := range h.claims {
+		replaced |= h.use(&e.early[at].answer)
+		e.early[at].count--
+	}
+	e.early = slices.DeleteFunc(e.early, func(a earlyAnswer) bool { return a.count == 0 })
+	return h.rebuild(replaced)
+}
+
+// use makes a the current row of its dimension, and returns the bit of that input.
+func (h *Home) use(a *answer) uint64 {
+	h.entry.links[a.join], h.inputs[a.join+1].row = a.link, a.row
+	return 1 << (a.join + 1)
+}
+
+// rebuild replaces the columns of some inputs in the entry, and returns the result of Next.
+func (h *Home) rebuild(replaced uint64) (row []byte, ok bool, err error) {
+	e, stored := &h.entry, h.inputs[len(h.joins)+1:]
+	stored[0].row, stored[1].row = e.wide, e.rest
+	if e.wide, err = h.wide.build(h.inputs, replaced); err != nil {
+		return nil, false, err
+	}
+	if e.rest, err = h.rest.build(h.inputs, replaced); err != nil {
+		return nil, false, err
+	}
+	if !e.passes(h.joins) {
+		return nil, true, nil
+	}
+	return e.wide, true, nil
+}
+
+// Parts implements stage.Assembler.
+func (h *Home) Parts() []byte {
+	h.parts = h.entry.appendParts(h.parts[:0], !h.entry.passes(h.joins), &h.scratch)
+	return h.parts
+}

@@ -1,0 +1,149 @@
+package star
+
+import (
+	"bytes"
+	"encoding/binary"
+
+	"github.com/weirstream/weir/internal/base/spill"
+	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/internal/runtime/btree"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// An edit may need the joins one by one again, as when a new query reads the results of the first.
+// The restore then unfolds the star: it makes the entries that each step of the chain would have.
+//
+//	a join           keeps its dimension and its timers, and gets its left rows from home
+//	its stage Merge  gets the owner of each fact that reaches the join
+//	its stage Rows   gets the results
+//
+// The versions and answers that wait in home are lost. They have counterparts in flight, which fit
+// no step of a chain, so the restore has refused such a checkpoint before.
+
+// ReferrersTable is the table in which a foreign-key join has a tree of left rows for each key.
+const ReferrersTable = "referrers"
+
+// Checkpoint has the stored entries of a star.
+type Checkpoint struct {
+	*Layout
+	// Stored returns the entries of a step, and Groups is their number of key groups.
+	Stored func(step string) keyed.Entries
+	Groups int
+	// Scratch is the directory for temporary files.
+	Scratch string
+}
+
+// Holders returns the stored steps from which Checkpoint.Unfold makes the entries of a step.
+func (l *Layout) Holders(step string) []string {
+	if stepname.Owner(step) == step {
+		return []string{step, l.Home()}
+	}
+	return []string{l.Home()}
+}
+
+// Unfold returns the entries of a join of the star, or of one of its stages.
+func (c *Checkpoint) Unfold(step string) keyed.Entries {
+	i := c.Index(step)
+	switch step {
+	case c.Home():
+		return stage.WithoutParts(c.Stored(step))
+	case c.Joins[i].Name + stepname.Rows:
+		return func(visit func(verb.Entry) error) error {
+			return c.facts(i+1, c.Joins[i].Results, func(f *fact) error {
+				return visit(stage.SettledRow(f.group, f.key, f.row))
+			})
+		}
+	case c.Joins[i].Name + stepname.Merge:
+		return func(visit func(verb.Entry) error) error {
+			return c.facts(i, nil, func(f *fact) error { return visit(stage.SettledOwner(f.group, f.key, f.links[i].owner)) })
+		}
+	}
+	return func(visit func(verb.Entry) error) error { return c.unfoldJoin(i, visit) }
+}
+
+// fact is an entry of home with some of its columns.
+type fact struct {
+	group record.KeyGroup
+	key   []byte
+	links []link
+	row   []byte
+}
+
+// facts visits each fact that passes the first n joins.
+func (c *Checkpoint) facts(n int, columns []Column, visit func(*fact) error) error {
+	e := entry{links: make([]link, len(c.Joins))}
+	columns = c.storedAs(columns)
+	inputs := []input{{width: len(c.results())}, {width: len(c.rest())}}
+	f := fact{links: e.links}
+
+	return c.Stored(c.Home())(func(stored verb.Entry) error {
+		result, parts, err := stage.ReadParts(stored)
+		if err == nil {
+			err = e.read(result, parts)
+		}
+		if err != nil || !e.passes(c.Joins[:n]) {
+			return err
+		}
+
+		inputs[0].row, inputs[1].row = e.wide, e.rest
+		f.group, f.key = stored.Group, stored.Key
+		if f.row, err = appendRow(f.row[:0], columns, inputs); err != nil {
+			return err
+		}
+		return visit(&f)
+	})
+}
+
+// unfoldJoin visits the entries of join i in the order of their tables.
+func (c *Checkpoint) unfoldJoin(i int, visit func(verb.Entry) error) error {
+	tables := func(wanted func(table string) bool) error {
+		return c.Stored(c.Joins[i].Name)(func(e verb.Entry) error {
+			if !wanted(e.Table) {
+				return nil
+			}
+			return visit(e)
+		})
+	}
+
+	if err := tables(func(table string) bool { return table < ReferrersTable }); err != nil {
+		return err
+	}
+	if err := c.referrers(i, visit); err != nil {
+		return err
+	}
+	return tables(func(table string) bool { return table > ReferrersTable })
+}
+
+// groupSize is the number of bytes of the key group with which a sort key begins.
+const groupSize = 4
+
+// referrers sorts the left rows of join i on disk by their foreign keys, and visits their trees.
+func (c *Checkpoint) referrers(i int, visit func(verb.Entry) error) error {
+	sorter := spill.NewSorter(c.Scratch)
+	err := c.facts(i, c.Joins[i].Left, func(f *fact) error {
+		if !f.links[i].refers {
+			return nil
+		}
+		foreignKey := stage.OwnedKey(f.links[i].owner)
+		key := binary.BigEndian.AppendUint32(nil, uint32(record.GroupOf(foreignKey, c.Groups)))
+		return sorter.Add(spill.Item{Key: verb.AppendKey(key, foreignKey, f.key), Value: bytes.Clone(f.row)})
+	})
+	if err != nil {
+		return err
+	}
+
+	trees := btree.NewBuilder(func(group record.KeyGroup, key, value []byte) error {
+		return visit(verb.Entry{Table: ReferrersTable, Group: group, Key: key, Value: value})
+	})
+	err = sorter.Drain(func(item spill.Item) error {
+		foreignKey, factKey, _ := verb.SplitKey(item.Key[groupSize:])
+		return trees.Add(record.GroupOf(foreignKey, c.Groups), foreignKey, btree.Entry{Key: factKey, Value: item.Value})
+	})
+	if err != nil {
+		return err
+	}
+	return trees.Finish()
+}

@@ -1,0 +1,44 @@
+package join
+
+import (
+	"github.com/weirstream/weir/record"
+	"github.com/weirstream/weir/topology/format"
+	"github.com/weirstream/weir/topology/internal/runtime/keyed"
+	"github.com/weirstream/weir/topology/internal/runtime/stage"
+	"github.com/weirstream/weir/topology/verb"
+)
+
+// A foreign-key join that belongs to a star computes no result; see package star. It stores its left
+// rows without their columns, and answers each with the right row.
+
+// JoinsStar reports whether the join can be a part of a star: each left row has at most one result,
+// which depends only on its foreign key, and no record waits for a time.
+func (s *State) JoinsStar() bool {
+	return s.Kind == foreignKey && (s.Type == innerJoin || s.Type == leftJoin) &&
+		s.On == "" && !s.Ordered && !s.FinalRows && !s.Broadcast && !s.expires()
+}
+
+// answer is send for a star. A left row that leaves its key needs no answer. refers is false if the
+// join has not stored the left row, because its key matches nothing.
+func (h *foreignKeyJoin) answer(c *keyed.Call, r *record.Record, pair [2]half, u *stage.Update, refers bool) error {
+	if u.Ends {
+		return nil
+	}
+	h.watchPair(&pair)
+
+	question := pair[verb.Left].Value
+	if len(question) == 0 { // the row is a stored one, so the right row has changed
+		question = nil
+	}
+	value, err := h.ctx.Answer(h.buf[:0], u.Owner, question, pair[verb.Right].Value, refers)
+	if err != nil {
+		return err
+	}
+	h.buf = value
+
+	result := *r
+	result.Key, result.Group = format.Copy(c.Batch, pair[verb.Left].Key), record.NoGroup
+	result.Value = format.Copy(c.Batch, value)
+	c.EmitRecord(result)
+	return nil
+}
