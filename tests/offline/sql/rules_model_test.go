@@ -102,6 +102,12 @@ var ruleQueries = map[string][]string{
 		"$TABLE $COUNT (SELECT x.n p, y.n q FROM latest x [||LEFT|RIGHT] JOIN latest y ON [x.k|x.id] = y.id " +
 			"[|AND $SAFE] [|LEFT JOIN latest z ON z.id = y.k] WHERE $SAFE AND x.n > 2) u GROUP BY p, q",
 	},
+	"star_join": {
+		"$TABLE $COUNT (SELECT x.n p, y.n + z.n q FROM latest x [|LEFT] JOIN latest y ON x.k = y.id [|||AND $SAFE] " +
+			"[|LEFT] JOIN latest z ON z.id = [x.m|x.m|x.k|y.k] [|WHERE $SAFE]) u GROUP BY p, q",
+		"$TABLE INSERT INTO counted SELECT x.id, 0, y.n + z.n FROM latest x [|LEFT] JOIN latest y ON x.k = y.id " +
+			"[|LEFT] JOIN (SELECT k, SUM(n) n FROM latest GROUP BY k) z ON z.k = [x.id|x.k]",
+	},
 	"prune_table": {
 		"$TABLE INSERT INTO counted SELECT id, 0, $USED FROM latest [|WHERE m > 0]",
 		"$TABLE INSERT INTO counted SELECT k, 0, [SUM($USED)|MAX(m)|COUNT(*)] FROM latest [|WHERE d > 2] GROUP BY k",

@@ -28,6 +28,11 @@ func DigestInVersion2(p *topology.Plan, g *topology.Graph) string {
 	return digestOf(2, p, g.Blueprint())
 }
 
+// DigestInVersion3 is Digest for a binary with plan version 3 that plans the same steps.
+func DigestInVersion3(p *topology.Plan, g *topology.Graph) string {
+	return digestOf(3, p, g.Blueprint())
+}
+
 func digestOf(version int, p *topology.Plan, b *topology.Blueprint) string {
 	var takes []string
 	for _, s := range p.Steps {

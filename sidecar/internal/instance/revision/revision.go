@@ -23,10 +23,13 @@ func Of(s *settings.Settings) (string, error) {
 	return Short(sum), nil
 }
 
-// Earlier returns the revisions that the releases fd4853a and 28af074 give to the pipeline in s,
-// provided that they plan the same steps. The result is empty if Of fails.
+// Earlier returns the revisions that the releases fd4853a, 28af074 and be179e9 give to the pipeline
+// in s, provided that they plan the same steps. The result is empty if Of fails.
 func Earlier(s *settings.Settings) (revisions []string) {
-	for _, ofPlan := range []planDigest{plans.DigestInVersion1, withNettedSinks(plans.DigestInVersion2)} {
+	for _, ofPlan := range []planDigest{
+		plans.DigestInVersion1, withNettedSinks(plans.DigestInVersion2),
+		withNettedSinks(withProvisionalSinks(plans.DigestInVersion3)),
+	} {
 		sum, err := digestWith(s, ofPlan)
 		if err != nil {
 			return nil
@@ -43,18 +46,20 @@ func Short(sum string) string { return digest.Of([]byte(sum))[:length] }
 // counts. It covers the guarantee and the ledger, because successive coordinators must agree on
 // which checkpoint is committed.
 func Digest(s *settings.Settings) (string, error) {
-	return digestWith(s, withNettedSinks(withProvisionalSinks))
+	return digestWith(s, withNettedSinks(withProvisionalSinks(plans.Digest)))
 }
 
-// withProvisionalSinks adds to plans.Digest the sinks whose tombstones are all provisional first.
-func withProvisionalSinks(p *topology.Plan, g *topology.Graph) string {
-	sum := plans.Digest(p, g)
-	for i := range g.Sinks {
-		if k := &g.Sinks[i]; topology.DestinationOf(k).Table != nil && topology.TombstonesOf(g, k.Topic).AllHeld {
-			sum = digest.Of([]byte(sum + " announces " + k.Name))
+// withProvisionalSinks adds to a digest the sinks whose tombstones are all provisional first.
+func withProvisionalSinks(ofPlan planDigest) planDigest {
+	return func(p *topology.Plan, g *topology.Graph) string {
+		sum := ofPlan(p, g)
+		for i := range g.Sinks {
+			if k := &g.Sinks[i]; topology.DestinationOf(k).Table != nil && topology.TombstonesOf(g, k.Topic).AllHeld {
+				sum = digest.Of([]byte(sum + " announces " + k.Name))
+			}
 		}
+		return sum
 	}
-	return sum
 }
 
 // planDigest is plans.Digest for one plan version.

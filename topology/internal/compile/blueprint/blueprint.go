@@ -355,7 +355,7 @@ func declaredTimes(g *dag.Graph) (times map[string]string) {
 }
 
 // Version is the plan version that Text writes. Package released has the table of all versions.
-const Version = 3
+const Version = 4
 
 // document is the form in which a Blueprint is stored.
 type document struct {

@@ -60,6 +60,9 @@ var versions = [...]version{
 	//   - runtime/stage/move.go counts the moves of a foreign key that lack an identity.
 	2: {},
 
-	// The current version. Both halves of the move of a foreign key have its identity.
+	// Release be179e9. Both halves of the move of a foreign key have its identity.
 	3: {},
+
+	// The current version. Joins can store their state as a star.
+	4: {},
 }
