@@ -37,7 +37,7 @@ func joinsOfStars(job *offline.Job) (joins int) {
 
 func TestWhichJoinsFormAStar(t *testing.T) {
 	const sums = "(SELECT payer AS id, MAX(amount) AS tier FROM payments GROUP BY payer)"
-	const counts = "INSERT INTO all_owners SELECT COUNT(*) FROM owned;"
+	const reader = extraTable + "INSERT INTO extra SELECT id, tier FROM owned;"
 	for name, c := range map[string]struct {
 		edit  []string
 		joins int
@@ -50,7 +50,8 @@ func TestWhichJoinsFormAStar(t *testing.T) {
 		"a key that can fail":      {[]string{"b.id = a.owner", "b.id = 6 / a.owner"}, 2},
 		"a further condition":      {[]string{"b.id = a.owner", "b.id = a.owner AND b.id < a.id"}, 2},
 		"a computed column":        {[]string{"a.balance, o.tier", "a.balance, o.tier + 1 AS tier"}, 2},
-		"another reader":           {[]string{"a.owner; ", "a.owner; " + counts}, 2},
+		"another reader":           {[]string{"a.owner; ", "a.owner; " + reader}, 2},
+		"a float as the key":       {[]string{"b.id = a.owner", "CAST(b.id AS DOUBLE) = CAST(a.owner AS DOUBLE)"}, 2},
 		"a comparison in the join": {[]string{"b.id = a.owner", "b.id = a.owner WHERE b.id < a.id"}, 0},
 		"the last row wins":        {[]string{"SELECT a.id, a.balance +", "SELECT a.owner, a.balance +"}, 0},
 		"no rules":                 {[]string{"CREATE VIEW", rulesOff + "CREATE VIEW"}, 0},
@@ -63,9 +64,11 @@ func TestWhichJoinsFormAStar(t *testing.T) {
 	}
 }
 
+const noTTL, longTTL = "SET 'table.exec.state.ttl' = '0';", "SET 'table.exec.state.ttl' = '1000 d';"
+
 // starClauses make a script over bank. Most of its joins can form a star.
 var starClauses = []string{
-	"[|||||SET 'weir.order' = 'time';|SET 'table.exec.state.ttl' = '1000 d';|" + rulesOff + "]",
+	"[|||SET 'weir.order' = 'time';|" + longTTL + "|" + rulesOff + "]",
 	"CREATE VIEW facts AS SELECT id, [owner|owner|NULLIF(owner, 3) AS owner], balance, CAST(balance AS STRING) AS label",
 	"FROM accounts [||WHERE balance > 2000];",
 	"CREATE VIEW owned AS SELECT a.*, o.id AS found, o.tier FROM facts a [|LEFT] JOIN owners o ON o.id = a.owner;",
@@ -76,7 +79,7 @@ var starClauses = []string{
 	"[|[|LEFT|LEFT] JOIN blocked b ON b.id = [a.owner|a.id|t.tier]]",
 	"[||LEFT JOIN accounts s ON s.id = a.owner]",
 	"[|||WHERE a.balance > 4000|WHERE t.tier < a.id];",
-	"[SELECT * FROM wide|SELECT * FROM wide|SELECT id, v + 1 FROM wide|SELECT MOD(id, 3), SUM(v) FROM wide GROUP BY 1]",
+	"[SELECT * FROM wide|SELECT id, v + 1 FROM wide|SELECT MOD(id, 3), SUM(v) FROM wide GROUP BY MOD(id, 3)]",
 }
 
 const extraTable = "CREATE TABLE extra (k BIGINT PRIMARY KEY NOT ENFORCED, v BIGINT) " + upserts + "'extra');"
@@ -169,9 +172,12 @@ func TestRandomStarsKeepTheRowsOfTheirChainsThroughEdits(t *testing.T) {
 			}
 			source := bankJob{captures: seed%3 == 0}
 			script := func(clauses []string) string {
-				text := extraTable + strings.Replace(strings.Join(clauses, " "), "GROUP BY 1", "GROUP BY MOD(id, 3)", 1)
-				t.Log(text)
-				return source.withConnectors(withClocks.Replace(bankScript(text)))
+				t.Log(clauses)
+				text := bankScript(extraTable + strings.Join(clauses, " "))
+				if clauses[0] == longTTL {
+					text = strings.Replace(text, noTTL, "", 1)
+				}
+				return source.withConnectors(withClocks.Replace(text))
 			}
 			jobs := startStarJobs(t, seed, script(clauses))
 			jobs.star.captures = source.captures

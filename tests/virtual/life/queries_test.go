@@ -102,6 +102,12 @@ var queries = map[string]*query{
 		sql:    "SELECT c.id, c.seq, n.seq FROM customers c JOIN countries n ON n.id = c.country WHERE c.amount < @limit",
 		expect: joinCountries, recomputed: true,
 	},
+	// The two joins form a star.
+	"related": {
+		sql: "SELECT c.id, c.seq, n.seq FROM customers c JOIN countries n ON n.id = c.country " +
+			"LEFT JOIN customers r ON r.id = c.amount WHERE c.amount < @limit",
+		expect: joinCountries, recomputed: true,
+	},
 
 	"valued": {
 		sql:    "SELECT shop, SUM(worth(amount)), COUNT(*) FROM orders WHERE amount < @limit GROUP BY shop",

@@ -2,6 +2,7 @@ package lower
 
 import (
 	"github.com/weirstream/weir/internal/formats/stepname"
+	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 	"github.com/weirstream/weir/topology/internal/runtime/star"
@@ -61,13 +62,22 @@ func (p *planner) dimension(l *star.Layout, i int, fact *stream) *stream {
 	questions.shape = left.Shape
 	questions = p.append(questions, physical.Step{
 		Name: o.Name + ".left", Role: dag.RoleSide, Does: "key " + left.Key.String() + " as the left input",
-		New: p.setUp(o.BuildSide(verb.Left, left.From[0]), dag.ValidateNone, &left.Shape),
+		New: p.setUp(withoutRejects(o.BuildSide(verb.Left, left.From[0])), dag.ValidateNone, &left.Shape),
 	})
 	questions.route = unrouted
 
 	answers := p.meet(o, questions)
 	p.markStar(func(s *dag.StepSetup) { s.Answer = l.Answers(i) })
 	return answers
+}
+
+// withoutRejects makes each error of a step end the attempt. No key of a star can fail. If one did and
+// its question were dropped, the fact would wait forever.
+func withoutRejects(build dag.Builder) dag.Builder {
+	return func(ctx dag.OperatorContext) (dag.Operator, error) {
+		ctx.Reject = func(_ *record.Record, cause error) error { return step.Fatal(cause) }
+		return build(ctx)
+	}
 }
 
 // factStep returns a step without state that prepares the changes of the fact.

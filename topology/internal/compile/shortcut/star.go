@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/weirstream/weir/internal/sql/expr"
+	"github.com/weirstream/weir/internal/sql/types"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 	"github.com/weirstream/weir/topology/internal/runtime/star"
@@ -38,7 +39,7 @@ func starJoin(g *graph, o *dag.OperatorNode) []offer {
 	left := inputColumns(star.Fact, &o.Sides[verb.Left].Shape)
 	var between []string
 	for o != nil && len(s.Star.Joins) < star.MaxJoins {
-		j, ok := starMember(o, len(s.Star.Joins)+1, left)
+		j, ok := g.starMember(o, len(s.Star.Joins)+1, left)
 		if !ok {
 			break
 		}
@@ -80,33 +81,79 @@ func inputColumns(input int, s *format.Shape) (columns []star.Column) {
 
 // starMember describes the join o, whose dimension is the given input. left has the origins of its
 // left columns. ok is false if its key or its results rule a star out.
-func starMember(o *dag.OperatorNode, input int, left []star.Column) (j star.Join, ok bool) {
-	leftShape, rightShape := &o.Sides[verb.Left].Shape, &o.Sides[verb.Right].Shape
-	key := o.Sides[verb.Left].Key.Program
-	readsRecord := func(e *expr.Expr) bool { return e.Op == expr.Part }
-	if e := key.SQL(); e == nil || e.CanFail() || !e.Repeatable() || e.Contains(readsRecord) || len(left) == 0 {
+func (g *graph) starMember(o *dag.OperatorNode, input int, left []star.Column) (j star.Join, ok bool) {
+	side := &o.Sides[verb.Left]
+	if len(left) == 0 || !g.isSafeKey(side) {
 		return j, false
 	}
 
-	right := inputColumns(input, rightShape)
+	right := inputColumns(input, &o.Sides[verb.Right].Shape)
 	j = star.Join{Name: o.Name, Inner: !anyJoin(o).state.EmitsUnmatched(verb.Left), Width: len(right), Left: left}
-	for _, name := range key.Names() {
-		at := leftShape.Fields.Index(name)
-		if at < 0 || left[at].Input != star.Fact {
+	for at, c := range side.Shape.Fields.Columns {
+		if !expr.ReadsField(side.Key.Program.SQL(), c.Name) {
+			continue
+		}
+		if left[at].Input != star.Fact {
 			return j, false
 		}
 		j.Key = append(j.Key, at)
 	}
-	slices.Sort(j.Key)
 
-	j.Results, ok = copiedColumns(o, []*format.Shape{leftShape, rightShape}, [][]star.Column{left, right})
+	shapes := []*format.Shape{&side.Shape, &o.Sides[verb.Right].Shape}
+	j.Results, ok = copiedColumns(o, o.Copies(), shapes, [][]star.Column{left, right})
 	return j, ok
 }
 
-// copiedColumns returns the origins of the results of o, given those of each side. ok is false unless
-// each column is a copy.
-func copiedColumns(o *dag.OperatorNode, sides []*format.Shape, origins [][]star.Column) (all []star.Column, ok bool) {
+// isSafeKey reports whether the key of a side depends only on the columns of a row, and cannot fail. A
+// float can, because a key has no text for NaN.
+func (g *graph) isSafeKey(side *dag.SideNode) bool {
+	parts, ok := keyParts(side.Key)
+	isUnsafe := func(e *expr.Expr) bool { return e.Op == expr.Part || e.Op == expr.Field && !g.isCopy(side.From[0], e) }
+	return ok && !slices.ContainsFunc(parts, func(e *expr.Expr) bool {
+		return e.Type.Holds(types.Double) || e.CanFail() || !e.Repeatable() || e.Contains(isUnsafe)
+	})
+}
+
+// isCopy reports whether e reads a column of a stream in the type in which a map has computed it. Any
+// other read may convert the value, or fail.
+func (g *graph) isCopy(stream string, e *expr.Expr) bool {
+	for field := fieldOf(e); field != ""; {
+		switch o := g.Operator(stream); {
+		case isMap(o):
+			computed := columnsOf(o)[field]
+			return computed != nil && computed.Type == e.Type
+		case anyJoin(o) != nil:
+			from := o.Copies()[field]
+			streams := o.Sides[from.Input].From
+			if len(streams) != 1 {
+				return false
+			}
+			stream, field = streams[0], from.Name
+		case isFilter(o), o != nil && o.Compiled.Traits.Ranked.OnlyRekeys && len(o.From) == 1:
+			stream = o.From[0]
+		default:
+			return false
+		}
+	}
+	return false
+}
+
+// copiesOf returns the columns that the map o only copies.
+func (g *graph) copiesOf(o *dag.OperatorNode) map[string]dag.Field {
 	copies := o.Copies()
+	for name, e := range columnsOf(o) {
+		if g.isCopy(o.From[0], e) {
+			copies[name] = dag.Field{Name: e.Name}
+		}
+	}
+	return copies
+}
+
+// copiedColumns returns the origins of the results of o, given those of each side. ok is false unless
+// each column is among the copies.
+func copiedColumns(
+	o *dag.OperatorNode, copies map[string]dag.Field, sides []*format.Shape, origins [][]star.Column,
+) (all []star.Column, ok bool) {
 	for _, c := range o.Out.Fields.Columns {
 		from, isCopy := copies[c.Name]
 		fields := &sides[from.Input].Fields
@@ -127,7 +174,7 @@ func (g *graph) nextOfChain(
 	left = results
 	for next = g.onlyReader(o); isMap(next) && next.OnError == nil; next = g.onlyReader(o) {
 		var ok bool
-		left, ok = copiedColumns(next, []*format.Shape{&next.In}, [][]star.Column{left})
+		left, ok = copiedColumns(next, g.copiesOf(next), []*format.Shape{&next.In}, [][]star.Column{left})
 		if !ok {
 			return nil, nil, nil
 		}
