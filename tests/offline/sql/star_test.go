@@ -64,7 +64,7 @@ func TestWhichJoinsFormAStar(t *testing.T) {
 	}
 }
 
-const noTTL, longTTL = "SET 'table.exec.state.ttl' = '0';", "SET 'table.exec.state.ttl' = '1000 d';"
+const withoutTTL, longTTL = "SET 'table.exec.state.ttl' = '0';", "SET 'table.exec.state.ttl' = '1000 d';"
 
 // starClauses make a script over bank. Most of its joins can form a star.
 var starClauses = []string{
@@ -175,7 +175,7 @@ func TestRandomStarsKeepTheRowsOfTheirChainsThroughEdits(t *testing.T) {
 				t.Log(clauses)
 				text := bankScript(extraTable + strings.Join(clauses, " "))
 				if clauses[0] == longTTL {
-					text = strings.Replace(text, noTTL, "", 1)
+					text = strings.Replace(text, withoutTTL, "", 1)
 				}
 				return source.withConnectors(withClocks.Replace(text))
 			}

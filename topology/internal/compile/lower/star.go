@@ -71,7 +71,7 @@ func (p *planner) dimension(l *star.Layout, i int, fact *stream) *stream {
 	return answers
 }
 
-// withoutRejects makes each error of a step end the attempt. No key of a star can fail. If one did and
+// withoutRejects makes each error of a step end the attempt. A key of a star fails only beyond 16 MiB. If
 // its question were dropped, the fact would wait forever.
 func withoutRejects(build dag.Builder) dag.Builder {
 	return func(ctx dag.OperatorContext) (dag.Operator, error) {

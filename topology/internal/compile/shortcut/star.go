@@ -107,10 +107,9 @@ func (g *graph) starMember(o *dag.OperatorNode, input int, left []star.Column) (
 // isSafeKey reports whether the key of a side depends only on the columns of a row, and cannot fail. A
 // float can, because a key has no text for NaN.
 func (g *graph) isSafeKey(side *dag.SideNode) bool {
-	parts, ok := keyParts(side.Key)
-	isUnsafe := func(e *expr.Expr) bool { return e.Op == expr.Part || e.Op == expr.Field && !g.isCopy(side.From[0], e) }
-	return ok && !slices.ContainsFunc(parts, func(e *expr.Expr) bool {
-		return e.Type.Holds(types.Double) || e.CanFail() || !e.Repeatable() || e.Contains(isUnsafe)
+	key := side.Key.Program.SQL()
+	return key != nil && !key.CanFail() && key.Repeatable() && !key.Contains(func(e *expr.Expr) bool {
+		return e.Op == expr.Part || e.Op == expr.Field && !g.isCopy(side.From[0], e) || e.Type.Holds(types.Double)
 	})
 }
 
