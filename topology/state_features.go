@@ -47,6 +47,12 @@ func (p *Plan) ChooseFeatures(transitions []Transition, mayStart func(StateFeatu
 	}
 }
 
+// PrepareForInFlight gives p the stored features without which it has no place for in-flight records.
+// [Plan.ChooseFeatures] must follow. It is for Weir's own packages.
+func PrepareForInFlight(p *Plan, transitions []Transition) {
+	setup.KeepStars(p.inner(), migrate.Decisions(transitions))
+}
+
 // Features returns the features that p uses, each with the names of its uses.
 func (p *Plan) Features() map[StateFeature][]string {
 	features := map[StateFeature][]string{}

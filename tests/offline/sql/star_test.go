@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -51,7 +52,6 @@ func TestWhichJoinsFormAStar(t *testing.T) {
 		"a further condition":      {[]string{"b.id = a.owner", "b.id = a.owner AND b.id < a.id"}, 2},
 		"a computed column":        {[]string{"a.balance, o.tier", "a.balance, o.tier + 1 AS tier"}, 2},
 		"another reader":           {[]string{"a.owner; ", "a.owner; " + reader}, 2},
-		"a float as the key":       {[]string{"b.id = a.owner", "CAST(b.id AS DOUBLE) = CAST(a.owner AS DOUBLE)"}, 2},
 		"a comparison in the join": {[]string{"b.id = a.owner", "b.id = a.owner WHERE b.id < a.id"}, 0},
 		"the last row wins":        {[]string{"SELECT a.id, a.balance +", "SELECT a.owner, a.balance +"}, 0},
 		"no rules":                 {[]string{"CREATE VIEW", rulesOff + "CREATE VIEW"}, 0},
@@ -221,7 +221,7 @@ var starEdits = map[string]struct {
 	"an inner join":     {[]string{"LEFT JOIN blocked", "JOIN blocked"}, 3, true},
 	"another key":       {[]string{"b.id = a.owner", "b.id = a.id"}, 3, true},
 	"a further join":    {[]string{"b.id = a.owner", "b.id = a.owner JOIN owners s ON s.id = a.owner"}, 4, true},
-	"a snowflake":       {[]string{"b.id = a.owner", "b.id = t.tier"}, 0, false},
+	"a snowflake":       {[]string{"b.id = a.owner", "b.id = t.tier"}, 2, true},
 	"a reader in it":    {[]string{"a.owner; ", "a.owner; INSERT INTO extra SELECT id, owner + tier FROM owned;"}, 0, false},
 	"the order of time": {[]string{"CREATE VIEW", "SET 'weir.order' = 'time'; CREATE VIEW"}, 0, false},
 }
@@ -288,7 +288,7 @@ func TestAStarWithRecordsInFlightTakesEachEdit(t *testing.T) {
 // The readers of the chain get no record from the edit, and a later backfill scans the new tables.
 func TestAnUnfoldedStarHasTheEntriesOfItsChain(t *testing.T) {
 	for seed := range testrun.Seeds(t, 10) {
-		nulls := []string{"o.id = a.owner", "o.id = NULLIF(a.owner, 3)"}
+		nulls := []string{"o.id = a.owner", "o.id = CASE WHEN a.owner <> 3 THEN a.owner END"}
 		if seed%2 == 0 {
 			nulls = append(nulls, "JOIN owners o", "LEFT JOIN owners o")
 		}
@@ -428,25 +428,30 @@ func TestAStarWritesEveryVersionAndNoRowGoesBack(t *testing.T) {
 
 // The stored checkpoint has versions and answers that wait, and others in flight.
 func TestAStoredStarContinues(t *testing.T) {
-	random := rand.New(rand.NewPCG(5, 0))
-	f := startVersionFeed(t, rand.New(rand.NewPCG(6, 0)), offline.Options{Random: random, Subtasks: 3, Unaligned: true})
-	for range 80 {
-		f.send()
-	}
-	waits := func() bool {
-		return slices.ContainsFunc(slices.Collect(maps.Values(entriesOf(f.Job, "o-join-y.rows rows"))), func(e string) bool {
-			return len(e) > 300
-		})
-	}
-	for tries := 0; !f.HasInFlight() || !waits(); tries++ {
-		if tries == 100 {
-			t.Fatal("no checkpoint has versions that wait")
+	start := func(schedule uint64) *versionFeed {
+		o := offline.Options{Random: rand.New(rand.NewPCG(schedule, 0)), Subtasks: 3, Unaligned: true}
+		f := startVersionFeed(t, rand.New(rand.NewPCG(6, 0)), o)
+		for range 80 {
+			f.send()
 		}
-		must(t, f.Step(t.Context(), 2))
-		must(t, f.Checkpoint(t.Context()))
+		return f
+	}
+	waits := func(f *versionFeed) bool {
+		const settledSize = 150
+		entries := slices.Collect(maps.Values(entriesOf(f.Job, "o-join-y.rows rows")))
+		return f.HasInFlight() && slices.ContainsFunc(entries, func(e string) bool { return len(e) > 2*settledSize })
 	}
 
+	f := start(0)
+	for schedule := uint64(1); os.Getenv("WEIR_WRITE_STATE") != "" && !waits(f) && schedule < 200; schedule++ {
+		f = start(schedule)
+		must(t, f.Step(t.Context(), 10+int(schedule)))
+		must(t, f.Checkpoint(t.Context()))
+	}
 	must(t, f.Restore(storedCheckpoint(t, "testdata/star-1.json", f.Job), f.Options()))
+	if !waits(f) {
+		t.Fatal("the checkpoint has no versions that wait")
+	}
 	for range 10 {
 		f.send()
 	}

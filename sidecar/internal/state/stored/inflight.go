@@ -73,6 +73,7 @@ func (f InFlight) Check(ctx context.Context, s *settings.Settings, plan *topolog
 		return Originals{}, err
 	}
 	copy(f.Files, topology.BackfillInFlight(f.Transitions, f.Files))
+	topology.PrepareForInFlight(plan, f.Transitions)
 	f.detachStale(plan, before)
 	rules := plan.Rereading(before, f.Transitions)
 	claimed, obstacle, err := f.detachRereadable(ctx, plan, rules)

@@ -58,6 +58,22 @@ func chooseShortcuts(p *physical.Plan, list decision.List, mayStart bool) {
 	p.TakeShortcuts(taken)
 }
 
+// KeepStars makes p take the stored stars that go on, if there are any. Unlike other shortcuts, a star
+// changes the records between the steps, so its in-flight records fit only such a plan.
+func KeepStars(p *physical.Plan, list decision.List) {
+	var kept dag.Shortcuts
+	for i := range list {
+		if t := &list[i]; action.Has[action.KeepStar](t.Actions) {
+			if s := p.KeyRules().Graph.Shortcuts.StarOf(t.To); s != nil && s.Operator == t.To {
+				kept = append(kept, s)
+			}
+		}
+	}
+	if kept != nil {
+		p.TakeShortcuts(kept)
+	}
+}
+
 // startsEmpty reports whether no step of a star continues. In-flight records must not reach it from
 // a chain either, as they would after --drop-state.
 func startsEmpty(list decision.List, l *star.Layout) bool {
