@@ -22,6 +22,9 @@ const wideTable = "CREATE VIEW owned AS SELECT a.id, a.owner, a.balance, o.tier 
 	"SELECT a.id, a.balance + 10 * a.tier + COALESCE(t.tier, 7) + COALESCE(b.id, 9) FROM owned a " +
 	"LEFT JOIN owners t ON t.id = a.id LEFT JOIN blocked b ON b.id = a.owner"
 
+// ownedReader reads the results between the joins of wideTable.
+const ownedReader = "INSERT INTO extra SELECT id, owner + tier FROM owned;"
+
 func hasStar(job *offline.Job) bool {
 	return slices.ContainsFunc(job.Shortcuts(), func(id string) bool { return strings.HasSuffix(id, " star") })
 }
@@ -38,7 +41,6 @@ func joinsOfStars(job *offline.Job) (joins int) {
 
 func TestWhichJoinsFormAStar(t *testing.T) {
 	const sums = "(SELECT payer AS id, MAX(amount) AS tier FROM payments GROUP BY payer)"
-	const reader = extraTable + "INSERT INTO extra SELECT id, tier FROM owned;"
 	for name, c := range map[string]struct {
 		edit  []string
 		joins int
@@ -51,7 +53,7 @@ func TestWhichJoinsFormAStar(t *testing.T) {
 		"a key that can fail":      {[]string{"b.id = a.owner", "b.id = 6 / a.owner"}, 2},
 		"a further condition":      {[]string{"b.id = a.owner", "b.id = a.owner AND b.id < a.id"}, 2},
 		"a computed column":        {[]string{"a.balance, o.tier", "a.balance, o.tier + 1 AS tier"}, 2},
-		"another reader":           {[]string{"a.owner; ", "a.owner; " + reader}, 2},
+		"another reader":           {[]string{"a.owner; ", "a.owner; " + extraTable + ownedReader}, 2},
 		"a comparison in the join": {[]string{"b.id = a.owner", "b.id = a.owner WHERE b.id < a.id"}, 0},
 		"the last row wins":        {[]string{"SELECT a.id, a.balance +", "SELECT a.owner, a.balance +"}, 0},
 		"no rules":                 {[]string{"CREATE VIEW", rulesOff + "CREATE VIEW"}, 0},
@@ -75,7 +77,8 @@ var starClauses = []string{
 	"[|||INSERT INTO extra SELECT id, owner + 10 * tier + 100 * found FROM owned;|" +
 		"INSERT INTO extra SELECT payer, SUM(amount) FROM payments GROUP BY payer;]",
 	"CREATE VIEW wide AS SELECT a.id, a.balance + CHAR_LENGTH(a.label) + COALESCE([t.tier|t.id|t.tier + a.tier], 7) AS v",
-	"FROM owned a [|LEFT] JOIN owners t ON t.id = [a.id|a.id|a.owner|COALESCE(a.owner, 1)|a.tier] [|||||AND t.tier < a.id]",
+	"FROM owned a [|LEFT] JOIN owners t ON t.id = [a.id|a.id|a.owner|COALESCE(a.owner, 1)|a.tier]",
+	"[|||||AND t.tier < a.id]",
 	"[|[|LEFT|LEFT] JOIN blocked b ON b.id = [a.owner|a.id|t.tier]]",
 	"[||LEFT JOIN accounts s ON s.id = a.owner]",
 	"[|||WHERE a.balance > 4000|WHERE t.tier < a.id];",
@@ -134,7 +137,8 @@ func (j starJobs) edit(script string) bool {
 	t := j.star.t
 	t.Helper()
 	o := j.chain.options(rulesOff + script)
-	for _, tr := range topology.Compare(j.chain.Plan().Blueprint(), o.Graph.Blueprint(), func(string) bool { return false }) {
+	sameKeys := func(string) bool { return false }
+	for _, tr := range topology.Compare(j.chain.Plan().Blueprint(), o.Graph.Blueprint(), sameKeys) {
 		if len(tr.Losses())+len(tr.Nulls()) > 0 {
 			return false
 		}
@@ -222,7 +226,7 @@ var starEdits = map[string]struct {
 	"another key":       {[]string{"b.id = a.owner", "b.id = a.id"}, 3, true},
 	"a further join":    {[]string{"b.id = a.owner", "b.id = a.owner JOIN owners s ON s.id = a.owner"}, 4, true},
 	"a snowflake":       {[]string{"b.id = a.owner", "b.id = t.tier"}, 2, true},
-	"a reader in it":    {[]string{"a.owner; ", "a.owner; INSERT INTO extra SELECT id, owner + tier FROM owned;"}, 0, false},
+	"a reader in it":    {[]string{"a.owner; ", "a.owner; " + ownedReader}, 0, false},
 	"the order of time": {[]string{"CREATE VIEW", "SET 'weir.order' = 'time'; CREATE VIEW"}, 0, false},
 }
 
@@ -300,8 +304,7 @@ func TestAnUnfoldedStarHasTheEntriesOfItsChain(t *testing.T) {
 			t.Fatal("the job has no star")
 		}
 
-		const reader = "INSERT INTO extra SELECT id, owner + tier FROM owned;"
-		jobs.edit(strings.Replace(wideScript(nulls...), " INSERT INTO res", reader+" INSERT INTO res", 1))
+		jobs.edit(strings.Replace(wideScript(nulls...), " INSERT INTO res", ownedReader+" INSERT INTO res", 1))
 		jobs.commit()
 		if hasStar(jobs.star.Job) || len(jobs.star.Output("res")) != written {
 			t.Errorf("the job has %q, and has written %v", jobs.star.Shortcuts(), jobs.star.Output("res")[written:])
@@ -380,7 +383,8 @@ func (f *versionFeed) check() {
 		}
 		got[row.ID] = slices.Compact(append(got[row.ID], row.N))
 
-		for dimension, n := range map[string]int{fmt.Sprint(row.ID, "x", row.X): row.Xn, fmt.Sprint(row.ID, "y", row.Y): row.Yn} {
+		dimensions := map[string]int{fmt.Sprint(row.ID, "x", row.X): row.Xn, fmt.Sprint(row.ID, "y", row.Y): row.Yn}
+		for dimension, n := range dimensions {
 			if n != 0 && n < newest[dimension] {
 				f.t.Errorf("%s goes back from %d in %s", dimension, newest[dimension], r.Value)
 			}

@@ -427,7 +427,7 @@ func ParseCurrent(text []byte) (*Blueprint, error) {
 			return nil, fmt.Errorf("operator %s has the unknown key form %d: %w", o.Name, o.KeyForm, ErrVersion)
 		}
 		if o.Star != nil && o.Star.Version != star.Version {
-			return nil, fmt.Errorf("operator %s has a star join of the unknown version %d: %w", o.Name, o.Star.Version, ErrVersion)
+			return nil, fmt.Errorf("operator %s has a star join of an unknown version: %w", o.Name, ErrVersion)
 		}
 		if slices.ContainsFunc(o.Skips, func(r skip.Rows) bool { return r.Version != skip.Version }) {
 			return nil, fmt.Errorf("operator %s has skipped rows by an unknown version of a rule: %w", o.Name, ErrVersion)
