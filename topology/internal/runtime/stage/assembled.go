@@ -2,6 +2,7 @@ package stage
 
 import (
 	"bytes"
+	"iter"
 
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/internal/runtime/change"
@@ -24,6 +25,10 @@ type Assembler interface {
 	Next(b *record.Batch, r *record.Record) (row []byte, ok bool, err error)
 	// Parts returns what to store beside the last row. It must not be empty if the key has a row.
 	Parts() []byte
+	// Unstored returns the keys of which the assembler has more in memory than in their parts. AllParts
+	// returns the parts that a checkpoint needs for such a key.
+	Unstored() iter.Seq2[record.KeyGroup, []byte]
+	AllParts(key, row, parts []byte) ([]byte, error)
 }
 
 // Assemble gives the operator of a stage Rows an Assembler.
@@ -66,6 +71,32 @@ func (h *rows) assemble(c *keyed.Call, r *record.Record) error {
 		return h.table.Delete(c.Group, c.Key)
 	}
 	return h.save(c, &s)
+}
+
+// Barrier implements verb.Operator.
+func (o *rowsOperator) Barrier(id record.CheckpointID, b *record.Batch) (more bool, err error) {
+	more, err = o.Operator.Barrier(id, b)
+	if more || err != nil || o.handler.assembler == nil {
+		return more, err
+	}
+	return false, o.handler.storeParts()
+}
+
+// storeParts writes what the assembler has only in memory.
+func (h *rows) storeParts() error {
+	for group, key := range h.assembler.Unstored() {
+		s, err := h.load(group, key)
+		if err == nil {
+			s.parts, err = h.assembler.AllParts(key, s.row, s.parts)
+		}
+		if err == nil {
+			err = h.save(&keyed.Call{Group: group, Key: key}, &s)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // ReadParts returns the row and the parts in an entry of the stage Rows. Both are nil for an entry

@@ -23,7 +23,7 @@
 // Hence no version is skipped, and neither a fact nor a dimension goes back to an earlier row.
 //
 // Whatever waits in home has its counterpart in a channel. The capacity of the channels therefore
-// bounds it, and nothing waits at an aligned barrier.
+// bounds it, and nothing waits at an aligned barrier. Only an unaligned one makes home store it.
 //
 // # Edits
 //

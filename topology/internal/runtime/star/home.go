@@ -1,9 +1,8 @@
 package star
 
 import (
-	"slices"
+	"iter"
 
-	"github.com/weirstream/weir/internal/base/sized"
 	"github.com/weirstream/weir/record"
 	"github.com/weirstream/weir/topology/format"
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
@@ -19,14 +18,28 @@ type Home struct {
 	inputs    []input
 	questions []picker
 
-	entry entry
+	// waiting has the facts for which something waits. spare has empty waits.
+	waiting map[string]*waits
+	spare   []*waits
+
+	// key, entry and waits belong to the current record. listed is true if waiting has those waits.
+	key    []byte
+	entry  entry
+	waits  *waits
+	listed bool
 	// update is a change of a current dimension that Next has yet to apply, if updates is true.
 	update  answer
 	updates bool
 
-	claims                []int
-	queue, parts, scratch []byte
+	claims         []claim
+	parts, scratch []byte
 }
+
+// maxSpare limits Home.spare to about the facts of a few batches.
+const maxSpare = 4096
+
+// claim is the position of an answer in waits.
+type claim struct{ join, at int }
 
 // builder makes a row in which the columns of some inputs are replaced.
 type builder struct {
@@ -53,6 +66,7 @@ func (b *builder) build(inputs []input, replaced uint64) (_ []byte, err error) {
 // NewHome returns the home of a star for one subtask. sources has the names of the job's sources.
 func NewHome(l *Layout, sources []string) *Home {
 	h := &Home{joins: l.Joins, sources: sources, inputs: []input{{width: l.factWidth()}}}
+	h.waiting = map[string]*waits{}
 	h.entry.links = make([]link, len(l.Joins))
 	for i, j := range l.Joins {
 		h.inputs = append(h.inputs, input{width: j.Width})
@@ -73,8 +87,12 @@ func NewHome(l *Layout, sources []string) *Home {
 
 // Take implements stage.Assembler.
 func (h *Home) Take(r *record.Record, row, parts []byte) error {
-	h.updates = false
-	if err := h.entry.read(row, parts); err != nil {
+	h.key, h.updates = r.Key, false
+	storedWaits, err := h.entry.read(row, parts)
+	if err == nil {
+		err = h.findWaits(r.Group, storedWaits)
+	}
+	if err != nil {
 		return err
 	}
 	if len(r.Value) > 0 && r.Value[0] == Fact {
@@ -82,42 +100,45 @@ func (h *Home) Take(r *record.Record, row, parts []byte) error {
 		return nil
 	}
 
-	var a answer
-	if err := a.read(r.Value, len(h.joins)); err != nil {
+	if err := h.update.read(r.Value, len(h.joins)); err != nil {
 		return err
 	}
-	h.takeAnswer(&a)
+	if h.update.question != nil {
+		return h.waits.addAnswer(r.Value)
+	}
+	h.waits.follow(&h.update)
+	h.updates = h.entry.links[h.update.join].follows(&h.update.link)
 	return nil
 }
 
-// enqueue adds the version in r to the queue. The first in the queue is released by itself or by its
-// own answer, which has the same timestamp, headers and offset. Any other must keep those.
+// findWaits sets h.waits. The stored ones count only after a restore, and are otherwise outdated.
+func (h *Home) findWaits(group record.KeyGroup, stored []byte) error {
+	h.waits, h.listed = h.waiting[string(h.key)]
+	if h.listed {
+		return nil
+	}
+
+	if last := len(h.spare) - 1; last >= 0 {
+		h.waits, h.spare = h.spare[last], h.spare[:last]
+	} else {
+		h.waits = &waits{answers: make([][]answer, len(h.joins))}
+	}
+	h.waits.group = group
+	if stored == nil {
+		return nil
+	}
+	return h.waits.read(stored)
+}
+
+// enqueue makes the version in r wait. The first in line is released by itself or by its own answer,
+// which has the same timestamp, headers and offset. Any other must keep those.
 func (h *Home) enqueue(r *record.Record) {
-	item := r.Value
-	if len(h.entry.queue) > 0 {
+	w, item := h.waits, r.Value
+	if len(w.versions) > 0 {
 		h.scratch = keyed.AppendRecord(append(h.scratch[:0], recordMark), r, h.sources)
 		item = h.scratch
 	}
-	h.queue = sized.Append(append(h.queue[:0], h.entry.queue...), item)
-	h.entry.queue = h.queue
-}
-
-func (h *Home) takeAnswer(a *answer) {
-	e := &h.entry
-	// Several questions can lead to one row. None may keep an older version of it.
-	for i := range e.early {
-		if early := &e.early[i]; early.join == a.join && early.follows(&a.link) {
-			early.matched, early.row = a.matched, a.row
-		}
-	}
-
-	if a.question == nil {
-		h.update, h.updates = *a, e.links[a.join].follows(&a.link)
-	} else if i := e.findEarly(a.join, a.question); i >= 0 {
-		e.early[i].count++
-	} else {
-		e.early = append(e.early, earlyAnswer{*a, 1})
-	}
+	w.versions = append(w.versions, w.keep(item))
 }
 
 // Next implements stage.Assembler.
@@ -129,14 +150,11 @@ func (h *Home) Next(b *record.Batch, r *record.Record) (row []byte, ok bool, err
 		h.updates = false
 		return h.rebuild(h.use(&h.update))
 	}
-	if len(h.entry.queue) == 0 {
+	if len(h.waits.versions) == 0 {
 		return nil, false, nil
 	}
 
-	item, later, ok := sized.Cut(h.entry.queue)
-	if !ok || len(item) == 0 {
-		return nil, false, errCorrupt
-	}
+	item := h.waits.versions[0]
 	v, err := readQueued(item)
 	if err == nil {
 		ok, err = h.isAnswered(&v)
@@ -145,7 +163,7 @@ func (h *Home) Next(b *record.Batch, r *record.Record) (row []byte, ok bool, err
 		return nil, false, err
 	}
 
-	h.entry.queue = later
+	h.waits.versions = without(h.waits.versions, 0)
 	if item[0] == recordMark {
 		if err := h.restore(b, r, item[1:]); err != nil {
 			return nil, false, err
@@ -171,7 +189,7 @@ func (h *Home) restore(b *record.Batch, r *record.Record, stored []byte) error {
 	return err
 }
 
-// isAnswered reports whether each question of v has an early answer, and lists those in h.claims.
+// isAnswered reports whether each question of v has an answer, and lists those in h.claims.
 func (h *Home) isAnswered(v *version) (bool, error) {
 	h.claims = h.claims[:0]
 	for i := range h.joins {
@@ -179,11 +197,11 @@ func (h *Home) isAnswered(v *version) (bool, error) {
 			continue
 		}
 		question, err := h.questions[i].pick(v.row)
-		at := h.entry.findEarly(i, question)
+		at := h.waits.find(i, question)
 		if err != nil || at < 0 {
 			return false, err
 		}
-		h.claims = append(h.claims, at)
+		h.claims = append(h.claims, claim{i, at})
 	}
 	return true, nil
 }
@@ -199,11 +217,11 @@ func (h *Home) apply(v *version) (row []byte, ok bool, err error) {
 
 	h.inputs[Fact].row = v.row
 	replaced := uint64(1 << Fact)
-	for _, at := range h.claims {
-		replaced |= h.use(&e.early[at].answer)
-		e.early[at].count--
+	for _, c := range h.claims {
+		answers := h.waits.answers[c.join]
+		replaced |= h.use(&answers[c.at])
+		h.waits.answers[c.join] = without(answers, c.at)
 	}
-	e.early = slices.DeleteFunc(e.early, func(a earlyAnswer) bool { return a.count == 0 })
 	return h.rebuild(replaced)
 }
 
@@ -231,6 +249,39 @@ func (h *Home) rebuild(replaced uint64) (row []byte, ok bool, err error) {
 
 // Parts implements stage.Assembler.
 func (h *Home) Parts() []byte {
-	h.parts = h.entry.appendParts(h.parts[:0], !h.entry.passes(h.joins), &h.scratch)
+	h.parts = h.entry.appendParts(h.parts[:0], h.joins, nil)
+
+	switch {
+	case h.waits.isEmpty():
+		if h.listed {
+			delete(h.waiting, string(h.key))
+		}
+		h.waits.reset()
+		if len(h.spare) < maxSpare {
+			h.spare = append(h.spare, h.waits)
+		}
+	case !h.listed:
+		h.waiting[string(h.key)] = h.waits
+	}
 	return h.parts
+}
+
+// Unstored implements stage.Assembler.
+func (h *Home) Unstored() iter.Seq2[record.KeyGroup, []byte] {
+	return func(yield func(record.KeyGroup, []byte) bool) {
+		for key, w := range h.waiting {
+			if !yield(w.group, []byte(key)) {
+				return
+			}
+		}
+	}
+}
+
+// AllParts implements stage.Assembler.
+func (h *Home) AllParts(key, row, parts []byte) ([]byte, error) {
+	if _, err := h.entry.read(row, parts); err != nil {
+		return nil, err
+	}
+	h.parts = h.entry.appendParts(h.parts[:0], h.joins, h.waiting[string(key)])
+	return h.parts, nil
 }

@@ -82,7 +82,7 @@ func (c *Checkpoint) facts(n int, columns []Column, visit func(*fact) error) err
 	return c.Stored(c.Home())(func(stored verb.Entry) error {
 		result, parts, err := stage.ReadParts(stored)
 		if err == nil {
-			err = e.read(result, parts)
+			_, err = e.read(result, parts)
 		}
 		if err != nil || !e.passes(c.Joins[:n]) {
 			return err

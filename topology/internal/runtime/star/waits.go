@@ -1,0 +1,125 @@
+package star
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+
+	"github.com/weirstream/weir/internal/base/sized"
+	"github.com/weirstream/weir/record"
+)
+
+// waits has the versions and the answers of one fact that wait for each other. They stay in memory
+// between barriers, because a busy fact can have thousands, and each record would rewrite them all.
+//
+// They are stored as the number of answers (uvarint), the answers, and the versions. Each has its
+// length in front.
+type waits struct {
+	group record.KeyGroup
+	// versions has the oldest first. One that has found no other waiting is kept as it came. Any other
+	// is recordMark and a whole record.
+	versions [][]byte
+	// answers has those of each join in the order of their arrival.
+	answers [][]answer
+	// chunk has room for further copies.
+	chunk []byte
+}
+
+// recordMark differs from the first byte of a version.
+const recordMark = Fact + 1
+
+// chunkSize is enough for a typical version with its answers.
+const chunkSize = 512
+
+// keep returns a copy of b that stays valid until reset.
+func (w *waits) keep(b []byte) []byte {
+	if len(b) > cap(w.chunk)-len(w.chunk) {
+		w.chunk = make([]byte, 0, max(len(b), chunkSize))
+	}
+	at := len(w.chunk)
+	w.chunk = append(w.chunk, b...)
+	return w.chunk[at:len(w.chunk):len(w.chunk)]
+}
+
+func (w *waits) isEmpty() bool {
+	return len(w.versions) == 0 && !slices.ContainsFunc(w.answers, func(list []answer) bool { return len(list) > 0 })
+}
+
+// reset makes an empty w reuse its memory.
+func (w *waits) reset() { w.chunk = w.chunk[:0] }
+
+// addAnswer takes the bytes of an answer to a question.
+func (w *waits) addAnswer(b []byte) error {
+	var a answer
+	if err := a.read(w.keep(b), len(w.answers)); err != nil {
+		return err
+	}
+	w.answers[a.join] = append(w.answers[a.join], a)
+	return nil
+}
+
+// follow gives a changed row of a dimension to the answers that have an older version of it.
+func (w *waits) follow(update *answer) {
+	for i := range w.answers[update.join] {
+		if a := &w.answers[update.join][i]; a.follows(&update.link) {
+			a.matched, a.row = update.matched, bytes.Clone(update.row)
+		}
+	}
+}
+
+// find returns the position of the oldest answer to a question, or -1. Answers arrive nearly in the
+// order of their questions, so it is near the front.
+func (w *waits) find(join int, question []byte) int {
+	for i := range w.answers[join] {
+		if string(w.answers[join][i].question) == string(question) {
+			return i
+		}
+	}
+	return -1
+}
+
+// without removes an element near the front of a list. A list that becomes empty keeps its memory.
+func without[E any](list []E, at int) []E {
+	if len(list) == 1 {
+		return list[:0]
+	}
+	copy(list[1:at+1], list[:at])
+	return list[1:]
+}
+
+func (w *waits) append(dst []byte) []byte {
+	answers := slices.Concat(w.answers...)
+	dst = binary.AppendUvarint(dst, uint64(len(answers)))
+	for i := range answers {
+		dst = sized.Append(dst, answers[i].append(nil))
+	}
+	for _, v := range w.versions {
+		dst = sized.Append(dst, v)
+	}
+	return dst
+}
+
+// read adds what append has written.
+func (w *waits) read(stored []byte) error {
+	answers, n := binary.Uvarint(stored)
+	if n <= 0 {
+		return errCorrupt
+	}
+	for rest := stored[n:]; len(rest) > 0 || answers > 0; {
+		field, later, ok := sized.Cut(rest)
+		if !ok || len(field) == 0 {
+			return errCorrupt
+		}
+		rest = later
+
+		if answers == 0 {
+			w.versions = append(w.versions, w.keep(field))
+			continue
+		}
+		answers--
+		if err := w.addAnswer(field); err != nil {
+			return err
+		}
+	}
+	return nil
+}
