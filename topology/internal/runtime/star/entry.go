@@ -1,0 +1,84 @@
+package star
+
+import "github.com/weirstream/weir/internal/base/sized"
+
+// entry is what home stores about a fact. The stage Rows has the result, and keeps the rest as its
+// parts. Those begin with a byte of flags:
+//
+//	factFlag    a link for each join follows, and rest with its length
+//	hiddenFlag  the fact has no result, so wide follows with its length
+//	waitsFlag   the stored form of waits comes last
+type entry struct {
+	// wide has the columns of a result, and rest those of Layout.rest. Both are nil without a fact.
+	wide, rest []byte
+	links      []link
+}
+
+const factFlag, hiddenFlag, waitsFlag = 1, 2, 4
+
+// read sets e to views into the row and the parts of the stage Rows. e.links must have its length.
+// storedWaits is nil if nothing waits.
+func (e *entry) read(result, parts []byte) (storedWaits []byte, err error) {
+	e.wide, e.rest = nil, nil
+	clear(e.links)
+	if len(parts) == 0 {
+		return nil, nil
+	}
+
+	flags, rest, ok := parts[0], parts[1:], true
+	if flags&factFlag != 0 {
+		for i := 0; i < len(e.links) && ok; i++ {
+			rest, ok = e.links[i].cut(rest)
+		}
+		if ok {
+			e.rest, rest, ok = sized.Cut(rest)
+		}
+		e.wide = result
+		if ok && flags&hiddenFlag != 0 {
+			e.wide, rest, ok = sized.Cut(rest)
+		}
+		if !ok || e.wide == nil {
+			return nil, errCorrupt
+		}
+	}
+	if flags&waitsFlag == 0 {
+		return nil, nil
+	}
+	return rest, nil
+}
+
+// appendParts appends nothing if there is no fact and w is nil.
+func (e *entry) appendParts(dst []byte, joins []Join, w *waits) []byte {
+	if e.wide == nil && w == nil {
+		return dst
+	}
+
+	flags := len(dst)
+	dst = append(dst, 0)
+	if e.wide != nil {
+		dst[flags] |= factFlag
+		for i := range e.links {
+			dst = e.links[i].append(dst)
+		}
+		dst = sized.Append(dst, e.rest)
+	}
+	if e.wide != nil && !e.passes(joins) {
+		dst[flags] |= hiddenFlag
+		dst = sized.Append(dst, e.wide)
+	}
+	if w != nil {
+		dst[flags] |= waitsFlag
+		dst = w.append(dst)
+	}
+	return dst
+}
+
+// passes reports whether the fact has a result of the first joins of a star.
+func (e *entry) passes(joins []Join) bool {
+	for i := range joins {
+		if joins[i].Inner && !e.links[i].matched {
+			return false
+		}
+	}
+	return e.wide != nil
+}
