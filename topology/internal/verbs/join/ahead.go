@@ -6,6 +6,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// State may be on disk, where reading one key at a time is slow. The operator therefore shows an
+// interval join its next records first, and this file prefetches what they will need: the counts of
+// their keys, the roots of their trees and the ends of their logs.
+
 // Ahead implements step.Ahead.
 func (h *intervalJoin) Ahead(records []record.Record) int {
 	n := h.counts.Warm(records, h.ctx.Group)

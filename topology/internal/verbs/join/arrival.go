@@ -11,8 +11,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// A record ignores a stored row only if the two are a TTL apart by both their times. This file compares
-// their Kafka timestamps.
+// A record has two times: its event time and its Kafka timestamp. With a TTL of one day, Monday's
+// order still joins Friday's payment if a bulk load wrote both in the same minute. A regular join
+// thus ignores a stored row only if it is a TTL away by both times. This file compares the Kafka
+// timestamps, and expiry.go the event times.
 
 // kafkaTime returns the Kafka timestamp of the row's last record.
 func (s *storedRow) kafkaTime() int64 { return cmp.Or(s.arrival.Timestamp, s.since) }

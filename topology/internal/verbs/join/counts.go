@@ -9,6 +9,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// An interval join keeps each record until no later record of the other side can match it. For each
+// join key, it also stores how many records wait, which enforces join.max_per_key and spares it the
+// search of an empty side. This file encodes those counts, together with the ends of the key's logs
+// (log.go).
+
 // counts is stored as three uvarints: the waiting records of each side, and the next sequence number.
 // In form 2, each log with records follows as its side (1 byte) and the fields of logHead (uvarints).
 type counts struct {

@@ -8,9 +8,14 @@ import (
 	latestrow "github.com/weirstream/weir/topology/internal/runtime/latest"
 )
 
-// Dating dates a result of a regular join by its latest row of a stream, which results.key has put
-// into its key. A change of a table revises many results at once, and must not reorder them. tables
-// has the Dating of each side that is a table. The result is nil if no stream takes part.
+// A later step may give the results of a join a new key, and keep only the latest row of each such
+// key. It then needs a date for each result. The time of the last change would be wrong: renaming a
+// shop changes the results of all its orders at once, and must not make an old order the latest. So
+// a result has the date of its stream records, which can be read from its key.
+
+// Dating returns the function that reads the date from the key of a result of a regular join. That
+// key lists the identities of both rows, and the later of their times counts. tables has such a
+// function for each side that is a table. Dating returns nil if no stream takes part.
 func (s *State) Dating(tables [2]latestrow.Dating) latestrow.Dating {
 	sides := tables
 	for side, isTable := range s.OfTable {
@@ -41,7 +46,7 @@ func (s *State) Dating(tables [2]latestrow.Dating) latestrow.Dating {
 	}
 }
 
-// timeOfID reads a result of rowStore.newID in hexadecimal digits.
+// timeOfID returns the time at the start of a stream row's identity, given in hexadecimal digits.
 func timeOfID(id []byte) uint64 {
 	var time [8]byte
 	if _, err := hex.Decode(time[:], id[:min(len(id), 2*len(time))]); err != nil {

@@ -7,9 +7,17 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// A final change follows its time by the delay of the watermark, so a live record can overtake it. The
-// record waits if it would meet a row that may have become final by then. pace.Step.Calm rules that
-// out for a row that has changed recently.
+// Suppose that one side of a join is a count with a TTL, and that the count of north expires at
+// 10:00. Its final change is sent only once the watermark has passed 10:00, some seconds later. A
+// live record of 10:00:01 on the other side can reach the join first, and would meet a row that it
+// should no longer find.
+//
+// Such a record is in doubt, and must wait until the final change has had time to come. Package
+// keyed holds a record back if ExpiresAt returns a time before that of the record. So the methods
+// in this file return c.Time - 1 for a record in doubt, and record.EndOfTime if nothing can expire.
+//
+// A row that has changed recently causes no doubt. The planner tells for each side how long after a
+// change a row cannot become final, which is called the calm period (pace.Step.Calm).
 
 // ExpiresAt implements keyed.Expirer.
 func (h *regularJoin) ExpiresAt(c *keyed.Call, side uint8) (at int64, err error) {
@@ -52,15 +60,16 @@ func (h *regularJoin) lastMatchAt(c *keyed.Call) (at int64, err error) {
 	return at, err
 }
 
-// noteChange raises the time of h.row to the least that markFinal can give it.
+// noteChange moves the start of the TTL of h.row, which has just changed, so that the TTL lasts
+// through the calm period. The final change would move it at least as far.
 func (h *regularJoin) noteChange(c *keyed.Call, side uint8) {
 	if ttl := h.FinalTTL[side]; ttl > 0 && h.ctx.Pace.Sorts {
 		h.row.since = max(h.row.since, c.Time+h.ctx.Pace.Calm[side]-1-ttl)
 	}
 }
 
-// endTag is added to the side in the key of an entry of deferredTable that has the earliest time at
-// which a row can end.
+// A join of two tables stores the end of each row's calm period in deferredTable. endTag is added
+// to the side in the key of such an entry, to tell it from a final change that waits.
 const endTag = 2
 
 // endKey returns the key of that entry. A join key has only one right row.

@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// An edit can give the inputs of a join an event time, take it away, or compute it differently.
+// This file tells whether the stored state can continue then, and restarts the TTLs of the stored
+// rows, whose times came from the previous clock.
+
 // HasEventTime reports whether the state is that of an input with event time.
 func (s *State) HasEventTime() bool { return s.Ordered }
 

@@ -8,6 +8,11 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/pace"
 )
 
+// This file ends the rows of a regular join. A row of a stream expires a TTL after its time. A row
+// of a table normally stays for as long as it can change, and expires only after its final change.
+// A timer removes each expired row. A record can arrive before an overdue timer, so it also checks
+// each row that it meets.
+
 // HasTTL reports whether a side has a join.ttl with a duration.
 func (s *State) HasTTL() bool { return s.expires() && !s.HasDeadline() }
 

@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// With a condition such as left.at BETWEEN right.first AND right.last, one join key can have
+// thousands of stored rows, of which a record matches few. Testing them all for each record would
+// be slow, so this file keeps an index in memory for each long tree; see package pairing.
+
 const (
 	// minIndexed is the length of a scan after which its tree gets an index.
 	minIndexed = 16

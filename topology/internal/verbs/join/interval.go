@@ -14,6 +14,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// An interval join matches two streams within a limit of time. With between: [0s, 15m], an order of
+// 10:00 matches the payments of its key from 10:00 to 10:15. Each record looks for matches among
+// the stored records of the other side, and then waits in the state until its own interval has
+// closed. An outer join emits it at that point if it has had no match.
+
 // An entry key in a tree of waiting records is the event time and a sequence number of the record's
 // key. Records are processed in order, so the number stands for the origin. Each entry has a timer
 // that removes it; see timerTag.

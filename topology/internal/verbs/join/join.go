@@ -1,10 +1,3 @@
-// Package join defines the verb join: the interval join of two streams, the lookup of a stream in a
-// table, the joins of two tables on the primary key and on a foreign key, and the regular join, which
-// stores both sides. A lookup and a regular join may broadcast their right side.
-//
-// Each input first passes a stateless step (side.go), which sets the join key and wraps the record's
-// own key and row in an envelope. The envelopes of both sides meet in one keyed operator, whose handler
-// depends on the kind of the join.
 package join
 
 import (

@@ -9,9 +9,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// With pairing.Plan.KeepsOrder, a lookup has lanes in place of replicas. A left record takes the lane
-// of its own key, and so keeps its order. Each lane gets all changes of the table. A right row leaves
-// through a final envelope, whose row tells the lookup key.
+// A lookup such as ON shop = code does not use the primary key of its table. Sending each record to
+// the subtask of its lookup key would reorder the records of one Kafka key. Where that order
+// matters (pairing.Plan.KeepsOrder), the lookup has eight fixed join keys, called lanes. A left
+// record takes the lane that its own key selects, and so keeps its order. Each lane gets all
+// changes of the table. A right row leaves through a final envelope, whose row tells the lookup
+// key.
 //
 // A subtask stores the table in the first lane that it owns, and ignores the changes in its other
 // lanes. The table is one tree for each lookup key. A record therefore reads only its matches, and the

@@ -7,10 +7,14 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// Only Kafka timestamps tell whether a change was written after a record. To undo an earlier change is
-// worse than to show a later one, so each doubt about an update is decided for the newer row: both
-// timestamps must agree with the times of their fetches (record.Record.Dated). A deletion needs no such
-// proof, because an inner join would drop the record.
+// A service writes an order and then deletes its cart, but the deletion may reach the lookup first.
+// The order should still find the cart. recent.go remembers the last changes of the table, and this
+// file undoes those that were written after a record, for that record only.
+//
+// Only Kafka timestamps tell whether a change was written after a record. To undo an earlier change
+// is worse than to show a later one. So an update is undone only if both timestamps are credible,
+// which means that they agree with the times of their fetches (record.Record.Dated). A deletion
+// needs no such proof, because an inner join would drop the record.
 
 // These are in milliseconds.
 const (

@@ -9,9 +9,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// A backfill can replace the table of a regular join with a stream. The restore keeps only the rows of
-// the stream, as if the table had always been empty. Timers emit the results that those rows have
-// alone, and the scan of the table adds the matches. The two may interleave in any order.
+// Suppose that a regular join has a stream of orders and a table, and that an edit changes how the
+// table is computed. The job then scans the table anew (a backfill), but it cannot read the orders
+// again. So the restore keeps only the stored rows of the stream, as if the table had always been
+// empty. Timers emit the results that those rows have without a match, and the scan of the table
+// adds the matches. The two may interleave in any order.
 
 // unmatchedTag is the first byte in the tag of such a timer. The second is a treeName.
 const unmatchedTag = 7

@@ -7,8 +7,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// A lookup with pairing.Plan.Key stores every row that a broadcast would, so an edit can give those rows
-// another key. A row whose lookup key is null matches nothing. It is stored once, under its own key.
+// A lookup such as ON shop = code does not use the primary key of its table. The optimizer can then
+// store the rows under their lookup key, here the code, in place of a broadcast (pairing.Plan.Key).
+// An edit may change that key, so this file lets a restore read the stored rows back as records.
+//
+// That works only if no row is missing. A row whose lookup key is null matches nothing, but it is
+// stored all the same, once, under its own key.
 
 // setAside applies a change of a right row whose lookup key is null.
 func (h *broadcastLookup) setAside(c *keyed.Call, e envelope, wrapped []byte) error {

@@ -6,6 +6,11 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
 
+// When an order of a left join finds its first payment, the join deletes the result (order, null)
+// and inserts (order, payment). The two results have different keys, so they may pass different
+// subtasks. A later step that sees only the deletion would briefly lose the order. This file marks
+// each such change as one half of a replacement, so that the step can wait for the other half.
+
 // partOfPair returns the mark for the insertion or deletion of the pair with h.other, before either is counted.
 func (h *regularJoin) partOfPair(c *keyed.Call, deleted bool) change.Part {
 	other := h.other.tree.side()

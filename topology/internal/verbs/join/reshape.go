@@ -10,6 +10,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// An edit can add, remove or retype the columns of a join's input. This file converts the stored
+// rows and the waiting records of each side to the new columns during the restore.
+
 // Reshaped implements keyed.Reshaper.
 func (s *State) Reshaped(inputs []*keyed.Reshaping) verb.State {
 	reshaped := *s

@@ -10,12 +10,18 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// SQL joins the distinct values of a.n with b, and sums the pairs of each value. A value that expires
-// and returns is a new row, so it would add all its pairs to that sum again.
+// Suppose that a query joins each order with a table b by the order's amount, and sums over the
+// matches. SQL can plan that as a join of the distinct amounts with b, followed by a sum for each
+// amount. If the amount 5 expires from the distinct amounts and later returns, it is a new left
+// row. The join would emit all its pairs again, and a sum that still exists would count them twice.
 //
-// With left_rest, a final left row first rests for the TTL of the sum. Its results neither change nor
-// become final meanwhile. If its key returns, the row continues, and its results are brought up to date.
-// Otherwise the sum has had no change for its TTL, and so ends together with those results.
+// The option left_rest prevents that. A left row that becomes final first rests for the TTL of the
+// sum: it stays stored, and its results neither change nor become final. If its key returns
+// meanwhile, the row continues, and its results are brought up to date. Otherwise the sum has had
+// no change for its TTL, and so ends together with those results.
+//
+// A pair of a resting row is stale if its right row has changed during the rest. The methods of
+// regularJoin in this file serve a join with join.ttl, and those of finalTables a foreign-key join.
 
 const restOption = "left_rest"
 

@@ -13,6 +13,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A row of a regular join can have two kinds of results: a pair for each match, and a result of its
+// own, such as the unmatched row of an outer join or the left row of a semi join. This file tells
+// which of them exist, and emits them with their keys.
+
 // filters reports whether the results are left rows, and never pairs.
 func (s *State) filters() bool { return s.Type == semiJoin || s.Type == antiJoin }
 

@@ -2,6 +2,9 @@ package join
 
 import "github.com/weirstream/weir/topology/verb"
 
+// The optimizer can make some joins cheaper, for example with an index or an earlier filter. It
+// does not know the kinds of joins, so it asks the questions in this file to find out what is safe.
+
 // StoresStreams reports whether the rows of a stream stay for later matches.
 func (s *State) StoresStreams() bool { return s.Kind == interval || s.Kind == regular }
 

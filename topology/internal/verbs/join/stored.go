@@ -15,6 +15,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A regular join must find all stored rows of the other side for each record, and a broadcast all
+// rows of its table. So each join key has one tree of rows for each side: the key north may have a
+// tree with three orders, and one with two payments. This file has the stored form of such a row,
+// and reads and writes the trees.
+
 // treeName names a tree of a join key in storedTable. It is a side, plus nullTree for the rows whose
 // join key is null. The key of an entry is the identity of a row, and its value is a storedRow.
 type treeName uint8
@@ -30,16 +35,20 @@ func (t treeName) other() treeName { return t ^ 1 }
 type storedRow struct {
 	half
 	tree treeName
-	// id is the key of a table's row. For a stream, see rowStore.newID.
+	// id is the key of the row in its tree. That is the primary key for a table. The record of a
+	// stream has none, so it gets one from its time; see rowStore.newID.
 	id []byte
-	// since is the time at which join.ttl begins.
+	// since is the time at which join.ttl begins. arrival tells when the record reached Kafka, if
+	// that differs from since.
 	since   int64
 	arrival keyed.Arrival
-	// matches includes matches that have expired. It is kept only if State.counts is true.
-	// With indexes.decides, it may stop at any number above 0.
+	// matches counts the matching rows of the other side, including those that have expired. It is
+	// kept only if a result depends on it, as in an outer join. If only the first match matters,
+	// the count may stop at any number above 0.
 	matches uint64
 	// expired is true for a row that matches nothing more, and that its timer has yet to remove.
 	expired bool
+	// wrapped is the encoded envelope, which contains the row.
 	wrapped []byte
 }
 
@@ -92,7 +101,8 @@ type rowStore struct {
 	loaded, buf       []byte
 	// name is that of the last tree: a treeName, and in a lane the lookup key with its length.
 	name []byte
-	// gap is the place for the row of the last newID.
+	// gap is the place in the tree that newID has found for a new row. It saves add a second
+	// search.
 	gap btree.Gap
 }
 

@@ -6,6 +6,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// State may be on disk, where reading one key at a time is slow. The operator therefore shows a
+// join of two tables its next records first, and this file prefetches the rows that they will need.
+
 // Ahead implements step.Ahead. A record from the queue has no side yet, so both rows are prefetched.
 func (h *primaryKeyJoin) Ahead(records []record.Record) int {
 	n := h.rows[verb.Left].Warm(records, h.ctx.Group)

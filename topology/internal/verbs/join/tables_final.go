@@ -29,13 +29,16 @@ type tableJoin interface {
 // the other side may be behind.
 type finalTables struct {
 	tableJoin
+	// right has the right rows, marks has the keys of those that are final, and deferred has the
+	// final changes that wait for the watermark.
 	right, marks, deferred verb.Table
 	// tag has the side and the key of a row.
 	tag, key, end []byte
-	// ends tells which sides have final rows, and calm is pace.Step.Calm.
+	// ends tells which sides have final rows. calm has, for each side, the milliseconds after a
+	// change in which a row cannot become final; see doubt.go.
 	ends [2]bool
 	calm [2]int64
-	// rest is State.Rest.
+	// rest is the number of milliseconds for which a final left row stays; see rest.go.
 	rest int64
 	// referrers is nil in a join by primary key.
 	referrers *btree.Tree

@@ -8,6 +8,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A join whose keys never match, such as 7 on the left and "shop-7" on the right, fails silently:
+// it just has no results. This file counts the records of each side until the first match, and the
+// records that find no match. It keeps some keys as examples. Package notice turns those counts
+// into warnings for the user.
+
 // open returns the envelope of a record that a handler receives. Until the first match it counts the
 // records of each side and keeps a key, which serves to report a join that never matches.
 func (o *output) open(r *record.Record) (e envelope, err error) {
