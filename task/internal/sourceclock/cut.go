@@ -7,12 +7,14 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// During a repair, the input ends at a cut. Two runs that reach the same cut must have made the same
-// results, so no quiet period counts. A partition that is read to its end instead takes the watermark that
-// the cut has for it, and the front passes all records.
+// A rebuild or a rollback replays the input up to the offsets that the job had reached, which are
+// called the cut. Two runs that reach the same cut must have made the same results, so no quiet
+// period counts. A partition that is read to its end instead takes the watermark that the job had
+// for it at the cut, and the front passes all records.
 //
-// A replay beside the job has earlier cuts too, which must not change its results. At those, an active
-// partition holds the front back.
+// The command weir rebuild also replays beside the running job, and stops at interim cuts while it
+// catches up. Those must not change its results. At an interim cut, a partition that still gets
+// records therefore holds the front back.
 
 // cutEnd is the part of a partition that serves a cut.
 type cutEnd struct {

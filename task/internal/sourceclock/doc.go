@@ -66,4 +66,29 @@
 //
 // A source without event time has only Kafka timestamps, from which estimate.go derives both
 // answers. No checkpoint stores the front. After a restart, the partitions establish it again.
+//
+// # Terms
+//
+// A [Clock] has a source for each topic, and a partition for each partition that the subtask reads.
+// The files each add one concern to the type partition, and share these words:
+//
+//	disorder   How far the watermark of a source stays behind its greatest event time.
+//	estimate   The watermark of a source without event time, derived from Kafka timestamps.
+//	ahead      A record is ahead if its time lies beyond its Kafka timestamp or the wall clock. A
+//	           time is believed if it may advance the clock (future.go).
+//	in sight   The consumer can see the partition, because its fetches succeed without a sudden
+//	           delay. An outage is not evidence that a producer has stopped.
+//	quiet      The partition is read to its end, and gets no records while it is in sight. It is
+//	           idle once that has lasted for the idle period of its source (silence.go).
+//	stopwatch  The clock that measures periods, as opposed to the wall clock. A variable called
+//	           watch has its time.
+//	reach      The last moment at which Kafka had no record that the partition has yet to deliver.
+//	sighting   A note that records up to some time were in Kafka at some moment (sightings.go).
+//	trail      The greatest event time that has been in Kafka for a given period (trail.go).
+//	group      Sources that meet the same sources. A group shares progress for watermarks
+//	           (group.go), and a backlog group shares it for fronts (backlog_group.go).
+//	lead       The progress of one group, as the subtasks send it to each other (leads.go).
+//	preload    To read the content that a table has at the job's first start, before the streams.
+//	relay      What delays the watermark of a topic that the job both writes and reads (relay.go).
+//	cut        The offsets at which the replay of a rebuild or a rollback ends (cut.go).
 package sourceclock

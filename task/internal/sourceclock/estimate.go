@@ -6,6 +6,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A source without event time has no watermark of its own, but its state must still expire. This
+// file estimates one from the Kafka timestamps. The estimate must not follow a producer with a fast
+// clock, because keys would then expire early.
+
 // maxLag bounds how long a partition without event time delays the expiry of state while it is quiet.
 const maxLag = 24 * time.Hour
 

@@ -6,15 +6,19 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// This file computes the record.Front of each partition. A partition that is read to its end follows
-// the greatest time of the partitions that it meets, after these three events:
+// This file computes the front of each partition, which tells steps with a TTL how far Kafka has
+// been read; doc.go has an example. While a partition has unread records, its front is its own
+// watermark. But a partition that is read to its end may never get another record, and must not
+// hold the others back. It follows the greatest time of the partitions that it meets, say 12:00,
+// after these three events:
 //
 //  1. Some subtask has read a record with that time.
 //  2. This subtask has learned that the record is in Kafka (sightings).
 //  3. The partition is read up to the end that it had a given period later.
 //
-// The period is Feed.grace for Front.Read. For the other times, a partition goes beyond its own
-// records only if it has been quiet for the period.
+// For Front.Read, the period is the second that a burst of records needs to reach all partitions
+// (Feed.grace). For Front.Settled and Front.Released, it is at least the idle period of the source,
+// or ten seconds without one. The three times are computed in updateFront, settled and released.
 
 const (
 	// defaultQuiet is the period of Front.Settled for a source without an idle period of its own.
@@ -51,7 +55,8 @@ func (p *partition) readProgress(watch time.Time) readProgress {
 	return r
 }
 
-// ownTime is the watermark, except that an estimate does not follow the wall clock.
+// ownTime returns how far the partition has got by itself. That is its watermark if it has event
+// time. Otherwise it comes from the Kafka timestamps, and does not follow the wall clock.
 func (p *partition) ownTime() int64 {
 	switch {
 	case !p.source.estimated() || p.finished:
@@ -78,7 +83,8 @@ func (p *partition) hasBacklog(watch time.Time) bool {
 	return p.offset < p.end || p.reach.wall.IsZero() || watch.Sub(p.reach.watch) > maxUnseen
 }
 
-// awaitsRelay reports whether the job may still write records before those that the partition has delivered.
+// awaitsRelay reports whether the partition is of a topic that the job writes itself, and the job
+// may still write records with earlier times than those that the partition has delivered.
 func (p *partition) awaitsRelay() bool { return p.hold != nil && p.hold.proposed > p.clock.Watermark }
 
 func (p *partition) isQuietFor(period time.Duration) bool {
@@ -135,7 +141,8 @@ func (p *partition) updateFront(now instant, feed Feed) {
 	p.front = p.front.Raise(next)
 }
 
-// settled returns how far a quiet period raises Front.Settled.
+// settled returns the time to which Front.Settled may rise because the partition is quiet, or
+// record.NoTime. It stays behind the slowest partition that still gets records.
 func (p *partition) settled() int64 {
 	s := p.source
 	period := max(s.quietPeriod(), s.time.Disorder, p.steadyLag)
@@ -152,8 +159,9 @@ func (p *partition) settled() int64 {
 	return max(reached, p.greatest()) + 1
 }
 
-// released returns how far waiting raises Front.Released. A time counts releaseDelay after it
-// was found, so that Front.Settled gets there first if it can.
+// released returns the time to which Front.Released may rise, or record.NoTime. Unlike settled, it
+// does not wait for a slow producer, but only for the end of all backlogs. A time counts
+// releaseDelay after it was found, so that Front.Settled gets there first if it can.
 func (p *partition) released() int64 {
 	s, now := p.source, p.reach.watch
 	period := s.quietPeriod()

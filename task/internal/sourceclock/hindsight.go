@@ -7,9 +7,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// The job saw from the wall clock that a record was ahead. A replay has only the Kafka timestamps,
-// such as 10:00:00, 10:00:31, 10:00:02. They do not tell a fast second record from a delayed third
-// one. A repair must not lose a record that the job has counted, so it assumes the fast clock.
+// A running job does not let a record from a fast clock raise the watermark, and it recognizes one
+// by the wall clock (future.go). The replay of a rebuild should do the same, but it has only the
+// Kafka timestamps, such as 10:00:00, 10:00:31, 10:00:02. They do not tell a fast second record
+// from a delayed third one. A repair must not lose a record that the job has counted, so it assumes
+// the fast clock.
 
 // hindsight finds the records of a partition that were ahead when the job read them.
 type hindsight struct {

@@ -7,6 +7,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// This file has all that the clock knows about one partition, and two rules: how its records raise
+// its watermark, and when it pauses. A partition that is hours ahead of the others would fill the
+// state with records that wait for the watermark. So it counts the bytes that it has read beyond
+// the slowest partition, and pauses when they exceed a budget.
+
 // partition is the clock of one partition.
 type partition struct {
 	at     record.SourcePartition
@@ -19,7 +24,8 @@ type partition struct {
 	end, startEnd int64
 	// quiet tracks how long the partition has had no record, which decides whether it is idle.
 	quiet quiet
-	// shared serves the joins that have a watermark of their own for this table.
+	// shared is in use if the partition is of a table that several joins read by event time, each
+	// with a watermark of its own; see reader.go.
 	shared sharing
 	pacing
 	// hold delays the watermark of a topic that the job itself writes. It is nil for any other
@@ -46,10 +52,11 @@ type partition struct {
 	aheadBytes int64
 }
 
-// pacing is the part of a partition that serves its front.
+// pacing has what a partition needs to compute its front (front.go), and to judge whether the times
+// of its records are credible.
 type pacing struct {
 	front record.Front
-	// reach is the last moment whose records the partition has all delivered.
+	// reach is the last moment at which Kafka had no record that the partition has yet to deliver.
 	reach reach
 	// future tracks the records whose times are ahead, as from a fast clock.
 	future future
@@ -112,7 +119,8 @@ func (p *partition) observe(t int64) {
 	}
 }
 
-// raise raises the watermark, or proposes that to the relay.
+// raise raises the watermark. For a topic that the job writes itself, it only proposes the new
+// value, which relay.go applies later.
 func (p *partition) raise(watermark int64) {
 	if p.hold != nil {
 		p.hold.proposed = max(p.hold.proposed, watermark)

@@ -7,6 +7,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A partition that is read to its end may advance its front to 12:00 only if it was still at its
+// end some time after another partition had a record of 12:00. That needs an answer to the question
+// "which times were in Kafka a second ago, or ten seconds ago?" This file keeps the history for it.
+
 const (
 	// sightingStep is the precision of the newest sightings.
 	sightingStep = 100 * time.Millisecond

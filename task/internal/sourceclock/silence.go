@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A partition becomes idle when it has had no record for the idle period. But a broker that is down
+// also delivers no records, and its producers will catch up afterwards. So only the time counts in
+// which the consumer could see the partition. This file adds up that time.
+
 // Observer is implemented by an Input that can lose sight of a partition. Any other Input is taken
 // to see its partitions all the time.
 type Observer interface {

@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// A checkpoint stores the watermark of each partition with its offset. This file chooses the clock
+// with which each partition starts after a restore, including the partitions, topics and sources
+// that the checkpoint does not know.
+
 // storedClocks are the clocks of a checkpoint.
 type storedClocks struct {
 	clocks map[partitionName]record.Clock

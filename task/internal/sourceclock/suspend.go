@@ -8,6 +8,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// Suppose that a partition has an idle period of ten minutes, and has been quiet for nine when the
+// job restarts. Counting from zero again would delay its watermark, and frequent restarts would
+// stop it. This file exports the measurements at a checkpoint, so that the next attempt can
+// continue them.
+
 // Idleness is how long a partition had been quiet at a checkpoint, in a form that another process
 // can continue. All its ages count back from At.
 //

@@ -8,6 +8,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// An idle partition may follow the event times of the others, but only those that have been in
+// Kafka for its idle period. With idle: 10s, a record of 12:00 that is written now lets idle
+// partitions rise towards 12:00 in ten seconds. This file delays the times in that way, and
+// follow.go uses them.
+
 // trail finds the greatest event time among the records of a partition that have been in Kafka for
 // at least a given age.
 //
