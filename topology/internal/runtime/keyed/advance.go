@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// The subtask calls Advance with each watermark. This file then takes the due timers and records
+// from the queue and passes them to the handler. It stops after one part, and reports that more
+// remains, so that a barrier can pass in between.
+
 // absorbLeaves is the number of inbox leaves that one call of Advance moves.
 const absorbLeaves = 128
 

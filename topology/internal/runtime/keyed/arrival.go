@@ -8,8 +8,14 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/pace"
 )
 
-// An event time can be in another zone, or come from an export that writes a week in a second. So a TTL
-// also counts Kafka timestamps. All times are in milliseconds.
+// A TTL that trusted event times alone could lose state. The times may be in another zone, or come
+// from an export that writes a week in a second. So a TTL also counts Kafka timestamps: with a TTL
+// of one day, Monday's order is still there for Friday's payment if both were written in the same
+// minute.
+//
+// This file gives a handler the second time of a record, which it stores with its row as an
+// Arrival. It also tells how much time a record proves to have passed. removal.go decides when a
+// timer may remove state. All times are in milliseconds.
 
 // sameTime is how far the two times of a record may differ and still count as one.
 const sameTime = int64(time.Minute / time.Millisecond)
@@ -58,7 +64,9 @@ func CutArrival(stored []byte) (a Arrival, rest []byte, ok bool) {
 	return a, d.rest, !d.failed
 }
 
-// Arrival returns that of the call's record, which counts at the given time.
+// Arrival returns when the record of the call reached Kafka. counted is the time from which the
+// handler counts the record's TTL. The result is zero if the two are within a minute of each other,
+// so the usual row stores nothing more.
 func (c *Call) Arrival(counted int64) (a Arrival) {
 	o := c.op
 	if !o.bothTimes || c.cause == nil || !c.cause.Written.Known() || c.Carried() {
@@ -81,14 +89,16 @@ func (c *Call) Arrival(counted int64) (a Arrival) {
 	return a
 }
 
-// IsFarBehind reports whether the record of the call is new, although the sources are beyond the time t.
+// IsFarBehind reports whether the record of the call has just arrived, outside a backlog, although
+// the sources have already read a time after t. State that expired at t may then be gone.
 func (c *Call) IsFarBehind(t int64) bool {
 	front, waited := &c.op.watermark.Front, c.cause == &c.op.stored
 	return t < front.Greatest && front.Current != record.NoTime && !waited && !c.op.ctx.Pace.WithoutKafka
 }
 
-// Elapsed returns the time up to which a record of the time t shows that its group has had no other.
-// Both its own time and the watermark must have got there.
+// Elapsed returns the time by which an aggregate judges whether the key of a record has expired. t
+// is the time of the record. The result is earlier if another partition may still have a record
+// that renews the key: both the record's own time and the watermark must have got there.
 func (c *Call) Elapsed(t int64) int64 {
 	if written, known := c.op.kafkaPosition(c.cause); known {
 		t = min(t, c.op.watermarkAt(written, c.Time))
@@ -102,7 +112,9 @@ func (c *Call) Elapsed(t int64) int64 {
 	return c.Aged(t)
 }
 
-// Aged returns the time up to which a record of the time t shows that stored rows have aged.
+// Aged returns the time by which a handler judges whether stored rows have expired for a record of
+// the time t. That is t, unless the record was queued under a previous clock (carried.go), or the
+// rows were stored by an old release (former_skew.go).
 func (c *Call) Aged(t int64) int64 {
 	if c.Carried() {
 		return record.Beginning

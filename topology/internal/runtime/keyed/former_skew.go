@@ -2,8 +2,10 @@ package keyed
 
 import "github.com/weirstream/weir/record"
 
-// Plan version 1 stored no Arrival, but how far apart the clocks of an operator's sources were. An operator
-// that restores such a skew extends its TTLs by it, until the rows of that version have had their time.
+// Today each row with a TTL stores when it reached Kafka (arrival.go). Releases with plan version 1
+// stored only one number for the operator, the skew: how far apart the clocks of its sources were.
+// An operator that restores such a skew extends its TTLs by it, until the rows of that version have
+// had their time.
 
 // formerSkew has milliseconds. until is on the wall clock.
 type formerSkew struct{ millis, until int64 }

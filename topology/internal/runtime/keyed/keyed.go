@@ -1,8 +1,3 @@
-// Package keyed runs the logic of an operator with timers, like a KeyedProcessFunction in Flink.
-//
-// An Ordered operator buffers its records in state. Once the watermark has passed, its Handler
-// receives the records and timers of each key by due time and origin, whatever their order of arrival
-// was. Any other operator passes records to its Handler on arrival.
 package keyed
 
 import (

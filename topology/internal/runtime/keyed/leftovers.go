@@ -6,6 +6,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// An edit can replace a step that sorts by one that lets no record wait. The records in the stored
+// queue must not be lost then. The restore extracts them without the timers, and the new step takes
+// them from its state through Leftovers.
+
 // Extractor returns a Regrouper that makes a QueueTable of the rewritten records in a stored one.
 func (f Rewrite) Extractor(groups int) verb.Regrouper {
 	return queue.NewExtractor(queueTable, groups, func(it queue.Item) ([]byte, error) {

@@ -2,6 +2,10 @@ package keyed
 
 import "github.com/weirstream/weir/record"
 
+// An operator with a TTL passes live records on at once, and sorts those of a backlog. This file
+// tells the two apart. A job that keeps up gets a sale of 12:00 at about 12:00. A job that has been
+// down gets the sales of several hours within seconds.
+
 // All times of this file are in milliseconds.
 const (
 	// staleAfter is the age of record.Front.Current from which it is outdated, as after a pause of the

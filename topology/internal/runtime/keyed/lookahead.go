@@ -9,6 +9,11 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
+// When the watermark advances, thousands of timers and records can become due, and their state may
+// be on disk. Reading it one key at a time would be slow. So the operator shows the handler the
+// keys of the next items before it takes them from the queue, and the handler prefetches their
+// state.
+
 // TimerPrefetcher is a Handler whose timers name their state in their tags. For the items of the
 // queue, AheadOfTimers is called instead of Ahead.
 type TimerPrefetcher interface {

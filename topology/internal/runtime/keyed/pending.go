@@ -8,6 +8,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// The functions in this file read the timers and the waiting records from the stored entries of a
+// queue, without a running operator.
+
 // Pending passes the items in a stored entry of QueueTable to visit, and ignores other entries. r is
 // nil for a timer.
 func Pending(e verb.Entry, visit func(due int64, r *record.Record)) error {

@@ -5,6 +5,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// An edit can change how waiting records must be sorted, by giving their source another clock or
+// the operator another sort key. This file moves the records of a stored queue during the restore.
+
 // Resort appends the new order of a record with the given value. stored is its former result of
 // Options.SortKey, followed by bytes that must stay at the end.
 type Resort func(dst, stored, value []byte) ([]byte, error)

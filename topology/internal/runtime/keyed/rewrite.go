@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// An edit can change the columns or the format of an operator's input while records wait in its
+// queue. This file converts those stored records during the restore. reshape.go converts a single
+// row.
+
 // Reshaper is a verb.State that continues when the columns of its input change. Weir calls both
 // methods on the stored state, with one element for each input.
 type Reshaper interface {

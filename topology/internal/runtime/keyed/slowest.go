@@ -5,9 +5,11 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/queue"
 )
 
-// A group ends by the watermark that the job would have if it merged its partitions by Kafka timestamp.
-// The queue has another order, that of event time, because it shares that order with the timers. A site
-// that is five hours behind thus comes five hours early, and the distance looks like a pause.
+// An aggregate with a TTL must decide whether a key has paused for that long. It judges by the
+// watermark that the job would have if it merged its partitions by Kafka timestamp, as in a live
+// run. But the queue sorts a backlog by event time, because it shares that order with the timers.
+// The records of a site whose clock is five hours behind thus come five hours early, and the
+// distance to the other records looks like a pause.
 //
 // So the operator remembers both times of the slowest partition's last record. They give the event time
 // of that partition at another Kafka timestamp, also while it is idle for up to a TTL.

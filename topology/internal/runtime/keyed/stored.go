@@ -11,6 +11,12 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
+// This file has the bytes of the items in the queue. An item has a time, a key, an order and a
+// value. The order sorts the items of one time and key, and its first byte, the class, puts records
+// before timers. The value begins with the progress of a call that must resume, and then has the
+// record, if there is one. Checkpoints contain these bytes, so every released form must stay
+// readable.
+
 // The order of an item in the queue begins with its class. For a record, the origin and a sequence
 // number of eight bytes follow. For a timer or an alarm, the tag follows. held.go
 // describes the order of a held record.

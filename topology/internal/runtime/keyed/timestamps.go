@@ -6,6 +6,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// An operator tells the steps downstream the earliest Kafka timestamp of the records that it still
+// holds, so that they do not remove state which those records need. The queue is sorted by another
+// time, so this file tracks the Kafka timestamps in memory.
+
 // maxTimestamps bounds the length of timestamps. A further record shares the entry of another one.
 const maxTimestamps = 1 << 16
 

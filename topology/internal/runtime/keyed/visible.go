@@ -2,6 +2,10 @@ package keyed
 
 import "github.com/weirstream/weir/record"
 
+// A record with event time also keeps its Kafka timestamp, and a source can ask that the outputs
+// show that timestamp instead. The event time is then hidden: it still orders the records inside
+// the job. This file gives a handler the time that the outputs will show.
+
 // VisibleTime returns the Kafka timestamp of the call's record, if results show that timestamp in place
 // of the event time. Otherwise it returns t.
 func (c *Call) VisibleTime(t int64) int64 {

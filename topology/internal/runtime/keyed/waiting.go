@@ -8,6 +8,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// While an operator sorts a backlog, each new record raises two questions. Does an earlier record
+// of its key still wait in the queue? And must it stay behind that record to keep the order of
+// their partition? The queue may be on disk, so this file keeps a bounded summary in memory. Beyond
+// its bounds, it errs towards letting a record wait.
+
 const (
 	// maxPlaces bounds the keys in waiting.places. With more, all keys count as waiting.
 	maxPlaces = 1 << 15
@@ -29,7 +34,8 @@ type waiting struct {
 	// others is the greatest place that places lacks. pruned is the greatest that it had when it last
 	// lost its old keys.
 	others, pruned int64
-	// byArrival enables tails, which has the last record of each key in each partition.
+	// byArrival is true if the records of a key must keep their order within a partition. tails
+	// then has the last waiting record of each key in each partition.
 	byArrival bool
 	tails     map[lane]tail
 	// shared is true if tails has entries for whole partitions.
@@ -42,6 +48,7 @@ type lane struct {
 	source, partition int32
 }
 
+// tail is the offset and the place of the last waiting record of a key in a partition.
 type tail struct{ offset, place int64 }
 
 func laneOf(r *record.Record) lane { return lane{xxhash.Sum64(r.Key), r.Source, r.Partition} }

@@ -6,10 +6,20 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A record that waits for a TTL is in the state when a checkpoint is taken, so its offset is
+// committed before its results exist. The job reports such a checkpoint as unfinished, and tells
+// since which checkpoint the oldest record has been waiting.
+//
+// Storing a checkpoint number with each record would be costly. Records leave the queue in the
+// order of their places, so it is enough to note the greatest place that was added before each
+// barrier. If barrier 7 has the mark 10:05 and barrier 8 has 10:09, then a queue that begins at
+// 10:06 has no record left from barrier 7, and the answer is 8.
+
 // maxBarrierMarks bounds barrierMarks.list. Later barriers share the last entry.
 const maxBarrierMarks = 1024
 
-// barrierMarks tells which barriers have found the records that wait in a backlog.
+// barrierMarks has a mark for each barrier whose new records may still be in the queue, oldest
+// first.
 type barrierMarks struct {
 	// greatest is the greatest place that was added since the last barrier, if added is true.
 	greatest int64

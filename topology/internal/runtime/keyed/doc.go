@@ -1,0 +1,55 @@
+// Package keyed runs the logic of an operator with timers, like a KeyedProcessFunction in Flink.
+//
+// A verb, such as a join, implements [Handler]. The [Operator] decides when the handler gets each
+// record and each timer, and passes it a [Call], through which it emits results and sets timers.
+//
+// # One queue
+//
+// Each operator has one queue in its keyed state, so checkpoints include it. An item of the queue
+// is a timer or a record that waits. Items are sorted by a time, then by key, and then by a byte
+// string called the order (stored.go). Advance takes the items that are due, a limited number at a
+// time, so that a barrier can pass in between (advance.go).
+//
+// Suppose that the sales of 10:02 and 10:01 arrive in that order. There are three ways to treat
+// them:
+//
+//   - An Ordered operator queues both. Once the watermark has passed, its handler receives the
+//     records and timers of each key by time, so the sale of 10:01 comes first in every run.
+//   - Any other operator passes each to its handler on arrival. It queues a record only in special
+//     cases, as while the table of a lookup is loading. Such a record is held (held.go).
+//   - An operator with a TTL takes live records on arrival too. But it sorts a backlog, because a
+//     record that comes hours early would find its key expired (backlog.go).
+//
+// The third kind follows the front, which travels with the watermark and tells how far Kafka has
+// been read. Package sourceclock, in task/internal, explains it with an example.
+//
+// # Terms
+//
+//	due time  The time by which a record is sorted. It is the event time, or later if the record was
+//	          behind the watermark of its partition.
+//	origin    The tie-breaker between equal due times: source, partition and offset at first. A
+//	          result has an origin that names its cause (origin.go).
+//	stamp     A due time and an origin, attached to a record.
+//	place     The time under which a record of a backlog is queued. It can be after the due time, as
+//	          when the record must follow an earlier one of its key.
+//	tag       The bytes by which a handler tells the timers of one key apart.
+//	alarm     A timer on the wall clock. Alarms have a second queue.
+//	cursor    Where a handler resumes, if one record or timer has too many results for one call.
+//	part      The results that the operator emits between two checks for backpressure.
+//	estimate  What replaces the watermark for an input without event time (estimate.go).
+//	arrival   When a record reached Kafka. A TTL counts that beside the event time (arrival.go).
+//	group     In the comments on TTLs, what an aggregate stores for one key. Call.Group is the key
+//	          group, which decides the subtask.
+//	final     A row of a table is final once it can no longer change, as after its TTL.
+//	settle    To follow the front instead of the watermark, where no record can be late (settle.go).
+//	carried   Queued under a clock that an edit has since replaced (carried.go).
+//	Ahead     The method that shows a handler the next records, so that it can prefetch their state.
+//
+// The planner tells each operator in ctx.Pace whether it sorts or settles; see package pace.
+//
+// # Outside a running job
+//
+// A restore after an edit, and the command weir state, work on the stored entries of a queue
+// without an Operator. The files rewrite.go, reshape.go, requeue.go, pending.go and render.go serve
+// them.
+package keyed
