@@ -8,15 +8,19 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/physical"
 )
 
-// dag/order.go has decided which operators wait for the watermark, and this file applies that to
-// their steps. If one reader of a table wants its changes at once and another by time, the table is
-// planned twice. The second set of steps is its sorted copy, whose names end with stepname.Sorted;
-// see dag/sorted_copy.go.
+// A step with state either sorts its input by time, which delays each result until the watermark
+// has passed, or takes records on arrival. Package dag has chosen that for each operator (its
+// Pace), and this file applies the choice to the steps.
+//
+// One table can have readers of both kinds. A sink may want each new count at once, while a join as
+// of a time needs the counts in the order of time. The operator total is then planned twice: once
+// on arrival for the sink, and once sorted for the join. The second set of steps is the sorted
+// copy, whose names end with stepname.Sorted; see dag/sorted_copy.go.
 //
 // ../doc.go defines "sorted copy".
 
-// operatorAndCopy adds the steps of o, and those of its sorted copy if it has one. Bypass is true
-// for a top that need not run; see shortcuts.go.
+// operatorAndCopy adds the steps of o, and those of its sorted copy if it has one. The optimizer
+// may have found that o, a top-N, need not run. It is then bypassed; see shortcuts.go.
 func (p *planner) operatorAndCopy(o *dag.OperatorNode) {
 	add := func(node *dag.OperatorNode) {
 		p.sortedInputs = node.SortedInputs()
@@ -93,13 +97,13 @@ func (p *planner) applyPace() {
 	}
 }
 
-// paceOperatorStep tells one keyed step of o whether it may skip the sort. Pace.Immediate is that
-// decision for the verb, and Pace.ImmediateRows for the stage Rows. The stage Merge follows a
-// foreign-key join.
+// paceOperatorStep tells one keyed step of o whether it may skip the sort. Three steps of an
+// operator can sort, and each has its own decision: the verb itself, the stage Rows, which stores
+// the results as a table, and the stage Merge, which unites the results of a foreign-key join.
 //
-// A verb has the choice only if it accepts any order (AnyOrder). Behind a stage Order, it needs no
-// setting, because the stage sorts for it. A passive step does not make its sources wait for each
-// other.
+// A verb has the choice only if it accepts any order. If a separate stage Order sorts its input,
+// the verb needs no setting. An operator that ignores watermarks is marked as passive, so that its
+// sources do not wait for each other.
 func paceOperatorStep(st *physical.Step, o *dag.OperatorNode) {
 	physical.SetPassive(st, o.IgnoresWatermarks())
 
