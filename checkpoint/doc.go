@@ -53,4 +53,26 @@
 //   - Once a run's checkpoints stop referring to a blob, no later one refers to it again. A blob
 //     that only removed manifests refer to is therefore garbage. A blob that no manifest has
 //     referred to yet may belong to a checkpoint in progress.
+//
+// # What else the store holds
+//
+// The commands and the instances of a job share no other durable place, so the store also has small
+// JSON documents: the requests of weir rebuild and of a rollback, the records of upgrades, and
+// notes about the input. This package only encodes and validates them. Their rules are in
+// sidecar/internal/state/repair, whose package comment follows one rebuild from start to end.
+//
+// # Terms
+//
+//	run        One attempt in one process. Its name is part of the names of its files.
+//	revision   The identifier of one version of the pipeline. An edit gives the job another one.
+//	pin        A file that keeps a checkpoint from being collected while somebody reads it.
+//	repair     A rebuild or a rollback. The job replays its input with the right pipeline, and then
+//	           corrects the rows in its upsert topics that differ from the result.
+//	cut        The offsets that the job had reached when the repair began. The replay ends there.
+//	horizon    The time before which a rebuild leaves rows alone, because Kafka has deleted input.
+//	kept       Left out of a repair. A kept query continues with the state and the rows that it had.
+//	former     From before the edit or the repair, as in "the former pipeline".
+//	settled    A checkpoint is settled if its results reflect all input before its offsets, apart
+//	           from records that wait for the watermark.
+//	appendix   The part of a manifest that relates it to the output topics; see [Written].
 package checkpoint

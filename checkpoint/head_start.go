@@ -13,6 +13,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// Replaying a long history inside the job would stop its live results for that long. So weir
+// rebuild first replays most of the input in its own process, while the job keeps running. It
+// stores the resulting state, from which the job has only the rest to replay. That state is the
+// head start.
+
 // RebuildPrefix begins the ID of each rebuild. Lowercase letters and digits follow.
 const RebuildPrefix = "rebuild-"
 
@@ -25,7 +30,7 @@ type HeadStart struct {
 	id      string
 }
 
-// HeadStart returns that of a rebuild. It need not exist.
+// HeadStart returns the head start of the rebuild with the given ID. It need not exist.
 func (c *Catalog) HeadStart(id string) HeadStart { return HeadStart{c, id} }
 
 func (c *Catalog) headStartPins() string { return path.Join(c.job, pinFolder, "head-starts") }

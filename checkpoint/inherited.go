@@ -6,8 +6,12 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// A manifest stores Written.Inherited as a state handle before that of the lateness. An earlier release
-// would refuse a new member of the appendix.
+// An upsert topic can have rows that the job's state does not explain, because they were there
+// before the job, or because an edit has dropped state. A repair must know that, so a manifest has
+// the flag Written.Inherited.
+//
+// An earlier release would refuse a manifest with a new JSON member. The flag is therefore stored
+// as the state handle of an operator with this reserved name, like the values in supplements.go.
 const inheritedOperator = "weir.inherited"
 
 // HasInherited returns w.Inherited. w may be nil.

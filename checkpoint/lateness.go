@@ -1,5 +1,9 @@
 package checkpoint
 
+// The replay of a rebuild should see the input as the job did. If it finds many more late records,
+// or fewer rows in a table, its results may be wrong. This file has the numbers for that
+// comparison.
+
 // Lateness tells how many input records of a job were late. The counts are approximate.
 type Lateness struct {
 	Late int64 `json:"late"`

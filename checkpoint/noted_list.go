@@ -5,6 +5,10 @@ import (
 	"slices"
 )
 
+// Some notes are lists that the job updates, such as its time marks. But a file in the store never
+// changes. So an update stores the whole new list under a new name, and then removes the old one. A
+// crash in between leaves both, and a reader merges them.
+
 // notedList is the content of a note that is keyed by its own text. Its kind has several notes only
 // after a crash.
 type notedList[T comparable] []T

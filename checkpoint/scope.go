@@ -2,20 +2,27 @@ package checkpoint
 
 import "slices"
 
-// Scope is what a rebuild may change unless it computes all outputs from all input.
+// A rebuild computes the outputs again from the input, but Kafka may have deleted the oldest input.
+// Suppose that the orders up to noon on March 2 are gone. Daily totals can then be corrected from
+// March 3 on, which is their horizon. An all-time count would come out too low, so it keeps its
+// state. The command decides that for each output topic, and this file has the stored form of its
+// decisions.
+
+// Scope limits what a rebuild may change. A nil Scope computes all outputs from all input.
 type Scope struct {
 	// Decisions has an entry for the topic of each sink.
 	Decisions []Decision `json:"decisions"`
 	// Missing has the latest time of a record that the replay lacks, by source. It is record.EndOfTime
 	// if that time is unknown. A complete source has no entry.
 	Missing map[string]int64 `json:"missing,omitempty"`
-	// Starts has the first offsets of the replay for which Missing is true, by source of the plan.
+	// Starts has, by source of the plan, the offset of each partition at which the replay begins.
+	// The times in Missing hold for the records before these offsets.
 	Starts map[string][]int64 `json:"starts,omitempty"`
 	// Tables are the sources whose rows the replay takes from the job's state.
 	Tables []string `json:"tables,omitempty"`
 }
 
-// StoredTables returns s.Tables. s may be nil.
+// StoredTables returns the sources whose rows the replay takes from the job's state. s may be nil.
 func (s *Scope) StoredTables() []string {
 	if s == nil {
 		return nil

@@ -6,6 +6,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A checkpoint can commit the offset of a record whose results do not exist yet, because the record
+// is in flight or waits for a TTL. A reader who asks whether an output reflects some input
+// therefore cannot use the offsets of the last checkpoint. This file records the offsets that do
+// tell that.
+
 // Settled names the newest checkpoint whose results reflect all input before its positions, except for
 // those that wait for the watermark. The zero value means that none is known.
 type Settled struct {

@@ -7,8 +7,10 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// A supplement is a part of Written that a manifest stores as a state handle before its appendix. An earlier
-// release would refuse a new member of the appendix.
+// A manifest must stay readable for earlier releases, so that an upgrade can be rolled back. But
+// those releases refuse a JSON member that they do not know. So each newer field of Written is
+// stored as a supplement: the state handle of an operator with a reserved name, which has the value
+// inline. The supplements precede the handle of the appendix, which has the older fields.
 const (
 	settledTopicsOperator = "weir.settled_topics"
 	historyOperator       = "weir.history"

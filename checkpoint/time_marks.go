@@ -6,6 +6,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// A rebuild must know how recent the records were that Kafka has deleted, to tell which results it
+// can still compute. It cannot read those records any more. So the job keeps notes about its input,
+// such as "no order before offset 9,000 is later than noon on March 2". It also notes where the
+// event times were far out of order, because a record from there tells little about earlier ones.
+
 // TimeMark says that no record of a partition before Offset has an event time after Greatest.
 type TimeMark struct {
 	Topic     string         `json:"topic"`
