@@ -44,8 +44,8 @@ type instance struct {
 	*Node
 	port   *peer.Node
 	cancel context.CancelFunc
-	// fail is cancel with a cause.
-	fail context.CancelCauseFunc
+	// cancelWith is cancel with a cause.
+	cancelWith context.CancelCauseFunc
 	// stopServing ends the port, done delivers what Run returned, served what Serve did.
 	stopServing  context.CancelFunc
 	done, served chan error
@@ -134,8 +134,8 @@ func (c *cluster) startOn(id, address string, logs func(string) (logStore, error
 		c.t.Fatal(err)
 	}
 	serving, stopServing := context.WithCancel(context.Background())
-	ctx, fail := context.WithCancelCause(context.Background())
-	in.cancel, in.fail, in.stopServing = func() { fail(nil) }, fail, stopServing
+	ctx, cancel := context.WithCancelCause(context.Background())
+	in.cancel, in.cancelWith, in.stopServing = func() { cancel(nil) }, cancel, stopServing
 	go func() { in.served <- in.port.Serve(serving) }()
 	go func() { in.done <- in.Run(ctx, in.lead) }()
 	c.instances[id] = in

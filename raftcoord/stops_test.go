@@ -33,7 +33,7 @@ func TestOnlyAGracefulStopIsAnnounced(t *testing.T) {
 				leader, _ := c.leader()
 
 				stopped := c.other(leader)
-				c.instances[stopped].fail(tc.cause)
+				c.instances[stopped].cancelWith(tc.cause)
 				c.stop(stopped)
 				for other, in := range c.instances {
 					if got := in.StoppedGracefully(stopped); got != tc.announced {

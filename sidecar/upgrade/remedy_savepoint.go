@@ -119,7 +119,8 @@ func (f *remedyFinder) works(ctx context.Context, c *candidate, topic string) bo
 	return f.passes(err) && f.job.firstGone(inputs) == nil
 }
 
-// readCandidates returns the job's readable savepoints, oldest first. It writes no files for automatic ones.
+// readCandidates returns the job's readable savepoints, oldest first. It writes no files for
+// automatic ones.
 func (r *Rebuild) readCandidates(ctx context.Context) (list []candidate) {
 	j := r.job
 	written, writtenErr := j.Catalog.Savepoints(ctx)
