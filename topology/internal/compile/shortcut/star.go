@@ -26,10 +26,19 @@ import (
 // Before:
 //
 //	shops.rows <- shops
+//	report-join-b <- shops.rows
+//	report-join-b.merge <- report-join-b
+//	report-join-b.rows <- report-join-b.merge
+//	report-join-c <- report-join-b.rows, shops.rows
+//	report-join-c.merge <- report-join-c
+//	report-join-c.rows <- report-join-c.merge
 //
 // After:
 //
 //	shops.rows <- shops
+//	report-join-b <- shops.rows
+//	report-join-c <- shops.rows
+//	report-join-c.rows <- report-join-b, report-join-c, shops.rows
 func starJoin(g *graph, o *dag.OperatorNode) []offer {
 	if g.Shortcuts.StarOf(o.Name) != nil || !g.fitsStar(o) {
 		return nil
