@@ -22,10 +22,13 @@ type Delay struct {
 func (d *Delay) Next() time.Duration {
 	d.last = min(max(2*d.last, d.Min), d.Max)
 	if d.Jitter && d.last > 0 {
-		return d.last/2 + rand.N(d.last)
+		return Spread(d.last)
 	}
 	return d.last
 }
+
+// Spread returns a random delay from half to one and a half times d, which must be positive.
+func Spread(d time.Duration) time.Duration { return d/2 + rand.N(d) }
 
 // Sleep waits for the next delay. It returns the cause if ctx ends first.
 func (d *Delay) Sleep(ctx context.Context) error { return sleep.For(ctx, d.Next()) }

@@ -5,13 +5,13 @@ import (
 	"errors"
 	"log/slog"
 	"maps"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/IBM/sarama"
 
+	"github.com/weirstream/weir/internal/base/backoff"
 	"github.com/weirstream/weir/internal/base/sleep"
 	"github.com/weirstream/weir/internal/report/seldom"
 )
@@ -137,7 +137,7 @@ func (l *logins) awaitTurn(ctx context.Context, addr string) error {
 	l.mu.Lock()
 	if r := l.mu.byBroker[addr]; r != nil {
 		delay := min(max(r.last.Sub(r.began)/2, minLoginDelay), maxLoginDelay)
-		wait = time.Until(r.last.Add(delay/2 + rand.N(delay)))
+		wait = time.Until(r.last.Add(backoff.Spread(delay)))
 	}
 	l.mu.Unlock()
 	return sleep.For(ctx, wait)
