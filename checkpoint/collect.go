@@ -326,6 +326,9 @@ func (k *collection) removePins(ctx context.Context) (err error) {
 	return err
 }
 
+// removeBlobs deletes those of the named files that lie in the shared directory, are not needed,
+// and are free to go: they were freed in this collection, or are orphans. A file of a head start is
+// instead free only if its token is not pinned.
 func (k *collection) removeBlobs(ctx context.Context, names []string) (err error) {
 	var unused []string
 	for _, name := range names {

@@ -93,8 +93,9 @@ func Compare(ctx context.Context, s Settings, catalog *checkpoint.Catalog, again
 	return restore.CompareStart(ctx, s, catalog)
 }
 
-// ComparePipelines is Compare with the checkpoint that a job of before would have. name is the file of
-// before. It uses neither Kafka nor a store; see Comparison.Assumptions.
+// ComparePipelines is like Compare, but uses neither Kafka nor a store. It derives a checkpoint
+// from before, the deployed pipeline, whose file is called name. now is the edited pipeline.
+// Comparison.Assumptions lists what only a real checkpoint could confirm.
 func ComparePipelines(before, now *topology.Graph, name string) (*Comparison, error) {
 	return ops.ComparePipelines(before, now, name)
 }

@@ -26,6 +26,9 @@ func GraphFor(g *Graph, stored []byte) *Graph {
 	return withKeyOrderOf(g, stored)
 }
 
+// withJoinOrderOf returns the variant of g whose order of joins disturbs the stored state the
+// least. stored is the plan of the checkpoint. Among equally good variants, a preferred one wins,
+// and otherwise g stays.
 func withJoinOrderOf(g *Graph, stored []byte) *Graph {
 	others := reordered(g)
 	if others == nil {

@@ -106,6 +106,9 @@ func describeNotations(k *dag.SinkNode, declared bool) (text string) {
 	return text
 }
 
+// addTiming sets u.Waits and u.Timing from the sources and operators named in upstream. Waits is
+// true if one of them can hold records. Timing describes their windows and, if an operator follows
+// event time, the time and the disorder of each source.
 func (u *TopicUse) addTiming(g *dag.Graph, upstream map[string]bool) {
 	var parts []string
 	followsTime := false

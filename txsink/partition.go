@@ -64,7 +64,9 @@ func (q *queue) next(now time.Time) *batch {
 	return b
 }
 
-// ready returns the batch that next would.
+// ready returns the batch that may be sent now, or nil. Unlike next, it does not mark the batch as
+// sent. After a failure, it waits for all requests in flight and for the backoff, and then starts
+// again at the first unacknowledged batch.
 func (q *queue) ready(now time.Time) *batch {
 	if q.stopped {
 		return nil
@@ -82,6 +84,8 @@ func (q *queue) ready(now time.Time) *batch {
 		return nil
 	}
 	b := q.batches[q.sent]
+	// Send nothing behind an unacknowledged batch with sequence 0, or behind a batch of another
+	// producer identity. The broker's check of sequences could not keep those in order.
 	if q.sent > 0 && (q.batches[0].sequence == 0 && !q.batches[0].done || q.batches[q.sent-1].identity != b.identity) &&
 		!planted.Is(planted.WriteAhead) {
 		return nil

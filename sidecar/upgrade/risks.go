@@ -114,6 +114,8 @@ func (r *Rebuild) inputRisks(plan *repair.Rebuild) []Risk {
 	return append(plan.Risks, Risk{Kind: repair.Unfinished, Text: text})
 }
 
+// findRisks lists what the user must accept before the rebuild: the risks of its input, results
+// that depend on timing, and calls or deliveries that the replay repeats.
 func (r *Rebuild) findRisks(plan *repair.Rebuild) {
 	exceptions := r.options.Exceptions
 	if r.options.ExceptionsWithout != nil {

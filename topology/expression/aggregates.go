@@ -71,6 +71,8 @@ func FindCalls(source string, wanted func(CallSite) bool) (calls []CallSite) {
 	return calls
 }
 
+// endsWithCallee reports whether the last token can name a function: it is an identifier that
+// follows neither a dot nor a pipe.
 func endsWithCallee(tokens []lexer.Token) bool {
 	n := len(tokens)
 	return n > 0 && tokens[n-1].Is(lexer.Identifier) && (n == 1 || !tokens[n-2].Is(lexer.Operator, ".", "?.", "|"))

@@ -142,6 +142,8 @@ func (s *Scope) withGuards(written string, plain *Program, guards []*Program) *P
 	return &p
 }
 
+// guarded returns an evaluator that ignores an error of plain if one of the guards is false or null
+// for the record. The result is then false for a condition, and null for any other expression.
 func guarded(plain *Program, guards []*Program) evaluator {
 	var excluded row.Value
 	if plain.result == row.Bool {

@@ -76,6 +76,8 @@ func parseLetter(t *scan.Topic, r *scan.Record) (letter, bool) {
 	return l, false
 }
 
+// read fills in the letter from the headers that the job has added to it. It leaves the origin
+// empty if the partition, the offset or the topic ID is invalid.
 func (l *letter) read(about map[string]string) {
 	l.job, l.step = about["weir.job"], about["weir.operator"]
 	l.location = deadletter.LocationOf(about)

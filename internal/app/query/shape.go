@@ -60,6 +60,8 @@ func (s *shape) note(value []byte, depth int) {
 	}
 }
 
+// notePart adds a member of a sampled value to the shape. The whole shape falls back to STRING if
+// it gets too deep or too large, or if the member's name cannot be a column.
 func (s *shape) notePart(name, value []byte, depth int) {
 	i := slices.IndexFunc(s.parts, func(part *shape) bool { return part.name == string(name) })
 	if i < 0 && (depth == maxShapeDepth || !columnName.Match(name)) || s.size > maxShapeParts {

@@ -120,6 +120,9 @@ func (t *tokens) Token() (*sarama.AccessToken, error) {
 	return &sarama.AccessToken{Token: token.AccessToken, Extensions: t.extensions}, nil
 }
 
+// current returns the cached token, and fetches a new one if that is near its expiry or a broker
+// has refused a login. Concurrent callers share one fetch. If the fetch fails, the old token serves
+// until it expires.
 func (t *tokens) current() (*oauth2.Token, error) {
 	t.mu.Lock()
 	token, until, asked := t.mu.token, t.mu.until, t.mu.asked

@@ -17,6 +17,8 @@ func (p piece) isNumber() bool {
 	return p.count > 0 && (strings.IndexByte("yudHhmsS", p.letter) >= 0 || p.letter == 'M' && p.count < 3)
 }
 
+// split cuts a pattern into runs of one letter, such as yyyy, and literal characters. Text in
+// single quotes is literal, and two single quotes stand for one.
 func split(pattern string) (pieces []piece) {
 	quoted := false
 	for pattern != "" {
@@ -155,6 +157,8 @@ func (s *scanner) zone(p piece) bool {
 // maxDigits limits a number, so that no time overflows.
 const maxDigits = 9
 
+// number reads the digits of the field p. abuts is true if another number follows without a
+// separator, as in yyyyMMdd, so that the field has a fixed width.
 func (s *scanner) number(p piece, abuts bool) bool {
 	text := s.rest
 	if abuts || !s.lenient && p.count > 1 {

@@ -92,6 +92,8 @@ func (r *Reader) TitleLines() int {
 	return 0
 }
 
+// detect chooses the format of the file. A given layout decides it. Otherwise the file is JSON if
+// its extension or its first character suggests that, unless the extension is .csv or .tsv.
 func (r *Reader) detect() (format, error) {
 	text, err := textfile.NewReader(r.in)
 	if err != nil {

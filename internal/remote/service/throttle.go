@@ -117,6 +117,8 @@ func (t *Throttle) Excuse() {
 	t.mu.load.ceiling, t.mu.load.abandoned = ceiling{}, 0
 }
 
+// admits reports whether another call may start. A call that must run alone needs an idle service,
+// and keeps all others out.
 func (t *Throttle) admits(alone bool) bool {
 	return t.mu.busy == 0 || !alone && !t.mu.alone && t.mu.busy < t.mu.load.calls
 }

@@ -63,6 +63,8 @@ func (h *Hoister) Full() bool { return len(h.Calls) >= maxCalls }
 // Rewrite returns e without the calls whose arguments the stream has.
 func (h *Hoister) Rewrite(e *expr.Expr) *expr.Expr { return h.rewrite(e, nil) }
 
+// rewrite replaces the calls of user functions in e by fields that hold their results. conditions
+// are those under which the evaluation reaches e, such as the WHEN of an enclosing CASE.
 func (h *Hoister) rewrite(e *expr.Expr, conditions []*expr.Expr) *expr.Expr {
 	switch {
 	case !e.CallsFunction(), h.Full(), h.Unconditional && len(conditions) > 0:

@@ -66,6 +66,8 @@ func (fields Fields) Resolve(b *Binder, e *syntax.Expr) *expr.Expr {
 	return expr.New(expr.Field, e.Name.Text, declared)
 }
 
+// part checks a call of KEY, VALUE or METADATA, which reads a part of the Kafka record. stated is
+// the type after the call, as in KEY()::STRING.
 func (b *Binder) part(e *syntax.Expr, stated types.Type) *expr.Expr {
 	if stated.Kind == types.Invalid {
 		return b.Fail(e.Pos, "%s(...) needs a type after it, such as ::STRING", e.Text)

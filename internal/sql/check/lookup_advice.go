@@ -52,6 +52,8 @@ func (t *lookupTrial) apply(def *syntax.Join, left, right *clause.Input) (_ *syn
 	return &lookup, stream, table
 }
 
+// couldLookUp reports whether a join could be written as a lookup instead. It must be an inner or a
+// left join of a stream with a table, and not a lookup already.
 func couldLookUp(j *syntax.Join, stream, table *clause.Input) bool {
 	switch asOf := j.Right.AsOf; {
 	case stream.Updating, !table.Updating, !table.Loadable && table.Table == nil:

@@ -96,6 +96,7 @@ func Check(text syntax.Source, known *catalog.Catalog, final bool, report *synta
 	return script
 }
 
+// checkWith parses and checks a whole script. It returns nil if report has errors afterwards.
 func checkWith(
 	text syntax.Source, known *catalog.Catalog, final bool, report *syntax.Report, trial *lookupTrial,
 ) *Script {
@@ -116,6 +117,8 @@ func checkWith(
 		c.tables.Catalog = *known
 	}
 
+	// A first pass finds what later statements imply for earlier ones, and the input files that no
+	// CREATE TABLE declares. Each such file becomes a table without declared columns.
 	undeclared := slices.Clone(c.tables.Files)
 	for _, s := range statements {
 		switch s := s.(type) {

@@ -126,10 +126,13 @@ func decimalResult(op byte, a, b types.Type) types.Type {
 	return types.FitDecimal(whole, scale)
 }
 
+// withInterval returns the type of an arithmetic operation in which at least one operand is an
+// interval.
 func withInterval(op byte, a, b types.Type) (types.Type, error) {
 	if op == '/' && b.IsNumber() {
 		return a, nil
 	}
+	// Put the interval on the right, so that the cases below cover both orders.
 	if op != '-' && !b.IsInterval() {
 		a, b = b, a
 	}

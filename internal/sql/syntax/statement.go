@@ -136,6 +136,7 @@ func (p *parser) runnable() (list []Statement) {
 func (p *parser) insert() *Insert {
 	p.expect("INSERT INTO")
 	s := &Insert{Table: p.tableName()}
+	// A parenthesis here opens either the query or a list of columns.
 	if !p.is("( SELECT") && !p.is("( WITH") && !p.is("( (") && !p.is("( VALUES (") {
 		s.Columns = p.names()
 	}

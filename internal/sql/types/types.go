@@ -194,7 +194,7 @@ func Insertable(from, to Type) bool {
 	return Assignable(from, to) || from.Kind == Double && to.Kind == Decimal
 }
 
-// Assignable reports whether the kind of to is that of from, or a wider one.
+// Assignable reports whether the target type has the same kind as the source type, or a wider one.
 func Assignable(from, to Type) bool {
 	if from.IsNested() {
 		return byMember(from, to, Assignable)

@@ -20,6 +20,8 @@ func Paragraphs(text string, width int) string {
 	return Columns(strings.Join(lines, "\n"), width)
 }
 
+// continuesProse reports whether line continues the paragraph of the line before it. An indented or
+// empty line does not, nor does a flag that follows a finished sentence.
 func continuesProse(before, line string) bool {
 	isProse := func(l string) bool { return l != "" && l[0] != ' ' && l[0] != '\t' }
 	describesFlag := strings.HasSuffix(before, ".") && strings.HasPrefix(line, "--")

@@ -60,6 +60,8 @@ func (c *comparison) compare(path string, writer, reader *node, depth int) {
 	}
 }
 
+// sameMeaning reports whether the logical types of two nodes let the reader take the writer's
+// values. If only one node has a logical type, that matters only if it is a decimal.
 func sameMeaning(writer, reader *node) bool {
 	if writer.logical == logicalNone || reader.logical == logicalNone {
 		return writer.logical.isDecimal() == reader.logical.isDecimal()

@@ -64,6 +64,8 @@ func matchOf(writer, reader *node) int {
 	return noMatch
 }
 
+// promotes reports whether Avro's schema resolution converts the first kind to the second: along
+// int, long, float and double, or between string and bytes.
 func promotes(from, to kind) bool {
 	return kindInt <= from && from < to && to <= kindDouble ||
 		from == kindString && to == kindBytes || from == kindBytes && to == kindString

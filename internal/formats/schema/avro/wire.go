@@ -123,11 +123,15 @@ func (c *cursor) next(b *block, empty bool) bool {
 	return b.left >= 0 && c.err == nil
 }
 
+// startBlock checks the end of the previous block of an array or a map, and reads the header of the
+// next. empty is true if an element can have no bytes, so that the payload's size does not bound
+// their number.
 func (c *cursor) startBlock(b *block, empty bool) {
 	if b.end != 0 && b.end != c.at {
 		c.fail(errors.New("the elements of a block do not have the size that it claims"))
 	}
 	*b = block{left: c.long()}
+	// In Avro, a negative count means that the block's size in bytes follows.
 	if b.left < 0 {
 		size := len(c.sized())
 		b.left, b.end = -b.left, c.at

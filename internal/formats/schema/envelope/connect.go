@@ -100,6 +100,9 @@ func (r *connectReader) afterPrefix(text []byte) []byte {
 	return payload
 }
 
+// read splits a value into the schema and the payload of Kafka Connect. A value without that
+// envelope is returned whole. The reader remembers the text before the last payload, so a record
+// with the same schema needs no second parse of it.
 func (r *connectReader) read(text []byte) (content, error) {
 	if payload := r.afterPrefix(text); payload != nil {
 		return content{payload, true, true, r.last}, nil

@@ -18,7 +18,7 @@ type File = interface {
 	io.Closer
 }
 
-// Verify copies from to to, and checks the size and digest against blob.
+// Verify copies a file from the reader to the writer, and checks its size and digest against blob.
 func Verify(ctx context.Context, blob record.Blob, from io.Reader, to io.Writer) error {
 	sum := digest.New()
 	size, err := Copy(ctx, io.MultiWriter(to, sum), from)

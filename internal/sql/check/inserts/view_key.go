@@ -63,6 +63,9 @@ func keyOfWindows(r *relation.Relation) (columns []int) {
 	return columns
 }
 
+// keyOfGroup returns the indexes of the columns that identify a row of a windowed aggregate: one
+// bound of the window, and each key of GROUP BY. It returns nil if the query does not select them
+// all.
 func keyOfGroup(r *relation.Relation) (columns []int) {
 	g := r.Query.Group
 	w := g.Window
@@ -73,6 +76,7 @@ func keyOfGroup(r *relation.Relation) (columns []int) {
 	from, to := expr.Stored(w.Start, expr.Field, "window_start"), expr.Stored(w.End, expr.Field, "window_end")
 	start, end, _ := w.FromInstants(from, to)
 	bound := selecting(r, start)
+	// Cumulative windows share their start, so only the end tells them apart.
 	if bound < 0 || w.Cumulates() {
 		bound = selecting(r, end)
 	}

@@ -127,6 +127,8 @@ func chooseKind(b *clause.Builder, j *relation.Join, def *syntax.Join, left *cla
 	}
 }
 
+// factsOf derives the facts of a join's result from those of its inputs. The result has event time
+// if both inputs have it. A join with the latest row needs it only on the left.
 func factsOf(j *relation.Join) relation.Facts {
 	f, right := j.Left.Input.Facts, j.Right.Input.Facts
 	f.Timed = f.Timed && (right.Timed || j.Kind == relation.Latest)

@@ -106,6 +106,8 @@ func (s *matchScope) Resolve(b *bind.Binder, e *syntax.Expr) *expr.Expr {
 	return nil
 }
 
+// navigation checks a call such as PREV(value) or LAST(value, offset). The default offset is 1 for
+// PREV, and 0 for the others.
 func (s *matchScope) navigation(e *syntax.Expr) *expr.Expr {
 	offset, valid := 0, len(e.Args) == 1
 	if len(e.Args) == 2 && e.Args[1].Kind == syntax.Literal && e.Args[1].Type.IsInteger() {

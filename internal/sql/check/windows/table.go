@@ -169,6 +169,8 @@ func otherKeys(s *syntax.Select, names *clause.Scope) (keys []*syntax.Expr) {
 	return keys
 }
 
+// selectedAs returns the entry of the SELECT list to which e refers by its alias or its position,
+// or else e itself. A column of the input takes precedence over an alias.
 func selectedAs(e *syntax.Expr, s *syntax.Select, names *clause.Scope) *syntax.Expr {
 	isAlias := e.Kind == syntax.Column && e.Table.Text == "" && syntax.MatchNames(e.Name, names.Names) == nil
 	isPosition := e.Kind == syntax.Literal && e.Type.IsInteger()

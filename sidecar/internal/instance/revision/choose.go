@@ -91,6 +91,9 @@ func (c Cluster) Lacks(revision string) int {
 	return max(lacks, 0)
 }
 
+// takesOver reports whether the revision of g may take over the job. It must have been checked,
+// lack no instances, and have a majority of the members that are connected or connecting. For a
+// return from a proven revision to the previous one, absent members count against it too.
 func (c Cluster) takesOver(g group) bool {
 	voices := len(c.Instances) + c.Connecting
 	if c.Proven && g.revision == c.Previous {

@@ -41,6 +41,9 @@ type disk struct {
 	seen time.Time
 }
 
+// isFull reports whether the disk counts as full. It does so from the moment that a write of state
+// fails for lack of space, or the free space falls below the reserve. That lasts for retryFull, or
+// until the free space has grown by the reserve.
 func (d *disk) isFull(free int64, failing *failure.StoreError) bool {
 	failed := failing != nil && failing.State != "" && failure.LacksSpace(failing) && !failing.Since.Equal(d.seen)
 	if failed {

@@ -32,19 +32,23 @@ const (
 	look = 500 * time.Millisecond
 )
 
-// round is the coordinator's part of one attempt.
+// round is the coordinator of one round: it triggers the checkpoints, stores their manifests, and
+// stops the worker when the work is done.
 type round struct {
-	replay      *Replay
+	replay *Replay
+	// at is the point from which the round starts.
 	at          *restore.Point
 	worker      worker.Worker
 	tracker     *repair.Tracker
 	coordinator *coordinator.Coordinator
 	tables      []checkpoint.TableFile
 	texts       topology.PlanTexts
-	committed   atomic.Int64
+	// committed is the ID of the round's latest committed checkpoint, or 0.
+	committed atomic.Int64
 }
 
-// run runs the phase that at has, and returns its outcome.
+// run runs one round, which starts from the restore point at and performs the phase of the repair
+// that at.Repair names. It returns the progress of the repair at the end of the round.
 func (r *Replay) run(ctx context.Context, at *restore.Point) (*checkpoint.Repair, error) {
 	n := &round{
 		replay: r, at: at, worker: worker.NewHost(r.env).Local(worker.NoLinks{}),
@@ -66,8 +70,11 @@ func (r *Replay) run(ctx context.Context, at *restore.Point) (*checkpoint.Repair
 	return n.tracker.Progress(), nil
 }
 
+// errDrained ends the other goroutines of a round once its coordinator has stopped without an
+// error.
 var errDrained = errors.New("drained")
 
+// deploy creates the coordinator, and restores all subtasks of the job on the local worker.
 func (n *round) deploy(ctx context.Context) error {
 	env, at := &n.replay.env, n.at
 	tables, err := tablefiles.Choose(ctx, tablefiles.Options{
@@ -125,6 +132,9 @@ func (n *round) watch(ctx context.Context) error {
 				return err
 			}
 		}
+		// Only a checkpoint can show that the phase is done. So once all input is read, ask for the
+		// next one without waiting for the interval. Outside the replay, ask only if no checkpoint
+		// was committed since the previous check.
 		if seen > 0 && r.Remaining == 0 && (r.In(checkpoint.Replaying) || !advanced) {
 			if err := n.coordinator.Report(ctx, worker.CheckpointRequest(n.at.Number)); err != nil {
 				return err
@@ -134,6 +144,7 @@ func (n *round) watch(ctx context.Context) error {
 	return nil
 }
 
+// collect deletes the scratch files that the committed checkpoint does not need.
 func (n *round) collect(ctx context.Context, committed record.CheckpointID) error {
 	n.worker.Committed(committed)
 	keep := checkpoint.Retention{Keep: 1, Committed: committed, Run: n.at.Run}

@@ -12,9 +12,12 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// ComparePipelines compares now with the checkpoint that a job of before would have. name is the
-// file of before.
+// ComparePipelines reports what an edit would do to a job's state, from the two versions of its
+// pipeline alone. before is the deployed version, name is its file name, and now is the edited one.
+// Without a real checkpoint, the function derives one from the deployed version, and lists what it
+// has assumed in Comparison.Assumptions.
 func ComparePipelines(before, now *topology.Graph, name string) (*Comparison, error) {
+	// Derive the plan and the input positions that the deployed job would have stored.
 	plan, err := inputs.StoredPlan(&settings.Settings{Graph: topology.GraphFor(before, nil)}, nil, 1)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", name, err)
@@ -27,12 +30,14 @@ func ComparePipelines(before, now *topology.Graph, name string) (*Comparison, er
 	for _, sink := range before.Delivering() {
 		cursors = append(cursors, record.Position{Source: sink.Name, Topic: sink.Topic})
 	}
+	// Compare the state of each step, as the start of a job does.
 	s := &settings.Settings{Graph: now, Logger: slog.New(slog.DiscardHandler)}
 	list, err := stored.Transitions(s, from)
 	if err != nil {
 		return nil, err
 	}
 	c := compareState(s, from, list, cursors)
+	// Add the effects on inputs and destinations.
 	for _, late := range stored.LateHistory(s, from, list) {
 		late.Reason = "its added input starts at the job's watermark, so any earlier records will be late; " +
 			"--against checkpoint shows the time"
@@ -45,6 +50,7 @@ func ComparePipelines(before, now *topology.Graph, name string) (*Comparison, er
 	}
 	c.Changes = append(c.Changes, inputs.StartsOf(before).Ignored(now, from.positions)...)
 	c.refuse(inputs.CheckAssumedNames(s, from.positions))
+	// Tell the user what only a real checkpoint could confirm.
 	c.Assumptions = assumptions(before, now, name)
 	if topology.HasMillisForm(before) {
 		c.Assumptions = append(c.Assumptions, "The job keeps all digits of its timestamps, unlike one of an earlier release.")

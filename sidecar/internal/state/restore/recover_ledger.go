@@ -15,7 +15,9 @@ import (
 	"github.com/weirstream/weir/txsink"
 )
 
-// unrecordedCommits finds the checkpoints that count as committed without a commit record.
+// unrecordedCommits finds the checkpoints that count as committed without a commit record. A
+// checkpoint normally counts once its transaction has written such a record to the ledger topic.
+// The record is missing if the checkpoint had no transaction, or if the ledger was lost since.
 type unrecordedCommits struct {
 	settings  *settings.Settings
 	kafka     *kafka.Cluster
@@ -33,6 +35,8 @@ func (u unrecordedCommits) newest(ctx context.Context, ledger record.TopicID, la
 	if last != nil {
 		after = last.Checkpoint
 	}
+	// Look for a checkpoint without a transaction, or one that was written for another ledger: a
+	// topic with another name or ID.
 	m, manifest, err := u.manifests.newestAfter(ctx, after, func(m *checkpoint.Manifest) bool {
 		return m.Transaction.IsZero() ||
 			!slices.ContainsFunc(m.Outputs, func(t checkpoint.Topic) bool {
@@ -45,6 +49,8 @@ func (u unrecordedCommits) newest(ctx context.Context, ledger record.TopicID, la
 	if err != nil || m == nil || m.Transaction.IsZero() {
 		return m, manifest, err
 	}
+	// The checkpoint had a transaction in a ledger that is gone, so nothing tells whether it was
+	// committed. The job stops unless the administrator accepts that risk.
 	lost, err := ledgerLoss{settings: s, kafka: u.kafka, layout: u.layout}.describe(ctx, m)
 	if err == nil && !settings.AcceptsLoss(s, s.Ledger) {
 		err = lost
@@ -57,12 +63,11 @@ func (u unrecordedCommits) newest(ctx context.Context, ledger record.TopicID, la
 	return m, manifest, nil
 }
 
-// orOfLostLedger detects a recreated ledger without topic IDs. The ledger holds no commit record,
-// and base is the newest checkpoint without a transaction, or nil. It returns the newest checkpoint
-// if that proves that the ledger once had more records, and base otherwise. There are two proofs:
-//
-//   - More checkpoints follow base than can be uncommitted at one time.
-//   - The ledger is empty, although every transaction that ends writes a marker to it.
+// orOfLostLedger detects a recreated ledger on brokers that report no topic IDs. It is called if
+// the ledger holds no commit record. base is the newest checkpoint without a transaction, or nil.
+// The result is the newest checkpoint if the ledger must once have had records, and base otherwise.
+// The ledger must have had records if more checkpoints follow base than can be uncommitted at one
+// time. It also must if it is empty, because every transaction that ends writes a marker to it.
 func (u unrecordedCommits) orOfLostLedger(
 	ctx context.Context, base *checkpoint.Manifest, blob record.Blob,
 ) (*checkpoint.Manifest, record.Blob, error) {

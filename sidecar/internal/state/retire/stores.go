@@ -76,6 +76,8 @@ func (p *Plan) addStores(ctx context.Context) error {
 	return nil
 }
 
+// addStore adds the job's files in one store to the plan, and the store's topic if it is in Kafka.
+// An item with a text in Kept is not deleted, and the text tells the user why.
 func (p *Plan) addStore(ctx context.Context, s *store) error {
 	files, err := s.catalog.Files(ctx)
 	if err != nil {

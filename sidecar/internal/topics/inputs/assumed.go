@@ -14,9 +14,10 @@ import (
 // placeholder stands for the unknown topics of a pattern. It is not a valid topic name.
 func placeholder(pattern string) string { return "/" + pattern + "/" }
 
-// AssumedPositions returns the positions that a checkpoint of before would have, as far as the two
-// pipelines tell. A pattern has read a placeholder, and each matching topic that now names. A changed
-// pattern is assumed to match one of its earlier topics. Watermarks are as high as they can be.
+// AssumedPositions returns the positions that a checkpoint of the deployed pipeline (before) would
+// have, as far as it and the edited one (now) tell. A source with a pattern is assumed to have read
+// a placeholder topic, and each matching topic that the edited pipeline names. A changed pattern is
+// assumed to match one of its earlier topics. Watermarks are as high as they can be.
 func AssumedPositions(before, now *topology.Graph) (positions []record.Position) {
 	named, _ := now.Topics()
 	for i := range before.Sources {

@@ -79,6 +79,8 @@ func CheckNames(s *settings.Settings, planned []topology.Source, positions []rec
 	return explainFill(s.Graph, checkNames(s, planned, positions))
 }
 
+// checkNames fails if a source has stored positions but would not resume from them, as after a
+// change of its topic. --accept-loss overrides that. It also checks for sources that seem renamed.
 func checkNames(s *settings.Settings, planned []topology.Source, positions []record.Position) error {
 	resuming := Resuming(s.Graph, positions)
 	for _, p := range positions {

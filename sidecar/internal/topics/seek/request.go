@@ -64,6 +64,7 @@ func Parse(text string) (Request, error) {
 	return r, nil
 }
 
+// readSource parses the left side of a request, such as orders, orders@2 or orders+force.
 func (r *Request) readSource(text string) (ok bool) {
 	text, r.Force = strings.CutSuffix(text, forceSuffix)
 	source, round, numbered := strings.Cut(text, "@")
@@ -73,6 +74,7 @@ func (r *Request) readSource(text string) (ok bool) {
 	return source != "" && (!numbered || err == nil && n > 1)
 }
 
+// readTarget parses the right side of a request: skip:PARTITION:OFFSET, time:TIME or group:NAME.
 func (r *Request) readTarget(text string) (ok bool) {
 	kind, value, _ := strings.Cut(text, ":")
 	r.Kind = Kind(kind)

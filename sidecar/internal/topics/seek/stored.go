@@ -6,7 +6,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// stored are the positions of a source before a request.
+// stored holds the positions that a source had before a request moved it. Besides its offset, a
+// position has a record.Clock: the partition's watermark and, for a table, the end offset of its
+// initial load. The methods here decide how much of that clock survives the move.
 type stored []record.Position
 
 func (s *Seeker) stored(r Request) stored {
@@ -15,7 +17,8 @@ func (s *Seeker) stored(r Request) stored {
 	})
 }
 
-// of returns the position that p replaces. It may be in another topic.
+// of returns the old position of the partition of p. That position is in another topic if the
+// source moves to a mirrored copy.
 func (all stored) of(p record.Position) (was record.Position, found bool) {
 	for _, was := range all {
 		if was.Partition == p.Partition && (was.Source == p.Source || was.Topic == p.Topic) {
@@ -25,14 +28,15 @@ func (all stored) of(p record.Position) (was record.Position, found bool) {
 	return was, false
 }
 
-// inLogOf returns the position whose offset can be compared with that of p.
+// inLogOf is like of, but finds the old position only if it is in the same topic as p, and that
+// topic was not recreated. Only then can the two offsets be compared.
 func (all stored) inLogOf(p record.Position) (was record.Position, found bool) {
 	was, found = all.of(p)
 	return was, found && was.Topic == p.Topic && !p.TopicID.Replaces(was.TopicID)
 }
 
-// clockAt returns the clock with which a partition continues at p. Watermarks stay, because the
-// state has closed its windows by them.
+// clockAt returns the clock with which a partition continues at its new position p. The watermark
+// stays as it is, because it has already closed windows in the state.
 func (all stored) clockAt(p record.Position) record.Clock {
 	was, found := all.of(p)
 	if !found {
@@ -44,19 +48,23 @@ func (all stored) clockAt(p record.Position) record.Clock {
 	switch {
 	case was.Offset >= clock.InitialEnd: // a loaded table stays loaded
 		clock.InitialEnd = min(clock.InitialEnd, p.Offset)
+	// The table is still loading, but its end offset belongs to another topic. It must be measured
+	// again.
 	case !sameLog:
 		clock.Measured, clock.InitialEnd = false, 0
 	}
 	return clock
 }
 
-// clockOfAdded returns the clock of a new partition, which starts at the watermark of its source.
+// clockOfAdded returns the clock of a partition that the source has not read before. It starts at
+// the lowest watermark of the other partitions.
 func (all stored) clockOfAdded() (clock record.Clock) {
 	for _, p := range all {
 		if p.Clock.Timed && (!clock.Timed || p.Clock.Watermark < clock.Watermark) {
 			clock = record.Clock{Timed: true, Watermark: p.Clock.Watermark, Greatest: p.Clock.Greatest}
 		}
 	}
+	// If all other partitions have finished their initial load, this one counts as loaded too.
 	clock.Measured = !slices.ContainsFunc(all, func(p record.Position) bool {
 		return !p.Clock.Measured || p.Offset < p.Clock.InitialEnd
 	})

@@ -69,6 +69,9 @@ func (r *replica) hasFirstGap(cursor *scan.Cursor, partitions int) bool {
 	return false
 }
 
+// noteGaps checks whether compaction or retention has removed records that the replica had yet to
+// read. Those may have been tombstones, so a replica that is live or came from a snapshot fails.
+// Any other replica only records the gap.
 func (r *replica) noteGaps(ctx context.Context, cursor *scan.Cursor, partitions int) error {
 	if r.hasFirstGap(cursor, partitions) {
 		r.lag.RuleOut(ctx, cursor)

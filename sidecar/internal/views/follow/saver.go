@@ -119,6 +119,10 @@ func (s *saver) scopeOf(v *Version) string {
 	return snapshotScope(s.view.Schema.View, v.Cut)
 }
 
+// isDue reports whether a new snapshot of v is worth its cost. It estimates what a starting
+// instance would load: the rows of the last usable snapshot, and the records after it. A snapshot
+// is due if that exceeds twice the rows of the view, plus Slack. An instance that does not
+// coordinate tolerates more, so that the coordinator normally saves first.
 func (s *saver) isDue(v *Version) bool {
 	scope := s.scopeOf(v)
 	if scope == "" {

@@ -18,8 +18,9 @@ import (
 //
 // ../doc.go defines "key form".
 
-// Obstacle returns a kept topic whose query cannot continue from the state of before, and the
-// reason. Both are empty if all can. list is the comparison of before with the result of Continued.
+// Obstacle returns a kept topic whose query cannot continue from its stored state, and the reason.
+// Both are empty if all can. before is the stored plan, now is the new one, and list compares the
+// stored plan with the result of Continued.
 func (d Division) Obstacle(before, now *blueprint.Blueprint, list []migrate.Transition) (topic, reason string) {
 	for _, topic := range d.Topics {
 		q := query{Division: d, before: before, now: now, was: feeding(before, topic), is: feeding(now, topic)}

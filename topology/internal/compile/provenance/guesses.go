@@ -25,7 +25,8 @@ type Input struct {
 	Streams  []string
 }
 
-// HasOtherRecords reports whether in seems to get other records of the sources than was.
+// HasOtherRecords reports whether the input seems to get other records of the sources than its
+// earlier version (was) did.
 func (in Input) HasOtherRecords(was Input) bool {
 	return differs(in.tracer().selection(in.Streams), was.tracer().selection(was.Streams))
 }

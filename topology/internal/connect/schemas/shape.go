@@ -67,6 +67,8 @@ func TypeOf(shape *format.Shape, inherited Inherited) *schema.Type {
 	return scalar.OfStorage(shape.Format.Codec().Type())
 }
 
+// recordOf returns the record type of the fields in members, whose paths begin with prefix. A field
+// keeps its inherited type if that fits the way in which it is stored. All fields are nullable.
 func recordOf(shape *format.Shape, prefix string, members row.Schema, inherited Inherited) *schema.Type {
 	record := &schema.Type{Kind: schema.Record}
 	for _, c := range members.Columns {

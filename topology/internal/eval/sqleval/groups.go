@@ -19,6 +19,9 @@ var groups = map[string]builder{
 // longList is a size in bytes below which only the number of its values can have cut a list.
 const longList = 1 << 20
 
+// sortedValues returns the body of a call that sorts the collected items of a group, and keeps only
+// their values. An item has its value first and its sort terms last. The call fails if the list was
+// cut at its size limit, because the result would be incomplete.
 func sortedValues(e *expr.Expr) body {
 	members, directions := e.Args[0].Type.Element().Members(), e.Args[2].Name
 	first := len(members) - len(directions)

@@ -26,6 +26,10 @@ func (fs Fields) Match(stored Fields) (sources []int) {
 	return sources
 }
 
+// source returns the index of the stored field whose state the new field (is) continues, or -1. It
+// tries the rules in their order. The first wants the same name and the same call. The next four
+// accept the same call under another name, and the last takes a stored field that names this one as
+// its successor. If none applies, the name alone decides.
 func (fs Fields) source(is Field, stored Fields) int {
 	for _, matches := range []func(was Field) bool{
 		func(was Field) bool { return was.Name == is.Name && was.SameCall(is) },

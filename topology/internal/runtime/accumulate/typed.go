@@ -38,6 +38,8 @@ func (a *Arguments) compileArguments() *typedArguments {
 	return t
 }
 
+// usualKinds returns a bit for each kind of value that the column takes without a conversion or an
+// error. It finds them by trying one sample of each kind.
 func (c Column) usualKinds() (kinds uint32) {
 	samples := []row.Value{{}, row.OfBool(true), row.OfInt(1)}
 	if c.Function == First || c.Function == Last || c.Function == CountDistinct {

@@ -331,6 +331,8 @@ func (t *Tree) remove(depth int, id uint64, from, to []byte) (empty bool, err er
 	return len(n.entries) == 0, t.store(id, n.inner, n.entries)
 }
 
+// removeBelow removes a range of keys from the children of the inner node n, and drops the children
+// that become empty. A nil upper bound means that the range has no end.
 func (t *Tree) removeBelow(depth int, n *node, from, to []byte) error {
 	first := n.child(from)
 	kept, i := first, first

@@ -137,6 +137,9 @@ func (l *lifted) take(b *record.Batch, r *record.Record) error {
 	return err
 }
 
+// change applies the step to the old and the new row of a change. If both results have the same
+// key, it emits one change, or nothing if they are equal. Otherwise it emits a deletion of the old
+// result, and then an insertion of the new one.
 func (l *lifted) change(b *record.Batch, r *record.Record) error {
 	before, after, err := Rows(r.Value)
 	if err != nil {

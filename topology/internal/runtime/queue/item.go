@@ -103,6 +103,7 @@ func decodeSummary(stored []byte) (s summary, err error) {
 	for _, field := range []*uint64{
 		&s.inbox, &s.bytes, &s.sequence, &estimate, &renewed, &skew, &event, &written, &source, &partition,
 	} {
+		// A stored summary may end before any of these groups of fields, which then stay zero.
 		if (field == &estimate || field == &skew || field == &event) && len(stored) == 0 {
 			break
 		}

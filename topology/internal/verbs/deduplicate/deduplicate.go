@@ -195,6 +195,8 @@ func (h *handler) furtherRecord(c *keyed.Call, r *record.Record, last, next pass
 		}
 		return nil
 	}
+	// A record that is out of order may lie a whole period before the one that passed last. It is
+	// then no duplicate of that one, but may repeat an earlier record.
 	precedes := h.ctx.Timed && last.at-c.Time >= h.within
 	if !precedes && c.Time-last.at < h.within {
 		h.watchDelay(notice.DelayedDropped, r, max(c.Time, last.at))

@@ -172,6 +172,9 @@ func (h *broadcastLookup) Record(c *keyed.Call, r *record.Record) error {
 	return h.lookUp(c, selected, r, e.own())
 }
 
+// lookUp joins the left record r with each matching row of the broadcast table. A join that only
+// filters stops at the first match. Afterwards the record is emitted on its own if the type of the
+// join asks for that, as a left join does without a match.
 func (h *broadcastLookup) lookUp(c, selected *keyed.Call, r *record.Record, left half) error {
 	var matches uint64
 	visit := func(right half) (more bool, err error) {

@@ -93,6 +93,8 @@ type State struct {
 	History int64  `json:"history,omitempty"`
 }
 
+// makesTable reports whether the join's results can change later, and so form a table. Among
+// regular joins, only an inner join of two streams just appends.
 func (s *State) makesTable() bool {
 	if s.Kind == regular {
 		return s.Type != innerJoin || s.OfTable != [2]bool{}

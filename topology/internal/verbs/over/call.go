@@ -160,6 +160,8 @@ func (c compiler) neighbour(into *call, arg verb.Arg, parts [][2]int) bool {
 	return true
 }
 
+// converts reports whether a value of the first type can stand for one of the second. A value of
+// type Any is not checked here.
 func converts(from, to row.Type) bool {
 	isNumber := from == row.Int || from == row.Float || from == row.Decimal
 	return from == to || from == row.Any || to == row.Any || isNumber && (to == row.Float || to == row.Decimal)

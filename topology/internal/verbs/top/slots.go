@@ -119,7 +119,7 @@ type assigner struct {
 	taken []bool
 }
 
-// assign sets the slots of is, which follows the list was.
+// assign sets the slots of a key's new list (is), given its previous list (was).
 func (a *assigner) assign(was, is *listing) {
 	highest := max(was.slots.highest(len(was.ends)), len(is.ends))
 	a.taken = append(a.taken[:0], make([]bool, highest+1)...)

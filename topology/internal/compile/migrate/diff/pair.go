@@ -17,12 +17,13 @@ type Pair struct {
 	Was, Is     *blueprint.OperatorBlueprint
 }
 
-// NewPair returns the pair of was, a step of before, and is, a step of now.
+// NewPair pairs a stored step (was) with its new version (is). before and now are the plans that
+// contain them.
 func NewPair(before, now *blueprint.Blueprint, was, is *blueprint.OperatorBlueprint) Pair {
 	return Pair{Before: before, Now: now, Was: was, Is: is}
 }
 
-// PairsOf returns a pair for each step of now.
+// PairsOf pairs each step of the new plan (now) with its version in the stored plan (before).
 func PairsOf(before, now *blueprint.Blueprint) (pairs []Pair) {
 	for i := range now.Operators {
 		is := &now.Operators[i]

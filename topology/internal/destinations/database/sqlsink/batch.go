@@ -271,6 +271,8 @@ func (c *column) describe(err error) error {
 	return fmt.Errorf("column %q (%s): %w", c.name, c.declared, err)
 }
 
+// addToRun appends a change to the last run of the batch. The rows of a run all write the same
+// columns, so a row with other columns starts a new run. A tombstone fits into any run.
 func (b *batch) addToRun(t *table, c change) error {
 	b.written = b.written[:0]
 	for i := range t.columns {

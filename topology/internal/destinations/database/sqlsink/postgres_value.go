@@ -20,6 +20,8 @@ type shape [maxDimensions + 1]int
 
 const scalarLength = -1
 
+// note records the length of an array at one depth of nesting. It fails unless all arrays at that
+// depth have the same length, and the inner ones are not empty, as PostgreSQL requires.
 func (s *shape) note(depth, length int) error {
 	if s[depth] != 0 && s[depth] != length || depth > 0 && length == 0 {
 		return errDimensions

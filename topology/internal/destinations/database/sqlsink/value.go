@@ -120,6 +120,8 @@ func (t *columnType) fittingTime(text []byte) (at time.Time, isInstant bool, _ e
 	return at.UTC(), isInstant, nil
 }
 
+// parseTime reads a time as text, or as milliseconds since the epoch. isInstant is true for the
+// latter, and for a text with an offset.
 func parseTime(text string) (_ time.Time, isInstant, ok bool) {
 	if len(text) < len(time.DateOnly) || text[4] != '-' {
 		ms, err := strconv.ParseInt(text, 10, 64)
