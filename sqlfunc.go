@@ -27,7 +27,8 @@ func WithScalarFunc[A, R any](name string, fn func(args A) (R, error)) Option {
 	})
 }
 
-// WithTableFunc is [WithScalarFunc] for "RETURNS TABLE (...)". R is a struct with a field for each column.
+// WithTableFunc registers fn as a SQL function that is declared with "RETURNS TABLE (...)". R is a
+// struct with a field for each column. The other rules are those of [WithScalarFunc].
 func WithTableFunc[A, R any](name string, fn func(args A) ([]R, error)) Option {
 	if fn == nil {
 		return WithFunc[A, struct{}, R](name, nil)

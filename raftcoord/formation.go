@@ -142,7 +142,7 @@ func (n *Node) askAll(ctx context.Context, q question) ([]reply, error) {
 	return n.askEach(ctx, addresses, q)
 }
 
-// askEach is askAll for the given addresses.
+// askEach sends q to the given addresses concurrently, and returns the replies.
 func (n *Node) askEach(ctx context.Context, addresses []string, q question) ([]reply, error) {
 	var mu sync.Mutex
 	var replies []reply

@@ -54,7 +54,8 @@ type attempt struct {
 	unsorted  repair.UnsortedInput
 	// handsOver is true if the attempt is the pause before another revision rebuilds the job.
 	handsOver bool
-	// unmerged is control.Deploy.Unmerged.
+	// unmerged makes the subtasks pass on each change of a row, without merging changes; see
+	// control.Deploy.Unmerged.
 	unmerged bool
 	// draining is true once drain was called.
 	draining atomic.Bool

@@ -81,7 +81,7 @@ type jobCommits struct {
 	waits atomic.Pointer[map[string]time.Duration]
 }
 
-// inputWait is serve.Options.InputWait.
+// inputWait returns how long the input of a source has been held up.
 func (c *jobCommits) inputWait(source string) time.Duration {
 	if waits := c.waits.Load(); waits != nil {
 		return (*waits)[source]

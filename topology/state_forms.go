@@ -5,7 +5,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/setup"
 )
 
-// ChooseStateForms is [Plan.ChooseFeatures] for [FeatureKafkaKeys] alone.
+// ChooseStateForms decides which sources with a primary_key go on storing their rows under their
+// Kafka keys, as their stored state does ([FeatureKafkaKeys]). [Plan.ChooseFeatures] makes such a
+// choice for all features of state.
 func (p *Plan) ChooseStateForms(transitions []Transition, mayStart bool) {
 	setup.KafkaKeys().Choose(p.inner(), migrate.Decisions(transitions), mayStart)
 }

@@ -73,7 +73,7 @@ type Events struct {
 	Partitions int
 	// watermark is where every source ends. Later windows stay open.
 	watermark int64
-	// disorder is Options.Disorder.
+	// disorder is the greatest delay of a record within its partition, in milliseconds.
 	disorder int64
 }
 

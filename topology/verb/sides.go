@@ -29,7 +29,8 @@ type Side struct {
 	Key Expression
 	// File is true for the table of a file, which sends no records. Only the verb join gets one.
 	File bool
-	// FinalAfter is [TwoInputs.FinalAfter] of the operator that has made the table, or zero.
+	// FinalAfter is the age after which a row of the table no longer changes, or zero for never.
+	// The operator that has made the table sets it; see [TwoInputs.FinalAfter].
 	FinalAfter time.Duration
 }
 

@@ -33,7 +33,8 @@ written in the job's ledger topic.`,
 // openCatalog returns the catalog of a job for a command that only reads. The caller closes it.
 func openCatalog(c *config.Config) (*checkpoint.Catalog, error) { return openCatalogFor(c, false) }
 
-// openCatalogFor is openCatalog for a command that may change the store.
+// openCatalogFor returns the catalog of a job's checkpoint store. changes is true for a command
+// that may write to the store. The caller closes the catalog.
 func openCatalogFor(c *config.Config, changes bool) (*checkpoint.Catalog, error) {
 	open := checkpoint.OpenToRead
 	if changes {

@@ -15,7 +15,8 @@ import (
 	"github.com/weirstream/weir/internal/report/printable"
 )
 
-// writePrintableJSON is writeJSON for a document with the data of records.
+// writePrintableJSON writes v as JSON, and escapes the characters in the data of records that are
+// not safe to print.
 func writePrintableJSON(w io.Writer, v any) error {
 	var b bytes.Buffer
 	if err := writeJSON(&b, v); err != nil {

@@ -18,7 +18,8 @@ func namesFile(against string) bool {
 	return against != "" && against != "checkpoint" && !strings.HasPrefix(against, "savepoint:")
 }
 
-// planAgainstFile is planAgainst for a job that runs oldFile. It uses neither the store nor brokers.
+// planAgainstFile shows whether each operator could keep its state, if the job ran oldFile until
+// now. It uses neither the store nor brokers.
 func planAgainstFile(cmd *cobra.Command, args []string, oldFile, output string) error {
 	file, err := namedFile(cmd, args)
 	if err != nil {

@@ -23,7 +23,8 @@ func plannedExceptions(c *config.Config) []topology.Exception {
 	return inWordsOfScript(c, c.Graph.Exceptions(c.Spec))
 }
 
-// plannedNetExceptions is plannedExceptions for the promise of net changes.
+// plannedNetExceptions lists the cases in which a transaction of a sink with net changes can hold
+// only a part of an update.
 func plannedNetExceptions(c *config.Config) []topology.Exception {
 	list := topology.NetExceptions(c.Graph, true)
 	if len(list) > 0 && c.Checkpoint.Guarantee == "at_least_once" {
@@ -35,7 +36,8 @@ func plannedNetExceptions(c *config.Config) []topology.Exception {
 	return inWordsOfScript(c, list)
 }
 
-// plannedTransientRows is plannedExceptions for the promise that each row was true.
+// plannedTransientRows lists the sinks that can write a row which the result has not had for any
+// prefix of the input.
 func plannedTransientRows(c *config.Config) []topology.Exception {
 	return inWordsOfScript(c, topology.TransientRows(c.Graph))
 }

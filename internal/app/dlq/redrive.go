@@ -60,12 +60,15 @@ type pending struct {
 	isCopy bool
 }
 
-// kind is what many dead letters have in common.
+// kind is what many dead letters have in common. They share one such value, which saves memory.
 type kind struct {
 	cause, topic string
 	failure      failure
-	preserved    bool
-	// dropper and dropperIsTable are the results of flow.dropper.
+	// preserved is true if the failed step gets the key, value and headers of the input record.
+	preserved bool
+	// dropper names a source or an operator before the failed step that drops a repeated record, or
+	// is empty. dropperIsTable is true if that is a table, which drops only a repetition of its
+	// current row.
 	dropper        string
 	dropperIsTable bool
 }
@@ -191,6 +194,8 @@ func (r *run) reads(topic string) bool {
 	return slices.ContainsFunc(r.flow.plan.Sources, func(s topology.Source) bool { return s.Topic == topic })
 }
 
+// kindOf returns the shared kind of a dead letter. To bound the memory, causes beyond maxCauses
+// count as one, and the cache stops growing at twice that number.
 func (r *run) kindOf(l *letter, cause string) *kind {
 	key := kind{cause: cause, topic: l.origin.Topic, failure: failureOf(l)}
 	if len(r.kinds) >= maxCauses && r.kinds[key] == nil {
@@ -216,6 +221,8 @@ func (r *run) retained(origin Position) bool {
 	return t.Spans[origin.Partition].From <= origin.Offset && origin.Offset < t.Spans[origin.Partition].To
 }
 
+// mayCopy reports whether the dead letter itself may be written in place of its lost input record.
+// It must be an exact copy, and the user must have accepted that risk.
 func (r *run) mayCopy(p *pending) bool { return p.isCopy && slices.Contains(r.Accept, Copies) }
 
 func (r *run) skipGone(p *pending) {

@@ -93,7 +93,8 @@ func (k *kind) risks() []Risk {
 			"write it to another topic with --to, and add a source for that topic that bypasses %[1]s", k.dropper)}}
 }
 
-// processed is flow.processed for the dead letters of one origin. cache has earlier answers.
+// processed returns why the input record of some dead letters may have had an effect in spite of
+// its failures, or "" if it has had none. cache has earlier answers.
 func (r *run) processed(cache map[string]string, siblings []pending) string {
 	var failures []failure
 	for i := range siblings {

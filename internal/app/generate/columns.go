@@ -27,7 +27,7 @@ type columns struct {
 	csvKey []types.Member
 	// prefix turns the name of a member of the key into that of its column.
 	prefix string
-	// rawValue is tabledef.Table.RawEncoding.
+	// rawValue is the format of package fixedwidth that the table's values have, or "".
 	rawValue string
 }
 

@@ -9,7 +9,8 @@ import (
 
 // intermediates is the state of the topics that the job both writes and reads.
 type intermediates struct {
-	// topics is Graph.IntermediateTopics. After End, they end in this order, and ended counts them.
+	// topics are those that the job both writes and reads, each after those that it depends on.
+	// After End, they end in this order, and ended counts them.
 	topics []string
 	ended  int
 	// passed counts the records that checkpoints have made readable.

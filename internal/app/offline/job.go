@@ -37,17 +37,19 @@ type Options struct {
 	IdleByWaiting bool
 	// EveryUpdate selects topology.WithEveryUpdate, and NetsCopies topology.WithNettedCopies.
 	EveryUpdate, NetsCopies bool
-	// Unmerged is topology.Plan.Unmerged.
+	// Unmerged makes the job pass on each change of a row, without merging changes; see
+	// topology.Plan.Unmerged.
 	Unmerged bool
 	// Scripted selects task.FeedScript.
 	Scripted bool
-	// ReadAhead is task.Options.ReadAhead.
+	// ReadAhead is the number of bytes that a partition may read beyond the job's lowest watermark.
 	ReadAhead int64
-	// Tracer is task.Options.Tracer.
+	// Tracer records the calls to services. It is nil if tracing is off.
 	Tracer *tracing.Tracer
 	// DropState lets Restart give up the state that a changed pipeline cannot use.
 	DropState bool
-	// Unconverted is topology.Blueprint.Unconverted, as --drop-state sets it for the steps that it names.
+	// Unconverted names the steps whose stored state is discarded instead of converted, as with
+	// --drop-state.
 	Unconverted []string
 	// AcceptNulls lets Restart continue with stored rows that lack a field which the pipeline reads.
 	AcceptNulls bool

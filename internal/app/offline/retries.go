@@ -33,7 +33,8 @@ func (j *Job) nextRetry() (wait time.Duration, ok bool) {
 	return max(wait, time.Millisecond), ok
 }
 
-// Elapse is Wait for a job that has settled. It stops the clock for each try of a waiting event.
+// Elapse moves the virtual clock of a settled job forward by d. It stops the clock for each retry
+// of a waiting event, and lets the job settle there.
 func (j *Job) Elapse(ctx context.Context, d time.Duration) error {
 	for wait, ok := j.nextRetry(); ok && wait < d; wait, ok = j.nextRetry() {
 		j.Wait(wait)

@@ -27,7 +27,7 @@ func (j *Job) Wait(d time.Duration) {
 	j.waited += d
 }
 
-// stopwatch is task.Options.Stopwatch.
+// stopwatch is the clock by which the job measures how long a partition has been quiet.
 func (j *Job) stopwatch() time.Time {
 	if j.opts.IdleByWaiting {
 		return j.opts.Start.Add(j.waited)

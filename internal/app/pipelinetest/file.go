@@ -125,7 +125,7 @@ type setup struct {
 	schemas   schemaFiles
 	standIns  []standIn
 	variables map[string]string
-	// view is config.TestOptions.View.
+	// view names a view of the script whose rows also go to a topic. It may be empty.
 	view string
 }
 

@@ -11,7 +11,8 @@ import (
 	"github.com/weirstream/weir/internal/app/trialschema"
 )
 
-// schemaFiles is trialschema.Options.Files.
+// schemaFiles holds the schema files that take the place of the registry, by the name of a source
+// or a sink; see trialschema.Options.Files.
 type schemaFiles = map[string][]string
 
 // beside returns the path of a file that the test file names.

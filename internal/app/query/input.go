@@ -79,7 +79,8 @@ type pass interface {
 	// chunk returns further rows. They may come together with an error, which is io.EOF at the end.
 	// A stream has no rows while its writer is quiet.
 	chunk() ([]rowfile.Row, error)
-	// header is rowfile.Reader.Header. It may be called after io.EOF.
+	// header returns the columns of a CSV file once reading has begun, and nil for JSON. It may be
+	// called after io.EOF.
 	header() []string
 	// share returns the part that has been read, or unknownShare.
 	share() float64

@@ -96,7 +96,8 @@ type session struct {
 	script *check.Script
 	report syntax.Report
 	inputs inputs
-	// ordersLookups is lower.Options.InKeyOrder.
+	// ordersLookups makes the lookups keep the order of a declared key; see
+	// lower.Options.InKeyOrder.
 	ordersLookups bool
 }
 

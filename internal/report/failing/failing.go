@@ -55,7 +55,7 @@ type Rows struct {
 	current ID
 	group   record.KeyGroup
 	active  bool
-	// held is the result of HasHeld.
+	// held is true if the rejection since the last Begin waits for the checkpoint.
 	held bool
 	// replaced is the failure that Retract has cancelled last, for the input record replacedBy.
 	replaced   *Failure

@@ -92,7 +92,8 @@ func (s *Status) emit(value string) string {
 
 const convertSeconds = "compute the WATERMARK column with TO_TIMESTAMP_LTZ(seconds, 0)"
 
-// watermarkRemedy is disorderRemedy for a script. enough is in seconds.
+// watermarkRemedy tells the author of a script which delay in the WATERMARK would cover the late
+// records. enough is that delay in seconds.
 func watermarkRemedy(c *SourceClock, enough float64, share string) string {
 	return fmt.Sprintf("In the WATERMARK of %s, subtract INTERVAL '%.0f' SECOND instead of '%.10g' SECOND "+
 		"to cover %s its records; results then wait that long.",

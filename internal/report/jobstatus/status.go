@@ -218,7 +218,7 @@ type Peers struct {
 	Lacks string `json:"lacks,omitempty"`
 	// Check is absent while the job runs the revision of this instance.
 	Check RevisionCheck `json:"revision_check,omitzero"`
-	// Preload is Member.Preload of this instance.
+	// Preload is absent unless this instance keeps the files of other instances' subtasks.
 	Preload *Preload `json:"preload,omitempty"`
 }
 

@@ -88,7 +88,8 @@ func (c *Counters) Measure(cause Cause, millis int64) {
 
 // Registry holds the Counters of one subtask. Any goroutine may use it. The zero value is ready.
 type Registry struct {
-	// Exhaustive is the result of Counters.Exhaustive. It must be set before the first call of Of.
+	// Exhaustive makes operators do extra work so that their counts are complete, as in weir dev.
+	// It must be set before the first call of Of.
 	Exhaustive bool
 
 	mu    sync.Mutex

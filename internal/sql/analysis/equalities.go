@@ -7,7 +7,7 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// Equalities tells which expressions have the same value in each record of a relation. Behind
+// Equalities tells which expressions have the same value in each record of a relation. After
 // JOIN ... ON a.id = b.auction, those two columns do. It maps the text of an expression to its class.
 //
 // The kinds of joins and ranks must not depend on this fact, because running jobs have their state.
@@ -24,6 +24,7 @@ func (q Equalities) classOf(e *expr.Expr) *valueClass {
 	return q[e.Text]
 }
 
+// merge puts the expressions that equal a into the class of b.
 func (q Equalities) merge(a, b *expr.Expr) {
 	from, to := q.classOf(a), q.classOf(b)
 	for text, class := range q {
@@ -52,7 +53,8 @@ func EqualitiesOf(r *relation.Relation) Equalities {
 	return Equalities{}
 }
 
-// underKey returns the classes of the parts of a new key, which is a ROW.
+// underKey returns the equalities after a step has given the records a new key, which is a ROW.
+// After GROUP BY shop, the first part of the key is in the class that shop had in the input.
 func (q Equalities) underKey(key *expr.Expr) Equalities {
 	out := Equalities{}
 	for i, value := range key.Args {
@@ -61,6 +63,8 @@ func (q Equalities) underKey(key *expr.Expr) Equalities {
 	return out
 }
 
+// equalitiesOfQuery carries the classes of a query's input over to its columns. In SELECT id AS a,
+// id AS b, both columns get the class of id.
 func equalitiesOfQuery(r *relation.Relation) Equalities {
 	in, out := EqualitiesOf(r.Query.Input), Equalities{}
 	if g := r.Query.Group; g != nil {
@@ -79,6 +83,8 @@ func equalitiesOfQuery(r *relation.Relation) Equalities {
 	return out
 }
 
+// equalitiesOfPairs returns the classes of both sides of a join. An inner join also makes the two
+// sides of each equality in its key one class.
 func equalitiesOfPairs(j *relation.Join) Equalities {
 	out := Equalities{}
 	for _, side := range []*relation.Side{j.Left, j.Right} {
@@ -106,7 +112,8 @@ func interchangeable(a, b types.Type) bool {
 	return a.IsInteger() && b.IsInteger() || a == b && !isFloat && !a.IsNested()
 }
 
-// KeyPartsIn returns the expressions that compute a column from the key of a record alone.
+// KeyPartsIn returns the expressions that compute a column from the key of a record alone: the
+// column's own one if it has one, and that of each part of the key that equals the column.
 func (q Equalities) KeyPartsIn(key relation.UniqueKey, c relation.Column) (parts []*expr.Expr) {
 	if c.FromKey != nil {
 		parts = append(parts, c.FromKey)

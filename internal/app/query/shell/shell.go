@@ -39,7 +39,7 @@ type Shell struct {
 	final bool
 	// warned has the warnings about the definitions, which are printed only once.
 	warned map[string]bool
-	// patience is completionPatience.
+	// patience limits the wait for the brokers after Tab.
 	patience time.Duration
 }
 

@@ -23,7 +23,8 @@ type decoder struct {
 	limit int
 	// last is the step of the last top-level value.
 	last *step
-	// key is schema.DecodeOptions.Key.
+	// key is true for the key of a record. Its infinite and zoned times stay as the writer gave
+	// them, because state is stored under the key's text.
 	key bool
 }
 

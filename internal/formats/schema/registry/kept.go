@@ -42,7 +42,7 @@ func (k *Keeper) Version(ctx context.Context, subject string, version int) (Entr
 	})
 }
 
-// Source is [Client.Source].
+// Source fetches the references of s, as [Client.Source] does, and reuses those that it has kept.
 func (k *Keeper) Source(ctx context.Context, s Schema) (schema.Source, error) {
 	return Resolve(s, func(r Reference) (Schema, error) {
 		entry, err := k.get(keptVersion{r.Subject, r.Version, true},

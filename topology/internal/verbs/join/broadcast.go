@@ -108,7 +108,7 @@ type broadcastLookup struct {
 	recent  *recentChanges
 	// file has the rows of a file.
 	file []half
-	// lane is the result of storingLane, and nil without lanes.
+	// lane has the key and the key group of this subtask's storing lane. It is nil without lanes.
 	lane *keyed.Call
 	// The others are scratch memory.
 	selected keyed.Call

@@ -26,7 +26,8 @@ type envelope struct {
 	nullKey bool
 	// nullPart is true if the join key is a list or an object with a null in it. It matches nothing.
 	nullPart bool
-	// move is stage.Update.Move. Only an envelope with a key can have a hash in it.
+	// move marks a half of a change of the foreign key; see stage.Update.Move. Only an envelope
+	// with a key can have a hash in it.
 	move stage.Move
 	// final is true if row is the current one of its table, and will never change.
 	final bool

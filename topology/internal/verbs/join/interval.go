@@ -72,7 +72,7 @@ type intervalJoin struct {
 	window *expiry.Deadline
 	// filtering is true for a semi or an anti join.
 	filtering bool
-	// loaded is the result of loadCounts.
+	// loaded holds the counts of the key that loadCounts has read last.
 	loaded counts
 	// marked are the entries that the current record has matched for the first time.
 	marked   []btree.Entry

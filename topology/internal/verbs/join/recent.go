@@ -62,7 +62,8 @@ type recentChanges struct {
 	clock   func() time.Duration
 	now     func() time.Time
 	notices *notice.Counters
-	// eachChange is verb.Context.EachChange. Without it, only deletions are undone.
+	// eachChange is true if each record of the join stands for one input record. Otherwise only
+	// deletions are undone.
 	eachChange bool
 	// deletions also has the changes that follow a deletion in their lookup key. others has the rest,
 	// so that a flood of updates displaces no deletion.

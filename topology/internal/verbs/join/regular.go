@@ -34,7 +34,7 @@ type regularJoin struct {
 	old, row, other storedRow
 	// written is the Kafka timestamp of the call's record.
 	written int64
-	// change is the result of changeFrom.
+	// change describes how the current row differs from its old version. changeFrom sets it.
 	change pairing.Change
 	// rewound is true during a scan whose cursor has rewoundFlag.
 	rewound bool

@@ -159,7 +159,8 @@ func (s *sideStep) removal(row []byte, move stage.Move) *envelope {
 type joinKey struct {
 	// text has the bytes that step.Rekey would give, and is nil for null.
 	text []byte
-	// nullPart is envelope.nullPart.
+	// nullPart is true if the join key is a list or an object with a null in it, and so matches
+	// nothing.
 	nullPart bool
 }
 

@@ -182,7 +182,8 @@ func (s *State) Compare(stored verb.State) verb.Comparison {
 	return s.CompareIn(scriptnames.Terms{}, stored)
 }
 
-// CompareIn is Compare with the words of a script.
+// CompareIn decides whether the join can continue from its stored state. Its messages name options
+// in the given terms, which are those of SQL for a script.
 func (s *State) CompareIn(terms scriptnames.Terms, stored verb.State) verb.Comparison {
 	var c verb.Comparison
 	switch was, ok := stored.(*State); {
@@ -210,7 +211,8 @@ func (s *State) CompareIn(terms scriptnames.Terms, stored verb.State) verb.Compa
 	return c
 }
 
-// compareArguments is Compare for two joins of the same kind.
+// compareArguments decides whether a join can continue from the state of one of the same kind,
+// whose options may differ.
 func (s *State) compareArguments(was *State, terms scriptnames.Terms) (c verb.Comparison) {
 	switch refusal := s.DeadlineRefusal(was.DeadlineState, was.expires()); {
 	case refusal != "":

@@ -16,7 +16,7 @@ import (
 // value of an entry is a change without an old row, and without a new row for a delete.
 type versions struct {
 	tree *btree.Tree
-	// history is State.History.
+	// history is the option join.history in milliseconds, and 0 for forever.
 	history int64
 }
 
