@@ -11,15 +11,18 @@ import (
 // step that would get them may be gone. The job can then read the input records that caused them
 // from Kafka again. The functions of this file let a restore arrange that.
 
-// FormerPrefix turns the name of a destination into one that no plan has.
+// FormerPrefix is put before the name of a stored destination whose records the new plan must not
+// take, so that the name matches no destination of any plan. A destination is the step for which an
+// in-flight record waits.
 const FormerPrefix = inflight.FormerPrefix
 
 // Rereading decides whether input records can replace the in-flight records that an edit has left
 // without a destination.
 type Rereading = inflight.Rereading
 
-// Rereading returns those rules for the checkpoint of before. It returns nil if that pipeline called no
-// service, or if an earlier plan version has stored it.
+// Rereading returns the rules for reading input again after an edit. before is the plan stored in
+// the checkpoint. The result is nil if that pipeline called no service, or if an earlier plan version
+// has stored it.
 func (p *Plan) Rereading(before *Blueprint, transitions []Transition) *Rereading {
 	if !blueprint.AllowsRereads(before) {
 		return nil
@@ -27,10 +30,13 @@ func (p *Plan) Rereading(before *Blueprint, transitions []Transition) *Rereading
 	return inflight.NewRereading(p.inner(), before, migrate.Decisions(transitions))
 }
 
-// IsReread reports whether the destinations of a channel come from Rereading.Addresses.
+// IsReread reports whether some stored in-flight records are input records that are to be read
+// again. Their destinations are then addresses, which name the readers that must get them.
 func IsReread(destinations []string) bool { return physical.IsReread(destinations) }
 
-// RereadSkips returns the targets in chain 0 that a record of a source skips to reach only its addresses.
+// RereadSkips returns the steps to bypass when a record of the source is read again, so that it
+// reaches only the readers in addresses. The other readers have had that record already. All these
+// steps lie in the first chain, before any exchange between subtasks.
 func (p *Plan) RereadSkips(source int, addresses []string) map[Target]bool {
 	skipped, _ := p.inner().RereadRoute(source, addresses) // Rereading.Addresses has checked the route
 	return skipped

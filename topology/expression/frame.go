@@ -19,6 +19,9 @@ import (
 type evaluator func(*Frame) (row.Value, error)
 
 // Frame runs programs of one scope over records, one at a time. It belongs to one goroutine.
+//
+// The members of a scope are the top-level JSON fields that its programs read. A frame finds them
+// all in one pass over a record, which the programs then share.
 type Frame struct {
 	scope  *Scope
 	topic  func(source int32) string
@@ -36,14 +39,15 @@ type Frame struct {
 	fault   error
 	// reuse is true between Scan and the next Load, which keeps the scan of the same record.
 	reuse bool
-	// unseen are the watched fields that no record of this frame has had, and observed counts the
-	// records that were searched for them.
+	// A field that no record has is probably misspelled. unseen are the fields that this frame has
+	// yet to find, and observed counts the records that were searched for them.
 	unseen   []*watchedField
 	observed int64
 	// unseenPaths and searched are the same for nested fields.
 	unseenPaths []*watchedPath
 	searched    int64
-	// nestedValues counts those that a valueWatch has been given.
+	// nestedValues counts the objects and arrays that SQL has read. A valueWatch searches a sample of
+	// them for members that no record has.
 	nestedValues int64
 	machine      vm.VM
 	env          map[string]any
@@ -114,6 +118,7 @@ func (p *Program) run(f *Frame) (row.Value, error) {
 		}
 		f.env[b.name] = x
 	}
+	// The slower program is needed only for numbers that expr cannot calculate with, such as decimals.
 	program := p.machine
 	if slices.ContainsFunc(p.names, func(b binding) bool { return contains(f.env[b.name], isExact) }) {
 		program = p.careful
@@ -178,7 +183,8 @@ func (f *Frame) decode(i int, want row.Type) (row.Value, error) {
 
 // binding is one name that expr's virtual machine needs.
 type binding struct {
-	// reads is the name of the record behind name.
+	// name is what the expression says, and reads is the field of the record that it needs. They
+	// differ for a member of an object: order.total reads the column order.
 	name, reads string
 	load        func(*Frame) (any, error)
 }

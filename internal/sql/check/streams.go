@@ -97,6 +97,8 @@ func inFirstValidForm[T any](c *checker, check func() *T) (result *T, second boo
 	result = inSecondForm(c, start, check)
 	c.Forms.Fallbacks += inFirst
 
+	// If no step has taken the second form, or that form gave neither a result nor an error, report
+	// the errors of the first form.
 	if c.Forms.Taken == 0 || result == nil && !start.hasNewErrors(c) {
 		refused.restore(c)
 		return first, false
@@ -104,7 +106,8 @@ func inFirstValidForm[T any](c *checker, check func() *T) (result *T, second boo
 	return result, true
 }
 
-// inSecondForm checks a statement again from start, and counts its fallbacks from zero.
+// inSecondForm checks a statement again from start, and asks each step to take the second form if
+// it can. Forms.Taken counts the steps that do. The fallbacks are counted from zero.
 func inSecondForm[T any](c *checker, start progress, check func() *T) (result *T) {
 	c.Forms.Wanted, c.Forms.Taken = true, 0
 	for again := true; again; {
@@ -131,7 +134,8 @@ func declareView(c *checker, v *syntax.View) {
 	c.declare(v.Name, r)
 }
 
-// inWantedForm returns a table or a view in the form of the current statement.
+// inWantedForm returns a table or a view in the form that the current statement is being checked
+// in. A view is checked in the second form only once, when a statement first needs that.
 func inWantedForm(c *checker, r *relation.Relation) *relation.Relation {
 	v := c.views[r]
 	if v == nil || !c.Forms.Wanted {
@@ -158,6 +162,7 @@ func (v *declaredView) recheck(c *checker, first *relation.Relation) *relation.R
 	second := c.view(v.definition.Name.Text+"-final", v.definition)
 	c.visible, c.Around = visible, around
 
+	// Keep the first form if the second is invalid, or if no step of the view differs in it.
 	if second == nil || start.hasNewErrors(c) || c.Forms.Taken == taken && !second.Numbering.HasTwoForms() {
 		start.restore(c)
 		c.Forms.Taken = taken

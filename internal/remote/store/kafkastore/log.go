@@ -54,7 +54,7 @@ type brokerLog struct {
 	topic   string
 	// timeout is how long a leader may wait for its replicas.
 	timeout time.Duration
-	// beforeCreate is Options.BeforeCreate.
+	// beforeCreate, unless it is nil, runs before a missing topic is created, and can forbid that.
 	beforeCreate func(context.Context, *kafka.Cluster) error
 }
 

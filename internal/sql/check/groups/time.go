@@ -15,9 +15,11 @@ import (
 // tells when it is complete. That is so for a window, and also for a key that stays close to the
 // event time, such as the window_end of a view.
 
-// closingKey is a key of GROUP BY with a bounded distance from the event time, such as window_end
-// from a view. Its rows move to the last time at which their group can get a row, and a window of
-// one millisecond closes the group there.
+// closingKey is a key of GROUP BY that stays within a bounded distance of the event time. In GROUP
+// BY shop, window_end over a view of windows, no row for 11:00 can come once the watermark has
+// passed 11:00, so the group can be emitted once. To do that with the ordinary window operator,
+// each row gets the last time at which its group can have a row, and a window of one millisecond
+// closes the group there.
 type closingKey struct {
 	value  *expr.Expr
 	timing eventtime.Timing
@@ -60,10 +62,14 @@ func (k *closingKey) close(g *relation.Group) {
 	}
 }
 
-// describe gives the parts of the key their timings in the results. values computes the parts.
+// describe sets the Timing of each part of the key in the results, which tells later steps how far
+// that column is from the event time. values computes the parts.
 func (k *closingKey) describe(parts []relation.Column, values []*expr.Expr, sets relation.GroupingSets) {
 	for i, value := range values {
 		t := relation.TimingOf(value, k.inputs)
+		// A result has the time at which its group closes. The closing key, and any other bound of
+		// the same window, is at a known distance from that time. Every other column may be older
+		// by as long as its row has waited.
 		if expr.SameText(value, k.value) || t.SharesWindow(k.timing) {
 			lag := k.timing.FromEnd + k.timing.Lag.Upper - t.FromEnd
 			t.Lag = eventtime.Span{Lower: lag, Upper: lag + k.timing.ClockChange()}
@@ -92,8 +98,10 @@ func (g *grouping) enterWindow(q *relation.Query, in *clause.Input, keys []*expr
 	}
 }
 
-// placeConditions divides a WHERE that follows a window in FROM. A condition on the bounds selects
-// whole groups. A row that fails another condition still extends its session, and is not aggregated.
+// placeConditions divides the WHERE of a query that reads a hopping window or a session in FROM.
+// Their bounds have no value before GROUP BY, so a condition on the bounds moves to HAVING. For a
+// session, a condition on anything but the keys becomes a filter of the aggregates: a row that
+// fails it still extends its session, but is not aggregated.
 func (g *grouping) placeConditions(q *relation.Query, w *eventtime.Window, keys []*expr.Expr) {
 	if q.Where == nil || w.Gap == 0 && !q.Where.Has(expr.ReadsHop) {
 		return
@@ -112,6 +120,7 @@ func (g *grouping) placeConditions(q *relation.Query, w *eventtime.Window, keys 
 		}
 	}
 
+	// A session in which no row has passed the filter must not have a result.
 	if g.filter != nil {
 		rows := g.Place(g.filter.Pos, expr.New(expr.AggregateCall, "count", types.Of(types.BigInt), expr.IntLiteral(1)))
 		hasRows := g.Apply(rows.Pos, ">", rows, expr.IntLiteral(0))
@@ -177,7 +186,8 @@ func addWindowTime(w *eventtime.Window, entries [][]*expr.Expr) {
 	}
 }
 
-// noteKeySources sets the source of each part that all grouping sets of g have.
+// noteKeySources records for each part of the key from which expression of the input it comes. It
+// skips the parts that some grouping set lacks, as in ROLLUP, because those can be null instead.
 func noteKeySources(parts []relation.Column, in *clause.Input, g *relation.Group) {
 	columns := in.TimedColumns()
 	for i, value := range g.Key.Args {

@@ -43,8 +43,8 @@ func (s Sinks) Batched(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
 	return batched
 }
 
-// unneeded returns the streams that lead only to sinks with net changes, and only through operators
-// that pass a test.
+// unneeded returns the streams whose intermediate rows no output needs. Those lead only to sinks
+// with net changes, and only through operators for which passes is true.
 func (s Sinks) unneeded(
 	g *dag.Graph, taken dag.Shortcuts, passes func(*dag.Graph, *dag.OperatorNode) bool,
 ) map[string]bool {
@@ -126,8 +126,9 @@ func readsOnlyCurrentRows(g *dag.Graph, o *dag.OperatorNode) bool {
 	return makesTimelessTable(g, o) && ignoresFormerRows(o)
 }
 
-// takesMergedChanges is readsOnlyCurrentRows, but accepts event time that nothing in o uses. A source has
-// event time for all its readers as soon as one of them is a window.
+// takesMergedChanges reports whether o gives the same rows if it gets only the last change of each
+// input row. Unlike readsOnlyCurrentRows, it accepts event time that nothing in o uses. That is
+// common, because a source has event time for all its readers as soon as one of them is a window.
 func takesMergedChanges(g *dag.Graph, o *dag.OperatorNode) bool {
 	if !o.In.Timed && !o.Out.Timed {
 		return readsOnlyCurrentRows(g, o) && !o.In.Final

@@ -12,8 +12,10 @@ import (
 // is an entry of the state. An edit needs the index of a key in one piece, so this file joins its
 // leaves.
 
-// maxMergedEntries limits the entries that WalkMerged holds. A larger index can be read leaf by
-// leaf: its key has many rows, so each has an entry in the order and the final row is not alone.
+// maxMergedEntries limits the entries that WalkMerged holds in memory. It passes a larger index on
+// in several parts. That is safe, because only a key with at most one changing row needs its index
+// in one piece. Its row may lack the entry 'o' (see rows.go), and only the whole index shows that a
+// final row is the only row.
 const maxMergedEntries = 4096
 
 // WalkMerged passes the entries of a stored step to visit, with the index of each key as one root
@@ -35,6 +37,8 @@ type indexMerger struct {
 	entries []btree.Entry
 }
 
+// add takes the next stored entry. It collects the nodes of an index, and passes any other entry
+// straight to visit.
 func (m *indexMerger) add(e verb.Entry) error {
 	found, root := inIndex(e)
 	if !found || root {
@@ -62,6 +66,7 @@ func (m *indexMerger) add(e verb.Entry) error {
 	return m.flush()
 }
 
+// flush passes the collected entries to visit as one sorted leaf.
 func (m *indexMerger) flush() error {
 	leaf, entries := m.leaf, m.entries
 	m.leaf, m.entries = verb.Entry{}, nil

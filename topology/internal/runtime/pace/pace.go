@@ -1,5 +1,13 @@
 // Package pace has the facts by which a keyed step keeps the order of time for a TTL. A verb states
 // its Needs, the planner derives a Step from them, and package keyed acts on it.
+//
+// A backlog is old input, which the job reads much faster than it was written, and so out of order
+// between partitions. A record that comes hours early would find its key expired. In
+//
+//	orders -> count by shop -> sum by city with a TTL of 1h
+//
+// the sum must therefore sort a backlog by time. So must the count, although it has no TTL, because
+// its results feed the sum. The package comment of keyed defines "due time", "final" and "front".
 package pace
 
 import "github.com/weirstream/weir/topology/internal/eval/scalar"
@@ -11,7 +19,8 @@ type Needs struct {
 	// TTL is the shortest TTL of the verb in milliseconds, or 0.
 	TTL   int64
 	Order Order
-	// Picks is not nil if only the order of some values matters for ByArrival. It is the list of those.
+	// Picks lists the values for which ByArrival is needed, such as day for first(day). It is nil
+	// if the verb cannot narrow its need down to such a list.
 	Picks *scalar.Call
 }
 
@@ -33,9 +42,10 @@ const (
 	Any
 )
 
-// Step describes a keyed step of a plan.
+// Step tells a keyed step of a plan how to treat time. The planner fills it in from the needs of
+// the step's own verb and of all steps downstream.
 type Step struct {
-	// TTL is the shortest TTL that depends on the order of the step's records, or 0.
+	// TTL is the shortest TTL of this step or of one downstream, in milliseconds, or 0.
 	TTL int64
 	// Sorts is true if the step sorts a backlog, although it takes live records on arrival.
 	Sorts bool
@@ -45,25 +55,33 @@ type Step struct {
 	Order   Order
 	// Mixes is always false. Programs can name it through verb.Context.
 	Mixes bool
-	// BothTimes is true for a deduplication that counts Kafka timestamps, even if its source replaces them.
+	// BothTimes is true for a deduplication that forgets a key only once its TTL has passed both by
+	// event time and by Kafka timestamps.
 	BothTimes bool
 	// Joined is true downstream of a join. A pair has the Kafka timestamp of either of its records.
 	Joined bool
-	// Retains is true if no later step depends on when the step removes a group over a stream.
+	// Retains is true for a step that groups a stream, if nothing downstream has a TTL, a window or
+	// a lookup. It then does not matter when exactly the step removes an expired group.
 	Retains bool
 	// Finalizes is true if the timers of the step make rows final.
 	Finalizes bool
 	// WithoutKafka is true if the records come from files or a test, and so have no time of arrival.
 	WithoutKafka bool
-	// Calm has, for each side of a join, the time after a change in which a row does not become final.
+	// Calm has, for each side of a join, the milliseconds after a change in which a row cannot
+	// become final. For the results of an aggregate, that is its TTL. A record within that time
+	// need not wait to learn whether the row is final.
 	Calm [2]int64
-	// Loads is true if a lookup waits until the results have caught up.
+	// Loads is true if the results feed the table of a lookup, whose stream waits until that table
+	// has caught up.
 	Loads bool
-	// Closes is true if the step has results that only the watermark may cause.
+	// Closes is true if only the watermark may cause some of the step's results, as in a window.
 	Closes bool
-	// Settles is true if no record can be late for the step, or for a step after it.
+	// Settles is true if no record can be late for the step, or for a step downstream. The step may
+	// then follow the front, and so emit the last records of a quiet topic, which the watermark
+	// never passes.
 	Settles bool
-	// Merges is true if the results are true rows only while the changes of a record have one due time.
+	// Merges is true if the step merges the changes that have the same due time. Its results are
+	// then correct only while all changes from one input record have one due time.
 	Merges bool
 }
 
