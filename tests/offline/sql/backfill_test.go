@@ -78,7 +78,7 @@ func TestOtherGroupsOverChangingRowsAreRefused(t *testing.T) {
 		"tiers (tier INT, id INT, n BIGINT, "+
 			"PRIMARY KEY (tier, id) NOT ENFORCED", "tiers SELECT tier", "tiers SELECT tier, id", "BY tier;", "BY tier, id;")
 	err := runTiers(t, finer.Replace(tiers)).Restart(load(t, "job.sql", tiers))
-	if err == nil || !strings.Contains(err.Error(), "former keys") {
+	if err == nil || !strings.Contains(err.Error(), "must delete cannot be derived") {
 		t.Errorf("got %v, want a refusal", err)
 	}
 }
