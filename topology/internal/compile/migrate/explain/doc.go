@@ -16,10 +16,10 @@
 // Transitions:
 //
 //	large: kept, it has no state
-//	total: kept, its state is restored; its input is now computed in another way, which
-//	      applies only to new records
-//	total.n: kept, its input is now computed in another way, so n mixes old and new records;
-//	      to avoid that, reprocess the input with weir rebuild
+//	total: kept, its state is restored; its input is now computed in another way, which applies
+//	      only to new records
+//	total.n: kept, its input is now computed in another way, so n mixes old and new records; to
+//	      avoid that, reprocess the input with weir rebuild
 //
 // ../../doc.go defines "transition".
 package explain
