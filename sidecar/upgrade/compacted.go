@@ -56,17 +56,32 @@ func hasLostRecords(ctx context.Context, client *scan.Client, topic string, repl
 	configs, _ := client.Cluster.TopicSettings(ctx, []string{topic}, policy) // the sample needs no setting
 	isCompacted := strings.Contains(configs[topic][policy], "compact")
 
-	spans := make([]scan.Span, len(t.Spans))
-	for _, in := range replayed {
-		if int(in.Partition) >= len(spans) {
-			continue
+	spans := replayedSpans(t.Spans, replayed)
+	if !isCompacted {
+		for i := range spans {
+			spans[i].To = min(spans[i].To, spans[i].From+sampledOffsets)
 		}
-		log := t.Spans[in.Partition]
-		from, to := max(in.From, log.From), min(in.To, log.To)
-		if !isCompacted {
-			to = min(to, from+sampledOffsets)
-		}
-		spans[in.Partition] = scan.Span{From: min(from, to), To: to}
 	}
 	return client.FindsCompaction(ctx, t, spans)
+}
+
+// replayedSpans returns the part of each partition's log that a replay reads. Several sources may
+// read one partition from different offsets, so its span covers all of them.
+func replayedSpans(logs []scan.Span, replayed []Input) []scan.Span {
+	spans := make([]scan.Span, len(logs))
+	for _, in := range replayed {
+		if int(in.Partition) >= len(logs) {
+			continue
+		}
+		log, other := logs[in.Partition], spans[in.Partition]
+		from, to := max(in.From, log.From), min(in.To, log.To)
+		if from >= to {
+			continue
+		}
+		if other.From < other.To {
+			from, to = min(from, other.From), max(to, other.To)
+		}
+		spans[in.Partition] = scan.Span{From: from, To: to}
+	}
+	return spans
 }
