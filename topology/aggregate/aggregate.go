@@ -7,6 +7,34 @@
 // Package accumulate computes the functions, and package expiry has the rules of the TTL. The state
 // of a key is one entry, which is updated in place. The values that count_distinct has seen are in a
 // separate table. Null arguments are ignored, as in SQL, and so are tombstones.
+//
+// # Ways to run
+//
+// Without a TTL, or with one by processing time, [Operator] adds each record to the entry of its
+// key (fold.go). With a TTL by event time or with final_at, expiring.go wraps that in an operator
+// of package keyed, which provides timers and the order of records. Package retract has the
+// aggregate over a table.
+//
+// # Terms
+//
+//	field           One call of an aggregate function, such as n: count(). Also called a column.
+//	formula         An expression over the results of calls, such as sum(amount) / count().
+//	table           A named part of the operator's state. "values" has the entry of each key.
+//	entry           The stored value of one key: a header with times, and then the accumulator.
+//	accumulator     The running values of all fields of one key, as bytes.
+//	distinct field  A field that takes each value only once, such as count_distinct. It stores the
+//	                values that it has seen; see seen.go.
+//	layout          The description of the state that a checkpoint stores; see [Layout].
+//	form            The version of the stored bytes. The operator writes form 3, and a restore
+//	                converts the forms 1 and 2 of earlier releases.
+//	horizon         A threshold for each key group. An entry that was last used before it counts
+//	                as absent, and the state store drops it later. This saves a timer for each key.
+//	mark            The stored time and horizon of one key group.
+//	undated         Without a time. A key is undated while none of its records has had a Kafka
+//	                timestamp, and does not expire in that time.
+//	pending row     With emit: on_checkpoint, a changed result that waits for the next barrier.
+//	final row       A result that can no longer change, because its key has expired. With final or
+//	                final_at, the operator tells its readers so, and they free their state too.
 package aggregate
 
 import (
@@ -88,7 +116,8 @@ type Options struct {
 	Validator *step.Validator
 }
 
-// context returns what the verb would be built with.
+// context converts the options to the verb.Context that the operator gets in a compiled pipeline,
+// so that New can share the code of the verb.
 func (o *Options) context() *verb.Context {
 	return &verb.Context{
 		Frame: o.Frame, Output: o.Schema, Group: o.Group, Groups: o.Groups, Owns: o.Owns, Now: o.Now,
@@ -97,6 +126,7 @@ func (o *Options) context() *verb.Context {
 	}
 }
 
+// table opens a table with o.Open, and adds a failing Delete if the table lacks that method.
 func (o *Options) table(name string) (verb.Table, error) {
 	t, err := o.Open(name)
 	if whole, ok := t.(verb.Table); ok {
@@ -105,7 +135,8 @@ func (o *Options) table(name string) (verb.Table, error) {
 	return withoutDelete{t}, err
 }
 
-// withoutDelete makes a Table a verb.Table. Only final rows need Delete, and Options has none.
+// withoutDelete makes a Table a verb.Table. The operator deletes a key only when its row becomes
+// final, which Options cannot ask for, so Delete is never needed.
 type withoutDelete struct{ Table }
 
 // Delete implements verb.Table.
@@ -113,7 +144,7 @@ func (withoutDelete) Delete(record.KeyGroup, []byte) error {
 	return errors.New("the table cannot delete a key; give it the method Delete of verb.Table")
 }
 
-// Operator implements topology.Operator.
+// Operator is the running aggregate of one subtask. It implements topology.Operator.
 type Operator struct {
 	*step.Each
 	fold *fold
@@ -139,6 +170,8 @@ func New(o Options) (*Operator, error) {
 	return operator, err
 }
 
+// newOperator returns the operator that passes each record to f. A single count() takes the faster
+// path of counter, unless it has a TTL or puts its results off.
 func newOperator(f *fold) *Operator {
 	var apply step.Func = f
 	if f.onlyCounts && f.layout.Life == nil && f.held == nil {
@@ -171,7 +204,8 @@ func (o *Operator) ProcessPart(b *record.Batch, bytes int) (rest []record.Record
 	return o.Part(b, bytes)
 }
 
-// Advance implements verb.Timed. The watermark removes the keys of a Lifetime by event time.
+// Advance implements verb.Timed. With a TTL by event time, the watermark removes the expired keys.
+// Any other aggregate only passes the watermark on.
 func (o *Operator) Advance(w record.Watermark, b *record.Batch) (verb.Progress, error) {
 	if o.expiring != nil {
 		return o.expiring.Advance(w, cmp.Or(b, new(record.Batch)))

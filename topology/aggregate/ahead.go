@@ -9,14 +9,22 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// upcoming collects the distinct values of the next records. Its fields have one element for each of
-// fold.seen.
+// When the state exceeds the cache, reading one key at a time from disk is slow. So before the
+// operator processes some records, it lets the store load their entries together, which the store
+// calls Warm. A count_distinct(user) by shop also reads an entry for each pair of shop and user.
+// This file computes those keys in advance too, but only while the store reports frequent cache
+// misses.
+
+// upcoming collects the keys under which the distinct fields will look up the values of the next
+// records. arguments evaluates the argument of each distinct field, in the order of fold.seen.
 type upcoming struct {
 	arguments *accumulate.Arguments
-	// keys are those to prefetch. sharedTable uses only the first element.
+	// keys has the keys to prefetch for each distinct field. If the fields share one table, only
+	// the first element is used.
 	keys []tables.Keys
 }
 
+// newUpcoming returns nil if none of the columns is a distinct field. f.seen must be set.
 func (f *fold) newUpcoming(all accumulate.Columns) *upcoming {
 	var columns accumulate.Columns
 	for _, s := range f.seen {
@@ -28,7 +36,8 @@ func (f *fold) newUpcoming(all accumulate.Columns) *upcoming {
 	return &upcoming{accumulate.NewArguments(columns, f.ctx.Frame, nil), make([]tables.Keys, len(columns))}
 }
 
-// Ahead implements step.Ahead.
+// Ahead implements step.Ahead. It prefetches the state for the first records, and returns their
+// number.
 func (f *fold) Ahead(records []record.Record) int {
 	n := f.table.Warm(records, f.ctx.Group)
 	if f.upcoming != nil && tables.Fetching(f.table) {
@@ -50,7 +59,8 @@ func (f *fold) fetchDistinct(records []record.Record) {
 	}
 }
 
-// noteDistinct adds the keys of a record's values to f.upcoming.
+// noteDistinct adds the keys of a record's values to f.upcoming. In a shared table, equal values
+// have one entry, so a value that repeats that of the previous field is left out.
 func (f *fold) noteDistinct(r *record.Record) (err error) {
 	defer step.Recover(&err)
 	u := f.upcoming

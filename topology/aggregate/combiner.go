@@ -21,7 +21,9 @@ import (
 // the terms. Only a count column has a count above 0. A term is what row.Value.PutFixed writes,
 // followed by the text. Unaligned checkpoints store these bytes.
 
-// compileCombiner returns nil if the operator cannot merge partial results.
+// compileCombiner returns the pre-aggregation for the option pre_aggregate. It runs before records
+// move to the subtask of their key, and turns several records of one key into one partial result,
+// such as the count 3. The result is nil if the operator needs each single record.
 func compileCombiner(c *verb.Compiler, columns accumulate.Columns, layout *Layout) *verb.Combiner {
 	if reason := needsEveryRecord(c, columns, layout); reason != "" {
 		combine.Refuse(c, reason)
@@ -74,7 +76,9 @@ type partialColumn struct {
 	order accumulate.Order
 }
 
-// add adds a value that is not null.
+// add adds a value that is not null. A count only counts it, if it is true. A sum or an avg appends
+// it as a further term. The other functions keep a single term, which v replaces if it is the last
+// value, or a better minimum or maximum.
 func (c *partialColumn) add(v row.Value) {
 	switch f := c.function; {
 	case f == Count:
@@ -108,7 +112,8 @@ func (c *partialColumn) isBetter(v row.Value) bool {
 	return order != 0 && order > 0 == (c.function == Max)
 }
 
-// folder implements combine.Folder.
+// folder builds the partial result of one key, with one partialColumn for each field. It implements
+// combine.Folder.
 type folder struct {
 	arguments *accumulate.Arguments
 	columns   []partialColumn
@@ -117,7 +122,7 @@ type folder struct {
 	buf    []byte
 }
 
-// Pane implements combine.Folder.
+// Pane implements combine.Folder. This aggregate has no windows, so all records are in one pane.
 func (*folder) Pane(*record.Record) (pane int64, ok bool) { return 0, true }
 
 // Read implements combine.Folder.
@@ -190,6 +195,8 @@ func (f *fold) addPartial(acc, partial []byte) (_ []byte, err error) {
 	return acc, nil
 }
 
+// addTerms adds the encoded terms of one column to acc, one by one. It fails at a term with which a
+// sum would overflow.
 func (f *fold) addTerms(acc []byte, column int, terms []byte) (_ []byte, err error) {
 	for len(terms) > 0 {
 		if len(terms) < row.FixedSize || row.TextSize(terms) > uint64(len(terms)-row.FixedSize) {

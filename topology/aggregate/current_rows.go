@@ -13,8 +13,15 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// KeysTable returns ValuesTable, or "" if a result has a formula, which l does not describe. It is
-// for Weir's compiler.
+// After an edit, the job may need the current result of each key although no record arrives for it.
+// If the edit adds HAVING to an aggregate with a TTL, the new table of results must start with the
+// rows of all live keys. The restore makes those from the stored entries, with CurrentRows. If the
+// edit removes HAVING, the sink lacks the rows that were filtered out. The restore then sets a
+// timer for each key, and resend emits the row.
+
+// KeysTable returns the table whose entries CurrentRows turns into rows, which is ValuesTable. It
+// returns "" if a result has a formula, such as sum(a) / count(), because a Layout describes only
+// the calls and cannot compute that row. It is for Weir's compiler.
 func (l *Layout) KeysTable() string {
 	if slices.ContainsFunc(l.Fields, func(f Field) bool { return f.UsedBy != "" }) {
 		return ""
@@ -27,12 +34,14 @@ func (l *Layout) CurrentRows(entries keyed.Entries, results keyed.Values, _ int)
 	return l.currentRows(entries, results, nil)
 }
 
-// formulaLayout is the stage.RowHolder of an aggregate with formulas.
+// formulaLayout is a Layout together with the compiled formulas of its aggregate, so that it can
+// make the rows that the Layout alone cannot. It implements stage.RowHolder.
 type formulaLayout struct {
 	*Layout
 	results accumulate.Results
 }
 
+// withFormulas returns the formulaLayout for l, or nil if the results have no formula.
 func withFormulas(l *Layout, results accumulate.Results) verb.State {
 	if !results.HasFormulas() {
 		return nil
@@ -63,6 +72,11 @@ func (e noRowError) Error() string {
 // OperatorDecides marks an error that a restart would repeat.
 func (noRowError) OperatorDecides() bool { return true }
 
+// currentRows turns the stored entries of an aggregate into the entries of a table of its results.
+// results has the columns of that table, and formulas may be nil.
+//
+// A checkpoint can still contain expired keys. A migration from l to the same layout leaves those
+// out. It must also get the marks of the key groups, from which it learns what has expired.
 func (l *Layout) currentRows(
 	entries keyed.Entries, results keyed.Values, formulas *accumulate.Evaluator,
 ) keyed.Entries {
@@ -93,7 +107,8 @@ func (l *Layout) currentRows(
 	}
 }
 
-// resend handles a timer with stage.ResendTag.
+// resend emits the current row of a key again, unless the key has expired. It handles a timer with
+// stage.ResendTag.
 func (e *expiring) resend(c *keyed.Call) error {
 	f := e.fold
 	entry, found, err := f.get(c.Group, c.Key)

@@ -8,17 +8,22 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// drainedAtOnce is the number of leftovers in one part of the results.
+// An aggregate without a TTL by event time never queues records. It can still find some in its
+// state after an edit. Suppose that orders were waiting to be sorted for a TTL, and the edit
+// removes that TTL. Their offsets are committed, so Kafka will not deliver them again, and the
+// aggregate must still count them. Such records are called leftovers.
+
+// drainedAtOnce is the number of leftovers that one call of drain processes.
 const drainedAtOnce = 64
 
-// draining is an Operator after an edit that has removed a TTL or a stage. It adds the records that
-// were waiting before any other record, and before its first checkpoint.
+// draining wraps an Operator that has restored leftovers. It processes them before any new record,
+// and before its first checkpoint. From then on, it only passes the calls on.
 type draining struct {
 	operator  *Operator
 	leftovers *keyed.Leftovers
 }
 
-// withLeftovers returns o itself if its state has no records.
+// withLeftovers wraps o in a draining if its restored state has leftovers, and otherwise returns o.
 func withLeftovers(ctx *verb.Context, o *Operator) (verb.Operator, error) {
 	leftovers, err := keyed.OpenLeftovers(ctx)
 	if err != nil || !leftovers.Remain() {
@@ -42,7 +47,8 @@ func (d draining) Process(b *record.Batch) error {
 	return d.operator.Process(b)
 }
 
-// ProcessPart implements topology.Parted.
+// ProcessPart implements topology.Parted. While leftovers remain, it fills b with the results of
+// some of those, and returns all new records unprocessed.
 func (d draining) ProcessPart(b *record.Batch, bytes int) (rest []record.Record, err error) {
 	if !d.leftovers.Remain() {
 		return d.operator.ProcessPart(b, bytes)

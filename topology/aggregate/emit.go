@@ -35,6 +35,9 @@ func (f *fold) emitChanged(b *record.Batch) (more bool, err error) {
 	return false, nil
 }
 
+// emitGroup appends the rows of the changed keys of one key group to b. If entries note that their
+// row is pending, it clears that note afterwards, so that a later expiry does not emit the row
+// again.
 func (f *fold) emitGroup(group record.KeyGroup, b *record.Batch) error {
 	var pending [][]byte
 	err := f.table.Changed(group, func(key, entry []byte) error {

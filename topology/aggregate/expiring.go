@@ -11,20 +11,35 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// expiring is the operator with a TTL by event time, or with final_at. The horizon of its fold
-// decides which keys exist. Timers only announce final rows, so the other results do not depend on them.
+// Take a count by shop with a TTL of one hour. After orders at 9:00 and 9:30, the count is 2. An
+// order at 10:45 comes more than an hour after the last one, so the count starts again at 1. Each
+// entry stores the time of its last use, so the record itself finds out that its key has expired.
+//
+// A key that gets no further record is removed by the horizon, which follows the watermark. The
+// readers do not learn of that. If they must, as with final: true, each key also has a timer, which
+// declares its row final.
+//
+// The option final_at gives each key a fixed end instead, such as the end of its day. It uses the
+// same code: the TTL is one millisecond, and each record counts as if it came just before that end.
+
+// expiring is the operator with a TTL by event time, or with final_at. The embedded keyed.Operator
+// orders the records and the timers, and calls Record and Timer for them.
 type expiring struct {
 	*keyed.Operator
 	ctx  *verb.Context
 	fold *fold
 	// deadline is nil without final_at.
 	deadline *expiry.Deadline
-	// passed is the watermark of the results.
+	// passed is the time before which all timers have fired. With event time, that is the watermark
+	// that the operator has sent downstream.
 	passed int64
-	// ended is a time before which a key with distinct values has ended, or 0.
+	// ended is the time just after the latest expiry of a key with distinct values, or 0. Those
+	// values have entries of their own, which only the horizon removes. If Kafka timestamps count
+	// for the TTL too, the horizon can lag behind. Record therefore advances it to this time.
 	ended int64
 }
 
+// newExpiring returns the operator that adds records with f. deadline is nil without final_at.
 func newExpiring(f *fold, deadline *expiry.Deadline) (_ *expiring, err error) {
 	e := &expiring{ctx: f.ctx, fold: f, deadline: deadline, passed: record.NoTime}
 
@@ -45,7 +60,8 @@ func (e *expiring) reject(r *record.Record, cause error) error {
 // Ahead implements step.Ahead.
 func (e *expiring) Ahead(records []record.Record) int { return e.fold.Ahead(records) }
 
-// Advance implements verb.Timed.
+// Advance implements verb.Timed. It runs the records and the timers that are due, and then advances
+// the horizon.
 func (e *expiring) Advance(w record.Watermark, b *record.Batch) (verb.Progress, error) {
 	p, err := e.Operator.Advance(w, b)
 	e.passed = e.Passed(p)
@@ -64,7 +80,8 @@ func (e *expiring) Barrier(n record.CheckpointID, b *record.Batch) (more bool, e
 	return e.Operator.Barrier(n, b)
 }
 
-// ExpiresAt implements keyed.Expirer.
+// ExpiresAt implements keyed.Expirer. It returns the last time at which a record still finds the
+// state of the call's key, or record.EndOfTime if the key is absent or undated.
 func (e *expiring) ExpiresAt(c *keyed.Call, _ uint8) (int64, error) {
 	entry, found, err := e.fold.get(c.Group, c.Key)
 	if err != nil || !found {
@@ -74,7 +91,9 @@ func (e *expiring) ExpiresAt(c *keyed.Call, _ uint8) (int64, error) {
 	return e.fold.ttl.LastLive(use.Last, use.Dated()), nil
 }
 
-// Record implements keyed.Handler.
+// Record implements keyed.Handler. It renews the TTL of the record's key, or starts the key again
+// if it has expired, and then adds the record. With final_at, a record that is due at or after the
+// end of its key goes to on_late instead.
 func (e *expiring) Record(c *keyed.Call, r *record.Record) error {
 	if r.Value == nil {
 		return nil
@@ -108,7 +127,13 @@ func (e *expiring) Record(c *keyed.Call, r *record.Record) error {
 	return nil
 }
 
-// timeOf returns the time at which a record counts.
+// timeOf returns the time from which a record keeps its key alive:
+//
+//	with final_at                      the last millisecond before the end of the key
+//	with event time                    the time at which the record is due
+//	from before an edit of the clock   the wall clock, as its own time is no longer comparable
+//	without event time                 the time of the call, which follows the Kafka timestamp
+//	without a Kafka timestamp either   expiry.Undated
 func (e *expiring) timeOf(c *keyed.Call, r *record.Record) (int64, error) {
 	switch {
 	case e.deadline != nil:
@@ -121,6 +146,7 @@ func (e *expiring) timeOf(c *keyed.Call, r *record.Record) (int64, error) {
 	return min(c.Time, record.MaxTime), nil
 }
 
+// add adds r to entry, and emits the new row unless that waits for the next checkpoint.
 func (e *expiring) add(c *keyed.Call, r *record.Record, entry []byte) (err error) {
 	defer step.Recover(&err)
 
@@ -131,7 +157,13 @@ func (e *expiring) add(c *keyed.Call, r *record.Record, entry []byte) (err error
 	return err
 }
 
-// renew returns the entry to which a record at the given time is added.
+// renew notes that a record with the given time uses the call's key, and returns the entry to which
+// the record must be added. That is the stored entry if the key is alive, and an empty one if the
+// key is new or has expired.
+//
+// A TTL begins for a new key, for an expired one, and for an undated one that gets its first time.
+// If rows become final, renew sets the key's timer in those three cases. A later record does not
+// move the timer, which sets itself again if it fires too early.
 func (e *expiring) renew(c *keyed.Call, at int64) ([]byte, error) {
 	f := e.fold
 	entry, found, err := f.upsert(c.Group, c.Key)
@@ -166,8 +198,10 @@ func (e *expiring) renew(c *keyed.Call, at int64) ([]byte, error) {
 	return entry, err
 }
 
-// restart ends the row of an expired key, and returns an empty entry. The row ends at the time of
-// its overdue timer, so that the readers see no difference.
+// restart ends the row of an expired key, and returns an empty entry. A record can find its key
+// expired before the timer of that key has fired. The readers must see no difference, so the last
+// results get the time of that timer, as long as that lies between e.passed and the time of the
+// record.
 func (e *expiring) restart(c *keyed.Call, entry []byte) ([]byte, error) {
 	now := c.Time
 	c.Time = min(now, max(e.fold.ttl.Removal(expiry.ReadUse(entry).Kept), e.passed))
@@ -176,7 +210,8 @@ func (e *expiring) restart(c *keyed.Call, entry []byte) ([]byte, error) {
 	return e.fold.emptied(entry), err
 }
 
-// end emits the last results of a key. entry is nil if the store no longer has the key.
+// end emits the last results of a key: its pending row if it has one, and then, if rows become
+// final, the message that says so. entry is nil if the store no longer has the key.
 func (e *expiring) end(c *keyed.Call, entry []byte) error {
 	if entry != nil && len(e.fold.seen) > 0 && e.ctx.Timed && e.CountsBothTimes() {
 		e.ended = max(e.ended, e.fold.ttl.Removal(expiry.ReadUse(entry).Kept)+1)
@@ -196,7 +231,9 @@ func (e *expiring) end(c *keyed.Call, entry []byte) error {
 	return nil
 }
 
-// Timer implements keyed.Handler.
+// Timer implements keyed.Handler. If the TTL of the key has ended, it makes the row final and
+// deletes the entry. If the key has had a record since the timer was set, ttl.Due sets it again for
+// the new end. A timer with stage.ResendTag has another purpose; see current_rows.go.
 func (e *expiring) Timer(c *keyed.Call, tag []byte) error {
 	if string(tag) == stage.ResendTag {
 		return e.resend(c)

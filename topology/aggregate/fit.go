@@ -5,6 +5,11 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// An edit can change the type of an argument while the call stays the same, as when amount in
+// sum(amount) changes from int to float. This file tells whether the stored accumulator can
+// continue. A sum of ints always can as a sum of floats. A sum whose type was any can continue as a
+// sum of ints only if each stored total fits that type, which the restore has to check.
+
 // Fit is the compatibility of a stored accumulator with a new field.
 type Fit int
 
@@ -15,7 +20,9 @@ const (
 	Always
 )
 
-// Fits returns the compatibility of the stored field f with the new field now.
+// Fits tells whether the accumulator of the stored field f can continue as that of another field,
+// which is from the new pipeline. It compares their functions, types and parameters, but not their
+// arguments.
 func (f Field) Fits(now Field) Fit {
 	function, known := Parse(f.Function)
 	if !known || f.Function != now.Function {
@@ -62,8 +69,10 @@ func (f Field) fitsDecimal(function Function) Fit {
 	return Never
 }
 
-// fitsSummary tells whether the stored field f can be kept as the field now, which has the same
-// summary function.
+// fitsSummary is Fits for a function whose accumulator has its own format (isSummary), such as
+// percentile. approx_distinct has the rules of count_distinct. Three changes rule the others out: a
+// deviation or a variance changes to or from decimals, a function that collects values gets another
+// limit, or one that compares its values gets another type.
 func (f Field) fitsSummary(function Function, now Field) Fit {
 	switch shared := accumulate.Function(function); {
 	case function == ApproxDistinct:

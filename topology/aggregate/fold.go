@@ -39,12 +39,16 @@ type fold struct {
 	// empty.
 	seen     []seenField
 	upcoming *upcoming
-	// args are the arguments of the current record. room is what their tails take in a new entry.
+	// args has the evaluated argument of each field for the current record. room is the likely size
+	// of the tails that they need. A new entry is made that much larger, so that it need not move
+	// at once.
 	args []row.Value
 	room int
-	// stored is the entry of the last upsert, with its room.
+	// stored is the entry that upsert has last returned. If that entry is new, stored includes the
+	// room.
 	stored []byte
-	// held is nil unless the results are merged; see merging.go.
+	// held has the results that are put off because only the last one of each key is needed. It is
+	// nil if each result is emitted; see merging.go.
 	held *netchange.Batch
 	// emitting is the key group whose rows a barrier emits next.
 	emitting record.KeyGroup
@@ -54,8 +58,9 @@ type fold struct {
 	}
 }
 
-// newFold takes columns whose programs run in ctx.Frame. formulas is nil if the columns are the
-// fields of ctx.Output.
+// newFold opens the state of an aggregate. The arguments of columns must be compiled for ctx.Frame.
+// formulas computes the output row from the results of the columns, and is nil if those results are
+// that row already.
 func newFold(
 	ctx *verb.Context, layout *Layout, columns accumulate.Columns, formulas *accumulate.Evaluator,
 ) (_ *fold, err error) {
@@ -82,6 +87,8 @@ func newFold(
 	return f, err
 }
 
+// openHorizon sets up the TTL. The horizon removes expired entries both from the table of the keys
+// and from the tables of distinct values.
 func (f *fold) openHorizon(life *Lifetime) (err error) {
 	cleared := []verb.Table{f.table}
 	for _, s := range f.seen {
@@ -96,7 +103,9 @@ func (f *fold) openHorizon(life *Lifetime) (err error) {
 	return err
 }
 
-// Apply implements step.Func.
+// Apply implements step.Func. It adds r to the entry of its key, and replaces the value of r by the
+// new row. It reports false if there is nothing to emit now: r is a tombstone or a partial result
+// of the pre-aggregation, or its row is put off.
 func (f *fold) Apply(b *record.Batch, r *record.Record) (bool, error) {
 	if r.Value == nil {
 		return false, nil
@@ -116,6 +125,8 @@ func (f *fold) Apply(b *record.Batch, r *record.Record) (bool, error) {
 	if err != nil {
 		return false, step.Fatal(err)
 	}
+	// If the results feed the right side of a join (IsDimension), the first row of a key is not put
+	// off, because the join would lack it until the barrier.
 	if f.held != nil && (found || !f.ctx.IsDimension) {
 		return false, f.addAndHold(b, group, r, entry)
 	}
@@ -127,7 +138,9 @@ func (f *fold) Apply(b *record.Batch, r *record.Record) (bool, error) {
 	return true, nil
 }
 
-// read evaluates the arguments of a record.
+// read evaluates the arguments of a record into f.args. A record that was waiting when an edit
+// added a field may lack the input of that field. A header of the record then names the fields that
+// skip it.
 func (f *fold) read(r *record.Record) (err error) {
 	var skipped accumulate.Skipped
 	if len(r.Headers) > 0 {
@@ -160,7 +173,8 @@ func (f *fold) get(group record.KeyGroup, key []byte) (entry []byte, found bool,
 	return entry, found, step.Fatal(err)
 }
 
-// upsert returns the entry of a key for a change in place. A new entry is valid only after store.
+// upsert returns the entry of a key for a change in place, and creates it if it is absent. A new
+// entry is stored with f.room spare bytes, so it is valid only after the caller has called store.
 func (f *fold) upsert(group record.KeyGroup, key []byte) (entry []byte, found bool, err error) {
 	size := f.emptySize()
 	f.stored, found, err = f.table.Upsert(group, key, size+f.room)
@@ -175,8 +189,8 @@ func (f *fold) upsert(group record.KeyGroup, key []byte) (entry []byte, found bo
 	return f.stored, true, nil
 }
 
-// current returns the entry of a key for a change in place. It first applies the TTL by processing
-// time, if there is one.
+// current returns the entry of a key for a change in place. With a TTL by processing time, it first
+// empties the entry if that has expired, and notes the current time as its last use.
 func (f *fold) current(group record.KeyGroup, key []byte) (entry []byte, found bool, err error) {
 	entry, found, err = f.upsert(group, key)
 	if err != nil || f.uptime == nil {
@@ -199,8 +213,9 @@ func (f *fold) emptied(entry []byte) []byte {
 	return entry
 }
 
-// add folds the arguments of read into the entry of r's key. It returns the row to emit, or nil. If
-// only the row fails, the record stays counted.
+// add adds the arguments that read has evaluated to the entry of r's key. It returns the row to
+// emit, or nil with emit: on_checkpoint. If only the computation of the row fails, the record stays
+// counted.
 func (f *fold) add(b *record.Batch, group record.KeyGroup, r *record.Record, entry []byte) ([]byte, error) {
 	if f.onlyCounts {
 		return countOne(b, entry[f.header.size:]), nil
@@ -211,7 +226,9 @@ func (f *fold) add(b *record.Batch, group record.KeyGroup, r *record.Record, ent
 	return f.rows.row(b, f.stored[f.header.size:])
 }
 
-// accumulate is add without the row.
+// accumulate adds f.args to the entry of r's key, and stores it. It first checks that no sum would
+// overflow (Admit), so that such a record changes nothing. The entry is stored even then, because a
+// new one is not valid before that.
 func (f *fold) accumulate(group record.KeyGroup, r *record.Record, entry []byte) error {
 	acc := entry[f.header.size:]
 	err := f.accumulators.Admit(acc, f.args)
@@ -235,7 +252,9 @@ func (f *fold) addCount(acc []byte, column int, n int64) {
 	f.accumulators.SetCount(acc, column, f.accumulators.Count(acc, column)+n)
 }
 
-// store gives the entry of the last upsert an accumulator. f.stored is then that entry, for reading.
+// store replaces the accumulator in the entry that upsert has last returned. It writes in place if
+// the size is the same, and otherwise puts a new entry into the table. Afterwards f.stored has the
+// result, for reading only.
 func (f *fold) store(group record.KeyGroup, key, acc []byte) error {
 	header, place := f.stored[:f.header.size], f.stored[f.header.size:]
 	if len(place) == len(acc) {

@@ -9,6 +9,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// Earlier releases stored their entries in the forms 1 and 2. This file converts such an entry to
+// an accumulator of today's form 3, for a restore and for the commands that show state.
+
 // Forms 1 and 2 are only read. An entry has a slot for each field after its header, all big endian:
 //
 //	count, count_distinct       how many (8 bytes)
@@ -36,6 +39,7 @@ type storedEntries struct {
 	slotsSize int
 }
 
+// entries returns a reader for the entries that were stored with l.
 func (l *Layout) entries() (_ *storedEntries, err error) {
 	s := &storedEntries{header: l.header()}
 	s.Accumulators, err = accumulate.New(l.shared())
@@ -79,7 +83,8 @@ func (s *storedEntries) accumulator(entry []byte) (acc []byte, err error) {
 	return acc, nil
 }
 
-// formerField is a field in form 1 or 2, which becomes a column of to.
+// formerField reads one field of an entry in form 1 or 2. The field to handles today's
+// accumulators, and column is the index of this field in those.
 type formerField struct {
 	to       *accumulate.Accumulators
 	column   int
@@ -97,10 +102,13 @@ func (f formerField) slotSize() int {
 	return row.FixedSize
 }
 
+// hasFloatTotal reports whether the slot ends with a total as a float. An avg always has one, and a
+// sum does if its stored value is a float. Neither has one for decimals.
 func (f formerField) hasFloatTotal(slot []byte) bool {
 	return !f.decimal && (f.function == Avg || f.function == Sum && row.Kind(slot[0]) == row.IsFloat)
 }
 
+// textSize returns the length of the text that belongs to a slot, which may be 0.
 func (f formerField) textSize(slot []byte) uint64 {
 	switch last := binary.BigEndian.Uint64(slot[len(slot)-floatSize:]); {
 	case f.hasFloatTotal(slot) && last>>32 == longTotal:
@@ -113,7 +121,9 @@ func (f formerField) textSize(slot []byte) uint64 {
 	return row.TextSize(slot)
 }
 
-// convert sets the field in acc, where it is empty.
+// convert copies the field from its stored slot and text into acc, where it must still be empty.
+// Most cases add the stored total or value as if it were the argument of a single record. That
+// would leave an avg with the count 1, so the stored count is set at the end.
 func (f formerField) convert(acc, slot, text []byte) (_ []byte, err error) {
 	switch {
 	case f.function.counts(), f.function.isSummary() && len(text) == 0, f.function == Avg && readInt(slot) == 0:
@@ -137,6 +147,8 @@ func (f formerField) convert(acc, slot, text []byte) (_ []byte, err error) {
 	return acc, err
 }
 
+// addFloats adds each float of 8 bytes to the total in acc. A stored total may have overflowed to
+// infinity or NaN. The largest float is then added twice in its place.
 func (f formerField) addFloats(acc, floats []byte) (_ []byte, err error) {
 	for ; len(floats) > 0 && err == nil; floats = floats[floatSize:] {
 		term, times := math.Float64frombits(binary.BigEndian.Uint64(floats)), 1

@@ -12,10 +12,15 @@ const timeSize = 8
 // header describes the bytes before the accumulators of an entry; see Layout.
 type header struct {
 	// useSize is the size of the times for the TTL, and size is that of the whole header.
-	useSize, size          int
+	useSize, size int
+	// hasTime is true with emit: on_checkpoint, where the header has the timestamp for the key's
+	// next row. With tracksPending, it ends with a byte that tells whether that row has yet to be
+	// emitted. A key that expires by event time before the next barrier must then emit the row
+	// first.
 	hasTime, tracksPending bool
 }
 
+// header returns the sizes and the parts of the header in the entries of l.
 func (l *Layout) header() header {
 	h := header{hasTime: l.Time, tracksPending: l.Time && l.Life.counts(EventTime) && l.Form == thirdForm}
 	switch {
@@ -41,7 +46,7 @@ func (h *header) use(entry []byte) expiry.Use {
 	return expiry.Use{Kept: readInt(entry), Last: readInt(entry[h.useSize-timeSize:])}
 }
 
-// timestamp returns that of the key's last record. It requires hasTime.
+// timestamp returns the timestamp of the key's last record. It requires hasTime.
 func (h *header) timestamp(entry []byte) int64 { return readInt(entry[h.useSize:]) }
 
 func (h *header) setTimestamp(entry []byte, timestamp int64) {

@@ -22,7 +22,9 @@ import (
 // seen.go describes the tables of distinct values.
 type Layout struct {
 	// Form is the version of all this. The operator runs on form 3, and a restore converts the others.
-	Form int  `json:"form"`
+	Form int `json:"form"`
+	// Time is true with emit: on_checkpoint. The row of a key is then emitted later than its last
+	// record, so the entry stores that record's timestamp.
 	Time bool `json:"time,omitempty"`
 	// Life is the state TTL, or nil for none.
 	Life   *Lifetime `json:"life,omitempty"`
@@ -31,15 +33,17 @@ type Layout struct {
 	Shared bool `json:"shared,omitempty"`
 	// Final is true if each key has a timer that makes its row final.
 	Final bool `json:"final,omitempty"`
-	// With final_at, the time of an entry is the millisecond before that time, and Life is one
-	// millisecond.
+	// DeadlineState has the option final_at, which gives each key a fixed end. That is stored as a
+	// TTL of one millisecond in Life, and each entry counts as last used one millisecond before its
+	// end.
 	expiry.DeadlineState
 }
 
 // CurrentForm is the oldest form that a restore accepts. LayoutOf gives the form that New writes.
 const CurrentForm = 1
 
-// Form 2 is form 1 with Layout.Shared.
+// Form 2 differs from form 1 only in that its distinct fields share one table, as with
+// Layout.Shared. Form 3 is the one that the operator writes.
 const secondForm, thirdForm = 2, 3
 
 func (l *Layout) hasKnownForm() bool { return l.Form >= CurrentForm && l.Form <= thirdForm }
@@ -104,7 +108,9 @@ func (l *Layout) shared() (fields accumulate.Fields) {
 // other's state.
 func (l *Layout) Bytes() string { return l.contents() + l.encoding() }
 
-// encoding is the part of Bytes that depends on the form. Counts without a TTL are the same in all.
+// encoding returns the part of the signature that depends on the form. An entry that has only
+// counts and no TTL has the same bytes in all forms, so it needs no conversion, and its form is
+// left out.
 func (l *Layout) encoding() (signature string) {
 	onlyCounts := !slices.ContainsFunc(l.Fields, func(f Field) bool {
 		function, _ := Parse(f.Function)

@@ -11,21 +11,32 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// A restore passes the stored entries through a Migration if the aggregate has other fields,
+// another TTL or another form than before. If an edit adds sum(price) beside count(), each entry is
+// rewritten with its count and an empty sum.
+//
+// The migration also drops the entries that have expired but are still in the checkpoint. Otherwise
+// an edit that removes the TTL would bring them back. The mark of each key group tells which those
+// are, so the marks must come before the other entries.
+
 const valuesTable = "values"
 
 // Migration turns state of one layout into that of another. One goroutine uses it.
 type Migration struct {
 	from, to *Layout
-	// since is the last-use time given to entries that have none in the new time domain.
+	// since is the time of last use for the entries whose stored time is missing or unusable: they
+	// gain a TTL, or it switches between event time and processing time.
 	since int64
-	// sources has the stored field that each field continues, or -1.
+	// sources has, for each new field, the index of the stored field that it continues, or -1.
 	sources []int
-	// before and after describe the entries. invalid is the error of a layout with an unknown field.
+	// before reads the stored entries, and after builds the new ones. invalid is set if one of the
+	// layouts has a field that this binary does not know.
 	before, after *storedEntries
 	invalid       error
 	seen          seenMigration
 	buf           []byte
-	// exist is the expiry threshold of each key group, if the stored state had a TTL.
+	// exist has the horizon of each key group, if the stored state had a TTL. An entry whose TTL
+	// runs from an earlier time has expired.
 	exist map[record.KeyGroup]int64
 }
 
@@ -51,9 +62,10 @@ func NewMigration(from, to *Layout) *Migration {
 	return m
 }
 
-// Since sets the last-use time of entries that gain a TTL or change its time domain. Event time
-// uses stored, the time at which the state was stored. Processing time uses now, because it does
-// not advance while the job is stopped.
+// Since sets the time of last use for the entries that gain a TTL, or whose TTL switches between
+// event time and processing time. The first argument is when the state was stored, which a TTL by
+// event time counts from. The second is the current time, which a TTL by processing time counts
+// from, because it does not run while the job is stopped.
 func (m *Migration) Since(stored, now time.Time) {
 	m.since = stored.UnixMilli()
 	if m.to.Life != nil && m.to.Life.By == ProcessingTime {
@@ -106,7 +118,13 @@ func (m *Migration) Value(table string, group record.KeyGroup, key, value []byte
 	return m.buf, keep, nil
 }
 
-// noteMark notes which entries of a key group have expired.
+// noteMark sets m.exist from the stored mark of a key group. It ignores the entries of other
+// tables.
+//
+// The stored horizon (mark.Since) can lag behind, so some entries above it are more than a TTL old.
+// If the TTL goes on in the same kind of time, those stay, and the operator decides on them.
+// Otherwise nothing would remove them on time, so the threshold rises to one TTL before the group's
+// time.
 func (m *Migration) noteMark(table string, group record.KeyGroup, value []byte) {
 	mark, ok := expiry.ReadMark(value)
 	life := m.from.Life
@@ -120,7 +138,9 @@ func (m *Migration) noteMark(table string, group record.KeyGroup, value []byte) 
 	}
 }
 
-// useOf returns the new times of an entry. It reports false if the entry has expired.
+// useOf returns the times of last use for a migrated entry, and reports false if the entry has
+// expired. The entry keeps its stored times if both TTLs count the same kind of time. Otherwise its
+// TTL starts at m.since. With a new final_at (Closes), it is undated instead.
 func (m *Migration) useOf(group record.KeyGroup, entry []byte) (_ expiry.Use, exists bool) {
 	use := expiry.Use{Kept: m.since, Last: m.since}
 	if m.to.Closes() { // only the next record of the key tells its time
@@ -137,7 +157,8 @@ func (m *Migration) useOf(group record.KeyGroup, entry []byte) (_ expiry.Use, ex
 	return use, stored.Kept >= m.exist[group]
 }
 
-// migrateFields sets m.buf to the new entry of valuesTable, with an empty expiry.Use.
+// migrateFields sets m.buf to the migrated entry of a key. The caller fills in the times for the
+// TTL.
 func (m *Migration) migrateFields(entry []byte) error {
 	if m.invalid != nil {
 		return m.invalid
@@ -167,6 +188,9 @@ func (m *Migration) migrateSeen(e verb.Entry) (keep bool, err error) {
 
 // RestartTTL returns the migration after which each key counts as used at the given time or later.
 // Expired entries stay expired. The migration is zero unless l has a TTL by event time.
+//
+// A restore needs it when a source loses its event time. If the stored times are of last year, and
+// new records have today's Kafka timestamps, all keys would otherwise expire at once.
 func (l *Layout) RestartTTL(at time.Time) verb.Migration {
 	if !l.HasTTL() || !l.Life.counts(EventTime) {
 		return verb.Migration{}

@@ -8,19 +8,27 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// seenMigration migrates distinct values.
+// An edit can move the values that a distinct field has seen; seen.go describes the two ways to
+// store them. If two such fields gain a TTL, their shared table is split into one for each field.
+// If they lose it, their tables become one. The entries of one value then arrive at different
+// times, so a union collects them, and finish emits the result.
+
+// seenMigration migrates the entries of distinct values.
 type seenMigration struct {
 	moves []seenMove
 	// union is nil unless the tables of the fields become one.
 	union *union
-	// bits and tables are the results for the last entry. key is scratch memory.
+	// bits is the new value of the last entry, without its times, and tables has the tables that
+	// get it. key is scratch memory.
 	bits, key []byte
 	tables    []string
 }
 
-// seenMove is a distinct field that continues.
+// seenMove has the stored and the new place of the values of one distinct field that continues.
 type seenMove struct{ from, to seenPlace }
 
+// add registers a field that continues. It creates the union once fields from different tables move
+// to the shared one.
 func (m *seenMigration) add(from, to seenPlace) {
 	m.moves = append(m.moves, seenMove{from, to})
 	m.bits = make([]byte, to.size)
@@ -29,8 +37,10 @@ func (m *seenMigration) add(from, to seenPlace) {
 	}
 }
 
-// entry returns the new bits of an entry, whose value has no times. It reports false if no field
-// that continues has seen the value, or if finish emits it.
+// entry migrates one stored value, from whose entry the caller has cut the times for the TTL. It
+// returns the new bits, which tell the fields that have seen the value. It reports false if no
+// field that continues has seen it. It also does if there is a union, which keeps the entry for
+// finish.
 func (m *seenMigration) entry(e verb.Entry) (bits []byte, keep bool, err error) {
 	clear(m.bits)
 	m.tables = m.tables[:0]

@@ -25,7 +25,8 @@ func (l *Layout) AppendJSON(dst, stored []byte) ([]byte, error) {
 	return entries.AppendJSON(dst, acc)
 }
 
-// LastRecord is the time of the last record of a key, zero where the state does not have it.
+// LastRecord returns the timestamp of a key's last record, given its entry. Only an aggregate with
+// emit: on_checkpoint stores that, so the result is zero for any other.
 func (l *Layout) LastRecord(value []byte) time.Time {
 	h := l.header()
 	if !l.Time || len(value) < h.size {

@@ -14,6 +14,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// count_distinct(user) by shop must count a user only once for each shop, so it remembers the users
+// that it has seen. There can be millions, so each pair of shop and user is an entry of its own,
+// outside the entry of the shop. With a TTL, each such entry has its own time of last use.
+
 // The values that a distinct field has seen are the keys of a table: verb.AppendKey of the record's
 // key and the value as JSON. With Layout.Shared, all fields use sharedTable. An entry there has a bit
 // for each distinct field, in their order and from the lowest bit of the first byte on. Fields over
@@ -30,7 +34,8 @@ func isSeenTable(name string) bool {
 	return name == sharedTable || strings.HasPrefix(name, seenTable+".")
 }
 
-// canShare reports whether sharedTable pays. With a TTL, each field has its own times for a value.
+// canShare reports whether the distinct fields should use sharedTable. That needs at least two of
+// them, and no TTL, because with a TTL each field has its own time of last use for a value.
 func (l *Layout) canShare() bool { return l.Life == nil && len(l.distinctFields()) > 1 }
 
 func (l *Layout) sharesSeen() bool { return l.Shared || l.Form == secondForm }
@@ -45,14 +50,17 @@ func (l *Layout) distinctFields() (fields []int) {
 	return fields
 }
 
-// seenPlace is where a field marks its values. The entries have size bytes after their times. mask is
-// 0 in the table of one field, where every entry counts as marked.
+// seenPlace tells where a distinct field notes that it has seen a value. An entry of the table has
+// the times for the TTL, if any, and then size bytes. In sharedTable, the field's bit is mask in
+// the byte with the index at. In a table of one field, mask is 0, because the entry itself is the
+// note.
 type seenPlace struct {
 	table    string
 	size, at int
 	mask     byte
 }
 
+// seenPlaceOf returns the place of the distinct field with the given index in l.Fields.
 func (l *Layout) seenPlaceOf(field int) seenPlace {
 	if !l.sharesSeen() {
 		return seenPlace{table: seenTable + "." + l.Fields[field].Name, size: 1}
@@ -80,7 +88,8 @@ type seenField struct {
 	seenPlace
 	store  verb.Table
 	column int
-	// counts is true for count_distinct. canonical is that of the argument.
+	// counts is true for count_distinct. canonical is true if the argument writes its values in
+	// canonical form. Two fields share the entry of a value only if they agree in that.
 	counts, canonical bool
 }
 
@@ -103,7 +112,9 @@ func (f *fold) openSeen(columns accumulate.Columns) (err error) {
 	return nil
 }
 
-// addDistinct counts the arguments that are new for a key, and sets those to null that it has seen.
+// addDistinct notes the current record's arguments of all distinct fields as seen for its key. An
+// argument that the key has seen before becomes null in f.args, so that the accumulators ignore it.
+// entry is the entry of the record's key.
 func (f *fold) addDistinct(group record.KeyGroup, key, entry []byte) (err error) {
 	fields := f.scratch.fields[:0]
 	for i := range f.seen {
@@ -117,8 +128,10 @@ func (f *fold) addDistinct(group record.KeyGroup, key, entry []byte) (err error)
 	return err
 }
 
-// addValue looks the argument of the first field up, once for all fields that share its entry. It
-// returns the other fields, in the memory of fields.
+// addValue looks up and notes one value: the argument of the first of fields, which are indexes
+// into f.seen. In a shared table, that also settles each other field with the same value. addValue
+// returns the fields that remain, in the memory of fields. With a TTL, an expired value counts as
+// unseen.
 func (f *fold) addValue(fields []int, group record.KeyGroup, key, entry []byte) (others []int, err error) {
 	first := &f.seen[fields[0]]
 	v := f.args[first.column]
@@ -153,6 +166,8 @@ func (f *fold) addValue(fields []int, group record.KeyGroup, key, entry []byte) 
 	return others, nil
 }
 
+// noteValue applies the result of a lookup to one field. It sets an argument that was seen before
+// to null, and adds a new one to the count of a count_distinct.
 func (f *fold) noteValue(s *seenField, entry []byte, seen bool) {
 	if seen {
 		f.args[s.column] = row.Value{}
@@ -161,7 +176,9 @@ func (f *fold) noteValue(s *seenField, entry []byte, seen bool) {
 	}
 }
 
-// renewValue gives a stored value the times of its key, and reports whether it had expired.
+// renewValue gives the stored entry of a distinct value the times of its key (use), and reports
+// whether the value had expired before. If the value is undated and its key no longer is, the time
+// that dateSeen has noted stands in for its own. Without that note, the value counts as expired.
 func (f *fold) renewValue(
 	table verb.Table, group record.KeyGroup, key, stored []byte, use expiry.Use,
 ) (expired bool, err error) {
@@ -177,8 +194,10 @@ func (f *fold) renewValue(
 	return f.horizon.Expired(group, was, use.Last), nil
 }
 
-// dateSeen notes when an undated key got its first time. Its undated values count as used then. The
-// note is the entry of the empty value, which no record can have.
+// dateSeen is called when an undated key gets its first record with a time. The distinct values
+// that the key has seen so far are undated too, and their TTL must start now. Instead of rewriting
+// them all, dateSeen stores the time once in each table, where renewValue finds it. That note is
+// the entry for the empty value, which no record can have.
 func (f *fold) dateSeen(group record.KeyGroup, key []byte, use expiry.Use) error {
 	note := make([]byte, expiry.UseSize+1)
 	use.Put(note)

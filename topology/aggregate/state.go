@@ -10,11 +10,13 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// queue describes the table of timers and waiting records. Without a TTL by event time, no checkpoint
-// has any; see draining.
+// queue describes the table of timers and waiting records. Only an aggregate with a TTL by event
+// time or with final_at stores any. Another one can get records there from a restore; see
+// draining.go.
 var queue = keyed.QueueTable()
 
-// Tables implements verb.State.
+// Tables implements verb.State. The state has the entries of the keys, the values that distinct
+// fields have seen, the mark of each key group if keys expire, and the queue.
 func (l *Layout) Tables() []verb.TableSpec {
 	tables := []verb.TableSpec{{Name: valuesTable, Render: l.render, Unchecked: true}}
 	for _, field := range l.distinctFields() {
@@ -32,6 +34,8 @@ func (l *Layout) Tables() []verb.TableSpec {
 	return append(tables, waiting)
 }
 
+// render shows the entry of a key as JSON. The result is empty for a key that has expired by
+// processing time.
 func (l *Layout) render(e verb.Entry, group verb.GroupValues) (verb.Rendered, error) {
 	if l.Over(e.Value, group[l.Clock()]) {
 		return verb.Rendered{}, nil
@@ -40,7 +44,10 @@ func (l *Layout) render(e verb.Entry, group verb.GroupValues) (verb.Rendered, er
 	return verb.Rendered{JSON: text, LastRecord: l.LastRecord(e.Value)}, err
 }
 
-// Compare implements verb.Comparer.
+// Compare implements verb.Comparer. It tells what an edit does to each stored field, and whether
+// the entries need a Migration. They do if their bytes have another layout, if the fields have
+// another order, or if a field is dropped or converted. A converted field may have a value that
+// does not fit its new type, which only the restore can find out (MayRefuse).
 func (l *Layout) Compare(stored verb.State) verb.Comparison {
 	was, ok := stored.(*Layout)
 	if !ok || !was.hasKnownForm() {
@@ -69,6 +76,7 @@ func (l *Layout) Compare(stored verb.State) verb.Comparison {
 	return c
 }
 
+// start returns m in the form that a restore runs. Its arguments are those of Since.
 func (m *Migration) start(stored, now time.Time) verb.Migration {
 	m.Since(stored, now)
 	started := verb.Migration{
@@ -85,6 +93,7 @@ func (m *Migration) start(stored, now time.Time) verb.Migration {
 	return started
 }
 
+// fateOf tells what becomes of a stored field that a new one continues; see fit.go.
 func fateOf(was, is accumulate.Field) verb.Fate {
 	switch Field(was).Fits(Field(is)) {
 	case Never:

@@ -65,13 +65,17 @@ func (l *Lifetime) table() string {
 	return eventTable
 }
 
-// Closes reports whether keys close with the watermark.
+// Closes reports whether the operator has final_at. A key then ends when the watermark passes a
+// fixed time, as a window does, and later records for it are late.
 func (l *Layout) Closes() bool { return l.HasDeadline() }
 
-// HasTTL reports whether the operator has ttl.
+// HasTTL reports whether the operator has the option ttl. Life alone does not tell, because
+// final_at sets it too.
 func (l *Layout) HasTTL() bool { return l.Life != nil && !l.HasDeadline() }
 
-// compileFinal completes layout for the options final and final_at, and returns the latter.
+// compileFinal reads the options final and final_at into layout. With either, the operator tells
+// its readers when the row of a key can no longer change. The result has the compiled expression of
+// final_at, and is zero without that option.
 func compileFinal(c *verb.Compiler, layout *Layout) expiry.TTL {
 	deadline := expiry.CompileDeadline(c, c.In)
 	if deadline.Expires() {
@@ -106,7 +110,11 @@ func compileLifetime(c *verb.Compiler) *Lifetime {
 	return &Lifetime{TTL: d, By: cmp.Or(TimeKind(by.Text), EventTime)}
 }
 
-// paceOf returns what the aggregate needs of the order of its records, because of a TTL.
+// paceOf tells the planner in which order the aggregate needs its records if a TTL makes it sort a
+// backlog. For a count or a sum, the order matters only in that it decides where a key expires. A
+// function such as first or last needs the order of arrival, and Picks lists its argument.
+// Otherwise, a distinct field needs the order of time, because each of its values has a TTL of its
+// own.
 func paceOf(columns accumulate.Columns, layout *Layout) pace.Needs {
 	needs := pace.Needs{Flexible: true, Order: pace.AnyBetweenExpiries, Picks: &scalar.Call{Fn: "list"}}
 	for _, column := range columns {

@@ -11,6 +11,11 @@ import (
 	"slices"
 )
 
+// When a migration merges the tables of several distinct fields into one, it must combine the
+// entries that those tables have for the same value; see migrate_seen.go. They may exceed the
+// memory. So the keys that do not fit are spread over files by their hash, which puts equal keys
+// into the same file. Each file is then combined in the same way.
+
 // A union keeps about unionBytes in memory. Further keys go to unionFiles temporary files, by hash.
 const (
 	unionBytes    = 8 << 20
@@ -94,6 +99,8 @@ func (u *union) drain(visit func(unionEntry) error) (err error) {
 	return err
 }
 
+// drainFile combines the entries of one file in a new union, and drains that. The new union has
+// another seed, so a file that is still too large is split further.
 func (u *union) drainFile(file *unionFile, visit func(unionEntry) error) error {
 	if err := file.buffer.Flush(); err != nil {
 		return err

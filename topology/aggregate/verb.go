@@ -52,6 +52,9 @@ func Verb() verb.Verb {
 	}
 }
 
+// compileVerb checks the options of an aggregate, and returns the description of its results and
+// its state, with the constructor of its operator. An aggregate over a table must take old rows
+// back, so package retract compiles that.
 func compileVerb(c *verb.Compiler) verb.Compiled {
 	if c.In.Table {
 		combine.Refuse(c, "the input is a table, whose old rows are retracted one by one; remove it")
@@ -73,6 +76,7 @@ func compileVerb(c *verb.Compiler) verb.Compiled {
 	compiled.MakesFinal, compiled.ReportsLate = layout.Final, layout.Closes()
 	compiled.State, compiled.Does = layout, describe(c.Args, layout)
 	compiled.WithFormulas = withFormulas(layout, results)
+	// Each row replaces the previous one of its key (Supersedes).
 	compiled.Supersedes, compiled.Traits.Pace = true, paceOf(shared, layout)
 	compiled.Arrival = !ordering.OnDemand(c.Args.Items) && ordering.OnArrival(c)
 	if compiled.Arrival {
