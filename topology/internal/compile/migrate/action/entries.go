@@ -98,8 +98,9 @@ type KeepBorrowing struct{ Step string }
 
 func (KeepBorrowing) effects() effects { return none }
 
-// KeepStar concerns a step of a stored star, which goes on. Without this action, the step gets the
-// entries that it would have in a chain of joins.
+// KeepStar concerns a star, in which several foreign-key joins of one table store its rows only
+// once. The step goes on as a part of the stored star. Without this action, it gets the entries
+// that it would have if each join stored its own input.
 type KeepStar struct{}
 
 func (KeepStar) effects() effects { return none }

@@ -83,8 +83,10 @@ func afterBackfill(list decision.List, destinations []string) (remaining []strin
 	return remaining
 }
 
-// withoutDroppedStars leaves out the steps of a star whose state is dropped. Their records are halves
-// of questions and answers, for whose other halves a fact would wait forever.
+// withoutDroppedStars leaves out the steps of a star whose state is dropped. In a star, a row of
+// the left table (a fact) sends a question to each joined table, and waits for the answers. The
+// records in flight are such questions and answers. Without the stored state, a fact would wait
+// forever for the rest of them.
 func withoutDroppedStars(list decision.List, destinations []string) []string {
 	return slices.DeleteFunc(destinations, func(name string) bool {
 		return slices.ContainsFunc(list, func(t decision.Transition) bool {

@@ -58,7 +58,8 @@ func (p *planner) kindOf(b *blueprint.Blueprint, name string) action.ReaderKind 
 	return action.Lookup
 }
 
-// compute makes o a reader of the backfill. stored are those of its inputs that have stored rows.
+// compute makes o a reader of the backfill, or returns why the current rows of its tables are not
+// enough for that. stored lists the inputs of o that have stored rows.
 func (p *planner) compute(o *dag.OperatorNode, stored []string) error {
 	if err := p.computeBypassed(stored); err != nil {
 		return err

@@ -95,9 +95,10 @@ func (p *planner) sink(k *blueprint.SinkBlueprint, stream string) error {
 	return nil
 }
 
-// hasLostRows reports whether the upsert topic of a sink was recreated, and is to be filled again. Any
-// such topic can be read as a view, which is wrong without all its rows. A destination may have the
-// rows already, so its topic is filled only for a declared view.
+// hasLostRows reports whether the upsert topic of a sink was deleted and created again, and a
+// backfill must write all its rows once more. Such a topic can be read over HTTP as a view, which
+// is wrong without all its rows. If the topic feeds a destination such as a database, that may
+// still have the rows, so the topic is filled only if the sink declares a view.
 func hasLostRows(before, now *blueprint.Blueprint, k *blueprint.SinkBlueprint) bool {
 	return slices.Contains(before.Recreated, k.Topic) &&
 		slices.ContainsFunc(inspect.SinksOfSameTopic(now, k.Name), func(s *dag.SinkNode) bool {

@@ -74,8 +74,9 @@ func KeepStars(p *physical.Plan, list decision.List) {
 	}
 }
 
-// startsEmpty reports whether no step of a star continues. In-flight records must not reach it from
-// a chain either, as they would after --drop-state.
+// startsEmpty reports whether the joins of l can start as a star. None of their steps may continue
+// with state. Nor may one get in-flight records from a time when the joins ran separately, because
+// a star exchanges other records. That can happen after --drop-state, which drops only the state.
 func startsEmpty(list decision.List, l *star.Layout) bool {
 	return !slices.ContainsFunc(list, func(t decision.Transition) bool {
 		if l.Index(t.To) < 0 || t.From == "" {
