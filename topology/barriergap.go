@@ -7,8 +7,9 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/dag"
 )
 
-// LimitBarrierGap returns gap, or less if an operator needs barriers more often than that while no
-// records arrive; see verb.Compiled.BarrierGap.
+// LimitBarrierGap shortens the longest time between two barriers, gap, if an operator needs them
+// more often even while no records arrive. An example is a TTL by processing time, whose clock
+// advances only at barriers; see verb.Compiled.BarrierGap.
 func (g *Graph) LimitBarrierGap(gap time.Duration) time.Duration {
 	inner := g.inner()
 	for i := range inner.Operators {
@@ -19,8 +20,9 @@ func (g *Graph) LimitBarrierGap(gap time.Duration) time.Duration {
 	return gap
 }
 
-// AlignmentTimeout returns the configured timeout of aligned barriers, or a second if that is 0 and an
-// operator can make barriers wait for I/O or for a retry. Neither may keep a transaction open.
+// AlignmentTimeout returns how long a barrier may wait before it overtakes the records ahead of it.
+// That is normally the configured time. If none is configured and an operator waits for I/O or for
+// a retry, it is one second, because a slow service must not keep a transaction open.
 func (g *Graph) AlignmentTimeout(configured time.Duration) time.Duration {
 	if configured <= 0 && (g.HasAsync() || slices.ContainsFunc(g.inner().Operators, retriesKeys)) {
 		return time.Second

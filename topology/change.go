@@ -94,9 +94,11 @@ func (g *Graph) Rewired(
 	return waiting.Rewired(g.inner(), before, migrate.Decisions(transitions), hasEntries)
 }
 
-// MatchInFlight returns a function for the destinations that the pipeline before has stored. That
-// function returns the name in p, which differs if the key of the step is spelled in another way, and
-// whether p would misread the records.
+// MatchInFlight returns a function that finds where stored in-flight records go after an edit. A
+// checkpoint files them under a destination, such as "operator total by shop (price int)". The
+// function returns the name of that destination in p, which differs if the key is now spelled in
+// another way. It also reports whether p would misread the records. The argument is the blueprint
+// of the checkpoint.
 func (p *Plan) MatchInFlight(before *Blueprint) func(stored string) (name string, misreads bool) {
 	return inflight.Match(p.inner(), before)
 }
@@ -107,9 +109,9 @@ func (p *Plan) KeepKeyForms(transitions []Transition) {
 	setup.KeepKeyForms(p.inner().KeyRules(), migrate.Decisions(transitions))
 }
 
-// KeepLacking records in the blueprint of p which fields the stored rows lack, because no step read
-// them when they were stored. A later edit then knows that it cannot read them. holds reports
-// whether a stored step may have entries.
+// KeepLacking records in the blueprint of p which fields the stored rows lack. If an edit adds the
+// column note and nothing reads it, the stored rows get null there without the user's consent. A
+// later edit that reads note must know that. holds reports whether a stored step may have entries.
 func (p *Plan) KeepLacking(transitions []Transition, holds func(step string) bool) {
 	p.inner().SetLacking(setup.LackingAfter(migrate.Decisions(transitions), holds))
 }
@@ -137,10 +139,11 @@ func LosesQueue(t *Transition) bool { return waiting.LosesQueue(migrate.Decision
 // step or topic. They become in-flight records; see [Plan.Forward].
 func Forwards(t *Transition) bool { return migrate.Forwards(t) }
 
-// Forward calls emit with those records and their target, oldest first. They are valid during that
-// call. walk visits the entries of a stored step, and inFlight the stored in-flight records.
-// dir is for a temporary file, and may be "".
-// rejected counts the records that went to on_error. Call [Plan.ChooseFeatures] before.
+// Forward turns the records that wait in the stored state of t into in-flight records, if
+// [Forwards] reports true. It calls emit with those records and their target, oldest first. They
+// are valid during that call. walk visits the entries of a stored step, and inFlight the stored
+// in-flight records. dir is for a temporary file, and may be "". rejected counts the records that
+// went to on_error. Call [Plan.ChooseFeatures] first.
 func (p *Plan) Forward(
 	t *Transition, now time.Time, dir string, walk convert.Walk, inFlight inflight.Walk,
 	emit func(Target, []record.Record) error,
@@ -158,7 +161,9 @@ func (p *Plan) FormerRows(list []Transition) []*FormerRows {
 	return migrate.FormerRowsIn(p.inner(), list)
 }
 
-// SetFormerOutputs gives p an output for each such topic. The first checkpoint includes all their records.
+// SetFormerOutputs gives p an output for each topic that only the records of [Plan.FormerRows]
+// still need. written has the partition count of each. The first checkpoint includes all those
+// records.
 func (p *Plan) SetFormerOutputs(written Partitions) { p.inner().SetFormerOutputs(written) }
 
 // ForwardedChannel returns the channel for the records that Forward gives to a target. No subtask has

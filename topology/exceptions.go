@@ -11,6 +11,11 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// With event time, a pipeline gives the same results whenever it runs on the same input. Some
+// options break that promise: with now() or an idle timeout, for example, the results depend on the
+// wall clock. This file lists those parts of a pipeline, so that the user knows what a replay can
+// change.
+
 // Exception is a part of a pipeline whose results can depend on timing, and not only on the contents
 // of the input partitions.
 type Exception struct {
@@ -29,6 +34,7 @@ func (e Exception) IsLookup() bool { return e.Kind == "latest_join" || e.Kind ==
 
 type exceptions []Exception
 
+// addIf adds an exception if it applies and is not listed yet.
 func (e *exceptions) addIf(applies bool, kind, path, text string) {
 	if found := (Exception{kind, path, text}); applies && !slices.Contains(*e, found) {
 		*e = append(*e, found)
@@ -64,6 +70,7 @@ func (g *Graph) Exceptions(spec Spec) []Exception {
 	return list
 }
 
+// sinkClocks adds an exception for each sink whose key or topic is computed from the wall clock.
 func (e *exceptions) sinkClocks(spec Spec) {
 	for _, s := range spec.Sinks {
 		e.clock("sinks."+s.Name+".key", s.Key)
@@ -75,6 +82,8 @@ const byCheckpoints = "The intermediate rows depend on when checkpoints are take
 
 const untimedTable = "The table has no event time, so its intermediate rows depend on the order of arrival. "
 
+// source adds the exceptions of a source. A source without event time has one only if it is a
+// table.
 func (e *exceptions) source(g *dag.Graph, s *dag.SourceNode) {
 	path := "sources." + s.Name
 	if s.Time == nil {
@@ -107,6 +116,8 @@ func reachesImmediateStep(g *dag.Graph, s *dag.SourceNode) bool {
 	return found
 }
 
+// operator adds the exceptions of an operator: those that come from the order of arrival or the
+// timing of checkpoints, and then those of unrepeatable.
 func (e *exceptions) operator(o *dag.OperatorNode, spec *OperatorSpec) {
 	path := "operators." + o.Name
 	if !o.In.Timed && !o.In.Table {
@@ -123,7 +134,9 @@ func (e *exceptions) operator(o *dag.OperatorNode, spec *OperatorSpec) {
 	e.unrepeatable(o, spec)
 }
 
-// unrepeatable adds the exceptions of an operator that can change its final rows.
+// unrepeatable adds the exceptions by which even the last row of a key can differ in a replay: a
+// TTL by processing time, a cause that the verb declares itself, and expressions that read the wall
+// clock.
 func (e *exceptions) unrepeatable(o *dag.OperatorNode, spec *OperatorSpec) {
 	path := "operators." + o.Name
 	e.addIf(spec.TTLTime == "processing", "processing_time_ttl", path+".ttl_time",

@@ -41,7 +41,10 @@ func NetExceptions(g *Graph, _ bool) []Exception {
 	return list
 }
 
-// delays adds the steps that can keep a record beyond a barrier, at the streams in feeds or before them.
+// delays adds the steps that can keep a record beyond a barrier, because it waits for the watermark
+// or for a retry. Its effects then reach a later transaction than the other effects of the same
+// input. feeds has the inputs of the sinks with net changes. delays adds all streams upstream of
+// those to it, and looks only at these.
 func (e *exceptions) delays(g *dag.Graph, feeds map[string]bool) {
 	const waits = "Records wait for the watermark, so their effects may reach different transactions."
 

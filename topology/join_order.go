@@ -26,9 +26,10 @@ func GraphFor(g *Graph, stored []byte) *Graph {
 	return withKeyOrderOf(g, stored)
 }
 
-// withJoinOrderOf returns the variant of g whose order of joins disturbs the stored state the
-// least. stored is the plan of the checkpoint. Among equally good variants, a preferred one wins,
-// and otherwise g stays.
+// withJoinOrderOf returns the form of g whose order of joins disturbs the stored state the least.
+// stored is the plan of the checkpoint. Among equally good forms, a preferred one wins, and
+// otherwise g stays. A form that moves a join with an ON clause (MovesOn) is a candidate only if
+// the stored job has already left the written order.
 func withJoinOrderOf(g *Graph, stored []byte) *Graph {
 	others := reordered(g)
 	if others == nil {
@@ -49,12 +50,14 @@ func withJoinOrderOf(g *Graph, stored []byte) *Graph {
 	return best
 }
 
+// wasReordered reports whether the joins of a stored plan ran in another order than the script has.
 func wasReordered(stored []byte) bool {
 	before, err := ParseBlueprint(stored)
 	return err == nil && before.Reordered
 }
 
-// GraphWith returns the result of GraphFor whose plan has the given features.
+// GraphWith returns the form of g that a plan with the given [Plan.Features] runs. An instance can
+// thus repeat the choice that [GraphFor] has made elsewhere, without the stored plan.
 func GraphWith(g *Graph, features map[StateFeature][]string) *Graph {
 	if features[FeatureMillis] != nil {
 		g = inMillis(g)
@@ -68,6 +71,7 @@ func GraphWith(g *Graph, features map[StateFeature][]string) *Graph {
 	return g
 }
 
+// inJoinOrder returns the form of g whose order of joins is named in uses, or g if there is none.
 func inJoinOrder(g *Graph, uses []string) *Graph {
 	for _, other := range reordered(g) {
 		if slices.Contains(uses, other.compiled.JoinOrder) {
@@ -115,7 +119,10 @@ func sameOperatorNode(a, b OperatorNode) bool {
 	return sameCode && reflect.DeepEqual(a, b)
 }
 
-// disruption counts the stored operators that would lose state in g, and those that would not continue.
+// disruption returns the cost of continuing from a stored plan with g, as two numbers that are
+// compared in turn. The first counts the stored steps that would lose state. The second counts
+// those that would be removed or start empty, even without a loss. The result is nil without a
+// readable stored plan, so that all forms then cost the same.
 func disruption(g *Graph, stored []byte) []int {
 	before, err := ParseBlueprint(stored)
 	if err != nil {

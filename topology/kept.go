@@ -24,8 +24,9 @@ func UnchangedOutputs(g *Graph, stored []byte) map[string]bool {
 // Division tells which steps keep their state through a rebuild. It is for Weir's own packages.
 type Division = kept.Division
 
-// Divide returns the division for the kept topics. incomplete are the sources that lack input. It
-// is for Weir's own packages.
+// Divide decides which steps keep their state if the queries of the given topics are not replayed.
+// incomplete names the sources whose old records the replay cannot read, as after Kafka's
+// retention. It is for Weir's own packages.
 func Divide(g *Graph, topics, incomplete []string) Division {
 	return kept.Divide(g.Blueprint(), topics, incomplete)
 }
@@ -36,7 +37,9 @@ func DividedGraphs(g *Graph, d Division) (continued, replayed *Graph) {
 	return graphOf(kept.Continued(g.inner(), d)), graphOf(kept.Replayed(g.inner(), d))
 }
 
-// MutedTargets returns the targets of p that a replay leaves out. It is for Weir's own packages.
+// MutedTargets returns the steps, edges and outputs of p that serve only kept queries. A replay
+// gives them no records, so that they neither fail nor call a service again. It is for Weir's own
+// packages.
 func MutedTargets(p *Plan, d Division) map[Target]bool { return kept.Muted(p.inner(), d) }
 
 // QueryOptions describes the connector options of the query of a topic. It is for Weir's own packages.
@@ -47,8 +50,9 @@ func QueryOptions(g *Graph, topic string) string {
 // SourceOptions describes how a source decodes its stored rows. It is for Weir's own packages.
 func SourceOptions(g *Graph, source string) string { return g.inner().Connectors.Rows[source] }
 
-// OutsideInput describes a file or a function that the query of a topic uses, or returns "". It is
-// for Weir's own packages.
+// OutsideInput describes a file or a function that the query of a topic uses, or returns "". Those
+// can change without an edit, so a replay may give other results although the query is the same. It
+// is for Weir's own packages.
 func OutsideInput(g *Graph, topic string) string {
 	return kept.OutsideInput(g.inner(), StreamsBefore(g, topic))
 }
@@ -57,8 +61,9 @@ func OutsideInput(g *Graph, topic string) string {
 // packages.
 func StreamSources(b *Blueprint, topic string) []string { return kept.StreamsOf(b, topic) }
 
-// OnlyTables returns a stored plan with only the given sources and their rows. It is for Weir's own
-// packages.
+// OnlyTables returns a stored plan with only the given sources and their rows. A replay that
+// restores it starts with the current rows of those tables, and need not read their topics again.
+// It is for Weir's own packages.
 func OnlyTables(stored *Blueprint, sources []string) *Blueprint {
 	return kept.OnlyTables(stored, sources)
 }

@@ -36,7 +36,10 @@ func inKeyOrder(g *Graph) *Graph {
 	return inForm(g, g.compiled.InKeyOrder)
 }
 
-// withKeyOrderOf returns the form of g whose lookups continue from a stored plan.
+// withKeyOrderOf chooses between g and its second graph, given the stored plan. The settings decide
+// first: Declined rules the second graph out, and Preferred asks for it even in a running job.
+// Otherwise g stays only if the job has stored some of the lookups that differ, and none of them
+// was a broadcast lookup, which is the kind that the second graph has.
 func withKeyOrderOf(g *Graph, stored []byte) *Graph {
 	ordered := inKeyOrder(g)
 	if ordered == g || ordered.compiled.Declined {

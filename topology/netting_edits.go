@@ -12,7 +12,8 @@ import (
 // key in a checkpoint. A consumer that relied on every update must learn of that, so this file
 // finds those sinks.
 
-// firstNettingVersion is the first plan version with default net changes. Only later ones list them.
+// firstNettingVersion is the first plan version in which a sink can write net changes without
+// asking for them. Only the plans of later versions list the topics that get net changes.
 const firstNettingVersion = 2
 
 // NewlyNettedText tells what NewlyNetted means for a sink. It is for Weir's own packages.
@@ -21,6 +22,11 @@ const NewlyNettedText = "Only the last record of each key in a checkpoint is wri
 
 // NewlyNetted names the sinks of g that write net changes to a topic which got every update from a
 // stored plan. It is for Weir's own packages.
+//
+// An old plan does not tell which topics got net changes, so two cases are assumed to be no change.
+// One is a sink that asks for net changes itself. The other is a plan of firstNettingVersion in
+// which the operators upstream of the sink are as they are now, so that the same default has
+// applied.
 func NewlyNetted(g *Graph, stored []byte) (sinks []string) {
 	before, err := ParseBlueprint(stored)
 	if err != nil {

@@ -138,8 +138,10 @@ func (p *Plan) Destination(name string) (d Destination, ok bool) {
 	return p.inner().Destination(name)
 }
 
-// Meets returns the indexes of the other sources with event time that share a timed step with a
-// source. Such a step waits for the watermarks of both. The topics of one pattern meet each other.
+// Meets returns the indexes of the other sources with event time whose records reach a step that
+// also waits for the watermark of the given source. The two sides of an interval join meet, for
+// example, and so do the topics of one pattern. Such a step advances only as fast as the slowest of
+// its sources.
 func (p *Plan) Meets(source int) (others []int) {
 	own := p.heldSteps(source)
 	for i := range p.Sources {
@@ -153,9 +155,12 @@ func (p *Plan) Meets(source int) (others []int) {
 	return others
 }
 
-// heldSteps returns the timed steps that the watermark of a source holds back. It leaves out those
-// that a table reaches only through a lookup, which ignores its watermark. A preloaded table keeps
-// them, because all instances must form the same groups.
+// heldSteps returns the steps that wait for the watermark of a source.
+//
+// A lookup reads its table to the end first (Awaited), and then ignores the watermark of that
+// table. The steps that the table reaches only through a lookup are therefore left out. For a table
+// with time.preload they stay, because all instances must find the same groups of sources that
+// meet.
 func (p *Plan) heldSteps(source int) []int {
 	s := &p.Sources[source]
 	if !s.Awaited || !s.Time.IsEventTime() || s.Time.Preload {
@@ -165,11 +170,16 @@ func (p *Plan) heldSteps(source int) []int {
 	return slices.DeleteFunc(p.downstreamUntil(s.Out, entersLookup), p.isPassive)
 }
 
+// entersLookup reports whether st is the step through which a table enters a lookup.
 func entersLookup(st *Step) bool { return st.Role == RoleSide && st.Timed }
 
-// Fronts lists, for each source, the sources with which it shares a step that waits for the
-// record.Front, which tells how far Kafka has been read. A list includes its own source, and is nil
-// if that reaches no such step.
+// Fronts returns, for each source, the indexes of the sources whose progress in Kafka counts
+// together with its own.
+//
+// A step with a TTL may sort a backlog. It does not wait for the watermark then, but for the
+// record.Front, which tells how far all its sources have been read. If orders and refunds feed one
+// such step, both are in the list of each. A list includes its own source, and is nil if that
+// source reaches no such step.
 func (p *Plan) Fronts() [][]int {
 	steps := make([][]int, len(p.Sources))
 	for i, s := range p.Sources {
@@ -194,6 +204,7 @@ func (p *Plan) Fronts() [][]int {
 	return met
 }
 
+// isPassive reports whether neither the results nor the expiry in a step wait for the watermark.
 func (p *Plan) isPassive(step int) bool { return !physical.NeedsWatermark(&p.Steps[step]) }
 
 // TimedSteps returns the timed steps that the records of a source reach. With time.order: on_demand,
@@ -274,8 +285,10 @@ func (p *Plan) Blueprint() *Blueprint {
 	return p.inner().Blueprint()
 }
 
-// KeepSourceNames gives each source the name under which positions has its topic. The names differ
-// after a change between topic and topic_pattern, and buffered records have the stored name too.
+// KeepSourceNames gives each source of p the name that its topic has in the stored positions. A
+// source with topic is called SOURCE, and one with topic_pattern is called SOURCE/TOPIC. After an
+// edit from one to the other, the job must go on with the stored name, because its offsets and its
+// buffered records have that name.
 func (p *Plan) KeepSourceNames(positions []record.Position) {
 	stored := map[string]string{}
 	for _, at := range positions {

@@ -2,12 +2,17 @@ package topology
 
 import "github.com/weirstream/weir/topology/internal/compile/reach"
 
+// Suppose that Kafka has deleted the orders up to 9:20, and a rebuild computes hourly totals. The
+// windows up to 10:00 would come out too low, so the rebuild must leave their rows alone. All later
+// windows are exact. The results that the missing records can affect are called their reach.
+
 // Reach describes the results that depend on missing records. It is for Weir's own packages.
 type Reach = reach.Reach
 
-// ReachOf returns nil if no result in a topic depends on the missing records. missing has their
-// latest time by source, or record.EndOfTime. floor is such a time for all sources that are no tables,
-// or record.NoTime. It is for Weir's own packages.
+// ReachOf returns the results in a topic that depend on missing records, or nil if none does.
+// missing has, by source, the latest time of such a record, or record.EndOfTime if that is unknown.
+// The records up to the time floor also count as missing, in each source that is not a table. floor
+// may be record.NoTime. It is for Weir's own packages.
 func ReachOf(g *Graph, topic string, missing map[string]int64, floor int64) *Reach {
 	return reach.OfTopic(g.inner(), topic, missing, floor)
 }

@@ -37,7 +37,8 @@ type TopicUse struct {
 	Timing string
 }
 
-// UseOf describes a topic that sinks of g name.
+// UseOf describes how the sinks of g write a topic. The topic has upserts only if all sinks that
+// name it write rows by key, and no sink with a pattern may write it too.
 func UseOf(g *Graph, topic string) (use TopicUse) {
 	inner := g.inner()
 	var streams, keys []string
@@ -90,7 +91,10 @@ func (u *TopicUse) addSink(k *dag.SinkNode) string {
 	return strings.Join(parts, " ")
 }
 
-// describeNotations returns "" unless k writes to a database. A declared primary key has only one notation.
+// describeNotations tells how each input of k writes its keys: by name as in {"id":7}, by position
+// as in 7, or as received. Kafka takes those for different keys, but a database takes them for one
+// row, so a repair must know if they change. The result is "" unless k writes to a database. It is
+// also "" if the script has declared the primary key, which is always written in the same way.
 func describeNotations(k *dag.SinkNode, declared bool) (text string) {
 	if !dag.WritesDatabase(k) || declared {
 		return ""
@@ -130,6 +134,8 @@ func (u *TopicUse) addTiming(g *dag.Graph, upstream map[string]bool) {
 	u.Timing = describeSet(parts)
 }
 
+// windowOptions returns the options of a step that define its windows or sessions, each as "PATH:
+// TEXT".
 func windowOptions(s *steps.Step) (parts []string) {
 	for _, o := range s.Options {
 		if !slices.Contains(strings.Split(o.Path, "."), window.Option) && o.Path != "sessions.gap" {
@@ -142,6 +148,7 @@ func windowOptions(s *steps.Step) (parts []string) {
 	return parts
 }
 
+// describeSet joins parts into a text that depends neither on their order nor on repeats.
 func describeSet(parts []string) string {
 	slices.Sort(parts)
 	return strings.Join(slices.Compact(parts), "\n")
@@ -157,8 +164,9 @@ func eventTimeOf(s *dag.SourceNode) string {
 	return s.Extraction.Program.Source() + " " + s.Extraction.Unit
 }
 
-// ReplayExceptions lists the parts of g whose final rows can change if they get the same input again. It
-// is for Weir's own packages.
+// ReplayExceptions lists the parts of g that can give a key another last row if they get the same
+// input again. Unlike [Graph.Exceptions], it ignores differences in the intermediate rows. It is
+// for Weir's own packages.
 func ReplayExceptions(g *Graph, spec Spec) []Exception {
 	var list exceptions
 	for i := range spec.Operators {
@@ -168,6 +176,8 @@ func ReplayExceptions(g *Graph, spec Spec) []Exception {
 		}
 
 		list.unrepeatable(o, &spec.Operators[i])
+		// An operator such as first(x) or a deduplication picks one of the records of a key. Unless
+		// it sorts by time, their order of arrival decides which.
 		traits := &o.Compiled.Traits
 		picks := traits.Pace.Order == pace.ByArrival || traits.DropsRepeats
 		list.addIf(picks && !o.FollowsTime(), "arrival_order", "operators."+o.Name,

@@ -6,8 +6,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/compile/migrate/setup"
 )
 
-// StateFeature is a way to store state that is chosen when an attempt starts. An operator keeps the
-// features of its stored state. A plan has none until it gets them, which must precede building any step.
+// StateFeature is a way to store state that the pipeline file does not determine, and that is
+// chosen when an attempt starts. A join can take a shortcut that stores less, for example, but only
+// if it starts empty or has done so before. An operator therefore keeps the features of its stored
+// state.
+//
+// A new plan has no features. It must get them, from [Plan.ChooseFeatures] or [Plan.SetFeatures],
+// before any step is built.
 type StateFeature string
 
 // The features. Instances exchange these names.
@@ -47,8 +52,10 @@ func (p *Plan) ChooseFeatures(transitions []Transition, mayStart func(StateFeatu
 	}
 }
 
-// PrepareForInFlight gives p the stored features without which it has no place for in-flight records.
-// [Plan.ChooseFeatures] must follow. It is for Weir's own packages.
+// PrepareForInFlight gives p the stored features on which its destinations for in-flight records
+// depend. Joins that run as a star exchange other records than a chain of joins does, so their
+// stored records fit only a plan that has the star too. [Plan.ChooseFeatures] must follow. It is
+// for Weir's own packages.
 func PrepareForInFlight(p *Plan, transitions []Transition) {
 	setup.KeepStars(p.inner(), migrate.Decisions(transitions))
 }
@@ -96,8 +103,9 @@ func ContinuedFeatures(transitions []Transition) (features []StateFeature) {
 // the operator has shared the state of another and now needs its own.
 func StoredAs(t *Transition) string { return convert.StoredAs(migrate.Decision(t)) }
 
-// HasEntries reports whether a checkpoint has entries for the stored step of t. After a conversion, those
-// may be in several steps. holds tells whether one has any.
+// HasEntries reports whether a checkpoint has entries for the stored step of t. They may be under
+// the names of several steps, as when an earlier release has divided the work differently. holds
+// tells whether the checkpoint has entries under one name.
 func HasEntries(t *Transition, holds func(step string) bool) bool {
 	return convert.HasEntries(migrate.Decision(t), holds)
 }

@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// JSON has no schema, so a misspelled field such as amuont compiles, and silently gives null. The
+// job therefore notes which fields its records have had, and this file warns of those that none has
+// had.
+
 // UnseenFields returns a message for each field that no record has had so far, in any plan of g in
 // this process. It covers the top-level JSON fields that expressions read, and the nested fields
 // that an operator drops or computes from their old values. A message begins with the path of the
@@ -30,6 +34,9 @@ func (w *Warnings) List() []string {
 	return append(schemaProblems(w.graph()), unseenFields(w.graph())...)
 }
 
+// unseenFields collects the messages of UnseenFields from each place where a graph has expressions.
+// A script can have several graphs, of which the job runs one; see join_order.go. It asks all of
+// them.
 func unseenFields(inner *dag.Graph) []string {
 	var messages []string
 	for _, other := range dag.OtherOrders(inner) { // only the graph that runs has seen records
@@ -65,6 +72,8 @@ func unseenFields(inner *dag.Graph) []string {
 	return messages
 }
 
+// appendInSeconds appends a message for each field that o reads as a timestamp, and whose values
+// look like epoch seconds.
 func appendInSeconds(messages []string, path string, o *dag.OperatorNode) []string {
 	fields := dag.Union(scopeOf(o.Key).FieldsInSeconds(), o.Scope.FieldsInSeconds())
 	for _, field := range fields {
