@@ -4,8 +4,16 @@
 // its rows are final, because it must be able to take the others back. With final_at, a time in
 // the rows of the key takes the place of the TTL.
 //
+// The input may have no event time. The TTL then counts Kafka timestamps, and the watermark is only
+// an estimate that is derived from them. A producer can still write a record with a much older
+// timestamp, so several rules here keep such a record's key from vanishing at once.
+//
+// A key ends in two steps. It has expired once a record finds it a TTL old, and that record starts
+// from empty state. It is removed when its state is freed, which may happen later.
+//
 // TTL has the rules. Timers applies them for a verb that stores the time of each key with its other
-// state, and Keys also stores that time. Package keyed has the clock and sends final rows.
+// state, and Keys also stores that time. Horizon removes keys without timers. Package keyed has the
+// clock and sends final rows. All times are in milliseconds.
 package expiry
 
 import (
@@ -57,9 +65,10 @@ type TTL struct {
 	Millis int64
 	// Timed is true for event time. Otherwise the watermark is estimated from Kafka timestamps.
 	Timed bool
-	// announced is true if readers learn of the removal of a key, so that its time affects their results.
+	// announced is true if the removal of a key makes its rows final. The steps downstream then see the
+	// removal, so the time at which it happens affects their results.
 	announced bool
-	// at is nil without final_at.
+	// at is the expression of the option final_at, or nil without that option.
 	at verb.Expression
 }
 
@@ -94,8 +103,9 @@ func (t TTL) CheckTime(c *keyed.Call) error {
 	return fmt.Errorf("the record has the Kafka timestamp %d, which is not a time; give the source time.from", c.Time)
 }
 
-// Passed reports whether a record at now starts its key again. The result of that record must not
-// depend on whether the timer of the key has fired.
+// Passed reports whether a TTL or more lies between last, the time of a key's previous record, and
+// now, the time of its new one. The new record then starts from empty state. The verb must check
+// this itself, because the result must not depend on whether the key's timer has fired yet.
 func (t TTL) Passed(last, now int64) bool { return t.Expires() && now-last >= t.Millis }
 
 // LastLive returns the last time at which a record of a stream still finds the state of a key,
@@ -115,8 +125,9 @@ func (t TTL) Pace(order pace.Order) pace.Needs {
 	return pace.Needs{Flexible: true, TTL: t.Millis, Order: order}
 }
 
-// Floor returns the earliest time at which a record counts if the watermark is only estimated from
-// Kafka timestamps. A record with an older timestamp thus still keeps its key for a TTL.
+// Floor returns the earliest time from which a record renews its key, for an input without event
+// time. A record with an older Kafka timestamp counts at this time instead. The result is chosen so
+// that Removal puts the key's end about one TTL after the estimated watermark.
 func (t TTL) Floor(c *keyed.Call) int64 {
 	if t.announced {
 		return max(c.Estimate(), 0)
@@ -124,7 +135,7 @@ func (t TTL) Floor(c *keyed.Call) int64 {
 	return max(c.Estimate(), 0) - t.Millis
 }
 
-// In returns t as it applies in a step.
+// In returns a copy of t that knows whether the step of ctx makes the rows of removed keys final.
 func (t TTL) In(ctx *verb.Context) TTL {
 	t.announced = ctx.Pace.Finalizes
 	return t
@@ -138,8 +149,12 @@ func (t TTL) TimeUse() verb.TimeUse {
 	return verb.OnArrival
 }
 
-// Removal returns the time of a key's timer. An estimated watermark gets a margin of one TTL, unless
-// the timer makes a row final.
+// Removal returns the time at which a timer may remove a key, given the time of the key's last
+// record. That is normally the last millisecond of the TTL.
+//
+// An estimated watermark can be ahead of records that are still to come, so the key then stays for
+// a second TTL. There is no such margin if the removal makes a row final, because its time is then
+// part of the results.
 func (t TTL) Removal(last int64) int64 {
 	if t.Timed || t.announced {
 		return last + t.Millis - 1
@@ -150,7 +165,7 @@ func (t TTL) Removal(last int64) int64 {
 // Start sets the first timer of the call's key.
 func (t TTL) Start(c *keyed.Call) error { return t.StartAt(c, c.Time) }
 
-// StartAt sets the first timer of the call's key, for a record that counts at the time from.
+// StartAt sets the first timer of the call's key. from is the time at which the key's TTL begins.
 func (t TTL) StartAt(c *keyed.Call, from int64) error { return c.SetTimer(t.FirstTimer(c, from), nil) }
 
 // FirstTimer returns the time of the timer that StartAt sets.

@@ -11,16 +11,18 @@ import (
 
 // A timer for each key would double the state of a simple aggregate. Instead, each entry can begin
 // with the time of its last use (use.go), and one threshold, the horizon, tells which entries have
-// expired. The state store drops them in the background.
+// expired. With a TTL of one hour and a watermark of 12:00, all entries that were last used by
+// 11:00 count as absent. The state store drops them in the background.
 
 // Steps is the number of times in one TTL that the store is told to remove entries.
 const Steps = 100
 
-// Mark is how far the time of a key group has got. It is stored under the group's empty key as Now
-// and Since, with eight bytes each, big endian.
+// Mark is the clock and the threshold of one key group. It is stored under the group's empty key as
+// Now and Since, with eight bytes each, big endian.
 type Mark struct {
+	// Now is the time that the key group has reached: its watermark, or the clock of an Uptime.
 	Now int64
-	// Since is the least Use.Kept of the entries that still exist.
+	// Since is the threshold. An entry whose Use.Kept is before it counts as removed.
 	Since int64
 }
 
@@ -58,16 +60,19 @@ func EarlierMark(a, b []byte) []byte {
 type Horizon struct {
 	ttl   TTL
 	table verb.Table
-	// cleared are the tables whose entries begin with a Use. told is the threshold that they have.
+	// cleared are the tables from which the store drops expired entries. Each of their entries begins
+	// with a Use. told is the threshold that the store was last given for them.
 	cleared []verb.Table
 	told    int64
 	// owned lists the key groups of the subtask. marks has the stored Mark of each, because the
 	// groups may come from different subtasks.
 	owned []record.KeyGroup
 	marks []Mark
-	// reached applies to all key groups.
+	// reached is the Mark that the watermark has reached in this run. It applies to all key groups, and
+	// Store merges it into marks.
 	reached Mark
-	// elapsed bounds the time up to which a record shows that the TTL has run.
+	// elapsed is the latest time at which the current record may count when Expired judges its key.
+	// Begin sets it, because a slower partition may still have a record that renews the key.
 	elapsed int64
 	buf     []byte
 }
@@ -109,15 +114,18 @@ func (h *Horizon) since(group record.KeyGroup) int64 {
 // Removed reports whether an entry counts as absent.
 func (h *Horizon) Removed(group record.KeyGroup, u Use) bool { return u.Kept < h.since(group) }
 
-// Expired reports whether a record at the given time finds an entry removed, or starts it again.
+// Expired reports whether a record must start its key from empty state. u is the stored Use of the
+// key, and at is the time of the record. The key has expired if it is below the threshold, or if
+// the record comes a TTL or more after the previous one.
 func (h *Horizon) Expired(group record.KeyGroup, u Use, at int64) bool {
 	return h.Removed(group, u) || at != Undated && u.Dated() && h.ttl.Passed(u.Last, min(at, h.elapsed))
 }
 
-// Begin prepares Expired for the record of a call.
+// Begin must be called for each record before Expired is.
 func (h *Horizon) Begin(c *keyed.Call) { h.elapsed = c.Elapsed(record.EndOfTime) }
 
-// Pass removes the entries whose TTL.Removal is before a watermark. The end of the input removes none.
+// Pass raises the threshold, so that an entry counts as absent once the watermark is beyond the
+// time at which a timer would have removed it. The watermark that ends the input removes no entry.
 func (h *Horizon) Pass(watermark int64) {
 	if watermark > 0 && watermark <= record.MaxTime {
 		h.reached = h.reached.later(Mark{Now: watermark, Since: watermark - h.ttl.Removal(0)})
@@ -158,6 +166,8 @@ func (h *Horizon) least() int64 {
 	return least
 }
 
+// tell lets the store drop the entries that are below the saved thresholds of all key groups. The
+// store takes only one threshold for a table.
 func (h *Horizon) tell() {
 	h.told = h.least()
 	for _, table := range h.cleared {

@@ -63,7 +63,8 @@ func (k *Keys) Ahead(records []record.Record) int {
 	return k.used.Warm(records, k.group)
 }
 
-// TimeOf returns the time at which a record counts. An error is a record error.
+// TimeOf returns the time from which a record keeps its key for a TTL. That is its due time, or
+// with final_at the last millisecond before the row's deadline. An error is a record error.
 func (k *Keys) TimeOf(r *record.Record) (int64, error) {
 	if k == nil || k.deadline == nil {
 		return r.Due(), nil
@@ -71,8 +72,11 @@ func (k *Keys) TimeOf(r *record.Record) (int64, error) {
 	return k.deadline.Last(r)
 }
 
-// RenewByChange notes the time of a change of a table with the given rows. The verb must reject
-// each row for which TimeOf fails.
+// RenewByChange renews the key of the call for r, a change of a table from the row before to the
+// row after. With a TTL, the key counts as used at the time of the call, unless the change only
+// makes a row final. With final_at, the time comes from the new row, or else from the old one.
+//
+// A row for which TimeOf fails is skipped here, so the verb must reject it.
 func (k *Keys) RenewByChange(c *keyed.Call, r *record.Record, before, after []byte) error {
 	final := change.IsFinal(r.Value)
 	if k == nil || k.deadline == nil && final {
@@ -99,8 +103,9 @@ func (k *Keys) RenewByChange(c *keyed.Call, r *record.Record, before, after []by
 	return nil
 }
 
-// Renew notes the time of a record. It reports whether that is a TTL or more after the previous
-// one, so that a result need not depend on whether the timer has fired.
+// Renew stores that the key of the call was used at the given time, and sets the timer of a new
+// key. It reports whether a TTL or more has passed since the previous use. The verb must then start
+// from empty state, so that its result does not depend on whether the timer has fired yet.
 func (k *Keys) Renew(c *keyed.Call, at int64) (expired bool, err error) {
 	if k == nil {
 		return false, nil
@@ -155,14 +160,17 @@ func (k *Keys) Due(c *keyed.Call) (bool, error) {
 	return true, k.used.Delete(c.Group, c.Key)
 }
 
-// ExpiresAt implements keyed.Expirer for a key over a stream.
+// ExpiresAt returns the last time at which a record of a stream still finds the state of the call's
+// key, or record.EndOfTime if the key has none. A verb uses it to implement keyed.Expirer.
 func (k *Keys) ExpiresAt(c *keyed.Call) (int64, error) {
 	last, found, err := k.lastUse(c)
 	return k.timers.LastLive(last, found), err
 }
 
-// FinalAt implements keyed.Expirer for a key over a table. A key that has outlived its TTL ends with
-// its last row, which may become final at any time.
+// FinalAt takes the place of ExpiresAt if the input is a table. A key then outlives its TTL while
+// it has rows that can change, and it ends as soon as the last of them becomes final. That can
+// happen at any time, so the result for such a key is the millisecond before the call. For any
+// other key it is record.EndOfTime. hasRows reports whether the key has rows.
 func (k *Keys) FinalAt(c *keyed.Call, hasRows func() (bool, error)) (int64, error) {
 	if k == nil {
 		return record.EndOfTime, nil
@@ -177,7 +185,9 @@ func (k *Keys) FinalAt(c *keyed.Call, hasRows func() (bool, error)) (int64, erro
 	return c.Time - 1, nil
 }
 
-// Recheck sets a timer for a key that has outlived its TTL, because one of its rows is now final.
+// Recheck is called when a row of the call's key has become final. If the key has outlived its TTL,
+// it has no timer left. Recheck then sets one for the time of the call, at which the verb can check
+// whether the key may go.
 func (k *Keys) Recheck(c *keyed.Call) error {
 	if k == nil {
 		return nil

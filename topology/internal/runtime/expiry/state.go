@@ -8,6 +8,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
+// Each checkpoint describes how the keys of an operator expire. After an edit of ttl or final_at,
+// the restore compares the stored description with the new one, to decide whether the stored times
+// and timers are still valid. This file has those descriptions and their rules.
+
 // DeadlineState describes the option final_at. The verb.State of each verb with that option embeds it.
 type DeadlineState struct {
 	// FinalAt is the expression, or "" without the option.
@@ -17,11 +21,13 @@ type DeadlineState struct {
 // HasDeadline reports whether the operator has final_at.
 func (s DeadlineState) HasDeadline() bool { return s.FinalAt != "" }
 
-// DeadlineText returns the option as verb.Compiled.Does has it.
+// DeadlineText returns the option as "final_at: EXPRESSION", for the description of what the
+// operator does (verb.Compiled.Does).
 func (s DeadlineState) DeadlineText() string { return DeadlineOption + ": " + s.FinalAt }
 
-// DeadlineRefusal returns why stored keys cannot continue with s, or "" if they can. expired tells
-// whether they had a TTL or final_at.
+// DeadlineRefusal returns why an edit of final_at cannot keep the stored keys, or "" if it can. was
+// is the description in the checkpoint, and s is the new one. expired is true if the stored
+// operator had ttl or final_at.
 func (s DeadlineState) DeadlineRefusal(was DeadlineState, expired bool) string {
 	switch {
 	case !expired || was == s:
@@ -53,7 +59,8 @@ func (t TTL) State() KeysState {
 // HasTTL reports whether the operator has ttl.
 func (s KeysState) HasTTL() bool { return s.Expires && !s.HasDeadline() }
 
-// RestartTTL returns the migration after which each key counts as used at the given time or later.
+// RestartTTL returns the migration that starts the TTL of all keys again at the given time. A key
+// that was used later keeps its own time. Without ttl, the migration does nothing.
 func (s KeysState) RestartTTL(at time.Time) verb.Migration {
 	if !s.HasTTL() {
 		return verb.Migration{}
@@ -62,8 +69,8 @@ func (s KeysState) RestartTTL(at time.Time) verb.Migration {
 	return RaiseTimes(usedTable, at)
 }
 
-// RaiseTimes returns the migration after which no value of a table is before at. The values begin with times
-// as record.AppendTime writes them.
+// RaiseTimes returns a migration for a table whose values begin with a time, as record.AppendTime
+// writes it. If that time is before the given one, the given time replaces the whole value.
 func RaiseTimes(table string, at time.Time) verb.Migration {
 	restarted := record.AppendTime(nil, at.UnixMilli())
 	return verb.Migration{Value: func(e verb.Entry) ([]byte, bool, error) {

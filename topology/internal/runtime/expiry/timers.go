@@ -9,9 +9,12 @@ import (
 )
 
 // renewedTable serves sources without event time, whose watermark is estimated from Kafka
-// timestamps. A record that is far older than that estimate must still keep its key alive. For such
-// a key, the table has the later time at which the record counts (8 bytes, big endian). The store
-// removes the entries by that time.
+// timestamps. Suppose that the estimate is 12:00, and a key gets a record with yesterday's
+// timestamp. The verb stores yesterday as the time of that record, but the key has just been used
+// and must stay.
+//
+// For such a key, the table has the later time from which its TTL runs (8 bytes, big endian). The
+// store removes the entries by that time.
 const renewedTable = "renewed"
 
 // TimersTable describes the table of Timers.
@@ -39,7 +42,9 @@ func OpenTimers(ctx *verb.Context, ttl TTL) (t Timers, err error) {
 	return t, err
 }
 
-// Renew notes a further record of the call's key.
+// Renew is called for each further record of the call's key, with the record's time. If that time
+// is too far behind the estimated watermark, it stores TTL.Floor for the key in renewedTable. It
+// does nothing for an input with event time.
 func (t *Timers) Renew(c *keyed.Call, at int64) error {
 	if t.renewed == nil {
 		return nil
@@ -54,7 +59,10 @@ func (t *Timers) Renew(c *keyed.Call, at int64) error {
 	return step.Fatal(t.renewed.Put(c.Group, c.Key, t.buf[:]))
 }
 
-// End returns, in the call for a timer, when a key with the given last record is removed.
+// End returns, in the call for a timer, when the call's key is removed. last is the time of the
+// key's last record. If the key would be due by that time, End checks whether Renew has stored a
+// later one. It also lets the store drop the entries of renewedTable that are too old to keep a
+// key.
 func (t *Timers) End(c *keyed.Call, last int64) (int64, error) {
 	end := t.Removal(last)
 	if end > c.Time || t.renewed == nil || c.Renewed() == 0 {

@@ -8,9 +8,13 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/queue"
 )
 
-// A TTL compares the times of records, so its results depend on their order. In a backlog, partitions
-// and subtasks get many TTLs ahead of each other. An operator with pace.Step.Sorts therefore queues
-// the records of a backlog among its timers. They leave by the record.Front:
+// A TTL compares the times of records, so its results depend on their order. Suppose that the TTL
+// is one hour, and a key has the records of 10:00, 10:50 and 11:40 in different partitions. In that
+// order the key never expires. But a job that catches up may read 11:40 before 10:50, and would
+// find the key expired.
+//
+// An operator with pace.Step.Sorts therefore queues the records of a backlog among its timers. The
+// front (record.Front) tells when they leave:
 //
 //   - Before the limit of the timers, all items leave in order.
 //   - Before Front.Read, a record leaves if nothing can expire before it.
@@ -38,7 +42,8 @@ type backlog struct {
 	waiting waiting
 	ties    ties
 	marks   barrierMarks
-	// end is the greatest place of a record that waits because it was not live.
+	// end is the greatest place of a record that was queued as part of a backlog. Live records can wait
+	// too, but do not count here.
 	end int64
 	// carrying is true while the queue may have carried records.
 	carrying bool
@@ -86,6 +91,15 @@ func (b *backlog) admit(c *Call, r *record.Record) (now bool, err error) {
 
 // admitByTime handles a record whose time can be compared with the others. It queues the record, or
 // reports that the handler may take it now.
+//
+//   - A record from the future counts at the time of the records around it. If that time is not
+//     known yet, the record waits.
+//   - A record without a time, or before Front.Settled, has no earlier record to wait for.
+//   - A record of a backlog waits, unless its order does not matter.
+//   - A live record waits if its key seems expired but may still be renewed.
+//
+// A record that need not wait by these rules still queues behind the waiting records of its key,
+// unless the verb allows any order between two expiries.
 func (b *backlog) admitByTime(c *Call, r *record.Record) (now bool, err error) {
 	front, place := &b.op.watermark.Front, r.Due()
 	if place == unplaced || b.live.isFuture(place, front) {
@@ -124,9 +138,12 @@ func (b *backlog) admitByTime(c *Call, r *record.Record) (now bool, err error) {
 	return true, nil
 }
 
-// inPresent returns the time at which a record from the future counts, given that of the records around it.
-// The result of a timer has no wrong clock: the end of one input fires all timers, and their final changes
-// must follow the backlog of the other inputs.
+// inPresent returns the time at which a record from the future counts. Its producer probably has a
+// wrong clock, so the result is around, the time of the records around it.
+//
+// The result of a timer upstream is an exception. It lies in the future because the end of an input
+// has fired all timers. It counts no earlier than the wall clock, so that its final change follows
+// the backlog of the other inputs.
 func (b *backlog) inPresent(r *record.Record, around int64) int64 {
 	if r.Source < 0 && r.Due() > b.live.horizon() {
 		return max(around, b.live.horizon())
@@ -171,6 +188,8 @@ func (b *backlog) mayStillBeRenewed(c *Call, side uint8) (bool, error) {
 	return at < c.Time && at >= b.op.watermark.Front.Settled, err
 }
 
+// push queues r at the given place. If r must stay behind an earlier offset of its key that waits
+// at a later place, it gets that place instead.
 func (b *backlog) push(r *record.Record, place int64) error {
 	behind := b.waiting.predecessor(r)
 	if behind > place && b.op.ctx.Timed {
@@ -191,8 +210,9 @@ func (b *backlog) add(r *record.Record, place int64) {
 	}
 }
 
-// mayLeave reports whether the first item of the queue is a record that need not wait for the limit of
-// the timers. b may be nil.
+// mayLeave reports whether the first item of the queue is a record that can leave although the
+// timers of its time are not due yet. Kafka must have no unread record before it, and no record
+// that is still to come may be able to renew its key. b may be nil.
 func (b *backlog) mayLeave(c *Call) (bool, error) {
 	if b.isEmpty() || b.op.queue.Next() >= b.op.watermark.Front.Read {
 		return false, nil
@@ -215,7 +235,11 @@ func (b *backlog) mayLeave(c *Call) (bool, error) {
 	return !renewable, err
 }
 
-// leave prepares the call for a record from the queue. It reports false if the record waits again.
+// leave prepares the call for a record that was taken from the queue. A record from the future, or
+// without a time, gets the time at which it counts.
+//
+// A record may have seemed to be from the future, until the other records turned out to be as far
+// ahead. It is then queued again at its own time, and leave reports false.
 func (b *backlog) leave(c *Call, r *record.Record, it *queue.Item) (bool, error) {
 	q, front, due := b.op.queue, &b.op.watermark.Front, r.Due()
 	if it.Time == record.Beginning {
@@ -242,7 +266,9 @@ func (b *backlog) leave(c *Call, r *record.Record, it *queue.Item) (bool, error)
 	return true, nil
 }
 
-// timeFor returns the time at which a record counts that has waited at a place, and has no usable time.
+// timeFor returns the time at which a record counts if its own is missing or in the future. That is
+// normally the place at which it has waited. If it had no place either, it counts at the earliest
+// time that the operator has seen, but not before the items that have left the queue.
 func (b *backlog) timeFor(r *record.Record, place int64) int64 {
 	switch greatest := b.op.watermark.Front.Greatest; {
 	case place != unplaced:
@@ -254,7 +280,9 @@ func (b *backlog) timeFor(r *record.Record, place int64) int64 {
 	}
 }
 
-// overtake lets a part of the records before a time pass the timers. It reports whether it has done so.
+// overtake moves some of the records whose places are before the given time to the head of the
+// queue, so that they leave ahead of the timers that are not due. It reports false if no such
+// record can be left.
 func (b *backlog) overtake(before int64) (moved bool, err error) {
 	w := &b.waiting
 	w.first = max(w.first, b.op.queue.Next())
@@ -271,7 +299,8 @@ func (b *backlog) overtake(before int64) (moved bool, err error) {
 	return true, err
 }
 
-// holdBack returns the watermark behind the waiting records.
+// holdBack returns the watermark to send downstream. It lowers w to the earliest record that still
+// waits, and clears Front.Current while a backlog waits, so that later steps keep sorting too.
 func (b *backlog) holdBack(w record.Watermark) record.Watermark {
 	b.carrying = b.carrying && b.op.queue.Next() <= carriedPlace
 	if b.carrying { // no live record may overtake them in a later step
@@ -309,7 +338,9 @@ func (c *Call) Outlast(t int64) int64 {
 	return t + c.op.backlog.delay()
 }
 
-// isWithinTie reports whether the next item belongs to the same part as the last one. b may be nil.
+// isWithinTie reports whether the next item has the same time as the records that have just left.
+// The current part should then take it too, so that ties.go can sort their results together. b may
+// be nil.
 func (b *backlog) isWithinTie() bool {
 	return b != nil && b.ties.continuesAt(b.op.queue.Next(), b.op.outBytes)
 }

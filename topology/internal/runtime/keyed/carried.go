@@ -5,9 +5,11 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/queue"
 )
 
-// An edit can give a source another clock while the records of a backlog wait. Their times then tell
-// neither their place among the new records, nor whether those fill the gaps between them. The restore
-// therefore carries them over:
+// An edit can change where a source takes its time from, as from the Kafka timestamp to a field.
+// That is called another clock. If records of a backlog wait in the queue at that moment, their
+// times cannot be compared with those of new records. A gap between two of them does not prove a
+// pause either, because new records may fall into it. The restore therefore marks them as carried,
+// which has these effects:
 //
 //   - They precede all new records, and keep their stored order.
 //   - They end no TTL. The TTL of their keys starts again at the time of the wall clock.
@@ -20,7 +22,8 @@ const carriedDue, carriedPlace = record.Initial - 1, record.Initial
 // carriedShift moves the place of a stored record before carriedPlace.
 const carriedShift = record.MaxTime - record.MinTime + 1
 
-// carry carries the item of r over to another clock.
+// carry marks the queued record r as carried, and moves its item before all new records. All items
+// move by the same distance, so they keep their order.
 func carry(it *queue.Item, r *record.Record) {
 	it.Time = max(min(it.Time, record.MaxTime)-carriedShift, record.Beginning)
 	if r.Due() > record.Initial {
@@ -43,7 +46,8 @@ func TimeOf(r *record.Record) int64 {
 // replaced.
 func (c *Call) Carried() bool { return c.cause != nil && IsCarried(c.cause) }
 
-// UsedAt returns the time from which a TTL runs, for a record that counts at t.
+// UsedAt returns the time from which the record of the call keeps its key for a TTL. That is t, the
+// time of the record, or the wall clock if the record is carried.
 func (c *Call) UsedAt(t int64) int64 {
 	if c.Carried() {
 		return c.op.ctx.Now().UnixMilli()

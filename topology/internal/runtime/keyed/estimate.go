@@ -5,9 +5,12 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/queue"
 )
 
-// Without event time, the watermark follows the wall clock on a quiet topic. The estimate is that
-// watermark, but at most the greatest timestamp so far. Each key group stores it, because the first
-// records after a restart precede the first watermark.
+// An input without event time has a watermark too, which follows the wall clock while the topic is
+// quiet. Timers must not expire keys merely because nothing arrives. They therefore follow the
+// estimate, which is that watermark, but at most the greatest Kafka timestamp so far.
+//
+// Each key group stores the estimate, because the first records after a restart precede the first
+// watermark.
 
 // Estimate returns the time up to which the timers of an operator without event time are due. With
 // Options.Estimates, it does not fall at a restart.
@@ -27,10 +30,13 @@ func (o *Operator) estimate() int64 {
 	return min(o.watermark.Time, o.newest, record.MaxTime)
 }
 
-// Renewed returns the latest time that NoteRenewed has got for the key group, or 0.
+// Renewed returns the latest time that was passed to NoteRenewed for the call's key group, or 0. It
+// spares a timer the search for a renewal of its key if no key of the group had a recent one.
 func (c *Call) Renewed() int64 { return c.op.queue.Clock(c.Group).Renewed }
 
-// NoteRenewed stores that a record far behind the estimate has counted at the given time.
+// NoteRenewed stores that a record of the call's key group counts at the given time, which is later
+// than its own. That happens if its timestamp is far behind the estimate, or if it waits behind an
+// earlier offset with a later time.
 func (c *Call) NoteRenewed(at int64) { c.op.queue.RaiseClock(c.Group, queue.Clock{Renewed: at}) }
 
 func (o *Operator) storeClock(clock queue.Clock) {

@@ -2,6 +2,10 @@ package keyed
 
 import "github.com/weirstream/weir/record"
 
+// A handler can save work by collecting the records of a batch, and then updating each key once. It
+// calls Defer for each record, does the work in Finish, and calls ReturnTo before it emits the
+// results of a record.
+
 // Finisher is a Handler that leaves work until the end of a batch, to do it once for each key.
 type Finisher interface {
 	// Finish does that work. No barrier, timer or buffered record comes first. An error ends the attempt.

@@ -6,7 +6,9 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
-// This file serves a handler that only notes its records and timers, and finishes them later.
+// Some handlers cannot finish a record or a timer within its call, as when they wait for a service.
+// They keep it, and emit its results later. The methods in this file rebuild the Call for that, so
+// that the results get the same due time and origin as if they had been emitted at once.
 
 // Later runs f with a Call whose results are appended to b. f must begin the work on each key with
 // Call.ForRecord or Call.ForTimer.

@@ -26,7 +26,8 @@ type liveness struct {
 	slack int64
 	// now is the wall clock at the start of the batch.
 	now int64
-	// shift is that of the last unexpected time.
+	// shift is how far the last unexpected time was from the wall clock. A time is unexpected if it is
+	// the greatest so far, and neither near the wall clock nor at the previous shift from it.
 	shift shift
 	// greatest is the greatest time so far. punctual is true if it was near the wall clock.
 	greatest int64
@@ -50,7 +51,15 @@ func newLiveness(ttl int64) liveness {
 
 func slackOf(ttl int64) int64 { return min(max(ttl/100, minSlack), maxSlack) }
 
-// accepts reports whether a record that counts at the time t is live.
+// accepts notes a record with the time t, and reports whether it is live. No record is live while
+// the sources have a backlog. Otherwise a record is live in three cases:
+//
+//   - Its time is near the wall clock.
+//   - Its time is not after the greatest so far, so it is merely out of order.
+//   - Its time is as far from the wall clock as the last unexpected one, as with a wrong time zone,
+//     and the sources have caught up since then.
+//
+// Any other time is a leap, and starts a backlog.
 func (l *liveness) accepts(t int64, front *record.Front) bool {
 	current := l.isCurrent(front)
 	punctual := l.isNear(t, l.now)
@@ -96,7 +105,9 @@ func (l *liveness) endBacklog() { l.unread = record.NoTime }
 // horizon returns the last time that is not in the future.
 func (l *liveness) horizon() int64 { return l.now + l.slack }
 
-// isFuture reports whether t is ahead of the wall clock, while the other times are not known to be.
+// isFuture reports whether t probably comes from a producer whose clock is fast. t must be ahead of
+// the wall clock while the other times are not. If the sources have read such times too, t still
+// counts as future if a punctual record came within the last TTL and Front.Settled is not ahead.
 func (l *liveness) isFuture(t int64, front *record.Front) bool {
 	if t <= l.horizon() {
 		return false
@@ -104,7 +115,8 @@ func (l *liveness) isFuture(t int64, front *record.Front) bool {
 	return front.Greatest <= l.horizon() || l.onTime > l.now-l.ttl && front.Settled <= l.horizon()
 }
 
-// present returns the time at which a record from the future counts.
+// present returns the time at which a record from the future counts. That is the greatest time so
+// far. If that time was near the wall clock, the result is at least the wall clock.
 func (l *liveness) present() int64 {
 	if l.punctual {
 		return max(l.greatest, l.now)

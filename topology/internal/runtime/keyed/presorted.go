@@ -7,9 +7,14 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
-// With verb.Context.Presorted, records arrive in the order of the queue. A record that is due at t
-// then acts as the watermark t, and bypasses the queue if no item there is due by t. All other records
-// are buffered as usual, so a restored queue drains first and the state keeps its form.
+// An Ordered operator normally queues each record until the watermark passes it. That is wasted
+// work if the step before it already emits its results in the order of the queue, which
+// verb.Context.Presorted declares.
+//
+// A record that is due at t then acts as the watermark t. It goes straight to the handler, or
+// bypasses the queue, if no item there is due by t. All other records are buffered as usual, so a
+// restored queue drains first and the state keeps its form. In this file, a step is the records of
+// one key with the same due time.
 
 // bypass tells whether the record of a call has bypassed the queue.
 type bypass struct {
@@ -74,8 +79,10 @@ func (o *Operator) arriveOrdered(r *record.Record) error {
 	return o.buffer(r, c.Time, r.AppendOrigin(order, o.ctx.Sources))
 }
 
-// passRun does the work of a handler with Options.Passes for the records from *done on, of which the
-// first bypasses the queue. It stops at the last record that does so too, and leaves that one to arrive.
+// passRun is a fast path for a handler that only passes its records on (Options.Passes). The record
+// in[*done] is known to bypass the queue. passRun emits it and the following ones that do so too,
+// without calling the handler, and advances *done. It leaves the last such record to the usual
+// path. It also stops once the results have the given number of bytes.
 func (o *Operator) passRun(b *record.Batch, in []record.Record, done *int, bytes int) {
 	if o.validator != nil || in[*done].Key == nil {
 		return

@@ -21,7 +21,8 @@ import (
 // join or a deduplication has stored.
 
 const (
-	// margin bounds a long backlog. State leaves once the job is a TTL and the margin beyond it.
+	// margin is how far the job must read beyond the TTL of some state to remove it regardless of the
+	// second condition. Without that limit, a long backlog would keep all its state.
 	margin = int64(24 * time.Hour / time.Millisecond)
 	// maxGrowth bounds the postponement of a row's timer, as a multiple of the age of the row.
 	maxGrowth = 8
@@ -35,15 +36,18 @@ type readProgress struct {
 	caughtUp int64
 	// backlogFrom is the time of the first row that FirstCheck has got in the current backlog, or 0.
 	backlogFrom int64
-	// older and newer cover the writes of the last TTL, because a group does not store when it was written.
+	// older and newer summarize the recent writes, because a group does not store when it was written.
+	// New writes go into newer, which replaces older once the TTLs of older have ended.
 	older, newer writes
 	// started is true once they also cover the writes of earlier attempts.
 	started bool
 }
 
-// writes summarizes the records that have changed groups.
+// writes summarizes the records that have changed groups while they were behind the wall clock.
+// Their groups look older than they are, so Removable holds their removal back.
 type writes struct {
-	// lag and kafkaLag are the most by which they were behind the wall clock and their Kafka timestamps.
+	// lag is the most by which the time of such a record was behind the wall clock. kafkaLag is the
+	// most by which it was behind the record's Kafka timestamp.
 	lag, kafkaLag int64
 	// until is when their TTLs have ended on the wall clock.
 	until int64
@@ -103,7 +107,8 @@ func (o *Operator) disorder() int64 {
 	return max(o.watermark.Front.Greatest, passed) - passed
 }
 
-// noteWrite notes that a record which counts at t changes the state now.
+// noteWrite notes that a record changes the state now. t is the time from which its TTL runs, and
+// written is its Kafka timestamp. Only a record that is behind the wall clock matters.
 func (o *Operator) noteWrite(t, written int64) {
 	if lag := o.now - t; lag > sameTime && o.ctx.Pace.Retains {
 		w := &o.read.newer
@@ -111,7 +116,9 @@ func (o *Operator) noteWrite(t, written int64) {
 	}
 }
 
-// Removable returns the time up to which groups may leave, once the watermark has reached t.
+// Removable returns the watermark by which groups may be removed, given the real watermark t. The
+// result is before t if the slowest partition has not got that far (slowest.go), or if records with
+// old times have changed groups within the last TTL.
 func (o *Operator) Removable(t int64) int64 {
 	ended := t > record.MaxTime || o.watermark.Time > record.MaxTime && o.backlog.isEmpty()
 	if !o.bothTimes || t < record.MinTime || ended {
@@ -129,8 +136,10 @@ func (o *Operator) Removable(t int64) int64 {
 	return limit
 }
 
-// GroupEnd returns, in the call for a timer, when to check again on a group whose TTL ends at the given
-// time. The group may leave now unless the result is after c.Time.
+// GroupEnd is called for the timer of a group whose TTL ends at the given time. If the result is
+// after c.Time, the group must stay, and the timer must be set again for that time. Each
+// postponement at least doubles the distance from the end of the TTL, so a backlog fires few timers
+// in vain.
 func (c *Call) GroupEnd(end int64) int64 {
 	if end > c.Time {
 		return end
@@ -145,8 +154,12 @@ func (c *Call) GroupEnd(end int64) int64 {
 	return max(expected, doubled)
 }
 
-// FirstCheck returns the time of the first timer for a row whose TTL begins at since. A backlog passes
-// many TTLs long before a row that has just reached Kafka may leave. The delay grows with the backlog.
+// FirstCheck returns the time of the first timer for a row whose TTL begins at since. a is the
+// row's Arrival.
+//
+// That time is normally since+ttl. But in a backlog of old records that have just reached Kafka,
+// the watermark gets there long before the row may leave, and the timer would fire in vain. It is
+// then set later, by a delay that grows with the span of times that the backlog has covered so far.
 func (c *Call) FirstCheck(a Arrival, since, ttl int64) int64 {
 	o, r := c.op, &c.op.read
 	if !o.hasBacklog() {
@@ -162,8 +175,12 @@ func (c *Call) FirstCheck(a Arrival, since, ttl int64) int64 {
 	return since + ttl + max(delay, 0)
 }
 
-// Stays reports whether a row must stay although the watermark has passed its TTL, which began at since.
-// The timer of the call must then fire again at next.
+// Stays checks the second condition at the top of this file for a row whose timer has fired. since
+// is when the row's TTL began, and a is its Arrival. If the row must stay, the caller sets the
+// timer again for the time next.
+//
+// Timers follow the watermark, whose speed is unknown, so next is only a guess at when the
+// condition will hold. The timer may have to be postponed several times.
 func (c *Call) Stays(a Arrival, since, ttl int64) (next int64, stays bool) {
 	o := c.op
 	if !o.bothTimes {

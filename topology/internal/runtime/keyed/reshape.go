@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// An edit can add, remove, rename or retype the columns of a stream while operators still store
+// rows with the old columns. The restore then converts each stored row. This file matches the old
+// columns with the new ones, and converts a single row.
+
 // Reshaping gives stored rows the columns that their stream has now. It matches columns by name.
 type Reshaping struct {
 	// To describes the results.
@@ -41,14 +45,16 @@ type Cast struct {
 	MayFail bool
 }
 
-// Edits tells what the names and the stored types of two lists of columns do not. Its keys are the new names.
+// Edits has the facts about an edit that a comparison of the old and the new columns cannot find,
+// such as a rename. Its maps and lists identify a column by its new name.
 type Edits struct {
-	// Renamed has the stored names. AppendObject does not apply them.
+	// Renamed maps the new name of a column to the stored one. AppendObject does not apply it.
 	Renamed map[string]string
 	Casts   map[string]Cast
 	// Unread names the columns that become null if their values cannot have the new type.
 	Unread []string
-	// Lenient puts the columns of Unread into Reshaping.Partial in place of Reshaping.Checked.
+	// Lenient applies to a column of Unread whose new type holds only some of the old values. A value
+	// that does not fit then becomes null, and does not fail the conversion.
 	Lenient bool
 }
 

@@ -14,14 +14,18 @@ import (
 // So the operator remembers both times of the slowest partition's last record. They give the event time
 // of that partition at another Kafka timestamp, also while it is idle for up to a TTL.
 
-// isLoadedWith reports whether next continues a history that a producer writes at once. Event times
-// then leap in all partitions, and the ordinary watermark tells how far.
+// isLoadedWith reports whether two records seem to belong to one bulk load of old data. They do if
+// they have the same Kafka timestamp, or if next was written within a minute after last and has an
+// old event time. Event times then leap in all partitions, and the ordinary watermark tells how
+// far.
 func isLoadedWith(last, next queue.Times) bool {
 	later := next.Written - last.Written
 	return later == 0 || later > 0 && later < sameTime && next.Lag() > sameTime
 }
 
-// kafkaPosition returns where a merge by Kafka timestamp would put r, which may be nil.
+// kafkaPosition returns the time at which r would come if all partitions were merged by Kafka
+// timestamp. known is false if r has no such timestamp, or if the operator does not count them. r
+// may be nil.
 func (o *Operator) kafkaPosition(r *record.Record) (written int64, known bool) {
 	if !o.bothTimes || r == nil || r.Source < 0 || r.Due() <= unplaced || o.ctx.Timed && !r.Written.Known() {
 		return 0, false
@@ -42,7 +46,10 @@ func (c *Call) ownTime() int64 {
 	return min(c.cause.Timestamp, c.Time)
 }
 
-// NoteUse must be called for each record that renews a group, or stores a row of a stream.
+// NoteUse must be called for each record that renews a group, or stores a row of a stream. It keeps
+// track of the slowest partition, whose event times are furthest behind its Kafka timestamps. The
+// record replaces the remembered one if it continues the same partition or bulk load, if it lags at
+// least as much, or if the remembered one is a TTL old.
 func (c *Call) NoteUse() {
 	o, s := c.op, &c.op.slowest
 	written, known := o.kafkaPosition(c.cause)
@@ -75,7 +82,8 @@ func (o *Operator) watermarkAt(written, t int64) int64 {
 	return t - min(behind, margin)
 }
 
-// storeSlowest stores nothing while the two times agree.
+// storeSlowest puts the two times of the slowest partition into the checkpoint. It stores none if
+// they agree within a minute, if they are a TTL old, or if the input has ended.
 func (o *Operator) storeSlowest() {
 	var stored queue.Times
 	s, ended := &o.slowest, o.watermark.Time > record.MaxTime

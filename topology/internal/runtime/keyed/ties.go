@@ -10,7 +10,8 @@ import (
 )
 
 // ties puts the results of one millisecond back into the order in which their records arrived. The
-// queue orders those records by key, which would reorder even a single partition.
+// queue orders those records by key, which would reorder even a single partition. A run is the
+// consecutive records that leave the queue with the same time.
 type ties struct {
 	// time is that of the current run of records, whose results begin at the index start.
 	time  int64

@@ -16,7 +16,8 @@ const maxTimestamps = 1 << 16
 // timestamps is a heap that finds the earliest Kafka timestamp of the records that wait.
 type timestamps []waitingTimestamp
 
-// waitingTimestamp stands for records that have all left once the queue is beyond place.
+// waitingTimestamp stands for one or more waiting records. written is their earliest Kafka
+// timestamp, and place is their greatest place, so they have all left once the queue is beyond it.
 type waitingTimestamp struct{ written, place int64 }
 
 func (t *timestamps) add(written, place int64) {
@@ -29,7 +30,9 @@ func (t *timestamps) add(written, place int64) {
 	heap.Fix(t, len(*t)-1)
 }
 
-// earliest forgets the records before a place. It returns record.EndOfTime if none is left.
+// earliest returns the earliest Kafka timestamp of the records that still wait, or record.EndOfTime
+// if none does. from is the first place in the queue. The records before it have left, and are
+// forgotten.
 func (t *timestamps) earliest(from int64) int64 {
 	for len(*t) > 0 {
 		if first := (*t)[0]; first.place >= from {

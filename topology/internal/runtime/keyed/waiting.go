@@ -27,12 +27,14 @@ type waiting struct {
 	first int64
 	// written has the Kafka timestamps.
 	written timestamps
-	// delay is the most by which a place is after the due time of its record.
+	// delay is the longest distance from a record's due time to its place. The two differ if the record
+	// waits behind an earlier offset with a later time.
 	delay int64
 	// places has the greatest place for each hash of a key.
 	places map[uint64]int64
-	// others is the greatest place that places lacks. pruned is the greatest that it had when it last
-	// lost its old keys.
+	// others is the greatest place of the records that did not fit into places. Every key may have a
+	// record up to there. pruned is the greatest place in places when its outdated keys were last
+	// deleted. They are not deleted again until the queue is beyond it.
 	others, pruned int64
 	// byArrival is true if the records of a key must keep their order within a partition. tails
 	// then has the last waiting record of each key in each partition.
@@ -105,7 +107,8 @@ func (w *waiting) forget(records int) {
 	}
 }
 
-// last returns a place after which the key has no record, and whether it may have any.
+// last reports whether a record of the key may be waiting, and returns a place that none of them is
+// after. If places is half full, it first deletes the keys whose records have all left.
 func (w *waiting) last(key []byte) (place int64, waits bool) {
 	if w.count == 0 {
 		return 0, false

@@ -17,14 +17,15 @@ const Table = "rows"
 // Unique is the value of last_row or top.latest which declares that no two rows share a key.
 const Unique = "unique"
 
-// Aged returns a version that precedes those of all new rows. Aged versions keep their order through
-// 125 changes of the clock.
+// Aged returns a version that precedes those of all new rows. It lowers the first byte by one, so
+// versions keep their order through 125 edits that change where the times come from.
 func (v Version) Aged() Version {
 	v[0] = aged(v[0])
 	return v
 }
 
-// Oldest returns a version that precedes all aged ones, for a row whose clock is unknown.
+// Oldest returns a version that precedes all aged ones. It serves a row whose time may come from
+// any earlier pipeline.
 func (v Version) Oldest() Version {
 	v[0] = 1
 	return v
@@ -44,7 +45,8 @@ func inIndex(e verb.Entry) (found, root bool) {
 	return found, found && node[1] == 0
 }
 
-// Age is the verb.Migration.Value that applies Version.Aged to all stored rows.
+// Age ages the versions in one stored entry, and keeps the entry. It serves as a
+// verb.Migration.Value.
 func Age(e verb.Entry) (value []byte, keep bool, err error) {
 	if e.Table == savedTable {
 		return AgePlace(e.Value), true, nil

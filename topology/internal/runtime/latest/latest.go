@@ -23,14 +23,14 @@ import (
 
 // Form tells how a verb stores and emits rows.
 type Form interface {
-	// Store returns what tells a row of r from different ones, and the bytes to store. Both are valid
-	// until the next call. An error is a record error.
+	// Store returns an ID for a row of the change r, and the bytes to store for it. Rows with the same
+	// ID count as equal. Both results are valid until the next call. An error is a record error.
 	Store(r *record.Record, row []byte) (id, stored []byte, err error)
 	// Result returns the value to emit for stored bytes, in the memory of c.Batch.
 	Result(c *keyed.Call, stored []byte) ([]byte, error)
 }
 
-// maxWatched bounds the keys with several rows that wait for their notice.
+// maxWatched bounds operator.shared, which serves only to tell the user that rows share a key.
 const maxWatched = 4096
 
 type operator struct {
@@ -50,7 +50,8 @@ type sharedKey struct {
 	pastBarrier bool
 }
 
-// New returns the operator of a verb with verb.Compiled.MakesTable. table has verb.CompositeKeys.
+// New returns the operator. Its verb must set verb.Compiled.MakesTable, so that a stage after it
+// turns the emitted rows into changes. table stores the rows, and must have verb.CompositeKeys.
 func New(ctx *verb.Context, table verb.Table, form Form) (_ verb.Operator, err error) {
 	o := &operator{ctx: ctx, form: form, rows: rows{tree: btree.New(table)}, shared: map[string]sharedKey{}}
 	o.replacing = replacements{byKey: map[string]*replacement{}, sources: ctx.Sources}
@@ -76,7 +77,9 @@ func (o *operator) Ahead(records []record.Record) int {
 	return len(records)
 }
 
-// Record implements keyed.Handler.
+// Record implements keyed.Handler. It applies a change to the stored rows of its key, and emits the
+// row that is now the latest, or a tombstone if none is left. If only a final row is left, the key
+// ends as soon as no earlier change can arrive; see final.go.
 func (o *operator) Record(c *keyed.Call, r *record.Record) error {
 	o.rows.group, o.rows.key = c.Group, c.Key
 	awaited, err := o.track(r)

@@ -13,8 +13,9 @@ import (
 // place is the position of a row in the order of its key's rows.
 type place struct {
 	version Version
-	// tie orders rows with equal versions. It is empty if the ID of the row does so. Otherwise it is
-	// the ID that the row had before a backfill.
+	// tie orders rows with equal versions. Usually the row's ID does that, and tie is empty. But a
+	// backfill can change a row's content, and with it the ID. tie is then the old ID, so that the row
+	// keeps its position.
 	tie []byte
 }
 
@@ -33,6 +34,8 @@ type placed struct {
 	place
 }
 
+// versionName returns the key of the index entry that has the version of a row. It is valid until
+// the next call of s.
 func (s *rows) versionName(id, origin []byte) []byte {
 	s.name = append(AppendDigest(append(s.name[:0], versionEntry), id), origin...)
 	return s.name
@@ -138,7 +141,9 @@ func (s *rows) order(id []byte) error {
 	return s.index().PutNext(s.orderEntryOf(row))
 }
 
-// lastInOrder returns the latest row in the index, or else the one with the ID fallback.
+// lastInOrder returns the row with the greatest version. If the index has no sorting entry, it
+// returns the row whose ID is fallback. It deletes the sorting entries of rows that are gone, which
+// an old release can leave behind; see rows.go.
 func (s *rows) lastInOrder(fallback []byte) (placed, error) {
 	for {
 		var first btree.Entry

@@ -40,15 +40,23 @@ type replacements struct {
 }
 
 type replacement struct {
-	// surplus is the sum of the causes of the inserted halves, minus that of the deleted ones. Halves of
-	// different replacements thus do not complete each other. It is 0 if only a follower has come.
+	// surplus tells whether a half is missing. Both halves come from one input record, so they have the
+	// same hash from causeOf. An insertion adds that hash and a deletion subtracts it, which gives 0
+	// once both have come. With a plain count, halves of different replacements would complete each
+	// other. surplus is also 0 if only a further pair of the row (change.Follower) has come.
 	surplus uint64
 	group   record.KeyGroup
-	// held is the last result as keyed.AppendRecord writes it, or nil if the readers have that result.
+	// held is the result that is held back, as keyed.AppendRecord writes it. It is nil if the key's
+	// last result was emitted.
 	held []byte
 }
 
-// track returns the replacement for which the result of r must wait, or nil. Call it before r is applied.
+// track notes the role of the change r in a replacement. It returns the replacement for which the
+// result of r must wait, or nil if the result can be emitted. It must be called before r is
+// applied.
+//
+// The first row of a key never waits, because it displaces nothing. An update waits only if an
+// earlier result of its key is held.
 func (o *operator) track(r *record.Record) (*replacement, error) {
 	if !o.ctx.AwaitsReplacements {
 		return nil, nil
@@ -120,7 +128,7 @@ func (p *replacement) ifHeld() *replacement {
 	return p
 }
 
-// begin returns nil if the memory is full.
+// begin starts to track a replacement for a key. It returns nil if the memory is full.
 func (s *replacements) begin(key []byte, group record.KeyGroup) *replacement {
 	if s.bytes >= maxHeldBytes {
 		return nil
@@ -154,7 +162,8 @@ func (s *replacements) hold(p *replacement, result []byte) {
 	p.held = result
 }
 
-// pass emits the result of r, or holds it for awaited, which may be nil. Either drops an earlier result.
+// pass emits the result of r. If awaited is not nil and the memory suffices, it holds the result
+// there instead. In both cases the result supersedes one that was held for the key.
 func (s *replacements) pass(c *keyed.Call, r *record.Record, result []byte, awaited *replacement) {
 	if awaited != nil && s.bytes+len(result) < maxHeldBytes {
 		held := *r

@@ -11,8 +11,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Each key has two trees. The one without a name maps the ID of a row to the result of AppendCounted.
-// The tree indexTree has these entries:
+// This file stores the rows of one key, in two B+ trees. A row has an ID, which is derived from its
+// content, and a version, which tells when it has changed. Its tie orders it among rows with the
+// same version; see places.go.
+//
+// The tree without a name maps the ID to the row and the number of its copies (counted.go). The
+// tree indexTree finds the latest row, and has these entries:
 //
 //	key                                 value
 //	'v', digest of the ID, origin       the version, and the tie unless it is the ID
@@ -103,8 +107,12 @@ func (s *rows) first() ([][]byte, error) {
 	return s.firstIDs[:n], err
 }
 
-// add stores a row. A saved tie gets its entry in the order at once, because only that entry has the
-// whole tie for a further edit.
+// add stores a row, and enters its version into the index. An equal row with the same origin keeps
+// its version if that is later.
+//
+// The only row of a key needs no entry 'o', so it gets one when a second row arrives. A row with a
+// tie from before a backfill gets that entry at once, because a further edit reads the whole tie
+// from there.
 func (s *rows) add(row placed, stored []byte) error {
 	others, err := s.first()
 	if err != nil {
@@ -198,8 +206,8 @@ func (s *rows) keepFinal(stored []byte, v Version) error {
 // forget removes what is left of a key without rows that can change.
 func (s *rows) forget() error { return s.index().DeleteRange(nil, nil) }
 
-// last returns the row with the greatest version, or nil. open counts the different rows that can
-// change, up to two.
+// last returns the row with the greatest version, which may be the final one, or nil if the key has
+// no row. open is the number of different rows that are not final, where 2 stands for two or more.
 func (s *rows) last() (stored []byte, open int, err error) {
 	ids, err := s.first()
 	if err != nil {

@@ -17,7 +17,8 @@ import (
 // the row's key and its origin, which identifies the row in the input. The scanned row with that
 // origin takes the place back. The places that are left at the end of the scan are deleted.
 //
-// Both tables have entries only in a checkpoint with a backfill of backfill.SecondVersion.
+// savedTable has the saved places, and savedListTable lists their keys, so that the remaining ones
+// can be deleted. Both have entries only in a checkpoint with a backfill of backfill.SecondVersion.
 const savedTable, savedListTable = "saved_places", "saved_places_list"
 
 // sweepPlaces is the most places that one call of Advance deletes.
@@ -87,8 +88,9 @@ func (o *operator) Advance(w record.Watermark, b *record.Batch) (verb.Progress, 
 	return p, o.saved.sweep()
 }
 
-// PlacesIn passes the name and the value of each place in an entry from WalkMerged to visit. Those
-// include the places that an unfinished backfill has saved.
+// PlacesIn finds the places to save in a stored entry, which must come from WalkMerged. It calls
+// visit with each place and its name, which consists of the row's key and origin. It also finds the
+// places that an unfinished backfill has saved.
 func PlacesIn(e verb.Entry, visit func(name, place []byte) error) error {
 	if e.Table == savedTable {
 		return visit(e.Key, e.Value)
@@ -118,7 +120,9 @@ func PlacesIn(e verb.Entry, visit func(name, place []byte) error) error {
 	return err
 }
 
-// OutdatedIn passes to visit the names of the places whose rows have a change waiting in a stored entry.
+// OutdatedIn finds the changes that wait in a stored entry of the queue. The index does not reflect
+// them yet, so the stored places of their rows are outdated. It calls visit with the name of each
+// such place.
 func OutdatedIn(e verb.Entry, visit func(name []byte)) error {
 	return keyed.Pending(e, func(_ int64, r *record.Record) {
 		if r != nil && r.Partition != change.ScannedPartition {

@@ -30,7 +30,8 @@ const originBytes = 8
 
 var tagHeader = []byte("row time")
 
-// Around returns rekey with the addition of the header.
+// Around wraps rekey, the step that replaces the key. The result computes the tag from the old key,
+// runs rekey, and adds the tag to the record.
 func (t Tagging) Around(rekey step.Func) step.Func {
 	if t.Dating == nil && !t.Origins {
 		return rekey
@@ -82,7 +83,11 @@ func takeTag(r *record.Record) tag {
 	return tag{binary.BigEndian.Uint64(value), value[timeBytes:]}
 }
 
-// version returns the version of the new row of r. was is that of the old row.
+// version returns the version of the new row of r. was is the version of the old row.
+//
+// A row from a backfill brings its version in a header. Any other row has the time and the offset
+// of r, unless its old key has a time. That time then replaces the time of r, and an update that
+// leaves it unchanged keeps the old version.
 func (t tag) version(c *keyed.Call, r *record.Record, was Version) Version {
 	v := NewVersion(r.Visible(), r.Offset)
 	switch {

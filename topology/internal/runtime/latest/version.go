@@ -10,11 +10,14 @@ import (
 
 const timeBytes, versionBytes = 8, 16
 
-// Version is the time of a row, and the offset of the record that has caused it. The order of arrival
-// cannot serve, because the rows of one key come from different subtasks. The zero value is the least.
+// Version decides which of the rows with one key has changed last. It consists of the time of the
+// row and the offset of the record that has caused it, and is compared as bytes. The order of
+// arrival cannot serve, because the rows of one key come from different subtasks. The zero value is
+// the least.
 //
-// Times do not need the first byte. An edit that changes a source's time lowers that byte in the
-// stored versions, which ages them: they then precede all new ones.
+// An edit can change where a source takes its time from, and old times then cannot be compared with
+// new ones. No time needs the first byte, so the restore lowers that byte in the stored versions.
+// Such versions are called aged, and precede all new ones; see edits.go.
 type Version [versionBytes]byte
 
 func (v Version) after(other Version) bool { return bytes.Compare(v[:], other[:]) > 0 }
@@ -35,14 +38,18 @@ func (v Version) Parts() (time, offset int64) {
 	return record.ReadTime(v[:]), int64(binary.BigEndian.Uint64(v[timeBytes:])) - 1
 }
 
-// At returns v with another time, which is in the form that a Dating returns.
+// At returns v with its time replaced. The argument holds the eight bytes of record.AppendTime as a
+// big-endian number.
 func (v Version) At(time uint64) Version {
 	binary.BigEndian.PutUint64(v[:], time)
 	return v
 }
 
-// Capped limits the time of v to that of the call c, if the operator sorts by time. The time in a
-// key can be later only if a join has stored the row before an edit changed the source's time.
+// Capped limits the time of v to that of the call c, if the operator sorts by time.
+//
+// It serves a version whose time comes from the key of a join's result. That time is normally not
+// after the call. It can be if the join has stored the row before an edit changed the source's
+// time, and the row would then win against later ones.
 func (v Version) Capped(c *keyed.Call) Version {
 	if time, offset := v.Parts(); c.InOrder() && !c.ShowsKafkaTime() && c.Time > record.Beginning && time > c.Time {
 		return NewVersion(c.Time, offset)
@@ -72,7 +79,8 @@ type Dating func(key []byte) (time uint64)
 
 var versionHeader = []byte("row version")
 
-// ScannedVersion reads the result of Version.Header.
+// ScannedVersion returns the version that a backfill has attached to r with Version.Header, or the
+// zero Version if r has none.
 func ScannedVersion(r *record.Record) (v Version) {
 	for _, h := range r.Headers {
 		if h.Internal() && bytes.Equal(h.Key, versionHeader) {

@@ -7,7 +7,10 @@ import (
 	"github.com/weirstream/weir/topology/invoke"
 )
 
-// This file serves a caller that sends several events of a key at once, and applies the effects later.
+// A caller can send several events of a key to the function in one request, and apply their effects
+// when the reply comes. It then loads the key twice: once to describe the events, and once to apply
+// the effects. This file tells which events may share a request, and lets the second pass continue
+// where the first has ended.
 
 // FirstTimer returns the time of the loaded key's first timer, and reports whether it has one.
 func (s *Store) FirstTimer() (at int64, ok bool) {
@@ -17,8 +20,9 @@ func (s *Store) FirstTimer() (at int64, ok bool) {
 	return s.entry.timers[0].at, true
 }
 
-// Horizon returns the greatest time of a record that may be invoked together with first, to which
-// Describe was applied. A later record might have to follow a timer or the expiry of the state.
+// Horizon returns the greatest time that a further record may have to share a request with the
+// event first. A later record might have to follow a timer or the expiry of the state, which the
+// function cannot notice within one request. Describe must have been called for first.
 func (s *Store) Horizon(first *invoke.Event) int64 {
 	horizon := int64(math.MaxInt64)
 	if at, ok := s.FirstTimer(); ok && s.spec.Timed {
@@ -34,8 +38,9 @@ func (s *Store) Horizon(first *invoke.Event) int64 {
 	return min(horizon, used+s.spec.TTL-1)
 }
 
-// Continue sets the state and the clock of an event that was described earlier. The state has
-// expired only if it had expired then, which hadState tells.
+// Continue takes the place of Describe when the effects of an event are applied. It does not check
+// the TTL again, because the function has already seen the state. hadState is true if the event had
+// state when it was sent. If it is false, the stored state is dropped.
 func (s *Store) Continue(e *invoke.Event, hadState bool) {
 	if !hadState {
 		s.entry.state = nil
@@ -43,7 +48,8 @@ func (s *Store) Continue(e *invoke.Event, hadState bool) {
 	e.State, e.Now = s.entry.state, s.now
 }
 
-// RemoveTimer removes the timer of the loaded key that TakeTimer has returned for an earlier Load.
+// RemoveTimer removes a timer from the loaded key once it has fired. The caller has got the timer
+// from TakeTimer earlier, but has not saved the key then.
 func (s *Store) RemoveTimer(name string) {
 	s.entry.timers = slices.DeleteFunc(s.entry.timers, func(t timer) bool { return t.name == name })
 }

@@ -1,5 +1,10 @@
 // Package managed keeps the state and the timers of a user's function, and turns its results into
 // records. It does not invoke the function, so it serves any way of doing that.
+//
+// An event is what the function is invoked for: a record, or a timer that fires. Its effects are
+// the new state, the changes to the timers, and the results. A key's state and timers are stored
+// together in one entry. The queue of package keyed has only wake-ups, which tell the operator when
+// to look at a key's timers or at its TTL; see timers.go.
 package managed
 
 import (

@@ -15,9 +15,10 @@ import (
 // item. So timers are kept in the entry of their key, and the queue only has wake-ups. A key needs
 // a new wake-up only if it has none at or before its first timer.
 
-// exactWakeups is the number of a key's wake-ups that are placed at the time of a timer. Each further
-// one is placed halfway to it. That bounds the wake-ups of a key whose timers get earlier and earlier
-// to about 50, the logarithm of the range of times.
+// exactWakeups limits the wake-ups that pile up if a function moves its timer earlier and earlier,
+// as each move would add one. Up to this number, a key's wake-ups are placed at the time of a
+// timer. Each further one is placed halfway between the present and the timer, so it covers many
+// further moves. A key thus has at most about 50, the logarithm of the range of times.
 const exactWakeups = 4
 
 // changeTimers applies all changes, or none.
@@ -57,6 +58,8 @@ func checkTimer(t invoke.Timer) error {
 	return nil
 }
 
+// scheduleWakeup queues a wake-up for the first timer of the loaded key, unless the key has one at
+// or before that time.
 func (s *Store) scheduleWakeup() error {
 	e := &s.entry
 	if len(e.timers) == 0 {
@@ -80,8 +83,11 @@ func (s *Store) scheduleWakeup() error {
 // timer that would keep a job from ending.
 func (s *Store) TakeTimer() (name string, at int64, ok bool) { return s.takeTimer(s.call.Ended()) }
 
-// takeTimer skips the timers that a timer has set beyond greatest, if the input has ended. A periodic
-// timer would otherwise fire for ever.
+// takeTimer removes and returns the first timer that is due at the time of the call.
+//
+// The end of the input makes every timer due, so a timer that sets itself again would fire forever.
+// If ended is true, a timer is therefore dropped if another timer has set it for a time after
+// greatest, the greatest event time of the input.
 func (s *Store) takeTimer(greatest int64, ended bool) (name string, at int64, ok bool) {
 	e, reached := &s.entry, s.call.Time
 	e.wakeups = slices.DeleteFunc(e.wakeups, func(at int64) bool { return at <= reached })
@@ -106,14 +112,16 @@ func (s *Store) Postpone() {
 	}
 }
 
-// KeepTimer undoes the last TakeTimer for a caller that keeps the wake-up.
+// KeepTimer undoes the last TakeTimer. Unlike Postpone, it does not ask the queue to wake the key
+// again, because the caller has kept the wake-up and will handle it again itself.
 func (s *Store) KeepTimer() {
 	e := &s.entry
 	e.timers = slices.Insert(e.timers, 0, s.taken)
 	e.wakeups = append(e.wakeups, s.taken.at)
 }
 
-// Postponed is the cursor of a queue item that is handled again from its start.
+// Postponed is the cursor for keyed.Call.Resume if the call must be repeated from its start. Its
+// content has no meaning, but a cursor must not be empty.
 const Postponed = "\x01"
 
 // fireTimers fires the timers of the earliest time, if that has come. Later ones get another wake-up,

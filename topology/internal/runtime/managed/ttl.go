@@ -58,7 +58,9 @@ func (s *Store) expired(e *invoke.Event) bool {
 	return ok && s.entry.clock == s.spec.ttlClock() && now-s.entry.used >= s.spec.TTL
 }
 
-// renew restarts the TTL after a record, and after a timer that has created the state.
+// renew restarts the TTL of the loaded key after the event e. A record always does so if it has a
+// time. A timer does so only if it has created the state. If the key has no queue item for its
+// expiry on the current clock, renew adds one.
 func (s *Store) renew(e *invoke.Event) error {
 	clock, created := s.spec.ttlClock(), e.State == nil
 	if clock == noTTL || s.entry.state == nil || e.Timer != "" && !created {
@@ -86,7 +88,11 @@ func (s *Store) setExpiryAlarm() error {
 	return s.call.SetAlarm(time.UnixMilli(s.entry.used+s.spec.TTL), []byte{byte(processingTTL)})
 }
 
-// expire handles the queue item of a TTL, which an earlier pipeline may have configured.
+// expire handles the queue item for the expiry of the loaded key, and removes the state if it has
+// expired. clock is the tag of the item.
+//
+// An edit may have removed the TTL or changed its clock since the item was queued. The item then
+// removes nothing, and the key's next record starts the new TTL.
 func (s *Store) expire(clock ttlClock) error {
 	e := &s.entry
 	if clock != e.clock {

@@ -7,19 +7,25 @@ import (
 	"github.com/weirstream/weir/topology/internal/runtime/keyed"
 )
 
-// This file serves a caller that handles records and wake-ups some time after they were due. An
-// earlier event may have set a timer meanwhile, so a key's timers are checked before each of them.
+// A caller may put records and wake-ups aside and handle them later, as when it waits for a service
+// or for a retry. Suppose that the records of 10:00 and 10:05 both wait, and the first then sets a
+// timer for 10:02. The queue has already passed that time, but the timer must fire before the
+// second record. So the caller asks TimerBefore before each record and each wake-up.
 
-// A wake-up is an item of package keyed's queues that has become due. Its record has the key, the
-// time, the tag as the value, and one of these sides, which no input record has. Checkpoints store
-// such records, so the numbers never change.
+// A wake-up is an item of package keyed's queues that has become due. To wait among the records, it
+// takes the form of a record, with the key, the time, and the item's tag as the value. It is marked
+// by one of these values of record.Record.Side, which no input record has: TimerSide for event
+// time, and alarmSide for the wall clock. Checkpoints store such records, so the numbers never
+// change.
 const (
 	TimerSide uint8 = 255 - iota
 	alarmSide
 )
 
-// endedPartition marks a wake-up that became due after the end of the input. Its offset is then the
-// greatest event time. After a restore, a retry may handle it before the last watermark is back.
+// endedPartition is the Partition of a wake-up that became due after the end of the input. Its
+// Offset then has the greatest event time of the input, which takeTimer needs. The wake-up must
+// carry both facts, because after a restore a retry may handle it before the last watermark arrives
+// again.
 const endedPartition = 0
 
 // Wakeup returns the wake-up for a call of keyed.Handler.Timer.
@@ -78,7 +84,9 @@ func (s *Store) TimerBefore(c *keyed.Call, r *record.Record) (DueTimer, error) {
 	}
 }
 
-// timersUntil returns the greatest time of a timer that fires before r.
+// timersUntil returns the greatest time of a timer that fires before r. In event time, a record
+// precedes the timers of its own time. Timers on the wall clock fire only for their own wake-ups,
+// which have no tag.
 func (s *Store) timersUntil(r *record.Record) int64 {
 	switch {
 	case s.spec.Timed && r.Side != TimerSide:

@@ -1,5 +1,7 @@
 // Package netchange is the step of a sink with net changes. It holds the last change of each key
-// until the barrier. NewMoves and Batch hold only some changes.
+// until the barrier. If a row goes from 5 to 6 and on to 7 between two barriers, the sink gets one
+// change, from 5 to 7. If the row returns to 5, the sink usually gets nothing. NewMoves and Batch
+// hold only some changes.
 //
 // The step passes everything on before its state is frozen, so no checkpoint holds an entry of it.
 // It is therefore not in the blueprint, and a job can gain or lose it at any restart.
@@ -81,7 +83,8 @@ func (o *operator) Process(b *record.Batch) (err error) {
 	return nil
 }
 
-// A held record has one of these bytes after its key group. A merged change has the greater one.
+// A held record has one of these bytes after its key group. It tells whether the record is written
+// even if its row has ended as it began. A merged change has the greater of the two bytes.
 const (
 	// ifChanged marks a change whose old row is the one that the topic has.
 	ifChanged byte = iota
@@ -117,8 +120,9 @@ func (o *operator) merge(b *record.Batch, r *record.Record) error {
 	return o.held.put(&at, o.encode(r, when))
 }
 
-// combine gives r the old row of the change in its slot. If one change cannot stand for both, it
-// releases the earlier one to b.
+// combine merges the change r with the one that is held for its key, if the slot has one: r gets
+// the old row of the held change. If one change cannot stand for both, it releases the held one to
+// b instead. It returns ifChanged or always for the change in r.
 func (o *operator) combine(b *record.Batch, at *slot, r *record.Record) (when byte, err error) {
 	when = ifChanged
 	if o.opts.OutputsAhead || o.opts.Backfills && r.Source < 0 {

@@ -10,11 +10,17 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
+// Suppose that a query joins bids with the highest price of their window, to find the winning bids.
+// Once a subtask has seen a bid of 9, a later bid of 7 in that window cannot win, so the join need
+// not store it. The row with 7 is called beaten. A group is the rows that compete within a window,
+// such as the bids of one auction.
+
 // A subtask forgets its best values when they reach maxBytes. entryBytes is the overhead of one.
 const maxBytes, entryBytes = 2 << 20, 96
 
 // Beaten drops a row if an earlier row of its window and its group has a better value. The earlier
-// row precedes it in the same subtask, so no checkpoint covers the dropped row alone.
+// row has passed the same subtask first. So every checkpoint that covers the dropped row covers the
+// better one too, and a restart cannot make the dropped row the best.
 type Beaten struct {
 	// Value is an integer or a decimal. With Least, the lower value is the better one.
 	Value *expression.Program
@@ -23,16 +29,20 @@ type Beaten struct {
 	Windows
 }
 
-// Windows are tumbling windows, in milliseconds. The result of a window has its last millisecond.
+// Windows are the tumbling windows in which rows compete, in milliseconds. The event time of a
+// window's result is the window's last millisecond.
 type Windows struct {
 	Size   int64 `json:"size"`
 	Offset int64 `json:"offset"`
-	// A row matches the results from Lower to Upper after its own time.
+	// Lower and Upper are the time bounds of the join. A row with the event time t matches the results
+	// whose times are from t+Lower to t+Upper.
 	Lower int64 `json:"lower"`
 	Upper int64 `json:"upper"`
 }
 
-// of returns the result time of the window of a row, and whether the row can match no other window.
+// of returns the event time of the result of a row's window, given the row's event time. alone is
+// true if the bounds of the join reach the result of no other window. Only then may a beaten row be
+// dropped.
 func (w Windows) of(at int64) (result int64, alone bool) {
 	elapsed := (at - w.Offset) % w.Size
 	if elapsed < 0 {

@@ -53,7 +53,9 @@ func (h *rows) remove(c *keyed.Call, s *storedRow) error {
 	return h.save(c, s)
 }
 
-// keptUntil returns the time for which a deleted key is remembered.
+// keptUntil returns the time until which a deleted key is remembered. An older change of the key
+// can be due up to the source's disorder after the deletion. The key also stays until the due time
+// of its last emitted change.
 func (h *rows) keptUntil(s *storedRow) int64 {
 	until := s.due + h.disorder
 	if s.changed.known {

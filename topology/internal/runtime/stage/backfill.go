@@ -13,9 +13,15 @@ import (
 
 // Suppose that an edit adds a count over an existing table. The count starts empty, so the stage
 // Rows scans its stored rows and sends them to it, while live changes go on. That is a backfill.
-// One invariant makes it exact: those readers have no row for a key with storedRow.unscanned, and
-// the emitted row for every other key. A list has all keys with that mark. Marks and list are keyed
-// state, so each checkpoint has them together with the state of the readers.
+//
+// The restore marks each row as unscanned, and lists its key. One invariant makes the backfill
+// exact: the new readers have no row for a marked key, and the last emitted row for every other
+// key. Marks and list are keyed state, so each checkpoint has them together with the state of the
+// readers.
+//
+// An edit can also make a table start empty, so that the scans upstream compute its rows again.
+// Such a table is called recomputed. It first fills without emitting anything, and then scans its
+// rows.
 //
 // The watermark reports Loading until the list is empty. Lookups wait for that, and so does a
 // recomputed table before its own scan.
@@ -67,8 +73,9 @@ func (o *rowsOperator) StartBackfill(recomputed bool, out *record.Batch) error {
 	return err
 }
 
-// WatchNotations makes the started scan add the key of each row that it sees to s. A recomputed table sees
-// its rows before it scans the first key.
+// WatchNotations makes the scan add the key of each row that it sees to s, which tracks how the
+// keys are written. It must follow StartBackfill. A recomputed table adds its keys while it fills,
+// and thus before it scans the first one.
 func (o *rowsOperator) WatchNotations(s *notation.Set) { o.handler.scan.notations = s }
 
 // noteKey serves WatchNotations. s may be nil.
@@ -89,7 +96,8 @@ func (o *rowsOperator) BackfillProgress() (keys int64, done bool) {
 // Deletion returns the scanned value of a key without a row.
 func (*rowsOperator) Deletion() []byte { return change.Append(nil, nil, nil) }
 
-// Advance implements verb.Timed.
+// Advance implements verb.Timed. During a backfill, each call also scans some keys, unless the
+// table is still filling. The readers get no watermark until the scan is done.
 func (o *rowsOperator) Advance(w record.Watermark, b *record.Batch) (verb.Progress, error) {
 	s := o.handler.scan
 	if !w.Loading {

@@ -23,14 +23,16 @@ const ChangeSide = record.PartialSide - 1
 // copiedVersion is the version of a copied row that has had no change since.
 var copiedVersion = version{partition: -3, offset: -1}
 
-// Borrow tells the operator of a stage Rows that its state has Borrowed.
+// Borrow tells the operator of a stage Rows that the operator before it stores the rows.
 func Borrow(stage verb.Operator) {
 	if o, ok := stage.(*rowsOperator); ok {
 		o.handler.borrowed = true
 	}
 }
 
-// applyBorrowed handles a change with ChangeSide. It removes a stored copy that no scan needs.
+// applyBorrowed handles a whole change from the operator that stores the rows. Usually it only
+// passes the change on. If the stage has a copy of the row, or a scan is running, the change takes
+// the usual path for stored rows. Outside a scan, the copy is then deleted.
 func (h *rows) applyBorrowed(c *keyed.Call, r *record.Record) error {
 	before, after, err := change.Rows(r.Value)
 	if err != nil {
@@ -103,8 +105,12 @@ func (o *rowsOperator) ProcessPart(b *record.Batch, bytes int) (rest []record.Re
 	return o.Operator.ProcessPart(b, bytes)
 }
 
-// rewind turns a restored change into its new row. The first change of a key also sets the copied row
-// back to the one that the readers have. No scan comes first, because it waits for restored records.
+// rewind handles a change that was in flight at the checkpoint, if the stage stores its rows itself
+// after the restore. It turns the change into its new row.
+//
+// Suppose that the change goes from 5 to 7. The copy from the operator already has 7, while the
+// readers still have 5. The first change of a key therefore sets the copy back to its old row. No
+// scan can send the copy before that, because a scan waits for the restored records.
 func (h *rows) rewind(r *record.Record) error {
 	before, after, err := change.Rows(r.Value)
 	if err != nil {

@@ -55,7 +55,9 @@ func (all *claims) shown() claim {
 	return best
 }
 
-// begin adds an empty claim for an event under a new Kafka key.
+// begin adds an empty claim for an event under a new Kafka key. If the event is an update or a
+// delete, the row must have existed under another Kafka key, for which no delete will come. So the
+// earlier claims of the same partition end.
 func (all *claims) begin(e rowkey.Event, r *record.Record) error {
 	if e.Kind == rowkey.Change {
 		all.since = max(all.since, e.Written)
@@ -75,7 +77,9 @@ func (all *claims) begin(e rowkey.Event, r *record.Record) error {
 	return nil
 }
 
-// applyClaimed applies a change whose Kafka key is not its primary key.
+// applyClaimed applies a change whose Kafka key is not its primary key. It changes only the claim
+// of that Kafka key, which it adds if necessary, and then chooses the claim whose row the table
+// shows.
 func (h *rows) applyClaimed(c *keyed.Call, r *record.Record, s *storedRow, e rowkey.Event) error {
 	all, err := h.claimsOf(c, s, e)
 	if err != nil {

@@ -29,8 +29,9 @@ func (d *Dates) Attach(stage verb.Operator) {
 	}
 }
 
-// datePartition marks a stored version that holds the date of a row without a version. Release 23b9540
-// ignores the versions of such rows. Any other row has its date in the extension.
+// datePartition saves space for a row that has a date but no version, as after an operator. Its
+// date is stored in the three numbers of the version, with this value as the partition. Release
+// 23b9540 ignores the versions of such rows. Any other row has its date in the extension.
 const datePartition = -2
 
 func (s *storedRow) dated() bool { return s.date != latest.Version{} }
@@ -54,7 +55,11 @@ func (d *Dates) timeIn(key []byte) uint64 {
 	return d.ByKey(key)
 }
 
-// redate sets the date of a row that r has changed. A recomputed row keeps the date of its key.
+// redate sets the date of a row that r has changed. The date is normally the time and the offset of
+// r. If the key contains a time, the row gets that time once, when it is inserted.
+//
+// A backfill must not make rows look newer. So a recomputed row inherits the date of its scanned
+// input row, or else keeps the date that its key had before the edit.
 func (h *rows) redate(c *keyed.Call, r *record.Record, s *storedRow) {
 	if h.dates == nil {
 		s.date = latest.Version{}

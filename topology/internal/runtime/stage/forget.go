@@ -15,9 +15,12 @@ import (
 // removes the row from its state, and its readers keep it.
 const Forget = keyed.FinalSide
 
-// OpenChange turns the change r into a record for the stage Rows: its new row, or a tombstone, which
-// has Forget for a final change. A verb whose results cannot be computed again replaces that row by
-// its result, or by a tombstone if it has none. Rows stores the result, and later takes it back.
+// OpenChange replaces the change in r by its new row, or by a tombstone for a deletion. A final
+// change becomes a tombstone with the side Forget.
+//
+// It serves a verb that cannot compute a result a second time; see results.go. The verb then
+// replaces the row by its result, or by a tombstone if it has none. The stage Rows after the verb
+// stores that result, and takes it back when the row changes.
 func OpenChange(r *record.Record) (err error) {
 	if change.IsFinal(r.Value) {
 		r.Value, r.Side = nil, Forget

@@ -19,9 +19,11 @@ type owners struct {
 	// openMoves is 0 if both halves of each change of the foreign key have arrived. It is the sum
 	// of Update.Move over the ends, minus that over the other updates.
 	openMoves int64
+	// live has the last update of each owner that has not ended.
 	live      []Update
-	// replaced are the owners whose final row has given way to a new one. They are stored with Ends, and
-	// their updates are ignored until they end.
+	// replaced are the owners whose left row is final, and whose key now has a new left row at another
+	// owner. Their further updates concern the old row, and are ignored until they end. They are stored
+	// with Ends.
 	replaced []Update
 	// final has the results that wait for takeFinal. They are stored with Ends and Final.
 	final []Update
@@ -124,9 +126,11 @@ func (o *owners) addFinal(u Update) {
 
 func isEmitted(u Update) bool { return u.emitted }
 
-// takeFinal removes and returns the final results, unless they would replace the only copy of a
-// result. That result dates from before the edit that made rows final. Its row is thus the older
-// one, and its owner's next update is in flight.
+// takeFinal removes and returns the final results, which the caller must emit.
+//
+// It returns none while the result of a live owner is stored only in the stage Rows, because a
+// final result would overwrite it there. That happens only after an edit that has made rows final.
+// The live owner's row is then the older one, and its next update is in flight.
 func (o *owners) takeFinal() []Update {
 	if len(o.final) == 0 || slices.ContainsFunc(o.live, isEmitted) {
 		return nil
@@ -136,7 +140,9 @@ func (o *owners) takeFinal() []Update {
 	return results
 }
 
-// takeCurrent returns the result of the key, unless owners still race. The caller must emit it.
+// takeCurrent returns the result of the key, which the caller must emit. settled is false while a
+// move is incomplete or several owners are live. Unless keepRow is true, the row is then dropped
+// here, because the stage Rows stores it.
 func (o *owners) takeCurrent(keepRow bool) (result Update, settled bool) {
 	if o.openMoves != 0 || len(o.live) > 1 {
 		return result, false

@@ -24,14 +24,20 @@ import (
 
 const rowsTable = "rows"
 
-// storedRow is the state of a key. It is stored as three varints (partition, offset, due), a byte
-// of flags, with changedFlag a time as record.AppendTime writes it, with originsFlag a field, with
-// partsFlag another, and a change from emitted to row.
+// storedRow is the state of a key. Its stored form has these parts:
+//
+//   - the version, as three varints (partition, offset, due)
+//   - a byte of flags
+//   - with changedFlag, a time as record.AppendTime writes it
+//   - with originsFlag, the origins after their length
+//   - with partsFlag, the parts after their length
+//   - a change from emitted to row
 type storedRow struct {
 	version
 	// row is nil for a deleted key that is remembered for its offset.
 	row []byte
-	// pending is true between two changes with the same due time. emitted is the row before the first.
+	// pending is true in the middle of a step, while further changes with the same due time follow.
+	// emitted is the row that the readers have. It equals row between two steps.
 	pending bool
 	emitted []byte
 	// unscanned is true until the readers of a backfill have the row. It occurs only in checkpoints
@@ -152,8 +158,8 @@ type rows struct {
 	// times, but within a partition the highest offset must win, as in compaction. It is also true for
 	// each change that was waiting when the source lost its event time.
 	byOffset bool
-	// disorder is the greatest that the source has had. No change is due more than that after one
-	// with a higher offset.
+	// disorder is the greatest distance that the source has had between its event times and its
+	// watermark; see disorder.go. No change is due more than that after one with a higher offset.
 	disorder int64
 	timed    bool
 	// arrival is true if the changes of a source with event time are not buffered.
@@ -356,7 +362,12 @@ func (h *rows) advance(c *keyed.Call, r *record.Record, v *version) bool {
 	return true
 }
 
-// replaces reports whether a change of a source with event time is newer than the stored row.
+// replaces reports whether a change of a source with event time is newer than the stored row, whose
+// version is s.
+//
+// Within a partition, the higher offset wins. A change that is due more than the disorder after the
+// row wins too, because no older change can be that late. Between partitions, offsets tell nothing,
+// so the later due time wins. Unless changes are taken on arrival, they already come in that order.
 func (h *rows) replaces(c *keyed.Call, r *record.Record, s *version) bool {
 	partition := int64(r.Partition)
 	switch {

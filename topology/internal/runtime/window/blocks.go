@@ -33,7 +33,8 @@ const (
 	pauseScans = 64
 )
 
-// blockID names the panes whose Last, shifted right, is index.
+// blockID names a block. It has the panes for which Pane.Last>>shift equals index, so shift is 3
+// for a block of 8 and 6 for a block of 64.
 type blockID struct{ shift, index int64 }
 
 // keyBlocks has the merged cell of each block that has panes.

@@ -15,8 +15,9 @@ type Outside struct {
 	Group record.KeyGroup
 	// Key is that of the pack.
 	Key []byte
-	// CellsUntil is the latest first window of a pane that still gets records, and TreeUntil is the
-	// latest last window of any of the panes.
+	// CellsUntil is the greatest Pane.First of the panes that still get records, and TreeUntil is the
+	// greatest Pane.Last of all panes. They go into the header of the pack, and tell the operator up to
+	// which window it must look for panes outside.
 	CellsUntil, TreeUntil int64
 }
 
