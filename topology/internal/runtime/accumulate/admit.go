@@ -8,8 +8,10 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// A total stays in range if the added float is below harmlessFloat, which is far less than the last
-// digit of the greatest float. The same holds if a decimal and its total are short.
+// Admit would be slow if it computed each new total, so it skips the values that cannot overflow
+// one. A float below harmlessFloat is far less than the last digit of the greatest float. A decimal
+// is harmless if it has at most harmlessDigits characters, and its total at most harmlessWords
+// words.
 const (
 	harmlessFloat  = 0x1p900
 	harmlessDigits = 70

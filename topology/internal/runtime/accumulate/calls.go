@@ -1,6 +1,7 @@
 package accumulate
 
-// Call is a call of an aggregate function whose value an entry stores.
+// Call is a call of an aggregate function, such as sum(amount), for which an operator stores an
+// accumulator.
 type Call struct {
 	Field
 	// Scope tells calls with equal fields apart, such as those over different records. It is comparable.

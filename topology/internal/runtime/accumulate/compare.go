@@ -12,7 +12,8 @@ import (
 type Edit struct {
 	// Where names the stored groups, as in "in the open windows".
 	Where string
-	// Fate returns verb.Kept, verb.Incompatible, or verb.Migrated if the restore must check the values.
+	// Fate tells whether the new field is can continue the accumulator of the stored field was. It
+	// returns verb.Kept, verb.Incompatible, or verb.Migrated if the restore must check the values.
 	Fate func(was, is Field) verb.Fate
 }
 

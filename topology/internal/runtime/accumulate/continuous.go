@@ -17,7 +17,9 @@ import (
 // bytes) and its count (8 bytes). Since plan version 2, zeroed tallies may follow. They are room
 // for new values, so that a long entry seldom has to move.
 //
-// Values lose the fewest bits that leave maxTallies, which gives the same tail in any order.
+// The result is exact for up to maxTallies different values. Beyond that, all values lose their
+// lowest bits, so that neighbours share a tally. They lose as few bits as possible, which gives the
+// same tail in any order of the values.
 type continuous struct {
 	fraction float64
 	notices  *notice.Counters

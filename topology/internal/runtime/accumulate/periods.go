@@ -5,6 +5,10 @@ import (
 	"strings"
 )
 
+// An edit can add an aggregate, or change its argument, while the operator has state. The result of
+// a stored group then mixes two periods: a new count() beside an old sum(amount) covers only the
+// records since the edit. This file has the warnings that the plan shows for that.
+
 // Incomplete returns the warning for an accumulator that starts empty in stored groups. where names
 // those groups, as in "in the open windows".
 func (f Field) Incomplete(where string) string {
@@ -12,8 +16,8 @@ func (f Field) Incomplete(where string) string {
 		"aggregate mixes two periods%s", where, f.label(), reprocess)
 }
 
-// Mixed returns the warning for an accumulator that continues was with another argument. It returns
-// "" if only the spaces differ.
+// Mixed returns the warning for a field that continues the accumulator of the stored field was,
+// although its argument has changed. It returns "" if only the spaces differ.
 func (f Field) Mixed(was Field, where string) string {
 	if f.SameCall(was) {
 		return ""

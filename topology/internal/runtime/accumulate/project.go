@@ -6,9 +6,12 @@ import (
 	"github.com/weirstream/weir/internal/report/columnerror"
 )
 
-// Project appends an accumulator of a that continues acc, which is an accumulator of from. sources
-// has, for each field of a, the index of the field of from that it continues, or -1 if it starts
-// empty. A field and its source must fit; see aggregate.Field.Fits.
+// Project converts a stored accumulator after an edit has added, removed or retyped aggregates.
+// from describes the stored fields, and acc is the stored accumulator. Project appends the
+// accumulator for the fields of a to dst.
+//
+// sources has, for each new field, the index of the stored field that it continues, or -1 if it
+// starts empty. A field and its source must fit; see aggregate.Field.Fits.
 func (a *Accumulators) Project(dst []byte, from *Accumulators, acc []byte, sources []int) ([]byte, error) {
 	if err := from.split(acc, from.cells); err != nil {
 		return nil, err

@@ -8,7 +8,9 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
-// typedArguments computes all arguments with one block, so they share their fields and conditions.
+// typedArguments is the fast path for the arguments of all aggregates. Package typed compiles them
+// into one block of code, which leaves each value in a register. A field or a condition that
+// several arguments use is thus evaluated once.
 type typedArguments struct {
 	block     typed.Block
 	arguments []typedArgument

@@ -115,7 +115,9 @@ func describeValue(a verb.Arg) string {
 	return strings.Join(parts, ", ")
 }
 
-// Fixed adds the values of a section that are not changeable to fixed, by path.
+// Fixed collects the arguments of a section that are not marked as changeable. It adds each value
+// to the map fixed under its path, which begins with prefix. A nested section itself gets the value
+// "present".
 func Fixed(fixed map[string]string, prefix string, section verb.Arg, keys []verb.Property) {
 	for _, a := range section.Items {
 		switch p := Property(keys, a.Name); {

@@ -6,8 +6,9 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// Around returns the texts that verb.Arg.Slice has removed from whole to get part. If part is no slice
-// of it, suffix is the whole text.
+// Around returns the text before and after part, an argument that verb.Arg.Slice has cut out of
+// whole. For amount in sum(amount), that is "sum(" and ")". If part is no slice of whole, suffix is
+// the whole text.
 func Around(whole, part verb.Arg) (prefix, suffix string) {
 	characters := []rune(whole.Text)
 	prefix = string(characters[:min(part.Offset, len(characters))])

@@ -20,7 +20,8 @@ type Gap struct {
 	at int
 	// last is true for the last leaf of the tree.
 	last bool
-	// known is false if the leaf depends on the rest of the key.
+	// known is false if the keys with the prefix of FindGap may lie in several leaves. The leaf of the
+	// new entry then depends on the rest of its key, so Fill must search again.
 	known bool
 }
 
@@ -105,8 +106,9 @@ func (t *Tree) Fill(g *Gap, e Entry) error {
 // startLeaf stores an encoded entry in a new leaf after p, the last one. With ascending keys, an
 // even split would copy each entry again and leave every leaf half empty.
 //
-// Keys with the same head arrive in any order, so the new leaf takes all keys from the head of key
-// on. startLeaf reports false and changes nothing if those are half of p, or if the parent is full.
+// The head of a key is its first headBytes, which are usually a time. Keys with the same head
+// arrive in any order, so the new leaf takes all keys from the head of key on. startLeaf reports
+// false and changes nothing if those are half of p, or if the parent is full.
 func (t *Tree) startLeaf(p *page, g *Gap, key, entry []byte) (done bool, err error) {
 	t.bound = append(t.bound[:0], key...)
 	clear(t.bound[headBytes:])

@@ -12,7 +12,9 @@ import (
 // Put splits one that is too large.
 const shortBytes = 4 * pageBytes
 
-// Short inserts an entry into a tree that is a single leaf, with one read and one write of the table.
+// Short inserts an entry into a tree that is a single leaf, with one read and one write of the
+// table. It suits a list of limited length, in which a new entry displaces the last one. The caller
+// calls Open with the new key, can look at the last key with Beyond, and then calls Insert.
 type Short struct {
 	// leaf is a copy. Copying overlaps the cache misses, which a walk would take one by one.
 	leaf []byte
@@ -48,8 +50,9 @@ func (s *Short) Beyond() []byte {
 	return key
 }
 
-// Insert stores e, which has the key of Open. If displace is true, the entry of Beyond is removed.
-// The table reserves memory for further entries like e. t must not have been used since Open.
+// Insert stores e, whose key must be the one that was passed to Open. If displace is true, it
+// removes the entry with the greatest key. further is the number of entries of the same size for
+// which the table should reserve memory. t must not have been used since Open.
 func (s *Short) Insert(t *Tree, e Entry, displace bool, further int) error {
 	t.buf = sized.Append(sized.Append(t.buf[:0], e.Key), e.Value)
 	if len(s.leaf) == 0 {

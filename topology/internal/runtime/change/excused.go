@@ -17,8 +17,9 @@ import (
 // before an edit. If an old row fails, the operator excused computes the result that the row had in
 // that case, and that result is deleted.
 //
-// The row may instead have been rejected. A reader must therefore ignore the deletion of a row that
-// it does not have. If some readers cannot, set marked, and put a SelectExcused before each reader.
+// But the row may have gone to on_error instead, and then had no result. A reader must therefore
+// ignore the deletion of a row that it does not have. If some readers cannot, pass true for marked.
+// Each such deletion then gets a header, and a SelectExcused before each reader keeps or drops it.
 func LiftExcused(
 	errs Errors, build func(step.Reject) (verb.Operator, error), excused verb.Operator, marked bool,
 ) (verb.Operator, error) {

@@ -100,8 +100,11 @@ func (a *Assigner) stampInvalid(r *record.Record, cause error) {
 	a.Stamp(r, false)
 }
 
-// stampDelete stamps a tombstone without an event time. Its timestamp comes from another clock, so
-// it moves no watermark, and never puts the delete before the earlier records of its partition.
+// stampDelete handles a tombstone from which no event time can be read. Its Kafka timestamp comes
+// from another clock than the event times, so it must not move the watermark.
+//
+// With DatesDeletes, the tombstone becomes due at that timestamp, but only if that is later than it
+// would be due anyway. It thus never gets before the earlier records of its partition.
 func (a *Assigner) stampDelete(r *record.Record) {
 	own := r.Timestamp
 	a.Stamp(r, false)

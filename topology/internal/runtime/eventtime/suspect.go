@@ -8,12 +8,17 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// Two mistakes give event times that are valid but wrong. Seconds that are read as milliseconds put
+// all records into January 1970. A wrong time zone or a fast clock puts an event after the moment
+// at which it was written to Kafka. This file notices both, and changes no time.
+
 // endOf1970 bounds the times that may be a recent time read in too small a unit. A time counts as
 // recent from 1990 to 2100.
 const endOf1970, firstRecent, lastRecent = 31_536_000_000, 631_152_000_000, 4_102_444_800_000
 
-// watchUnit counts the time t in 1970 if a larger unit makes it recent. Small numbers, which tests use
-// as times, are not.
+// watchUnit raises a notice for the time t, which lies in 1970, if the same number would be a
+// recent time in a larger unit. The small numbers that tests use as times are not recent in any
+// unit.
 func (a *Assigner) watchUnit(t int64, r *record.Record) {
 	meant := t
 	for _, unit := range slices.Backward(Units()[:max(slices.Index(Units(), a.Unit), 0)]) {

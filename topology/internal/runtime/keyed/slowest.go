@@ -83,7 +83,7 @@ func (o *Operator) watermarkAt(written, t int64) int64 {
 }
 
 // storeSlowest puts the two times of the slowest partition into the checkpoint. It stores none if
-// they agree within a minute, if they are a TTL old, or if the input has ended.
+// the event time is at most a minute behind, if the record is a TTL old, or if the input has ended.
 func (o *Operator) storeSlowest() {
 	var stored queue.Times
 	s, ended := &o.slowest, o.watermark.Time > record.MaxTime

@@ -13,9 +13,13 @@ type moves struct {
 	spare []record.Record
 }
 
-// NewMoves returns the step for a table whose rows can be absent while they move. It merges the deletion
-// of such a row with the next change of its key, and passes all other changes at once. An aligned
-// barrier follows both changes of a move, so a deletion that is still held then is a real one.
+// NewMoves returns the step for a table whose rows can be absent for a moment. If a row moves to
+// another key upstream but keeps its key in the sink, the sink gets a deletion and an insertion.
+// The deletion has the mark of change.MarkMoved.
+//
+// The step merges such a deletion with the next change of its key, and passes all other changes at
+// once. An aligned barrier follows both changes of a move, so a deletion that is still held then is
+// a real one.
 func NewMoves(o Options) verb.Operator { return &moves{operator: newOperator(o)} }
 
 // Process implements verb.Operator.

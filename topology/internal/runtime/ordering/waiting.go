@@ -1,7 +1,9 @@
 package ordering
 
-// Waiting tells whether an operator holds records or their results back. The state of a verb reports
-// it, so that a changed pipeline can warn of a reader that moves around the operator.
+// Waiting tells whether an operator holds records or their results back. The state of a verb
+// reports it for the comparison of two pipelines. If an edit moves a reader from one side of such
+// an operator to the other, the reader could miss the waiting records or get them twice, so the
+// plan warns of that.
 type Waiting uint8
 
 // The kinds, in ascending strength.

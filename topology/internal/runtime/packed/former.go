@@ -31,7 +31,8 @@ const (
 	InAnyColumns RowForm = "any"
 )
 
-// Carrier is what a record has around its row. It is empty if the value is the row.
+// Carrier tells where the wrapped row lies in the value of a stored record, as when the value is a
+// change with an old and a new row. It is empty if the value is the row itself.
 type Carrier string
 
 // The carriers.
@@ -44,7 +45,8 @@ const (
 	InUpdate Carrier = "update"
 )
 
-// VersionSize is the length of the text before the object in a result of ROW_VERSION.
+// VersionSize is the length of the text before the object in a result of ROW_VERSION, the internal
+// function with which those steps put a sortable version in front of a row.
 const VersionSize = 33
 
 // FormerRows describes stored values that become the results of top.output: rows.

@@ -143,8 +143,13 @@ func appendInt(dst []byte, n int64) []byte {
 	return dst
 }
 
-// Restores reports whether Pack and Unpack are certain to give the bytes of a row back. The numbers of
-// the row must be finite.
+// Restores reports whether Pack and Unpack are certain to give the bytes of a row back. The numbers
+// of the row must be finite.
+//
+// Equal values can have different bytes, and Unpack writes only one form of them. So the row must
+// have that form already: its texts are valid UTF-8 and follow each other without gaps, the slot of
+// a null is zero, and no float is a negative zero. A column that is unread or of the type any is
+// never certain.
 func (c *Codec) Restores(value []byte) bool {
 	if len(c.read) < len(c.columns) || len(value) < c.FixedSize() {
 		return false

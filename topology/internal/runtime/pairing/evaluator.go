@@ -153,7 +153,9 @@ type Change struct {
 	Old, New Row
 }
 
-// appendProbes appends the spans in which the other side has the rows that c concerns.
+// appendProbes appends the spans in which the other side has the rows that c concerns. These are
+// normally the spans of the old and the new row. For a single inequality, each is open towards the
+// matching values. With Plan.OnlyCrossings, the span between the old and the new value suffices.
 func (e *Evaluator) appendProbes(dst []span, t Term, c *Change) []span {
 	start := len(dst)
 	for _, version := range [2]Row{c.Old, c.New} {

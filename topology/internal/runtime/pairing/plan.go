@@ -10,18 +10,21 @@ import "github.com/weirstream/weir/topology/expression"
 // Plan is what the optimizer knows about the pairs of one join. All subtasks share it. Each array has
 // the left side first.
 type Plan struct {
-	// Sides has the scopes of Terms, Key and RowFilters.
+	// Sides has the scope of each side's rows, in which Terms, Key and RowFilters are compiled.
 	Sides [2]*expression.Scope
-	// Terms are alternatives: the spans of a match overlap in at least one. Nil permits any pair.
+	// Terms are the alternatives of the condition, as in a OR b. Each gives a row one span, and two
+	// rows can only match if their spans overlap for at least one term. Nil permits any pair.
 	Terms []Term
 	// CannotFail is true if join.on has a result for each pair.
 	CannotFail bool
-	// Key has values that are equal in each match of a broadcast lookup. It replaces the broadcast.
+	// Key has expressions whose values are equal on both sides of each match. A lookup that would
+	// otherwise broadcast its table to all subtasks can store and find the rows by these values.
 	Key [2][]*expression.Program
 	// KeepsOrder is true if left records must not be routed by Key, because their order matters.
 	KeepsOrder bool
-	// Filters are later conditions that the join applies like join.on. Their scope is Pairs, which is
-	// nil in a plan without such conditions.
+	// Filters are conditions from steps after the join, such as a WHERE, which the join applies like
+	// join.on. Pairs is the scope in which they read both rows. It is nil in a plan without such
+	// conditions.
 	Filters []*expression.Program
 	Pairs   *expression.Scope
 	// Filter remains so that released programs compile. Weir sets and reads only Filters.
@@ -29,7 +32,8 @@ type Plan struct {
 	// RowFilters are further such conditions, which read only one side.
 	RowFilters [2][]*expression.Program
 	// OnlyCrossings is true if a change of a right row matters only to the pairs that it makes or ends.
-	// One filter is then the whole condition, and the only term.
+	// With price > average, a change of the average from 10 to 12 then concerns only the prices in that
+	// range. One filter is then the whole condition, and the only term.
 	OnlyCrossings bool
 }
 

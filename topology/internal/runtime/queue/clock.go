@@ -80,8 +80,9 @@ func (q *Queue) Latest() (all Clock) {
 	return all
 }
 
-// DropOthers resets each Clock.Skew and Clock.Slowest that differs from the given one. The next Flush
-// stores that.
+// DropOthers removes outdated values from the clocks, which RaiseClock cannot lower. skew and
+// slowest are the values that the operator still uses. Any other Clock.Skew or Clock.Slowest
+// becomes zero, and the next Flush stores that.
 func (q *Queue) DropOthers(skew int64, slowest Times) {
 	for group, was := range q.clocks {
 		clock := &q.clocks[group]
@@ -97,7 +98,8 @@ func (q *Queue) DropOthers(skew int64, slowest Times) {
 	}
 }
 
-// DropClocks resets the clocks whose times are all before the given one. The next Flush stores that.
+// DropClocks resets Clock.Estimate and Clock.Renewed in each key group where both are before the
+// given time. The next Flush stores that.
 func (q *Queue) DropClocks(before int64) {
 	for group, clock := range q.clocks {
 		rest := Clock{Skew: clock.Skew, Slowest: clock.Slowest}

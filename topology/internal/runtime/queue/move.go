@@ -16,9 +16,12 @@ import (
 // moveBytes bounds the items that one call of MoveToFront moves, apart from one for each key group.
 const moveBytes = 4 << 20
 
-// MoveToFront gives the time record.Beginning to a part of the items that selects reports true for,
-// among those in [from, to). reorder returns the new order of each, and receives the items of a key in
-// their former order. The result is the time from which such items remain, or to.
+// MoveToFront gives the time record.Beginning to the items whose time is in [from, to), and for
+// whose order selects reports true. reorder returns the new order of each, and receives the items
+// of a key in their former order.
+//
+// One call moves only about moveBytes. It returns the value of from for the next call, which equals
+// to once no such item is left.
 func (q *Queue) MoveToFront(
 	from, to int64, selects func(order []byte) bool, reorder func(order []byte) []byte,
 ) (rest int64, err error) {

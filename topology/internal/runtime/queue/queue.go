@@ -5,6 +5,11 @@
 // that leaves before the next barrier never touches the state. A leaf returns to memory when its first
 // item is about to leave. If the items in memory exceed their limit, the half that is due last goes to
 // the trees early.
+//
+// The head of a tree is its first item. The summary of a key group is an entry with its sizes and
+// its Clock. If a restore changes the number of key groups, it does not build the new trees. It
+// leaves the items in loose leaves, the inbox of their key group, and Absorb moves them into the
+// queue later.
 package queue
 
 import (

@@ -27,7 +27,8 @@ const maxReason = 200
 
 // Key is a held key.
 type Key struct {
-	// Lent is for the operator: the number of the first events that it has copied and not finished.
+	// Lent belongs to the operator. It counts the events at the start of the list that the operator has
+	// read and is still working on.
 	Lent int
 
 	head
@@ -140,8 +141,9 @@ func (ks *Keys) Find(name []byte) *Key {
 // Full reports whether the operator must take no further event. ks may be nil.
 func (ks *Keys) Full() bool { return ks != nil && ks.monitor.Full.Load() }
 
-// GiveUp follows a failed try of the next event of k, which may be nil. If that was the last try, it
-// counts the event and returns the cause for on_error. Otherwise it returns nil.
+// GiveUp is called when a try of the next event of k has failed. k is nil if the key is not held
+// yet. If no further try is allowed, GiveUp counts the event and returns the cause for on_error.
+// Otherwise it returns nil.
 func (ks *Keys) GiveUp(k *Key, cause error) error {
 	if k.Tries() < len(ks.policy.pauses) {
 		return nil
@@ -150,8 +152,9 @@ func (ks *Keys) GiveUp(k *Key, cause error) error {
 	return fmt.Errorf("the event has failed %d tries: %w", k.tries+1, cause)
 }
 
-// Postpone schedules another try for the event with the time at. The key is that of r. If the key
-// was not held, the caller must then append the event.
+// Postpone schedules another try for a failed event of the key of r. at is the time of the event,
+// to which the watermark is held back. If the key was not held, the caller must then append the
+// event.
 func (ks *Keys) Postpone(r *record.Record, at int64, reason string) (*Key, error) {
 	k := ks.Find(r.Key)
 	if k == nil {
@@ -166,8 +169,8 @@ func (ks *Keys) Postpone(r *record.Record, at int64, reason string) (*Key, error
 	return k, ks.schedule.add(k)
 }
 
-// Handled notes that the event of k with the time at has succeeded or gone to on_error. The next
-// event gets the whole schedule.
+// Handled notes that the next event of k has succeeded or gone to on_error. at is the time of that
+// event. The event after it starts again with the first pause.
 func (ks *Keys) Handled(k *Key, at int64) {
 	k.tries, k.reason = 0, ""
 	ks.reach(k, at)

@@ -100,6 +100,8 @@ func Same(inKey, inRow []byte) bool {
 	return errKey == nil && errRow == nil && (bytes.Equal(a, b) || sameTime(string(a), string(b)))
 }
 
+// sameTime reports whether a key and a row spell the same time. The row has it as text. The key has
+// text too, or a number of days, milliseconds, microseconds or nanoseconds since 1970.
 func sameTime(inKey, inRow string) bool {
 	if inRow == logical.Infinity || inRow == logical.NegativeInfinity { // a key has a remote time
 		return true

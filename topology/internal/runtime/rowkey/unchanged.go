@@ -8,8 +8,12 @@ import (
 	"github.com/weirstream/weir/topology/format"
 )
 
-// Unchanged is a column whose value a change event leaves out. A list of them travels from the decoder to
-// the stored rows in a header, which only that of an Event may follow.
+// Unchanged is a column whose value a change event leaves out. Debezium does that for a large
+// (TOAST) value that an update has not changed, and the table then copies the value from its stored
+// row.
+//
+// A list of such columns travels from the decoder to the stored rows in a header. It is the last
+// header of the record, or the one before that of an Event.
 type Unchanged struct {
 	Column string
 	// Needed is true if the column affects a result.

@@ -22,15 +22,19 @@ type Rows struct {
 	// Unless is the condition that the rows fail, in the canonical form that sql("...") stores.
 	Unless string `json:"unless,omitempty"`
 	Best   *Best  `json:"best,omitempty"`
-	// Copies has the equalities by which a broadcast lookup stores each row once, under its key.
-	// It is a pointer, so that Rows stays comparable.
+	// Copies describes a lookup that would otherwise copy its whole table to each subtask. It lists the
+	// equalities of the condition by which the lookup stores each row under a key instead. It is a
+	// pointer, so that Rows stays comparable.
 	Copies *[]string `json:"copies,omitempty"`
-	// InLanes comes with Copies. It is true if each row is stored under that key once in each subtask
-	// that has a lane.
+	// InLanes is set only together with Copies. It is true if the rows are still copied to several
+	// subtasks. Each copy is stored under a lane, which is a fixed key that belongs to one subtask.
 	InLanes bool `json:"in_lanes,omitempty"`
-	// Pairs is a condition on pairs. The table of the results lacks the pairs that fail it.
+	// Pairs is a later condition that the join applies itself. Its stored results then lack the pairs
+	// that fail the condition.
 	Pairs string `json:"pairs,omitempty"`
-	// Updates is such a condition too. The pairs that meet it may have an earlier version of their right row.
+	// Updates is a condition such as price > average, if nothing else reads the right row. When that
+	// row changes, the join emits only the pairs that begin or cease to meet the condition. The other
+	// pairs keep an earlier version of their right row.
 	Updates string `json:"updates,omitempty"`
 }
 

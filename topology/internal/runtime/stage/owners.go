@@ -20,7 +20,7 @@ type owners struct {
 	// of Update.Move over the ends, minus that over the other updates.
 	openMoves int64
 	// live has the last update of each owner that has not ended.
-	live      []Update
+	live []Update
 	// replaced are the owners whose left row is final, and whose key now has a new left row at another
 	// owner. Their further updates concern the old row, and are ignored until they end. They are stored
 	// with Ends.

@@ -113,8 +113,9 @@ type store struct {
 	emptySize int
 	// gap is that of sessions, and otherwise 0.
 	gap int64
-	// longestWait is the longest time so far from a record to an end that it has named; see NewUntil.
-	// It stands for the unknown length of such windows, and serves only to report them.
+	// longestWait serves windows whose records name their end (until.go), and which thus have no known
+	// start. It is the longest time so far from a record to its end, and stands in for their length
+	// when admit decides whether to report a window as partial.
 	longestWait int64
 	// pane is the current pane, and key is its key in cells.
 	pane Pane
