@@ -27,9 +27,11 @@ import (
 // replays only the rest. A pin keeps the job from deleting those files meanwhile.
 
 const (
-	// fewOffsets take the job about as long as another round would take the command.
+	// The rounds end when at most fewOffsets are left. The job replays that many in about the time
+	// that another round would take the command.
 	fewOffsets = 50_000
-	// smallShare divides the replayed offsets. It lowers fewOffsets for a short history, whose records may be costly.
+	// With a short history, whose records may be costly, the rounds go on until the rest is also at
+	// most 1/smallShare of the offsets replayed so far.
 	smallShare = 10
 	// maxReusedLag is the most offsets by which the head start of an earlier command may be behind.
 	maxReusedLag = 10 * fewOffsets

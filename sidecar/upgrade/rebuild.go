@@ -169,7 +169,10 @@ func (r *Rebuild) resumes(active *checkpoint.Repair, request *checkpoint.Rebuild
 	return active.In(checkpoint.Correcting) || request.Caused(active) && request.Savepoint == from
 }
 
-// check plans the rebuild after the checkpoint last, and completes the request.
+// check plans the rebuild after the checkpoint last, and completes the request. It also decides
+// when the running pipeline pauses, if it must. A small job pauses before the roll. With
+// rollingInstances or more, the pause waits until the cluster switches to the new pipeline, which
+// keeps it short.
 func (r *Rebuild) check(ctx context.Context, last *checkpoint.Manifest) (*repair.Rebuild, error) {
 	j, o := r.job, r.options
 	if err := j.noRollback(ctx, last); err != nil {
@@ -373,8 +376,10 @@ func (j *Job) CancelRebuild(ctx context.Context) (*RebuildCancellation, error) {
 	}, nil
 }
 
-// withdraw removes the request, and reports whether there was one. It first bars a new revision in the request,
-// because an instance with it may be starting.
+// withdraw removes the rebuild request, and reports whether there was one. An instance with the new
+// pipeline may be starting, and without the request it would apply that pipeline as an ordinary
+// edit. So withdraw first bars the new revision, with a note in the checkpoint store that makes
+// such a start fail.
 func (j *Job) withdraw(ctx context.Context) (bool, error) {
 	orders, err := repair.ReadOrders(ctx, j.Catalog, "")
 	if err == nil && orders.Request != nil && !orders.Request.Unchanged {

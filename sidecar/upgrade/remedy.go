@@ -26,8 +26,9 @@ type removableError struct{ *RefusedError }
 // Unwrap returns the refusal.
 func (e removableError) Unwrap() error { return e.RefusedError }
 
-// passes reports whether a check of a safe way has found no obstacle. If err does not prove the way
-// impossible, it sets r.Unchecked.
+// passes reports whether err, the result of trying an alternative, is nil. An error such as a
+// timeout or a missing ACL does not prove that the alternative is impossible. passes keeps the
+// first such error in r.Unchecked, so that the user learns of it.
 func (r *Rebuild) passes(err error) bool {
 	isVerdict := failure.NeedsIntervention(err) && !errors.As(err, new(removableError))
 	if err != nil && !isVerdict && r.Unchecked == "" {

@@ -69,10 +69,12 @@ func (r *Rebuild) fromSavepoint(ctx context.Context, last *checkpoint.Manifest, 
 	return r.try(ctx, last, remedy, oldest.saved)
 }
 
-// choose returns the best savepoint from which a topic can be rebuilt, or nil. Best is one that has
-// the wanted query, and after which the job ran another, because its state is still right. If the
-// rebuild changes the query, the savepoints from before its last edit come next, newest first. The
-// later ones come last, oldest first.
+// choose returns the best savepoint from which a topic can be rebuilt, or nil.
+//
+// Suppose that the job ran query A, then the wrong query B, and is now rebuilt with A. The best
+// savepoint is the last one with A, because its state is still right. If the rebuild changes the
+// query, the other savepoints are tried too: first those from before the query's last edit, newest
+// first, and then the later ones, oldest first.
 func (f *remedyFinder) choose(ctx context.Context, topic string) *candidate {
 	history, isUnchanged := f.last.Written.Query(topic), slices.Contains(f.selection.Unchanged, topic)
 	var beforeOther, beforeEdit, later []*candidate

@@ -53,7 +53,8 @@ type Output struct {
 	AppendedTo string `json:"appended_to,omitempty"`
 }
 
-// inputsBetween returns the input that g reads again if it returns from the positions now to saved.
+// inputsBetween returns the input that the pipeline g reads again if the job goes back from its
+// current positions to the saved ones.
 func inputsBetween(g *topology.Graph, saved, now []record.Position) []Input {
 	list := []Input{}
 	for _, p := range saved {
@@ -87,8 +88,8 @@ func countInFlight(files []record.InFlight) (records int) {
 	return records
 }
 
-// reached returns the offset of p's source and partition in now. If the source was renamed, it is
-// the greatest offset of any source in that partition.
+// reached returns the job's current offset in the source and partition of p. If the source was
+// renamed, that is the greatest offset of any source in that partition.
 func reached(now []record.Position, p record.Position) (offset int64) {
 	for _, n := range now {
 		if n.Topic != p.Topic || n.Partition != p.Partition {

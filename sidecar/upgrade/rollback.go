@@ -181,7 +181,9 @@ func (r *Rollback) findUncommitted(ctx context.Context) error {
 	return err
 }
 
-// preview finds what the rollback would write twice now, and why the job would refuse it.
+// preview finds what the rollback would write twice if it began now, and why the job would refuse
+// it. It also finds out whether the old pipeline could simply continue from the last checkpoint,
+// which would repeat no results.
 func (r *Rollback) preview(ctx context.Context) (err error) {
 	j := r.job
 	r.Until = int64(r.last.Checkpoint)

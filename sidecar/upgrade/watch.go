@@ -134,8 +134,9 @@ func (g goal) missing(s *admin.Status) string {
 // Progress receives a line of text whenever the state of a roll changes.
 type Progress func(string)
 
-// await polls until the roll is complete and also returns "". It returns the last committed
-// checkpoint. Addresses that do not answer are no error, because a roll restarts every instance.
+// await polls until the roll has reached the goal g, and returns the last committed checkpoint. The
+// callback adds a further condition: it describes what is still missing, or returns "". Addresses
+// that do not answer are no error, because a roll restarts every instance.
 func (j *Job) await(
 	ctx context.Context, g goal, also func(context.Context) (missing string, err error), progress Progress,
 ) (int64, error) {

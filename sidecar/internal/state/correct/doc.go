@@ -1,4 +1,10 @@
-// Package correct makes upsert topics equal to the result of a replay, and writes only the rows that differ.
+// Package correct makes upsert topics equal to the result of a replay, and writes only the rows
+// that differ.
+//
+// A rebuild or a rollback replays the input, usually to undo the results of a wrong query; package
+// repair has an example. The replay starts at a savepoint, so it gives no result for a key whose
+// input has not changed since. The right row of such a key is the one that the topic had at the
+// savepoint. A replay from an empty state is treated like one from a savepoint at offset 0.
 //
 // The subtask that writes a partition keeps an entry for each key in question. That state has the partition
 // as its key group, so it follows the writer through a rescale. It is frozen when the sink changes its

@@ -49,7 +49,8 @@ func (h horizon) timeIn(key []byte) string {
 	return ""
 }
 
-// last returns h.Last in a form that sorts before the same time with further digits.
+// last returns h.Last, the latest time that a protected key can have, without its final Z. As text,
+// 10:00:00 sorts before 10:00:00.5, whereas 10:00:00Z would sort after it.
 func (h horizon) last() string { return strings.TrimSuffix(h.Last, "Z") }
 
 // shapeOf returns a time without its fraction, and with 0 for each digit.

@@ -11,6 +11,11 @@ import (
 	"github.com/weirstream/weir/internal/broker/scan"
 )
 
+// A rollback may delete a key that has no record before the savepoint, but only if compaction
+// cannot have removed such a record. A topic's min.compaction.lag.ms, its lag, can prove that,
+// because the log cleaner leaves younger records alone. This file notes each topic's lag in the
+// checkpoint store, with the offsets from which it is known to apply.
+
 const lagNoteVersion = 1
 
 // lagNote is stored as JSON. It says that a topic had a compaction lag when its partitions ended at Since.

@@ -41,7 +41,8 @@ func (p *partition) sweep(out *record.Batch) error {
 	})
 }
 
-// correct adds the correction of a key to out, if the key needs one.
+// correct adds the correction of a key to out, if the key needs one. The correction gets the
+// current time as its timestamp, unless it is a row whose timestamp the sink sets.
 func (p *partition) correct(key []byte, now int64, out *record.Batch) error {
 	e, err := p.get(key)
 	if err != nil || e.is(live) {
@@ -74,7 +75,11 @@ func (p *partition) correct(key []byte, now int64, out *record.Batch) error {
 	return nil
 }
 
-// decide reports whether the wanted row of a key is written. It counts a key that may stay wrong.
+// decide reports whether the wanted row of a key is written. want is the fingerprint of that row.
+//
+// A result of the replay is written if the topic has another row, or if its row could not be read.
+// A key without such a result is written only if its right row is known and differs, and the key
+// belongs to this job. If it may stay wrong, it is counted as foreign or unknown.
 func (p *partition) decide(key []byte, e *entry, want fingerprint) bool {
 	if p.Rewriting {
 		return !p.Denied && want != fingerprint{}
@@ -126,7 +131,8 @@ func (p *partition) wasAbsent(e *entry) bool {
 }
 
 // hasOtherNotation reports whether a key is written differently from all keys that the replay has
-// produced in this subtask. It is false if the replay has produced none.
+// produced in this subtask. A reader that decodes keys may take it for one of those, so its
+// tombstone could delete a right row. The result is false if the replay has produced no key.
 func (t *topic) hasOtherNotation(key []byte) (other bool) {
 	for _, p := range t.partitions {
 		if p == nil || len(p.Notations) == 0 {

@@ -115,9 +115,12 @@ func positionsOf(s *topology.Source, all []record.Position) map[int32]record.Pos
 	return found
 }
 
-// clockAfter translates the stored watermark of p to the new pipeline, whose source has the event
-// time is. A changed delay shifts the watermark. If the time comes from another expression, the
-// result has no watermark.
+// clockAfter translates the stored watermark of the position p to the new pipeline. The last
+// argument describes the source's event time in that pipeline.
+//
+// If an edit has raised the watermark delay from one minute to five, the watermark is four minutes
+// earlier. If the event time now comes from another expression, the stored watermark means nothing,
+// and the result has none.
 func (j *Job) clockAfter(p record.Position, is checkpoint.EventTime) record.Clock {
 	if !p.Clock.Timed || j.Last.Written == nil {
 		return record.Clock{}

@@ -24,13 +24,14 @@ type evidence struct {
 	exists, unchanged bool
 	// named is true if the user has accepted lost history for this very topic.
 	named bool
-	// keep is true if the request lists the topic as one to leave alone, and also if the user has
-	// named it with --also.
+	// keep is true if the request lists the topic as one to leave alone. The second flag is true if
+	// the user has named the topic with --also, to have it corrected although its query is unchanged.
 	keep, also bool
 	// hasStart is true if a source has a start time.
 	hasStart bool
-	// lost is the reach of the input that the replay lacks, excluded that of the input before
-	// --since, and both that of the two together. Each is nil without such input.
+	// lost describes the results that depend on input which the replay lacks. excluded describes those
+	// that depend on the input before --since. The third field covers the two kinds of input together.
+	// Each is nil without such input.
 	lost, excluded, both *topology.Reach
 	// cause says why input is lost.
 	cause string

@@ -23,8 +23,11 @@ const (
 // A replay may have lateFactor times as many late records as the job, plus lateMargin.
 const lateFactor, lateMargin = 2, 10
 
-// countLate adds the late records of a checkpoint to the count of the replay, or else to that of
-// the job. It changes s.written and s.repair in place, so the caller must have copied them.
+// countLate adds the late records of a checkpoint to the count of the replay, or to that of the job
+// if no replay is under way. During a replay, it also estimates how many late records are normal:
+// if the replay covers half of what the job has read, that is half of the job's count.
+//
+// It changes s.written and s.repair in place, so the caller must have copied them.
 func (s *summary) countLate(all *reports) {
 	job, r := &s.written.Lateness, s.repair
 	if !r.In(checkpoint.Replaying) {

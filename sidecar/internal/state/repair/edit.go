@@ -84,8 +84,9 @@ func (e *edit) hasMovedSource(topic string) bool {
 	})
 }
 
-// leftInputs returns the topics that an edit stops reading. The query of the output topic was has
-// read records from them, and the new query of output does not read them.
+// leftInputs returns the input topics that an edit stops reading. It compares the former query of
+// one output topic (was) with the new query of the same or another one (output). A topic counts
+// only if the former query has read records from it.
 func (e *edit) leftInputs(was, output string) (left []checkpoint.FormerInput) {
 	latest, current := map[string]int64{}, e.inputsOf(output)
 	for _, p := range e.formerPositions(was) {

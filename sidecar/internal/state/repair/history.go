@@ -55,9 +55,12 @@ func (j *Job) History(revision string, began *Beginning) *checkpoint.History {
 	return h
 }
 
-// after returns q, the history of a topic, with this repair added. The replay ends at the
-// checkpoint last. A full replay also removes the former inputs whose records it no longer
-// includes.
+// after adds this repair to q, the history of a topic, and returns the result. last is the
+// checkpoint at which the replay ends.
+//
+// If the repair computes all rows of the topic again, the records of a former input drop out of
+// them, unless the repair starts from a savepoint that already includes those records. A former
+// input that drops out is removed from the history.
 func (b *Beginning) after(q checkpoint.QueryHistory, topic string, last record.CheckpointID) checkpoint.QueryHistory {
 	span := checkpoint.RepairedSpan{To: last}
 	if b.From != nil {

@@ -28,10 +28,12 @@ import (
 
 // losses describes the input that a replay lacks.
 type losses struct {
-	// latest has the latest event time of a missing record, for each source that lacks any, and
-	// causes has the reason. starts has the first offsets of the replay, for which latest holds.
+	// latest has the latest event time of a missing record, for each source that lacks any.
 	latest map[string]int64
+	// starts has the first offsets of the replay. The times in latest are valid only for these
+	// offsets.
 	starts map[string][]int64
+	// causes has, for each source in latest, the reason that the user is shown.
 	causes map[string]string
 }
 
@@ -49,8 +51,10 @@ func (l *losses) remove(name string) {
 	maps.DeleteFunc(l.starts, func(source string, _ []int64) bool { return subscription.SourceOf(source) == name })
 }
 
-// lossesOf returns a copy of shared with the input that only the query of one output lacks. from may
-// be nil.
+// lossesOf returns all input that the replay lacks for one output. shared has the losses of the
+// sources, which affect every query that reads them. The result adds two losses of this query
+// alone: the input before the savepoint if the query was added later, and the topics that the query
+// no longer reads. from is the savepoint, or nil.
 func (e *edit) lossesOf(t *sinkTopic, shared *losses, from *checkpoint.Savepoint) *losses {
 	l := &losses{latest: maps.Clone(shared.latest), causes: maps.Clone(shared.causes)}
 	topic := t.written.Topic
@@ -182,9 +186,13 @@ func (j *Job) marksFor(
 	return slices.DeleteFunc(marks, isOther), ranges, cmp.Or(marksErr, err)
 }
 
-// latestDeleted returns the latest event time of the deleted records of p. It starts from the
-// estimate m.Deleted. A mark at or after the first remaining offset is an upper bound, and one at
-// or before it is a lower bound.
+// latestDeleted returns the latest event time of the deleted records of the partition p. It
+// corrects the estimate m.Deleted with marks, each of which has the greatest event time before some
+// offset.
+//
+// Suppose that Kafka has deleted the offsets below 100. A mark at offset 120 covers all deleted
+// records, so its time is an upper bound. A mark at offset 80 covers only deleted records, so its
+// time is a lower bound.
 func latestDeleted(m inputs.Missing, p kafka.TopicPartition, marks []checkpoint.TimeMark) int64 {
 	most, least := m.Deleted, record.NoTime
 	for _, mark := range marks {

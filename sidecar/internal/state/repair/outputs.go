@@ -191,8 +191,11 @@ func (t *sinkTopic) offsetsAt(from *checkpoint.Savepoint) (offsets []int64, skip
 	return was.Ends, ""
 }
 
-// Fit completes r for an attempt whose outputs end at w. The pipeline and its topics may have changed
-// since the repair began.
+// Fit updates the repair r at the start of an attempt, because the pipeline and its topics may have
+// changed since the repair began. w has the current end offsets of the outputs.
+//
+// Fit sets the offsets up to which each topic is corrected, and skips a topic that was recreated or
+// removed. Until the corrections begin, it also sets the cut.
 func (j *Job) Fit(ctx context.Context, r *checkpoint.Repair, w *checkpoint.Written) error {
 	skips, err := j.maySkipInput(ctx, r.Starts)
 	if err != nil {

@@ -52,7 +52,9 @@ func (o Orders) IsOwn(revision string) bool {
 }
 
 // Pauses reports whether the job must stop reading for a requested rebuild, provided that no other
-// repair is under way.
+// repair is under way. A request with AtHandover lets the old pipeline run on while the instances
+// are restarted. Its pause begins only when the cluster has chosen another revision, or the new
+// pipeline coordinates.
 func (o Orders) Pauses() bool {
 	return o.Request.Pending(time.Now()) && o.Request.Pause && (o.HandsOver || o.Rebuilds() || !o.Request.AtHandover)
 }
@@ -100,7 +102,10 @@ func (o Orders) Next(r *checkpoint.Repair) *checkpoint.Repair {
 	return nil
 }
 
-// EndsAttempt reports whether an attempt whose last checkpoint has r must be drained. r may be nil.
+// EndsAttempt reports whether the current attempt must be drained, because an attempt runs only one
+// phase and another is due. That is so when a pause or a rebuild begins, when a phase is done or is
+// given up, and when the rows of a topic must be written again (tombstones.go). r is the repair in
+// the last checkpoint, or nil.
 func (o Orders) EndsAttempt(r *checkpoint.Repair) bool {
 	switch {
 	case r == nil:

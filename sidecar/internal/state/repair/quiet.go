@@ -83,7 +83,8 @@ func (q *QuietPeriods) Store(ctx context.Context, catalog *checkpoint.Catalog) {
 	}
 }
 
-// thin keeps the marks whose quiet periods are the longest for their age.
+// thin reduces marks to at most maxMarks. It prefers the marks of long gaps, and recent marks to
+// old ones.
 func thin(marks []checkpoint.TimeMark) []checkpoint.TimeMark {
 	return worthiest(marks, maxMarks, func(m checkpoint.TimeMark) (int64, int64) {
 		return m.Next - m.Greatest, m.Greatest

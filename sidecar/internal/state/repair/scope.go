@@ -113,7 +113,7 @@ func (j *Job) evidenceFor(t *sinkTopic, request *checkpoint.Rebuild, l *losses) 
 }
 
 // watermarkOf returns a lower bound for the watermark of a source at the end of the replay, or
-// record.NoTime. is describes the source's event time in the new pipeline.
+// record.NoTime. The last argument describes the source's event time in the new pipeline.
 func (j *Job) watermarkOf(s *topology.Source, is checkpoint.EventTime) int64 {
 	var all []int64
 	for _, p := range positionsOf(s, j.Last.Positions) {

@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// By default, a rebuild or a rollback replays only the queries that have changed. The others are
+// kept: they continue with their current state, and their topics are not corrected. This file
+// chooses the queries to keep. keep.go then checks whether their state allows that.
+
 // Selection tells which queries a repair leaves alone. The command makes it, because only the
 // command can ask for the consent that a replay of further queries needs.
 type Selection struct {
@@ -54,9 +58,10 @@ func (j *Job) SelectForRebuild(request *checkpoint.Rebuild) *Selection {
 	})
 }
 
-// SelectForRollback keeps the queries that have been the same ever since the savepoint to. It
-// replays a query anyway if it is in also, or if the savepoint was taken right before its rebuild,
-// which the rollback then undoes.
+// SelectForRollback keeps the queries that have not changed since the savepoint to which the job
+// returns. Such a query is still replayed if the user has named its topic with --also. It is also
+// replayed if the savepoint was taken right before a rebuild of that query, because the rollback
+// then undoes the rebuild.
 func (j *Job) SelectForRollback(to *checkpoint.Savepoint, also []string) *Selection {
 	e := j.edit()
 	removesQuery := slices.ContainsFunc(e.before.Sinks, func(k topology.SinkBlueprint) bool {
@@ -104,8 +109,9 @@ func namesLostHistory(request *checkpoint.Rebuild, topic string) bool {
 	return slices.Contains(request.Accepted, Risk{Kind: LostHistory, Topic: topic}.Consent())
 }
 
-// undoneRepairs returns a risk for each replayed topic whose state in a savepoint was corrected
-// later. A repair that began right at the checkpoint intended is undone on purpose.
+// undoneRepairs returns a risk for each replayed topic that was repaired after the savepoint was
+// taken. Restoring the savepoint would bring back the wrong state from before that repair. A repair
+// that began right at the checkpoint in intended is no risk, because the user means to undo it.
 func (j *Job) undoneRepairs(from *checkpoint.Savepoint, kept []string, intended record.CheckpointID) (risks []Risk) {
 	for _, t := range j.sinkTopics() {
 		topic := t.written.Topic

@@ -23,7 +23,8 @@ const maxPending = 64
 // pendingInput is the input up to a checkpoint, whose results may not all have reached a topic.
 type pendingInput struct {
 	checkpoint.Settled
-	// The results have left all steps before step, and did so before the barrier of arrived.
+	// The results have left all steps before the one numbered step. arrived is the checkpoint at whose
+	// barrier that was first seen.
 	step    int
 	arrived record.CheckpointID
 }
@@ -32,7 +33,9 @@ type pendingInput struct {
 // there.
 type waitingSteps map[int]record.CheckpointID
 
-// advance takes p as far as it has come at checkpoint n. It reports whether p has reached the topic.
+// advance updates p at checkpoint n, and reports whether its results have reached the topic. They
+// stay at their step while it holds a record that may be one of them. They then move to the next
+// step that holds any record, or to the topic if there is none.
 func (p *pendingInput) advance(n record.CheckpointID, waiting waitingSteps) bool {
 	if since, holds := waiting[p.step]; holds && since <= p.arrived {
 		return false

@@ -17,7 +17,10 @@ import (
 // A rebuild can therefore start with those stored rows instead of reading the topic. If it does
 // read the topic, it compares its number of rows with the job's at the end, to detect lost ones.
 
-// canUseRows reports whether the job's rows of a source can replace the records in its topic.
+// canUseRows reports whether a rebuild can take the rows of a table source from the job's state,
+// instead of reading its topic. The stored rows must be complete, so no replay or backfill may be
+// under way. They must also be the rows that the new pipeline would store, so the source's topic,
+// options and event time must be unchanged.
 func (e *edit) canUseRows(source string) bool {
 	g, last := e.Settings.Graph, e.Last
 	if !last.Written.HasHistory() || last.Written.History.Tables[source] != short(topology.SourceOptions(g, source)) {

@@ -131,7 +131,8 @@ func (t *Tracker) committed() summary {
 	return t.mu.committed
 }
 
-// at returns the summary of checkpoint n. The caller holds the lock.
+// at returns the summary of checkpoint n. It starts from the last committed summary, and applies
+// the reports of each later checkpoint up to n. The caller holds the lock.
 func (t *Tracker) at(n record.CheckpointID) summary {
 	s := t.mu.committed
 	for _, id := range slices.Sorted(maps.Keys(t.mu.open)) {
@@ -171,7 +172,11 @@ func (all *reports) extend(w checkpoint.Written) *checkpoint.Written {
 	return &w
 }
 
-// advance moves the repair on by one checkpoint.
+// advance updates the repair with the reports of one checkpoint. ends has the offsets of the cut.
+//
+// The corrections are done when every topic is finished, and no tombstone makes a second pass
+// necessary. A pause or a replay is done when all sources have reached the cut, and
+// settledCheckpoints checkpoints in a row have found no work left.
 func (s *summary) advance(all *reports, ends map[string][]int64) {
 	r := *s.repair
 	s.repair = &r

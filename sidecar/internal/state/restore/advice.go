@@ -39,8 +39,12 @@ type advisor struct {
 	startsOver bool
 }
 
-// noteStarts warns of each source whose changed start has no effect, and notes the current starts.
-// The job does not need that note, so an error only leaves the work to the next attempt.
+// noteStarts stores the start setting of each source in the checkpoint store. That setting applies
+// only to a source without stored offsets, so editing it later usually has no effect. noteStarts
+// finds such edits by comparing with the stored settings, and warns of them.
+//
+// It reports whether it has succeeded. The job runs without the note, so an error only leaves the
+// work to the next attempt.
 func (a advisor) noteStarts(ctx context.Context) (noted bool) {
 	ctx, cancel := context.WithTimeoutCause(ctx, a.settings.Timeouts.Start, failure.ErrStartTimeout)
 	defer cancel()
@@ -102,8 +106,10 @@ func (a advisor) warnOfDeletedHistory(ctx context.Context) {
 	}
 }
 
-// deletedHistory returns the partitions that start right after deleted offsets, and the number of
-// those offsets. After an error it returns what it has.
+// deletedHistory returns the partitions in which a new source starts at the first remaining record,
+// although Kafka has deleted earlier ones. It also returns the number of deleted offsets. It leaves
+// out the compacted topic of a table, which still has every row, and a partition that continues at
+// a consumer group's offset. After an error it returns what it has found so far.
 func (a advisor) deletedHistory(
 	ctx context.Context, s *topology.SourceNode,
 ) (trimmed []kafka.TopicPartition, offsets int64, err error) {
@@ -193,7 +199,9 @@ func (a advisor) warnOfMissingRows(at *draft) {
 	}
 }
 
-// isFilled reports whether each sink of a topic gets all its rows from the state.
+// isFilled reports whether the restore writes all rows of a recreated topic again from the stored
+// state. That requires each sink of the topic to have one input, and to be recomputed without a
+// warning.
 func isFilled(g *topology.Graph, list []topology.Transition, topic string) bool {
 	computed, doubtful := map[string]bool{}, map[string]bool{}
 	for _, t := range list {

@@ -177,8 +177,11 @@ func (b rebuilder) useHeadStart(ctx context.Context, r *checkpoint.Repair, m che
 	return at, nil
 }
 
-// startOver restores the savepoint of the request, the job's tables, or no state. The origin stays,
-// so that neither --from-savepoint nor a spent rollback request applies again.
+// startOver returns the base of a rebuild that has no head start. It restores the savepoint of the
+// request, or only the rows of some tables from the last checkpoint, or no state at all.
+//
+// The base keeps the record of the savepoint that the job was last restored from. Without it, the
+// next attempt would obey an old --from-savepoint or a completed rollback request a second time.
 func (b rebuilder) startOver(ctx context.Context, plan plannedRebuild) (*draft, error) {
 	base := baseAfter(b.last, b.manifest)
 	base.Savepoint = b.last.Savepoint

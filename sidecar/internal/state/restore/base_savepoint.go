@@ -31,7 +31,13 @@ type savepointFlag struct {
 	ledger record.TopicID
 }
 
-// savepointOrCheckpoint restores the savepoint that the settings name, unless that was done before.
+// savepointOrCheckpoint restores the savepoint of --from-savepoint, or continues from the last
+// checkpoint m if the flag is left from an earlier start. m is nil for a new job.
+//
+// Each checkpoint records in m.Savepoint which savepoint the job was restored from, and with which
+// --replay. The flag is old if it names that savepoint, and --replay has no new value. It is also
+// old if the job was rolled back since, or if another savepoint has taken the name and restoring it
+// would repeat results.
 func (f savepointFlag) savepointOrCheckpoint(
 	ctx context.Context, m *checkpoint.Manifest, manifest record.Blob,
 ) (*draft, error) {
@@ -68,7 +74,9 @@ func (f savepointFlag) savepointOrCheckpoint(
 	return f.useSavepoint(ctx, saved, baseAfter(m, manifest), m)
 }
 
-// flagsPrecedeRollback reports whether the job was rewound after it had followed --from-savepoint.
+// flagsPrecedeRollback reports whether the job was rolled back after it had obeyed the current
+// --from-savepoint. A rollback keeps the name in that flag, but records a later checkpoint than the
+// one in --replay.
 func (f savepointFlag) flagsPrecedeRollback(m *checkpoint.Manifest) bool {
 	r := f.settings.Restore
 	return m != nil && m.Savepoint != nil && m.Savepoint.Name == r.Savepoint && r.Replay < m.Savepoint.Replayed

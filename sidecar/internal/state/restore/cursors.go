@@ -12,6 +12,10 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/settings"
 )
 
+// A sink with deliver first writes its results to a topic, and then reads that topic to deliver
+// them. Checkpoints store how far it has come in each partition, which is called its cursor. This
+// file completes the restored cursors for an attempt, whose sinks and partitions may have changed.
+
 // cursorFinder finds the offsets from which sinks deliver their topics.
 type cursorFinder struct {
 	settings *settings.Settings

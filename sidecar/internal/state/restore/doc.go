@@ -18,4 +18,16 @@
 //
 // Resolve fails with an error of package failure if continuing would lose state or repeat results,
 // unless the settings accept that.
+//
+// # Terms
+//
+// An attempt is one execution of the job, from a restore until the next failure or change. Its run
+// is the name under which it stores its files. An edit is a change of the pipeline, and a revision
+// is the digest that identifies one version of it. A transition tells, for one step of the edited
+// pipeline, which stored state it gets and how that state is converted.
+//
+// The ledger is the topic to which the transaction of each checkpoint writes a commit record. A
+// cursor is the next offset that a sink delivers from its own output topic to a service. A repair
+// is a rebuild or a rollback that replays the input and then corrects the output topics; package
+// repair has an example.
 package restore

@@ -30,7 +30,9 @@ import (
 // attempt writes those records before its first checkpoint, and then ends.
 type FormerOutputs map[string]*formerOutput
 
+// formerOutput is one topic that an edit has removed, and that still gets its waiting records.
 type formerOutput struct {
+	// was describes the topic as of the restored checkpoint.
 	was checkpoint.Topic
 	// step is one of those in which the records wait.
 	step string
@@ -38,12 +40,13 @@ type formerOutput struct {
 	partitions int
 	// isTable is true if the topic holds upserts.
 	isTable bool
-	// left has the offsets at which the job left the partitions, and seen their ends at the restore.
-	// Timestamps decide in a partition that left lacks.
+	// left has, for each partition, the end offset at the restored checkpoint, and seen has the end
+	// offset during this restore. The records between the two were written after the state was stored.
+	// If left lacks a partition, timestamps tell which of its records are newer than the waiting ones.
 	left, seen []int64
 	// leftAt is the time of the restored checkpoint.
 	leftAt time.Time
-	// producers are those of the job.
+	// producers are the producer IDs of the job's transactions.
 	producers []int64
 	overtaken *atomic.Int32
 }
@@ -119,8 +122,9 @@ type formerFinder struct {
 	replays bool
 }
 
-// check returns the error with which a forwarder would refuse list. It reads entries only if a
-// topic has an obstacle.
+// check returns the error with which a restore would refuse to write the waiting records in list. A
+// topic that cannot be written matters only if records do wait for it. Counting them reads the
+// stored state, so check does that only for such a topic.
 func (f formerFinder) check(ctx context.Context, list []*topology.FormerRows) error {
 	for _, rows := range list {
 		if _, _, obstacle := f.find(ctx, rows); obstacle != nil {
@@ -132,7 +136,8 @@ func (f formerFinder) check(ctx context.Context, list []*topology.FormerRows) er
 	return nil
 }
 
-// find returns the topic of rows, or the reason why it does not need them.
+// find returns the removed topic for which rows wait. If the rows should be discarded instead, as
+// when the topic was deleted, it returns nil and gives the reason in obsolete.
 func (f formerFinder) find(
 	ctx context.Context, rows *topology.FormerRows,
 ) (_ *formerOutput, obsolete string, err error) {

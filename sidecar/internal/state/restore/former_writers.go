@@ -18,11 +18,18 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/statedir"
 )
 
-// Another writer may have taken a former output over. Its rows are newer than those that have waited. The restore
-// yields to the rows below formerOutput.seen, and CheckOrder covers the time from there to the commit.
+// Suppose that an edit removes an upsert topic while a row for key K still waits in the state, and
+// that another job now writes that topic. If the other job has written K, its row is newer, and the
+// waiting row must not overwrite it. This file prevents that in two steps.
+//
+// During the restore, visitLater reads the records that the topic has received since the state was
+// stored, so that the waiting rows which they replace are left out. Before the commit, CheckOrder
+// reads the records since the restore. It fails the attempt if another producer has written one of
+// the same keys, and the next attempt then compares again.
 
-// locate completes o.isTable, and notes where the checkpoint m left the topic. A checkpoint has those offsets only with
-// transactions, and only if the pipeline declares upserts.
+// locate notes the end offsets of the topic at the checkpoint m, and finds out whether the topic
+// holds upserts. A checkpoint has those offsets only with transactions, and only if the pipeline
+// declares upserts. Without them, a compacted topic is taken to hold upserts.
 func (o *formerOutput) locate(ctx context.Context, cluster *kafka.Cluster, m *checkpoint.Manifest) error {
 	o.left, o.leftAt = m.Written.Topic(o.was.Topic).Ends, m.Created
 	o.isTable = o.isTable || o.left != nil
@@ -36,7 +43,13 @@ func (o *formerOutput) locate(ctx context.Context, cluster *kafka.Cluster, m *ch
 	return err
 }
 
-// replacesUpTo returns the latest timestamp of a waiting row that r replaces.
+// replacesUpTo decides which waiting rows with the key of r are outdated by r, a record in the
+// topic. It returns the latest timestamp that such a row can have.
+//
+// A record of this job replaces the rows up to its own timestamp. A record of another producer
+// replaces all rows if its offset shows that it came after the checkpoint. If the checkpoint has no
+// offsets, the record replaces only older rows, and none if the broker appended it before the
+// checkpoint.
 func (o *formerOutput) replacesUpTo(r *scan.Record) int64 {
 	hasAppendTime := r.Attrs.TimestampType() > 0
 	switch {
@@ -50,7 +63,8 @@ func (o *formerOutput) replacesUpTo(r *scan.Record) int64 {
 	return r.Timestamp.UnixMilli() - 1
 }
 
-// offsets returns the offset of each partition at a time. It is beyond the end if no record is that late.
+// offsets returns, for each partition, the first offset at or after the timestamp at, which may
+// also be kafka.Latest. The offset is math.MaxInt64 if no record is that late.
 func (o *formerOutput) offsets(ctx context.Context, cluster *kafka.Cluster, at int64) ([]int64, error) {
 	var partitions []kafka.TopicPartition
 	for p := range int32(o.partitions) {
@@ -133,8 +147,10 @@ func (f FormerOutputs) CheckOrder(ctx context.Context, s *settings.Settings, own
 	return nil
 }
 
-// collectWrites sorts the records since the restore by key. Those of own come last, and get a value.
-// Offsets do not tell the order, because another writer may choose another partition.
+// collectWrites adds the key of each record since the restore to writes, which sorts them. Records
+// of the transaction own get a suffix, so that they follow those of other producers with the same
+// key, and a value that marks them. Offsets cannot tell which record came first, because another
+// producer may write the key to another partition.
 func (o *formerOutput) collectWrites(
 	ctx context.Context, s *settings.Settings, own record.Identity, writes *spill.Sorter,
 ) error {
@@ -159,7 +175,7 @@ func (o *formerOutput) collectWrites(
 	})
 }
 
-// checkWrites fails if an own record follows a foreign one with its key.
+// checkWrites returns errOvertaken if both this attempt and another producer have written a key.
 func checkWrites(writes *spill.Sorter) error {
 	var foreign []byte
 	return writes.Drain(func(item spill.Item) error {

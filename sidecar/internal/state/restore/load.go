@@ -254,8 +254,9 @@ func (l *loader) checkLoss(at *draft, from stored.State, list []topology.Transit
 		slices.Concat(list, stored.CursorTransitions(l.settings, at.Base.Cursors)))
 }
 
-// adoptPositions fits the sources of the plan to the restored positions, and sets at.moves and
-// at.deleted.
+// adoptPositions fits the sources of the plan to the restored positions. It notes in the draft
+// which sources --seek will move, and which have lost their topic. It fails if an input topic was
+// replaced by a mirrored copy, or was deleted while it may have had unread records.
 func (l *loader) adoptPositions(
 	ctx context.Context, at *draft, positions []record.Position, mirrors mirrorCheck,
 ) (err error) {

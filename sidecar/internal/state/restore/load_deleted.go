@@ -17,6 +17,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// A source with a topic pattern reads all matching topics. If one of them is deleted, the
+// checkpoint still has offsets in it, but the new plan lacks it. The job goes on without that topic
+// if it had read the topic to its end, or if the user accepts the loss with --accept-loss.
+
 // deletedInputs decides whether the job may continue without a topic that a pattern used to match.
 type deletedInputs struct {
 	settings *settings.Settings
@@ -43,7 +47,10 @@ func (d deletedInputs) find(
 	return deleted, nil
 }
 
-// forget fails unless the job may continue without the topic of p, which the plan lacks.
+// forget fails unless the job may continue without the topic of p, which the plan lacks. A topic
+// can seem to be missing for a moment, so forget first waits for it. The previous attempt may have
+// noted the deletion in the checkpoint store, and only the rest of its wait is then left. isFirst
+// is true for the first missing topic of this restore.
 func (d deletedInputs) forget(ctx context.Context, p record.Position, positions []record.Position, isFirst bool) error {
 	seen, err := inputs.DeletionsOf(d.catalog).Get(ctx, p.Source)
 	if err != nil {

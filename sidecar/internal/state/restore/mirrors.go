@@ -41,8 +41,9 @@ type mirrorCheck struct {
 const copyAdvice = "the input seems to be mirrored; --seek keeps the state, so check that its target corresponds " +
 	"to the offsets that the job restores"
 
-// offerCopies fails if a topic of the positions was replaced by one with translated offsets. Later
-// checks report any other replaced topic.
+// offerCopies fails if an input topic was replaced by a copy in which a consumer group has
+// translated offsets. The error suggests the --seek that continues at those offsets. Later checks
+// report any other replaced topic.
 func (c mirrorCheck) offerCopies(ctx context.Context, positions []record.Position, applied seek.History) error {
 	offer := &seek.OfferError{Advice: copyAdvice}
 	checked := map[string]bool{}
@@ -103,8 +104,9 @@ func (c mirrorCheck) refuseOtherCluster(ctx context.Context, m *checkpoint.Manif
 	return c.offerMove(ctx, lost, m)
 }
 
-// offerMove returns lost, the error for another Kafka cluster. If any input is mirrored, it offers
-// --seek in place of --accept-loss for all sources, because the other offsets may not be translated
+// offerMove returns the error for a job that now runs against another Kafka cluster, which lost
+// describes. If any input seems to be mirrored, the error suggests --seek instead of --accept-loss.
+// It does so for all sources, because the mirror may not have translated the offsets of the others
 // yet.
 func (c mirrorCheck) offerMove(ctx context.Context, lost *failure.LostLedgerError, m *checkpoint.Manifest) error {
 	offer := &seek.OfferError{Cause: lost, Advice: copyAdvice}
@@ -199,9 +201,9 @@ func (c mirrorCheck) copyOption(ctx context.Context, name string, applied seek.H
 	return ""
 }
 
-// groupsFor returns the groups that may have translated offsets. The group in the start of the
-// source counts only if that start is new, because the job has long passed the offsets of an
-// earlier one.
+// groupsFor returns the consumer groups that may have translated offsets for a source. If the
+// source is configured to start at a group's offsets, that group counts only if the setting has
+// just changed. Otherwise the job has long passed those offsets.
 func (c mirrorCheck) groupsFor(ctx context.Context, source string, otherCluster bool) (groups []string) {
 	graph := c.settings.Graph
 	start := inputs.Node(graph, source).Start

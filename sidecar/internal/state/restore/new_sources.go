@@ -61,9 +61,13 @@ func (n newSources) startOf(ctx context.Context, s *groupstart.Source) ([]record
 	return n.reader.Positions(ctx, s)
 }
 
-// needingOffsets returns the sources that start at a group or at a relative time, and have no
-// positions in the base. Any other later start counts too if it feeds new windows, because the
-// offsets at which the workers start decide which of those windows are incomplete.
+// needingOffsets returns the new sources whose first offsets the coordinator must find, so that all
+// workers agree on them. A source is new if the base has no positions for it.
+//
+// These are the sources that start at a consumer group's offsets, or at a relative time such as one
+// hour ago. A source with any other start than the earliest offset is included if it feeds windows
+// without stored state, because its first offsets decide which of those windows are incomplete. In
+// a rebuild, every new source with a topic is included.
 func (n newSources) needingOffsets() (list []groupstart.Source) {
 	resuming := inputs.Resuming(n.settings.Graph, n.positions)
 	windowed := n.feedingNewWindows()

@@ -49,8 +49,10 @@ func (r replayRange) track(ctx context.Context, last *checkpoint.Manifest) (rewo
 	return rewound, err
 }
 
-// findRewoundInput returns the zero value once the rollback has caught up. After an error it
-// returns what it has.
+// findRewoundInput returns the range of input that the last rollback reads for the second time. The
+// range begins at the positions of the savepoint, and ends at those that the job had reached before
+// the rollback. The result is zero once the job has passed that end, and during a repair, which has
+// its own range. After an error it returns what it has found so far.
 func (r replayRange) findRewoundInput(ctx context.Context) (rewound rewoundInput, _ error) {
 	origin := r.base.Savepoint
 	if r.repair != nil || origin == nil || origin.Replayed == 0 {

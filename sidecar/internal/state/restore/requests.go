@@ -95,8 +95,11 @@ func awaitsPipeline(request *checkpoint.Rebuild, r *checkpoint.Repair) bool {
 	return request.Pending(time.Now())
 }
 
-// refuseUnrecognized lets only the former pipeline follow the checkpoint m of an earlier release.
-// Any other may be that of the rebuild, and must not become an ordinary edit.
+// refuseUnrecognized handles a rebuild that was requested under an earlier release of Weir, which
+// wrote the checkpoint m, when the revision in the request does not match this pipeline. Releases
+// can compute different revisions for the same pipeline, so this may still be the pipeline of the
+// rebuild, and it must not start as an ordinary edit. Only the pipeline from before the rebuild may
+// start.
 func (r requestReader) refuseUnrecognized(ctx context.Context, orders repair.Orders, m *checkpoint.Manifest) error {
 	if !stored.IsOutdated(stored.Checkpoint{Manifest: m}) {
 		return nil

@@ -107,8 +107,9 @@ func prepares(u *checkpoint.Upgrade, c stored.Checkpoint, own string) bool {
 		time.Since(u.Created) < preparedWithin && !rolledBack
 }
 
-// recorded returns the savepoint of the newest upgrade if it can serve for c, and
-// otherwise nil.
+// recorded returns the savepoint of the newest recorded upgrade if that is already a way back from
+// the checkpoint c, and otherwise nil. It is one if weir upgrade has recently taken it for the
+// revision own, or if it was taken from the same checkpoint, as by an earlier attempt.
 func (w wayBack) recorded(ctx context.Context, c stored.Checkpoint, own string) (*checkpoint.Saved, error) {
 	u, saved, err := newestUpgrade(ctx, w.catalog)
 	if err != nil || saved == nil {

@@ -137,7 +137,9 @@ func (w *baseWriter) copyInFlight(ctx context.Context, s stored.InFlight) ([]rec
 	return copies, nil
 }
 
-// addOriginals stores the input records that replace in-flight records as a further in-flight file.
+// addOriginals stores o as a further in-flight file. After an edit, an in-flight record may no
+// longer fit the step that it was going to. o has the input records from which such records were
+// made, read from Kafka again.
 func (w *baseWriter) addOriginals(
 	ctx context.Context, inFlight []record.InFlight, o stored.Originals,
 ) (_ []record.InFlight, err error) {

@@ -77,9 +77,12 @@ func replayedTransitions(
 	return list, err
 }
 
-// mergePositions returns the positions of the replay, with the former ones for kept sources. The
-// replay may have started beyond those offsets, and may have seen none of the times in their
-// clocks.
+// mergePositions returns the positions at which the job continues after a replay that has kept some
+// outputs. former is the checkpoint from before the repair.
+//
+// A source that feeds kept steps gets its position from former, to match their state. The replay
+// may have started beyond those offsets, and may have seen none of the event times in their clocks.
+// All other sources continue from the replay.
 func mergePositions(former, replayed *checkpoint.Manifest, d topology.Division) []record.Position {
 	type place struct {
 		source, topic string

@@ -7,14 +7,19 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// A conversion of stored values can stop a start: a value may not fit its new type, or the pipeline
-// may read null. A start with --drop-state must succeed, so it drops such state instead. The flag
-// also keeps a renamed field, or a step with another generated name, from taking the state over.
+// After an edit, stored values may need a conversion, and that can stop the job from starting. For
+// example, a value may not fit the new type of its column, or old rows may lack a column that the
+// pipeline now reads. A start with --drop-state must succeed, so it drops such state instead of
+// converting it. With that flag, a renamed field or step also starts empty, and does not inherit
+// the state of its old name.
 
-// declineConversions adds the steps whose state is not to be converted to before.Unconverted, and
-// those that get the flag to before.Dropping. It reports whether it has added one.
+// declineConversions marks in the stored blueprint what --drop-state gives up, so that the next
+// comparison takes it into account. before.Dropping gets the steps that the flag names, or would
+// have to name. before.Unconverted gets those among them whose conversion could stop the start. It
+// reports whether it has added a step to either list.
 func declineConversions(r settings.Restore, before *topology.Blueprint, list []topology.Transition) (added bool) {
-	// A step that loses state will get the flag, so a plan without flags must show its whole effect.
+	// The user will have to pass the flag for each step that loses state. Treat those steps as named
+	// already, so that a preview without flags shows all that the flag will drop.
 	dropping := slices.Clone(r.DropState)
 	for _, t := range list {
 		if len(t.Losses()) > 0 {
@@ -38,7 +43,8 @@ func declineConversions(r settings.Restore, before *topology.Blueprint, list []t
 	return added
 }
 
-// explainDrops extends the first loss of each step by the way to lose less.
+// explainDrops adds advice to the first loss of each step, if there is a way to keep more of its
+// state.
 func explainDrops(s *settings.Settings, before *topology.Blueprint, list []topology.Transition) {
 	for _, t := range list {
 		i := slices.IndexFunc(t.Changes, func(c topology.Change) bool { return c.Loses })

@@ -13,11 +13,15 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// Some steps hold waiting records in a queue, and an edit that removes such a step would lose them.
+// The manifest cannot tell whether the queue has any, because its files also contain records that
+// were deleted since. This file reads the queue, so that removing an empty one needs no
+// --drop-state.
+
 var errHasEntries = errors.New("the step has entries")
 
-// Compare returns what happens to each operator, as Transitions does. A queue that would be lost
-// may be empty, although its files still have the deleted records. So Compare reads each such
-// queue. It also returns c without the files of the empty ones.
+// Compare returns what happens to each operator, as Transitions does, but does not count an empty
+// queue as a loss. It also returns c without the files of those empty queues.
 func (c Checkpoint) Compare(
 	ctx context.Context, s *settings.Settings, walk Walker,
 ) (Checkpoint, []topology.Transition, error) {

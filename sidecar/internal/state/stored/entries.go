@@ -36,7 +36,8 @@ type Entries struct {
 	Walk   Walker
 	// catalog has the files if State is a Checkpoint.
 	catalog *checkpoint.Catalog
-	// overtaken has the in-flight records with their stored destinations.
+	// overtaken has the in-flight records, which the barrier has overtaken. They are addressed to the
+	// steps of the stored pipeline, not to those of the edited one.
 	overtaken InFlight
 }
 

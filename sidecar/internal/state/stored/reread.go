@@ -36,8 +36,12 @@ type claims struct {
 
 var errRemovedSource = errors.New("their source is gone")
 
-// detachRereadable takes the records that the plan has no place for out of Files, if their input records
-// can replace them. It returns their claims, and an obstacle if other such records remain.
+// detachRereadable handles the in-flight records whose destination does not fit the plan. If their
+// input records can replace them, it takes them out of Files, and returns a claim for each. The
+// in-flight records further upstream are then read again too, to keep their order.
+//
+// If that is not possible, it tries to redirect the records to the step that follows their
+// destination. If that fails too, they stay in Files, and obstacle says why.
 func (f InFlight) detachRereadable(
 	ctx context.Context, plan *topology.Plan, rules *topology.Rereading,
 ) (all []claim, obstacle string, _ error) {
@@ -82,7 +86,8 @@ func (f InFlight) detachRereadable(
 	return all, obstacle, nil
 }
 
-// add notes a record of the file h.
+// add makes a claim for the in-flight record r of the file h, once for each of its destinations. If
+// the input record cannot replace r for a destination, it notes that obstacle instead.
 func (c *claims) add(plan *topology.Plan, h *record.InFlight, destinations []string, r record.Record) {
 	hadSource := r.Source >= 0
 	if hadSource {
@@ -119,7 +124,8 @@ func (f InFlight) destinations() []string {
 	return slices.Sorted(maps.Keys(names))
 }
 
-// replace gives the records of a destination in Files to others, or to none.
+// replace redirects the records of a destination in Files to other destinations. With none, nothing
+// receives them in its place.
 func (f InFlight) replace(destination string, by ...string) {
 	for _, h := range f.Files {
 		for i := range h.Channels {

@@ -9,8 +9,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// InScript returns the scriptnames.Refusal in err with the words of the script. list has the
-// transitions that were refused. InScript returns any other error as it is.
+// InScript rewords an error for the author of a SQL script. A refusal names a step of the compiled
+// pipeline, which that author has never seen. If err contains a scriptnames.Refusal, the result
+// uses the names in the script instead, also for the suggested --drop-state. list has the
+// transitions that were refused. Any other error is returned as it is.
 func InScript(s *settings.Settings, list []topology.Transition, err error) error {
 	names := topology.ComparedNames(s.Graph, list)
 	refusal, isRefusal := errors.AsType[scriptnames.Refusal](err)
