@@ -114,7 +114,9 @@ func (c *completion) end() {
 	c.cancel(errFinished)
 }
 
-// watchBound logs the progress of a bounded run, has its destinations flushed, and then drains the
+// watchBound leads a bounded run to its end, and logs its progress. Once all input is read, it
+// tells the workers to flush their results to the destinations. No further record will cause a
+// checkpoint, so it requests checkpoints for a while. When the run is complete, it drains the
 // attempt.
 func (a *attempt) watchBound(ctx context.Context) error {
 	var before bounded.Progress

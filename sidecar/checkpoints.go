@@ -58,7 +58,10 @@ func newCheckpoints(a *attempt) *checkpoints {
 	return c
 }
 
-// The coordinator holds the tails of all stores in memory, and one checkpoint may write them all.
+// Uploading a file for each small change of state would be slow. A state store therefore sends such
+// a change, called its tail, to the coordinator, whose journal stores the tails of all stores
+// together. The coordinator holds them in memory, and one checkpoint may write them all, so their
+// size is limited.
 const (
 	// journalShare is state.cache divided by the size of all tails.
 	journalShare = 16
@@ -247,7 +250,9 @@ func (c *checkpoints) pruneAutomatic(ctx context.Context) {
 	}
 }
 
-// noteCollected keeps a failed sweep apart, so that it shows until the next sweep.
+// noteCollected shows in the status whether the collection that began at the given time has failed.
+// Only some collections also sweep the store for abandoned uploads. The error of a sweep has its
+// own entry, so that it stays visible until the next sweep.
 func (a *attempt) noteCollected(at time.Time, err error) {
 	if a.catalog.LastSweep().Equal(at) {
 		a.cleanup.Note("abandoned uploads", err)

@@ -11,6 +11,11 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/topics/inputs"
 )
 
+// The job publishes its offsets in a consumer group, but must stop if another application uses that
+// group. To tell its own offsets from foreign ones, package txsink needs the positions of recent
+// checkpoints, and a place to remember that the group is foreign. This file provides both from the
+// checkpoint store.
+
 // groupHistory implements txsink.GroupHistory on the checkpoint store.
 type groupHistory struct {
 	catalog *checkpoint.Catalog

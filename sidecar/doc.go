@@ -11,9 +11,9 @@
 // four steps:
 //
 //  1. Resolve the in-doubt transactions of the previous attempt and find the last committed
-//     checkpoint (internal/restore).
-//  2. Select the workers and assign the subtasks (workers.go, internal/cluster).
-//  3. Restore the keyed state and the source positions in every worker (internal/worker).
+//     checkpoint (internal/state/restore).
+//  2. Select the workers and assign the subtasks (workers.go, internal/run/cluster).
+//  3. Restore the keyed state and the source positions in every worker (internal/run/worker).
 //  4. Run the workers and the checkpoint coordinator in one group. The first error ends them all.
 //
 // No input is read until every transactional ID has an open transaction and all state is restored.
@@ -23,8 +23,15 @@
 // A graceful shutdown drains the attempt: the coordinator sends a final barrier, and its commit
 // ends the attempt without an error. Timeouts.Shutdown bounds that (stop.go).
 //
-// An error that needs an administrator ends the job (internal/failure), and so does another active
-// instance (internal/duplicate). After any other error a new attempt starts, with a growing pause.
-// A failed write to the checkpoint store is retried while its transaction is open
-// (internal/storeio).
+// An error that needs an administrator ends the job (internal/instance/failure), and so does
+// another active instance (internal/topics/duplicate). After any other error a new attempt starts,
+// with a growing pause. A failed write to the checkpoint store is retried while its transaction is
+// open (internal/instance/storeio).
+//
+// # Terms
+//
+// A revision identifies a version of the pipeline. The ledger is the topic to which the transaction
+// of each checkpoint writes a commit record. A repair is a rebuild or a rollback that replays the
+// input and then corrects the output topics (internal/state/repair). A bounded run is a job with
+// --until, which ends at fixed input offsets.
 package sidecar

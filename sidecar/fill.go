@@ -10,6 +10,10 @@ import (
 	"github.com/weirstream/weir/task"
 )
 
+// A source with fill reads a finite input, such as a file, through a Kafka topic. The job copies
+// the rows to that topic once, and then reads it like any other. This file runs the copy, and
+// explains the errors that concern it.
+
 // fillTopics writes the rows of the sources with fill, unless an earlier attempt has. A shutdown
 // interrupts it.
 func (s *supervisor) fillTopics(ctx context.Context) error {

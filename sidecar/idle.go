@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/txsink"
 )
 
+// An idle job skips most checkpoints, so a second instance could not tell from its commits that it
+// is running. It sends a pulse instead, which raises the producer epoch of a separate transactional
+// ID; see txsink.Pulse. If the pulse fails, the job takes its checkpoints as usual.
+
 // idleOptions lets the coordinator of an attempt skip checkpoints while the job is idle.
 func idleOptions(s *Settings, pulse *txsink.Pulse, warn func(string)) coordinator.Idle {
 	return coordinator.Idle{

@@ -7,7 +7,9 @@ import (
 	"github.com/weirstream/weir/task"
 )
 
-// finalIdleness collects the idleness of the partitions at the final checkpoint of an attempt.
+// finalIdleness collects how long each input partition has been quiet at the final checkpoint of an
+// attempt. A partition that stays quiet counts as idle, and no longer holds the watermark back. The
+// next attempt continues from these times, so that a rebalance does not start the wait again.
 type finalIdleness struct {
 	mu         sync.Mutex
 	partitions []task.Idleness

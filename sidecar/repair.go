@@ -66,15 +66,18 @@ func (a *attempt) noteCompactionLags(ctx context.Context) {
 	}
 }
 
-// owesRollback reports whether a rollback is requested for the running release. No roll then
-// begins another attempt, as after a rebuild with an unchanged pipeline.
+// owesRollback reports whether a rollback is requested for the release that is already running, as
+// when the user undoes a rebuild with an unchanged pipeline. No instance will be restarted then, so
+// the job must end the attempt itself.
 func (a *attempt) owesRollback(ctx context.Context) bool {
 	r, _ := a.catalog.Rollback(ctx) // the status shows a damaged request
 	return r != nil && r.For.Matches(a.WrittenBefore.Revision, a.settings.Version) &&
 		r.Pending(&checkpoint.Manifest{Savepoint: a.Base.Savepoint}, time.Now())
 }
 
-// repairNeedsCheckpoint reports whether r can end only with a checkpoint that no record may cause.
+// repairNeedsCheckpoint reports whether the repair r has read its input or written its corrections,
+// and needs a further checkpoint to finish the phase. No record may arrive to cause that
+// checkpoint, so the coordinator must request it.
 func (a *attempt) repairNeedsCheckpoint(ctx context.Context, r *checkpoint.Repair) bool {
 	if r.In(checkpoint.Correcting) {
 		ctx, cancel := context.WithTimeout(ctx, maxRequestPoll) // a rollback must not wait for the database
@@ -110,7 +113,10 @@ func (s *services) readOrders(ctx context.Context, own string) (repair.Orders, e
 // pausePatience bounds the time in which a coordinator finds out whether it has paused for a rebuild.
 const pausePatience = time.Minute
 
-// owesPause reports whether a rebuild needs a pause before another revision takes over.
+// owesPause reports whether this pipeline must pause before another revision takes over. A rebuild
+// may need the old pipeline to stop reading and write all results that are due, before the new one
+// begins its replay. The answer needs reads from the checkpoint store and from Kafka, which can
+// fail.
 //
 // A wrong "no" is costly: the other revision cannot begin, hands the job back, and after three such
 // handovers is barred for a minute. So if a rebuild is requested, owesPause waits for a slow broker.

@@ -47,7 +47,8 @@ type Replay struct {
 	rounds  record.Attempt
 	// latest is the location of the last local checkpoint, or empty.
 	latest string
-	// unmerged is true once a round has failed on a merged row.
+	// unmerged is true once a round has failed on a row that was merged from several changes of its
+	// key. Later rounds do not merge changes.
 	unmerged bool
 	// Offsets is the number of input offsets in the last round.
 	Offsets int64

@@ -63,7 +63,8 @@ func (r *revisionCheck) verdict() verdict {
 	return v
 }
 
-// note records the result of a check. An error that may pass leaves an earlier result in force.
+// note records the result of a check. A temporary error, such as a timeout, leaves an earlier
+// result in force.
 func (r *revisionCheck) note(err error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -121,8 +122,9 @@ func (c *Node) watchRevision(ctx context.Context, pipeline string, report func()
 	}
 }
 
-// awaitOwnRevision drops the verdict once a coordinator with this instance's revision has proven it.
-// A coordinator that keeps no record has the benefit of the doubt.
+// awaitOwnRevision is for a follower with the same revision as its coordinator. It drops the result
+// of earlier checks once that revision has prepared a checkpoint, which shows that it can run. If
+// the Raft log has no record of a revision, it drops the result at once.
 func (c *Node) awaitOwnRevision(ctx context.Context) {
 	for {
 		changed := c.raft.Changed()

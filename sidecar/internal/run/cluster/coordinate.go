@@ -130,7 +130,10 @@ func (c *Node) NeedsRebalance(team worker.Team) (string, <-chan struct{}) {
 	return c.rebalanceReason(team, all, here, admits && wait <= 0), changed
 }
 
-// rebalanceReason returns the first cause for a rebalance, or "". here describes all.
+// rebalanceReason returns the first cause for a rebalance, or "". It takes the connected instances
+// and their statuses, in the same order. joinNow is true if the instances that have joined need not
+// wait for further ones. A rebalance that is not urgent waits until the state of the moving
+// subtasks is preloaded.
 func (c *Node) rebalanceReason(team worker.Team, all []*remote, here []memberStatus, joinNow bool) string {
 	_, outvoted := c.outvoted(c.survey(all))
 	preloaded := c.planMoves(team, all)

@@ -12,8 +12,10 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/run/worker"
 )
 
-// An instance that lacks a broker can neither restore nor take a final checkpoint. So its attempt is
-// aborted in any phase. A coordinator also gives up the leadership, because it makes the commits.
+// A network fault may cut one instance off from a broker that the others still reach. That instance
+// can neither restore nor take a final checkpoint, so its attempt is aborted instead of drained. If
+// it is the coordinator, it also gives up the leadership, because the coordinator commits the
+// transactions.
 
 // ErrCutOff ends an attempt in which an instance lacks a broker that another instance reaches.
 var ErrCutOff = errors.New("an instance is cut off from Kafka")

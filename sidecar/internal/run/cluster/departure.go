@@ -50,8 +50,8 @@ func (c *Node) gatherWorkers(ctx context.Context, wait time.Duration, enough fun
 	return c.gather(ctx, c.settings.MemberTimeout+2*c.settings.Lease, canBegin)
 }
 
-// majorityStays reports whether this instance and those of here that do not leave are a majority of
-// the voters.
+// majorityStays reports whether a majority of the voters will keep running. It counts this
+// instance, and the given connected instances that have not asked to leave.
 func (c *Node) majorityStays(here []*remote) bool {
 	voters, staying := 0, 0
 	for _, s := range c.raft.Status().Servers {

@@ -12,4 +12,17 @@
 //
 // The decisions about who takes part are pure functions in members.go. The tests explore them
 // exhaustively in a model of elections, crashes and commits.
+//
+// # Terms
+//
+// The Raft leader is the job's coordinator, and its term lasts as long as it leads. A worker is an
+// instance that takes part in the current attempt, and a spare is a connected instance that does
+// not. To drain an attempt is to end it with a final checkpoint. An instance is settled if all
+// records that it has processed are committed.
+//
+// A revision identifies a version of the pipeline. A roll restarts the instances one by one with a
+// new revision, while the job runs that of its coordinator. The coordinator is outvoted once
+// another revision should run, usually because most instances have it. It then transfers the
+// leadership (transfer.go). The Raft log has a record of the chosen revision, which is proven once
+// it has prepared a checkpoint.
 package cluster

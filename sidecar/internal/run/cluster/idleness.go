@@ -5,6 +5,10 @@ import (
 	"github.com/weirstream/weir/task"
 )
 
+// A partition that stays quiet for some time counts as idle, and no longer holds the watermark
+// back. Its idleness tells how long it has been quiet. A drained attempt passes that on to the next
+// one, so that a rebalance does not start the wait again.
+
 // KeepIdleness passes the idleness at a final checkpoint to every instance, because any of them may
 // coordinate the next attempt.
 func (c *Node) KeepIdleness(idleness control.Idleness) {

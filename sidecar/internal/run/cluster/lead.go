@@ -70,7 +70,10 @@ func (c *Node) coordinateOncePaused(ctx context.Context, coordinate func(context
 	}
 }
 
-// endTerm decides what follows when coordinating has ended with err while this instance still leads.
+// endTerm decides what follows when coordinating has ended with err while this instance still
+// leads. After a shutdown, the instance resigns. If it steps down or transfers the leadership, it
+// stays in the cluster. Any other error ends this instance, and also the others if none of them
+// could do better.
 func (c *Node) endTerm(ctx context.Context, err error) error {
 	if err == nil || c.stopsSettled() && !failure.IsFinal(err) {
 		c.resign(ctx, gracefulStop(EndingDrained))

@@ -11,10 +11,13 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/instance/revision"
 )
 
-// A canary is alone while all other instances restart. Its first commit could not be undone: it
-// publishes results, and may drop or migrate state. So a new revision that lacks a majority of
-// cluster.expect waits for cluster.takeover_after. A new cluster has no record in Raft, and takes
-// the job's revision from a marker in the checkpoint store.
+// Suppose that one instance runs a new revision as a canary, and all other instances restart. The
+// canary may then be elected, and run the job alone. Its first commit could not be undone: it
+// publishes results, and may drop or migrate state. So a new revision waits until a majority of
+// cluster.expect has it, or until cluster.takeover_after has passed.
+//
+// The Raft log tells which revision is the job's current one. A newly formed cluster has an empty
+// log, so it reads that revision from a marker in the checkpoint store.
 
 // awaitMajority returns nil once this instance's revision may run, and a *raftcoord.HandOverError
 // if another one should.

@@ -146,6 +146,9 @@ func (p *movePlanner) release(c moveView, due bool) []string {
 // Workers returns the instances that get subtasks in a new attempt. An attempt may begin in the
 // middle of a move, as after a crash. A joining instance then remains a spare, and a stopping one
 // works on, if that saves downloads.
+//
+// Workers compares four sets of instances, from the one that completes the move to the one that
+// changes least. It takes the first set that needs the fewest downloads.
 func (p *movePlanner) Workers(c moveView) []string {
 	entitled := func(in moveCandidate) bool {
 		return !p.JoinAtOnce || c.works(in.ID) || slices.Contains(p.admitted, in.ID)

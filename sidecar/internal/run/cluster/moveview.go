@@ -87,7 +87,8 @@ func (c moveView) gains(members []string) map[string][]int {
 	return gains
 }
 
-// lacking counts the gains that are not among the subtasks which has returns for their instance.
+// lacking counts the subtasks in gains whose files their new instance lacks. The callback returns
+// the subtasks whose files an instance has.
 func (c moveView) lacking(gains map[string][]int, has func(moveCandidate) []int) (n int) {
 	for _, in := range c.Instances {
 		for _, subtask := range gains[in.ID] {

@@ -23,8 +23,9 @@ type readiness struct {
 	attempt record.Attempt
 	// joinAtOnce is true if a spare that joins gets subtasks immediately.
 	joinAtOnce bool
-	// enough is the number of workers from which on a spare is ready without subtasks. A Deployment
-	// then stops an old pod while the new one waits, and one restart serves both.
+	// A spare is ready without subtasks once the job has this many workers. A Kubernetes Deployment
+	// then stops an old pod while the new one waits, so that one restart of the job serves both the
+	// join and the leave.
 	enough   int
 	revision string
 	check    verdict

@@ -12,8 +12,10 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/run/worker"
 )
 
-// Each instance reports the results of its probes to the coordinator, which compares them by the
-// rule of package probe.
+// An instance may be unable to reach a service, a broker or a destination that the others reach.
+// Each instance therefore probes those targets, and reports the results to the coordinator. The
+// coordinator compares them by the rule of package probe, and moves subtasks away from an instance
+// that is cut off.
 
 // outages are the services that one instance cannot reach.
 type outages []control.Outage
@@ -36,7 +38,8 @@ func (c *Node) available(m *remote) bool {
 	return !m.other && !m.leaves() && !m.awaitsReport() && c.registry.blocklist.reason(m.id) == ""
 }
 
-// compare returns the results of this instance and of the available ones among here.
+// compare collects the probe results of this instance, and of the given connected instances that
+// could run subtasks.
 func (c *Node) compare(here []*remote) probe.Cluster {
 	state, own := c.raft.State(), c.port.Instance()
 	owners := c.opts.Status.Assignment() // a coordinator also takes part without subtasks
@@ -62,8 +65,9 @@ func (c *Node) moveReason(team worker.Team, here []*remote) string {
 	return ""
 }
 
-// lacksTarget reports whether the spare m must not cause a restart. A shared outage does not hold
-// back another revision, which may be its remedy.
+// lacksTarget reports whether the spare m cannot reach something that the job needs, or has not
+// reported yet. The job does not restart for such a spare. A spare with another revision may have
+// the same outages as the running instances, because that revision may be the fix for them.
 func (c *Node) lacksTarget(m *remote, here []*remote) bool {
 	switch {
 	case m.awaitsReport():

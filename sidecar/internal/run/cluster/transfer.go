@@ -20,8 +20,12 @@ import (
 
 var errTransfer = errors.New("the job continues with another revision of the pipeline; transferring leadership")
 
-// beginTerm returns a *raftcoord.HandOverError if another revision should run. A leader that is not
-// known to have the current revision first waits for the other members.
+// beginTerm decides whether a new leader may run the job with its own revision. It returns a
+// *raftcoord.HandOverError if another revision should run.
+//
+// The leader begins at once if it has the chosen revision, and either has run the last attempt or
+// has just been nominated. It also does if no revision is recorded and it has run the last attempt.
+// Any other leader first waits for the other members, to learn which revisions they have.
 func (c *Node) beginTerm(ctx context.Context) error {
 	c.waited = 0
 	c.marked.Store(false)
@@ -185,10 +189,12 @@ func (c *Node) transfer(ctx context.Context, view revision.Cluster) error {
 	return &raftcoord.HandOverError{To: next.ID, Cause: errTransfer, Planned: true}
 }
 
-// nominate records the choice of next, and registers an attempt that never runs, with the instances
-// of its revision as the workers. The next leader then waits for exactly those instances. A leader
-// of version 3763dbf keeps the leadership only if it is such a worker. A revision that lacks
-// instances is not recorded, so that its leader waits in awaitMajority.
+// nominate prepares the transfer of the leadership to the instance next. It records that instance's
+// revision as the chosen one. It also registers an attempt that never runs, whose workers are the
+// instances with that revision. The next leader then waits for exactly those instances. A leader of
+// version 3763dbf keeps the leadership only if it is such a worker.
+//
+// A revision with too few instances is not recorded, so that its leader waits in awaitMajority.
 func (c *Node) nominate(ctx context.Context, view revision.Cluster, next revision.Instance) error {
 	state := c.raft.State()
 	if next.Revision == view.Current && tookPart(next.ID, state) || view.Lacks(next.Revision) > 0 {

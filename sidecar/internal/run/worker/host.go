@@ -175,8 +175,9 @@ func (h *Host) restore(ctx context.Context, d control.Deploy, links Links, repor
 // open for about three checkpoints, and a quota lets the first bytes pass at full speed.
 const snapshotShare = 10
 
-// paceOf returns the pace of a checkpoint store in Kafka, where quotas apply, and nil for other stores.
-// It outlasts attempts, so that one that was too slow is not repeated.
+// paceOf returns the object that sizes snapshots to the speed of a checkpoint store in Kafka, where
+// quotas apply. It returns nil for other stores. The object outlasts attempts, so that an attempt
+// does not repeat the slow snapshots of the previous one.
 func (h *Host) paceOf(stores int) *statestore.Pace {
 	if s := h.env.Settings; h.pace == nil && s.Checkpoint.Store.Kafka != nil && s.ExactlyOnce() {
 		h.pace = statestore.NewPace(s.Timeouts.Transaction/snapshotShare, stores)

@@ -214,6 +214,11 @@ func (l *Preloader) round(ctx context.Context) error {
 }
 
 // noteRound records the result of a round. The caller holds the lock.
+//
+// Each round downloads the files that are new since the previous one. A quick round therefore shows
+// that the cache has caught up, and its subtasks are ready to move. After a slow or failed round,
+// another one follows at once. After maxSlowRounds of those in a row, the subtasks count as ready
+// anyway, because the cache may never catch up.
 func (l *Preloader) noteRound(order control.Preload, took time.Duration, err error) {
 	subtasks := common(order.Subtasks, l.mu.order.Subtasks)
 

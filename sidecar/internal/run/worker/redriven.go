@@ -11,10 +11,11 @@ import (
 
 // redriveFilter makes a replay count each redriven record once. Any goroutine may use it.
 //
-// The job has failed on the original, and has counted the copy that weir dlq redrive wrote. A
-// replay with the fixed pipeline would count both. It therefore leaves out each copy whose original
-// it reads. The original is the one to keep, because a copy may be late. A copy of a copy names the
-// first copy, so the earliest record that remains in the topic counts.
+// Suppose that a record has failed and become a dead letter, and that weir dlq redrive has later
+// appended a copy of it to the input. The job has counted only the copy. A replay with the fixed
+// pipeline would count both, so it leaves out each copy whose original it reads. The original is
+// the one to keep, because a copy may be late. A copy of a copy names the first copy, so the
+// earliest record that remains in the topic counts.
 type redriveFilter struct {
 	// sources are those of the plan.
 	sources []replayedSource

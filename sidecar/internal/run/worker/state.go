@@ -24,7 +24,9 @@ import (
 type states struct {
 	settings *settings.Settings
 	plan     *topology.Plan
-	// spills names the steps whose stores are empty unless a checkpoint changes very many keys.
+	// spills names the steps that collect the net changes of a sink between two checkpoints. Their
+	// stores are empty unless a checkpoint changes very many keys, so they get a smaller part of the
+	// cache.
 	spills []string
 	// local is the number of subtasks of this instance.
 	local   int
@@ -236,10 +238,13 @@ func spillsOf(p *topology.Plan, g *topology.Graph) (names []string) {
 	return names
 }
 
-// journalReserve returns the part of state.cache that pays for the job's tails: the small changes
-// of state that go to the journal instead of being uploaded. The coordinator's instance may have
-// each three times: in its store, in the journal, and in a file on its way. The memory limit counts
-// a cache one and a half times, so twice their size is enough.
+// journalReserve returns the part of state.cache that is set aside for tails. A tail is a small
+// change of a store's state, which goes to the coordinator's journal instead of being uploaded as a
+// file of its own.
+//
+// The coordinator's instance may hold each tail three times: in its store, in the journal, and in a
+// file that is being uploaded. The memory limit already allows one and a half times the size of the
+// cache, so reserving twice the size of the tails is enough.
 func (s *states) journalReserve() int64 {
 	if s.settings.State.Backend != statestore.Pebble {
 		return 0

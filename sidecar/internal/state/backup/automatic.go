@@ -49,8 +49,9 @@ func PruneAutomatic(ctx context.Context, c *checkpoint.Catalog, origin *checkpoi
 
 // surplus returns the automatic savepoints that are beyond the limits. names has the newest first.
 //
-// The period of a savepoint begins with the next newer one. Its own time is that of its checkpoint,
-// which is long before the edit if the job was stopped.
+// The age of a savepoint counts from the time of the next newer one. Its own time is that of its
+// checkpoint. If a job was stopped for a month and then edited, that time would make a new
+// savepoint look a month old.
 func surplus(ctx context.Context, c *checkpoint.Catalog, names []string) (old []string, _ error) {
 	var bytes int64
 	superseded := time.Now()

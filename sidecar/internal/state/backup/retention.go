@@ -35,8 +35,9 @@ func (t *term) scheduledUpTo(ctx context.Context, limit time.Time) ([]string, er
 	return names, err
 }
 
-// applyRetention deletes the savepoints before newest that keep and max_age do not retain. Ages are
-// measured from newest, so a job that cannot create savepoints loses none.
+// applyRetention deletes the older scheduled savepoints that exceed savepoints.keep or
+// savepoints.max_age, unless the job was restored from them. It measures ages from the newest
+// savepoint and not from the present, so a job that cannot create savepoints loses none.
 func (t *term) applyRetention(ctx context.Context, newest *checkpoint.Saved) error {
 	inUse, err := t.inUse(ctx)
 	if errors.Is(err, failure.ErrNoCheckpoint) || errors.Is(err, checkpoint.ErrNotFound) {

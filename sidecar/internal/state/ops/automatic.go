@@ -15,6 +15,10 @@ import (
 	"github.com/weirstream/weir/sidecar/internal/state/stored"
 )
 
+// Before an edit or a rebuild, a job keeps its last checkpoint as an automatic savepoint. It copies
+// no state then, because most of these savepoints are never used. The first use of one makes the
+// copy.
+
 // OpenSavepoint finds a savepoint by name. It first writes the files of an automatic savepoint that
 // has none yet. catalog may be read-only.
 func OpenSavepoint(

@@ -13,9 +13,9 @@ import (
 )
 
 // ComparePipelines reports what an edit would do to a job's state, from the two versions of its
-// pipeline alone. before is the deployed version, name is its file name, and now is the edited one.
-// Without a real checkpoint, the function derives one from the deployed version, and lists what it
-// has assumed in Comparison.Assumptions.
+// pipeline alone. It takes the deployed version, the edited one, and the file name of the deployed
+// one. Without a real checkpoint, it derives one from the deployed version, and lists what it has
+// assumed in Comparison.Assumptions.
 func ComparePipelines(before, now *topology.Graph, name string) (*Comparison, error) {
 	// Derive the plan and the input positions that the deployed job would have stored.
 	plan, err := inputs.StoredPlan(&settings.Settings{Graph: topology.GraphFor(before, nil)}, nil, 1)

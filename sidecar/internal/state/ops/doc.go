@@ -4,4 +4,9 @@
 //
 // The operations work on Kafka, the checkpoint store and local files, and need no running instance.
 // Package sidecar exports them.
+//
+// The ledger is the topic to which the transaction of each checkpoint writes a commit record, also
+// called a witness. A checkpoint is prepared if its manifest is stored and its commit record is not
+// yet visible. A running job deletes its old checkpoints, so an operation pins the one that it
+// reads.
 package ops

@@ -50,9 +50,10 @@ func (r replayRange) track(ctx context.Context, last *checkpoint.Manifest) (rewo
 }
 
 // findRewoundInput returns the range of input that the last rollback reads for the second time. The
-// range begins at the positions of the savepoint, and ends at those that the job had reached before
-// the rollback. The result is zero once the job has passed that end, and during a repair, which has
-// its own range. After an error it returns what it has found so far.
+// range ends at the positions that the job had reached before the rollback. It begins at those of
+// the savepoint, or at the restored ones if --seek has moved a source since. The result is zero
+// once the job has passed the end, and during a repair, which has its own range. After an error it
+// returns what it has found so far.
 func (r replayRange) findRewoundInput(ctx context.Context) (rewound rewoundInput, _ error) {
 	origin := r.base.Savepoint
 	if r.repair != nil || origin == nil || origin.Replayed == 0 {

@@ -36,6 +36,10 @@ func (p *Plan) addGroups(ctx context.Context) error {
 
 const keptGroup = "another job or application may use it"
 
+// addOffsetGroup adds the consumer group in which the job publishes its offsets. The group is
+// removed only if Weir has committed those offsets. A group that is not named after the job may
+// have been taken over by another job, so its offsets must also still equal those of the last
+// checkpoint.
 func (p *Plan) addOffsetGroup(ctx context.Context) error {
 	own := map[kafka.TopicPartition]int64{}
 	if p.last != nil {

@@ -116,7 +116,9 @@ func (p *Plan) notes() checkpoint.Notes { return p.stores[0].catalog.Notes("remo
 
 func (p *Plan) clusterNote() string { return p.last.Run + " in " + p.client.Cluster.ID() }
 
-// noteCluster keeps the result of checkCluster, whose evidence the removal may delete.
+// noteCluster records in the checkpoint store that checkCluster has passed. That check looks for
+// the job's topics, which the removal may delete. If the removal is interrupted, the next command
+// relies on the note.
 func (p *Plan) noteCluster(ctx context.Context) error {
 	if p.last == nil {
 		return nil
