@@ -34,8 +34,9 @@ func (all checkedInputs) open(f *syntax.From, where *syntax.Expr) *clause.Input 
 	return &in
 }
 
-// derivedTable collects the SELECT list of a query that the script does not have. Only the
-// references that add returns can name its columns, and * leaves them out.
+// derivedTable collects the SELECT list of a query that a rewrite generates. The rewrite passes an
+// expression such as b.price + 1 to add, and uses the returned column reference in its place. Only
+// those references can name the columns, and * leaves them out.
 type derivedTable struct {
 	// qualifier is the alias in those references.
 	qualifier string
@@ -147,6 +148,7 @@ type selectList struct {
 	aliases []string
 }
 
+// add appends an item with an explicit alias. For *, it appends an item for each column.
 func (l *selectList) add(item syntax.Item) {
 	switch e := item.Expr; {
 	case e.Kind != syntax.Star:

@@ -11,8 +11,15 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// enclosing rewrites a query that has subqueries in its expressions. Each subquery becomes a join
-// with the input of the query, and an expression over the columns of that join.
+// A job cannot run a subquery once for each row, so each subquery in an expression becomes a join.
+// WHERE price > (SELECT AVG(price) FROM bids) joins the input with that average, and then compares
+// two columns. The query around the subquery is called the enclosing query.
+//
+// This file rewrites the enclosing query until it has no subqueries, and then checks it as any
+// other. The subqueries in WHERE, in GROUP BY and in the arguments of aggregates are joined before
+// the rows are grouped, and the others afterward. subquery.go checks each subquery itself.
+
+// enclosing is the state of the rewrite of one enclosing query.
 type enclosing struct {
 	c *checker
 	q clause.Context
@@ -92,6 +99,7 @@ func inputOf(c *checker, q clause.Context, s *syntax.Select) *clause.Input {
 	return c.input(q, s.From)
 }
 
+// failed reports whether the rewrite must stop, because of an error or a limit of the script.
 func (o *enclosing) failed() bool {
 	return o.in == nil || len(o.c.Errors) > o.earlier || o.c.Exhausted()
 }

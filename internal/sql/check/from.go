@@ -69,6 +69,10 @@ func joinedInput(c *checker, q clause.Context, def *syntax.Join) *clause.Input {
 }
 
 // single checks a table, a view or a subquery in FROM, with its window or its MATCH_RECOGNIZE.
+//
+// A subquery may be unfinished. One with ROW_NUMBER (Numbering) takes its limit from the WHERE or
+// the ON of this query. One with a window that still needs a GROUP BY (Pending) passes that window
+// on to this query.
 func (c *checker) single(q clause.Context, f *syntax.From) *clause.Input {
 	if f.Recognize != nil {
 		return patterns.Check(c.Builder, q, f, ranks.Complete(c.Builder, c.tables.ScanOf(c.relation(q.Name, f))))
@@ -101,6 +105,8 @@ func (c *checker) single(q clause.Context, f *syntax.From) *clause.Input {
 	return in
 }
 
+// relation returns the rows of an entry of FROM, or nil after an error. name begins the names of
+// the steps that a subquery adds.
 func (c *checker) relation(name string, f *syntax.From) *relation.Relation {
 	switch {
 	case f.Union != nil:
@@ -175,7 +181,9 @@ func (c *checker) align(branches []*relation.Relation, i int) relation.Column {
 	return merged
 }
 
-// unionTiming returns the timing of the next column of a union that has the columns earlier.
+// unionTiming returns how far the next column of a union can lie from the event time, given its
+// timings in all branches. earlier has the union's columns so far. Two columns that are bounds of
+// one window in each branch, such as window_start and window_end, share a window in the union too.
 func unionTiming(branches []*relation.Relation, earlier []relation.Column) eventtime.Timing {
 	i := len(earlier)
 	if !slices.ContainsFunc(branches, func(b *relation.Relation) bool { return !b.Columns[i].Timing.IsTime() }) {

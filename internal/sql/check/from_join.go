@@ -11,6 +11,14 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// This file checks the joins of FROM. It checks the two sides, and then picks the code for the kind
+// of join: a list of tables with commas (product.go), UNNEST, LATERAL (lateral.go), a lookup in a
+// database, or any other join (package joins).
+//
+// A side gets the WHERE and the ON of its query in its clause.Context, because it may take
+// conditions from them, such as the limit rn <= 3 for its ROW_NUMBER. It gets a clause only if
+// applying that clause early cannot change the result of the join.
+
 // join checks a join. It returns nil after an error.
 func (c *checker) join(q clause.Context, def *syntax.Join) *clause.Input {
 	if chain := crossJoins(def); len(chain) > 1 {
@@ -46,7 +54,8 @@ func (c *checker) join(q clause.Context, def *syntax.Join) *clause.Input {
 	return joins.Check(c.Builder, q, def, left, right)
 }
 
-// leftInput checks the left side. It returns nil after an error.
+// leftInput checks the left side of a join, and returns nil after an error. That side may use the
+// conditions of ON if it is no join itself, and if the join drops its rows without a match.
 func leftInput(c *checker, q clause.Context, def *syntax.Join) *clause.Input {
 	if def.Left.Join == nil && (def.Type == syntax.Inner || def.Type == syntax.Right) {
 		q.On = def.On
@@ -54,7 +63,9 @@ func leftInput(c *checker, q clause.Context, def *syntax.Join) *clause.Input {
 	return c.input(q, def.Left)
 }
 
-// rightInput checks the right side without its FOR SYSTEM_TIME. It returns nil after an error.
+// rightInput checks the right side of a join without its FOR SYSTEM_TIME, and returns nil after an
+// error. That side may use the conditions of WHERE only in an inner join. It may use those of ON in
+// a left join too, unless it is a join itself or has FOR SYSTEM_TIME.
 func rightInput(c *checker, q clause.Context, def *syntax.Join) *clause.Input {
 	f := def.Right
 	if f.AsOf != nil {
@@ -79,6 +90,7 @@ func rightInput(c *checker, q clause.Context, def *syntax.Join) *clause.Input {
 func (c *checker) unnest(q clause.Context, def *syntax.Join, left *clause.Input) *clause.Input {
 	f := def.Right
 	collection := c.PerRow(c.Bind(left.Names, f.Unnest), "UNNEST")
+	// always is true if the join has no condition: it has no USING, and its ON is absent or TRUE.
 	always := def.Using == nil && (def.On == nil || def.On.Type.Kind == types.Boolean && def.On.Text == "TRUE")
 	switch kind := collection.Type.Kind; {
 	case collection.Has(expr.HasError):

@@ -17,6 +17,7 @@ type Index struct {
 	Columns []string
 }
 
+// createIndex checks the table and the columns of CREATE INDEX, and adds the index to the script.
 func createIndex(c *checker, s *syntax.Index) {
 	index := Index{On: s.On, Rows: c.lookup(s.On)}
 	if index.Rows == nil {

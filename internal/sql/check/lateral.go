@@ -12,6 +12,14 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// In FROM shops s, LATERAL (SELECT price FROM orders WHERE shop = s.id) o, the subquery reads a
+// column of the table to its left. That is the same problem as a correlated subquery in an
+// expression, so this file uses the same rewrite into a join; see subquery.go.
+//
+// There are two cases. An aggregate without GROUP BY has at most one row for each left row, and
+// readSubquery has joined it already (subquery.present is set). The rows of any other subquery are
+// joined here.
+
 // lateralJoin is a join with a subquery that may read the left side. Its rows are found as those of
 // a subquery in an expression are.
 type lateralJoin struct {
@@ -52,7 +60,9 @@ func joinLateral(c *checker, q clause.Context, def *syntax.Join, left *clause.In
 	return l.result(matched)
 }
 
-// declare sets columns, and returns the conditions of ON with the values in place of those columns.
+// declare sets the names and the types of l.columns, and checks ON against them and the columns of
+// the left side. It returns the conditions of ON, in which each column of the subquery is replaced
+// by the expression that computes it. They can then join the subquery's rows directly.
 func (l *lateralJoin) declare(left *clause.Scope) []*syntax.Expr {
 	c, names := l.outer.c, l.outer.in.Names
 	if l.present == nil {
@@ -80,8 +90,9 @@ func (l *lateralJoin) declare(left *clause.Scope) []*syntax.Expr {
 	}).List(syntax.SplitAnd(l.def.On))
 }
 
-// join joins the rows. It returns the condition under which a result has a row of the subquery, or
-// nil if all results do.
+// join joins the left side with the rows of the subquery that meet the conditions in on. A left
+// join also has results without such a row, so join returns the condition that is true for the
+// results with one. For an inner join it returns nil.
 func (l *lateralJoin) join(on []*syntax.Expr) (matched *syntax.Expr) {
 	o := l.outer
 	if l.present == nil {
@@ -116,6 +127,9 @@ func (l *lateralJoin) markRows() *syntax.Expr {
 }
 
 // result returns the join with the columns of the subquery.
+//
+// A left join makes the stored columns of a missing row null, but not a value that is computed
+// after the join, such as a constant. Such a value becomes CASE WHEN matched THEN value END.
 func (l *lateralJoin) result(matched *syntax.Expr) *clause.Input {
 	c, in := l.outer.c, *l.outer.in
 	for i, value := range l.rows.values {

@@ -28,7 +28,9 @@ type lookupTrial struct {
 // possibleLookup is a join as it is written, and as a lookup.
 type possibleLookup struct{ written, lookup *syntax.Join }
 
-// apply returns the join to check, and its inputs.
+// apply notes the join def if it could be a lookup. It returns the join that this trial checks, and
+// its inputs. Those are the arguments themselves, unless the trial converts the join. The lookup
+// then has the stream on its left, even if the script has it on the right.
 func (t *lookupTrial) apply(def *syntax.Join, left, right *clause.Input) (_ *syntax.Join, _, _ *clause.Input) {
 	lookup, stream, table := *def, left, right
 	if left.Updating && def.Type != syntax.Left {
@@ -64,7 +66,11 @@ func couldLookUp(j *syntax.Join, stream, table *clause.Input) bool {
 	return j.Type == syntax.Inner || j.Type == syntax.Left
 }
 
-// suggestLookups extends the errors that lookups would affect. check returns the errors of a trial.
+// suggestLookups puts advice before each error in written that lookups would remove or change.
+// written has the errors of the script as it is, and check returns the errors of a trial.
+//
+// The first trial converts all possible joins. Each further trial leaves one of them as it is
+// written. If an error then comes back, the advice for that error names that join.
 func suggestLookups(text syntax.Source, written []syntax.Error, check func(*lookupTrial) []syntax.Error) {
 	all := &lookupTrial{converts: true}
 	remaining := check(all)
@@ -93,6 +99,8 @@ func hasErrorAt(list []syntax.Error, at syntax.Pos) bool {
 	return slices.ContainsFunc(list, func(e syntax.Error) bool { return e.Pos == at })
 }
 
+// lookupAdvice returns the sentences that show each of the joins as a lookup, and explain how the
+// results would differ.
 func lookupAdvice(text syntax.Source, joins []possibleLookup) string {
 	var spelled []string
 	for _, j := range joins {

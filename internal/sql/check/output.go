@@ -11,6 +11,10 @@ import (
 	"github.com/weirstream/weir/internal/sql/tabledef"
 )
 
+// This file checks the statements that have an output: INSERT, and a SELECT on its own. Package
+// inserts fits the rows of a query to the target table. Each statement may be checked in two forms;
+// see inEitherForm in streams.go.
+
 // output checks an *Insert or a *Select. It returns nil after an error.
 func (c *checker) output(s syntax.Statement) *relation.Output {
 	if insert, ok := s.(*syntax.Insert); ok {
@@ -19,7 +23,12 @@ func (c *checker) output(s syntax.Statement) *relation.Output {
 	return c.result(s.(*syntax.Select), false)
 }
 
-// result checks a SELECT statement. With runs, it may leave ORDER BY and LIMIT to the caller.
+// result checks a SELECT statement, and returns nil after an error.
+//
+// A stream job cannot sort all its results, but the program that shows them can. So if runs is
+// true, as for a plain SELECT outside EXPLAIN, the statement's ORDER BY and LIMIT may be left to
+// the caller of Check. Output.Order asks it to sort the final rows, and Output.First to apply LIMIT
+// and OFFSET to a stream.
 func (c *checker) result(s *syntax.Select, runs bool) *relation.Output {
 	r, out := c.block(relation.Result, s), &relation.Output{}
 	switch {
@@ -48,6 +57,8 @@ func (c *checker) insert(s *syntax.Insert) *relation.Output {
 	return insertInto(c, target, s)
 }
 
+// insertInto checks the query of an INSERT, and refuses a target that cannot take its rows. It
+// returns nil after an error.
 func insertInto(c *checker, target *relation.Relation, s *syntax.Insert) *relation.Output {
 	earlier := len(c.Errors)
 	r, t := c.query(target.Name, s.Query), target.Table
@@ -112,7 +123,8 @@ func (c *checker) addInsert(s *syntax.Insert) {
 	c.script.Inserts = append(c.script.Inserts, out)
 }
 
-// observe adds the output for Catalog.Observed.
+// observe adds an output with all rows of the view that the caller has named in Catalog.Observed,
+// if there is one.
 func (c *checker) observe() {
 	if c.tables.Observed == "" {
 		return

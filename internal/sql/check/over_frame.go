@@ -55,7 +55,9 @@ type frameJoin struct {
 	calls, results []*syntax.Expr
 }
 
-// add returns the expression that will read the result of e. operand moves values into rows.
+// add assigns the call e to the join of its frame. operand rewrites the arguments of the call, so
+// that they read columns of js.rows. add returns a placeholder for the result of the call, which
+// frameJoin.join overwrites once it has built the join.
 func (js *frameJoins) add(e *syntax.Expr, operand syntax.Rewriter) *syntax.Expr {
 	f := js.frameOf(e)
 	plain := inOrderOfFrame(*e)
@@ -67,7 +69,8 @@ func (js *frameJoins) add(e *syntax.Expr, operand syntax.Rewriter) *syntax.Expr 
 	return result
 }
 
-// inOrderOfFrame gives a list without an order of its own that of OVER.
+// inOrderOfFrame makes a function that collects a list, such as ARRAY_AGG, sort its values by the
+// ORDER BY of its OVER. It leaves a call alone that has DISTINCT or an ORDER BY of its own.
 func inOrderOfFrame(e syntax.Expr) syntax.Expr {
 	if e.Listing == nil || e.Listing.By != nil || e.Distinct {
 		return e
@@ -80,6 +83,9 @@ func inOrderOfFrame(e syntax.Expr) syntax.Expr {
 	return e
 }
 
+// frameOf returns the join for the frame of the call e, and creates it for the first such call. The
+// alias of the join is a hash of the sorted partition and of the range. Calls with equal frames
+// thus share one join, whose state keeps its name when an edit adds other frames.
 func (js *frameJoins) frameOf(e *syntax.Expr) *frameJoin {
 	f := &frameJoin{Frame: *e.Frame}
 	if e.Over != nil || f.Unit == "" { // a rank ignores the frame
@@ -123,7 +129,9 @@ func (f *frameJoin) describeRange() string {
 	return text
 }
 
-// join joins the input of o with the results of the calls. Each row is in its own frame, so none is lost.
+// join joins each row of the input of o with the aggregates over the rows in its frame, and fills
+// in the placeholders in f.results. It builds them as a correlated subquery over the same input.
+// Each row is in its own frame, so the inner join loses none.
 func (f *frameJoin) join(o *enclosing) {
 	if o.failed() || !f.checkRange(o) {
 		return

@@ -24,7 +24,11 @@ type overJoins struct {
 	ranksAll bool
 }
 
-// withWindowCalls checks a query that may have calls with OVER, once its FROM is checked as in.
+// withWindowCalls checks a query that may have calls with OVER. in is its checked FROM.
+//
+// A join is costly, so it is a fallback, which is allowed only if the statement is invalid without
+// it; see streams.go. A single RANK may yet get a limit from an outer query, and so become a top-N.
+// In case it gets none, Numbering.ByJoin can build the join later.
 func withWindowCalls(c *checker, q clause.Context, s *syntax.Select, in *clause.Input) *relation.Relation {
 	j := overJoins{c: c, q: q, def: *s, in: c.checked.open(c.checked.from(in), in.Where)}
 	j.def.With, j.def.From, j.def.Where = nil, c.checked.from(j.in), in.Where
@@ -54,7 +58,9 @@ func (j *overJoins) mayBeTopN() bool {
 		slices.ContainsFunc(j.def.Items, func(item syntax.Item) bool { return item.Expr == found[0] })
 }
 
-// followsTime reports whether e is a call for the verb over.
+// followsTime reports whether the verb over can compute the call e as the rows come in the order of
+// time. The call must be ordered by one ascending value, which is PROCTIME() or has a known
+// distance from the event time. Unless it is PROCTIME(), a RANGE must not include later rows.
 func (j *overJoins) followsTime(e *syntax.Expr) bool {
 	f := e.Frame
 	if f == nil || len(f.By) != 1 || f.By[0].Descending || f.CoversPartition() && e.Over == nil && joinsFrame(e) {
@@ -70,11 +76,16 @@ func (j *overJoins) followsTime(e *syntax.Expr) bool {
 	return !looksAhead && (bound == "ROWTIME" || bound == "PROCTIME" || relation.TimingOf(time, columns).Known)
 }
 
+// needsJoin reports whether e is a call that a join can compute, and the verb over cannot. A rank
+// counts only once it is clear that it will not become a top-N.
 func (j *overJoins) needsJoin(e *syntax.Expr) bool {
 	return joinsFrame(e) && (e.Over == nil || j.ranksAll) && !j.followsTime(e)
 }
 
-// check returns nil after an error.
+// check builds the query with joins in place of its calls with OVER, and returns nil after an
+// error. It has three parts. An inner query applies WHERE and GROUP BY, and selects all values that
+// the calls and the SELECT list read. Then one join for each frame adds the results of the calls.
+// An outer query, rest, computes the SELECT list, DISTINCT and ORDER BY from those columns.
 func (j *overJoins) check() *relation.Relation {
 	c, o := j.c, newEnclosing(j.c, j.q)
 	s, t := spelledOut(c.Builder, &j.def, j.in.Names), newDerivedTable(c, j.in.Names)

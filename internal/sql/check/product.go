@@ -12,9 +12,17 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// product is a FROM with commas or CROSS JOIN between three or more inputs. The written order can
-// pair all rows of two inputs that WHERE connects only through a later one. A query that runs once
-// avoids such pairs. A job is checked in both orders, because its stored state decides between them.
+// A product is a FROM that lists three or more inputs, called factors, with commas or CROSS JOIN.
+// Its conditions are in WHERE. In FROM a, b, c WHERE a.x = c.x AND b.y = c.y, the written order
+// first pairs all rows of a with all rows of b. The order a, c, b has an equality for each join.
+// Two factors with an equality between them are called partners.
+//
+// A query that runs once normally takes the better order. A running job cannot, because its state
+// belongs to the order in which it started. So the first check of a job keeps the written order,
+// and notes in JoinOrder which joins have another. Package lower then checks the script again with
+// those joins in Catalog.Reordered, and the job chooses among the results when it starts.
+
+// product builds the joins of one such FROM.
 type product struct {
 	c       *checker
 	q       clause.Context
@@ -23,11 +31,12 @@ type product struct {
 	hasTwoOrders bool
 }
 
-// JoinOrder describes the joins that Catalog.Reordered can change.
+// JoinOrder describes the joins of a script that can also run in another order than the written
+// one.
 type JoinOrder struct {
-	// Ranges has all of them. The other fields describe only those without ON.
+	// Ranges has each series of such joins. The other fields describe only the joins without ON.
 	Ranges []catalog.JoinRange
-	// Shows is true if such a join can have other results in another place.
+	// Shows is true if the order can affect results or errors, as with a TTL; see showsOrder.
 	Shows bool
 	// RulesOutEdits is true if only the written order can follow some edit of an equality.
 	RulesOutEdits bool
@@ -51,7 +60,7 @@ type factor struct {
 	filters []*syntax.Expr
 	// partners are the inputs with which it has an equality.
 	partners []*factor
-	// misplaced is true if a job has a better place for it.
+	// misplaced is true if the input follows a partner only in the better order.
 	misplaced bool
 }
 
@@ -106,7 +115,9 @@ func (p product) otherOrder() []*factor {
 	return p.connectedOrder()
 }
 
-// joinForJob joins in the written order, or in the other one if the catalog asks for that.
+// joinForJob joins the factors of a job in the written order, or in the other order if
+// Catalog.Reordered lists these joins. It also notes in the script's JoinOrder that the other order
+// exists. connected is the result of connectedOrder.
 func (p product) joinForJob(chain []*syntax.Join, connected []*factor) *clause.Input {
 	other, facts := p.otherOrder(), &p.c.script.JoinOrder
 	helps := !slices.Equal(connected, p.factors)
@@ -198,6 +209,9 @@ func (p product) names(column *syntax.Expr, f *factor) bool {
 	return f.Names.Knows(column)
 }
 
+// addCondition notes one condition of WHERE. An equality between two inputs makes them partners. A
+// condition on a single input becomes a filter of that input, unless it can fail: before the joins,
+// it would also run on rows that they drop.
 func (p product) addCondition(e *syntax.Expr) {
 	if f := p.owner(e); f == nil {
 		p.addPartners(e)
@@ -221,7 +235,9 @@ func (p product) equated(e *syntax.Expr) (a, b *factor, ok bool) {
 	return a, b, a != nil && b != nil && a != b
 }
 
-// connectedOrder is the written order, except that an input with an earlier partner goes first.
+// connectedOrder returns an order in which each input follows one of its partners, as far as that
+// is possible. It always takes the first remaining input that has a partner among those taken so
+// far, or else the first remaining one.
 func (p product) connectedOrder() (order []*factor) {
 	reached := map[*factor]bool{}
 	for rest := slices.Clone(p.factors); len(rest) > 0; {
@@ -274,7 +290,7 @@ func (p product) filter(f *factor) {
 	f.Input = &clause.Input{Relation: r, Names: clause.ScopeOf(columns), Alias: f.Alias, TTL: f.TTL}
 }
 
-// join returns nil after an error.
+// join joins the factors from left to right in the given order. It returns nil after an error.
 func (p product) join(order []*factor) *clause.Input {
 	in, q := order[0].Input, p.q
 	for _, f := range order[1:] {

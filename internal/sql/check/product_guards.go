@@ -20,6 +20,7 @@ import (
 // such as a subquery, counts too.
 func mayFail(e *expr.Expr) bool { return e.Has(expr.HasError) || e.CanFail() }
 
+// trialConjuncts checks the condition e without reporting errors, and splits it at each AND.
 func trialConjuncts(e *syntax.Expr, names *clause.Scope) []*expr.Expr {
 	trial := bind.Binder{Report: &syntax.Report{}}
 	return trial.Conjuncts(names.Try(e))

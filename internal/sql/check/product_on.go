@@ -76,8 +76,10 @@ func forTrials(names *clause.Scope) *clause.Scope {
 	return &trial
 }
 
-// findOrders notes the other orders of the first n joins of rest, which are inner ones. The product
-// of an earlier version of the script may have ended at any of them.
+// findOrders notes the other orders of the first n joins of rest, which are inner joins. An earlier
+// version of the script may have had commas for only the first few of them. So findOrders adds one
+// input at a time, and notes each order that does not merely append that input to the previous
+// order. from is the result of the whole FROM.
 func (p product) findOrders(rest []*syntax.Join, n int, from *clause.Input) {
 	chain := rest[:n]
 	p.factors = []*factor{{Input: p.c.sides[chain[0].Left]}}
@@ -108,7 +110,12 @@ func (p product) findOrders(rest []*syntax.Join, n int, from *clause.Input) {
 	}
 }
 
-// noteOrder notes the joins from the first one that an order moves, if WHERE can take their conditions.
+// noteOrder adds a range to the script's JoinOrder. The range has the joins of chain from the first
+// one whose input differs in order. later has the joins that follow the chain.
+//
+// Reordering moves the conditions of those joins from ON to WHERE, so nothing is added if that is
+// unsafe: a name could then mean another column, a condition has a value such as RAND(), a join key
+// can fail, or a later join relies on the rows that ON drops.
 func (p product) noteOrder(chain, later []*syntax.Join, order []*factor, from *clause.Input) {
 	all := forTrials(from.Names)
 	var moved []*syntax.Join

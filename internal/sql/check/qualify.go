@@ -14,6 +14,11 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
+// QUALIFY filters rows by the result of a window function, as in QUALIFY ROW_NUMBER() OVER (...) <=
+// 3. This file rewrites such a query into two. The inner one also selects the values that the
+// condition needs. The outer one applies the condition as its WHERE, and leaves those further
+// columns out.
+
 // qualify checks a query with QUALIFY as a subquery with WHERE around it.
 func (c *checker) qualify(name string, s *syntax.Select) *relation.Relation {
 	inner := *s

@@ -88,12 +88,16 @@ func (c *checker) selectOver(q clause.Context, s *syntax.Select, in *clause.Inpu
 	if in.Condition != nil {
 		r.Query.Where = bind.AllTrue(c.Binder, append(expr.OperandsOfAnd(in.Condition), expr.OperandsOfAnd(r.Query.Where)...))
 	}
+	// NumberingOf may append columns for the values of PARTITION BY and ORDER BY. Only the first
+	// selected columns belong to the result.
 	selected := len(r.Columns)
 	n := ranks.NumberingOf(c.Builder, r, *in.Names, s)
 	finish := groups.Finish
 	if slices.ContainsFunc(r.Columns, ranks.UsesOver) {
 		finish = ranks.ComputeOver
 	} else if in.Window.OnlyGroups() && n == nil && !s.Distinct && !groups.AggregatesRows(r, s) {
+		// The bounds of this window have no value until an outer query groups by them; see
+		// window_pending.go.
 		r.Pending = &relation.PendingWindow{Input: in.Relation, Columns: in.Names.Columns, Window: in.Window}
 		return r
 	}
@@ -101,6 +105,8 @@ func (c *checker) selectOver(q clause.Context, s *syntax.Select, in *clause.Inpu
 	if n == nil {
 		return r
 	}
+	// The query has ORDER BY or a rank, whose limit may still come from its reader. r has the rows
+	// that will then be ranked.
 	n.Candidates, n.TTL = r, ttl
 	return &relation.Relation{
 		Name: name, Previously: previously, Pos: s.Pos, Columns: slices.Clone(r.Columns[:selected]), Numbering: n,

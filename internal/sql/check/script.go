@@ -19,9 +19,11 @@ type Script struct {
 	Tables  []*tabledef.Table
 	// Functions has the functions of CREATE FUNCTION by name.
 	Functions map[string]*syntax.Function
-	// SuppliesValues is true if the script has a call such as RAND(), which is lowered like those.
+	// SuppliesValues is true if the script has a call such as RAND(). An operator of its own
+	// computes that value, as for a call of a user's function.
 	SuppliesValues bool
-	// DigitsMatter is true if a type depends on Catalog.InMillis.
+	// DigitsMatter is true if the script has a type such as TIMESTAMP(6), which Catalog.InMillis
+	// would cut to milliseconds.
 	DigitsMatter bool
 	// Inserts are the INSERT statements outside EXPLAIN, and the materialized views with a topic.
 	Inserts []*relation.Output
@@ -81,8 +83,12 @@ type binding struct {
 	relation *relation.Relation
 }
 
-// Check parses and checks a script. It returns nil if it has reported an error. With final,
-// the caller applies Output.Order. known may be nil.
+// Check parses and checks a script. It returns nil if it has reported an error. known may be nil.
+// final is true for a script that runs once over finite input, whose caller sorts the final rows by
+// Output.Order.
+//
+// After an error, Check tries the script again with some joins as lookups, to improve the message;
+// see lookup_advice.go.
 func Check(text syntax.Source, known *catalog.Catalog, final bool, report *syntax.Report) *Script {
 	written := new(lookupTrial)
 	script := checkWith(text, known, final, report, written)

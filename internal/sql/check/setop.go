@@ -15,6 +15,12 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// This file checks the set operations and VALUES. UNION ALL only merges the rows of its branches.
+// UNION also groups them by all columns. For EXCEPT and INTERSECT, each row gets the number of its
+// branch, and the group counts the rows of each branch. A row of a INTERSECT b, for example, is in
+// the result while both counts are positive. With ALL, an UNNEST then repeats the row as often as
+// those counts demand.
+
 // setOperation checks UNION, EXCEPT and INTERSECT. All but UNION ALL group the rows of all branches,
 // so nulls are equal.
 type setOperation struct {
@@ -22,7 +28,7 @@ type setOperation struct {
 	op string
 }
 
-// check returns nil after an error.
+// check returns the result of the operation over the given branches, or nil after an error.
 func (s setOperation) check(name string, branches []*syntax.Select) *relation.Relation {
 	all := s.union(name, s.op, branches)
 	if all == nil {
@@ -80,6 +86,9 @@ func (s setOperation) describe(all *relation.Relation) {
 
 // occurrences numbers the branches of a union, and returns the aggregate that tells how often a row
 // is in the result. It may be negative.
+//
+// For EXCEPT, all branches after the first share the number 1, because they are subtracted
+// together.
 func (s setOperation) occurrences(all *relation.Relation) *expr.Expr {
 	taken := relation.FieldSet{}
 	for _, column := range all.Union[0].Columns {

@@ -28,7 +28,8 @@ type declaredView struct {
 	lenient bool
 }
 
-// progress is what checking a statement changes in a checker.
+// progress is a snapshot of the messages and the counters of a checker. Restoring it undoes a
+// check, so that the statement can be checked again in another form.
 type progress struct {
 	report                           syntax.Report
 	weight, relations, derivedTables int
@@ -110,6 +111,8 @@ func inFirstValidForm[T any](c *checker, check func() *T) (result *T, second boo
 // it can. Forms.Taken counts the steps that do. The fallbacks are counted from zero.
 func inSecondForm[T any](c *checker, start progress, check func() *T) (result *T) {
 	c.Forms.Wanted, c.Forms.Taken = true, 0
+	// A check may find that a query needs a copy of each row for each hopping window. It notes that
+	// window in Forms.Expanded, which only the next check can obey.
 	for again := true; again; {
 		expanded := len(c.Forms.Expanded)
 		start.restore(c)

@@ -25,8 +25,9 @@ type subquery struct {
 	rows     correlation
 	// names are those of the SELECT list.
 	names []string
-	// present is set for an aggregate without GROUP BY, and is true if its row passes HAVING. That
-	// row has been joined already, so rows has only values, which read the enclosing input.
+	// present is nil unless the subquery is an aggregate without GROUP BY. It is then the condition
+	// under which its single row exists, as by passing HAVING. That row has been joined already, so
+	// rows has only values, which read the enclosing input.
 	present *syntax.Expr
 }
 
@@ -101,7 +102,9 @@ func (s *subquery) derive(role string, t *derivedTable, step syntax.Select, in *
 	return result
 }
 
-// read sets rows and present.
+// read checks the query def, and sets s.rows, s.names and s.present. It refuses the kinds of
+// correlation that cannot become a join. An aggregate without GROUP BY is handled as a correlated
+// subquery even if it is none, because it has a row also for an empty input.
 func (s *subquery) read(def syntax.Select) {
 	def = withOrderInFrom(def)
 	o, c, q := s.outer, s.outer.c, s.context("")
@@ -229,8 +232,12 @@ func distinctByGroups(s *syntax.Select) *syntax.Select {
 	return &grouped
 }
 
-// selecting returns the rewriter that moves the subquery's own columns into t. With perRow, nested
-// subqueries move too. Otherwise only those in aggregates do, and the others follow the groups.
+// selecting returns the rewriter that moves the subquery's own columns into the SELECT list of t,
+// and puts references to t in their place. Columns of the enclosing query stay as they are.
+//
+// perRow is true for expressions that are computed for each row, such as WHERE or the argument of
+// an aggregate. A nested subquery there moves into t too. One that stands beside the aggregates is
+// refused.
 func (s *subquery) selecting(t *derivedTable, isOuter func(*syntax.Expr) bool, perRow bool) syntax.Rewriter {
 	isOwn := func(e *syntax.Expr) bool { return syntax.IsColumnName(e) && !isOuter(e) }
 	return func(e *syntax.Expr) *syntax.Expr {

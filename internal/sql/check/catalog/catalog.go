@@ -36,7 +36,8 @@ type Catalog struct {
 	RenamesTopics bool
 	// Observed names a view whose rows a job also gives as the result of a SELECT. It may be empty.
 	Observed string
-	// Reordered has the joins of a job that are to follow their equalities.
+	// Reordered lists the joins that are to run in their second order, and not as they are written;
+	// see product.go in package check.
 	Reordered []JoinRange
 }
 
@@ -52,7 +53,9 @@ type Tables struct {
 	Inserted []syntax.Name
 }
 
-// standIn lets a table without an input be read like a file, if the script itself gives its rows.
+// standIn sets t.File for a table that has no input file, but whose rows the script itself
+// provides. That is a table that generates its rows, or with InMemory one that an INSERT fills.
+// Such a table is then read like a file of its own name.
 func (d *Tables) standIn(t *tabledef.Table) {
 	isInserted := t.Definition.Query != nil || slices.ContainsFunc(d.Inserted, func(name syntax.Name) bool {
 		return len(syntax.MatchNames(name, []string{t.Name})) > 0

@@ -61,7 +61,9 @@ func (d *Tables) Declare(def *syntax.CreateTable) *relation.Relation {
 	return r
 }
 
-// keyColumns sets Table.KeyIndexes.
+// keyColumns finds the columns in the key of a record, and sets Table.KeyIndexes. They come from
+// the PRIMARY KEY, which is in names, or from the option key.fields. It reports a key that does not
+// fit the connector.
 func (d *Tables) keyColumns(r *relation.Relation, names []syntax.Name) {
 	t := r.Table
 	switch changes := t.Upsert || t.Format == connector.Debezium; {
@@ -86,6 +88,8 @@ func (d *Tables) keyColumns(r *relation.Relation, names []syntax.Name) {
 	}
 }
 
+// readColumns gives each column of r the expression that reads it from the value, the key or the
+// metadata of a record. It lists the columns of the value in Table.Fields.
 func (d *Tables) readColumns(r *relation.Relation) {
 	t := r.Table
 	var plain []relation.Column
@@ -126,6 +130,9 @@ func (d *Tables) computeColumns(r *relation.Relation, plain []relation.Column) {
 	}
 }
 
+// metadata returns the expression that reads a METADATA column. If the rows of the table change,
+// the source copies the attribute into the row (Store), because an old row must have the same
+// values when it is taken back.
 func (d *Tables) metadata(def syntax.ColumnDef, r *relation.Relation) *expr.Expr {
 	attribute, kind, known := attributeOf(def.Metadata, r.Table)
 	switch t := expr.MetadataType(kind, def.Type); {
@@ -164,6 +171,9 @@ func (d *Tables) hasOtherEventTime(t *tabledef.Table) bool {
 	})
 }
 
+// uniqueKey describes the key of a table whose rows change. It sets the parts of r.Key, the
+// expression that reads each of them from a record's key (FromKey), and the form of that key. The
+// lines of a file have no keys, so Table.LineKey computes one from the columns.
 func (d *Tables) uniqueKey(r *relation.Relation) {
 	t := r.Table
 	var parts []*expr.Expr
@@ -194,6 +204,10 @@ func (d *Tables) uniqueKey(r *relation.Relation) {
 	}
 }
 
+// watermark checks a clause such as WATERMARK FOR ts AS ts - INTERVAL '5' SECOND, which makes ts
+// the event time, with a disorder of 5 seconds. In a stream, the column gets the timing of the
+// event time. A table whose rows change becomes Versioned instead, so that a join can read it as of
+// a time.
 func (d *Tables) watermark(r *relation.Relation, def *syntax.CreateTable) {
 	i := d.Find("column", def.TimeColumn, relation.NamesOf(r.Columns))
 	e := d.Bind(clause.NewScope(r.Name, r.Columns), def.Watermark)

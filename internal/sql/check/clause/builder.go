@@ -18,7 +18,9 @@ type Builder struct {
 	Forms    StreamForms
 	// Relations counts the tables and queries so far.
 	Relations int
-	// MissingBounds counts the errors that a copy of each record for each window would avoid.
+	// MissingBounds counts the errors of queries that read the bounds of a hopping window or a
+	// session without grouping by them. A second check may avoid those, by copying each record into
+	// its windows.
 	MissingBounds int
 	// JoinHints has the entries of STATE_TTL that a regular join has used.
 	JoinHints map[syntax.Pos]bool

@@ -7,8 +7,12 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// Ensured has the conditions of WHERE that an input has checked already, by the positions of their
-// first operands. The equalities of (a, b) = (1, 2) have no positions of their own.
+// Ensured is the set of the equalities in WHERE that must not be checked again, because a lookup in
+// a database has checked them. A database may take two strings for equal that differ here, such as
+// a UUID in upper and in lower case.
+//
+// An equality is identified by the position of its first operand, because the equalities of (a, b)
+// = (1, 2) have no positions of their own.
 type Ensured map[syntax.Pos]bool
 
 // Add notes a result of syntax.SplitAnd. It ignores all but equalities.

@@ -7,7 +7,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// Hints returns what the hints of s and the session say.
+// Hints checks the hints of s. ttl is the duration in STATE_TTL, or else the TTL of the session. An
+// entry that a join has taken for one of its sides does not count. previously is the former name of
+// the query, from the hint PREVIOUSLY, or empty.
 func (b *Builder) Hints(s *syntax.Select) (ttl, previously string) {
 	ttl = b.Session.TTL
 	for _, h := range s.Hints {

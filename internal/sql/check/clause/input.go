@@ -23,13 +23,15 @@ type Input struct {
 	Window *eventtime.Window
 	// Closed has the bounds of a window over changing rows, which has been applied already.
 	Closed *eventtime.Window
-	// SessionRows is set if Window is a SESSION in FROM; see withSessionRows.
+	// SessionRows is set if Window is a SESSION in FROM. It returns each single row with the bounds
+	// of its session, for a query that does not group by them; see sessions.go in package check.
 	SessionRows func() *Input
 	// Times are the expressions besides the columns that give the event time.
 	Times []relation.Column
 	// Where is WHERE without the limit of a ROW_NUMBER.
 	Where *syntax.Expr
-	// Condition precedes WHERE, and may be nil. It comes from window, or from the views after that.
+	// Condition is applied before WHERE, and may be nil. It drops the rows without a time for
+	// Window, or is the WHERE of a view that passes that window on.
 	Condition *expr.Expr
 	// TTL is the longer TTL of the sides of a regular join, or empty.
 	TTL string
@@ -58,7 +60,10 @@ func (in *Input) TimedColumns() []relation.Column {
 	return slices.Concat(in.Names.Columns, in.Times)
 }
 
-// NewSide gives each column of in a field that starts with prefix, and that join.select can name.
+// NewSide makes in a side of a join or of an UNNEST. Each column gets a field whose name starts
+// with prefix, such as l_price, and is plain enough for join.select of a pipeline file. The side
+// stores only the columns that the query reads, so each column adds itself to Side.Used when an
+// expression first refers to it. at is the position in the script for those fields.
 func NewSide(in *Input, prefix string, at syntax.Pos) *relation.Side {
 	s := &relation.Side{
 		Input: in.Relation, Alias: in.Alias, Used: map[string]relation.Column{}, Fields: relation.FieldSet{},
@@ -93,8 +98,9 @@ func NewSide(in *Input, prefix string, at syntax.Pos) *relation.Side {
 	return s
 }
 
-// Borrowed returns the conditions of WHERE that need only names. WHERE still checks them all, so
-// those with a call such as RAND() are left out: it would have another value each time.
+// Borrowed returns the conditions of the query's WHERE that read only the columns in names. A join
+// takes its key from those in FROM a, b WHERE a.id = b.id. WHERE still checks them all, so a
+// condition with a call such as RAND() is left out: it would have another value each time.
 func (b *Builder) Borrowed(q Context, names *Scope) (conditions []*expr.Expr) {
 	within := *names
 	within.exact = q.Joined // a later input may have the exact name

@@ -25,7 +25,8 @@ type Scope struct {
 	Selected []relation.Column
 	// exact is true if a name without a table must match in case, and Updating if the rows change.
 	exact, Updating bool
-	// Stamp replaces PROCTIME() unless it is nil; see windows.StampRows and followRecordTime.
+	// Stamp is the expression that PROCTIME() stands for in this query, such as the stored time of
+	// a row's last change. It is nil for the usual meaning; see StampRows in package windows.
 	Stamp *expr.Expr
 	// allowsOver is true in a SELECT list.
 	allowsOver bool

@@ -9,7 +9,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// aggregate stores the aggregate e, and returns the expression that reads it.
+// aggregate adds the stored fields that the SQL aggregate e needs, and returns the expression that
+// computes e from them. AVG, for example, stores a sum and a count. Rows that change have no order
+// of arrival, so the functions that rely on one take another form there.
 func (g *grouping) aggregate(field string, e *expr.Expr) *expr.Expr {
 	if e.Name == bind.GroupingCall {
 		return g.groupingBit(e)
@@ -45,6 +47,8 @@ func (g *grouping) aggregate(field string, e *expr.Expr) *expr.Expr {
 		g.store(field+"$count", "count", arg, countType, e.Pos))
 }
 
+// store adds an aggregate of type t to the group, under the given field. It returns the expression
+// that reads that field from the group's results.
 func (g *grouping) store(field, function string, arg *expr.Expr, t types.Type, at syntax.Pos) *expr.Expr {
 	a := relation.Aggregate{
 		Field: field, Function: function, Argument: arg, Pos: at, OfNothing: expr.CastTo(expr.Null(), t),

@@ -68,6 +68,11 @@ type grouping struct {
 }
 
 // ByKeys gives r a Group with the given keys, and completes r.
+//
+// It first decides whether each group is emitted once, or is a row of a table that changes. A group
+// is emitted once if keys has both bounds of the input's window, or a time that closes it (see
+// closingKey in time.go). ByKeys then rewrites the SELECT list and HAVING to read the key and the
+// stored aggregates.
 func ByKeys(b *clause.Builder, r *relation.Relation, in *clause.Input, keys []*expr.Expr, group relation.Group) {
 	g := grouping{
 		Builder: b, overTable: in.Updating, reads: map[string]*expr.Expr{}, aggregates: map[string]relation.Aggregate{},
@@ -200,6 +205,9 @@ func (g *grouping) columns(columns []relation.Column) {
 	}
 }
 
+// rewrite returns e as an expression over the results of the group. A key of GROUP BY becomes a
+// read of the record's key, and an aggregate becomes a read of its stored field. Any other column
+// is an error.
 func (g *grouping) rewrite(e *expr.Expr) *expr.Expr {
 	switch {
 	case g.broken, g.Exhausted():

@@ -12,8 +12,12 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// setPlanner checks ROLLUP, CUBE and GROUPING SETS. One aggregate gets a copy of each row for each
-// set. Its key has null for the columns that the set lacks, and GROUPING of each column that varies.
+// GROUP BY ROLLUP (shop) has two grouping sets, (shop) and (). One aggregate computes them all: an
+// UNNEST before it copies each row once for each set, and numbers the copies. In the key of a copy,
+// a column that its set lacks is null. The key also has a flag, GROUPING(shop), which tells that
+// null from a shop that is null in the data.
+
+// setPlanner builds the keys and the copies for ROLLUP, CUBE and GROUPING SETS.
 type setPlanner struct {
 	*bind.Binder
 	at   syntax.Pos
@@ -90,7 +94,9 @@ func (g setPlanner) flags(keys []*expr.Expr, w *eventtime.Window) (flags []*expr
 	return flags
 }
 
-// copyRows puts the copying of rows before the group of r, and makes the group read the copies.
+// copyRows inserts two steps before the group of r. A query applies WHERE, and computes the values
+// that the key and the aggregates need. An UNNEST then copies each row once for each set. The key
+// and the arguments of the group are rewritten to read those copies.
 func (g setPlanner) copyRows(r *relation.Relation, group *relation.Group) {
 	if group.Key.Has(expr.HasError) {
 		return
@@ -137,7 +143,9 @@ func (g setPlanner) copiesOf(parent *relation.Side, n int) *relation.Unnest {
 
 func copyNumber() *expr.Expr { return expr.New(expr.Field, expr.PositionField, types.Of(types.BigInt)) }
 
-// part computes a part of the key from a copy.
+// part returns the expression that computes the part e of the key from a copy, depending on the
+// number of that copy. carry makes the copies hold a value of the input, and returns the expression
+// that reads it.
 func (g setPlanner) part(e *expr.Expr, carry func(*expr.Expr) *expr.Expr) *expr.Expr {
 	lacks := func(key *expr.Expr) *expr.Expr {
 		return g.Apply(g.at, "IN", slices.Insert(g.sets.Lacking(key), 0, copyNumber())...)
@@ -154,6 +162,8 @@ func (g setPlanner) part(e *expr.Expr, carry func(*expr.Expr) *expr.Expr) *expr.
 	return g.Apply(g.at, "CASE", lacks(e), expr.Null(), carry(e))
 }
 
+// total describes the grand totals, which are the results of the empty grouping sets. SQL has those
+// rows even for an empty input. In their keys, each column is null and each GROUPING flag is 1.
 func (g setPlanner) total(key *expr.Expr) *relation.Total {
 	var parts []*expr.Expr
 	flags := []*expr.Expr{expr.IntLiteral(1), expr.IntLiteral(1)} // LEAST needs two arguments

@@ -84,7 +84,9 @@ func lastRowByKey(
 	return result
 }
 
-// sinkKey returns the key of a record of t, or nil if it has none. source selects where a column is read.
+// sinkKey returns the expression that computes the Kafka key of a record of t, or nil if t has no
+// key columns. source returns the expression that reads an assigned column, for example from the
+// fields of the record or from its present key.
 func sinkKey(
 	b *clause.Builder, t *tabledef.Table, assigned []relation.Column, source func(relation.Column) *expr.Expr,
 ) *expr.Expr {

@@ -20,6 +20,9 @@ func KeyColumns(r *relation.Relation) (columns []int, reason string) {
 	return slices.Compact(columns), reason
 }
 
+// keyOfTable returns the indexes of the columns that identify the changing rows of r, or else the
+// reason why there are none. It prefers a column for each part of r's own key. If the query leaves
+// a part out, such as the position in a top-N, other columns may still identify its rows.
 func keyOfTable(r *relation.Relation) (columns []int, reason string) {
 	if len(r.Key) == 0 {
 		i := slices.IndexFunc(r.Columns, func(c relation.Column) bool { return c.FromKey != nil })

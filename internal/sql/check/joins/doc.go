@@ -5,4 +5,9 @@
 // interval join has time bounds, and so can drop old rows. A temporal join, written FOR SYSTEM_TIME
 // AS OF, reads a table at one time. The timing of a column tells how far its value can lie from the
 // event time of its record; see package eventtime.
+//
+// A side carries a column if it stores the column and passes it on. A condition is ensured if the
+// key or the time bounds make it true for every pair, so that it needs no test of its own. The
+// parameter where is a function that returns the conditions of the query's WHERE over the two
+// sides. A broadcast join copies its right side to every subtask.
 package joins

@@ -12,6 +12,11 @@ import (
 )
 
 // Check returns the join of two checked inputs, or nil after an error.
+//
+// It first chooses a kind from the inputs alone, in chooseKind. Two streams start as an interval
+// join, and two tables usually as a join by the key of the right one. match then looks for the time
+// bounds or the key that this kind needs, and makes the join a regular one if it finds none. Last,
+// the columns of both sides are updated to describe the results.
 func Check(b *clause.Builder, q clause.Context, def *syntax.Join, left, right *clause.Input) *clause.Input {
 	earlier := len(b.Errors)
 	j := &relation.Join{
@@ -109,7 +114,9 @@ func using(
 	return equalities, clause.ScopeOf(slices.Concat(merged, left, right))
 }
 
-// chooseKind sets j.Kind. left has the columns for FOR SYSTEM_TIME AS OF.
+// chooseKind sets j.Kind from what the inputs are, before the conditions are known. Two streams
+// usually keep the zero value, which is Interval. It also turns a right join into a left one. left
+// has the columns that FOR SYSTEM_TIME AS OF can read.
 func chooseKind(b *clause.Builder, j *relation.Join, def *syntax.Join, left *clause.Scope) {
 	l, r := j.Left.Input, j.Right.Input
 	switch {

@@ -14,8 +14,9 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// IsLookup reports whether a join reads a database. With a file in its place, a table with a PRIMARY
-// KEY is joined to a stream like any other.
+// IsLookup reports whether a join queries a database for each row: it has FOR SYSTEM_TIME AS OF,
+// and its right side is a jdbc table. An input file may replace that table. If the table then has a
+// PRIMARY KEY and the left side is a stream, the join is an ordinary one with the file's rows.
 func IsLookup(def *syntax.Join, left, right *clause.Input) bool {
 	t := right.Table
 	if def.Right.AsOf == nil || t == nil || t.Destination == nil {
@@ -63,6 +64,8 @@ func CheckLookup(b *clause.Builder, q clause.Context, def *syntax.Join, left, ri
 	return &clause.Input{Relation: r, Names: names, Alias: left.Alias, TTL: left.TTL}
 }
 
+// checkLookupClause reports what a lookup in a database cannot have: a repeated alias, METADATA
+// columns, another type than inner or left, and a time other than PROCTIME().
 func checkLookupClause(b *clause.Builder, def *syntax.Join, left, right *clause.Input) {
 	RequireNewAlias(b, def.Pos, left, right.Alias)
 	for _, column := range right.Table.Columns {

@@ -166,7 +166,8 @@ func byKey(j *relation.Join, conditions []*expr.Expr) *matching {
 	return m
 }
 
-// needsInferredBounds reports whether j is an interval join only by its inferred timings.
+// needsInferredBounds reports whether j has time bounds only if timings that are Inferred count,
+// such as those downstream of a union. Without those, j would be a regular join.
 func needsInferredBounds(j *relation.Join, on []*expr.Expr, where func() []*expr.Expr) bool {
 	trial := *j
 	if j.Kind != relation.Interval || byTime(&trial, on) != nil {
@@ -193,6 +194,10 @@ func mayFilterByTime(j *relation.Join, on []*expr.Expr) bool {
 
 // byTime returns the keys for an interval join, or nil unless the conditions bound the distance of
 // the two event times on both ends. It also sets j.Between and j.WindowEnd.
+//
+// For b.ts BETWEEN a.ts AND a.ts + INTERVAL '5' MINUTE, j.Between is 0 to 5 minutes. A compared
+// column need not be the event time itself. Its timing tells how far apart the two event times can
+// be if the columns are equal, and the operator of the comparison picks the ends that apply.
 func byTime(j *relation.Join, conditions []*expr.Expr) *matching {
 	m := &matching{}
 	j.Between, j.WindowEnd = eventtime.Unbounded, nil

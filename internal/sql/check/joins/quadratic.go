@@ -24,7 +24,9 @@ func warnOfAllPairs(b *clause.Builder, j *relation.Join, at syntax.Pos, on []*ex
 	}
 }
 
-// narrows reports whether conditions can leave a row with few others to meet.
+// narrows reports whether the conditions can limit a row to few partners. An equality does, and so
+// do a lower and an upper bound together. A semi or an anti join of two streams needs only one
+// bound, because the first match decides. An OR counts if each of its operands does.
 func narrows(b *clause.Builder, j *relation.Join, conditions []*expr.Expr) bool {
 	var lower, upper bool
 	for _, c := range comparisons(j, conditions) {

@@ -68,9 +68,12 @@ func impliedEqualities(j *relation.Join, e *expr.Expr) []relation.Comparison {
 	return shared
 }
 
-// byEqualities makes j a regular join on its equalities. Without one, a table is broadcast, and
-// other rows meet in one subtask. An inner join uses WHERE only if ON has no equality, so that WHERE
-// may change.
+// byEqualities makes j a regular join whose key consists of its equalities. An inner join takes
+// them from WHERE only if ON has none, so that an edit of WHERE does not change the key of its
+// state.
+//
+// Without any equality, all rows have one key and meet in one subtask. If the right side is a table
+// that does not grow with a stream, it is broadcast instead, except in a full join.
 func byEqualities(b *clause.Builder, j *relation.Join, at syntax.Pos, on []*expr.Expr, where func() []*expr.Expr) {
 	j.Kind, j.Between, j.Equal = relation.Regular, eventtime.Span{}, keyEqualities(j, on)
 	if j.Equal == nil && j.Type == syntax.Inner {

@@ -222,6 +222,8 @@ func (m *recognition) conditions() {
 	}
 }
 
+// define checks the condition e of a variable. If it reads only the current row, the result reads
+// the input's columns directly. Otherwise it reads values of the match, which go into Tested.
 func (m *recognition) define(variable string, e *syntax.Expr) *expr.Expr {
 	names := &matchScope{m: m, defines: variable, values: map[string]relation.MatchValue{}}
 	condition := m.Condition(names, e, "DEFINE")

@@ -26,6 +26,7 @@ type matchRow struct {
 
 var navigations = []string{"FIRST", "LAST", "PREV", "NEXT"}
 
+// Resolve implements bind.Resolver. It reads A.price as the column price, and notes the variable A.
 func (r *matchRow) Resolve(b *bind.Binder, e *syntax.Expr) *expr.Expr {
 	switch names := r.m.names; {
 	case e.Kind == syntax.Call && slices.Contains(navigations, e.Text):
@@ -71,6 +72,7 @@ type matchScope struct {
 	readsMatch bool
 }
 
+// Resolve implements bind.Resolver. A plain column such as A.price stands for LAST(A.price).
 func (s *matchScope) Resolve(b *bind.Binder, e *syntax.Expr) *expr.Expr {
 	if e.Kind == syntax.Column {
 		return s.position(e, "LAST", 0)
@@ -158,6 +160,8 @@ func (s *matchScope) rowsBefore() (n int) {
 	return n
 }
 
+// aggregate checks a call such as SUM(A.price), adds the values that the verb must compute for it,
+// and returns the expression that reads them.
 func (s *matchScope) aggregate(e *syntax.Expr) *expr.Expr {
 	if e.Distinct {
 		return s.m.Refuse(e.Pos, "DISTINCT in MATCH_RECOGNIZE", "compare the rows in DEFINE")

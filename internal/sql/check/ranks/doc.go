@@ -5,4 +5,8 @@
 // from the WHERE of an outer query. Until that is seen, the query is only numbered: it has a
 // relation.Numbering, whose candidates are the rows to rank. The limit then turns it into a rank.
 // Without a limit, rows can be numbered only in the order of their time, by the verb over.
+//
+// The timing of a column tells how far its value can lie from the event time of its record; see
+// package eventtime. Some steps have a second form, which relies on weaker timings, and which a
+// statement takes only if it is invalid otherwise. Forms.Take reports that; see clause.StreamForms.
 package ranks

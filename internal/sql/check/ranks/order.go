@@ -156,7 +156,10 @@ func LimitBy(
 	return rank(b, r, limit), rest
 }
 
-// upperLimit returns the greatest number that passes e, and whether all from 1 up to it pass.
+// upperLimit returns the greatest row number that passes the condition e, or syntax.NoLimit. number
+// is the expression that reads the row number. exact is true if all numbers from 1 to most pass, so
+// that the limit can replace the condition. rn <= 3 and rn = 3 both give 3, but only the first is
+// exact.
 func upperLimit(e, number *expr.Expr) (most int, exact bool) {
 	if e.Op != expr.Call || expr.Mirrored[e.Name] == "" {
 		return syntax.NoLimit, false

@@ -201,7 +201,11 @@ func isOtherTime(c relation.Column) bool { return c.Value.Type.IsTimestamp() && 
 // roleField matches the fields that can be part of an operator's name without ambiguity.
 var roleField = regexp.MustCompile(`^[A-Za-z_]\w{0,23}$`)
 
-// overFor returns the Over of a call. Its role depends on no other call, so that it survives edits.
+// overFor returns the Over for the partition and the order of the call e, and creates it for the
+// first such call. time is the index of the column by which e is ordered.
+//
+// The role of an Over, such as over-shop, becomes a part of its operator's name, to which the state
+// belongs. It therefore depends on no other call, so that it survives edits.
 func (p *overPlanner) overFor(e *expr.Expr, time int) *relation.Over {
 	const mostNamed = 3
 	by := p.whole.Columns[time]
@@ -227,8 +231,10 @@ func (p *overPlanner) overFor(e *expr.Expr, time int) *relation.Over {
 	return p.overs[role]
 }
 
-// chain connects the Overs downstream of in, and returns the last. It updates the timings of
-// results.
+// chain connects the Overs in the order of their stages, downstream of the relation in, and returns
+// the last one. Each passes on all columns of its input, and adds the results of its calls. An Over
+// may first have to make its ORDER BY the event time. chain then updates the timings in results,
+// which are the columns of the query.
 func (p *overPlanner) chain(in *relation.Relation, results []relation.Column, ttl string) *relation.Relation {
 	byStage := func(a, b *relation.Over) int { return cmp.Or(stageOf(a)-stageOf(b), strings.Compare(a.Role, b.Role)) }
 	for _, o := range slices.SortedFunc(maps.Values(p.overs), byStage) {

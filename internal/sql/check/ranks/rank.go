@@ -50,7 +50,10 @@ func rank(b *clause.Builder, numbered *relation.Relation, limit int) *relation.R
 	return r
 }
 
-// rankKeys sets the unique key of r, and the column of ROW_NUMBER.
+// rankKeys sets the unique key of the ranking r, which consists of the values of PARTITION BY. If a
+// partition can have several rows, the position of the row is a further part. The column of
+// ROW_NUMBER reads that part, or is the constant 1. Rows that tie in RANK or DENSE_RANK share a
+// number but not a position, so that number is a field of its own.
 func rankKeys(r *relation.Relation, n *relation.Numbering) {
 	k, fromKey := r.Rank, map[string]*expr.Expr{}
 	var parts []*expr.Expr
@@ -84,7 +87,9 @@ func rankKeys(r *relation.Relation, n *relation.Numbering) {
 	}
 }
 
-// chooseRankKind decides how r is computed.
+// chooseRankKind sets the sort order of the ranking r, and handles two cases that are cheaper than
+// a general top-N. If PARTITION BY has a window bound, the ranking closes with that window. If a
+// stream is ordered by time, the ranking may be a deduplication.
 func chooseRankKind(b *clause.Builder, r *relation.Relation, n *relation.Numbering) {
 	k, columns := r.Rank, n.Candidates.Columns
 	for i, key := range n.By {
@@ -104,7 +109,10 @@ func chooseRankKind(b *clause.Builder, r *relation.Relation, n *relation.Numberi
 	}
 }
 
-// rankByTime handles an order of a stream that ends with the event time or PROCTIME().
+// rankByTime handles the ranking of a stream whose ORDER BY may end with a time. Outside a window,
+// ROW_NUMBER() = 1 by nothing but the event time or PROCTIME() is a deduplication. In the second
+// form, so is the first row by a time near the event time, which then becomes the event time. If
+// such an order descends and stays a top-N, the later record wins a tie.
 func rankByTime(b *clause.Builder, r *relation.Relation, n *relation.Numbering) {
 	k, last := r.Rank, len(n.SortColumns)-1
 	by, descending := n.Candidates.Columns[n.SortColumns[last]], n.By[last].Descending
@@ -120,8 +128,10 @@ func rankByTime(b *clause.Builder, r *relation.Relation, n *relation.Numbering) 
 	}
 }
 
-// closeWith makes the ranking r close together with a window whose bound is in its PARTITION BY. It
-// gives r tumbling windows that end after the last record of each value of that bound.
+// closeWith makes the ranking r close together with a window whose bound is in its PARTITION BY.
+// bound is the timing of that column. For the top 3 of each hourly window_end, no row can follow
+// once the watermark has passed that hour. So r gets tumbling windows that end after the last
+// record of each value of the bound, and its results become a stream.
 func closeWith(r *relation.Relation, bound eventtime.Timing) {
 	w, last := bound.Window, bound.FromEnd+bound.Lag.Upper
 	r.Rank.Window = &eventtime.Window{

@@ -81,6 +81,8 @@ func unionPositions(b *clause.Builder, branches []*relation.Relation) (read *exp
 	return read
 }
 
+// hidePositions makes r pass positions on in a hidden field, and returns the expression that reads
+// that field. It returns nil if positions is nil.
 func hidePositions(r *relation.Relation, positions *expr.Expr) *expr.Expr {
 	if positions == nil {
 		return nil
@@ -89,6 +91,8 @@ func hidePositions(r *relation.Relation, positions *expr.Expr) *expr.Expr {
 	return expr.Stored(positions, expr.Field, positionsField)
 }
 
+// carryPositions makes the side s pass on the positions of its input, and returns the expression
+// that reads them. It returns nil if the input has none.
 func carryPositions(b *clause.Builder, s *relation.Side) *expr.Expr {
 	p := positionsOf(b, s.Input)
 	if p == nil {

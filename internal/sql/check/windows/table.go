@@ -32,6 +32,8 @@ func rowTime(b *clause.Builder, e *expr.Expr, in *clause.Input) eventtime.Timing
 // which their row is new.
 type rowTimes map[*relation.Relation][]relation.Column
 
+// of returns the columns of r with their timings, and caches them. A GROUP BY, a regular join and a
+// join of two tables can change a row at any later time, so their results have no known timings.
 func (known rowTimes) of(r *relation.Relation) []relation.Column {
 	columns, done := known[r]
 	switch {
@@ -63,6 +65,7 @@ func (known rowTimes) ofSide(s *relation.Side) (columns []relation.Column) {
 	return columns
 }
 
+// ofColumn returns the timing of column i of a query, a ranking or a union whose rows change.
 func (known rowTimes) ofColumn(r *relation.Relation, i int) (t eventtime.Timing) {
 	in := func(input *relation.Relation) eventtime.Timing {
 		return relation.TimingOf(input.Columns[i].Read, known.of(input))

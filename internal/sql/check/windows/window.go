@@ -14,6 +14,14 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
+// A window is written in FROM, as in TABLE(TUMBLE(...)), or in GROUP BY. InFrom and InGroupBy check
+// the two spellings. The window then runs in one of three ways.
+//
+// Usually the aggregate of the query computes it, and this file only adds the bounds as columns. If
+// the query needs single rows with the bounds of a hopping window, an UNNEST copies each row into
+// its windows. For the single rows of a session, and over rows that change, a step stores the rows
+// until their window closes; see rows.go.
+
 // windowOf checks the time and the intervals of a window. It returns nil after an error.
 func windowOf(b *clause.Builder, call *syntax.Window, in *clause.Input) *eventtime.Window {
 	by := b.Bind(in.Names, call.Time)
@@ -155,7 +163,11 @@ func boundOf(b *clause.Builder, in *clause.Input, call *syntax.Window, bound str
 	}
 }
 
-// align moves a measured window into the session's zone, and reports whether that is possible.
+// align adapts a window over a TIMESTAMP_LTZ to the session's time zone, and reports whether that
+// is possible. The intervals of w must be set.
+//
+// If the clocks change only by whole periods, as by one hour for hourly windows, a fixed offset is
+// enough. Otherwise the windows must consist of whole days, and follow the calendar of the zone.
 func align(b *bind.Binder, w *eventtime.Window, at syntax.Pos) bool {
 	if !b.Zone.Shifts(w.Of) {
 		return true
