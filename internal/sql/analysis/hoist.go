@@ -26,10 +26,11 @@ type HoistedCall struct {
 	Field string
 	// Arguments is null for a record whose expression would not reach the call.
 	Arguments *expr.Expr
-	// Repeats is the Field of an earlier, equal call whose result belongs to another site, or empty.
+	// Repeats is the Field of an earlier, equal call, if this one must be made again, as in SELECT
+	// token(), token(). Otherwise it is empty.
 	Repeats string
 
-	// site is the expr.Site that has taken the result, if one has.
+	// site identifies the place in the script that has taken the result, if one has; see expr.Site.
 	site string
 	call *expr.Expr
 	// conditions tell which records have the result.
@@ -95,7 +96,8 @@ func (h *Hoister) conjunction(operands, conditions []*expr.Expr) *expr.Expr {
 	return likeWhere(operands)
 }
 
-// likeWhere returns the AND of conditions in that form.
+// likeWhere returns (a AND b ...) IS TRUE for the conditions. As in WHERE, that form evaluates no
+// condition after one that is false or null.
 func likeWhere(conditions []*expr.Expr) *expr.Expr {
 	all := conditions[0]
 	for _, e := range conditions[1:] {

@@ -10,19 +10,29 @@ import (
 	"github.com/weirstream/weir/internal/sql/types"
 )
 
-// FinalWindows finds the groups, ranks and joins that become final because their key has a window
-// bound. In this file, a bound of changing rows is a column whose Timing.End tells when its row is final.
+// Suppose that a view counts orders by shop and hourly window, and a query sums those counts with
+// GROUP BY window_end. The sums are a table whose rows change, and would be stored forever. But
+// once the watermark has passed 11:00, the row for 11:00 cannot change again. It is final, and the
+// step can free its state. The step is then said to close.
+//
+// The same holds for a ranking or a join with a window bound in its key, and for the steps
+// downstream that keep the bound in theirs. This file finds those steps. A bound here is any column
+// from which Timing.End can compute the time at which its row is final.
+
+// FinalWindows finds the groups, ranks and joins that close. steps and known cache the results of
+// the methods step and ofTable.
 type FinalWindows struct {
 	allows func(step *relation.Relation) bool
 	steps  map[*relation.Relation]finalStep
 	known  map[*relation.Relation][]relation.Column
 }
 
-// finalStep is empty for a step that does not become final.
+// finalStep describes how one step closes, and is zero for a step that does not. Its field at
+// computes the time at which a key is final.
 type finalStep struct {
 	closes bool
 	at     *expr.Expr
-	// bounds read the results of the verb.
+	// bounds are the window bounds in the results of the step, before any SELECT list.
 	bounds []relation.Column
 }
 
@@ -79,6 +89,7 @@ func keepsTimesApart(e *expr.Expr) bool {
 	return e.Op == expr.Call && slices.Contains([]string{"ROW", "KEY_OBJECT", "JSON_TIME", "toMillis"}, e.Name)
 }
 
+// step decides whether and when r closes, and caches the result.
 func (f *FinalWindows) step(r *relation.Relation) finalStep {
 	s, done := f.steps[r]
 	switch {
@@ -127,7 +138,9 @@ func finalByKey(parts []relation.Column) finalStep {
 	return finalStep{closes: true, at: first.Timing.End(first.Read), bounds: sameWindow(parts, first.Timing, 0)}
 }
 
-// regularJoin closes a key once neither side can change.
+// regularJoin returns how a regular join closes. One of its equalities must compare a window bound
+// of each side. A key is final once neither side can change, so the side whose rows are complete
+// first waits for the other.
 func (f *FinalWindows) regularJoin(j *relation.Join) finalStep {
 	left, right := f.ofSide(j.Left), f.ofSide(j.Right)
 	for _, c := range j.Equal {
@@ -146,7 +159,9 @@ func (f *FinalWindows) regularJoin(j *relation.Join) finalStep {
 	return finalStep{}
 }
 
-// tableJoin requires that the rows of a pair become final at the same time.
+// tableJoin returns how a join by the key of its right table closes. A part of that key must be a
+// window bound that is compared with one of the left side, and the two rows of a pair must become
+// final at the same time.
 func (f *FinalWindows) tableJoin(j *relation.Join) finalStep {
 	table := j.Right.Input
 	if j.Kind != relation.Tables || table.KeyForm != 0 {
@@ -179,7 +194,8 @@ func inEveryResult(j *relation.Join, left, right []relation.Column) []relation.C
 	return left
 }
 
-// over returns the columns with timings that a reader of r sees. A stream has them in ofStream.
+// over returns the columns from which an expression over r gets its timing. If the rows of r
+// change, those are its bounds. For a stream with event time, they are the given columns ofStream.
 func (f *FinalWindows) over(r *relation.Relation, ofStream []relation.Column) []relation.Column {
 	switch {
 	case r.Updating:
@@ -190,6 +206,7 @@ func (f *FinalWindows) over(r *relation.Relation, ofStream []relation.Column) []
 	return nil
 }
 
+// ofSide returns the columns with timings that one side of a join or of an UNNEST provides.
 func (f *FinalWindows) ofSide(s *relation.Side) (bounds []relation.Column) {
 	if !s.Input.Updating {
 		return f.over(s.Input, s.BeforeJoin)
@@ -222,6 +239,7 @@ func (f *FinalWindows) ofTable(r *relation.Relation) []relation.Column {
 	return bounds
 }
 
+// ofColumn returns the timing of column i of a query, a ranking or a union whose rows change.
 func (f *FinalWindows) ofColumn(r *relation.Relation, i int) (t eventtime.Timing) {
 	switch c := r.Columns[i]; {
 	case !r.Updating, c.Read == nil:

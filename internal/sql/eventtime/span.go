@@ -8,7 +8,9 @@ type Span struct{ Lower, Upper int64 }
 // Unbounded includes every number.
 var Unbounded = Span{math.MinInt64, math.MaxInt64}
 
-// Narrow applies a comparison. equal holds the difference of the event times for equal operands.
+// Narrow shrinks s by a condition of a join, which has the form right op left. s is the range of
+// the right event time minus the left one. equal is the range of that difference if both operands
+// are equal. So >= raises the lower end of s, <= lowers its upper end, and = does both.
 func (s *Span) Narrow(op string, equal Span) {
 	if op == "<" || op == ">" {
 		equal = Span{equal.Lower + 1, equal.Upper - 1}

@@ -16,11 +16,12 @@ type Timing struct {
 	// Inferred is true for the weaker bounds that follow from a union, a choice among times, a pattern
 	// or a top-N. They must not change the first form of a step; see clause.StreamForms.
 	Inferred bool
-	// Window is set if the column is the end of a fixed window plus FromEnd.
+	// Window is set if the column is a bound of a window. The column is then the end of that window
+	// plus FromEnd, which is 0 for window_end, and minus the size for window_start.
 	Window  *Window
 	FromEnd int64
-	// Local is set if the column is a bound of window on clocks that change. Lag and FromEnd then leave
-	// out the offset of those clocks.
+	// Local is set if the column is a window bound in the local time of a zone whose clocks change.
+	// Lag and FromEnd then leave out the offset of that zone from UTC.
 	Local *ZoneClocks
 }
 
@@ -36,7 +37,8 @@ type JoinID struct{ _ byte }
 // Exactly returns the timing of a column that is lag before the event time.
 func Exactly(lag int64) Timing { return Timing{Known: true, Lag: Span{lag, lag}} }
 
-// ClockChange is how far the instant of a local bound is uncertain.
+// ClockChange returns the difference between the greatest and the least UTC offset of a local
+// bound, such as one hour for daylight saving time. It is 0 for any other column.
 func (t Timing) ClockChange() int64 {
 	if t.Local == nil {
 		return 0
@@ -56,7 +58,9 @@ func (t Timing) Deadline(bound *expr.Expr) *expr.Expr {
 	return t.End(bound)
 }
 
-// End computes the time that follows the last record with the same value of a column with this timing.
+// End returns the expression for the event time just after the last record that can have a given
+// value in a column with this timing. bound reads that value. For the window_start of the records
+// in an hourly window, the result is bound plus one hour. A local bound is converted to an instant.
 func (t Timing) End(bound *expr.Expr) *expr.Expr {
 	switch w, afterEnd := t.Window, t.FromEnd+t.Lag.Upper+1; {
 	case t.Local == nil:
@@ -83,7 +87,9 @@ func (t Timing) Moved(by int64) Timing {
 	return t
 }
 
-// ByValue returns t with a lag that includes every offset of a local time.
+// ByValue returns the timing of a column that is used as a plain timestamp, and not as the bound of
+// a window. That differs only for a local bound. Its lag then widens to cover each UTC offset of
+// the zone, and it no longer has a window.
 func (t Timing) ByValue() Timing {
 	if t.Local == nil {
 		return t
@@ -157,7 +163,8 @@ func (t Timing) ClosesLike(other Timing) bool {
 // Retime makes a time the event time of the records, just before the step that reads it.
 type Retime struct {
 	From *expr.Expr
-	// Earlier and Later bound the move, in milliseconds. The step waits by Earlier.
+	// Earlier and Later are the most milliseconds by which the new time can lie before and after
+	// the old one. The watermark is held back by Earlier, so that the move makes no record late.
 	Earlier, Later int64
 }
 

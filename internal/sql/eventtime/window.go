@@ -8,13 +8,16 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
-// Window has the milliseconds of TUMBLE, HOP or CUMULATE, or the Gap of SESSION.
+// Window describes a call of TUMBLE, HOP, CUMULATE or SESSION.
 type Window struct {
+	// These are milliseconds. A window lasts for Size, and one ends after each Every, which is the
+	// slide of HOP or the step of CUMULATE. Offset shifts all windows. Only a SESSION has a Gap.
 	Size, Every, Offset, Gap int64
 	// Zone is set if the windows are days of its calendar.
 	Zone string
 
-	// Kind is TUMBLE, HOP, CUMULATE or SESSION, and Of is the time, as a local time with a Zone.
+	// Kind is TUMBLE, HOP, CUMULATE or SESSION. Of is the time from which the bounds are computed.
+	// It is a local time if Zone is set.
 	Kind string
 	Of   *expr.Expr
 	// By is the time as it is written, and Timing is its distance from the event time.

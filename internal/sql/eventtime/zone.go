@@ -43,10 +43,14 @@ func (w *Window) VerbOffset() int64 {
 	return w.Offset
 }
 
-// HasElapsedSteps reports whether w is a CUMULATE that divides days of the calendar.
+// HasElapsedSteps reports whether w is a CUMULATE over the days of a zone whose step is no whole
+// number of days, such as one hour. Such steps count elapsed time, so a day on which the clocks
+// change has another number of them.
 func (w *Window) HasElapsedSteps() bool { return w.Zone != "" && w.Every%types.Day != 0 }
 
-// SetBounds takes the bounds as they follow from w.of and w.Offset.
+// SetBounds sets the three bounds of w from a start and an end that are computed from w.Of and
+// w.Offset. Those are local times already if the window follows the calendar of a zone, and
+// otherwise instants.
 func (w *Window) SetBounds(start, end *expr.Expr) {
 	if w.Zone != "" {
 		w.Start, w.End, w.Time = start, end, expr.Later(w.Clocks.Zone.FromLocal(end), -1)
@@ -55,7 +59,9 @@ func (w *Window) SetBounds(start, end *expr.Expr) {
 	}
 }
 
-// FromInstants returns the three columns of the window between two values of event time.
+// FromInstants returns window_start, window_end and window_time of the window that lasts from the
+// instant from to the instant to. In a time zone, the first two are converted to local times.
+// window_time is always an instant, one millisecond before the end.
 func (w *Window) FromInstants(from, to *expr.Expr) (start, end, last *expr.Expr) {
 	c := w.Clocks
 	if c == nil {
@@ -75,7 +81,9 @@ func (w *Window) FromInstants(from, to *expr.Expr) (start, end, last *expr.Expr)
 	return day(from), day(to), last
 }
 
-// LocalTimings adapts the timings that window_start, window_end and window_time would have in UTC.
+// LocalTimings adapts the timings of window_start, window_end and window_time to the window's time
+// zone. The caller passes those that they would have in UTC. If the zone has one fixed offset, the
+// first two only move by that offset. Otherwise they are marked as Local.
 func (w *Window) LocalTimings(start, end, last *Timing) {
 	c := w.Clocks
 	if c == nil {

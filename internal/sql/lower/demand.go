@@ -20,6 +20,8 @@ type demand struct {
 	needs   map[*relation.Relation]needed.Need
 }
 
+// newDemand finds the readers of each relation, and the fields that they need of it. timed has the
+// relations with event time.
 func newDemand(outputs []*relation.Output, timed map[*relation.Relation]bool) demand {
 	d := demand{
 		readers: map[*relation.Relation][]*relation.Relation{}, outputs: map[*relation.Relation]*relation.Output{},
@@ -64,7 +66,9 @@ func (d demand) reads(r *relation.Relation, _ int, results needed.Columns) neede
 	return needed.Columns{}.With(appendFields(nil, d.overInput(r, results))...)
 }
 
-// mayStoreInput is false for a query that only evaluates expressions as each row arrives.
+// mayStoreInput reports whether r may keep whole input rows in its state. A query without GROUP BY
+// does not. A group may if it has sessions, or if it has no window and its input has event time,
+// because records can then wait to be sorted. Any other kind of relation counts as storing.
 func (d demand) mayStoreInput(r *relation.Relation) bool {
 	switch q := r.Query; {
 	case q == nil:

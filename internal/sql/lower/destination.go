@@ -35,6 +35,9 @@ func (l *lowering) sinkOptions(sink section, out *relation.Output) {
 	l.netChanges(sink, out)
 }
 
+// destination sets the keys of a sink for a jdbc or a filesystem table. Without the option topic,
+// the topic is named after the job and the table. If the name of the job is not known yet,
+// NameTopics adds it later.
 func (l *lowering) destination(sink section, out *relation.Output) {
 	t := out.Target
 	// Several statements may insert into one table. The first sink reads their topic back.

@@ -42,6 +42,8 @@ type chainWriter struct {
 	chain joinChain
 }
 
+// write writes the whole chain, and returns its results. Only the joins that stay in their place
+// read the fact. Each of them also stands for the moved joins that directly follow it.
 func (w chainWriter) write() stream {
 	s, _ := w.side(w.chain[0].Relation, joinRole(w.chain[0].Relation)+"-left", w.chain[0].Join.Left)
 	for first := 0; first < len(w.chain); {
@@ -65,8 +67,10 @@ func (w chainWriter) carry(s *stream, i int) {
 	w.operator(s, r, joinRole(r)+"-left", r.Pos, describe(r.Facts)).setMap(append(r.Join.Left.Carried(), early...))
 }
 
-// joinFact writes the join first. It gives the results of the written join last, because the joins
-// in between have moved. Their further conditions may read the fact, and so stay in their place.
+// joinFact writes the join of the fact at the position first of the chain. The joins after it, up
+// to the position last, have moved to their dimensions. So the operator gets the name and the
+// result fields of the written join at last. The further conditions of all those joins may read the
+// fact, and so follow as filters.
 func (w chainWriter) joinFact(s *stream, first, last int) {
 	c, r := w.chain, w.chain[first].Relation
 	named := *c[last].Relation

@@ -8,6 +8,14 @@ import (
 	"github.com/weirstream/weir/internal/sql/syntax"
 )
 
+// This file writes the operators of a join. Each side first gets a map with only the columns that
+// the query uses, which the side is said to carry. The verb join then stores and matches those
+// rows. For JOIN shops s in a view v, the operators are v-join-s-left, v-join-s-right and v-join-s.
+// relation.JoinKind lists the kinds of joins.
+//
+// A guard is a condition that excuses the errors of an expression in the rows that it excludes; see
+// analysis.Guards.
+
 const boundedByTables = "state is bounded by the rows of the tables"
 
 func joinRole(r *relation.Relation) string { return "join-" + itemName(r.Join.Alias) }
@@ -140,6 +148,7 @@ func (l *lowering) rekey(s *stream, r *relation.Relation, role string) {
 	o.sub("top").set("output", "rows")
 }
 
+// unnest writes UNNEST as the verb flat_map, or else a lookup in a database.
 func (l *lowering) unnest(r *relation.Relation) stream {
 	if r.Unnest.Lookup != nil {
 		return l.lookup(r)

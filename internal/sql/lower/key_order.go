@@ -56,9 +56,12 @@ func keyedUseOf(out *relation.Output) *arrivalUse {
 }
 
 // lowerJob lowers a job, and also its second form if one of its lookups must keep the order of a
-// key. A script that accepts the order of arrival gets that form too, as a declined one. That
-// setting does not change the revision, so during its roll the instance must be able to work for a
-// coordinator that still runs the form.
+// key.
+//
+// A script that accepts the order of arrival gets that form too, marked as Declined. An edit may
+// have added that setting, and the instances then restart one by one. The setting does not change
+// the revision of the job, so a restarted instance must be able to work for a coordinator that
+// still runs the second form.
 func lowerJob(o Options, report *syntax.Report) *Pipeline {
 	p := Lower(o, report)
 	o.InKeyOrder = true

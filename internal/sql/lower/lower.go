@@ -45,7 +45,8 @@ type Options struct {
 	Job string
 	// Local is nil for a job.
 	Local *Local
-	// InKeyOrder makes Pipeline.LookupsToOrder keep the order.
+	// InKeyOrder writes the lookups of Pipeline.LookupsToOrder in the form that keeps the records
+	// of each Kafka key in order; see key_order.go.
 	InKeyOrder bool
 	// DimensionsFirst moves a join to the dimension that has its key; see dimensions.go.
 	DimensionsFirst bool
@@ -73,13 +74,13 @@ type Pipeline struct {
 	// job with Options.InKeyOrder, or nil. It is Preferred if even a running job is to take it.
 	LookupsToOrder []string
 	InKeyOrder     *Pipeline
-	// Declined is true in an InKeyOrder that no job is to choose.
+	// Declined is true in an InKeyOrder that an instance runs only if its coordinator does.
 	Declined bool
 	// Upserts names the sinks whose tables have a PRIMARY KEY.
 	Upserts []string
 	// NullFilters names the filters of the queries with DropsNulls.
 	NullFilters []string
-	// Tables describes their tables.
+	// Tables describes the table of each sink in Upserts, by the name of the sink.
 	Tables map[string]*scriptnames.Table
 	// DeclaredViews names the views of the script.
 	DeclaredViews []string
@@ -155,6 +156,10 @@ type stream struct {
 }
 
 // Lower returns the pipeline for some outputs of a script, or nil if it has reported an error.
+//
+// It first runs the analyses that need the whole script, such as which steps get a TTL and which
+// sources need event time. It then writes each output with the relations that it reads. A last pass
+// moves the calls of user functions into operators of their own.
 func Lower(o Options, report *syntax.Report) *Pipeline {
 	p := &Pipeline{
 		Lines: map[string]int{}, Document: newDocument(report), DeclaredViews: o.Script.Views(), options: o,

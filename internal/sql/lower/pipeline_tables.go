@@ -70,6 +70,8 @@ func (l *lowering) writePipeline(t *tabledef.Table) {
 	}
 }
 
+// insertedRows writes the query of one INSERT into such a table, and returns its rows under the key
+// of that table.
 func (l *lowering) insertedRows(out *relation.Output) stream {
 	r := out.Relation
 	s := l.steps(r)

@@ -74,6 +74,8 @@ func (l *lowering) steps(r *relation.Relation) (s stream) {
 	return s
 }
 
+// project writes the SELECT list of the query r, and returns its operator. That is normally a map.
+// If changing rows read a clock, the results are computed once and stored; see temporal.go.
 func (l *lowering) project(s *stream, r *relation.Relation) section {
 	if l.stampsGroups(r) {
 		return l.projectOnce(s, r, "group-stamp")
@@ -89,6 +91,7 @@ func (l *lowering) project(s *stream, r *relation.Relation) section {
 	return o
 }
 
+// dropTombstones adds a filter if s may have tombstones, which are no rows in a stream.
 func (l *lowering) dropTombstones(s *stream, r *relation.Relation) {
 	if s.tombstones {
 		l.operator(s, r, "rows", r.Pos, "stream without tombstones").set("filter", expression(isRow))
@@ -113,6 +116,11 @@ func aggregates(o section, list []relation.Aggregate) {
 	}
 }
 
+// group writes the GROUP BY of r as the verb aggregate. A group with a window goes by event time.
+// One without gets the options for its TTL, for mini-batches, and for the order of its input.
+//
+// Without GROUP BY, SQL has a result even for an empty input, but the verb emits none. So a local
+// run adds a probe: a sink that shows the caller whether the aggregate has a row; see Local.Empty.
 func (l *lowering) group(s *stream, r *relation.Relation) {
 	g, in := r.Query.Group, r.Query.Input
 	if g.Inputs != nil {

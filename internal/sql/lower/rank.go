@@ -87,7 +87,13 @@ func latestOption(k *relation.Rank) string {
 	return "true"
 }
 
-// rankOrder tells whether the operator of a rank with event time waits for the watermark.
+// rankOrder sets the option order of a ranking with event time, which tells whether it waits for
+// the watermark.
+//
+// A ranking of a stream would wait if it has a TTL or becomes final with a window. Unless the
+// script asks for the order of time, it takes its records on arrival instead, as one by PROCTIME()
+// does. The exception is a ranking that a join or a window reads by event time (expiry.versions).
+// If that is a deduplication with a TTL, it sorts only for such readers, with on_demand.
 func (l *lowering) rankOrder(o section, r *relation.Relation) {
 	k, inTimeOrder := r.Rank, l.Script.Session.InTimeOrder
 	waitsByDefault := l.expiry.ttl[r] != "" || l.expiry.windows.Closes(r)

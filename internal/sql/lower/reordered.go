@@ -53,7 +53,9 @@ func reordered(text syntax.Source, known catalog.Catalog, order check.JoinOrder,
 	return all
 }
 
-// isPreferred reports whether a new job takes a script whose comma joins have all left the written order.
+// isPreferred reports whether a new job takes moved, the script with all its comma joins reordered.
+// written describes the joins in their written order. The new order must avoid a join without an
+// equality, must not rule out a later edit, and must not show in any result, error or key.
 func isPreferred(written check.JoinOrder, moved *check.Script) bool {
 	helps := slices.ContainsFunc(written.Ranges, func(r catalog.JoinRange) bool { return r.Helps && !r.HasOn })
 	shows := written.Shows || moved.JoinOrder.Shows || slices.ContainsFunc(moved.Inserts, showsKey)
@@ -88,9 +90,12 @@ func orderChoices(ranges []catalog.JoinRange) [][]catalog.JoinRange {
 	return choices[1:]
 }
 
-// orderGroups returns the groups of ranges that switch together. Few ranges have a group each. Many are
-// grouped by their likely past: commas have started reordered, ON that needs no help has started as
-// written, and other ON has replaced commas.
+// orderGroups returns the groups of ranges that switch their order together. Each combination of
+// groups is lowered, so only a few ranges can have a group each.
+//
+// Many ranges are grouped by the order that a running job probably has. Joins with commas have
+// started reordered. Joins with ON that gain nothing from another order have started as written.
+// Other joins with ON have probably replaced commas in an edit.
 func orderGroups(ranges []catalog.JoinRange) [][]catalog.JoinRange {
 	if len(ranges) <= maxFreeRanges {
 		return slices.Collect(slices.Chunk(ranges, 1))

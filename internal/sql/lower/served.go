@@ -102,6 +102,8 @@ func (out *servedOutput) serves(r *relation.Relation) bool {
 	return (out.alias != nil || out.Target.Definition.OfView) && out.Whole.Rows == r
 }
 
+// addIndex gives the index of a CREATE INDEX to the output that serves its table or view. It
+// reports a column that the output does not store, or that is nested.
 func addIndex(l *lowering, index check.Index) {
 	i := slices.IndexFunc(l.served, func(out *servedOutput) bool { return out.serves(index.Rows) })
 	if i < 0 {

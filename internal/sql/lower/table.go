@@ -15,6 +15,9 @@ var localKeys = []string{"on_error", "dead_letter", "on_late", "late_topic", "de
 // timeKeys are the options of a source that apply only with event time.
 var timeKeys = []string{"time", "on_late", "late_topic"}
 
+// source writes the source of the table r. A local run and a table with an input file read a topic
+// with the source's own name, and take only some of the table's options. The lines of a file have
+// no Kafka keys, so for a PRIMARY KEY a further operator sets the key and makes the table.
 func (l *lowering) source(r *relation.Relation) stream {
 	t := r.Table
 	if isOfPipeline(t) && t.File == "" {
@@ -149,6 +152,9 @@ func (l *lowering) decoding(s section, t *tabledef.Table) {
 // ResultTopic is the topic to which a SELECT statement writes. No source has such a name.
 const ResultTopic = "weir.result"
 
+// output writes the query of an INSERT or a SELECT statement, and its sink. The connector blackhole
+// gets no sink. The key of a stream is set together with its SELECT list, because it reads the same
+// input. The key of changing rows is set in the sink, where it also applies to tombstones.
 func (l *lowering) output(out *relation.Output) {
 	r := out.Relation
 	s := l.steps(r)

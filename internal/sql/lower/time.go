@@ -60,7 +60,10 @@ func (l *lowering) chooseEventTime() {
 	}
 }
 
-// timedFor returns the relations that get event time for the sake of the steps that measure it.
+// timedFor returns the relations that get event time, given the steps that measure it. Those are
+// the relations upstream of such a step. Event time then spreads to all relations that are
+// connected with them, because the other readers of a source get its event time too. Only a
+// relation whose tables have a WATERMARK (Timed) takes part.
 func timedFor(all []*relation.Relation, measures func(*relation.Relation) bool) map[*relation.Relation]bool {
 	timed := map[*relation.Relation]bool{}
 	for _, r := range upstreamOfAny(all, measures) {
@@ -92,6 +95,8 @@ func spreadTime(all []*relation.Relation, timed map[*relation.Relation]bool, con
 	}
 }
 
+// needsTime reports whether r cannot run without event time, as a window or an interval join
+// cannot.
 func needsTime(r *relation.Relation) bool {
 	switch {
 	case r.Recognize != nil, r.WindowRows != nil, r.ReadsWatermark():
@@ -112,6 +117,9 @@ const localIdle = "2s"
 // batchDisorder holds the watermark back until the input ends.
 const batchDisorder = "36500d"
 
+// eventTime fills s, which is the section time of the source of r. A table without a WATERMARK goes
+// by its Kafka timestamps. A record without a valid time is an error only if the script asks for
+// event time, or if a step needs it for more than a TTL.
 func (l *lowering) eventTime(s section, r *relation.Relation) {
 	t := r.Table
 	disorder := int64(windows.KafkaDisorder)

@@ -35,6 +35,8 @@ type expiry struct {
 	windows, ifAsked *analysis.FinalWindows
 }
 
+// newExpiry analyzes the relations that the outputs read. It first collects what the readers need,
+// because that decides whether a step with a TTL must store its results.
 func newExpiry(outputs []*relation.Output, session connector.Session) *expiry {
 	e := &expiry{
 		ttl: map[*relation.Relation]string{}, final: map[*relation.Relation]string{},
@@ -59,7 +61,11 @@ func newExpiry(outputs []*relation.Output, session connector.Session) *expiry {
 	return e
 }
 
-// addReader notes what r needs of the relations before it.
+// addReader notes what r needs of the relations before it, in e.retracted and e.versions.
+//
+// A sink can simply overwrite the row of a key. A later aggregate, or a filter on a changing value,
+// also needs the old row, to take back its effect. A filter that reads only the key does not,
+// because it gives the same answer for both rows.
 func (e *expiry) addReader(r *relation.Relation) {
 	switch q := r.Query; {
 	case q != nil && q.Having != nil:
@@ -102,7 +108,10 @@ func (e *expiry) derive(r *relation.Relation) (final string) {
 	return final
 }
 
-// setRest keeps the parameters of a subquery in their join for as long as r has a group or a rank for them.
+// setRest handles a group or a rank r that computes a correlated subquery, such as one with y.price
+// > x.price. Its input is a join of the subquery's rows with the distinct values of x.price, which
+// are called parameters. A parameter may become final while r still has its key. The join must then
+// keep it for the TTL of r, or forever if r has none.
 func (e *expiry) setRest(r *relation.Relation) {
 	if !combinesRows(r) {
 		return
@@ -143,9 +152,11 @@ func (e *expiry) grows(r *relation.Relation) bool {
 // century is a TTL that never ends.
 const century = "36500d"
 
-// ofGroup gives a group its TTL, and returns that TTL if it makes rows final. A single total never
-// starts again. If it stores no table of its results, it still gets a TTL that never ends, as the
-// plans of running jobs have one.
+// ofGroup gives a group its TTL, and returns that TTL if it makes rows final.
+//
+// A group without a key has a single total, which must not expire and start again from zero. If the
+// script has a TTL and no reader needs the old rows, it gets a TTL of a century. The plans of
+// running jobs have that TTL, and with it no table of the results.
 func (e *expiry) ofGroup(r *relation.Relation) string {
 	ttl := r.Query.Group.TTL
 	if len(r.Key) == 0 {

@@ -87,6 +87,9 @@ func (h *hoisting) refuseCalls(formulas []formula, what, instead string) {
 	}
 }
 
+// rewriteOperator moves the calls in the expressions of o into operators before it, and refuses
+// those that remain. A filter or a retime passes its records on with the results of those calls, so
+// h.streams notes them for its readers to share.
 func (h *hoisting) rewriteOperator(o section) {
 	formulas := o.formulas()
 	if o.index("lookup") >= 0 {
@@ -202,6 +205,8 @@ func (h *hoisting) insert(reader, from section, role, about string) section {
 	return o
 }
 
+// writeCall inserts the operator with the verb apply that makes one call before reader. A function
+// that the script does not declare is built in, such as the one that supplies RAND().
 func (h *hoisting) writeCall(reader, from section, call analysis.HoistedCall) {
 	role := call.Function
 	if call.Repeats != "" {

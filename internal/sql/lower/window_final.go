@@ -16,7 +16,11 @@ import (
 // endsWithWindow describes the state of a window, and that of a step that becomes final with one.
 const endsWithWindow = "state ends with its window"
 
-// findFinalWindows sets e.windows and e.ifAsked. asked is weir.final_windows.
+// findFinalWindows decides which steps become final with a window (e.windows), and which would if
+// the script asked for that (e.ifAsked). asked is the setting weir.final_windows.
+//
+// Without the setting, steps become final only for the sake of the regular joins that have no TTL.
+// The loop drops each join that would not become final anyway, until the rest is stable.
 func (e *expiry) findFinalWindows(all []*relation.Relation, asked bool) {
 	if asked {
 		e.windows = finalWindowsExcept(all, e.hasTTL, joinsByKey)
@@ -52,7 +56,9 @@ func (e *expiry) finalWindowsFor(all, joins []*relation.Relation) *analysis.Fina
 	return finalWindowsExcept(all, excludes, needsFinalRows)
 }
 
-// finalWindowsExcept leaves out the excluded steps, and those whose rows a reader needs later.
+// finalWindowsExcept returns the steps that can become final, apart from those that excludes names.
+// It also leaves out each step whose final rows a reader would still need. That can keep further
+// steps from becoming final, so it repeats the search until nothing changes.
 func finalWindowsExcept(
 	all []*relation.Relation, excludes func(*relation.Relation) bool, needs rowNeed,
 ) *analysis.FinalWindows {
@@ -71,14 +77,16 @@ func finalWindowsExcept(
 // rowNeed reports whether final rows of its inputs would change the results of r.
 type rowNeed func(r *relation.Relation, found *analysis.FinalWindows) bool
 
-// joinsByKey is true for a join that would no longer find a final right row, or revise the result of
-// a final left row.
+// joinsByKey reports whether r is a join other than a regular one, and does not become final
+// itself. Its inputs must keep their rows: it would no longer find a final right row, or revise the
+// result of a final left row.
 func joinsByKey(r *relation.Relation, found *analysis.FinalWindows) bool {
 	return r.Join != nil && r.Join.Kind != relation.Regular && !found.Closes(r)
 }
 
-// needsFinalRows is also true for the key of a sink that several windows share. A row that exists
-// only for a moment would delete the final row of an earlier window there.
+// needsFinalRows reports whether the inputs of r must keep their rows. That holds for the joins of
+// joinsByKey, and for a step that gives the rows of several windows one key in a sink. There, a row
+// that exists only for a moment would delete the final row of an earlier window.
 func needsFinalRows(r *relation.Relation, found *analysis.FinalWindows) bool {
 	return joinsByKey(r, found) || mixesWindows(r, found)
 }

@@ -22,11 +22,12 @@ type Column struct {
 	Read *expr.Expr
 	// FromKey reads it from their keys alone. It is nil unless the column is constant or in Facts.Key.
 	FromKey *expr.Expr
-	// SpellsKey is a part of the key whose different values give the column different values, or nil.
-	// It is valid only in a relation with a Query.
+	// SpellsKey is a part of the key whose different values give the column different values, or
+	// nil. For the column 'shop-' || id, that is id. It is valid only in a relation with a Query.
 	SpellsKey *expr.Expr
 	Timing    eventtime.Timing
-	// Source is set for a part of the key of a group. FinalWindows derives the timing from it.
+	// Source is set for a part of the key of a group. analysis.FinalWindows derives the timing from
+	// it.
 	Source *KeySource
 	// Repeats is true if the column is computed from a local window bound that two windows can share.
 	Repeats bool

@@ -108,6 +108,9 @@ func WindowColumns(w *eventtime.Window, closed bool) []Column {
 	return columns
 }
 
+// windowColumnsInUTC returns window_start, window_end and window_time with their timings in UTC.
+// The result of a closed window has the event time one millisecond before the end. A record in an
+// open window may be up to the window's size earlier.
 func windowColumnsInUTC(w *eventtime.Window, closed bool) []Column {
 	columns := []Column{
 		{Name: "window_start", Read: w.Start}, {Name: "window_end", Read: w.End}, {Name: "window_time", Read: w.Time},

@@ -63,7 +63,7 @@ type Join struct {
 	Equal []Comparison
 	// ReadIf has conditions on the left side. The value of a subquery is read only if they all hold.
 	ReadIf []*expr.Expr
-	// Infers lets inferred timings bound the join.
+	// Infers is true if the time bounds may rely on the weaker timings that are marked as Inferred.
 	Infers bool
 }
 
