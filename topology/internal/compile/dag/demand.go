@@ -132,6 +132,8 @@ func (g *Graph) PassesEachChange(streams []string) bool {
 	})
 }
 
+// passesEachChange reports whether each result of an operator with one input stands for exactly one
+// of its records.
 func (o *OperatorNode) passesEachChange() bool {
 	traits := &o.Compiled.Traits
 	if traits.LatestWins { // a row can wait behind a later one with the same key

@@ -10,4 +10,7 @@
 //	Ordering  where they are in time order      derived forward, after Pace
 //
 // [Graph.AddOperator] derives the first, and [Graph.Complete] the others.
+//
+// ../doc.go defines the terms that all phases share, such as verb, stage and lookup, and lists the
+// flags that a verb declares in OperatorNode.Compiled.
 package dag

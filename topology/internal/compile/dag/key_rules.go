@@ -29,8 +29,9 @@ type KeyRules struct {
 	legacy []*expression.Program
 }
 
-// Program returns the program that a step runs for p: p itself, or its legacy version, which
-// follows key form 0. A nil receiver stands for a new job.
+// Program returns the program that a step runs for p. That is the legacy version of p, which
+// follows key form 0, if the keys of an operator with that form derive from p. Otherwise it is p
+// itself. A nil receiver stands for a new job, which needs no legacy programs.
 func (r *KeyRules) Program(p *expression.Program) *expression.Program {
 	if r != nil && p != nil && (r.Basic && len(r.Canonical) == 0 || slices.Contains(r.legacy, p)) {
 		return p.Legacy()

@@ -148,7 +148,9 @@ func (g *Graph) spreadOrderSettings() {
 	}
 }
 
-// placeOrder sets the rest of each Pace. The Demand of all streams must be complete.
+// placeOrder decides for each table and operator whether it takes records on arrival, waits for the
+// watermark, or runs twice, and notes that in its Pace. With time.order: always there is no choice.
+// The Demand of all streams must be complete.
 func (g *Graph) placeOrder() {
 	g.findPromptReaders()
 

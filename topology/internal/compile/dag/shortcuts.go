@@ -176,7 +176,8 @@ func (list Shortcuts) Pruning(step string) *Shortcut {
 	return nil
 }
 
-// Force reports whether s must be taken together with the list; see Shortcut.Follows.
+// Force reports whether s must be taken because list has a shortcut that drops fields in a join
+// upstream. The operator of s then gets rows without those fields, which its checkpoints must show.
 func (list Shortcuts) Force(s *Shortcut) bool {
 	return slices.ContainsFunc(s.Follows, func(join string) bool { return list.Pruning(join) != nil })
 }

@@ -24,8 +24,8 @@ type Division struct {
 	Topics []string
 	// Owners are the sources and operators whose steps restore the former state.
 	Owners []string
-	// KeepsRekeying is true if Divide has added an owner only because it gives a table the key of a
-	// kept join.
+	// KeepsRekeying is true if Owners has an operator only because it gives a table the key by
+	// which a kept join reads it; see rekeysForKeptReaders.
 	KeepsRekeying bool
 }
 

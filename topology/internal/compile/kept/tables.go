@@ -47,7 +47,8 @@ func IsStepOf(destination string, sources []string) bool {
 }
 
 // NeedsOnlyRows reports whether the stored rows of a source determine the results of all its
-// readers. list is the comparison of now with a result of OnlyTables.
+// readers, so that a replay need not read its topic again. The parameter now is the new pipeline,
+// and list compares it with a stored plan that OnlyTables has reduced.
 func NeedsOnlyRows(now *blueprint.Blueprint, source string, list []migrate.Transition) bool {
 	// A warning about a field concerns its stored values, as when the source now decodes a decimal
 	// in another way. Only reading the topic again corrects those.

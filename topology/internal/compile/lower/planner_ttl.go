@@ -97,6 +97,8 @@ func (p *planner) paceOf(st *physical.Step, d demand) (pace.Step, demand) {
 
 	// A stateless operator with a stage Order only sorts, so it takes a record of any time too.
 	flexible := (o.Compiled.Traits.Pace.Flexible || !o.Keyed && o.Order != nil) && !o.Closes()
+	// A record can be too late for a window, and for any other verb with state and event time that
+	// is not flexible.
 	d.strict = d.strict || o.Closes() || o.Keyed && o.In.Timed && !flexible
 	if !flexible {
 		return pace.Step{Closes: o.Closes()}, d

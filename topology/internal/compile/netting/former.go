@@ -14,9 +14,12 @@ import (
 //
 // ../doc.go defines "final row" and "shortcut".
 
-// KeepFormerRows returns the operators that may put off the deletion of a failing row until the
-// barrier. Their input loses a row only by a deletion, and the delay does not change the rows with
-// which any reader ends up. taken are the shortcuts of the plan.
+// KeepFormerRows returns the operators that may keep the former result of a failing row until the
+// barrier. Such an operator handles each row of a table alone and keeps its key, and no state
+// expires at it or upstream. The delay must not change the rows with which any reader ends up.
+//
+// taken has the shortcuts of the plan. An operator that runs in place of an equal one must also
+// meet the needs of that one's readers.
 func KeepFormerRows(g *dag.Graph, taken dag.Shortcuts) map[string]bool {
 	// urgent has the streams with a reader that needs each deletion at once. It spreads upstream.
 	urgent := map[string]bool{}

@@ -23,9 +23,9 @@ func (p *Plan) SetKeyRules(r *dag.KeyRules) { p.keyRules = r }
 // SetLacking makes the blueprint of p list the columns that stored rows lack.
 func (p *Plan) SetLacking(l blueprint.Lacking) { p.lacking = l }
 
-// SetFloors makes the blueprint of p list the offsets below which no record may be read again. An
-// earlier pipeline has made the in-flight records below those offsets; see reread.go for why
-// records are read again.
+// SetFloors makes the blueprint of p list the offsets below which no record may be read again.
+// After an edit, a job may replace in-flight records by reading their input again; see reread.go.
+// The in-flight records below these offsets were made by an earlier pipeline.
 func (p *Plan) SetFloors(f blueprint.Floors) { p.floors = f }
 
 // Blueprint returns the blueprint that checkpoints store: that of the graph, with the facts from

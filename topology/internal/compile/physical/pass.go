@@ -29,9 +29,11 @@ type Passage struct {
 	arrive    func(at Target, records []record.Record) error
 }
 
-// NewPassage returns a Passage through the steps of p, whose clock is fixed at now. It calls arrive
-// with the records that reach an edge or an output. They are valid only during that call. reject
-// makes the error for a record that fails, unless on_error drops it or makes it a dead letter.
+// NewPassage returns a Passage through the steps of p. Their clock always shows the given time.
+//
+// The Passage calls the function arrive with the records that reach an edge or an output, which are
+// valid only during that call. The function reject makes the error for a record that fails, unless
+// on_error drops it or makes it a dead letter.
 func NewPassage(
 	p *Plan, now time.Time, reject func(*record.Record, error) error, arrive func(Target, []record.Record) error,
 ) *Passage {

@@ -177,10 +177,11 @@ func (l *Lineage) origin(o *blueprint.OperatorBlueprint, t steps.Tree) Identity 
 }
 
 // tree returns the identity of the expression t: a hash of its outermost node and of the identities
-// of its arguments. in provides the identity of each field that t reads.
+// of its arguments. The scope, called in, provides the identity of each field that t reads.
 //
-// below is the path of the only member that is read from the result of t. For address.city, the
-// field address is looked up with the path [city], so a step that sets address.zip does not count.
+// If only one member of the result of t is read, the parameter below has its path. For
+// address.city, the field address is looked up with the path [city], so a step that sets
+// address.zip does not count.
 func (l *Lineage) tree(t steps.Tree, below []string, in scope) Identity {
 	var parts []Identity
 	var belowArgs []string

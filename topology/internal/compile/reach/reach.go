@@ -41,8 +41,10 @@ type Reach struct {
 }
 
 // OfTopic returns the affected results in a topic, or nil if there are none. missing has, by
-// source, the latest time of a lost record, or record.EndOfTime if that is unknown. The records up
-// to floor also count as lost, in each source that is not a table. floor may be record.NoTime.
+// source, the latest time of a lost record, or record.EndOfTime if that is unknown.
+//
+// The parameter floor is a time up to which the records of every source count as lost too, unless
+// the source is a table. It is record.NoTime if only the records in missing are lost.
 func OfTopic(g *dag.Graph, topic string, missing map[string]int64, floor int64) (all *Reach) {
 	t := tracer{graph: g, missing: missing, known: map[question]*Reach{}}
 	for i := range g.Sinks {
