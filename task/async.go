@@ -33,12 +33,15 @@ func (c *chain) asyncFull() bool { return c.callsAtLimit() || c.roundAwaitsRepli
 
 func (c *chain) callsAtLimit() bool { return c.async != nil && (c.parked || c.async.Full()) }
 
+// roundAwaitsReplies reports whether c takes no records because of a round; see passRound.
 func (c *chain) roundAwaitsReplies() bool {
 	return c.awaitedRound > c.answeredRound && c.asyncBusy() && time.Since(c.awaitedSince) < rounds.Patience
 }
 
-// passRound returns the round of lookups after the asynchronous step of c. Like an aligned barrier, a
-// round keeps later records out until the earlier ones have their replies, but only for a time.
+// passRound takes the round of lookups that has arrived at the asynchronous step of c, and returns
+// the last round that may pass it. A round promises that all earlier changes of a table have passed
+// (lookups.go), so it waits until the step has its replies. Meanwhile the chain takes no further
+// records, for at most rounds.Patience, because a busy step might otherwise never finish.
 func (c *chain) passRound(arrived int64) int64 {
 	if arrived > c.awaitedRound {
 		c.awaitedRound, c.awaitedSince = arrived, time.Now()

@@ -11,6 +11,11 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// An edit may add a reader, such as a sink, to a table that already has rows. That reader needs the
+// stored rows as well as the later changes. In a backfill, the table scans its state bit by bit
+// while the job runs. This file takes the scanned rows to the new readers only, along routes that
+// the plan lists for them.
+
 // scannable is the operator of a table that can give its stored rows to new readers.
 type scannable interface {
 	// StartBackfill makes later calls of the operator append scanned rows to out, each row once.
@@ -81,6 +86,7 @@ func (t *tableScan) flush() error {
 	return err
 }
 
+// follow sends a copy of b along each route, apart from those that begin at a muted step.
 func (t *tableScan) follow(routes []backfill.Route, b *record.Batch) error {
 	for _, route := range routes {
 		if t.subtask.opts.Muted[topology.Target{Kind: topology.ToStep, Index: route.Step}] {
@@ -95,6 +101,9 @@ func (t *tableScan) follow(routes []backfill.Route, b *record.Batch) error {
 	return nil
 }
 
+// take gives b to the step of a route. If the route ends there, the results go on like any others.
+// Otherwise they go only along the rest of the route, because the other targets of the step have
+// these rows already.
 func (t *tableScan) take(route backfill.Route, b *record.Batch) error {
 	if len(route.Next) == 0 {
 		t.settleDeletions(b, route)
@@ -116,9 +125,13 @@ func (t *tableScan) take(route backfill.Route, b *record.Batch) error {
 	return t.follow(route.Next, b)
 }
 
-// settleDeletions removes the deletions from b. If the route wants them, it adds one for each key
-// that the topic may have and b lacks. The steps of such a route keep the keys and the order of the
-// candidates. On other routes, flat_map may have changed the keys.
+// settleDeletions decides which deletions reach the end of a route. Most routes need none. But
+// suppose that an edit has made a filter stricter: the topic of the sink still has rows that no
+// longer pass. A route with Tombstones therefore gets a deletion for each candidate key that has no
+// row in b. The candidates are the scanned rows, or the results of the step route.Within.
+//
+// The steps of such a route keep the keys and their order, so one pass compares the two lists. On
+// other routes, flat_map may have changed the keys.
 func (t *tableScan) settleDeletions(b *record.Batch, route backfill.Route) {
 	if deletion := t.table.Deletion(); !route.Tombstones {
 		b.Records = slices.DeleteFunc(b.Records, func(r record.Record) bool { return bytes.Equal(r.Value, deletion) })

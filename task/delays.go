@@ -7,6 +7,11 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// A complete checkpoint does not always mean that all results of its input are in the output
+// topics. Records may be in flight, or may wait in a step for a retry, a TTL or a loading table.
+// This file collects such work while a barrier passes, and finds the topics whose results it delays
+// (Report.Behind and Report.Delays).
+
 // Delay is unfinished work that a checkpoint stores.
 type Delay struct {
 	// Topics are those that the results of the work can reach.

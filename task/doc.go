@@ -25,6 +25,19 @@
 // chains that write to the sink. chain.blocked is the one place that says why it may not take
 // records.
 //
+// # Terms
+//
+// A step is one operator of the plan. A chain is a sequence of steps that call each other directly,
+// and an edge is a shuffle between two chains. Chain 0 reads the sources.
+//
+// A timed step is one that gets watermarks. Its due work is whatever the current watermark allows
+// it to do, such as closing windows. It does that work in parts, so that backpressure can act
+// between them. The due time of a record is the time by which timed steps sort it
+// (record.Record.Due).
+//
+// The replay queue of a chain has records that it must process before any further input: restored
+// in-flight records, and records whose results found no capacity.
+//
 // # Barriers
 //
 // A trigger makes chain 0 pass the barrier between two batches. When a barrier passes a chain, the

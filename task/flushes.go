@@ -5,15 +5,21 @@ import (
 	"github.com/weirstream/weir/task/internal/sourceclock"
 )
 
+// A job may read a topic that it writes itself. The watermark of that topic may rise only once the
+// results of earlier input have arrived in it; see relay.go in package sourceclock. This file tells
+// the source clock which barrier has last pushed all such results into Kafka.
+
 // maxUnflushed is the number of barriers in a row that may leave results behind before one counts
 // nevertheless. Under steady load, every unaligned barrier may overtake some record.
 const maxUnflushed = 10
 
 // flushes finds the barriers that have pushed all earlier results of the subtask into Kafka.
 type flushes struct {
-	// passed is such a barrier whose writes may be unacknowledged, and written is one whose writes are not.
+	// passed is such a barrier, whose writes Kafka may not have acknowledged yet. written is the
+	// last one whose writes are all acknowledged.
 	passed, written record.CheckpointID
-	unflushed       int
+	// unflushed counts the barriers that have left results behind since passed was set.
+	unflushed int
 }
 
 // note takes a barrier that has passed all chains.

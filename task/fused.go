@@ -5,6 +5,11 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// Consecutive simple steps, such as a filter and a projection, can process a batch together without
+// building the records between them (package fuse). Such a sequence is called a run. It may also
+// include the step that encodes the results for a sink. This file finds the runs of a plan, calls
+// them, and keeps the statistics of each step in them.
+
 // maxFused limits the steps of a run. Each step starts a run of its own, because records may enter a
 // chain at any step.
 const maxFused = 16

@@ -100,7 +100,9 @@ func (l *lookups) roundOf(source int) int64 {
 	return allRounds
 }
 
-// roundBehind returns the round for the results of n, which has just done a part of its due work.
+// roundBehind returns the round to put into the output watermark of n, which has just done a part
+// of its due work. A round must not overtake the changes of a table. It therefore stays the same
+// while n has more due work, or while its asynchronous step awaits replies.
 func (l *lookups) roundBehind(s *Subtask, n *watermarkNode) int64 {
 	switch {
 	case l == nil:

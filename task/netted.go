@@ -9,6 +9,11 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// One input record can change a row several times on its way through the plan, as when a join
+// retracts a result and then emits the new one. A netted output hides those intermediate values
+// from its consumers. It holds the rows until a settled barrier (see doc.go), and writes only the
+// last one of each key.
+
 // maxNettedBytes is the memory for the rows of all netted outputs of a subtask. Rows that reach it are
 // written at once, unless half of them are replaced by later ones.
 const maxNettedBytes = 8 << 20

@@ -22,7 +22,9 @@ const (
 // pace sizes the batches of the sources by their cost. A barrier passes only between two batches, and
 // backpressure acts only there.
 type pace struct {
-	now  func() time.Time
+	now func() time.Time
+	// read counts the records that were read recently. It limits the next batch, so that slow
+	// records come in small batches.
 	read lately.Sum
 	// parts counts the full parts that chain 0 has made of the current batch.
 	parts int

@@ -8,6 +8,11 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// A repair, such as a rebuild or a rollback, replays the input and corrects the output topics where
+// they differ from the new results. The replay ends at given offsets, which are called the cut.
+// This file runs the Corrector that makes those corrections, and finds out when the watermarks of
+// the cut have reached every step.
+
 // Corrector stands between a subtask and its sink during a repair. The subtask's goroutine calls it, and
 // it does not block.
 type Corrector interface {

@@ -8,10 +8,14 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// The channels limit the in-flight records of a checkpoint, but nothing limits those that an edit has
-// forwarded. Beyond maxForwardedInMemory, they wait on disk for their turn in the replay queue. A barrier
-// does not overtake such records, so no checkpoint has to store them. That is why all records of a former
-// output wait on disk: the next attempt lacks that output.
+// maxForwardedInMemory bounds the memory of forwarded records. Those are records that waited in the
+// state of a step, and that the restore of an edited plan has turned into in-flight records for
+// another target. The channels limit ordinary in-flight records, but nothing limits these. Beyond
+// the bound, they wait on disk for their turn in the replay queue.
+//
+// A barrier does not overtake records on disk, so no checkpoint has to store them. All records for
+// an output that the edit has removed (Output.Former) therefore go to disk, because the next
+// attempt lacks that output and could not restore them.
 const maxForwardedInMemory = 4 << 20
 
 // AddOrSpill takes records of channel c of the file h. If the restore has forwarded them from the

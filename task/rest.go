@@ -2,8 +2,10 @@ package task
 
 import "time"
 
-// rest spares the operators of a chain the calls of Advance while nothing happens to them. A quiet job
-// takes several turns for each record, and most of them concern one chain.
+// rest lets the subtask skip the watermark pass over a chain, in which it calls Advance on each
+// timed operator (watermarks.advance). A quiet job takes several turns for each record, and most of
+// them concern one chain. The other chains rest until they get a message, one of their operators is
+// called, or a time is reached at which the clock or an operator needs a pass.
 type rest struct {
 	// forbidden is true if the watermarks of the chain depend on more than its inputs and the time.
 	forbidden bool
@@ -18,8 +20,9 @@ func (r *rest) lasts(now time.Time) bool {
 	return !r.forbidden && !r.disturbed && now.Before(r.until)
 }
 
-// beginPass plans a rest until the next tick of the source clock, which is zero if there is no clock.
-// A pass that follows a disturbance is always followed by another.
+// beginPass is called before a pass, and plans a rest until the next tick of the source clock. tick
+// is zero if there is no clock. If the chain was disturbed, it plans no rest, so another pass
+// follows. The chain counts as disturbed until endPass, because the pass may be interrupted.
 func (r *rest) beginPass(tick time.Time) {
 	r.until = tick
 	if r.disturbed {

@@ -8,6 +8,12 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// When a barrier reaches a step, the step may be in the middle of its due work. For example, one
+// changed row of a join may have a million results, of which half are emitted. A checkpoint is
+// correct at that point, but its output would show half of a change. Where that matters, the
+// barrier first lets the step catch up, one part at a time. If it has to stop waiting, it goes on
+// unsettled; see "Settled barriers" in doc.go.
+
 // DefaultSettleTimeout is how long a barrier waits for unfinished work, unless the options set a
 // time.
 const DefaultSettleTimeout = 3 * time.Second
@@ -83,6 +89,9 @@ func anyUnfrozen(s *Subtask, cp *checkpoint, test func(State) bool) bool {
 
 // catchUp lets step i do a part of its due work before the barrier passes it. It reports false if the
 // barrier waits for another part.
+//
+// The barrier becomes unsettled if it passes while work may be left. That happens if it does not
+// wait in this chain or has waited long enough, and if it has left records behind.
 func catchUp(s *Subtask, c *chain, i int) (done bool, err error) {
 	st, cp := &s.steps[i], c.passing
 	n := s.time.nodeOf(c, i)

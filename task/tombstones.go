@@ -9,6 +9,10 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
+// A query can delete a row and bring it back a moment later, while one change is still on its way
+// through the plan. A consumer that acted on the tombstone would lose the row. So such tombstones
+// wait for a settled barrier (see doc.go), and a later row with the same key cancels them.
+
 // maxTombstoneBytes is the memory that the outputs of a subtask with the same deletion.Hold divide
 // among themselves. At a quarter of its share, an output asks for a checkpoint. Beyond its share, it
 // writes its oldest tombstones.

@@ -48,7 +48,9 @@ type watermarks struct {
 	sources []record.Watermark
 	// chains holds the steps and edges of each chain that take a watermark, in topological order.
 	chains []watermarkChain
-	// others and tell are the channels of the edge with the job's watermark, and told was sent last.
+	// The subtasks tell each other how far they have read, as watermarks on one edge
+	// (Edge.JobWatermark). others points to the last one from each other subtask. tell has the
+	// channels to those subtasks, and told is the last watermark sent to them.
 	others []*record.Watermark
 	tell   []*exchange.Channel
 	told   record.Watermark
@@ -320,6 +322,9 @@ func (w *watermarks) advance(s *Subtask, c *chain) (worked bool, err error) {
 	return worked, nil
 }
 
+// advanceNode gives n the lowest watermark of its inputs, and lets a timed operator do one part of
+// its due work. The operator returns the watermark for its results, which may be lower. If that has
+// risen, advanceNode publishes it, and sends it through the channels of an edge.
 func (w *watermarks) advanceNode(s *Subtask, n *watermarkNode) (worked bool, err error) {
 	n.applied, n.round = n.input()
 	next := n.applied

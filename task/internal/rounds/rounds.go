@@ -109,7 +109,9 @@ func (m *Member) Update(local Local, others []*record.Watermark, now time.Time) 
 	return moved
 }
 
-// isBusy reports whether a slow round waits for records of earlier rounds. Their number is fixed, so that ends.
+// isBusy reports whether the round is slow because the subtask is still reading stream records that
+// earlier rounds have released. Such time does not count towards Patience. The number of those
+// records is fixed, so the delay ends.
 func (m *Member) isBusy(now time.Time) bool {
 	return m.read < m.own.Joined && m.Age(now) > Tick && !m.TimedOut() && m.input.StreamsAhead()
 }

@@ -186,6 +186,9 @@ func (c *Clock) now() (wall, watch time.Time) {
 }
 
 // add adds a partition. lowest is the stored watermark of its source.
+//
+// The stored clock of a partition without event time has no watermark. Its field Watermark holds
+// either wasIdle or the time at which the lag of the partition ends; see Stored.
 func (c *Clock) add(at record.SourcePartition, clock record.Clock, lowest int64) *partition {
 	wall, watch := c.now()
 	p := &partition{at: at, source: &c.sources[at.Source], clock: clock, offset: -1, end: -1, startEnd: -1}
@@ -422,6 +425,7 @@ func (c *Clock) seen(p *partition) time.Duration {
 	return c.opts.Observer.Seen(p.at) - p.counted
 }
 
+// update recomputes the watermark and the front of p, and lowers those of its source to them.
 func (c *Clock) update(p *partition, now instant) {
 	s := p.source
 	if s.time == nil && !s.table {

@@ -28,8 +28,10 @@ type cutEnd struct {
 // follows reports whether the partition was idle when the cut was made, and has no watermark there.
 func (e *cutEnd) follows() bool { return e.clock.Watermark == record.EndOfTime }
 
-// allows reports whether a last record that may be ahead raises the partition to a watermark. It does if
-// it has done so in the job.
+// allows reports whether the last record before the cut may raise the partition to a watermark,
+// although the time of that record may be ahead. The replay does what the running job did, so the
+// answer is yes if the job's own watermark had got that far. If the cut has no watermark, the
+// answer is yes for a quiet partition.
 func (e *cutEnd) allows(watermark int64) bool {
 	if e.clock.Timed && !e.follows() {
 		return watermark <= e.clock.Watermark
@@ -60,7 +62,8 @@ func (c *Clock) AtCut() bool {
 
 func (p *partition) atCut() bool { return p.cut != nil && p.cut.reached }
 
-// leadToCut replaces lead. A partition at the cut makes no other one pause.
+// leadToCut returns the progress that a partition reports to its groups if its input ends at a cut.
+// Once it has reached the cut it cannot advance, so no other partition pauses for it.
 func (p *partition) leadToCut() record.Lead {
 	lead := record.Lead{Watermark: p.watermark(), Slowest: p.clock.Greatest, Furthest: p.clock.Greatest}
 	if p.cut.reached {
@@ -84,6 +87,9 @@ func (p *partition) readProgressToCut(r readProgress) readProgress {
 }
 
 // raiseToCut raises the watermarks of a partition that has reached the cut.
+//
+// A partition with event time takes the watermark that the cut has for it. If it was idle then, or
+// has no event time, it follows the other partitions instead, unless it is active.
 func (p *partition) raiseToCut(wall time.Time) {
 	s, followed := p.source, record.NoTime
 	switch {

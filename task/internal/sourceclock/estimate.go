@@ -51,8 +51,9 @@ func (p *partition) estimate(records []record.Record, now instant) (stamped bool
 
 func isTimestamp(at int64) bool { return at >= 0 && at <= record.MaxTime }
 
-// course follows the Kafka timestamps of consecutive records. beforeJump is record.EndOfTime unless
-// their last jump was forward.
+// course follows the Kafka timestamps of consecutive records, to find a jump that may come from a
+// fast clock. After 10:00, 10:01, 12:00, last is 12:00 and beforeJump is 10:01. If 10:02 comes
+// next, the jump is taken back. beforeJump is record.EndOfTime then, and before any jump.
 type course struct{ last, beforeJump int64 }
 
 // newCourse returns a course that begins after the records that p has read.
@@ -85,7 +86,9 @@ func (p *partition) markInitial(records []record.Record) {
 	}
 }
 
-// noteSteadyLag tells a lagging mirror, whose lag stays the same, from a producer that loads history.
+// noteSteadyLag sets steadyLag once the partition has stayed about equally far behind the wall
+// clock for defaultQuiet. A mirror that lags behaves like that. A producer that loads history does
+// not, because its timestamps advance at another pace than the wall clock.
 func (p *partition) noteSteadyLag(watch time.Time) {
 	if p.reach.isStale(watch) || (p.quiet.lag-p.firstLag).Abs() > defaultQuiet {
 		p.steadyLag, p.firstLag, p.lagging = 0, p.quiet.lag, watch

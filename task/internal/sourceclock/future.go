@@ -70,6 +70,10 @@ func (p *partition) writtenAt(r *record.Record) int64 {
 }
 
 // believed returns the time to which r advances the clock, or record.NoTime.
+//
+// A punctual record counts with its own time, unless a replay finds that it was ahead when the job
+// first read it (hindsight.go). A record that is ahead counts in the cases at the top of this file.
+// Otherwise its time is kept in future.awaited, so that believeLast can apply it later.
 func (p *partition) believed(r *record.Record) int64 {
 	f, tolerance := &p.future, p.source.tolerated
 	t, written := r.Timestamp, p.writtenAt(r)
@@ -145,8 +149,11 @@ func (p *partition) reportFuture(offset int64, records int) {
 	counters.Add(notice.FutureTime, int64(records-1))
 }
 
-// believeLast lets a partition believe its last records, once the wall clock has reached them. If it
-// had done so when they were read, the partition must also be quiet. Until then, it moves towards them.
+// believeLast handles a partition that is read to its end, and whose last records were ahead and
+// have not raised the watermark. No further record may come to confirm their time, so it is
+// believed once the wall clock has reached it. If the wall clock had passed it already when they
+// were read, the partition must also be quiet. Until then, a partition with event time advances
+// with presentTime.
 func (p *partition) believeLast(wall time.Time) {
 	t := p.future.awaited
 	if t == 0 || p.caughtUp.IsZero() {
@@ -193,8 +200,11 @@ func (p *partition) advanceTo(t int64) {
 	}
 }
 
-// doubt sets a stored watermark in the far future aside until the next record. lowest is the stored
-// watermark of the source, which no operator has passed.
+// doubt handles a restored watermark that lies in the far future, and would make every correct
+// record late. It sets the stored clock aside until the next record shows whether such times are
+// normal here (resolveDoubt). Meanwhile the partition has the watermark lowest, which is the stored
+// one of its source, and which no operator has passed. If that is in the far future too, the wall
+// clock takes its place.
 func (p *partition) doubt(lowest int64, wall time.Time) {
 	far := wall.UnixMilli() + record.FarFuture + p.source.tolerated
 	if p.clock.Watermark <= far || p.clock.Watermark > record.MaxTime {

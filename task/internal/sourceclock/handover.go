@@ -2,9 +2,10 @@ package sourceclock
 
 import "github.com/weirstream/weir/record"
 
-// A source may gain event time while TTLs have stored its Kafka timestamps. The clock of a partition
-// must then not jump, because keys would expire early. So its Kafka timestamps go on counting until a
-// record shows that the two clocks agree.
+// An edit may give event time to a source that had none. Steps with a TTL have then stored Kafka
+// timestamps for their keys. If the event times are, say, two hours later than those, switching at
+// once would expire keys early. So each partition goes on using Kafka timestamps, until it reads a
+// record whose two times agree. That switch is called the handover.
 
 // maxHandoverLag is how many milliseconds an event time may be behind to take over. The watermark
 // pauses for that long.
@@ -28,7 +29,8 @@ func handedOver(stored record.Clock) record.Clock {
 	return clock
 }
 
-// restoreHandover reads the mark handingOver.
+// restoreHandover finds out from the restored clock whether the handover is still to come. If so,
+// the mark handingOver has replaced the greatest time, which is derived from the watermark again.
 func (p *partition) restoreHandover() {
 	p.onKafkaTime = p.clock.Greatest == handingOver
 	if !p.onKafkaTime {
@@ -62,7 +64,8 @@ func (p *partition) compareClocks(r *record.Record) {
 	p.handOver(r, written)
 }
 
-// handOver gives r its Kafka timestamp back, or lets event time take over.
+// handOver ends the handover if the event time of r is close to written, its Kafka timestamp, or if
+// r has no Kafka timestamp. Otherwise it replaces the event time by the Kafka timestamp.
 func (p *partition) handOver(r *record.Record, written int64) {
 	lag := written - r.Timestamp
 	switch {

@@ -57,6 +57,11 @@ func (c *Clock) ReplayTo(ends []record.Position) {
 }
 
 // review judges a batch of a replay and the records that follow it, unless an earlier call has.
+//
+// It sorts the records into three kinds. Those of a fast clock stay in suspects, where wasAhead
+// finds them. Those after a jump that later records may still take back stay there too, and are
+// reviewed again with the next batch. The others are punctual, and if the time of one was withheld
+// while it was undecided, that time now advances the clock.
 func (c *Clock) review(p *partition, records []record.Record) {
 	h := p.future.hindsight
 	if h == nil || len(records) == 0 || records[len(records)-1].Offset < h.next {
@@ -145,8 +150,10 @@ func joinFastRuns(list []reviewed, decided int) {
 	}
 }
 
-// fastRun takes records that begin with a jump from level. It returns the index of the first one
-// that falls back, but not below that level, or 0. open is true if such a record may still follow.
+// fastRun finds the end of a run of records from a fast clock. list begins with a record whose
+// timestamp jumps up from level. The run ends at the first record that falls back again, but not
+// below level: with the level 10:00:00 and the list 10:00:31, 10:00:32, 10:00:02, its length is 2.
+// The length is 0 if no record falls back, and open is then true if one may still follow.
 func fastRun(list []reviewed, level, tolerance int64) (length int, open bool) {
 	top := list[0].kafkaTime
 	greatest := top

@@ -9,10 +9,11 @@ import (
 	"github.com/weirstream/weir/topology"
 )
 
-// Two streams may each be joined with one quiet table by event time. The watermark of the table
-// follows the slower stream, so that a change which is in time for that stream keeps its due time.
-// Each join also has a watermark of its own for the table, which follows only the sources that meet
-// at that join or after it.
+// Suppose that orders and refunds are each joined by event time with one table of rates, which
+// rarely changes. The watermark of the idle table follows the slower stream, so that a change which
+// is in time for that stream keeps its due time. If refunds are an hour behind, the orders would
+// then wait for an hour too. So each join, called a reader, also has a watermark of its own for the
+// table. It follows only the sources that meet at that join or after it.
 //
 // That watermark does not travel behind the changes. It therefore applies only once the ordinary
 // watermark at the join has passed all changes that were read. A faster reader must not raise

@@ -125,7 +125,9 @@ func (r *relay) asLead() record.Lead {
 	return packLead(r.done, int64(r.triggered), record.NoTime)
 }
 
-// survey returns the range of done and the greatest triggered of all subtasks.
+// survey returns the least and the greatest number of steps that any subtask has finished, and the
+// newest barrier that any had seen when it finished its last step. index is that of the relay's
+// lead.
 func (r *relay) survey(others []*record.Watermark, index int) (slowest, furthest int64, last record.CheckpointID) {
 	slowest, furthest, last = r.done, r.done, r.triggered
 	for _, w := range others {
@@ -140,7 +142,8 @@ func (r *relay) survey(others []*record.Watermark, index int) (slowest, furthest
 	return slowest, furthest, last
 }
 
-// step returns the place in the round. 0 notes, an odd step reads a stage, and any other flushes.
+// step returns the place in the current round. Step 0 notes the watermarks. Each odd step reads one
+// stage to its end, and each other step waits for a barrier to push the results into Kafka.
 func (r *relay) step() int { return int(r.done % int64(2*len(r.stages))) }
 
 func (r *relay) flushes() bool { return !r.began.IsZero() && r.step() > 0 && r.step()%2 == 0 }
@@ -159,7 +162,9 @@ func (r *relay) begin(c *Clock, triggered record.CheckpointID) {
 	}
 }
 
-// work reports whether the current step is finished. With joins, another subtask has finished it.
+// work continues the current step, and reports whether it is finished. joins is true if another
+// subtask has finished that step. This one then takes part in the round even if it has no watermark
+// to raise.
 func (r *relay) work(in Input, b Barriers, joins bool) bool {
 	switch {
 	case r.step() == 0:

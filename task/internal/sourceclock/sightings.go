@@ -31,6 +31,8 @@ type sighting struct {
 	at time.Time
 }
 
+// note adds the current progress to the history. If nothing has arrived in Kafka since the last
+// sighting, the newly read records were there at its moment already, so it keeps that moment.
 func (s *sightings) note(r readProgress, now time.Time) {
 	last := len(s.list) - 1
 	switch {

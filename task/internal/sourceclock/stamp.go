@@ -7,6 +7,11 @@ import (
 	"github.com/weirstream/weir/record"
 )
 
+// Timed steps sort records by their due time. That is normally the event time, and the record then
+// needs no stamp. This file stamps the exceptions: a record behind the watermark of its partition
+// is due at that watermark, and the initial rows of a table are due before all other records. It
+// also counts why records were behind, for the notices of the job.
+
 // report is what a source counts about the times of its records.
 type report struct {
 	behind Histogram

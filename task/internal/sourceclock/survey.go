@@ -23,7 +23,8 @@ type Lookahead interface {
 type survey struct {
 	// undelivered counts those records after the current batch.
 	undelivered int
-	// trusted bounds the estimates of short batches by that of one batch with all those records.
+	// trusted is the estimate that one batch with all those records would have given. The estimates
+	// of the short batches may not exceed it.
 	trusted int64
 }
 
