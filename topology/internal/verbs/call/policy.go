@@ -40,8 +40,10 @@ type limits struct {
 
 func newLimits(batch int) limits { return limits{batch: batch, entries: batch, events: batch} }
 
-// failed halves a call of the given size, first by entries and then by events. It reports whether
-// the call has a single event that has failed often enough.
+// failed halves the limits after a call has failed, in search of the event that is the cause. The
+// arguments are the numbers of keys and events in that call. The keys are halved first, and the
+// events once a single key is left. A call with one event adds b to that event's blame instead.
+// failed reports whether the event has then failed often enough to go to on_error.
 func (l *limits) failed(entries, events int, b blame) (isolated bool) {
 	l.suspects, l.entries, l.events = events, (entries+1)/2, events
 	if events > 1 {

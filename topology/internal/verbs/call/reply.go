@@ -109,7 +109,10 @@ func (d *dispatcher) narrow(l *lane, cause error, isolated bool) error {
 	return d.handler.apply(&r.entries[0], &service.Outcome{Rejections: []service.Rejection{{Error: text}}})
 }
 
-// doubt follows a call that the breaker has refused. That is an outage, unless a control is yet to be tried.
+// doubt handles a call with so many failed events that the service seems broken, and that the
+// breaker has therefore refused. If the operator can make control calls (control.go), the lane
+// first repeats the call with those. Otherwise, or if that has not helped, it treats the failure as
+// an outage.
 func (d *dispatcher) doubt(l *lane, example string) error {
 	untried := d.samples != nil && !l.doubted
 	l.doubted, l.retries = true, true
@@ -134,6 +137,10 @@ func brokenRelease(example string) *service.Error {
 }
 
 // applyReply applies the outcomes of a call that the service has answered.
+//
+// It discards the reply and repeats the call in three cases: the service may have passed over a
+// timer (lacksHandled), the failed events suggest a broken release, or most events of a small call
+// have failed and a larger one would tell more.
 func (d *dispatcher) applyReply(l *lane) error {
 	r, outcomes := &l.request, l.reply.Outcomes
 	if d.lacksHandled(r, outcomes) {

@@ -70,6 +70,9 @@ const eventOverhead = 100
 
 // build makes a request of the first items of a backlog, which may be done without a call. It
 // takes at most size events.
+//
+// An item joins the entry of its key, or opens a new one. Items of further keys are skipped once
+// the request has as many entries as the limits allow.
 func (r *request) build(b *backlog, l *limits, size int, h handler) error {
 	r.reset()
 	for size = min(size, l.events); r.scanned < len(b.items) && r.count < size; r.scanned++ {

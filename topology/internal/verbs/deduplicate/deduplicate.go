@@ -1,4 +1,10 @@
-// Package deduplicate defines the verb deduplicate.
+// Package deduplicate defines the verb deduplicate, which drops a record if another with the same
+// key has passed less than the period within before or after it.
+//
+// For each key, the operator stores the times of the last record that has passed, and a timer
+// removes them once no duplicate can come. Those times are called a passage, and include the Kafka
+// timestamp (passage.go). Records that are out of order may also need the earlier passages of their
+// key (earlier.go).
 package deduplicate
 
 import (
@@ -187,7 +193,10 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	return h.store(c, next, false)
 }
 
-// furtherRecord handles a record of a key that has passed before.
+// furtherRecord handles a record of a key that has passed before. last is the stored passage of the
+// key, and next is that of r. The record is dropped if it is close to last or to an earlier
+// passage, by event time or by Kafka timestamp. Otherwise it passes, and the later of the two
+// passages is stored. The other is kept too if a record that is out of order may still repeat it.
 func (h *handler) furtherRecord(c *keyed.Call, r *record.Record, last, next passage) error {
 	if h.repeatsInKafka(c, last, next) {
 		if distance(last.at, r.Timestamp) >= h.within {

@@ -12,9 +12,12 @@ import (
 // duplicates if they are close by either one. The operator therefore stores both for each record
 // that it lets through, and calls them the record's passage.
 
-// passage has the times of a record. It is stored as record.AppendTime writes at, followed by arrival if
-// that differs, and by newest as a uvarint if that is set. Plan version 1 stores neither.
+// passage has the times of a record. Its stored form is the field at, as record.AppendTime writes
+// it. The field arrival follows if it tells more than that time, and then newest as a uvarint if it
+// is set. Plan version 1 stores only the first field.
 type passage struct {
+	// at is the time by which the operator has judged the record: its due time, or its Kafka
+	// timestamp in a stream without event time. arrival tells when it reached Kafka.
 	at      int64
 	arrival keyed.Arrival
 	// newest is the greatest Kafka timestamp of the key's other passages if that is later, and otherwise 0.
@@ -77,6 +80,9 @@ func (h *handler) passageOf(c *keyed.Call) passage {
 
 // repeatsInKafka reports whether two records are less than within apart by their Kafka timestamps. It is
 // false if those tell no more than their event times.
+//
+// A time that an old release has stored may be off by keyed.Call.FormerSkew. Records that are close
+// apart from that skew count as duplicates too.
 func (h *handler) repeatsInKafka(c *keyed.Call, last, next passage) bool {
 	if skew := c.FormerSkew(); skew > 0 && distance(distance(last.at, next.at), skew) < h.within {
 		return true

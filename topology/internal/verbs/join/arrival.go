@@ -19,7 +19,9 @@ import (
 // kafkaTime returns the Kafka timestamp of the row's last record.
 func (s *storedRow) kafkaTime() int64 { return cmp.Or(s.arrival.Timestamp, s.since) }
 
-// noteArrival sets h.written and the arrival of h.row.
+// noteArrival notes when the record of the call reached Kafka, if the join has a TTL. h.written
+// gets its Kafka timestamp. A row that can expire also stores its arrival, for later records to
+// compare.
 func (h *regularJoin) noteArrival(c *keyed.Call, side uint8) {
 	switch {
 	case !h.HasTTL():
@@ -73,8 +75,10 @@ func (h *regularJoin) hasRightRow(c *keyed.Call) (has bool, err error) {
 	return has, err
 }
 
-// changesLeftRows reports whether h.row, a right row of a filter without a condition, may change a
-// count. The first row that comes and the last one that leaves do, as does one that reaches further.
+// changesLeftRows serves a semi or an anti join without a condition, where a left row only needs to
+// know whether its key has any right row. It reports whether the change of the right row h.row can
+// alter that, so that the left rows must be visited. The first row that comes and the last one that
+// leaves can. So can a new row that is within the TTL of a left row which the others are not.
 func (h *regularJoin) changesLeftRows(c *keyed.Call) (bool, error) {
 	if h.old.Value != nil && h.row.Value != nil {
 		return false, nil

@@ -17,9 +17,14 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// A broadcast has a fixed set of join keys, the replicas. Each right row goes to all of them, and
-// each left row to one. The state is ordinary keyed state, so the number of replicas must not change.
-// With pairing.Plan.Key, a row of either side goes only to its key, or to lanes; see lanes.go.
+// replicas is the number of join keys of a broadcast. A join without an equality, such as ON amount
+// BETWEEN low AND high, has no key by which to partition. It gets a fixed set of made-up keys
+// instead, the replicas. Each right row goes to all of them and each left row to one, so a left row
+// meets the whole right side once. The state is ordinary keyed state, so this number must not
+// change.
+//
+// If the optimizer has found a lookup key in the condition (pairing.Plan.Key), a row of either side
+// goes only to that key, or to lanes; see lanes.go.
 const replicas = 64
 
 // By default, a broadcast is full once it has reached both of these limits.
@@ -134,7 +139,8 @@ func newBroadcastLookup(out *output, tables map[string]verb.Table) (*broadcastLo
 	return h, nil
 }
 
-// Record implements keyed.Handler.
+// Record implements keyed.Handler. A change of the table updates the stored rows, their index and
+// the recent changes (recent.go). A record of the stream is looked up in them.
 func (h *broadcastLookup) Record(c *keyed.Call, r *record.Record) error {
 	e, err := h.open(r)
 	if err != nil {

@@ -8,8 +8,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// With final_at, a row of a regular join gets its timer once it cannot change: a row of a stream when
-// it arrives, and a row of a table when it becomes final.
+// The option final_at computes from a row its deadline: the time after which it can have no further
+// match, such as the end of its window. A timer removes the row then, and a record that is due
+// after its deadline is late. A row of a regular join gets that timer once it cannot change: a row
+// of a stream when it arrives, and a row of a table when it becomes final.
 
 // deadline compiles the option final_at.
 func (c *compiler) deadline() {

@@ -88,8 +88,12 @@ func (h *regularJoin) setTimer(c *keyed.Call, row *storedRow, at int64) error {
 	return c.SetTimer(at, h.tag)
 }
 
-// skipExpired reports whether h.other has expired. On arrival, a record can come before an overdue
-// timer, or between two calls of a timer. It must not revise a result that readers take as final.
+// skipExpired reports whether the record of the call must ignore the stored row h.other, because
+// they are more than a TTL apart. A timer normally removes such a row first. But a join that takes
+// records as they arrive can get one before an overdue timer, or between two calls of a timer. That
+// record must not revise a result that later steps take as final.
+//
+// A row that no further record can meet is marked as expired, and its timer removes it later.
 func (h *regularJoin) skipExpired(c *keyed.Call) (bool, error) {
 	if other := &h.other; !other.expired {
 		if h.meetsInKafka(other) {
@@ -117,8 +121,9 @@ func (h *regularJoin) skipExpired(c *keyed.Call) (bool, error) {
 	return true, nil
 }
 
-// expiredBefore reports whether h.row and other are records of streams that have arrived out of order,
-// and are too far apart to meet.
+// expiredBefore handles two records of streams that have arrived out of order, so that the stored
+// row other is the later one. It reports whether h.row would have expired before other came. skew
+// extends the TTL, because a time that an old release has stored may be off by that much.
 func (h *regularJoin) expiredBefore(other *storedRow, skew int64) bool {
 	ttl := h.ttlOf(&h.row)
 	return h.ctx.Pace.Sorts && h.OfTable == [2]bool{} && ttl > 0 && h.row.since+ttl+skew < h.row.pairTime(other)

@@ -249,6 +249,9 @@ func (h *intervalJoin) unmatched(c *keyed.Call, result *record.Record, own half)
 }
 
 // wait stores r until no match can come any more.
+//
+// The record goes to the log of its side if it fits there (log.go), and otherwise to the tree with
+// a timer of its own.
 func (h *intervalJoin) wait(c *keyed.Call, r *record.Record, n *counts, matched bool) (err error) {
 	h.key = append(binary.BigEndian.AppendUint64(record.AppendTime(h.key[:0], r.Timestamp), n.next), r.Side)
 	h.buf = keyed.AppendRecord(append(h.buf[:0], flag(matched, 1)), r, h.ctx.Sources)

@@ -71,6 +71,9 @@ func (m *recentChanges) pastOf(lookupKey []byte, r *record.Record) past {
 
 // undo goes back through changes. It stops for each row at a change that was not written after the
 // record, because the earlier versions lack that change.
+//
+// If one of the later changes is a deletion, all later changes are taken back. Otherwise only those
+// are that certainly follow the record.
 func undo(changes []*recentChange, at moment) past {
 	place := placeInTie(changes, at.written)
 	follows := func(i int) bool {

@@ -137,7 +137,10 @@ func (h *regularJoin) finish(c *keyed.Call, r *record.Record) error {
 	return h.store.save(c, &h.row, h.old.Value != nil)
 }
 
-// loadVersions sets h.old and h.row.
+// loadVersions sets h.old to the stored version of the record's row, and h.row to the new one. A
+// record of a stream has no old version, and gets a new identity. loadVersions also chooses the
+// time at which the TTL of the row begins. An update keeps that of the old version, unless
+// noteChange moves it.
 func (h *regularJoin) loadVersions(c *keyed.Call, r *record.Record, name treeName, e *envelope) (err error) {
 	if h.OfTable[r.Side] {
 		h.old, err = h.store.load(c, name, e.key)
@@ -263,7 +266,10 @@ func (h *regularJoin) scan(
 	return done, err
 }
 
-// meet revises the pair with h.other.
+// meet revises the result of the call's row with the stored row h.other. It tests the old and the
+// new version against that row. If both match, the result is updated. If only one does, the result
+// is deleted or added, and both rows get a new count of matches. In an outer join, that can add or
+// delete the unmatched result of h.other.
 func (h *regularJoin) meet(c *keyed.Call) error {
 	// The right side may be behind.
 	if h.rests(&h.other) && !c.Carried() && c.Time > h.other.since+h.FinalTTL[verb.Left] {

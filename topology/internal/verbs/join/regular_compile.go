@@ -66,11 +66,12 @@ func (j *join) outlastChanges() (warnings []string) {
 	return warnings
 }
 
-// finalAfter returns verb.TwoInputs.FinalAfter. A pair is final once either row has expired. The
-// result that a row has alone is final once that row has.
+// finalAfter returns the age after which no result of the join changes, or 0 if there is no such
+// age (verb.TwoInputs.FinalAfter). A pair is final once either row has expired. The result that a
+// row has alone is final once that row has.
 //
-// In the order of arrival, no age is safe. Each subtask then takes its clock from the records that it
-// has seen, so a reader's clock can be ahead by any amount.
+// In the order of arrival, no age is safe. Each subtask then takes its clock from the records that
+// it has seen, so a reader's clock can be ahead by any amount.
 func (s *State) finalAfter() time.Duration {
 	if !s.Ordered {
 		return 0

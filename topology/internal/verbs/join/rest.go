@@ -52,7 +52,9 @@ func (h *regularJoin) rests(row *storedRow) bool {
 	return h.mayRest(row) && row.isFinal() && !row.expired
 }
 
-// delayRest makes the rest of h.other begin no earlier than the call, which has overtaken its final change.
+// delayRest is called when a right change revises a result of the left row h.other. The final
+// change of that row may be on its way with an earlier time. The rest must not begin before this
+// revision, because the sum counts its TTL from it, so delayRest moves the row's time forward.
 func (h *regularJoin) delayRest(c *keyed.Call) {
 	if since := c.Time - h.FinalTTL[verb.Left]; h.mayRest(&h.other) && h.other.since < since {
 		h.other.since = since
@@ -111,7 +113,9 @@ func (h *finalTables) restEnd(c *keyed.Call, row []byte, at int64) (int64, error
 	return at + h.rest, h.deferred.Delete(c.Group, key) // no right change needs to wait for the row
 }
 
-// admitRevision reports false if a left row rests at the time at. Otherwise its rest will begin no earlier.
+// admitRevision reports whether a right change with the given time may revise the result of a left
+// row. It may not if the row is resting by then. If the row is not final yet, the time is noted, so
+// that its rest will begin no earlier.
 func (h *finalTables) admitRevision(c *keyed.Call, row []byte, at int64) (bool, error) {
 	h.end = append(append(h.end[:0], verb.Left), row...)
 	h.key = verb.AppendKey(h.key[:0], c.Key, h.end)

@@ -11,10 +11,14 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// With pairing.Plan.Filters, a join stores all its rows, and its table lacks some of their pairs.
-// After an edit of that filter, the join revises its results. A timer for each key emits the result or
-// the tombstone of every pair, and the stage Rows passes on those that differ. The former filter is not
-// needed for that. The timer precedes the records of its key, which rely on exact counts of matches.
+// The optimizer can move a later filter into a join (pairing.Plan.Filters). The join still stores
+// all its rows, but emits only the pairs that pass. If an edit changes that filter, the stored
+// results are wrong, and the join revises them.
+//
+// The restore sets a timer for each key. It emits the result or the tombstone of every pair, and
+// the stage Rows passes on those that differ from its stored results. The former filter is not
+// needed for that. The timer precedes the records of its key, which rely on exact counts of
+// matches.
 
 // rewoundFlag is added to the count in the cursor of a record that has begun with the former filter.
 // That record starts again, and deletes each pair that does not match.

@@ -134,6 +134,10 @@ func (h *versionLookup) Record(c *keyed.Call, r *record.Record) error {
 	return step.Fatal(h.leftChange(c, r, &e))
 }
 
+// leftChange handles a change of a left row that has a join key. An update with the same join.time
+// keeps the version that the row has found, which may have left the history since. A row with a new
+// time is looked up again. A row that is deleted or final needs no entry any more, unless it still
+// waits for a time in the future.
 func (h *versionLookup) leftChange(c *keyed.Call, r *record.Record, e *envelope) error {
 	old, err := h.load(c, e.key)
 	if err != nil {
@@ -196,6 +200,9 @@ func (h *versionLookup) timeOf(r *record.Record, e *envelope) (int64, error) {
 	return time, nil
 }
 
+// lookUp joins the left row with the version that was valid at the given time, and stores that
+// version with the row. If the time is still in the future, the row gets the current version for
+// now, and a timer repeats the lookup.
 func (h *versionLookup) lookUp(c *keyed.Call, r *record.Record, e *envelope, time int64) error {
 	found, known, err := h.versions.at(c, time)
 	if err != nil {

@@ -8,8 +8,10 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// A foreign-key join that belongs to a star computes no result; see package star. It stores its left
-// rows without their columns, and answers each with the right row.
+// A star is a group of foreign-key joins around one table, such as orders with their shop and their
+// customer; see package star. A join that belongs to a star computes no result itself. It stores
+// only the keys of its left rows. It answers each left row with the current right row, and answers
+// again when that changes.
 
 // JoinsStar reports whether the join can be a part of a star: each left row has at most one result,
 // which depends only on its foreign key, and no record waits for a time.

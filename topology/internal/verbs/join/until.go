@@ -13,9 +13,12 @@ import (
 	"github.com/weirstream/weir/topology/verb"
 )
 
-// With join.left_until, a row leaves once the watermark has passed the time that it names. A row that
-// stays longer changes no result, so the rows of a key share timers. One timer, called a sweep, covers
-// the rows that were due in one second and that end in one second.
+// Suppose that a join matches an auction with the bids up to its end. join.left_until names that
+// time, and the auction leaves the state once the watermark has passed it. join.right_until does
+// the same for the other side.
+//
+// A row that stays longer changes no result, so the rows of a key share timers. One timer, called a
+// sweep, covers the rows that were due in one second and that end in one second.
 
 const (
 	sweepMillis = 1000

@@ -62,7 +62,9 @@ func (c *cache) get(key []byte, now time.Duration) []byte {
 	return e.answer
 }
 
-// put keeps answer, unless it is an error or exceeds a limit on its own.
+// put caches the answer for a key. asked is the time of its query, from which the TTL counts. An
+// error is not cached, nor is an answer that exceeds a limit on its own, or one without rows if the
+// option missing is false.
 func (c *cache) put(key, answer []byte, asked time.Duration) {
 	if old := c.entries[string(key)]; old != nil {
 		c.remove(old)

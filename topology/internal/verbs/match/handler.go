@@ -149,7 +149,9 @@ func (h *handler) store(c *keyed.Call, tookRecord bool) error {
 // deadline returns the last event time at which r can take a record.
 func (h *handler) deadline(r run) int64 { return min(r.start+h.within-1, record.MaxTime) }
 
-// expireParked removes the parked runs whose deadline is at most past. It unparks all if those have results.
+// expireParked removes the parked runs whose deadline is at or before the given time. Such a run
+// may have a result, as a match or a timeout. Its cells must then be up to date, so expireParked
+// unparks all runs instead, and leaves the rest to release.
 func (h *handler) expireParked(past int64) error {
 	e := &h.entry
 	for ; e.parked.count() > 0; e.parked.head++ {
@@ -165,7 +167,9 @@ func (h *handler) expireParked(past int64) error {
 	return nil
 }
 
-// release emits and removes the leading attempts that are complete, or whose deadline is at most past.
+// release ends the oldest attempts that are complete, or whose deadline is at or before the given
+// time. An attempt that is a match emits its result, and discards the later attempts that the
+// option skip excludes. Any other goes to the timeout branch, if there is one.
 func (h *handler) release(c *keyed.Call, past int64) error {
 	if err := h.expireParked(past); err != nil {
 		return err

@@ -16,8 +16,10 @@ import (
 // proxy, then stays in the entry of the key. The older ones are parked in parkedTable, where a
 // record costs them nothing.
 //
-// A delta has the cells and the resume of the records that the proxy has taken during some time.
-// A parked run catches up by merging all later deltas.
+// The cells of a parked run thus fall behind. To make up for that, the key also keeps deltas. A
+// delta has the cells, such as a sum, of only those records that the proxy has taken between the
+// parking of one run and the next. It also has run.resume for those records. A parked run catches
+// up by merging all later deltas.
 
 const (
 	// minParked is the number of alike attempts at which a key starts to park.

@@ -38,6 +38,10 @@ func (s *State) Reshape(inputs []*keyed.Reshaping) verb.Migration {
 }
 
 // Compare implements verb.Comparer. Calls are matched by what they compute, and not by their fields.
+//
+// A call continues from a stored call that computes the same, even if the size of its frame has
+// changed. Any other call starts empty. The user is warned of calls that start empty and of frames
+// that have grown, because their first results lack earlier records.
 func (s *State) Compare(stored verb.State) (c verb.Comparison) {
 	was, ok := stored.(*State)
 	switch {

@@ -9,7 +9,9 @@ import (
 // that. A record does not move the timer. When it fires, it is set again if the key is still in
 // use. Records that still wait for lead get their rows when the key is removed.
 
-// endWithoutTTL returns when the current key is removed if it has no TTL, or record.EndOfTime for never.
+// endWithoutTTL returns when the current key is removed if it has no TTL. That is normally never,
+// or record.EndOfTime. But a record that waits for lead must get its row when a bounded input ends.
+// Such a key gets record.MaxTime, which the watermark passes only then.
 func (h *handler) endWithoutTTL() int64 {
 	if h.ahead > 0 || h.head.settled > h.head.waiting.first { // only the end of the input gets this far
 		return record.MaxTime
@@ -57,9 +59,11 @@ func (h *handler) expire(c *keyed.Call) (err error) {
 	return h.heads.Delete(c.Group, c.Key)
 }
 
-// rangeIsOpen reports whether the current key ends with a range of Kafka timestamps that later records
-// may still reach. The watermark cannot tell, because it follows event times. As for a source without
-// those, the key stays for twice its range.
+// rangeIsOpen reports whether the current key must stay although its expiry timer has fired. With
+// order: arrival, a range can measure Kafka timestamps, while the timer follows event times. The
+// watermark then cannot tell whether a later record will still have the key's records in its range.
+// So the key stays until the Kafka timestamps have passed twice its range, as for a source without
+// event time.
 func (h *handler) rangeIsOpen() bool {
 	if !h.onlyDurations || h.head.rows == 0 || !h.head.byKafkaTime {
 		return false

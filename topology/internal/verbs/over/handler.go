@@ -131,6 +131,9 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 }
 
 // process adds r to all calls, and then emits its row or stores it to wait.
+//
+// The record counts at its own time, or at that of the key's previous record if that is later. It
+// waits if the operator has a lead, or if a range must still get further records of the same time.
 func (h *handler) process(c *keyed.Call, r *record.Record) (err error) {
 	defer step.Recover(&err)
 	now, waited := max(c.UsedAt(c.Time), h.head.time), h.head.waiting
@@ -165,7 +168,9 @@ func (h *handler) process(c *keyed.Call, r *record.Record) (err error) {
 	return h.emit(c, h.results)
 }
 
-// prepare does the work that precedes a record of the time now. Only this part of a record may yield.
+// prepare does the work that precedes a record with the given time. It empties an expired key, or
+// else emits the waiting rows that are ready and removes the items that leave their frames. Only
+// this part of a record may return errYield, because the record has not been added yet.
 func (h *handler) prepare(c *keyed.Call, now int64) error {
 	if err := h.timers.Renew(c, now); err != nil {
 		return err
@@ -187,8 +192,9 @@ func (h *handler) prepare(c *keyed.Call, now int64) error {
 	return nil
 }
 
-// hasExpired reports whether the key starts again with a record of the time now. Event times do not end
-// a range that measures Kafka timestamps.
+// hasExpired reports whether the TTL of the key has passed before a record with the given time, so
+// that the key starts empty. A key whose frames are all ranges of Kafka timestamps never does,
+// because event times say nothing about those ranges.
 func (h *handler) hasExpired(c *keyed.Call, now int64) bool {
 	if h.onlyDurations && c.ShowsKafkaTime() {
 		return false
@@ -196,7 +202,9 @@ func (h *handler) hasExpired(c *keyed.Call, now int64) bool {
 	return h.timers.Passed(h.head.time, c.Elapsed(now))
 }
 
-// rangeTime returns the position in a range of a record of the time now.
+// rangeTime returns the time by which a range places the record of the call, which counts at the
+// given time. In the order of arrival, that is the timestamp which the record shows, but never less
+// than that of the key's previous record.
 func (h *handler) rangeTime(c *keyed.Call, now int64) int64 {
 	if h.ordered {
 		return now

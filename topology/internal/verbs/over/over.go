@@ -1,8 +1,10 @@
 // Package over defines the verb over, which gives each record results from the other records of its key.
 //
-// A key has one head with a track for each call. A call that must forget old values keeps them as
-// numbered items in a table of its own. A record whose results depend on later records waits in a
-// further table. Each stored type describes its bytes.
+// A call is one window function, such as sum(amount).rows(10) or lag(price), and its frame is the
+// range of the key's records that it covers. Each key has one main entry in the state, its head.
+// The head has a track for each call, with that call's running value. A call whose frame slides
+// must later remove old values, so it also keeps them as numbered items in a table of its own. A
+// record whose results depend on later records, as with lead, waits in a further table.
 package over
 
 import (

@@ -135,7 +135,8 @@ func (h *handler) tryRecord(c *keyed.Call, k *retry.Key, r *record.Record) error
 	return nil
 }
 
-// postpone follows a try that has asked for another. It returns errPostponed unless that was the last.
+// postpone is called when the function has asked for a retry of its event. It holds the key and
+// returns errPostponed. If the policy allows no further try, it returns the error for on_error.
 func (h *handler) postpone(c *keyed.Call, k *retry.Key, cause error) error {
 	if err := h.held.GiveUp(k, cause); err != nil {
 		return err

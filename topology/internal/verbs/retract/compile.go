@@ -1,5 +1,12 @@
 // Package retract implements the verb aggregate for an input that is a table. Each change takes the
 // old row out of its group and adds the new one, so the results always describe the current rows.
+//
+// A sum or a count can subtract the old value. Other functions must remember their values in a
+// tree: min, max, percentiles and the distinct functions are called counted fields (counted.go),
+// and first and last are called edges (edge.go).
+//
+// A row of the input becomes final when it can no longer change, as after a TTL upstream. It stays
+// in the result of its group, but will never be taken back. final.go uses that to free state.
 package retract
 
 import (

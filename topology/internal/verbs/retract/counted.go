@@ -81,6 +81,9 @@ func (f *counted) appendKey(dst []byte, v row.Value) ([]byte, error) {
 }
 
 // add changes the number of rows with a value by weight. It returns the change of the accumulator.
+//
+// weight is 1 for a new row and -1 for a retracted one. For a distinct function, the result is 0
+// unless this is the first row with the value, or the last one to leave.
 func (f *counted) add(c *keyed.Call, v row.Value, weight int64) (added int64, err error) {
 	if v.IsNull() {
 		return 0, nil

@@ -13,6 +13,12 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
+// Suppose that the input is a count by shop with a TTL, and this aggregate takes the maximum of
+// those counts. When the count of a shop expires, the input sends a final change: the row keeps its
+// value forever. It stays in the maximum, but of all final values only the greatest can ever be the
+// result, so the others are dropped. A group whose rows are all final is removed once its own TTL
+// or final_at has passed.
+
 // makeFinal notes that a row will never be taken back. The result of its group stays the same.
 func (h *handler) makeFinal(c *keyed.Call, r *record.Record, value []byte) error {
 	if err := h.load(c); err != nil {
@@ -55,7 +61,9 @@ func (h *handler) countFinal(c *keyed.Call, values []row.Value) error {
 	return h.keys.Recheck(c)
 }
 
-// endStep emits the result of the changes that precede a final one with the same due time.
+// endStep emits a result that is still owed when a final change comes. Of the changes of a key with
+// one due time, only the last emits a result. If that is a final change, it must emit the result of
+// those before it, unless the row has stayed the same.
 func (h *handler) endStep(c *keyed.Call, r *record.Record) error {
 	last, err := c.LastOfStep()
 	if err != nil || !last {

@@ -98,6 +98,9 @@ func (h *handler) Record(c *keyed.Call, r *record.Record) error {
 	return step.Fatal(h.change(c, r, before, after))
 }
 
+// change takes the row before out of its group, and adds the row after. Either may be nil. If the
+// group may stay open in memory (open.go), its result waits for the barrier. Otherwise the group is
+// stored, and the last change of each due time emits its result.
 func (h *handler) change(c *keyed.Call, r *record.Record, before, after []byte) error {
 	last, err := c.LastOfStep()
 	if err != nil {

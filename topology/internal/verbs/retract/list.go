@@ -45,8 +45,10 @@ func (f *counted) list(c *keyed.Call) (row.Value, error) {
 // shortText is a length at which a text has at most 1 KiB as JSON, even if each byte is escaped.
 const shortText = 170
 
-// lacksRow reports whether the group has never taken an old row with these values. The releases up to
-// d4beb77 rejected a row whose value had more than its share of a list, which was at least 1 KiB.
+// lacksRow reports whether a row that is about to be retracted was never added to its group. The
+// releases up to d4beb77 rejected a row whose value was too long for a sorted list, which means at
+// least 1 KiB. Such a row is accepted now, so retracting it would remove a row that the group does
+// not have. A long value is therefore looked up in the tree first.
 func (h *handler) lacksRow(c *keyed.Call, values []row.Value) (lacks bool, err error) {
 	for _, f := range h.counted {
 		v := values[f.column]

@@ -10,6 +10,11 @@ import (
 	"github.com/weirstream/weir/topology/row"
 )
 
+// percentile_cont must find the value at some rank among all values of a group. Counting from the
+// start of the tree after each change would be slow for a large group. One change moves that rank
+// by about one value, so this file remembers where the last search has ended, and continues from
+// there.
+
 // A group keeps its bookmark from minBookmarked values on. One takes about bookmarkBytes beside the
 // key of its group, and all those of a field at most bookmarksBytes.
 const minBookmarked, bookmarkBytes, bookmarksBytes = 32, 128, 4 << 20

@@ -65,14 +65,17 @@ func (s *State) StartsSlots(stored verb.State) bool {
 	return s.Slots && reflect.DeepEqual(stored, &byPosition)
 }
 
-// NeedsTimers reports whether the lists that were stored as described need WithTimers to continue as s.
+// NeedsTimers reports whether an edit from the stored description to s is one of the three that
+// must touch every list. The restore must then pass the entries through WithTimers.
 func (s *State) NeedsTimers(described verb.State) bool {
 	was, ok := described.(*State)
 	return ok && (s.startsTTL(was) || s.endsTTL(was) || s.renumbers(was))
 }
 
-// WithTimers returns the stored entries, with the timers that s needs. groups and taken describe the
-// checkpoint.
+// WithTimers returns the stored entries with the timers that the edit needs. A first TTL gives each
+// list a timer that starts it, and a removed TTL drops all timers. A change to positions gives a
+// timer to each list with stored slots. groups is the number of key groups, and taken is the time
+// of the checkpoint.
 func (s *State) WithTimers(described verb.State, stored keyed.Entries, groups int, taken time.Time) keyed.Entries {
 	was, _ := described.(*State) // NeedsTimers has checked it
 	if s.endsTTL(was) {

@@ -25,8 +25,10 @@ type Packer struct {
 	asRead *packed.Codec
 }
 
-// NewPacker returns the Packer for the columns of s. normalized is true if the readers got each row
-// from an expression, which sorts the members of nested objects. They must get the same old rows back.
+// NewPacker returns the Packer for the columns of s. normalized is true if the former readers got
+// each row through an expression, which sorts the members of nested objects. A row that is
+// retracted later must equal the one that they got, so Normalized sorts the stored rows in the same
+// way.
 func (s *State) NewPacker(normalized bool) *Packer {
 	schema := s.Input.Writer().Schema()
 	p := &Packer{codec: codecOf(s.Input), objects: packed.NewObjects(schema)}
@@ -64,8 +66,9 @@ func (p *Packer) Normalized(stored keyed.Entries) keyed.Entries {
 	}})
 }
 
-// LastRow returns the list of the key of e with one row. by has the values of descending terms, and is
-// nil for top.latest. The row wins against a later one with the same values.
+// LastRow turns the entry of a former last-row aggregate into a packed list, whose only row is
+// value. by has the values that rank the row, each in descending order, and is nil for top.latest.
+// The row wins against a later one with the same values.
 func (p *Packer) LastRow(e verb.Entry, value []byte, by []row.Value) (_ verb.Entry, err error) {
 	var c candidate
 	for _, v := range by {

@@ -11,10 +11,13 @@ import (
 	"github.com/weirstream/weir/topology/step"
 )
 
-// The slot of a row is the number with which its key ends. With top.row_key: position, that is its
-// position. Otherwise a row keeps its slot while it is in the list, and a row that enters takes a free
-// one. A new leader thus changes one key. Slots are stored only where they differ from the positions,
-// and for a list with more than maxRows.
+// With top.output: rows, each row of a list is a result whose key ends with a number, its slot.
+// With top.row_key: position, the slot is the position. If D then takes the lead in the list A, B,
+// C, all three keys change. By default, a row keeps its slot while it is in the list, and a row
+// that enters takes a free one. D then takes slot 3 from C, and only that key changes.
+//
+// Slots are stored only where they differ from the positions, and for a list with more than
+// maxRows.
 
 // The option top.row_key and its values.
 const rowKeyOption, slotKeys, positionKeys = "row_key", "slot", "position"
@@ -160,8 +163,9 @@ func (a *assigner) take(slot int) int {
 	return slot
 }
 
-// loadSlots reads the slots of l, and leaves only the rows that the readers have. Releases have emitted
-// at most maxRows, and an edit of the columns changes how many rows fit into maxTiedBytes.
+// loadSlots reads the slots of l. It also cuts a list with ties down to the rows that were emitted,
+// which may be fewer than it has now: earlier releases emitted at most maxRows, and an edit of the
+// columns changes how many rows fit into maxTiedBytes.
 func (k *ranking) loadSlots(c *keyed.Call, l *listing) error {
 	stored, _, err := k.slots.Get(c.Group, c.Key)
 	if err != nil {

@@ -140,6 +140,9 @@ func (h *retracting) Record(c *keyed.Call, r *record.Record) error {
 	return h.publish(c, r, c.Pass)
 }
 
+// selectList prepares a call: it selects the tree of the key, and sets h.limit to the key's entry
+// in the cache. If that entry belonged to another key, its deferred changes are stored first. All
+// deferred changes are stored if they have outgrown their memory.
 func (h *retracting) selectList(c *keyed.Call) error {
 	if h.deferredBytes > h.deferredLimit {
 		if err := h.storeAllDeferred(); err != nil {

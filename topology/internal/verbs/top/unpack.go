@@ -34,8 +34,9 @@ func (s *State) UnpackRows(groups int) *Unpacker {
 	return u
 }
 
-// UnpackKept returns an Unpacker for a top of release d4beb77 that has kept the table of its reader.
-// It makes that table, or with empty keys the trees of the top.
+// UnpackKept returns an Unpacker for state of release d4beb77. There, the packed lists of a top
+// could also serve as the stored table of the step that reads it. The Unpacker makes that table, or
+// the trees of the top if keys is empty.
 func (s *State) UnpackKept(keys RowKeys, groups int) *Unpacker {
 	codec := packed.NewCodec(s.Input.Writer().Schema(), keys == SameKeys)
 	return &Unpacker{unpack: codec.AppendJSON, keys: keys, groups: groups}

@@ -70,6 +70,9 @@ func (h *keeper) mergeUpdates() error {
 	return nil
 }
 
+// merge joins u with the earlier updates of its slot. If u changes no column that the sink writes,
+// the previous update takes over its new row. Otherwise u replaces them all and takes the old row
+// of the first, unless the sink would then see no change.
 func (h *keeper) merge(u *update) error {
 	shows, err := h.open.differ(u.before, u.after, h.written)
 	if err != nil {

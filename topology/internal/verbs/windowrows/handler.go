@@ -93,7 +93,9 @@ func (h *handler) openWindows() (windows, error) {
 	return &sessions{handler: h, open: btree.New(table)}, nil
 }
 
-// now returns the earliest time whose windows are all open. A preloaded row precedes all times.
+// now returns the time up to which windows have closed for the call. That is the time of the call
+// less the option wait, but no earlier than the windows that had closed before the last edit
+// (refill.go). A preloaded row is due before all times, and counts at record.MinTime.
 func (h *handler) now(c *keyed.Call) int64 {
 	return max(max(c.Time, record.MinTime)-h.Wait, h.progress.sealed)
 }

@@ -97,8 +97,12 @@ func (s *State) Refills(now verb.State) bool {
 	return ok && is.Form == s.Form && is.Window == s.Window && !s.Window.Sessions()
 }
 
-// Emptying returns the migration that keeps only which windows have closed. Unless closing is nil, it
-// fails with that error if the table has passed the end of a window that is not complete.
+// Emptying returns the migration that drops all rows, and keeps only how far the windows have
+// closed.
+//
+// A checkpoint may have caught a window while it was closing: the input has passed its end, but its
+// rows are not all emitted. Dropping the rows would lose those results. The migration then fails
+// with the error closing, unless that is nil.
 func (s *State) Emptying(closing error) verb.Migration {
 	m := &emptying{State: s, closing: closing, progress: noProgress, first: record.EndOfTime, last: record.NoTime}
 	return verb.Migration{Value: m.read, Finish: m.finish}
@@ -146,6 +150,8 @@ func (m *emptying) finish(emit func(verb.Entry) error) error {
 	return nil
 }
 
+// check returns m.closing if a window may be closing. That is so if timers or changes wait, and the
+// earliest window that they may concern ends by a time which the input has reached.
 func (m *emptying) check() error {
 	if m.closing == nil || m.first == record.EndOfTime {
 		return nil
