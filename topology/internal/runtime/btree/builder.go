@@ -70,7 +70,7 @@ func (b *Builder) Finish() error {
 	if len(b.levels) == 0 {
 		return nil
 	}
-	for level := 0; level < len(b.levels)-1; level++ {
+	for level := 0; level < len(b.levels)-1; level++ { //nolint:intrange // closing a level can add one
 		if err := b.close(level); err != nil {
 			return err
 		}
