@@ -41,8 +41,7 @@ type Journal struct {
 	FreeRequests bool
 
 	put PutFunc
-	// files and tails belong to the call of Append whose turn it is. files has the oldest first, and
-	// may include some without extents.
+	// files and tails belong to the call of Append whose turn it is. files has the oldest first.
 	files []record.Blob
 	tails map[store]*tail
 
@@ -101,6 +100,7 @@ func (j *Journal) Append(
 	if err != nil {
 		return nil, err
 	}
+	j.dropUnusedFiles()
 	if j.takeLoss() {
 		j.truncate(0)
 	}
@@ -133,10 +133,9 @@ func (j *Journal) awaitTurn(ctx context.Context, n record.CheckpointID) error {
 }
 
 func (j *Journal) passTurn(failure error) {
-	live := j.liveBytes()
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.mu.used = slices.DeleteFunc(slices.Clone(j.files), func(file record.Blob) bool { return live[file.Name] == 0 })
+	j.mu.used = slices.Clone(j.files)
 	j.mu.failure = failure
 	j.mu.next++
 	close(j.mu.passed)
@@ -183,6 +182,13 @@ func (j *Journal) liveBytes() map[string]int64 {
 		}
 	}
 	return live
+}
+
+// dropUnusedFiles forgets the files without extents. filesToKeep would take such a file for a small
+// one, and rewrite all newer files with it.
+func (j *Journal) dropUnusedFiles() {
+	live := j.liveBytes()
+	j.files = slices.DeleteFunc(j.files, func(file record.Blob) bool { return live[file.Name] == 0 })
 }
 
 // filesToKeep returns how many of the oldest files stay beside a file with size new bytes.
