@@ -39,14 +39,9 @@ func (f *fold) release(b *record.Batch, bytes int, done func() bool) error {
 			return err
 		}
 
-		last := len(b.Records) - 1
-		r := &b.Records[last]
-		if cause := f.complete(b, r); cause != nil {
-			if err := step.Refuse(f.ctx.Reject, r, cause); err != nil {
-				return err
-			}
-			b.Records = b.Records[:last]
-			continue
+		r := &b.Records[len(b.Records)-1]
+		if err := f.complete(b, r); err != nil {
+			return err
 		}
 		bytes -= len(r.Value)
 	}
@@ -56,6 +51,10 @@ func (f *fold) release(b *record.Batch, bytes int, done func() bool) error {
 var errLostEntry = errors.New("the state lacks a key whose row is still to be emitted")
 
 // complete gives a released record the current row of its key, unless it has a row.
+//
+// Accumulators.Admit has refused each record with which a result would fail, so an error here means
+// that the state is corrupt. It ends the attempt. on_error could not apply in any case, because the
+// held record has no value for a dead letter.
 func (f *fold) complete(b *record.Batch, r *record.Record) error {
 	if r.Value != nil {
 		return nil
@@ -67,8 +66,10 @@ func (f *fold) complete(b *record.Batch, r *record.Record) error {
 	if !found {
 		return step.Fatal(fmt.Errorf("key %q: %w", r.Key, errLostEntry))
 	}
-	r.Value, err = f.rows.row(b, entry[f.header.size:])
-	return err
+	if r.Value, err = f.rows.row(b, entry[f.header.size:]); err != nil {
+		return step.Fatal(fmt.Errorf("the row of key %q cannot be computed from the state: %w", r.Key, err))
+	}
+	return nil
 }
 
 // mergingPart is Operator.Part for an operator that merges. While results of earlier records exceed
