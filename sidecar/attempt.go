@@ -54,7 +54,7 @@ type attempt struct {
 	unsorted  repair.UnsortedInput
 	// handsOver is true if the attempt is the pause before another revision rebuilds the job.
 	handsOver bool
-	// unmerged is control.Deploy.Unmerged.
+	// unmerged is true if the attempt repeats one that has failed on a merged row.
 	unmerged bool
 	// draining is true once drain was called.
 	draining atomic.Bool
@@ -98,7 +98,7 @@ func (a *attempt) deploy(ctx context.Context) error {
 		return err
 	}
 	d.Members, d.TableFiles = a.team.Members, a.tables.Stored()
-	d.Unmerged = a.unmerged
+	d.Merges = !a.unmerged
 	d.TailBytes = tailBytes(a.settings, plans.KeyedSteps(a.Plan)*a.Plan.Subtasks)
 	if !a.FromSavepoint {
 		d.Idleness = a.membership.Idleness(d.Manifest)

@@ -90,7 +90,7 @@ func (s *supervisor) run(ctx context.Context) error {
 			s.relinquish(ctx)
 			return context.Cause(ctx)
 		}
-		if reason := repeatsAtOnce(err); reason != "" && !s.shutdown.Requested() {
+		if reason := s.repeatsAtOnce(err); reason != "" {
 			s.settings.Logger.Warn(reason, "attempt", a.Number, "because", err)
 			_ = s.membership.AttemptEnded(a.team.Members, a.committed(), nil) // no instance is to blame
 			a.abandon(ctx)
@@ -133,9 +133,13 @@ func (s *supervisor) run(ctx context.Context) error {
 
 // repeatsAtOnce returns the line for the log if err only calls for an attempt that is set up in
 // another way. Otherwise it returns "".
-func repeatsAtOnce(err error) string {
+//
+// The error of a merged row is repeated even during a stop. It names no record, and its row may not
+// last, so it must not end the job. The stop then drains the new attempt.
+func (s *supervisor) repeatsAtOnce(err error) string {
+	needsOtherWorkers := errors.Is(err, errDrainBlocked) || errors.Is(err, cluster.ErrCutOff)
 	switch {
-	case errors.Is(err, errDrainBlocked), errors.Is(err, cluster.ErrCutOff):
+	case needsOtherWorkers && !s.shutdown.Requested():
 		return "aborting the attempt to reassign its subtasks"
 	case failure.OfMergedRow(err):
 		return "a row has failed after its changes were merged; the next attempt merges none, to find the input record"

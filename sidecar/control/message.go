@@ -96,9 +96,9 @@ type Deploy struct {
 	// Inherited is true if an upsert topic had records before the job first wrote it, or if an edit
 	// has dropped state.
 	Inherited bool `json:"inherited,omitempty"`
-	// Unmerged is topology.Plan.Unmerged. An instance that does not know this field merges the rows
-	// of some aggregates all the same.
-	Unmerged bool `json:"unmerged,omitempty"`
+	// Merges allows the worker to merge changes; see topology.Plan.Unmerged. A coordinator that sets
+	// it repeats the attempt without it after a Fault with Merged.
+	Merges bool `json:"merges,omitempty"`
 	// Seeks are the requests that the job has applied. The worker leaves out their skipped records.
 	Seeks []checkpoint.Seek `json:"seeks,omitempty"`
 	// InFlight locates the in-flight records of the checkpoint.

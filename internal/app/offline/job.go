@@ -265,17 +265,19 @@ func (j *Job) run(ctx context.Context, done func() bool) error {
 // weir run does: it restores the last checkpoint, and reads the input again without merging.
 func (j *Job) repeatUnmerged(ctx context.Context, err error) error {
 	bad, ok := errors.AsType[*task.RecordError](err)
-	if !ok || !bad.Merged || j.finite || j.attempt.stopping {
+	if !ok || !bad.Merged || j.finite {
 		return err
 	}
 
-	unmerged := j.opts
+	unmerged, stopping := j.opts, j.attempt.stopping
 	unmerged.Unmerged = true
 	if err := j.Restart(unmerged); err != nil {
 		return err
 	}
 	j.opts.Unmerged = false // a restart with Options merges again
-	return j.Commit(ctx)
+	err = j.Commit(ctx)
+	j.attempt.stopping = stopping
+	return err
 }
 
 // Trigger starts a checkpoint unless one is in progress. It completes during later turns.

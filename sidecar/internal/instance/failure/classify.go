@@ -49,7 +49,7 @@ func MayBeFenced(err error) bool {
 }
 
 // OfMergedRow reports whether err is the error of a row that stands for several changes, on any
-// instance. Only an attempt with control.Deploy.Unmerged can tell which input record is to blame.
+// instance. Only an attempt without control.Deploy.Merges can tell which input record is to blame.
 func OfMergedRow(err error) bool {
 	var bad *task.RecordError
 	var remote *RemoteError

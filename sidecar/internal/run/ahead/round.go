@@ -97,7 +97,7 @@ func (n *round) deploy(ctx context.Context) error {
 		only.Subtasks = append(only.Subtasks, subtask)
 	}
 	d.Members, d.TableFiles = []control.Member{only}, n.tables
-	d.Unmerged = n.replay.unmerged
+	d.Merges = !n.replay.unmerged
 	return n.worker.Deploy(ctx, d, n.report)
 }
 

@@ -125,7 +125,7 @@ func (dep *Deployment) makePlan() (err error) {
 	dep.plan.KeepSourceNames(d.Positions)
 	dep.plan.OutputsAhead = d.Savepoint != "" || !dep.env.Settings.ExactlyOnce()
 	dep.plan.OutputsInherited = d.Inherited
-	dep.plan.Unmerged = d.Unmerged
+	dep.plan.Unmerged = !d.Merges
 	if err := dep.plan.SetBackfill(d.Backfill); err != nil {
 		return &failure.OtherPipelineError{Instance: dep.env.Settings.Instance}
 	}
